@@ -178,7 +178,7 @@ class RaftCore {
 
   // force.cc
   void Handle(const ForceSingleVoter& force);
-  [[nodiscard]] bool QuorumSeemsLost() const;
+  [[nodiscard]] Instant QuorumLostAt() const;
 
   // bootstrap.cc
   void Handle(const Bootstrap& bootstrap);

@@ -11,13 +11,13 @@ namespace metasrv {
 
 // How long nobody may have led before a quorum counts as lost: several elections would have failed meanwhile. Holds
 // after a restart, too, when nobody can tell what was before.
-bool RaftCore::QuorumSeemsLost() const {
-  return !std::holds_alternative<Leader>(role_) &&
-         step_.now >= election_.last_led() + options_.election_timeout_max * 4;
+Instant RaftCore::QuorumLostAt() const {
+  const Instant last_led = std::holds_alternative<Leader>(role_) ? step_.now : election_.last_led();
+  return last_led + options_.election_timeout_max * 4;
 }
 
 void RaftCore::Handle(const ForceSingleVoter& force) {
-  if (!MayCampaign() || !QuorumSeemsLost()) {
+  if (!MayCampaign() || step_.now < QuorumLostAt()) {
     const auto reason = MayCampaign() ? MembershipResult::kLeaderAlive : MembershipResult::kRefused;
     step_.out.membership_done.push_back({.id = force.id, .result = reason, .unreachable = {}});
     return;

@@ -120,6 +120,7 @@ RaftStatus RaftCore::status() const {
   status.commit_id = log_.IdBefore(commit_.end());
   status.membership = membership_.current();
   status.membership_id = membership_.current_id();
+  status.quorum_lost_at = QuorumLostAt();
   status.role = NameOf(role_, status.membership.IsVoter(options_.id));
   if (const auto* follower = std::get_if<Follower>(&role_)) status.leader = follower->leader;
   if (const auto* leader = std::get_if<Leader>(&role_)) {

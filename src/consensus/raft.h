@@ -49,7 +49,8 @@ struct RaftStatus {
   Membership membership;           // effective: the last one appended
   std::optional<LogId> membership_id;
   std::map<NodeId, std::optional<LogId>> replication;  // leader only: matched position of every member, itself included
-  NodeSet reachable;  // leader only: members heard within the last heartbeat intervals, itself included
+  NodeSet reachable;       // leader only: members heard within the last heartbeat intervals, itself included
+  Instant quorum_lost_at;  // ForceSingleVoter is refused before this time
 };
 
 [[nodiscard]] const char* ToString(RoleName role);

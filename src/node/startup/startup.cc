@@ -160,6 +160,7 @@ void Startup::ForceSingleVoter(std::function<void(std::expected<void, std::strin
 
 void Startup::FillStatus(NodeStatus& status) const {
   status.cluster = context_.cluster;
+  status.hears_leader = !driver_.stopped() && lifecycle::HasLeader(driver_.raft());
   const Explanation wait = Explain(lifecycle_.wait(), context_.options);
   status.waiting = wait.Text(context_.options);
   status.remedy = wait.remedy;

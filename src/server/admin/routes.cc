@@ -42,9 +42,16 @@ void FromStatus(const AdminCall& call) {
 }
 
 void StatusRoute(const AdminCall& call) {
-  const auto report = call.server.health.Archive();
-  const Json archive = report ? ArchiveJson(*report) : Json();
-  call.answer(JsonReply(StatusJson(call.server.node.status(), report ? &archive : nullptr)));
+  const node::NodeStatus status = call.server.node.status();
+  Json more = Json::object();
+  if (const auto report = call.server.health.Archive()) more["archive"] = ArchiveJson(*report);
+  // The tool chooses a node by these members. Other callers get upstream's shape.
+  if (call.Text("probe") == "true") {
+    more["cluster"] = status.cluster == ClusterId() ? "" : std::to_string(status.cluster.value());
+    more["cluster_name"] = call.server.options.cluster_name;
+    more["hears_leader"] = status.hears_leader;
+  }
+  call.answer(JsonReply(StatusJson(status, &more)));
 }
 
 void OverviewRoute(const AdminCall& call) {

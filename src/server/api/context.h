@@ -33,6 +33,8 @@ struct ApiContext {
   std::uint64_t reply_bytes_max = sm::knobs.reply_bytes_max;  // as in the node's options
   std::string cluster_name = {};
   std::string admin_address = {};
+  std::size_t command_bytes_max = 0;
+  bool archives = false;
   std::function<access::Report()> access = [] { return access::Report(); };
   // For the answers of Node::AskMembers.
   std::function<meta::Diagnosis(const std::vector<node::MemberReport>& answers)> diagnose = {};

@@ -57,6 +57,8 @@ void MetaApi::GetClusterStatus(const CallRef& call, std::string_view bytes) {
   status.set_cluster_id(context_.node.cluster().value());
   status.set_cluster_name(context_.cluster_name);
   status.set_admin_address(context_.admin_address);
+  status.set_command_bytes_max(context_.command_bytes_max);
+  status.set_archives(context_.archives);
   const access::Report report = context_.access();
   for (const std::string& line : report.lines) status.add_access(line);
   for (const access::Warning& warning : report.warnings)

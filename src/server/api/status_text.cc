@@ -157,6 +157,7 @@ meta::ClusterStatus MakeClusterStatus(const node::NodeStatus& status) {
   for (const NodeId id : status.applied_membership.Voters()) AddMember(status, id, *reply.mutable_voters());
   for (const NodeId id : status.applied_membership.Learners()) AddMember(status, id, *reply.mutable_non_voters());
   if (!status.waiting.empty()) reply.set_waiting(status.waiting);
+  reply.set_hears_leader(status.hears_leader);
   reply.set_last_seq(status.last_seq);
   reply.set_snapshot_key_count(status.snapshot_rows.total());
   meta::RaftLogStatus& log = *reply.mutable_raft_log_status();
@@ -181,7 +182,7 @@ std::string StateHashJson(const node::NodeStatus& status) {
   return json.dump();
 }
 
-std::string StatusJson(const node::NodeStatus& status, const nlohmann::ordered_json* archive) {
+std::string StatusJson(const node::NodeStatus& status, const nlohmann::ordered_json* more) {
   const auto own = status.nodes.find(status.raft.id);
   const meta::Node* leader = LeaderRecord(status);
   Json json;
@@ -206,7 +207,7 @@ std::string StatusJson(const node::NodeStatus& status, const nlohmann::ordered_j
   json["last_seq"] = status.last_seq;
   if (!status.upstream_members.empty()) json["upstream_members"] = NodeListJson(status, status.upstream_members);
   if (!status.waiting.empty()) json["waiting"] = status.waiting;
-  if (archive != nullptr) json["archive"] = *archive;
+  if (more != nullptr) json.update(*more);
   return Dump(json);
 }
 

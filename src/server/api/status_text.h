@@ -20,8 +20,9 @@ namespace metasrv::server {
 // Answer of GetClusterStatus (grpc-api.md §8.1).
 [[nodiscard]] meta::ClusterStatus MakeClusterStatus(const node::NodeStatus& status);
 
-// Bodies of the admin API, compact, members in the published order (administration.md §3.3).
-[[nodiscard]] std::string StatusJson(const node::NodeStatus& status, const nlohmann::ordered_json* archive = nullptr);
+// Bodies of the admin API, compact, members in the published order (administration.md §3.3). The members of the
+// object `more` follow those of the status.
+[[nodiscard]] std::string StatusJson(const node::NodeStatus& status, const nlohmann::ordered_json* more = nullptr);
 // `{"last_applied":..,"last_seq":..,"state_hash":"<16 hexadecimal digits>"}`: the hash of the state of that entry, in
 // the form of `databend-metactl verify`.
 [[nodiscard]] std::string StateHashJson(const node::NodeStatus& status);

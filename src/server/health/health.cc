@@ -187,20 +187,23 @@ HealthReport Health::OwnReport(const node::NodeStatus& status) const {
 }
 
 void Health::AddForPage(const node::NodeStatus& status, const HealthReport& report, Json& json) {
-  json.update({{"leader", IdOrNull(status.raft.leader)},
-               {"admin_address", options_.site.admin.address},
-               {"lag", LagJson(status)},
-               {"keys", status.snapshot_rows.records},
-               {"watchers", status.watches.open},
-               {"log_bytes", status.log.wal_bytes},
-               {"free_bytes", status.free_bytes},
-               {"flushing", status.flushing},
-               {"sending_to", IdOrNull(status.sending_to)},
-               {"operations", sm::LaterOperations()},
-               {"step_seconds", kHistoryStep.millis() / 1000},
-               {"history", HistoryJson(history_)},
-               {"access", configured_access_.lines},
-               {"open", Json::object()}});
+  json.update(
+      {{"leader", IdOrNull(status.raft.leader)},
+       {"admin_address", options_.site.admin.address},
+       {"lag", LagJson(status)},
+       {"keys", status.snapshot_rows.records},
+       {"current_keys", status.record_count},
+       {"quorum_lost_in_ms", std::max(status.raft.quorum_lost_at - platform_.clock().Now(), Duration()).millis()},
+       {"watchers", status.watches.open},
+       {"log_bytes", status.log.wal_bytes},
+       {"free_bytes", status.free_bytes},
+       {"flushing", status.flushing},
+       {"sending_to", IdOrNull(status.sending_to)},
+       {"operations", sm::LaterOperations()},
+       {"step_seconds", kHistoryStep.millis() / 1000},
+       {"history", HistoryJson(history_)},
+       {"access", configured_access_.lines},
+       {"open", Json::object()}});
   for (const access::Exposure& exposure : configured_access_.exposures) {
     if (exposure.is_open) json["open"][exposure.port].push_back(exposure.ability);
   }

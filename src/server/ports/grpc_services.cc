@@ -39,6 +39,8 @@ GrpcServices::GrpcServices(const ServerOptions& options, Platform& platform, nod
                .reply_bytes_max = options.node.reply_bytes_max,
                .cluster_name = EscapeControls(options.cluster_name, LineFeeds::kEscaped),
                .admin_address = EscapeControls(options.node.site.admin.address, LineFeeds::kEscaped),
+               .command_bytes_max = options.node.command_bytes_max,
+               .archives = options.archive.has_value(),
                .access = [&health] { return health.Warnings(); },
                .diagnose =
                    [&health, &options](const auto& answers) {
