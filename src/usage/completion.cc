@@ -48,7 +48,9 @@ std::string Quoted(const std::string& text, std::string_view also = "") {
 std::string BashChoices(const Command& command, const std::string& within) {
   std::string text;
   for (const Option& option : command.options) {
-    if (option.choices.empty()) continue;
+    // The shell offers files for any other value. Only a command with commands of its own must be kept from offering
+    // those.
+    if (option.choices.empty() && (!option.takes_value || command.commands.empty())) continue;
     for (const std::string& name : option.names) {
       text += "    " + Quoted(within + " " + name) + ") COMPREPLY=($(compgen -W " +
               Quoted(Joined(option.choices, " ")) + " -- \"$word\")); return ;;\n";

@@ -23,6 +23,11 @@ struct Operand {
   std::string help = {};
 };
 
+struct ExitStatus {
+  int code = 0;
+  std::string meaning = {};
+};
+
 // A program, or one of its commands.
 struct Command {
   std::string name = {};
@@ -38,7 +43,8 @@ struct Command {
 [[nodiscard]] std::vector<Command> AllCommands(const Command& program);
 
 // In the language of manual pages. `version` of the program.
-[[nodiscard]] std::string ManPage(const Command& program, const std::string& version);
+[[nodiscard]] std::string ManPage(const Command& program, const std::string& version,
+                                  const std::vector<ExitStatus>& exit_statuses);
 // Scripts that the shells load.
 [[nodiscard]] std::string BashCompletion(const Command& program);
 [[nodiscard]] std::string ZshCompletion(const Command& program);

@@ -1,10 +1,9 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
-namespace CLI {
-class App;
-}  // namespace CLI
+#include "usage/description.h"
 
 namespace metasrv::usage {
 
@@ -12,7 +11,7 @@ namespace metasrv::usage {
 class HelpAs {
  public:
   // Adds the option. Requires: `app` outlives this.
-  explicit HelpAs(CLI::App& app);
+  explicit HelpAs(CLI::App& app, std::vector<ExitStatus> exit_statuses = {});
 
   // Whether it was given. Parsing may have failed later.
   [[nodiscard]] bool is_asked() const { return !format_.empty(); }
@@ -20,6 +19,7 @@ class HelpAs {
 
  private:
   const CLI::App& app_;
+  const std::vector<ExitStatus> exit_statuses_;
   std::string format_;
 };
 

@@ -39,9 +39,14 @@ std::string OptionsText(const Command& command) {
   return text;
 }
 
+bool HasOption(const Command& command, const Option& option) {
+  return std::ranges::any_of(command.options,
+                             [&](const Option& own) { return own.names == option.names && own.help == option.help; });
+}
+
 }  // namespace
 
-std::string ManPage(const Command& program, const std::string& version) {
+std::string ManPage(const Command& program, const std::string& version, const std::vector<ExitStatus>& exit_statuses) {
   std::string title = program.name;
   std::ranges::transform(title, title.begin(),
                          [](char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c; });
@@ -50,10 +55,15 @@ std::string ManPage(const Command& program, const std::string& version) {
                      Plain(program.name) + " \\- " + Plain(program.help) + "\n.SH SYNOPSIS\n.B " + Plain(program.name) +
                      "\n[options]" + (has_commands ? " [command [options]]" : "") + "\n.SH OPTIONS\n" +
                      OptionsText(program);
-  if (has_commands) text += ".SH COMMANDS\n";
-  for (const Command& command : AllCommands(program)) {
+  if (has_commands)
+    text += ".SH COMMANDS\nA command that calls a node also takes the addresses, the login and the context above.\n";
+  for (Command& command : AllCommands(program)) {
+    std::erase_if(command.options, [&program](const Option& option) { return HasOption(program, option); });
     text += ".SS " + Plain(command.name) + "\n" + Plain(command.help) + ".\n" + OptionsText(command);
   }
+  if (!exit_statuses.empty()) text += ".SH EXIT STATUS\n";
+  for (const auto& [code, meaning] : exit_statuses)
+    text += ".TP\n" + std::to_string(code) + "\n" + Plain(meaning) + ".\n";
   return text;
 }
 

@@ -18,6 +18,17 @@ std::string HelpOf(const Setting& setting) {
   return setting.default_text.empty() ? help : help + "; default: " + setting.default_text;
 }
 
+const char* GroupOf(const Setting& setting) {
+  const std::string& key = setting.key;
+  if (setting.is_argument() || key == "cmd" || key.contains("leave")) return "Commands that run instead of a node";
+  if (key.contains("tls") || key.contains("secret") || key.contains("password") || key.contains("user") ||
+      key.contains("login"))
+    return "TLS and logins";
+  if (key.starts_with("log.")) return "Logging";
+  if (key.starts_with("backup.")) return "Continuous backup";
+  return key.starts_with("raft_config.") ? "Cluster and storage" : "Ports and limits";
+}
+
 // Values are kept as text and converted by the same code as environment variables; here they are only checked, so that
 // a bad one is a usage error.
 void AddFlag(CLI::App& app, const Setting& setting, std::vector<FlagValue>& given) {
@@ -77,9 +88,13 @@ std::expected<CommandLine, std::string> ParseCommandLine(int argc, const char* c
   app.set_help_flag("-h,--help", "Print help");
   app.add_flag("-V,--version", result.version, "Print version");
   app.add_option("-c,--config-file", result.config_file, "Configuration file (TOML)");
-  const usage::HelpAs help_as(app);
+  const usage::HelpAs help_as(app, {{0, "The node has stopped on request, or the command has run"},
+                                    {1, "The start or the node has failed"},
+                                    {2, "Wrong usage"}});
   for (const Setting& setting : settings) {
-    if (setting.sources.flag != FlagShape::kNone) AddFlag(app, setting, result.flags);
+    if (setting.sources.flag == FlagShape::kNone) continue;
+    AddFlag(app, setting, result.flags);
+    app.get_option(setting.FlagName())->group(GroupOf(setting));
   }
   try {
     app.parse(Normalize(app, argc, argv));
