@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "client/address.h"
+#include "client/connection.h"
 #include "client/terminal.h"
 #include "ctl/cli/run.h"
 #include "io/posix/standard_files.h"
@@ -45,6 +46,7 @@ metasrv::ctl::Environment ProcessEnvironment() {
 int main(int argc, char** argv) {
   metasrv::io::ReserveClosedStandardFiles();
   metasrv::client::PreferSystemResolver();
+  metasrv::client::SilenceGrpcLog();
   std::ios::sync_with_stdio(false);
   std::ostream* const unescaped_err = metasrv::client::EscapeTerminalOutput();
   const metasrv::ctl::Backends backends = metasrv::RealBackends();

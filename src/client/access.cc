@@ -3,49 +3,75 @@
 #include <absl/strings/escaping.h>
 
 #include <cstdlib>
-#include <utility>
+#include <iostream>
+#include <system_error>
 
 #include "client/access_flags.h"
-#include "client/read_file.h"
-#include "client/secret_file.h"
+#include "common/result.h"
+#include "io/posix/posix_file_system.h"
+#include "io/secret_file.h"
 
 namespace metasrv::client {
 namespace {
 
+struct PortAccess {
+  Access client_port;
+  Access admin_port;
+};
+
 // Like the environment, it holds for the whole process.
-std::optional<Access>& AppliedAccess() {
-  static std::optional<Access> access;
+std::optional<PortAccess>& AppliedAccess() {
+  static std::optional<PortAccess> access;
   return access;
+}
+
+// `setting` names where `path` comes from. An editor's additions cannot be told from the password, so they get a
+// warning.
+std::expected<std::string, std::string> ReadPassword(const std::string& path, const std::string& setting) {
+  const auto bytes = io::ReadSecretFile(io::PosixFileSystem(), path);
+  if (!bytes) {
+    return std::unexpected("failed to read gRPC authentication password from " + path + ": " +
+                           std::generic_category().message(bytes.error().code) + "; correct " + setting);
+  }
+  const io::Password password = io::ParsePassword(*bytes);
+  if (password.value.empty())
+    return std::unexpected("gRPC authentication password must not be empty: write it into " + path);
+  if (!password.oddity.empty()) {
+    std::cerr << "Warning: the password file " << path << " " << password.oddity
+              << "; if the login fails, save the password alone on one line, as UTF-8 without a byte order mark\n";
+  }
+  return password.value;
 }
 
 }  // namespace
 
-std::expected<void, std::string> AccessFlags::Apply(const Access& context) const {
+std::expected<void, std::string> AccessFlags::Apply(const Context& context) const {
   if (tls_ca.has_value() != tls_domain.has_value()) {
     return std::unexpected("--grpc-tls-ca-cert and --grpc-tls-domain-name must be set together");
   }
   // An empty name would turn TLS off.
   if (tls_ca == "") return std::unexpected("--grpc-tls-ca-cert must not be empty: name a PEM file");
-  Access access = context.WithVariables();
-  access.user = user.value_or(access.user);
-  access.tls_ca = tls_ca.value_or(access.tls_ca);
-  access.tls_domain = tls_domain.value_or(access.tls_domain);
+  std::optional<std::string> password;
   if (password_file) {
-    auto password = ReadSecretFile(*password_file);
-    if (!password) {
-      return std::unexpected("failed to read gRPC authentication password from " + *password_file + ": " +
-                             password.error().message() + "; correct --password-file");
-    }
-    if (password->empty()) {
-      return std::unexpected("gRPC authentication password must not be empty: write it into " + *password_file);
-    }
-    access.password = *std::move(password);
+    ASSIGN_OR_RETURN(password, ReadPassword(*password_file, "--password-file"));
+  } else if (!context.password_file.empty() && std::getenv("METACTL_PASSWORD") == nullptr) {
+    ASSIGN_OR_RETURN(password, ReadPassword(context.password_file, "`password_file` in the context " + context.file));
   }
-  AppliedAccess() = std::move(access);
+  const auto with_flags = [&](const Access& of_context) {
+    Access access = of_context.WithVariables();
+    access.user = user.value_or(access.user);
+    access.password = password.value_or(access.password);
+    access.tls_ca = tls_ca.value_or(access.tls_ca);
+    access.tls_domain = tls_domain.value_or(access.tls_domain);
+    return access;
+  };
+  AppliedAccess() = {with_flags(context.access), with_flags(context.admin_access.value_or(context.access))};
   return {};
 }
 
-Access Access::OfProcess() { return AppliedAccess().value_or(Access().WithVariables()); }
+Access Access::OfProcess() { return AppliedAccess() ? AppliedAccess()->client_port : Access().WithVariables(); }
+
+Access Access::OfAdminPort() { return AppliedAccess() ? AppliedAccess()->admin_port : Access().WithVariables(); }
 
 Access Access::WithVariables() const {
   Access access = *this;

@@ -19,6 +19,8 @@ struct Access {
   [[nodiscard]] Access WithVariables() const;
   // What AccessFlags::Apply has made; before that, from the variables.
   [[nodiscard]] static Access OfProcess();
+  // As OfProcess, for admin ports. A node's configuration can give those other TLS settings.
+  [[nodiscard]] static Access OfAdminPort();
   // The value of an `authorization` header.
   [[nodiscard]] std::string BasicAuthorization() const;
 };

@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "client/access.h"
+#include "client/context.h"
 
 namespace metasrv::client {
 
@@ -26,7 +26,7 @@ struct AccessFlags {
 
   // Makes Access::OfProcess of them, the variables and `context`, in this order of precedence. Requires: no other
   // thread uses that. Errors: for the operator.
-  [[nodiscard]] std::expected<void, std::string> Apply(const Access& context = {}) const;
+  [[nodiscard]] std::expected<void, std::string> Apply(const Context& context = {}) const;
 };
 
 }  // namespace metasrv::client

@@ -1,6 +1,5 @@
 #include "client/address.h"
 
-#include <absl/strings/str_split.h>
 #include <arpa/inet.h>
 #include <netdb.h>
 #include <sys/socket.h>
@@ -12,19 +11,18 @@
 #include <charconv>
 #include <cstdlib>
 #include <memory>
-#include <vector>
 
 namespace metasrv::client {
 namespace {
 
-bool Accepts(const addrinfo& target) {
-  const int fd = socket(target.ai_family, target.ai_socktype, target.ai_protocol);
-  if (fd < 0) return false;
-  const timeval timeout{kConnectTimeout.millis() / 1000, 0};
-  setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);  // which limits connecting, too
-  const bool ok = connect(fd, target.ai_addr, target.ai_addrlen) == 0;
-  close(fd);
-  return ok;
+using Resolved = std::unique_ptr<addrinfo, decltype(&freeaddrinfo)>;
+
+std::expected<Resolved, std::string> Resolve(const Endpoint& target) {
+  const addrinfo hints{.ai_socktype = SOCK_STREAM};
+  addrinfo* found = nullptr;
+  if (const int code = getaddrinfo(target.host.c_str(), std::to_string(target.port).c_str(), &hints, &found))
+    return std::unexpected(gai_strerror(code));
+  return Resolved(found, &freeaddrinfo);
 }
 
 std::string NumericHost(const addrinfo& target) {
@@ -46,12 +44,16 @@ std::optional<Endpoint> ParseAddress(std::string_view address) {
   return error == std::errc() && end == address.end() ? std::optional(endpoint) : std::nullopt;
 }
 
-std::string NormalHost(const std::string& host) {
+std::optional<std::string> NormalIpv6(std::string_view host) {
+  const std::size_t zone = std::min(host.find('%'), host.size());
   in6_addr bytes{};
-  if (inet_pton(AF_INET6, std::string(WithoutBrackets(host)).c_str(), &bytes) != 1) return host;
+  if (zone + 1 == host.size() || inet_pton(AF_INET6, std::string(host.substr(0, zone)).c_str(), &bytes) != 1)
+    return std::nullopt;
   std::array<char, INET6_ADDRSTRLEN> text{};
-  return inet_ntop(AF_INET6, &bytes, text.data(), text.size());
+  return inet_ntop(AF_INET6, &bytes, text.data(), text.size()) + std::string(host.substr(zone));
 }
+
+std::string NormalHost(const std::string& host) { return NormalIpv6(WithoutBrackets(host)).value_or(host); }
 
 std::expected<void, std::string> CheckGrpcAddress(const std::string& address) {
   const std::string problem = "gRPC error: the address " + address + " has no ";
@@ -66,30 +68,35 @@ std::expected<void, std::string> CheckGrpcAddress(const std::string& address) {
   return {};
 }
 
-std::expected<std::string, std::string> FirstThatAnswers(const std::string& addresses, const AddressTest& answers) {
-  if (!addresses.contains(',')) return addresses;
-  std::string reasons;
-  for (std::string address : std::vector<std::string>(absl::StrSplit(addresses, ','))) {
-    std::erase(address, ' ');
-    if (address.empty()) continue;
-    const auto answered = answers(address);
-    if (answered) return address;
-    reasons += "\n  " + address + ": " + answered.error();
+std::optional<Socket> Socket::Dial(const addrinfo& target, Duration timeout) {
+  Socket dialled(socket(target.ai_family, target.ai_socktype, target.ai_protocol));
+  const timeval limit{timeout.millis() / 1000, 0};
+  // The send timeout also limits `connect`.
+  for (const int option : {SO_SNDTIMEO, SO_RCVTIMEO})
+    setsockopt(dialled.descriptor_, SOL_SOCKET, option, &limit, sizeof limit);
+  if (connect(dialled.descriptor_, target.ai_addr, target.ai_addrlen) != 0) return std::nullopt;
+  return dialled;
+}
+
+std::optional<Socket> Socket::Dial(const Endpoint& target, Duration timeout) {
+  const auto all = Resolve(target);
+  for (const addrinfo* one = all ? all->get() : nullptr; one != nullptr; one = one->ai_next) {
+    if (auto dialled = Dial(*one, timeout)) return dialled;
   }
-  return std::unexpected("none of these nodes answers:" + reasons);
+  return std::nullopt;
+}
+
+Socket::~Socket() {
+  if (descriptor_ >= 0) close(descriptor_);
 }
 
 std::expected<void, std::string> ProbeServer(const std::string& address, std::ostream& warnings) {
   const auto target = ParseAddress(address);
   if (!target) return std::unexpected("invalid address: " + address);
-  const addrinfo hints{.ai_socktype = SOCK_STREAM};
-  addrinfo* found = nullptr;
-  if (const int code = getaddrinfo(target->host.c_str(), std::to_string(target->port).c_str(), &hints, &found)) {
-    return std::unexpected("failed to resolve " + address + ": " + gai_strerror(code));
-  }
-  const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> all(found, &freeaddrinfo);
-  for (const addrinfo* one = all.get(); one != nullptr; one = one->ai_next) {
-    if (Accepts(*one)) return {};
+  const auto all = Resolve(*target);
+  if (!all) return std::unexpected("failed to resolve " + address + ": " + all.error());
+  for (const addrinfo* one = all->get(); one != nullptr; one = one->ai_next) {
+    if (Socket::Dial(*one, kConnectTimeout)) return {};
     warnings << "WARN: " << ToString(Endpoint{NumericHost(*one), target->port}) << " is not available\n";
   }
   return std::unexpected("no metasrv running on: " + address);

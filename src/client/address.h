@@ -1,14 +1,16 @@
 #pragma once
 
 #include <expected>
-#include <functional>
 #include <optional>
 #include <ostream>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "common/ids.h"
 #include "common/time.h"
+
+struct addrinfo;
 
 namespace metasrv::client {
 
@@ -21,16 +23,29 @@ void PreferSystemResolver();
 
 // "host:port" or "[v6]:port"; the host comes without brackets.
 [[nodiscard]] std::optional<Endpoint> ParseAddress(std::string_view address);
+// Returns an IPv6 address in its normal form, with its zone, or none for any other text. Neither has brackets.
+[[nodiscard]] std::optional<std::string> NormalIpv6(std::string_view host);
 // An IPv6 address, with or without brackets, in its normal form and without them. Any other host is unchanged.
 [[nodiscard]] std::string NormalHost(const std::string& host);
 // Refuses an address for which gRPC would silently dial another port. gRPC's own target syntax passes.
 [[nodiscard]] std::expected<void, std::string> CheckGrpcAddress(const std::string& address);
 
-// Of addresses separated by commas, the first that passes `answers`; a single address is not tested.
-// Errors: the error of each address.
-using AddressTest = std::function<std::expected<void, std::string>(const std::string& address)>;
-[[nodiscard]] std::expected<std::string, std::string> FirstThatAnswers(const std::string& addresses,
-                                                                       const AddressTest& answers);
+// A blocking TCP connection.
+class Socket {
+ public:
+  // Connects to the first IP address of `target` that accepts. `timeout` also limits each later send and receive.
+  [[nodiscard]] static std::optional<Socket> Dial(const Endpoint& target, Duration timeout);
+  [[nodiscard]] static std::optional<Socket> Dial(const addrinfo& target, Duration timeout);
+  Socket(Socket&& other) noexcept : descriptor_(std::exchange(other.descriptor_, -1)) {}
+  ~Socket();
+
+  [[nodiscard]] int descriptor() const { return descriptor_; }
+
+ private:
+  explicit Socket(int descriptor) : descriptor_(descriptor) {}
+
+  int descriptor_;
+};
 
 // Whether any IP address of `address` accepts a TCP connection. Warns of each that does not (metactl.md §4.10).
 [[nodiscard]] std::expected<void, std::string> ProbeServer(const std::string& address, std::ostream& warnings);

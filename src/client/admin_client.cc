@@ -13,7 +13,6 @@ namespace {
 using HttpFault = io::HttpFailure::Kind;
 
 constexpr std::size_t kAnswerBytesMax = std::size_t{64} << 20U;
-constexpr std::chrono::hours kAnswerTimeout{24};
 
 // OpenSSL's reason within libcurl's message, after a colon; empty if there is none.
 std::string OpenSslReason(const std::string& cause) {
@@ -42,7 +41,7 @@ std::string ReasonOf(const io::HttpFailure& failure, bool has_tls, const Access&
 }  // namespace
 
 std::expected<io::HttpResponse, std::string> AdminClient::Fetch(const std::string& address, const std::string& path,
-                                                                Duration connect_timeout) {
+                                                                Duration connect_timeout, Duration answer_timeout) {
   const bool has_tls = address.starts_with("https://");
   const std::string scheme = has_tls ? "https://" : "http://";
   const std::string authority = address.substr(address.starts_with(scheme) ? scheme.size() : 0);
@@ -59,8 +58,8 @@ std::expected<io::HttpResponse, std::string> AdminClient::Fetch(const std::strin
       .is_direct = true,
       .answer_bytes_max = kAnswerBytesMax,
       .connect_timeout = std::chrono::milliseconds(connect_timeout.millis()),
-      .stall_timeout = kAnswerTimeout,
-      .timeout = kAnswerTimeout};
+      .stall_timeout = std::chrono::milliseconds(answer_timeout.millis()),
+      .timeout = std::chrono::milliseconds(answer_timeout.millis())};
   auto response = http_.Send(request);
   // Only a port that asks for the password gets it. A user who has named a CA expects TLS, unless the address says
   // otherwise.
@@ -86,8 +85,11 @@ std::expected<std::string, std::string> AdminClient::Get(const std::string& addr
                                                          Duration connect_timeout) {
   ASSIGN_OR_RETURN(auto response, Fetch(address, path, connect_timeout));
   if (response.status / 100 == 2) return std::move(response.body);
-  return std::unexpected("status code: " + std::to_string(response.status) + " " + response.reason +
-                         ", msg: " + response.body);
+  return std::unexpected(StatusText(response));
+}
+
+std::string StatusText(const io::HttpResponse& response) {
+  return "status code: " + std::to_string(response.status) + " " + response.reason + ", msg: " + response.body;
 }
 
 std::string SetFeaturePath(std::string_view feature, bool enable) {

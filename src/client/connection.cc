@@ -1,9 +1,11 @@
 #include "client/connection.h"
 
+#include <grpc/support/log.h>
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/grpcpp.h>
 
 #include <chrono>
+#include <cstdlib>
 #include <mutex>
 #include <utility>
 
@@ -74,6 +76,11 @@ struct RunningCall {
 };
 
 }  // namespace
+
+void SilenceGrpcLog() {
+  if (std::getenv("GRPC_VERBOSITY") == nullptr && std::getenv("GRPC_TRACE") == nullptr)
+    gpr_set_log_function([](gpr_log_func_args* /*line*/) {});
+}
 
 struct CallQueue::Impl {
   grpc::CompletionQueue events;  // shut down when the queue is closed and has no calls

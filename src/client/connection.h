@@ -19,6 +19,10 @@ using Result = std::expected<T, std::string>;
 using Done = Result<void>;
 using Headers = std::map<std::string, std::string>;
 
+// Drops gRPC's own log lines unless GRPC_VERBOSITY or GRPC_TRACE asks for them, because each failure reaches its
+// caller. Requires: called before there are other threads.
+void SilenceGrpcLog();
+
 // One gRPC call: one request, and any number of replies.
 struct Call {
   const char* method = "";  // "/package.Service/Method"

@@ -31,6 +31,8 @@ Call ReadCall(const backup::ReadRequest& request) {
 
 Call WatchCall(const meta::WatchRequest& request) { return CallWithoutDeadline("/meta.MetaService/Watch", request); }
 
+Call OwnStatusCall() { return {"/meta.MetaService/GetClusterStatus", ""}; }
+
 meta::TxnRequest UpsertRequest(const std::string& key, const std::string& value) {
   meta::TxnRequest request;
   auto* condition = request.add_condition();
@@ -64,10 +66,6 @@ Result<std::unique_ptr<MetaClient>> MetaClient::Connect(const std::string& addre
 
 Result<meta::ClusterStatus> MetaClient::Status() {
   return Ask<meta::ClusterStatus>({"/meta.MetaService/GetClusterStatus", "", {{"x-databend-meta-diagnose", "1"}}});
-}
-
-Result<meta::ClusterStatus> MetaClient::OwnStatus() {
-  return Ask<meta::ClusterStatus>({"/meta.MetaService/GetClusterStatus", ""});
 }
 
 Result<std::vector<std::string>> MetaClient::MemberList() {

@@ -18,6 +18,7 @@ namespace metasrv::client {
 [[nodiscard]] Call TransactionCall(const meta::TxnRequest& request);  // TxnReply
 [[nodiscard]] Call ReadCall(const backup::ReadRequest& request);      // a StreamItem for each key
 [[nodiscard]] Call WatchCall(const meta::WatchRequest& request);      // WatchResponses
+[[nodiscard]] Call OwnStatusCall();                                   // ClusterStatus, without findings
 
 // An unconditional write as the tools send it (export-format.md §6.1), and the part of its reply that has the record
 // before and after. Errors: the reply has another shape.
@@ -36,7 +37,6 @@ class MetaClient : public Session {
 
   // With the cluster's findings, for which the node waits for every member.
   [[nodiscard]] Result<meta::ClusterStatus> Status();
-  [[nodiscard]] Result<meta::ClusterStatus> OwnStatus();
   [[nodiscard]] Result<std::vector<std::string>> MemberList();
   [[nodiscard]] Result<std::optional<meta::SeqV>> Get(const std::string& key);
   [[nodiscard]] Result<meta::TxnPutResponse> Upsert(const std::string& key, const std::string& value);

@@ -3,6 +3,7 @@
 #include <array>
 
 #include "auth.pb.h"
+#include "client/tls_diagnosis.h"
 #include "common/utf8.h"
 #include "common/version.h"
 #include "meta.pb.h"
@@ -10,18 +11,27 @@
 namespace metasrv::client {
 namespace {
 
+// gRPC tells the cause of a failed connection only in these words.
+bool IsAdminPort(const net::Status& status) { return status.text.contains("http1.x server"); }
+bool IsHandshakeRefused(const net::Status& status) {
+  return status.text.contains("Ssl handshake failed") || status.text.contains("is not in peer certificate");
+}
+bool IsConnectionLost(const net::Status& status) {
+  return status.text.contains("Socket closed") || status.text.contains("Connection reset") ||
+         status.text.contains("Broken pipe");
+}
+
 const char* AddressRemedy(const Failure& failure) {
   const auto& [code, text] = failure.status;
   if (failure.address.contains("://")) return " (write <host>:<port>, without what stands before)";
-  if (text.contains("http1.x server")) return " (is that an admin port? Clients use `grpc_api_address`)";
+  if (IsAdminPort(failure.status)) return " (is that an admin port? Clients use `grpc_api_address`)";
   if (code == net::Code::kUnimplemented)
     return " (is that the port of `raft_api_port`? Clients use `grpc_api_address`)";
-  if (text.contains("Connection refused"))
-    return " (does databend-meta run there, and is this its `grpc_api_address`?)";
+  if (failure.is_port_closed()) return " (does databend-meta run there, and is this its `grpc_api_address`?)";
   if (text.contains("DNS resolution failed")) return " (check the host name in the address)";
-  if (text.contains("Ssl handshake failed") || text.contains("is not in peer certificate"))
+  if (IsHandshakeRefused(failure.status))
     return " (does the port have TLS, and do the CA and the name fit its certificate?)";
-  if (text.contains("Socket closed") || text.contains("Connection reset") || text.contains("Broken pipe"))
+  if (IsConnectionLost(failure.status))
     return " (does the port need TLS, or a client certificate? Name a context with -c, or the CA in METACTL_TLS_CA)";
   return "";
 }
@@ -44,6 +54,13 @@ Call HandshakeCall(const Access& access) {
 
 }  // namespace
 
+bool Failure::is_port_closed() const { return status.text.contains("Connection refused"); }
+
+bool Failure::is_permanent() const {
+  return !tls_cause.empty() || IsAdminPort(status) || status.code == net::Code::kUnauthenticated ||
+         status.code == net::Code::kInvalidArgument || status.code == net::Code::kUnimplemented;
+}
+
 std::string ErrorText(const Failure& failure) {
   static constexpr std::array kNames = {
       "Ok",       "Cancelled",      "Unknown",          "InvalidArgument",   "DeadlineExceeded",
@@ -52,8 +69,9 @@ std::string ErrorText(const Failure& failure) {
       "DataLoss", "Unauthenticated"};
   const auto code = static_cast<std::size_t>(failure.status.code);
   const std::string name = code < kNames.size() ? kNames[code] : std::to_string(code);
-  return "gRPC error: status: " + name + ", message: " + MessageOf(failure.status) +
-         (failure.is_login ? AddressRemedy(failure) : QuorumRemedy(failure));
+  const std::string head = "gRPC error: status: " + name + ", message: ";
+  if (!failure.tls_cause.empty()) return head + failure.tls_cause + " (" + failure.status.text + ")";
+  return head + MessageOf(failure.status) + (failure.is_login ? AddressRemedy(failure) : QuorumRemedy(failure));
 }
 
 std::string MessageOf(const net::Status& status) {
@@ -112,7 +130,10 @@ void Session::WhenLoggedIn(CallQueue& queue, Callback<void> next) {
 
 void Session::Handshake(CallQueue& queue) {
   const auto fail = [this, &queue](const net::Status& status) {
-    EndLogin(queue, std::unexpected(options_.describe({address_, status, /*is_login=*/true})));
+    Failure failure{address_, status, /*is_login=*/true};
+    if (IsHandshakeRefused(status) || IsConnectionLost(status))
+      failure.tls_cause = DiagnoseTls(address_, options_.access);
+    EndLogin(queue, std::unexpected(options_.describe(failure)));
   };
   if (!IsUtf8(options_.access.user) || !IsUtf8(options_.access.password)) {
     return fail({net::Code::kInvalidArgument,

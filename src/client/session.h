@@ -19,6 +19,11 @@ struct Failure {
   std::string address;
   net::Status status;
   bool is_login = false;
+  std::string tls_cause = {};  // of a login, as tls_diagnosis.h has found it
+
+  [[nodiscard]] bool is_port_closed() const;
+  // The login, TLS or the kind of port is wrong, so the same call would fail again.
+  [[nodiscard]] bool is_permanent() const;
 };
 
 // "gRPC error: status: <name>, message: <text>", and a remedy if the address is likely wrong.

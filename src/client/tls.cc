@@ -8,8 +8,9 @@
 #include <utility>
 
 #include "client/openssl.h"
-#include "client/read_file.h"
 #include "io/posix/cipher_suites.h"
+#include "io/posix/posix_file_system.h"
+#include "io/secret_file.h"
 
 namespace metasrv::client {
 namespace {
@@ -19,6 +20,12 @@ Certificate CertificateIn(const std::string& text) {
   return Certificate(PEM_read_bio_X509(SourceOf(text).get(), nullptr, nullptr, nullptr));
 }
 
+// Null: there is none, or it needs a passphrase.
+Key KeyIn(const std::string& text) {
+  std::string passphrase;  // as gRPC does; without one, OpenSSL would ask on the terminal
+  return Key(PEM_read_bio_PrivateKey(SourceOf(text).get(), nullptr, nullptr, passphrase.data()));
+}
+
 // Empty: none.
 std::string ProblemOf(const Access& access, const Pems& pems) {
   constexpr const char* kNoCertificate = " holds no certificate in PEM form";
@@ -26,12 +33,39 @@ std::string ProblemOf(const Access& access, const Pems& pems) {
   const Certificate certificate = CertificateIn(pems.cert);
   if (!access.tls_cert.empty() && !certificate) return access.tls_cert + kNoCertificate;
   if (access.tls_key.empty()) return "";
-  std::string passphrase;  // as gRPC does; without one, OpenSSL would ask on the terminal
-  const Key key(PEM_read_bio_PrivateKey(SourceOf(pems.key).get(), nullptr, nullptr, passphrase.data()));
+  const Key key = KeyIn(pems.key);
   if (!key) return access.tls_key + " holds no private key in PEM form that needs no passphrase";
   if (!certificate) return "the private key " + access.tls_key + " needs a certificate, too";
   if (X509_check_private_key(certificate.get(), key.get()) == 1) return "";
   return "the private key " + access.tls_key + " does not belong to the certificate " + access.tls_cert;
+}
+
+// Calls `use` for each certificate of `text`. False: there is none, or `use` has failed.
+bool UseCertificates(const std::string& text, const auto& use) {
+  const Source source = SourceOf(text);
+  bool is_first = true;
+  while (const Certificate certificate{PEM_read_bio_X509_AUX(source.get(), nullptr, nullptr, nullptr)}) {
+    if (!use(certificate.get(), std::exchange(is_first, false))) return false;
+  }
+  return !is_first;
+}
+
+bool UseAuthorities(SSL_CTX* context, const std::string& text) {
+  return UseCertificates(text, [context](X509* certificate, bool /*is_first*/) {
+    return X509_STORE_add_cert(SSL_CTX_get_cert_store(context), certificate) == 1;
+  });
+}
+
+bool UseChain(SSL_CTX* context, const std::string& text) {
+  return UseCertificates(text, [context](X509* certificate, bool is_first) {
+    return (is_first ? SSL_CTX_use_certificate(context, certificate) : SSL_CTX_add1_chain_cert(context, certificate)) ==
+           1;
+  });
+}
+
+bool UseKey(SSL_CTX* context, const std::string& text) {
+  const Key key = KeyIn(text);
+  return key && SSL_CTX_use_PrivateKey(context, key.get()) == 1;
 }
 
 int VerifyServer(X509_STORE_CTX* chain, void* problem) {
@@ -47,8 +81,8 @@ std::expected<Pems, std::string> ReadPems(const Access& access) {
   Pems pems;
   for (const auto& [path, text] :
        {std::pair{&access.tls_ca, &pems.ca}, {&access.tls_cert, &pems.cert}, {&access.tls_key, &pems.key}}) {
-    auto read = path->empty() ? std::string() : ReadFile(*path);
-    if (!read) return std::unexpected("TLS: cannot read " + *path + ": " + read.error().message());
+    auto read = path->empty() ? std::string() : io::ReadTextFile(io::PosixFileSystem(), *path);
+    if (!read) return std::unexpected("TLS: cannot read " + *path + ": " + read.error());
     *text = *std::move(read);
   }
   if (const std::string problem = ProblemOf(access, pems); !problem.empty()) return std::unexpected("TLS: " + problem);
@@ -64,17 +98,18 @@ bool ConfigureTls(SSL_CTX* context, const Access& access, const std::string& hos
   ERR_clear_error();
   SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
   io::KeepOnlyAeadSuites(context);
-  if (access.tls_ca.empty()) {
-    SSL_CTX_set_default_verify_paths(context);
-  } else if (SSL_CTX_load_verify_file(context, access.tls_ca.c_str()) != 1) {
-    return unusable(access.tls_ca, "authorities (METACTL_TLS_CA)");
-  }
-  if (!access.tls_cert.empty() && SSL_CTX_use_certificate_chain_file(context, access.tls_cert.c_str()) != 1) {
-    return unusable(access.tls_cert, "certificate (METACTL_TLS_CERT)");
-  }
-  if (!access.tls_key.empty() && SSL_CTX_use_PrivateKey_file(context, access.tls_key.c_str(), SSL_FILETYPE_PEM) != 1) {
-    return unusable(access.tls_key, "private key (METACTL_TLS_KEY)");
-  }
+  const auto load = [&](const std::string& path, const char* role, bool (*use)(SSL_CTX*, const std::string&)) {
+    if (path.empty()) return true;
+    const auto text = io::ReadTextFile(io::PosixFileSystem(), path);
+    if (text) return use(context, *text) || unusable(path, role);
+    *problem = "TLS: cannot use " + path + " as " + role + ": " + text.error();
+    return false;
+  };
+  if (access.tls_ca.empty()) SSL_CTX_set_default_verify_paths(context);
+  if (!load(access.tls_ca, "authorities (METACTL_TLS_CA)", UseAuthorities) ||
+      !load(access.tls_cert, "certificate (METACTL_TLS_CERT)", UseChain) ||
+      !load(access.tls_key, "private key (METACTL_TLS_KEY)", UseKey))
+    return false;
   X509_VERIFY_PARAM* const expected = SSL_CTX_get0_param(context);
   X509_VERIFY_PARAM_set_flags(expected, X509_V_FLAG_PARTIAL_CHAIN);  // as gRPC does
   const std::string& name = access.tls_domain.empty() ? host : access.tls_domain;

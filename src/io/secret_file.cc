@@ -4,6 +4,7 @@
 #include <map>
 #include <mutex>
 #include <optional>
+#include <system_error>
 #include <utility>
 
 #include "common/text_encoding.h"
@@ -54,6 +55,12 @@ Result<std::string> ReadSecretFile(FileSystem& files, const std::string& path) {
   auto bytes = is_pipe ? ReadPipeOnce(files, path) : ReadFile(files, path, kSecretBytesMax + 1);
   if (bytes && bytes->size() > kSecretBytesMax) return FailedCall(EFBIG, "read at most 1 MiB of", path);
   return bytes;
+}
+
+std::expected<std::string, std::string> ReadTextFile(FileSystem& files, const std::string& path) {
+  const auto bytes = ReadSecretFile(files, path);
+  if (!bytes) return std::unexpected(std::generic_category().message(bytes.error().code));
+  return DecodeText(*bytes);
 }
 
 Password ParsePassword(std::string_view bytes) {

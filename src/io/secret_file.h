@@ -1,5 +1,6 @@
 #pragma once
 
+#include <expected>
 #include <string>
 #include <string_view>
 
@@ -11,6 +12,9 @@ namespace metasrv::io {
 // The bytes of a file or a pipe. A process reads each pipe once, and later calls repeat the result. Thread-safe.
 // Errors: those of `files`, and the code EFBIG above 1 MiB.
 [[nodiscard]] Result<std::string> ReadSecretFile(FileSystem& files, const std::string& path);
+
+// That file's text, as UTF-8 without a byte order mark (common/text_encoding.h). Errors: the cause, without the path.
+[[nodiscard]] std::expected<std::string, std::string> ReadTextFile(FileSystem& files, const std::string& path);
 
 // The meanings of a password file. An editor's additions cannot be told from a password that has such bytes.
 struct Password {

@@ -32,11 +32,15 @@ Message Refused(std::vector<std::string> arguments) {
 TEST(CommandLine, EverySubcommandHasTheDefaultsOfTheSpecification) {
   EXPECT_EQ("127.0.0.1:9191", Parsed<StatusCommand>({"status"}).grpc_address);
   EXPECT_EQ("127.0.0.1:9191", Parsed<MemberListCommand>({"member-list"}).grpc_address);
-  EXPECT_EQ("127.0.0.1:28002", Parsed<TransferLeaderCommand>({"transfer-leader"}).admin_address);
-  EXPECT_EQ("127.0.0.1:28101", Parsed<TriggerSnapshotCommand>({"trigger-snapshot"}).admin_address);
-  EXPECT_EQ("127.0.0.1:28002", Parsed<ConfirmMoveCommand>({"confirm-move"}).admin_address);
-  EXPECT_EQ("127.0.0.1:28002", Parsed<ListFeaturesCommand>({"list-features"}).admin_address);
-  EXPECT_EQ("127.0.0.1:28002", Parsed<MetricsCommand>({"metrics"}).admin_address);
+  EXPECT_THAT(Parsed<TransferLeaderCommand>({"transfer-leader"}).via.endpoints,
+              ElementsAre(Address{.admin = "127.0.0.1:28002"}));
+  EXPECT_THAT(Parsed<TriggerSnapshotCommand>({"trigger-snapshot"}).via.endpoints,
+              ElementsAre(Address{.admin = "127.0.0.1:28101"}));
+  EXPECT_THAT(Parsed<ConfirmMoveCommand>({"confirm-move"}).via.endpoints,
+              ElementsAre(Address{.admin = "127.0.0.1:28002"}));
+  EXPECT_THAT(Parsed<ListFeaturesCommand>({"list-features"}).via.endpoints,
+              ElementsAre(Address{.admin = "127.0.0.1:28002"}));
+  EXPECT_THAT(Parsed<MetricsCommand>({"metrics"}).via.endpoints, ElementsAre(Address{.admin = "127.0.0.1:28002"}));
   EXPECT_EQ(10'000U, Parsed<BenchConnectionsCommand>({"bench-client-num-conn"}).count);
   EXPECT_TRUE(Parsed<LuaCommand>({"lua"}).sources.empty());
   const auto dump = Parsed<DumpLogCommand>({"dump-raft-log-wal", "--raft-dir", "d"});
@@ -223,7 +227,7 @@ TEST(CommandLine, AGlobalAddressServesTheSubcommandButTheEnvironmentDoesNot) {
 }
 
 TEST(CommandLine, TheCommandsOfBackupAreNotThoseOfTheSameName) {
-  EXPECT_EQ("file:///a", Parsed<BackupStatusCommand>({"backup", "status", "file:///a"}).url);
+  EXPECT_EQ("file:///a", Parsed<BackupStatusCommand>({"backup", "status", "file:///a"}).from.url);
   EXPECT_THAT(Parsed<BackupVerifyCommand>({"backup", "verify", "--key-file", "k", "--key-file", "l", "file:///a"})
                   .from.key_files,
               testing::ElementsAre("k", "l"));
@@ -266,9 +270,9 @@ TEST(CommandLine, AContextSuppliesWhatNoFlagNames) {
       .endpoints = "a:1,b:1", .access = {.tls_ca = "ca"}, .archive = "/a", .key_files = {"k"}};
   EXPECT_EQ("a:1,b:1", Parsed<StatusCommand>({"status"}, {}, context).grpc_address);
   EXPECT_EQ("c:1", Parsed<StatusCommand>({"status", "--endpoints", "c:1"}, {}, context).grpc_address);
-  EXPECT_EQ("", Parsed<MetricsCommand>({"metrics"}, {}, context).admin_address);
-  EXPECT_EQ("https://c:2,http://d:2",
-            Parsed<MetricsCommand>({"metrics", "--endpoints", "c:2,http://d:2"}, {}, context).admin_address);
+  EXPECT_EQ(GrpcAddresses("a:1,b:1"), Parsed<MetricsCommand>({"metrics"}, {}, context).via.endpoints);
+  EXPECT_THAT(Parsed<MetricsCommand>({"metrics", "--endpoints", "c:2,http://d:2"}, {}, context).via.endpoints,
+              ElementsAre(Address{"c:2", "https://c:2"}, Address{"", "http://d:2"}));
   EXPECT_THAT(Parsed<BackupVerifyCommand>({"backup", "verify"}, {}, context).from.key_files, ElementsAre("k"));
   EXPECT_THAT(Parsed<BackupVerifyCommand>({"backup", "verify", "/other"}, {}, context).from.key_files, ElementsAre());
   EXPECT_EQ("/a", Parsed<ExportCommand>({"export", "--from", "--to-index", "7"}, {}, context).from.url);
@@ -277,6 +281,33 @@ TEST(CommandLine, AContextSuppliesWhatNoFlagNames) {
   EXPECT_FALSE(ParseCommandLine({"confirm-move"}, {}, context).has_value());
   EXPECT_EQ("f", ContextFileIn({"backup", "status", "-c", "f"}));
   EXPECT_EQ(std::nullopt, ContextFileIn({"kv", "put", "k", "--", "-c"}));
+}
+
+TEST(CommandLine, ANamedAddressReplacesTheContextWhereverItStands) {
+  const client::Context context{.endpoints = "prod:1", .admin_address = "prod:2", .archive = "/prod"};
+  const auto via = Parsed<TransferLeaderCommand>({"--endpoints", "test:1", "transfer-leader"}, {}, context).via;
+  EXPECT_EQ(GrpcAddresses("test:1"), via.endpoints);
+  EXPECT_EQ(GrpcAddresses("prod:1"), via.others);
+  EXPECT_EQ(GrpcAddresses("test:1"),
+            Parsed<ListMembersCommand>({"--endpoints", "test:1", "member", "list"}, {}, context).via.endpoints);
+  for (const std::vector<std::string>& arguments :
+       std::vector<std::vector<std::string>>{{"kv", "delete", "k", "--endpoints", ""},
+                                             {"kv", "delete", "k", "--endpoints=, "},
+                                             {"--endpoints", "", "delete", "--key", "k"},
+                                             {"member", "remove", "1", "--admin-api-address", ""},
+                                             {"trigger-snapshot", "--endpoints="},
+                                             {"confirm-move", "--endpoints", "a:1,b:1"},
+                                             {"--endpoints", "test:1", "backup", "prune", "--keep", "1d"}}) {
+    EXPECT_FALSE(ParseCommandLine(arguments, {}, context).has_value()) << testing::PrintToString(arguments);
+  }
+}
+
+TEST(CommandLine, AUsageErrorHasAFewLinesAndTheSuggestionComesSecond) {
+  EXPECT_EQ(
+      "error: unrecognized subcommand 'lsit'\nDid you mean 'list'?\n\nUsage: databend-metactl member [OPTIONS] "
+      "SUBCOMMAND\nFor more information, try 'databend-metactl member --help'.\n",
+      Refused({"member", "lsit"}).text);
+  EXPECT_THAT(Refused({"kv"}).text, HasSubstr("The commands are: get, put, list, delete, watch"));
 }
 
 TEST(CommandLine, APointOfAnArchiveIsNeverIgnoredOrAmbiguous) {

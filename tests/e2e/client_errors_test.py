@@ -183,7 +183,8 @@ class ClientErrors(Secure):
         unreadable = f"TLS: cannot read {file('absent')}: No such file or directory"
         write(self.path("stranger.toml"), "[raft_config]" + self.files(RAFT_PORT, "stranger", "other"))
         self.expect(
-            (get(at), 1, f"Error: gRPC error: status: Unavailable, message: {unreachable}Ssl handshake failed…", self.tls("other.crt", **client)),
+            (get(at), 1, f"Error: gRPC error: status: Unavailable, message: the server's certificate is refused: … ({unreachable}Ssl handshake…",
+             self.tls("other.crt", **client)),
             (get(at), 1, f"Error: {unreadable}", self.tls("absent")),
             (lua("grpc", at, 'get("k")'), 0, unreadable, self.tls("absent")),
             (kvapi(at), 0, unreadable, self.tls("absent")),

@@ -78,8 +78,8 @@ class Init(WithContext):
         self.assertIn('"role"', self.tool("export", "--from"))
 
         query = tomllib.loads(read(self.folder / "query.toml"))["meta"]
-        self.assertEqual("analyst\n", self.tool("kv", "get", "role", METACTL_USERNAME=query["username"], METACTL_PASSWORD=query["password"],
-                                                METACTL_TLS_DOMAIN=query["rpc_tls_meta_service_domain_name"]))
+        self.assertEqual("analyst", self.tool("kv", "get", "role", METACTL_USERNAME=query["username"], METACTL_PASSWORD=query["password"],
+                                              METACTL_TLS_DOMAIN=query["rpc_tls_meta_service_domain_name"]))
         self.assertIn("check --user", self.refusal("kv", "get", "role", METACTL_PASSWORD="wrong"))
         self.assertIn("need TLS", metactl("kv", "get", "role", "--endpoints", nodes[0].grpc_address).stderr)
         strict = ssl.create_default_context(cafile=self.folder / "ca.crt")
@@ -143,7 +143,7 @@ class RestoreFromConfigurations(WithContext):
             Path(root, "localhost/df_meta").rename(data)
             node.start()
             self.assertIn("serves the restored state", self.tool("wait-ready", "--restored", root))
-            self.assertEqual("good\n", self.tool("kv", "get", "table"))
+            self.assertEqual("good", self.tool("kv", "get", "table"))
         self.assertIn("a completed `restore --members`", self.refusal("wait-ready", "--restored", self.path("none")))
 
 
@@ -197,7 +197,7 @@ class Keys(WithContext):
         self.tool("kv", "put", "ab", stdin="two\nlines ü\n")
         self.tool("kv", "put", "b", "")
         self.tool("kv", "put", "c", stdin="\0\1")
-        self.assertEqual(["1\n", "two\nlines ü\n", "\n"], [self.tool("kv", "get", key) for key in ("a", "ab", "b")])
+        self.assertEqual(["1", "two\nlines ü\n", ""], [self.tool("kv", "get", key) for key in ("a", "ab", "b")])
         self.assertEqual("\0\1", self.tool("kv", "get", "c", "--raw"))
         self.assertEqual("1", json.loads(self.tool("kv", "get", "a", "--output", "json"))["text"])
         self.assertIn('"z" does not exist', self.refusal("kv", "get", "z"))

@@ -120,6 +120,21 @@ class Top(ClusterTest):
         wait_for("the error", lambda: has_shown(b"Error: "))
         self.assertIsNone(live.poll())
 
+    def test_q_ends_the_live_view_and_leaves_the_terminal_as_it_was(self):
+        node = self.node(1, single=True).start().wait_started()
+        screen, device = pty.openpty()
+        self.addCleanup(os.close, screen)
+        self.addCleanup(os.close, device)
+        termios.tcsetwinsize(device, (24, 80))
+        modes = termios.tcgetattr(device)
+        command = ["setsid", "--ctty", "--wait", os.path.join(BIN, "databend-metactl"), "top", "--endpoints", node.grpc_address]
+        live = subprocess.Popen(command, stdin=device, stdout=device, stderr=device)
+        self.addCleanup(live.kill)
+        wait_for("single keys", lambda: termios.tcgetattr(device) != modes)
+        os.write(screen, b"q")
+        wait_for("the end", lambda: live.poll() is not None)
+        self.assertEqual((0, modes), (live.returncode, termios.tcgetattr(device)))
+
 
 class Keys(ClusterTest):
     def test_list_prints_the_keys_of_a_prefix_and_delete_removes_one(self):

@@ -11,7 +11,7 @@
 namespace metasrv::ctl {
 
 struct BackupStatusCommand {
-  std::string url;
+  SourceOptions from;
   bool json = false;
 };
 

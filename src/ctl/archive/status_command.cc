@@ -172,7 +172,7 @@ StatusValue ArchiveJson(const archive::Catalog& catalog, const archive::Interval
 }  // namespace
 
 CommandResult Execute(const BackupStatusCommand& command, const Backends& backends, const Terminal& terminal) {
-  const auto opened = OpenArchive::Open({.url = command.url}, backends, terminal);
+  const auto opened = OpenArchive::Open(command.from, backends, terminal);
   if (!opened) return std::unexpected(opened.error());
   const archive::Catalog& catalog = (*opened)->catalog();
   const auto end = SelectInterval(catalog, {});

@@ -25,6 +25,14 @@ const std::string kPointHelp = ": a log index, or a time such as '2026-12-24 13:
 constexpr const char* kSeqBumpDefault = "1000000000000";
 constexpr const char* kSnapshotAdminDefault = "127.0.0.1:28101";  // differs upstream, too (metactl.md §2)
 
+const std::vector<usage::ExitStatus> kExitStatuses = {
+    {0, "Success"},
+    {1,
+     "The command failed. With --output json, an absent key and a failed --if-seq also print an object with `error`"},
+    {2, "Wrong usage"},
+    {3, "status --check: the worst finding is a warning"},
+    {4, "status --check: the worst finding is urgent"}};
+
 std::string IndexOrRange(std::string& text) { return text.contains("..") ? "" : usage::Decimal()(text); }
 
 std::string VersionLine() { return "databend-metactl v" + BuildName() + "-simd(" + kCompiler + "-" + kBuildTime + ")"; }
@@ -75,9 +83,12 @@ class Parser {
       return std::unexpected(Refusal(error));
     }
     if (help_as_.is_asked()) return std::unexpected(Message{0, help_as_.Text()});
-    if (auto command = table_.Chosen()) return Invocation{*std::move(command), table_.access(), Unused(env_address)};
+    if (auto command = table_.Chosen()) {
+      if (const auto problem = WhyTargetIsUnclear(*command)) return std::unexpected(UsageError(*problem));
+      return Invocation{*std::move(command), table_.access(), table_.names_address(), Unused(env_address)};
+    }
     ASSIGN_OR_RETURN(auto command, FlagOnlyForm(env_address));
-    return Invocation{std::move(command), table_.access(), Unused(std::nullopt)};
+    return Invocation{std::move(command), table_.access(), table_.names_address(), Unused(std::nullopt)};
   }
 
   [[nodiscard]] std::optional<std::string> ContextFile() const { return table_.ContextFile(); }
@@ -86,13 +97,24 @@ class Parser {
   [[nodiscard]] Message Refusal(const CLI::ParseError& error) const {
     const CLI::App& command = NamedCommand(app_);
     const std::vector<std::string> unknown = command.remaining();
-    if (unknown.empty()) return UsageError(error.what());
+    if (unknown.empty()) return UsageError(error.what() + CommandChoices(command));
     const std::string& word = unknown.front();
     const bool is_command = !word.starts_with('-') && command.get_require_subcommand_max() > 0;
     const std::string why = is_command ? "unrecognized subcommand '" + word + "'" : error.what();
-    Message message = UsageError(why);
-    if (const auto meant = LikelyMeant(command, word)) message.text += "\nDid you mean '" + *meant + "'?\n";
-    return message;
+    const auto meant = LikelyMeant(command, word);
+    return UsageError(why + (meant ? "\nDid you mean '" + *meant + "'?" : CommandChoices(command)));
+  }
+
+  [[nodiscard]] std::optional<std::string> WhyTargetIsUnclear(const Command& command) const {
+    const auto* confirm = std::get_if<ConfirmMoveCommand>(&command);
+    const bool uses_endpoints =
+        !table_.names_address() && !context_.endpoints.empty() && context_.admin_address.empty();
+    if (confirm != nullptr && (confirm->via.endpoints.size() > 1 || uses_endpoints))
+      return "--admin-api-address is required: name one node, the one that waits";
+    const bool prunes = std::holds_alternative<BackupPruneCommand>(command);
+    if (prunes && table_.global_address() && NamedCommand(app_).count("URL") == 0)
+      return "--endpoints names a cluster, but the archive would be that of the context: name the archive's URL";
+    return std::nullopt;
   }
 
   // Released scripts may give these, so they are no errors.
@@ -187,7 +209,7 @@ class Parser {
     auto* from = AddSourcePoint(backup->app, backup->command.from, context_.archive,
                                 "the directory of --db, $TMPDIR or /var/tmp");
     from->excludes("--grpc-api-address", "--raft-dir", "--chunk-size", "--id", "--require-confirmed", "--allow-stale");
-    backup->app->get_option("--output")->needs(from);
+    for (const char* format : {"--output", "--json"}) backup->app->get_option(format)->needs(from);
     auto* import = table_.Add("import", "Replace a data directory by a backup", ImportCommand{});
     import->app->add_option("--raft-dir", import->command.raft_dir, "Data directory to replace")->required();
     import->app->add_option("--db", import->command.db, kInputFile);
@@ -238,7 +260,7 @@ class Parser {
     CLI::App* group = table_.AddGroup("backup", "Inspect and maintain the archive that a cluster writes");
     auto* status =
         table_.Add("status", "Print what can be restored; needs no cluster and no key", BackupStatusCommand{}, group);
-    AddArchiveUrl(status->app, status->command.url);
+    AddArchiveUrl(status->app, status->command.from.url);
     CommandTable::AddOutput(status);
     auto* verify =
         table_.Add("verify", "Replay the archive and compare its state hashes", BackupVerifyCommand{}, group);
@@ -249,7 +271,7 @@ class Parser {
     CommandTable::AddOutput(verify);
     auto* now = table_.Add("now", "Take a full backup, and wait until it is restorable", BackupNowCommand{}, group);
     now->app->add_option("--timeout", now->command.timeout, "Give up waiting after this time")->capture_default_str();
-    table_.AddAdminAddress(now, kAdminDefault);
+    table_.AddVia(now, kAdminDefault);
     auto* prune = table_.Add("prune", "Delete old backups, also of former clusters", BackupPruneCommand{}, group);
     AddArchiveUrl(prune->app, prune->command.from.url);
     auto* what = prune->app->add_option_group("what")->require_option(1);
@@ -285,8 +307,10 @@ class Parser {
 
   template <class T>
   static void AddClusterAddress(T* subcommand) {
-    subcommand->app->add_option("--grpc-api-address,--endpoints", subcommand->command.source.cluster_address,
-                                "gRPC address of a node; of several histories, its cluster's is read");
+    subcommand->app
+        ->add_option("--grpc-api-address,--endpoints", subcommand->command.source.cluster_address,
+                     "gRPC address of a node; of several histories, its cluster's is read")
+        ->check(NamesAnAddress);
     CommandTable::AddOutput(subcommand);
   }
 
@@ -337,16 +361,16 @@ class Parser {
   }
 
   void DeclareAdminCommands() {
-    auto* transfer = table_.Add("transfer-leader", "Transfer leadership; without a context, ask the leader",
-                                TransferLeaderCommand{});
-    table_.AddAdminAddress(transfer, kAdminDefault);
+    auto* transfer = table_.Add("transfer-leader", "Transfer leadership to another voter", TransferLeaderCommand{});
+    table_.AddVia(transfer, kAdminDefault);
     transfer->app->add_option("--to", transfer->command.to, "Id of the next leader")->transform(usage::Decimal());
-    table_.AddAdminAddress(table_.Add("trigger-snapshot", "Take a snapshot now", TriggerSnapshotCommand{}),
-                           kSnapshotAdminDefault);
-    DeclareConfirmMove();
-    auto* feature =
-        table_.Add("set-feature", "Switch a feature on or off; without a context, ask the leader", SetFeatureCommand{});
-    table_.AddAdminAddress(feature, kAdminDefault);
+    table_.AddVia(table_.Add("trigger-snapshot", "Take a snapshot now", TriggerSnapshotCommand{}),
+                  kSnapshotAdminDefault);
+    table_.AddVia(table_.Add("confirm-move", "State that the old process that a node waits for is gone for good",
+                             ConfirmMoveCommand{}),
+                  kAdminDefault);
+    auto* feature = table_.Add("set-feature", "Switch a feature on or off", SetFeatureCommand{});
+    table_.AddVia(feature, kAdminDefault);
     feature->app->add_option("--feature", feature->command.feature, "Name of the feature")->required()->check(TextOnly);
     feature->app
         ->add_option_function<std::string>(
@@ -354,26 +378,13 @@ class Parser {
             "true or false")
         ->required()
         ->check(CLI::IsMember({"true", "false"}));
-    table_.AddAdminAddress(table_.Add("list-features", "Print the features and which are on", ListFeaturesCommand{}),
-                           kAdminDefault);
-    table_.AddAdminAddress(table_.Add("metrics", "Print the metrics of a node", MetricsCommand{}), kAdminDefault);
+    table_.AddVia(table_.Add("list-features", "Print the features and which are on", ListFeaturesCommand{}),
+                  kAdminDefault);
+    table_.AddVia(table_.Add("metrics", "Print the metrics of a node", MetricsCommand{}), kAdminDefault);
     auto* top =
         table_.Add("top", "Show the cluster's busiest calls, keys and clients of the last minute", TopCommand{});
-    table_.AddAdminAddress(top, kAdminDefault);
+    table_.AddVia(top, kAdminDefault);
     top->app->add_flag("--once", top->command.once, "Print one report, also in a terminal");
-  }
-
-  void DeclareConfirmMove() {
-    auto* confirm = table_.Add("confirm-move", "State that the old process that a node waits for is gone for good",
-                               ConfirmMoveCommand{context_.endpoints.empty() ? kAdminDefault : context_.admin_address});
-    const auto is_one = [](const std::string& text) { return text.contains(',') ? std::string("name one node") : ""; };
-    confirm->app
-        ->add_option("--admin-api-address,--endpoints", confirm->command.admin_address,
-                     "HTTP address of the node that waits; begins with https:// when the port has TLS")
-        ->check(is_one)
-        ->required(confirm->command.admin_address.empty())
-        ->capture_default_str();
-    CommandTable::AddOutput(confirm);
   }
 
   void DeclareTools() {
@@ -425,11 +436,11 @@ class Parser {
     return ImportCommand{*global_.raft_dir, global_.db, global_.initial_cluster, global_.id};
   }
 
-  Message UsageError(const std::string& why) const { return {2, "error: " + why + "\n\n" + app_.help()}; }
+  Message UsageError(const std::string& why) const { return {2, "error: " + why + "\n\n" + ShortUsage(app_)}; }
 
   CLI::App app_;
   const client::Context& context_;
-  const usage::HelpAs help_as_{app_};
+  const usage::HelpAs help_as_{app_, kExitStatuses};
   CommandTable table_{app_, context_};
   GlobalOptions global_;
 };

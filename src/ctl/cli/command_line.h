@@ -11,6 +11,7 @@
 #include "client/context.h"
 #include "ctl/archive/commands.h"
 #include "ctl/backup/commands.h"
+#include "ctl/cluster/via.h"
 #include "ctl/history/commands.h"
 #include "ctl/init/command.h"
 #include "ctl/kv/commands.h"
@@ -19,9 +20,8 @@
 
 namespace metasrv::ctl {
 
-// One struct per subcommand (metactl.md §2). An address is "host:port"; of several, separated by commas, the first that
-// answers serves. An empty admin address is found through the context. `json`: results are written as result_json.h
-// says.
+// One struct per subcommand (metactl.md §2). A `grpc_address` is a list of "host:port" with commas, until the dispatch
+// has chosen one of them. `json`: results are written as result_json.h says.
 
 struct StatusCommand {
   std::string grpc_address;
@@ -71,39 +71,39 @@ struct KeysLayoutCommand {
   bool bytes = false;
 };
 struct TransferLeaderCommand {
-  std::string admin_address;
+  Via via;
   std::optional<std::uint64_t> to;
   bool json = false;
 };
 struct TriggerSnapshotCommand {
-  std::string admin_address;
+  Via via;
   bool json = false;
 };
 struct BackupNowCommand {
-  std::string admin_address;
+  Via via;
   std::string timeout = "1h";
   bool json = false;
 };
 struct ConfirmMoveCommand {
-  std::string admin_address;  // of one node: the confirmation is about that node
+  Via via;  // one node: the confirmation is about that node
   bool json = false;
 };
 struct SetFeatureCommand {
-  std::string admin_address;
+  Via via;
   std::string feature;
   bool enable = false;
   bool json = false;
 };
 struct ListFeaturesCommand {
-  std::string admin_address;
+  Via via;
   bool json = false;
 };
 struct MetricsCommand {
-  std::string admin_address;
+  Via via;
   bool json = false;
 };
 struct TopCommand {
-  std::string admin_address;
+  Via via;
   bool once = false;  // no live view, even in a terminal
   bool json = false;
 };
@@ -144,6 +144,7 @@ struct Message {
 struct Invocation {
   Command command;
   client::AccessFlags access = {};
+  bool names_address = false;              // the command line has an address of a node
   std::vector<std::string> warnings = {};  // about what was given, and has no effect
 };
 

@@ -1,17 +1,21 @@
 #include "ctl/cli/command_table.h"
 
-#include <absl/strings/str_join.h>
-#include <absl/strings/str_split.h>
+#include <algorithm>
 
 #include "ctl/cli/source_flags.h"
 
 namespace metasrv::ctl {
 
+std::string NamesAnAddress(const std::string& list) {
+  return SplitAddresses(list).empty() ? "the value is empty; name a node as <host>:<port>" : "";
+}
+
 CommandTable::CommandTable(CLI::App& app, const client::Context& context) : app_(app), context_(context) {
   AddContextOption(app);
   access_.DeclareOn(app);
-  app.add_option("--grpc-api-address,--endpoints", global_address_,
-                 "gRPC addresses of nodes, with commas [env: METACTL_ENDPOINTS]");
+  address_options_.push_back(app.add_option("--grpc-api-address,--endpoints", global_address_,
+                                            "gRPC addresses of nodes, with commas [env: METACTL_ENDPOINTS]")
+                                 ->check(NamesAnAddress));
 }
 
 void CommandTable::AddContextOption(CLI::App& app) {
@@ -21,18 +25,35 @@ void CommandTable::AddContextOption(CLI::App& app) {
       app.add_option("-c,--context")->description(help)->expected(1)->type_name("FILE")->check(NotEmpty));
 }
 
-CLI::Option* CommandTable::AddEndpoints(CLI::App& app, std::string& address) const {
-  return app
-      .add_option("--grpc-api-address,--endpoints", address,
-                  "gRPC address of a node; of several with commas, the first that answers serves")
-      ->default_str(context_.endpoints.empty() ? kGrpcDefault : context_.endpoints);
+CLI::Option* CommandTable::AddEndpoints(CLI::App& app, std::string& address) {
+  CLI::Option* const option = app.add_option("--grpc-api-address,--endpoints", address,
+                                             "gRPC addresses of nodes, with commas [env: METACTL_ENDPOINTS]");
+  address_options_.push_back(option);
+  return option->check(NamesAnAddress)->default_str(context_.endpoints.empty() ? kGrpcDefault : context_.endpoints);
+}
+
+void CommandTable::AddViaOptions(CLI::App& app, const char* default_admin_address) {
+  CLI::Option* const endpoints = AddEndpoints(app, endpoints_);
+  CLI::Option* const admin =
+      app.add_option("--admin-api-address", admin_addresses_,
+                     "HTTP addresses of nodes instead, with commas; each begins with https:// when the port has TLS");
+  address_options_.push_back(admin->check(NamesAnAddress)->excludes(endpoints));
+  if (default_admin_address == nullptr) return;
+  if (context_.endpoints.empty()) {
+    endpoints->default_str("");
+    admin->default_str(default_admin_address);
+  }
+  app.callback([this, default_admin_address] { default_admin_address_ = default_admin_address; });
 }
 
 void CommandTable::AddFormat(CLI::App& app, bool& json) {
   const auto take = [&json](const std::string& format) { json = format == "json"; };
-  app.add_option_function<std::string>("--output", take, "How the result is written")
+  app.add_flag_callback(
+      "--json", [&json] { json = true; }, "Short for --output json");
+  app.add_option_function<std::string>("-o,--output", take, "How the result is written")
       ->check(CLI::IsMember({"text", "json"}))
-      ->default_str("text");
+      ->default_str("text")
+      ->excludes("--json");
 }
 
 std::optional<Command> CommandTable::Chosen() {
@@ -50,8 +71,14 @@ std::optional<std::string> CommandTable::ContextFile() const {
   return file;
 }
 
-void CommandTable::FillKeys(SourceOptions& source) const {
-  if (source.key_files.empty() && source.url == context_.archive) source.key_files = context_.key_files;
+bool CommandTable::names_address() const {
+  return std::ranges::any_of(address_options_, [](const CLI::Option* option) { return option->count() > 0; });
+}
+
+void CommandTable::FillSource(SourceOptions& source) const {
+  if (source.url.empty() || source.url != context_.archive) return;
+  if (source.key_files.empty()) source.key_files = context_.key_files;
+  if (context_.is_archive_from_file) source.context_file = context_.file;
 }
 
 void CommandTable::FillAddress(std::string& address) {
@@ -61,18 +88,31 @@ void CommandTable::FillAddress(std::string& address) {
 }
 
 // A CA in the context stands for https://.
-void CommandTable::FillScheme(std::string& admin_addresses) const {
-  if (context_.admin_access.value_or(context_.access).tls_ca.empty()) return;
-  std::vector<std::string> addresses = absl::StrSplit(admin_addresses, absl::ByAnyChar(", "), absl::SkipEmpty());
-  for (std::string& address : addresses) {
-    if (!address.contains("://")) address.insert(0, "https://");
-  }
-  admin_addresses = absl::StrJoin(addresses, ",");
+std::string CommandTable::WithScheme(const std::string& admin_address) const {
+  const bool has_tls = !context_.admin_access.value_or(context_.access).tls_ca.empty();
+  return (has_tls && !admin_address.contains("://") ? "https://" : "") + admin_address;
 }
 
-void CommandTable::FillVia(Via& via) {
-  if (via.admin.empty() && via.grpc.empty() && !global_address_) via.admin = context_.admin_address;
-  via.admin.empty() ? FillAddress(via.grpc) : FillScheme(via.admin);
+Via CommandTable::ChosenVia() {
+  Via via;
+  if (names_address()) {
+    via.others = GrpcAddresses(context_.endpoints);
+  } else if (!context_.admin_address.empty()) {
+    admin_addresses_ = context_.admin_address;
+  } else if (context_.endpoints.empty() && default_admin_address_ != nullptr) {
+    admin_addresses_ = default_admin_address_;
+  }
+  for (const std::string& address : SplitAddresses(admin_addresses_))
+    via.endpoints.push_back({.admin = WithScheme(address)});
+  if (!via.endpoints.empty()) return via;
+  // Releases up to 5 took the --endpoints of the commands with a default admin address for admin ports.
+  const bool may_be_admin = default_admin_address_ != nullptr && !endpoints_.empty();
+  FillAddress(endpoints_);
+  for (const std::string& address : SplitAddresses(endpoints_)) {
+    via.endpoints.push_back({.grpc = may_be_admin && address.contains("://") ? "" : address,
+                             .admin = may_be_admin ? WithScheme(address) : ""});
+  }
+  return via;
 }
 
 }  // namespace metasrv::ctl

@@ -14,6 +14,9 @@ namespace metasrv::ctl {
 
 inline constexpr const char* kGrpcDefault = "127.0.0.1:9191";
 
+// A validator that refuses a list without an address: an empty shell variable must not select the context's cluster.
+[[nodiscard]] std::string NamesAnAddress(const std::string& list);
+
 // The declared subcommands, and the options that many of them share. CLI11 fills the commands while it parses.
 class CommandTable {
  public:
@@ -32,13 +35,10 @@ class CommandTable {
     CLI::App& parent = group != nullptr ? *group : app_;
     auto declared = std::make_shared<Declared<T>>(parent.add_subcommand(name, description), std::move(defaults));
     constexpr bool kCallsNodes = std::is_same_v<T, LuaCommand> || requires { &T::grpc_address; }
-    || requires { &T::admin_address; }
     || requires { &T::source; }
     || requires { &T::via; };
     if (kCallsNodes) access_.DeclareOn(*declared->app);
-    if (
-        kCallsNodes || requires { &T::from; } || requires { &T::url; })
-      AddContextOption(*declared->app);
+    if (kCallsNodes || requires { &T::from; }) AddContextOption(*declared->app);
     makers_.emplace_back(declared->app, [this, declared]() -> Command {
       FillDefaults(declared->command);
       return declared->command;
@@ -50,29 +50,15 @@ class CommandTable {
   }
 
   template <class T>
-  void AddGrpcAddress(Declared<T>* subcommand) const {
+  void AddGrpcAddress(Declared<T>* subcommand) {
     AddEndpoints(*subcommand->app, subcommand->command.grpc_address);
     AddOutput(subcommand);
   }
+  // For commands that call an admin port. Without an address or a context they call `default_admin_address`, or if
+  // that is null the default gRPC address.
   template <class T>
-  void AddAdminAddress(Declared<T>* subcommand, const char* otherwise) const {
-    subcommand->command.admin_address = context_.endpoints.empty() ? otherwise : context_.admin_address;
-    subcommand->app
-        ->add_option("--admin-api-address,--endpoints", subcommand->command.admin_address,
-                     "HTTP address of a node; begins with https:// when the port has TLS; of several with commas, the "
-                     "first that answers serves")
-        ->capture_default_str();
-    AddOutput(subcommand);
-  }
-  // For commands that reach an admin port through any node.
-  template <class T>
-  void AddVia(Declared<T>* subcommand) const {
-    CLI::Option* const endpoints = AddEndpoints(*subcommand->app, subcommand->command.via.grpc);
-    subcommand->app
-        ->add_option(
-            "--admin-api-address", subcommand->command.via.admin,
-            "HTTP address of a node, instead of the one that it tells; begins with https:// when the port has TLS")
-        ->excludes(endpoints);
+  void AddVia(Declared<T>* subcommand, const char* default_admin_address = nullptr) {
+    AddViaOptions(*subcommand->app, default_admin_address);
     AddOutput(subcommand);
   }
   // For commands that print a result.
@@ -86,11 +72,13 @@ class CommandTable {
   [[nodiscard]] std::optional<std::string> ContextFile() const;
   [[nodiscard]] const client::AccessFlags& access() const { return access_; }
   [[nodiscard]] const std::optional<std::string>& global_address() const { return global_address_; }
+  [[nodiscard]] bool names_address() const;
   [[nodiscard]] bool has_used_default_address() const { return has_used_default_address_; }
 
  private:
   void AddContextOption(CLI::App& app);
-  CLI::Option* AddEndpoints(CLI::App& app, std::string& address) const;
+  CLI::Option* AddEndpoints(CLI::App& app, std::string& address);
+  void AddViaOptions(CLI::App& app, const char* default_admin_address);
   static void AddFormat(CLI::App& app, bool& json);
 
   // A global address serves every subcommand that was given none (metactl.md §3). The context comes after it.
@@ -103,22 +91,25 @@ class CommandTable {
       SourceOptions& from = command.source.from;
       if (from.url.empty()) from.url = context_.archive;
       if (named.empty()) named = global_address_.value_or(from.url == context_.archive ? context_.endpoints : "");
-      FillKeys(from);
+      FillSource(from);
     }
-    if constexpr (requires { command.from.key_files; }) FillKeys(command.from);
+    if constexpr (requires { command.from.key_files; }) FillSource(command.from);
     if constexpr (requires { command.grpc_address; }) FillAddress(command.grpc_address);
-    if constexpr (requires { command.admin_address; }) FillScheme(command.admin_address);
-    if constexpr (requires { command.via; }) FillVia(command.via);
+    if constexpr (requires { command.via; }) command.via = ChosenVia();
   }
-  void FillKeys(SourceOptions& source) const;
+  void FillSource(SourceOptions& source) const;
   void FillAddress(std::string& address);
-  void FillScheme(std::string& admin_addresses) const;
-  void FillVia(Via& via);
+  [[nodiscard]] std::string WithScheme(const std::string& admin_address) const;
+  [[nodiscard]] Via ChosenVia();
 
   CLI::App& app_;
   const client::Context& context_;
   client::AccessFlags access_;
   std::optional<std::string> global_address_;
+  std::string endpoints_;  // of a subcommand with a Via, as is the next
+  std::string admin_addresses_;
+  const char* default_admin_address_ = nullptr;
+  std::vector<const CLI::Option*> address_options_;
   std::vector<const CLI::Option*> context_options_;
   std::vector<std::pair<CLI::App*, std::function<Command()>>> makers_;
   bool has_used_default_address_ = false;

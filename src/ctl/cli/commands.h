@@ -17,15 +17,22 @@ namespace metasrv::ctl {
 [[nodiscard]] CommandResult Execute(const MemberListCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const KeysLayoutCommand& command, const Terminal& terminal);
 
-[[nodiscard]] CommandResult Execute(const TransferLeaderCommand& command, const Terminal& terminal);
-[[nodiscard]] CommandResult Execute(const TriggerSnapshotCommand& command, const Terminal& terminal);
-[[nodiscard]] CommandResult Execute(const BackupNowCommand& command, const Backends& backends,
+[[nodiscard]] CommandResult Execute(const TransferLeaderCommand& command, const std::string& admin_address,
                                     const Terminal& terminal);
-[[nodiscard]] CommandResult Execute(const ConfirmMoveCommand& command, const Terminal& terminal);
-[[nodiscard]] CommandResult Execute(const SetFeatureCommand& command, const Terminal& terminal);
-[[nodiscard]] CommandResult Execute(const ListFeaturesCommand& command, const Terminal& terminal);
-[[nodiscard]] CommandResult Execute(const MetricsCommand& command, const Terminal& terminal);
-[[nodiscard]] CommandResult Execute(const TopCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const TriggerSnapshotCommand& command, const std::string& admin_address,
+                                    const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const BackupNowCommand& command, const std::string& admin_address,
+                                    const Backends& backends, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const ConfirmMoveCommand& command, const std::string& admin_address,
+                                    const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const SetFeatureCommand& command, const std::string& admin_address,
+                                    const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const ListFeaturesCommand& command, const std::string& admin_address,
+                                    const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const MetricsCommand& command, const std::string& admin_address,
+                                    const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const TopCommand& command, const std::string& admin_address,
+                                    const Terminal& terminal);
 
 [[nodiscard]] CommandResult Execute(const BenchConnectionsCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const LuaCommand& command, const Terminal& terminal);

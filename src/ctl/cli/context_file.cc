@@ -7,11 +7,10 @@
 #include <ranges>
 #include <utility>
 
-#include "client/read_file.h"
 #include "common/hex.h"
 #include "common/parse.h"
 #include "common/result.h"
-#include "common/text_encoding.h"
+#include "ctl/cluster/via.h"
 #include "io/files.h"
 #include "io/secret_file.h"
 #include "usage/similar.h"
@@ -38,13 +37,37 @@ std::expected<Texts, std::string> TextsOf(const std::string& key, const toml::no
   return std::unexpected("`" + key + "` must be " + (is_list ? "a list of strings" : "a string") + ", and not empty");
 }
 
-std::expected<std::string, std::string> PasswordIn(io::FileSystem& files, const std::string& path) {
-  const auto bytes = io::ReadSecretFile(files, path);
-  if (!bytes) return std::unexpected("cannot read `password_file`: " + bytes.error().detail);
-  std::string password = io::ParsePassword(*bytes).value;
-  if (password.empty()) return std::unexpected("`password_file` " + path + " is empty");
-  return password;
-}
+// Resolves the relative paths of a context file. They begin beside the file itself, so that the files can move
+// together.
+class RelativePaths {
+ public:
+  RelativePaths(io::FileSystem& files, const std::string& context_file)
+      : files_(files), beside_link_(io::ParentOf(context_file)) {
+    constexpr int kLinksMax = 40;
+    std::string path = context_file;
+    for (int i = 0; i < kLinksMax; ++i) {
+      const auto target = files.ReadLink(path);
+      if (!target) break;
+      path = target->starts_with('/') ? *target : io::JoinPath(io::ParentOf(path), *target);
+    }
+    beside_file_ = io::ParentOf(path);
+  }
+
+  [[nodiscard]] const std::string& directory() const { return beside_file_; }
+
+  // Releases up to 5 looked beside the link, so a file that is only there still counts.
+  [[nodiscard]] std::string Resolve(const std::string& name) const {
+    if (name.empty() || name.starts_with('/')) return name;
+    const std::string path = io::JoinPath(beside_file_, name);
+    const std::string by_link = io::JoinPath(beside_link_, name);
+    return !io::Exists(files_, path).value_or(true) && io::Exists(files_, by_link).value_or(false) ? by_link : path;
+  }
+
+ private:
+  io::FileSystem& files_;
+  const std::string beside_link_;
+  std::string beside_file_;
+};
 
 // Returns `url` with the relative paths of its parameters below `directory`.
 std::string WithFilesBelow(const std::string& directory, std::string url) {
@@ -58,9 +81,7 @@ std::string WithFilesBelow(const std::string& directory, std::string url) {
   return url;
 }
 
-// Relative paths begin at `directory`, so that the files can move together.
-std::expected<client::Context, std::string> ContextIn(const toml::table& table, const std::string& directory,
-                                                      io::FileSystem& files) {
+std::expected<client::Context, std::string> ContextIn(const toml::table& table, const RelativePaths& paths) {
   static const Texts kKeys = {"endpoints", "user",    "password_file", "tls_ca",   "tls_domain",
                               "tls_cert",  "tls_key", "archive",       "key_files"};
   std::map<std::string, Texts> values;
@@ -71,19 +92,15 @@ std::expected<client::Context, std::string> ContextIn(const toml::table& table, 
     ASSIGN_OR_RETURN(values[key], TextsOf(key, node, key == "endpoints" || key == "key_files"));
   }
   const auto text = [&values](const char* key) { return absl::StrJoin(values[key], ","); };
-  const auto path = [&directory](const std::string& name) {
-    return name.empty() || name.starts_with('/') ? name : io::JoinPath(directory, name);
-  };
+  const auto path = [&paths](const std::string& name) { return paths.Resolve(name); };
   client::Context context{.endpoints = text("endpoints"),
                           .access = {.tls_ca = path(text("tls_ca")),
                                      .tls_domain = text("tls_domain"),
                                      .tls_cert = path(text("tls_cert")),
                                      .tls_key = path(text("tls_key"))},
-                          .archive = WithFilesBelow(directory, text("archive"))};
+                          .password_file = path(text("password_file")),
+                          .archive = WithFilesBelow(paths.directory(), text("archive"))};
   if (table.contains("user")) context.access.user = text("user");
-  if (table.contains("password_file")) {
-    ASSIGN_OR_RETURN(context.access.password, PasswordIn(files, path(text("password_file"))));
-  }
   for (const std::string& file : values["key_files"]) context.key_files.push_back(path(file));
   return context;
 }
@@ -95,16 +112,14 @@ bool IsNodeConfiguration(const toml::table& table) {
 std::expected<client::Context, std::string> ReadContext(const std::string& path, const Environment& environment,
                                                         io::FileSystem& files) {
   constexpr std::ptrdiff_t kDotsMax = 1000;  // toml++ recurses for each part of a dotted key
-  const auto bytes = client::ReadFile(files, path);
-  if (!bytes) return std::unexpected(bytes.error().message());
-  ASSIGN_OR_RETURN(const auto text, DecodeText(*bytes));
+  ASSIGN_OR_RETURN(const auto text, io::ReadTextFile(files, path));
   for (const auto line : std::views::split(text, '\n')) {
     if (std::ranges::count(line, '.') > kDotsMax)
       return std::unexpected("this is neither a context nor a node's configuration");
   }
   try {
     const toml::table table = toml::parse(text);
-    return IsNodeConfiguration(table) ? environment.read_node(path) : ContextIn(table, io::ParentOf(path), files);
+    return IsNodeConfiguration(table) ? environment.read_node(path) : ContextIn(table, RelativePaths(files, path));
   } catch (const toml::parse_error& error) {
     return std::unexpected("line " + std::to_string(error.source().begin.line) + ": " +
                            std::string(error.description()));
@@ -118,6 +133,12 @@ std::optional<std::string> DefaultContextFile(const Environment& environment, io
   const std::string path = directory + "/databend-metactl/context.toml";
   // A service's user may have a home that it cannot search.
   return !directory.empty() && io::Exists(files, path).value_or(false) ? std::optional(path) : std::nullopt;
+}
+
+bool IsAmong(const std::string& some, const std::string& all) {
+  const Texts known = SplitAddresses(all);
+  return std::ranges::all_of(SplitAddresses(some),
+                             [&](const std::string& one) { return std::ranges::count(known, one) > 0; });
 }
 
 }  // namespace
@@ -134,13 +155,19 @@ std::expected<client::Context, std::string> LoadContext(const std::optional<std:
     auto read = ReadContext(*path, environment, files);
     if (!read) return std::unexpected("the context " + *path + ": " + read.error());
     context = *std::move(read);
+    context.file = *path;
   }
-  if (const auto endpoints = environment.Find("METACTL_ENDPOINTS")) {
+  // A file on the command line names a cluster, and no variable may lead away from it.
+  const auto endpoints = environment.Find("METACTL_ENDPOINTS");
+  if (endpoints && (!file || context.endpoints.empty() || IsAmong(*endpoints, context.endpoints))) {
     context.endpoints = *endpoints;
     context.admin_address.clear();
     context.admin_access.reset();
   }
-  context.archive = environment.Find("METACTL_ARCHIVE").value_or(context.archive);
+  if (const auto archive = environment.Find("METACTL_ARCHIVE"); archive && (!file || context.archive.empty())) {
+    context.archive = *archive;
+    context.is_archive_from_file = false;
+  }
   if (const auto key_file = environment.Find("METACTL_KEY_FILE")) context.key_files = {*key_file};
   return context;
 }

@@ -21,7 +21,7 @@ struct Environment {
   [[nodiscard]] std::optional<std::string> Find(const std::string& name) const;
 };
 
-// The context of metactl.md §1.4: the variables over `file`, or over the file that the environment names. Empty if
+// The context of metactl.md §1.4: `file`, or else the variables over the file that the environment names. Empty if
 // there is none. Errors: name the file and the key.
 [[nodiscard]] std::expected<client::Context, std::string> LoadContext(const std::optional<std::string>& file,
                                                                       const Environment& environment,

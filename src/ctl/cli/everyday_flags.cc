@@ -68,11 +68,12 @@ void AddIfSeq(CLI::App* app, std::optional<std::uint64_t>& seq) {
 
 void DeclareKeys(CommandTable& table) {
   CLI::App* group = table.AddGroup("kv", "Get, put, list, delete and watch keys");
-  auto* get = table.Add("get", "Print the value of a key; Databend's records are decoded", KvGetCommand{}, group);
+  auto* get =
+      table.Add("get", "Print the value of a key: decoded on a terminal, otherwise its bytes", KvGetCommand{}, group);
   get->app->add_option("KEY", get->command.key, "Key to read")->required()->check(TextOnly);
-  auto* raw = get->app->add_flag("--raw", get->command.raw, "Write the stored bytes, and nothing else");
+  auto* raw = get->app->add_flag("--raw", get->command.raw, "Write the stored bytes, also to a terminal");
   table.AddGrpcAddress(get);
-  raw->excludes("--output");
+  raw->excludes("--output", "--json");
   auto* put = table.Add("put", "Write a key", KvPutCommand{}, group);
   put->app->add_option("KEY", put->command.key, "Key to write")->required()->check(TextOnly);
   put->app->add_option("VALUE", put->command.value, "Its value; without one, standard input");
@@ -83,9 +84,8 @@ void DeclareKeys(CommandTable& table) {
   list->app->add_option("PREFIX", list->command.prefix, "Beginning of the keys; without one, all keys")
       ->check(TextOnly);
   list->app->add_option("--limit", list->command.limit, "Print at most so many")->transform(usage::Decimal());
-  auto* keys_only = list->app->add_flag("--keys-only", list->command.keys_only, "Print no values");
+  list->app->add_flag("--keys-only", list->command.keys_only, "Print no values");
   table.AddGrpcAddress(list);
-  keys_only->excludes("--output");
   auto* remove = table.Add("delete", "Delete a key, or all keys with a prefix", KvDeleteCommand{}, group);
   remove->app->add_option("KEY", remove->command.key, "Key to delete")->required()->check(TextOnly);
   AddIfSeq(remove->app, remove->command.if_seq);

@@ -87,9 +87,15 @@ void AddHelp(CLI::App& command, const std::string& words) {
   }
 }
 
-// Lists the commands as the table has them.
+// Lists the commands as the table has them, and before the program's own options, which few users need.
 class GroupFormatter final : public CLI::Formatter {
  public:
+  std::string make_help(const CLI::App* app, std::string name, CLI::AppFormatMode mode) const override {
+    if (app->get_parent() != nullptr) return CLI::Formatter::make_help(app, name, mode);
+    return make_description(app) + make_usage(app, name) + make_subcommands(app, mode) + make_groups(app, mode) + "\n" +
+           make_footer(app);
+  }
+
   std::string make_subcommands(const CLI::App* app, CLI::AppFormatMode mode) const override {
     if (app->get_parent() != nullptr) return CLI::Formatter::make_subcommands(app, mode);
     std::string text;
@@ -114,6 +120,22 @@ void AddGroupsAndExamples(CLI::App& program) {
 const CLI::App& NamedCommand(const CLI::App& program) {
   const std::vector<CLI::App*> named = program.get_subcommands();
   return named.empty() || named.front()->get_name().empty() ? program : NamedCommand(*named.front());
+}
+
+std::string ShortUsage(const CLI::App& program) {
+  const CLI::App& command = NamedCommand(program);
+  std::string name = command.get_name();
+  for (const CLI::App* above = command.get_parent(); above != nullptr; above = above->get_parent())
+    name.insert(0, above->get_name() + " ");
+  return CLI::Formatter().make_usage(&command, name) + "For more information, try '" + name + " --help'.\n";
+}
+
+std::string CommandChoices(const CLI::App& command) {
+  if (command.get_parent() == nullptr) return "";
+  std::string text;
+  for (const usage::Command& below : usage::Describe(command).commands)
+    text += (text.empty() ? "\nThe commands are: " : ", ") + below.name;
+  return text;
 }
 
 std::optional<std::string> LikelyMeant(const CLI::App& command, const std::string& word) {

@@ -4,121 +4,35 @@
 #include <sys/stat.h>
 
 #include <iostream>
-#include <type_traits>
 #include <utility>
 #include <variant>
 
-#include "client/admin_client.h"
-#include "client/meta_client.h"
 #include "common/result.h"
 #include "common/terminal_text.h"
-#include "ctl/cli/commands.h"
-#include "ctl/cluster/overview.h"
+#include "ctl/cli/dispatch.h"
 
 namespace metasrv::ctl {
 namespace {
 
-// How long one of several nodes may take to show that it answers.
-constexpr Duration kPatience = Duration::Seconds(2);
-
-CommandResult AnswersCalls(const std::string& address) {
-  const auto client = client::MetaClient::Connect(address, kPatience);
-  return client ? CommandResult() : std::unexpected(client.error());
-}
-
-// Not /v1/health, which also passes before the node runs.
-CommandResult AnswersPages(const std::string& address) {
-  const auto page = client::AdminClient().Get(address, "/v1/config", kPatience);
-  return page ? CommandResult() : std::unexpected(page.error());
-}
-
-// Leaves one address where several were given.
-template <class T>
-CommandResult ChooseServer(T& command) {
-  const auto choose = [](std::string& address, const client::AddressTest& answers) -> CommandResult {
-    auto first = client::FirstThatAnswers(address, answers);
-    if (!first) return std::unexpected(first.error());
-    address = *std::move(first);
-    return {};
-  };
-  if constexpr (requires { command.grpc_address; }) return choose(command.grpc_address, AnswersCalls);
-  if constexpr (requires { command.admin_address; }) return choose(command.admin_address, AnswersPages);
-  return {};
-}
-
-template <class T, class... Others>
-constexpr bool kIsOneOf = (std::is_same_v<T, Others> || ...);
-
-// With a context, an admin command finds its port, and a command that changes something names the cluster.
-template <class T>
-CommandResult LocateInContext(T& command, const client::Context& context, const Terminal& terminal) {
-  if constexpr (kIsOneOf<T, UpsertCommand, DeleteCommand, UndoCommand>) {
-    ASSIGN_OR_RETURN(const Connected node, Connect(command.grpc_address));
-    command.grpc_address = node.address;
-    return NameCluster(node, terminal);
-  } else if constexpr (requires { command.admin_address; }) {
-    ASSIGN_OR_RETURN(const Overview overview, ReadOverview({context.endpoints, command.admin_address}));
-    command.admin_address = overview.admin_address;
-    if constexpr (kIsOneOf<T, TransferLeaderCommand, SetFeatureCommand>) {
-      ASSIGN_OR_RETURN(command.admin_address, AdminAddressOfLeader(overview));
-    }
-    if (!kIsOneOf<T, TopCommand, MetricsCommand, ListFeaturesCommand>) NameCluster(overview, terminal);
+// An empty variable, as from a script's unset one, must not select the cluster of the environment's context file.
+CommandResult CheckEndpointsVariable(const Environment& environment, const client::Context& context,
+                                     bool is_context_named, const Terminal& terminal) {
+  const auto variable = environment.variables.find("METACTL_ENDPOINTS");
+  if (variable == environment.variables.end() || variable->second == context.endpoints) return {};
+  if (!is_context_named) {
+    return std::unexpected("METACTL_ENDPOINTS is empty; name a node in it, or unset it to use the context " +
+                           context.file);
   }
+  PrintOneLine(terminal.err, "Warning: METACTL_ENDPOINTS is ignored, because " + context.file +
+                                 " has other endpoints; --endpoints overrides that file");
   return {};
-}
-
-// Sets `exit_status` for a command that has one besides success and failure.
-CommandResult Dispatch(Command command, const client::Context& context, const Backends& backends,
-                       const Terminal& terminal, int& exit_status) {
-  return std::visit(
-      [&](auto& one) -> CommandResult {
-        using T = std::decay_t<decltype(one)>;
-        if constexpr (std::is_same_v<T, ExportCommand>) {
-          if (!one.from.url.empty()) return ExportFromPoint(one, backends, terminal);
-          if (one.raft_dir) return ExportFromDirectory(one, backends.open_directory, terminal);
-        }
-        if constexpr (std::is_same_v<T, RestoreCommand>) {
-          ASSIGN_OR_RETURN(one.members, ReadConfiguredMembers(one.member_files, terminal.files));
-        }
-        if constexpr (std::is_same_v<T, HistoryCommand> || std::is_same_v<T, DiffCommand>)
-          AskForCluster(one.source, terminal);
-        if constexpr (std::is_same_v<T, GetCommand>) {
-          if (one.at) {
-            AskForCluster(one.source, terminal);
-            return Execute(GetAtCommand{one.source, one.key, *one.at, one.json}, backends, terminal);
-          }
-        }
-        if (!context.endpoints.empty()) RETURN_IF_ERROR(LocateInContext(one, context, terminal));
-        if (!kIsOneOf<T, KvGetCommand, KvPutCommand, KvListCommand, KvDeleteCommand, KvWatchCommand>)
-          RETURN_IF_ERROR(ChooseServer(one));
-        if constexpr (std::is_same_v<T, ExportCommand>) {
-          return ExportFromServer(one, terminal);
-        } else if constexpr (std::is_same_v<T, StatusCommand>) {
-          ASSIGN_OR_RETURN(exit_status, ShowStatus(one, terminal));
-          return {};
-        } else if constexpr (std::is_same_v<T, ImportCommand>) {
-          return ImportIntoDirectory(one, backends.open_directory, terminal);
-        } else if constexpr (std::is_same_v<T, DumpLogCommand>) {
-          return DumpLog(one, backends.open_directory, terminal);
-        } else if constexpr (requires { Execute(one, backends, terminal); }) {
-          return Execute(one, backends, terminal);
-        } else {
-          return Execute(one, terminal);
-        }
-      },
-      command);
 }
 
 CommandResult Perform(const Invocation& invocation, const client::Context& context, const Backends& backends,
                       const Terminal& terminal, int& exit_status) {
   // Backups and data directories hold secrets. The files of a Lua script are its own matter.
   if (!std::holds_alternative<LuaCommand>(invocation.command)) umask(S_IRWXG | S_IRWXO);
-  const auto calls_admin_port = [](const auto& one) {
-    if constexpr (requires { one.via; }) return !one.via.admin.empty();
-    return requires { one.admin_address; };
-  };
-  const bool is_admin = std::visit(calls_admin_port, invocation.command);
-  RETURN_IF_ERROR(invocation.access.Apply(is_admin ? context.admin_access.value_or(context.access) : context.access));
+  if (CallsNodes(invocation.command)) RETURN_IF_ERROR(invocation.access.Apply(context));
   return Dispatch(invocation.command, context, backends, terminal, exit_status);
 }
 
@@ -132,14 +46,15 @@ void LogFromProtobuf(google::protobuf::LogLevel level, const char* /*file*/, int
 int Run(std::vector<std::string> arguments, const Environment& environment, const Backends& backends,
         const Terminal& terminal) {
   google::protobuf::SetLogHandler(LogFromProtobuf);
-  const auto context = LoadContext(ContextFileIn(arguments), environment, terminal.files);
+  const std::optional<std::string> named_context = ContextFileIn(arguments);
+  const auto context = LoadContext(named_context, environment, terminal.files);
   const auto invocation = ParseCommandLine(std::move(arguments), environment.Find("METASRV_GRPC_API_ADDRESS"),
                                            context.value_or(client::Context()));
   CommandResult result;
   int exit_status = 0;
   if (!invocation && invocation.error().exit_code == 0) {
     terminal.out << invocation.error().text;
-  } else if (!context) {
+  } else if (!context && (named_context || !invocation || NeedsContext(invocation->command))) {
     result = std::unexpected(context.error());
   } else if (!invocation) {
     terminal.err << invocation.error().text << std::flush;
@@ -148,7 +63,10 @@ int Run(std::vector<std::string> arguments, const Environment& environment, cons
     for (const auto& warnings : {invocation->warnings, UnknownVariables(environment)}) {
       for (const std::string& warning : warnings) PrintOneLine(terminal.err, "Warning: " + warning);
     }
-    result = Perform(*invocation, *context, backends, terminal, exit_status);
+    const client::Context usable = context.value_or(client::Context());
+    if (CallsNodes(invocation->command) && !invocation->names_address)
+      result = CheckEndpointsVariable(environment, usable, named_context.has_value(), terminal);
+    if (result) result = Perform(*invocation, usable, backends, terminal, exit_status);
   }
   terminal.out.flush();
   if (!result) {

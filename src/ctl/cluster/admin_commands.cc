@@ -27,9 +27,10 @@ bool IsTransfer(const Json& json) {
 
 }  // namespace
 
-CommandResult Execute(const TransferLeaderCommand& command, const Terminal& terminal) {
+CommandResult Execute(const TransferLeaderCommand& command, const std::string& admin_address,
+                      const Terminal& terminal) {
   const std::string query = command.to ? "?to=" + std::to_string(*command.to) : "";
-  const auto json = AdminJson(command.admin_address, "/v1/ctrl/trigger_transfer_leader" + query);
+  const auto json = AdminJson(admin_address, "/v1/ctrl/trigger_transfer_leader" + query);
   if (!json) return std::unexpected(json.error());
   if (!IsTransfer(*json)) return std::unexpected("unexpected answer: " + json->dump());
   if (command.json) {
@@ -41,36 +42,37 @@ CommandResult Execute(const TransferLeaderCommand& command, const Terminal& term
   return {};
 }
 
-CommandResult Execute(const TriggerSnapshotCommand& command, const Terminal& terminal) {
-  const auto body = client::AdminClient().Get(command.admin_address, "/v1/ctrl/trigger_snapshot");
+CommandResult Execute(const TriggerSnapshotCommand& command, const std::string& admin_address,
+                      const Terminal& terminal) {
+  const auto body = client::AdminClient().Get(admin_address, "/v1/ctrl/trigger_snapshot");
   if (!body) return std::unexpected(body.error());
   terminal.out << (command.json ? "{\"triggered\":true}\n" : "triggered snapshot successfully.\n");
   return {};
 }
 
-CommandResult Execute(const ConfirmMoveCommand& command, const Terminal& terminal) {
-  const auto json = AdminJson(command.admin_address, "/v1/ctrl/confirm_move");
+CommandResult Execute(const ConfirmMoveCommand& command, const std::string& admin_address, const Terminal& terminal) {
+  const auto json = AdminJson(admin_address, "/v1/ctrl/confirm_move");
   if (!json) return std::unexpected(json.error());
   terminal.out << (command.json ? json->dump() : "confirmed the move; /v1/ready passes when the node serves.") << '\n';
   return {};
 }
 
-CommandResult Execute(const SetFeatureCommand& command, const Terminal& terminal) {
-  const auto json = AdminJson(command.admin_address, client::SetFeaturePath(command.feature, command.enable));
+CommandResult Execute(const SetFeatureCommand& command, const std::string& admin_address, const Terminal& terminal) {
+  const auto json = AdminJson(admin_address, client::SetFeaturePath(command.feature, command.enable));
   if (!json) return std::unexpected(json.error());
   terminal.out << (command.json ? json->dump() : "set-feature: Done; features:\n" + json->dump(2)) << '\n';
   return {};
 }
 
-CommandResult Execute(const ListFeaturesCommand& command, const Terminal& terminal) {
-  const auto json = AdminJson(command.admin_address, "/v1/features/list");
+CommandResult Execute(const ListFeaturesCommand& command, const std::string& admin_address, const Terminal& terminal) {
+  const auto json = AdminJson(admin_address, "/v1/features/list");
   if (!json) return std::unexpected(json.error());
   terminal.out << json->dump(command.json ? -1 : 2) << '\n';
   return {};
 }
 
-CommandResult Execute(const MetricsCommand& command, const Terminal& terminal) {
-  const auto body = client::AdminClient().Get(command.admin_address, "/v1/metrics");
+CommandResult Execute(const MetricsCommand& command, const std::string& admin_address, const Terminal& terminal) {
+  const auto body = client::AdminClient().Get(admin_address, "/v1/metrics");
   if (!body) return std::unexpected("Failed to get metrics: Admin API error: " + body.error());
   terminal.out << (command.json ? MetricsJson(*body) : *body + '\n');
   return {};

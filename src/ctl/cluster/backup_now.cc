@@ -76,10 +76,11 @@ class BackupWatch {
 
 }  // namespace
 
-CommandResult Execute(const BackupNowCommand& command, const Backends& backends, const Terminal& terminal) {
+CommandResult Execute(const BackupNowCommand& command, const std::string& admin_address, const Backends& backends,
+                      const Terminal& terminal) {
   const auto timeout = ParseDuration(command.timeout);
   if (!timeout) return std::unexpected("--timeout: " + timeout.error());
-  BackupWatch watch(command.admin_address, terminal);
+  BackupWatch watch(admin_address, terminal);
   for (const Instant end = terminal.clock.Now() + *timeout; terminal.clock.Now() < end; backends.sleep(kPollInterval)) {
     ASSIGN_OR_RETURN(const auto archive, watch.Poll());
     if (!archive) continue;

@@ -178,7 +178,8 @@ CommandResult Execute(const KeysLayoutCommand& command, const Terminal& terminal
   request.set_bytes(command.bytes);
   bool has_counts = false;
   RETURN_IF_ERROR((*client)->KeysLayout(request, [&](const meta::KeysCount& item) -> CommandResult {
-    has_counts = true;
+    const bool is_first = !std::exchange(has_counts, true);
+    if (is_first && command.bytes && !command.json && terminal.out_is_terminal) terminal.out << "PREFIX KEYS BYTES\n";
     if (command.bytes && !item.has_bytes()) return std::unexpected("--bytes needs a later release of the server");
     const std::string figures =
         " " + std::to_string(item.count()) + (command.bytes ? " " + std::to_string(item.bytes()) : "");

@@ -2,26 +2,16 @@
 
 #include <cstdint>
 #include <expected>
-#include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "ctl/terminal/terminal.h"
+#include "common/time.h"
+#include "ctl/cluster/choice.h"
 
-namespace metasrv::client {
-class MetaClient;
-}  // namespace metasrv::client
-
-// From the address of any node to its cluster: the members, and their admin ports.
+// From one node to its cluster: the members, and their admin ports.
 namespace metasrv::ctl {
-
-// Addresses of nodes, separated by commas. `admin` wins if it is not empty.
-struct Via {
-  std::string grpc = {};
-  std::string admin = {};
-};
 
 struct Member {
   std::uint64_t id = 0;
@@ -32,6 +22,7 @@ struct Member {
   std::uint64_t term = 0;
   std::uint64_t entries = 0;
   std::uint64_t applied = 0;
+  Duration quorum_lost_in = {};    // until it accepts `force-quorum`
   std::string why_not_ready = {};  // empty: it is ready
   bool runs_upstream = false;      // which is why it does not answer
 };
@@ -47,8 +38,7 @@ struct ClusterFinding {
 struct Overview {
   std::string admin_address = {};
   std::uint64_t self = 0;
-  std::string cluster_id = {};  // empty: not known
-  std::string cluster_name = {};
+  std::string cluster_id = {};               // empty: not known
   std::optional<std::uint64_t> leader = {};  // one that answers
   std::set<std::uint64_t> voters = {};
   std::vector<Member> members = {};
@@ -58,21 +48,11 @@ struct Overview {
   [[nodiscard]] const Member* Find(std::uint64_t id) const;
 };
 
-// A client of the first of `addresses` that accepts the login.
-struct Connected {
-  std::string address;
-  std::shared_ptr<client::MetaClient> client;
-};
-[[nodiscard]] std::expected<Connected, std::string> Connect(const std::string& addresses);
-
-// Of the first node that answers.
-[[nodiscard]] std::expected<Overview, std::string> ReadOverview(const Via& via);
-// Checks that the address leads to that member: a loopback address may lead to another node from here.
+[[nodiscard]] std::expected<Overview, std::string> ReadOverview(const std::string& admin_address);
+// Requires: `node` has answered.
+[[nodiscard]] std::expected<Overview, std::string> ReadOverview(const Probe& node);
+// Dials the member at its advertised host, and checks that the address leads to it.
 [[nodiscard]] std::expected<std::string, std::string> AdminAddressOf(const Member& member, const Overview& overview);
 [[nodiscard]] std::expected<std::string, std::string> AdminAddressOfLeader(const Overview& overview);
-
-// Print which cluster a command is about to change.
-[[nodiscard]] CommandResult NameCluster(const Connected& node, const Terminal& terminal);
-void NameCluster(const Overview& overview, const Terminal& terminal);
 
 }  // namespace metasrv::ctl

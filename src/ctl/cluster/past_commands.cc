@@ -2,14 +2,15 @@
 #include <utility>
 
 #include "client/meta_client.h"
+#include "common/parse.h"
 #include "common/result.h"
 #include "ctl/cli/commands.h"
+#include "ctl/cluster/probe.h"
 
 namespace metasrv::ctl {
 namespace {
 
 constexpr Duration kUndoCallTimeout = Duration::Seconds(30);
-constexpr Duration kNamingTimeout = Duration::Seconds(5);
 
 class ConnectedCluster final : public LiveCluster {
  public:
@@ -32,17 +33,12 @@ class ConnectedCluster final : public LiveCluster {
 
 void AskForCluster(TimelineSource& source, const Terminal& terminal) {
   if (source.cluster_address.empty()) return;
-  const auto ask = [&source](const std::string& address) -> CommandResult {
-    ASSIGN_OR_RETURN(const auto client, client::MetaClient::Connect(address, kNamingTimeout));
-    ASSIGN_OR_RETURN(const auto status, client->Status());
-    if (status.cluster_id() != 0) source.from.cluster = ClusterId(status.cluster_id());
-    return {};
-  };
-  const auto address = client::FirstThatAnswers(source.cluster_address, ask);
-  const CommandResult asked = !address              ? std::unexpected(address.error())
-                              : source.from.cluster ? CommandResult()
-                                                    : ask(*address);
-  if (!asked) terminal.err << "WARN: the cluster cannot say which history is its own: " << asked.error() << std::endl;
+  const auto node = ChooseNode({GrpcAddresses(source.cluster_address)}, {}, terminal);
+  if (!node) {
+    terminal.err << "WARN: the cluster cannot say which history is its own: " << node.error() << std::endl;
+  } else if (const auto id = ParseNumber(node->cluster_id)) {
+    source.from.cluster = ClusterId(*id);
+  }
 }
 
 CommandResult Execute(const UndoCommand& command, const Backends& backends, const Terminal& terminal) {

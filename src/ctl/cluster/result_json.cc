@@ -14,8 +14,17 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-Json RecordOrNull(bool present, const meta::SeqV& record) {
-  return present ? Json::parse(backup::ToJson(record)) : Json(nullptr);
+// Records stay text and are spliced in, because a parsed array takes 16 bytes for each byte of a value.
+std::string RecordOrNull(bool present, const meta::SeqV& record) { return present ? backup::ToJson(record) : "null"; }
+
+std::string StringJson(const std::string& text) {
+  return Json(text).dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
+// Returns the line of the object that begins with `members`, which lack the closing brace.
+std::string WithText(std::string members, const std::optional<std::string>& text) {
+  if (text) members += R"(,"text":)" + StringJson(*text);
+  return std::move(members) + "}\n";
 }
 
 Json RaftLogJson(const meta::RaftLogStatus& log) {
@@ -109,35 +118,35 @@ std::string StatusJson(const meta::ClusterStatus& status, const std::vector<std:
 }
 
 std::string UpsertJson(const meta::TxnPutResponse& reply) {
-  return JsonLine({{"previous", RecordOrNull(reply.has_prev_value(), reply.prev_value())},
-                   {"result", RecordOrNull(reply.has_current(), reply.current())}});
+  return R"({"previous":)" + RecordOrNull(reply.has_prev_value(), reply.prev_value()) + R"(,"result":)" +
+         RecordOrNull(reply.has_current(), reply.current()) + "}\n";
 }
 
 std::string RecordJson(const std::optional<meta::SeqV>& record, const std::optional<std::string>& text) {
-  Json json = RecordOrNull(record.has_value(), record.value_or(meta::SeqV()));
-  if (text) json["text"] = *text;
-  return JsonLine(json);
+  if (!record) return "null\n";
+  std::string members = backup::ToJson(*record);
+  members.pop_back();
+  return WithText(std::move(members), text);
 }
 
+std::string KeyJson(const std::string& key) { return JsonLine({{"key", key}}); }
+
 std::string ListItemJson(const meta::StreamItem& item, const std::optional<std::string>& text) {
-  Json json = {{"key", item.key()}, {"record", RecordOrNull(item.has_value(), item.value())}};
-  if (text) json["text"] = *text;
-  return JsonLine(json);
+  return WithText(
+      R"({"key":)" + StringJson(item.key()) + R"(,"record":)" + RecordOrNull(item.has_value(), item.value()), text);
 }
 
 std::string DeleteJson(const std::optional<meta::SeqV>& previous) {
-  return JsonLine({{"previous", RecordOrNull(previous.has_value(), previous.value_or(meta::SeqV()))}});
+  return R"({"previous":)" + (previous ? backup::ToJson(*previous) : "null") + "}\n";
 }
 
 std::string WatchJson(const meta::WatchResponse& event, const std::optional<std::string>& text) {
   if (!event.has_event()) return JsonLine({{"kind", "initialized"}});
   const auto& change = event.event();
-  Json json = {{"kind", event.is_initialization() ? "initial" : "change"},
-               {"key", change.key()},
-               {"previous", RecordOrNull(change.has_prev(), change.prev())},
-               {"current", RecordOrNull(change.has_current(), change.current())}};
-  if (text) json["text"] = *text;
-  return JsonLine(json);
+  return WithText(R"({"kind":)" + StringJson(event.is_initialization() ? "initial" : "change") + R"(,"key":)" +
+                      StringJson(change.key()) + R"(,"previous":)" + RecordOrNull(change.has_prev(), change.prev()) +
+                      R"(,"current":)" + RecordOrNull(change.has_current(), change.current()),
+                  text);
 }
 
 std::string ListJson(const std::vector<std::string>& texts) { return JsonLine(texts); }

@@ -16,6 +16,7 @@ namespace metasrv::ctl {
 [[nodiscard]] std::string UpsertJson(const meta::TxnPutResponse& reply);
 // `text`: the record's value for people, if it was asked for.
 [[nodiscard]] std::string RecordJson(const std::optional<meta::SeqV>& record, const std::optional<std::string>& text);
+[[nodiscard]] std::string KeyJson(const std::string& key);
 [[nodiscard]] std::string ListItemJson(const meta::StreamItem& item, const std::optional<std::string>& text);
 [[nodiscard]] std::string DeleteJson(const std::optional<meta::SeqV>& previous);
 [[nodiscard]] std::string WatchJson(const meta::WatchResponse& event, const std::optional<std::string>& text);

@@ -4,9 +4,10 @@
 #include <optional>
 #include <string>
 
+#include "ctl/cluster/choice.h"
 #include "ctl/terminal/terminal.h"
 
-// `kv`: keys for people (metactl.md §4.22).
+// `kv`: keys for people (metactl.md §4.22). A `node` is the one that ChooseNode has chosen for `grpc_address`.
 namespace metasrv::ctl {
 
 struct KvGetCommand {
@@ -45,10 +46,10 @@ struct KvWatchCommand {
   bool json = false;
 };
 
-[[nodiscard]] CommandResult Execute(const KvGetCommand& command, const Terminal& terminal);
-[[nodiscard]] CommandResult Execute(const KvPutCommand& command, const Terminal& terminal);
-[[nodiscard]] CommandResult Execute(const KvListCommand& command, const Terminal& terminal);
-[[nodiscard]] CommandResult Execute(const KvDeleteCommand& command, const Terminal& terminal);
-[[nodiscard]] CommandResult Execute(const KvWatchCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const KvGetCommand& command, const Probe& node, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const KvPutCommand& command, const Probe& node, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const KvListCommand& command, const Probe& node, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const KvDeleteCommand& command, const Probe& node, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const KvWatchCommand& command, const Probe& node, const Terminal& terminal);
 
 }  // namespace metasrv::ctl

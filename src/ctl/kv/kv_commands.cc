@@ -1,3 +1,5 @@
+#include <absl/strings/str_replace.h>
+
 #include <algorithm>
 #include <array>
 #include <utility>
@@ -8,7 +10,7 @@
 #include "common/terminal_text.h"
 #include "common/units.h"
 #include "common/utf8.h"
-#include "ctl/cluster/overview.h"
+#include "ctl/cluster/probe.h"
 #include "ctl/cluster/result_json.h"
 #include "ctl/kv/commands.h"
 #include "ctl/terminal/confirm.h"
@@ -18,43 +20,65 @@
 namespace metasrv::ctl {
 namespace {
 
+// The limit for a node that does not tell its own.
 constexpr std::size_t kValueBytesMax = std::size_t{256} << 20U;
 // Above every key with that prefix, but for those that continue with this noncharacter. The field takes only UTF-8.
 constexpr const char* kLastCharacter = "\U0010FFFF";
 
-// Text stays text, also with several lines. Databend's records are decoded, and other bytes only counted.
-std::string ValueForPeople(const std::string& key, const std::string& value) {
+bool IsText(const std::string& key, const std::string& value) {
   const auto is_visible = [](char c) {
     return static_cast<unsigned char>(c) >= 0x20 || c == '\n' || c == '\r' || c == '\t';
   };
-  const bool is_text = FindStoredType(key) == nullptr && IsUtf8(value) && std::ranges::all_of(value, is_visible);
-  return is_text ? value : StoredValueText(key, value);
+  return FindStoredType(key) == nullptr && IsUtf8(value) && std::ranges::all_of(value, is_visible);
 }
 
-// One line for each record, also in a pipe.
-std::string OneLine(std::string_view text) { return EscapeControls(text, LineFeeds::kEscaped); }
+// Text stays text, also with several lines, and Databend's records are decoded. Other bytes have no text.
+std::optional<std::string> TextOf(const std::string& key, const std::string& value) {
+  return IsText(key, value) ? value : DecodedValueText(key, value);
+}
+
+// A value without a text shows its size, or why it cannot be decoded.
+std::string TextForTerminal(const std::string& key, const std::string& value) {
+  return IsText(key, value) ? value : StoredValueText(key, value);
+}
+
+// One line for each record, also in a pipe. A backslash is escaped too, so that each line has only one meaning.
+std::string OneLine(const std::string& text) {
+  return EscapeControls(absl::StrReplaceAll(text, {{"\\", "\\\\"}}), LineFeeds::kEscaped);
+}
+
+// A file or a pipe gets the bytes of a value that has no text, with escapes.
+std::string ValueOnOneLine(const std::string& key, const std::string& value, const Terminal& terminal) {
+  if (const auto decoded = DecodedValueText(key, value)) return EscapeControls(*decoded, LineFeeds::kEscaped);
+  return OneLine(terminal.out_is_terminal ? TextForTerminal(key, value) : value);
+}
 
 CommandResult Print(const std::string& text, const Terminal& terminal) {
   if (terminal.out << text) return {};
   return std::unexpected("can not write to standard output");
 }
 
-std::expected<std::string, std::string> ReadValue(const Terminal& terminal) {
+std::expected<std::string, std::string> ReadValue(std::size_t bytes_max, const Terminal& terminal) {
   if (terminal.in_is_terminal) terminal.err << "Reading the value from the terminal; end it with Ctrl-D" << std::endl;
   std::string value;
   std::array<char, 65536> block{};
   while (terminal.in.read(block.data(), block.size()).gcount() > 0) {
     value.append(block.data(), static_cast<std::size_t>(terminal.in.gcount()));
-    if (value.size() > kValueBytesMax)
-      return std::unexpected("standard input has more than 256 MiB, the limit of a value");
+    if (value.size() > bytes_max) {
+      return std::unexpected("standard input has more than " + std::to_string(bytes_max) +
+                             " bytes, the limit of a write on this node; nothing was written");
+    }
   }
   if (terminal.in.bad()) return std::unexpected("cannot read the value from standard input");
   return value;
 }
 
-// The response to `operation`, which runs only if `key` has the sequence number `if_seq`.
+// The response to `operation`, which runs only if the command's key has the sequence number `if_seq`.
 std::expected<meta::TxnOpResponse, std::string> RunIf(client::MetaClient& client, const meta::TxnOp& operation,
-                                                      const std::string& key, std::optional<std::uint64_t> if_seq) {
+                                                      const auto& command, const Terminal& terminal,
+                                                      const std::string& query_id = {}) {
+  const std::string& key = command.key;
+  const std::optional<std::uint64_t>& if_seq = command.if_seq;
   meta::TxnRequest request;
   *request.add_if_then() = operation;
   if (if_seq) {
@@ -64,17 +88,19 @@ std::expected<meta::TxnOpResponse, std::string> RunIf(client::MetaClient& client
     condition.set_seq(*if_seq);
     request.add_else_then()->mutable_get()->set_key(key);
   }
-  ASSIGN_OR_RETURN(const meta::TxnReply reply, client.Transact(request));
+  ASSIGN_OR_RETURN(const meta::TxnReply reply, client.Transact(request, query_id));
   if (reply.responses_size() != 1) return std::unexpected("unexpected answer: " + reply.ShortDebugString());
   if (!reply.responses(0).has_get()) return reply.responses(0);
   const meta::TxnGetResponse& found = reply.responses(0).get();
+  if (command.json) terminal.out << R"({"error":"condition_failed","seq":)" << found.value().seq() << "}\n";
   return std::unexpected("nothing was changed: --if-seq does not hold, because " + QuotedText(key) +
                          (found.has_value() ? " has seq " + std::to_string(found.value().seq()) : " does not exist"));
 }
 
 std::string CountOfKeys(std::uint64_t count) { return std::to_string(count) + (count == 1 ? " key" : " keys"); }
 
-CommandResult DeletePrefix(const KvDeleteCommand& command, client::MetaClient& client, const Terminal& terminal) {
+CommandResult DeletePrefix(const KvDeleteCommand& command, const Probe& node, client::MetaClient& client,
+                           const Terminal& terminal) {
   constexpr std::uint64_t kKeysShown = 5;
   std::uint64_t count = 0;
   std::string shown;
@@ -87,30 +113,38 @@ CommandResult DeletePrefix(const KvDeleteCommand& command, client::MetaClient& c
     RETURN_IF_ERROR(Confirm(plan + shown + (count > kKeysShown ? "\n  ..." : ""), command.yes, terminal));
     meta::TxnOp operation;
     operation.mutable_delete_by_prefix()->set_prefix(command.key);
-    ASSIGN_OR_RETURN(const auto response, RunIf(client, operation, command.key, std::nullopt));
+    const std::string query_id = "kv-delete-" + std::to_string(terminal.clock.WallNow().value());
+    ASSIGN_OR_RETURN(const auto response, RunIf(client, operation, command, terminal, query_id));
     count = response.delete_by_prefix().count();
+    if (node.has_archive) {
+      terminal.err << "To undo this, run `databend-metactl undo --query " << query_id
+                   << "` with the same context and endpoints.\n";
+    }
   }
   return Print(command.json ? R"({"deleted":)" + std::to_string(count) + "}\n" : "deleted " + CountOfKeys(count) + "\n",
                terminal);
 }
 
-std::string EventLine(const meta::Event& event) {
+std::string EventLine(const meta::Event& event, const Terminal& terminal) {
   if (!event.has_current()) return "DELETE\t" + OneLine(event.key()) + "\n";
-  return "PUT\t" + OneLine(event.key()) + "\t" + OneLine(ValueForPeople(event.key(), event.current().data())) + "\n";
+  return "PUT\t" + OneLine(event.key()) + "\t" + ValueOnOneLine(event.key(), event.current().data(), terminal) + "\n";
 }
 
 }  // namespace
 
-CommandResult Execute(const KvGetCommand& command, const Terminal& terminal) {
-  ASSIGN_OR_RETURN(const Connected node, Connect(command.grpc_address));
-  ASSIGN_OR_RETURN(const auto record, node.client->Get(command.key));
+CommandResult Execute(const KvGetCommand& command, const Probe& node, const Terminal& terminal) {
+  ASSIGN_OR_RETURN(const auto client, Connect(node));
+  ASSIGN_OR_RETURN(const auto record, client->Get(command.key));
+  if (!record && command.json) terminal.out << R"({"error":"not_found"})" << '\n';
   if (!record) return std::unexpected("the key " + QuotedText(command.key) + " does not exist");
-  if (command.raw) return Print(record->data(), terminal);
-  const std::string text = ValueForPeople(command.key, record->data());
-  return Print(command.json ? RecordJson(record, text) : text + (text.ends_with('\n') ? "" : "\n"), terminal);
+  const std::string& value = record->data();
+  if (command.json) return Print(RecordJson(record, TextOf(command.key, value)), terminal);
+  if (command.raw || !terminal.out_is_terminal) return Print(value, terminal);
+  const std::string text = TextForTerminal(command.key, value);
+  return Print(text + (text.ends_with('\n') ? "" : "\n"), terminal);
 }
 
-CommandResult Execute(const KvPutCommand& command, const Terminal& terminal) {
+CommandResult Execute(const KvPutCommand& command, const Probe& node, const Terminal& terminal) {
   meta::TxnOp operation;
   meta::TxnPutRequest& put = *operation.mutable_put();
   put.set_key(command.key);
@@ -119,38 +153,41 @@ CommandResult Execute(const KvPutCommand& command, const Terminal& terminal) {
     if (!ttl) return std::unexpected("--ttl: " + ttl.error());
     put.set_ttl_ms(static_cast<std::uint64_t>(ttl->millis()));
   }
-  ASSIGN_OR_RETURN(*put.mutable_value(), command.value ? *command.value : ReadValue(terminal));
-  ASSIGN_OR_RETURN(const Connected node, Connect(command.grpc_address));
-  RETURN_IF_ERROR(NameCluster(node, terminal));
-  ASSIGN_OR_RETURN(const auto response, RunIf(*node.client, operation, command.key, command.if_seq));
+  ASSIGN_OR_RETURN(*put.mutable_value(), command.value
+                                             ? *command.value
+                                             : ReadValue(node.command_bytes_max.value_or(kValueBytesMax), terminal));
+  ASSIGN_OR_RETURN(const auto client, Connect(node));
+  NameCluster(node, node.address.grpc, terminal);
+  ASSIGN_OR_RETURN(const auto response, RunIf(*client, operation, command, terminal));
   if (command.json) return Print(UpsertJson(response.put()), terminal);
   return Print("wrote " + QuotedText(command.key) + " (seq " + std::to_string(response.put().current().seq()) + ")\n",
                terminal);
 }
 
-CommandResult Execute(const KvListCommand& command, const Terminal& terminal) {
+CommandResult Execute(const KvListCommand& command, const Probe& node, const Terminal& terminal) {
   const auto print = [&](const meta::StreamItem& item) {
-    if (command.keys_only) return Print(OneLine(item.key()) + "\n", terminal);
-    const std::string text = ValueForPeople(item.key(), item.value().data());
-    return Print(command.json ? ListItemJson(item, text) : OneLine(item.key()) + "\t" + OneLine(text) + "\n", terminal);
+    const std::string& key = item.key();
+    if (command.keys_only) return Print(command.json ? KeyJson(key) : OneLine(key) + "\n", terminal);
+    if (command.json) return Print(ListItemJson(item, TextOf(key, item.value().data())), terminal);
+    return Print(OneLine(key) + "\t" + ValueOnOneLine(key, item.value().data(), terminal) + "\n", terminal);
   };
-  ASSIGN_OR_RETURN(const Connected node, Connect(command.grpc_address));
-  return node.client->List(command.prefix, print, command.limit);
+  ASSIGN_OR_RETURN(const auto client, Connect(node));
+  return client->List(command.prefix, print, command.limit);
 }
 
-CommandResult Execute(const KvDeleteCommand& command, const Terminal& terminal) {
-  ASSIGN_OR_RETURN(const Connected node, Connect(command.grpc_address));
-  RETURN_IF_ERROR(NameCluster(node, terminal));
-  if (command.is_prefix) return DeletePrefix(command, *node.client, terminal);
+CommandResult Execute(const KvDeleteCommand& command, const Probe& node, const Terminal& terminal) {
+  ASSIGN_OR_RETURN(const auto client, Connect(node));
+  NameCluster(node, node.address.grpc, terminal);
+  if (command.is_prefix) return DeletePrefix(command, node, *client, terminal);
   meta::TxnOp operation;
   operation.mutable_delete_()->set_key(command.key);
-  ASSIGN_OR_RETURN(const auto response, RunIf(*node.client, operation, command.key, command.if_seq));
+  ASSIGN_OR_RETURN(const auto response, RunIf(*client, operation, command, terminal));
   const meta::TxnDeleteResponse& deleted = response.delete_();
   const auto previous = deleted.has_prev_value() ? std::optional(deleted.prev_value()) : std::nullopt;
   return Print(command.json ? DeleteJson(previous) : "deleted " + CountOfKeys(previous ? 1 : 0) + "\n", terminal);
 }
 
-CommandResult Execute(const KvWatchCommand& command, const Terminal& terminal) {
+CommandResult Execute(const KvWatchCommand& command, const Probe& node, const Terminal& terminal) {
   meta::WatchRequest request;
   request.set_key(command.prefix);
   request.set_key_end(command.prefix + kLastCharacter);
@@ -159,13 +196,13 @@ CommandResult Execute(const KvWatchCommand& command, const Terminal& terminal) {
   call.on_headers = [&](const client::Headers&) {
     terminal.err << "Watching the keys that begin with " << QuotedText(command.prefix) << std::endl;
   };
-  ASSIGN_OR_RETURN(const Connected node, Connect(command.grpc_address));
-  return node.client->Stream<meta::WatchResponse>(std::move(call), [&](const meta::WatchResponse& response) {
+  ASSIGN_OR_RETURN(const auto client, Connect(node));
+  return client->Stream<meta::WatchResponse>(std::move(call), [&](const meta::WatchResponse& response) {
     const meta::Event& event = response.event();
     std::optional<std::string> text;
-    if (command.json && event.has_current()) text = ValueForPeople(event.key(), event.current().data());
+    if (command.json && event.has_current()) text = TextOf(event.key(), event.current().data());
     terminal.out << (command.json           ? WatchJson(response, text)
-                     : response.has_event() ? EventLine(event)
+                     : response.has_event() ? EventLine(event, terminal)
                                             : "")
                  << std::flush;
     return Print("", terminal);

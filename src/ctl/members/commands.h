@@ -6,7 +6,7 @@
 #include "ctl/cluster/overview.h"
 #include "ctl/sources/backends.h"
 
-// `member` and `wait-ready` (metactl.md §4.23).
+// `member` and `wait-ready` (metactl.md §4.23). A `node` is the one that ChooseNode has chosen for `via`.
 namespace metasrv::ctl {
 
 struct ListMembersCommand {
@@ -30,10 +30,10 @@ struct WaitReadyCommand {
   std::optional<std::string> restored = {};  // the --raft-dir-root of `restore --members`
 };
 
-[[nodiscard]] CommandResult Execute(const ListMembersCommand& command, const Terminal& terminal);
-[[nodiscard]] CommandResult Execute(const RemoveMemberCommand& command, const Backends& backends,
+[[nodiscard]] CommandResult Execute(const ListMembersCommand& command, const Probe& node, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const RemoveMemberCommand& command, const Probe& node, const Backends& backends,
                                     const Terminal& terminal);
-[[nodiscard]] CommandResult Execute(const ForceQuorumCommand& command, const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const ForceQuorumCommand& command, const Probe& node, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const WaitReadyCommand& command, const Backends& backends,
                                     const Terminal& terminal);
 

@@ -1,5 +1,4 @@
 #include <absl/strings/str_join.h>
-#include <absl/strings/str_split.h>
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
@@ -11,6 +10,7 @@
 #include "common/terminal_text.h"
 #include "common/units.h"
 #include "ctl/backup/commands.h"
+#include "ctl/cluster/probe.h"
 #include "ctl/members/commands.h"
 #include "ctl/members/plans.h"
 #include "ctl/terminal/confirm.h"
@@ -78,7 +78,7 @@ CommandResult TransferLeadership(const Overview& before, std::uint64_t to, const
   RETURN_IF_ERROR(client::AdminClient().Get(leader, "/v1/ctrl/trigger_transfer_leader?to=" + std::to_string(to)));
   for (const Instant end = terminal.clock.Now() + kTransferTimeout; terminal.clock.Now() < end;
        backends.sleep(kLookInterval)) {
-    ASSIGN_OR_RETURN(const Overview now, ReadOverview({.admin = leader}));
+    ASSIGN_OR_RETURN(const Overview now, ReadOverview(leader));
     if (now.leader && now.leader != before.leader) return {};
   }
   return std::unexpected("node " + std::to_string(to) +
@@ -91,15 +91,13 @@ std::expected<std::string, std::string> WhereToRemove(const Overview& overview, 
   return id == overview.self ? AdminAddressOf(*overview.Find(leader), overview) : overview.admin_address;
 }
 
-// Returns the overview of the ready cluster of which every node of `via` is a member. Errors: what to wait for.
-std::expected<Overview, std::string> ReadyCluster(const Via& via) {
-  const std::vector<std::string> addresses =
-      absl::StrSplit(via.admin.empty() ? via.grpc : via.admin, absl::ByAnyChar(", "), absl::SkipEmpty());
+// Returns the overview of the ready cluster of which every probed node is a member. Errors: what to wait for.
+std::expected<Overview, std::string> ReadyCluster(const std::vector<Probe>& probes) {
   std::expected<Overview, std::string> overview = std::unexpected("there is no endpoint");
   std::set<std::string> clusters;
-  for (const std::string& address : addresses) {
-    overview = ReadOverview(via.admin.empty() ? Via{.grpc = address} : Via{.admin = address});
-    if (!overview) return std::unexpected(address + ": " + overview.error());
+  for (const Probe& probe : probes) {
+    overview = probe.has_answered() ? ReadOverview(probe) : std::unexpected(probe.error);
+    if (!overview) return std::unexpected(probe.address.text() + ": " + overview.error());
     if (const auto reason = WhyNotReady(*overview)) return std::unexpected(*reason);
     if (!overview->cluster_id.empty()) clusters.insert(overview->cluster_id);
   }
@@ -113,7 +111,12 @@ std::expected<Overview, std::string> WaitForReadyCluster(const WaitReadyCommand&
   if (!timeout) return std::unexpected("--timeout: " + timeout.error());
   std::string last_reason;
   for (const Instant end = terminal.clock.Now() + *timeout;; backends.sleep(kLookInterval)) {
-    auto cluster = ReadyCluster(command.via);
+    const std::vector<Probe> probes = ProbeAll(command.via.endpoints);
+    // While some nodes accept the login, the others may be about to restart with the same settings.
+    const auto rejected = std::ranges::find(probes, Probe::State::kRejected, &Probe::state);
+    if (rejected != probes.end() && std::ranges::none_of(probes, &Probe::has_answered))
+      return std::unexpected(rejected->address.text() + ": " + rejected->error);
+    auto cluster = ReadyCluster(probes);
     if (cluster) return cluster;
     if (terminal.clock.Now() >= end)
       return std::unexpected("not ready after " + command.timeout + ": " + cluster.error());
@@ -124,8 +127,8 @@ std::expected<Overview, std::string> WaitForReadyCluster(const WaitReadyCommand&
 
 }  // namespace
 
-CommandResult Execute(const ListMembersCommand& command, const Terminal& terminal) {
-  ASSIGN_OR_RETURN(const Overview overview, ReadOverview(command.via));
+CommandResult Execute(const ListMembersCommand& command, const Probe& node, const Terminal& terminal) {
+  ASSIGN_OR_RETURN(const Overview overview, ReadOverview(node));
   command.json ? void(terminal.out << MembersJson(overview) << '\n') : PrintMembers(overview, terminal.out);
   terminal.out.flush();
   for (const ClusterFinding& finding : overview.findings)
@@ -133,9 +136,10 @@ CommandResult Execute(const ListMembersCommand& command, const Terminal& termina
   return {};
 }
 
-CommandResult Execute(const RemoveMemberCommand& command, const Backends& backends, const Terminal& terminal) {
-  ASSIGN_OR_RETURN(const Overview overview, ReadOverview(command.via));
-  NameCluster(overview, terminal);
+CommandResult Execute(const RemoveMemberCommand& command, const Probe& node, const Backends& backends,
+                      const Terminal& terminal) {
+  ASSIGN_OR_RETURN(const Overview overview, ReadOverview(node));
+  NameCluster(node, overview.admin_address, terminal);
   ASSIGN_OR_RETURN(const std::uint64_t member, IdOfMember(overview, command.member));
   ASSIGN_OR_RETURN(const RemovalPlan plan, PlanRemoval(overview, member));
   RETURN_IF_ERROR(Confirm(plan.text, command.yes, terminal));
@@ -143,19 +147,30 @@ CommandResult Execute(const RemoveMemberCommand& command, const Backends& backen
                    WhereToRemove(overview, member, plan.next_leader.value_or(*overview.leader)));
   if (plan.next_leader) RETURN_IF_ERROR(TransferLeadership(overview, *plan.next_leader, backends, terminal));
   const std::string id = std::to_string(member);
-  const auto removed = client::AdminClient().Get(address, "/v1/ctrl/remove_member?id=" + id);
-  if (!removed && removed.error().contains("404"))
+  ASSIGN_OR_RETURN(const auto answer, client::AdminClient().Fetch(address, "/v1/ctrl/remove_member?id=" + id));
+  if (answer.status == 404)
     return std::unexpected("that node runs an earlier release: upgrade it, or use `databend-meta --leave-id`");
-  RETURN_IF_ERROR(removed);
+  if (answer.status != 200) return std::unexpected(client::StatusText(answer));
   terminal.out << "Removed node " << id << ". Stop it, and take it out of the endpoints of contexts and query nodes.\n";
   terminal.err << "`databend-metactl init --remove HOST` updates your files, and says which secrets to rotate.\n";
   return {};
 }
 
-CommandResult Execute(const ForceQuorumCommand& command, const Terminal& terminal) {
-  ASSIGN_OR_RETURN(const Overview overview, ReadOverview(command.via));
-  NameCluster(overview, terminal);
+CommandResult Execute(const ForceQuorumCommand& command, const Probe& node, const Terminal& terminal) {
+  if (node.serves()) {
+    return std::unexpected("the cluster has a leader, which node " + std::to_string(*node.id) + " at " +
+                           node.address.text() + " hears; a forced quorum would split it. Repair the network, or use " +
+                           "`databend-metactl member remove` instead");
+  }
+  ASSIGN_OR_RETURN(const Overview overview, ReadOverview(node));
+  NameCluster(node, overview.admin_address, terminal);
   PrintMembers(overview, terminal.err);
+  for (const auto& [id, error] : node.rejections) {
+    const Member* const member = overview.Find(id);
+    if (member == nullptr || member->answers) continue;
+    return std::unexpected("node " + std::to_string(id) + " may have a leader: a process runs at its address, but " +
+                           "rejects this command. Give the login and TLS settings, or stop that process.\n" + error);
+  }
   ASSIGN_OR_RETURN(const std::uint64_t survivor, IdOfMember(overview, command.member));
   ASSIGN_OR_RETURN(const std::string plan, PlanForcedQuorum(overview, survivor));
   ASSIGN_OR_RETURN(const std::string address, AdminAddressOf(*overview.Find(survivor), overview));

@@ -86,6 +86,11 @@ std::expected<std::string, std::string> PlanForcedQuorum(const Overview& overvie
     return std::unexpected("the cluster has a leader, so use `databend-metactl member remove` instead");
   RETURN_IF_ERROR(RefuseHalfMigrated(overview));
   if (!survivor->answers) return std::unexpected(NodeName(id) + " does not answer: " + survivor->why_not_ready);
+  if (survivor->quorum_lost_in > Duration()) {
+    const std::int64_t seconds = (survivor->quorum_lost_in.millis() + 999) / 1000;
+    return std::unexpected(NodeName(id) + " had a leader a moment ago, or has just started, so an election may still " +
+                           "succeed: wait " + std::to_string(seconds) + " s, and repeat the command");
+  }
   std::vector<std::uint64_t> others;
   std::string later_logs;
   for (const Member& other : overview.members) {

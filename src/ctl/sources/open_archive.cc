@@ -16,8 +16,8 @@ constexpr int kAwaitListings = 25;
 constexpr Duration kAwaitPause = Duration::Millis(200);
 
 std::expected<archive::Key, std::string> ReadKey(io::FileSystem& files, const std::string& path) {
-  const auto content = io::ReadSecretFile(files, path);
-  if (!content) return std::unexpected("cannot read --key-file '" + path + "': " + std::strerror(content.error().code));
+  const auto content = io::ReadTextFile(files, path);
+  if (!content) return std::unexpected("cannot read --key-file '" + path + "': " + content.error());
   const auto key = archive::Key::Parse(*content);
   if (!key) return std::unexpected("--key-file '" + path + "': " + key.error());
   return *key;
@@ -29,15 +29,20 @@ std::expected<std::unique_ptr<OpenArchive>, std::string> OpenArchive::Open(const
                                                                            const Backends& backends,
                                                                            const Terminal& terminal,
                                                                            io::ObjectAccess access) {
+  const auto failure = [&source](const std::string& cause) {
+    const std::string origin = "\nThe context " + source.context_file + " names this archive and its keys.";
+    return std::unexpected(cause + (source.context_file.empty() ? "" : origin));
+  };
   auto store = backends.open_store(source.url, access);
-  if (!store) return std::unexpected("invalid archive URL: " + store.error());
+  if (!store) return failure("invalid archive URL: " + store.error());
   archive::Bucket bucket{**store, std::nullopt, {}, source.allows_unencrypted};
   for (const std::string& path : source.key_files) {
-    ASSIGN_OR_RETURN(const archive::Key key, ReadKey(terminal.files, path));
-    bucket.key ? bucket.more_keys.push_back(key) : void(bucket.key = key);
+    const auto key = ReadKey(terminal.files, path);
+    if (!key) return failure(key.error());
+    bucket.key ? bucket.more_keys.push_back(*key) : void(bucket.key = *key);
   }
   std::unique_ptr<OpenArchive> opened(new OpenArchive(*std::move(store), std::move(bucket), backends, terminal));
-  RETURN_IF_ERROR(opened->List(source.url));
+  if (const auto listed = opened->List(source.url); !listed) return failure(listed.error());
   return opened;
 }
 

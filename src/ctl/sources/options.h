@@ -25,6 +25,7 @@ struct SourceOptions {
   bool ignore_store_clock = false;
   std::optional<ClusterId> cluster = {};  // a running one, whose past is meant
   bool skips_blank_lines = false;         // of a file
+  std::string context_file = {};          // that names `url`; empty: the command line or a variable does
 };
 
 }  // namespace metasrv::ctl

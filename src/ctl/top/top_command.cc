@@ -3,12 +3,12 @@
 
 #include <chrono>
 #include <nlohmann/json.hpp>
-#include <thread>
 
 #include "client/access.h"
 #include "client/admin_client.h"
 #include "common/escape.h"
 #include "ctl/cli/commands.h"
+#include "ctl/top/keyboard.h"
 #include "ctl/top/report.h"
 
 namespace metasrv::ctl {
@@ -27,26 +27,30 @@ class TopSource {
     if (!wants_keys_) {
       ASSIGN_OR_RETURN(auto top, Get("/v1/cluster/top"));
       const Json access = top.value("key_access", Json());
-      const bool has_login = !client::Access::OfProcess().password.empty() && !is_login_refused_;
+      const bool has_login = !client::Access::OfAdminPort().password.empty() && !is_login_refused_;
       wants_keys_ = access == "allowed" || (access == "login" && has_login);
       if (!wants_keys_) return top;
     }
-    auto top = Get("/v1/cluster/top/keys");
-    wants_keys_ = top.has_value();
+    const auto answer = client::AdminClient().Fetch(address_, "/v1/cluster/top/keys");
+    wants_keys_ = answer && answer->status == 200;
     // A port that shows the status to anyone learns only now that the login has `status_only`.
-    is_login_refused_ = !top && top.error().starts_with("status code: 403");
-    return is_login_refused_ ? Get("/v1/cluster/top") : top;
+    is_login_refused_ = answer && answer->status == 403;
+    return is_login_refused_ ? Get("/v1/cluster/top") : Parse(answer);
   }
 
  private:
   [[nodiscard]] std::expected<Json, std::string> Get(const std::string& path) const {
-    const auto body = client::AdminClient().Get(address_, path);
-    if (!body) {
-      const bool is_unknown = body.error().starts_with("status code: 404");
-      return std::unexpected(body.error() + (is_unknown ? " (does this node run a version without `top`?)" : ""));
+    return Parse(client::AdminClient().Fetch(address_, path));
+  }
+
+  static std::expected<Json, std::string> Parse(const std::expected<io::HttpResponse, std::string>& answer) {
+    if (!answer) return std::unexpected(answer.error());
+    if (answer->status != 200) {
+      const char* const hint = answer->status == 404 ? " (does this node run a version without `top`?)" : "";
+      return std::unexpected(client::StatusText(*answer) + hint);
     }
-    Json json = Json::parse(*body, nullptr, /*allow_exceptions=*/false);
-    if (!json.is_object()) return std::unexpected("answer is not a JSON object: " + *body);
+    Json json = Json::parse(answer->body, nullptr, /*allow_exceptions=*/false);
+    if (!json.is_object()) return std::unexpected("answer is not a JSON object: " + answer->body);
     return json;
   }
 
@@ -72,7 +76,7 @@ void DrawFrame(const top::Report& report, top::ScreenSize size, std::ostream& sc
     frame.append("\x1b[2K").append(is_title ? "\x1b[1m" + line + "\x1b[m" : line).append("\n");
     is_title = line.empty();
   }
-  screen << frame + "\x1b[?7h\x1b[JCtrl-C quits " << std::flush;
+  screen << frame + "\x1b[?7h\x1b[JCtrl-C quits, and so does q " << std::flush;
 }
 
 // Outlasts a restart of the node.
@@ -80,7 +84,10 @@ CommandResult ShowLive(TopSource& source, top::Report report, std::ostream& scre
   screen << "\x1b[2J";
   for (auto size = OutputScreen(); size && screen; size = OutputScreen()) {
     DrawFrame(report, *size, screen);
-    std::this_thread::sleep_for(kRefreshPause);
+    if (AwaitQuitKey(kRefreshPause)) {
+      screen << std::endl;
+      return {};
+    }
     const auto json = source.Fetch();
     auto next = json ? top::ReportOf(*json) : std::unexpected(json.error());
     report = next ? *std::move(next) : top::Report{{"Error: " + EscapeControls(next.error(), LineFeeds::kEscaped)}, {}};
@@ -90,8 +97,8 @@ CommandResult ShowLive(TopSource& source, top::Report report, std::ostream& scre
 
 }  // namespace
 
-CommandResult Execute(const TopCommand& command, const Terminal& terminal) {
-  TopSource source(command.admin_address);
+CommandResult Execute(const TopCommand& command, const std::string& admin_address, const Terminal& terminal) {
+  TopSource source(admin_address);
   ASSIGN_OR_RETURN(const auto json, source.Fetch());
   if (command.json) {
     terminal.out << json.dump() << '\n';

@@ -245,6 +245,12 @@ Text MessageText(std::string_view name, std::string_view members, const WireFiel
   return parts.empty() ? std::string(name) : Joined(parts, std::string(name) + " { ", " }");
 }
 
+Text Decode(const StoredType& type, std::string_view value) {
+  ASSIGN_OR_RETURN(const auto message, ReadStoredValue(value));
+  const auto version = type.has_version ? CheckVersion(message) : std::expected<void, std::string>();
+  return version ? MessageText(type.name, type.members, message) : std::unexpected(version.error());
+}
+
 }  // namespace
 
 Text MemberText(const WireFields& message, std::string_view member) {
@@ -275,14 +281,16 @@ std::string QuotedText(std::string_view text) {
 std::string StoredValueText(std::string_view key, std::string_view value) {
   const StoredType* const type = FindStoredType(key);
   if (type == nullptr) return "unknown-prefix(" + std::to_string(value.size()) + " bytes)";
-  const auto decode = [&]() -> Text {
-    ASSIGN_OR_RETURN(const auto message, ReadStoredValue(value));
-    const auto version = type->has_version ? CheckVersion(message) : std::expected<void, std::string>();
-    return version ? MessageText(type->name, type->members, message) : std::unexpected(version.error());
-  };
-  const auto text = decode();
+  const auto text = Decode(*type, value);
   if (text) return *text;
   return "decode-error(" + std::string(key.substr(0, key.find('/') + 1)) + "): PbDecodeError: " + text.error();
+}
+
+std::optional<std::string> DecodedValueText(std::string_view key, std::string_view value) {
+  const StoredType* const type = FindStoredType(key);
+  if (type == nullptr) return std::nullopt;
+  const auto text = Decode(*type, value);
+  return text ? std::optional(*text) : std::nullopt;
 }
 
 std::string ReadableValueText(std::string_view key, std::string_view value) {

@@ -3,9 +3,10 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <cstdint>
+
+#include "client/address.h"
 
 namespace metasrv::server {
 namespace {
@@ -21,12 +22,7 @@ bool IsIpv4(const std::string& host) {
 
 // "[::1]" for every way to write that address; a zone ("%eth0") stays as it is.
 std::optional<std::string> NormalIpv6(const std::string& host) {
-  const std::size_t zone = std::min(host.find('%'), host.size());
-  in6_addr parsed{};
-  if (zone + 1 == host.size() || inet_pton(AF_INET6, host.substr(0, zone).c_str(), &parsed) != 1) return std::nullopt;
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  inet_ntop(AF_INET6, &parsed, text.data(), text.size());
-  return "[" + std::string(text.data()) + host.substr(zone) + "]";
+  return client::NormalIpv6(host).transform([](const std::string& normal) { return "[" + normal + "]"; });
 }
 
 bool IsVisible(char c) { return c > ' ' && c <= '~'; }

@@ -1,0 +1,233 @@
+#include "ctl/cluster/probe.h"
+
+#include <algorithm>
+#include <chrono>
+#include <condition_variable>
+#include <mutex>
+#include <nlohmann/json.hpp>
+#include <ranges>
+#include <utility>
+
+#include "client/admin_client.h"
+#include "client/meta_client.h"
+#include "common/result.h"
+#include "common/terminal_text.h"
+#include "ctl/cluster/probe_status.h"
+#include "io/posix/thread_workers.h"
+
+namespace metasrv::ctl {
+namespace {
+
+using State = Probe::State;
+
+constexpr Duration kProbeTimeout = Duration::Seconds(3);
+// A call may take longer than a node holds it for a leader, so that the node's own reason arrives.
+constexpr Duration kAnswerTimeout = Duration::Seconds(30);
+// The other endpoints get this long after one has a leader, so that a healthy list always gives the same choice.
+constexpr std::chrono::milliseconds kGrace(300);
+constexpr std::uint16_t kDefaultClientPort = 9191;
+constexpr std::uint16_t kDefaultAdminPort = 28002;
+
+std::string DefaultAdminAddress(const std::string& host) {
+  const std::string scheme = client::Access::OfAdminPort().tls_ca.empty() ? "http://" : "https://";
+  return scheme + ToString(Endpoint{host, kDefaultAdminPort});
+}
+
+State StateAfter(const client::Failure& failure) {
+  if (!failure.is_login) return State::kAnswered;
+  if (failure.is_permanent()) return State::kRejected;
+  return failure.is_port_closed() ? State::kPortClosed : State::kUnreachable;
+}
+
+// Asks one address for its status. Run blocks, and any other thread may cancel it.
+class Prober {
+ public:
+  Probe Run(const Address& address) {
+    if (address.grpc.empty()) return AskAdminPort(address.admin);
+    Probe by_grpc = AskClientPort(address.grpc);
+    if (address.admin.empty() || by_grpc.has_answered() || !may_be_admin_port_) return by_grpc;
+    Probe by_admin = AskAdminPort(address.admin);
+    return by_admin.state == State::kUnreachable ? by_grpc : by_admin;
+  }
+
+  void Cancel() {
+    calls_.Close();
+    admin_.Cancel();
+  }
+
+ private:
+  Probe AskClientPort(const std::string& address) {
+    // An invalid address or TLS file ends the call before it has a status.
+    Probe probe{.address = {.grpc = address}, .state = State::kRejected};
+    const auto describe = [&](const client::Failure& failure) {
+      const net::Code code = failure.status.code;
+      probe.state = StateAfter(failure);
+      may_be_admin_port_ = code != net::Code::kUnauthenticated && code != net::Code::kDeadlineExceeded;
+      const bool is_silent = failure.is_login && code == net::Code::kDeadlineExceeded;
+      return client::ErrorText(failure) +
+             (is_silent ? " (nothing answers there: check the address and the firewall)" : "");
+    };
+    client::Session session(address, {.timeout = kProbeTimeout, .describe = describe});
+    std::optional<client::Result<meta::ClusterStatus>> status;
+    session.Ask<meta::ClusterStatus>(calls_, client::OwnStatusCall(), [&status](auto ended) { status = ended; });
+    while (!status) calls_.RunOne();
+    if (*status) return ProbeOf(address, **status);
+    probe.error = status->error();
+    return probe;
+  }
+
+  Probe AskAdminPort(const std::string& address) {
+    const auto response = admin_.Fetch(address, "/v1/cluster/status?probe=true", kProbeTimeout, kProbeTimeout);
+    if (!response) return {.address = {.admin = address}, .state = State::kUnreachable, .error = response.error()};
+    if (response->status == 401 || response->status == 403)
+      return {.address = {.admin = address}, .state = State::kRejected, .error = client::StatusText(*response)};
+    return ProbeOfAdminPort(address, response->body);
+  }
+
+  client::CallQueue calls_;
+  client::AdminClient admin_;
+  bool may_be_admin_port_ = true;
+};
+
+enum class Patience : std::uint8_t { kUntilOneServes, kUntilAllAnswer };
+
+std::vector<Probe> RunProbes(const std::vector<Address>& addresses, Patience patience) {
+  std::vector<Prober> probers(addresses.size());
+  std::vector<Probe> probes(addresses.size());
+  std::mutex mutex;
+  std::condition_variable has_ended;
+  std::size_t running = addresses.size();
+  std::vector<std::unique_ptr<io::Worker>> threads;
+  threads.reserve(addresses.size());
+  for (std::size_t i = 0; i < addresses.size(); ++i) {
+    threads.emplace_back(io::ThreadWorkers().Start("probe"))->Add([&, i] {
+      Probe probe = probers[i].Run(addresses[i]);
+      const std::scoped_lock lock(mutex);
+      probes[i] = std::move(probe);
+      --running;
+      has_ended.notify_one();
+    });
+  }
+  {
+    std::unique_lock lock(mutex);
+    has_ended.wait(lock, [&] {
+      return running == 0 || (patience == Patience::kUntilOneServes && std::ranges::any_of(probes, &Probe::serves));
+    });
+    has_ended.wait_for(lock, kGrace, [&] { return running == 0; });
+  }
+  for (Prober& prober : probers) prober.Cancel();
+  threads.clear();
+  return probes;
+}
+
+// A node keeps its client port closed until its cluster exists, and only its admin port says why. That port is unknown
+// here, so it is tried only beside the default client port.
+void ExplainClosedPort(Probe& probe) {
+  const auto client_port = client::ParseAddress(probe.address.grpc);
+  if (probe.state != State::kPortClosed || !client_port || client_port->port != kDefaultClientPort) return;
+  const auto answer =
+      client::AdminClient().Fetch(DefaultAdminAddress(client_port->host), "/v1/ready", kProbeTimeout, kProbeTimeout);
+  if (!answer) {
+    probe.error += "; its admin port fails too: " + answer.error() +
+                   ". If the node has exited, `journalctl -u databend-meta` on its host says why";
+    return;
+  }
+  const auto json = nlohmann::ordered_json::parse(answer->body, nullptr, /*allow_exceptions=*/false);
+  if (!json.contains("failed") || json["failed"].empty()) return;
+  const auto& checks = json["failed"];
+  const auto& cause = checks.contains("member") ? checks["member"] : checks.front();
+  if (cause.is_string()) probe.error = "the node serves no clients yet: " + cause.get<std::string>();
+}
+
+// The addresses that the context and the answers add to the endpoints.
+std::vector<Address> FurtherAddresses(const Via& via, const std::vector<Probe>& probes) {
+  std::vector<Address> further;
+  const auto add = [&](const Address& address) {
+    const auto is_same = [&address](const Probe& probe) { return probe.address == address; };
+    if (std::ranges::none_of(probes, is_same) && std::ranges::count(further, address) == 0) further.push_back(address);
+  };
+  std::ranges::for_each(via.others, add);
+  for (const Probe& probe : probes) std::ranges::for_each(probe.members | std::views::values, add);
+  return further;
+}
+
+void NoteRejections(const std::vector<Probe>& probes, Probe& node) {
+  for (const auto& [id, address] : node.members) {
+    const auto probe = std::ranges::find(probes, address, &Probe::address);
+    if (probe != probes.end() && probe->state == State::kRejected)
+      node.rejections.emplace(id, address.text() + ": " + probe->error);
+  }
+}
+
+}  // namespace
+
+std::vector<Probe> ProbeAll(const std::vector<Address>& addresses) {
+  std::vector<Probe> probes = RunProbes(addresses, Patience::kUntilAllAnswer);
+  std::ranges::for_each(probes, ExplainClosedPort);
+  return probes;
+}
+
+std::expected<Probe, std::string> ChooseNode(const Via& via, Purpose purpose, const Terminal& terminal) {
+  std::vector<Probe> probes = RunProbes(via.endpoints, Patience::kUntilOneServes);
+  if (purpose.needs_overview && std::ranges::none_of(probes, &Probe::has_answered))
+    std::ranges::for_each(probes, ExplainClosedPort);
+  ASSIGN_OR_RETURN(const Choice choice, Choose(probes, purpose));
+  if (!choice.warning.empty()) PrintOneLine(terminal.err, "Warning: " + choice.warning);
+  Probe chosen = probes[choice.index];
+  if (chosen.serves() || !chosen.id || !(purpose.needs_leader || purpose.needs_overview)) return chosen;
+
+  // A node without a leader may be on the minority's side of a partition, so its word is no verdict on the cluster.
+  std::vector<Probe> further = RunProbes(FurtherAddresses(via, probes), Patience::kUntilOneServes);
+  NoteRejections(probes, chosen);
+  NoteRejections(further, chosen);
+  std::erase_if(further, [&](const Probe& probe) { return !probe.serves() || !IsOfSameCluster(chosen, probe); });
+  further.insert(further.begin(), chosen);
+  ASSIGN_OR_RETURN(const Choice better, Choose(further, purpose));
+  return further[better.index];
+}
+
+std::expected<std::string, std::string> FindAdminPort(std::uint64_t id, const std::string& cluster_id,
+                                                      const std::vector<std::string>& candidates) {
+  std::string first_error;
+  for (const std::string& address : candidates) {
+    const Probe found = Prober().Run({.admin = address});
+    const bool is_other_cluster = !cluster_id.empty() && !found.cluster_id.empty() && found.cluster_id != cluster_id;
+    if (found.id == id && !is_other_cluster) return address;
+    if (!first_error.empty()) continue;
+    first_error = found.has_answered() ? address + " leads to another node from here" : found.error;
+  }
+  return std::unexpected("the admin port of node " + std::to_string(id) + ": " + first_error +
+                         "; --admin-api-address names another address");
+}
+
+std::vector<std::string> AdminCandidates(const std::string& host, const std::string& configured) {
+  // Upstream and release 4 do not tell their admin port.
+  if (configured.empty()) return {DefaultAdminAddress(host)};
+  // A node omits the scheme if its admin port has no TLS.
+  const std::string told = (configured.contains("://") ? "" : "http://") + configured;
+  const std::string scheme = told.substr(0, told.find("://") + 3);
+  const std::string at_host = scheme + ToString(Endpoint{host, client::ParseAddress(told).value_or(Endpoint()).port});
+  return at_host == told ? std::vector{told} : std::vector{at_host, told};
+}
+
+// The host that has led to the client port leads to the admin port too, also through a tunnel.
+std::expected<std::string, std::string> AdminAddressOf(const Probe& node) {
+  if (!node.address.admin.empty()) return node.address.admin;
+  if (!node.id) return std::unexpected(node.error);
+  const std::string host = client::ParseAddress(node.address.grpc).value_or(Endpoint()).host;
+  return FindAdminPort(*node.id, node.cluster_id, AdminCandidates(host, node.admin_address));
+}
+
+std::expected<std::unique_ptr<client::MetaClient>, std::string> Connect(const Probe& node) {
+  auto client = std::make_unique<client::MetaClient>(
+      node.address.grpc, client::SessionOptions{.timeout = kAnswerTimeout, .login_timeout = kProbeTimeout});
+  RETURN_IF_ERROR(client->Open());
+  return client;
+}
+
+void NameCluster(const Probe& node, const std::string& address, const Terminal& terminal) {
+  const std::string title = ClusterTitle(node);
+  PrintOneLine(terminal.err, "Cluster " + title + (title.empty() ? "" : " ") + "at " + address);
+}
+
+}  // namespace metasrv::ctl
