@@ -110,6 +110,17 @@ TEST(Choice, TakesANodeWithoutAClusterIdForAPeerOnlyWhereItsClusterListsIt) {
   EXPECT_FALSE(IsOfSameCluster(node, other));
 }
 
+TEST(Choice, AMemberIsUnknownIfAProcessAtItsAddressTellsNoStatus) {
+  std::vector<Probe> probes = ProbesOf({"cut-off", "down", "frozen", "starting", "wrong-login"});
+  Probe node;
+  for (std::uint64_t id = 0; id < probes.size(); ++id) {
+    probes[id].address = {"host-" + std::to_string(id)};
+    node.members.emplace(id, probes[id].address);
+  }
+  EXPECT_THAT(FindUnknownMembers(node, probes),
+              ElementsAre(Pair(3, HasSubstr("host-3")), Pair(4, HasSubstr("Invalid password"))));
+}
+
 TEST(ProbeOf, TakesANodeForServingOnlyIfItIsListedAndHearsItsLeader) {
   meta::ClusterStatus status;
   status.set_id(1);

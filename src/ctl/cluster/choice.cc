@@ -68,6 +68,17 @@ bool IsOfSameCluster(const Probe& node, const Probe& other) {
       node.members, [&](const auto& member) { return member.first == other.id && member.second == other.address; });
 }
 
+std::map<std::uint64_t, std::string> FindUnknownMembers(const Probe& node, std::span<const Probe> probes) {
+  std::map<std::uint64_t, std::string> errors;
+  for (const auto& [id, address] : node.members) {
+    const auto probe = std::ranges::find(probes, address, &Probe::address);
+    if (probe == probes.end() || probe->id) continue;
+    if (probe->has_answered() || probe->state == Probe::State::kRejected)
+      errors.emplace(id, address.text() + ": " + probe->error);
+  }
+  return errors;
+}
+
 std::string ClusterTitle(const Probe& node) {
   if (node.cluster_id.empty()) return node.cluster_name;
   return (node.cluster_name.empty() ? "" : node.cluster_name + " ") + "(id " + node.cluster_id + ")";

@@ -36,10 +36,9 @@ struct Probe {
   bool runs_upstream = false;
   bool has_archive = false;
   std::optional<std::uint64_t> command_bytes_max = {};
-  std::string admin_address = {};                      // as the node has it in its configuration
-  std::multimap<std::uint64_t, Address> members = {};  // by id, at their advertised hosts
-  // Set by ChooseNode if no member serves: by id, the errors of members that run but have not told their status.
-  std::map<std::uint64_t, std::string> rejections = {};
+  std::string admin_address = {};                             // as the node has it in its configuration
+  std::multimap<std::uint64_t, Address> members = {};         // by id, at their advertised hosts
+  std::map<std::uint64_t, std::string> unknown_members = {};  // set by ChooseNode if no member serves
 
   [[nodiscard]] bool has_answered() const { return state == State::kAnswered; }
   [[nodiscard]] bool serves() const { return is_member && has_leader; }
@@ -65,6 +64,10 @@ struct Choice {
 // Whether `other`, which is not among the endpoints, belongs to the cluster of `node`. Upstream and the admin ports of
 // releases up to 5 tell no cluster id; `other` must then be the member that `node` lists at that address.
 [[nodiscard]] bool IsOfSameCluster(const Probe& node, const Probe& other);
+
+// Returns the errors, by id, of the members of `node` at whose address a process runs that has not told its status.
+// Such a member may have a leader.
+[[nodiscard]] std::map<std::uint64_t, std::string> FindUnknownMembers(const Probe& node, std::span<const Probe> probes);
 
 // "NAME (id ID)", as far as these are known.
 [[nodiscard]] std::string ClusterTitle(const Probe& node);

@@ -151,14 +151,6 @@ std::vector<Address> FurtherAddresses(const Via& via, const std::vector<Probe>& 
   return further;
 }
 
-void NoteRejections(const std::vector<Probe>& probes, Probe& node) {
-  for (const auto& [id, address] : node.members) {
-    const auto probe = std::ranges::find(probes, address, &Probe::address);
-    if (probe != probes.end() && probe->state == State::kRejected)
-      node.rejections.emplace(id, address.text() + ": " + probe->error);
-  }
-}
-
 }  // namespace
 
 std::vector<Probe> ProbeAll(const std::vector<Address>& addresses) {
@@ -178,8 +170,8 @@ std::expected<Probe, std::string> ChooseNode(const Via& via, Purpose purpose, co
 
   // A node without a leader may be on the minority's side of a partition, so its word is no verdict on the cluster.
   std::vector<Probe> further = RunProbes(FurtherAddresses(via, probes), Patience::kUntilOneServes);
-  NoteRejections(probes, chosen);
-  NoteRejections(further, chosen);
+  chosen.unknown_members = FindUnknownMembers(chosen, probes);
+  chosen.unknown_members.merge(FindUnknownMembers(chosen, further));
   std::erase_if(further, [&](const Probe& probe) { return !probe.serves() || !IsOfSameCluster(chosen, probe); });
   further.insert(further.begin(), chosen);
   ASSIGN_OR_RETURN(const Choice better, Choose(further, purpose));

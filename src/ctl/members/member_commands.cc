@@ -165,11 +165,12 @@ CommandResult Execute(const ForceQuorumCommand& command, const Probe& node, cons
   ASSIGN_OR_RETURN(const Overview overview, ReadOverview(node));
   NameCluster(node, overview.admin_address, terminal);
   PrintMembers(overview, terminal.err);
-  for (const auto& [id, error] : node.rejections) {
+  for (const auto& [id, error] : node.unknown_members) {
     const Member* const member = overview.Find(id);
     if (member == nullptr || member->answers) continue;
     return std::unexpected("node " + std::to_string(id) + " may have a leader: a process runs at its address, but " +
-                           "rejects this command. Give the login and TLS settings, or stop that process.\n" + error);
+                           "does not tell its status. Give the login and TLS settings, or stop that process.\n" +
+                           error);
   }
   ASSIGN_OR_RETURN(const std::uint64_t survivor, IdOfMember(overview, command.member));
   ASSIGN_OR_RETURN(const std::string plan, PlanForcedQuorum(overview, survivor));
