@@ -141,9 +141,14 @@ TEST_F(SocketDialerTest, AnAddressThatRefusesKeepsItsPlace) {
 
 // Replaces the machine's line `hosts` of nsswitch.conf, and prints what `fail` returns when no descriptor is free.
 [[noreturn]] void PrintErrorWithoutDescriptors(const char* nss_modules, std::string (*fail)()) {
-  const rlimit none{};
+  rlimit usual{};
+  CHECK(getrlimit(RLIMIT_NOFILE, &usual) == 0);
+  const rlimit none{.rlim_cur = 0, .rlim_max = usual.rlim_max};
   CHECK(__nss_configure_lookup("hosts", nss_modules) == 0 && setrlimit(RLIMIT_NOFILE, &none) == 0);
-  std::cerr << fail() << std::endl;
+  const std::string error = fail();
+  // UBSan needs a pipe to check the dynamic type of the stream.
+  CHECK(setrlimit(RLIMIT_NOFILE, &usual) == 0);
+  std::cerr << error << std::endl;
   _exit(0);
 }
 
