@@ -15,6 +15,11 @@ constexpr PersistSeq kThisStep{UINT64_MAX};
 // The memory of a pending write beside its entries: its batch, its completion, and the answer that waits for it.
 constexpr std::size_t kPendingWriteBytes = 1024;
 
+Instant VoteRepeatOf(const Role& role) {
+  const auto* candidate = std::get_if<Candidate>(&role);
+  return candidate != nullptr ? candidate->repeat_at.value_or(Instant::Never()) : Instant::Never();
+}
+
 }  // namespace
 
 RaftCore::RaftCore(const RaftOptions& options, Recovered recovered, Instant now, Prng prng)
@@ -66,6 +71,8 @@ void RaftCore::Handle(const Tick&) {
     } else {
       ResetElectionTimer();
     }
+  } else if (step_.now >= VoteRepeatOf(role_)) {
+    RequestVotes(true);
   }
 }
 
@@ -320,7 +327,7 @@ void RaftCore::EmitCommitted() {
 }
 
 Instant RaftCore::next_deadline() const {
-  Instant deadline = election_.campaign_at();
+  Instant deadline = std::min(election_.campaign_at(), VoteRepeatOf(role_));
   if (const auto* leader = std::get_if<Leader>(&role_)) {
     deadline = std::min(leader->heartbeat_at, leader->quorum_check_at);
     if (leader->transfer) deadline = std::min(deadline, leader->transfer->deadline);

@@ -110,6 +110,7 @@ class RaftCore {
   // election.cc
   void StartPreVote();
   void StartElection(bool transfer);
+  void RequestVotes(bool transfer);
   void BecomeLeader();
   void OnMessage(NodeId from, const VoteRequest& request);
   void OnMessage(NodeId from, const VoteResponse& response);

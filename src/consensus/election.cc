@@ -32,10 +32,22 @@ void RaftCore::StartElection(bool transfer) {
   Trace(TraceKind::kRoleChanged, hard_state_.term.value(), static_cast<std::uint64_t>(RoleName::kCandidate));
   role_ = Candidate{.votes = {}, .own_vote = durability_.next()};
   ResetElectionTimer(election_.backoff());
+  RequestVotes(transfer);
+}
+
+// The target of a leadership transfer repeats its unanswered requests several times within an election timeout.
+// Followers seldom talk to each other, so the first message between two of them is the likeliest to be lost. The
+// election would then time out, and any voter could win the next one.
+void RaftCore::RequestVotes(bool transfer) {
+  constexpr std::int64_t kRequestsPerTimeout = 10;
+  auto& candidate = std::get<Candidate>(role_);
+  const bool is_repeat = candidate.repeat_at.has_value();
+  if (transfer) candidate.repeat_at = step_.now + options_.election_timeout_min / kRequestsPerTimeout;
+  // The first requests leave only when the candidate's own vote is durable.
+  if (is_repeat && !durability_.IsDurable(candidate.own_vote)) return;
   const VoteRequest request{.term = hard_state_.term, .pre_vote = false, .last = log_.last(), .transfer = transfer};
   for (NodeId voter : membership_.current().Voters()) {
-    if (voter == options_.id) continue;
-    SendDurable(voter, request);
+    if (voter != options_.id && !candidate.votes.HasAnswered(voter)) SendDurable(voter, request);
   }
 }
 
@@ -91,8 +103,9 @@ void RaftCore::OnMessage(NodeId from, const VoteRequest& request) {
   if (!hard_state_.voted_for) {
     SetHardState({.term = hard_state_.term, .voted_for = from, .leader_established = false});
     Trace(TraceKind::kVoteGranted, hard_state_.term.value(), from.value());
+    // A repeated request resets no timer, or a candidate that hears nothing would hold up the next election.
+    ResetElectionTimer(election_.backoff());
   }
-  ResetElectionTimer(election_.backoff());
   SendDurable(from, response);
 }
 

@@ -27,7 +27,8 @@ struct PreCandidate {
 
 struct Candidate {
   Votes votes;
-  PersistSeq own_vote;  // its own vote counts once this write is durable
+  PersistSeq own_vote;                    // its own vote counts once this write is durable
+  std::optional<Instant> repeat_at = {};  // set for the target of a leadership transfer
 };
 
 // A hand-over of leadership that is under way (thesis §3.10).

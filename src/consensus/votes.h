@@ -10,6 +10,7 @@ namespace metasrv {
 class Votes {
  public:
   void Record(NodeId voter, bool granted);
+  [[nodiscard]] bool HasAnswered(NodeId voter) const { return answers_.contains(voter); }
   [[nodiscard]] bool Won(const Membership& membership) const;
   // A majority can no longer be reached.
   [[nodiscard]] bool Lost(const Membership& membership) const;

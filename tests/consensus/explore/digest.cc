@@ -210,8 +210,8 @@ void StateDigest::Add(const PreCandidate& role) {
 }
 
 void StateDigest::Add(const Candidate& role) {
-  const auto& [votes, own_vote] = role;
-  Each(votes, own_vote);
+  const auto& [votes, own_vote, repeat_at] = role;
+  Each(votes, own_vote, repeat_at);
 }
 
 void StateDigest::Add(const Leader& role) {
