@@ -20,7 +20,14 @@ constexpr std::size_t kHeaderBufferBytes = std::size_t{128} << 10U;
 // The opaque data of a keepalive ping. Part of the protocol between peers.
 constexpr std::array<std::uint8_t, 8> kKeepaliveData = {'m', 'e', 't', 'a', 's', 'r', 'v', '1'};
 
-bool IsKeepalivePing(const nghttp2_frame& frame) {
+// The identifier of the setting that announces such pings. A receiver ignores an unknown one (RFC 9113, §6.5.2).
+constexpr std::int32_t kKeepaliveSetting = 0xf6d5;
+
+bool ShowsKeepalive(const nghttp2_frame& frame) {
+  if (frame.hd.type == NGHTTP2_SETTINGS) {
+    const std::span settings(frame.settings.iv, frame.settings.niv);
+    return std::ranges::count(settings, kKeepaliveSetting, &nghttp2_settings_entry::settings_id) > 0;
+  }
   return frame.hd.type == NGHTTP2_PING && (frame.hd.flags & NGHTTP2_FLAG_ACK) == 0 &&
          std::ranges::equal(frame.ping.opaque_data, kKeepaliveData);
 }
@@ -69,7 +76,7 @@ struct Http2::Impl {
   bool heard = false;  // a frame that made sense
   bool said_last_goodbye = false;
   bool got_goodbye = false;
-  bool got_keepalive_ping = false;
+  bool has_keepalive = false;
   std::uint64_t received_bytes = 0;
   std::size_t incomplete_bytes = 0;
   // What was last called back for: most calls are for the same stream as the one before.
@@ -147,7 +154,7 @@ int Http2::Impl::OnFrame(nghttp2_session* /*session*/, const nghttp2_frame* fram
   Of(user).heard = true;
   Of(user).incomplete_bytes = 0;
   if (frame->hd.type == NGHTTP2_GOAWAY) Of(user).got_goodbye = true;
-  if (IsKeepalivePing(*frame)) Of(user).got_keepalive_ping = true;
+  if (ShowsKeepalive(*frame)) Of(user).has_keepalive = true;
   if (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA) return 0;
   Http2Stream* const stream = Of(user).StreamOf(frame->hd.stream_id);
   if (stream == nullptr) return 0;
@@ -273,6 +280,7 @@ Http2::Http2(const Http2Options& options, Http2Server* server) : impl_(std::make
                                                   {NGHTTP2_SETTINGS_MAX_FRAME_SIZE, options.frame_max}};
   if (server == nullptr) settings.push_back({NGHTTP2_SETTINGS_ENABLE_PUSH, 0});
   if (options.streams_max > 0) settings.push_back({NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, options.streams_max});
+  if (options.announces_keepalive) settings.push_back({kKeepaliveSetting, 1});
   CHECK_EQ(nghttp2_submit_settings(session, NGHTTP2_FLAG_NONE, settings.data(), settings.size()), 0);
   const auto window = static_cast<std::int32_t>(options.connection_window);
   CHECK_EQ(nghttp2_session_set_local_window_size(session, NGHTTP2_FLAG_NONE, 0, window), 0);
@@ -313,7 +321,7 @@ bool Http2::has_received_frame() const { return impl_->heard; }
 
 void Http2::SendKeepalivePing() { nghttp2_submit_ping(impl_->session, NGHTTP2_FLAG_NONE, kKeepaliveData.data()); }
 
-bool Http2::got_keepalive_ping() const { return impl_->got_keepalive_ping; }
+bool Http2::has_keepalive() const { return impl_->has_keepalive; }
 
 std::uint64_t Http2::received_bytes() const { return impl_->received_bytes; }
 

@@ -69,6 +69,7 @@ struct Http2Options {
   std::uint32_t stream_window = 4U << 20U;
   std::uint32_t connection_window = 64U << 20U;
   std::uint32_t frame_max = 1U << 20U;
+  bool announces_keepalive = false;  // in the first frame; see Http2::has_keepalive
 };
 
 // One side of an HTTP/2 connection without the connection: bytes in, bytes out. A thin layer over nghttp2.
@@ -107,8 +108,9 @@ class Http2 {
   void Consume(std::int32_t stream, std::size_t bytes);
 
   void SendKeepalivePing();
-  // The other side has used SendKeepalivePing. Other pings, such as gRPC's bandwidth probes, do not count.
-  [[nodiscard]] bool got_keepalive_ping() const;
+  // The other side has announced keepalive pings, or has sent one. Other pings, such as gRPC's bandwidth probes, do not
+  // count.
+  [[nodiscard]] bool has_keepalive() const;
   [[nodiscard]] std::uint64_t received_bytes() const;
 
   // Asks the other side to open no more streams. Those that are on their way are still served, until `is_final`.

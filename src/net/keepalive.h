@@ -16,8 +16,8 @@ class Keepalive {
  public:
   static constexpr Duration kInterval = Duration::Seconds(1);
   static constexpr int kSilentTicksMax = 5;
-  // For a peer that speaks HTTP/2 but sends no keepalive pings of its own, as earlier releases do. Such a peer is
-  // silent while it receives a large message.
+  // For a peer that speaks HTTP/2, but has neither announced nor sent a keepalive ping. Releases 1 and 2 send none, so
+  // they are silent while they receive a large message.
   static constexpr int kSilentTicksMaxWithoutPings = 60;
 
   // Sends a ping; called every kInterval. False: the peer has been silent for too long.

@@ -32,7 +32,10 @@ void ServerSession::Receive(std::string_view bytes, Instant now) {
   now_ = now;
   if (backlog_.aborted()) return;
   if (!http2_) {
-    const Http2Options http2{options_.streams_max, options_.stream_window, options_.connection_window};
+    const Http2Options http2{.streams_max = options_.streams_max,
+                             .stream_window = options_.stream_window,
+                             .connection_window = options_.connection_window,
+                             .announces_keepalive = options_.announces_keepalive};
     http2_.emplace(http2, static_cast<Http2Server*>(this));
     if (said_goodbye_) http2_->SayGoodbye(false);
   }

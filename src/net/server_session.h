@@ -37,6 +37,8 @@ struct ServerOptions {
   std::size_t frames_max = 10'000;
   std::uint32_t stream_window = Http2Options().stream_window;
   std::uint32_t connection_window = Http2Options().connection_window;
+  // The port's methods use ServerCall::StartKeepalive, so a client need not wait for a first ping to rely on them.
+  bool announces_keepalive = false;
 };
 
 // The answering side of one gRPC connection.

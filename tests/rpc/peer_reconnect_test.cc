@@ -45,7 +45,7 @@ class Process final : public io::Dialer {
   void OpenPort() {
     port = std::make_unique<rpc::Port>(rpc::PortOptions(), streams_.Listen(address, actor_), loop_, clock_,
                                        connections_, [this](net::SessionOwner& owner, const std::string& from) {
-                                         return std::make_unique<net::ServerSession>(limits_, methods, intake_, owner,
+                                         return std::make_unique<net::ServerSession>(limits, methods, intake_, owner,
                                                                                      from);
                                        });
   }
@@ -61,6 +61,7 @@ class Process final : public io::Dialer {
   const NodeId id;
   const Endpoint address;
   Endpoint resolves_to;
+  net::ServerOptions limits{.announces_keepalive = true};
   bool sends_slowly = false;
   bool rejects = false;
   bool holds_calls = false;
@@ -90,7 +91,6 @@ class Process final : public io::Dialer {
   const io::Actor actor_;
   io::SimClock clock_;
   io::SimLoop loop_;
-  const net::ServerOptions limits_;
   net::Intake intake_{std::size_t{64} << 20U};
   rpc::Connections connections_;
 
@@ -132,6 +132,7 @@ class PeerReconnectTest : public testing::Test {
   }
   std::shared_ptr<ReleasedReceiver> MakePeerAReleasedOne() {
     auto receiver = std::make_shared<ReleasedReceiver>();
+    peer_.limits.announces_keepalive = false;
     peer_.methods.Add(kDeliver, {.open = [receiver](const auto& call) { call->SetHandler(receiver); }});
     return receiver;
   }
@@ -259,6 +260,15 @@ TEST_F(PeerReconnectTest, ASilentConnectionIsClosedAfterFiveToSixSeconds) {
   EXPECT_FALSE(other_.heard.empty());
   EXPECT_EQ(node_.demoted, std::vector{ToString(peer_.address)});
   EXPECT_EQ(node_.warnings, std::vector<std::string>{"the peer does not answer HTTP/2 pings"});
+}
+
+TEST_F(PeerReconnectTest, AConnectionThatFallsSilentBeforeTheFirstPingIsClosedAsSoon) {
+  node_.transport.Send(kName, "heartbeat");
+  while (!node_.transport.Stats().peers.at(kName).connected) ASSERT_TRUE(world_.StepOne());
+  world_.Pause(peer_.id);
+  node_.resolves_to = other_.address;
+  SendHeartbeatsFor(Duration::Seconds(7));
+  EXPECT_FALSE(other_.heard.empty());
 }
 
 TEST_F(PeerReconnectTest, AServerThatAcceptsAndNeverSpeaksIsGivenUp) {

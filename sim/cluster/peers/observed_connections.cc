@@ -17,8 +17,6 @@ constexpr Duration kConnectionTick = Duration::Seconds(1);
 constexpr int kSilentTicksMax = 7;
 // A connection that sends no more than this in a tick only exchanges pings.
 constexpr std::size_t kIdleTickBytes = 60;
-// The frame of a keepalive ping, not of its acknowledgement.
-constexpr std::string_view kKeepalivePing("\0\0\x08\x06\0\0\0\0\0metasrv1", 17);
 
 }  // namespace
 
@@ -60,16 +58,18 @@ class ObservedConnections::Connection final : public io::Stream, private io::Str
   }
 
   TransportContract::Stream stream = 0;  // the last one that the dialler has opened for messages
-  bool has_keepalive = false;            // this side is known to have had a ping
+  bool has_keepalive = false;            // the connection is between two nodes, and established
 
  private:
   [[nodiscard]] bool IsNewest() const { return to_ && all_.addresses_[*to_].dials == dial_; }
 
   // The handler may destroy this when it receives, and when it is closed.
-  void OnConnected() override { handler_->OnConnected(); }
+  void OnConnected() override {
+    has_keepalive = to_.has_value();
+    handler_->OnConnected();
+  }
   void OnReceived(std::string_view bytes) override {
     silent_ticks_ = 0;
-    if (to_ && !has_keepalive) has_keepalive = bytes.contains(kKeepalivePing);
     ObservedConnections& all = all_;
     all.receiving_ = this;
     handler_->OnReceived(bytes);

@@ -22,6 +22,11 @@ meta::Diagnosis DiagnosisOf(const std::vector<Finding>& findings, const Site& si
   return diagnosis;
 }
 
+GrpcPortOptions WithKeepalive(GrpcPortOptions port) {
+  port.session.announces_keepalive = true;
+  return port;
+}
+
 }  // namespace
 
 GrpcServices::GrpcServices(const ServerOptions& options, Platform& platform, node::Node& node, access::Gate& gate,
@@ -51,7 +56,7 @@ GrpcServices::GrpcServices(const ServerOptions& options, Platform& platform, nod
       raft_api_(context_, options.client_limits.requests),
       top_(telemetry.calls().tracker(), node, peers.transport(), platform.loop(), platform.clock()),
       client_(options.client_port),
-      raft_(options.raft_port) {
+      raft_(WithKeepalive(options.raft_port)) {
   meta_api_.AddTo(client_.methods);
   reflection_.AddTo(client_.methods);
   gate.Guard(access::Port::kClient, client_.methods);
