@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <utility>
 #include <vector>
 
 #include "common/check.h"
@@ -40,6 +41,22 @@ bool BeganAtEndOf(const Catalog& catalog, const Origin& origin, const Interval& 
     return may_be_it && source.index >= earlier.to.index;
   };
   return origin.seq >= earlier.to.seq && std::ranges::any_of(line, has_all);
+}
+
+// Whether `present` may continue all of `earlier` through histories that the archive lacks.
+bool IsLinkMissing(const Catalog& catalog, const Origin& origin, const Interval& earlier, const Interval& present) {
+  if (earlier.history().cluster == present.history().cluster) {
+    const auto diverges = [&](const History& history) {
+      return history.id > earlier.history() && history.id <= present.history() &&
+             history.id.reason == Reason::kDiverged;
+    };
+    return present.to.seq >= earlier.to.seq && std::ranges::none_of(catalog.histories, diverges);
+  }
+  if (!origin.parent || origin.seq < earlier.to.seq) return false;
+  const std::vector<Origin::Parent> line = AncestryFrom(catalog, *origin.parent);
+  const ClusterId root = line.back().cluster;
+  return root != ClusterId() && !catalog.origins.contains(root) &&
+         std::ranges::count(line, earlier.history().cluster, &Origin::Parent::cluster) == 0;
 }
 
 // The catalog as if no object were missing: each history has one interval, up to its newest point.
@@ -165,8 +182,10 @@ std::optional<LeftBehind> FindLeftBehind(const Catalog& listed, const HistoryId&
       const bool is_inherited = origin.parent && BeganAtEndOf(catalog, origin, *other);
       is_missed = !is_own && !is_inherited && !IsUnwritten(catalog, other->history().cluster, other->to);
     }
-    if (is_missed && (!newest || newest->end.time < other->to.time))
-      newest = {other->history(), other->to, began_empty};
+    if (!is_missed) continue;
+    const bool is_proven = !is_earlier || !IsLinkMissing(catalog, origin, *other, present);
+    if (!newest || std::pair(newest->is_proven, newest->end.time) < std::pair(is_proven, other->to.time))
+      newest = {other->history(), other->to, began_empty, is_proven};
   }
   return newest;
 }

@@ -44,10 +44,12 @@ struct LeftBehind {
   HistoryId history;
   Mark end;
   bool began_empty = false;  // that cluster has none of them
+  bool is_proven = true;     // false: the cluster may have them, but the histories that would show it are missing
 };
 
-// The newest such history for the cluster that writes `current`, restorable or not. A history that had ended when
-// `current` began does not count if the operator has chosen the point in this archive, or after the trial period.
+// The newest such history for the cluster that writes `current`, restorable or not; a proven one comes first. A history
+// that had ended when `current` began does not count if the operator has chosen the point in this archive, or after the
+// trial period.
 [[nodiscard]] std::optional<LeftBehind> FindLeftBehind(const Catalog& catalog, const HistoryId& current);
 
 // The histories whose newest writes a restore of the end of `chosen` would pass over, because objects are missing.

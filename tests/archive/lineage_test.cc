@@ -101,7 +101,27 @@ TEST_F(Lineage, ARestoreOfAnOlderFileLeavesTheLaterWritesBehind) {
   BeginSecond(Origin::Parent{.cluster = {}, .history = 0, .index = LogIndex(20)});
   const LeftBehind left = FindLeftBehind(List(), second_).value();
   EXPECT_FALSE(left.began_empty);
+  EXPECT_TRUE(left.is_proven);
   EXPECT_EQ(left.end.index, LogIndex(30));
+}
+
+TEST_F(Lineage, AMissingHistoryProvesNoLossOfWrites) {
+  const HistoryId third = HistoryNumber(3, Reason::kGap);
+  NameFull(third, 50, 500);
+  EXPECT_FALSE(FindLeftBehind(List(), third).value().is_proven);
+  NameFull(HistoryNumber(2, Reason::kDiverged), 40, 400);
+  EXPECT_TRUE(FindLeftBehind(List(), third).value().is_proven);
+}
+
+TEST_F(Lineage, ASmallerSeqProvesALossOfWritesDespiteAMissingHistory) {
+  const HistoryId third = HistoryNumber(3, Reason::kGap);
+  NameFull(third, 50, 500, 20);
+  EXPECT_TRUE(FindLeftBehind(List(), third).value().is_proven);
+}
+
+TEST_F(Lineage, AMissingParentClusterProvesNoLossOfWrites) {
+  BeginSecond(Origin::Parent{.cluster = ClusterId(3), .history = 0, .index = LogIndex(35)});
+  EXPECT_FALSE(FindLeftBehind(List(), second_).value().is_proven);
 }
 
 TEST_F(Lineage, ADrillWithoutWritesCountsOnlyUntilProductionHasOutlivedIt) {

@@ -86,5 +86,12 @@ TEST_F(ArchiveMonitorTest, ShowsVanishedPointsForAnHourAndOtherShortfallsWhileTh
               testing::ElementsAre(HasSubstr("another cluster"), HasSubstr("if_empty"), HasSubstr("clocks")));
 }
 
+TEST_F(ArchiveMonitorTest, ShowsMissingHistoriesButLeavesProvenLossesToTheirOwnFinding) {
+  status_.shortfalls.left_behind.emplace();
+  EXPECT_TRUE(WarningsAt(1).empty());
+  status_.shortfalls.left_behind->is_proven = false;
+  EXPECT_THAT(WarningsAt(2), testing::ElementsAre(HasSubstr("lacks the histories")));
+}
+
 }  // namespace
 }  // namespace metasrv::server

@@ -56,7 +56,7 @@ void CatalogWatch::CompareLineage(const Catalog& catalog, const HistoryId& histo
   }
   shortfalls_.is_shared =
       foreign_write_at_ && now < *foreign_write_at_ + context_.options.survey_interval * kForeignSilenceMax;
-  if (!left || known) return;
+  if (!left || !left->is_proven || (known && known->is_proven)) return;
   context_.Log(TraceKind::kWarning, "this cluster lacks writes of history " + ShortName(left->history) +
                                         ", which goes on to entry " + std::to_string(left->end.index.value()) +
                                         ". `databend-metactl status` shows the remedy");

@@ -71,6 +71,11 @@ std::vector<access::Warning> ArchiveMonitor::Warnings(const ArchiveReport& repor
   if (shortfalls.points_lost_at && now < *shortfalls.points_lost_at + kLossShownFor) {
     warn("points within the retention period have vanished from the archive", kFindLostObjects);
   }
+  if (shortfalls.left_behind && !shortfalls.left_behind->is_proven) {
+    warn("the archive lacks the histories that would show whether this cluster continues history " +
+             ShortName(shortfalls.left_behind->history),
+         kFindLostObjects);
+  }
   if (shortfalls.is_shared) warn("another cluster writes to this archive", kSeparateArchives);
   if (shortfalls.blocks_self_restore && restores_itself_) {
     warn("`backup.if_empty` could not restore this archive, which is incomplete or has several histories with writes",

@@ -175,7 +175,7 @@ HealthReport Health::OwnReport(const node::NodeStatus& status) const {
                       .archive_warnings = archive ? archive->warnings : std::vector<access::Warning>()};
   // The remedy for writes that are left behind would delete the history of a cluster that runs.
   const archive::Shortfalls shortfalls = archive ? archive->status.shortfalls : archive::Shortfalls();
-  if (const auto left = shortfalls.is_shared ? std::nullopt : shortfalls.left_behind) {
+  if (const auto& left = shortfalls.left_behind; left && left->is_proven && !shortfalls.is_shared) {
     const std::string history = ShortName(left->history);
     report.left_behind = "history " + history + ", up to entry " + std::to_string(left->end.index.value()) +
                          " (folder " + PrefixOf(left->history) + ")";
