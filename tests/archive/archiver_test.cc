@@ -4,7 +4,10 @@
 #include <gtest/gtest.h>
 
 #include <cstdint>
+#include <string>
 #include <tuple>
+#include <utility>
+#include <vector>
 
 #include "tests/archive/recording.h"
 #include "tests/support/node_world.h"
@@ -72,6 +75,44 @@ TEST_F(ArchiveEndsAtBlankEntry, LeaderContinuesTheHistoryThatHasItsLastCommand) 
 // A rollback of all volumes repeats indexes and terms.
 TEST_F(ArchiveEndsAtBlankEntry, LeaderBeginsANewHistoryIfTheLastCommandHasAnotherTime) {
   EXPECT_EQ(HistoryAfter(WallMillis(command_time_.value() + 1)).reason, Reason::kDiverged);
+}
+
+// Does each job a second later.
+class SlowAside final : public io::Aside {
+ public:
+  explicit SlowAside(test::NodeWorld& world) : world_(world) {}
+  void Run(io::Task work, io::Task then) override {
+    world_.loop.RunAt(world_.loop.Now() + Duration::Seconds(1),
+                      [work = std::move(work), then = std::move(then)]() mutable {
+                        work();
+                        then();
+                      });
+  }
+
+ private:
+  test::NodeWorld& world_;
+};
+
+TEST(NewKey, GetsTheEntriesSinceTheOldOneBeforeItsFirstFullBackup) {
+  test::NodeWorld world;
+  world.GrowTo(1);
+  node::Node& node = world.node(1);
+  ASSERT_TRUE(world.Put(1, "k", "archived").ok());
+  TestArchive archive(KeyOfDigit('1'));
+  HistoryId plain = HistoryNumber(1);
+  plain.cluster = node.status().cluster;
+  const LogId last = node.status().last_applied.value();
+  archive.Put(NameOf(LogObject{plain, LogIndex(1), {last.index, last.term, node.status().log_time, 1}}));
+  ASSERT_TRUE(world.Put(1, "k", "not archived").ok());
+  std::vector<std::string> uploads;
+  archive.objects.SetObserver({[&](const std::string& name, std::string_view) { uploads.push_back(name); }, {}});
+  io::Aside& thread = world[1].on_loop;
+  SlowAside log_thread(world);
+  Archiver archiver({}, {node, world.loop, world.loop, world[1].trace, archive.bucket, log_thread, thread, thread});
+  archiver.Start();
+  ASSERT_TRUE(world.RunUntil([&] { return archiver.status().full_time.has_value(); }));
+  ASSERT_TRUE(ParseLogName(uploads.front())) << uploads.front();
+  EXPECT_EQ(ParseLogName(uploads.front()).value().first, last.index.Next());
 }
 
 TEST(Auditor, ReadsTheObjectThatTakesThePlaceOfACorruptOneAtOnce) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/check.h"
+
 namespace metasrv::archive {
 namespace {
 
@@ -91,7 +93,11 @@ void Archiver::PollFullBackups(const node::NodeStatus& status) {
   if (std::exchange(orders_, status.backup_orders) != status.backup_orders) order_ = Order::kGiven;
   if (!term_ || (order_ == Order::kWritten && auditor_.is_newest_full_sound())) order_ = Order::kNone;
   if (order_ == Order::kGiven) fulls_.Demand();
-  if (!fulls_.Poll(status, auditor_.is_reading_back_full())) return;
+  // A successor continues a history without log objects from its full backup. So a new key's history gets the entries
+  // since the previous one first, or they would stay out of the archive.
+  const bool awaits_log = cursor_ && cursor_->history.reason == Reason::kRekey && !fulls_.newest() &&
+                          !cursor_->is_log_object && cursor_->last.index < needed_;
+  if (!fulls_.Poll(status, auditor_.is_reading_back_full(), awaits_log)) return;
   needed_ = status.last_applied.value().index;
   if (order_ != Order::kNone) order_ = Order::kBegun;
 }
@@ -221,6 +227,8 @@ void Archiver::OnAttached(const Cursor& cursor) {
   const auto newest_full = is_new ? std::nullopt : head_->last_full;
   cursor_ = cursor;
   needed_ = newest_full.value_or(Mark()).index;
+  if (is_new && cursor.history.reason == Reason::kRekey)
+    needed_ = context_.env.node.status().last_applied.value().index;
   fulls_.Follow(cursor.history, newest_full);
   auditor_.Follow(cursor, newest_full);
   recheck_.reset();

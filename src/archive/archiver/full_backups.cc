@@ -26,7 +26,7 @@ void FullBackups::Follow(const HistoryId& history, const std::optional<Mark>& ne
   due_at_ = context_.env.clock.Now() + Duration::Millis(interval - static_cast<std::int64_t>(age));
 }
 
-bool FullBackups::Poll(const node::NodeStatus& status, bool is_reading_back) {
+bool FullBackups::Poll(const node::NodeStatus& status, bool is_reading_back, bool awaits_log) {
   if (!history_ || running_ || is_deleting_) return false;
   if (context_.lacks_space && may_make_room_ && expiry_retries_.may_try()) {
     MakeRoom();
@@ -34,7 +34,7 @@ bool FullBackups::Poll(const node::NodeStatus& status, bool is_reading_back) {
   }
   const bool expires = must_expire_ && expiry_retries_.may_try();
   const bool waits = (is_reading_back || expires) && newest_ && !is_demanded_;
-  if (IsDue(status) && !waits && upload_retries_.may_try()) {
+  if (IsDue(status) && !waits && !awaits_log && upload_retries_.may_try()) {
     Begin(status);
     return true;
   }

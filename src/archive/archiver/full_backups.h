@@ -23,7 +23,8 @@ class FullBackups {
   void Demand() { is_demanded_ = true; }
   // Begins a backup if one is due. True: it has begun. A scheduled one waits for the read-back of the last one and for
   // the retention, which would otherwise starve when a backup takes longer than the interval.
-  bool Poll(const node::NodeStatus& status, bool is_reading_back);
+  // No backup begins while it `awaits_log`.
+  bool Poll(const node::NodeStatus& status, bool is_reading_back, bool awaits_log);
   // A backup that has been completed since the last call.
   [[nodiscard]] std::optional<FullBackup> TakeCompleted() { return std::exchange(completed_, std::nullopt); }
 
