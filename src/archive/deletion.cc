@@ -9,6 +9,7 @@
 #include "archive/log_listing.h"
 #include "archive/log_object.h"
 #include "archive/object_reader.h"
+#include "common/check.h"
 #include "common/result.h"
 
 namespace metasrv::archive {
@@ -63,6 +64,7 @@ io::Result<Deletion> PlanCut(io::ObjectStore& store, const Cut& cut, const ReadB
   const std::vector<FullBackup> fulls = CompleteFullBackups(full_folder);
   if (cut.restores_writes && !fulls.empty() && IsBefore(fulls.front(), kept))
     RETURN_IF_ERROR(FindSound(cut.proofs, read_back));
+  CHECK_GT(count_max, 0U);
   Deletion deletion;
   deletion.kept = kept;
   const auto add = [&](std::string name, std::uint64_t bytes) {
@@ -107,11 +109,15 @@ io::Result<Deletion> PlanMerge(const Bucket& bucket, const LogObject& merged, st
     if (IsLost(read.error())) return deletion;
     return std::unexpected(read.error());
   }
-  for (const LogObject& source : sources) deletion.names.push_back(NameOf(source));
+  for (const LogObject& source : sources) {
+    CHECK(source.history == merged.history && source.first >= merged.first && source.last.index <= merged.last.index);
+    deletion.names.push_back(NameOf(source));
+  }
   return deletion;
 }
 
 io::Result<void> Delete(io::ObjectStore& store, const Deletion& deletion, const std::function<void()>& on_deleted) {
+  CHECK(!deletion.ends || (!deletion.kept && !deletion.has_more));
   for (const std::string& name : deletion.names) {
     RETURN_IF_ERROR(store.Delete(name));
     if (on_deleted) on_deleted();

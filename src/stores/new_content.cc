@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/check.h"
 #include "common/result.h"
 #include "io/real/snapshot_mark.h"
 #include "stores/knobs.h"
@@ -35,6 +36,7 @@ std::expected<void, std::string> NewContent::WriteState(std::vector<sm::Row> row
 }
 
 io::Result<OfflineStores*> NewContent::Sync() {
+  CHECK(stores_);
   auto synced = stores_->WriteAndSync({});
   // The first error has the reason.
   if (const auto error = failure()) return std::unexpected(*error);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "backup/import/import.h"
+#include "common/check.h"
 #include "common/result.h"
 #include "io/files.h"
 #include "io/real/directory/reserve.h"
@@ -108,6 +109,8 @@ Opened<void> NodeStores::OpenOrRepair(const NodeStoresOptions& options, io::Even
   }
   if (is_corrupt(opened)) corruption_ = io::Corruption::kLog;
   RETURN_IF_ERROR(is_corrupt(opened) ? OpenEmpty(options, loop) : Opened<void>(opened));
+  CHECK(log_ && state_);
+  CHECK_EQ(empty_ != nullptr, corruption_ == io::Corruption::kLog);
   if (corruption_ != io::Corruption::kNone) {
     messages_.warn("the data directory is corrupt: " + corruption_text_ +
                    (corruption_ == io::Corruption::kLog
@@ -158,6 +161,7 @@ io::Result<void> NodeStores::OpenWithOutline(const NodeStoresOptions& options, i
 }
 
 Opened<void> NodeStores::OpenEmpty(const NodeStoresOptions& options, io::EventLoop& loop) {
+  CHECK(!record_.voters.empty());  // the last copy of the data is never replaced
   auto empty = directory_->BeginImport();
   if (!empty && empty.error().kind == io::ErrorKind::kIncompatible) {
     const std::string cause = corruption_text_ + "; a link or a mount point in " + directory_->paths().meta +
@@ -236,6 +240,7 @@ io::Result<NewContent*> NodeStores::BeginReplacement(const Backend& backend) {
 }
 
 io::Result<void> NodeStores::SealReplacement() {
+  CHECK(replacement_);
   ASSIGN_OR_RETURN(OfflineStores* const stores, replacement_->Sync());
   return replacement_->Seal(io::SnapshotId(sm::ReadLastApplied(stores->state()), backend_.clock.WallNow()));
 }
@@ -247,6 +252,7 @@ io::Result<void> NodeStores::Discard(NodeId node, const Endpoint& member) {
 
 // The note in the old directory keeps it from being removed by the swap.
 io::Result<void> NodeStores::SetAside(const Endpoint& member) {
+  CHECK(corruption_ != io::Corruption::kNone);
   RepairRecord record = record_;
   ASSIGN_OR_RETURN(const auto number, directory_->swap().NumberForDamaged());
   record.damaged.push_back(number);

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
+#include "common/check.h"
 #include "common/crc32c.h"
 #include "common/result.h"
 #include "io/files.h"
@@ -21,6 +22,7 @@ constexpr std::size_t kOutlineBytesMax = std::size_t{16} << 20U;
 std::string WithChecksum(const std::string& bytes) { return std::to_string(Crc32c(bytes)) + "\n" + bytes; }
 
 io::DataPaths OnFetchedState(io::DataPaths paths) {
+  CHECK_NE(paths.state, paths.fetched);
   paths.state = paths.fetched;
   return paths;
 }

@@ -125,6 +125,7 @@ void Archiver::NoteNode(const node::NodeStatus& status) {
 // A result from before a change of the cluster or of the leadership is dropped.
 template <class Value, class Then>
 std::function<void(io::Result<Value>)> Archiver::BeginOperation(Then then) {
+  CHECK(!is_busy_);
   is_busy_ = true;
   return [this, cluster = cluster_, term = term_, then = std::move(then)](const io::Result<Value>& result) {
     is_busy_ = false;
@@ -165,6 +166,7 @@ void Archiver::BeginRecheck() {
 
 // Requires: no upload is in flight, so the cursor has passed every object of this node.
 void Archiver::EndRecheck() {
+  CHECK(!is_busy_);
   const std::shared_ptr<Recheck> recheck = std::exchange(recheck_, nullptr);
   const io::Result<std::optional<Head>>& head = recheck->head.value();
   if (!head) return recheck_retries_.Fail(head.error());
@@ -216,6 +218,8 @@ bool Archiver::Repair(const Auditor::Fault& fault) {
 }
 
 void Archiver::OnAttached(const Cursor& cursor) {
+  CHECK(term_);
+  CHECK_EQ(cursor.history.cluster, cluster_);
   // A bucket that is too slow for the log causes gap after gap. It still gets full backups, if each may finish.
   if (fulls_.running() && fulls_.running() != cursor.history) return;
   const bool is_new = !head_ || head_->history != cursor.history;
@@ -241,6 +245,7 @@ void Archiver::OnAttached(const Cursor& cursor) {
 void Archiver::Ship() {
   upload_at_ = context_.env.clock.Now() + context_.options.upload_interval;
   const Cursor from = *cursor_;
+  CHECK_EQ(from.history.cluster, cluster_);
   const bool is_last = !term_ || on_drained_;
   // A former leader has one attempt, since its successor uploads the same entries.
   if (!term_) cursor_.reset();

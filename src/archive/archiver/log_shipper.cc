@@ -5,6 +5,7 @@
 
 #include "archive/archiver/ancestry.h"
 #include "archive/knobs.h"
+#include "common/check.h"
 #include "common/result.h"
 #include "node/wire.h"
 #include "sm/row_codec.h"
@@ -173,6 +174,9 @@ void LogShipper::Ship(const Cursor& from, LogIndex needed, std::function<void(io
 void LogShipper::Upload(const Cursor& from, std::vector<Entry> entries, const node::NodeStatus& status, bool has_more,
                         std::function<void(io::Result<Shipped>)> done) {
   const LogId last = entries.back().id;
+  CHECK_EQ(entries.front().id.index, from.last.index.Next());
+  CHECK_EQ(last.index.value(), from.last.index.value() + entries.size());
+  CHECK_LE(entries.size(), kLogObjectEntriesMax);
   LogObject log{from.history,
                 entries.front().id.index,
                 {last.index, last.term, from.last.time, status.last_seq},

@@ -7,6 +7,7 @@
 
 #include "archive/deletion.h"
 #include "archive/log_reader.h"
+#include "common/check.h"
 #include "common/result.h"
 
 namespace metasrv::archive {
@@ -39,6 +40,10 @@ class Merged {
   }
 
   io::Result<MergeStep> Upload(const Bucket& bucket, std::uint64_t tag) {
+    CHECK(!is_empty());
+    CHECK_EQ(content_.entries.front().entry.id.index, log_.first);
+    CHECK_EQ(content_.entries.back().entry.id.index, log_.last.index);
+    CHECK_EQ(log_.first.value() + content_.entries.size(), log_.last.index.Next().value());
     log_.tier = Tier::kMerged;
     log_.tag = tag;
     const std::string bytes = EncodeLog(bucket.key, log_, std::exchange(content_, {}));
