@@ -4,10 +4,8 @@
 #include <ranges>
 #include <utility>
 
-#include "archive/archiver/auditor.h"
-#include "archive/knobs.h"
 #include "archive/lineage.h"
-#include "archive/object_reader.h"
+#include "archive/log_object.h"
 #include "common/check.h"
 #include "io/sim/sim_clock.h"
 #include "sim/archive/archive_site.h"
@@ -58,7 +56,7 @@ void ArchiveCheck::OnPut(const std::string& name, std::string_view bytes) {
     if (known->second != Hash64(bytes)) verdict_.Broken(kArchivedIsCommitted, name + " was replaced");
     return;
   }
-  world_.Note("the bucket gets " + name);
+  world_.Remark(io::MarkKind::kNote, {}, {}, 0, "the bucket gets " + name);
   // A disaster has no oracle for the content, so only its deletions are checked.
   if (options_.disaster == 0) CheckUpload(name);
   if (spoils_ && !bytes.empty() && spoils_()) damage_.Spoil(name);
@@ -198,7 +196,7 @@ void ArchiveCheck::CheckReason(const archive::HistoryId& history) {
 
 void ArchiveCheck::OnDelete(const std::string& name) {
   probes_.Hit(Probe::k_archive_expired);
-  world_.Note("the bucket loses " + name);
+  world_.Remark(io::MarkKind::kNote, {}, {}, 0, "the bucket loses " + name);
   if (deleted_.empty()) world_.After(Duration(), [this] { CheckDeletions(); });
   deleted_.push_back(name);
   if (mirror_) mirror_->Delete(name);
@@ -325,26 +323,16 @@ std::string ArchiveCheck::WhatIsUntold(const archive::ArchiveStatus& status) {
   return is_on_trial && has_writes ? "the leader does not name " + Describe(left) : "";
 }
 
+void ArchiveCheck::CheckLeftBehind(const archive::HistoryId& history) {
+  const auto left = archive::FindLeftBehind(archive::ReadCatalog(*store_).value(), history);
+  if (!left || !left->is_proven || is_rolled_back_) return;
+  if (histories_.Find(left->history.cluster) == histories_.Find(history.cluster))
+    verdict_.Broken(kNoFalseLoss, PrefixOf(history) + " is said to lack writes of " + PrefixOf(left->history));
+}
+
 void ArchiveCheck::ExpectDamage() {
   expects_damage_ = true;
   mirror_.reset();
-}
-
-Duration ArchiveCheck::CheckPeriod(const archive::HistoryId& history) const {
-  const archive::Bucket bucket = BucketOf(*store_, history);
-  std::int64_t log_reads = 0;
-  std::int64_t full_reads = 0;
-  for (const std::string& name : std::views::keys(bucket_.objects())) {
-    if (archive::ParseHistory(name) != history) continue;
-    archive::ObjectReader reader(bucket, history, name);
-    std::int64_t steps = 1;
-    while (reader.Skip(archive::knobs.scan_step_bytes).value_or(false)) ++steps;
-    archive::ParseLogName(name) ? ++log_reads : full_reads = std::max(full_reads, 2 * steps);
-  }
-  const std::int64_t listings = (log_reads + full_reads) / std::int64_t{archive::Auditor::kRereadsPerListing} + 3;
-  // A listing begins at a tick after its time, and takes a few calls.
-  return Duration::Millis(static_cast<std::int64_t>(options_.archive_survey_ms + options_.archive_upload_ms)) *
-         listings;
 }
 
 }  // namespace metasrv::sim

@@ -43,6 +43,9 @@ inline constexpr Property kRetentionDeletes = {
 inline constexpr Property kLostWritesAreReported = {
     "a cluster reports the archived writes that it lacks",
     "After a return to older volumes, the leader names the history that has the later writes.", "docs/decisions/0047"};
+inline constexpr Property kNoFalseLoss = {
+    "a cluster reports no writes that it has",
+    "`archive_ahead` names only a history that a rollback or another cluster has written.", "docs/decisions/0047"};
 inline constexpr Property kSoundCopyStays = {
     "the last sound copy stays",
     "No deletion loses a point that sound objects restored, unless it has expired or a directory is full.",
@@ -61,7 +64,7 @@ inline constexpr Property kArchiveCatchesUp = {
     "docs/decisions/0043"};
 inline constexpr Property kClaimIsRestorable = {
     "a green archive can be restored",
-    "What a leader calls restorable is so; after damage, within the time that one pass of its checks takes.",
+    "What a leader calls restorable is so; after damage, once its checks have read the archive again.",
     "docs/decisions/0048"};
 inline constexpr Property kStaysEncrypted = {
     "encryption fails closed", "A node without the key adds nothing to an encrypted archive.", "docs/decisions/0048"};
@@ -83,8 +86,6 @@ class ArchiveCheck {
   void SetSpoiler(std::function<bool()> spoils) { spoils_ = std::move(spoils); }
   [[nodiscard]] bool expects_damage() const { return expects_damage_; }
   [[nodiscard]] BucketDamage& damage() { return damage_; }
-  // Within this time the writer of `history` has read each of its objects, if the bucket works.
-  [[nodiscard]] Duration CheckPeriod(const archive::HistoryId& history) const;
   // Restores the entry `index` from any full backup that serves.
   void RestoreDespiteDamage(const archive::HistoryId& history, LogIndex index);
   // Restores a drawn point of some intervals, and the end of the last one.
@@ -93,6 +94,8 @@ class ArchiveCheck {
   [[nodiscard]] std::string WhatIsMissing(ClusterId cluster);
   // What the leader with `status` fails to say about writes that a rollback has left behind; empty: nothing.
   [[nodiscard]] std::string WhatIsUntold(const archive::ArchiveStatus& status);
+  // The writer of `history` must not advise a restore of writes that its cluster has.
+  void CheckLeftBehind(const archive::HistoryId& history);
   // The name of the oldest full backup with the cluster and the key of `current`, if no restore within the retention
   // period needs it, neither by the true time nor by `leader_time`.
   [[nodiscard]] std::optional<std::string> FindExpiredFull(const archive::HistoryId& current, WallMillis leader_time);

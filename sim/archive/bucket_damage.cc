@@ -47,6 +47,23 @@ std::string BucketDamage::Strike(const std::optional<archive::HistoryId>& histor
   return name + (kind == 0 ? " is deleted" : kind == 1 ? " is hidden" : " is corrupted");
 }
 
+std::string BucketDamage::LoseOldest(bool with_log) {
+  io::SimBucket::Objects objects = bucket_.objects();
+  std::optional<archive::FullBackup> oldest;
+  for (const std::string& name : std::views::keys(objects)) {
+    const auto full = archive::ParseFullName(name);
+    if (full && (!oldest || full->at.time < oldest->at.time)) oldest = full;
+  }
+  if (!oldest) return "";
+  std::erase_if(objects, [&](const auto& object) {
+    const auto log = archive::ParseLogName(object.first);
+    return log ? with_log && log->last.time <= oldest->at.time
+               : object.first == NameOf(*oldest) || object.first == RequestsNameOf(*oldest);
+  });
+  bucket_.Load(std::move(objects));
+  return "the oldest full backup is deleted: " + NameOf(*oldest);
+}
+
 void BucketDamage::Spoil(const std::string& name) {
   io::SimBucket::Objects objects = bucket_.objects();
   objects.at(name).bytes.back() ^= 1;

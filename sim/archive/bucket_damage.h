@@ -24,6 +24,8 @@ class BucketDamage {
   void Spoil(const std::string& name);
   // Hides what an unfinished copy lacks: the large objects, or all from some name on. Returns as Strike does.
   std::string HideHalf();
+  // Deletes the oldest full backup, as a lifecycle rule does, and perhaps the log up to it. Returns as Strike does.
+  std::string LoseOldest(bool with_log);
   // The hidden objects return, as when a share is mounted again.
   void Unhide();
   void OnPut(const std::string& name) { corrupt_.erase(name); }

@@ -3,6 +3,7 @@
 #include <ranges>
 #include <utility>
 
+#include "sim/checkers/request_check.h"
 #include "sim/cluster/restore.h"
 
 namespace metasrv::sim {
@@ -28,12 +29,18 @@ Branch& Histories::Add() {
   branch.judges.history().SetListener([this, &branch](const History::Step& step) { OnStep(branch, step); });
   branch.judges.history().SetRequests([this, &branch](const History::Step& step) {
     const auto request = requests_.find(step.token);
-    return request == requests_.end() || IsFromBackup(branch, step) ? nullptr : &request->second;
+    return request == requests_.end() || IsFromBackup(branch, step) ? nullptr : &request->second.command;
   });
   return branch;
 }
 
 void Histories::OnStep(Branch& branch, const History::Step& step) {
+  TtlDuration& ttls = branch.judges.ttl_duration();
+  ttls.OnLogTime(step.log_time);
+  if (const auto request = requests_.find(step.token); request != requests_.end() && &branch == &main()) {
+    const std::vector<std::uint64_t> sent = step.ttls.empty() ? step.ttls : TtlsOf(request->second.command);
+    if (sent.size() == step.ttls.size()) ttls.OnEntry(request->second.asked, sent, step.ttls, step.log_time);
+  }
   if (step.token == 0 || IsFromBackup(branch, step)) return;
   branch.oracle.OnEntry(step.token, step.id.index);
   if (step.id.index < branch.own_begin) return;

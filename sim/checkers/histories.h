@@ -72,7 +72,9 @@ class Histories {
   // --- Clients. Any cluster may serve an operation, so all oracles hear of its begin. ---
   Oracle::Token Begin(bool write);
   void Name(Oracle::Token attempt, Oracle::Token first);
-  void OnSent(Oracle::Token write, const pb::Command& command) { requests_.emplace(write, command); }
+  void OnSent(Oracle::Token write, const pb::Command& command) {
+    requests_.emplace(write, Request{command, main().judges.ttl_duration().now()});
+  }
   // The history that must explain the answer to a write that `machine` was given in `epoch`.
   [[nodiscard]] Branch& OfWrite(Oracle::Token token, NodeId machine, std::size_t epoch);
   // Ends the operation for all oracles but that of `branch`, which the caller tells how it ended.
@@ -81,6 +83,11 @@ class Histories {
   void AfterEvent();
 
  private:
+  struct Request {
+    pb::Command command;
+    TtlDuration::Asked asked;
+  };
+
   Branch& Add();
   void OnStep(Branch& branch, const History::Step& step);
 
@@ -92,7 +99,7 @@ class Histories {
   std::map<ClusterId, Branch*> by_cluster_;
   std::map<NodeId, std::vector<Branch*>> trails_;  // of the machines that have left the main history, oldest first
   std::map<Oracle::Token, Branch*> owners_;        // of the writes
-  std::map<Oracle::Token, pb::Command> requests_;
+  std::map<Oracle::Token, Request> requests_;
 };
 
 }  // namespace metasrv::sim

@@ -119,6 +119,7 @@ void History::Execute(const Entry& entry) {
     const pb::Command command = ModelCommandOf(*entry.payload);
     CheckTime(entry.id, command);
     step.token = token_of_(command);
+    step.ttls = TtlsOf(command);
     if (const pb::Command* sent = request_of_ ? request_of_(step) : nullptr) {
       CheckRequest(*sent, command, model_.state(), verdict_);
     }
@@ -176,12 +177,6 @@ std::map<NodeId, meta::Node> History::Nodes() const {
   std::map<NodeId, meta::Node> nodes;
   for (const auto& [id, node] : model_.state().nodes) nodes.emplace(NodeId(id), node);
   return nodes;
-}
-
-std::uint64_t History::StateBytes() const {
-  std::uint64_t bytes = 0;
-  for (auto row = rows_.Scan("", ""); row->Valid(); row->Next()) bytes += row->key().size() + row->value().size();
-  return bytes;
 }
 
 namespace {

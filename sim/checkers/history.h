@@ -43,6 +43,7 @@ class History : public WatchReference {
     std::uint64_t row_sum = 0;  // over all rows of the state after this entry
     std::size_t writes = 0;     // changes besides records that expired
     std::vector<ModelChange> changes;
+    std::vector<std::uint64_t> ttls;   // those of its command; see TtlsOf
     bool is_forgotten_repeat = false;  // as in ModelStep
   };
   // The record a key had after `end` entries, for the entries that changed it.
@@ -94,8 +95,6 @@ class History : public WatchReference {
   [[nodiscard]] const sm::Reader& rows() const { return rows_; }
   // Records that an entry's time removed.
   [[nodiscard]] std::uint64_t expired_count() const { return expired_count_; }
-  // Of all rows of the state, keys included.
-  [[nodiscard]] std::uint64_t StateBytes() const;
   // Every key that ever had a record, with all its versions.
   [[nodiscard]] const std::map<std::string, std::vector<Version>>& versions() const { return versions_; }
 

@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "consensus/core.h"
+#include "io/sim/sim_clock.h"
 #include "node/options.h"
 #include "sim/checkers/export_check.h"
 #include "sim/checkers/invariants/durable_end.h"
@@ -96,6 +97,7 @@ void Judges::OnOpenedOutline(NodeId id, std::uint32_t incarnation, const io::Log
 }
 
 void Judges::OnRunning(NodeId id, const Raft& raft, const io::Clock& clock, const Storage& device) {
+  if (ttl_duration_.lags()) probes_.Hit(Limit::kRestartWhileLagging);
   Watched& node = At(id);
   node.raft = &raft;
   node.clock = &clock;
@@ -277,12 +279,8 @@ void Judges::OnTrace(NodeId id, const TraceEvent& event) {
 
 void Judges::OnLeaderTrace(Watched& node, const TraceEvent& event) {
   const RaftCore& core = node.raft->core();
-  if (event.kind == TraceKind::kRoleChanged) {
-    node.refills = {};
-    node.windows = {};
-  }
+  if (event.kind == TraceKind::kRoleChanged) node.windows = {};
   if (!std::holds_alternative<Leader>(core.role())) return;
-  node.refills.OnTrace(core, event, node.clock->Now(), verdict_);
   if (event.kind == TraceKind::kHandOver) {
     node.chooses_successor = static_cast<node::HandOverReason>(event.a) != node::HandOverReason::kOperator;
   } else if (event.kind == TraceKind::kTransferStarted && node.chooses_successor) {
@@ -343,7 +341,22 @@ void Judges::OnExport(NodeId id, const node::ExportSource& source) {
   CheckExport(Name(id), source, history_, writer->log_matching_, verdict_);
 }
 
+void Judges::ReadClocks() {
+  const Duration elapsed = world_.now() - Instant();
+  const std::int64_t wall_ms = std::int64_t{io::SimClock::kWallEpochMillis} + elapsed.millis();
+  bool has_changed = std::exchange(clocks_read_at_, committed_.end()) != committed_.end();
+  for (const Watched& node : nodes_ | std::views::values) {
+    if (node.raft == nullptr) continue;
+    const std::int64_t wall_error_ms = static_cast<std::int64_t>(node.clock->WallNow().value()) - wall_ms;
+    has_changed |= ttl_duration_.OnClock(node.machine, node.id, wall_error_ms, node.clock->Now() - world_.now());
+  }
+  ttl_duration_.OnTime(world_.now(), wall_ms);
+  if (!has_changed) return;
+  for (const Membership& membership : Memberships()) ttl_duration_.OnVoters(membership.Voters());
+}
+
 void Judges::AfterEvent() {
+  ReadClocks();
   for (std::size_t i = 0; i < heard_.size(); ++i) {
     Watched& node = nodes_[heard_[i]];
     node.heard_of = false;

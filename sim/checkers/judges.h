@@ -35,10 +35,9 @@
 #include "sim/checkers/invariants/read_rounds.h"
 #include "sim/checkers/invariants/read_time.h"
 #include "sim/checkers/invariants/recorded_disks.h"
-#include "sim/checkers/invariants/refills.h"
 #include "sim/checkers/invariants/removal_quorum.h"
 #include "sim/checkers/invariants/state_machine_safety.h"
-#include "sim/checkers/invariants/transfers.h"
+#include "sim/checkers/invariants/ttl_duration.h"
 #include "sim/checkers/node_observer.h"
 #include "sim/checkers/verdict.h"
 #include "sim/storage/storage.h"
@@ -138,6 +137,7 @@ class Judges final : public NodeObserver {
   void AfterEvent();
 
   [[nodiscard]] ReadTime& read_time() { return read_time_; }
+  [[nodiscard]] TtlDuration& ttl_duration() { return ttl_duration_; }
   [[nodiscard]] const History& history() const { return history_; }
   [[nodiscard]] History& history() { return history_; }
   // The number of entries that some leader has committed.
@@ -182,7 +182,6 @@ class Judges final : public NodeObserver {
     LogIndex believed_end;
     std::optional<Condition> rehearsed;  // under its present membership
     DiskLevels disk_levels{};
-    Refills refills{};
     AppendWindows windows{};
     bool chooses_successor = false;  // in its latest leadership transfer
     std::int64_t open_calls = 0;     // of other nodes, in this life
@@ -214,6 +213,7 @@ class Judges final : public NodeObserver {
   void OnReceiveResumed(NodeId id, NodeId from);
   void OnSnapshotCorrupt(NodeId id, NodeId from, std::uint64_t chunks);
   [[nodiscard]] NodeView ViewOf(const Watched& node) const;
+  void ReadClocks();
   void Judge(Watched& node);
   void JudgeElection(const Watched& node, const NodeView& view);
   void JudgeFollower(Watched& node);
@@ -251,7 +251,8 @@ class Judges final : public NodeObserver {
   RemovalQuorum removal_quorum_;
   ReadTime read_time_{verdict_};
   FreshIds fresh_ids_{verdict_};
-  Transfers transfers_{verdict_};
+  TtlDuration ttl_duration_{verdict_};
+  LogIndex clocks_read_at_;  // the committed entries at the last ReadClocks
   History history_;
   StateMachineSafety state_machine_safety_;
   pb::PeerMessage message_;  // reused

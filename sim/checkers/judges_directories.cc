@@ -109,7 +109,6 @@ void Judges::StartAsFork(const Judges& parent, NodeId founder, const Entry& fork
     history_.StartFrom(restored_->disks.begin()->second.state, restored_->applied, restored_->import_point);
   log_matching_.StartWith(parent.log_matching_, fork.id.index);
   membership_rule_.StartWith(fork.id, *fork.membership);
-  transfers_.StartAsFork(parent.transfers_);
   std::vector<LeaderId> committed;
   const LogIndex end = std::min(parent.SharedEnd(founder), fork.id.index);
   for (LogIndex index; index < end; index = index.Next()) committed.push_back(parent.committed_.LeaderAt(index));

@@ -61,12 +61,6 @@ void Judges::OnLeave(const io::Packet& packet) {
         At(packet.to).windows.OnReceipt(sender.id, LogIndex(answer.received_end()));
       }
       break;
-    case pb::PeerMessage::kSnapshotOffer: {
-      pb::SnapshotOffer offer = message_.snapshot_offer();
-      // A corrupt sender may have to begin again, since two of its snapshots of one entry can differ.
-      if (const LogIndex end(offer.snapshot().last().index() + 1); WasRotten(sender.id, end, end)) offer.clear_afresh();
-      return transfers_.OnOffer(packet.from, NodeId(message_.to()), offer);
-    }
     case pb::PeerMessage::kSnapshotAck: {
       probes_.Hit(Probe::k_snapshot_ack_checked);
       if (message_.snapshot_ack().next() == 0) break;
@@ -101,7 +95,6 @@ void Judges::OnAppendSent(Watched& leader, const pb::PeerMessage& message) {
   const Instant now = leader.clock->Now();
   const RaftOptions& options = leader.raft->core().options();
   if (!making_way_.IsDue(leader.machine, now, options)) return;
-  leader.refills.Look(leader.raft->core(), now, verdict_);
   const Instant lately = now - options.election_timeout_min;
   const auto* role = std::get_if<Leader>(&leader.raft->core().role());
   making_way_.OnLeads(leader.machine, now, options,

@@ -8,7 +8,6 @@
 
 #include "consensus/core.h"
 #include "sim/checkers/histories.h"
-#include "sim/checkers/log_size_check.h"
 #include "sim/checkers/port_check.h"
 #include "sim/checkers/status_check.h"
 
@@ -18,10 +17,7 @@ namespace {
 constexpr io::DrawKind kCore("healing.core");
 constexpr io::DrawKind kReturn("healing.return");
 constexpr io::DrawKind kKeepDiverged("healing.keep_diverged");
-constexpr io::DrawKind kCutOff("healing.cut_off");
-constexpr io::DrawKind kReset("healing.reset");
 constexpr Duration kAskAgain = Duration::Millis(400);
-constexpr Duration kLinkSettles = Duration::Millis(1500);
 
 // A window that leaks shuts sooner or later.
 bool LeaksWindow(const RaftCore& leader, NodeId peer) {
@@ -135,6 +131,8 @@ void Liveness::StartSurvivors() {
 
 void Liveness::SilenceOthers() {
   for (const NodeId id : silenced_) {
+    constexpr std::array kFates = {"", " stays down", " stays deaf", " stays mute"};
+    world_.Note(Name(id) + kFates.at(options_.healing));
     switch (options_.healing_mode()) {
       case Healing::kCoreDeaf:
         cluster_.Start(id);
@@ -154,42 +152,6 @@ void Liveness::SilenceOthers() {
   }
 }
 
-Duration Liveness::Patience() const {
-  // Whoever starts may ask a member that hears nothing, twice and for ten seconds each time.
-  constexpr Duration kJoiningMax = Duration::Seconds(50);
-  Duration patience = Duration::Millis(static_cast<std::int64_t>(options_.heal_ms));
-  const std::vector<NodeId> core = Core();
-  const Situation situation = roster_.situation();
-  const auto is_settled = [&](NodeId id) {
-    const auto lists = [&](const Membership& membership) {
-      return cluster_.LearnsOnly(id) ? membership.Contains(cluster_.NodeOf(id))
-                                     : HoldsVote(cluster_.DirectoryOf(id), membership);
-    };
-    return cluster_.Ready(id) && cluster_.histories().InMain(id) && std::ranges::all_of(situation.memberships, lists);
-  };
-  const bool may_exchange = std::ranges::any_of(situation.directories, &Directory::is_moved);
-  // Keepalive gives a connection a minute if it went silent before the first ping.
-  if (cluster_.peers().HasSilentConnection(core)) patience = patience + Duration::Seconds(65);
-  if (may_exchange || !std::ranges::all_of(core, is_settled)) patience = patience + kJoiningMax;
-  // The leader removes each such member after it has missed three polls.
-  patience = patience + Duration::Seconds(12) *
-                            std::ranges::count_if(cluster_.nodes(), std::bind_front(&Liveness::IsSurplus, this));
-  // With small batches, each committed entry that a node has yet to apply takes a flush.
-  for (const NodeId id : core) {
-    if (!cluster_.Running(id)) continue;
-    const LogIndex applied = cluster_.ReadableEnd(id);
-    const std::uint64_t backlog = std::max(cluster_.Find(id)->raft().commit_end(), applied).value() - applied.value();
-    patience = patience + Duration::Micros(static_cast<std::int64_t>(backlog * options_.flush_max_us));
-  }
-  // Everybody but the leader may need the whole state, one after the other, and each of them twice.
-  const std::uint64_t bytes = 2 * judges_.history().StateBytes() * cluster_.ids().size();
-  // Each chunk takes a turn of the background thread at both ends.
-  constexpr Duration kPerChunk = Duration::Millis(10);
-  patience = patience + kPerChunk * static_cast<std::int64_t>(bytes / options_.snapshot_chunk_bytes);
-  if (options_.snapshot_rate_bytes == 0) return patience;
-  return patience + Duration::Micros(static_cast<std::int64_t>(bytes * 1'000'000 / options_.snapshot_rate_bytes));
-}
-
 void Liveness::AskForService(std::function<void()> on_asking) {
   on_asking_ = std::move(on_asking);
   served_writes_.clear();
@@ -199,7 +161,7 @@ void Liveness::AskForService(std::function<void()> on_asking) {
 
 void Liveness::Ask() {
   next_ask_ = world_.After(kAskAgain, [this] { Ask(); });
-  if (Done()) return;
+  if (Missing().empty()) return;
   on_asking_();
   for (const NodeId id : Core()) AskNode(id);
   for (const NodeSet& clone : Clones()) {
@@ -281,7 +243,6 @@ bool Liveness::LeadsToParent(const NodeSet& clone) const {
 std::string Liveness::Missing() const {
   const auto leader = cluster_.Leader();
   if (!leader) return "no node leads";
-  if (cluster_.peers().HasSilentConnection(Core())) return "a node still uses a silent connection";
   for (const NodeId id : Core()) {
     if (const std::string missing = MissingService(id); !missing.empty()) return Name(id) + missing;
   }
@@ -302,100 +263,28 @@ std::string Liveness::Missing() const {
   return "";
 }
 
-bool Liveness::Done() const { return Missing().empty(); }
-
-std::string Liveness::Leadership() const {
-  const auto leader = cluster_.Leader();
+std::pair<std::optional<NodeId>, Term> Liveness::Leadership() const {
   Term highest;
   for (const NodeId id : Core()) {
-    if (!cluster_.Running(id)) continue;
-    highest = std::max(highest, cluster_.Find(id)->raft().core().hard_state().term);
+    if (cluster_.Running(id)) highest = std::max(highest, cluster_.Find(id)->raft().term());
   }
-  return (leader ? Name(*leader) + " leads" : "nobody leads") + std::string(", highest term ") +
-         std::to_string(highest.value());
+  return {cluster_.Leader(), highest};
 }
 
-void Liveness::BeginQuiet() {
-  leadership_ = Leadership();
-  const auto end_of = [this](NodeId id) { return cluster_.Find(id)->raft().core().log().end().value(); };
-  const auto leader = cluster_.Leader();
-  for (const NodeId id : cluster_.ids()) {
-    if (!leader || !cluster_.Running(id) || !cluster_.histories().InMain(id)) continue;
-    missing_entries_ += end_of(*leader) - std::min(end_of(*leader), end_of(id));
-  }
-  for (const NodeId id : Core()) {
-    if (const node::Node* node = cluster_.Find(id)) CheckStatus(id, node->status(), *node->LocalState(), verdict_);
-  }
-  PerhapsDisturbFollower();
-}
-
-// A voter that is cut off from the leader, or whose connection is reset, must not win the others' votes.
-void Liveness::PerhapsDisturbFollower() {
-  const auto leader = cluster_.Leader();
-  if (!leader || options_.healing_mode() != Healing::kAll || !world_.draws().ChanceAt(kCutOff, 0, 0, 700'000)) return;
-  std::vector<NodeId> voters = Core();
-  std::erase_if(voters, [&](NodeId id) { return id == *leader || cluster_.LearnsOnly(id); });
-  // A voter that is being removed need not hear the leader, and may then vote for another node.
-  const auto is_leaving = [this](NodeId node) { return Contains(cluster_.nodes(), node) && !Contains(core_, node); };
-  if (voters.empty() || std::ranges::any_of(cluster_.Find(*leader)->raft().membership().Voters(), is_leaving)) return;
-  const NodeId other = voters.front();
-  if (world_.draws().ChanceAt(kReset, 0, 0, 400'000)) {
-    // A link takes the end of a connection in its first second for a failed attempt, and backs off.
-    const auto is_new = [this](NodeId id) {
-      return cluster_.machine(id).clock().Now() < cluster_.StartOf(id) + kLinkSettles;
-    };
-    if (options_.peer_streams != 0 && (is_new(other) || is_new(*leader))) return;
-    probes_.Hit(Probe::k_reset_by_leader);
-    return cluster_.network().ResetConnection(other, *leader);
-  }
-  voters.front() = *leader;
-  if (!MustRecoverOn(roster_.situation(), voters)) return;
-  probes_.Hit(Probe::k_cut_from_leader);
-  cut_ = {*leader, other};
-  cluster_.network().CutBothWays(*leader, other);
-}
-
-// A node purges after a flush. A snapshot that it has sent holds its log for a while.
-void Liveness::JudgeLogSize(NodeId id) {
-  const node::NodeStatus status = cluster_.Find(id)->status();
-  LogBounds bounds;
-  if (options_.snapshot_pause_ms == 0 && !status.flushing) bounds.flush_at = options_.snapshot_logs;
-  const bool has_sent = cluster_.EventsOf(id).contains(TraceKind::kSnapshotSendStarted);
-  const bool is_held = options_.keep_for_peers_bytes > 0 || options_.archive != 0 || has_sent;
-  if (!is_held && status.flushed_rows > 0) bounds.flushed_max = options_.keep_logs;
-  const LogExtent log{cluster_.Find(id)->raft().log().begin(), EndOf(status.snapshot), EndOf(status.last_applied)};
-  CheckLogSize(id, log, bounds, verdict_);
-}
-
-void Liveness::EndQuiet() {
+void Liveness::CheckAtRest() {
   for (const NodeId id : Core()) {
     if (!cluster_.Running(id)) continue;
-    JudgeLogSize(id);
-    const node::WatchFigures watches = cluster_.Find(id)->status().watches;
-    if (watches.open == 0 && watches.waiting_bytes != 0)
+    const node::NodeStatus status = cluster_.Find(id)->status();
+    CheckStatus(id, status, *cluster_.Find(id)->LocalState(), verdict_);
+    if (status.watches.open == 0 && status.watches.waiting_bytes != 0)
       verdict_.Broken(kPortsKeepBudgets, Name(id) + " has no watch, and counts bytes of watches");
   }
-  if (cut_) cluster_.network().CutBothWays(cut_->first, cut_->second, false);
-  if (const std::string now = Leadership(); now != leadership_) {
-    verdict_.NotLive(kSettled,
-                     "first: " + leadership_ + "; then: " + now + "; healing: " + ToString(options_.healing_mode()));
-  }
-}
-
-void Liveness::ReportMissing() {
-  world_.Cancel(next_ask_);
-  const std::string missing = Missing();
-  if (missing.empty()) return;
-  std::string who;
-  for (const NodeId id : Core()) who += " " + std::to_string(id.value());
-  verdict_.NotLive(kConverges, missing + "; survivors:" + who + "; healing: " + ToString(options_.healing_mode()));
 }
 
 std::uint64_t Liveness::QuietMessagesMax() const {
   const std::uint64_t nodes = cluster_.ids().size();
   const std::uint64_t beats = 1000 / options_.heartbeat_ms + 1;
-  // Each of these may need a message and an answer of its own.
-  return 4 * nodes * nodes * beats + 200 + 2 * missing_entries_;
+  return 4 * nodes * nodes * beats + 200;
 }
 
 }  // namespace metasrv::sim

@@ -15,19 +15,16 @@
 
 namespace metasrv::sim {
 
-inline constexpr Property kConverges = {"the survivors recover",
-                                        "When the faults end, a connected majority elects a leader, serves writes and "
-                                        "reads at each of its nodes and agrees, within a "
-                                        "bounded time, whatever the others are. So does a clone that has a quorum.",
-                                        "docs/internals/simulation.md, One run"};
+inline constexpr Property kConverges = {
+    "the survivors recover",
+    "When the faults end, a connected majority elects a leader, serves writes and reads at each of its nodes and "
+    "agrees, whatever the others are. So does a clone that has a quorum.",
+    "docs/internals/simulation.md, One run"};
 
-inline constexpr Property kQuiet = {"no storm", "A healthy cluster without clients sends a bounded number of messages.",
-                                    "docs/internals/simulation.md, One run"};
-
-inline constexpr Property kSettled = {"a healthy cluster keeps its leader",
-                                      "Once the survivors have recovered and nobody asks anything, neither their "
-                                      "leader nor their term changes, whatever the others try.",
-                                      "Ongaro's thesis, §4.2.3 and §9.6"};
+inline constexpr Property kComesToRest = {
+    "a healed cluster comes to rest",
+    "Without clients, the survivors keep their leader and their term, and send a bounded number of messages.",
+    "Ongaro's thesis, §4.2.3 and §9.6"};
 
 // Phase two of a run: chooses who lives on, ends the faults for them, and then wants service and agreement.
 class Liveness {
@@ -38,23 +35,21 @@ class Liveness {
 
   // Heals as the options say. Requires: the nemesis has ended its faults.
   void Heal();
-  // How long recovery may take. Requires: Heal() was called.
-  [[nodiscard]] Duration Patience() const;
-  // Asks for service anew; then Done tells whether all of it came. `on_asking` runs before each attempt.
+  // Asks for service anew, until StopAsking. `on_asking` runs before each attempt.
   void AskForService(std::function<void()> on_asking);
-  [[nodiscard]] bool Done() const;
-  // Stops asking, and fails the run for what is missing.
-  void ReportMissing();
+  void StopAsking() { world_.Cancel(next_ask_); }
+  // Returns what the survivors have yet to do; empty: they have served, and they agree.
+  [[nodiscard]] std::string Missing() const;
 
-  // Remembers who leads, then fails the run if that changed in between. Meanwhile one voter may lose its link with the
-  // leader.
-  void BeginQuiet();
-  void EndQuiet();
+  // The leader, and the highest term among the survivors.
+  [[nodiscard]] std::pair<std::optional<NodeId>, Term> Leadership() const;
+  // The most messages that a healthy cluster may send in a second without clients.
+  [[nodiscard]] std::uint64_t QuietMessagesMax() const;
+  // Checks the figures of each survivor that are exact only at rest.
+  void CheckAtRest();
 
   // The machines that have to serve.
   [[nodiscard]] std::vector<NodeId> Core() const;
-  // The most messages that a healthy cluster may send in a second without clients.
-  [[nodiscard]] std::uint64_t QuietMessagesMax() const;
 
  private:
   void ChooseCore();
@@ -62,8 +57,6 @@ class Liveness {
   void StartSurvivors();
   void Ask();
   void AskNode(NodeId node);
-  void PerhapsDisturbFollower();
-  void JudgeLogSize(NodeId machine);
   // The machines that are connected, or will be.
   [[nodiscard]] NodeSet Alive() const;
   // The machines of the clones that have to serve, by clone.
@@ -71,15 +64,12 @@ class Liveness {
   [[nodiscard]] bool HasServed(NodeId machine) const;
   [[nodiscard]] bool LeadsToParent(const NodeSet& clone) const;
   // Each says what is missing, or nothing.
-  [[nodiscard]] std::string Missing() const;
   [[nodiscard]] std::string MissingService(NodeId machine) const;
   // The node is beyond the declared size, and silent.
   [[nodiscard]] bool IsSurplus(NodeId node) const;
   [[nodiscard]] std::string MissingMembership(NodeId leader) const;
   [[nodiscard]] std::string MissingAgreement(NodeId leader, NodeId machine) const;
   [[nodiscard]] std::set<NodeId> Diverged() const;
-  // Who leads, and the highest term among the survivors, for people.
-  [[nodiscard]] std::string Leadership() const;
 
   io::World& world_;
   const RunOptions& options_;
@@ -94,9 +84,6 @@ class Liveness {
   NodeSet core_;      // the nodes that have to serve
   std::function<void()> on_asking_;
   io::EventId next_ask_ = 0;
-  std::optional<std::pair<NodeId, NodeId>> cut_;              // during the quiet time
-  std::string leadership_;                                    // when the quiet time began
-  std::uint64_t missing_entries_ = 0;                         // as above: of the leader's, at nodes that still catch up
   std::set<std::pair<NodeId, std::uint32_t>> served_writes_;  // by life: who starts again has to prove it again
   std::set<std::pair<NodeId, std::uint32_t>> served_reads_;
 };

@@ -1,7 +1,6 @@
 #include "sim/checkers/report_reading.h"
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <sstream>
 
@@ -9,10 +8,6 @@ namespace metasrv::sim {
 namespace {
 
 using Json = nlohmann::json;
-
-// Findings that may outlast their fault. Drill::AwaitHealth checks them.
-constexpr std::array<std::string_view, 7> kOfThePast = {
-    "repaired", "repeated_corruption", "states_differ", "clocks_differ", "link_down", "no_reads", "disk_slow"};
 
 class MetricsReader {
  public:
@@ -120,12 +115,7 @@ Json ReadOverview(const std::string& text) {
     Json& said = overview["said"][id] = Json::array();
     for (const Json& finding : overview.at("findings")) {
       const std::string words = finding.at("text");
-      const bool is_of_the_past = std::ranges::count(kOfThePast, finding.at("code").get<std::string>()) > 0;
-      if (finding.at("node") != member.at("id") || is_of_the_past) continue;
-      if (finding.at("code") == "foreign_join") {
-        overview["foreign_join"] = words;
-        continue;
-      }
+      if (finding.at("node") != member.at("id") || finding.at("severity") == "notice") continue;
       said.push_back(words.contains(" does not answer: ") ? "does not answer" : words);
     }
   }

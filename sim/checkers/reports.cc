@@ -52,9 +52,7 @@ class Reporter {
 
   // The node has applied all entries of the history, and knows its leader.
   [[nodiscard]] bool IsAtRest() const {
-    return cluster_.histories().InMain(machine_) && raft_.leader && nodes_.contains(*raft_.leader) &&
-           nodes_.contains(raft_.id) && cluster_.ReadableEnd(machine_) == history_.end() &&
-           EndOf(raft_.last) == history_.end() && !cluster_.histories().main().judges.Rotten(machine_);
+    return raft_.leader && cluster_.ReadableEnd(machine_) == history_.end() && EndOf(raft_.last) == history_.end();
   }
 
   [[nodiscard]] Values Status() const {
@@ -157,9 +155,6 @@ class Reporter {
   [[nodiscard]] Values Overview() const {
     Values values = {{"/self", raft_.id.value()}, {"/versions", {}}};
     if (options_.logins == 0) values["/has_open_port"] = true;
-    if (cluster_.copy_count() > 0) return values;
-    if (std::ranges::none_of(cluster_.ids(), [this](NodeId id) { return MayBeForeign(id); }))
-      values["/foreign_join"] = {};
     for (const NodeId id : raft_.membership.nodes) {
       const std::string said = "/said/" + Text(id.value());
       if (Contains(cluster_.ids(), id) && !cluster_.StepOf(id)) values[said] = Json::array({"does not answer"});
@@ -174,7 +169,7 @@ class Reporter {
     values["/quorum"] =
         QuorumFinding(static_cast<std::size_t>(std::ranges::count_if(voters, [this](NodeId id) { return Serves(id); })),
                       voters.size());
-    if (options_.archive_keys < 2) values["/archives"] = {};
+    values["/archives"] = {};
     return values;
   }
 
@@ -184,9 +179,7 @@ class Reporter {
     std::uint64_t ended = 0;
     std::uint64_t failed = 0;
     for (const NodeId id : raft_.membership.nodes) {
-      if (cluster_.copy_count() > 0 || !Serves(id) ||
-          cluster_.machine(id).clock().Now() - cluster_.StartOf(id) > kTopMemory)
-        return values;
+      if (!Serves(id) || cluster_.machine(id).clock().Now() - cluster_.StartOf(id) > kTopMemory) return values;
       ended += cluster_.CallsOf(id).succeeded + cluster_.CallsOf(id).failed;
       failed += cluster_.CallsOf(id).failed;
     }
@@ -264,15 +257,6 @@ class Reporter {
     Json voters = Json::array();
     for (const NodeId voter : raft.membership.Voters()) voters.push_back(voter.value());
     add("voters", voters);
-  }
-
-  // Such as a removed node that still runs while its cluster forks.
-  // A finding about a node of another cluster lasts until that node answers for this one.
-  [[nodiscard]] bool MayBeForeign(NodeId id) const {
-    const ClusterId bound = cluster_.Running(id) ? cluster_.Find(id)->cluster() : ClusterId();
-    if (bound != ClusterId()) return bound != cluster_.Find(machine_)->cluster();
-    // An emptied or stopped node may last have answered for the parent of this fork.
-    return cluster_.histories().Epoch(id) > 0 || raft_.membership.identity.fork.has_value();
   }
 
   [[nodiscard]] bool Serves(NodeId id) const { return std::ranges::count(survivors_, id) > 0 && cluster_.Ready(id); }

@@ -12,10 +12,10 @@ namespace metasrv::sim {
 
 class Cluster;
 
-inline constexpr Property kReportsAreTrue = {
-    "reports tell the truth",
-    "Status pages, metrics, overview and `top` of a healed cluster show what the simulator has seen and counted.",
-    "administration.md §3, §4"};
+inline constexpr Property kReportsAreTrue = {"reports tell the truth",
+                                             "Status pages, metrics, overview and `top` of a cluster without faults "
+                                             "show what the simulator has seen and counted.",
+                                             "administration.md §3, §4"};
 
 inline constexpr const char* kStatusCall = "GetClusterStatus";
 [[nodiscard]] std::vector<std::string> ReportedPages();

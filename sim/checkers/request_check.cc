@@ -1,6 +1,7 @@
 #include "sim/checkers/request_check.h"
 
 #include <algorithm>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -36,22 +37,26 @@ bool HasDeleteFirst(const pb::Command& command) {
          std::ranges::any_of(command.kv_transaction().branches(), branch_has);
 }
 
-// Adds a twentieth to every field `ttl_ms`, as a leader does while log time may lag (decision 0006).
-void ExtendTtls(google::protobuf::Message& message) {
+// Replaces every field `ttl_ms` by what `change` makes of it.
+void ChangeTtls(google::protobuf::Message& message, const std::function<std::uint64_t(std::uint64_t)>& change) {
   const google::protobuf::Reflection& reflection = *message.GetReflection();
   std::vector<const google::protobuf::FieldDescriptor*> fields;
   reflection.ListFields(message, &fields);
   for (const auto* field : fields) {
     if (field->name() == "ttl_ms") {
-      const __uint128_t extended = (__uint128_t{reflection.GetUInt64(message, field)} * 21 + 19) / 20;
-      reflection.SetUInt64(&message, field, static_cast<std::uint64_t>(std::min<__uint128_t>(extended, UINT64_MAX)));
+      reflection.SetUInt64(&message, field, change(reflection.GetUInt64(message, field)));
     } else if (field->message_type() != nullptr && field->is_repeated()) {
       for (int i = 0; i < reflection.FieldSize(message, field); ++i)
-        ExtendTtls(*reflection.MutableRepeatedMessage(&message, field, i));
+        ChangeTtls(*reflection.MutableRepeatedMessage(&message, field, i), change);
     } else if (field->message_type() != nullptr) {
-      ExtendTtls(*reflection.MutableMessage(&message, field));
+      ChangeTtls(*reflection.MutableMessage(&message, field), change);
     }
   }
+}
+
+// A leader adds a twentieth while log time may lag (decision 0006). TtlDuration checks when it must.
+std::uint64_t Extended(std::uint64_t ttl) {
+  return static_cast<std::uint64_t>(std::min<__uint128_t>((__uint128_t{ttl} * 21 + 19) / 20, UINT64_MAX));
 }
 
 bool IsEquivalent(const pb::Command& sent, const pb::Command& logged, const ModelState& before) {
@@ -61,6 +66,13 @@ bool IsEquivalent(const pb::Command& sent, const pb::Command& logged, const Mode
 
 }  // namespace
 
+std::vector<std::uint64_t> TtlsOf(pb::Command command) {
+  std::vector<std::uint64_t> ttls;
+  ChangeTtls(command, [&ttls](std::uint64_t ttl) { return ttls.emplace_back(ttl); });
+  std::ranges::sort(ttls);
+  return ttls;
+}
+
 void CheckRequest(const pb::Command& sent, const pb::Command& logged, const ModelState& before, Verdict& verdict) {
   if (HasDeleteFirst(logged) && !before.features.contains("delete_first")) {
     verdict.Broken(kLaterOperationsWait, logged.ShortDebugString());
@@ -69,7 +81,7 @@ void CheckRequest(const pb::Command& sent, const pb::Command& logged, const Mode
   stamped.set_time_ms(logged.time_ms());
   if (logged.has_origin()) *stamped.mutable_origin() = logged.origin();
   if (IsEquivalent(stamped, logged, before)) return;
-  ExtendTtls(stamped);
+  ChangeTtls(stamped, Extended);
   if (IsEquivalent(stamped, logged, before)) return;
   verdict.Broken(kEntryIsRequest, "sent: " + sent.ShortDebugString() + "; logged: " + logged.ShortDebugString());
 }

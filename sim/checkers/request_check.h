@@ -1,5 +1,8 @@
 #pragma once
 
+#include <cstdint>
+#include <vector>
+
 #include "sim/checkers/verdict.h"
 #include "sim/model/model.h"
 
@@ -14,6 +17,9 @@ inline constexpr Property kLaterOperationsWait = {
     "a later operation waits for its feature",
     "The log has an operation that earlier versions lack only after the operator has enabled it.",
     "kv-semantics.md §9"};
+
+// Every time to live in `command`, sorted.
+[[nodiscard]] std::vector<std::uint64_t> TtlsOf(pb::Command command);
 
 // Decoding and forwarding may change the form of a command, so both are run on `before`, the state that precedes it.
 void CheckRequest(const pb::Command& sent, const pb::Command& logged, const ModelState& before, Verdict& verdict);

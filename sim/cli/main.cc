@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <expected>
 #include <fstream>
+#include <map>
 #include <optional>
 #include <sstream>
 #include <string>
@@ -29,17 +30,19 @@ namespace {
 
 constexpr int kUsageError = 64;
 constexpr std::uint64_t kMutantSeedsMax = 10'000;
+constexpr std::size_t kFailuresShownMax = 20;
 constexpr const char* kNoMutants = "this build has no planted bugs; use the preset mutants";
 
 constexpr std::string_view kUsage = R"(usage: metasim [flags]
-  --seed N            run one seed and print everything about it
+  --seed N            run one seed, and print its verdict; a failure comes with its story
   --seeds N           run N seeds; --first K: the first one (1); --jobs J: processes (1)
   --fail-fast         with --seeds: stop at the first failure
   --twice             with --seeds: run a tenth again, elsewhere; with --seed: run it twice
   --set NAME=VALUE    override one derived option; may be repeated
   --faults            list every fault with its options
-  --shrink            with --seed: find the smallest run that breaks the same property, and write it to the file of --record
-  --trace             print the whole story of the run
+  --limits            list the situations that the cluster need not survive, as the manual's table
+  --shrink            with --seed: find the smallest run that breaks the same property, print its story, and write it to the file of --record
+  --trace             after the verdict, print the options, the situations reached and every event
   --html FILE         with --seed or --shrink: a page that shows the run; with --seeds: a directory for those that fail
   --serve PORT        a page on this port of the loopback interface, on which every click makes another run (0: any port)
   --keep FILE         with --shrink: append the options to this file of regressions; with --serve: those kept on the page
@@ -52,7 +55,7 @@ constexpr std::string_view kUsage = R"(usage: metasim [flags]
   --mutants           find every planted bug, or only the one of --mutant; --seeds limits the search (10000)
   --ctest-summary     no progress lines
   --help              this text
-exit code: 0 passed, 1 correctness, 2 liveness, 3 nondeterminism, 4 crash, 64 usage
+exit code: 0 passed or excused by a limit, 1 correctness, 2 liveness, 3 nondeterminism, 4 crash, 64 usage
 )";
 
 struct Flags {
@@ -65,6 +68,7 @@ struct Flags {
   bool trace = false;
   bool keeps = false;
   bool faults = false;
+  bool limits = false;
   bool help = false;
   std::uint64_t until_event = 0;
   std::string record;
@@ -91,6 +95,7 @@ bool TakeSwitch(std::string_view name, Flags& flags) {
   if (name == "--mutants") return flags.mutants = true;
   if (name == "--renew") return flags.renew = true;
   if (name == "--faults") return flags.faults = true;
+  if (name == "--limits") return flags.limits = true;
   if (name == "--shrink") return flags.shrink = true;
   if (name == "--help" || name == "-h") return flags.help = true;
   if (name == "--ctest-summary") return flags.plan.quiet = true;
@@ -146,6 +151,13 @@ int Complain(const std::string& what) {
   return kUsageError;
 }
 
+void WarnOfRetired(const std::vector<std::string>& overrides) {
+  for (const std::string& assignment : overrides) {
+    if (const std::string reason = WhyRetired(assignment); !reason.empty())
+      std::fprintf(stderr, "metasim: warning: %s has no effect, because %s\n", assignment.c_str(), reason.c_str());
+  }
+}
+
 SavedRun SituationOf(const Flags& flags) { return {*flags.seed, flags.plan.overrides, flags.schedule}; }
 
 RunExtras ExtrasOf(const Flags& flags) {
@@ -157,40 +169,50 @@ RunExtras ExtrasOf(const Flags& flags) {
   return extras;
 }
 
-// What a failed CHECK of a single run prints before the process dies.
-std::string report_of_crash;
+void PrintTrace(const RunOptions& options, const std::vector<std::string>& trace) {
+  std::printf("\noptions:\n%s\n", OptionsText(options).c_str());
+  for (const std::string& line : trace) std::printf("%s\n", line.c_str());
+}
+
+// The single run under way, for the report of a failed CHECK.
+struct SingleRun {
+  RunOptions options;
+  RunExtras extras;
+  std::string replay;
+};
+const SingleRun* single_run = nullptr;
+
 void OnCheckFailed(std::string_view message) {
-  std::printf("\nFAILED: crash\n  here:     %s\n  what happened last:\n", std::string(message).c_str());
-  for (const std::string& line : StoryOfRunUnderWay(60)) std::printf("    %s\n", line.c_str());
-  std::printf("  replay:   %s\n", report_of_crash.c_str());
+  std::printf("%s", FailureText(single_run->options.seed, CrashResult(message), single_run->replay).c_str());
+  if (const std::size_t lines = single_run->extras.trace_lines_max; lines > 0)
+    PrintTrace(single_run->options, TraceOfRunUnderWay(lines));
   std::fflush(stdout);
   std::_Exit(static_cast<int>(FailureClass::kCrash));
+}
+
+// Prints the verdict of `run`, and returns its exit code. A failed CHECK ends the process with its report.
+int Report(const SingleRun& run, const Flags& flags) {
+  single_run = &run;
+  SetCheckFailureHook(OnCheckFailed);
+  const RunResult result = Run(run.options, run.extras);
+  if (run.extras.record != io::Recording::kNone) std::ofstream(flags.record) << io::FormatSchedule(result.decisions);
+  if (!result.failure && flags.plan.twice && Run(run.options, run.extras).digest != result.digest) {
+    std::printf("FAILED: the second run has another digest\n");
+    return static_cast<int>(FailureClass::kNondeterminism);
+  }
+  std::printf("%s", (result.failure ? FailureText(run.options.seed, result, run.replay) : SuccessText(result)).c_str());
+  if (run.extras.trace_lines_max > 0) {
+    std::printf("\nsituations:\n%s", ProbesText(result.probes).c_str());
+    PrintTrace(run.options, result.trace);
+  }
+  return result.failure && result.limit == nullptr ? static_cast<int>(result.failure->failure_class) : 0;
 }
 
 int RunOne(const Flags& flags) {
   const auto options = OptionsOf(SituationOf(flags));
   if (!options) return Complain(options.error());
-  const RunExtras extras = ExtrasOf(flags);
-  const std::string mutant = MutantFlag(flags);
-  std::printf("seed %llu\n%s", static_cast<unsigned long long>(*flags.seed), OptionsText(*options).c_str());
-  std::fflush(stdout);
-  report_of_crash = ReplayCommand(*options, mutant) + " --trace";
-  SetCheckFailureHook(OnCheckFailed);
-  const RunResult result = Run(*options, extras);
-  if (!flags.record.empty()) std::ofstream(flags.record) << io::FormatSchedule(result.decisions);
-  if (flags.trace && !result.failure) {
-    for (const std::string& line : result.story) std::printf("%s\n", line.c_str());
-  }
-  if (result.failure) {
-    std::printf("%s", FailureText(*options, result, mutant).c_str());
-    return static_cast<int>(result.failure->failure_class);
-  }
-  std::printf("%s%s", SuccessText(result).c_str(), ProbesText(result.probes).c_str());
-  if (flags.plan.twice && Run(*options, extras).digest != result.digest) {
-    std::printf("FAILED: the second run has another digest\n");
-    return static_cast<int>(FailureClass::kNondeterminism);
-  }
-  return 0;
+  const std::string schedule = flags.plan.schedule.empty() ? "" : " --schedule " + flags.plan.schedule;
+  return Report({*options, ExtrasOf(flags), ReplayCommand(*options, MutantFlag(flags) + schedule + " --trace")}, flags);
 }
 
 // False, and the reason was printed: it could not be made.
@@ -213,11 +235,10 @@ int ShrinkOne(const Flags& flags) {
   }
   const std::string path = flags.record.empty() ? "seed-" + std::to_string(*flags.seed) + ".schedule" : flags.record;
   std::ofstream(path) << FormatSituation(smallest, result.property);
-  std::printf(
-      "after %llu runs, still \"%s\", with %zu options changed and %zu chances that come true\nreplay: metasim "
-      "--schedule %s%s\n",
-      static_cast<unsigned long long>(result.runs), result.property.c_str(), smallest.overrides.size(),
-      smallest.schedule.decisions.size(), path.c_str(), MutantFlag(flags).c_str());
+  std::printf("after %llu runs, still \"%s\", with %zu options changed and %zu chances that come true\n",
+              static_cast<unsigned long long>(result.runs), result.property.c_str(), smallest.overrides.size(),
+              smallest.schedule.decisions.size());
+  std::printf("faults that remain: %s\n", FaultsOf(smallest).c_str());
   if (flags.keeps) {
     std::ofstream(flags.keep, std::ios::app)
         << RegressionLine(smallest.seed, smallest.overrides)
@@ -225,6 +246,8 @@ int ShrinkOne(const Flags& flags) {
     std::printf("its options are a line of %s\n", flags.keep.c_str());
   }
   if (!flags.html.empty() && !WritePage(flags.html, smallest, flags.plan.mutant)) return 1;
+  const std::string replay = "metasim --schedule " + path + MutantFlag(flags);
+  static_cast<void>(Report({*OptionsOf(smallest), {.schedule = smallest.schedule}, replay}, flags));
   return static_cast<int>(FailureClass::kCorrectness);
 }
 
@@ -236,17 +259,40 @@ int WorstOf(const std::vector<SeedOutcome>& failures) {
   return worst;
 }
 
+// Failures of one property and the same faults probably have one cause. Finding those faults takes a run for each fault
+// of a seed, so only the first failures are shrunk, and none with --fail-fast.
+std::string GroupsText(const std::vector<SeedOutcome>& failures, const Flags& flags) {
+  std::map<std::string, std::string> groups;
+  for (std::size_t i = 0; i < failures.size(); ++i) {
+    const SavedRun failed{failures[i].seed, flags.plan.overrides, flags.schedule};
+    const bool is_shrunk = i < kFailuresShownMax && !flags.plan.stop_at_failure;
+    const std::string faults = is_shrunk ? FaultsThatRemain(failed, flags.plan.mutant) : "not shrunk";
+    groups["\"" + failures[i].property + "\"; faults: " + faults] += " " + std::to_string(failed.seed);
+  }
+  std::string text;
+  for (const auto& [group, seeds] : groups) text.append("failed: ").append(group).append("; seeds:" + seeds + "\n");
+  return text;
+}
+
 int RunSweep(const Flags& flags) {
   const SweepResult result = Sweep(flags.plan);
-  std::printf("%s%s%s", SummaryText(result).c_str(), ProbesText(result.probes).c_str(), RareText(result).c_str());
-  const std::string mutant = MutantFlag(flags);
-  for (std::size_t i = 0; i < result.failures.size() && i < 20; ++i) {
+  std::printf("%s%s%s", ProbesText(result.probes).c_str(), RareText(result).c_str(), SummaryText(result).c_str());
+  if (!result.failures.empty() && !flags.plan.quiet) std::printf("shrinking the failures\n");
+  std::fflush(stdout);
+  std::printf("%s", GroupsText(result.failures, flags).c_str());
+  for (std::size_t i = 0; i < result.failures.size() && i < kFailuresShownMax; ++i) {
     const SavedRun failed{result.failures[i].seed, flags.plan.overrides};
-    std::printf("replay: %s\n", ReplayCommand(*OptionsOf(failed), mutant).c_str());
+    std::printf("replay: %s\n", ReplayCommand(*OptionsOf(failed), MutantFlag(flags)).c_str());
     if (flags.html.empty()) continue;
     WritePage(flags.html + "/seed-" + std::to_string(failed.seed) + ".html", failed, flags.plan.mutant);
   }
-  return WorstOf(result.failures);
+  // The bounds hold only for the options that the seeds draw.
+  const RecoveryTimes times(result.recoveries);
+  if (!flags.plan.overrides.empty() || !flags.plan.schedule.empty() || times.Excess().empty())
+    return WorstOf(result.failures);
+  std::printf("failed: recovery is too slow, because %s; the next line replays the slowest seed\nreplay: %s\n",
+              times.Excess().c_str(), ReplayCommand(DeriveOptions(times.slowest().seed), MutantFlag(flags)).c_str());
+  return result.failures.empty() ? static_cast<int>(FailureClass::kLiveness) : WorstOf(result.failures);
 }
 
 int FindMutants(const Flags& flags) {
@@ -278,6 +324,7 @@ int FindMutants(const Flags& flags) {
 int RunRegressionFile(const Flags& flags) {
   const auto regressions = ReadRegressions(flags.regressions);
   if (!regressions) return Complain(regressions.error());
+  for (const Regression& regression : *regressions) WarnOfRetired(regression.run.overrides);
   if (!flags.mutants && !flags.renew) return WorstOf(RunRegressions(*regressions));
   if (KnownMutants().empty()) return Complain(kNoMutants);
   constexpr int kUnproven = static_cast<int>(FailureClass::kCorrectness);
@@ -305,6 +352,8 @@ int Main(const std::vector<std::string>& arguments) {
   }
   if (!flags->worker.empty()) return Work(*flags);
   if (flags->faults) return std::printf("%s", FaultsText().c_str()) > 0 ? 0 : 1;
+  if (flags->limits) return std::printf("%s", LimitsTable().c_str()) > 0 ? 0 : 1;
+  WarnOfRetired(flags->plan.overrides);
   if (!flags->regressions.empty()) return RunRegressionFile(*flags);
   if (flags->mutants) return FindMutants(*flags);
   if (flags->port) {

@@ -119,7 +119,7 @@ const Page* page_under_way = nullptr;
 int output = -1;
 
 void OnCheckFailed(std::string_view message) {
-  const Json failure = {{"property", "no crash"}, {"sentence", "No check inside a node fails."}, {"detail", message}};
+  const Json failure = {{"property", kNoCrash.name}, {"sentence", kNoCrash.sentence}, {"detail", message}};
   WriteAll(output, RunJson(*page_under_way, PictureOfRunUnderWay(), failure));
   std::_Exit(0);
 }

@@ -1,9 +1,15 @@
 #include "sim/cli/report.h"
 
+#include <algorithm>
 #include <cstdio>
+
+#include "sim/world/story_summary.h"
 
 namespace metasrv::sim {
 namespace {
+
+constexpr std::size_t kScreenLines = 40;
+constexpr std::size_t kStoryLinesMin = 10;
 
 std::string Hex(std::uint64_t value) {
   char text[17];
@@ -57,24 +63,38 @@ std::string ReplayCommand(const RunOptions& options, const std::string& extra_fl
 
 std::string OptionsText(const RunOptions& options) { return InColumns(Describe(options), 30, 4); }
 
-std::string FailureText(const RunOptions& options, const RunResult& result, const std::string& extra_flags) {
+std::string FailureText(std::uint64_t seed, const RunResult& result, const std::string& replay) {
   const Failure& failure = *result.failure;
-  std::string text = "\nFAILED seed " + std::to_string(options.seed) + ": " + ToString(failure.failure_class) + "\n";
+  const std::string verdict = result.limit != nullptr ? "EXCUSED" : "FAILED";
+  std::string text = verdict + " seed " + std::to_string(seed) + ": " + ToString(failure.failure_class) + "\n";
   text += std::string("  property: ") + failure.property.name + "\n";
   text += std::string("  it says:  ") + failure.property.sentence + "\n";
   text += std::string("  source:   ") + failure.property.source + "\n";
+  if (result.limit != nullptr)
+    text.append("  limit:    ").append(result.limit->name).append(". ").append(result.limit->situation).append("\n");
   text += "  here:     " + failure.detail + "\n";
-  for (const Wait& wait : result.waits) text += "            " + wait.text + "\n";
-  text += "  event " + std::to_string(result.events) + " at " + std::to_string(result.simulated.millis()) +
-          " ms of virtual time\n  what happened last:\n";
-  for (const std::string& line : result.story) text += "    " + line + "\n";
-  return text + "  replay:   " + ReplayCommand(options, extra_flags) + " --trace\n";
+  for (const Wait& wait : result.waits) {
+    if (wait.is_stalled) text += "            " + wait.text + "\n";
+  }
+  text += "  story:\n";
+  const auto used = static_cast<std::size_t>(std::ranges::count(text, '\n')) + 1;
+  for (const std::string& line :
+       SummarizeStory(result.story, kScreenLines - std::min(used, kScreenLines - kStoryLinesMin)))
+    text += "  " + line + "\n";
+  return text + "  replay:   " + replay + "\n";
+}
+
+RunResult CrashResult(std::string_view message) {
+  RunResult result;
+  result.failure = {FailureClass::kCrash, kNoCrash, std::string(message)};
+  result.story = StoryOfRunUnderWay();
+  return result;
 }
 
 std::string SuccessText(const RunResult& result) {
   const Oracle::Counts& counts = result.operations;
   return "PASSED events " + std::to_string(result.events) + ", virtual " + std::to_string(result.simulated.millis()) +
-         " ms, recovery " + std::to_string(result.recovery.millis()) + " ms, log " +
+         " ms, recovery " + std::to_string(result.recovery.value_or(Duration()).millis()) + " ms, log " +
          std::to_string(result.history_end.value()) + " entries\n  writes: acknowledged " +
          std::to_string(counts.acked) + ", refused " + std::to_string(counts.failed) + ", unknown " +
          std::to_string(counts.unknown) + " (applied " + std::to_string(counts.unknown_applied) + "); reads: served " +
@@ -102,6 +122,7 @@ std::string ProbesText(const Probes& probes) {
   std::vector<std::string> hit;
   std::vector<std::string> missed;
   for (std::size_t i = 0; i < ProbeNames().size(); ++i) {
+    if (IsLimit(i)) continue;
     const std::uint64_t count = probes.counts()[i];
     if (count > 0) {
       hit.push_back(std::string(ProbeNames()[i]) + " " + std::to_string(count));

@@ -71,6 +71,12 @@ class Shrinker {
     return result_;
   }
 
+  SavedRun WithoutNeedlessFaults() {
+    result_.property = PropertyBroken(overrides());
+    if (!result_.property.empty()) ShrinkFaults();
+    return result_.smallest;
+  }
+
  private:
   [[nodiscard]] std::vector<std::string>& overrides() { return result_.smallest.overrides; }
   [[nodiscard]] const std::vector<std::string>& overrides() const { return result_.smallest.overrides; }
@@ -120,10 +126,17 @@ class Shrinker {
     return true;
   }
 
+  void ShrinkFaults() {
+    // A scenario fails without the run before it, which has all the faults.
+    if (Value("scenario") != 0 && Try("scenario", kOnlyScenario)) return;
+    if (Value("scenario") == kOnlyScenario) return;
+    for (const FaultKind* kind : AllFaults()) Try(std::string(kind->rate().name), 0);
+  }
+
   void RunPass() {
+    ShrinkFaults();
     for (const auto& [name, value] : Values()) {
-      const bool fault = name.ends_with("_every_ms") || name.ends_with("_ppm") || name.starts_with("weight_");
-      if (fault && name != "weight_put") Try(name, 0);
+      if ((name.ends_with("_ppm") || name.starts_with("weight_")) && name != "weight_put") Try(name, 0);
     }
     for (const char* name :
          {"learners", "join_under_faults", "healing", "drill_orders", "quiet_tail_ms", "wall_skew_max_ms"}) {
@@ -167,5 +180,20 @@ class Shrinker {
 }  // namespace
 
 ShrinkResult Shrink(const SavedRun& situation, const std::string& mutant) { return Shrinker(situation, mutant).Go(); }
+
+std::string FaultsThatRemain(const SavedRun& situation, const std::string& mutant) {
+  return FaultsOf(Shrinker(situation, mutant).WithoutNeedlessFaults());
+}
+
+std::string FaultsOf(const SavedRun& situation) {
+  const RunOptions options = OptionsOf(situation).value();
+  if (options.scenario == kOnlyScenario) return "none, in a scenario";
+  if (options.ordinary_events != 0) return "none, in ordinary events";
+  std::string names = options.disaster != 0 ? "disaster" : "";
+  for (const FaultKind* kind : AllFaults()) {
+    if (options.faults.IsOn(*kind)) names.append(names.empty() ? "" : ", ").append(kind->name);
+  }
+  return names.empty() ? "none" : names;
+}
 
 }  // namespace metasrv::sim

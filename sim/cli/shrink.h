@@ -18,4 +18,9 @@ struct ShrinkResult {
 // whatever else came true by chance. Every run is a process of its own.
 [[nodiscard]] ShrinkResult Shrink(const SavedRun& situation, const std::string& mutant);
 
+// The first step of Shrink alone: returns the names of the faults without which the run does not break its property.
+[[nodiscard]] std::string FaultsThatRemain(const SavedRun& situation, const std::string& mutant);
+// The names of the faults that are on in `situation`, or "none".
+[[nodiscard]] std::string FaultsOf(const SavedRun& situation);
+
 }  // namespace metasrv::sim

@@ -15,12 +15,14 @@
 
 #include "common/check.h"
 #include "sim/cli/reach_counter.h"
+#include "sim/cli/report.h"
 
 namespace metasrv::sim {
 namespace {
 
 // Of processor time, so that a sweep can be suspended, or wait on a busy machine.
 constexpr itimerval kSeedTimeMax = {.it_interval = {}, .it_value = {.tv_sec = 120, .tv_usec = 0}};
+constexpr std::string_view kNoLimit = "-";  // in the line of a worker
 constexpr std::uint64_t kTwiceShare = 10;
 constexpr std::size_t kRareMax = 3;  // seeds that make a situation a rare one
 
@@ -47,10 +49,11 @@ std::string OneLine(std::string text) {
 }
 
 void PrintOutcome(std::uint64_t seed, const RunResult& result) {
-  const int code = result.failure ? static_cast<int>(result.failure->failure_class) : 0;
+  const int code = result.failure && result.limit == nullptr ? static_cast<int>(result.failure->failure_class) : 0;
   std::ostringstream line;
   line << "D " << seed << ' ' << code << ' ' << result.digest << ' ' << result.events << ' '
-       << result.simulated.millis();
+       << result.simulated.millis() << ' ' << (result.recovery ? result.recovery->millis() : -1) << ' '
+       << (result.limit != nullptr ? result.limit->name : kNoLimit);
   for (const std::uint64_t count : result.probes.counts()) line << ' ' << count;
   if (result.failure) line << ' ' << result.failure->property.name << '|' << OneLine(result.failure->detail);
   std::printf("%s\n", line.str().c_str());
@@ -155,7 +158,7 @@ class SweepRun {
     SeedOutcome died;
     died.seed = worker.next;
     died.exit_code = static_cast<int>(FailureClass::kCrash);
-    died.property = "no crash";
+    died.property = kNoCrash.name;
     died.detail = !worker.last_words.empty() ? worker.last_words
                   : WIFSIGNALED(status)      ? "killed by signal " + std::to_string(WTERMSIG(status))
                                              : "exited by itself";
@@ -173,7 +176,9 @@ class SweepRun {
       worker.last_words = line.substr(2);
     } else if (line[0] == 'D') {
       SeedOutcome outcome;
-      words >> outcome.seed >> outcome.exit_code >> outcome.digest >> outcome.events >> outcome.simulated_ms;
+      words >> outcome.seed >> outcome.exit_code >> outcome.digest >> outcome.events >> outcome.simulated_ms >>
+          outcome.recovery_ms >> outcome.limit;
+      if (outcome.limit == kNoLimit) outcome.limit.clear();
       Probes::Counts counts(ProbeNames().size());
       for (std::uint64_t& count : counts) words >> count;
       result_.probes.Add(counts);
@@ -194,6 +199,8 @@ class SweepRun {
     result_.events += outcome.events;
     result_.simulated_ms += outcome.simulated_ms;
     outcomes[outcome.seed] = outcome;
+    if (outcome.recovery_ms >= 0) result_.recoveries.push_back({outcome.recovery_ms, outcome.seed});
+    if (!outcome.limit.empty()) result_.excused[outcome.limit].push_back(outcome.seed);
     if (outcome.exit_code == 0) return;
     result_.failures.push_back(outcome);
     stop_ = stop_ || plan_.stop_at_failure;
@@ -288,10 +295,15 @@ std::string SummaryText(const SweepResult& result) {
       60.0 * static_cast<double>(result.seeds) / result.wall_seconds,
       static_cast<double>(result.simulated_ms) / 1000.0 / result.wall_seconds,
       static_cast<double>(result.events) / result.wall_seconds, static_cast<unsigned long long>(result.compared));
-  std::map<std::string, std::uint64_t> by_property;
-  for (const SeedOutcome& failure : result.failures) ++by_property[failure.property];
-  std::string text = head;
-  for (const auto& [property, count] : by_property) text += "  " + property + ": " + std::to_string(count) + "\n";
+  std::string text = head + RecoveryTimes(result.recoveries).Text();
+  for (const LimitRow& row : Limits()) {
+    text.append("limit: ").append(row.name).append(" was met " + std::to_string(result.probes[row.limit]) + " times");
+    if (const auto seeds = result.excused.find(std::string(row.name)); seeds != result.excused.end()) {
+      text += ", and excuses the seeds";
+      for (const std::uint64_t seed : seeds->second) text += " " + std::to_string(seed);
+    }
+    text += "\n";
+  }
   return text;
 }
 
@@ -299,7 +311,7 @@ std::string RareText(const SweepResult& result) {
   std::string text;
   for (std::size_t i = 0; i < ProbeNames().size(); ++i) {
     const auto& seeds = result.reached_by[i];
-    if (seeds.size() > kRareMax) continue;
+    if (seeds.size() > kRareMax || IsLimit(i)) continue;
     for (const std::uint64_t seed : seeds) {
       text += "rare: seed=" + std::to_string(seed) + " # " + std::string(ProbeNames()[i]) + "\n";
     }

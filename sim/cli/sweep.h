@@ -8,6 +8,7 @@
 
 #include "sim/checkers/verdict.h"
 #include "sim/world/probes.h"
+#include "sim/world/recovery_times.h"
 #include "sim/world/run.h"
 
 namespace metasrv::sim {
@@ -34,6 +35,8 @@ struct SeedOutcome {
   std::uint64_t digest = 0;
   std::uint64_t events = 0;
   std::uint64_t simulated_ms = 0;
+  std::int64_t recovery_ms = -1;  // negative: the run has no recovery from faults
+  std::string limit;              // the name of a limit that excuses a failure; the exit code is then 0
 };
 
 struct SweepResult {
@@ -43,6 +46,8 @@ struct SweepResult {
   double wall_seconds = 0;
   std::uint64_t compared = 0;  // seeds that were run twice
   std::vector<SeedOutcome> failures;
+  std::map<std::string, std::vector<std::uint64_t>> excused;  // the seeds, by limit
+  std::vector<Recovery> recoveries;
   Probes probes;
   // The first seeds that got into each situation.
   std::vector<std::vector<std::uint64_t>> reached_by = std::vector<std::vector<std::uint64_t>>(ProbeNames().size());
@@ -56,6 +61,7 @@ struct SweepResult {
 int SweepWorker(std::uint64_t first, std::uint64_t stride, std::uint64_t end, const std::vector<std::string>& overrides,
                 const Schedule& schedule);
 
+// Returns the counts, the recovery times and the limits that were met.
 [[nodiscard]] std::string SummaryText(const SweepResult& result);
 
 // A line for each situation that only a few seeds got into: these are worth running again.

@@ -154,6 +154,8 @@ class Cluster : private io::NetworkObserver {
   [[nodiscard]] const std::vector<std::string>& ErrorsOf(NodeId id) const { return At(id).errors; }
   // What its wait and its findings tell the operator. Requires: Running(id).
   [[nodiscard]] std::vector<Advice> AdviceOf(NodeId id) const;
+  // Returns the findings of its last poll. Requires: Running(id).
+  [[nodiscard]] std::vector<server::Finding> FindingsOf(NodeId id) const { return At(id).process.server->findings(); }
   // Some process has completed a start with this directory.
   [[nodiscard]] bool EverJoined(NodeId id) const { return At(id).volume.has_served; }
   // Null when it does not run.
@@ -171,8 +173,6 @@ class Cluster : private io::NetworkObserver {
   [[nodiscard]] bool WasCopied(NodeId node) const;
   // The directory was put back, or its node has been copied. So it may not be the node's latest state.
   [[nodiscard]] bool HasOtherDirectory(NodeId id) const { return At(id).volume.was_put_back || WasCopied(NodeOf(id)); }
-  // A fault has corrupted data of any machine.
-  [[nodiscard]] bool WasCorrupted() const;
   // The machine of the running leader with the highest term, in the main history.
   [[nodiscard]] std::optional<NodeId> Leader() const;
   [[nodiscard]] Histories& histories() const { return histories_; }
@@ -237,6 +237,7 @@ class Cluster : private io::NetworkObserver {
   struct Volume {
     Directory directory;  // without its health
     bool has_served = false;
+    bool is_unrecorded_import = false;                // see Limit::kUnrecordedImport
     bool was_put_back = false;                        // and has not completed a start since
     std::optional<metasrv::Incarnation> inherited{};  // by a copy
     LogIndex forgotten_end{};                         // of its log before it was rolled back
@@ -304,9 +305,13 @@ class Cluster : private io::NetworkObserver {
 
   // cluster_restores.cc
   void OnRestoredItself(Machine& machine);
+  [[nodiscard]] bool ArchiveShowsOneVoter();
+  // The durable log of `holder` has `node` as a voter, but not the record of its directory.
+  [[nodiscard]] bool LacksRecord(NodeId holder, NodeId node) const;
   void CheckContact(const io::Packet& packet);
   // cluster_lineage.cc
   void OnLogIssued(Machine& machine, const io::LogBatch& batch);
+  void NoteMembership(const Entry& entry);
   void OnBootstrap(const Machine& machine);
   void OnFork(const Machine& founder, const Entry& entry);
   void OnLeave(const io::Packet& packet) override;
@@ -339,7 +344,7 @@ class Cluster : private io::NetworkObserver {
   std::map<NodeId, Machine> machines_;
   std::uint32_t move_count_ = 0;
   bool is_orchestrated_ = false;
-  bool has_repaired_ = false;
+  std::map<LogId, Membership> stored_memberships_;  // by any machine, without joint ones
   NodeSet former_learners_;
   Instant starts_held_until_;
   io::SimTrace::Observer on_trace_;

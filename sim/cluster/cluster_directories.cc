@@ -77,6 +77,7 @@ void Cluster::Freeze(Volume& volume) {
 
 void Cluster::WipeDisk(NodeId id) {
   CHECK(!StepOf(id));
+  world_.Narrate(Name(id) + " gets an empty disk");
   NoteEmptied(At(id));
   storage(id).Wipe();
 }
@@ -104,7 +105,6 @@ void Cluster::OnReplaced(Machine& machine, ExitReason reason) {
 }
 
 void Cluster::OnSetAside(Machine& machine) {
-  has_repaired_ = true;
   const Directory corrupt = machine.set_aside ? machine.set_aside->directory : machine.volume.directory;
   const bool was_in_main = histories_.InMain(machine.id);
   const bool is_moved = machine.volume.directory.is_moved;
@@ -128,6 +128,7 @@ void Cluster::CheckSetAside(Machine& machine) {
 void Cluster::ReturnOldDisk(NodeId id) {
   CHECK(!StepOf(id));
   Machine& machine = At(id);
+  world_.Narrate(Name(id) + " gets its old disk back");
   OldDisk old = std::exchange(machine.old_disk, std::nullopt).value();
   machine.storage->Load(old.image, true);
   machine.volume = std::move(old.volume);
@@ -212,6 +213,7 @@ bool Cluster::Rot(NodeId id, std::uint64_t which) {
   // Two nodes with the same corruption would outvote a healthy one.
   record.set_data(record.data() + static_cast<char>('A' + (NodeOf(id).value() % 26)));
   if (!storage(id).RotState(key, record.SerializeAsString())) return false;
+  world_.Narrate("a record of " + Name(id) + " is corrupt");
   JudgesOf(id).OnRotted(id);
   return true;
 }
@@ -248,8 +250,6 @@ Situation Cluster::SituationOf(const Branch& branch) const {
   }
   return situation;
 }
-
-bool Cluster::WasCorrupted() const { return has_repaired_ || histories_.main().judges.WasRotten(std::nullopt); }
 
 bool Cluster::WasCopied(NodeId node) const {
   return std::ranges::any_of(machines_ | std::views::keys, [&](NodeId id) { return id != node && NodeOf(id) == node; });

@@ -51,6 +51,7 @@ Judges& Cluster::JudgesOf(NodeId id) {
 NodeObserver& Cluster::ObserverOf(NodeId id) { return observer_ != nullptr ? *observer_ : JudgesOf(id); }
 
 void Cluster::OnLogIssued(Machine& machine, const io::LogBatch& batch) {
+  for (const Entry& entry : batch.append) NoteMembership(entry);
   if (observer_ != nullptr) return observer_->OnLogIssued(machine.id, batch);
   Directory& directory = machine.volume.directory;
   if (batch.incarnation && batch.incarnation != machine.volume.inherited) directory.ids.push_back(*batch.incarnation);
@@ -67,6 +68,17 @@ void Cluster::OnLogIssued(Machine& machine, const io::LogBatch& batch) {
     histories_.Register(cluster, histories_.Of(machine.id));
   }
   ObserverOf(machine.id).OnLogIssued(machine.id, batch);
+}
+
+void Cluster::NoteMembership(const Entry& entry) {
+  if (entry.kind != EntryKind::kMembership || entry.membership->IsJoint()) return;
+  const bool is_change = stored_memberships_.empty() || stored_memberships_.rbegin()->second != *entry.membership;
+  if (!stored_memberships_.emplace(entry.id, *entry.membership).second || !is_change) return;
+  std::string text = "membership: voters";
+  for (const NodeId voter : entry.membership->Voters()) text += " " + std::to_string(voter.value());
+  if (!entry.membership->Learners().empty()) text += ", learners";
+  for (const NodeId learner : entry.membership->Learners()) text += " " + std::to_string(learner.value());
+  world_.Narrate(text);
 }
 
 void Cluster::OnBootstrap(const Machine& machine) {

@@ -48,6 +48,7 @@ void Cluster::Start(NodeId id) {
 }
 
 void Cluster::Launch(Machine& machine, node::NodeOptions options) {
+  world_.Narrate(Name(machine.id) + " starts");
   machine.hardware->PowerOn();
   Process& process = machine.process;
   process.step = Step::kOpenAdminPort;
@@ -113,6 +114,10 @@ void Cluster::OnStep(Machine& machine, Step step) {
 
 void Cluster::OnTrace(Machine& machine, const TraceEvent& event) {
   if (machine.hardware->running()) ++machine.process.events[event.kind];
+  if (event.kind == TraceKind::kRoleChanged && static_cast<RoleName>(event.b) == RoleName::kLeader) {
+    world_.Narrate(Name(machine.id) + " leads in term " + std::to_string(event.a));
+    if (machine.volume.is_unrecorded_import) probes_.Hit(Limit::kUnrecordedImport);
+  }
   if (event.kind == TraceKind::kStarted) world_.OffLoop([&] { OnNodeStarted(machine); });
   ObserverOf(machine.id).OnTrace(machine.id, event);
   if (event.kind == TraceKind::kStopped && machine.hardware->running()) {
@@ -151,7 +156,6 @@ void Cluster::OnStoresOpened(Machine& machine) {
   const io::LogContents log = storage.IssuedLog().ToContents();
   if (!storage.lost_state() || storage.is_corrupt())
     return observer.OnOpened(machine.id, Incarnation(machine.id), log, state);
-  has_repaired_ = true;
   observer.OnOpenedOutline(machine.id, Incarnation(machine.id), log, state, sm::MapReader(*storage.lost_state()));
 }
 
@@ -253,6 +257,7 @@ void Cluster::EndProcess(Machine& machine) {
 
 void Cluster::Crash(NodeId id) {
   if (!StepOf(id)) return;
+  world_.Narrate(Name(id) + " loses its power");
   probes_.Hit(Probe::k_node_crashed);
   if (Leader() == id) probes_.Hit(Probe::k_crash_leader);
   if (storage(id).PendingLogWrites() > 0) probes_.Hit(Probe::k_crash_lost_writes);
@@ -262,6 +267,7 @@ void Cluster::Crash(NodeId id) {
 
 void Cluster::Kill(NodeId id) {
   if (!StepOf(id)) return;
+  world_.Narrate(Name(id) + " is killed");
   probes_.Hit(Probe::k_process_kill);
   At(id).hardware->KillProcess();
   TakeDown(At(id));
@@ -270,6 +276,7 @@ void Cluster::Kill(NodeId id) {
 void Cluster::StopGracefully(NodeId id, std::function<void()> then) {
   Process& process = At(id).process;
   if (!process.step || std::exchange(process.is_stopping, true)) return;
+  world_.Narrate(Name(id) + " gets SIGTERM");
   const bool led = Leader() == id;
   if (led) probes_.Hit(Probe::k_stop_hand_over);
   process.after_stop = [this, led, then = std::move(then)] {

@@ -34,15 +34,40 @@ NodeSet Cluster::AddRestoredCluster(const std::vector<std::string>& backup, cons
   return machines;
 }
 
+bool Cluster::LacksRecord(NodeId holder, NodeId node) const {
+  for (const Entry& entry : std::views::reverse(At(holder).storage->DurableLog().entries)) {
+    if (entry.kind == EntryKind::kMembership)
+      return entry.membership->IsVoter(node) && RecordOf(*entry.membership, node) == metasrv::Incarnation();
+  }
+  return false;
+}
+
 void Cluster::ImportOwnExport(NodeId id, const std::vector<std::string>& backup) {
   WipeDisk(id);
+  At(id).volume.is_unrecorded_import =
+      std::ranges::any_of(ids_, [&](NodeId other) { return LacksRecord(other, NodeOf(id)); });
   const Restored& restored = imports_.emplace_back(OldMemberOn(NodeOf(id), ImportLines(backup).value()));
   histories_.Assign(id, histories_.Import(restored));
   storage(id).Import(restored.disks.begin()->second);
 }
 
+bool Cluster::ArchiveShowsOneVoter() {
+  const archive::Catalog catalog = archive::ReadCatalog(*archive_.bucket().Connect()).value();
+  const auto ends = archive::FindIntervals(catalog, {});
+  if (ends.empty()) return false;
+  // A restored cluster begins with one voter, in an entry that no machine has appended.
+  std::size_t voters = 1;
+  for (const auto& [id, membership] : stored_memberships_) {
+    const bool is_archived = id.index <= ends.back()->to.index && id.term <= ends.back()->to.term;
+    if (is_archived && membership.identity.cluster == ends.back()->history().cluster)
+      voters = membership.Voters().size();
+  }
+  return voters == 1;
+}
+
 void Cluster::OnRestoredItself(Machine& machine) {
   const auto expected = std::exchange(archived_records_, std::nullopt);
+  if (!expected && options_.bootstrap_if_empty == 0 && ArchiveShowsOneVoter()) probes_.Hit(Limit::kUnarchivedPeers);
   if (!expected) return verdict_.Broken(kSelfRestoreHasArchive, Name(machine.id) + " restores beside its cluster");
   probes_.Hit(Probe::k_restored_itself);
   const Restored& restored = imports_.emplace_back(NewClusterOn({{NodeOf(machine.id), machine.storage->found()}}));

@@ -40,6 +40,7 @@ void Operator::BeginRemoval(NodeId machine) {
 void Operator::Leave(NodeId machine, NodeId via) {
   // An empty node may bootstrap, and answer for its own cluster.
   if (!roster_.IsOurs(via) || cluster_.DirectoryOf(via).health == Health::kEmpty) return;
+  world_.Note("the operator asks " + Name(via) + " to remove " + Name(machine));
   Member& member = Of(machine);
   ++member.open_removals;
   const auto on_reply = [this, machine, &member, rejoin_count = member.rejoin_count](const pb::ForwardReply& reply) {
@@ -83,6 +84,7 @@ void Operator::OnReportedRemoved(NodeId machine) {
 }
 
 void Operator::Rejoin(NodeId machine) {
+  world_.Note("the operator lets " + Name(machine) + " join again");
   roster_.removal(machine) = Removal::kRejoining;
   ++Of(machine).rejoin_count;
   NameAllInJoin(machine);

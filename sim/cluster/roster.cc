@@ -38,8 +38,8 @@ NodeSet RemovalsInConfirmation(const Raft& raft) {
 
 }  // namespace
 
-Roster::Roster(io::World& world, Cluster& cluster, Verdict& verdict)
-    : world_(world), cluster_(cluster), verdict_(verdict) {
+Roster::Roster(io::World& world, Cluster& cluster, Verdict& verdict, Probes& probes)
+    : world_(world), cluster_(cluster), verdict_(verdict), probes_(probes) {
   for (const NodeId node : cluster.nodes()) members_[node] = {node};
 }
 
@@ -65,7 +65,21 @@ Situation Roster::situation() const {
 
 bool Roster::Tolerates(Hazard hazard, const NodeSet& machines) const {
   const auto is_ours = [this](NodeId machine) { return IsMember(machine) && IsOurs(machine); };
-  return std::ranges::all_of(machines, is_ours) && sim::Tolerates(situation(), hazard, machines);
+  if (!std::ranges::all_of(machines, is_ours)) return false;
+  const std::optional<Limit> limit = LimitOf(situation(), hazard, machines);
+  if (limit) probes_.Hit(*limit);
+  return !limit;
+}
+
+bool Roster::HasUnclaimedBootstrap() const {
+  const auto table = judges().history().Nodes();
+  return std::ranges::any_of(Members(), [&](NodeId machine) {
+    const Branch& branch = cluster_.histories().Of(machine);
+    const NodeId node = cluster_.NodeOf(machine);
+    const bool is_claimed =
+        IsListed(node) && table.contains(node) && node::EndpointOf(table.at(node)) == cluster_.EndpointOf(machine);
+    return !IsOurs(machine) && branch.parent == nullptr && !branch.is_import && !is_claimed;
+  });
 }
 
 bool Roster::IsListed(NodeId node) const {

@@ -19,7 +19,7 @@ class Roster {
   enum class Removal : std::uint8_t { kNone, kRequested, kDone, kRejoining };
 
   // Everything borrowed outlives the roster.
-  Roster(io::World& world, Cluster& cluster, Verdict& verdict);
+  Roster(io::World& world, Cluster& cluster, Verdict& verdict, Probes& probes);
 
   [[nodiscard]] NodeId MemberOf(NodeId node) const { return members_.at(node).machine; }
   // In the order of their nodes.
@@ -42,8 +42,11 @@ class Roster {
 
   // --- The fault model, for the main history ---
   [[nodiscard]] Situation situation() const;
-  // All `machines` are members in the main history, and it must survive `hazard` for them.
+  // All `machines` are members in the main history, and it must survive `hazard` for them. Counts the limit that
+  // would be reached otherwise.
   [[nodiscard]] bool Tolerates(Hazard hazard, const NodeSet& machines) const;
+  // A member has bootstrapped a cluster of its own, and the main history does not list it at its address.
+  [[nodiscard]] bool HasUnclaimedBootstrap() const;
   // Deletes a machine that is no member, unless the cluster may still need it.
   void Retire(NodeId machine);
   // The operator is about to empty the directory, on advice.
@@ -62,6 +65,7 @@ class Roster {
   io::World& world_;
   Cluster& cluster_;
   Verdict& verdict_;
+  Probes& probes_;
   std::map<NodeId, Member> members_;  // by node
 };
 

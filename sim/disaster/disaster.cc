@@ -13,6 +13,7 @@ constexpr io::DrawKind kClient("disaster.client");
 constexpr io::DrawKind kSnapshot("disaster.snapshot");
 constexpr io::DrawKind kFate("disaster.fate");
 constexpr io::DrawKind kDown("disaster.down");
+constexpr io::DrawKind kAim("disaster.aim");
 constexpr std::size_t kSnapshotsMax = 4;
 constexpr std::uint64_t kFollowedShare = 4;  // one write in so many has a key of its own
 constexpr std::uint64_t kResentShare = 4;    // one of the others in so many follows Databend's rules
@@ -64,7 +65,72 @@ void Disaster::TakeSnapshot(NodeId machine) {
   if (kept.size() > kSnapshotsMax) kept.erase(kept.begin());
 }
 
-void Disaster::Strike() {
+void Disaster::RollBack(const NodeSet& machines, const Volumes& before) {
+  copies_.Audit();
+  for (const NodeId machine : machines) {
+    world_.Note("the volume of " + Name(machine) + " returns to a snapshot");
+    cluster_.Crash(machine);
+    cluster_.PutBack(machine, before.at(machine));
+  }
+  touched_ = cluster_.ids();
+  copies_.OnStrike(true);
+}
+
+// The successor of `leader` and its voters return to before its election, so it can win the same term again. Only the
+// former leader remembers what was written in that term.
+void Disaster::RepeatTerm(NodeId leader, const Volumes& before, const RunFor& run_for) {
+  const Duration election = Millis(options_.election_max_ms);
+  cluster_.Crash(leader);
+  run_for(election * 2);
+  cluster_.Start(leader);
+  run_for(election);
+  const NodeId successor = cluster_.Leader().value_or(leader);
+  const NodeSet others = Without(cluster_.ids(), leader);
+  cluster_.Crash(leader);
+  RollBack(others, before);
+  cluster_.Start(successor);
+  run_for(election / 2);
+  for (const NodeId machine : others) cluster_.Start(machine);
+  run_for(election * 3);
+}
+
+// Only the corrupt log of `holder` keeps the latest writes, and its node sets that log aside.
+void Disaster::CorruptLastCopy(NodeId holder, const Volumes& before, const RunFor& run_for) {
+  run_for(Millis(options_.election_max_ms));
+  if (!cluster_.Running(holder)) return;
+  copies_.Audit();
+  world_.Note("a file of " + Name(holder) + " is corrupt");
+  cluster_.storage(holder).CorruptLog();
+  cluster_.Crash(holder);
+  touched_ = cluster_.ids();
+  copies_.OnStrike(true);
+  RollBack(Without(cluster_.ids(), holder), before);
+  for (int look = 0; look < 15; ++look) {
+    for (const NodeId machine : cluster_.ids()) cluster_.Start(machine);
+    run_for(Millis(200));
+    copies_.FollowSetAside(holder);
+  }
+}
+
+void Disaster::RollBackAimed(const RunFor& run_for) {
+  const std::uint64_t aim = world_.draws().Between(kAim, 0, 0, 7);
+  const std::optional<NodeId> leader = cluster_.Leader();
+  if (aim > 2 || !leader || cluster_.ids().size() < 2) return;
+  Volumes before;
+  for (const NodeId machine : cluster_.ids()) before.emplace(machine, cluster_.storage(machine).TakeVolume());
+  if (aim == 0) RepeatTerm(*leader, before, run_for);
+  if (aim == 1) CorruptLastCopy(Without(cluster_.ids(), *leader).front(), before, run_for);
+  if (aim == 2) {
+    // The leader returns within its term, and lacks entries that it has written in it.
+    run_for(Millis(options_.election_max_ms));
+    RollBack({*leader}, before);
+  }
+  for (const NodeId machine : cluster_.ids()) cluster_.Start(machine);
+  run_for(Millis(3 * options_.election_max_ms));
+}
+
+void Disaster::Strike(const RunFor& run_for) {
+  if (options_.disaster_rollbacks != 0) RollBackAimed(run_for);
   probes_.Hit(Probe::k_disaster);
   copies_.Audit();
   bool has_rollback = false;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <vector>
 
@@ -22,14 +23,21 @@ class Disaster {
   // Starts the clients and the snapshots of the volumes.
   void Start();
   void Stop();
-  // Draws the fate of each machine.
-  void Strike();
+  // Draws the fate of each machine. Some strikes begin with an aimed rollback, for which `run_for` runs the world.
+  using RunFor = std::function<void(Duration span)>;
+  void Strike(const RunFor& run_for);
   // The cluster had formed before the first strike, and none has touched the directories of a majority.
   [[nodiscard]] bool HasSparedMajority() const;
 
  private:
   void Ask(std::uint64_t number);
   void TakeSnapshot(NodeId machine);
+  using Volumes = std::map<NodeId, Storage::Volume>;
+  void RollBackAimed(const RunFor& run_for);
+  void RepeatTerm(NodeId leader, const Volumes& before, const RunFor& run_for);
+  void CorruptLastCopy(NodeId holder, const Volumes& before, const RunFor& run_for);
+  // Cuts the power of these machines, and gives them their volumes of `before`.
+  void RollBack(const NodeSet& machines, const Volumes& before);
 
   io::World& world_;
   const RunOptions& options_;

@@ -53,6 +53,12 @@ void DisasterCheck::OnState(NodeId node, LogId last, std::uint64_t row_sum, bool
   installed ? Reset(node, state) : chains_.OnApplied(node, state);
 }
 
+void DisasterCheck::OnTrace(NodeId node, const TraceEvent& event) {
+  const bool is_elected = event.kind == TraceKind::kRoleChanged && static_cast<RoleName>(event.b) == RoleName::kLeader;
+  if (is_elected && !leaderships_.emplace(node, Term(event.a)).second)
+    probes_.Hit(Probe::k_leader_returned_in_own_term);
+}
+
 bool DisasterCheck::Follows(NodeId node, NodeId leader, Term term) const {
   if (!cluster_.Running(node) || !cluster_.Running(leader)) return false;
   const Raft& raft = cluster_.Find(leader)->raft();

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <map>
+#include <set>
+#include <utility>
 
 #include "sim/checkers/node_observer.h"
 #include "sim/cluster/cluster.h"
@@ -27,6 +29,7 @@ class DisasterCheck final : public NodeObserver {
                        const std::optional<StateSeen>& outline, const sm::Reader& lost) override;
   void OnLogIssued(NodeId node, const io::LogBatch& batch) override;
   void OnState(NodeId node, LogId last, std::uint64_t row_sum, bool installed) override;
+  void OnTrace(NodeId node, const TraceEvent& event) override;
   void OnView(NodeId node, const node::ReadResult& view) override;
   void OnLeave(const io::Packet& packet) override;
 
@@ -38,6 +41,7 @@ class DisasterCheck final : public NodeObserver {
   Cluster& cluster_;
   Probes& probes_;
   LogChains chains_;
+  std::set<std::pair<NodeId, Term>> leaderships_;
   bool expects_one_history_ = false;
   std::map<NodeId, LogIndex> served_ends_;  // since then
 };

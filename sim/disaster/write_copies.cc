@@ -85,12 +85,21 @@ void WriteCopies::Audit() {
   }
 }
 
+void WriteCopies::FollowSetAside(NodeId machine) {
+  Copies copies;
+  AddCopies(machine, true, copies);
+  for (const std::uint64_t number : copies.set_aside) {
+    if (followed_.insert(acknowledged_.extract(number)).inserted) probes_.Hit(Probe::k_last_copy_set_aside);
+  }
+}
+
 void WriteCopies::OnStrike(bool has_rollback) {
   has_rollback_ |= has_rollback;
   const Copies copies = FindCopies(true);
   const Numbers& kept = has_rollback_ ? copies.in_states : copies.anywhere;
   for (const std::uint64_t number : Numbers(followed_)) {
     if (kept.contains(number)) continue;
+    if (copies.anywhere.contains(number)) probes_.Hit(Limit::kWriteOnlyInLog);
     // A later rollback may bring it back.
     auto write = followed_.extract(number);
     if (has_rollback_) acknowledged_.insert(std::move(write));

@@ -11,7 +11,7 @@ namespace metasrv::sim {
 inline constexpr Property kLastCopyStays = {
     "the last copy of a write stays",
     "Neither a node nor its advice destroys the last copy of an acknowledged write. After a rollback this holds for "
-    "writes that a state contains.",
+    "writes in a state, or in data that is set aside.",
     "docs/decisions/0045"};
 inline constexpr Property kAdviceLeadsToService = {
     "advice leads to a cluster that serves",
@@ -23,13 +23,16 @@ inline constexpr Property kAdviceLeadsToService = {
 class WriteCopies {
  public:
   // Everything borrowed outlives it.
-  WriteCopies(Cluster& cluster, Verdict& verdict) : cluster_(cluster), verdict_(verdict) {}
+  WriteCopies(Cluster& cluster, Verdict& verdict, Probes& probes)
+      : cluster_(cluster), verdict_(verdict), probes_(probes) {}
 
   [[nodiscard]] static std::string KeyOf(std::uint64_t number);
 
   void OnAcknowledged(std::uint64_t number);
   // Each followed write must have a durable copy.
   void Audit();
+  // No leader overwrites data that `machine` has set aside, so its writes are followed after a rollback too.
+  void FollowSetAside(NodeId machine);
   // A disaster has struck since the last audit, at this instant.
   void OnStrike(bool has_rollback);
   // The operator was told that this machine may have writes that the cluster lacks.
@@ -51,11 +54,10 @@ class WriteCopies {
 
   Cluster& cluster_;
   Verdict& verdict_;
+  Probes& probes_;
   Numbers acknowledged_;
   Numbers followed_;
-  // A rolled-back voter helps to elect a leader that lacks committed entries. No node can tell these from uncommitted
-  // ones until it has applied them.
-  bool has_rollback_ = false;
+  bool has_rollback_ = false;  // Limit::kWriteOnlyInLog applies
 };
 
 }  // namespace metasrv::sim

@@ -10,14 +10,9 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr io::DrawKind kIsJudged("drill.automation");
 constexpr io::DrawKind kTrigger("drill.automation.trigger");
 constexpr io::DrawKind kIsSizeStale("drill.automation.stale_size");
 constexpr io::DrawKind kImpairment("drill.automation.impairment");
-constexpr std::uint32_t kJudgedPpm = 250'000;
-// Longer than a transfer or an election takes, and than a node takes to notice an impairment.
-constexpr Duration kWriteGapMax = Duration::Seconds(5);
-constexpr Duration kWriteInterval = Duration::Millis(250);
 
 enum class Trigger : std::uint8_t { kStop, kShrink, kSlowLeader, kLowLeader };
 enum class Impairment : std::uint8_t { kNone, kDown, kFull, kBehind, kLow };
@@ -35,15 +30,9 @@ void Impair(Cluster& cluster, NodeId id, Impairment impairment) {
 
 }  // namespace
 
-void Drill::JudgeAutomation(std::vector<NodeId> survivors, Duration join_timeout) {
-  survivors_ = std::move(survivors);
-  join_timeout_ = join_timeout;
-  const auto is_settled = [this](NodeId id) { return cluster_.Ready(id) && !roster_.Leaving(id); };
-  if (!IsWhole() || !std::ranges::all_of(survivors_, is_settled) || !world_.draws().Chance(kIsJudged, 0, kJudgedPpm))
-    return;
-  const NodeSet voters = VotersBeside(survivors_.front(), NodeId());
-  if (voters.size() < 3) return;
-  probes_.Hit(Probe::k_drill_automation);
+// Impairs a minority, and causes a stop, a removal by size or a leadership transfer.
+void Drill::JudgeAutomation() {
+  const NodeSet voters = VotersBeside(leader_, NodeId());
   cluster_.Orchestrate();
   if (!RollingRestart([](NodeId) {}) ||
       !await_([&] { return cluster_.Leader().has_value(); }, kStepTimeout, "no node leads"))
@@ -65,7 +54,7 @@ void Drill::JudgeAutomation(std::vector<NodeId> survivors, Duration join_timeout
     world_.Note(Name(id) + " is " + std::array{"well", "down", "full", "behind", "short of space"}.at(kind));
     Impair(cluster_, id, static_cast<Impairment>(kind));
   }
-  if (!ExpectWrites(kWriteGapMax + kWriteInterval, "beside an impaired minority")) return;
+  if (!ExpectWrites(kStepTimeout + kPollInterval, "beside an impaired minority")) return;
 
   const std::string event =
       Name(subject) + std::array{" is stopped", " is beyond the size", " is slow", " is short of space"}.at(
@@ -73,24 +62,21 @@ void Drill::JudgeAutomation(std::vector<NodeId> survivors, Duration join_timeout
   world_.Note(event);
   const bool shrinks = trigger == Trigger::kShrink && Contains(voters, subject);
   if (shrinks) operator_.ShrinkBy(subject);
-  if (trigger <= Trigger::kShrink) cluster_.StopGracefully(subject, [] {});
+  const auto start_again = [&cluster = cluster_, subject, shrinks] {
+    if (!shrinks) cluster.Start(subject);
+  };
+  if (trigger <= Trigger::kShrink) cluster_.StopGracefully(subject, start_again);
   if (trigger == Trigger::kSlowLeader) cluster_.machine(subject).disk().SetExtraLatency(Duration::Millis(60));
   if (trigger == Trigger::kLowLeader) Impair(cluster_, subject, Impairment::kLow);
-  if (!ExpectWrites(kWriteGapMax * 2, "after " + event)) return;
+  ExpectWrites(kStepTimeout * 2, "after " + event);
 
-  cluster_.HoldStartsUntil(Instant());
-  for (const NodeId id : survivors_) {
-    io::SimDisk& disk = cluster_.machine(id).disk();
-    disk.SetFreeBytes(UINT64_MAX);
-    disk.SetExtraLatency(Duration());
-    disk.SetStalled(false, io::DiskPart::kLog);
-    if (id != subject) cluster_.Start(id);
-  }
+  if (trigger <= Trigger::kShrink) std::erase(survivors_, subject);
+  Repair();
   const auto has_ended = [&] {
     return !cluster_.Stopping(subject) &&
            !(shrinks && cluster_.histories().main().judges.history().Nodes().contains(subject));
   };
-  if (!await_(has_ended, kWriteGapMax * 4 + join_timeout_, Name(subject) + " stays although it is not needed")) return;
+  await_(has_ended, kRecoveryTimeout, Name(subject) + " stays although it is not needed");
   shrinks ? operator_.GrowBy(subject) : cluster_.Start(subject);
 }
 
@@ -102,10 +88,10 @@ bool Drill::KeepsRunningMember(NodeId member) {
   world_.Note(Name(member) + " runs beyond a stale size");
   probes_.Hit(Probe::k_drill_stale_size);
   cluster_.DeclareSize(member.value());
-  if (!Pause(kPollRound)) return false;
+  Pause(kPollRound);
   cluster_.DeclareSize(size);
   const auto stays = [&] { return roster_.IsListed(member) && cluster_.Leader(); };
-  return Pause(kWriteInterval) && await_(stays, kStepTimeout, Name(member) + " is removed although it runs");
+  return Pause(kPollInterval) && await_(stays, kStepTimeout, Name(member) + " is removed although it runs");
 }
 
 bool Drill::ExpectWrites(Duration span, const std::string& when) {
@@ -115,10 +101,10 @@ bool Drill::ExpectWrites(Duration span, const std::string& when) {
   const auto on_outcome = [&world = world_, written_at](bool is_acknowledged) {
     if (is_acknowledged) *written_at = world.now();
   };
-  const auto is_recent = [&] { return world_.now() - *written_at <= kWriteGapMax; };
+  const auto is_recent = [&] { return world_.now() - *written_at <= kStepTimeout; };
   for (const Instant end = world_.now() + span; world_.now() < end;) {
     if (const auto leader = cluster_.Leader()) client_.Write(*leader, command, on_outcome);
-    if (!Pause(kWriteInterval) || !await_(is_recent, Duration(), "no write succeeds " + when)) return false;
+    if (!Pause(kPollInterval) || !await_(is_recent, Duration(), "no write succeeds " + when)) return false;
   }
   return true;
 }

@@ -35,19 +35,12 @@ void Drill::SetClockAhead() {
   ahead = With(ahead, leader_);
   world_.Note("the clocks of " + std::to_string(ahead.size()) + " voters are eight hours ahead, also the leader's");
   const auto log_time = [&] { return cluster_.Find(leader_)->status().log_time.value(); };
-  std::uint64_t latest = log_time();
-  for (const NodeId id : survivors_) latest = std::max(latest, cluster_.machine(id).clock().WallNow().value());
+  const std::uint64_t before = log_time();
   for (const NodeId id : ahead) cluster_.machine(id).clock().JumpWall(kLeapMillis);
   if (ahead.size() > 1) Pause(kPollRound);
   Write(leader_);
-  const auto has_stayed = [&] { return log_time() < latest + kLeapMillis / 100; };
-  // The finding names the clocks that differ from the median, and the faults may have left others ahead.
-  const auto is_behind = [&](NodeId id) {
-    return cluster_.machine(id).clock().WallNow().value() + kLeapMillis / 100 <
-           cluster_.machine(leader_).clock().WallNow().value();
-  };
-  const bool is_outlier = 2 * std::ranges::count_if(survivors_, is_behind) > std::ssize(survivors_);
-  if (await_(has_stayed, Duration(), "log time has leapt without a majority") && is_outlier)
+  const auto has_stayed = [&] { return cluster_.Running(leader_) && log_time() < before + kLeapMillis / 100; };
+  if (await_(has_stayed, Duration(), "log time has leapt without a majority") && 2 * ahead.size() < survivors_.size())
     AwaitFinding(leader_, "clocks_differ", leader_);
   if (options_.archive != 0) TakeBackup();
   for (const NodeId id : ahead) cluster_.machine(id).clock().JumpWall(-kLeapMillis);
@@ -58,7 +51,6 @@ void Drill::LetClockCreep() {
   constexpr std::int64_t kStepMillis = 500;
   constexpr std::int64_t kSteps = 40;
   world_.Note("the clock of " + Name(leader_) + " creeps ahead");
-  for (const NodeId id : survivors_) cluster_.machine(id).clock().SetWallSkew(0);
   if (!Pause(kPollRound) || !Write(leader_, PutWithTtl("lock", kLockTtl))) return;
   const Instant halfway = world_.now() + kLockTtl / 2;
   for (std::int64_t step = 0; step < kSteps && world_.now() < halfway; ++step) {
@@ -74,10 +66,7 @@ void Drill::RestartWithSlowClock() {
   const NodeSet voters = VotersBeside(leader_, NodeId());
   const NodeSet first(voters.begin(), voters.begin() + static_cast<std::ptrdiff_t>(voters.size() / 2 + 1));
   world_.Note("all nodes restart, " + Name(first.back()) + " with a slow clock");
-  for (const NodeId id : survivors_) {
-    cluster_.Kill(id);
-    cluster_.machine(id).clock().SetWallSkew(0);
-  }
+  for (const NodeId id : survivors_) cluster_.Kill(id);
   if (!Pause(kOutage)) return;
   const bool is_behind_log = world_.draws().Chance(kClocks, 0, 500'000);
   cluster_.machine(first.back()).clock().SetWallSkew(is_behind_log ? -kLeapMillis : -kOutage.millis() / 2);
@@ -87,7 +76,6 @@ void Drill::RestartWithSlowClock() {
   const bool is_locked = Write(first.front(), PutWithTtl("lock", kLockTtl));
   for (const NodeId id : survivors_) cluster_.Start(id);
   if (!AwaitReady(survivors_, "the late nodes do not start")) return;
-  // A monotonic clock may run a twentieth too fast.
   if (const Duration left = asked + kLockTtl * 8 / 10 - world_.now(); is_locked && left > Duration() && Pause(left)) {
     ExpectRecord(first.front(), "lock", "before its time to live has passed");
   }

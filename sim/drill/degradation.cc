@@ -4,6 +4,7 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
+#include "sim/checkers/findings_check.h"
 #include "sim/checkers/histories.h"
 #include "sim/drill/drill.h"
 
@@ -11,9 +12,6 @@ namespace metasrv::sim {
 namespace {
 
 constexpr io::DrawKind kVariant("drill.sickness.variant");
-constexpr Duration kRecoveryMax = Duration::Seconds(10);
-// Polls must fail several times, and a node must have run for a while, before a link counts as down.
-constexpr Duration kLinkFindingMax = Duration::Seconds(20);
 
 nlohmann::json FindingsIn(const AdminReply& reply) { return nlohmann::json::parse(reply.body).at("findings"); }
 
@@ -42,7 +40,7 @@ Drill::Served Drill::BeginWrite(NodeId machine, pb::Command command) {
 
 bool Drill::Write(NodeId machine, pb::Command command) {
   const Served is_ok = BeginWrite(machine, std::move(command));
-  return await_([&] { return is_ok->has_value(); }, kRecoveryMax, Name(machine) + " does not answer a write") &&
+  return await_([&] { return is_ok->has_value(); }, kStepTimeout * 2, Name(machine) + " does not answer a write") &&
          **is_ok;
 }
 
@@ -71,15 +69,10 @@ void Drill::SlowDown() {
   io::SimDisk& disk = cluster_.machine(leader_).disk();
   disk.SetExtraLatency(disk.faults().sync_max * 4 + Duration::Millis(40));
   const NodeId client = VotersBeside(leader_, leader_).front();
-  // Each earlier transfer for a slow disk may have doubled the backoff (administration.md §8.2).
-  const std::uint64_t earlier = std::min<std::uint64_t>(probes_[Probe::k_stall_hand_over], 7);
-  const Duration backoff =
-      options_.ToNodeOptions(leader_).disk_hand_over_pause * 12 * ((std::int64_t{1} << earlier) / 2);
-  const Instant end = world_.now() + kRecoveryMax + backoff;
+  const Instant end = world_.now() + kStepTimeout * 2;
   const auto has_yielded = [&] { return cluster_.Leader().value_or(leader_) != leader_; };
   while (!has_yielded() && world_.now() < end && Pause(Duration::Millis(50))) Write(client);
-  if (!await_(has_yielded, Duration(), Name(leader_) + " leads on with a slow disk")) return;
-  disk.SetExtraLatency(Duration());
+  await_(has_yielded, Duration(), Name(leader_) + " leads on with a slow disk");
 }
 
 // The leader transfers leadership long before it would step down. It exits after a minute by its own clock.
@@ -90,16 +83,12 @@ void Drill::HangDisk() {
   static_cast<void>(BeginWrite(leader_));
   const auto has_yielded = [&] { return cluster_.Leader().value_or(leader_) != leader_; };
   if (!await_(has_yielded, kStepTimeout, Name(leader_) + " leads on with a disk that hangs")) return;
-  if (world_.draws().Chance(kVariant, 0, 250'000)) {
-    const auto has_exited = [&, life = cluster_.Incarnation(leader_)] {
-      return !cluster_.Running(leader_) || cluster_.Stopping(leader_) || cluster_.Incarnation(leader_) != life;
-    };
-    if (!Pause(Duration::Seconds(45)) || !await_(std::not_fn(has_exited), Duration(), Name(leader_) + " exits early") ||
-        !await_(has_exited, Duration::Seconds(25), Name(leader_) + " runs on with a disk that hangs")) {
-      return;
-    }
-  }
-  disk.SetStalled(false, io::DiskPart::kLog);
+  if (!world_.draws().Chance(kVariant, 0, 250'000)) return;
+  const auto has_exited = [&, life = cluster_.Incarnation(leader_)] {
+    return !cluster_.Running(leader_) || cluster_.Stopping(leader_) || cluster_.Incarnation(leader_) != life;
+  };
+  if (Pause(Duration::Seconds(45)) && await_(std::not_fn(has_exited), Duration(), Name(leader_) + " exits early"))
+    await_(has_exited, kRecoveryTimeout, Name(leader_) + " runs on with a disk that hangs");
 }
 
 // Deleting the corrupt record changes the state hash of one node. Without scrubs only the comparison reveals that.
@@ -108,13 +97,13 @@ void Drill::Diverge() {
   if (!roster_.Tolerates(Hazard::kCorruptState, {node}) ||
       !cluster_.Rot(node, world_.draws().Between(kVariant, 0, 0, 999)))
     return Skip();
-  world_.Note("a record of " + Name(node) + " is corrupt, and then all records are deleted");
+  world_.Note("a client deletes all records");
   if (!DeleteAllRecords(leader_)) return;
   for (std::uint64_t count = 0; count < options_.checkpoint_interval; ++count) {
     if (!Write(leader_)) return;
   }
   const Judges& judges = cluster_.histories().main().judges;
-  await_([&] { return !judges.Rotten(node); }, kRecoveryMax + join_timeout_, Name(node) + " keeps its wrong state");
+  await_([&] { return !judges.Rotten(node); }, kRecoveryTimeout, Name(node) + " keeps its wrong state");
 }
 
 void Drill::FillAlmost() {
@@ -122,7 +111,7 @@ void Drill::FillAlmost() {
   io::SimDisk& disk = cluster_.machine(leader_).disk();
   disk.SetFreeBytes(node::NodeOptions().disk_free_low - 1);
   const auto has_yielded = [&] { return cluster_.Leader().value_or(leader_) != leader_; };
-  if (!await_(has_yielded, kRecoveryMax, Name(leader_) + " leads on, and refuses writes")) return;
+  if (!await_(has_yielded, kStepTimeout * 2, Name(leader_) + " leads on, and refuses writes")) return;
   if (!AwaitFinding(*cluster_.Leader(), "low_space", leader_)) return;
   disk.SetFreeBytes(UINT64_MAX);
   AwaitHealth(leader_);
@@ -134,22 +123,24 @@ void Drill::FillFollower() {
   world_.Note("the disk of the follower " + Name(node) + " is full");
   io::SimDisk& disk = cluster_.machine(node).disk();
   disk.SetFreeBytes(node::NodeOptions().disk_free_critical - 1);
-  const auto knows = [&] { return cluster_.Find(node)->raft().core().space() == SpaceLevel::kCritical; };
+  const auto knows = [&] {
+    return cluster_.Running(node) && cluster_.Find(node)->raft().core().space() == SpaceLevel::kCritical;
+  };
   if (!await_(knows, kStepTimeout, Name(node) + " misses its full disk")) return;
-  if (Write(leader_)) {
-    const Served read = BeginRead(node);
-    const Duration at_once = options_.ToNodeOptions(node).leader_wait / 2 + Duration::Millis(20);
-    if (!await_([&] { return *read == false; }, at_once, Name(node) + " holds a read that it cannot serve")) return;
-    Pause(kRecoveryMax * 2);
-  }
-  disk.SetFreeBytes(UINT64_MAX);
+  if (!Write(leader_)) return;
+  const Served read = BeginRead(node);
+  const Duration at_once = options_.ToNodeOptions(node).leader_wait / 2 + Duration::Millis(20);
+  if (await_([&] { return *read == false; }, at_once, Name(node) + " holds a read that it cannot serve"))
+    Pause(kStepTimeout * 4);
 }
 
 // No node is fitter than the leader, so it leads on, and must accept only writes that free space.
 void Drill::FillAll() {
   world_.Note("all disks are almost full");
   for (const NodeId id : survivors_) cluster_.machine(id).disk().SetFreeBytes(node::NodeOptions().disk_free_low - 1);
-  const auto knows = [this](NodeId id) { return cluster_.Find(id)->raft().core().space() == SpaceLevel::kLow; };
+  const auto knows = [this](NodeId id) {
+    return cluster_.Running(id) && cluster_.Find(id)->raft().core().space() == SpaceLevel::kLow;
+  };
   if (!await_([&] { return std::ranges::all_of(survivors_, knows); }, kStepTimeout, "a node misses its low space") ||
       !Pause(kPollRound)) {
     return;
@@ -159,7 +150,6 @@ void Drill::FillAll() {
     const std::string complaint = (is_taken ? "the leader takes " : "the leader refuses ") + command.ShortDebugString();
     if (!await_([is_right = is_taken != needs_room] { return is_right; }, Duration(), complaint)) return;
   }
-  for (const NodeId id : survivors_) cluster_.machine(id).disk().SetFreeBytes(UINT64_MAX);
 }
 
 // An election needs two fsyncs in a row, which together outlast the longest election timeout.
@@ -168,9 +158,7 @@ void Drill::FailOverOnSlowDisks() {
   const Duration timeout = Duration::Millis(static_cast<std::int64_t>(options_.election_max_ms));
   for (const NodeId id : survivors_) cluster_.machine(id).disk().SetExtraLatency(timeout * 2 / 3);
   cluster_.Kill(leader_);
-  if (!await_([&] { return cluster_.Leader().has_value(); }, timeout * 100, "no node leads on slow disks")) return;
-  for (const NodeId id : survivors_) cluster_.machine(id).disk().SetExtraLatency(Duration());
-  cluster_.Start(leader_);
+  await_([&] { return cluster_.Leader().has_value(); }, timeout * 100, "no node leads on slow disks");
 }
 
 void Drill::FailOverWithoutDns() {
@@ -183,18 +171,35 @@ void Drill::FailOverWithoutDns() {
   for (const NodeId id : others) denies ? names.DenyAll(id) : names.SetResolver(id, kStepTimeout, true);
   cluster_.network().ResetConnection(others.front(), others.back());
   cluster_.Kill(leader_);
-  if (!await_([&] { return cluster_.Leader().has_value(); }, kStepTimeout, "no node leads while DNS is down")) return;
-  names.Mend();
-  cluster_.Start(leader_);
+  await_([&] { return cluster_.Leader().has_value(); }, kStepTimeout, "no node leads while DNS is down");
 }
 
 void Drill::CutLink() {
   const std::vector<NodeId> followers = VotersBeside(leader_, leader_);
   world_.Note("the link between " + Name(followers.front()) + " and " + Name(followers.back()) + " fails");
   cluster_.network().CutBothWays(followers.front(), followers.back());
-  if (!Pause(kRecoveryMax) || !AwaitFinding(leader_, "link_down", followers.front(), kLinkFindingMax)) return;
+  if (!AwaitFinding(leader_, "link_down", followers.front(), kRecoveryTimeout)) return;
   cluster_.network().CutBothWays(followers.front(), followers.back(), false);
   AwaitHealth(leader_);
+}
+
+// A voter that is cut off from the leader, or whose connection is reset, must not win the others' votes.
+void Drill::CutFromLeader() {
+  const NodeId follower = DrawFrom(VotersBeside(leader_, leader_)).value();
+  const Term term = cluster_.Find(leader_)->raft().term();
+  const bool resets = VotersBeside(leader_, leader_).size() == 1 || world_.draws().Chance(kVariant, 0, 400'000);
+  // A link takes the end of a connection in its first second for a failed attempt, and backs off.
+  if (resets && options_.peer_streams != 0 && !Pause(kPollRound / 2)) return;
+  world_.Note(Name(follower) + (resets ? " loses its connection to " : " is cut off from ") + Name(leader_));
+  if (resets) {
+    probes_.Hit(Probe::k_reset_by_leader);
+    cluster_.network().ResetConnection(follower, leader_);
+  } else {
+    cluster_.network().CutBothWays(follower, leader_);
+  }
+  const auto is_in_term = [&](NodeId id) { return cluster_.Running(id) && cluster_.Find(id)->raft().term() == term; };
+  if (Pause(Duration::Millis(static_cast<std::int64_t>(options_.election_max_ms)) * 3))
+    await_([&] { return std::ranges::all_of(survivors_, is_in_term); }, Duration(), Name(follower) + " begins a term");
 }
 
 // The restart makes sure that no failed call has left the node's record for repairs out of date.
@@ -213,33 +218,12 @@ void Drill::CorruptDirectory() {
   if (AwaitReady({node}, Name(node) + " does not repair its directory")) AwaitFinding(node, "repaired", node);
 }
 
-bool Drill::HasCause(const std::string& code, std::optional<NodeId> subject) const {
-  const auto is_off = [this](NodeId id) { return cluster_.machine(id).clock().WallSkew() != 0; };
-  if (code == "repaired" || code == "repeated_corruption" || code == "states_differ") return cluster_.WasCorrupted();
-  if (code == "clocks_differ") return std::ranges::any_of(survivors_, is_off);
-  if (code == "two_voters") return MembershipAt(survivors_.front()).Voters().size() == 2;
-  if (code == "archive" || code == "archives_differ") return options_.archive != 0;
-  // The snapshots may be older than the bootstrap.
-  if (code == "archive_predecessor") return options_.rollback != 0;
-  // Copies and trial restores share the archive. A history that is missing from it may have diverged.
-  if (code == "archive_ahead") {
-    return options_.rollback != 0 || cluster_.histories().all().size() > 1 ||
-           (options_.archive != 0 && cluster_.archive().check().expects_damage());
-  }
-  // The median of a log's last writes takes 20 s to age.
-  if (code == "disk_slow")
-    return cluster_.Find(*subject)->status().sync_latency > cluster_.machine(*subject).disk().faults().sync_max;
-  return code == "configuration" || code == "log_time_ahead";
-}
-
 void Drill::AwaitHealth(NodeId machine) {
-  const auto has_cause = [this](const nlohmann::json& finding) {
-    const nlohmann::json& node = finding.at("node");
-    return HasCause(finding.at("code"),
-                    node.is_null() ? std::nullopt : std::optional(NodeId(node.get<std::uint64_t>())));
+  const auto is_present = [](const nlohmann::json& finding) {
+    return DescribesPresent(finding.at("code").get<std::string>(), finding.at("severity").get<std::string>());
   };
-  const auto is_healthy = [&](const AdminReply& reply) { return std::ranges::all_of(FindingsIn(reply), has_cause); };
-  Poll(machine, "/v1/cluster/overview", is_healthy, kLinkFindingMax);
+  const auto is_healthy = [&](const AdminReply& reply) { return std::ranges::none_of(FindingsIn(reply), is_present); };
+  Poll(machine, "/v1/cluster/overview", is_healthy, kRecoveryTimeout);
 }
 
 }  // namespace metasrv::sim

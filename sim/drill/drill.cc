@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <memory>
 #include <utility>
 
-#include "archive/knobs.h"
 #include "consensus/core.h"
 #include "sim/checkers/histories.h"
 #include "sm/mem_store.h"
@@ -16,12 +16,6 @@ namespace {
 
 constexpr io::DrawKind kNode("drill.node");
 constexpr io::DrawKind kByPage("drill.by_page");
-// `join` may name removed nodes first, and each is asked three times.
-constexpr Duration kSearchMax = Duration::Seconds(30);
-constexpr Duration kPollInterval = Duration::Millis(200);
-constexpr Duration kArchiveTimeout = Duration::Seconds(30);
-constexpr Duration kReadBackStepTimeout = Duration::Millis(20);
-constexpr std::size_t kJsonBytesPerByte = 4;
 
 void CheckAudit(const std::string& target, AuditCheck& audit) {
   constexpr std::array kAudited = {"/v1/ctrl/trigger_backup", "/v1/ctrl/trigger_transfer_leader", "/v1/ctrl/member",
@@ -33,25 +27,42 @@ void CheckAudit(const std::string& target, AuditCheck& audit) {
 }  // namespace
 
 Drill::Drill(io::World& world, const RunOptions& options, Cluster& cluster, Operator& operator_in_charge,
-             Probes& probes, Await await)
+             Probes& probes, Await await, Pursue pursue)
     : world_(world),
       options_(options),
       cluster_(cluster),
       operator_(operator_in_charge),
       probes_(probes),
-      await_(std::move(await)) {}
+      await_(std::move(await)),
+      pursue_(std::move(pursue)) {}
 
-void Drill::RunProcedure(std::vector<NodeId> survivors, Duration join_timeout) {
+void Drill::RunProcedure(std::vector<NodeId> survivors) {
   survivors_ = std::move(survivors);
-  join_timeout_ = join_timeout;
-  if (!std::ranges::all_of(survivors_, [this](NodeId id) { return cluster_.Ready(id); }))
-    return probes_.Hit(Probe::k_drill_skipped);
   // A probe that a fault has failed is repeated with the next poll.
   const auto is_ready = [](const AdminReply& reply) { return reply.status == 200; };
-  if (const auto probed = DrawFrom(survivors_); probed && !Poll(*probed, "/v1/ready", is_ready, kPollRound)) return;
-  if (!await_([this] { return cluster_.Leader().has_value(); }, Duration(), "no node leads")) return;
+  if (!Poll(DrawFrom(survivors_).value(), "/v1/ready", is_ready, kPollRound)) return;
+  if (!await_([this] { return Serves(); }, Duration(), "the cluster does not stay ready")) return;
   leader_ = *cluster_.Leader();
   DrawProcedure();
+  Repair();
+}
+
+bool Drill::Serves() const {
+  return cluster_.Leader() && std::ranges::all_of(survivors_, std::bind_front(&Cluster::Ready, &cluster_));
+}
+
+void Drill::Repair() {
+  operator_.SetAbsent(false);
+  cluster_.HoldStartsUntil(Instant());
+  cluster_.archive().bucket().Mend();
+  if (IsWhole()) cluster_.network().Heal();
+  for (const NodeId id : survivors_) {
+    io::SimDisk& disk = cluster_.machine(id).disk();
+    disk.Mend();
+    disk.SetExtraLatency(Duration());
+    disk.SetStalled(false, io::DiskPart::kLog);
+    cluster_.Start(id);
+  }
 }
 
 std::string Drill::IdOf(NodeId machine) const { return std::to_string(cluster_.NodeOf(machine).value()); }
@@ -98,7 +109,7 @@ bool Drill::AwaitReady(const std::vector<NodeId>& machines, const std::string& c
     was_wrong |= is_wrong && is_wrong();
     return !was_wrong && std::ranges::all_of(machines, is_ready);
   };
-  return await_(is_done, kSearchMax + join_timeout_, complaint);
+  return await_(is_done, kRecoveryTimeout, complaint);
 }
 
 bool Drill::Control(NodeId machine, NodeId subject, const std::string& target, const std::string& button) {
@@ -107,22 +118,34 @@ bool Drill::Control(NodeId machine, NodeId subject, const std::string& target, c
 }
 
 void Drill::Transfer() {
-  const auto target = DrawFrom(VotersBeside(leader_, leader_));
-  world_.Note("the operator asks " + Name(leader_) + " to let " + Name(*target) + " lead");
-  if (!Get(*target, "/v1/ctrl/trigger_transfer_leader", 404) ||
-      !Get(leader_, "/v1/ctrl/trigger_transfer_leader?to=77", 400) ||
-      !Get(*target, "/v1/ctrl/member?id=77&order=lead", 409)) {
-    return;
+  const NodeId target = DrawFrom(VotersBeside(leader_, leader_)).value();
+  if (Get(target, "/v1/ctrl/trigger_transfer_leader", 404) &&
+      Get(leader_, "/v1/ctrl/trigger_transfer_leader?to=77", 400) &&
+      Get(target, "/v1/ctrl/member?id=77&order=lead", 409)) {
+    TransferTo(target);
   }
-  const Term term = cluster_.Find(*target)->raft().term();
-  if (!Control(leader_, *target, "/v1/ctrl/trigger_transfer_leader?to=" + IdOf(*target), "lead")) return;
-  // A node detects a wrong address by losing a message to it. If that is a vote, any voter may win the next election.
-  const auto has_ended = [&] {
-    const auto leader = cluster_.Leader();
-    return leader == target || (leader && cluster_.network().names().has_further_addresses() &&
-                                cluster_.Find(*leader)->raft().term().value() > term.value() + 1);
+}
+
+void Drill::TransferTo(NodeId target) {
+  world_.Note("the operator asks " + Name(leader_) + " to let " + Name(target) + " lead");
+  if (!cluster_.Running(leader_)) return Skip();
+  const Term term = cluster_.Find(leader_)->raft().term();
+  if (!Control(leader_, target, "/v1/ctrl/trigger_transfer_leader?to=" + IdOf(target), "lead")) return;
+  const auto is_elected = [&] {
+    return cluster_.Leader() == target && cluster_.Find(target)->raft().term().value() == term.value() + 1;
   };
-  await_(has_ended, kStepTimeout, Name(*target) + " does not become the leader");
+  await_(is_elected, kStepTimeout, Name(target) + " does not lead in the next term");
+}
+
+// A node detects a wrong address only by losing a message to it, which is then a vote or the request for one.
+void Drill::TransferBesideWrongAddress() {
+  const std::vector<NodeId> followers = VotersBeside(leader_, leader_);
+  const NodeId target = followers.front();
+  world_.Note("the other followers reach " + Name(leader_) + " first when they dial " + Name(target));
+  if (!Pause(kPollRound)) return;
+  cluster_.network().names().AddAddress(cluster_.EndpointOf(target).host, leader_);
+  for (const NodeId id : Without(followers, target)) cluster_.network().ResetConnection(id, target);
+  TransferTo(target);
 }
 
 void Drill::TakeBackup() {
@@ -130,24 +153,18 @@ void Drill::TakeBackup() {
   world_.Note("the operator asks " + Name(*node) + " for a full backup");
   const io::SimBucket::Objects before = cluster_.archive().bucket().objects();
   if (!Get(*node, "/v1/ctrl/trigger_backup")) return;
-  const auto leads = [&] { return cluster_.Leader() == leader_; };
-  const auto is_done = [&] { return !leads() || !cluster_.ArchiveStatusOf(leader_).is_full_ordered; };
-  // The leader reads the backup back in steps, and a large value takes thousands of shrunken ones.
-  const std::size_t steps = kJsonBytesPerByte * options_.api_value_bytes / archive::knobs.scan_step_bytes;
-  const Duration timeout = kArchiveTimeout + kReadBackStepTimeout * static_cast<std::int64_t>(steps);
-  if (!await_(is_done, timeout, Name(leader_) + " does not finish the backup")) return;
-  // A clone may share the bucket. An imported cluster may have got its id only after the order.
+  const auto is_done = [&] { return cluster_.Running(leader_) && !cluster_.ArchiveStatusOf(leader_).is_full_ordered; };
+  if (!await_(is_done, kRecoveryTimeout, Name(leader_) + " does not finish the backup")) return;
   const auto is_new = [&](const auto& object) {
-    const auto full = archive::ParseFullName(object.first);
-    return full && full->history.cluster == cluster_.Find(leader_)->cluster() && !before.contains(object.first);
+    return archive::ParseFullName(object.first) && !before.contains(object.first);
   };
-  await_([&] { return !leads() || std::ranges::any_of(cluster_.archive().bucket().objects(), is_new); }, Duration(),
+  await_([&] { return std::ranges::any_of(cluster_.archive().bucket().objects(), is_new); }, Duration(),
          Name(leader_) + " reports a backup that the bucket lacks");
   const auto is_ahead = [&](const auto& object) {
-    return is_new(object) &&
+    return is_new(object) && cluster_.Running(leader_) &&
            archive::ParseFullName(object.first)->at.time > cluster_.Find(leader_)->status().next_log_time;
   };
-  await_([&] { return !leads() || std::ranges::none_of(cluster_.archive().bucket().objects(), is_ahead); }, Duration(),
+  await_([&] { return std::ranges::none_of(cluster_.archive().bucket().objects(), is_ahead); }, Duration(),
          Name(leader_) + " dates a backup ahead of the log time");
 }
 
@@ -160,7 +177,7 @@ void Drill::TakeSnapshot() {
     return;
   const auto is_durable = [&] { return EndOf(sm::ReadLastApplied(disk.DurableState())) >= applied; };
   if (!await_(is_durable, kStepTimeout, Name(*node) + " does not make its state durable")) return;
-  if (options_.keep_for_peers_bytes != 0) return;
+  if (options_.keep_for_peers_bytes != 0 || !cluster_.Running(*node)) return;
   // The last archived entry stays, and a follower learns of it only from its next listing.
   const LogIndex held =
       options_.archive != 0 ? cluster_.archive().check().LastWrite(cluster_.Find(*node)->cluster()) : applied;
@@ -169,8 +186,7 @@ void Drill::TakeSnapshot() {
     return entries.empty() || entries.front().id.index >= held ||
            entries.front().id.index.value() + options_.keep_logs >= applied.value();
   };
-  await_(is_purged, options_.archive != 0 ? kArchiveTimeout : kStepTimeout,
-         Name(*node) + " does not purge its log behind the snapshot");
+  await_(is_purged, kRecoveryTimeout, Name(*node) + " does not purge its log behind the snapshot");
 }
 
 void Drill::MakeRoom() {
@@ -223,16 +239,25 @@ void Drill::RepairBucket() {
   const auto shows = [&](const char* text) {
     return Poll(
         leader_, "/v1/cluster/overview", [text](const AdminReply& reply) { return reply.body.contains(text); },
-        kArchiveTimeout);
+        kRecoveryTimeout);
   };
-  if (!shows("Repair the archive at")) return;
-  // That warning takes 30 upload intervals.
-  if (options_.archive_upload_ms <= 100 && !shows("the archive lacks writes")) return;
+  if (!shows("Repair the archive at") || !shows("the archive lacks writes")) return;
   bucket.Mend();
   const auto is_sound = [](const AdminReply& reply) {
     return reply.body.contains(R"("lag_seconds":0.0,"error":null)") && !reply.body.contains("lacks writes");
   };
-  Poll(leader_, "/v1/cluster/status", is_sound, kArchiveTimeout * 4);
+  Poll(leader_, "/v1/cluster/status", is_sound, kRecoveryTimeout);
+}
+
+void Drill::LoseOldestBackup() {
+  // The leader lists the whole archive at least once in this time.
+  if (!Pause(kStepTimeout)) return;
+  TakeBackup();
+  ArchiveCheck& check = cluster_.archive().check();
+  check.ExpectDamage();
+  world_.Note("in the bucket, " + check.damage().LoseOldest(false));
+  const auto shows_loss = [](const AdminReply& reply) { return reply.body.contains("have vanished"); };
+  Poll(leader_, "/v1/cluster/overview", shows_loss, kRecoveryTimeout);
 }
 
 bool Drill::IsWhole() const { return survivors_ == cluster_.nodes() && cluster_.copy_count() == 0; }

@@ -9,6 +9,7 @@
 
 #include "net/client_session.h"
 #include "sim/checkers/ordinary_check.h"
+#include "sim/checkers/progress.h"
 #include "sim/checkers/verdict.h"
 #include "sim/cluster/admin_client.h"
 #include "sim/cluster/operator.h"
@@ -19,38 +20,45 @@
 namespace metasrv::sim {
 
 inline constexpr Property kProceduresSucceed = {
-    "a healed cluster obeys its operator",
-    "Once a cluster has recovered, each procedure of the manual succeeds at the first try.", "docs/OPERATIONS.md"};
+    "a fresh cluster obeys its operator",
+    "On a cluster that has had no fault, each procedure of the manual succeeds at the first try.",
+    "docs/OPERATIONS.md"};
 
-inline constexpr Duration kStepTimeout = Duration::Seconds(5);
-inline constexpr Duration kPollRound = Duration::Seconds(3);
+inline constexpr Duration kStepTimeout = Duration::Seconds(5);       // for an answer or an election
+inline constexpr Duration kRecoveryTimeout = Duration::Seconds(30);  // for a start, a repair or a lasting finding
+inline constexpr Duration kPollRound = Duration::Seconds(3);         // in which the members poll each other
+inline constexpr Duration kPollInterval = Duration::Millis(200);     // of the operator
 
 // Adds a put to the transaction `command`.
 [[nodiscard]] pb::Command PutWithTtl(const std::string& key, Duration ttl, pb::Command command = {});
 
-// Runs the procedures of the manual on a healed cluster, and waits for their effect.
+// Runs the procedures of the manual, and waits for their effects. The experiment decides what a missed expectation
+// means: it fails a scenario, and ends only the procedure after faults.
 class Drill {
  public:
-  // Runs the world until `is_done` holds. When `timeout` ends first, fails the run with `complaint`. False: the run is
+  // Runs the world until `is_done` holds. False: `timeout` has ended first, which `complaint` describes, or the run is
   // over.
   using Await =
       std::function<bool(const std::function<bool()>& is_done, Duration timeout, const std::string& complaint)>;
+  // Runs the world until `goal` is reached, which it must be in every run. False: the run is over.
+  using Pursue = std::function<bool(const Goal& goal)>;
 
   // Everything borrowed outlives it.
   Drill(io::World& world, const RunOptions& options, Cluster& cluster, Operator& operator_in_charge, Probes& probes,
-        Await await);
+        Await await, Pursue pursue);
 
-  // Draws one procedure and completes it. Skips it while a survivor still starts, or when it fits no node.
-  // `survivors`: the machines that have to serve. `join_timeout`: how long a node may take to catch up. Requires: the
-  // survivors have a leader and agree.
-  void RunProcedure(std::vector<NodeId> survivors, Duration join_timeout);
+  // Draws one procedure, performs it, and repairs the machines that it has impaired. `survivors`: the machines that
+  // have to serve. Requires: they have a leader and agree.
+  void RunProcedure(std::vector<NodeId> survivors);
 
-  // Compares all that one survivor reports with what the simulator knows. Requires the same as RunProcedure.
+  // A scenario draws these two like any procedure. After faults each has a chance of its own, on a whole cluster.
+  void PerhapsDisturbFollower(std::vector<NodeId> survivors);
+  void PerhapsJudgeAutomation(std::vector<NodeId> survivors);
+
+  // Both compare what the survivors report with what the simulator knows. They require a scenario, and the same as
+  // RunProcedure.
+  void InspectLogSizes(const std::vector<NodeId>& survivors, Verdict& verdict);
   void Inspect(std::vector<NodeId> survivors, Verdict& verdict);
-
-  // In a share of the runs: impairs a minority, and causes a stop, a removal by size or a leadership transfer. Requires
-  // the same as RunProcedure; no procedure follows.
-  void JudgeAutomation(std::vector<NodeId> survivors, Duration join_timeout);
 
   // Waits until all nodes are healthy voters, draws one ordinary event, and completes it.
   void RunOrdinaryEvent(OrdinaryCheck& check);
@@ -61,11 +69,14 @@ class Drill {
 
   // procedures.cc
   void DrawProcedure();
+  void Perhaps(std::uint32_t ppm, std::size_t followers, void (Drill::*perform)());
   // For a procedure whose own precondition fails.
   void Skip() { is_skipped_ = true; }
 
   // drill.cc
-  // Each of these is false or none when the run is over.
+  [[nodiscard]] bool Serves() const;
+  void Repair();
+  // Each of these is false or none when the procedure is to end.
   std::optional<AdminReply> Ask(NodeId machine, const std::string& target);
   std::optional<std::string> Get(NodeId machine, const std::string& target, int status = 200);
   // Requests `target` of `machine`, or presses `button` for `subject` on the page of any survivor.
@@ -77,11 +88,14 @@ class Drill {
   bool AwaitReady(const std::vector<NodeId>& machines, const std::string& complaint,
                   const std::function<bool()>& is_wrong = {});
   void Transfer();
+  void TransferTo(NodeId target);
+  void TransferBesideWrongAddress();
   void TakeSnapshot();
   void TakeBackup();
   void MakeRoom();
   void SetFeature();
   void RepairBucket();
+  void LoseOldestBackup();
 
   // ordinary_events.cc
   bool AwaitAllVoters();
@@ -91,6 +105,7 @@ class Drill {
   void StallDisk(NodeId machine, OrdinaryCheck& check);
 
   // automation.cc
+  void JudgeAutomation();
   bool KeepsRunningMember(NodeId member);
   bool ExpectWrites(Duration span, const std::string& when);
 
@@ -112,6 +127,7 @@ class Drill {
   void TimeRequests(NodeId leader);
   void ReadDuringApply(NodeId leader, NodeId machine);
   void ExpireDuringApply(NodeId leader);
+  [[nodiscard]] Duration TimeWriteAfterBursts(NodeId leader);
   [[nodiscard]] Served BeginRead(NodeId machine);
   [[nodiscard]] Duration TimeUntil(const std::function<bool()>& is_done);
   [[nodiscard]] Duration TimeOf(const Served& request);
@@ -135,6 +151,7 @@ class Drill {
   void FailOverOnSlowDisks();
   void FailOverWithoutDns();
   void CutLink();
+  void CutFromLeader();
   void CorruptDirectory();
   // By default an empty transaction.
   [[nodiscard]] Served BeginWrite(NodeId machine, pb::Command command = {});
@@ -143,9 +160,9 @@ class Drill {
   bool DeleteAllRecords(NodeId machine);
   bool Pause(Duration span);
   bool AwaitFinding(NodeId machine, const char* code, NodeId subject, Duration timeout = kStepTimeout);
-  // Until every finding that is left has a cause in the run.
+  // Waits until no finding describes the present.
   void AwaitHealth(NodeId machine);
-  [[nodiscard]] bool HasCause(const std::string& code, std::optional<NodeId> subject) const;
+
   // restarts.cc
   void StopLeader();
   bool Restart(NodeId machine);
@@ -189,9 +206,9 @@ class Drill {
   std::vector<NodeId> survivors_;  // during a procedure
   NodeId leader_;                  // at its beginning
   bool is_skipped_ = false;
-  Duration join_timeout_;
   Probes& probes_;
   const Await await_;
+  const Pursue pursue_;
   SimpleClient client_{world_, options_, cluster_};
 };
 

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <memory>
-#include <ranges>
 #include <utility>
 
 #include "io/files.h"
@@ -16,30 +15,43 @@
 namespace metasrv::sim {
 namespace {
 
+constexpr Property kLogIsBounded = {
+    "the log is bounded",
+    "A node at rest has fewer unflushed entries than `snapshot_logs_since_last`, and keeps at most "
+    "`max_applied_log_to_keep` flushed ones that no peer and no archive needs.",
+    "docs/decisions/0021"};
+
 constexpr io::DrawKind kIsEmptied("drill.is_emptied");
 constexpr std::uint32_t kEmptiedPpm = 150'000;
 
-// The figures of a finding, and the node whose clock is the median, vary from one poll to the next.
-std::string WithoutDigits(std::string text) {
-  std::erase_if(text, [](char c) { return c >= '0' && c <= '9'; });
-  return text;
-}
-
 }  // namespace
+
+// A node purges after a flush. The archive, and a snapshot that the node has sent, hold its log for a while.
+void Drill::InspectLogSizes(const std::vector<NodeId>& survivors, Verdict& verdict) {
+  for (const NodeId id : survivors) {
+    const node::NodeStatus status = cluster_.Find(id)->status();
+    const std::uint64_t begin = cluster_.Find(id)->raft().log().begin().value();
+    const std::uint64_t flushed = EndOf(status.snapshot).value();
+    const bool is_overdue = !status.flushing && EndOf(status.last_applied).value() >= flushed + options_.snapshot_logs;
+    const bool is_held = options_.archive != 0 || cluster_.EventsOf(id).contains(TraceKind::kSnapshotSendStarted);
+    if (is_overdue) verdict.Broken(kLogIsBounded, Name(id) + " has flushed only " + std::to_string(flushed));
+    if (!is_held && status.flushed_rows > 0 && flushed > begin + options_.keep_logs)
+      verdict.Broken(kLogIsBounded, Name(id) + " keeps its log from " + std::to_string(begin));
+  }
+}
 
 void Drill::Inspect(std::vector<NodeId> survivors, Verdict& verdict) {
   survivors_ = std::move(survivors);
-  if (survivors_.empty()) return;
   const NodeId machine = *DrawFrom(survivors_);
   probes_.Hit(Probe::k_inspected);
   if (IsWhole() && world_.draws().Chance(kIsEmptied, 0, kEmptiedPpm)) DeleteAllRecords(machine);
-  if (IsWhole()) AwaitHealth(machine);
+  if (IsWhole()) std::ranges::for_each(survivors_, [this](NodeId id) { AwaitHealth(id); });
   for (const std::string& target : ReportedPages()) {
-    if (cluster_.Ready(machine) && !verdict.failed()) InspectPage(machine, target, verdict);
+    if (!verdict.failed()) InspectPage(machine, target, verdict);
   }
   for (const auto inspect :
        {&Drill::InspectStatusCall, &Drill::InspectLogFiles, &Drill::InspectTop, &Drill::InspectDiagnosis}) {
-    if (cluster_.Ready(machine) && !verdict.failed()) (this->*inspect)(machine, verdict);
+    if (!verdict.failed()) (this->*inspect)(machine, verdict);
   }
   if (options_.scrub_ms != 0 && !verdict.failed()) AwaitScrubs();
   if (options_.token_ttl_ms != 0 && !verdict.failed()) AwaitTokenExpiry(machine);
@@ -52,7 +64,7 @@ void Drill::InspectPage(NodeId machine, const std::string& target, Verdict& verd
   const auto compare = [&](Verdict& result) {
     const ExpectedReport before(cluster_, options_, survivors_, machine, target);
     const auto reply = Ask(machine, target);
-    if (!reply || !cluster_.Ready(machine) || (reply->status == 403 && options_.admin_apart != 0)) return;
+    if (!reply || (reply->status == 403 && options_.admin_apart != 0)) return;
     ExpectedReport(cluster_, options_, survivors_, machine, target).Check(before, reply->body, result);
   };
   Verdict first;
@@ -79,7 +91,6 @@ void Drill::InspectLogFiles(NodeId machine, Verdict& verdict) {
 // A transaction whose condition fails shows in all tables, unless they are sampled or full.
 void Drill::InspectTop(NodeId machine, Verdict& verdict) {
   const NodeId asked = options_.peer_streams != 0 && IsWhole() ? *DrawFrom(survivors_) : machine;
-  if (asked != machine) AwaitHealth(asked);  // it must reach `machine`
   meta::TxnRequest txn;
   txn.add_condition()->set_key("seen/condition");
   txn.mutable_condition(0)->set_seq(1);
@@ -115,7 +126,6 @@ std::pair<net::CallEnd, std::vector<std::string>> Drill::CallUntilEnd(NodeId mac
   return answer->value_or(Answer());
 }
 
-// The port may have no room for another connection.
 std::vector<std::string> Drill::Call(NodeId machine, const ApiCall& call) { return CallUntilEnd(machine, call).second; }
 
 // The status call must give the findings of the cluster page.
@@ -133,13 +143,9 @@ void Drill::InspectDiagnosis(NodeId machine, Verdict& verdict) {
   const auto is_same = [](const nlohmann::json& shown, const meta::Diagnosis::Finding& sent) {
     return shown.at("code") == sent.code() && shown.at("severity") == sent.severity() &&
            shown.at("node") == (sent.has_node() ? nlohmann::json(sent.node()) : nlohmann::json()) &&
-           WithoutDigits(shown.at("text")) == WithoutDigits(sent.text()) && shown.at("remedy") == sent.remedy();
+           shown.at("text") == sent.text() && shown.at("remedy") == sent.remedy();
   };
-  // The latency of each poll decides about a clock at the finding's threshold.
-  auto of_page = before | std::views::filter([](const auto& finding) { return finding.at("code") != "clocks_differ"; });
-  auto of_call = status.diagnosis().findings() |
-                 std::views::filter([](const auto& finding) { return finding.code() != "clocks_differ"; });
-  if (std::ranges::equal(of_page, of_call, is_same)) return;
+  if (std::ranges::equal(before, status.diagnosis().findings(), is_same)) return;
   verdict.Broken(kReportsAreTrue, before.dump() + " is sent as " + status.diagnosis().ShortDebugString());
 }
 
@@ -147,7 +153,7 @@ void Drill::InspectStatusCall(NodeId machine, Verdict& verdict) {
   const ExpectedReport before(cluster_, options_, survivors_, machine, kStatusCall);
   const std::vector<std::string> answer = Call(machine, {.method = kStatusCall, .messages = {""}});
   meta::ClusterStatus status;
-  if (answer.empty() || !cluster_.Ready(machine) || !status.ParseFromString(answer.front())) return;
+  if (answer.empty() || !status.ParseFromString(answer.front())) return;
   google::protobuf::util::JsonPrintOptions format;
   format.always_print_primitive_fields = format.preserve_proto_field_names = true;
   std::string json;

@@ -31,14 +31,13 @@ void Drill::RemoveAndJoin() {
   if (!node) return Skip();
   // Nodes whose removal ended without an answer may be down, and voters all the same.
   if (2 * VotersBeside(leader_, *node).size() <= Without(MembershipAt(leader_).Voters(), *node).size()) return Skip();
-  if (!Remove(leader_, *node) || !AwaitFarewell(leader_, *node)) return;
-  if (world_.draws().Between(kIsReplaced, 0, 0, 1) == 0 && roster_.Tolerates(Hazard::kLoss, {*node})) {
+  const bool is_removed = Remove(leader_, *node) && AwaitFarewell(leader_, *node);
+  if (is_removed && world_.draws().Between(kIsReplaced, 0, 0, 1) == 0 && roster_.Tolerates(Hazard::kLoss, {*node})) {
     probes_.Hit(Probe::k_drill_replace);
     cluster_.Kill(*node);
     cluster_.Move(*node);
     cluster_.WipeDisk(*node);
   }
-  world_.Note("the operator lets " + Name(*node) + " join again");
   operator_.Rejoin(*node);
   AwaitReady({*node}, Name(*node) + " does not join again");
 }
@@ -61,7 +60,8 @@ void Drill::ForceSingleVoter() {
   cluster_.HoldStartsUntil(Instant::Never());
   const std::string target = "/v1/ctrl/force_single_voter?id=" + IdOf(survivor);
   const auto is_forced = [](const AdminReply& reply) { return reply.status == 200; };
-  if (!Get(survivor, target, 409) || !Poll(survivor, target, is_forced, kStepTimeout * 2)) return;
+  Get(survivor, target, 409);
+  if (!Poll(survivor, target, is_forced, kRecoveryTimeout)) return;
   const History& history = cluster_.histories().main().judges.history();
   const auto is_alone = [&] { return history.Nodes().size() == 1 && cluster_.Leader() == survivor; };
   if (!await_(is_alone, kStepTimeout, Name(survivor) + " does not give the others up")) return;
@@ -86,8 +86,7 @@ void Drill::ForceLaggingVoter() {
                     cluster_.Find(survivor)->raft().log().end() <= archive.LastWrite(cluster);
   const std::string target = "/v1/ctrl/force_single_voter?id=" + IdOf(survivor);
   const auto is_decided = [](const AdminReply& reply) { return reply.status == 200 || reply.body.contains("archive"); };
-  if (lags && (!Poll(survivor, target, is_decided, kStepTimeout * 2) || !Get(survivor, target, 409))) return;
-  for (const NodeId id : others) cluster_.network().CutBothWays(id, survivor, false);
+  if (lags && Poll(survivor, target, is_decided, kStepTimeout * 2)) Get(survivor, target, 409);
 }
 
 // Joins with the address or the id of a live voter, the removal of the last voter, and too many removals at once.
@@ -146,7 +145,6 @@ bool Drill::AwaitRefusal(NodeId leader, const pb::ForwardRequest& request, const
 
 bool Drill::Remove(NodeId leader, NodeId node) {
   const NodeId via = DrawFrom(VotersBeside(leader, node)).value_or(leader);
-  world_.Note("the operator asks " + Name(via) + " to remove " + Name(node));
   operator_.Leave(node, via);
   const auto is_gone = [&] {
     return roster_.Left(node) && cluster_.Running(leader) && !MembershipAt(leader).Contains(node) &&

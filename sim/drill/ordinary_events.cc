@@ -13,7 +13,6 @@ constexpr io::DrawKind kOrdinaryPause("ordinary.pause");
 constexpr io::DrawKind kOrdinaryStall("ordinary.stall");
 constexpr io::DrawKind kOrdinaryWipe("ordinary.wipe");
 constexpr Duration kOrdinaryPauseMax = Duration::Millis(1500);
-constexpr Duration kOrdinaryStepTimeout = Duration::Seconds(30);
 constexpr std::uint64_t kStallMinMs = 200;
 constexpr std::uint64_t kStallMaxMs = 10'000;
 
@@ -23,7 +22,6 @@ enum class OrdinaryEvent : std::uint8_t { kRestart, kTransfer, kRemoval, kStall 
 
 void Drill::RunOrdinaryEvent(OrdinaryCheck& check) {
   survivors_ = cluster_.nodes();
-  join_timeout_ = kOrdinaryStepTimeout;
   if (!PauseUpTo(kOrdinaryPauseMax) || !AwaitAllVoters()) return;
   leader_ = *cluster_.Leader();
   const bool hits_leader = world_.draws().Chance(kOrdinarySubject, 0, 500'000);
@@ -50,10 +48,10 @@ bool Drill::AwaitAllVoters() {
   };
   const auto is_whole = [&] { return cluster_.Leader() && std::ranges::all_of(survivors_, is_voter); };
   const auto is_ready = [](const AdminReply& reply) { return reply.status == 200; };
-  return await_(is_whole, kOrdinaryStepTimeout, "the cluster does not become whole") &&
+  return await_(is_whole, kRecoveryTimeout, "the cluster does not become whole") &&
          std::ranges::all_of(survivors_,
-                             [&](NodeId id) { return Poll(id, "/v1/ready", is_ready, kOrdinaryStepTimeout); }) &&
-         await_(is_whole, kOrdinaryStepTimeout, "the cluster does not stay whole");
+                             [&](NodeId id) { return Poll(id, "/v1/ready", is_ready, kRecoveryTimeout); }) &&
+         await_(is_whole, kRecoveryTimeout, "the cluster does not stay whole");
 }
 
 bool Drill::PauseUpTo(Duration longest) {
@@ -62,9 +60,8 @@ bool Drill::PauseUpTo(Duration longest) {
 }
 
 bool Drill::StopAndWait(NodeId machine) {
-  world_.Note("the operator stops " + Name(machine));
   cluster_.StopGracefully(machine, [] {});
-  return await_([&] { return !cluster_.StepOf(machine); }, kOrdinaryStepTimeout, Name(machine) + " does not stop") &&
+  return await_([&] { return !cluster_.StepOf(machine); }, kRecoveryTimeout, Name(machine) + " does not stop") &&
          PauseUpTo(kOrdinaryPauseMax);
 }
 
@@ -79,7 +76,6 @@ void Drill::RemoveAndAdd(NodeId machine) {
   }
   if (!Remove(leader_, machine) || !PauseUpTo(kOrdinaryPauseMax * 4) || !StopAndWait(machine)) return;
   if (world_.draws().Chance(kOrdinaryWipe, 0, 500'000)) cluster_.WipeDisk(machine);
-  world_.Note("the operator adds " + Name(machine));
   operator_.Rejoin(machine);
 }
 

@@ -1,6 +1,7 @@
 // The table of the drill's procedures.
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "sim/drill/drill.h"
 
@@ -8,6 +9,7 @@ namespace metasrv::sim {
 namespace {
 
 constexpr io::DrawKind kProcedure("drill.order");
+constexpr io::DrawKind kExtraProcedure("drill.extra");
 
 // What a procedure needs of the cluster.
 struct Needs {
@@ -24,6 +26,11 @@ bool InAnyRun(const RunOptions& /*o*/) { return true; }
 bool HasArchive(const RunOptions& o) { return o.archive != 0; }
 bool HasLearner(const RunOptions& o) { return o.learners != 0; }
 bool HasStreams(const RunOptions& o) { return o.peer_streams != 0; }
+bool IsScenario(const RunOptions& o) { return o.scenario == kOnlyScenario; }
+template <auto Fits>
+bool InScenario(const RunOptions& o) {
+  return IsScenario(o) && Fits(o);
+}
 // A deaf or mute node may undo its removal at any time, and a leader may take it for a good successor.
 bool HealsAll(const RunOptions& o) { return o.healing_mode() == Healing::kAll; }
 bool LeavesDead(const RunOptions& o) { return o.healing_mode() == Healing::kCoreDead; }
@@ -38,6 +45,23 @@ struct Procedure {
 };
 
 }  // namespace
+
+void Drill::Perhaps(std::uint32_t ppm, std::size_t followers, void (Drill::*perform)()) {
+  if (!IsWhole() || !Serves() || !world_.draws().Chance(kExtraProcedure, 0, ppm)) return;
+  leader_ = *cluster_.Leader();
+  if (VotersBeside(leader_, leader_).size() >= followers) (this->*perform)();
+  Repair();
+}
+
+void Drill::PerhapsDisturbFollower(std::vector<NodeId> survivors) {
+  survivors_ = std::move(survivors);
+  Perhaps(700'000, 1, &Drill::CutFromLeader);
+}
+
+void Drill::PerhapsJudgeAutomation(std::vector<NodeId> survivors) {
+  survivors_ = std::move(survivors);
+  Perhaps(250'000, 2, &Drill::JudgeAutomation);
+}
 
 void Drill::DrawProcedure() {
   using enum Probe;
@@ -74,14 +98,21 @@ void Drill::DrawProcedure() {
       {k_drill_link, 4, InAnyRun, kWholeTrio, &Drill::CutLink},
       {k_drill_corruption, 4, InAnyRun, kWholeTrio, &Drill::CorruptDirectory},
       {k_drill_divergence, 4, OnlyCompares, kWholeTrio, &Drill::Diverge},
+      // After faults the first two have chances of their own, and the others would check nothing.
+      {k_drill_automation, 12, IsScenario, kWholeTrio, &Drill::JudgeAutomation},
+      {k_drill_cut_from_leader, 8, IsScenario, kWholeTrio, &Drill::CutFromLeader},
+      {k_drill_lost_votes, 4, InScenario<HasStreams>, kWholeTrio, &Drill::TransferBesideWrongAddress},
+      {k_drill_oldest_lost, 4, InScenario<HasArchive>, kWhole, &Drill::LoseOldestBackup},
   });
   std::vector<const Procedure*> lots;
   for (const Procedure& procedure : kProcedures) {
-    if (procedure.fits(options_)) lots.insert(lots.end(), procedure.weight, &procedure);
+    const Needs& needs = procedure.needs;
+    const bool is_possible = (IsWhole() || !needs.is_whole) && VotersBeside(leader_, leader_).size() >= needs.followers;
+    if (is_possible && procedure.fits(options_)) lots.insert(lots.end(), procedure.weight, &procedure);
   }
   const Procedure& drawn = *lots[world_.draws().Between(kProcedure, 0, 0, lots.size() - 1)];
-  is_skipped_ = (drawn.needs.is_whole && !IsWhole()) || VotersBeside(leader_, leader_).size() < drawn.needs.followers;
-  if (!is_skipped_) (this->*drawn.perform)();
+  is_skipped_ = false;
+  (this->*drawn.perform)();
   probes_.Hit(is_skipped_ ? k_drill_skipped : drawn.name);
   if (is_skipped_) world_.Note("the operator skips " + std::string(ProbeNames()[std::to_underlying(drawn.name)]));
 }

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "node/knobs.h"
-#include "sim/checkers/histories.h"
 #include "sim/drill/drill.h"
 
 namespace metasrv::sim {
@@ -16,7 +15,6 @@ constexpr int kTries = 6;
 constexpr Duration kMessagesMax = Duration::Millis(16);
 constexpr Duration kPollStep = Duration::Millis(1);
 constexpr Duration kLongApply = Duration::Seconds(2);
-constexpr std::uint64_t kEntriesCachedMin = 4;
 constexpr Duration kShortTtl = Duration::Millis(200);
 
 // It writes no key.
@@ -41,15 +39,25 @@ void Drill::TimeRequests(NodeId leader) {
     return TimeUntil([&] { return cluster_.ReadableEnd(machine) >= end; });
   };
   if (ExpectWithin(write_max, time_write, "a write at " + Name(machine)) &&
+      ExpectWithin(
+          write_max, [&] { return TimeWriteAfterBursts(leader); }, "a lone write after bursts") &&
       ExpectWithin(kMessagesMax, time_read, "a read at " + Name(machine)) &&
       ExpectWithin(write_max, time_replication, "applying a committed entry at " + Name(machine))) {
-    const std::uint64_t port_bytes = options_.api_memory_bytes != 0 ? options_.api_memory_bytes : UINT64_MAX;
-    const bool takes_large_command =
-        std::min(options_.command_bytes_max, port_bytes) >= 2 * node::knobs.large_entry_bytes;
-    if (options_.log_cache_items < kEntriesCachedMin || !takes_large_command) return;
     ReadDuringApply(leader, machine);
     ExpireDuringApply(leader);
   }
+}
+
+// After large batches a leader waits for the next writes of their clients, which do not come.
+Duration Drill::TimeWriteAfterBursts(NodeId leader) {
+  constexpr int kBursts = 2;
+  constexpr int kBurstWrites = 12;
+  for (int burst = 1; burst <= kBursts; ++burst) {
+    Served last;
+    for (int write = 0; write < kBurstWrites; ++write) last = BeginWrite(leader);
+    static_cast<void>(TimeOf(last));
+  }
+  return TimeOf(BeginWrite(leader));
 }
 
 Drill::Served Drill::BeginRead(NodeId machine) {
@@ -75,7 +83,7 @@ bool Drill::ExpectWithin(Duration limit, const std::function<Duration()>& time, 
   return await_([&] { return best <= limit; }, Duration(), what + " takes " + std::to_string(best.millis()) + " ms");
 }
 
-// The entry writes no key (decision 0049). A node must have it in memory to know that.
+// The entry writes no key (decision 0049).
 void Drill::ReadDuringApply(NodeId leader, NodeId machine) {
   const LogIndex index = cluster_.Find(leader)->raft().log().end();
   cluster_.DelayNextApply(machine, kLongApply);
@@ -98,7 +106,6 @@ void Drill::ReadDuringApply(NodeId leader, NodeId machine) {
 // A record reaches its expiry while an entry that renews it is being applied.
 void Drill::ExpireDuringApply(NodeId leader) {
   if (!Write(leader, PutWithTtl("renewed", kShortTtl))) return;
-  const LogIndex index = cluster_.Find(leader)->raft().log().end();
   cluster_.DelayNextApply(leader, kShortTtl * 3);
   const Served renewal = BeginWrite(leader, PutWithTtl("renewed", kLongApply, LargeCommand()));
   if (!Pause(kShortTtl * 3 / 2)) return;
@@ -106,11 +113,7 @@ void Drill::ExpireDuringApply(NodeId leader) {
   client_.Get(leader, "renewed", [is_gone](std::optional<bool> exists) { *is_gone = exists == false; });
   const auto are_answered = [&] { return renewal->has_value() && is_gone->has_value(); };
   if (!await_(are_answered, kLongApply, Name(leader) + " does not apply a large entry") || !**renewal) return;
-  // The record rightly expires before its renewal if that is late, or if log time steps forward between the two.
-  const History& history = cluster_.histories().main().judges.history();
-  const std::uint64_t age_ms = history.At(index).log_time - history.At(index.Prev()).log_time;
-  await_([&] { return !**is_gone || std::cmp_greater_equal(age_ms, kShortTtl.millis()); }, Duration(),
-         "a record is gone while its renewal is being applied");
+  await_([&] { return !**is_gone; }, Duration(), "a record is gone while its renewal is being applied");
 }
 
 }  // namespace metasrv::sim

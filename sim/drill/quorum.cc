@@ -2,14 +2,13 @@
 #include <algorithm>
 #include <memory>
 
+#include "sim/checkers/findings_check.h"
 #include "sim/drill/drill.h"
 #include "sim/workload/api_clients.h"
 
 namespace metasrv::sim {
 namespace {
 
-// A node forgets a leader that it does not hear, and a read gives up.
-constexpr Duration kRefusalMax = Duration::Seconds(10);
 constexpr std::uint64_t kShortStartTimeoutMs = 20'000;
 
 }  // namespace
@@ -25,8 +24,8 @@ void Drill::LoseQuorum() {
   const std::string finding = "Only 1 of " + std::to_string(voters.size()) + " voters answer: nothing can be written";
   const auto has_finding = [&](const AdminReply& reply) { return reply.body.contains(finding); };
   const auto is_unready = [](const AdminReply& reply) { return reply.status == 503; };
-  if (!Poll(survivor, "/v1/ready", is_unready, kRefusalMax) ||
-      !Poll(survivor, "/v1/cluster/overview", has_finding, kRefusalMax) || !AwaitRefusedRead(survivor)) {
+  if (!Poll(survivor, "/v1/ready", is_unready, kStepTimeout * 2) || !pursue_(OutageIsUrgent(cluster_)) ||
+      !Poll(survivor, "/v1/cluster/overview", has_finding, kStepTimeout * 2) || !AwaitRefusedRead(survivor)) {
     return;
   }
   if (options_.start_timeout_ms < kShortStartTimeoutMs && !StartWithoutQuorum(survivor, lost)) return;
@@ -35,12 +34,11 @@ void Drill::LoseQuorum() {
   if (AwaitReady(survivors_, "the voters do not return")) AwaitHealth(survivor);
 }
 
-// grpc-api.md §1.3. The port may have no room for another connection.
+// The status is that of grpc-api.md §1.3.
 bool Drill::AwaitRefusedRead(NodeId machine) {
   const net::CallEnd end = CallUntilEnd(machine, {.method = "KvList", .messages = {""}}).first;
   const bool is_refused = end.status.code == net::Code::kUnavailable && end.status.text == "not leader";
-  return await_([&] { return is_refused || !end.was_told; }, Duration(),
-                "a read without a quorum ends with: " + end.status.text);
+  return await_([&] { return is_refused; }, Duration(), "a read without a quorum ends with: " + end.status.text);
 }
 
 // The error must name the voters that are down.

@@ -63,7 +63,6 @@ void Drill::MoveAll() {
   };
   AwaitReady(survivors_, "the moved nodes do not continue by themselves, or ask for a confirmation",
              [&] { return std::ranges::any_of(survivors_, asks); });
-  operator_.SetAbsent(false);
 }
 
 // Volumes are attached to the wrong machines, so each address passes to another process.

@@ -5,12 +5,6 @@
 #include "sim/workload/api_clients.h"
 
 namespace metasrv::sim {
-namespace {
-
-// Of a pass in the smallest steps, with the smallest share of the background thread.
-constexpr Duration kScrubMax = Duration::Seconds(60);
-
-}  // namespace
 
 void Drill::AwaitScrubs() {
   const auto count = [this](NodeId id) {
@@ -20,8 +14,8 @@ void Drill::AwaitScrubs() {
   std::map<NodeId, std::uint64_t> before;
   for (const NodeId id : survivors_) before[id] = count(id);
   for (const NodeId id : survivors_) {
-    const auto has_scrubbed = [&] { return !cluster_.Ready(id) || count(id) != before[id]; };
-    if (!await_(has_scrubbed, kScrubMax, Name(id) + " does not scrub its state any more")) return;
+    const auto has_scrubbed = [&] { return count(id) != before[id]; };
+    if (!await_(has_scrubbed, kRecoveryTimeout, Name(id) + " does not scrub its state any more")) return;
   }
 }
 

@@ -10,10 +10,16 @@ class DamageInBucket final : public Fault {
   using Fault::Fault;
 
   void Start() override {
-    // That run begins with the archive alone, and nothing can repair it.
-    if (options_.if_empty != 0 || options_.archive == 0) return;
+    if (options_.archive == 0 || tools_.Meets(Limit::kCorruptArchive, options_.if_empty != 0)) return;
     cluster_.archive().check().ExpectDamage();
     Fault::Start();
+    if (tools_.Draw("lifecycle_rule", 0, 2) != 0) return;
+    tools_.Every(tools_.Rate() * 2, [this] {
+      const std::string what = damage().LoseOldest(tools_.Draw("with_log", 0, 1) == 0);
+      if (what.empty()) return;
+      tools_.Hit("oldest_backup_lost");
+      world_.Note("in the bucket, " + what);
+    });
   }
   void Strike() override {
     const std::string what = tools_.Draw("half_copied", 0, 5) == 0 ? damage().HideHalf() : damage().Strike();
@@ -39,8 +45,11 @@ void Prepare(OptionDraws& draw, RunOptions& options) {
 extern const FaultKind k_bucket_damage = {
     .name = "bucket_damage",
     .group = FaultGroup::kOverTime,
-    .line = "an object of the archive is deleted, corrupted or hidden, or a copy lacks half of them for a while",
+    .line =
+        "an object of the archive is deleted, corrupted or hidden, a copy lacks half of them for a while, or a "
+        "lifecycle rule deletes the oldest backups",
     .options = {EveryMs("bucket_damage_every_ms", 60'000, 300, 3000)},
+    .more_probes = {"oldest_backup_lost"},
     .prepare = Prepare,
     .make = Make<DamageInBucket>,
 };

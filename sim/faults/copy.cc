@@ -38,10 +38,9 @@ class Copy final : public Fault {
  private:
   [[nodiscard]] bool MayCopy(const NodeSet& sources) const {
     const auto is_copyable = [this](NodeId id) {
-      // An import of one node starts at any address, so its copy is a second import.
       const bool is_unused_import = cluster_.DirectoryOf(id).is_imported && cluster_.nodes().size() == 1 &&
                                     !cluster_.storage(id).DurableLog().incarnation;
-      return !is_unused_import && !cluster_.storage(id).is_corrupt();
+      return !tools_.Meets(Limit::kCopiedImport, is_unused_import) && !cluster_.storage(id).is_corrupt();
     };
     return cluster_.copy_count() + sources.size() <= kCopiesMax && std::ranges::all_of(sources, is_copyable) &&
            roster_.Tolerates(Hazard::kCopy, sources);

@@ -6,12 +6,11 @@ namespace {
 class DnsStale final : public Fault {
  public:
   using Fault::Fault;
-  // A node that has yet to join cannot tell another cluster from the one that its `join` means.
   void Strike() override {
     const NodeId asker = tools_.DrawNode("asker");
     const NodeId meant = tools_.DrawNode("meant");
     const NodeId heir = tools_.DrawNode("heir");
-    if (!cluster_.Ready(asker) || meant == asker || heir == meant) return;
+    if (meant == asker || heir == meant || tools_.Meets(Limit::kStaleJoinAddress, !cluster_.Ready(asker))) return;
     tools_.Hit();
     io::SimNames& names = cluster_.network().names();
     const io::Actor process = cluster_.machine(asker).loop().actor();

@@ -11,10 +11,10 @@ class MissingKey final : public Fault {
 
   void Strike() override {
     const NodeId machine = tools_.DrawNode();
-    // Before the first encrypted object, nothing tells a node that a key was meant.
     const auto is_encrypted = [](const auto& object) { return object.first.ends_with(".enc"); };
     const bool shows_key = std::ranges::any_of(cluster_.archive().bucket().objects(), is_encrypted);
-    if (keyless_ || !shows_key || cluster_.archive().check().expects_damage() || !cluster_.Running(machine)) return;
+    if (keyless_ || !cluster_.Running(machine)) return;
+    if (tools_.Meets(Limit::kUnmarkedKey, !shows_key || cluster_.archive().check().expects_damage())) return;
     tools_.Hit();
     keyless_ = machine;
     cluster_.archive().SetKeyless(machine);

@@ -17,7 +17,8 @@ class OldImage final : public Fault {
     if (cluster_.DirectoryOf(node).health == Health::kCorruptState)
       return;  // an image of a wrong state would bring it back after it was mended
     const auto image = images_.find(node);
-    if (image == images_.end() || !IsForgotten(node, image->second.ledger.acknowledged())) {
+    if (image == images_.end() ||
+        tools_.Meets(Limit::kRollback, !IsForgotten(node, image->second.ledger.acknowledged()))) {
       images_.insert_or_assign(node, cluster_.storage(node).TakeVolume());
       return;
     }

@@ -23,7 +23,7 @@ class RestoreMember final : public Fault {
 
  private:
   void Import(NodeId machine, const std::vector<std::string>& backup) {
-    // Until a node has the committed record of the directories, it cannot tell two imports apart (decision 0013).
+    // Until the record of the directories is committed, no node can tell two imports apart (decision 0013).
     const auto is_recorded = [&](const Membership& membership) {
       return RecordOf(membership, cluster_.NodeOf(machine)) != Incarnation();
     };

@@ -10,6 +10,10 @@ constexpr int kWrites = 5;  // that the leader takes before it is asked, and nob
 class StrandInChange final : public Fault {
  public:
   using Fault::Fault;
+  void Start() override {
+    Fault::Start();
+    tools_.Every(tools_.Rate(), [this] { RemoveUncut(); });
+  }
   void Strike() override {
     const auto leader = cluster_.Leader();
     const NodeId leaving = tools_.DrawNode("leaving");
@@ -26,9 +30,29 @@ class StrandInChange final : public Fault {
   }
   void OnTrace(NodeId node, const TraceEvent& event) override {
     if (stranded_ && node != *stranded_ && IsElected(event)) LetOthersPurge();
+    if (event.kind != TraceKind::kMembershipAppended || node != awaited_ || stranded_) return;
+    awaited_.reset();
+    stranded_ = node;
+    SetCut(true);
+    tools_.Later(tools_.LongCut() * 4, [this] { Release(); });
+  }
+  void OnDiskStep(NodeId node, DiskStep step) override {
+    if (step != DiskStep::kInstallBegun || !cluster_.Running(node)) return;
+    const Raft& raft = cluster_.Find(node)->raft();
+    if (EndOf(raft.membership_id()) > raft.commit_end()) tools_.Hit("membership_overtaken");
   }
 
  private:
+  // A leader begins a removal only after the other voters have answered, so this one is cut off when it appends it.
+  void RemoveUncut() {
+    const auto leader = cluster_.Leader();
+    const NodeId leaving = tools_.DrawNode("leaving_uncut");
+    if (stranded_ || !leader || leaving == *leader || !tools_.MayLeave(leaving)) return;
+    tools_.Hit();
+    awaited_ = leader;
+    operator_.Leave(leaving, *leader);
+  }
+
   // As soon as they have a commit point of their own, so that they are not ahead of what they replace.
   void LetOthersPurge() {
     const Duration commit = tools_.DrawSpan("commit", 30);
@@ -56,6 +80,7 @@ class StrandInChange final : public Fault {
   }
 
   std::optional<NodeId> stranded_;
+  std::optional<NodeId> awaited_;  // to append a membership
 };
 
 }  // namespace
@@ -63,8 +88,10 @@ class StrandInChange final : public Fault {
 extern const FaultKind k_strand_in_change = {
     .name = "strand_in_change",
     .group = FaultGroup::kOperators,
-    .line = "a leader that is cut off is asked to remove a node, and comes back when the others have purged their logs",
+    .line =
+        "a leader is cut off before or while it removes a node, and comes back when the others have purged their logs",
     .options = {EveryMs("strand_in_change_every_ms", 150'000, 600, 3000)},
+    .more_probes = {"membership_overtaken"},
     .themes = {Theme::kMemberships, Theme::kSnapshots},
     .prepare = [](OptionDraws&, RunOptions& o) { o.keep_logs = 0; },
     .make = Make<StrandInChange>,

@@ -31,6 +31,7 @@ bool IsCorrupt(const Directory& directory) {
 struct Rules {
   bool has_operator = true;    // confirms moves and replaces lost directories
   bool exchanges_race = true;  // a leader may begin an exchange before it misses a directory
+  bool has_changes = true;     // a leader may change the membership at all
 };
 
 // Follows the changes that a leader may begin from one membership. Each must keep a quorum of usable directories.
@@ -58,7 +59,7 @@ class Outlook {
   // `is_stored`: an acknowledgement that is still in flight may commit `configs`.
   bool Holds(const Configs& configs, bool is_stored) {
     if (!HasQuorum(usable_, configs) && !IsRepairablePair(configs)) return false;
-    if (!is_stored && !HasQuorum(acknowledging_, configs)) return true;
+    if (!rules_.has_changes || (!is_stored && !HasQuorum(acknowledging_, configs))) return true;
     if (!followed_.insert(configs).second) return true;
     return std::ranges::all_of(Successors(configs), [this](const Configs& next) { return Holds(next, false); });
   }
@@ -165,14 +166,19 @@ bool HoldsVote(const Directory& directory, const Membership& membership) {
   return is_recorded && Votes(membership, directory.node);
 }
 
-bool Tolerates(Situation situation, Hazard hazard, const NodeSet& machines) {
+std::optional<Limit> LimitOf(Situation situation, Hazard hazard, const NodeSet& machines) {
   for (const NodeId machine : machines) Apply(hazard, machine, situation);
+  const bool has_corruption = std::ranges::any_of(situation.directories, IsCorrupt);
   // A corrupt directory may become the only voter by a bootstrap.
-  if (situation.memberships.empty()) return std::ranges::none_of(situation.directories, IsCorrupt);
-  if (RevivesPair(situation)) return false;
+  if (situation.memberships.empty()) return has_corruption ? std::optional(Limit::kNoMajority) : std::nullopt;
+  if (RevivesPair(situation)) return Limit::kRevivedPair;
   // An exchange begins after a grace period, by which time the leader misses every directory that is lost now.
   const bool is_slow = hazard == Hazard::kMove || hazard == Hazard::kCopy;
-  return KeepsQuorum(situation, {.exchanges_race = !is_slow || std::ranges::any_of(situation.directories, IsCorrupt)});
+  if (KeepsQuorum(situation, {.exchanges_race = !is_slow || has_corruption})) return std::nullopt;
+  if (KeepsQuorum(situation, {.has_changes = false})) return Limit::kChangeAfterLoss;
+  if (is_slow) return Limit::kMovedQuorum;
+  const bool is_pair = situation.memberships.front().Voters().size() == 2;
+  return hazard == Hazard::kCorruptState && is_pair ? Limit::kCorruptPair : Limit::kNoMajority;
 }
 
 bool MustRecoverOn(Situation situation, const NodeSet& machines) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "consensus/membership.h"
+#include "sim/model/limits.h"
 
 namespace metasrv::sim {
 
@@ -46,8 +47,8 @@ enum class Hazard : std::uint8_t { kLoss, kOldDisk, kCorruptLog, kCorruptState, 
 // `directory` holds the promises of a voter of `membership`.
 [[nodiscard]] bool HoldsVote(const Directory& directory, const Membership& membership);
 
-// The cluster must survive `hazard` for the directories on `machines`.
-[[nodiscard]] bool Tolerates(Situation situation, Hazard hazard, const NodeSet& machines);
+// The limit that `hazard` for the directories on `machines` would reach. None: the cluster must survive it.
+[[nodiscard]] std::optional<Limit> LimitOf(Situation situation, Hazard hazard, const NodeSet& machines);
 
 // The cluster must recover on `machines` alone, without an operator.
 [[nodiscard]] bool MustRecoverOn(Situation situation, const NodeSet& machines);

@@ -55,7 +55,9 @@ io::Result<void> Storage::UnderFaults(std::uint64_t calls_max, const Attempt& at
 
 // A power cut or a failed fsync destroys a copy that no start has synced yet, so the operator copies again.
 void Storage::RepeatUnsyncedCopy() {
-  if (unsynced_copy_) disk_.files().Load(unsynced_copy_, false);
+  if (!unsynced_copy_) return;
+  context_.probes.Hit(Limit::kUnsyncedCopy);
+  disk_.files().Load(unsynced_copy_, false);
 }
 
 void Storage::Replace(const DiskImage& next, const Attempt& attempt) {

@@ -1,10 +1,12 @@
 #include "sim/world/experiment.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "consensus/core.h"
 #include "sim/checkers/exit_check.h"
+#include "sim/checkers/findings_check.h"
 #include "sim/checkers/rows_check.h"
 #include "sim/checkers/waits.h"
 #include "sim/cluster/shared_terms.h"
@@ -13,15 +15,13 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr Property kForms = {"a cluster forms", "Without faults every node joins within a bounded time.",
-                             "administration.md §2.2"};
-constexpr Duration kFeedTimeout = Duration::Seconds(300);
+// Disks may be slow from the start, so the faults begin after this time even if a node has yet to join.
+constexpr Duration kFormingMax = Duration::Seconds(40);
 constexpr Property kFeedsDrain = {"watch feeds drain", "A watcher that reads gets all changes of a large entry.",
                                   "decision 0041"};
-constexpr Property kBounded = {"bounded work", "A run does not take more events than a storm would.",
+constexpr Property kBounded = {"bounded work", "A run reaches all its goals within a fixed number of events.",
                                "docs/internals/simulation.md, One run"};
 
-constexpr Duration kFormingMax = Duration::Seconds(40);
 constexpr Duration kQuietCheck = Duration::Seconds(1);
 constexpr std::uint64_t kEventsMax = 1'500'000;
 constexpr std::size_t kMarksMax = std::size_t{1} << 20U;
@@ -43,7 +43,6 @@ constexpr Duration kCopyTime = Duration::Seconds(2);  // longer than a bootstrap
 constexpr io::DrawKind kDisasterPause("disaster.pause");
 // A node may have to start, and a leader to be elected, before two histories meet.
 constexpr Duration kDivergenceNoticed = Duration::Seconds(8);
-constexpr Duration kRescueMax = Duration::Seconds(120);
 constexpr Duration kOrdinaryReportInterval = Duration::Millis(50);
 
 // What the machines start with, if not with empty disks.
@@ -65,7 +64,7 @@ Experiment::Experiment(const RunOptions& options, const RunExtras& extras, const
       restored_(FirstDisks(options_, backup)),
       ordinary_check_(options.ordinary_events != 0 ? std::make_unique<OrdinaryCheck>(verdict_) : nullptr),
       cluster_(Prepared(), options_, histories_, verdict_, probes_, restored_ ? &*restored_ : nullptr),
-      roster_(world_, cluster_, verdict_),
+      roster_(world_, cluster_, verdict_, probes_),
       operator_(world_, options_, cluster_, roster_, probes_),
       workload_(world_, options_, cluster_, verdict_, probes_, ordinary_check_.get()),
       api_watchers_(world_, options_, cluster_, judges_, verdict_, probes_, ordinary_check_.get()),
@@ -93,6 +92,7 @@ RunResult Experiment::Go(const io::SimBucket::Objects* later_bucket) {
   BeQuiet();
   RunDrill();
   CheckArchive();
+  CheckFindings();
   CountRestored();
   CheckRowsAgree(judges_.history().rows(), "at the end", verdict_);
   CheckRowsHold(judges_.history().rows(), judges_.history().model(), "at the end", verdict_);
@@ -209,21 +209,19 @@ RunResult Experiment::GoAfterLoss(const LostCluster& lost) {
 
 RunResult Experiment::GoThroughDisasters() {
   cluster_.SetObserver(disaster_check_.emplace(cluster_, verdict_, probes_));
-  write_copies_.emplace(cluster_, verdict_);
+  write_copies_.emplace(cluster_, verdict_, probes_);
   cluster_.SetSupervisor(rescue_.emplace(world_, options_, cluster_, *disaster_check_, *write_copies_, probes_));
   disaster_.emplace(world_, options_, cluster_, *write_copies_, probes_);
   Form();
   if (Over()) return Result();
-  world_.Note("the faults begin");
   disaster_->Start();
   for (const auto& node : query_nodes_) node->Start();
   nemesis_.Start();
   for (std::uint64_t strike = 0; strike < options_.disaster; ++strike) {
     RunFor(Millis(world_.draws().Between(kDisasterPause, 0, 300, 4000)));
-    if (!Over()) disaster_->Strike();
+    if (!Over()) disaster_->Strike([this](Duration span) { RunFor(span); });
   }
   RunFor(Millis(options_.fault_ms / 2));
-  world_.Note("the faults end");
   nemesis_.EndAll();
   for (const NodeId id : cluster_.ids()) cluster_.Start(id);
   RunFor(kDivergenceNoticed);
@@ -232,11 +230,10 @@ RunResult Experiment::GoThroughDisasters() {
   disaster_->Stop();
   for (const auto& node : query_nodes_) node->Stop();
   if (options_.archive != 0) AwaitEarlyDeletionFindings();
+  Pursue(OutageIsUrgent(cluster_));
   rescue_->Begin();
-  Await([this] { return rescue_->IsOver(); }, kRescueMax);
-  if (Over()) return Result();
-  if (!rescue_->IsOver())
-    verdict_.NotLive(kAdviceLeadsToService, "after " + std::to_string(kRescueMax.millis()) + " ms");
+  if (!Pursue({kAdviceLeadsToService, [this] { return rescue_->IsOver() ? "" : "not all nodes serve one cluster"; }}))
+    return Result();
   if (rescue_->has_restored() && disaster_->HasSparedMajority())
     verdict_.Broken(kQuorumStays, "the operator has restored");
   write_copies_->ExpectServed(cluster_.ids().front());
@@ -267,7 +264,11 @@ void Experiment::ReportToOrdinaryCheck() {
 RunResult Experiment::Result() {
   RunResult result;
   result.failure = verdict_.failure();
-  if (result.failure && result.failure->failure_class == FailureClass::kLiveness) result.waits = WaitsIn(cluster_);
+  if (result.failure) {
+    if (result.failure->failure_class == FailureClass::kLiveness) result.waits = WaitsIn(cluster_);
+    if (options_.disaster == 0 && roster_.HasUnclaimedBootstrap()) probes_.Hit(Limit::kUnclaimedBootstrap);
+    result.limit = probes_.FindExcuse(*result.failure);
+  }
   world_.Mix(judges_.history().end().value());
   if (judges_.history().end() > LogIndex(0)) world_.Mix(judges_.history().At(judges_.history().end().Prev()).row_sum);
   result.digest = world_.digest();
@@ -285,7 +286,9 @@ RunResult Experiment::Result() {
   probes_.Hit(Probe::k_messages_duplicated, network.duplicated);
   probes_.Hit(Probe::k_ghosts, network.ghosts);
   result.probes = probes_;
-  result.story = world_.trace().Tail(extras_.trace_lines_max);
+  if (result.failure) world_.Narrate("the property is broken, at event " + std::to_string(world_.event_count()));
+  result.story = world_.story();
+  result.trace = world_.trace().Tail(extras_.trace_lines_max);
   result.decisions = world_.draws().Recorded();
   if (extras_.picture) result.picture = {world_.trace().All(), states_.changes()};
   return result;
@@ -348,7 +351,8 @@ void Experiment::RunUntil(Instant end, Enough enough) {
     if (extras_.picture) states_.Look(world_, cluster_);
     if (enough()) return;
     if (world_.event_count() > kEventsMax + world_.split_count()) {
-      verdict_.NotLive(kBounded, "more than " + std::to_string(kEventsMax));
+      verdict_.NotLive(pursued_ != nullptr ? pursued_->property : kBounded,
+                       "after " + std::to_string(kEventsMax) + " events, " + missing_);
     }
     if (extras_.until_event != 0 && world_.event_count() >= extras_.until_event) stopped_ = true;
   }
@@ -368,53 +372,70 @@ void Experiment::Await(const std::function<bool()>& is_done, Duration timeout) {
   });
 }
 
-void Experiment::AwaitRecovery(Duration timeout) {
-  Await([this] { return liveness_.Done(); }, timeout);
+bool Experiment::Pursue(const Goal& goal) {
+  const Goal* const outer = std::exchange(pursued_, &goal);
+  ProgressWatch watch;
+  for (Instant look_at; !Over(); RunFor(goal.interval)) {
+    missing_ = goal.missing();
+    if (missing_.empty()) break;
+    if (world_.now() < look_at) continue;
+    look_at = world_.now() + kQuietCheck;
+    if (watch.Advances(world_.now(), missing_, MixHash(Position(), goal.work ? goal.work() : 0))) continue;
+    verdict_.NotLive(goal.property, missing_ + ", and nothing has advanced for " +
+                                        std::to_string(ProgressWatch::kStallMax.millis() / 1000) + " s");
+  }
+  pursued_ = outer;
+  return !Over();
+}
+
+// The others do not count, because the requests for service make them apply entries for as long as one node is stuck.
+std::uint64_t Experiment::Position() {
+  const std::vector<NodeId> core = liveness_.Core();
+  std::uint64_t applied = UINT64_MAX;
+  for (const NodeId id : has_survivors_ ? core : cluster_.ids())
+    applied = std::min(applied, cluster_.Running(id) ? cluster_.ReadableEnd(id).value() : 0);
+  std::uint64_t received = 0;
+  for (const NodeId id : cluster_.ids())
+    received += cluster_.Running(id) ? cluster_.Find(id)->status().transfers.received_bytes : 0;
+  return MixHash(applied, received);
+}
+
+void Experiment::AwaitReady(const NodeSet& machines) {
+  Await([&] { return std::ranges::all_of(machines, std::bind_front(&Cluster::Ready, &cluster_)); }, kFormingMax);
 }
 
 void Experiment::AwaitWatchFeeds() {
-  const auto are_drained = [this] {
-    return !api_watchers_.IsCatchingUp() && std::ranges::none_of(cluster_.ids(), [this](NodeId id) {
-      return cluster_.Running(id) && !world_.Paused(id) && cluster_.Find(id)->IsFeedingWatchers();
-    });
+  const auto missing = [this] {
+    const auto feeds = [this](NodeId id) { return cluster_.Running(id) && cluster_.Find(id)->IsFeedingWatchers(); };
+    return api_watchers_.IsCatchingUp() || std::ranges::any_of(cluster_.ids(), feeds) ? "a watcher is behind" : "";
   };
-  if (!are_drained()) RunUntil(world_.now() + kFeedTimeout, are_drained);
-  if (!Over() && !are_drained()) verdict_.NotLive(kFeedsDrain, "a node still feeds its watchers");
+  const auto delivered = [this] { return probes_[Probe::k_watch_event] + probes_[Probe::k_watch_flushed]; };
+  Pursue({.property = kFeedsDrain, .missing = missing, .work = delivered});
 }
 
 void Experiment::DemandService() {
   if (Over()) return;
   liveness_.AskForService([this] { api_watchers_.OpenAnew(); });
-  AwaitRecovery(nemesis_.JobBacklog() + liveness_.Patience());
-  if (!Over()) liveness_.ReportMissing();
-}
-
-bool Experiment::AllReady() const {
-  const auto& ids = cluster_.ids();
-  return std::all_of(ids.begin(), ids.end(), [&](NodeId id) { return cluster_.Ready(id); });
+  Pursue({kConverges, [this] { return liveness_.Missing(); }});
+  liveness_.StopAsking();
 }
 
 void Experiment::Form() {
+  if (options_.scenario == kOnlyScenario)
+    world_.Note("a scenario begins on a fresh cluster, which `--set scenario=2` runs alone");
+  if (restored_) world_.Note("the nodes have imported their directories");
   cluster_.Start(cluster_.ids().front());
   // After an import nobody can lead alone.
-  if (options_.import_like == 0 && !restored_ && options_.join_under_faults < 2 && options_.bootstrap_if_empty == 0) {
-    RunUntil(world_.now() + kFormingMax, [this] { return cluster_.Ready(NodeId(1)); });
-  }
+  if (options_.import_like == 0 && !restored_ && options_.join_under_faults < 2 && options_.bootstrap_if_empty == 0)
+    AwaitReady({NodeId(1)});
   for (const NodeId id : cluster_.ids()) {
     if (!Over()) cluster_.Start(id);
   }
-  if (options_.join_under_faults != 0) return;
-  RunUntil(world_.now() + kFormingMax, [this] { return AllReady(); });
-  if (Over() || AllReady()) return;
-  // Slow disks are faults too. The log's one reader can be too slow for several joiners to catch up in time.
-  for (const NodeId id : cluster_.ids()) cluster_.machine(id).disk().Mend();
-  RunUntil(world_.now() + kFormingMax, [this] { return AllReady(); });
-  if (!Over() && !AllReady()) verdict_.NotLive(kForms, "after " + std::to_string(kFormingMax.millis()) + " ms");
+  if (options_.join_under_faults == 0) AwaitReady(cluster_.ids());
 }
 
 void Experiment::BeginFaults() {
   if (Over()) return;
-  world_.Note("the faults begin");
   workload_.Start();
   api_watchers_.Start();
   for (const auto& node : query_nodes_) node->Start();
@@ -448,66 +469,86 @@ void Experiment::EndWorkload() {
 
 void Experiment::Recover() {
   if (Over()) return;
-  world_.Note("the faults end");
   cluster_.archive().check().RestoreDrawnPoints();
   nemesis_.EndAll();
   liveness_.Heal();
+  has_survivors_ = true;
   const Instant began = world_.now();
   DemandService();
-  recovery_ = world_.now() - began;
+  if (!Over() && options_.ordinary_events == 0) recovery_ = world_.now() - began;
+}
+
+std::string Experiment::TryToRest() {
+  AwaitWatchFeeds();
+  api_watchers_.BeginRest();
+  const auto leadership = liveness_.Leadership();
+  const std::uint64_t sent = cluster_.network().counts().sent;
+  RunFor(kQuietCheck);
+  if (!leadership.first || liveness_.Leadership() != leadership) return "the leader or the term keeps changing";
+  const bool is_quiet = cluster_.network().counts().sent - sent <= liveness_.QuietMessagesMax();
+  return is_quiet ? "" : "every second has more than " + std::to_string(liveness_.QuietMessagesMax()) + " messages";
 }
 
 void Experiment::BeQuiet() {
   api_watchers_.Stop();
   const Duration timeout = Millis(2 * (options_.write_timeout_ms + options_.leader_wait_ms) + 2000);
   if (workload_.pending_count() > 0) RunFor(timeout);
-  // What the last faults have set going ends by itself. A message of theirs may come seconds late.
-  const Duration late = cluster_.network().LastArrival() - world_.now();
-  RunFor(std::max(Millis(2 * options_.election_max_ms), late));
-  AwaitRecovery(liveness_.Patience());
-  AwaitWatchFeeds();
-  api_watchers_.BeginRest();
-  const std::uint64_t sent = cluster_.network().counts().sent;
-  if (!Over()) liveness_.BeginQuiet();
-  RunFor(kQuietCheck);
-  if (Over()) return;
-  liveness_.EndQuiet();
-  const std::uint64_t quiet = cluster_.network().counts().sent - sent;
-  if (quiet > liveness_.QuietMessagesMax()) {
-    verdict_.NotLive(kQuiet, std::to_string(quiet) + " messages in a quiet second; at most " +
-                                 std::to_string(liveness_.QuietMessagesMax()) + " are expected");
-  }
+  // A message of the last faults may come seconds late.
+  RunFor(std::max(cluster_.network().LastArrival() - world_.now(), Duration()));
+  if (!Pursue({kComesToRest, [this] { return TryToRest(); }})) return;
+  liveness_.CheckAtRest();
   workload_.JudgeOverdue(timeout);
   api_watchers_.JudgeAtRest();
 }
 
+// Faults leave a cluster in any state, so no expectation of a procedure is certain after them. A missed one then ends
+// only the procedure, and the cluster is judged by safety and by serving again.
 Drill Experiment::MakeDrill() {
-  return {world_,
-          options_,
-          cluster_,
-          operator_,
-          probes_,
-          [this](const std::function<bool()>& is_done, Duration timeout, const std::string& complaint) {
-            Await(is_done, timeout);
-            if (!Over() && !is_done()) verdict_.NotLive(kProceduresSucceed, complaint);
-            return !Over();
-          }};
+  const bool is_exact = options_.scenario == kOnlyScenario || options_.ordinary_events != 0;
+  const auto expect = [this, is_exact](const std::function<bool()>& is_done, Duration timeout,
+                                       const std::string& complaint) {
+    Await(is_done, timeout);
+    if (Over() || is_done()) return !Over();
+    if (is_exact) verdict_.NotLive(kProceduresSucceed, complaint);
+    if (!is_exact) probes_.Hit(Probe::k_drill_abandoned);
+    world_.Note("the operator gives up: " + complaint);
+    return false;
+  };
+  return {world_, options_, cluster_, operator_, probes_, expect, std::bind_front(&Experiment::Pursue, this)};
 }
 
 void Experiment::RunDrill() {
+  const bool is_scenario = options_.scenario == kOnlyScenario;
   Drill drill = MakeDrill();
-  if (options_.drill_orders > 0 || options_.inspection != 0) DemandService();
+  if (is_scenario && !Over()) drill.InspectLogSizes(liveness_.Core(), verdict_);
+  if (!is_scenario && !Over()) drill.PerhapsDisturbFollower(liveness_.Core());
+  if (options_.drill_orders == 0) return;
+  DemandService();
   for (std::uint64_t order = 0; order < options_.drill_orders && !Over(); ++order) {
-    drill.RunProcedure(liveness_.Core(), liveness_.Patience());
+    drill.RunProcedure(liveness_.Core());
     DemandService();
   }
-  if (options_.inspection != 0 && !Over()) drill.Inspect(liveness_.Core(), verdict_);
-  if (options_.drill_orders == 0 || Over()) return;
-  drill.JudgeAutomation(liveness_.Core(), liveness_.Patience());
+  if (Over()) return;
+  if (is_scenario) return drill.Inspect(liveness_.Core(), verdict_);
+  drill.PerhapsJudgeAutomation(liveness_.Core());
   DemandService();
 }
 
-std::vector<std::string> StoryOfRunUnderWay(std::size_t lines_max) {
+void Experiment::CheckFindings() {
+  if (Over() || options_.inspection == 0 || liveness_.Core() != cluster_.nodes() || cluster_.copy_count() > 0) return;
+  world_.Note("the operator sets all clocks right");
+  for (const NodeId id : cluster_.ids()) {
+    cluster_.machine(id).clock().SetDrift(0);
+    cluster_.machine(id).clock().SetWallSkew(0);
+  }
+  Pursue(FindingsEnd(cluster_));
+}
+
+std::vector<io::StoryLine> StoryOfRunUnderWay() {
+  return world_under_way == nullptr ? std::vector<io::StoryLine>() : world_under_way->story();
+}
+
+std::vector<std::string> TraceOfRunUnderWay(std::size_t lines_max) {
   if (world_under_way == nullptr) return {};
   return world_under_way->trace().Tail(lines_max);
 }

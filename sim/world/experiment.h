@@ -10,6 +10,7 @@
 
 #include "sim/checkers/histories.h"
 #include "sim/checkers/liveness.h"
+#include "sim/checkers/progress.h"
 #include "sim/cluster/cluster.h"
 #include "sim/cluster/operator.h"
 #include "sim/cluster/restore.h"
@@ -89,10 +90,15 @@ class Experiment {
   void RunFor(Duration span);
   // Looks every 10 ms.
   void Await(const std::function<bool()>& is_done, Duration timeout);
-  void AwaitRecovery(Duration timeout);
+  // Runs until `goal` is reached, and fails the run if it stalls before. False: the run is over.
+  bool Pursue(const Goal& goal);
+  // Changes when the survivor that is furthest behind applies an entry, or a machine receives part of a snapshot.
+  [[nodiscard]] std::uint64_t Position();
+  void AwaitReady(const NodeSet& machines);
   void AwaitWatchFeeds();
   void DemandService();
-  [[nodiscard]] bool AllReady() const;
+  // Runs for a second, and returns what has kept the cluster from resting.
+  [[nodiscard]] std::string TryToRest();
 
   // The phases.
   void Form();
@@ -102,8 +108,10 @@ class Experiment {
   void Recover();
   // No client asks anything. The cluster must settle, and every old request must have been answered.
   void BeQuiet();
-  // Each order must succeed, and leave a cluster that serves.
+  // Each procedure must leave a cluster that serves.
   void RunDrill();
+  // A cluster that is whole again ends without findings.
+  void CheckFindings();
   [[nodiscard]] Drill MakeDrill();
   void ReportToOrdinaryCheck();
   void LoadArchiveOf(const LostCluster& lost);
@@ -141,7 +149,10 @@ class Experiment {
   std::optional<Disaster> disaster_;
   Nemesis nemesis_;
   Liveness liveness_;
-  Duration recovery_;
+  bool has_survivors_ = false;  // the healing has chosen them
+  std::optional<Duration> recovery_;
+  const Goal* pursued_ = nullptr;
+  std::string missing_;  // for that goal
   NodeStates states_;
   bool stopped_ = false;
 };

@@ -6,33 +6,35 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr Duration kArchivePatience = Duration::Seconds(120);
-
 Duration UploadInterval(const RunOptions& options) { return ArchiverOptionsOf(options).upload_interval; }
 
 }  // namespace
 
 void Experiment::AwaitRestorable() {
   ArchiveCheck& check = cluster_.archive().check();
-  const Instant began = world_.now();
-  for (Duration period; !Over(); RunFor(UploadInterval(options_))) {
+  const auto missing = [&]() -> std::string {
     const auto leader = cluster_.Leader();
     const archive::ArchiveStatus status = leader ? cluster_.ArchiveStatusOf(*leader) : archive::ArchiveStatus();
-    if (status.history && check.expects_damage()) period = std::max(period, check.CheckPeriod(*status.history));
-    if (status.is_writer && status.restorable) {
-      const LogIndex claim = status.restorable->index;
-      const std::optional<LogIndex> end = check.damage().RestorableEnd(status.history.value());
-      const bool is_true = end >= claim;
-      if (!is_true && world_.now() >= began + period)
-        return verdict_.Broken(kClaimIsRestorable,
-                               Name(*leader) + " vouches for entry " + std::to_string(claim.value()));
-      if (is_true && claim >= check.LastWrite(status.history->cluster) && status.lag == Duration() &&
-          status.error.empty())
-        return check.RestoreDespiteDamage(*status.history, *end);
+    if (!status.is_writer || !status.restorable) return "no leader vouches for any entry";
+    const LogIndex claim = status.restorable->index;
+    const std::optional<LogIndex> end = check.damage().RestorableEnd(status.history.value());
+    if (end < claim) {
+      const std::string text = Name(*leader) + " vouches for entry " + std::to_string(claim.value());
+      if (!check.expects_damage()) verdict_.Broken(kClaimIsRestorable, text);
+      return text + ", which cannot be restored";
     }
-    if (world_.now() > began + period + kArchivePatience)
-      return verdict_.NotLive(kArchiveCatchesUp, "no leader vouches for the last write: " + status.error);
-  }
+    if (claim < check.LastWrite(status.history->cluster) || status.lag != Duration() || !status.error.empty())
+      return "no leader vouches for the last write: " + status.error;
+    check.RestoreDespiteDamage(*status.history, *end);
+    check.CheckLeftBehind(*status.history);
+    return "";
+  };
+  // The leader finds damage by reading the archive again, in steps that are up to a survey interval apart.
+  const auto reads = [&] {
+    const auto leader = cluster_.Leader();
+    return leader && check.expects_damage() ? cluster_.archive().bucket().call_count(*leader) : 0;
+  };
+  Pursue({kArchiveCatchesUp, missing, UploadInterval(options_), reads});
 }
 
 void Experiment::CheckArchive() {
@@ -62,11 +64,11 @@ void Experiment::AwaitEarlyDeletionFindings() {
            std::ranges::none_of(cluster_.ArchiveReportOf(deleter.first).warnings, tells);
   };
   const auto& deleters = cluster_.archive().check().early_deleters();
-  for (const Instant give_up = world_.now() + kArchivePatience; !Over(); RunFor(UploadInterval(options_))) {
+  const auto missing = [&] {
     const auto silent = std::ranges::find_if(deleters, is_silent);
-    if (silent == deleters.end()) return;
-    if (world_.now() >= give_up) return verdict_.Broken(kEarlyDeletionIsReported, Name(silent->first));
-  }
+    return silent == deleters.end() ? "" : Name(silent->first) + " shows no finding";
+  };
+  Pursue({kEarlyDeletionIsReported, missing, UploadInterval(options_)});
 }
 
 void Experiment::AwaitExpiry() {
@@ -83,12 +85,11 @@ void Experiment::AwaitExpiry() {
 }
 
 void Experiment::AwaitArchive(const Property& property, const std::function<std::string(NodeId leader)>& complaint) {
-  for (const Instant give_up = world_.now() + kArchivePatience; !Over(); RunFor(UploadInterval(options_))) {
+  const auto missing = [&] {
     const auto leader = cluster_.Leader();
-    const std::string missing = leader ? complaint(*leader) : "there is no leader";
-    if (missing.empty()) return;
-    if (world_.now() >= give_up) return verdict_.NotLive(property, missing);
-  }
+    return leader ? complaint(*leader) : "there is no leader";
+  };
+  Pursue({property, missing, UploadInterval(options_)});
 }
 
 }  // namespace metasrv::sim

@@ -90,10 +90,10 @@ OPTION(archive_versioned, 0, Between(0, 1))  // 1: deletions in the bucket leave
 
 // Phases.
 OPTION(fault_ms, 8000, Between(1000, 8000))
-OPTION(heal_ms, 8000, kElsewhere)
 OPTION(healing, 0, Between(0, 3))
 OPTION(drill_orders, 0, Between(0, 3))  // that an operator gives to the healed cluster
-OPTION(inspection, 0, Sometimes(300'000, 1, 1))  // 1: the operator then reads all pages of a node
+OPTION(inspection, 0, Sometimes(300'000, 1, 1))  // 1: the operator then sets the clocks right, and waits for the findings to end
+OPTION(scenario, 0, Sometimes(500'000, 1, 1))  // 1: one procedure on a fresh cluster follows the run; 2: it replaces the run
 OPTION(power_cut, 0, Sometimes(150'000, 1, 1))  // 1: the faults end with a power cut of all; survivors return in any order
 
 // The network.

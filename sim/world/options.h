@@ -29,6 +29,9 @@ enum class Healing : std::uint64_t {
 };
 [[nodiscard]] const char* ToString(Healing healing);
 
+// The value of RunOptions::scenario with which a run is nothing but a scenario.
+inline constexpr std::uint64_t kOnlyScenario = 2;
+
 // Every option of one run. All are plain numbers with the unit in the name, so that tables print, parse and override
 // them. Derived from the seed by name: overriding one changes no other.
 struct RunOptions {
@@ -53,6 +56,9 @@ struct RunOptions {
 
 // "name=value" of every option, in order.
 [[nodiscard]] std::vector<std::string> Describe(const RunOptions& options);
+
+// Says why the option in "name=value" has no effect any more; empty for every other option.
+[[nodiscard]] std::string WhyRetired(std::string_view assignment);
 
 // Sets one option from "name=value".
 // Errors: what is wrong with it.

@@ -14,6 +14,7 @@ const std::vector<std::string_view>& ProbeNames() {
         METASIM_PROBES(X)
 #undef X
     };
+    for (const LimitRow& row : Limits()) names.push_back(row.name);
     for (const FaultKind* kind : AllFaults()) {
       names.push_back(kind->name);
       for (const std::string_view more : kind->more_probes) {
@@ -23,6 +24,18 @@ const std::vector<std::string_view>& ProbeNames() {
     return names;
   }();
   return kNames;
+}
+
+bool IsLimit(std::size_t place) {
+  constexpr auto kFirst = static_cast<std::size_t>(Probe::kCount);
+  return place >= kFirst && place < kFirst + Limits().size();
+}
+
+const LimitRow* Probes::FindExcuse(const Failure& failure) const {
+  for (const LimitRow& row : Limits()) {
+    if ((*this)[row.limit] > 0 && row.excuses != nullptr && row.excuses(failure)) return &row;
+  }
+  return nullptr;
 }
 
 std::size_t Probes::PlaceOf(std::string_view name) {

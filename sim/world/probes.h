@@ -5,6 +5,8 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/model/limits.h"
+
 namespace metasrv::sim {
 
 // Rare or wanted situations that a run can get into. A sweep sums them up: what is never reached is not tested.
@@ -23,7 +25,7 @@ namespace metasrv::sim {
   X(stream_broken) X(export_checked) X(follower_read) X(read_passed_entries) X(client_gave_up) X(record_expired) X(read_hid_expired) \
   X(messages_lost) X(proposal_refused) X(space_low) X(space_critical) X(space_hand_over) X(space_again) \
   X(growth_refused) X(relief_passed) X(loaded_for_peer) X(loaded_to_apply) X(load_purged) X(load_replaced) \
-  X(messages_duplicated) X(ghosts) X(healed_all) X(healed_core_dead) X(healed_core_deaf) X(healed_core_mute) X(cut_from_leader) \
+  X(messages_duplicated) X(ghosts) X(healed_all) X(healed_core_dead) X(healed_core_deaf) X(healed_core_mute) \
   X(snapshot_queued) X(snapshot_resumed) X(snapshot_resumed_after_restart) X(snapshot_resumed_from_other) \
   X(snapshot_restarted) X(snapshot_chunk_damaged) X(quarantined) X(quarantined_leader) X(resynced) \
   X(quarantine_survived_restart) X(state_scrubbed) X(divergence_seen) X(snapshot_doubted) X(transfer_started) \
@@ -52,7 +54,8 @@ namespace metasrv::sim {
   X(archive_log_object) X(archive_full) X(archive_overlap) X(archive_gap) X(archive_rekey) X(archive_expired) \
   X(archive_restored) X(archive_restored_to_time) X(archive_caught_up) X(archive_merged) X(archive_repaired) X(drill_backup) X(requests_timed) \
   X(emptied_on_advice) X(returned_to_address) X(rescue_restored) X(rescue_salvaged) X(noted_corruption_heeded) \
-  X(drill_skipped) X(drill_full_follower) X(drill_all_full) X(drill_all_slow) X(drill_creeping_clock) X(drill_slow_clock) \
+  X(drill_skipped) X(drill_abandoned) X(drill_lost_votes) X(drill_cut_from_leader) X(drill_oldest_lost) \
+  X(leader_returned_in_own_term) X(last_copy_set_aside) X(drill_full_follower) X(drill_all_full) X(drill_all_slow) X(drill_creeping_clock) X(drill_slow_clock) \
   X(drill_force_lagging) X(drill_stale_size) X(drill_hung_leader) X(drill_divergence) X(drill_quorum) X(drill_lonely_start) X(drill_stop_together) X(drill_automation) X(archive_expiry_awaited) X(archive_deleted_beside_damage) X(archive_deleted_early) X(archive_half_copied) \
   X(databend_served) X(databend_failed) X(databend_retried) X(databend_followed_hint) X(databend_lock_rewatched) \
   X(databend_cache_ready) X(ordinary_restart) X(ordinary_transfer) X(ordinary_removal) X(ordinary_leader_stall) \
@@ -66,8 +69,11 @@ enum class Probe : std::uint16_t {
       kCount
 };
 
-// Of all situations: those above, then every fault and what else its file counts.
+// Of all situations: those above, then the limits, then every fault and what else its file counts.
 [[nodiscard]] const std::vector<std::string_view>& ProbeNames();
+
+// Whether the name at `place` is that of a limit.
+[[nodiscard]] bool IsLimit(std::size_t place);
 
 // Hit counters of one run or of a whole sweep, in the order of ProbeNames.
 class Probes {
@@ -75,6 +81,11 @@ class Probes {
   Probes() : counts_(ProbeNames().size()) {}
 
   void Hit(Probe probe, std::uint64_t count = 1) { counts_[static_cast<std::size_t>(probe)] += count; }
+  // The run has met the limit: a fault was withheld because of it, or the situation has come about.
+  void Hit(Limit limit) { ++counts_[PlaceOf(limit)]; }
+  [[nodiscard]] std::uint64_t operator[](Limit limit) const { return counts_[PlaceOf(limit)]; }
+  // Returns the first limit that the run has met and that excuses `failure`, or null.
+  [[nodiscard]] const LimitRow* FindExcuse(const Failure& failure) const;
   // Requires: a name of ProbeNames.
   void Hit(std::string_view name) { ++counts_[PlaceOf(name)]; }
   [[nodiscard]] std::uint64_t operator[](Probe probe) const { return counts_[static_cast<std::size_t>(probe)]; }
@@ -88,6 +99,9 @@ class Probes {
 
  private:
   [[nodiscard]] static std::size_t PlaceOf(std::string_view name);
+  [[nodiscard]] static std::size_t PlaceOf(Limit limit) {
+    return static_cast<std::size_t>(Probe::kCount) + static_cast<std::size_t>(limit);
+  }
 
   Counts counts_;
 };

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <string_view>
+#include <utility>
 
 #include "common/prng.h"
 #include "sim/world/experiment.h"
@@ -113,12 +114,13 @@ constexpr auto kFaultsOfDisasters = std::to_array<std::string_view>({"bridge",
 RunResult RunWithDisasters(RunOptions options, const RunExtras& extras) {
   options.restore = options.rollback = options.if_empty = 0;
   options.import_like = options.shared_terms = 0;
-  // A divergence is detected only as far back as the epochs reach (decision 0051).
-  sm::knobs.epochs_max = sm::Knobs().epochs_max;
+  const bool had_few_epochs = std::exchange(sm::knobs.epochs_max, sm::Knobs().epochs_max) < sm::Knobs().epochs_max;
   for (const FaultKind* kind : AllFaults()) {
     if (std::ranges::count(kFaultsOfDisasters, kind->name) == 0) options.faults.Set(kind->rate().name, 0);
   }
-  return Experiment(options, extras).GoThroughDisasters();
+  RunResult result = Experiment(options, extras).GoThroughDisasters();
+  if (had_few_epochs) result.probes.Hit(Limit::kForgottenEpochs);
+  return result;
 }
 
 // The nodes have production's timeouts and limits. The seed still decides the latencies, the clients' requests, the
@@ -176,17 +178,88 @@ RunOptions ForOrdinaryEvents(const RunOptions& drawn) {
   return options;
 }
 
-}  // namespace
+// A scenario has no faults and production's knobs, so that the preconditions of exact expectations hold by
+// construction. The seed still decides the size, the features, the timeouts, the latencies and the clients' requests.
+RunOptions ForScenario(const RunOptions& drawn) {
+  using O = RunOptions;
+  RunOptions options;
+  for (const auto kept : {&O::seed,
+                          &O::learners,
+                          &O::import_like,
+                          &O::join_first,
+                          &O::bootstrap_if_empty,
+                          &O::heartbeat_ms,
+                          &O::election_min_ms,
+                          &O::election_max_ms,
+                          &O::stop_wait_ms,
+                          &O::start_timeout_ms,
+                          &O::apply_aside_bytes,
+                          &O::snapshot_logs,
+                          &O::keep_logs,
+                          &O::checkpoint_interval,
+                          &O::scrub_ms,
+                          &O::leader_wait_ms,
+                          &O::write_timeout_ms,
+                          &O::lease,
+                          &O::logins,
+                          &O::admin_login,
+                          &O::admin_apart,
+                          &O::token_ttl_ms,
+                          &O::debug_log,
+                          &O::archive,
+                          &O::peer_streams,
+                          &O::peer_secret,
+                          &O::peer_ways,
+                          &O::sync_min_us,
+                          &O::sync_max_us,
+                          &O::flush_max_us,
+                          &O::databend_clients,
+                          &O::think_max_ms,
+                          &O::keys,
+                          &O::named_ppm,
+                          &O::weight_export,
+                          &O::watch_slow_ppm,
+                          &O::watch_buffer_bytes,
+                          &O::api_room_bytes,
+                          &O::api_impatient_ppm}) {
+    options.*kept = drawn.*kept;
+  }
+  options.scenario = kOnlyScenario;
+  options.knobs.at("access.password_rounds") = 1;
+  options.nodes = drawn.nodes == 1 ? 3 : drawn.nodes;
+  options.archive_keys = std::min<std::uint64_t>(drawn.archive_keys, 1);
+  options.archive_retention_ms = 3'600'000;
+  options.fault_ms = 500;
+  options.drill_orders = 1;
+  options.healing = std::to_underlying(drawn.healing_mode() == Healing::kCoreDead ? Healing::kCoreDead : Healing::kAll);
+  return options;
+}
 
-RunResult Run(const RunOptions& drawn, const RunExtras& extras) {
-  const RunOptions options = drawn.ordinary_events != 0 ? ForOrdinaryEvents(drawn) : drawn;
-  const google::protobuf::LogSilencer quiet;  // about the malformed requests
+RunResult RunAlone(const RunOptions& options, const RunExtras& extras) {
   const ScopedKnobs knobs(options.knobs);
   if (options.ordinary_events != 0) return Experiment(options, extras).GoThroughOrdinaryEvents();
   if (options.disaster != 0) return RunWithDisasters(options, extras);
   if (options.restore != 0) return RunWithRestore(options, extras);
   if (options.if_empty != 0) return RunWithLoss(options, extras);
   return options.rollback != 0 ? RunWithRollback(options, extras) : Experiment(options, extras).Go();
+}
+
+}  // namespace
+
+RunResult Run(const RunOptions& drawn, const RunExtras& extras) {
+  const google::protobuf::LogSilencer quiet;  // about the malformed requests
+  if (drawn.scenario == kOnlyScenario) {
+    RunResult result = RunAlone(ForScenario(drawn), extras);
+    result.recovery.reset();
+    return result;
+  }
+  RunResult result = RunAlone(drawn.ordinary_events != 0 ? ForOrdinaryEvents(drawn) : drawn, extras);
+  if (drawn.scenario == 0 || result.failure || extras.until_event != 0) return result;
+  RunResult scenario = RunAlone(ForScenario(drawn), extras);
+  // The result shows the cluster that has failed, and otherwise the one that has had faults.
+  if (!scenario.failure) return Joined(scenario, std::move(result));
+  scenario.recovery = result.recovery;
+  return Joined(result, std::move(scenario));
 }
 
 }  // namespace metasrv::sim

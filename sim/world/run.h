@@ -27,9 +27,9 @@ struct Schedule {
 struct RunExtras {
   Schedule schedule = {};
   io::Recording record = io::Recording::kNone;
-  std::uint64_t until_event = 0;     // stop, without a verdict, after this many events; 0: run to the end
-  std::size_t trace_lines_max = 60;  // of the story kept for the report
-  bool picture = false;              // keep the whole story as values, with everything that people may ask for
+  std::uint64_t until_event = 0;    // stop, without a verdict, after this many events; 0: run to the end
+  std::size_t trace_lines_max = 0;  // the last ones are returned
+  bool picture = false;             // keep the whole trace as values, with everything that people may ask for
 };
 
 // What a page shows of a run; of a restored cluster, not of the one before it.
@@ -40,16 +40,18 @@ struct Picture {
 
 struct RunResult {
   std::optional<Failure> failure;
-  std::vector<Wait> waits;   // after a liveness failure
-  std::uint64_t digest = 0;  // equal for every run of the same options, on every machine
+  const LimitRow* limit = nullptr;  // that excuses the failure
+  std::vector<Wait> waits;          // after a liveness failure
+  std::uint64_t digest = 0;         // equal for every run of the same options, on every machine
   std::vector<std::uint64_t> checkpoints;
   std::uint64_t events = 0;
   Duration simulated;
-  Duration recovery;  // from the end of the faults until everything worked
+  std::optional<Duration> recovery;  // from the end of the faults until everything worked
   LogIndex history_end;
   Oracle::Counts operations;
   Probes probes;
-  std::vector<std::string> story;       // the last trace lines
+  std::vector<io::StoryLine> story;
+  std::vector<std::string> trace;
   std::vector<io::Decision> decisions;  // when recorded
   Picture picture;                      // when asked for
 };
@@ -59,8 +61,9 @@ struct RunResult {
 // failed CHECK aborts the process.
 [[nodiscard]] RunResult Run(const RunOptions& drawn, const RunExtras& extras = {});
 
-// The story of the run under way, for the report of a failed CHECK; empty when there is none.
-[[nodiscard]] std::vector<std::string> StoryOfRunUnderWay(std::size_t lines_max);
+// These describe the run under way, for the report of a failed CHECK. They are empty when there is none.
+[[nodiscard]] std::vector<io::StoryLine> StoryOfRunUnderWay();
+[[nodiscard]] std::vector<std::string> TraceOfRunUnderWay(std::size_t lines_max);
 [[nodiscard]] Picture PictureOfRunUnderWay();
 // As RunResult::decisions.
 [[nodiscard]] std::vector<io::Decision> DecisionsOfRunUnderWay();

@@ -73,12 +73,12 @@ class SimulatorPageTest(unittest.TestCase):
         faults = re.findall(r"^      (\w+_(?:every_ms|ppm))=", subprocess.check_output([METASIM, "--faults"], text=True), re.MULTILINE)
         options = [f"{name}=0" for name in faults if name != "lease_drift_ppm"]
         options += ["nodes=3", "learners=0", "restore=0", "rollback=0", "join_under_faults=0", "power_cut=0", "healing=0", "fault_ms=6000",
-                    "quiet_tail_ms=0", "heal_ms=0", "snapshot_chunk_bytes=1048576", "snapshot_rate_bytes=0", "peer_streams=0",
-                    "do=cut:3:3000000:60000"]
+                    "quiet_tail_ms=0", "snapshot_logs=32", "keep_logs=0", "keep_for_peers_bytes=0", "snapshot_chunk_bytes=256",
+                    "snapshot_rate_bytes=1", "snapshot_stall_ms=3600000", "snapshot_pin_ms=3600000", "peer_streams=0", "do=cut:3:3000000:60000"]
         command = [METASIM, "--seed", "42", "--html", self.path("run.html"), *(word for option in options for word in ("--set", option))]
         self.assertEqual(2, subprocess.run(command, check=False, stdout=subprocess.DEVNULL).returncode)
         self.browser.open("file://" + self.path("run.html"))
-        self.assertRegex(self.text("#waits"), r"node 1 waits for .*node 2 waits for .*node 3 waits for (a leader|votes)")
+        self.assertRegex(self.text("#waits"), r"node 1 waits for .*node 2 waits for .*node 3 waits for (entry|the installation)")
         self.assertLess(self.browser.run("return story.marks[picked][TIME]"), 3_500_000)
 
     def test_a_node_that_is_killed_on_the_live_page_is_down_in_the_next_run(self):

@@ -5,6 +5,7 @@ set(regressions "${PROJECT_SOURCE_DIR}/sim/seeds/regressions.txt")
 metasrv_add_test(sim_hundred_seeds GROUP quick COMMAND metasim --first 1 --seeds 100 --ctest-summary)
 metasrv_add_test(sim_two_hundred_seeds GROUP gate COMMAND metasim --first 101 --seeds 200 --twice --ctest-summary)
 metasrv_add_test(sim_regressions GROUP quick COMMAND metasim --regressions "${regressions}")
+metasrv_add_test(sim_report GROUP gate COMMAND ${PYTHON3} report_test.py $<TARGET_FILE:metasim> NEEDS metasim)
 metasrv_add_test(sim_shrink GROUP end-to-end COMMAND ${PYTHON3} shrink_test.py $<TARGET_FILE:metasim> NEEDS metasim)
 
 metasrv_add_test(sim_plant_script GROUP quick COMMAND ${PYTHON3} plant_test.py)

@@ -46,6 +46,10 @@ Situation Copied(Situation situation, NodeId node, NodeId machine) {
   return situation;
 }
 
+bool Tolerates(const Situation& situation, Hazard hazard, const NodeSet& machines) {
+  return !LimitOf(situation, hazard, machines);
+}
+
 bool MayLose(const Situation& situation, NodeId machine) { return Tolerates(situation, Hazard::kLoss, {machine}); }
 
 TEST(FaultModel, AClusterSurvivesTheLossOfAMinority) {

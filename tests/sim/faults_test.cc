@@ -80,6 +80,7 @@ TEST_P(EveryFault, StrikesWhenItIsSwitchedOn) {
     if (options.restore != 0 || options.disaster != 0 || options.nodes < 3) continue;
     if (kind.needs == (options.peer_streams != 0 ? Carrier::kPackets : Carrier::kStreams)) continue;
     options.fault_ms = std::max<std::uint64_t>(options.fault_ms, 6000);
+    options.scenario = 0;
     SwitchOn(kind, options);
     OptionDraws draw(seed);
     if (kind.prepare != nullptr) kind.prepare(draw, options);
@@ -115,6 +116,7 @@ TEST(Faults, DoNotHappenInARunThatPromisesNone) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     RunOptions options = DeriveOptions(seed);
     SwitchAllOff(options);
+    options.scenario = 0;
     const RunResult result = sim::Run(options);
     ASSERT_FALSE(result.failure) << seed;
     for (const FaultKind* kind : AllFaults()) EXPECT_EQ(result.probes[kind->name], 0U) << kind->name;

@@ -2,9 +2,12 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <set>
 
+#include "sim/checkers/liveness.h"
 #include "sim/checkers/ordinary_check.h"
+#include "sim/checkers/progress.h"
 #include "sim/workload/command_maker.h"
 
 namespace metasrv::sim {
@@ -15,7 +18,7 @@ constexpr std::uint64_t kNow = 1'700'000'000'000;
 RunOptions Small(std::uint64_t seed) {
   RunOptions options = DeriveOptions(seed);
   options.fault_ms = 1500;
-  options.ordinary_events = 0;
+  options.ordinary_events = options.scenario = 0;
   return options;
 }
 
@@ -35,18 +38,31 @@ TEST(Run, OfAnotherSeedIsAnotherRun) {
   EXPECT_EQ(digests.size(), 5U);
 }
 
-TEST(Run, ThatMissesItsDeadlineSaysWhatEachNodeWaitsFor) {
+// Node 3 misses purged entries, and its snapshot arrives at this rate.
+RunResult RecoverAt(std::uint64_t snapshot_rate_bytes) {
   RunOptions options;
   options.fault_ms = 3000;
-  options.heal_ms = 0;
-  options.snapshot_chunk_bytes = 1 << 20;  // each chunk extends the deadline
+  options.snapshot_logs = 32;
+  options.keep_logs = 0;
+  options.snapshot_chunk_bytes = 256;
+  options.snapshot_rate_bytes = snapshot_rate_bytes;
+  options.snapshot_stall_ms = options.snapshot_pin_ms = 3'600'000;
   options.orders = {ParseOrder("cut:3:2000000:60000").value()};
-  const RunResult result = sim::Run(options);
+  return sim::Run(options);
+}
+
+TEST(Run, ThatStopsAdvancingFailsAndSaysWhatEachNodeWaitsFor) {
+  const RunResult result = RecoverAt(1);
   ASSERT_TRUE(result.failure);
-  EXPECT_EQ(result.failure->failure_class, FailureClass::kLiveness);
+  EXPECT_STREQ(result.failure->property.name, kConverges.name);
   ASSERT_EQ(result.waits.size(), 3U);
   EXPECT_TRUE(result.waits[2].is_stalled);
-  EXPECT_EQ(result.waits[2].text, "node 3 waits for votes in term 1");
+}
+
+TEST(Run, ThatAdvancesMayRecoverMoreSlowlyThanAStallMayLast) {
+  const RunResult result = RecoverAt(4);
+  ASSERT_FALSE(result.failure) << result.failure->detail;
+  EXPECT_GT(result.recovery.value(), ProgressWatch::kStallMax);
 }
 
 TEST(Run, StopsWhereItIsTold) {
@@ -101,6 +117,21 @@ TEST(Run, DoesSomethingWorthJudging) {
   EXPECT_GT(probes[Probe::k_ack_checked], 1000U);
 }
 
+TEST(Run, OfAScenarioPerformsAProcedureAndInspectsTheNodes) {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    RunOptions options = DeriveOptions(seed);
+    options.scenario = kOnlyScenario;
+    const RunResult result = sim::Run(options);
+    ASSERT_FALSE(result.failure) << seed << ": " << result.failure->detail;
+    const auto is_performed = [&](std::string_view name) {
+      return name.starts_with("drill_") && result.probes[name] > 0;
+    };
+    EXPECT_TRUE(std::ranges::any_of(ProbeNames(), is_performed)) << seed;
+    EXPECT_EQ(result.probes[Probe::k_inspected], 1U) << seed;
+    for (const FaultKind* kind : AllFaults()) EXPECT_EQ(result.probes[kind->name], 0U) << kind->name;
+  }
+}
+
 TEST(Run, DrillsAHealedClusterInEveryOrder) {
   Probes probes;
   std::uint64_t seed = 0;
@@ -118,7 +149,10 @@ TEST(Run, DrillsAHealedClusterInEveryOrder) {
     ASSERT_FALSE(result.failure) << result.failure->detail;
     probes.Add(result.probes.counts());
   }
-  for (const std::string_view name : ProbeNames()) EXPECT_TRUE(!name.starts_with("drill_") || probes[name] > 0) << name;
+  const std::set<std::string_view> others = {"drill_abandoned",       "drill_automation", "drill_stale_size",
+                                             "drill_cut_from_leader", "drill_lost_votes", "drill_oldest_lost"};
+  for (const std::string_view name : ProbeNames())
+    EXPECT_TRUE(!name.starts_with("drill_") || others.contains(name) || probes[name] > 0) << name;
 }
 
 TEST(Run, OfOrdinaryEventsHasEveryEventAndEveryPartOfDatabend) {
@@ -153,6 +187,7 @@ TEST(Options, AreDerivedBySeedAndOverriddenByName) {
   EXPECT_TRUE(Override(options, "nodes=5"));
   EXPECT_EQ(options.nodes, 5U);
   EXPECT_TRUE(Override(options, "api=1"));
+  EXPECT_TRUE(Override(options, "heal_ms=0"));
   EXPECT_FALSE(Override(options, "nodes"));
   EXPECT_FALSE(Override(options, "nodes=many"));
   EXPECT_FALSE(Override(options, "no_such_option=1"));

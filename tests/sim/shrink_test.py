@@ -10,7 +10,7 @@ import unittest
 METASIM = sys.argv.pop(1)
 # Clocks that drift far beyond what the nodes were told: some leader serves a stale read, which is no bug of theirs.
 WRONG_CLOCKS = ("lease=1 lease_drift_ppm=10000 drift_max_ppm=400000 isolate_leader_every_ms=500 hold_answers_every_ms=400 clock_jump_every_ms=0 "
-                "churn_every_ms=0 restore=0 nodes=3 learners=0 clients=6 think_max_ms=4 weight_get=6 watchers=0").split()
+                "churn_every_ms=0 restore=0 scenario=0 nodes=3 learners=0 clients=6 think_max_ms=4 weight_get=6 watchers=0").split()
 SETS = [word for option in WRONG_CLOCKS for word in ("--set", option)]
 
 
@@ -21,11 +21,7 @@ def metasim(*arguments):
 class ShrinkTest(unittest.TestCase):
     def failing_seed(self):
         """Of a stale read, or of the early vote that leads to one."""
-        sweep = metasim("--seeds", "300", "--ctest-summary", *SETS).stdout
-        for seed in re.findall(r"^replay: metasim --seed (\d+)", sweep, re.MULTILINE):
-            if "FAILED seed " + seed + ": correctness" in metasim("--seed", seed, *SETS).stdout:
-                return seed
-        raise AssertionError(sweep)
+        return next(str(seed) for seed in range(1, 300) if metasim("--seed", str(seed), *SETS).returncode == 1)
 
     def test_the_file_of_a_shrunk_run_fails_alone(self):
         seed = self.failing_seed()
@@ -34,6 +30,8 @@ class ShrinkTest(unittest.TestCase):
             shrunk = metasim("--seed", seed, *SETS, "--shrink", "--record", file, "--html", file + ".html")
             self.assertEqual(1, shrunk.returncode, shrunk.stdout + shrunk.stderr)
             broken = re.search(r'still "(.*)", with \d+ options changed and (\d+) chances', shrunk.stdout)
+            self.assertRegex(shrunk.stdout, r"faults that remain: .*drift")
+            self.assertRegex(shrunk.stdout, r"story:\n +0.000 s  node 1 starts")
             with open(file, encoding="utf-8") as written:
                 lines = written.read().splitlines()
             self.assertEqual(["# " + broken[1], "only"], [lines[0], lines[2]])

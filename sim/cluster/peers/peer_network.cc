@@ -1,7 +1,5 @@
 #include "sim/cluster/peers/peer_network.h"
 
-#include <algorithm>
-
 #include "io/sim/sim_pipe.h"
 #include "net/http2.h"
 
@@ -21,16 +19,6 @@ PeerNetwork::PeerNetwork(io::World& world, io::SimNetwork& network, const RunOpt
   network_.SetResetHandler([this](NodeId from, NodeId to) {
     for (const auto& pipe : streams_.Between(from, to)) pipe->Break();
   });
-}
-
-bool PeerNetwork::HasSilentConnection(const std::vector<NodeId>& machines) const {
-  // By the dialled name, because DNS may have led the connection to any machine.
-  const auto is_silent = [&](const auto& pipe) {
-    const auto is_meant = [&](NodeId id) { return ToString(network_.EndpointOf(id)) == pipe->dialled(); };
-    return pipe->is_silent() && std::ranges::any_of(machines, is_meant);
-  };
-  return std::ranges::any_of(machines,
-                             [&](NodeId from) { return std::ranges::any_of(streams_.From(from), is_silent); });
 }
 
 }  // namespace metasrv::sim

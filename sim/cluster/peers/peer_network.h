@@ -26,8 +26,6 @@ class PeerNetwork {
   PeerNetwork& operator=(const PeerNetwork&) = delete;
 
   [[nodiscard]] io::SimStreams& streams() { return streams_; }
-  // One of `machines` uses a connection to another one that swallows everything.
-  [[nodiscard]] bool HasSilentConnection(const std::vector<NodeId>& machines) const;
   // `padding` tells how many bytes the next message, request or reply of a machine carries besides. Empty: none.
   void SetPadding(std::function<std::size_t(NodeId from)> padding) { padding_ = std::move(padding); }
 

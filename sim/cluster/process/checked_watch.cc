@@ -129,7 +129,8 @@ bool CheckedWatch::HasCause(node::WatchEnd reason) const {
   if (reason == node::WatchEnd::kStateReplaced) return raft().core().installing();
   if (reason == node::WatchEnd::kBehind)
     return HasLeft() || context_.cluster.ReadableEnd(machine_) < judges_.committed_end();
-  return reason != node::WatchEnd::kStateWrong || context_.cluster.WasCorrupted();
+  return reason != node::WatchEnd::kStateWrong || judges_.WasRotten(std::nullopt) ||
+         context_.cluster.storage(machine_).is_corrupt() || context_.cluster.storage(machine_).lost_state();
 }
 
 bool CheckedWatch::IsTrusted() {

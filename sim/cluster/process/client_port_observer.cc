@@ -130,6 +130,7 @@ void ClientPortObserver::CheckRead(std::uint64_t operation, const node::ReadResu
   context_.ledger.reads[operation] = {view.lag ? view.lag->last.index.Next() : view.applied_end, view.now,
                                       view.lag ? view.lag->last : sm::ReadLastApplied(*view.state), is_trusted,
                                       &branch};
+  branch.judges.ttl_duration().OnLogTime(view.now.value());
   const bool leads = view.leader == context_.cluster.NodeOf(machine_);
   if (!leads) context_.probes.Hit(Probe::k_follower_read);
   const auto arrival = arrivals_.extract(operation);

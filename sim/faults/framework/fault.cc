@@ -1,12 +1,12 @@
 #include "sim/faults/framework/fault.h"
 
-#include "sim/checkers/histories.h"
-#include "sim/checkers/overview_check.h"
-
 #include <algorithm>
 #include <utility>
 
 #include "consensus/core.h"
+#include "sim/checkers/histories.h"
+#include "sim/checkers/overview_check.h"
+#include "sim/world/story_summary.h"
 
 namespace metasrv::sim {
 namespace {
@@ -125,6 +125,7 @@ void FaultTools::StopGracefully(NodeId node) {
 
 void FaultTools::Pause(NodeId node, Duration span) {
   if (!context_.cluster.Running(node) || context_.world.Paused(node)) return;
+  context_.world.Narrate(Name(node) + " is paused for " + std::to_string(span.millis()) + " ms");
   context_.world.Pause(node);
   Later(span, [this, node, incarnation = context_.cluster.Incarnation(node)] {
     const bool lives_on = context_.cluster.Running(node) && context_.cluster.Incarnation(node) == incarnation;
@@ -135,13 +136,18 @@ void FaultTools::Pause(NodeId node, Duration span) {
 void FaultTools::CutPairs(const std::function<bool(NodeId, NodeId)>& apart, Duration span) {
   io::SimNetwork& network = context_.cluster.network();
   std::vector<std::pair<NodeId, NodeId>> cut;
+  std::string links;
   for (const NodeId a : context_.cluster.ids()) {
     for (const NodeId b : context_.cluster.ids()) {
       if (a == b || !apart(a, b)) continue;
       network.CutOneWay(a, b);
       cut.emplace_back(a, b);
+      const bool is_mutual = apart(b, a);
+      if (!is_mutual || a < b)
+        links += " " + std::to_string(a.value()) + (is_mutual ? "<>" : ">") + std::to_string(b.value());
     }
   }
+  if (!cut.empty()) context_.world.Narrate("cut for " + std::to_string(span.millis()) + " ms:" + links);
   Later(span, [&network, cut = std::move(cut)] {
     for (const auto& [a, b] : cut) network.CutOneWay(a, b, false);
   });
@@ -182,7 +188,12 @@ void FaultTools::ReadOverview(NodeId node) {
 
 void FaultTools::Hit(std::string_view probe) {
   context_.probes.Hit(probe);
-  context_.world.Note("fault: " + std::string(probe));
+  context_.world.Note(std::string(kFaultPrefix).append(probe));
+}
+
+bool FaultTools::Meets(Limit limit, bool applies) const {
+  if (applies) context_.probes.Hit(limit);
+  return applies;
 }
 
 void Fault::Start() {

@@ -110,6 +110,9 @@ class FaultTools {
   // Ends the run: what the fault did to a node broke this.
   void Broken(const Property& property, const std::string& detail) { context_.verdict.Broken(property, detail); }
 
+  // Counts that the run has met `limit` if it `applies`, and returns `applies`.
+  [[nodiscard]] bool Meets(Limit limit, bool applies) const;
+
   // Counts the fault, or one of its `more_probes`, and tells it in the story.
   void Hit() { Hit(kind_.name); }
   void Hit(std::string_view probe);

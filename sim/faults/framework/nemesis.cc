@@ -36,6 +36,11 @@ Nemesis::~Nemesis() {
 
 void Nemesis::Start() {
   active_ = true;
+  std::string lasting;
+  for (const FaultKind* kind : AllFaults()) {
+    if (options_.faults.IsOn(*kind) && kind->make == nullptr) lasting.append(" ").append(kind->name);
+  }
+  world_.Note(lasting.empty() ? "the faults begin" : "the faults begin, with these all along:" + lasting);
   cluster_.network().SetFaults(options_.ToWorldFaults().network);
   for (const Running& running : faults_) running.fault->Start();
   const auto any = [this](bool FaultKind::*property) {
@@ -48,6 +53,7 @@ void Nemesis::Start() {
 
 void Nemesis::EndAll() {
   active_ = false;
+  world_.Note("the faults end");
   for (const Running& running : faults_) running.fault->End();
   cluster_.network().SetMangler(nullptr);
   cluster_.network().Heal();
@@ -80,15 +86,7 @@ Duration Nemesis::OnJob(NodeId node, server::Lane lane) {
   Duration delay;
   if (!active_) return delay;
   for (const Running& running : faults_) delay = delay + running.fault->OnJob(node, lane);
-  Instant& until = delayed_until_[{node, lane}];
-  until = std::max(until, world_.now()) + delay;
   return delay;
-}
-
-Duration Nemesis::JobBacklog() const {
-  Duration backlog;
-  for (const auto& [thread, until] : delayed_until_) backlog = std::max(backlog, until - world_.now());
-  return backlog;
 }
 
 void Nemesis::OnPacket(const io::Packet& packet, std::string& bytes) {

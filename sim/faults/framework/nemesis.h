@@ -1,9 +1,7 @@
 #pragma once
 
-#include <map>
 #include <memory>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "sim/faults/framework/fault.h"
@@ -24,8 +22,6 @@ class Nemesis {
   // No new faults; those that last are ended: the network is whole, disks are fast, nobody is paused. Who is down stays
   // down.
   void EndAll();
-  // How much longer the injected delays of queued jobs keep a thread busy. EndAll cannot shorten them.
-  [[nodiscard]] Duration JobBacklog() const;
 
  private:
   struct Running {
@@ -45,7 +41,6 @@ class Nemesis {
   bool active_ = false;
   bool follows_pieces_ = false;
   std::vector<Running> faults_;
-  std::map<std::pair<NodeId, server::Lane>, Instant> delayed_until_;
 };
 
 }  // namespace metasrv::sim

@@ -37,7 +37,6 @@ class SimNames {
   void AddAddress(const std::string& host, NodeId machine) { others_[host].push_back(machine); }
   // Ends slow, failing and stale lookups. Further addresses stay.
   void Mend();
-  [[nodiscard]] bool has_further_addresses() const { return !others_.empty(); }
 
   // --- For dialers ---
   // `owner`: the machine that is registered under `host`.

@@ -191,7 +191,8 @@ void SimNetwork::ResetPacketConnection(NodeId from, NodeId to) {
   const auto notify = [this, from, to, life, address = stations_[PositionOf(to)].endpoint] {
     SimTransport* listener = Listener(PositionOf(from));
     if (listener == nullptr || world_.Incarnation(from) != life || !listener->on_disconnect_) return;
-    world_.Note("n" + std::to_string(from.value()) + " loses its connection to " + ToString(address));
+    world_.Remark(MarkKind::kNote, {}, {}, 0,
+                  "n" + std::to_string(from.value()) + " loses its connection to " + ToString(address));
     if (observer_ != nullptr) observer_->OnDisconnect(from, to);
     listener->on_disconnect_(address);
   };
@@ -234,7 +235,8 @@ void SimNetwork::ReportArrived(const Packet& packet, std::string& bytes) {
 }
 
 void SimNetwork::ReportDisconnect(NodeId node, NodeId peer) {
-  world_.Note("n" + std::to_string(node.value()) + " loses its connection to n" + std::to_string(peer.value()));
+  world_.Remark(MarkKind::kNote, {}, {}, 0,
+                "n" + std::to_string(node.value()) + " loses its connection to n" + std::to_string(peer.value()));
   if (observer_ != nullptr) observer_->OnDisconnect(node, peer);
 }
 

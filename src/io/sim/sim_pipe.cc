@@ -33,9 +33,9 @@ class SimStream final : public Stream {
 
 SimPipe::SimPipe(World& world, const StreamFaults& faults, std::uint64_t number, Actor dialler, std::string to,
                  bool reads)
-    : world_(world), faults_(faults), number_(number), dialled_(std::move(to)) {
+    : world_(world), faults_(faults), number_(number) {
   ends_[kDialler].owner = dialler;
-  ends_[kDialler].peer = dialled_;
+  ends_[kDialler].peer = std::move(to);
   ends_[kDialler].reads = reads;
   ends_[kAcceptor].peer = "client-" + std::to_string(number) + ":1";
 }

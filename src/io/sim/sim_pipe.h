@@ -48,8 +48,6 @@ class SimPipe final : public std::enable_shared_from_this<SimPipe> {
   void Silence() { is_silent_ = true; }
 
   [[nodiscard]] std::uint64_t number() const { return number_; }
-  [[nodiscard]] const std::string& dialled() const { return dialled_; }
-  [[nodiscard]] bool is_silent() const { return is_silent_; }
   [[nodiscard]] bool is_opening() const { return ends_[kDialler].state == State::kOpening; }
   // The dialler uses the connection.
   [[nodiscard]] bool is_open() const { return ends_[kDialler].state == State::kOpen; }
@@ -119,7 +117,6 @@ class SimPipe final : public std::enable_shared_from_this<SimPipe> {
   World& world_;
   const StreamFaults& faults_;
   const std::uint64_t number_;
-  const std::string dialled_;
   std::array<End, 2> ends_;
   SimNetwork* network_ = nullptr;  // null: the dialler is a client
   bool broken_ = false;

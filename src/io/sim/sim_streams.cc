@@ -142,14 +142,6 @@ std::vector<std::shared_ptr<SimPipe>> SimStreams::Between(NodeId from, NodeId to
   return open;
 }
 
-std::vector<std::shared_ptr<SimPipe>> SimStreams::From(NodeId from) const {
-  std::vector<std::shared_ptr<SimPipe>> open;
-  for (const auto& [way, pipes] : routed_) {
-    if (way.first == from) std::ranges::move(Between(from, way.second), std::back_inserter(open));
-  }
-  return open;
-}
-
 void SimStreams::Reach(const Endpoint& to, const std::shared_ptr<SimPipe>& pipe) {
   const auto found = listeners_.find(to);
   found != listeners_.end() && found->second->Listens() ? found->second->Add(pipe) : pipe->Refuse();

@@ -44,8 +44,6 @@ class SimStreams {
   [[nodiscard]] NameCache::Resolver ResolverOf(SimNetwork& network, Actor owner);
   // Those that `from` has dialled to `to` in this way, and still uses.
   [[nodiscard]] std::vector<std::shared_ptr<SimPipe>> Between(NodeId from, NodeId to) const;
-  // The same, to any machine.
-  [[nodiscard]] std::vector<std::shared_ptr<SimPipe>> From(NodeId from) const;
 
  private:
   friend class SimListener;

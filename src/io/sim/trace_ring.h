@@ -35,7 +35,13 @@ enum class MarkKind : std::uint8_t {
   kAnswered,  // a = operation; text = the answer
 };
 
-// One line of the story, as values; text is made only when somebody reads it.
+// An event that shapes a run, such as a fault, an action of the operator or an election.
+struct StoryLine {
+  Instant when;
+  std::string text;
+};
+
+// One line of the trace, as values; text is made only when somebody reads it.
 struct Mark {
   Instant when;
   std::uint64_t event = 0;  // number of the event it happened in

@@ -263,6 +263,7 @@ void World::Remark(MarkKind kind, NodeId node, NodeId other, std::uint64_t a, st
 }
 
 void World::Note(std::string text) {
+  Narrate(text);
   trace_.Add({now_, event_count_, MarkKind::kNote, {}, {}, {}, 0, 0, std::move(text)});
 }
 

@@ -121,11 +121,14 @@ class World {
   // Adds something that happened to the digest.
   void Mix(std::uint64_t value) { digest_ = MixHash(digest_, value); }
 
-  // --- Story ---
+  // --- The trace has the last marks, and the story has the outline of the whole run ---
   // Keeps a mark of the present moment in the trace ring and adds it, without its text, to the digest.
   void Note(MarkKind kind, NodeId node, NodeId other = {}, std::uint64_t a = 0, std::uint64_t b = 0);
-  // A line of the harness for people; not digested.
+  // Adds a line to the story and to the trace; not digested.
   void Note(std::string text);
+  // Adds a line to the story only, for an event that the trace has already.
+  void Narrate(std::string text) { story_.push_back({now_, std::move(text)}); }
+  [[nodiscard]] const std::vector<StoryLine>& story() const { return story_; }
   // As the first one, but not digested.
   void Remark(MarkKind kind, NodeId node, NodeId other = {}, std::uint64_t a = 0, std::string text = {});
 
@@ -177,6 +180,7 @@ class World {
   Instant now_;
   Draws draws_;
   TraceRing trace_;
+  std::vector<StoryLine> story_;
   std::uint32_t turn_of_ = Actor::kHarnessNode;
   std::optional<Duration> blocked_;  // of the running job
   std::uint64_t sequence_ = 0;

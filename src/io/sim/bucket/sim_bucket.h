@@ -85,6 +85,9 @@ class SimBucket {
   [[nodiscard]] std::uint64_t used_bytes() const;
   [[nodiscard]] std::optional<std::uint64_t> free_bytes() const;
   [[nodiscard]] std::size_t unfinished_upload_count() const { return uploads_.size(); }
+  [[nodiscard]] std::uint64_t call_count(NodeId node) const {
+    return call_counts_.contains(node) ? call_counts_.at(node) : 0;
+  }
   // Late and repeated effects that have not happened yet.
   [[nodiscard]] std::size_t delayed_count() const { return delayed_.size(); }
   // The process whose call takes effect now. nullopt for a late or repeated effect, and for the harness.
