@@ -41,7 +41,7 @@ struct StoryLine {
   std::string text;
 };
 
-// One line of the trace, as values; text is made only when somebody reads it.
+// A mark is one line of the trace, as values. ToString formats it only when the trace is printed.
 struct Mark {
   Instant when;
   std::uint64_t event = 0;  // number of the event it happened in
