@@ -103,6 +103,12 @@ class PlainText(Requests):
         node = self.start(self.files(API_TLS), node_id=2)
         self.assertIn("TLS: client port demands it, raft port has none, admin port demands it", node.output())
 
+    def test_a_tool_without_a_ca_reaches_the_admin_port_while_tls_is_optional(self):
+        node = self.start(self.files(API_TLS) + OPTIONAL)
+        node.tls = self.context()
+        result = metactl("--endpoints", node.grpc_address, "member", "list")
+        self.assertEqual(0, result.returncode, result.stderr)
+
     def test_an_empty_variable_does_not_turn_off_the_tls_of_a_context(self):
         node = self.start(self.files(API_TLS) + OPTIONAL)
         node.tls = self.context()

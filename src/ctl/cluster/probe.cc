@@ -198,8 +198,12 @@ std::vector<std::string> AdminCandidates(const std::string& host, const std::str
   // A node omits the scheme if its admin port has no TLS.
   const std::string told = (configured.contains("://") ? "" : "http://") + configured;
   const std::string scheme = told.substr(0, told.find("://") + 3);
-  const std::string at_host = scheme + ToString(Endpoint{host, client::ParseAddress(told).value_or(Endpoint()).port});
-  return at_host == told ? std::vector{told} : std::vector{at_host, told};
+  const std::string at_host = ToString(Endpoint{host, client::ParseAddress(told).value_or(Endpoint()).port});
+  std::vector<std::string> candidates{scheme + at_host};
+  if (candidates.front() != told) candidates.push_back(told);
+  // A tool without a CA uses no TLS on the client port either. With `api_tls_optional`, the admin port accepts that too.
+  if (scheme == "https://" && client::Access::OfProcess().tls_ca.empty()) candidates.push_back("http://" + at_host);
+  return candidates;
 }
 
 // The host that has led to the client port leads to the admin port too, also through a tunnel.
