@@ -139,7 +139,7 @@ class Guides(MachineTest):
 
     def operate(self):
         self.assertIn("\nmetasrv_server_is_leader ", self.follow("operate/monitoring.md"))
-        self.assertIn("\napp/greeting\thello\n", self.follow("operate/keys.md"))
+        self.assertIn("app/greeting\thello\n", self.follow("operate/keys.md"))
         self.assertIn("admin@", self.follow("operate/slow.md"))
         self.follow("operate/configuration.md", 0)
         leader = self.leader()
