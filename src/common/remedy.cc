@@ -8,7 +8,8 @@ namespace {
 constexpr const char* kSeeLostQuorum = "see \"When the quorum is lost\" in the operations manual";
 constexpr const char* kNameInJoin = "name a member in its `join`, instead of `single`, and start it again";
 constexpr const char* kIfThatIsForeign =
-    "If that node belongs to this cluster instead, stop and back up every node of that cluster, remove their df_meta "
+    "If that node belongs to this cluster instead, stop and back up every node of that cluster, move their df_meta "
+    "away "
     "and start them with `join`";
 constexpr const char* kHowToSeparate =
     "To make a cluster of its own of the copy, export it with `databend-metactl export --raft-dir` and prepare new "
@@ -103,26 +104,26 @@ std::string AdviseOnIdentity(const Remedy& remedy, const Site& site) {
       return std::string("To add a removed node again, ") + kNameInJoin +
              "; with `bootstrap_if_empty`, which `init` sets, first move its df_meta away";
     case kEmptyAndJoin:
-      return "If the directory was replaced or is an old copy, stop the node, empty its raft_dir and start it with "
+      return "If the directory was replaced or is an old copy, stop the node, move its df_meta away and start it with "
              "--join";
     case kBackUpAndJoin:
-      return std::string("Stop it and back up what only it has. Then remove its df_meta, ") + kNameInJoin +
+      return std::string("Stop it and back up what only it has. Then move its df_meta away, ") + kNameInJoin +
              ". Do the same with every node that has joined it.";
     case kReturnToAddress:
       return "If that directory is lost, move df_meta away and start this node at its former address " + remedy.subject;
     case kStartOwnOrEmpty:
-      return std::string("Start the other members of its own cluster, or empty raft_dir to join that one. ") +
+      return std::string("Start the other members of its own cluster, or move df_meta away to join that one. ") +
              kIfThatIsForeign;
     case kBackUpOrCorrectJoin:
       return std::string(
-                 "If it belongs to that cluster, stop it, back up what only it has, remove its df_meta and start it "
+                 "If it belongs to that cluster, stop it, back up what only it has, move its df_meta away and start it "
                  "again. "
                  "Otherwise correct its `join`. ") +
              kIfThatIsForeign + ".";
     case kRestoreLikeOthers:
       return std::string(
                  "If the others were restored from a backup, restore this node from the same one; or back up "
-                 "what only it has, remove its df_meta, ") +
+                 "what only it has, move its df_meta away, ") +
              kNameInJoin + ". " + kIfThatIsForeign;
     case kStopOriginal:
       return "Stop the other one first if node " + std::to_string(remedy.node.value()) + " is to move here. " +
@@ -140,7 +141,7 @@ std::string AdviseOnIdentity(const Remedy& remedy, const Site& site) {
              "for good, run " +
              ConfirmCall(site);
     case kStartOriginals:
-      return "Start the originals; or, to join it and give up these entries, empty " + site.directory +
+      return "Start the originals; or, to join it and give up these entries, move df_meta out of " + site.directory +
              " and start this node with `join`";
     default: return "";
   }
@@ -164,12 +165,13 @@ std::string AdviseOnData(const Remedy& remedy, const Site& site) {
     case kExportRunning:
       return "Before any node stops, save the data with " +
              ToolCall("export --db rescued.jsonl", site, site.client, "--grpc-api-address") +
-             ". Find what has changed the directory. If a majority is intact, stop the node, remove its df_meta and "
+             ". Find what has changed the directory. If a majority is intact, stop the node, move its df_meta away and "
              "start it with `join`; otherwise restore the cluster from that file.";
     case kExportDirectory:
       return "Save it with " +
              InBackticks("databend-metactl export --raft-dir " + ShellWord(site.directory) + " --db saved.jsonl") +
-             "; then restore the cluster from that file, or empty " + site.directory + " to follow the leader";
+             "; then restore the cluster from that file, or move df_meta out of " + site.directory +
+             " to follow the leader";
     case kRestartToRefill: return "start the node again, and it repairs itself from the other voters";
     case kRestartWithJoin:
       return "start the node again, and it refills its directory from the other voters in its `join`; without any, "

@@ -26,5 +26,14 @@ TEST(Remedy, ACommandNamesTheConfigurationFileInsteadOfTheFlagsOfASecuredPort) {
   EXPECT_TRUE(advice.ends_with("`databend-metactl -c n.toml confirm-move`")) << advice;
 }
 
+// A directory may hold the only copy of a write, and upstream's files lie beside its df_meta.
+TEST(Remedy, NoAdviceEmptiesOrRemovesADirectory) {
+  for (int action = 1; action <= std::to_underlying(Remedy::Action::kRestoreOrPrune); ++action) {
+    const std::string advice = Advise({static_cast<Remedy::Action>(action), "subject"}, {});
+    EXPECT_FALSE(advice.contains("empty ") || advice.contains("remove its") || advice.contains("remove their"))
+        << advice;
+  }
+}
+
 }  // namespace
 }  // namespace metasrv

@@ -187,7 +187,7 @@ TEST(MovedImport, ThatTheClusterDoesNotListTellsTheOperatorTheRemedy) {
   CopyOf(world, 3).options.join = {world[1].endpoint};
   world.Start(3 + test::kElsewhere);
   const auto waiting = [&] { return world.node(3 + test::kElsewhere).status().waiting; };
-  EXPECT_TRUE(world.RunUntil([&] { return waiting().contains("or empty raft_dir"); })) << waiting();
+  EXPECT_TRUE(world.RunUntil([&] { return waiting().contains("or move df_meta away"); })) << waiting();
 }
 
 TEST(Bootstrap, DoesNotTakeInAnImportWhoseEntriesItHasPurged) {
@@ -274,7 +274,7 @@ TEST(RestoredMember, OfAPairNamesTheRemedyAlsoIfTheOtherVoterHasMoved) {
   ASSERT_TRUE(test::AwaitsConfirmation(world, kMoved));
   ASSERT_TRUE(test::Confirm(world, kMoved));
   const auto waiting = [&] { return world.node(3).status().waiting; };
-  EXPECT_TRUE(world.RunUntil([&] { return waiting().contains("empty its raft_dir"); })) << waiting();
+  EXPECT_TRUE(world.RunUntil([&] { return waiting().contains("move its df_meta away"); })) << waiting();
 }
 
 TEST(Bootstrap, TakesInANodeThatWasRestoredFromItsOwnBackup) {

@@ -270,7 +270,7 @@ TEST(Stranger, WhoseDataBelongsToAnotherClusterMayNotJoin) {
   EXPECT_EQ(reply.error(), pb::FORWARD_REFUSED);
   EXPECT_EQ(
       reply.detail(),
-      "node 5 can not join: its data directory belongs to another cluster. Empty its raft_dir and start it again");
+      "node 5 can not join: its data directory belongs to another cluster. Move its df_meta away and start it again");
 }
 
 }  // namespace

@@ -182,7 +182,7 @@ CommandResult Execute(const ForceQuorumCommand& command, const Probe& node, cons
   if (!forced)
     return std::unexpected(forced.error() +
                            (forced.error().contains("discard_archived") ? " (--discard-archived)" : ""));
-  terminal.out << "Node " << id << " is the only voter. Empty the others' data directories, and let them join.\n";
+  terminal.out << "Node " << id << " is the only voter. Move df_meta away on the others, and let them join.\n";
   return {};
 }
 

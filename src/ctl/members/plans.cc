@@ -102,8 +102,7 @@ std::expected<std::string, std::string> PlanForcedQuorum(const Overview& overvie
   }
   return "Plan: make " + NodeName(id) + " the only voter, in term " + std::to_string(survivor->term) + " with " +
          std::to_string(survivor->entries) + " entries, and remove the members " + IdList(others) +
-         ".\nAcknowledged writes that it lacks are lost. Empty the data directories of the others before they run "
-         "again, "
+         ".\nAcknowledged writes that it lacks are lost. Move df_meta away on the others before they run again, "
          "or they may elect a leader of their own (split brain)." +
          later_logs;
 }

@@ -30,7 +30,7 @@ Outcome Refusal(lifecycle::JoinRefusal refusal, const lifecycle::JoinRequest& jo
     case JoinRefusal::kOtherCluster:
       return Failed(pb::FORWARD_REFUSED, "node " + id +
                                              " can not join: its data directory belongs to another cluster. "
-                                             "Empty its raft_dir and start it again");
+                                             "Move its df_meta away and start it again");
     case JoinRefusal::kAddressInUse:
       return Failed(pb::FORWARD_REFUSED, "address " + ToString(join.address) + " is already used by node " +
                                              std::to_string(facts.other_user->value()));
@@ -269,7 +269,7 @@ void Members::OnForced(const MembershipDone& ended, const std::function<void(std
   }
   context_.Warn("AUDIT: an operator made node " + std::to_string(context_.id().value()) +
                 " the only voter; given up for good: " + Describe(others) +
-                ". They must be wiped before they join again");
+                ". Move their df_meta away before they join again");
   for (NodeId other : others) RemoveRecord(other, /*is_removal=*/true, [](const Outcome&) {});
   done({});
 }

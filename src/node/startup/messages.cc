@@ -33,7 +33,7 @@ Lines DescribeSkippedJoin(const Situation& situation) {
   if (!options.join.empty() && is_alone && !situation.began_empty) {
     lines.terminal = {
         "Warning: `join` is not heeded: `raft_dir` holds a cluster whose only member is this node. To join another "
-        "one, stop the node and remove that directory"};
+        "one, stop the node and move its df_meta away"};
   }
   return lines;
 }
