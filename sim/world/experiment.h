@@ -122,6 +122,7 @@ class Experiment {
   void AwaitRestorable();
   void AwaitEarlyDeletionFindings();
   void AwaitExpiry();
+  void DeliverLateWrite();
   // Until there is a leader about which `complaint` is empty.
   void AwaitArchive(const Property& property, const std::function<std::string(NodeId leader)>& complaint);
 

@@ -55,6 +55,34 @@ void Experiment::CheckArchive() {
   AwaitArchive(kLostWritesAreReported,
                [&](NodeId leader) { return check.WhatIsUntold(cluster_.ArchiveStatusOf(leader)); });
   AwaitExpiry();
+  if (options_.if_empty != 0 && !Over()) DeliverLateWrite();
+}
+
+// The cluster has restored itself from a replica that lagged. Only the name of the late object matters.
+void Experiment::DeliverLateWrite() {
+  io::SimBucket& bucket = cluster_.archive().bucket();
+  const archive::Catalog catalog = archive::ReadCatalog(*bucket.Connect()).value();
+  const auto leader = cluster_.Leader();
+  const auto origin = leader ? catalog.origins.find(cluster_.Find(*leader)->cluster()) : catalog.origins.end();
+  if (origin == catalog.origins.end() || !origin->second.parent) return;
+  const auto is_source = [&parent = *origin->second.parent](const archive::History& history) {
+    return history.id.cluster == parent.cluster && history.id.tag == parent.history;
+  };
+  const auto source = std::ranges::find_if(catalog.histories, is_source);
+  if (source == catalog.histories.end()) return;
+  archive::LogObject late;
+  late.history = source->id;
+  late.last = NewestPoint(*source);
+  late.first = late.last.index = late.last.index.Next();
+  ++late.last.seq;
+  world_.Note("a write of the lost cluster arrives in the bucket");
+  probes_.Hit(Probe::k_archive_write_came_late);
+  io::SimBucket::Objects objects = bucket.objects();
+  objects[NameOf(late)] = {};
+  bucket.Load(std::move(objects));
+  AwaitArchive(kLostWritesAreReported, [&](NodeId writer) {
+    return cluster_.ArchiveStatusOf(writer).shortfalls.left_behind ? "" : "the leader does not name " + NameOf(late);
+  });
 }
 
 void Experiment::AwaitEarlyDeletionFindings() {

@@ -59,6 +59,13 @@ bool IsLinkMissing(const Catalog& catalog, const Origin& origin, const Interval&
          std::ranges::count(line, earlier.history().cluster, &Origin::Parent::cluster) == 0;
 }
 
+// A history that ended before the parent was passed over by an earlier restore, not by this one.
+bool EndsAfterParent(const Catalog& catalog, const Origin::Parent& parent, const Interval& other) {
+  return std::ranges::none_of(catalog.histories, [&](const History& history) {
+    return MayBeParent(parent, history.id) && history.intervals.back().to.time > other.to.time;
+  });
+}
+
 // The catalog as if no object were missing: each history has one interval, up to its newest point.
 Catalog AsIfComplete(const Catalog& catalog) {
   Catalog complete{{}, catalog.origins};
@@ -162,7 +169,7 @@ std::vector<const Interval*> EndsWithData(const Catalog& catalog) {
   return ends;
 }
 
-std::optional<LeftBehind> FindLeftBehind(const Catalog& listed, const HistoryId& current) {
+std::optional<LeftBehind> FindLeftBehind(const Catalog& listed, const HistoryId& current, bool is_restored_to_end) {
   const Catalog catalog = AsIfComplete(listed);
   const auto own = std::ranges::find(catalog.histories, current, &History::id);
   if (own == catalog.histories.end()) return std::nullopt;
@@ -175,7 +182,8 @@ std::optional<LeftBehind> FindLeftBehind(const Catalog& listed, const HistoryId&
     const bool began_empty = is_earlier && !is_own && !origin.parent;
     bool is_missed = false;
     if (is_earlier) {
-      const bool is_chosen = !is_own && origin.parent && origin.parent->history != 0;
+      const bool is_chosen = !is_own && origin.parent && origin.parent->history != 0 &&
+                             !(is_restored_to_end && EndsAfterParent(catalog, *origin.parent, *other));
       const bool is_settled = IsPastTrial(is_own ? present.from().time : origin.time, present.to.time);
       is_missed = began_empty || (!is_chosen && !is_settled);
     } else {

@@ -71,6 +71,11 @@ TEST_F(Lineage, ARestoreOfAnEarlierPointMayBeATrial) {
   EXPECT_FALSE(FindLeftBehind(List(), second_));
 }
 
+TEST_F(Lineage, ARestoreOfTheEndOfACopyThatLagsLeavesWritesBehind) {
+  BeginSecond(At(20));
+  EXPECT_EQ(FindLeftBehind(List(), second_, /*is_restored_to_end=*/true).value().end.index, LogIndex(30));
+}
+
 TEST_F(Lineage, ARestoreThatHasRunForADayIsNoTrial) {
   BeginSecond(At(20), kDayLater);
   EXPECT_EQ(Meant(), "2");

@@ -46,4 +46,8 @@ io::Result<std::optional<Origin::Parent>> FindParent(io::ObjectStore& store, con
   return ancestors.front();
 }
 
+bool IsRestoredToEnd(const sm::Reader& state) {
+  return sm::ParseRow<pb::ClusterParent>(state.Get(sm::kParentRow).value_or("")).is_end();
+}
+
 }  // namespace metasrv::archive

@@ -11,4 +11,8 @@ namespace metasrv::archive {
 // it archived anything is skipped, because a reader could not follow the lineage through it. Blocks.
 [[nodiscard]] io::Result<std::optional<Origin::Parent>> FindParent(io::ObjectStore& store, const sm::Reader& state);
 
+// Whether the restore that began this cluster has taken all that it found in the archive. It may have read a copy that
+// lagged, so later writes in the archive are then a loss, not the operator's choice. Blocks.
+[[nodiscard]] bool IsRestoredToEnd(const sm::Reader& state);
+
 }  // namespace metasrv::archive

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "archive/archiver/ancestry.h"
+
 namespace metasrv::archive {
 namespace {
 
@@ -23,6 +25,7 @@ void CatalogWatch::Poll(const std::optional<HistoryId>& history) {
   const Instant began = context_.env.clock.Now();
   if (!history || is_busy_ || began < due_at_) return;
   is_busy_ = true;
+  if (!is_restored_to_end_) ReadOrigin();
   const auto survey = [own = history->cluster](const Bucket& bucket) {
     return ReadCatalog(bucket.store, {.needs_only_end = [own](ClusterId cluster) { return cluster != own; }});
   };
@@ -37,16 +40,21 @@ void CatalogWatch::Poll(const std::optional<HistoryId>& history) {
   });
 }
 
+// The job runs ahead of the first listing, on the same thread. Only a writer polls, and its state has no defect.
+void CatalogWatch::ReadOrigin() {
+  const auto read = [state = context_.env.node.LocalState()](const Bucket&) { return IsRestoredToEnd(*state); };
+  context_.Run(context_.env.full_thread, read, [this](bool is_end) { is_restored_to_end_ = is_end; });
+}
+
 void CatalogWatch::Compare(const Catalog& catalog, const HistoryId& history) {
-  CompareLineage(catalog, history);
+  CompareLineage(FindLeftBehind(catalog, history, is_restored_to_end_.value()));
   ComparePoints(catalog, history.cluster);
   shortfalls_.blocks_self_restore = catalog.HoldsData() && !FindOnlyEnd(catalog);
   const auto own = std::ranges::find(catalog.histories, history, &History::id);
   shortfalls_.has_clock_skew = own != catalog.histories.end() && HasClockSkew(*own, context_.env.clock.WallNow());
 }
 
-void CatalogWatch::CompareLineage(const Catalog& catalog, const HistoryId& history) {
-  const std::optional<LeftBehind> left = FindLeftBehind(catalog, history);
+void CatalogWatch::CompareLineage(const std::optional<LeftBehind>& left) {
   const std::optional<LeftBehind> known = std::exchange(shortfalls_.left_behind, left);
   const Instant now = context_.env.clock.Now();
   if (!left || !known || known->history != left->history) {

@@ -27,12 +27,14 @@ class CatalogWatch {
   // The entry before which points of that history are lost; 0: all of them.
   using Loss = std::pair<HistoryId, LogIndex>;
 
+  void ReadOrigin();
   void Compare(const Catalog& catalog, const HistoryId& history);
-  void CompareLineage(const Catalog& catalog, const HistoryId& history);
+  void CompareLineage(const std::optional<LeftBehind>& left);
   void ComparePoints(const Catalog& catalog, ClusterId cluster);
 
   ArchiverContext& context_;
   std::optional<HistoryId> history_;
+  std::optional<bool> is_restored_to_end_;
   Shortfalls shortfalls_;
   std::map<HistoryId, Span> promised_;  // what has been restorable, within the retention period
   std::map<Loss, Instant> losses_;      // with the time of their discovery

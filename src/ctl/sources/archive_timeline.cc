@@ -65,10 +65,14 @@ class ArchiveTimeline final : public Timeline {
   }
 
   // Only the restored history counts for `seq_used`: the archive may already hold that of the new cluster.
-  Provenance ProvenanceOf(const replay::Replayed& /*replayed*/) const override {
+  Provenance ProvenanceOf(const replay::Replayed& replayed) const override {
     Provenance provenance{{}, history().seq_max, SeqAfterRestore(archive_->catalog()), {"--history", name()}};
     provenance.parent.set_cluster_id(history().id.cluster.value());
     provenance.parent.set_history(history().id.tag);
+    // The flags do not tell, because the printed command for the other machines names the same point explicitly.
+    const auto is_later = [this](const archive::Interval* other) { return other->to.time > interval_->to.time; };
+    const bool is_newest = std::ranges::none_of(IntervalsOf(archive_->catalog(), std::nullopt), is_later);
+    provenance.parent.set_is_end(is_newest && replayed.index == interval_->to.index);
     return provenance;
   }
 

@@ -67,6 +67,7 @@ OrText<std::vector<Endpoint>> RestoreAside(const PredecessorSearch::Environment&
   backup::NewCluster cluster{own.raft.id, {{own.raft.id, own.raft_advertise}}};
   cluster.parent.set_cluster_id(id.cluster.value());
   cluster.parent.set_history(id.tag);
+  cluster.parent.set_is_end(true);
   ASSIGN_OR_RETURN(stores::NewContent* const content, WithText(env.stores.BeginReplacement(env.offline)));
   const auto written = replay::WriteMember(**state, cluster, seq.value() - replayed.seq, *content);
   if (!written) return std::unexpected(ToString(written.error()));
