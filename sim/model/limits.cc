@@ -75,7 +75,7 @@ constexpr auto kLimitRows = std::to_array<LimitRow>({
      "The node knows the voters only from the archive (decision 0047).",
      "No: it restores a second cluster. `bootstrap_if_empty` prevents it.", IsOfAnyKind},
     {Limit::kRestartWhileLagging, "restart_while_lagging",
-     "Nodes restart while log time catches up with the wall clocks.",
+     "A majority restarts while log time catches up with the wall clocks.",
      "A node remembers only in memory that log time lags, so log time may then leap (decision 0006).",
      "Yes, but a time to live can end early by the lag.", IsEarlyExpiry},
 });

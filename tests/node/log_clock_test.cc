@@ -13,6 +13,7 @@ using test::NodeWorld;
 constexpr std::uint64_t kNoon = 2'000'000'000'000;
 constexpr std::uint64_t kHour = 3'600'000;
 constexpr NodeId kSelf(1);
+constexpr Duration kReadingAgeMax = Duration::Seconds(2);
 
 Membership Voters(std::uint64_t count) {
   NodeSet ids;
@@ -23,7 +24,7 @@ Membership Voters(std::uint64_t count) {
 TEST(LogClock, FollowsTheWallClockWhileThatIsAheadOfTheLog) {
   test::ManualLoop loop;
   loop.SetWall(kNoon);
-  LogClock clock(kSelf, loop, kNoon - kHour);
+  LogClock clock(kSelf, loop, kNoon - kHour, kReadingAgeMax);
   EXPECT_EQ(clock.Issue(Voters(1)), WallMillis(kNoon));
   loop.SetWall(kNoon + kHour);
   EXPECT_EQ(clock.Issue(Voters(1)), WallMillis(kNoon + kHour));
@@ -32,7 +33,7 @@ TEST(LogClock, FollowsTheWallClockWhileThatIsAheadOfTheLog) {
 TEST(LogClock, GoesOnAlmostAsFastAsTimeWhileTheWallClockIsBehind) {
   test::ManualLoop loop;
   loop.SetWall(kNoon);
-  LogClock clock(kSelf, loop, kNoon + kHour);
+  LogClock clock(kSelf, loop, kNoon + kHour, kReadingAgeMax);
   EXPECT_EQ(clock.Issue(Voters(1)), WallMillis(kNoon + kHour));
   loop.RunFor(Duration::Seconds(100));
   EXPECT_EQ(clock.Issue(Voters(1)), WallMillis(kNoon + kHour + 95'000));
@@ -44,7 +45,7 @@ TEST(LogClock, GoesOnAlmostAsFastAsTimeWhileTheWallClockIsBehind) {
 TEST(LogClock, NeverGoesBackBehindAnEntryNorByTheDelayOfEntries) {
   test::ManualLoop loop;
   loop.SetWall(kNoon);
-  LogClock clock(kSelf, loop, kNoon + kHour);
+  LogClock clock(kSelf, loop, kNoon + kHour, kReadingAgeMax);
   loop.RunFor(Duration::Seconds(10));
   const WallMillis before = clock.Issue(Voters(1));
   clock.Note(kNoon + kHour + 9000);  // written half a second ago by a leader whose clock goes on alike
@@ -55,7 +56,7 @@ TEST(LogClock, NeverGoesBackBehindAnEntryNorByTheDelayOfEntries) {
 
 TEST(LogClock, TakesAnyTimeThatABackupMayHold) {
   test::ManualLoop loop;
-  LogClock clock(kSelf, loop, UINT64_MAX);
+  LogClock clock(kSelf, loop, UINT64_MAX, kReadingAgeMax);
   loop.RunFor(Duration::Seconds(10));
   EXPECT_EQ(clock.Issue(Voters(1)), WallMillis(UINT64_MAX));
 }
@@ -63,7 +64,7 @@ TEST(LogClock, TakesAnyTimeThatABackupMayHold) {
 TEST(LogClock, LeapsOnlyWithAMajorityOfTheWallClocks) {
   test::ManualLoop loop;
   loop.SetWall(kNoon + kHour);
-  LogClock clock(kSelf, loop, kNoon);
+  LogClock clock(kSelf, loop, kNoon, kReadingAgeMax);
   clock.NoteWallClock(NodeId(2), WallMillis(kNoon));
   EXPECT_EQ(clock.Peek(Voters(3)), WallMillis(kNoon)) << "a voter that was never heard does not agree";
   clock.NoteWallClock(NodeId(3), WallMillis(kNoon));
@@ -76,9 +77,9 @@ TEST(LogClock, LeapsOnlyWithAMajorityOfTheWallClocks) {
 TEST(LogClock, KeepsItsPaceWhileOneClockIsBehind) {
   test::ManualLoop loop;
   loop.SetWall(kNoon);
-  LogClock of_pair(kSelf, loop, kNoon);
+  LogClock of_pair(kSelf, loop, kNoon, kReadingAgeMax);
   of_pair.NoteWallClock(NodeId(2), WallMillis(kNoon - kHour));
-  LogClock of_three(kSelf, loop, kNoon);
+  LogClock of_three(kSelf, loop, kNoon, kReadingAgeMax);
   for (const std::uint64_t peer : {2U, 3U}) of_three.NoteWallClock(NodeId(peer), WallMillis(kNoon));
   loop.RunFor(Duration::Seconds(100));
   EXPECT_EQ(of_pair.Issue(Voters(2)), WallMillis(kNoon + 100'000));
@@ -88,7 +89,7 @@ TEST(LogClock, KeepsItsPaceWhileOneClockIsBehind) {
 
 TEST(LogClock, DoesNotFollowAWallClockThatCreepsAhead) {
   test::ManualLoop loop;
-  LogClock clock(kSelf, loop, kNoon);
+  LogClock clock(kSelf, loop, kNoon, kReadingAgeMax);
   for (const std::uint64_t peer : {2U, 3U}) clock.NoteWallClock(NodeId(peer), WallMillis(kNoon));
   for (std::uint64_t step = 0; step < 100; ++step) {
     loop.SetWall(kNoon + 500 * step);
@@ -99,7 +100,7 @@ TEST(LogClock, DoesNotFollowAWallClockThatCreepsAhead) {
 TEST(LogClock, IgnoresAClockThatIsBehindTheLogAfterARestart) {
   test::ManualLoop loop;
   loop.SetWall(kNoon + 40'000);
-  LogClock clock(kSelf, loop, kNoon);
+  LogClock clock(kSelf, loop, kNoon, kReadingAgeMax);
   clock.NoteWallClock(NodeId(2), WallMillis(kNoon - 8 * kHour));
   EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kNoon + 40'000));
   EXPECT_FALSE(clock.lags());
@@ -108,7 +109,7 @@ TEST(LogClock, IgnoresAClockThatIsBehindTheLogAfterARestart) {
 TEST(LogClock, CatchesUpBySlewingAfterItHasResumedInDoubt) {
   test::ManualLoop loop;
   loop.SetWall(kNoon + 40'000);
-  LogClock clock(kSelf, loop, kNoon);
+  LogClock clock(kSelf, loop, kNoon, kReadingAgeMax);
   clock.NoteWallClock(NodeId(2), WallMillis(kNoon + 10'000));
   EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kNoon + 10'000));
   clock.NoteWallClock(NodeId(3), WallMillis(kNoon + 40'000));
@@ -116,7 +117,7 @@ TEST(LogClock, CatchesUpBySlewingAfterItHasResumedInDoubt) {
   EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kNoon + 115'000));
   EXPECT_TRUE(clock.lags());
 
-  LogClock successor(NodeId(3), loop, kNoon);
+  LogClock successor(NodeId(3), loop, kNoon, kReadingAgeMax);
   successor.NoteWallClock(kSelf, loop.WallNow());
   successor.Follow(clock.report());
   EXPECT_EQ(successor.Issue(Voters(3)), WallMillis(kNoon + 115'000));
@@ -168,6 +169,28 @@ TEST(TimeToLive, ARecordThatHasExpiredForAReadDoesNotReturnUnderALeaderWithAnEar
   EXPECT_EQ(world.Get(2, "k"), "");
   world.Crash(1);
   EXPECT_EQ(world.Get(world.AwaitLeader(), "k"), "");
+}
+
+TEST(LogClock, AReadingFromAnEarlierLeadershipMakesNoMajorityWithAWrongClock) {
+  test::ManualLoop loop;
+  loop.SetWall(kNoon);
+  LogClock clock(kSelf, loop, kNoon, kReadingAgeMax);
+  clock.NoteWallClock(NodeId(2), WallMillis(kNoon + kHour));
+  clock.NoteWallClock(NodeId(3), WallMillis(kNoon));
+  EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kNoon));
+  // Another node leads while the clock of node 2 is corrected, and that of node 3 leaps. Node 3 then elects this node.
+  loop.RunFor(Duration::Seconds(60));
+  clock.NoteWallClock(NodeId(3), WallMillis(kNoon + 60'000 + kHour));
+  EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kNoon + 60'000));
+}
+
+TEST(LogClock, ANodeThatIsElectedAfterItsRestartLearnsFromItsVotersThatLogTimeLags) {
+  test::ManualLoop loop;
+  loop.SetWall(kNoon + kHour);
+  LogClock clock(kSelf, loop, kNoon, kReadingAgeMax);
+  clock.NoteWallClock(NodeId(2), loop.WallNow());
+  clock.Inherit({WallMillis(kNoon), true});
+  EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kNoon));
 }
 
 }  // namespace

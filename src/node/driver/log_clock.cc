@@ -1,6 +1,7 @@
 #include "node/driver/log_clock.h"
 
 #include <algorithm>
+#include <functional>
 #include <vector>
 
 #include "consensus/quorum.h"
@@ -22,8 +23,8 @@ WallMillis ToMillis(__uint128_t time) {
 
 }  // namespace
 
-LogClock::LogClock(NodeId self, const io::Clock& clock, std::uint64_t newest)
-    : self_(self), clock_(clock), newest_{newest * kMillisecond, clock.Now()} {}
+LogClock::LogClock(NodeId self, const io::Clock& clock, std::uint64_t newest, Duration reading_age_max)
+    : self_(self), clock_(clock), reading_age_max_(reading_age_max), newest_{newest * kMillisecond, clock.Now()} {}
 
 LogClock::Ticks LogClock::Extrapolate(const Reading& reading, Instant now, std::uint64_t pace) {
   return reading.time + static_cast<Ticks>((now - reading.at).micros()) * pace;
@@ -33,6 +34,12 @@ LogClock::Ticks LogClock::Extrapolate(const Reading& reading, Instant now, std::
 void LogClock::Note(std::uint64_t time) {
   const Instant now = clock_.Now();
   if (time * kMillisecond > Extrapolate(newest_, now, kSteady - 1)) newest_ = {time * kMillisecond, now};
+}
+
+// A node that has restarted does not know that log time lags. It must learn that from its voters, or it would leap.
+void LogClock::Inherit(const LogTimeReport& report) {
+  Note(report.newest.value());
+  if (!is_current_) lags_ = lags_ || report.lags;
 }
 
 void LogClock::Follow(const LogTimeReport& report) {
@@ -46,18 +53,30 @@ void LogClock::NoteWallClock(NodeId peer, WallMillis wall) {
   peers_[peer] = {wall.value() * kMillisecond, clock_.Now()};
 }
 
+// Followers do not hear each other, so a node that is elected again still has the readings of its last leadership. Such
+// a clock may have been corrected since, and must not make a majority with one that is wrong now.
+std::vector<LogClock::Ticks> LogClock::WallClocksOf(const NodeSet& voters, Ticks own, Instant now) const {
+  std::vector<Reading> readings;
+  for (const NodeId voter : voters) {
+    if (voter == self_) readings.push_back({own, now});
+    if (const auto peer = peers_.find(voter); peer != peers_.end()) readings.push_back(peer->second);
+  }
+  if (readings.empty()) return {};
+  std::ranges::sort(readings, std::greater(), &Reading::at);
+  const Instant majority_heard_at = readings[std::min(MajorityOf(voters.size()), readings.size()) - 1].at;
+  std::vector<Ticks> times;
+  for (const Reading& reading : readings) {
+    if (reading.at + reading_age_max_ >= majority_heard_at) times.push_back(Extrapolate(reading, now, kSteady));
+  }
+  return times;
+}
+
 // A majority of the clocks has reached `low`, and a majority has not passed `high`. This node's own clock replaces a
 // bound that it agrees with, because it needs no extrapolation.
 LogClock::Bounds LogClock::BoundsOf(const Membership& membership, Instant now) const {
   const Ticks own = clock_.WallNow().value() * kMillisecond;
   const NodeSet voters = membership.Voters();
-  std::vector<Ticks> times;
-  times.reserve(voters.size());
-  for (const NodeId voter : voters) {
-    if (voter == self_) times.push_back(own);
-    if (const auto peer = peers_.find(voter); peer != peers_.end())
-      times.push_back(Extrapolate(peer->second, now, kSteady));
-  }
+  std::vector<Ticks> times = WallClocksOf(voters, own, now);
   if (times.empty()) return {own, own};
   std::ranges::sort(times);
   const std::size_t majority = std::min(MajorityOf(voters.size()), times.size());

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <vector>
 
 #include "consensus/membership.h"
 #include "io/clock.h"
@@ -23,10 +24,13 @@ class LogClock {
   static constexpr std::uint64_t kSlewPart = 20;
 
   // `clock` outlives this one. `newest`: no entry of the log, nor one that the state contains, carries a later time.
-  LogClock(NodeId self, const io::Clock& clock, std::uint64_t newest);
+  // `reading_age_max`: a reading of a peer's clock does not count if a majority has readings that are this much newer.
+  LogClock(NodeId self, const io::Clock& clock, std::uint64_t newest, Duration reading_age_max);
 
   // A leader has issued `time` at some earlier moment.
   void Note(std::uint64_t time);
+  // A voter has answered this candidate with `report`.
+  void Inherit(const LogTimeReport& report);
   // The present leader has just sent `report`.
   void Follow(const LogTimeReport& report);
   // A message of `peer` has just arrived, which it sent at `wall`.
@@ -57,11 +61,13 @@ class LogClock {
 
   // `pace`: ticks in a microsecond.
   [[nodiscard]] static Ticks Extrapolate(const Reading& reading, Instant now, std::uint64_t pace);
+  [[nodiscard]] std::vector<Ticks> WallClocksOf(const NodeSet& voters, Ticks own, Instant now) const;
   [[nodiscard]] Bounds BoundsOf(const Membership& membership, Instant now) const;
   [[nodiscard]] Ticks TimeWithin(const Bounds& bounds, Instant now) const;
 
   const NodeId self_;
   const io::Clock& clock_;
+  const Duration reading_age_max_;
   Reading newest_;
   bool is_current_ = false;  // false: `newest_` is from before this node's start, by an unknown span
   bool lags_ = false;

@@ -51,7 +51,8 @@ RaftDriver::RaftDriver(Context& context, DriverListener& listener, RecoveredDisk
       applier_(context, raft_, disk.import_point, *this),
       listener_(listener),
       clock_guard_(context.env.clock, context.options.raft),
-      log_clock_(context.id(), context.env.clock, std::max(disk.log_time, applier_.machine().log_time().value())),
+      log_clock_(context.id(), context.env.clock, std::max(disk.log_time, applier_.machine().log_time().value()),
+                 context.options.raft.election_timeout_max),
       tick_(context.env.loop),
       stored_(stored),
       written_committed_(stored_.committed),
@@ -178,9 +179,10 @@ void RaftDriver::RunStep(Input input) {
   RunOutput(raft_.Step(context_.Now(), std::move(input)));
 }
 
-// A quorum learns the time of a read with the round that confirms it, and one of that quorum votes for the next leader.
+// Log time must not go back after a leader change. Heartbeats carry the latest read time to a quorum, and vote
+// responses pass it to the next leader.
 void RaftDriver::NoteLogTime(const Message& message, const LogTimeReport& report) {
-  if (std::holds_alternative<VoteResponse>(message)) log_clock_.Note(report.newest.value());
+  if (std::holds_alternative<VoteResponse>(message)) log_clock_.Inherit(report);
   if (std::holds_alternative<AppendRequest>(message) && TermOf(message) >= raft_.term()) log_clock_.Follow(report);
 }
 
