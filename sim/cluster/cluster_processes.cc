@@ -17,6 +17,7 @@ using server::Step;
 
 constexpr io::DrawKind kPowerCycle("node.power_cycle");
 constexpr std::uint32_t kPowerCyclePpm = 300'000;
+constexpr io::DrawKind kTiming("cluster.timing");
 constexpr int kStopSecondsMax = 15;
 
 bool BlamesDisk(ExitReason reason) {
@@ -44,7 +45,13 @@ void Cluster::Start(NodeId id) {
   if (StepOf(id) || machine.keep_down || verdict_.failed()) return;
   if (world_.now() < starts_held_until_)
     return static_cast<void>(world_.At(starts_held_until_, [this, id] { Start(id); }));
-  Launch(machine, supervisor_->Configure(id));
+  node::NodeOptions options = supervisor_->Configure(id);
+  const auto spread = static_cast<std::uint64_t>(options_.TimingSpread());
+  const auto factor = static_cast<std::int64_t>(world_.draws().Between(kTiming, io::ActorOf(id), 1, spread));
+  RaftOptions& raft = options.raft;
+  for (Duration* time : {&raft.heartbeat_interval, &raft.election_timeout_min, &raft.election_timeout_max})
+    *time = *time * factor;
+  Launch(machine, std::move(options));
 }
 
 void Cluster::Launch(Machine& machine, node::NodeOptions options) {

@@ -106,6 +106,27 @@ void Drill::Diverge() {
   await_([&] { return !judges.Rotten(node); }, kRecoveryTimeout, Name(node) + " keeps its wrong state");
 }
 
+// The transfer takes seconds, and the other followers are down for as long as the quorum allows.
+void Drill::FetchOverNarrowLink() {
+  const NodeSet followers = VotersBeside(leader_, leader_);
+  const NodeId node = followers.front();
+  for (int count = 0; count < 20; ++count) {
+    if (!Write(leader_, PutWithTtl(std::to_string(count) + std::string(500, 'k'), Duration::Seconds(3600)))) return;
+  }
+  if (!Pause(kPollInterval) || !roster_.Tolerates(Hazard::kCorruptState, {node}) || !cluster_.Rot(node, 0))
+    return Skip();
+  world_.Note("the link from " + Name(leader_) + " to " + Name(node) + " is narrow");
+  cluster_.network().NarrowOneWay(leader_, node, 16'000);
+  const auto fetches = [&] { return cluster_.Find(node)->raft().quarantined(); };
+  const auto is_sent = [&] { return cluster_.Find(leader_)->status().sending_to == cluster_.NodeOf(node); };
+  if (!await_(is_sent, kRecoveryTimeout, Name(node) + " gets no snapshot")) return;
+  for (std::size_t i = 1; i <= followers.size() / 2; ++i) cluster_.Kill(followers[i]);
+  if (!Write(leader_) || !await_(fetches, Duration(), "a write has waited for the snapshot of " + Name(node))) return;
+  if (!await_(std::not_fn(fetches), kRecoveryTimeout, Name(node) + " keeps its wrong state")) return;
+  const auto has_sent_once = [&] { return cluster_.Find(leader_)->status().transfers.resent_bytes == 0; };
+  await_(has_sent_once, Duration(), Name(leader_) + " has retransmitted over a link that loses nothing");
+}
+
 void Drill::FillAlmost() {
   world_.Note("the disk of " + Name(leader_) + " is almost full");
   io::SimDisk& disk = cluster_.machine(leader_).disk();

@@ -145,6 +145,7 @@ class Drill {
   void SlowDown();
   void HangDisk();
   void Diverge();
+  void FetchOverNarrowLink();
   void FillAlmost();
   void FillAll();
   void FillFollower();

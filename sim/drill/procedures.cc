@@ -26,6 +26,7 @@ bool InAnyRun(const RunOptions& /*o*/) { return true; }
 bool HasArchive(const RunOptions& o) { return o.archive != 0; }
 bool HasLearner(const RunOptions& o) { return o.learners != 0; }
 bool HasStreams(const RunOptions& o) { return o.peer_streams != 0; }
+bool Scrubs(const RunOptions& o) { return o.scrub_ms != 0; }
 bool IsScenario(const RunOptions& o) { return o.scenario == kOnlyScenario; }
 template <auto Fits>
 bool InScenario(const RunOptions& o) {
@@ -102,6 +103,7 @@ void Drill::DrawProcedure() {
       {k_drill_automation, 12, IsScenario, kWholeTrio, &Drill::JudgeAutomation},
       {k_drill_cut_from_leader, 8, IsScenario, kWholeTrio, &Drill::CutFromLeader},
       {k_drill_lost_votes, 4, InScenario<HasStreams>, kWholeTrio, &Drill::TransferBesideWrongAddress},
+      {k_drill_narrow_fetch, 8, InScenario<Scrubs>, kWholeTrio, &Drill::FetchOverNarrowLink},
       {k_drill_oldest_lost, 4, InScenario<HasArchive>, kWhole, &Drill::LoseOldestBackup},
   });
   std::vector<const Procedure*> lots;

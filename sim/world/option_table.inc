@@ -27,10 +27,12 @@ OPTION(declares_size, 0, kElsewhere)  // 1: all nodes have `cluster_size_file`
 OPTION(heartbeat_ms, 50, Between(40, 80))
 OPTION(election_min_ms, 200, kElsewhere)
 OPTION(election_max_ms, 400, kElsewhere)
+OPTION(timing_spread, 1, Sometimes(120'000, 2, 4))  // each process has these three times up to so many times as long
 OPTION(append_entries_max, 64, OneOf(1, 2, 4, 32, 300))
 OPTION(append_bytes_max, 65536, OneOf(64, 512, 65536, 1 << 20))
 OPTION(inflight_max, 8, OneOf(1, 2, 4, 16, 64))
 OPTION(inflight_bytes_max, 8 << 20, Sometimes(250'000, 1, 2000))
+OPTION(window_bytes_min, 256, OneOf(32, 256, 2048, 65536))  // of what is in flight to a slow member
 OPTION(log_cache_items, 1'000'000, kElsewhere)  // entries in memory; what is older is read back
 OPTION(apply_bytes_max, 4 << 20, kElsewhere)
 OPTION(stop_wait_ms, 0, Sometimes(200'000, 1, 3000))  // ServerOptions::stop_wait

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <expected>
 #include <string>
@@ -46,6 +47,9 @@ struct RunOptions {
   std::vector<Order> orders = {};
 
   [[nodiscard]] Healing healing_mode() const { return static_cast<Healing>(healing); }
+  [[nodiscard]] std::int64_t TimingSpread() const {
+    return std::max<std::int64_t>(static_cast<std::int64_t>(timing_spread), 1);
+  }
   [[nodiscard]] node::NodeOptions ToNodeOptions(NodeId id) const;
   // What the simulated world does to messages, connections, disks and clocks by itself. Clocks: the limits.
   [[nodiscard]] io::Faults ToWorldFaults() const;

@@ -171,6 +171,7 @@ RunOptions ForOrdinaryEvents(const RunOptions& drawn) {
   options.snapshot_stall_ms = millis(production.snapshot_stall);
   options.append_entries_max = production.raft.append_entries_max;
   options.append_bytes_max = production.raft.append_bytes_max;
+  options.window_bytes_min = production.raft.window_bytes_min;
   options.inflight_max = production.raft.inflight_max;
   options.keep_logs = production.max_applied_log_to_keep;
   options.keep_for_peers_bytes = production.keep_for_peers_bytes;

@@ -45,8 +45,10 @@ RaftCore::RaftCore(const RaftOptions& options, Recovered recovered, Instant now,
     membership_.Append(entry);
   }
   SetCommitEnd(recovered.committed_end);
+  if (MayOweLoyalty()) {
+    election_.BeLoyalAfterStartUntil(now + std::max(options_.election_timeout_min, options_.promise_max));
+  }
   ResetElectionTimer();
-  if (MayOweLoyalty()) election_.BeLoyalAfterStartUntil(now + options_.election_timeout_min);
   if (recovered.is_converted) BeginTakeover();
   // A single voter has nobody to wait for.
   if (MayCampaign() && IsOnlyVoter()) election_.CampaignAt(now);
@@ -214,7 +216,9 @@ bool RaftCore::IsOnlyVoter() const { return membership_.current().Voters() == No
 void RaftCore::ResetElectionTimer(std::int64_t factor) {
   const auto low = static_cast<std::uint64_t>(options_.election_timeout_min.micros());
   const auto high = static_cast<std::uint64_t>(options_.election_timeout_max.micros());
-  Instant at = step_.now + Duration::Micros(static_cast<std::int64_t>(prng_.Between(low, high - 1))) * factor;
+  // The promise of a start may outlast the election timeout.
+  const Instant from = std::max(step_.now, election_.loyal_until() - options_.election_timeout_min);
+  Instant at = from + Duration::Micros(static_cast<std::int64_t>(prng_.Between(low, high - 1))) * factor;
   // A node with a slow disk lets every healthy one try first.
   if (disk_.health() != DiskLevel::kOk) at = at + (options_.election_timeout_max - options_.election_timeout_min);
   election_.CampaignAt(at);
@@ -234,7 +238,7 @@ void RaftCore::LeaveRole() {
         {.id = disk.id, .result = MembershipResult::kLostLeadership, .unreachable = {}});
   }
   for (const auto& [id, progress] : leader->tracker.peers()) {
-    if (progress.mode() == Progress::Mode::kSnapshot) step_.out.cancel_snapshots.push_back(id);
+    if (progress.takes_snapshot()) step_.out.cancel_snapshots.push_back(id);
   }
 }
 

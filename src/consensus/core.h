@@ -129,6 +129,7 @@ class RaftCore {
   void StoreEntries(AppendRequest& request);
   void Replicate(NodeId to, Progress& progress);
   [[nodiscard]] bool MaySend(const Progress& progress) const;
+  [[nodiscard]] std::size_t AppendBytesMax(const Progress& progress) const;
   [[nodiscard]] bool SendMissing(NodeId to, Progress& progress);
   void SendEntries(NodeId to, Progress& progress, std::vector<Entry> entries);
   void SendCommitPoint(NodeId to, Progress& progress);

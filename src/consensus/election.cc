@@ -134,7 +134,7 @@ void RaftCore::BecomeLeader() {
   CHECK(hard_state_.voted_for == options_.id);
   // A pair that has lost a directory commits nothing before that has a snapshot with these entries.
   SetCommitEnd(std::min(imported_end_, log_.end()));
-  Leader leader(options_.id, Lease(options_.lease ? options_.LeaseSpan() : Duration()));
+  Leader leader(options_.id, Lease(options_.lease ? options_.LeaseSpan(options_.Promise()) : Duration()));
   leader.term_start = log_.end();
   leader.since = step_.now;
   leader.heartbeat_at = step_.now + options_.heartbeat_interval;

@@ -19,9 +19,9 @@ class ElectionClock {
   void SetAbstains(bool abstains) { abstains_ = abstains; }
   [[nodiscard]] bool abstains() const { return abstains_; }
 
-  // A leader was heard, or may have been heard in a former life.
+  // A leader was heard, or may have been heard in a former life. A longer promise that a lease may rest on stays.
   void BeLoyalUntil(Instant until) {
-    loyal_until_ = until;
+    loyal_until_ = std::max(until, leased_until_);
     hurried_until_ = Instant();
     EndTakeover();
   }
@@ -29,6 +29,7 @@ class ElectionClock {
   // Whether a leader may serve reads on the strength of the present stickiness. Then no hint shortens it.
   void SetLeased(bool is_leased) { leased_until_ = is_leased ? loyal_until_ : Instant(); }
   [[nodiscard]] bool IsLoyal(Instant now) const { return now < loyal_until_; }
+  [[nodiscard]] Instant loyal_until() const { return loyal_until_; }
   [[nodiscard]] bool HasJustStarted(Instant now) const { return now < started_until_; }
 
   // The leader is probably dead: stickiness ends as soon as no lease depends on it, and the campaign begins `delay`

@@ -79,6 +79,7 @@ void RaftCore::StampMessages() {
       append->without_lease = !options_.lease;
     } else if (auto* response = std::get_if<AppendResponse>(&outgoing.message)) {
       response->fitness = fitness();
+      response->promise = options_.Promise();
       if (IsLogBacklogged()) response->received_end = LogIndex(0);
     }
   }
@@ -127,11 +128,12 @@ bool RaftCore::AdmitProgress(NodeId from, Incarnation disk, const AppendResponse
   auto* leader = std::get_if<Leader>(&role_);
   Progress* progress = leader ? leader->tracker.Find(from) : nullptr;
   if (progress == nullptr) return true;
+  if (response != nullptr) progress->AllowOverdueProbe();
   if (membership_.current().IsVoter(from) && !CountsDisk(from, disk)) {
     const bool late = response != nullptr && response->round <= progress->round();
     if (!late && !progress->NoteStranger(disk)) Trace(TraceKind::kForeignDisk, from.value(), disk.value());
     // While nobody else can be elected, anything that is alive keeps this node in office, so that it can repair.
-    if (response != nullptr && IsIndispensable()) progress->Heard(step_.now, 0);
+    if (response != nullptr && IsIndispensable()) progress->Heard(step_.now);
     return false;
   }
   progress->ForgetStranger();
@@ -158,7 +160,7 @@ bool RaftCore::AdmitProgress(NodeId from, Incarnation disk, const AppendResponse
 
 // Whatever `peer` promised was promised by another disk, or is broken: it starts again from nothing.
 void RaftCore::RestartPeer(NodeId peer, Progress& progress, Incarnation disk) {
-  if (progress.mode() == Progress::Mode::kSnapshot) step_.out.cancel_snapshots.push_back(peer);
+  if (progress.takes_snapshot()) step_.out.cancel_snapshots.push_back(peer);
   progress.Restart(disk, log_.end());
   CHECK_EQ(progress.match_end(), LogIndex(0));
 }

@@ -16,11 +16,11 @@ void Lease::Sent(std::uint64_t round, Instant now) {
   rounds_.push_back({round, now});
 }
 
-void Lease::Confirmed(std::uint64_t round, Instant now) {
+void Lease::Confirmed(std::uint64_t round, Duration promised, Instant now) {
   while (!rounds_.empty() && rounds_.front().number <= round) {
     const Instant since = rounds_.front().sent_at;
     CHECK_LE(since, now);
-    until_ = std::max(until_, since + span_);
+    until_ = std::max(until_, since + std::min(span_, promised));
     rounds_.pop_front();
   }
 }

@@ -14,14 +14,14 @@ enum class LeaseEnd : std::uint8_t { kMembership, kClockJump, kTransfer };
 // quorum elects nobody else, so nobody else has committed anything. Lives as long as one leadership.
 class Lease {
  public:
-  // `span`: what a confirmed round is worth on this node's clock, RaftOptions::LeaseSpan; zero: there is no lease,
-  // ever.
+  // `span`: the most that a confirmed round is worth on this node's clock; zero: there is no lease, ever.
   explicit Lease(Duration span) : span_(span) {}
 
   // Confirmation round `round` is being sent. Requires: rounds ascend.
   void Sent(std::uint64_t round, Instant now);
-  // A quorum of every active configuration has answered `round`: the right lasts `span` from when it was sent.
-  void Confirmed(std::uint64_t round, Instant now);
+  // A quorum of every active configuration has answered `round`. The right lasts from when it was sent for `promised`,
+  // which is RaftOptions::LeaseSpan of that quorum's shortest promise.
+  void Confirmed(std::uint64_t round, Duration promised, Instant now);
   [[nodiscard]] bool Holds(Instant now) const { return now < until_; }
 
   // Ends it; only rounds that are sent from now on count.

@@ -47,7 +47,7 @@ void RaftCore::LoadForPeer(NodeId to, Progress& progress) {
   CHECK_LT(progress.next(), log_.cached_begin());
   if (!progress.CanLoad()) return;
   const LogIndex end(std::min(progress.next().value() + options_.append_entries_max, log_.cached_begin().value()));
-  step_.out.loads.push_back({to, progress.next(), end, options_.append_bytes_max});
+  step_.out.loads.push_back({to, progress.next(), end, AppendBytesMax(progress)});
   progress.StartLoad();
   Trace(TraceKind::kLoadAsked, to.value(), end > commit_.end() ? 1 : 0);
 }

@@ -181,7 +181,7 @@ CatchUp::Sight RaftCore::SightOf(const Change& change) const {
   const bool other_disk = asked != Incarnation() && progress->incarnation() != asked;
   return {.match_end = other_disk ? LogIndex(0) : progress->match_end(),
           .log_end = log_.end(),
-          .takes_snapshot = progress->mode() == Progress::Mode::kSnapshot,
+          .takes_snapshot = progress->takes_snapshot(),
           .heard_recently = step_.now - progress->last_heard() <= options_.heartbeat_interval * 2};
 }
 

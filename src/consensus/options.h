@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
@@ -9,7 +10,7 @@
 
 namespace metasrv {
 
-// Tunables of one group member. All nodes of a cluster should use the same times.
+// Tunables of one group member. Safety does not depend on equal values among the members, except for `promise_max`.
 struct RaftOptions {
   NodeId id;
   Duration heartbeat_interval = Duration::Millis(500);
@@ -22,6 +23,8 @@ struct RaftOptions {
   std::size_t inflight_max = 64;                   // unanswered appends per peer
   // Payload bytes of unanswered appends per peer; the append that goes beyond it is the last one.
   std::size_t inflight_bytes_max = 8 * 1024 * 1024;
+  // The lower bound of a SendWindow. A probe of at most this size is repeated with every heartbeat.
+  std::size_t window_bytes_min = 64 * 1024;
   LogCacheLimits log_cache;                       // entries in memory; the others are read back when they are needed
   std::size_t apply_bytes_max = 4 * 1024 * 1024;  // of entries that are read back to be applied, at a time
   // A leader takes no more proposals while this many bytes of them are not committed, or this many committed entries
@@ -43,14 +46,20 @@ struct RaftOptions {
   bool needs_cluster_id = false;
 
   // Lease reads (docs/decisions/0015): while a quorum is known to elect nobody else, the leader answers reads without
-  // asking it. Off: every read costs a confirmation round. Needs the two numbers below to be true on every node.
+  // asking it. Off: every read costs a confirmation round.
   bool lease = false;
   // No node's clock gains or loses more than this against real time, in parts per million.
   std::uint32_t clock_drift_bound_ppm = 10'000;
+  // No follower promises a leader more than this. It is not a setting, because a restarted node must keep the promises
+  // of its previous process, whose settings it does not know.
+  Duration promise_max = Duration::Seconds(1);
 
-  // How long a confirmed round keeps the leader's right to answer reads, from the moment the round was sent, on the
-  // leader's clock: election_timeout_min less twice the drift bound, less a margin of 5 % of it.
-  [[nodiscard]] Duration LeaseSpan() const;
+  // How long this node promises to refuse votes after each append.
+  [[nodiscard]] Duration Promise() const { return std::min(election_timeout_min, promise_max); }
+  // How long a round keeps the leader's right to answer reads, if a quorum has answered it with at least `promise`. The
+  // span counts from when the round was sent, on the leader's clock. It is the promise less twice the drift bound, and
+  // less a margin of 5 % of election_timeout_min. Zero or less gives no lease.
+  [[nodiscard]] Duration LeaseSpan(Duration promise) const;
   // How far a node's clocks may run apart within election_timeout_min before it trusts none of them; half the margin.
   [[nodiscard]] Duration ClockTolerance() const;
 

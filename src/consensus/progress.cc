@@ -8,25 +8,49 @@ namespace metasrv {
 
 bool Progress::CanSend(std::size_t count_max, std::size_t bytes_max) const {
   switch (mode_) {
-    case Mode::kProbe: return !probe_sent_;
-    case Mode::kReplicate: return in_flight_.size() < count_max && in_flight_bytes_ < bytes_max;
+    case Mode::kProbe: return probe_ == Probe::kDue;
+    case Mode::kReplicate:
+      return in_flight_.size() < count_max && in_flight_bytes_ < std::min(bytes_max, window_.bytes());
     case Mode::kSnapshot: return false;
   }
   return false;
 }
 
-void Progress::Heard(Instant now, std::uint64_t round) {
-  last_heard_ = std::max(last_heard_, now);
-  round_ = std::max(round_, round);
+void Progress::Answered(Instant now, const AppendResponse& response, const RaftOptions& options) {
+  Heard(now);
+  fitness_ = response.fitness;
+  if (response.round < round_) return;
+  round_ = response.round;
+  promise_ = response.promise;
+  if (!window_.is_timing() || round_ < timed_round_) return;
+  // An idle link tells nothing about its bandwidth.
+  window_.EndRoundTrip(now, is_timed_under_load_ ? options.inflight_bytes_max : window_.bytes(), options);
+}
+
+// A small probe costs about as much as the heartbeat that it replaces. A large one may still be on its way, so it is
+// repeated only when the member answers without acknowledging it.
+void Progress::OnHeartbeat(Instant now, std::uint64_t round, const RaftOptions& options) {
+  if (probe_ != Probe::kDue) probe_ = probe_bytes_ > options.window_bytes_min ? Probe::kOverdue : Probe::kDue;
+  if (load_ == Load::kFutile) load_ = Load::kNone;
+  if (window_.is_timing()) return window_.Shrink(options.inflight_bytes_max, options);
+  window_.BeginRoundTrip(now);
+  timed_round_ = round;
+  is_timed_under_load_ = in_flight_bytes_ >= window_.bytes() / 2;
+}
+
+void Progress::AllowOverdueProbe() {
+  if (probe_ == Probe::kOverdue) probe_ = Probe::kDue;
+}
+
+void Progress::MarkProbeSent(std::size_t bytes) {
+  probe_ = Probe::kSent;
+  probe_bytes_ = bytes;
 }
 
 void Progress::Sent(LogIndex end, std::size_t bytes) {
   CHECK(mode_ != Mode::kSnapshot);
   CHECK_GE(end, next_);
-  if (mode_ == Mode::kProbe) {
-    probe_sent_ = true;
-    return;
-  }
+  if (mode_ == Mode::kProbe) return MarkProbeSent(bytes);
   next_ = end;
   in_flight_.push_back({end, bytes});
   in_flight_bytes_ += bytes;
@@ -40,14 +64,9 @@ void Progress::ForgetInFlight() {
 void Progress::WaitForSpace() {
   if (mode_ == Mode::kSnapshot) return;
   mode_ = Mode::kProbe;
-  probe_sent_ = true;
+  MarkProbeSent(0);
   next_ = match_end_;
   ForgetInFlight();
-}
-
-void Progress::AllowProbe() {
-  probe_sent_ = false;
-  if (load_ == Load::kFutile) load_ = Load::kNone;
 }
 
 void Progress::Restart(Incarnation disk, LogIndex next) {
@@ -86,26 +105,33 @@ void Progress::Received(LogIndex end) {
 void Progress::Refused(LogIndex retry_from) {
   CHECK(mode_ != Mode::kSnapshot);
   mode_ = Mode::kProbe;
-  probe_sent_ = false;
+  probe_ = Probe::kDue;
   ForgetInFlight();
   next_ = std::max(match_end_, retry_from);
   CHECK_GE(next_, match_end_);
 }
 
 void Progress::StartSnapshot() {
-  CHECK(mode_ != Mode::kSnapshot);
+  CHECK(!takes_snapshot_);
+  takes_snapshot_ = true;
+}
+
+void Progress::AwaitSnapshot() {
+  CHECK(takes_snapshot_);
   mode_ = Mode::kSnapshot;
   ForgetInFlight();
 }
 
 void Progress::EndSnapshot(LogIndex end, std::uint64_t round) {
-  CHECK(mode_ == Mode::kSnapshot);
+  CHECK(takes_snapshot_);
+  takes_snapshot_ = false;
+  if (mode_ != Mode::kSnapshot) return;
   if (end > match_end_) match_round_ = round;
   mode_ = Mode::kProbe;
   match_end_ = std::max(match_end_, end);
   next_ = std::max(next_, match_end_);
   // The next probe waits for a heartbeat, so that a peer that keeps failing is not flooded.
-  probe_sent_ = true;
+  MarkProbeSent(0);
 }
 
 }  // namespace metasrv

@@ -11,12 +11,13 @@ namespace metasrv {
 bool RaftOptions::Validate() const {
   return heartbeat_interval > Duration() && election_timeout_min > heartbeat_interval &&
          election_timeout_max > election_timeout_min && append_entries_max > 0 && inflight_max > 0 &&
-         inflight_bytes_max > 0 && LeaseSpan() > Duration() && promote_rounds_max > 0 && changes_max > 0;
+         inflight_bytes_max > 0 && LeaseSpan(election_timeout_min) > Duration() && promote_rounds_max > 0 &&
+         changes_max > 0;
 }
 
-Duration RaftOptions::LeaseSpan() const {
-  const Duration drift = Duration::Micros(election_timeout_min.micros() * 2 * clock_drift_bound_ppm / 1'000'000);
-  return election_timeout_min - drift - election_timeout_min / 20;
+Duration RaftOptions::LeaseSpan(Duration promise) const {
+  const Duration drift = Duration::Micros(promise.micros() * 2 * clock_drift_bound_ppm / 1'000'000);
+  return promise - drift - election_timeout_min / 20;
 }
 
 Duration RaftOptions::ClockTolerance() const {

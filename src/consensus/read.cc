@@ -70,7 +70,10 @@ void RaftCore::ConfirmReads() {
   auto& leader = std::get<Leader>(role_);
   const std::uint64_t round = leader.tracker.QuorumRound(membership_.current(), leader.round);
   CHECK_LE(round, leader.round);
-  leader.lease.Confirmed(round, step_.now);
+  if (leader.lease.enabled()) {
+    const Duration promise = leader.tracker.ShortestPromise(membership_.current(), round).value_or(options_.Promise());
+    leader.lease.Confirmed(round, options_.LeaseSpan(promise), step_.now);
+  }
   for (const ReadQueue::Item& item : leader.reads.Confirm(round)) {
     CHECK_LE(item.end, commit_.end());
     AnswerRead(item, item.end);

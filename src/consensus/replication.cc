@@ -154,11 +154,10 @@ void RaftCore::OnMessage(NodeId from, const AppendResponse& response) {
   auto* leader = std::get_if<Leader>(&role_);
   Progress* progress = leader ? leader->tracker.Find(from) : nullptr;
   if (progress == nullptr) return;
-  progress->Heard(step_.now, response.round);
-  progress->SetFitness(response.fitness);
+  // A node whose volume was rolled back can lead a term twice, and get a late answer to its first leadership.
+  if (response.success && std::max(response.end, response.received_end) > log_.end()) return;
+  progress->Answered(step_.now, response, options_);
   if (response.success) {
-    CHECK_LE(response.end, log_.end());
-    CHECK_LE(response.received_end, log_.end());
     progress->Acked(response.end, leader->round);
     progress->Received(response.received_end);
     if (response.no_space) progress->WaitForSpace();
@@ -199,6 +198,12 @@ bool RaftCore::MaySend(const Progress& progress) const {
   return progress.CanSend(options_.inflight_max, options_.inflight_bytes_max);
 }
 
+// A window holds at least two appends, so that the link is busy while one is acknowledged.
+std::size_t RaftCore::AppendBytesMax(const Progress& progress) const {
+  const bool is_narrowed = progress.window_bytes() < options_.inflight_bytes_max;
+  return is_narrowed ? std::min(options_.append_bytes_max, progress.window_bytes() / 2) : options_.append_bytes_max;
+}
+
 AppendRequest RaftCore::NextAppend(const Progress& progress) const {
   const std::optional<LogId> prev = log_.IdBefore(progress.next());
   // Without the entry before it, an append would claim to start the log.
@@ -231,7 +236,7 @@ bool RaftCore::SendMissing(NodeId to, Progress& progress) {
     LoadForPeer(to, progress);
     return false;
   }
-  SendEntries(to, progress, log_.Slice(progress.next(), options_.append_entries_max, options_.append_bytes_max));
+  SendEntries(to, progress, log_.Slice(progress.next(), options_.append_entries_max, AppendBytesMax(progress)));
   return true;
 }
 
@@ -252,6 +257,7 @@ void RaftCore::Replicate(NodeId to, Progress& progress) {
     // Only a probe has to wait for its turn: no answer to what is in flight can lead back into the log.
     if (progress.mode() == Progress::Mode::kProbe && !MaySend(progress)) return;
     if (commit_.emitted_end() >= imported_end_) StartSnapshot(to, progress);
+    if (progress.takes_snapshot()) progress.AwaitSnapshot();
     return;
   }
   if (progress.mode() == Progress::Mode::kProbe) {
@@ -309,7 +315,7 @@ void RaftCore::LeaderTick() {
   leader.heartbeat_at = step_.now + options_.heartbeat_interval;
   // Reads whose round got lost are confirmed by this one.
   SendRound();
-  for (auto& [id, progress] : leader.tracker.peers()) progress.AllowProbe();
+  for (auto& [id, progress] : leader.tracker.peers()) progress.OnHeartbeat(step_.now, leader.round, options_);
   EndFarewells();
   ExpireChanges();
   AdvanceChanges();

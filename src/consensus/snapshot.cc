@@ -10,9 +10,9 @@ namespace metasrv {
 void RaftCore::Handle(const SnapshotSent& sent) {
   auto* leader = std::get_if<Leader>(&role_);
   Progress* progress = leader ? leader->tracker.Find(sent.to) : nullptr;
-  if (progress == nullptr || progress->mode() != Progress::Mode::kSnapshot) return;
+  if (progress == nullptr || !progress->takes_snapshot()) return;
   const bool counts = sent.delivered && sent.last && AdmitProgress(sent.to, sent.incarnation, nullptr);
-  if (progress->mode() != Progress::Mode::kSnapshot) return;  // another disk than the one it was sent to
+  if (!progress->takes_snapshot()) return;  // another disk than the one it was sent to
   progress->EndSnapshot(counts ? sent.last->index.Next() : LogIndex(0), leader->round);
   AdvanceCommit();
   AdvanceChanges();
@@ -71,13 +71,12 @@ void RaftCore::Handle(const Quarantine&) {
 void RaftCore::Handle(const SnapshotWanted& wanted) {
   auto* leader = std::get_if<Leader>(&role_);
   Progress* progress = leader ? leader->tracker.Find(wanted.from) : nullptr;
-  if (progress == nullptr || progress->mode() == Progress::Mode::kSnapshot) return;
-  StartSnapshot(wanted.from, *progress);
+  if (progress != nullptr) StartSnapshot(wanted.from, *progress);
 }
 
 // A removed member gets no snapshot: its farewell ends after a timeout, and nothing would cancel the transfer then.
 void RaftCore::StartSnapshot(NodeId to, Progress& progress) {
-  if (std::get<Leader>(role_).tracker.IsGone(to)) return;
+  if (progress.takes_snapshot() || std::get<Leader>(role_).tracker.IsGone(to)) return;
   progress.StartSnapshot();
   step_.out.send_snapshots.push_back({to, hard_state_.term});
 }

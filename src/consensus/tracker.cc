@@ -1,5 +1,7 @@
 #include "consensus/tracker.h"
 
+#include <algorithm>
+
 #include "common/check.h"
 #include "consensus/quorum.h"
 
@@ -9,7 +11,7 @@ NodeSet Tracker::Follow(const Membership& membership, LogIndex next, Instant now
   NodeSet gone;
   for (const auto& [id, progress] : peers_) {
     if (membership.Contains(id) || IsGone(id)) continue;
-    if (progress.mode() == Progress::Mode::kSnapshot) {
+    if (progress.takes_snapshot()) {
       gone.push_back(id);
     } else {
       farewells_.emplace(id, Farewell{.end = next, .until = until, .told_round = std::nullopt});
@@ -72,6 +74,15 @@ std::uint64_t Tracker::QuorumRound(const Membership& membership, std::uint64_t o
     const Progress* progress = Find(id);
     return progress ? progress->round() : 0;
   });
+}
+
+std::optional<Duration> Tracker::ShortestPromise(const Membership& membership, std::uint64_t round) const {
+  std::optional<Duration> shortest;
+  for (const auto& [id, progress] : peers_) {
+    if (progress.round() < round || !membership.IsVoter(id)) continue;
+    shortest = std::min(shortest.value_or(progress.promise()), progress.promise());
+  }
+  return shortest;
 }
 
 bool Tracker::HeardFromQuorum(const Membership& membership, Instant since) const {

@@ -35,6 +35,8 @@ class Tracker {
   [[nodiscard]] LogIndex QuorumEnd(const Membership& membership, LogIndex own_durable_end) const;
   // The highest confirmation round that a quorum, this leader included, has answered.
   [[nodiscard]] std::uint64_t QuorumRound(const Membership& membership, std::uint64_t own_round) const;
+  // The shortest promise among the other voters that have answered `round`; none if no other voter has.
+  [[nodiscard]] std::optional<Duration> ShortestPromise(const Membership& membership, std::uint64_t round) const;
   // Whether a quorum, this leader included, was heard at or after `since`.
   [[nodiscard]] bool HeardFromQuorum(const Membership& membership, Instant since) const;
   // Whether `id`, or this leader, was heard at or after `since`.

@@ -42,7 +42,7 @@ Abilities RaftCore::AbilitiesOf(NodeId follower) const {
     return Assess({});
   const Fitness& reported = *progress->fitness();
   return Assess({.contact = Condition::Contact::kReported,
-                 .is_installing = progress->mode() == Progress::Mode::kSnapshot,
+                 .is_installing = progress->takes_snapshot(),
                  .declines = !reported.may_lead,
                  .space = reported.is_short_of_space ? SpaceLevel::kLow : SpaceLevel::kEnough,
                  .disk = reported.disk,

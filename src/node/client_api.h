@@ -151,6 +151,7 @@ struct NodeStatus {
   Remedy remedy;                              // that advice
   std::optional<NodeId> sending_to;           // gets the whole state from this node
   bool installing = false;                    // takes over a whole state
+  bool is_refilling = false;                  // receives or installs a snapshot with entries that it lacks
   bool stopped = false;
 };
 

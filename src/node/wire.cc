@@ -119,7 +119,8 @@ std::optional<Message> ToMessage(const pb::RaftAppendResponse& m) {
                           m.round(),
                           {disk, may_lead, m.is_short_of_space(), Duration::Micros(m.sync_micros())},
                           m.no_space(),
-                          LogIndex(m.received_end())};
+                          LogIndex(m.received_end()),
+                          Duration::Micros(m.promise_micros())};
   if (m.has_hint_term()) response.hint_term = Term(m.hint_term());
   response.refused = MaybeId(m.has_refused(), m.refused());
   return response;
@@ -169,6 +170,7 @@ void Fill(pb::PeerMessage& out, const AppendResponse& m) {
   body->set_sync_micros(static_cast<std::uint32_t>(m.fitness.sync_latency.micros()));
   body->set_no_space(m.no_space);
   body->set_received_end(m.received_end.value());
+  body->set_promise_micros(static_cast<std::uint32_t>(m.promise.micros()));
 }
 
 void Fill(pb::PeerMessage& out, const TimeoutNow& m) {

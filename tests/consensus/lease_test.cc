@@ -17,7 +17,7 @@ TEST(Lease, LastsFromTheSendingOfItsRoundNotFromTheAnswers) {
   Lease lease(Ms(900));
   lease.Sent(1, At(1000));
   EXPECT_FALSE(lease.Holds(At(1000)));
-  lease.Confirmed(1, At(1500));
+  lease.Confirmed(1, Ms(900), At(1500));
   EXPECT_TRUE(lease.Holds(At(1899)));
   EXPECT_FALSE(lease.Holds(At(1900)));
 }
@@ -26,23 +26,23 @@ TEST(Lease, ConfirmingALaterRoundCountsItsOwnSending) {
   Lease lease(Ms(900));
   lease.Sent(1, At(1000));
   lease.Sent(2, At(1400));
-  lease.Confirmed(2, At(1500));
+  lease.Confirmed(2, Ms(900), At(1500));
   EXPECT_EQ(lease.until(), At(2300));
-  lease.Confirmed(1, At(1600));
+  lease.Confirmed(1, Ms(900), At(1600));
   EXPECT_EQ(lease.until(), At(2300));
 }
 
 TEST(Lease, AfterADropOnlyRoundsSentLaterCount) {
   Lease lease(Ms(900));
   lease.Sent(1, At(1000));
-  lease.Confirmed(1, At(1100));
+  lease.Confirmed(1, Ms(900), At(1100));
   lease.Sent(2, At(1200));
   lease.Drop();
   EXPECT_FALSE(lease.Holds(At(1200)));
-  lease.Confirmed(2, At(1300));
+  lease.Confirmed(2, Ms(900), At(1300));
   EXPECT_FALSE(lease.Holds(At(1300)));
   lease.Sent(3, At(1400));
-  lease.Confirmed(3, At(1500));
+  lease.Confirmed(3, Ms(900), At(1500));
   EXPECT_TRUE(lease.Holds(At(1500)));
 }
 
@@ -51,19 +51,19 @@ TEST(Lease, IsGoneForGoodOnceForfeited) {
   lease.Sent(1, At(1000));
   lease.Forfeit();
   lease.Sent(2, At(1100));
-  lease.Confirmed(2, At(1200));
+  lease.Confirmed(2, Ms(900), At(1200));
   EXPECT_FALSE(lease.Holds(At(1200)));
 }
 
 TEST(Lease, SpanLeavesRoomForTwoClocksThatDriftApartAndForAMargin) {
   RaftOptions options;
   options.election_timeout_min = Ms(1000);
-  EXPECT_EQ(options.LeaseSpan(), Ms(930));
+  EXPECT_EQ(options.LeaseSpan(Ms(1000)), Ms(930));
   options.clock_drift_bound_ppm = 100'000;
-  EXPECT_EQ(options.LeaseSpan(), Ms(750));
+  EXPECT_EQ(options.LeaseSpan(Ms(1000)), Ms(750));
   // A voter that is fast and a leader that is slow, each by the bound: the promise outlasts the lease.
   const std::int64_t promise = options.election_timeout_min.micros() * 10 / 11;
-  const std::int64_t lease = options.LeaseSpan().micros() * 10 / 9;
+  const std::int64_t lease = options.LeaseSpan(Ms(1000)).micros() * 10 / 9;
   EXPECT_GT(promise, lease);
   // ... even when the clocks stood still unnoticed, twice.
   EXPECT_GT(promise, lease + 2 * options.ClockTolerance().micros());
@@ -321,6 +321,43 @@ TEST(Stickiness, AColdStartOfThreeNodesIsNotSlower) {
     }
     EXPECT_LE(waited, stagger == 0 ? 1500 : 3000) << "last start " << stagger << " ms after the one before";
   }
+}
+
+// Node 1 sends a round at 1000 ms, and only node 2 answers it.
+Instant LeaseAfterPromiseOf(Duration promise) {
+  RaftCluster cluster = Led();
+  Raft raft = cluster.raft(kOne);
+  static_cast<void>(raft.Step(At(1000), Tick{}));
+  const std::uint64_t round = std::get<Leader>(raft.core().role()).round;
+  const AppendResponse answer{.term = raft.term(),
+                              .success = true,
+                              .end = raft.log().end(),
+                              .hint_term = {},
+                              .refused = {},
+                              .round = round,
+                              .promise = promise};
+  static_cast<void>(raft.Step(At(1000), Received{kTwo, answer}));
+  return std::get<Leader>(raft.core().role()).lease.until();
+}
+
+TEST(Lease, LastsNoLongerThanTheQuorumHasPromised) {
+  EXPECT_EQ(LeaseAfterPromiseOf(Ms(1000)), At(1930));
+  EXPECT_EQ(LeaseAfterPromiseOf(Ms(500)), At(1440));
+  EXPECT_LT(LeaseAfterPromiseOf(Duration()), At(1100)) << "a follower of release 5 states no promise";
+}
+
+TEST(Lease, ANodeThatRestartsWithAShorterTimeoutKeepsThePromiseOfItsPreviousProcess) {
+  RaftCluster cluster = Led();
+  cluster.options().election_timeout_min = Ms(200);
+  cluster.options().election_timeout_max = Ms(300);
+  cluster.Crash(kTwo);
+  cluster.Restart(kTwo);
+  cluster.Advance(Ms(100));
+  cluster.Stabilize();
+  cluster.Isolate(kTwo);
+  cluster.Advance(Ms(800));
+  EXPECT_TRUE(cluster.raft(kTwo).LeaderIsFresh());
+  EXPECT_EQ(cluster.raft(kTwo).status().role, RoleName::kFollower);
 }
 
 }  // namespace

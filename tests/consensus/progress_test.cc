@@ -28,7 +28,9 @@ TEST(Progress, NextNeverFallsBelowMatchWhateverTheAnswers) {
         case 1: progress.Refused(end); break;
         case 2: progress.Sent(std::max(end, progress.next().Next()), 1); break;
         default:
-          if (prng.Below(8) == 0) progress.StartSnapshot();
+          if (prng.Below(8) != 0) break;
+          progress.StartSnapshot();
+          progress.AwaitSnapshot();
       }
       ASSERT_GE(progress.next(), progress.match_end()) << "seed " << seed;
     }
@@ -55,6 +57,18 @@ TEST(Progress, FullWindowWaitsForAnAnswerAndAProbeForItsTurn) {
   progress.Sent(LogIndex(2), 1);
   EXPECT_FALSE(progress.CanSend(2, 100));
   progress.Acked(LogIndex(1), 0);
+  EXPECT_TRUE(progress.CanSend(2, 100));
+}
+
+TEST(Progress, ALargeProbeIsRepeatedOnlyWhenAnAnswerShowsThatItIsLost) {
+  const RaftOptions options;
+  Progress progress(LogIndex(0), Instant());
+  progress.Sent(LogIndex(1), options.window_bytes_min + 1);
+  progress.AllowOverdueProbe();
+  progress.OnHeartbeat(Instant(), 1, options);
+  progress.OnHeartbeat(Instant(), 2, options);
+  EXPECT_FALSE(progress.CanSend(2, 100));
+  progress.AllowOverdueProbe();
   EXPECT_TRUE(progress.CanSend(2, 100));
 }
 

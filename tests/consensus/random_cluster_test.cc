@@ -32,7 +32,7 @@ class Walk {
   static RaftOptions Options() {
     RaftOptions options;
     options.heartbeat_interval = Duration::Millis(100);
-    options.election_timeout_min = Duration::Millis(300);
+    options.election_timeout_min = options.promise_max = Duration::Millis(300);
     options.election_timeout_max = Duration::Millis(600);
     options.append_entries_max = 3;
     options.inflight_max = 3;

@@ -1,5 +1,7 @@
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "tests/support/raft_cluster.h"
 
 namespace metasrv::test {
@@ -246,6 +248,33 @@ TEST_F(SnapshotAtAFollower, EntriesBehindAMatchingOneMayHaveBeenPromisedAndStay)
   EXPECT_EQ(out.persist->purge_to, received.meta.last);
   EXPECT_EQ(raft.status().last->index, LogIndex(5));
   EXPECT_EQ(raft.status().durable_end, LogIndex(6));
+}
+
+TEST(SnapshotWanted, AVoterGetsEntriesAndCountsWhileItsSnapshotIsUnderWay) {
+  RaftCluster cluster = LedWith(2);
+  Raft raft = cluster.raft(kOne);
+  const Instant now = Instant::FromMicros(0);
+  ASSERT_EQ(raft.Step(now, SnapshotWanted{kTwo}).send_snapshots.size(), 1U);
+  const Output proposed = raft.Step(now, Propose{{{RequestId(9), "write"}}});
+  EXPECT_EQ(std::ranges::count(proposed.messages, kTwo, &Outgoing::to), 1);
+  static_cast<void>(raft.Step(now, Persisted{proposed.persist.value().seq}));
+  static_cast<void>(raft.Step(
+      now,
+      Received{kTwo, AppendResponse{
+                         .term = Term(1), .success = true, .end = raft.log().end(), .hint_term = {}, .refused = {}}}));
+  EXPECT_EQ(raft.commit_end(), raft.log().end());
+}
+
+TEST(LateAnswer, AnAcknowledgementOfEntriesThatTheLeaderLacksIsIgnored) {
+  RaftCluster cluster = LedWith(2);
+  Raft raft = cluster.raft(kOne);
+  const Instant now = Instant::FromMicros(0);
+  const Output proposed = raft.Step(now, Propose{{{RequestId(9), "write"}}});
+  static_cast<void>(raft.Step(now, Persisted{proposed.persist.value().seq}));
+  const AppendResponse late{
+      .term = Term(1), .success = true, .end = raft.log().end().Next(), .hint_term = {}, .refused = {}};
+  static_cast<void>(raft.Step(now, Received{kTwo, late}));
+  EXPECT_LT(raft.commit_end(), raft.log().end());
 }
 
 }  // namespace

@@ -52,7 +52,7 @@ TEST(CrashedLeader, WithALeaseIsWaitedOutAlsoByFollowersWithoutOne) {
   static_cast<void>(world.node(world.AwaitLeader()).TransferLeadership(NodeId(1)));
   ASSERT_TRUE(world.RunUntil([&] { return world.node(1).raft().leads(); }));
   const Duration gap = Failover(world, {{2, Duration()}, {3, Duration()}});
-  EXPECT_GT(gap, world[1].options.raft.LeaseSpan());
+  EXPECT_GT(gap, world[1].options.raft.LeaseSpan(world[1].options.raft.Promise()));
   EXPECT_LT(gap, Duration::Millis(1050));
 }
 

@@ -84,7 +84,7 @@ TEST_P(OneStalledDisk, HoldsNoMoreThanTheLogCacheAndOneWindow) {
   }
   std::optional<ReadStatus> status;
   world_.node(stalled_).Read([&](const ReadResult& result) { status = result.status; });
-  world_.loop.RunFor(Duration::Seconds(3));
+  ASSERT_TRUE(world_.RunUntil([&] { return status.has_value(); }));
   EXPECT_EQ(status, ReadStatus::kBehind);
   world_[stalled_].log.Release();
   EXPECT_EQ(world_.Get(stalled_, "k").size(), value.size());

@@ -43,7 +43,7 @@ void JudgeSuccessor(const RaftCore& leader, NodeId successor, Instant now, Verdi
   const Progress& progress = *std::get<Leader>(leader.role()).tracker.Find(successor);
   const bool is_silent = now - progress.last_heard() > leader.options().election_timeout_min;
   const bool declines = progress.fitness() && !progress.fitness()->may_lead;
-  if (!is_silent && !declines && progress.mode() != Progress::Mode::kSnapshot) return;
+  if (!is_silent && !declines && !progress.takes_snapshot()) return;
   verdict.Broken(kSuccessorIsAble, Name(leader.options().id) + " chooses " + Name(successor));
 }
 

@@ -31,7 +31,7 @@ void WatchProgress::OnPoll(const Sight& sight) {
 }
 
 void WatchProgress::OnEndedAsOutOfTouch(bool is_member, Instant now) {
-  if (!is_member || now - begun_at_ >= timeouts_.election * kFailingElections) return;
+  if (!is_member || now - begun_at_ >= timeouts_.election / timeouts_.spread * kFailingElections) return;
   verdict_.Broken(kWatchEndIsNeeded,
                   Name(node_) + " ends one after " + std::to_string((now - begun_at_).millis()) + " ms");
 }

@@ -28,6 +28,7 @@ class WatchProgress {
     Duration election;  // the longest
     Duration leader_wait;
     Duration write;
+    std::int64_t spread = 1;  // `election` is the longest among the nodes, and so many times the shortest
   };
   // What a poll finds.
   struct Sight {

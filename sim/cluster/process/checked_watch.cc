@@ -14,7 +14,8 @@ namespace {
 
 WatchProgress::Timeouts TimeoutsOf(const RunOptions& options) {
   const node::NodeOptions node = options.ToNodeOptions(NodeId(1));
-  return {node.raft.election_timeout_max, node.leader_wait, node.write_timeout};
+  return {node.raft.election_timeout_max * options.TimingSpread(), node.leader_wait, node.write_timeout,
+          options.TimingSpread()};
 }
 
 void CountEnd(node::WatchEnd end, Probes& probes) {
@@ -104,7 +105,8 @@ void CheckedWatch::Poll() {
   const std::uint64_t sent = cluster.SentWithLeader(machine_);
   progress_.OnPoll({std::exchange(sent_with_leader_, sent) != sent || raft().LeaderIsFresh(),
                     cluster.ReadableEnd(machine_), judges_.visible_end()});
-  const Duration election = Duration::Millis(static_cast<std::int64_t>(context_.options.election_max_ms));
+  const Duration election =
+      Duration::Millis(static_cast<std::int64_t>(context_.options.election_max_ms)) * context_.options.TimingSpread();
   cluster.machine(machine_).loop().RunAt(Now() + election / WatchProgress::kPollsPerElection, polls_.Guard([this] {
     CheckDrained();
     Poll();

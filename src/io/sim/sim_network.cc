@@ -121,6 +121,7 @@ void SimNetwork::Heal() {
       Link& link = links_[from][to];
       SetCut(link, stations_[from].id, stations_[to].id, false);
       SetClogged(link, stations_[from].id, stations_[to].id, false);
+      link.bytes_per_second = 0;
     }
   }
 }

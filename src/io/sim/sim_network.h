@@ -72,12 +72,16 @@ class SimNetwork {
   void MakeMute(NodeId node, bool cut = true);
   // Holds what would arrive on the link; opening it again delivers everything held, in order.
   void ClogOneWay(NodeId from, NodeId to, bool clogged = true);
+  // Limits what the link carries, so that packets and segments queue. 0 ends the limit.
+  void NarrowOneWay(NodeId from, NodeId to, std::uint64_t bytes_per_second) {
+    LinkOf(from, to).bytes_per_second = bytes_per_second;
+  }
   // Resets the connection on which `from` sends messages to `to`, if there is one. `from` learns of it after a network
   // delay, unless the link back is cut or clogged. The next message connects again.
   void ResetConnection(NodeId from, NodeId to);
   // Resets every connection to `node`, as its kernel does when the process exits.
   void CloseConnections(NodeId node);
-  // Ends all cuts and clogs, and mends the names.
+  // Ends all cuts, clogs and limits, and mends the names.
   void Heal();
   // Lets a message or a request that has arrived arrive once more, now, whatever has become of both ends since. Nobody
   // waits for the reply to such a request.
@@ -117,7 +121,7 @@ class SimNetwork {
   // Runs `task` once, when the clog of the link ends.
   void AfterClog(NodeId from, NodeId to, Task task) { LinkOf(from, to).after_clog.push_back(std::move(task)); }
   // The delay of the link's next TCP segment. A lost segment arrives with its retransmission.
-  [[nodiscard]] Duration DrawSegmentDelay(NodeId from, NodeId to);
+  [[nodiscard]] Duration DrawSegmentDelay(NodeId from, NodeId to, std::uint64_t bytes);
   // Counts for LastArrival.
   void ExpectArrival(Instant when) { last_arrival_ = std::max(last_arrival_, when); }
   // ResetConnection calls `handler` too.
@@ -147,7 +151,9 @@ class SimNetwork {
     bool cut = false;
     bool clogged = false;
     std::uint64_t packets = 0;
-    std::uint32_t connected = 0;  // the incarnation of the sender that has a connection; 0: none
+    std::uint32_t connected = 0;         // the incarnation of the sender that has a connection; 0: none
+    std::uint64_t bytes_per_second = 0;  // 0: no limit
+    Instant busy_until;                  // with the bytes that are queued
     Instant last_arrival;
     std::vector<std::uint32_t> held;  // flights waiting for a clog to end
     std::vector<Task> after_clog;
@@ -173,6 +179,8 @@ class SimNetwork {
   void SendReply(std::uint32_t from, std::uint32_t to, std::uint32_t to_incarnation, std::uint64_t call,
                  PacketKind kind, std::string bytes);
   [[nodiscard]] bool Loses(const Flight& flight, const Link& link, std::uint64_t number);
+  // How long it takes until the link has carried `bytes` more.
+  [[nodiscard]] Duration Transmit(Link& link, std::uint64_t bytes);
   Instant ArrivalOf(const Flight& flight, Link& link, std::uint64_t number);
   void MaybeDuplicate(const Flight& flight, std::uint64_t number);
   void Launch(Flight flight, Instant when);

@@ -81,10 +81,18 @@ bool SimNetwork::Loses(const Flight& flight, const Link& link, std::uint64_t num
   return link.cut || world_.draws().ChanceAt(kLoss, ActorFor(flight), number, faults_.loss_ppm);
 }
 
+Duration SimNetwork::Transmit(Link& link, std::uint64_t bytes) {
+  if (link.bytes_per_second == 0) return {};
+  const auto micros = static_cast<std::int64_t>(bytes * 1'000'000 / link.bytes_per_second);
+  link.busy_until = std::max(link.busy_until, world_.now()) + Duration::Micros(micros);
+  return link.busy_until - world_.now();
+}
+
 Instant SimNetwork::ArrivalOf(const Flight& flight, Link& link, std::uint64_t number) {
   Draws& draws = world_.draws();
   const DrawActor actor = ActorFor(flight);
-  Instant when = world_.now() + draws.BetweenAt(kDelay, actor, number, faults_.delay_min, faults_.delay_max);
+  Instant when = world_.now() + Transmit(link, flight.bytes.size()) +
+                 draws.BetweenAt(kDelay, actor, number, faults_.delay_min, faults_.delay_max);
   if (draws.ChanceAt(kTail, actor, number, faults_.tail_ppm)) {
     when = when + draws.BetweenAt(kTailDelay, actor, number, Duration(), faults_.tail_max);
   }
@@ -207,12 +215,12 @@ void SimNetwork::CloseConnections(NodeId node) {
 
 // --- Transports over streams ---
 
-Duration SimNetwork::DrawSegmentDelay(NodeId from, NodeId to) {
+Duration SimNetwork::DrawSegmentDelay(NodeId from, NodeId to, std::uint64_t bytes) {
   Link& link = LinkOf(from, to);
   const std::uint64_t number = link.packets++;
   const DrawActor actor = ActorOf(from, to);
   Draws& draws = world_.draws();
-  Duration delay = draws.BetweenAt(kDelay, actor, number, faults_.delay_min, faults_.delay_max);
+  Duration delay = Transmit(link, bytes) + draws.BetweenAt(kDelay, actor, number, faults_.delay_min, faults_.delay_max);
   if (draws.ChanceAt(kTail, actor, number, faults_.tail_ppm)) {
     delay = delay + draws.BetweenAt(kTailDelay, actor, number, Duration(), faults_.tail_max);
   }

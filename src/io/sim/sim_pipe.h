@@ -99,7 +99,7 @@ class SimPipe final : public std::enable_shared_from_this<SimPipe> {
   void Close(Side side, StreamEnd end, const std::string& reason);
   // Runs `event` at the other side, behind everything that was sent before.
   void Tell(Side from, std::uint64_t payload, Task event);
-  [[nodiscard]] Duration DrawDelay(Side from);
+  [[nodiscard]] Duration DrawDelay(Side from, std::uint64_t bytes = 0);
   [[nodiscard]] Actor ReceiverOf(Side from) const;
   // Delivers the first segment that is due, unless it is held up.
   void Deliver(Side from);

@@ -44,7 +44,7 @@ void SimPipe::Tell(Side from, std::uint64_t payload, Task event) {
   End& end = ends_[from];
   if (network_ != nullptr && network_->IsOff(end.machine)) end.is_forgotten = true;
   if (is_silent_ || end.is_forgotten) return;
-  end.last_arrival = std::max(end.last_arrival, world_.now() + DrawDelay(from));
+  end.last_arrival = std::max(end.last_arrival, world_.now() + DrawDelay(from, payload));
   if (network_ != nullptr) network_->ExpectArrival(end.last_arrival);
   end.sent.push_back({payload, std::move(event)});
   world_.At(end.last_arrival, ReceiverOf(from), EventKind::kArrival, payload, [self = shared_from_this(), from] {
@@ -53,9 +53,9 @@ void SimPipe::Tell(Side from, std::uint64_t payload, Task event) {
   });
 }
 
-Duration SimPipe::DrawDelay(Side from) {
+Duration SimPipe::DrawDelay(Side from, std::uint64_t bytes) {
   const std::uint64_t number = ends_[from].draws++;
-  if (network_ != nullptr) return network_->DrawSegmentDelay(ends_[from].machine, ends_[Other(from)].machine);
+  if (network_ != nullptr) return network_->DrawSegmentDelay(ends_[from].machine, ends_[Other(from)].machine, bytes);
   Draws& draws = world_.draws();
   const Duration delay = draws.BetweenAt(kStreamDelay, ActorOf(from), number, faults_.delay_min, faults_.delay_max);
   if (!draws.ChanceAt(kStreamStall, ActorOf(from), number, faults_.stall_ppm)) return delay;

@@ -10,9 +10,7 @@ namespace metasrv::node {
 namespace {
 
 constexpr std::size_t kWindowBytesInChunks = 2;
-// A chunk ends with the row that fills it, which may be larger than any message. Beyond this size it goes in parts.
-constexpr std::size_t kPartBytesInChunks = 2;
-constexpr int kResendAfterHeartbeats = 2;
+constexpr int kProbeAfterHeartbeats = 2;
 constexpr int kSkipAtOnce = 4;
 constexpr std::int64_t kMicrosPerSecond = 1'000'000;
 
@@ -192,6 +190,8 @@ void SnapshotSender::GoOnAt(Position peer) {
   transfer.progress_at = context_.Now();
   transfer.window.clear();
   transfer.window_bytes = 0;
+  transfer.limit = SendWindow(std::min(context_.options.raft.window_bytes_min, WindowBytesMax()));
+  transfer.is_probing = false;
   transfer.cutting = 0;
   transfer.ready.clear();
   transfer.chunks.reset();
@@ -246,9 +246,12 @@ void SnapshotSender::Fill() {
   CutAhead();
 }
 
+std::size_t SnapshotSender::WindowBytesMax() const {
+  return kWindowBytesInChunks * context_.options.snapshot_chunk_bytes;
+}
+
 bool SnapshotSender::HasRoom() const {
-  return transfer_->window.size() < knobs.window_chunks &&
-         transfer_->window_bytes < kWindowBytesInChunks * context_.options.snapshot_chunk_bytes;
+  return transfer_->window.size() < knobs.window_chunks && transfer_->window_bytes < transfer_->limit.bytes();
 }
 
 void SnapshotSender::SendNext() {
@@ -262,12 +265,19 @@ void SnapshotSender::SendNext() {
   const auto& bytes = transfer.window[place] = peers_.encoder().EncodeInParts(transfer.to, std::move(chunk));
   transfer.window_bytes += bytes.size();
   SendChunk(place, bytes);
+  // Only the chunk that fills the window waits behind all of it.
+  if (transfer.limit.is_timing() || HasRoom()) return;
+  transfer.limit.BeginRoundTrip(context_.Now());
+  transfer.timed = place;
 }
 
 void SnapshotSender::CutAhead() {
   Transfer& transfer = *transfer_;
-  const std::size_t bytes_max =
-      transfer.takes_parts ? kPartBytesInChunks * context_.options.snapshot_chunk_bytes : SIZE_MAX;
+  // A chunk ends with the row that fills it, which may be larger than any message, so a large one goes in parts. A
+  // narrowed window holds two parts.
+  const std::size_t window = transfer.limit.bytes();
+  const std::size_t part_bytes = window < WindowBytesMax() ? (window + 1) / 2 : window;
+  const std::size_t bytes_max = transfer.takes_parts ? part_bytes : SIZE_MAX;
   // A whole chunk may be as large as a message.
   const std::size_t ahead = transfer.takes_parts ? knobs.ahead_chunks : 1;
   for (; !transfer.chunks && transfer.cutting + transfer.ready.size() < ahead; ++transfer.cutting) {
@@ -298,15 +308,30 @@ void SnapshotSender::SendChunk(const Place& place, const MessageEncoder::Parts& 
   peers_.SendEncoded(transfer_->to, bytes);
 }
 
-// From the first missing chunk on; the receiver drops what it has.
+// On a narrow link, silence does not mean loss. The peer handles the probe behind the chunks that precede it, so an
+// answer without progress does.
+void SnapshotSender::Probe() {
+  Transfer& transfer = *transfer_;
+  if (transfer.stage == Stage::kOffering) return Offer();
+  if (transfer.window.empty()) return;
+  pb::SnapshotChunk probe;
+  probe.set_term(transfer.term.value());
+  probe.set_transfer(transfer.number);
+  probe.set_number(UINT64_MAX);
+  probe.set_crc(ChecksumOf(probe));
+  transfer.is_probing = true;
+  peers_.SendEncoded(transfer.to, peers_.encoder().EncodeInParts(transfer.to, std::move(probe)));
+}
+
+// The receiver has dropped everything behind the first missing chunk.
 void SnapshotSender::Resend() {
-  if (transfer_->stage == Stage::kOffering) return Offer();
   if (context_.Now() < may_send_at_) return;
+  transfer_->is_probing = false;
   for (const auto& [place, bytes] : transfer_->window) SendChunk(place, bytes);
 }
 
 void SnapshotSender::Watch() {
-  const Duration pause = context_.options.raft.heartbeat_interval * kResendAfterHeartbeats;
+  const Duration pause = context_.options.raft.heartbeat_interval * kProbeAfterHeartbeats;
   watch_.Set(context_.Now() + pause, [this] { OnTimer(); });
 }
 
@@ -316,7 +341,7 @@ void SnapshotSender::OnTimer() {
   const bool stalled = waits_for_peer && context_.Now() >= transfer_->progress_at + context_.options.snapshot_stall;
   if (transfer_->stage == Stage::kRefused || stalled || BlocksOthers()) return End(false, {}, std::nullopt);
   Watch();
-  Resend();
+  Probe();
 }
 
 void SnapshotSender::OnAck(NodeId from, Incarnation disk, const pb::SnapshotAck& ack) {
@@ -347,12 +372,20 @@ void SnapshotSender::OnAck(NodeId from, Incarnation disk, const pb::SnapshotAck&
 
 void SnapshotSender::Acknowledge(const pb::SnapshotAck& ack) {
   Transfer& transfer = *transfer_;
-  // What was sent last stays, to ask again whether the peer has installed it all; any answer to it is progress.
+  // The last chunk stays in the window, so that probes ask whether the peer has installed it all. Their answers count
+  // as progress.
   auto acked = transfer.window.lower_bound({ack.next(), ack.part_end()});
   const bool at_end = transfer.chunks && transfer.ready.empty();
   if (at_end && acked == transfer.window.end()) --acked;
   const bool all_arrived = at_end && ack.next() == *transfer.chunks;
-  if (acked == transfer.window.begin() && !all_arrived) return;
+  if (acked == transfer.window.begin() && !all_arrived) {
+    if (transfer.is_probing) Resend();
+    return;
+  }
+  transfer.is_probing = false;
+  if (transfer.limit.is_timing() && transfer.timed < Place(ack.next(), ack.part_end())) {
+    transfer.limit.EndRoundTrip(context_.Now(), WindowBytesMax(), context_.options.raft);
+  }
   for (auto chunk = transfer.window.begin(); chunk != acked; ++chunk) transfer.window_bytes -= chunk->second.size();
   transfer.window.erase(transfer.window.begin(), acked);
   transfer.progress_at = context_.Now();

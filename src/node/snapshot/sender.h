@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "consensus/send_window.h"
 #include "node/background_budget.h"
 #include "node/peers/peers.h"
 #include "node/snapshot/pin.h"
@@ -16,10 +17,10 @@
 namespace metasrv::node {
 
 // Streams the whole state to peers that the log can no longer bring up to date (docs/decisions/0017). One transfer at a
-// time; others wait for their turn, but not for a silent peer. The rows of a frozen state go out in chunks, a few of
-// them unacknowledged, at most at the configured rate. What gets lost is sent again. A peer that makes no progress for
-// a while is given up, but its pin is kept, so that the next attempt goes on where this one ended. The pin is read on
-// the background thread only.
+// time; others wait for their turn, but not for a silent peer. The rows of a frozen state go out in chunks, within a
+// SendWindow and at most at the configured rate. A chunk is sent again only when a probe has shown that it is lost. A
+// peer that makes no progress for a while is given up, but its pin is kept, so that the next attempt goes on where this
+// one ended. The pin is read on the background thread only.
 class SnapshotSender {
  public:
   // A peer says that the rows are not what this node announced.
@@ -64,6 +65,9 @@ class SnapshotSender {
     std::shared_ptr<SnapshotPin> pin;
     std::map<Place, MessageEncoder::Parts> window;  // encoded chunks, or parts of them, that are not acknowledged
     std::size_t window_bytes = 0;
+    SendWindow limit{0};                  // of `window_bytes`
+    Place timed;                          // the chunk whose round trip `limit` is timing
+    bool is_probing = false;              // nothing was acknowledged since the last probe was sent
     std::size_t cutting = 0;              // chunks that the background thread is asked for
     std::deque<pb::SnapshotChunk> ready;  // cut, and waiting for room in the window
     std::optional<std::uint64_t> chunks;  // how many there are, once the last one is cut
@@ -103,6 +107,8 @@ class SnapshotSender {
   void CutAhead();
   void OnCut(pb::SnapshotChunk chunk);
   void SendChunk(const Place& place, const MessageEncoder::Parts& bytes);
+  [[nodiscard]] std::size_t WindowBytesMax() const;
+  void Probe();
   void Resend();
   void Watch();
   void OnTimer();

@@ -40,6 +40,7 @@ class Snapshots {
     status.transfers = sender_.figures();
     status.transfers.received_bytes = receiver_.received_bytes();
     status.sending_to = sender_.peer();
+    status.is_refilling = receiver_.IsRefilling();
   }
 
   [[nodiscard]] SnapshotSender& sender() { return sender_; }

@@ -131,7 +131,7 @@ Rows StorageRows(RaftConfig& r, const node::NodeOptions& node) {
       {"raft_config.snapshot_logs_since_last", &r.snapshot_logs_since_last, to_string(node.snapshot_logs_since_last),
        kEntries, Flag("KVSRV_SNAPSHOT_LOGS_SINCE_LAST"), Always(), "Applied log between flushes of the state"},
       {"raft_config.heartbeat_interval", &r.heartbeat_interval, to_string(node.raft.heartbeat_interval.millis()),
-       kMillis, Flag("KVSRV_HEARTBEAT_INTERVAL"), Always(), "The same on every node", Bounds{0, 3'600'000}},
+       kMillis, Flag("KVSRV_HEARTBEAT_INTERVAL"), Always(), "Should be the same on every node", Bounds{0, 3'600'000}},
       {"raft_config.install_snapshot_timeout", &r.install_snapshot_timeout, "4000", kMillis,
        Flag("KVSRV_INSTALL_SNAPSHOT_TIMEOUT"), Always(), kNoEffect},
       {"raft_config.max_applied_log_to_keep", &r.max_applied_log_to_keep, to_string(node.max_applied_log_to_keep),

@@ -152,7 +152,8 @@ HealthReport Health::OwnReport(const node::NodeStatus& status) const {
                       .entries = EndOf(status.raft.last).value(),
                       .committed = status.raft.commit_end.value(),
                       .applied = EndOf(status.last_applied).value(),
-                      .installing = status.installing,
+                      // A quarantined node acknowledges entries while its snapshot arrives.
+                      .installing = status.installing || (status.is_refilling && !status.quarantined),
                       .unreachable = poller_.Unreachable(),
                       .asked_by = Ids(node_->AskedWithin(Poller::kInterval * 3 / 2)),
                       .directory = options_.site.directory,

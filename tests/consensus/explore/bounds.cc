@@ -119,6 +119,7 @@ Physics DefaultPhysics() {
   for (Duration* limit : {&options.promote_timeout, &options.change_wait_max, &options.farewell_timeout}) {
     *limit = Duration::Seconds(100'000'000);
   }
+  options.promise_max = options.election_timeout_min;
   options.append_entries_max = 2;
   options.inflight_max = 2;
   return physics;

@@ -93,7 +93,7 @@ void StateDigest::Add(const AppendRequest& m) {
 }
 
 void StateDigest::Add(const AppendResponse& m) {
-  const auto& [term, success, end, hint_term, refused, round, fitness, no_space, received_end] = m;
+  const auto& [term, success, end, hint_term, refused, round, fitness, no_space, received_end, promise] = m;
   Each(term, success, end, hint_term, refused, round, fitness, no_space, received_end);
 }
 
@@ -148,10 +148,12 @@ void StateDigest::Add(const MembershipHistory::Item& item) {
 }
 
 void StateDigest::Add(const Progress& progress) {
-  const auto& [mode, match_end, next, commit_told, probe_sent, in_flight, in_flight_bytes, load, last_heard, round,
-               fitness, match_round, trusted_round, incarnation, stranger] = progress;
-  Each(mode, match_end, next, commit_told, probe_sent, in_flight, in_flight_bytes, load, last_heard, round, fitness,
-       match_round, trusted_round, incarnation, stranger);
+  // All nodes promise the same, and the entries are smaller than any window.
+  const auto& [mode, match_end, next, commit_told, takes_snapshot, probe, probe_bytes, in_flight, in_flight_bytes, load,
+               last_heard, round, promise, window, timed_round, is_timed_under_load, fitness, match_round,
+               trusted_round, incarnation, stranger] = progress;
+  Each(mode, match_end, next, commit_told, takes_snapshot, probe, in_flight, in_flight_bytes, load, last_heard, round,
+       fitness, match_round, trusted_round, incarnation, stranger);
 }
 
 void StateDigest::Add(const Progress::Append& append) {

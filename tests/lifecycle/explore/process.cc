@@ -13,6 +13,7 @@ RaftOptions OptionsOf(NodeId node) {
   options.heartbeat_interval = Duration::Millis(100);
   options.election_timeout_min = Duration::Millis(200);
   options.election_timeout_max = Duration::Millis(400);
+  options.promise_max = options.election_timeout_min;
   options.promote_timeout = options.farewell_timeout = Duration::Millis(600);
   return options;
 }
