@@ -35,7 +35,7 @@ metasrv_layer(NAME io_http DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/http" DEPS absl::
 metasrv_layer(NAME io_s3 DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/s3" FOLDERS credentials
               DEPS metasrv_io metasrv_io_http OpenSSL::Crypto pugixml::pugixml nlohmann_json::nlohmann_json)
 metasrv_layer(NAME io_objects DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/objects" DEPS metasrv_io_store metasrv_io_s3)
-metasrv_layer(NAME stores DEPS metasrv_io_store metasrv_backup nlohmann_json::nlohmann_json)
+metasrv_layer(NAME stores DEPS metasrv_io_store metasrv_backup metasrv_lifecycle nlohmann_json::nlohmann_json)
 metasrv_layer(NAME replay DEPS metasrv_stores metasrv_archive)
 metasrv_layer(NAME server_access DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/access" DEPS metasrv_io metasrv_net OpenSSL::Crypto)
 metasrv_layer(NAME server_api DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/api"

@@ -26,6 +26,7 @@ std::vector<Documented> ErrorsOf(std::string_view method, const RunOptions& run)
   return {
       {Code::kUnavailable, "not leader", !forwards},
       {Code::kUnavailable, "this node is behind", !writes},
+      {Code::kUnavailable, "this node has no usable state", !writes},
       {Code::kInternal, "can not forward any more", forwards},
       {Code::kInternal, "ConnectionError: ", forwards},
       {Code::kUnavailable, "unknown outcome: ", writes},

@@ -215,7 +215,7 @@ bool Judges::HasRottenReply(LogIndex entry) const { return WasRotten(history_.At
 bool Judges::MayTrustRead(NodeId id) {
   const Watched& node = At(id);
   if (node.rotten && node.quarantined_in == node.incarnation) {
-    verdict_.Broken(kQuarantinedServesNothing, Name(id) + " serves a read");
+    verdict_.Broken(kQuarantinedServesNothing, Name(id) + " serves its state");
   }
   return !node.rotten;
 }

@@ -51,7 +51,7 @@ inline constexpr Property kNoFalseQuarantine = {
     "only a wrong state is quarantined", "A node whose rows nobody has touched is never told that its state is wrong.",
     "docs/decisions/0022"};
 inline constexpr Property kQuarantinedServesNothing = {
-    "a quarantined state is not served", "No read is answered from a state that its node knows to be wrong.",
+    "a quarantined state is not served", "No read or export is answered from a state that its node knows to be wrong.",
     "docs/decisions/0022"};
 
 inline constexpr Property kSnapshotsArriveWhole = {

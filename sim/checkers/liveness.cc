@@ -275,7 +275,7 @@ void Liveness::CheckAtRest() {
   for (const NodeId id : Core()) {
     if (!cluster_.Running(id)) continue;
     const node::NodeStatus status = cluster_.Find(id)->status();
-    CheckStatus(id, status, *cluster_.Find(id)->LocalState(), verdict_);
+    CheckStatus(id, status, cluster_.storage(id).IssuedState(), verdict_);
     if (status.watches.open == 0 && status.watches.waiting_bytes != 0)
       verdict_.Broken(kPortsKeepBudgets, Name(id) + " has no watch, and counts bytes of watches");
   }

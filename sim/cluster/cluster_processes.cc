@@ -202,9 +202,7 @@ void Cluster::OnFailure(Machine& machine, const node::Exit& exit) {
   machine.errors.push_back(exit.text);
   machine.process.is_stopping = true;
   if (Running(machine.id)) return CheckExitOf(machine);
-  const bool has_diverged = exit.remedy.action == Remedy::Action::kExportDirectory;
-  if (!machine.storage->is_corrupt() && !has_diverged)
-    verdict_.Broken(kRestartable, Name(machine.id) + ": " + exit.text);
+  if (!machine.storage->is_corrupt()) verdict_.Broken(kRestartable, Name(machine.id) + ": " + exit.text);
 }
 
 void Cluster::CheckExitOf(const Machine& machine) {

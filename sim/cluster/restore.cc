@@ -99,7 +99,7 @@ Restored DescribeDisks(std::map<NodeId, DiskImage> disks, LogIndex import_point,
 }  // namespace
 
 std::vector<std::string> ExportLines(const node::Node& node) {
-  node::ExportSource source = node.Export();
+  node::ExportSource source = node.Export().value();
   return Produce({source.node_id, source.hard_state, source.committed, source.purged, std::move(source.log),
                   std::move(source.state)});
 }

@@ -112,10 +112,45 @@ void Disaster::CorruptLastCopy(NodeId holder, const Volumes& before, const RunFo
   }
 }
 
+bool Disaster::Serve(const NodeSet& machines) const {
+  const std::optional<NodeId> leader = cluster_.Leader();
+  if (!leader || !Contains(machines, *leader)) return false;
+  const Raft& lead = cluster_.Find(*leader)->raft();
+  const auto follows = [&](NodeId machine) {
+    const std::optional<LogId> committed = cluster_.storage(machine).DurableLog().committed;
+    return cluster_.Ready(machine) && cluster_.Find(machine)->raft().leader() == leader && committed &&
+           committed->term == lead.term() && cluster_.Find(machine)->cluster() == lead.cluster();
+  };
+  return lead.membership().Voters().size() > 2 && std::ranges::all_of(machines, follows);
+}
+
+// Only `late` remembers two more elections, so its term and its log outrank those of the majority that serves.
+void Disaster::StartMinorityLate(NodeId late, const Volumes& before, const RunFor& run_for) {
+  const Duration election = Millis(options_.election_max_ms) * options_.TimingSpread();
+  for (int round = 0; round < 2; ++round) {
+    const NodeId leader = cluster_.Leader().value_or(late);
+    cluster_.Crash(leader);
+    run_for(election * 2);
+    cluster_.Start(leader);
+    run_for(election * 2);
+  }
+  const NodeSet majority = Without(cluster_.ids(), late);
+  cluster_.Crash(late);
+  RollBack(majority, before);
+  for (const NodeId machine : majority) cluster_.Start(machine);
+  run_for(election * 4);
+  if (!Serve(majority)) return;
+  probes_.Hit(Probe::k_minority_started_late);
+  check_.ExpectToServeOn(majority);
+  cluster_.Start(late);
+  run_for(election * 4);
+  check_.ExpectToServeOn({});
+}
+
 void Disaster::RollBackAimed(const RunFor& run_for) {
   const std::uint64_t aim = world_.draws().Between(kAim, 0, 0, 7);
   const std::optional<NodeId> leader = cluster_.Leader();
-  if (aim > 2 || !leader || cluster_.ids().size() < 2) return;
+  if (aim > 3 || !leader || cluster_.ids().size() < 2) return;
   Volumes before;
   for (const NodeId machine : cluster_.ids()) before.emplace(machine, cluster_.storage(machine).TakeVolume());
   if (aim == 0) RepeatTerm(*leader, before, run_for);
@@ -125,6 +160,7 @@ void Disaster::RollBackAimed(const RunFor& run_for) {
     run_for(Millis(options_.election_max_ms));
     RollBack({*leader}, before);
   }
+  if (aim == 3) StartMinorityLate(Without(cluster_.ids(), *leader).front(), before, run_for);
   for (const NodeId machine : cluster_.ids()) cluster_.Start(machine);
   run_for(Millis(3 * options_.election_max_ms));
 }

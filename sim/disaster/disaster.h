@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "sim/cluster/cluster.h"
+#include "sim/disaster/disaster_check.h"
 #include "sim/disaster/write_copies.h"
 #include "sim/workload/databend/client.h"
 #include "sim/workload/simple_client.h"
@@ -17,8 +18,9 @@ namespace metasrv::sim {
 class Disaster {
  public:
   // Everything borrowed outlives it.
-  Disaster(io::World& world, const RunOptions& options, Cluster& cluster, WriteCopies& copies, Probes& probes)
-      : world_(world), options_(options), cluster_(cluster), copies_(copies), probes_(probes) {}
+  Disaster(io::World& world, const RunOptions& options, Cluster& cluster, DisasterCheck& check, WriteCopies& copies,
+           Probes& probes)
+      : world_(world), options_(options), cluster_(cluster), check_(check), copies_(copies), probes_(probes) {}
 
   // Starts the clients and the snapshots of the volumes.
   void Start();
@@ -36,12 +38,16 @@ class Disaster {
   void RollBackAimed(const RunFor& run_for);
   void RepeatTerm(NodeId leader, const Volumes& before, const RunFor& run_for);
   void CorruptLastCopy(NodeId holder, const Volumes& before, const RunFor& run_for);
+  void StartMinorityLate(NodeId late, const Volumes& before, const RunFor& run_for);
+  // These machines are a quorum under one leader, and each has stored a commit of that leader's term.
+  [[nodiscard]] bool Serve(const NodeSet& machines) const;
   // Cuts the power of these machines, and gives them their volumes of `before`.
   void RollBack(const NodeSet& machines, const Volumes& before);
 
   io::World& world_;
   const RunOptions& options_;
   Cluster& cluster_;
+  DisasterCheck& check_;
   WriteCopies& copies_;
   Probes& probes_;
   std::map<NodeId, std::vector<Storage::Volume>> snapshots_;  // the newest few

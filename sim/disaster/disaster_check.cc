@@ -5,9 +5,18 @@
 
 #include "common/check.h"
 #include "peer.pb.h"
+#include "sim/checkers/invariants/node_view.h"
 #include "sm/read.h"
 
 namespace metasrv::sim {
+namespace {
+
+bool HasCommittedInTerm(const Raft& raft) {
+  const std::optional<LogId> committed = raft.log().IdBefore(raft.commit_end());
+  return committed && committed->term == raft.term();
+}
+
+}  // namespace
 
 // A log that lacks the state's last entry is about to be reset.
 void DisasterCheck::Reset(NodeId node, const std::optional<LogChains::State>& state) {
@@ -20,6 +29,11 @@ void DisasterCheck::Reset(NodeId node, const std::optional<LogChains::State>& st
     if (continues && (!state || entry.id.index > state->first.index)) behind.push_back(entry);
   }
   chains_.Reset(node, state, behind);
+}
+
+void DisasterCheck::OnExit(NodeId machine, const node::Exit& exit) {
+  if (exit.reason == ExitReason::kContradicted && Contains(majority_, machine))
+    verdict_.Broken(kMajorityServesOn, Name(machine) + ": " + exit.text);
 }
 
 void DisasterCheck::OnImported(const DiskImage& image) {
@@ -84,6 +98,8 @@ void DisasterCheck::OnLeave(const io::Packet& packet) {
   if (packet.kind != io::PacketKind::kMessage) return;
   pb::PeerMessage message;
   CHECK(message.ParseFromArray(packet.bytes.data(), static_cast<int>(packet.bytes.size())));
+  if (message.history_answer().has_diverged() && !HasCommittedInTerm(cluster_.Find(packet.from)->raft()))
+    verdict_.Broken(kMajorityServesOn, Name(packet.from) + " convicts " + Name(packet.to) + " before its first commit");
   const auto& append = message.append_response();
   const auto& snapshot = message.snapshot_ack();
   if (append.success() && Follows(packet.from, packet.to, Term(append.term()))) {

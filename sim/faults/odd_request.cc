@@ -77,7 +77,7 @@ std::vector<OddRequest> MakeOddRequests(const RunOptions& options) {
   const std::string passes = R"({"status":"pass"})";
   std::vector<OddRequest> requests = {
       {health, "200 ", passes},  // the node closes the idle connection
-      {health + "GET /v1/features/list HTTP/1.1\r\n" + login + "\r\n" + last, "200 200 200 ", passes},
+      {health + "GET /v1/metrics HTTP/1.1\r\n" + login + "\r\n" + last, "200 200 200 ", passes},
       {RequestOf("HEAD /v1/health", ""), "200 ", "\r\n\r\n"},
       {RequestOf("HEAD /v1/ctrl/trigger_snapshot", login), "405 ", "Allow: GET\r\n\r\n"},
       {"POST /v1/health HTTP/1.1\r\nContent-Length: 2\r\n\r\n{}" + last, "405 200 "},

@@ -75,9 +75,8 @@ bool Storage::Start() {
         Recover();
       });
   if (opened) CheckRepair();
-  const bool has_diverged = refusal_.action == Remedy::Action::kExportDirectory;
-  if (!opened && !has_diverged && lost_state_) is_corrupt_ = true;
-  if (!opened && !has_diverged && !is_corrupt_) Broken(kRestartable, opened.error().detail);
+  if (!opened && lost_state_) is_corrupt_ = true;
+  if (!opened && !is_corrupt_) Broken(kRestartable, opened.error().detail);
   if (!opened || context_.verdict.failed()) {
     stores_.reset();
     return false;

@@ -211,7 +211,7 @@ RunResult Experiment::GoThroughDisasters() {
   cluster_.SetObserver(disaster_check_.emplace(cluster_, verdict_, probes_));
   write_copies_.emplace(cluster_, verdict_, probes_);
   cluster_.SetSupervisor(rescue_.emplace(world_, options_, cluster_, *disaster_check_, *write_copies_, probes_));
-  disaster_.emplace(world_, options_, cluster_, *write_copies_, probes_);
+  disaster_.emplace(world_, options_, cluster_, *disaster_check_, *write_copies_, probes_);
   Form();
   if (Over()) return Result();
   disaster_->Start();
@@ -297,7 +297,9 @@ RunResult Experiment::Result() {
 std::optional<NodeId> Experiment::DrawExportable(int attempt) {
   std::vector<NodeId> able;
   for (const NodeId id : cluster_.ids()) {
-    if (cluster_.Running(id) && histories_.InMain(id) && !judges_.Rotten(id)) able.push_back(id);
+    // A backup of undetected corruption would be no basis for a second run.
+    const bool is_sound = cluster_.Running(id) && histories_.InMain(id) && !judges_.Rotten(id);
+    if (is_sound && !cluster_.Find(id)->status().state_defect) able.push_back(id);
   }
   if (able.empty()) return std::nullopt;
   return able[world_.draws().RawAt(kBackupFrom, 0, static_cast<std::uint64_t>(attempt)) % able.size()];
@@ -310,7 +312,7 @@ std::optional<std::vector<std::string>> Experiment::TakeBackup(NodeId from) {
   if (options_.restore_offline != 0) {
     std::vector<std::string> lines = ExportLines(*cluster_.Find(from));
     JudgeBackup(lines, judges_.history(), verdict_);
-    ExpectedBackup(cluster_.Find(from)->Export(), judges_.history()).Check(lines, verdict_);
+    ExpectedBackup(cluster_.Find(from)->Export().value(), judges_.history()).Check(lines, verdict_);
     return lines;
   }
   const std::size_t epoch = histories_.Epoch(from);

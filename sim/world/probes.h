@@ -55,7 +55,7 @@ namespace metasrv::sim {
   X(archive_restored) X(archive_restored_to_time) X(archive_caught_up) X(archive_merged) X(archive_repaired) X(drill_backup) X(requests_timed) \
   X(emptied_on_advice) X(returned_to_address) X(rescue_restored) X(rescue_salvaged) X(noted_corruption_heeded) \
   X(drill_skipped) X(drill_abandoned) X(drill_lost_votes) X(drill_cut_from_leader) X(drill_oldest_lost) \
-  X(leader_returned_in_own_term) X(drill_narrow_fetch) X(last_copy_set_aside) X(drill_full_follower) X(drill_all_full) X(drill_all_slow) X(drill_creeping_clock) X(drill_slow_clock) \
+  X(leader_returned_in_own_term) X(minority_started_late) X(drill_narrow_fetch) X(last_copy_set_aside) X(drill_full_follower) X(drill_all_full) X(drill_all_slow) X(drill_creeping_clock) X(drill_slow_clock) \
   X(drill_force_lagging) X(drill_stale_size) X(drill_hung_leader) X(drill_divergence) X(drill_quorum) X(drill_lonely_start) X(drill_stop_together) X(drill_automation) X(archive_expiry_awaited) X(archive_deleted_beside_damage) X(archive_deleted_early) X(archive_half_copied) X(archive_write_came_late) \
   X(databend_served) X(databend_failed) X(databend_retried) X(databend_followed_hint) X(databend_lock_rewatched) \
   X(databend_cache_ready) X(ordinary_restart) X(ordinary_transfer) X(ordinary_removal) X(ordinary_leader_stall) \

@@ -115,7 +115,7 @@ struct Output {
   std::vector<LoadEntries> loads;
   std::vector<NodeId> cancel_snapshots;  // the peer no longer needs the running transfer
   std::optional<SnapshotMeta> install_snapshot;
-  // The leader has another entry in the place of this committed one. The node must stop, and do nothing of the above.
+  // The leader has another entry in the place of this committed one. Its message was ignored.
   std::optional<LogId> contradicted;
   std::vector<TraceEvent> trace;
 };

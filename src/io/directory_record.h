@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "common/ids.h"
@@ -32,7 +33,8 @@ struct Repair {
   bool rejoins = false;            // the stores take the place of a member's
   bool keeps_data = false;         // that member's corrupt data is still on the disk
   ClusterId cluster{};             // of that member; 0: unknown
-  std::vector<Endpoint> voters{};  // to ask for that member's place
+  std::vector<Endpoint> voters{};  // to ask for that member's place, or whether the verdict still holds
+  std::string verdict{};           // a leader has found another history in the directory; empty: none has
 };
 
 }  // namespace metasrv::io

@@ -106,6 +106,13 @@ struct MemberReport {
   bool runs_upstream = false;                      // which is why there is no report
 };
 
+// Why a node's state must not leave it.
+enum class StateDefect : std::uint8_t {
+  kCorrupt,    // it is quarantined, or only an outline of a corrupt one
+  kNotFilled,  // the directory began empty, and has not caught up with its cluster
+  kDiverged,   // a leader has convicted it of another history
+};
+
 // This node's own view of itself and the cluster, for status calls, admin pages and metrics. A copy.
 struct NodeStatus {
   RaftStatus raft;
@@ -152,6 +159,7 @@ struct NodeStatus {
   std::optional<NodeId> sending_to;           // gets the whole state from this node
   bool installing = false;                    // takes over a whole state
   bool is_refilling = false;                  // receives or installs a snapshot with entries that it lacks
+  std::optional<StateDefect> state_defect;
   bool stopped = false;
 };
 

@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "common/ids.h"
 #include "common/remedy.h"
@@ -16,7 +17,8 @@ struct Exit {
   std::string text;                          // the cause
   io::ErrorKind error = io::ErrorKind::kIo;  // of kStartFailed, kLogFailed and kStateFailed
   Remedy remedy{};
-  std::optional<Endpoint> join{};  // of kDiscard and kSetAside: a member of the cluster to join
+  std::optional<Endpoint> join{};             // of kDiscard and kSetAside: a member of the cluster to join
+  std::vector<Endpoint> convicting_voters{};  // of kContradicted: those of the other history, if its leader has told
 
   // The server starts again in the same process.
   [[nodiscard]] bool restarts() const { return reason >= ExitReason::kDiscard; }

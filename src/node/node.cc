@@ -111,16 +111,18 @@ class Node::Impl final : public DriverListener {
         requests(context, driver, peers.addresses(), health.space(), [this] { return CanCatchUp(); }),
         watchers(context, driver, requests.reads()),
         integrity(context, driver, peers, requests.reads(), watchers),
-        history(context, driver, peers, std::move(found.epochs),
+        history(context, driver, peers, requests.reads(), std::move(found.epochs),
                 [this](Decoded message) { Deliver(std::move(message)); }),
         snapshots(context, driver, peers, health.space(), integrity),
-        startup(context, driver, peers, requests, health.space(), snapshots.receiver(), std::move(found.directory),
-                found.is_first_start),
+        startup(context, driver, peers, requests, health.space(), snapshots.receiver(), history,
+                std::move(found.directory), found.is_first_start),
         operator_calls(context, driver, peers.addresses(), health.transfer(), snapshots) {}
 
   void Start();
   // Requires: the driver has just stopped.
   void StopOwners(const Exit& exit);
+  // The one gate of everything that takes rows from the state without a confirmed read.
+  [[nodiscard]] std::optional<StateDefect> FindStateDefect() const;
 
   Context context;
   RaftDriver driver;
@@ -159,6 +161,7 @@ class Node::Impl final : public DriverListener {
   void OnCancelSnapshot(NodeId to) override { snapshots.sender().Cancel(to); }
   void OnSendSnapshot(const SendSnapshot& send) override { snapshots.sender().Start(send); }
   void OnInstallSnapshot(const SnapshotMeta& meta) override { snapshots.receiver().Install(meta); }
+  void OnContradicted(const LogId& entry) override { history.OnContradicted(entry); }
   void OnInstalled(const SnapshotMeta& meta) override;
   void OnView(const RaftView& view) override;
   void OnQuiet() override;
@@ -199,6 +202,15 @@ void Node::Impl::StopOwners(const Exit& exit) {
   startup.Stop(exit);
   health.Stop();
   context.lifetime.End();
+}
+
+// Reads and watches need no other check: the quarantine bars them, and a confirmed read waits until the state is
+// complete. Only a leader sends snapshots, and it has no defect.
+std::optional<StateDefect> Node::Impl::FindStateDefect() const {
+  if (integrity.quarantined()) return StateDefect::kCorrupt;
+  if (startup.lifecycle().IsDiverged()) return StateDefect::kDiverged;
+  if (startup.is_filling()) return StateDefect::kNotFilled;
+  return std::nullopt;
 }
 
 // --- events of the driver
@@ -264,6 +276,8 @@ void Node::Impl::OnMessage(std::string_view bytes) {
   if (!message) return context.Warn("a malformed message was dropped");
   if (!startup.Admit(*message)) return;
   peers.OnReceived(*message, bytes.size());
+  const auto* raft = std::get_if<Message>(&message->body);
+  if (raft != nullptr && !startup.lifecycle().Heeds(*raft)) return;
   history.OnMessage(*std::move(message));
 }
 
@@ -379,6 +393,7 @@ NodeStatus Node::status() const {
   impl_->snapshots.FillStatus(status);
   impl_->startup.FillStatus(status);
   impl_->operator_calls.FillStatus(status);
+  status.state_defect = impl_->FindStateDefect();
   return status;
 }
 
@@ -387,7 +402,8 @@ bool Node::stopped() const { return impl_->driver.stopped(); }
 
 std::optional<NodeId> Node::leader() const { return impl_->driver.view().leader; }
 const std::map<NodeId, meta::Node>& Node::nodes() const { return impl_->peers.addresses().table(); }
-ExportSource Node::Export() const {
+std::expected<ExportSource, StateDefect> Node::Export() const {
+  if (const auto defect = impl_->FindStateDefect()) return std::unexpected(*defect);
   ExportSource source = impl_->driver.Export();
   source.state = AsBulkWork(source.state, impl_->context);
   return source;
@@ -402,7 +418,9 @@ void Node::HoldLog(LogIndex first) { impl_->snapshots.compaction().HoldForArchiv
 TransferReply Node::TransferLeadership(std::optional<NodeId> to) { return impl_->health.transfer().Trigger(to); }
 void Node::SetReady(bool is_ready) { impl_->driver.Feed(Readiness{is_ready}); }
 void Node::HandOver(std::function<void()> done) { impl_->health.transfer().Leave(std::move(done)); }
-std::shared_ptr<const sm::Snapshot> Node::LocalState() const {
+std::uint64_t Node::quarantine_count() const { return impl_->integrity.quarantine_count(); }
+std::expected<std::shared_ptr<const sm::Snapshot>, StateDefect> Node::LocalState() const {
+  if (const auto defect = impl_->FindStateDefect()) return std::unexpected(*defect);
   return AsBulkWork(impl_->context.env.state_store.NewSnapshot(), impl_->context);
 }
 
@@ -445,6 +463,8 @@ void Node::JoinAndRegister(std::function<void(const std::string& line)> progress
   impl_->startup.Run(std::move(progress), std::move(done));
 }
 
+bool Node::is_joining() const { return impl_->startup.is_running(); }
+bool Node::has_joined() const { return impl_->startup.lifecycle().IsServing(); }
 bool Node::MayBootstrap() const { return impl_->startup.lifecycle().IsListening(); }
 void Node::AfterBootstrap(std::function<void()> done) { impl_->startup.AfterBootstrap(std::move(done)); }
 

@@ -41,6 +41,8 @@ struct Environment {
   std::function<void(Place place)> on_place = {};
   // Called before an empty node bootstraps a cluster; `report` may be called many times. Empty: it does not ask.
   std::function<void(std::function<void(lifecycle::ArchiveRead)> report)> read_archive = {};
+  // The verdict of NodeOptions::repair no longer holds, and must be removed from the directory. May be empty.
+  std::function<void()> on_verdict_ended = {};
   // The background file work that ran within the last `span`, if any. May be empty.
   std::function<std::optional<CommitDelay>(Duration span)> file_work = {};
 };
@@ -109,7 +111,7 @@ class Node {
   [[nodiscard]] NodeSet UpstreamMembers() const;
 
   // Frozen view of log and state together.
-  [[nodiscard]] ExportSource Export() const;
+  [[nodiscard]] std::expected<ExportSource, StateDefect> Export() const;
 
   // Returns `thread`, throttled by the budget that this node's exports, full backups, scrubber and snapshot transfers
   // share while it is busy with writes. `thread` and the Environment outlive the result.
@@ -133,8 +135,10 @@ class Node {
   // when that has happened, or at the latest after two election timeouts; Stop may follow. The node serves meanwhile.
   void HandOver(std::function<void()> done);
 
-  // The newest applied state without asking anybody: possibly stale. For node tables, exports and checks.
-  [[nodiscard]] std::shared_ptr<const sm::Snapshot> LocalState() const;
+  // The newest applied state without asking anybody: possibly stale. For key counts, full backups and checks.
+  [[nodiscard]] std::expected<std::shared_ptr<const sm::Snapshot>, StateDefect> LocalState() const;
+  // Grows whenever the state is found corrupt. A reader of a state that is older than that must not go on.
+  [[nodiscard]] std::uint64_t quarantine_count() const;
 
   // Asks every member how it is, this one included. `done` gets them in the order of their ids, after a second at most.
   // It is dropped when the node stops.
@@ -165,6 +169,9 @@ class Node {
   // exit, or nothing.
   void JoinAndRegister(std::function<void(const std::string& line)> progress,
                        std::function<void(std::expected<void, Exit>)> done);
+  // JoinAndRegister has been called and has not ended; it has succeeded.
+  [[nodiscard]] bool is_joining() const;
+  [[nodiscard]] bool has_joined() const;
   // It is empty, and has not decided yet between bootstrapping and joining.
   [[nodiscard]] bool MayBootstrap() const;
   // Calls `done` when the node has bootstrapped its cluster and registered, or knows that it will not bootstrap one.

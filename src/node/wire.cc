@@ -327,6 +327,12 @@ void AddDestination(const Endpoint& to, std::string& message) {
   message.insert(0, field.SerializeAsString());
 }
 
+void AddCandidateEpochs(pb::Epochs epochs, std::string& message) {
+  pb::PeerMessage field;
+  *field.mutable_candidate_epochs() = std::move(epochs);
+  message += field.SerializeAsString();
+}
+
 pb::PeerMessage MessageEncoder::Header(NodeId to) const {
   pb::PeerMessage out;
   out.set_from(sender_.id.value());
@@ -441,6 +447,7 @@ std::optional<Decoded> Decode(std::string_view bytes) {
               message.to_address(),
               {WallMillis(message.log_time_ms()), message.log_time_lags()},
               message.life()};
+  if (message.has_candidate_epochs()) out.candidate_epochs = std::move(*message.mutable_candidate_epochs());
   if (message.has_checkpoint_report()) {
     out.body = std::move(*message.mutable_checkpoint_report());
   } else if (message.has_snapshot_request()) {

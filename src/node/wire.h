@@ -118,7 +118,8 @@ struct Decoded {
   WallMillis wall{};    // of the sender; 0: not told
   std::uint64_t to_address = 0;
   LogTimeReport log_time{};
-  std::uint64_t life = 0;  // of the sender's process; 0: not told
+  std::uint64_t life = 0;                        // of the sender's process; 0: not told
+  std::optional<pb::Epochs> candidate_epochs{};  // of a vote request
 
   // The sender has dialled another name than `own`: an alias, or a stale name of another process.
   [[nodiscard]] bool IsForOtherAddress(const Endpoint& own) const;
@@ -126,6 +127,8 @@ struct Decoded {
 
 // Adds the address that it is sent to, to the beginning of an encoded message.
 void AddDestination(const Endpoint& to, std::string& message);
+// Adds the epochs of the sender's log to an encoded vote request.
+void AddCandidateEpochs(pb::Epochs epochs, std::string& message);
 
 // Errors: none when the bytes are not a message that a node of this cluster can have sent.
 [[nodiscard]] std::optional<Decoded> Decode(std::string_view bytes);

@@ -1,6 +1,7 @@
 #include "server/server.h"
 
 #include <array>
+#include <functional>
 #include <span>
 #include <utility>
 
@@ -45,6 +46,7 @@ class Server::Impl {
  private:
   // The sequence
   void Enter(Step step);
+  [[nodiscard]] Phase CurrentPhase() const;
   void Run();
   // Ends the present step, unless a signal or a failure has ended it by then.
   [[nodiscard]] std::function<void()> Next();
@@ -71,14 +73,10 @@ class Server::Impl {
   [[nodiscard]] node::NodeOptions NodeOptions() const;
   [[nodiscard]] node::Environment NodeEnvironment();
 
-  // How far the join has come. A bootstrap begins it before the client port opens, any other start afterwards.
-  enum class Join : std::uint8_t { kNotBegun, kMayBootstrap, kRunning, kDone };
-
   const ServerOptions options_;
   Platform& platform_;
   const Events events_;
   Step step_ = Step::kOpenAdminPort;
-  Join join_ = Join::kNotBegun;
   bool is_graceful_ = false;
   node::Exit exit_;
   Lane replacement_lane_ = Lane::kStartup;  // behind the jobs of a restore, which use the same folder
@@ -119,12 +117,21 @@ access::GateOptions Server::Impl::GateOptions() {
 // A step runs in a task of its own, because the node may be the caller.
 void Server::Impl::Enter(Step step) {
   step_ = step;
-  if (step == Step::kServe) health_.SetPhase(Phase::kServing);
+  health_.SetPhase(CurrentPhase());
   if (step > Step::kServe) health_.SetStop(StopState::kStopping);
   events_.on_step(step);
   platform_.loop().Post([this, step] {
     if (step_ == step) Run();
   });
+}
+
+// While the stores open, they report a conversion themselves.
+Phase Server::Impl::CurrentPhase() const {
+  if (step_ == Step::kOpenAdminPort) return Phase::kOpening;
+  if (step_ <= Step::kStartNode) return Phase::kRecovering;
+  if (step_ < Step::kServe) return Phase::kJoining;
+  if (step_ == Step::kServe) return stop_guard_ ? Phase::kStopping : Phase::kServing;
+  return exit_.reason == ExitReason::kDiscard ? Phase::kDiscarding : Phase::kStopping;
 }
 
 void Server::Impl::Run() {
@@ -175,9 +182,9 @@ void Server::Impl::InBackground(std::function<Status()> work, std::function<void
 
 void Server::Impl::Stop() {
   if (step_ > Step::kServe) return;
-  health_.SetPhase(Phase::kStopping);
   if (step_ < Step::kServe || options_.stop_wait == Duration()) return BeginStop();
   if (!stop_guard_) stop_guard_.emplace(platform_, *node_, health_, options_.stop_wait, [this] { BeginStop(); });
+  health_.SetPhase(CurrentPhase());
 }
 
 void Server::Impl::BeginStop() {
@@ -199,7 +206,6 @@ void Server::Impl::Fail(node::Exit exit) {
   if (lacks_voters && action != kFreeSpace && action != kReturnToAddress && action != kBackUpOrCorrectJoin) {
     exit.remedy = stores_->directory.RemedyWithoutVoters().value_or(exit.remedy);
   }
-  health_.SetPhase(exit.reason == ExitReason::kDiscard ? Phase::kDiscarding : Phase::kStopping);
   if (exit.reason == ExitReason::kRestore) predecessor_.reset();  // the replacement must not change any more
   if (exit.reason == ExitReason::kArchiveHasData)
     health_.SetRefusal(WithAdvice(exit.text, exit.remedy, options_.node.site));
@@ -235,7 +241,6 @@ Status Server::Impl::OpenStores() {
   const auto on_durable = [this] {
     stores_->directory.MarkSnapshot(io::SnapshotId(node_->status().snapshot, platform_.clock().WallNow()));
   };
-  on_phase(Phase::kRecovering);
   std::vector<Endpoint> join = options_.node.join;
   std::erase(join, options_.node.raft_advertise);
   ASSIGN_OR_RETURN(auto opened, platform_.OpenStores(std::move(join), {on_phase, on_durable}));
@@ -269,6 +274,7 @@ node::Environment Server::Impl::NodeEnvironment() {
                                       stores_->directory.NotePlace(node_->id(), place.cluster, std::move(place.voters),
                                                                    place.is_committed, stores_->offline);
                                     },
+                                .on_verdict_ended = [this] { stores_->directory.EndVerdict(); },
                                 .file_work = [this](Duration span) { return platform_.RecentFileWork(span); }};
   if (!options_.archive || options_.archive->if_empty == IfEmpty::kStart) return environment;
   environment.read_archive = [this](PredecessorSearch::Report report) {
@@ -304,7 +310,6 @@ void Server::Impl::Assemble() {
 
 void Server::Impl::StartNode() {
   stores_->attach();
-  health_.SetPhase(Phase::kJoining);
   health_.Start();
   admin_.Serve({options_, platform_, *node_, stores_->directory.state(), health_, telemetry_, *peers_, grpc_->top(),
                 archive_.get()},
@@ -315,7 +320,6 @@ void Server::Impl::StartNode() {
   ports_.Accept(PortName::kRaftTls, grpc_->RaftSessions());
   grpc_->top().Start();
   peers_->Start();
-  if (node_->MayBootstrap()) join_ = Join::kMayBootstrap;
   node_->Start();
   if (archive_) archive_->Start();
   if (options_.has_declared_size) size_enforcer_.emplace(platform_, *node_, health_);
@@ -323,7 +327,7 @@ void Server::Impl::StartNode() {
 
 // The client port stays closed until a bootstrap has ended, because scripts take that port for readiness.
 void Server::Impl::Bootstrap() {
-  if (join_ != Join::kMayBootstrap) return Next()();
+  if (!node_->MayBootstrap()) return Next()();
   node_->AfterBootstrap([this, next = Next()] {
     if (predecessor_) predecessor_->Abandon();
     next();
@@ -331,12 +335,12 @@ void Server::Impl::Bootstrap() {
   Register();
 }
 
+// A bootstrap begins the join before the client port opens, and any other start begins it afterwards.
 void Server::Impl::Register() {
-  if (join_ == Join::kDone) return Next()();
-  if (std::exchange(join_, Join::kRunning) == Join::kRunning) return;
+  if (node_->has_joined()) return Next()();
+  if (node_->is_joining()) return;
   node_->JoinAndRegister(events_.on_progress, [this](const std::expected<void, node::Exit>& result) {
     if (!result) return Fail(result.error());
-    join_ = Join::kDone;
     if (step_ == Step::kRegister) Next()();
   });
 }
@@ -363,13 +367,14 @@ void Server::Impl::StopNode() {
   node_->Stop();
   peers_->Stop();
   if (exit_.reason != ExitReason::kContradicted) return Next()();
-  io::Offload(
-      platform_.lane(Lane::kStartup),
-      [&directory = stores_->directory, verdict = exit_.text] { return directory.NoteDivergence(verdict); },
-      [this, next = Next()](const io::Result<void>& noted) {
-        if (!noted) platform_.log().Warn("the divergence is not stored; do not restart: " + noted.error().detail);
-        next();
-      });
+  const auto on_noted = [this, next = Next()](const io::Result<void>& noted) {
+    if (!noted) platform_.log().Warn("the divergence is not stored; do not restart: " + noted.error().detail);
+    next();
+  };
+  stores_->directory.NoteVerdict(exit_.text, exit_.convicting_voters,
+                                 [&loop = platform_.loop(), on_noted](const io::Result<void>& noted) {
+                                   loop.Post(std::bind_front(on_noted, noted));
+                                 });
 }
 
 void Server::Impl::ReplaceDirectory() {

@@ -10,8 +10,6 @@
 namespace metasrv::stores {
 namespace {
 
-// In 24 hours. A disk that corrupts more data must be replaced.
-constexpr std::size_t kRepairsMax = 3;
 constexpr std::size_t kNoteBytesMax = 4096;
 
 }  // namespace
@@ -32,13 +30,6 @@ io::Result<std::optional<std::string>> ReadCorruption(io::FileSystem& files, con
   if (corruption) return *std::move(corruption);
   if (corruption.error().kind == io::ErrorKind::kNotFound) return std::nullopt;
   return std::unexpected(corruption.error());
-}
-
-std::optional<Remedy> RefuseRepair(const RepairRecord& record, WallMillis now) {
-  if (record.voters.empty()) return Remedy{Remedy::Action::kSalvage};
-  const std::size_t count = record.RecentRepairs(now).size();
-  if (count < kRepairsMax) return std::nullopt;
-  return Remedy{Remedy::Action::kReplaceDiskAndJoin, std::to_string(count)};
 }
 
 io::Result<bool> IsCoveredBy(const sm::Epochs& epochs, const Backend& backend, const std::string& meta) {

@@ -29,9 +29,6 @@ using Opened = std::expected<Value, OpenError>;
 // What NoteCorruption has left in a df_meta. Errors: kIo.
 [[nodiscard]] io::Result<std::optional<std::string>> ReadCorruption(io::FileSystem& files, const std::string& meta);
 
-// The remedy for corruption that the node must not repair itself.
-[[nodiscard]] std::optional<Remedy> RefuseRepair(const RepairRecord& record, WallMillis now);
-
 // Whether a log with `epochs` has everything that is readable in the corrupt df_meta `meta`. Errors: kIo; kCorrupt if
 // nothing tells how far that data reaches.
 [[nodiscard]] io::Result<bool> IsCoveredBy(const sm::Epochs& epochs, const Backend& backend, const std::string& meta);

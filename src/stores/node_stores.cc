@@ -14,14 +14,11 @@
 #include "stores/offline_stores.h"
 #include "stores/outline.h"
 #include "stores/saved_data.h"
+#include "stores/verdict.h"
 
 namespace metasrv::stores {
-namespace {
 
-constexpr std::string_view kDivergedName = "DIVERGED";
-constexpr std::size_t kVerdictBytesMax = 4096;
-
-}  // namespace
+using lifecycle::OpenPlan;
 
 Opened<std::unique_ptr<NodeStores>> NodeStores::Open(const Backend& backend, NodeStoresOptions options,
                                                      io::EventLoop& loop) {
@@ -29,11 +26,9 @@ Opened<std::unique_ptr<NodeStores>> NodeStores::Open(const Backend& backend, Nod
   stores->messages_ = options.messages;
   stores->raft_dir_ = options.raft_dir;
   RETURN_IF_ERROR(stores->OpenDirectory(options));
-  const io::DataPaths& paths = stores->directory_->paths();
-  for (const std::string& path : {paths.meta, paths.log, paths.snapshot}) RETURN_IF_ERROR(stores->files_.Pin(path));
-  RETURN_IF_ERROR(stores->RefuseDiverged());
-  RETURN_IF_ERROR(stores->OpenOrRepair(options, loop));
-  io::KeepReserve(stores->files_, paths.meta);
+  RETURN_IF_ERROR(stores->FollowPlan(options, loop));
+  CHECK(stores->log_ && stores->state_);
+  io::KeepReserve(stores->files_, stores->directory_->paths().meta);
   stores->marker_ = backend.workers.Start("snapshot-mark");
   return stores;
 }
@@ -53,77 +48,90 @@ io::Result<void> NodeStores::OpenDirectory(const NodeStoresOptions& options) {
   }
   if (directory_->is_upstream() && options.on_takeover) options.on_takeover(true);
   RETURN_IF_ERROR(directory_->SyncFound());
-  if (!directory_->is_upstream()) return WarnOfNumberedUpstreamFiles(*directory_, messages_);
+  if (directory_->is_upstream()) return {};
+  RETURN_IF_ERROR(WarnOfNumberedUpstreamFiles(*directory_, messages_));
+  return PinFolders();
+}
+
+io::Result<void> NodeStores::PinFolders() {
+  const io::DataPaths& paths = directory_->paths();
+  for (const std::string& path : {paths.meta, paths.log, paths.snapshot}) RETURN_IF_ERROR(files_.Pin(path));
+  return {};
+}
+
+Opened<void> NodeStores::FollowPlan(const NodeStoresOptions& options, io::EventLoop& loop) {
+  const io::DataPaths& paths = directory_->paths();
+  const RepairRecord default_record{
+      .node = options.id, .cluster = {}, .voters = options.join, .damaged = {}, .repaired_at = {}};
+  std::optional<std::string> open_error;
+  bool has_note = false;
+  while (!state_) {
+    ASSIGN_OR_RETURN(const Inspection found, Inspect(backend_, *directory_, default_record, open_error, loop));
+    const OpenPlan plan = lifecycle::PlanOpen(found.facts);
+    record_ = found.record;
+    verdict_ = found.verdict;
+    corruption_ = lifecycle::CorruptionOf(plan, found.facts);
+    corruption_text_ = found.corruption;
+    has_note = found.facts.has_noted_corruption;
+    switch (plan) {
+      case OpenPlan::kConvert: RETURN_IF_ERROR(Convert(options)); break;
+      case OpenPlan::kAdoptFetchedState: RETURN_IF_ERROR(AdoptFetchedState()); break;
+      case OpenPlan::kOpen: {
+        RETURN_IF_ERROR(io::RemoveTree(files_, paths.fetched));
+        const io::Result<void> opened = OpenStores(paths, options, loop);
+        if (opened) break;
+        if (opened.error().kind != io::ErrorKind::kCorrupt) return std::unexpected(opened.error());
+        open_error = opened.error().detail;
+        log_.reset();
+        break;
+      }
+      case OpenPlan::kRefetchState: RETURN_IF_ERROR(OpenWithOutline(found.outline.value(), options, loop)); break;
+      case OpenPlan::kRefill: RETURN_IF_ERROR(OpenEmpty(options, loop)); break;
+      case OpenPlan::kRefuseLastCopy:
+      case OpenPlan::kRefuseRepeatedCorruption:
+      case OpenPlan::kRefuseUnreplaceable: return std::unexpected(Refusal(plan, found.facts));
+    }
+  }
+  // A note of corruption counts for one start. So a repair that has not ended leaves the next start to try the files
+  // again.
+  return has_note ? files_.Remove(io::JoinPath(paths.meta, io::kDamagedName)) : io::Result<void>();
+}
+
+io::Result<void> NodeStores::Convert(const NodeStoresOptions& options) {
   auto converted = ConvertUpstreamData(backend_, *directory_, options.id, messages_);
-  is_converted_ = converted.has_value();
-  if (converted && options.on_takeover) options.on_takeover(false);
   if (!converted && converted.error().kind == io::ErrorKind::kCorrupt) {
     converted.error().detail +=
         "; move the directory away, then let the node join its cluster again or restore a backup";
   }
-  return converted;
+  RETURN_IF_ERROR(converted);
+  is_converted_ = true;
+  if (options.on_takeover) options.on_takeover(false);
+  return PinFolders();
 }
 
-io::Result<void> NodeStores::NoteDivergence(const std::string& verdict) {
-  return io::ReplaceFile(files_, io::JoinPath(directory_->paths().meta, kDivergedName), verdict);
-}
-
-Opened<void> NodeStores::RefuseDiverged() {
-  const std::string path = io::JoinPath(directory_->paths().meta, kDivergedName);
-  ASSIGN_OR_RETURN(const bool is_diverged, io::Exists(files_, path));
-  if (!is_diverged) return {};
-  ASSIGN_OR_RETURN(const std::string verdict, io::ReadFile(files_, path, kVerdictBytesMax));
-  return std::unexpected(
-      OpenError({io::ErrorKind::kIncompatible, verdict + ", and does not start while " + path + " exists"},
-                {Remedy::Action::kExportDirectory}));
-}
-
-// A note of corruption counts for one start. So a repair that has not ended leaves the next start to try the files
-// again.
-Opened<void> NodeStores::OpenOrRepair(const NodeStoresOptions& options, io::EventLoop& loop) {
-  const io::DataPaths& paths = directory_->paths();
-  ASSIGN_OR_RETURN(record_, ReadRepairRecord(files_, paths.meta));
-  if (!record_.node)
-    record_ = {.node = options.id, .cluster = {}, .voters = options.join, .damaged = {}, .repaired_at = {}};
-  ASSIGN_OR_RETURN(const io::DataPaths chosen, WithFetchedState(backend_, paths));
-  const bool is_fetched = chosen.state != paths.state;
-  if (is_fetched && !std::exchange(record_.is_counted, true)) {
+// The repair is counted first, and once, however often a crash interrupts the swap.
+io::Result<void> NodeStores::AdoptFetchedState() {
+  if (!record_.is_counted) {
+    record_.is_counted = true;
     record_.CountRepair(backend_.clock.WallNow());
-    RETURN_IF_ERROR(WriteRepairRecord(files_, paths.meta, record_));
+    RETURN_IF_ERROR(WriteRepairRecord(files_, directory_->paths().meta, record_));
   }
-  RETURN_IF_ERROR(is_fetched ? AdoptFetchedState(files_, paths) : io::RemoveTree(files_, paths.fetched));
-  ASSIGN_OR_RETURN(const auto noted, ReadCorruption(files_, paths.meta));
-  const auto is_corrupt = [](const io::Result<void>& opened) {
-    return !opened && opened.error().kind == io::ErrorKind::kCorrupt;
-  };
-  // The last copy serves as far as it can.
-  const bool is_suspect = noted && !record_.voters.empty();
-  io::Result<void> opened =
-      is_suspect ? std::unexpected(io::Error{io::ErrorKind::kCorrupt, *noted}) : OpenStores(paths, options, loop);
-  if (is_corrupt(opened)) {
-    corruption_text_ = opened.error().detail;
-    if (const auto remedy = RefuseRepair(record_, backend_.clock.WallNow()))
-      return std::unexpected(OpenError(opened.error(), *remedy));
-    corruption_ = is_suspect ? io::Corruption::kSuspectState : io::Corruption::kState;
-    opened = OpenWithOutline(options, loop);
-  }
-  if (is_corrupt(opened)) corruption_ = io::Corruption::kLog;
-  RETURN_IF_ERROR(is_corrupt(opened) ? OpenEmpty(options, loop) : Opened<void>(opened));
-  CHECK(log_ && state_);
-  CHECK_EQ(empty_ != nullptr, corruption_ == io::Corruption::kLog);
-  if (corruption_ != io::Corruption::kNone) {
-    messages_.warn("the data directory is corrupt: " + corruption_text_ +
-                   (corruption_ == io::Corruption::kLog
-                        ? ". The node refills it once a quorum of the other voters answers"
-                        : ". The node keeps its log and its vote, and fetches the leader's state") +
-                   ". Check the disk");
-  }
-  return noted ? files_.Remove(io::JoinPath(paths.meta, io::kDamagedName)) : io::Result<void>();
+  return directory_->swap().Commit(io::DataSwap::Scope::kState);
+}
+
+OpenError NodeStores::Refusal(OpenPlan plan, const lifecycle::DirectoryFacts& facts) const {
+  using enum Remedy::Action;
+  const io::Error corruption{io::ErrorKind::kCorrupt, corruption_text_};
+  if (plan == OpenPlan::kRefuseLastCopy) return {corruption, {kSalvage}};
+  if (plan == OpenPlan::kRefuseRepeatedCorruption)
+    return {corruption, {kReplaceDiskAndJoin, std::to_string(facts.recent_repairs)}};
+  const std::string cause = corruption_text_ + "; a link or a mount point in " + directory_->paths().meta +
+                            " keeps the node from setting the data aside";
+  return {{io::ErrorKind::kCorrupt, cause}, {kMoveContentsAndJoin}};
 }
 
 io::Result<void> NodeStores::OpenLog(const io::DataPaths& paths, const io::RecoveryOptions& recovery,
                                      const NodeStoresOptions& options, io::EventLoop& loop) {
-  log_.reset();
   // An earlier attempt to open the log may have ended with a failed write.
   log_barrier_ = {};
   ASSIGN_OR_RETURN(
@@ -145,38 +153,53 @@ io::Result<void> NodeStores::OpenStores(const io::DataPaths& paths, const NodeSt
   return {};
 }
 
-// Errors: kCorrupt if the log cannot go on either, or no rename can replace the state.
-io::Result<void> NodeStores::OpenWithOutline(const NodeStoresOptions& options, io::EventLoop& loop) {
+io::Result<void> NodeStores::OpenWithOutline(const Outline& outline, const NodeStoresOptions& options,
+                                             io::EventLoop& loop) {
   const io::DataPaths& paths = directory_->paths();
   RETURN_IF_ERROR(OpenLog(paths, {}, options, loop));
   ASSIGN_OR_RETURN(const auto log, log_->Visit(nullptr));
-  ASSIGN_OR_RETURN(const auto outline, ReadOutline(files_, paths.meta));
-  ASSIGN_OR_RETURN(const auto folder, files_.Stat(paths.state, io::Links::kDoNotFollow));
-  if (!outline || !log.incarnation || folder.kind == io::FileKind::kLink || folder.is_mount_point) {
-    return std::unexpected(io::Error{io::ErrorKind::kCorrupt, corruption_text_});
-  }
-  ASSIGN_OR_RETURN(const auto outlined, CreateOutlinedState(backend_, paths, *outline, log.purged, corruption_text_));
+  RETURN_IF_ERROR(directory_->swap().Begin(io::DataSwap::Scope::kState));
+  ASSIGN_OR_RETURN(const auto outlined, CreateOutlinedState(backend_, paths, outline, log.purged, corruption_text_));
   ASSIGN_OR_RETURN(state_, backend_.OpenState(outlined, {.log_barrier = &log_barrier_}, loop));
+  WarnOfRepair("keeps its log and its vote, and fetches the leader's state");
   return {};
 }
 
-Opened<void> NodeStores::OpenEmpty(const NodeStoresOptions& options, io::EventLoop& loop) {
+io::Result<void> NodeStores::OpenEmpty(const NodeStoresOptions& options, io::EventLoop& loop) {
   CHECK(!record_.voters.empty());  // the last copy of the data is never replaced
-  auto empty = directory_->BeginImport();
-  if (!empty && empty.error().kind == io::ErrorKind::kIncompatible) {
-    const std::string cause = corruption_text_ + "; a link or a mount point in " + directory_->paths().meta +
-                              " keeps the node from setting the data aside";
-    return std::unexpected(OpenError({io::ErrorKind::kCorrupt, cause}, {Remedy::Action::kMoveContentsAndJoin}));
-  }
-  ASSIGN_OR_RETURN(empty_, std::move(empty));
-  return OpenStores(empty_->paths(), options, loop);
+  ASSIGN_OR_RETURN(empty_, directory_->BeginImport());
+  RETURN_IF_ERROR(OpenStores(empty_->paths(), options, loop));
+  WarnOfRepair("refills it once a quorum of the other voters answers");
+  return {};
+}
+
+void NodeStores::WarnOfRepair(const std::string& action) const {
+  messages_.warn("the data directory is corrupt: " + corruption_text_ + ". The node " + action + ". Check the disk");
+}
+
+// The voters are written first, because the verdict's examination needs them.
+void NodeStores::NoteVerdict(std::string verdict, std::vector<Endpoint> voters,
+                             std::move_only_function<void(io::Result<void>)> done) {
+  if (!voters.empty()) record_.voters = std::move(voters);
+  marker_->Add([this, record = record_, verdict = std::move(verdict), done = std::move(done)]() mutable {
+    const std::string& meta = directory_->paths().meta;
+    const io::Result<void> recorded = WriteRepairRecord(files_, meta, record);
+    done(recorded ? WriteVerdict(files_, meta, verdict) : recorded);
+  });
+}
+
+void NodeStores::EndVerdict() {
+  marker_->Add([this] {
+    if (const auto removed = RemoveVerdict(files_, directory_->paths().meta); !removed)
+      messages_.warn("the next start examines the verdict again: " + removed.error().detail);
+  });
 }
 
 io::Repair NodeStores::repair() const {
   const bool lacks_log = corruption_ == io::Corruption::kLog;
   const bool rejoins = lacks_log || record_.is_refilling();
-  if (!rejoins && corruption_ == io::Corruption::kNone) return {};
-  return {corruption_, rejoins, lacks_log || !record_.damaged.empty(), record_.cluster, record_.voters};
+  if (!rejoins && corruption_ == io::Corruption::kNone && verdict_.empty()) return {};
+  return {corruption_, rejoins, lacks_log || !record_.damaged.empty(), record_.cluster, record_.voters, verdict_};
 }
 
 std::optional<Remedy> NodeStores::RemedyWithoutVoters() const {

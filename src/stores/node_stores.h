@@ -2,10 +2,11 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
-#include <optional>
 #include "common/ids.h"
 #include "common/remedy.h"
 #include "io/directory_record.h"
@@ -13,6 +14,7 @@
 #include "io/real/directory/pinned_files.h"
 #include "stores/backend.h"
 #include "stores/corruption.h"
+#include "stores/inspect.h"
 #include "stores/new_content.h"
 #include "stores/repair_record.h"
 #include "stores/takeover.h"
@@ -38,8 +40,7 @@ class NodeStores {
   NodeStores(const NodeStores&) = delete;
   NodeStores& operator=(const NodeStores&) = delete;
 
-  // Locks or creates the directory, makes what it finds durable, takes over the files of databend-meta, and recovers
-  // both stores. In the place of corrupt ones it opens others beside them, if other voters can help: see repair().
+  // Locks or creates the directory, makes what it finds durable, and carries out what lifecycle::PlanOpen decides.
   // Blocks. Errors: those of DataDir, of the takeover and of the stores.
   [[nodiscard]] static Opened<std::unique_ptr<NodeStores>> Open(const Backend& backend, NodeStoresOptions options,
                                                                 io::EventLoop& loop);
@@ -71,9 +72,12 @@ class NodeStores {
     return stores::NoteCorruption(files_, raft_dir_, corruption);
   }
 
-  // Makes every later Open fail with `verdict`: the directory has another history than its cluster's leader, and might
-  // form a quorum without that leader (docs/decisions/0051). Blocks. Errors: kIo, kNoSpace.
-  [[nodiscard]] io::Result<void> NoteDivergence(const std::string& verdict);
+  // Stores `verdict` for repair() of later starts, off the loop. `voters`: of the cluster that has convicted the
+  // directory, if they are known. `done` runs on that thread. Errors: kIo, kNoSpace.
+  void NoteVerdict(std::string verdict, std::vector<Endpoint> voters,
+                   std::move_only_function<void(io::Result<void>)> done);
+  // Removes it, off the loop. A failure is only a warning.
+  void EndVerdict();
 
   [[nodiscard]] const std::string& raft_dir() const { return raft_dir_; }
   // Begins new content beside the running node's, in the place of any earlier one. These two block, and are called off
@@ -92,14 +96,19 @@ class NodeStores {
 
  private:
   [[nodiscard]] io::Result<void> OpenDirectory(const NodeStoresOptions& options);
-  [[nodiscard]] Opened<void> RefuseDiverged();
-  [[nodiscard]] Opened<void> OpenOrRepair(const NodeStoresOptions& options, io::EventLoop& loop);
+  [[nodiscard]] Opened<void> FollowPlan(const NodeStoresOptions& options, io::EventLoop& loop);
+  [[nodiscard]] io::Result<void> Convert(const NodeStoresOptions& options);
+  [[nodiscard]] io::Result<void> AdoptFetchedState();
+  [[nodiscard]] io::Result<void> PinFolders();
   [[nodiscard]] io::Result<void> OpenLog(const io::DataPaths& paths, const io::RecoveryOptions& recovery,
                                          const NodeStoresOptions& options, io::EventLoop& loop);
   [[nodiscard]] io::Result<void> OpenStores(const io::DataPaths& paths, const NodeStoresOptions& options,
                                             io::EventLoop& loop);
-  [[nodiscard]] io::Result<void> OpenWithOutline(const NodeStoresOptions& options, io::EventLoop& loop);
-  [[nodiscard]] Opened<void> OpenEmpty(const NodeStoresOptions& options, io::EventLoop& loop);
+  [[nodiscard]] io::Result<void> OpenWithOutline(const Outline& outline, const NodeStoresOptions& options,
+                                                 io::EventLoop& loop);
+  [[nodiscard]] io::Result<void> OpenEmpty(const NodeStoresOptions& options, io::EventLoop& loop);
+  void WarnOfRepair(const std::string& action) const;
+  [[nodiscard]] OpenError Refusal(lifecycle::OpenPlan plan, const lifecycle::DirectoryFacts& facts) const;
   [[nodiscard]] io::Result<void> SealEmpty(RepairRecord record, const Endpoint& member);
   [[nodiscard]] io::Result<void> RemoveIfCovered(std::uint64_t number, const sm::Epochs& epochs,
                                                  const Backend& offline);
@@ -111,6 +120,7 @@ class NodeStores {
   RepairRecord record_;
   io::Corruption corruption_ = io::Corruption::kNone;
   std::string corruption_text_;
+  std::string verdict_;
   Messages messages_;
   std::unique_ptr<io::DataDir> directory_;
   std::unique_ptr<io::DataImport> empty_;  // holds the stores while the log is corrupt

@@ -7,7 +7,6 @@
 #include "common/crc32c.h"
 #include "common/result.h"
 #include "io/files.h"
-#include "io/real/directory/sync.h"
 #include "sm/layout.h"
 #include "sm/read.h"
 #include "sm/row_codec.h"
@@ -64,7 +63,6 @@ io::Result<io::DataPaths> CreateOutlinedState(const Backend& backend, io::DataPa
   outline[std::string(sm::kQuarantinedRow)] = reason;
   std::vector<io::RowChange> rows;
   for (const auto& [key, value] : outline) rows.push_back({key, value});
-  RETURN_IF_ERROR(io::CreateDirectories(backend.files, paths.fetched));
   ASSIGN_OR_RETURN(const auto engine, backend.open_engine(paths.fetched, false));
   RETURN_IF_ERROR(engine->Write(io::kFirstGeneration, rows));
   RETURN_IF_ERROR(engine->Flush());
@@ -81,17 +79,6 @@ io::Result<io::DataPaths> WithFetchedState(const Backend& backend, const io::Dat
   if (state) return sm::ReadLastApplied(**state) && !sm::ReadQuarantine(**state) ? fetched : paths;
   if (state.error().kind == io::ErrorKind::kCorrupt || state.error().kind == io::ErrorKind::kNotFound) return paths;
   return std::unexpected(state.error());
-}
-
-// The state's folder stays until the rename, because a df_meta without it passes for one of databend-meta.
-io::Result<void> AdoptFetchedState(io::FileSystem& files, const io::DataPaths& paths) {
-  const io::DataPaths chosen = OnFetchedState(paths);
-  ASSIGN_OR_RETURN(const auto survey, io::DataSurvey::Of(files, chosen));
-  RETURN_IF_ERROR(io::SyncDataDirectory(files, chosen, survey));
-  ASSIGN_OR_RETURN(const auto corrupt, io::ListIfPresent(files, paths.state));
-  for (const std::string& name : corrupt) RETURN_IF_ERROR(io::RemoveTree(files, io::JoinPath(paths.state, name)));
-  RETURN_IF_ERROR(files.Rename(paths.fetched, paths.state));
-  return io::SyncPath(files, paths.stores);
 }
 
 }  // namespace metasrv::stores

@@ -22,14 +22,12 @@ using Outline = std::map<std::string, std::string>;
 [[nodiscard]] io::Result<std::optional<Outline>> ReadOutline(io::FileSystem& files, const std::string& meta);
 
 // Makes `outline` a state that is quarantined for `reason`. It contains at least the entries up to `purged`. Returns
-// the paths with that state. Errors: those of the state store.
+// the paths with that state. Requires: DataSwap::Begin for the state. Errors: those of the state store.
 [[nodiscard]] io::Result<io::DataPaths> CreateOutlinedState(const Backend& backend, io::DataPaths paths,
                                                             Outline outline, const std::optional<LogId>& purged,
                                                             const std::string& reason);
 
 // `paths`, with the fetched state in the place of the corrupt one if it is complete. Errors: kIo, kIncompatible.
 [[nodiscard]] io::Result<io::DataPaths> WithFetchedState(const Backend& backend, const io::DataPaths& paths);
-// Moves a complete fetched state into place. After a crash it is still complete, or in place. Errors: kIo, kNoSpace.
-[[nodiscard]] io::Result<void> AdoptFetchedState(io::FileSystem& files, const io::DataPaths& paths);
 
 }  // namespace metasrv::stores

@@ -61,7 +61,7 @@ LAYERS = {
                 VALUES_OF_CONSENSUS, MESSAGES], {"protobuf"}),
     "io_store": ([r"src/common/", r"src/sm/\w+\.h", r"src/io/\w+\.h", STORES, VALUES_OF_CONSENSUS, MESSAGES], {"protobuf"}),
     "stores": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", STORES, r"src/backup/", r"src/stores/", VALUES_OF_CONSENSUS,
-                MESSAGES], {"protobuf", "nlohmann"}),
+                r"src/node/lifecycle/open_plan\.h", MESSAGES], {"protobuf", "nlohmann"}),
     "replay": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", STORES, r"src/backup/", r"src/stores/", ARCHIVE, r"src/replay/",
                 VALUES_OF_CONSENSUS, MESSAGES], {"protobuf"}),
     "io_posix": ([r"src/common/", r"src/io/\w+\.h", r"src/io/posix/", VALUES_OF_CONSENSUS], {"openssl"}),

@@ -52,7 +52,7 @@ class Guards(ClusterTest):
         node = self.node(2, join=[f"{UNKNOWN_HOST}:28004"]).start("--wait-leader-timeout", "3600000")
         wait_for("the client port", lambda: node.ctl("status").returncode == 0)
         self.assertEqual("", self.ends(1, node.ctl("export"), "not a member").stdout)
-        self.ends(1, node.ctl("export", "--allow-stale", "--db", self.path("good")), "has no records")
+        self.ends(1, node.ctl("export", "--allow-stale", "--db", self.path("good")), "not filled yet")
         self.assertEqual(read(V004), read(self.path("good")))
 
     def test_an_empty_directory_replaces_no_file_that_may_have_records_and_stays_empty(self):

@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import re
 import secrets
 import shutil
 import unittest
@@ -32,7 +33,7 @@ class Lifecycle(Start):
 
 
 class VolumeSnapshot(Lifecycle):
-    def test_a_node_that_is_rolled_back_to_when_it_was_the_only_voter_stays_down_once_it_has_met_the_leader(self) -> None:
+    def test_a_node_that_is_rolled_back_to_when_it_was_the_only_voter_serves_nothing_once_it_has_met_the_leader(self) -> None:
         first = self.node(1, single=True).start().wait_ready()
         self.assertEqual(0, first.stop())
         shutil.copytree(first.raft_dir, self.path("snapshot"))
@@ -49,8 +50,13 @@ class VolumeSnapshot(Lifecycle):
         self.expect_served(others, expected)
         self.assertEqual([0, 0], [node.stop() for node in others])
 
-        self.assertEqual(1, first.start().wait_exit())
-        self.assertRegex(first.error(), "lacks the committed entry .*df_meta/DIVERGED exists.*export --raft-dir")
+        # The silence of the other voters ends no verdict, and their leader confirms it.
+        first.start()
+        wait_for("the verdict", lambda: re.search("lacks the committed entry .*df_meta/DIVERGED exists.*export --raft-dir", first.output()))
+        self.assertFalse(first.try_put("alone", "y"))
+        self.start_all(others)
+        self.assertEqual(1, first.wait_exit())
+        self.assertEqual([0, 0], [node.stop() for node in others])
         self.assertIn('"alone"', metactl("export", "--raft-dir", first.raft_dir).stdout)
         pathlib.Path(first.raft_dir, "df_meta", "DIVERGED").unlink()
         self.assertEqual(b"x", first.start().wait_ready().get("alone"))

@@ -17,7 +17,8 @@ namespace metasrv::test {
 namespace {
 
 using Kind = Action::Kind;
-// How often each fault may happen in one run: crash, stop all, wipe, corrupt, import, copy, move, isolate.
+// How often each fault may happen in one run: crash, stop all, wipe, corrupt, import, copy, move, isolate, corrupt the
+// state, note corruption, convict.
 using Budget = std::array<std::uint8_t, kFaultKinds>;
 
 struct Bounds {
@@ -47,6 +48,12 @@ constexpr std::array kBounds = {
     Bounds{"pair-corrupt", 2, {1, 0, 0, 1, 0, 0, 0, 0}},
     Bounds{"corrupt", 3, {0, 0, 0, 1, 0, 0, 0, 1}},
     Bounds{"corrupt-majority", 3, {0, 0, 1, 2, 0, 0, 0, 0}, false, true, 0, Formation::kUniform},
+    Bounds{"pair-state", 2, {1, 0, 0, 0, 0, 0, 0, 1, 1}},
+    Bounds{"pair-note", 2, {1, 0, 0, 0, 0, 0, 0, 1, 0, 1}},
+    Bounds{"state", 3, {1, 0, 0, 0, 0, 0, 0, 0, 1}},
+    Bounds{"notes", 3, {0, 0, 0, 0, 0, 0, 0, 0, 0, 3}},
+    Bounds{"state-and-log", 3, {0, 0, 0, 1, 0, 0, 0, 1, 1}, false, true},
+    Bounds{"verdicts", 3, {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 3}},
     Bounds{"pair-import", 2, {1, 0, 0, 0, 1, 0, 0, 0}},
     Bounds{"import", 3, {1, 0, 0, 0, 1, 0, 0, 0}},
     Bounds{"three-moves", 3, {0, 0, 0, 0, 0, 0, 3, 0}, true, true},
@@ -100,7 +107,8 @@ class Search {
     const bool goes_on = next.world.Take(action);
     trace_.back() += next.world.DescribeMachines();
     if (!goes_on) {
-      const int losses = Used(next, Kind::kWipe) + Used(next, Kind::kCorrupt) + Used(next, Kind::kImport);
+      const int losses = Used(next, Kind::kWipe) + Used(next, Kind::kCorrupt) + Used(next, Kind::kImport) +
+                         Used(next, Kind::kCorruptState);
       const auto broken = next.properties.CheckLiveness(next.world, losses, Used(next, Kind::kMove) > 0);
       if (broken) Fail(*broken);
     }

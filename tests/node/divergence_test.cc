@@ -184,5 +184,27 @@ TEST_F(Divergence, WhatWasPinnedOfTheWrongStateIsNeverSentAgain) {
   EXPECT_EQ(world.Get(4, "key3"), "v");
 }
 
+TEST_F(Divergence, AQuarantinedStateLeavesItsNodeInNoForm) {
+  Grow(3, 0, Duration::Seconds(5));
+  Spoil(3, false);
+  world.network.cut_off = {world[3].endpoint};
+  ASSERT_TRUE(world.RunUntil([&] { return Count(3, TraceKind::kQuarantined) == 1; }));
+  EXPECT_EQ(world.node(3).status().state_defect, StateDefect::kCorrupt);
+  EXPECT_FALSE(world.node(3).Export());
+  EXPECT_FALSE(world.node(3).LocalState());
+  world.network.cut_off.clear();
+  ExpectRepaired(3);
+  EXPECT_TRUE(world.node(3).Export());
+}
+
+TEST_F(Divergence, AJoiningNodeHasNoStateToGiveUntilItIsFilled) {
+  Grow(2, 0, Duration());
+  world.Add(3).options.join = {world[1].endpoint};
+  world.Start(3);
+  EXPECT_EQ(world.node(3).status().state_defect, StateDefect::kNotFilled);
+  ASSERT_TRUE(world.RunUntil([&] { return world.node(3).LocalState().has_value(); }));
+  EXPECT_EQ(world.node(3).status().last_seq, world.node(1).status().last_seq);
+}
+
 }  // namespace
 }  // namespace metasrv::node

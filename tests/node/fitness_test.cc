@@ -98,7 +98,7 @@ TEST_F(ThreeNodes, TransfersBackOffWhenTheSlownessFollowsTheLeadership) {
 }
 
 TEST_F(ThreeNodes, ASlowLeaderStaysUntilItsBackupHasEnded) {
-  auto backup = world.node(1).LocalState();
+  auto backup = world.node(1).LocalState().value();
   SetLatencies(200, 1, 1);
   WriteFor(Duration::Seconds(30));
   EXPECT_EQ(world.AwaitLeader(), 1U);

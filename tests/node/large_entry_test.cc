@@ -78,7 +78,7 @@ class LargeEntries : public ::testing::Test {
   void WriteLargeValues(int count) {
     for (int i = 0; i < count; ++i) Write(test::PutCommand("p/large", std::string(10'000, 'x')));
   }
-  std::size_t LogEntries() { return test::LogOf(world_.node(1).Export()).size(); }
+  std::size_t LogEntries() { return test::LogOf(world_.node(1).Export().value()).size(); }
 
   test::NodeWorld world_;
 };

@@ -30,7 +30,8 @@ class RestoredVolumes : public testing::TestWithParam<Rollback> {
     ASSERT_EQ(world_.AwaitLeader(), 1U);
   }
   // Only node 3 keeps the write of "lost", and purges its log far beyond the others' snapshots.
-  void RollBackTwoOfThree(bool shares_term) {
+  // Before that write, node 1 wins `elections` more terms.
+  void RollBackTwoOfThree(int elections) {
     for (std::uint64_t id = 1; id <= 3; ++id) {
       test::Machine& machine = world_.Add(id);
       machine.options.snapshot_logs_since_last = 10;
@@ -43,7 +44,7 @@ class RestoredVolumes : public testing::TestWithParam<Rollback> {
     Write(1, "first");
     const auto logs = std::array{world_[1].log.contents, world_[2].log.contents};
     const auto states = std::array{world_[1].state, world_[2].state};
-    if (shares_term) {
+    for (int election = 0; election < elections; ++election) {
       for (std::uint64_t id = 1; id <= 3; ++id) world_.Crash(id);
       ElectFirstNode();
       world_.Start(3);
@@ -60,7 +61,7 @@ class RestoredVolumes : public testing::TestWithParam<Rollback> {
 };
 
 TEST_P(RestoredVolumes, TheNodeWithTheLatestSnapshotStopsAndKeepsItsDataIfItStartsLast) {
-  RollBackTwoOfThree(GetParam().shares_term);
+  RollBackTwoOfThree(GetParam().shares_term ? 1 : 0);
   ElectFirstNode();
   Write(GetParam().later_writes, "new");
   EXPECT_EQ(world_[3].log.contents.hard_state->term == world_.node(1).raft().term(), GetParam().shares_term);
@@ -78,12 +79,53 @@ INSTANTIATE_TEST_SUITE_P(, RestoredVolumes,
                                          Rollback{true, 100}));
 
 TEST_F(RestoredVolumes, NothingIsLostIfTheLatestSnapshotIsInTheFirstMajority) {
-  RollBackTwoOfThree(false);
+  RollBackTwoOfThree(0);
   world_.Start(3);
   world_.Start(2);
   ASSERT_EQ(world_.AwaitLeader(), 3U);
   world_.Start(1);
   EXPECT_TRUE(world_.RunUntil([&] { return world_.Get(1, "k") == "lost"; }));
+}
+
+TEST_F(RestoredVolumes, ALateNodeWithAHigherTermDeposesNoLeader) {
+  RollBackTwoOfThree(3);
+  ElectFirstNode();
+  Write(1, "new");
+  const Term term = world_.node(1).raft().term();
+  ASSERT_GT(world_[3].log.contents.hard_state->term, term);
+  world_.Start(3);
+  ASSERT_TRUE(world_.RunUntil([&] { return world_[3].exit.has_value(); }));
+  EXPECT_EQ(world_[3].exit->convicting_voters, (std::vector{world_[1].endpoint, world_[2].endpoint}));
+  EXPECT_EQ(world_.node(1).raft().term(), term);
+  EXPECT_EQ(world_.Get(2, "k"), "new");
+}
+
+TEST_F(RestoredVolumes, ALateNodeGetsNoVoteFromANodeWhoseCommittedEntriesItLacks) {
+  RollBackTwoOfThree(3);
+  ElectFirstNode();
+  Write(1, "new");
+  world_.Crash(1);
+  world_.Start(3);
+  const auto tells_why = [&] { return world_.node(2).status().waiting.contains("has another history"); };
+  ASSERT_TRUE(world_.RunUntil(tells_why, world_[2].options.raft.election_timeout_max * 4));
+  EXPECT_FALSE(world_.node(3).raft().leads());
+  world_.Start(1);
+  ASSERT_TRUE(world_.RunUntil([&] { return world_[3].exit.has_value(); }));
+  EXPECT_EQ(world_.Get(2, "k"), "new");
+}
+
+TEST_F(RestoredVolumes, AVerdictStandsWhileItsVotersAreSilentAndEndsWhenTheirHistoryHas) {
+  RollBackTwoOfThree(0);
+  world_[3].options.repair = {.voters = {world_[1].endpoint, world_[2].endpoint}, .verdict = "diverged"};
+  world_.Start(3);
+  world_.loop.RunFor(Duration::Seconds(3));
+  EXPECT_EQ(world_.node(3).status().wait.reason, lifecycle::Wait::Reason::kDiverged);
+  // Node 1 alone is no quorum.
+  world_[2].log.contents = {};
+  world_[2].state = sm::MemStore();
+  ++world_[2].seed;
+  world_.Start(2);
+  EXPECT_TRUE(world_.RunUntil([&] { return world_[3].trace.Has("takes part again"); }));
 }
 
 }  // namespace

@@ -35,7 +35,7 @@ class SingleNode : public ::testing::Test {
 
 TEST_F(SingleNode, FoundingWritesExactlyTheFiveEntriesOfTheSpecification) {
   Start();
-  const ExportSource source = world.node(1).Export();
+  const ExportSource source = world.node(1).Export().value();
   const std::vector<Entry> log = LogOf(source);
   ASSERT_EQ(log.size(), 5);
   for (std::size_t i = 0; i < 5; ++i) {
@@ -113,7 +113,7 @@ TEST_F(SingleNode, ARestartKeepsTheDataAndFoundsNothing) {
   world.Crash(1);
   Start();
   EXPECT_EQ(world.Get(1, "k"), "v");
-  const std::vector<Entry> log = LogOf(world.node(1).Export());
+  const std::vector<Entry> log = LogOf(world.node(1).Export().value());
   // 0-4 as founded, the write, the new term's blank entry.
   ASSERT_EQ(log.size(), 7);
   EXPECT_EQ(log[6].kind, EntryKind::kBlank);
@@ -133,7 +133,7 @@ TEST_F(SingleNode, TheStoredIdWinsOverTheConfiguredOne) {
 TEST_F(SingleNode, TheCommitPointIsNeverWrittenOnItsOwn) {
   Start();
   world.Put(1, "k", "v");
-  EXPECT_EQ(world.node(1).Export().committed->index, LogIndex(5));
+  EXPECT_EQ(world.node(1).Export().value().committed->index, LogIndex(5));
   world.node(1).TriggerSnapshot();
   world.loop.RunReady();
   world.Crash(1);
@@ -155,7 +155,7 @@ TEST_F(SingleNode, LogTimeDoesNotRunBackwards) {
   Start();
   world.Put(1, "c", "3");
   std::uint64_t last = 0;
-  for (const Entry& entry : LogOf(world.node(1).Export())) {
+  for (const Entry& entry : LogOf(world.node(1).Export().value())) {
     if (entry.kind != EntryKind::kNormal) continue;
     const std::uint64_t time = CommandOf(entry).time_ms();
     EXPECT_GE(time, last);
@@ -274,28 +274,28 @@ TEST_F(SingleNode, AFlushPurgesTheLogBehindTheEntriesToKeep) {
   EXPECT_EQ(status.snapshot_rows.total(), 5);
   ASSERT_TRUE(status.raft.purged);
   EXPECT_EQ(status.raft.purged->index, LogIndex(6));
-  EXPECT_EQ(world.node(1).Export().purged, status.raft.purged);
+  EXPECT_EQ(world.node(1).Export().value().purged, status.raft.purged);
   world.Crash(1);
   Start();
   EXPECT_EQ(world.Get(1, "k4"), "v");
-  EXPECT_EQ(world.node(1).Export().purged->index, LogIndex(6));
+  EXPECT_EQ(world.node(1).Export().value().purged->index, LogIndex(6));
 }
 
-TEST_F(SingleNode, ExportsNoEntryBeforeItsFoundingIsDurable) {
+TEST_F(SingleNode, ExportsNothingBeforeItsFoundingIsDurable) {
   world[1].options.raft.log_cache.items_max = 0;
   world.Start(1);
-  EXPECT_TRUE(LogOf(world.node(1).Export()).empty());
+  EXPECT_EQ(world.node(1).Export().error(), StateDefect::kNotFilled);
 }
 
 TEST_F(SingleNode, ExportsTheWholeLogAlsoWhenOnlyItsNewestEntriesAreInMemory) {
   Start();
   for (int i = 0; i < 5; ++i) world.Put(1, "k" + std::to_string(i), "v");
-  const std::vector<Entry> whole = LogOf(world.node(1).Export());
+  const std::vector<Entry> whole = LogOf(world.node(1).Export().value());
   world.Crash(1);
   world[1].options.raft.log_cache.items_max = 2;
   Start();
   world.Put(1, "k6", "v");
-  const ExportSource source = world.node(1).Export();
+  const ExportSource source = world.node(1).Export().value();
   EXPECT_LE(world.node(1).raft().core().log().end().value() - world.node(1).raft().core().log().cached_begin().value(),
             2);
   world.Put(1, "k7", "v");  // after the export began
@@ -468,7 +468,7 @@ TEST(ImportedNode, WritesOnlyItsDisksNameAndExportsWhatWasImported) {
   EXPECT_FALSE(StartedEmpty(*only.incarnation));
   EXPECT_FALSE(only.hard_state || only.committed || only.reset_to || only.truncate_from || only.purge_to);
   EXPECT_TRUE(only.append.empty());
-  const ExportSource source = world.node(1).Export();
+  const ExportSource source = world.node(1).Export().value();
   EXPECT_EQ(source.hard_state, imported.hard_state);
   EXPECT_EQ(source.committed, imported.committed);
   EXPECT_EQ(source.purged, std::nullopt);
@@ -488,13 +488,13 @@ TEST(ImportedNode, TellsAnEmptyLogWhereItStartsTogetherWithItsFirstEntry) {
   ASSERT_TRUE(machine.state.Write(std::move(rows)));
   machine.log.contents.node_id = NodeId(1);
   world.StartBare(1);
-  EXPECT_EQ(world.node(1).Export().purged, std::nullopt);
+  EXPECT_EQ(world.node(1).Export().value().purged, std::nullopt);
   world.Join(1);
   world.AwaitLeader();
   ASSERT_TRUE(world.Put(1, "k", "v").ok());
   EXPECT_EQ(machine.log.contents.purged, applied);
   EXPECT_EQ(machine.log.contents.entries.front().id, (LogId{Term(4), NodeId(1), LogIndex(41)}));
-  EXPECT_EQ(world.node(1).Export().purged, applied);
+  EXPECT_EQ(world.node(1).Export().value().purged, applied);
   for (const io::LogBatch& batch : machine.log.written) EXPECT_TRUE(!batch.reset_to || !batch.append.empty());
 }
 

@@ -34,7 +34,7 @@ TEST(Unreadable, ANodeWhoseHostIsNoTextIsToldSoAndAppendsNothing) {
   ASSERT_TRUE(world.RunUntil([&] { return machine.started.has_value(); }));
   ASSERT_FALSE(machine.started->has_value());
   EXPECT_EQ(machine.started->error(), R"(the node's Raft host is not UTF-8: 'm\xfcller')");
-  EXPECT_EQ(CountCommands(world.node(1).Export()), 0);
+  EXPECT_EQ(CountCommands(world.node(1).Export().value()), 0);
 }
 
 TEST(Unreadable, AnEntryThatAReleasedVersionLeftIsSkippedAtTheNextStart) {

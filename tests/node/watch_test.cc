@@ -263,7 +263,7 @@ TEST_F(WatchTest, AnEventComesAfterItsChangeIsReadable) {
    public:
     explicit Reader(Node& node) : node_(node) {}
     [[nodiscard]] bool Push(const SharedWatchMessage&) override {
-      read = sm::GetRecord(*node_.LocalState(), "a", WallMillis(0)).has_value();
+      read = sm::GetRecord(*node_.LocalState().value(), "a", WallMillis(0)).has_value();
       return true;
     }
     void End(WatchEnd) override {}

@@ -155,14 +155,15 @@ std::unique_ptr<server::WatchObserver> ClientPortObserver::ObserveWatch(const ne
 void ClientPortObserver::NoteExport(std::uint64_t operation, bool is_confirmed) {
   const auto call = context_.ledger.export_calls.extract(operation);
   Branch& branch = context_.histories.Of(machine_);
-  if (branch.judges.Rotten(machine_)) return;
+  if (!branch.judges.MayTrustRead(machine_)) return;
   context_.probes.Hit(Probe::k_export_checked);
-  branch.judges.OnExport(machine_, node().Export());
+  branch.judges.OnExport(machine_, node().Export().value());
   if (is_confirmed && !call.empty() && call.mapped().branch == &branch) {
-    CheckExportCovers(Name(machine_), node().Export(), call.mapped().acknowledged_end, context_.verdict);
+    CheckExportCovers(Name(machine_), node().Export().value(), call.mapped().acknowledged_end, context_.verdict);
   }
   if (context_.verdict.failed()) return;
-  context_.ledger.exports.emplace(operation, ApiLedger::Export{{node().Export(), branch.judges.history()}, &branch});
+  context_.ledger.exports.emplace(operation,
+                                  ApiLedger::Export{{node().Export().value(), branch.judges.history()}, &branch});
 }
 
 void ClientPortObserver::Before(net::Methods& methods, const char* method, Note note) {
@@ -184,13 +185,13 @@ void ClientPortObserver::NoteExportCalls(net::Methods& methods) {
 
 void ClientPortObserver::NoteStatusCalls(net::Methods& methods) {
   Before(methods, "MemberList", [this](std::uint64_t operation, std::string_view /*request*/) {
-    context_.ledger.status_answers[operation] = ExpectedMemberList(*node().LocalState());
+    context_.ledger.status_answers[operation] = ExpectedMemberList(context_.cluster.storage(machine_).IssuedState());
   });
   Before(methods, "SnapshotKeysLayout", [this](std::uint64_t operation, std::string_view bytes) {
     meta::KeysLayoutRequest request;
     std::vector<std::string>& messages = context_.ledger.status_answers[operation];
     if (!node().status().snapshot || !request.ParseFromString(std::string(bytes))) return;
-    messages = ExpectedKeysLayout(*node().LocalState(), request);
+    messages = ExpectedKeysLayout(context_.cluster.storage(machine_).IssuedState(), request);
   });
 }
 

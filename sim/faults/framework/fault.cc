@@ -202,7 +202,8 @@ void Fault::Start() {
 
 bool FaultTools::IsExportable(NodeId node) const {
   Histories& histories = context_.cluster.histories();
-  return context_.cluster.Running(node) && histories.InMain(node) && !histories.main().judges.Rotten(node);
+  return context_.cluster.Running(node) && histories.InMain(node) && !histories.main().judges.Rotten(node) &&
+         !context_.cluster.Find(node)->status().state_defect;
 }
 
 bool FaultTools::Leads(NodeId node) const {

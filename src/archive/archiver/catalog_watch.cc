@@ -42,7 +42,7 @@ void CatalogWatch::Poll(const std::optional<HistoryId>& history) {
 
 // The job runs ahead of the first listing, on the same thread. Only a writer polls, and its state has no defect.
 void CatalogWatch::ReadOrigin() {
-  const auto read = [state = context_.env.node.LocalState()](const Bucket&) { return IsRestoredToEnd(*state); };
+  const auto read = [state = context_.env.node.LocalState().value()](const Bucket&) { return IsRestoredToEnd(*state); };
   context_.Run(context_.env.full_thread, read, [this](bool is_end) { is_restored_to_end_ = is_end; });
 }
 

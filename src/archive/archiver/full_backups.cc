@@ -65,7 +65,7 @@ void FullBackups::Begin(const node::NodeStatus& status) {
   running_ = history_;
   is_demanded_ = false;
   due_at_ = context_.env.clock.Now();
-  const auto begin = [history = *history_, state = context_.env.node.LocalState(), time = status.next_log_time,
+  const auto begin = [history = *history_, state = context_.env.node.LocalState().value(), time = status.next_log_time,
                       tag = context_.random.Next()](const Bucket& bucket) {
     // Uploads of crashed leaders take space that no listing shows.
     return std::pair(bucket.store.AbortUploads(FullPrefixOf(history)),

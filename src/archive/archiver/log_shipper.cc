@@ -67,7 +67,7 @@ bool LogShipper::MayFollowEncrypted() const { return context_.env.bucket.key || 
 void LogShipper::BeginCluster(ClusterId cluster, const Attached& done) {
   const node::NodeStatus status = context_.env.node.status();
   const Origin origin{cluster, status.next_log_time, status.last_seq, std::nullopt};
-  const auto store = [origin, state = context_.env.node.LocalState(),
+  const auto store = [origin, state = context_.env.node.LocalState().value(),
                       may_follow = MayFollowEncrypted()](const Bucket& bucket) -> io::Result<void> {
     // A restored cluster has a new id.
     ASSIGN_OR_RETURN(const auto encrypted, may_follow ? std::optional<HistoryId>() : FindEncrypted(bucket.store));

@@ -59,6 +59,8 @@ std::expected<DirectorySource, std::string> SourceOf(OfflineDirectory& directory
   if (!content->gap.empty())
     on_loss(content->gap +
             ". To restore the state alone, remove the file's lines with `LogEntry`, `Committed` and `Purged`");
+  if (!content->defect.empty() && !command.salvage) return Corrupt(content->defect, command);
+  if (!content->defect.empty()) on_loss(content->defect);
   if (!content->warning.empty()) terminal.err << "WARN: " << content->warning << std::endl;
   // As upstream does: later exports and starts find the id (export-format.md §10.6).
   if (!content->log.node_id && !command.salvage) {

@@ -52,7 +52,7 @@ std::expected<Choice, std::string> Choose(std::span<const Probe> probes, Purpose
     const std::ptrdiff_t cluster_order = conflict.empty() ? 0 : probes.end() - first_of_cluster;
     return std::tuple(probe.has_answered(), !(purpose.needs_overview && probe.runs_upstream), cluster_size,
                       cluster_order, probe.serves(), probe.serves() ? probe.term : 0,
-                      purpose.needs_leader && probe.leads, probe.is_member);
+                      purpose.needs_leader && probe.leads, !probe.lacks_state, probe.is_member);
   };
   const auto best = std::ranges::max_element(probes, {}, rank);
   if (!best->has_answered()) return std::unexpected(DescribeSilence(probes));

@@ -33,6 +33,7 @@ struct Probe {
   bool is_member = false;
   bool has_leader = false;  // it leads, or has heard its leader within an election timeout
   bool leads = false;
+  bool lacks_state = false;  // its state is corrupt or not filled yet
   bool runs_upstream = false;
   bool has_archive = false;
   std::optional<std::uint64_t> command_bytes_max = {};
@@ -57,7 +58,8 @@ struct Choice {
 };
 
 // Chooses a member that has a leader, of the highest term, because a deposed leader may not know of its successor yet.
-// Without one it chooses a member, and then any node that has answered. Among equals the first one wins.
+// Without one it chooses a member, and then any node that has answered. Among equals it prefers a usable state, and
+// then the first one.
 // Errors: no node has answered, or a change cannot tell which of several clusters is meant.
 [[nodiscard]] std::expected<Choice, std::string> Choose(std::span<const Probe> probes, Purpose purpose);
 

@@ -50,6 +50,7 @@ Probe ProbeOf(const std::string& grpc_address, const meta::ClusterStatus& status
               .term = status.current_term(),
               .has_leader = status.has_hears_leader() ? status.hears_leader() : status.has_leader(),
               .leads = status.is_leader(),
+              .lacks_state = status.lacks_state(),
               .runs_upstream = !status.has_build(),
               .has_archive = status.archives(),
               .admin_address = status.admin_address()};
@@ -72,6 +73,7 @@ Probe ProbeOfAdminPort(const std::string& admin_address, const std::string& body
                 .term = status.at("current_term"),
                 .has_leader = status.value("hears_leader", !status.at("leader").is_null()),
                 .leads = status.at("is_leader"),
+                .lacks_state = status.value("lacks_state", false),
                 .runs_upstream = !status.value("binary_version", "").contains("-cpp."),
                 .has_archive = status.contains("archive")};
     for (const char* nodes : {"voters", "non_voters"}) {

@@ -10,6 +10,7 @@
 #include "stores/new_content.h"
 #include "stores/offline_stores.h"
 #include "stores/outline.h"
+#include "stores/repair_record.h"
 #include "stores/saved_data.h"
 #include "stores/takeover.h"
 
@@ -40,11 +41,13 @@ class DataDirectory final : public OfflineDirectory {
     const LogIndex begin = first ? first->index : end;
     const std::optional<LogId> before =
         begin > LogIndex(0) ? LogId{first->term, first->leader, begin.Prev()} : log.purged;
+    ASSIGN_OR_RETURN(auto defect, FindDefect());
     return Content{.log = std::move(log),
                    .entries = data_->log().Scan(begin, end),
                    .state = data_->state(),
                    .rows_estimate = end.value() - begin.value() + data_->rows_estimate(),
-                   .gap = backup::WhatIsLost(before, sm::ReadLastApplied(*data_->state()))};
+                   .gap = backup::WhatIsLost(before, sm::ReadLastApplied(*data_->state())),
+                   .defect = std::move(defect)};
   }
 
   Status SetNodeId(NodeId id) override {
@@ -66,6 +69,12 @@ class DataDirectory final : public OfflineDirectory {
   }
 
  private:
+  io::Result<std::string> FindDefect() const {
+    if (const auto reason = sm::ReadQuarantine(*data_->state())) return "the state is corrupt: " + *reason;
+    ASSIGN_OR_RETURN(const auto record, stores::ReadRepairRecord(backend_.files, dir_->paths().meta));
+    return record.is_refilling() ? "the node was refilling this directory from its cluster, and had not finished" : "";
+  }
+
   std::expected<Content, io::Error> LoadUpstream() {
     ASSIGN_OR_RETURN(auto data, stores::ReadUpstreamData(*dir_, io::DieOfFailedRead));
     return Content{std::move(data.log), std::move(data.entries), data.state, data.count, std::move(data.unfinished)};

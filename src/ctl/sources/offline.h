@@ -27,7 +27,8 @@ class OfflineDirectory {
     std::shared_ptr<const sm::Reader> state;   // lives no longer than the directory
     std::uint64_t rows_estimate = 0;           // entries and rows, about
     std::string warning{};                     // for the operator; empty: none
-    std::string gap{};  // the entries between the state and the log are missing, for the operator; empty: none
+    std::string gap{};     // the entries between the state and the log are missing, for the operator; empty: none
+    std::string defect{};  // the node knew its state to be corrupt or incomplete, for the operator; empty: it did not
   };
 
   virtual ~OfflineDirectory() = default;

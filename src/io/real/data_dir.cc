@@ -99,12 +99,12 @@ Result<void> DataDir::SyncFound() {
 
 Result<std::unique_ptr<DataImport>> DataDir::BeginImport() {
   std::unique_ptr<DataImport> import(new DataImport(*this));
-  if (auto begun = Explained(swap_.Begin()); !begun) return std::unexpected(begun.error());
+  if (auto begun = Explained(swap_.Begin(DataSwap::Scope::kDirectory)); !begun) return std::unexpected(begun.error());
   return import;
 }
 
 Result<void> DataDir::CommitImport() {
-  if (auto swapped = swap_.Commit(); !swapped) return swapped;
+  if (auto swapped = swap_.Commit(DataSwap::Scope::kDirectory); !swapped) return swapped;
   // First the new lock: a file that is open can not go from a shared file system.
   if (auto locked = log_lock_.Take(files_, paths_.log); !locked) return locked;
   if (auto retired = swap_.Retire(); !retired) return retired;

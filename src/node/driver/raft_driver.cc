@@ -214,7 +214,6 @@ std::optional<WallMillis> RaftDriver::FirstUnappliedTime() const {
 
 // Any callback may stop the node; what is left of the output is then void.
 void RaftDriver::RunOutput(Output out) {
-  if (out.contradicted) return FailContradicted(raft_.term(), *out.contradicted);
   for (const TraceEvent& event : out.trace) {
     context_.Emit(event);
     listener_.OnTrace(event);
@@ -239,6 +238,7 @@ void RaftDriver::RunOutput(Output out) {
   for (const TransferDone& done : out.transfer_done) listener_.OnTransferDone(done);
   for (const NodeId to : out.cancel_snapshots) listener_.OnCancelSnapshot(to);
   for (const SendSnapshot& send : out.send_snapshots) listener_.OnSendSnapshot(send);
+  if (out.contradicted) listener_.OnContradicted(*out.contradicted);
   if (stopped_ || !out.install_snapshot) return;
   applier_.Drop();
   ReportBusy();
@@ -326,15 +326,6 @@ void RaftDriver::OnStored(PersistSeq seq, Instant issued, const std::expected<vo
   durable_ = std::max(durable_, seq);
   ReleaseHeld();
   Feed(Persisted{seq});
-}
-
-void RaftDriver::FailContradicted(Term term, const LogId& entry) {
-  Fail({.reason = ExitReason::kContradicted,
-        .text = "the leader of term " + std::to_string(term.value()) + " lacks the " +
-                (entry.index < raft_.commit_end() ? "committed entry " : "entry ") + ToString(entry) +
-                ": the other voters have lost acknowledged writes, or were forced or restored without this node. This "
-                "node keeps its data",
-        .remedy = {Remedy::Action::kExportDirectory}});
 }
 
 void RaftDriver::FailLog(const io::Error& error) {

@@ -49,6 +49,8 @@ class DriverListener {
   virtual void OnCancelSnapshot(NodeId to) = 0;
   virtual void OnSendSnapshot(const SendSnapshot& send) = 0;
   virtual void OnInstallSnapshot(const SnapshotMeta& meta) = 0;
+  // As Output::contradicted.
+  virtual void OnContradicted(const LogId& entry) = 0;
   // The snapshot has replaced the state. Raft is told afterwards.
   virtual void OnInstalled(const SnapshotMeta& meta) = 0;
   // The room that consensus must know of before its next step: what it appends in that step, the log must take.
@@ -97,9 +99,6 @@ class RaftDriver : private Applier::Owner {
 
   // Stops for good, and reports it once.
   void Fail(const Exit& exit) override;
-
-  // The leader of `term` lacks this node's `entry`, and should have it.
-  void FailContradicted(Term term, const LogId& entry);
 
   // The installation that OnInstallSnapshot asked for has ended, and the machine is reloaded.
   void FinishInstall(const SnapshotMeta& meta);

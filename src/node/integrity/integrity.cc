@@ -65,6 +65,7 @@ void Integrity::Quarantine(const std::string& reason, bool after_restart) {
                 ". It serves no reads and does not lead until it has fetched the state from the leader; if that does "
                 "not happen by itself, see to it that a majority of the other voters is up, and check memory and disk");
   context_.Emit({TraceKind::kQuarantined, last ? last->index.value() : 0, after_restart ? 1U : 0U, {}});
+  ++quarantine_count_;
   quarantined_at_.push_back(context_.Now());
   if (quarantined_at_.size() > kCountedQuarantinesMax) quarantined_at_.pop_front();
   driver_.Feed(metasrv::Quarantine{});

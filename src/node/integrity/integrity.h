@@ -31,6 +31,7 @@ class Integrity {
   void Scrub() { scrubber_.RunNow(); }
 
   [[nodiscard]] bool quarantined() const { return quarantined_; }
+  [[nodiscard]] std::uint64_t quarantine_count() const { return quarantine_count_; }
   void FillStatus(NodeStatus& status) const;
 
  private:
@@ -48,6 +49,7 @@ class Integrity {
   Scrubber scrubber_;
   Timer ask_again_{context_.env.loop};
   bool quarantined_;
+  std::uint64_t quarantine_count_ = 0;
   std::deque<Instant> quarantined_at_;  // the last few times
 };
 

@@ -51,8 +51,9 @@ struct View {
   NodeSet upstream{};                        // members that still run upstream's program
   bool is_registered = false;                // the node table has this node's present addresses
   bool has_client_data = false;
-  bool hears_foreign_leader = false;  // the leader of another cluster sends its log here
-  std::uint64_t progress = 0;         // changes while this node receives a log or a snapshot
+  bool hears_foreign_leader = false;        // the leader of another cluster sends its log here
+  std::optional<Endpoint> other_history{};  // a candidate there lacks entries that this node has committed
+  std::uint64_t progress = 0;               // changes while this node receives a log or a snapshot
 };
 
 // Time has passed, or the view has changed.

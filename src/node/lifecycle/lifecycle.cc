@@ -41,6 +41,7 @@ Lifecycle::Lifecycle(Setup setup, Directory directory, const Raft& raft, Instant
   CHECK_NE(setup_.life, 0U);
   if (MayBeFirst(raft)) state_ = Listening{now + setup_.bootstrap_delay};
   if (IsUnrecordedImport(raft)) state_ = Idle{.must_compare = true};
+  if (!setup_.repair.verdict.empty() && raft.log().last()) state_ = Diverged{};
   if (setup_.repair.corruption == io::Corruption::kLog) state_ = Corrupt{};
 }
 
@@ -161,7 +162,7 @@ bool Lifecycle::IsDeaf() const {
                               std::holds_alternative<Bootstrapping>(state_) || std::holds_alternative<Corrupt>(state_);
   if (is_storing_ || has_no_cluster || std::holds_alternative<Failed>(state_)) return true;
   if (const auto* moved = std::get_if<Moved>(&state_)) return !moved->listens;
-  return IsComparing() || (std::holds_alternative<Idle>(state_) && HasNewId());
+  return IsComparing() || ((std::holds_alternative<Idle>(state_) || IsDiverged()) && HasNewId());
 }
 
 }  // namespace metasrv::lifecycle

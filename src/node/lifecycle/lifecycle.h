@@ -31,10 +31,18 @@ class Lifecycle {
   [[nodiscard]] ClusterId cluster(const Raft& raft) const { return kinship(raft).cluster(); }
   // An empty node that has not decided yet between bootstrapping and joining.
   [[nodiscard]] bool IsListening() const { return std::holds_alternative<Listening>(state_); }
+  // The start has ended.
+  [[nodiscard]] bool IsServing() const { return std::holds_alternative<Serving>(state_); }
   // The node neither takes nor sends Raft messages for now.
   [[nodiscard]] bool IsDeaf() const;
-  // An import that looks for a survivor. It must not campaign, even as the only voter.
-  [[nodiscard]] bool IsComparing() const;
+  // A stored verdict stands.
+  [[nodiscard]] bool IsDiverged() const { return std::holds_alternative<Diverged>(state_); }
+  // A convicted node hears leaders, so that they compare histories again, but it gives no vote.
+  [[nodiscard]] bool Heeds(const Message& message) const {
+    return !IsDiverged() || !std::holds_alternative<VoteRequest>(message);
+  }
+  // The node must not campaign, even as the only voter.
+  [[nodiscard]] bool Abstains() const { return IsComparing() || IsDiverged(); }
 
   [[nodiscard]] const State& state() const { return state_; }
   [[nodiscard]] const Wait& wait() const { return wait_; }
@@ -99,7 +107,13 @@ class Lifecycle {
   [[nodiscard]] std::optional<Sighting> FindDonor(const Raft& raft) const;
   [[nodiscard]] bool CanRefill(NodeId node, const Raft& raft) const;
 
+  // diverged.cc
+  void Advance(Diverged&, const View& view);
+  [[nodiscard]] bool MayOtherHistoryServe(const View& view) const;
+
   // imported.cc
+  // An import that looks for a survivor.
+  [[nodiscard]] bool IsComparing() const;
   void Advance(Imported& imported, const View& view);
   void AwaitRefuser(const Raft& raft);
   [[nodiscard]] bool IsUnrecordedImport(const Raft& raft) const;

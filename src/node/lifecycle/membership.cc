@@ -231,6 +231,8 @@ void Lifecycle::Advance(Registering& registering, const View& view) {
     if (IsLonely())
       wait_ = FindObstacle(raft).value_or(
           Wait{is_unreached && JoinTargets(view).empty() ? Wait::Reason::kNoLeader : Wait::Reason::kNone});
+    if (IsLonely() && view.other_history && !wait_.needs_operator())
+      wait_ = {Wait::Reason::kDiverged, *view.other_history};
     if (foreign_leader) wait_ = {Wait::Reason::kForeignLeader, *foreign_leader};
     // The cluster may have removed this node while it was down, or it has just chosen a fork.
     if (IsLonely() || cluster(raft) != raft.cluster()) AskToJoin(view);
@@ -293,6 +295,7 @@ void Lifecycle::Advance(Serving& serving, const View& view) {
   if (serving.was_removed || IsLeftBehind(view)) return;
   // A learner can finish its start before it has an entry.
   if (!view.raft.log().last() && IsLonely() && ChooseFork(view.raft)) return;
+  if (IsLonely() && view.other_history) wait_ = {Wait::Reason::kDiverged, *view.other_history};
   if (NeedsJoin(view.raft) || IsLonely()) AskToJoin(view);
   if (!is_storing_) YieldToOlderCluster(view);
 }

@@ -35,6 +35,7 @@ struct Wait {
     kForeignLeader,     // as above, and that cluster has it as a member too
     kCorrupt,           // its data is corrupt, and no quorum is there to repair it
     kCorruptPeer,       // it is empty, and the data of the node at `peer` is corrupt
+    kDiverged,          // the node at `peer` has another history; without `peer`, the stored verdict stands
     // A confirmation ends these.
     kNoQuorum,      // it has moved, and finds neither a leader nor a quorum of moved voters
     kPledgeIsOpen,  // it has pledged to a moved voter that does not answer any more
@@ -59,6 +60,7 @@ struct Note {
     kPledged,  // to `peer`
     kForked,
     kFollows,  // the fork of `peer`
+    kVerdictEnded,
     kSkipsJoin,
     kJoined,
     kAwaitsLeader,
@@ -101,6 +103,7 @@ struct Output {
   std::optional<std::pair<Endpoint, JoinRequest>> join;
   Registration registration = Registration::kNone;
   bool reads_archive = false;
+  bool ends_verdict = false;  // io::Repair::verdict is to be removed from the directory
   bool has_started = false;
   std::optional<Failure> exit;  // the last output
 };

@@ -9,7 +9,7 @@
 #include "common/time.h"
 #include "node/lifecycle/input.h"
 
-// The states of a Lifecycle; docs/internals/consensus.md has their diagram.
+// The states of a Lifecycle; docs/internals/start.md has their diagram.
 namespace metasrv::lifecycle {
 
 // An empty node that may bootstrap waits for a cluster to claim it.
@@ -23,6 +23,9 @@ struct Bootstrapping {};
 
 // The log is corrupt. The node waits until the other voters can do without it.
 struct Corrupt {};
+
+// A leader has convicted the directory of another history. The node examines whether that still holds.
+struct Diverged {};
 
 // Waits for Begin.
 struct Idle {
@@ -71,7 +74,7 @@ struct Serving {
 
 struct Failed {};
 
-using State = std::variant<Listening, Bootstrapping, Corrupt, Idle, Imported, Moved, Forking, Joining, Registering,
-                           Serving, Failed>;
+using State = std::variant<Listening, Bootstrapping, Corrupt, Diverged, Idle, Imported, Moved, Forking, Joining,
+                           Registering, Serving, Failed>;
 
 }  // namespace metasrv::lifecycle

@@ -48,7 +48,9 @@ void Peers::SendRaftMessage(NodeId to, const Message& message) {
   replication_times_.OnSend(to, message);
   encoder_.SetLogTime(driver_.log_clock().report());
   MessageEncoder::Parts parts = encoder_.EncodeInParts(to, message);
-  if (IsSilent(to) || std::holds_alternative<VoteRequest>(message)) SendWhereRecorded(to, parts);
+  const bool is_vote_request = std::holds_alternative<VoteRequest>(message);
+  if (is_vote_request) AddCandidateEpochs(own_epochs_(), parts.head);
+  if (IsSilent(to) || is_vote_request) SendWhereRecorded(to, parts);
   SendEncoded(to, std::move(parts));
 }
 

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <utility>
 
 #include "node/driver/raft_driver.h"
 #include "node/peers/addresses.h"
@@ -24,6 +26,8 @@ class Peers {
   void Send(NodeId to, const Notice& notice) { SendEncoded(to, {encoder_.Encode(to, notice), nullptr}); }
   // A muted node sends nothing, because receivers take a sender's address for that of its node.
   void SetMuted(bool muted) { muted_ = muted; }
+  // `epochs` returns those of this node's log, which go with each of its vote requests.
+  void SetOwnEpochs(std::function<pb::Epochs()> epochs) { own_epochs_ = std::move(epochs); }
   void Stop();
 
   // An admitted message of `bytes` has arrived.
@@ -51,6 +55,7 @@ class Peers {
   RaftDriver& driver_;
   Addresses addresses_;
   MessageEncoder encoder_;
+  std::function<pb::Epochs()> own_epochs_;
   Outbox outbox_;
   ReplicationTimes replication_times_{context_};
   std::map<NodeId, std::uint64_t> received_bytes_;

@@ -114,6 +114,13 @@ Explanation ExplainTimeout(const Failure& failure, const Situation& situation) {
           silence.remedy};
 }
 
+Explanation ExplainVerdict(const NodeOptions& options) {
+  return {options.repair.verdict +
+              ". It does not vote or serve while df_meta/DIVERGED exists, and removes that file "
+              "once the other voters show that their history has ended",
+          {Remedy::Action::kExportDirectory}};
+}
+
 Explanation ExplainFailedJoin(const Failure& failure, const NodeOptions& options) {
   std::vector<std::string> asked;
   for (const Endpoint& address : options.join) asked.push_back(ToString(address));
@@ -130,6 +137,7 @@ Explanation Explain(const Failure& failure, const Situation& situation) {
   switch (failure.reason) {
     case ExitReason::kCopy: return ExplainCopy(options, failure.peer);
     case ExitReason::kDirectoryRefused: return {DescribeRefusedDisk(options.raft.id), {Remedy::Action::kEmptyAndJoin}};
+    case ExitReason::kContradicted: return {situation.options.repair.verdict, {Remedy::Action::kExportDirectory}};
     case ExitReason::kRemoved: return ExplainRemoval(options);
     case ExitReason::kForeignCluster: return ExplainForeignLeader(options, situation.foreign_leader, failure.peer);
     case ExitReason::kJoinFailed: return ExplainFailedJoin(failure, options);
@@ -203,6 +211,10 @@ Explanation Explain(const Wait& wait, const NodeOptions& options) {
     case Wait::Reason::kCorrupt:
       return {name + " has corrupt data, and no quorum of voters is there to repair it. The files stay in place",
               {kStartVotersOrSalvage}};
+    case Wait::Reason::kDiverged:
+      if (wait.peer.host.empty()) return ExplainVerdict(options);
+      return {name + " has no leader, and the node at " + peer + " has another history, so neither votes for the other",
+              {kStartVoters}};
     case Wait::Reason::kRemoved: return ExplainRemoval(options);
     case Wait::Reason::kDivergedFromFork: break;
   }
@@ -224,6 +236,9 @@ Lines Describe(const Note& note, const Situation& situation) {
     case Note::Kind::kFollows:
       return {.warnings = {"this directory joins the cluster of " + peer +
                            ", which continues under a new cluster id because a majority of the voters has moved"}};
+    case Note::Kind::kVerdictEnded:
+      return {.warnings = {"no quorum has another history any more, so the node takes part again. The verdict was: " +
+                           options.repair.verdict}};
     case Note::Kind::kSkipsJoin: return DescribeSkippedJoin(situation);
     case Note::Kind::kJoined: return {.info = {"Join result: Ok(())"}};
     case Note::Kind::kAwaitsLeader:

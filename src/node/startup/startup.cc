@@ -46,13 +46,15 @@ Published PublishedBy(const NodeOptions& options) { return {options.grpc_adverti
 }  // namespace
 
 Startup::Startup(Context& context, RaftDriver& driver, Peers& peers, Requests& requests, const Space& space,
-                 const SnapshotReceiver& receiver, lifecycle::Directory directory, bool is_first_start)
+                 const SnapshotReceiver& receiver, const HistoryCheck& history, lifecycle::Directory directory,
+                 bool is_first_start)
     : context_(context),
       driver_(driver),
       peers_(peers),
       requests_(requests),
       space_(space),
       receiver_(receiver),
+      history_(history),
       lifecycle_(SetupOf(context_, is_first_start), std::move(directory), driver.raft(), context_.Now(),
                  Prng(context_.env.random_seed).Fork("lifecycle")),
       tick_(context_.env.loop) {
@@ -61,7 +63,7 @@ Startup::Startup(Context& context, RaftDriver& driver, Peers& peers, Requests& r
 }
 
 void Startup::Abstain() {
-  const bool abstains = lifecycle_.IsComparing();
+  const bool abstains = lifecycle_.Abstains();
   if (std::exchange(abstains_, abstains) != abstains) driver_.Feed(metasrv::Abstain{abstains});
 }
 
@@ -108,7 +110,14 @@ void Startup::OnQuiet() {
   const Raft& raft = driver_.raft();
   context_.cluster = lifecycle_.cluster(raft);
   peers_.encoder().SetIdentity(raft.incarnation(), context_.cluster, lifecycle_.kinship(raft).is_forked());
-  if (std::exchange(has_new_place_, false) && context_.env.on_place) context_.env.on_place(CurrentPlace());
+  if (raft.leads()) is_filling_ = false;
+  // While a verdict stands, the directory's record names the voters of the other history.
+  if (!has_new_place_ || lifecycle_.IsDiverged()) return;
+  has_new_place_ = false;
+  Place place = CurrentPlace();
+  // A learner has no recorded directory id, so the membership of its lost directory would count too.
+  if (place.is_committed && !context_.options.learner) is_filling_ = false;
+  if (context_.env.on_place) context_.env.on_place(std::move(place));
 }
 
 Place Startup::CurrentPlace() const {
@@ -148,6 +157,8 @@ void Startup::ForceSingleVoter(std::function<void(std::expected<void, std::strin
     return done(std::unexpected("this node is not a voter yet: " +
                                 Explain(lifecycle_.wait(), context_.options).Text(context_.options)));
   }
+  if (lifecycle_.IsDiverged())
+    return done(std::unexpected(Explain(lifecycle_.wait(), context_.options).Text(context_.options)));
   // Upstream's nodes may be a majority that serves clients, and this node would never hear their leader.
   if (const NodeSet upstream = peers_.UpstreamMembers(); !upstream.empty()) {
     return done(
@@ -215,6 +226,7 @@ lifecycle::View Startup::Look() const {
                        .upstream = peers_.UpstreamMembers(),
                        .has_client_data = driver_.machine().last_seq() != Seq(),
                        .hears_foreign_leader = guard_.ForeignLeader().has_value()};
+  if (const auto candidate = history_.RefusedCandidate()) view.other_history = peers_.addresses().Find(*candidate);
   NodeSet nodes = raft.membership().nodes;
   if (const std::optional<NodeId> leader = raft.leader()) nodes = With(std::move(nodes), *leader);
   for (const auto& [id, record] : table) {
@@ -259,6 +271,8 @@ void Startup::Step(lifecycle::Event event) {
 void Startup::CarryOut(lifecycle::Output out) {
   for (const auto& [node, address] : out.addresses) peers_.addresses().Learn(node, address);
   for (const Endpoint& address : out.reconnect) context_.env.transport.Reconnect(address);
+  if (out.ends_verdict && context_.env.on_verdict_ended) context_.env.on_verdict_ended();
+  if (out.has_started) is_filling_ = false;
   Abstain();
   if (out.store) Store(*out.store);
   if (out.bootstrap) Bootstrap(*out.bootstrap);

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "node/exit.h"
+#include "node/integrity/history_check.h"
 #include "node/lifecycle/lifecycle.h"
 #include "node/peers/peers.h"
 #include "node/requests/requests.h"
@@ -23,7 +24,8 @@ class Startup {
   using Done = std::function<void(std::expected<void, Exit>)>;
 
   Startup(Context& context, RaftDriver& driver, Peers& peers, Requests& requests, const Space& space,
-          const SnapshotReceiver& receiver, lifecycle::Directory directory, bool is_first_start);
+          const SnapshotReceiver& receiver, const HistoryCheck& history, lifecycle::Directory directory,
+          bool is_first_start);
 
   // Tells Raft whether the lifecycle lets it campaign. Called before the first tick.
   void Abstain();
@@ -55,6 +57,10 @@ class Startup {
   void FillStatus(NodeStatus& status) const;
 
   [[nodiscard]] const lifecycle::Lifecycle& lifecycle() const { return lifecycle_; }
+  // Run has been called, and has not ended.
+  [[nodiscard]] bool is_running() const { return done_ != nullptr; }
+  // As StateDefect::kNotFilled.
+  [[nodiscard]] bool is_filling() const { return is_filling_; }
 
  private:
   void Tick();
@@ -87,6 +93,7 @@ class Startup {
   Requests& requests_;
   const Space& space_;
   const SnapshotReceiver& receiver_;
+  const HistoryCheck& history_;
   IdentityGuard guard_{context_, driver_};
   lifecycle::Lifecycle lifecycle_;
   Timer tick_;
@@ -98,6 +105,7 @@ class Startup {
   bool is_bootstrapping_ = false;  // from its first entry until the node has registered
   const Instant created_at_ = context_.Now();
   const bool began_empty_ = !driver_.raft().log().last();
+  bool is_filling_ = began_empty_ || context_.options.repair.rejoins;
   std::string reported_wait_;
   bool has_warned_of_wait_ = false;
   Exit exit_{ExitReason::kStopped, "this node is stopping"};  // what Run reports once the node has stopped

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "server/admin/routes.h"
+#include "server/api/call_error.h"
 #include "server/archive/service.h"
 #include "sm/later_operations.h"
 #include "sm/read.h"
@@ -192,7 +193,9 @@ void ConfirmMove(const AdminCall& call) {
 
 // The rows may be on disk.
 void ListFeatures(const AdminCall& call) {
-  call.AnswerInBackground([state = call.server.node.LocalState()] {
+  const auto local = call.server.node.LocalState();
+  if (!local) return call.answer({503, ErrorOfState(local.error()).text});
+  call.AnswerInBackground([state = *local] {
     return JsonReply(Json{{"features", Features()}, {"enabled", sm::ReadFeatures(*state)}}.dump());
   });
 }

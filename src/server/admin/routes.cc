@@ -50,6 +50,7 @@ void StatusRoute(const AdminCall& call) {
     more["cluster"] = status.cluster == ClusterId() ? "" : std::to_string(status.cluster.value());
     more["cluster_name"] = call.server.options.cluster_name;
     more["hears_leader"] = status.hears_leader;
+    more["lacks_state"] = status.state_defect.has_value();
   }
   call.answer(JsonReply(StatusJson(status, &more)));
 }

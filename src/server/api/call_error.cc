@@ -14,6 +14,15 @@ net::Status StateWrong() {
           "this node has found its state to be wrong and is getting another: watch another node"};
 }
 
+const char* CauseOf(node::StateDefect defect) {
+  switch (defect) {
+    case node::StateDefect::kCorrupt: return "it is corrupt, and the node is fetching the leader's";
+    case node::StateDefect::kNotFilled: return "it is not filled yet, because the node is not a member yet";
+    case node::StateDefect::kDiverged: break;
+  }
+  return "it belongs to another history than that of its cluster";
+}
+
 net::Status OutOfTouch() {
   return {net::Code::kUnavailable,
           "no leader speaks to this node, so that it does not know what changes: watch another node"};
@@ -79,6 +88,11 @@ net::Status ErrorOfRead(node::ReadStatus status) {
   if (status == node::ReadStatus::kBusy)
     return {net::Code::kUnavailable, "busy, try again: too many reads are waiting"};
   return NoLeader(Routing::kRedirect);
+}
+
+net::Status ErrorOfState(node::StateDefect defect) {
+  return {net::Code::kUnavailable,
+          std::string("this node has no usable state: ") + CauseOf(defect) + "; ask another node"};
 }
 
 net::Status ErrorOfWatch(node::WatchRefusal refusal) {

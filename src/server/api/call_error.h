@@ -37,6 +37,8 @@ enum class Routing { kForward, kRedirect };
 // Requires: status is not kReady.
 [[nodiscard]] net::Status ErrorOfRead(node::ReadStatus status);
 
+[[nodiscard]] net::Status ErrorOfState(node::StateDefect defect);
+
 [[nodiscard]] net::Status ErrorOfWatch(node::WatchRefusal refusal);
 [[nodiscard]] net::Status ErrorOfTooManyOnConnection(std::size_t watches_max);
 [[nodiscard]] net::Status ErrorOfWatchEnd(node::WatchEnd end);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "net/messages.h"
+#include "server/api/call_error.h"
 #include "sm/message_writer.h"
 
 namespace metasrv::server {
@@ -93,6 +94,7 @@ ItemStream::ItemStream(const ApiContext& context, CallRef call, const CallMeter&
       call_(std::move(call)),
       meter_(meter),
       kind_(kind),
+      quarantine_count_(context.node.quarantine_count()),
       maker_(aside, *call_, batch_bytes, std::move(make)) {}
 
 void ItemStream::Begin(Batch first) {
@@ -109,6 +111,8 @@ void ItemStream::MakeNext() {
 
 void ItemStream::Take(Batch batch, bool is_last) {
   is_making_ = false;
+  if (context_.node.quarantine_count() != quarantine_count_)
+    return call_->End(ErrorOfState(node::StateDefect::kCorrupt));
   SendBatch(context_, *call_, meter_.id(), kind_, std::move(batch));
   if (is_last) return call_->End();
   if (kind_ == ItemKind::kList) maker_.MoveTo(context_.lists);

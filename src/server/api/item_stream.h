@@ -74,6 +74,7 @@ class ItemStream final : public net::CallHandler, public std::enable_shared_from
   const CallRef call_;
   const CallMeter meter_;
   const ItemKind kind_;
+  const std::uint64_t quarantine_count_;  // of the node, when the stream began
   BatchMaker maker_;
   bool is_making_ = false;
 };

@@ -3,6 +3,7 @@
 
 #include "backup/format/exporter.h"
 #include "backup/json/coverage.h"
+#include "server/api/call_error.h"
 #include "server/api/item_stream.h"
 #include "server/api/keys_layout.h"
 #include "server/api/knobs.h"
@@ -50,20 +51,25 @@ class Chunks {
 
 std::string_view CoverageOf(const node::Node& node, node::ReadStatus read) {
   if (read == node::ReadStatus::kReady) return backup::kCoverageConfirmed;
-  const bool is_member = Contains(node.status().raft.membership.nodes, node.id());
+  // A directory that was emptied, and has restarted while it refills, is listed under the id of the lost one.
+  const Raft& raft = node.raft();
+  const bool is_member = raft.membership().IsVoter(node.id()) ? raft.CountsDisk(node.id(), raft.incarnation())
+                                                              : raft.membership().Contains(node.id());
   return is_member ? backup::kCoverageUnconfirmed : backup::kCoverageNotAMember;
 }
 
-void SendExport(const ApiContext& context, const CallRef& call, const CallMeter& meter, std::uint64_t chunk_lines,
+void SendExport(const ApiContext& context, const CallRef& call, const Reply& reply, std::uint64_t chunk_lines,
                 node::ReadStatus read) {
-  if (!call->listening()) return meter.EndStream(false);
+  if (!call->listening()) return reply.meter().EndStream(false);
+  auto source = context.node.Export();
+  if (!source) return reply.Fail(ErrorOfState(source.error()));
   const std::string_view coverage = CoverageOf(context.node, read);
   context.observer.ExportBegan(*call, coverage == backup::kCoverageConfirmed);
   call->AddHeader(backup::kCoverageHeader, std::string(coverage));
   // The log's cursor has a list of the cached entries, and a read buffer of about four batches.
   call->SetHandlerBytes(context.node.status().log_cached_items * sizeof(Entry) + 4 * context.batch_bytes);
-  std::make_shared<ItemStream>(context, call, meter, ItemKind::kNone, context.exports,
-                               kBatchFactor * context.batch_bytes, Chunks(context.node.Export(), chunk_lines))
+  std::make_shared<ItemStream>(context, call, reply.meter(), ItemKind::kNone, context.exports,
+                               kBatchFactor * context.batch_bytes, Chunks(*std::move(source), chunk_lines))
       ->Begin();
 }
 
@@ -96,8 +102,8 @@ void MetaApi::StartExport(const CallRef& call, const Reply& reply, std::uint64_t
   context_.node.Read([&context = context_, call, reply, chunk_lines](const node::ReadResult& view) {
     if (view.status == node::ReadStatus::kStopped) return reply.Fail(ErrorOfRead(view.status));
     // In a turn of its own: a read ends in the middle of the node's work, when log and state need not agree.
-    context.lists.Run([] {}, [&context, call, meter = reply.meter(), chunk_lines,
-                              read = view.status] { SendExport(context, call, meter, chunk_lines, read); });
+    context.lists.Run([] {}, [&context, call, reply, chunk_lines,
+                              read = view.status] { SendExport(context, call, reply, chunk_lines, read); });
   });
 }
 
@@ -105,9 +111,11 @@ void MetaApi::SnapshotKeysLayout(const CallRef& call, std::string_view bytes) {
   const Reply reply(context_, call, CallName::kOther, bytes.size());
   meta::KeysLayoutRequest request;
   if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
+  auto state = context_.node.LocalState();
+  if (!state) return reply.Fail(ErrorOfState(state.error()));
   BatchMaker::Make make = [](Batch&) { return false; };
   if (request.live() || context_.node.status().snapshot)
-    make = MakeLayout(UntilCancelled(context_.node.LocalState(), *call), request);
+    make = MakeLayout(UntilCancelled(*std::move(state), *call), request);
   std::make_shared<ItemStream>(context_, call, reply.meter(), ItemKind::kNone, context_.lists, context_.batch_bytes,
                                std::move(make))
       ->Begin();

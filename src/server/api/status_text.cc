@@ -158,6 +158,7 @@ meta::ClusterStatus MakeClusterStatus(const node::NodeStatus& status) {
   for (const NodeId id : status.applied_membership.Learners()) AddMember(status, id, *reply.mutable_non_voters());
   if (!status.waiting.empty()) reply.set_waiting(status.waiting);
   reply.set_hears_leader(status.hears_leader);
+  reply.set_lacks_state(status.state_defect.has_value());
   reply.set_last_seq(status.last_seq);
   reply.set_snapshot_key_count(status.snapshot_rows.total());
   meta::RaftLogStatus& log = *reply.mutable_raft_log_status();

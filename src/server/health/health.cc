@@ -83,6 +83,7 @@ void Health::Start() {
 }
 
 void Health::SetPhase(Phase phase) {
+  if (phase == phase_) return;
   const bool was_serving = std::exchange(phase_, phase) == Phase::kServing;
   if (was_serving || phase == Phase::kJoining || phase == Phase::kServing) TellReadiness();
   if (phase == Phase::kServing) read_probe_.Start(*node_);
@@ -193,7 +194,6 @@ void Health::AddForPage(const node::NodeStatus& status, const HealthReport& repo
        {"admin_address", options_.site.admin.address},
        {"lag", LagJson(status)},
        {"keys", status.snapshot_rows.records},
-       {"current_keys", status.record_count},
        {"quorum_lost_in_ms", std::max(status.raft.quorum_lost_at - platform_.clock().Now(), Duration()).millis()},
        {"watchers", status.watches.open},
        {"log_bytes", status.log.wal_bytes},
@@ -205,6 +205,7 @@ void Health::AddForPage(const node::NodeStatus& status, const HealthReport& repo
        {"history", HistoryJson(history_)},
        {"access", configured_access_.lines},
        {"open", Json::object()}});
+  if (!status.state_defect) json["current_keys"] = status.record_count;
   for (const access::Exposure& exposure : configured_access_.exposures) {
     if (exposure.is_open) json["open"][exposure.port].push_back(exposure.ability);
   }

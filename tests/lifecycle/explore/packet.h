@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <variant>
+#include <vector>
 
 #include "consensus/raft.h"
 #include "node/lifecycle/input.h"
@@ -30,11 +31,19 @@ struct JoinReply {
   lifecycle::JoinEnded ended;
 };
 
+// A leader's whole state, in one packet. `log` has the entries that it was made of.
+struct StateCopy {
+  ClusterId cluster;
+  SnapshotReceived received;
+  std::vector<Entry> log;
+};
+
 // What is on its way from one address to another. A process sends its own completions to itself, as events.
 struct Packet {
   Endpoint from;
   Endpoint to;
-  std::variant<RaftPacket, lifecycle::Question, JoinCall, JoinReply, lifecycle::Event> content;
+  std::variant<RaftPacket, lifecycle::Question, JoinCall, JoinReply, SnapshotWanted, StateCopy, lifecycle::Event>
+      content;
 };
 
 }  // namespace metasrv::test

@@ -61,6 +61,8 @@ Process Process::Start(lifecycle::Setup setup, Io io) {
                   io.now);
   process.addresses_ = addresses;
   process.foreseen_end_ = LogIndex(volume.log.size());
+  const io::Corruption corruption = setup.repair.corruption;
+  if (corruption == io::Corruption::kState || corruption == io::Corruption::kSuspectState) process.RunOnOutline(io);
   process.Step(lifecycle::DirectoryStored{}, io);
   process.Feed(metasrv::Tick{}, io);
   process.Step(lifecycle::Begin{}, io);
@@ -73,6 +75,7 @@ void Process::Tick(Io io) {
   if (io.now < next_tick_) return;
   next_tick_ = io.now + lifecycle::kSurveyInterval;
   Step(lifecycle::Tick{}, io);
+  if (raft_.quarantined()) AskForState(io);
   if (!reads_archive_) return;
   using enum lifecycle::ArchiveRead::Result;
   Step(lifecycle::ArchiveRead{io.archived_voters.empty() ? kNoData : kRestorable, "", io.archived_voters}, io);
@@ -81,6 +84,8 @@ void Process::Tick(Io io) {
 void Process::Receive(Packet packet, Io io) {
   if (auto* raft = std::get_if<RaftPacket>(&packet.content)) return OnRaftPacket(packet.from, std::move(*raft), io);
   if (auto* call = std::get_if<JoinCall>(&packet.content)) return OnJoinCall(std::move(*call), io);
+  if (auto* wanted = std::get_if<SnapshotWanted>(&packet.content)) return Feed(*wanted, io);
+  if (auto* copy = std::get_if<StateCopy>(&packet.content)) return Install(std::move(*copy), io);
   if (auto* event = std::get_if<lifecycle::Event>(&packet.content)) return Step(std::move(*event), io);
   if (auto* question = std::get_if<lifecycle::Question>(&packet.content)) {
     Send(packet.from, lifecycle::Surveyed{packet.to, lifecycle_.AnswerTo(*question, Look(io.now))}, io);
@@ -120,8 +125,9 @@ void Process::Step(lifecycle::Event event, Io io) {
 void Process::CarryOut(lifecycle::Output out, Io io) {
   if (out.exit) exit_ = std::move(out.exit);
   reads_archive_ |= out.reads_archive;
+  if (out.ends_verdict) io.volume.repair.verdict.clear();
   if (out.has_started) io.volume.repair = {};
-  if (lifecycle_.IsComparing() != std::exchange(abstains_, lifecycle_.IsComparing())) Feed(Abstain{abstains_}, io);
+  if (lifecycle_.Abstains() != std::exchange(abstains_, lifecycle_.Abstains())) Feed(Abstain{abstains_}, io);
   for (const auto& [node, address] : out.addresses) addresses_[node] = address;
   if (out.store) {
     io.volume.directory = out.store;
@@ -169,7 +175,7 @@ void Process::OnRaftPacket(const Endpoint& from, RaftPacket packet, Io io) {
   }
   addresses_[packet.from] = from;
   heard_[packet.from] = io.now;
-  Feed(Received{packet.from, std::move(packet.message), packet.directory}, io);
+  if (lifecycle_.Heeds(packet.message)) Feed(Received{packet.from, std::move(packet.message), packet.directory}, io);
 }
 
 void Process::Feed(Input input, Io io) {
@@ -194,6 +200,7 @@ void Process::Feed(Input input, Io io) {
     for (auto& [node, join] : joins_) join.entry = join.request == proposed.id ? proposed.entry : join.entry;
   }
   if (out.persist) Feed(Persisted{out.persist->seq}, io);
+  for (const SendSnapshot& order : out.send_snapshots) SendState(order.to, io);
   AdvanceJoins(out, io);
 }
 

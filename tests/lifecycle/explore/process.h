@@ -17,7 +17,11 @@ struct Volume {
   std::vector<Entry> log;
   LogIndex commit_end;
   std::uint64_t write_count = 0;
-  io::Repair repair{};  // with Corruption::kLog the other fields are those of the empty stores
+  io::Repair repair{};  // with a corrupt log the other fields are those of the empty stores
+  bool has_corrupt_log = false;
+  bool has_corrupt_state = false;
+  bool has_noted_corruption = false;
+  bool has_fetched_state = false;
 };
 
 // Raft and Lifecycle, driven as node/ drives them, with a node table for a state machine. A value.
@@ -60,6 +64,12 @@ class Process {
   void Feed(Input input, Io io);
   void Apply(const Entry& entry);
   void OnRaftPacket(const Endpoint& from, RaftPacket packet, Io io);
+
+  // repair.cc
+  void RunOnOutline(Io io);
+  void AskForState(Io io) const;
+  void SendState(NodeId to, Io io);
+  void Install(StateCopy copy, Io io);
 
   // join.cc
   void OnJoinCall(JoinCall call, Io io);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "node/lifecycle/open_plan.h"
 
 namespace metasrv::test {
 namespace {
@@ -28,6 +29,30 @@ Volume Imported(Volume volume) {
   return {.hard_state = volume.hard_state, .log = std::move(volume.log), .commit_end = volume.commit_end};
 }
 
+// Carries out the plans of a start, as stores::NodeStores does. No bounds allow so many repairs that one is refused.
+void Open(Volume& volume) {
+  using lifecycle::OpenPlan;
+  lifecycle::DirectoryFacts facts{.has_noted_corruption = std::exchange(volume.has_noted_corruption, false),
+                                  .knows_other_voters = !volume.repair.voters.empty(),
+                                  .has_log_and_outline = !volume.has_corrupt_log,
+                                  .can_replace_state = true,
+                                  .can_replace_directory = true};
+  while (true) {
+    facts.has_fetched_state = volume.has_fetched_state;
+    const OpenPlan plan = PlanOpen(facts);
+    if (plan == OpenPlan::kAdoptFetchedState) {
+      volume.has_fetched_state = volume.has_corrupt_state = false;
+    } else if (plan == OpenPlan::kOpen && (volume.has_corrupt_log || volume.has_corrupt_state)) {
+      facts.has_failed_to_open = true;
+    } else {
+      CHECK(plan == OpenPlan::kOpen || plan == OpenPlan::kRefetchState || plan == OpenPlan::kRefill);
+      CHECK_EQ(plan == OpenPlan::kRefill, volume.has_corrupt_log);  // only a lost log costs the vote
+      volume.repair.corruption = CorruptionOf(plan, facts);
+      return;
+    }
+  }
+}
+
 }  // namespace
 
 World::World(std::size_t nodes, std::size_t spares, Formation formation) : formation_(formation) {
@@ -48,6 +73,7 @@ World::World(std::size_t nodes, std::size_t spares, Formation formation) : forma
 
 void World::Start(Machine& machine) {
   using enum lifecycle::StartMode;
+  Open(*machine.volume);
   const bool is_uniform = formation_ != Formation::kSingleFirst;
   const Incarnation stored = machine.volume->directory ? machine.volume->directory->id : Incarnation(wipe_count_);
   lifecycle::Setup setup{.node = machine.node,
@@ -91,12 +117,28 @@ void World::Replace(Machine& machine, Volume volume) {
   ++wipe_count_;
 }
 
-Volume World::Corrupted(const Machine& machine) const {
-  io::Repair repair{.corruption = io::Corruption::kLog, .rejoins = true, .keeps_data = true};
+std::vector<Endpoint> World::PeersOf(const Machine& machine) const {
+  std::vector<Endpoint> peers;
   for (const Machine& other : machines_) {
-    if (other.volume && other.node != machine.node) repair.voters.push_back(other.address);
+    if (other.volume && other.node != machine.node) peers.push_back(other.address);
   }
-  return {.repair = std::move(repair)};
+  return peers;
+}
+
+Volume World::Corrupted(const Machine& machine) const {
+  return {.repair = {.rejoins = true, .keeps_data = true, .voters = PeersOf(machine)}, .has_corrupt_log = true};
+}
+
+void World::Mark(Machine& machine, Kind kind) {
+  Stop(machine);
+  Volume& volume = *machine.volume;
+  volume.repair.voters = PeersOf(machine);
+  if (kind == Kind::kConvict) {
+    volume.repair.verdict = "diverged";
+    return;
+  }
+  volume.has_fetched_state = false;
+  (kind == Kind::kCorruptState ? volume.has_corrupt_state : volume.has_noted_corruption) = true;
 }
 
 std::optional<std::size_t> World::FreeAddress(NodeId node) const {
@@ -118,6 +160,9 @@ bool World::Allows(const Action& action) const {
     case Kind::kStopAll: return action.machine == 0 && std::ranges::any_of(machines_, runs);
     case Kind::kWipe: return machine.volume.has_value();
     case Kind::kCorrupt:
+    case Kind::kCorruptState:
+    case Kind::kNoteCorruption:
+    case Kind::kConvict:
     case Kind::kImport: return machine.volume && !machine.volume->log.empty();
     case Kind::kCopy: return machine.volume && spare && !machines_[*spare].is_declared_gone;
     case Kind::kMove: return machine.volume && spare;
@@ -139,6 +184,9 @@ bool World::Take(const Action& action) {
     case Kind::kStopAll: std::ranges::for_each(machines_, [this](Machine& any) { Stop(any); }); break;
     case Kind::kWipe: Replace(machine, {}); break;
     case Kind::kCorrupt: Replace(machine, Corrupted(machine)); break;
+    case Kind::kCorruptState:
+    case Kind::kNoteCorruption:
+    case Kind::kConvict: Mark(machine, action.kind); break;
     case Kind::kImport: Replace(machine, Imported(*machine.volume)); break;
     case Kind::kCopy:
     case Kind::kMove: {
@@ -220,10 +268,13 @@ bool World::ReapExits() {
     Stop(machine);
     if (failure.reason == ExitReason::kDiscard || failure.reason == ExitReason::kSetAside) {
       io::Repair repair = machine.volume->repair;
-      repair.corruption = io::Corruption::kNone;
+      repair.keeps_data |= failure.reason == ExitReason::kSetAside;
+      repair.verdict.clear();
       repair.rejoins = true;
       repair.voters.push_back(failure.peer);
       Replace(machine, {.repair = std::move(repair)});
+      Start(machine);
+    } else if (failure.reason == ExitReason::kReopen) {
       Start(machine);
     } else if (failure.reason == ExitReason::kRestore) {
       Restore(machine);
@@ -256,9 +307,13 @@ Digest World::digest() const {
     digest.Add(machine.process ? machine.process->lifecycle().state().index() + 1 : 0);
     digest.Add(machine.process && machine.process->raft().leads());
     digest.Add(machine.process ? machine.process->lifecycle().wait().needs_operator() : false);
-    if (machine.volume) digest.Add(machine.volume->repair.corruption);
-    if (machine.volume) digest.Add(machine.volume->repair.rejoins);
-    if (!machine.volume || !machine.volume->directory) continue;
+    if (!machine.volume) continue;
+    const Volume& volume = *machine.volume;
+    digest.Add(machine.process ? volume.repair.corruption : io::Corruption::kNone);
+    for (const bool flag : {volume.repair.rejoins, volume.repair.verdict.empty(), volume.has_corrupt_log,
+                            volume.has_corrupt_state, volume.has_noted_corruption, volume.has_fetched_state})
+      digest.Add(flag);
+    if (!volume.directory) continue;
     const auto& [home, former, pledge, follows, bootstrapped] = machine.volume->directory->record;
     digest.Add(home);
     for (const Incarnation id : {machine.volume->directory->id, former, pledge}) digest.Add(id);
@@ -278,6 +333,9 @@ std::string World::Describe(const Action& action) const {
                                  "copy",
                                  "move",
                                  "isolate",
+                                 "corrupt the state of",
+                                 "note corruption on",
+                                 "convict",
                                  "restart",
                                  "heal",
                                  "follow the advice of",
@@ -288,8 +346,8 @@ std::string World::Describe(const Action& action) const {
 }
 
 std::string World::DescribeMachines() const {
-  constexpr std::array kStates = {"listening", "bootstrapping", "damaged",     "idle",    "imported", "moved",
-                                  "forking",   "joining",       "registering", "serving", "failed"};
+  constexpr std::array kStates = {"listening", "bootstrapping", "damaged", "diverged",    "idle",    "imported",
+                                  "moved",     "forking",       "joining", "registering", "serving", "failed"};
   std::string text;
   for (const Machine& machine : machines_) {
     if (!machine.volume) continue;

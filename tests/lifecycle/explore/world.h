@@ -34,6 +34,9 @@ struct Action {
     kCopy,     // to the node's next free address, where it is not started yet
     kMove,     // the process crashes, and the directory goes there
     kIsolate,
+    kCorruptState,    // the process crashes, and the state is unreadable
+    kNoteCorruption,  // the process notes corruption and exits, but the state still opens
+    kConvict,         // the process exits with a verdict, whose cause has ended before its next start
     // These cost no budget.
     kRestart,
     kHeal,
@@ -43,7 +46,7 @@ struct Action {
   Kind kind{};
   std::size_t machine = 0;
 };
-inline constexpr std::size_t kFaultKinds = static_cast<std::size_t>(Action::Kind::kIsolate) + 1;
+inline constexpr std::size_t kFaultKinds = static_cast<std::size_t>(Action::Kind::kConvict) + 1;
 
 // How the nodes are configured.
 enum class Formation : std::uint8_t {
@@ -78,7 +81,9 @@ class World {
  private:
   void Start(Machine& machine);
   void Replace(Machine& machine, Volume volume);
+  [[nodiscard]] std::vector<Endpoint> PeersOf(const Machine& machine) const;
   [[nodiscard]] Volume Corrupted(const Machine& machine) const;
+  void Mark(Machine& machine, Action::Kind kind);
   void Restore(Machine& machine);
   void FollowAdvice(Machine& machine);
   void Stop(Machine& machine);

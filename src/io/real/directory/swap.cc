@@ -6,6 +6,7 @@
 #include "common/parse.h"
 #include "common/result.h"
 #include "io/files.h"
+#include "io/real/directory/sync.h"
 
 namespace metasrv::io {
 namespace {
@@ -85,7 +86,7 @@ Result<bool> DataSwap::IsSealed() const { return Exists(files_, JoinPath(importi
 Result<void> DataSwap::Recover() const {
   ASSIGN_OR_RETURN(const bool is_sealed, IsSealed());
   ASSIGN_OR_RETURN(const bool has_begun, Exists(files_, replaced().meta));
-  if (is_sealed && !has_begun) RETURN_IF_ERROR(Commit());
+  if (is_sealed && !has_begun) RETURN_IF_ERROR(Commit(Scope::kDirectory));
   const bool was_swapping = is_sealed || has_begun;
   if (was_swapping) RETURN_IF_ERROR(FinishCommit());
   RETURN_IF_ERROR(RemoveTree(files_, importing().meta));
@@ -102,24 +103,35 @@ Result<void> DataSwap::FinishCommit() const {
   return RenameDurably(has_import ? importing().meta : replaced().meta, current_);
 }
 
-Result<void> DataSwap::CheckSwappable() const {
+Result<std::optional<std::string>> DataSwap::FindObstacle(Scope scope) const {
   const DataPaths paths(current_);
-  for (const std::string& path : {paths.meta, paths.stores, paths.log, paths.state, paths.snapshot}) {
+  const std::vector<std::string> moved =
+      scope == Scope::kState ? std::vector{paths.state}
+                             : std::vector{paths.meta, paths.stores, paths.log, paths.state, paths.snapshot};
+  for (const std::string& path : moved) {
     ASSIGN_OR_RETURN(const auto info, files_.Stat(path, Links::kDoNotFollow));
-    if (info.kind != FileKind::kLink && !info.is_mount_point) continue;
-    return std::unexpected(
-        Error{ErrorKind::kIncompatible,
-              "'" + path + "' is a " + (info.is_mount_point ? "mount point" : "symbolic link") +
-                  ", so the data cannot be replaced by a rename; nothing was changed: use a raft_dir whose df_meta is "
-                  "on one volume (mount the volume at raft_dir, or link df_meta to a folder on it)"});
+    if (info.is_mount_point) return "'" + path + "' is a mount point";
+    if (info.kind == FileKind::kLink) return "'" + path + "' is a symbolic link";
   }
-  return {};
+  return std::nullopt;
 }
 
-Result<void> DataSwap::Begin() const {
-  RETURN_IF_ERROR(CheckSwappable());
-  RETURN_IF_ERROR(RemoveTree(files_, importing().meta));
-  return CreateLayout(files_, importing());
+Result<bool> DataSwap::CanReplace(Scope scope) const {
+  ASSIGN_OR_RETURN(const auto obstacle, FindObstacle(scope));
+  return !obstacle;
+}
+
+Result<void> DataSwap::Begin(Scope scope) const {
+  ASSIGN_OR_RETURN(const auto obstacle, FindObstacle(scope));
+  if (obstacle) {
+    return std::unexpected(Error{
+        ErrorKind::kIncompatible,
+        *obstacle + ", so the data cannot be replaced by a rename; nothing was changed: use a raft_dir whose "
+                    "df_meta is on one volume (mount the volume at raft_dir, or link df_meta to a folder on it)"});
+  }
+  const std::string replacement = scope == Scope::kState ? DataPaths(current_).fetched : importing().meta;
+  RETURN_IF_ERROR(RemoveTree(files_, replacement));
+  return scope == Scope::kState ? CreateDirectories(files_, replacement) : CreateLayout(files_, importing());
 }
 
 Result<void> DataSwap::SyncImport() const {
@@ -133,7 +145,21 @@ Result<void> DataSwap::Seal() const {
   return ReplaceFile(files_, JoinPath(importing().meta, kSealName), "");
 }
 
-Result<void> DataSwap::Commit() const {
+// The state's folder is emptied instead of renamed, because a df_meta without it passes for one of upstream.
+Result<void> DataSwap::CommitState() const {
+  const DataPaths paths(current_);
+  DataPaths replaced = paths;
+  replaced.state = paths.fetched;
+  ASSIGN_OR_RETURN(const auto survey, DataSurvey::Of(files_, replaced));
+  RETURN_IF_ERROR(SyncDataDirectory(files_, replaced, survey));
+  ASSIGN_OR_RETURN(const auto corrupt, ListIfPresent(files_, paths.state));
+  for (const std::string& name : corrupt) RETURN_IF_ERROR(RemoveTree(files_, JoinPath(paths.state, name)));
+  RETURN_IF_ERROR(files_.Rename(paths.fetched, paths.state));
+  return SyncPath(files_, paths.stores);
+}
+
+Result<void> DataSwap::Commit(Scope scope) const {
+  if (scope == Scope::kState) return CommitState();
   RETURN_IF_ERROR(SyncImport());
   RETURN_IF_ERROR(RenameDurably(current_, replaced().meta));
   return RenameDurably(importing().meta, current_);

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -8,11 +10,14 @@
 
 namespace metasrv::io {
 
-// Replaces df_meta by a folder that was built beside it, with two renames (docs/internals/storage.md, "The data
+// Replaces df_meta, or only its state, by a folder that was built beside it (docs/internals/storage.md, "The data
 // directory"). Where df_meta is a symbolic link, all of that happens at its target, and the link stays. Errors, of all:
 // kIo, kNoSpace.
 class DataSwap {
  public:
+  // What is replaced: df_meta by importing(), or DataPaths::state by DataPaths::fetched.
+  enum class Scope : std::uint8_t { kDirectory, kState };
+
   [[nodiscard]] static Result<DataSwap> Of(FileSystem& files, const std::string& meta);
 
   // Being built or removed: worthless after a crash, unless it is sealed.
@@ -40,20 +45,25 @@ class DataSwap {
   [[nodiscard]] Result<bool> IsSealed() const;
   // Brings the directory back to one df_meta after a crash or a Seal. Every step may be cut short and repeated (K13).
   [[nodiscard]] Result<void> Recover() const;
-  // Creates an empty importing(). Errors: also kIncompatible, if the swap would drop a link or a mount point.
-  [[nodiscard]] Result<void> Begin() const;
-  // Requires: the stores in importing() have synced their files.
-  [[nodiscard]] Result<void> Commit() const;
-  // Leaves the Commit to the next Recover, so that stores can still be open. Requires: as Commit.
+  // False if the swap would drop a link or a mount point.
+  [[nodiscard]] Result<bool> CanReplace(Scope scope) const;
+  // Creates an empty replacement. Errors: also kIncompatible, unless CanReplace.
+  [[nodiscard]] Result<void> Begin(Scope scope) const;
+  // After a crash the replacement is still complete, or in place. Requires: its stores have synced their files.
+  [[nodiscard]] Result<void> Commit(Scope scope) const;
+  // Leaves the Commit of a directory to the next Recover, so that stores can still be open. Requires: as Commit.
   [[nodiscard]] Result<void> Seal() const;
-  // After Commit: removes what was replaced, unless it is marked as damaged, or databend-meta wrote it.
+  // After the Commit of a directory: removes what was replaced, unless it is marked as damaged, or databend-meta wrote
+  // it.
   [[nodiscard]] Result<void> Retire() const;
 
  private:
   DataSwap(FileSystem& files, std::string current) : files_(files), current_(std::move(current)) {}
   [[nodiscard]] Result<void> RenameDurably(const std::string& from, const std::string& to) const;
   [[nodiscard]] Result<std::string> PlaceForEarlierUpstreamFiles() const;
-  [[nodiscard]] Result<void> CheckSwappable() const;
+  // The link or mount point that the swap would drop, for the operator.
+  [[nodiscard]] Result<std::optional<std::string>> FindObstacle(Scope scope) const;
+  [[nodiscard]] Result<void> CommitState() const;
   [[nodiscard]] Result<void> SyncImport() const;
   [[nodiscard]] Result<void> FinishCommit() const;
 
