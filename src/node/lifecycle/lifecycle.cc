@@ -157,6 +157,12 @@ bool Lifecycle::IsMember(const Raft& raft) const {
                                          : membership.Contains(setup_.node);
 }
 
+// A directory that has moved has a new id too, but has kept its data.
+bool Lifecycle::ReplacesLostDirectory(const Raft& raft) const {
+  const bool began_empty = StartedEmpty(directory_.id) && directory_.record.former == Incarnation();
+  return began_empty && raft.membership().IsVoter(setup_.node) && !raft.CountsDisk(setup_.node, directory_.id);
+}
+
 bool Lifecycle::IsDeaf() const {
   const bool has_no_cluster = std::holds_alternative<Listening>(state_) ||
                               std::holds_alternative<Bootstrapping>(state_) || std::holds_alternative<Corrupt>(state_);

@@ -35,6 +35,8 @@ class Lifecycle {
   [[nodiscard]] bool IsServing() const { return std::holds_alternative<Serving>(state_); }
   // The node neither takes nor sends Raft messages for now.
   [[nodiscard]] bool IsDeaf() const;
+  // The directory began empty, and its log still records the lost one as this voter. It may lack any part of the data.
+  [[nodiscard]] bool ReplacesLostDirectory(const Raft& raft) const;
   // A stored verdict stands.
   [[nodiscard]] bool IsDiverged() const { return std::holds_alternative<Diverged>(state_); }
   // A convicted node hears leaders, so that they compare histories again, but it gives no vote.

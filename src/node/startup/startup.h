@@ -105,7 +105,8 @@ class Startup {
   bool is_bootstrapping_ = false;  // from its first entry until the node has registered
   const Instant created_at_ = context_.Now();
   const bool began_empty_ = !driver_.raft().log().last();
-  bool is_filling_ = began_empty_ || context_.options.repair.rejoins;
+  bool is_filling_ =
+      began_empty_ || context_.options.repair.rejoins || lifecycle_.ReplacesLostDirectory(driver_.raft());
   std::string reported_wait_;
   bool has_warned_of_wait_ = false;
   Exit exit_{ExitReason::kStopped, "this node is stopping"};  // what Run reports once the node has stopped

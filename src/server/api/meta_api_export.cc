@@ -51,10 +51,7 @@ class Chunks {
 
 std::string_view CoverageOf(const node::Node& node, node::ReadStatus read) {
   if (read == node::ReadStatus::kReady) return backup::kCoverageConfirmed;
-  // A directory that was emptied, and has restarted while it refills, is listed under the id of the lost one.
-  const Raft& raft = node.raft();
-  const bool is_member = raft.membership().IsVoter(node.id()) ? raft.CountsDisk(node.id(), raft.incarnation())
-                                                              : raft.membership().Contains(node.id());
+  const bool is_member = node.raft().membership().Contains(node.id());
   return is_member ? backup::kCoverageUnconfirmed : backup::kCoverageNotAMember;
 }
 
