@@ -27,7 +27,7 @@ using PlanRow = std::vector<std::string>;
 
 std::vector<PlanRow> ReadPlanTable() {
   std::vector<PlanRow> rows;
-  std::ifstream page("../../docs/internals/start.md");
+  std::ifstream page(METASRV_SOURCE_DIR "/docs/internals/start.md");
   for (std::string line; std::getline(page, line);) {
     PlanRow row;
     std::istringstream cells(line);
@@ -39,7 +39,7 @@ std::vector<PlanRow> ReadPlanTable() {
 
 TEST(OpenPlan, TheManualsTableGivesThePlanOfEveryCombinationOfFacts) {
   const std::vector<PlanRow> rows = ReadPlanTable();
-  ASSERT_FALSE(rows.empty()) << "run this test in tests/node";
+  ASSERT_FALSE(rows.empty());
   for (unsigned bits = 0; bits < 1U << kFactCount; ++bits) {
     const auto holds = [bits](std::size_t fact) { return (bits >> fact & 1U) != 0; };
     const auto matches = [&](const PlanRow& row) {

@@ -123,7 +123,7 @@ TEST_F(RestoredVolumes, AVerdictStandsWhileItsVotersAreSilentAndEndsWhenTheirHis
   // Node 1 alone is no quorum.
   world_[2].log.contents = {};
   world_[2].state = sm::MemStore();
-  ++world_[2].seed;
+  world_[2].seed += 100;
   world_.Start(2);
   EXPECT_TRUE(world_.RunUntil([&] { return world_[3].trace.Has("takes part again"); }));
 }
