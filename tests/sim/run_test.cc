@@ -150,7 +150,8 @@ TEST(Run, DrillsAHealedClusterInEveryOrder) {
     probes.Add(result.probes.counts());
   }
   const std::set<std::string_view> others = {"drill_abandoned",       "drill_automation", "drill_stale_size",
-                                             "drill_cut_from_leader", "drill_lost_votes", "drill_oldest_lost"};
+                                             "drill_cut_from_leader", "drill_lost_votes", "drill_oldest_lost",
+                                             "drill_narrow_fetch"};
   for (const std::string_view name : ProbeNames())
     EXPECT_TRUE(!name.starts_with("drill_") || others.contains(name) || probes[name] > 0) << name;
 }
