@@ -8,19 +8,13 @@
 #include <string_view>
 
 #include "backup/format/record.h"
+#include "backup/json/parse_error.h"
 
 namespace metasrv::backup {
 
 // Longer lines are refused before they are read. The longest that this program writes is a record or a transaction as
 // large as a message, whose bytes take up to four characters each.
 inline constexpr std::size_t kLineBytesMax = std::size_t{512} << 20U;
-
-// Why a text was refused.
-struct ParseError {
-  std::string reason;      // for example: missing field `seq`
-  std::size_t column = 1;  // 1-based byte position in the text; just behind it when its end is what is wrong
-  bool is_too_deep = false;
-};
 
 // Reads lines of every accepted data version (export-format.md §1.2, §4, §5). Keeps its buffers between lines; not
 // thread-safe.

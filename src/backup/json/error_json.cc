@@ -1,5 +1,5 @@
+#include "backup/json/message_json.h"
 #include "backup/json/reply_json.h"
-#include "backup/json/value_json.h"
 
 namespace metasrv::backup {
 namespace {

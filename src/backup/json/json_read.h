@@ -16,8 +16,8 @@
 #include <type_traits>
 #include <utility>
 
-#include "backup/format/parse.h"
 #include "backup/json/elements.h"
+#include "backup/json/parse_error.h"
 
 namespace metasrv::backup {
 

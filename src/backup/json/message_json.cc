@@ -5,6 +5,7 @@
 
 #include "common/check.h"
 #include "meta.pb.h"
+#include "sm/row_codec.h"
 
 namespace metasrv::backup {
 namespace {
@@ -195,6 +196,12 @@ void WriteMessage(JsonWriter& w, const Shape& shape, const Message& message) {
 bool ReadMessage(Cursor c, const Shape& shape, Message* out) {
   if (!shape.is_predicate) return ReadParts(c, shape, out);
   return c.Predicate([&shape, out](Cursor inner) { return ReadParts(inner, shape, out); });
+}
+
+void WriteLogId(JsonWriter& w, const LogId& id) { WriteMessage(w, sm::ToProto(id)); }
+
+void WriteOptionalLogId(JsonWriter& w, const std::optional<LogId>& id) {
+  id.has_value() ? WriteLogId(w, *id) : w.Null();
 }
 
 }  // namespace metasrv::backup

@@ -2,13 +2,16 @@
 
 #include <google/protobuf/message.h>
 
+#include <optional>
+
 #include "backup/json/json_read.h"
 #include "backup/json/json_write.h"
 #include "backup/json/shape.h"
+#include "common/ids.h"
 
 namespace metasrv::backup {
 
-// Messages as JSON and back, by the one table of shape.cc. Internal to this directory.
+// Messages as JSON and back, by the one table of shape.cc.
 
 void WriteMessage(JsonWriter& w, const Shape& shape, const google::protobuf::Message& message);
 // Fills `out`, which must be empty; false after an error.
@@ -22,5 +25,8 @@ template <class Message>
 bool ReadMessage(Cursor c, Message* out) {
   return ReadMessage(c, ShapeOf<Message>(), out);
 }
+
+void WriteLogId(JsonWriter& w, const LogId& id);
+void WriteOptionalLogId(JsonWriter& w, const std::optional<LogId>& id);
 
 }  // namespace metasrv::backup

@@ -4,7 +4,7 @@
 #include <limits>
 #include <utility>
 
-#include "backup/json/value_json.h"
+#include "backup/json/message_json.h"
 #include "backup/knobs.h"
 
 namespace metasrv::backup {

@@ -8,8 +8,8 @@
 #include <variant>
 #include <vector>
 
-#include "backup/format/parse.h"
 #include "backup/json/elements.h"
+#include "backup/json/parse_error.h"
 #include "common/ids.h"
 #include "log.pb.h"
 #include "meta.pb.h"

@@ -76,12 +76,6 @@ bool ReadOptional(Cursor c, auto* out, const auto& read) {
 
 }  // namespace
 
-void WriteLogId(JsonWriter& w, const LogId& id) { WriteMessage(w, ToProto(id)); }
-
-void WriteOptionalLogId(JsonWriter& w, const std::optional<LogId>& id) {
-  id.has_value() ? WriteLogId(w, *id) : w.Null();
-}
-
 bool ReadLogId(Cursor c, LogId* out) {
   meta::LogId id;
   if (!ReadMessage(c, &id)) return false;

@@ -10,8 +10,6 @@ namespace metasrv::backup {
 // Values of consensus as JSON and back (export-format.md §3, §6). Readers fill `out`, which must be empty, and return
 // false after an error. Internal to this directory.
 
-void WriteLogId(JsonWriter& w, const LogId& id);
-void WriteOptionalLogId(JsonWriter& w, const std::optional<LogId>& id);
 bool ReadLogId(Cursor c, LogId* out);
 bool ReadOptionalLogId(Cursor c, std::optional<LogId>* out);
 
