@@ -30,4 +30,4 @@ target_link_libraries(watch-bench PRIVATE metasrv_warnings metasrv_malloc metasr
 
 # aged-archive: the generator of bench/archive-age.
 add_executable(aged-archive aged_archive.cc)
-target_link_libraries(aged-archive PRIVATE metasrv_warnings metasrv_malloc metasrv_archiver metasrv_io_sim)
+target_link_libraries(aged-archive PRIVATE metasrv_warnings metasrv_malloc metasrv_archive_writer metasrv_io_sim)

@@ -7,10 +7,10 @@
 #include <span>
 #include <string>
 
-#include "archive/archiver/merge.h"
-#include "archive/archiver/retention.h"
-#include "archive/full_upload.h"
-#include "archive/log_object.h"
+#include "backup/archive/full_upload.h"
+#include "backup/archive/log_object.h"
+#include "backup/writer/merge.h"
+#include "backup/writer/retention.h"
 #include "common/check.h"
 #include "common/parse.h"
 #include "io/sim/bucket/sim_bucket.h"

@@ -6,12 +6,14 @@
 #include <string_view>
 #include <variant>
 
-#include "backup/format/encode.h"
-#include "backup/json/request_json.h"
+#include "backup/file/format/encode.h"
 #include "common/check.h"
+#include "json/request_json.h"
 
 namespace metasrv::backup {
 namespace {
+
+using namespace json;
 
 void CheckKvApi(std::string_view json) {
   const auto upsert = ParseKvApiRequest(json);

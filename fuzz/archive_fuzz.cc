@@ -14,13 +14,13 @@
 #include <string_view>
 #include <vector>
 
-#include "archive/full_upload.h"
-#include "backup/import/verify.h"
+#include "backup/archive/full_upload.h"
+#include "backup/file/import/verify.h"
+#include "backup/restore/archive_source.h"
+#include "backup/restore/replay.h"
 #include "common/check.h"
 #include "io/sim/bucket/sim_bucket.h"
 #include "io/sim/disk/inline_workers.h"
-#include "replay/archive_source.h"
-#include "replay/replay.h"
 #include "sm/mem_store.h"
 
 namespace metasrv::archive {
@@ -91,9 +91,9 @@ void Fill(io::ObjectStore& store, std::string_view input) {
 void CheckReplay(const Bucket& bucket, const Interval& interval, const FullBackup& base, const Target& target) {
   sm::MemStore store;
   const Plan plan = PlanFrom(interval, base, target);
-  replay::ArchiveSource source(bucket, plan);
-  replay::ScratchState state(store, [](const auto& is_done) { CHECK(is_done()); });
-  const auto replayed = replay::Replay(source, target, state, *io::InlineWorkers().Start("read"));
+  restore::ArchiveSource source(bucket, plan);
+  restore::ScratchState state(store, [](const auto& is_done) { CHECK(is_done()); });
+  const auto replayed = restore::Replay(source, target, state, *io::InlineWorkers().Start("read"));
   if (!replayed) {
     CHECK(replayed.error().kind == io::ErrorKind::kCorrupt || replayed.error().kind == io::ErrorKind::kIncompatible);
     return;

@@ -10,10 +10,10 @@
 #include <utility>
 #include <variant>
 
-#include "backup/format/encode.h"
-#include "backup/format/parse.h"
-#include "backup/json/reply_json.h"
+#include "backup/file/format/encode.h"
+#include "backup/file/format/parse.h"
 #include "common/check.h"
+#include "json/reply_json.h"
 #include "sim/model/model.h"
 #include "sim/model/stored_form.h"
 #include "sm/growth.h"
@@ -74,7 +74,7 @@ void CheckApplied(const pb::Command& command) {
     CHECK(applied.has_value());
     const auto outcome = model.Apply(next);
     CHECK_EQ(applied->front().reply.SerializeAsString(), outcome.reply.SerializeAsString());
-    CHECK(nlohmann::json::accept(backup::AppliedStateJson(outcome.reply)));
+    CHECK(nlohmann::json::accept(json::AppliedStateJson(outcome.reply)));
     CHECK_EQ(applied->front().changes.size(), outcome.changes.size());
     for (std::size_t i = 0; i < outcome.changes.size(); ++i) {
       const sm::Change& got = applied->front().changes[i];

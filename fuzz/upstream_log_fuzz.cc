@@ -1,13 +1,13 @@
-// Any records as the log of databend-meta (backup/upstream/log.h): refused, or a log whose entries can be exported.
-// Nearly no bytes have the right checksums, so each record gets one: the input is records of a byte for the type and
-// what is special about it, two for the length, and the values.
+// Any records as the log of databend-meta (backup/file/upstream/log.h): refused, or a log whose entries can be
+// exported. Nearly no bytes have the right checksums, so each record gets one: the input is records of a byte for the
+// type and what is special about it, two for the length, and the values.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
 
-#include "backup/format/parse.h"
+#include "backup/file/format/parse.h"
 #include "common/check.h"
 #include "tests/backup/upstream_lines.h"
 

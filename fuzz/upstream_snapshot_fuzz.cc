@@ -1,6 +1,6 @@
-// Any rows and system data as a snapshot of databend-meta (backup/upstream/snapshot.h): refused, or a state that can be
-// exported and imported. Checksums are right: the input is pieces of two bytes for the length and the bytes, first the
-// system data and then the blocks.
+// Any rows and system data as a snapshot of databend-meta (backup/file/upstream/snapshot.h): refused, or a state that
+// can be exported and imported. Checksums are right: the input is pieces of two bytes for the length and the bytes,
+// first the system data and then the blocks.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>

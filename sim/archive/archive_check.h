@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "archive/archiver/status.h"
-#include "archive/bucket.h"
-#include "archive/catalog.h"
+#include "backup/archive/bucket.h"
+#include "backup/archive/catalog.h"
+#include "backup/writer/status.h"
 #include "io/sim/bucket/sim_bucket.h"
 #include "sim/archive/bucket_damage.h"
 #include "sim/archive/directory_mirror.h"

@@ -3,13 +3,13 @@
 #include <ranges>
 #include <utility>
 
-#include "archive/full_upload.h"
+#include "backup/archive/full_upload.h"
+#include "backup/restore/archive_source.h"
+#include "backup/restore/replay.h"
 #include "common/check.h"
 #include "io/files.h"
 #include "io/sim/disk/inline_workers.h"
 #include "io/sim/sim_clock.h"
-#include "replay/archive_source.h"
-#include "replay/replay.h"
 #include "sim/archive/archive_check.h"
 #include "sim/archive/archive_site.h"
 #include "sim/archive/intervals.h"
@@ -35,10 +35,10 @@ std::vector<std::string> LinesOf(const sm::MemStore& state) {
   return lines;
 }
 
-io::Result<replay::Replayed> ReplayInto(sm::MemStore& rows, const archive::Bucket& bucket, const archive::Plan& plan) {
-  replay::ScratchState state(rows, [](const auto& is_done) { CHECK(is_done()); });
-  replay::ArchiveSource source(bucket, plan);
-  return replay::Replay(source, plan.target, state, *io::InlineWorkers().Start("archive-read"));
+io::Result<restore::Replayed> ReplayInto(sm::MemStore& rows, const archive::Bucket& bucket, const archive::Plan& plan) {
+  restore::ScratchState state(rows, [](const auto& is_done) { CHECK(is_done()); });
+  restore::ArchiveSource source(bucket, plan);
+  return restore::Replay(source, plan.target, state, *io::InlineWorkers().Start("archive-read"));
 }
 
 // The last entry of the interval that `target` includes, by the oracle's own times.

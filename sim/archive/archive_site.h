@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "archive/archiver/options.h"
+#include "backup/writer/options.h"
 #include "io/sim/bucket/sim_bucket.h"
 #include "io/sim/sim_machine.h"
 #include "sim/archive/archive_check.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
-#include "archive/bucket.h"
+#include "backup/archive/bucket.h"
 #include "io/real/objects/directory_store.h"
 
 namespace metasrv::sim {

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "archive/catalog.h"
+#include "backup/archive/catalog.h"
 
 namespace metasrv::sim {
 

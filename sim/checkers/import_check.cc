@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "backup/import/verify.h"
+#include "backup/file/import/verify.h"
 #include "sim/storage/disk_image.h"
 
 namespace metasrv::sim {

@@ -5,8 +5,8 @@
 #include <nlohmann/json.hpp>
 #include <string_view>
 
-#include "backup/format/parse.h"
-#include "backup/import/verify.h"
+#include "backup/file/format/parse.h"
+#include "backup/file/import/verify.h"
 
 namespace metasrv::sim {
 namespace {

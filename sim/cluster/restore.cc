@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "backup/format/exporter.h"
-#include "backup/import/import.h"
-#include "backup/import/recluster.h"
-#include "backup/import/verify.h"
+#include "backup/file/export/exporter.h"
+#include "backup/file/import/import.h"
+#include "backup/file/import/recluster.h"
+#include "backup/file/import/verify.h"
 #include "common/check.h"
 #include "sim/checkers/history.h"
 #include "sim/checkers/rows_check.h"

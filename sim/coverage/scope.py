@@ -7,9 +7,9 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 # The folders of `src` that metasim links. `x/**` includes the subfolders of x.
 CORE = ("consensus/**", "node/**", "sm/**")
-OTHER = ("archive/**", "backup/**", "common", "ctl/backup", "ctl/files", "ctl/history", "ctl/sources",
+OTHER = ("backup/archive", "backup/file/**", "backup/restore", "backup/writer", "common", "ctl/backup", "ctl/files", "ctl/history", "ctl/sources",
          "io", "io/real", "io/real/directory", "io/real/log", "io/real/objects", "io/real/state",
-         "net", "replay", "rpc", "server", "server/access", "server/admin", "server/api/**", "server/archive", "server/health",
+         "json", "net", "rpc", "server", "server/access", "server/admin", "server/api/**", "server/archive", "server/health",
          "server/metrics", "server/orchestration", "server/peers", "server/ports", "server/top", "stores")
 
 # Functions that only print a value or report a failed assertion.

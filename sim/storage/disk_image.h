@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "backup/import/recluster.h"
+#include "backup/file/import/recluster.h"
 #include "sim/storage/log_image.h"
 #include "sm/persistent_map.h"
 

@@ -6,7 +6,7 @@
 #include <map>
 #include <utility>
 
-#include "backup/format/parse.h"
+#include "backup/file/format/parse.h"
 #include "common/check.h"
 #include "ctl/backup/export_target.h"
 #include "ctl/files/backup_file.h"

@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "backup/format/encode.h"
-#include "backup/json/request_json.h"
+#include "backup/file/format/encode.h"
 #include "common/check.h"
+#include "json/request_json.h"
 #include "meta.pb.h"
 #include "sim/checkers/expected_json.h"
 
@@ -97,7 +97,7 @@ ApiCall ToCall(std::uint64_t operation, const pb::Command& command) {
   if (!command.request_id().empty()) call.headers = {{"x-databend-meta-request-id", command.request_id()}};
   if (command.has_upsert_kv()) {
     call.method = "KvApi";
-    call.messages = {RaftRequest(backup::KvApiRequestJson(command.upsert_kv()))};
+    call.messages = {RaftRequest(json::KvApiRequestJson(command.upsert_kv()))};
     return call;
   }
   if (command.has_kv_transaction()) {
@@ -113,7 +113,7 @@ ApiCall ToCall(std::uint64_t operation, const pb::Command& command) {
 
 ApiCall ToToolCall(std::uint64_t operation, const pb::Command& command) {
   std::string json;
-  backup::JsonWriter writer(&json);
+  json::JsonWriter writer(&json);
   backup::WriteCommand(writer, command);
   return ApiCall{
       .operation = operation, .method = "Forward", .messages = {ForwardRequest(R"({"Write":)" + json + "}")}};
@@ -160,23 +160,23 @@ std::string ExpectedReplyText(const pb::Command& command, bool is_of_tool, const
 }
 
 ApiCall ToCall(std::uint64_t operation, const ReadPlan& plan) {
-  const auto read = [&](const backup::ReadRequest& request) {
+  const auto read = [&](const json::ReadRequest& request) {
     return ApiCall{.operation = operation, .method = "KvReadV1", .messages = {RaftRequest(ReadRequestJson(request))}};
   };
   if (!plan.lists.empty()) {
     const ReadPlan::List& list = plan.lists.front();
-    if (list.limit == 0) return read(backup::ListKv{list.prefix});
+    if (list.limit == 0) return read(json::ListKv{list.prefix});
     meta::KvListRequest request;
     request.set_prefix(list.prefix);
     request.set_limit(list.limit);
     return {.operation = operation, .method = "KvList", .messages = {request.SerializeAsString()}};
   }
   if (plan.pause_max_ms > 0 || operation % 2 == 0) return GetManyCall(operation, plan);
-  return plan.keys.size() == 1 ? read(backup::GetKv{plan.keys.front()}) : read(backup::MGetKv{plan.keys});
+  return plan.keys.size() == 1 ? read(json::GetKv{plan.keys.front()}) : read(json::MGetKv{plan.keys});
 }
 
 ApiCall ToGetCall(const std::string& key) {
-  return {.method = "KvReadV1", .messages = {RaftRequest(ReadRequestJson(backup::ReadRequest(backup::GetKv{key})))}};
+  return {.method = "KvReadV1", .messages = {RaftRequest(ReadRequestJson(json::ReadRequest(json::GetKv{key})))}};
 }
 
 ReadSeen ToSeen(const ReadPlan& plan, const ApiLedger::View& view, const std::vector<std::string>& messages) {

@@ -3,13 +3,14 @@
 #include <array>
 #include <cstddef>
 
-#include "archive/knobs.h"
-#include "backup/knobs.h"
+#include "backup/archive/knobs.h"
+#include "backup/file/knobs.h"
+#include "backup/restore/knobs.h"
 #include "ctl/files/knobs.h"
 #include "io/real/knobs.h"
+#include "json/knobs.h"
 #include "net/knobs.h"
 #include "node/knobs.h"
-#include "replay/knobs.h"
 #include "rpc/knobs.h"
 #include "server/access/knobs.h"
 #include "server/api/knobs.h"
@@ -37,18 +38,18 @@ constexpr auto kKnobs = std::to_array<Knob>({
     {"archive.scan_step_bytes", &archive::knobs.scan_step_bytes, Shrunk(500, 8000)},
     {"archive.request_batch_bytes", &archive::knobs.request_batch_bytes, Shrunk(1, 1000)},
     {"sm.epochs_max", &sm::knobs.epochs_max, Shrunk(6, 12)},
-    {"replay.parsed_batch_bytes", &replay::knobs.parsed_batch_bytes, Shrunk(1, 2000)},
-    {"replay.arena_bytes_max", &replay::knobs.arena_bytes_max, Shrunk(0, 2000)},
-    {"replay.claimed_rows", &replay::knobs.claimed_rows, Shrunk(1, 4)},
-    {"replay.prefetched_bytes_max", &replay::knobs.prefetched_bytes_max, Shrunk(1, 500)},
-    {"replay.batch_entries", &replay::knobs.batch_entries, Shrunk(1, 4)},
-    {"replay.batch_rows", &replay::knobs.batch_rows, Shrunk(1, 24)},
-    {"replay.chunk_bytes", &replay::knobs.chunk_bytes, Shrunk(1, 2000)},
+    {"replay.parsed_batch_bytes", &restore::knobs.parsed_batch_bytes, Shrunk(1, 2000)},
+    {"replay.arena_bytes_max", &restore::knobs.arena_bytes_max, Shrunk(0, 2000)},
+    {"replay.claimed_rows", &restore::knobs.claimed_rows, Shrunk(1, 4)},
+    {"replay.prefetched_bytes_max", &restore::knobs.prefetched_bytes_max, Shrunk(1, 500)},
+    {"replay.batch_entries", &restore::knobs.batch_entries, Shrunk(1, 4)},
+    {"replay.batch_rows", &restore::knobs.batch_rows, Shrunk(1, 24)},
+    {"replay.chunk_bytes", &restore::knobs.chunk_bytes, Shrunk(1, 2000)},
     {"backup.import_batch_bytes", &backup::knobs.import_batch_bytes, Shrunk(1, 2000)},
-    {"backup.kept_buffer_bytes", &backup::knobs.kept_buffer_bytes, Shrunk(64, 500)},
+    {"backup.kept_buffer_bytes", &json::knobs.kept_buffer_bytes, Shrunk(64, 500)},
     {"backup.read_bytes", &backup::knobs.read_bytes, Shrunk(1, 500)},
     {"backup.first_piece_bytes", &backup::knobs.first_piece_bytes, Shrunk(1, 200)},
-    {"backup.short_request_bytes", &backup::knobs.short_request_bytes, Shrunk(0, 200)},
+    {"backup.short_request_bytes", &json::knobs.short_request_bytes, Shrunk(0, 200)},
     {"ctl.file_block_bytes", &ctl::knobs.file_block_bytes, Shrunk(64, 2000)},
     {"ctl.kept_line_bytes", &ctl::knobs.kept_line_bytes, Shrunk(64, 500)},
     {"ctl.held_bytes_max", &ctl::knobs.held_bytes_max, Shrunk(1, 2000)},
@@ -134,10 +135,10 @@ constexpr auto kKnobs = std::to_array<Knob>({
     {"stores.records_per_report", &stores::knobs.records_per_report, Shrunk(1, 10)},
 });
 static_assert(kKnobs.size() * sizeof(std::size_t) ==
-                  sizeof(archive::Knobs) + sizeof(replay::Knobs) + sizeof(backup::Knobs) + sizeof(ctl::Knobs) +
-                      sizeof(io::Knobs) + sizeof(net::Knobs) + sizeof(node::Knobs) + sizeof(rpc::Knobs) +
-                      sizeof(server::access::Knobs) + sizeof(server::ApiKnobs) + sizeof(server::Knobs) +
-                      sizeof(sm::Knobs) + sizeof(stores::Knobs),
+                  sizeof(archive::Knobs) + sizeof(restore::Knobs) + sizeof(backup::Knobs) + sizeof(ctl::Knobs) +
+                      sizeof(io::Knobs) + sizeof(json::Knobs) + sizeof(net::Knobs) + sizeof(node::Knobs) +
+                      sizeof(rpc::Knobs) + sizeof(server::access::Knobs) + sizeof(server::ApiKnobs) +
+                      sizeof(server::Knobs) + sizeof(sm::Knobs) + sizeof(stores::Knobs),
               "every knob is in the table");
 
 void SetKnobs(const KnobValues& values) {

@@ -6,10 +6,10 @@
 #include <optional>
 #include <stdexcept>
 
-#include "backup/json/request_json.h"
 #include "bench/catalog/meta_kv_client.h"
 #include "bench/catalog/table_operations.h"
 #include "bench/semaphore.h"
+#include "json/request_json.h"
 
 namespace metasrv::bench {
 namespace {
@@ -108,7 +108,7 @@ Call Put(const WorkloadOptions& options, Prng& random) {
 
 Call Get(const WorkloadOptions& options, Prng& random) {
   meta::RaftRequest request;
-  request.set_data(backup::ReadRequestJson(backup::GetKv{AnyKey(options, random)}));
+  request.set_data(json::ReadRequestJson(json::GetKv{AnyKey(options, random)}));
   return {kRead, request.SerializeAsString(), false, options.value_size};
 }
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "backup/json/coverage.h"
+#include "backup/file/export/coverage.h"
 #include "common/result.h"
 
 namespace metasrv::client {
@@ -21,12 +21,12 @@ Call TransactionCall(const meta::TxnRequest& request) {
   return {"/meta.MetaService/Transaction", request.SerializeAsString()};
 }
 
-Call ReadCall(const backup::ReadRequest& request) {
+Call ReadCall(const json::ReadRequest& request) {
   meta::RaftRequest message;
-  message.set_data(backup::ReadRequestJson(request));
+  message.set_data(json::ReadRequestJson(request));
   return {.method = "/meta.MetaService/KvReadV1",
           .request = message.SerializeAsString(),
-          .has_deadline = !std::holds_alternative<backup::ListKv>(request)};
+          .has_deadline = !std::holds_alternative<json::ListKv>(request)};
 }
 
 Call WatchCall(const meta::WatchRequest& request) { return CallWithoutDeadline("/meta.MetaService/Watch", request); }
@@ -74,7 +74,7 @@ Result<std::vector<std::string>> MetaClient::MemberList() {
 }
 
 Result<std::optional<meta::SeqV>> MetaClient::Get(const std::string& key) {
-  ASSIGN_OR_RETURN(const auto item, Ask<meta::StreamItem>(ReadCall(backup::GetKv{key})));
+  ASSIGN_OR_RETURN(const auto item, Ask<meta::StreamItem>(ReadCall(json::GetKv{key})));
   return RecordOf(item);
 }
 
@@ -102,7 +102,7 @@ Result<meta::TxnReply> MetaClient::Transact(const meta::TxnRequest& request, con
   return Ask<meta::TxnReply>(std::move(call));
 }
 
-Done MetaClient::Read(const backup::ReadRequest& request, OnReply<meta::StreamItem> on_item) {
+Done MetaClient::Read(const json::ReadRequest& request, OnReply<meta::StreamItem> on_item) {
   return Stream(ReadCall(request), std::move(on_item));
 }
 

@@ -8,15 +8,15 @@
 #include <string_view>
 #include <vector>
 
-#include "backup/json/request_json.h"
 #include "client/session.h"
+#include "json/request_json.h"
 #include "meta.pb.h"
 
 namespace metasrv::client {
 
 // Calls that are also started asynchronously, and the type of their replies.
 [[nodiscard]] Call TransactionCall(const meta::TxnRequest& request);  // TxnReply
-[[nodiscard]] Call ReadCall(const backup::ReadRequest& request);      // a StreamItem for each key
+[[nodiscard]] Call ReadCall(const json::ReadRequest& request);        // a StreamItem for each key
 [[nodiscard]] Call WatchCall(const meta::WatchRequest& request);      // WatchResponses
 [[nodiscard]] Call OwnStatusCall();                                   // ClusterStatus, without findings
 
@@ -45,12 +45,12 @@ class MetaClient : public Session {
   // `query_id`: for the origin of the log entry.
   [[nodiscard]] Result<meta::TxnReply> Transact(const meta::TxnRequest& request, const std::string& query_id = {});
 
-  [[nodiscard]] Done Read(const backup::ReadRequest& request, OnReply<meta::StreamItem> on_item);
+  [[nodiscard]] Done Read(const json::ReadRequest& request, OnReply<meta::StreamItem> on_item);
   [[nodiscard]] Done List(const std::string& prefix, OnReply<meta::StreamItem> on_item,
                           std::optional<std::uint64_t> limit = std::nullopt);
   [[nodiscard]] Done KeysLayout(const meta::KeysLayoutRequest& request, OnReply<meta::KeysCount> on_item);
-  // `on_coverage` comes before the first line, with a value of backup/json/coverage.h; empty from a server that sends
-  // none. Requires: the client is open.
+  // `on_coverage` comes before the first line, with a value of backup/file/export/coverage.h; empty from a server that
+  // sends none. Requires: the client is open.
   [[nodiscard]] Done Export(std::optional<std::uint64_t> chunk_size,
                             const std::function<Done(std::string_view coverage)>& on_coverage,
                             const std::function<Done(const std::string& line)>& on_line);

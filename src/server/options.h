@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "archive/archiver/options.h"
+#include "backup/writer/options.h"
 #include "net/intake.h"
 #include "net/server_session.h"
 #include "node/options.h"

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "archive/bucket.h"
+#include "backup/archive/bucket.h"
 #include "common/commit_delay.h"
 #include "common/tally.h"
 #include "common/trace.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "backup/import/store_sink.h"
+#include "backup/file/import/store_sink.h"
 #include "io/real/data_dir.h"
 #include "stores/backend.h"
 

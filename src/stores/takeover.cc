@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "backup/format/exporter.h"
-#include "backup/import/import.h"
+#include "backup/file/export/exporter.h"
+#include "backup/file/import/import.h"
 #include "common/result.h"
 #include "io/real/disk_space.h"
 #include "io/real/stored_folder.h"

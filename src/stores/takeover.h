@@ -4,7 +4,7 @@
 #include <functional>
 #include <string>
 
-#include "backup/upstream/upstream.h"
+#include "backup/file/upstream/upstream.h"
 #include "common/ids.h"
 #include "io/real/data_dir.h"
 #include "stores/backend.h"

@@ -6,9 +6,9 @@
 find_program(PYTHON3 NAMES python3 REQUIRED)
 get_property(layers GLOBAL PROPERTY METASRV_LAYERS)
 # server_api and server are not among them: their JSON library asks for the locale.
-set(pure_layers common consensus net sm rpc lifecycle node io_sim server_access archive archiver)
+set(pure_layers common consensus net sm rpc lifecycle node io_sim server_access archive archive_writer)
 # These reach files only through io/file_system.h.
-set(file_system_layers io io_store io_real io_s3 io_objects stores replay backup client ctl ctl_init ctl_offline bench)
+set(file_system_layers io io_store io_real io_s3 io_objects stores restore backup_file client ctl ctl_init ctl_offline bench)
 
 function(arch_test name)
   metasrv_add_test(${name} GROUP quick COMMAND ${ARGN})
@@ -60,7 +60,7 @@ foreach(layer ${layers})
     arch_test(arch_symbols_${layer} ${PYTHON3} check_symbols.py --with-json $<TARGET_FILE:metasrv_${layer}> NEEDS metasrv_${layer})
   endif()
   # The stores and the offline commands run in the simulator too, but their threads share data.
-  if(layer MATCHES "^(io_store|stores|replay|ctl_offline)$")
+  if(layer MATCHES "^(io_store|stores|restore|ctl_offline)$")
     arch_test(arch_symbols_${layer} ${PYTHON3} check_symbols.py --with-locks --with-json $<TARGET_FILE:metasrv_${layer}>
               NEEDS metasrv_${layer})
   endif()

@@ -31,7 +31,8 @@ THIRD_PARTY = {
 VALUES_OF_CONSENSUS = r"src/consensus/(types|message|membership|identity|fitness)\.h"
 MESSAGES = r"src/proto/\w+\.pb\.h"
 NET_STATUS = r"src/net/status\.h"
-ARCHIVE = r"src/archive/\w+\.h"  # without the archiver
+BACKUP_FILES = r"src/(json|backup/file)/"
+ARCHIVE = r"src/backup/archive/"
 MEMORY_LIMIT = r"src/client/memory_limit\.h"  # for its structs
 START_CHECKS = r"src/io/(objects/\w+|s3/location|posix/(posix_file_system|tls))\.h"  # what server/config asks before a start
 SERVER = r"src/server/(?!config/|memory/|commands/|logging/(?!logger|filter))"  # what runs on every platform
@@ -44,25 +45,26 @@ LAYERS = {
     "consensus": ([r"src/common/", r"src/consensus/"], set()),
     "net": ([r"src/common/", r"src/net/"], {"nghttp2", "beast", "absl"}),
     "client": ([r"src/common/", r"src/client/", r"src/sm/", r"src/io/\w+\.h", r"src/io/(http/|posix/(cipher_suites|posix_file_system)\.h)",
-                r"src/backup/", NET_STATUS, VALUES_OF_CONSENSUS, MESSAGES], {"protobuf", "grpc", "absl", "openssl"}),
+                BACKUP_FILES, NET_STATUS, VALUES_OF_CONSENSUS, MESSAGES], {"protobuf", "grpc", "absl", "openssl"}),
     "usage": ([r"src/common/", r"src/usage/"], {"cli11"}),
     "io": ([r"src/common/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS], set()),
     "sm": ([r"src/common/", r"src/sm/", MESSAGES], {"protobuf"}),
     "rpc": ([r"src/common/", r"src/io/\w+\.h", r"src/net/", r"src/rpc/", VALUES_OF_CONSENSUS, MESSAGES], {"protobuf"}),
     "lifecycle": ([r"src/common/", r"src/consensus/", r"src/io/directory_record\.h", r"src/node/lifecycle/"], set()),
     "node": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", MESSAGES], {"protobuf"}),
-    "backup": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS, r"src/backup/", MESSAGES],
+    "json": ([r"src/common/", r"src/sm/", r"src/json/", MESSAGES], {"protobuf", "simdjson", "nlohmann"}),
+    "backup_file": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS, BACKUP_FILES, MESSAGES],
                {"protobuf", "simdjson", "nlohmann", "msgpack", "zlib"}),
-    "archive": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS, r"src/backup/", ARCHIVE, MESSAGES],
+    "archive": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS, BACKUP_FILES, ARCHIVE, MESSAGES],
                 {"protobuf", "zstd", "openssl"}),
-    "archiver": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", r"src/backup/",
-                  r"src/archive/", MESSAGES], {"protobuf"}),
+    "archive_writer": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", BACKUP_FILES,
+                  r"src/backup/(archive|writer)/", MESSAGES], {"protobuf"}),
     "io_sim": ([r"src/common/", r"src/sm/\w+\.h", r"src/io/\w+\.h", r"src/io/sim/", r"src/io/real/state/",
                 VALUES_OF_CONSENSUS, MESSAGES], {"protobuf"}),
     "io_store": ([r"src/common/", r"src/sm/\w+\.h", r"src/io/\w+\.h", STORES, VALUES_OF_CONSENSUS, MESSAGES], {"protobuf"}),
-    "stores": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", STORES, r"src/backup/", r"src/stores/", VALUES_OF_CONSENSUS,
+    "stores": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", STORES, BACKUP_FILES, r"src/stores/", VALUES_OF_CONSENSUS,
                 r"src/node/lifecycle/open_plan\.h", MESSAGES], {"protobuf", "nlohmann"}),
-    "replay": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", STORES, r"src/backup/", r"src/stores/", ARCHIVE, r"src/replay/",
+    "restore": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", STORES, BACKUP_FILES, r"src/stores/", ARCHIVE, r"src/backup/restore/",
                 VALUES_OF_CONSENSUS, MESSAGES], {"protobuf"}),
     "io_posix": ([r"src/common/", r"src/io/\w+\.h", r"src/io/posix/", VALUES_OF_CONSENSUS], {"openssl"}),
     "io_real": ([r"src/common/", r"src/sm/\w+\.h", r"src/io/\w+\.h", r"src/io/posix/", r"src/io/real/",
@@ -71,39 +73,39 @@ LAYERS = {
     "io_s3": ([r"src/common/", r"src/io/\w+\.h", r"src/io/(http|s3)/"], {"openssl", "pugixml", "nlohmann"}),
     "io_objects": ([r"src/common/", r"src/io/\w+\.h", r"src/io/(http|objects|real/objects|s3)/"], set()),
     "server_access": ([r"src/common/", r"src/io/\w+\.h", r"src/net/", r"src/server/access/"], {"openssl"}),
-    "server_api": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", r"src/backup/",
+    "server_api": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", BACKUP_FILES,
                     r"src/net/", r"src/server/(access|api)/", MESSAGES], {"protobuf", "nlohmann"}),
-    "server": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", r"src/backup/", r"src/net/",
-                r"src/rpc/", r"src/archive/", STORES, r"src/stores/", r"src/replay/", SERVER, MESSAGES],
+    "server": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", BACKUP_FILES, r"src/net/",
+                r"src/rpc/", r"src/backup/(archive|writer|restore)/", STORES, r"src/stores/", SERVER, MESSAGES],
                {"protobuf", "prometheus", "nlohmann"}),
-    "server_config": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", r"src/backup/", r"src/net/",
+    "server_config": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", BACKUP_FILES, r"src/net/",
                        r"src/client/", r"src/usage/", r"src/server/(access|api|config|logging|memory|top)/", ARCHIVE,
-                       r"src/archive/archiver/options\.h", r"src/io/posix/thread_workers\.h", START_CHECKS, MESSAGES],
+                       r"src/backup/writer/options\.h", r"src/io/posix/thread_workers\.h", START_CHECKS, MESSAGES],
                       {"protobuf", "grpc", "absl", "spdlog", "toml", "cli11", "openssl", "nlohmann", "zlib"}),
-    "server_commands": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", r"src/backup/",
-                         r"src/net/", r"src/client/", r"src/server/", r"src/archive/", MESSAGES],
+    "server_commands": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", BACKUP_FILES,
+                         r"src/net/", r"src/client/", r"src/server/", r"src/backup/(archive|writer)/", MESSAGES],
                         {"protobuf", "absl", "nlohmann"}),
-    "ctl_offline": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", STORES, r"src/backup/", r"src/stores/", MEMORY_LIMIT,
-                     ARCHIVE, r"src/replay/", OFFLINE_COMMANDS, VALUES_OF_CONSENSUS, MESSAGES],
+    "ctl_offline": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", STORES, BACKUP_FILES, r"src/stores/", MEMORY_LIMIT,
+                     ARCHIVE, r"src/backup/restore/", OFFLINE_COMMANDS, VALUES_OF_CONSENSUS, MESSAGES],
                     {"protobuf", "absl", "nlohmann", "zstd", "zlib"}),
     "ctl_init": ([r"src/common/", r"src/io/\w+\.h", r"src/io/(objects/url|s3/location)\.h", r"src/client/", r"src/ctl/init/",
                   r"src/ctl/(terminal/terminal|backup/configured_member)\.h", r"src/server/(config/|api/limits\.h)"],
                  {"absl", "openssl", "toml"}),
-    "ctl": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS, r"src/backup/", r"src/client/",
+    "ctl": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS, BACKUP_FILES, r"src/client/",
              r"src/usage/", r"src/ctl/", r"src/io/(http/|posix/thread_workers\.h)", NET_STATUS, ARCHIVE, STORES,
-             r"src/stores/", r"src/replay/", MESSAGES],
+             r"src/stores/", r"src/backup/restore/", MESSAGES],
             {"protobuf", "absl", "cli11", "lua", "simdjson", "nlohmann", "toml", "zlib"}),
-    "bench": ([r"src/common/", r"src/backup/", r"src/client/", r"src/usage/", r"src/bench/", r"src/sm/", r"src/io/\w+\.h",
+    "bench": ([r"src/common/", BACKUP_FILES, r"src/client/", r"src/usage/", r"src/bench/", r"src/sm/", r"src/io/\w+\.h",
                r"src/io/posix/", r"src/net/", r"src/rpc/", VALUES_OF_CONSENSUS, MESSAGES],
               {"protobuf", "absl", "cli11", "nlohmann"}),
     "simulation": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/io/sim/", r"src/node/",
-                    r"src/backup/", r"src/net/", r"src/rpc/", SERVER, STORES, r"src/stores/",
-                    r"src/archive/", r"src/replay/", OFFLINE_COMMANDS, MEMORY_LIMIT, r"sim/", MESSAGES], {"protobuf", "nlohmann"}),
+                    BACKUP_FILES, r"src/net/", r"src/rpc/", SERVER, STORES, r"src/stores/",
+                    r"src/backup/(archive|writer|restore)/", OFFLINE_COMMANDS, MEMORY_LIMIT, r"sim/", MESSAGES], {"protobuf", "nlohmann"}),
 }
 
 # Layers that run the same in both worlds, or are the virtual one: time, randomness, threads and the outside are arguments.
 PURE = ["common", "consensus", "net", "sm", "rpc", "lifecycle", "node", "io_sim", "server_access", "server_api", "archive",
-        "archiver", "server", "simulation"]
+        "archive_writer", "server", "simulation"]
 
 # Standard and system headers that a pure layer's own files must not name.
 IMPURE_HEADERS = re.compile(

@@ -1,5 +1,5 @@
 // The archiver on a node of a small cluster. Random faults belong in the simulator.
-#include "archive/archiver/archiver.h"
+#include "backup/writer/archiver.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "archive/catalog.h"
+#include "backup/archive/catalog.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-// src/archive/archive-format.md, read without the product's reader, and the archive in tests/data/archive.
+// src/backup/archive/archive-format.md, read without the product's reader, and the archive in tests/data/archive.
 
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <google/protobuf/util/delimited_message_util.h>

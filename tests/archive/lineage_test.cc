@@ -1,4 +1,4 @@
-#include "archive/lineage.h"
+#include "backup/archive/lineage.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "archive/archiver/merge.h"
+#include "backup/writer/merge.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "archive/log_listing.h"
+#include "backup/archive/log_listing.h"
 #include "tests/archive/recording.h"
 
 namespace metasrv::archive {

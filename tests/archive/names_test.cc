@@ -1,4 +1,4 @@
-#include "archive/names.h"
+#include "backup/archive/names.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>

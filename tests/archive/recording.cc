@@ -3,11 +3,11 @@
 #include <span>
 #include <utility>
 
-#include "archive/full_upload.h"
-#include "backup/format/record.h"
+#include "backup/archive/full_upload.h"
+#include "backup/file/format/record.h"
+#include "backup/restore/archive_source.h"
 #include "common/check.h"
 #include "io/sim/disk/inline_workers.h"
-#include "replay/archive_source.h"
 #include "sm/layout.h"
 #include "sm/read.h"
 #include "sm/row_codec.h"
@@ -57,18 +57,18 @@ std::vector<std::string> TestArchive::Names() const {
   return names;
 }
 
-io::Result<replay::Replayed> TestArchive::Restore(const Target& target, sm::MemStore& state) const {
+io::Result<restore::Replayed> TestArchive::Restore(const Target& target, sm::MemStore& state) const {
   const Catalog catalog = List();
   const std::vector<const Interval*> intervals = FindIntervals(catalog, target);
   CHECK_EQ(intervals.size(), 1U);
   return Restore(PlanFrom(*intervals.front(), BasesFor(*intervals.front(), target).back(), target), state);
 }
 
-io::Result<replay::Replayed> TestArchive::Restore(const Plan& plan, sm::MemStore& state) const {
+io::Result<restore::Replayed> TestArchive::Restore(const Plan& plan, sm::MemStore& state) const {
   io::InlineWorkers workers;
-  replay::ArchiveSource source(bucket, plan);
-  replay::ScratchState scratch(state, [](const auto& is_done) { CHECK(is_done()); });
-  return replay::Replay(source, plan.target, scratch, *workers.Start("read"));
+  restore::ArchiveSource source(bucket, plan);
+  restore::ScratchState scratch(state, [](const auto& is_done) { CHECK(is_done()); });
+  return restore::Replay(source, plan.target, scratch, *workers.Start("read"));
 }
 
 Recording::Recording(sm::WriteBatch rows) {

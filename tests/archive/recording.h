@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "archive/bucket.h"
+#include "backup/archive/bucket.h"
+#include "backup/restore/replay.h"
 #include "io/sim/bucket/sim_bucket.h"
 #include "log.pb.h"
-#include "replay/replay.h"
 #include "sm/mem_store.h"
 
 namespace metasrv::archive {
@@ -34,8 +34,8 @@ struct TestArchive {
   [[nodiscard]] std::vector<std::string> Names() const;
   [[nodiscard]] Catalog List() const { return ReadCatalog(*store).value(); }
   // From the oldest full backup of the one interval that `target` means.
-  [[nodiscard]] io::Result<replay::Replayed> Restore(const Target& target, sm::MemStore& state) const;
-  [[nodiscard]] io::Result<replay::Replayed> Restore(const Plan& plan, sm::MemStore& state) const;
+  [[nodiscard]] io::Result<restore::Replayed> Restore(const Target& target, sm::MemStore& state) const;
+  [[nodiscard]] io::Result<restore::Replayed> Restore(const Plan& plan, sm::MemStore& state) const;
 
   io::SimBucket objects;
   const std::unique_ptr<io::ObjectStore> store = objects.Connect();

@@ -1,4 +1,4 @@
-#include "replay/replay.h"
+#include "backup/restore/replay.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -10,10 +10,10 @@
 #include <utility>
 
 #include "archive.pb.h"
-#include "archive/full_upload.h"
-#include "backup/import/verify.h"
+#include "backup/archive/full_upload.h"
+#include "backup/file/import/verify.h"
+#include "backup/restore/full_reader.h"
 #include "io/sim/disk/inline_workers.h"
-#include "replay/full_reader.h"
 #include "sm/dedup.h"
 #include "sm/knobs.h"
 #include "sm/layout.h"
@@ -27,8 +27,8 @@ namespace metasrv::archive {
 namespace {
 
 using io::ErrorKind;
-using replay::ReadFull;
-using replay::Replayed;
+using restore::ReadFull;
+using restore::Replayed;
 
 std::size_t Between(std::size_t low, std::size_t high) {
   return *rc::gen::resize(100, rc::gen::inRange(low, high + 1));

@@ -1,4 +1,4 @@
-#include "archive/archiver/retention.h"
+#include "backup/writer/retention.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "archive/archiver/survey.h"
+#include "backup/writer/survey.h"
 #include "tests/archive/recording.h"
 
 namespace metasrv::archive {

@@ -1,4 +1,4 @@
-#include "archive/archiver/survey.h"
+#include "backup/writer/survey.h"
 
 #include <gtest/gtest.h>
 

@@ -4,11 +4,13 @@
 #include <string>
 #include <utility>
 
-#include "backup/format/encode.h"
-#include "backup/json/json_write.h"
+#include "backup/file/format/encode.h"
+#include "json/json_write.h"
 
 namespace metasrv::backup {
 namespace {
+
+using namespace json;
 
 TEST(JsonWriter, EscapesOnlyWhatJsonAsksFor) {
   std::string text("\"\\\b\t\n\f\r/\x7f\x01\x1f\0é", 15);

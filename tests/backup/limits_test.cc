@@ -7,13 +7,15 @@
 #include <string>
 #include <string_view>
 
-#include "backup/format/encode.h"
-#include "backup/format/parse.h"
-#include "backup/json/request_json.h"
+#include "backup/file/format/encode.h"
+#include "backup/file/format/parse.h"
 #include "common/check.h"
+#include "json/request_json.h"
 
 namespace metasrv::backup {
 namespace {
+
+using namespace json;
 
 std::string Repeated(std::string_view text, int count) {
   std::string out;

@@ -1,4 +1,4 @@
-#include "backup/json/msgpack_json.h"
+#include "backup/file/upstream/msgpack_json.h"
 
 #include <gtest/gtest.h>
 

@@ -1,9 +1,9 @@
 #include <gtest/gtest.h>
 
-#include "backup/json/reply_json.h"
-#include "backup/json/request_json.h"
+#include "json/reply_json.h"
+#include "json/request_json.h"
 
-namespace metasrv::backup {
+namespace metasrv::json {
 namespace {
 
 class KvApiRequest : public testing::TestWithParam<std::string_view> {};
@@ -156,4 +156,4 @@ TEST(Errors, AreOneMemberObjects) {
 }
 
 }  // namespace
-}  // namespace metasrv::backup
+}  // namespace metasrv::json

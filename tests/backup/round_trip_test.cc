@@ -2,8 +2,8 @@
 #include <rapidcheck.h>
 #include <rapidcheck/gtest.h>
 
-#include "backup/format/encode.h"
-#include "backup/format/parse.h"
+#include "backup/file/format/encode.h"
+#include "backup/file/format/parse.h"
 #include "tests/backup/document.h"
 #include "tests/backup/random_records.h"
 

@@ -1,4 +1,4 @@
-#include "backup/import/verify.h"
+#include "backup/file/import/verify.h"
 
 #include <gtest/gtest.h>
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "backup/format/exporter.h"
+#include "backup/file/export/exporter.h"
 #include "ctl/cli/run.h"
 #include "ctl/history/undo_plan.h"
 #include "io/files.h"

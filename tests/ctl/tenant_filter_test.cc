@@ -75,7 +75,7 @@ struct Outcome {
 // Moves to its temporary state within the first few lines.
 struct SmallTable {
   ToolBackends tool;
-  SpillTable rows{[this] { return replay::TempState::Create(tool.stores, "/", {}); }, 500};
+  SpillTable rows{[this] { return restore::TempState::Create(tool.stores, "/", {}); }, 500};
 };
 
 Outcome Filter(const Lines& lines, const TenantFilterOptions& options) {

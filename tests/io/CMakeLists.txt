@@ -16,7 +16,7 @@ metasrv_test_code(log_crash_writer -O0 metasrv_io_real)
 
 file(GLOB worlds CONFIGURE_DEPENDS *_world.cc)
 metasrv_unit_tests(SOURCES ${worlds} object_store_contract.cc SHARDS 4
-                   DEPS metasrv_backup metasrv_io_objects metasrv_rpc metasrv_io_posix metasrv_faulty_files metasrv_lying_fs
+                   DEPS metasrv_backup_file metasrv_io_objects metasrv_rpc metasrv_io_posix metasrv_faulty_files metasrv_lying_fs
                         metasrv_old_log_writer httplib::httplib rapidcheck rapidcheck_gtest)
 target_compile_definitions(io_test PRIVATE METASRV_LOG_CRASH_WRITER="$<TARGET_FILE:log_crash_writer>")
 add_dependencies(io_test log_crash_writer)

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "backup/format/exporter.h"
-#include "backup/import/import.h"
-#include "backup/import/store_sink.h"
+#include "backup/file/export/exporter.h"
+#include "backup/file/import/import.h"
+#include "backup/file/import/store_sink.h"
 #include "io/real/log/segment_log.h"
 #include "io/real/rocks/rocks_engine.h"
 #include "io/sim/disk/inline_workers.h"

@@ -4,7 +4,7 @@
 #include <random>
 #include <string>
 
-#include "backup/json/request_json.h"
+#include "json/request_json.h"
 #include "peer.pb.h"
 #include "server/api/input/decode.h"
 #include "server/config/config.h"
@@ -135,7 +135,7 @@ class JsonInput : public testing::Test {
   std::string RefusalOf(const std::string& body, const RequestLimits& limits = kTwoOfEach) {
     std::string text = "not answered";
     DecodeJson(aside_, std::make_shared<std::atomic<bool>>(), R"({"forward_to_leader":1,"body":)" + body + "}", limits,
-               backup::ParseForwardRequest, net::Code::kInvalidArgument,
+               json::ParseForwardRequest, net::Code::kInvalidArgument,
                [&](const auto& decoded) { text = decoded ? "" : decoded.error().text; });
     return text;
   }

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "backup/json/request_json.h"
 #include "bench/connection.h"
+#include "json/request_json.h"
 #include "meta.pb.h"
 #include "sm/message_fields.h"
 
@@ -66,14 +66,14 @@ Task<std::vector<Record>> MetaKvClient::Read(std::string json) {
 
 Task<std::vector<Record>> MetaKvClient::Get(std::vector<std::string> keys) {
   const std::size_t count = keys.size();
-  std::string json = backup::ReadRequestJson(backup::MGetKv{std::move(keys)});
+  std::string json = json::ReadRequestJson(json::MGetKv{std::move(keys)});
   std::vector<Record> records = co_await Read(std::move(json));
   if (records.size() != count) throw OperationFailed("MGetKV did not return one item for each key");
   co_return std::move(records);
 }
 
 Task<std::vector<Record>> MetaKvClient::List(std::string prefix) {
-  return Read(backup::ReadRequestJson(backup::ListKv{std::move(prefix)}));
+  return Read(json::ReadRequestJson(json::ListKv{std::move(prefix)}));
 }
 
 Task<std::optional<std::uint64_t>> MetaKvClient::Commit(Txn txn) {

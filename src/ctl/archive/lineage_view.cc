@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
-#include "archive/lineage.h"
+#include "backup/archive/lineage.h"
 
 namespace metasrv::ctl {
 

@@ -3,7 +3,7 @@
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 
-#include "archive/catalog.h"
+#include "backup/archive/catalog.h"
 
 // Where each history of an archive came from, for `backup status`.
 namespace metasrv::ctl {

@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "archive/deletion.h"
-#include "archive/lineage.h"
+#include "backup/archive/deletion.h"
+#include "backup/archive/lineage.h"
 #include "common/result.h"
 #include "common/terminal_text.h"
 #include "common/units.h"
@@ -40,7 +40,7 @@ bool RestoresWrites(const archive::History& history) {
   return !history.intervals.empty() && history.intervals.back().to.seq > 0;
 }
 
-// Chooses what goes. archive/deletion.h proves that it may.
+// Chooses what goes. backup/archive/deletion.h proves that it may.
 class Pruner {
  public:
   explicit Pruner(const OpenArchive& opened) : archive_(opened), catalog_(opened.catalog()) {}

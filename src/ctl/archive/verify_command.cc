@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "backup/restore/full_reader.h"
 #include "common/result.h"
 #include "common/terminal_text.h"
 #include "common/units.h"
@@ -12,7 +13,6 @@
 #include "ctl/sources/selection.h"
 #include "ctl/terminal/archive_texts.h"
 #include "ctl/terminal/progress.h"
-#include "replay/full_reader.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -169,7 +169,7 @@ class ArchiveVerifier {
     const auto state = ReplayPlan(archive_, PlanFrom(interval, base, {}), temp_dir_,
                                   [this](const archive::TimedEntry&, const sm::Applied&) { ++entries_; });
     if (state) {
-      const replay::Replayed& replayed = (*state)->replayed();
+      const restore::Replayed& replayed = (*state)->replayed();
       ++good_fulls_;
       hashes_ += replayed.hashes_compared;
       for (const std::string& name : replayed.mismatches) {
@@ -180,9 +180,9 @@ class ArchiveVerifier {
       ranges_.push_back({base, interval.to.index, interval.to.time});
       return fulls.size();
     }
-    const replay::Failure& failure = state.error();
-    if (failure.part == replay::Failure::Part::kTempState) return std::unexpected(Explain(failure));
-    if (failure.part == replay::Failure::Part::kBase) {
+    const restore::Failure& failure = state.error();
+    if (failure.part == restore::Failure::Part::kTempState) return std::unexpected(Explain(failure));
+    if (failure.part == restore::Failure::Part::kBase) {
       AddFinding({failure.error.detail, base.history, std::nullopt, base.tag});
       return 1;
     }
@@ -197,8 +197,8 @@ class ArchiveVerifier {
     io::Result<void> read;
     {
       Progress progress(archive_.terminal(), "Full backup: ", "lines");
-      read = replay::ReadFull(archive_.bucket(), full, nullptr, *archive_.terminal().workers.Start("archive-read"),
-                              [&] { progress.Advance([] { return std::nullopt; }); });
+      read = restore::ReadFull(archive_.bucket(), full, nullptr, *archive_.terminal().workers.Start("archive-read"),
+                               [&] { progress.Advance([] { return std::nullopt; }); });
     }
     if (read) ++good_fulls_;
     if (!read) PrintOneLine(err_, "WARN: " + read.error().detail + "; a restore takes the full backup before it");

@@ -1,6 +1,6 @@
 #include <utility>
 
-#include "backup/format/exporter.h"
+#include "backup/file/export/exporter.h"
 #include "common/remedy.h"
 #include "common/terminal_text.h"
 #include "ctl/backup/commands.h"

@@ -1,6 +1,6 @@
 #include <nlohmann/json.hpp>
 
-#include "archive/full_upload.h"
+#include "backup/archive/full_upload.h"
 #include "ctl/backup/commands.h"
 #include "ctl/backup/export_target.h"
 #include "ctl/sources/replaying.h"
@@ -23,7 +23,7 @@ CommandResult ExportFromPoint(const ExportCommand& command, const Backends& back
   ASSIGN_OR_RETURN(const auto state, selected.Replay());
   ASSIGN_OR_RETURN(const auto count, target.WriteAll(archive::BackupOfState(state->Snapshot()), state->rows()));
   RETURN_IF_ERROR(target.Finish());
-  const replay::Replayed& replayed = state->replayed();
+  const restore::Replayed& replayed = state->replayed();
   const Timeline& timeline = *selected.timeline;
   terminal.err << timeline.Text(replayed) << "Exported " << count << " records\nNOTE: this backup has the seq of that "
                << "instant. Restore it with `restore --bump-seq";

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "backup/format/parse.h"
+#include "backup/file/format/parse.h"
 #include "ctl/files/knobs.h"
 #include "ctl/terminal/progress.h"
 

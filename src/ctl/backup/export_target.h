@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include "backup/format/exporter.h"
-#include "backup/import/outline.h"
+#include "backup/file/export/exporter.h"
+#include "backup/file/import/outline.h"
 #include "ctl/backup/commands.h"
 #include "ctl/files/backup_file.h"
 

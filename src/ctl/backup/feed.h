@@ -3,7 +3,7 @@
 #include <expected>
 #include <string>
 
-#include "backup/import/import.h"
+#include "backup/file/import/import.h"
 #include "common/terminal_text.h"
 #include "ctl/backup/threaded_sink.h"
 #include "ctl/files/backup_file.h"

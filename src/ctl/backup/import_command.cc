@@ -1,8 +1,8 @@
 #include <utility>
 
-#include "backup/format/version.h"
-#include "backup/import/import.h"
-#include "backup/import/recluster.h"
+#include "backup/file/format/version.h"
+#include "backup/file/import/import.h"
+#include "backup/file/import/recluster.h"
 #include "common/terminal_text.h"
 #include "ctl/backup/commands.h"
 #include "ctl/backup/feed.h"

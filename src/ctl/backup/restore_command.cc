@@ -4,15 +4,15 @@
 #include <utility>
 #include <vector>
 
-#include "backup/import/import.h"
-#include "backup/import/recluster.h"
+#include "backup/file/import/import.h"
+#include "backup/file/import/recluster.h"
+#include "backup/restore/restore.h"
 #include "common/parse.h"
 #include "ctl/backup/commands.h"
 #include "ctl/backup/restore_source.h"
 #include "ctl/backup/threaded_sink.h"
 #include "ctl/terminal/backup_texts.h"
 #include "io/snapshot_id.h"
-#include "replay/restore.h"
 #include "stores/new_content.h"
 
 namespace metasrv::ctl {
@@ -105,7 +105,7 @@ class ManySinks final : public backup::ImportSink {
   std::expected<backup::StateTotals, std::string> ApplyLog(LogIndex begin, LogIndex end) override {
     std::expected<backup::StateTotals, std::string> totals;
     for (const Target& target : targets_) {
-      totals = replay::ApplyLog(*target.replacement, begin, end, workers_);
+      totals = restore::ApplyLog(*target.replacement, begin, end, workers_);
       if (!totals) break;
     }
     return totals;

@@ -1,6 +1,6 @@
 #include <utility>
 
-#include "backup/import/outline.h"
+#include "backup/file/import/outline.h"
 #include "common/terminal_text.h"
 #include "ctl/backup/commands.h"
 #include "ctl/backup/feed.h"

@@ -1,11 +1,11 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "backup/restore/restore.h"
 #include "ctl/backup/commands.h"
 #include "ctl/backup/threaded_sink.h"
 #include "ctl/sources/timeline.h"
 #include "ctl/terminal/progress.h"
-#include "replay/restore.h"
 
 namespace metasrv::ctl {
 
@@ -84,20 +84,20 @@ class PointRestoreSource final : public RestoreSource {
                   << "tables may get the ids and directories of lost ones. Omit --bump-seq to prevent it" << std::endl;
   }
 
-  std::expected<backup::ImportReport, backup::ImportError> Copy(const replay::TempState& state, ThreadedSink& sink,
+  std::expected<backup::ImportReport, backup::ImportError> Copy(const restore::TempState& state, ThreadedSink& sink,
                                                                 backup::NewCluster cluster) const {
     cluster.parent = provenance_.parent;
     Progress progress(terminal_, "Writing the directories: ", "records");
     const auto done = [&progress, rows = static_cast<double>(state.rows() + 1)] {
       return std::optional(static_cast<double>(progress.lines()) / rows);
     };
-    return replay::WriteMember(state, cluster, bump_, sink, [&] { progress.Advance(done); });
+    return restore::WriteMember(state, cluster, bump_, sink, [&] { progress.Advance(done); });
   }
 
   const RestoreCommand& command_;
   const SelectedPoint selected_;
   const Terminal& terminal_;
-  replay::Replayed replayed_;
+  restore::Replayed replayed_;
   Provenance provenance_;
   std::uint64_t bump_ = 0;
 };

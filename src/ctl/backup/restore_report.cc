@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-#include "backup/format/encode.h"
+#include "backup/file/format/encode.h"
 #include "common/parse.h"
 #include "common/remedy.h"
 #include "common/text_encoding.h"

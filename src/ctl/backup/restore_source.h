@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "backup/import/import.h"
+#include "backup/file/import/import.h"
 
 namespace metasrv::ctl {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "backup/import/import.h"
+#include "backup/file/import/import.h"
 #include "io/worker.h"
 
 namespace metasrv::ctl {

@@ -1,9 +1,9 @@
 #include <nlohmann/json.hpp>
 
-#include "backup/import/verify.h"
+#include "backup/file/import/verify.h"
 
-#include "archive/full_upload.h"
-#include "backup/format/encode.h"
+#include "backup/archive/full_upload.h"
+#include "backup/file/format/encode.h"
 #include "common/terminal_text.h"
 #include "ctl/backup/commands.h"
 #include "ctl/backup/feed.h"

@@ -1,7 +1,7 @@
 #include <sys/resource.h>
 
-#include "backup/format/parse.h"
-#include "backup/json/coverage.h"
+#include "backup/file/export/coverage.h"
+#include "backup/file/format/parse.h"
 #include "client/address.h"
 #include "client/meta_client.h"
 #include "common/terminal_text.h"

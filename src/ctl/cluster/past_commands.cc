@@ -18,7 +18,7 @@ class ConnectedCluster final : public LiveCluster {
 
   std::expected<meta::ClusterStatus, std::string> Status() override { return client_->Status(); }
   CommandResult Read(std::vector<std::string> keys, const OnItem& on_item) override {
-    return client_->Read(backup::MGetKv{std::move(keys)}, on_item);
+    return client_->Read(json::MGetKv{std::move(keys)}, on_item);
   }
   std::expected<meta::TxnReply, std::string> Transact(const meta::TxnRequest& request,
                                                       const std::string& query_id) override {

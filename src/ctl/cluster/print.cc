@@ -3,7 +3,7 @@
 #include <map>
 #include <string_view>
 
-#include "backup/format/encode.h"
+#include "backup/file/format/encode.h"
 #include "common/terminal_text.h"
 #include "common/utf8.h"
 #include "ctl/terminal/time_text.h"

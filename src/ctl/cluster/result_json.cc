@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <string_view>
 
-#include "backup/format/encode.h"
+#include "backup/file/format/encode.h"
 #include "common/parse.h"
 #include "ctl/terminal/archive_texts.h"
 #include "ctl/terminal/backup_texts.h"

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "backup/import/verify.h"
+#include "backup/file/import/verify.h"
 #include "meta.pb.h"
 
 namespace metasrv::ctl {

@@ -1,6 +1,6 @@
 #include <cerrno>
 
-#include "backup/format/encode.h"
+#include "backup/file/format/encode.h"
 #include "common/terminal_text.h"
 #include "ctl/cli/commands.h"
 #include "ctl/dump/log_text.h"

@@ -3,7 +3,7 @@
 #include <ostream>
 #include <string>
 
-#include "backup/format/record.h"
+#include "backup/file/format/record.h"
 
 namespace metasrv::ctl {
 

@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-#include "backup/format/parse.h"
+#include "backup/file/format/parse.h"
 #include "client/memory_limit.h"
 #include "ctl/files/byte_stream.h"
 #include "io/file_system.h"

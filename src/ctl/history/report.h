@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "archive/log_object.h"
+#include "backup/archive/log_object.h"
 #include "ctl/terminal/terminal.h"
 #include "log.pb.h"
 

@@ -51,7 +51,7 @@ int AwaitReply(lua_State* state, const Client& session, client::Call call, int (
 
 int Get(lua_State* state) {
   const Client& self = CheckObject<Client>(state, 1, kType);
-  return AwaitReply(state, self, client::ReadCall(backup::GetKv{CheckText(state, 2)}), &PushGetResult);
+  return AwaitReply(state, self, client::ReadCall(json::GetKv{CheckText(state, 2)}), &PushGetResult);
 }
 
 int Upsert(lua_State* state) {

@@ -2,7 +2,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "archive/lineage.h"
+#include "backup/archive/lineage.h"
 #include "common/result.h"
 #include "ctl/sources/clock_check.h"
 #include "ctl/sources/replaying.h"
@@ -58,14 +58,14 @@ class ArchiveTimeline final : public Timeline {
       terminal.err << "    Full backup: " << PointText(full.at) << "; log objects: " << plan.logs.size() << std::endl;
       return ReplayPlan(*archive_, plan, context().TempDir(), observer.on_applied);
     };
-    replay::Filled state = replay::ReplayFromAny(bases, replay, WarningsTo(terminal));
+    restore::Filled state = restore::ReplayFromAny(bases, replay, WarningsTo(terminal));
     if (!state) return std::unexpected(WithRemedy(state.error()));
     RETURN_IF_ERROR(CheckHashes((*state)->replayed()));
     return *std::move(state);
   }
 
   // Only the restored history counts for `seq_used`: the archive may already hold that of the new cluster.
-  Provenance ProvenanceOf(const replay::Replayed& replayed) const override {
+  Provenance ProvenanceOf(const restore::Replayed& replayed) const override {
     Provenance provenance{{}, history().seq_max, SeqAfterRestore(archive_->catalog()), {"--history", name()}};
     provenance.parent.set_cluster_id(history().id.cluster.value());
     provenance.parent.set_history(history().id.tag);
@@ -76,12 +76,12 @@ class ArchiveTimeline final : public Timeline {
     return provenance;
   }
 
-  std::string Text(const replay::Replayed& replayed) const override {
+  std::string Text(const restore::Replayed& replayed) const override {
     return "History: " + name() + "\nReached: " + PointText(replayed.index, replayed.time) +
            "\nArchivedStateHash: " + StateHashText(replayed.state_hash) + "\n";
   }
 
-  nlohmann::ordered_json Json(const replay::Replayed& replayed) const override {
+  nlohmann::ordered_json Json(const restore::Replayed& replayed) const override {
     using Value = nlohmann::ordered_json;
     return {{"url", source().url},
             {"cluster", ClusterText(history().id.cluster)},
@@ -126,9 +126,9 @@ class ArchiveTimeline final : public Timeline {
            " intervals, which `backup status` lists; choose another with " + point.flag + " or --history\n";
   }
 
-  [[nodiscard]] std::string WithRemedy(const replay::Failure& failure) const {
+  [[nodiscard]] std::string WithRemedy(const restore::Failure& failure) const {
     if (!failure.IsOfSource()) return Explain(failure);
-    if (failure.part == replay::Failure::Part::kBase) {
+    if (failure.part == restore::Failure::Part::kBase) {
       return "history " + name() +
              " has no good full backup before this point. `backup verify` shows what can be restored";
     }
@@ -138,7 +138,7 @@ class ArchiveTimeline final : public Timeline {
            ". `backup verify` shows whether a later full backup can be restored";
   }
 
-  [[nodiscard]] CommandResult CheckHashes(const replay::Replayed& replayed) const {
+  [[nodiscard]] CommandResult CheckHashes(const restore::Replayed& replayed) const {
     for (const std::string& object : replayed.mismatches) {
       context().terminal.err << "WARN: '" << object << "' records another state hash than the replay has there"
                              << std::endl;

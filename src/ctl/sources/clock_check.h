@@ -3,7 +3,7 @@
 #include <expected>
 #include <string>
 
-#include "archive/catalog.h"
+#include "backup/archive/catalog.h"
 #include "ctl/sources/point.h"
 
 // A point in time means the wall clock, and entries carry the log time. The store's times of the uploads show where

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "backup/import/import.h"
+#include "backup/file/import/import.h"
 #include "common/result.h"
 #include "io/real/data_dir.h"
 #include "sm/read.h"

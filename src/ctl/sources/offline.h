@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "backup/import/import.h"
+#include "backup/file/import/import.h"
 #include "common/ids.h"
 #include "io/error.h"
 #include "io/log_store.h"

@@ -3,7 +3,7 @@
 #include <cstring>
 #include <utility>
 
-#include "archive/object_reader.h"
+#include "backup/archive/object_reader.h"
 #include "common/result.h"
 #include "ctl/terminal/progress.h"
 #include "io/secret_file.h"

@@ -4,8 +4,8 @@
 #include <memory>
 #include <string>
 
-#include "archive/bucket.h"
-#include "archive/catalog.h"
+#include "backup/archive/bucket.h"
+#include "backup/archive/catalog.h"
 #include "ctl/sources/backends.h"
 #include "ctl/sources/options.h"
 #include "ctl/terminal/terminal.h"

@@ -4,8 +4,8 @@
 #include <optional>
 #include <string>
 
-#include "archive/catalog.h"
-#include "archive/log_object.h"
+#include "backup/archive/catalog.h"
+#include "backup/archive/log_object.h"
 #include "ctl/sources/options.h"
 #include "ctl/terminal/terminal.h"
 

@@ -2,12 +2,12 @@
 
 #include <optional>
 
+#include "backup/restore/archive_source.h"
 #include "common/result.h"
 #include "common/terminal_text.h"
 #include "ctl/terminal/archive_texts.h"
 #include "ctl/terminal/progress.h"
 #include "io/files.h"
-#include "replay/archive_source.h"
 
 namespace metasrv::ctl {
 
@@ -35,19 +35,19 @@ void SayTempDir(const std::string& parent, const Terminal& terminal) {
                << std::endl;
 }
 
-replay::Warn WarningsTo(const Terminal& terminal) {
+restore::Warn WarningsTo(const Terminal& terminal) {
   return [&err = terminal.err](const std::string& text) { PrintOneLine(err, "WARN: " + text); };
 }
 
-std::string Explain(const replay::Failure& failure) {
-  const bool is_own = failure.part == replay::Failure::Part::kTempState;
+std::string Explain(const restore::Failure& failure) {
+  const bool is_own = failure.part == restore::Failure::Part::kTempState;
   return failure.error.detail + (is_own ? ". Choose another directory with --temp-dir" : "");
 }
 
-std::expected<void, replay::Failure> ReplayWithProgress(replay::TempState& state, replay::Source& source,
-                                                        const archive::Target& until, std::uint64_t entries,
-                                                        const replay::ScratchState::OnApplied& on_applied,
-                                                        const Terminal& terminal) {
+std::expected<void, restore::Failure> ReplayWithProgress(restore::TempState& state, restore::Source& source,
+                                                         const archive::Target& until, std::uint64_t entries,
+                                                         const restore::ScratchState::OnApplied& on_applied,
+                                                         const Terminal& terminal) {
   std::optional<Progress> progress(std::in_place, terminal, "Full backup: ", "lines");
   const auto done = [&] {
     return std::optional(static_cast<double>(progress->lines()) / static_cast<double>(entries));
@@ -62,10 +62,11 @@ std::expected<void, replay::Failure> ReplayWithProgress(replay::TempState& state
                        .on_applied = on_entry});
 }
 
-replay::Filled ReplayPlan(const OpenArchive& from, const archive::Plan& plan, const std::string& parent,
-                          const replay::ScratchState::OnApplied& on_applied) {
-  ASSIGN_OR_RETURN(auto state, replay::TempState::Create(from.backends().scratch, parent, WarningsTo(from.terminal())));
-  replay::ArchiveSource source(from.bucket(), plan);
+restore::Filled ReplayPlan(const OpenArchive& from, const archive::Plan& plan, const std::string& parent,
+                           const restore::ScratchState::OnApplied& on_applied) {
+  ASSIGN_OR_RETURN(auto state,
+                   restore::TempState::Create(from.backends().scratch, parent, WarningsTo(from.terminal())));
+  restore::ArchiveSource source(from.bucket(), plan);
   RETURN_IF_ERROR(ReplayWithProgress(*state, source, plan.target, EntriesOf(plan), on_applied, from.terminal()));
   return state;
 }

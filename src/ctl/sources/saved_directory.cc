@@ -17,11 +17,11 @@ class SavedDirectory final : public SavedLog {
   SavedDirectory(const Timeline::Context& context, std::unique_ptr<OfflineDirectory> directory)
       : path_(context.source.url), terminal_(context.terminal), directory_(std::move(directory)) {}
 
-  std::expected<Extent, std::string> Load(replay::TempState& state) override {
+  std::expected<Extent, std::string> Load(restore::TempState& state) override {
     RETURN_IF_ERROR(Reopen());
     Progress progress(terminal_, "State: ", "rows");
     const auto on_row = [&progress] { progress.Advance([] { return std::nullopt; }); };
-    if (!replay::CopyRows(*content_->state, state.scratch(), on_row)) return std::unexpected(Explain(state.failure()));
+    if (!restore::CopyRows(*content_->state, state.scratch(), on_row)) return std::unexpected(Explain(state.failure()));
     Extent extent{.state_end = EndOf(sm::ReadLastApplied(*content_->state)),
                   .state_hash = state.scratch().machine().state_hash(),
                   .cluster = ClusterId(sm::ReadLastMembership(*content_->state).identity().cluster_id())};
@@ -32,7 +32,7 @@ class SavedDirectory final : public SavedLog {
     return extent;
   }
 
-  std::expected<replay::EntryReader, std::string> Entries(const Extent& /*extent*/) override {
+  std::expected<restore::EntryReader, std::string> Entries(const Extent& /*extent*/) override {
     RETURN_IF_ERROR(Reopen());
     return [this]() -> io::Result<std::optional<Entry>> { return content_->entries->Next(); };
   }

@@ -1,20 +1,20 @@
 #include <utility>
 
-#include "backup/import/outline.h"
+#include "backup/file/import/outline.h"
+#include "backup/restore/state_sink.h"
 #include "common/result.h"
 #include "common/terminal_text.h"
 #include "ctl/files/backup_file.h"
 #include "ctl/sources/replaying.h"
 #include "ctl/sources/saved_log.h"
 #include "ctl/terminal/progress.h"
-#include "replay/state_sink.h"
 
 namespace metasrv::ctl {
 
 namespace {
 
 // Loads the state, and finds the log's range.
-class LogRangeSink final : public replay::StateSink {
+class LogRangeSink final : public restore::StateSink {
  public:
   using StateSink::StateSink;
 
@@ -40,7 +40,7 @@ class SavedFile final : public SavedLog {
  public:
   explicit SavedFile(const Timeline::Context& context) : source_(context.source), terminal_(context.terminal) {}
 
-  std::expected<Extent, std::string> Load(replay::TempState& state) override {
+  std::expected<Extent, std::string> Load(restore::TempState& state) override {
     RETURN_IF_ERROR(Rewind());
     LogRangeSink sink(&state.scratch());
     backup::Outline outline;
@@ -62,7 +62,7 @@ class SavedFile final : public SavedLog {
   }
 
   // An export has the entries before the state.
-  std::expected<replay::EntryReader, std::string> Entries(const Extent& extent) override {
+  std::expected<restore::EntryReader, std::string> Entries(const Extent& extent) override {
     RETURN_IF_ERROR(Rewind());
     return [this, next = extent.log_begin, end = extent.log_end]() mutable -> io::Result<std::optional<Entry>> {
       while (next < end) {

@@ -5,8 +5,8 @@
 #include <memory>
 #include <string>
 
+#include "backup/restore/log_source.h"
 #include "ctl/sources/timeline.h"
-#include "replay/log_source.h"
 
 namespace metasrv::ctl {
 
@@ -24,9 +24,9 @@ class SavedLog {
 
   virtual ~SavedLog() = default;
   // Gives the empty `state` the saved one.
-  [[nodiscard]] virtual std::expected<Extent, std::string> Load(replay::TempState& state) = 0;
+  [[nodiscard]] virtual std::expected<Extent, std::string> Load(restore::TempState& state) = 0;
   // Reads the log of `extent`. Earlier readers become invalid.
-  [[nodiscard]] virtual std::expected<replay::EntryReader, std::string> Entries(const Extent& extent) = 0;
+  [[nodiscard]] virtual std::expected<restore::EntryReader, std::string> Entries(const Extent& extent) = 0;
 };
 
 // The references of `context` outlive the results.

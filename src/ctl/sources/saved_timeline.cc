@@ -74,17 +74,17 @@ class SavedTimeline final : public Timeline {
     return state;
   }
 
-  Provenance ProvenanceOf(const replay::Replayed& replayed) const override {
+  Provenance ProvenanceOf(const restore::Replayed& replayed) const override {
     Provenance provenance{{}, replayed.seq, archive::SeqAfterRestore(replayed.seq), {}};
     provenance.parent.set_cluster_id(extent_.cluster.value());
     return provenance;
   }
 
-  std::string Text(const replay::Replayed& replayed) const override {
+  std::string Text(const restore::Replayed& replayed) const override {
     return "Reached: " + PointText(replayed.index, replayed.time) + "\n";
   }
 
-  nlohmann::ordered_json Json(const replay::Replayed& replayed) const override {
+  nlohmann::ordered_json Json(const restore::Replayed& replayed) const override {
     return {{"url", context().source.url},
             {"reached", PointJson(replayed.index, replayed.time)},
             {"seq", replayed.seq},
@@ -94,7 +94,7 @@ class SavedTimeline final : public Timeline {
  private:
   [[nodiscard]] TempStateOrError NewState() const {
     auto state =
-        replay::TempState::Create(context().backends.scratch, context().TempDir(), WarningsTo(context().terminal));
+        restore::TempState::Create(context().backends.scratch, context().TempDir(), WarningsTo(context().terminal));
     if (!state) return std::unexpected(Explain(state.error()));
     return *std::move(state);
   }
@@ -114,7 +114,7 @@ class SavedTimeline final : public Timeline {
   // From when on the saved state held; 0: the log has no times.
   [[nodiscard]] std::expected<WallMillis, std::string> StateTime() {
     if (state_time_) return *state_time_;
-    ASSIGN_OR_RETURN(const replay::EntryReader entries, saved_->Entries(extent_));
+    ASSIGN_OR_RETURN(const restore::EntryReader entries, saved_->Entries(extent_));
     WallMillis time;
     while (true) {
       auto entry = entries();
@@ -134,14 +134,14 @@ class SavedTimeline final : public Timeline {
     return is_whole_past_.emplace(state->scratch().machine().state_hash() == extent_.state_hash);
   }
 
-  CommandResult ApplyLog(replay::TempState& state, LogIndex begin, const Point& until, const Observer& observer) {
-    ASSIGN_OR_RETURN(const replay::EntryReader entries, saved_->Entries(extent_));
+  CommandResult ApplyLog(restore::TempState& state, LogIndex begin, const Point& until, const Observer& observer) {
+    ASSIGN_OR_RETURN(const restore::EntryReader entries, saved_->Entries(extent_));
     io::Result<std::optional<Entry>> next = entries();
     for (; next && *next && (*next)->id.index < begin; next = entries()) {
       if (!observer.on_unreplayable) continue;
       if (const archive::TimedEntry timed = Timed(**next); !until.IsBefore(timed)) observer.on_unreplayable(timed);
     }
-    replay::LogSource source([&] { return next && *next ? std::exchange(next, entries()) : next; });
+    restore::LogSource source([&] { return next && *next ? std::exchange(next, entries()) : next; });
     const std::uint64_t count = extent_.log_end.value() - std::min(begin, extent_.log_end).value();
     const auto replayed =
         ReplayWithProgress(state, source, until.target, count, observer.on_applied, context().terminal);
@@ -150,7 +150,7 @@ class SavedTimeline final : public Timeline {
 
   const std::unique_ptr<SavedLog> saved_;
   SavedLog::Extent extent_;
-  std::unique_ptr<replay::TempState> loaded_;  // for the first replay from the saved state
+  std::unique_ptr<restore::TempState> loaded_;  // for the first replay from the saved state
   // Each takes a pass over the log, so it is found when it is needed.
   std::optional<WallMillis> state_time_;
   std::optional<bool> is_whole_past_;

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "archive/catalog.h"
+#include "backup/archive/catalog.h"
 #include "ctl/sources/point.h"
 
 // Which point of an archive the operator means. Errors list what the archive has, and name the remedy.

@@ -10,18 +10,18 @@
 #include <utility>
 #include <vector>
 
+#include "backup/restore/temp_state.h"
 #include "ctl/sources/backends.h"
 #include "ctl/sources/point.h"
 #include "log.pb.h"
-#include "replay/temp_state.h"
 
 namespace metasrv::ctl {
 
-using TempStateOrError = std::expected<std::unique_ptr<replay::TempState>, std::string>;
+using TempStateOrError = std::expected<std::unique_ptr<restore::TempState>, std::string>;
 
 // The state at a point.
 struct PastState {
-  std::unique_ptr<replay::TempState> state;
+  std::unique_ptr<restore::TempState> state;
   WallMillis now;  // a record that expires before this is absent
 };
 
@@ -39,7 +39,7 @@ class Timeline {
  public:
   // Each member may be empty.
   struct Observer {
-    replay::ScratchState::OnApplied on_applied = {};
+    restore::ScratchState::OnApplied on_applied = {};
     // An entry that is older than every state of the timeline, so that its effects are unknown.
     std::function<void(const archive::TimedEntry&)> on_unreplayable = {};
   };
@@ -69,9 +69,9 @@ class Timeline {
   [[nodiscard]] virtual TempStateOrError Replay(const Point& base, const Point& until, const Observer& observer) = 0;
 
   // What a replay of the selected part has reached: as data, as lines, and for --output json.
-  [[nodiscard]] virtual Provenance ProvenanceOf(const replay::Replayed& replayed) const = 0;
-  [[nodiscard]] virtual std::string Text(const replay::Replayed& replayed) const = 0;
-  [[nodiscard]] virtual nlohmann::ordered_json Json(const replay::Replayed& replayed) const = 0;
+  [[nodiscard]] virtual Provenance ProvenanceOf(const restore::Replayed& replayed) const = 0;
+  [[nodiscard]] virtual std::string Text(const restore::Replayed& replayed) const = 0;
+  [[nodiscard]] virtual nlohmann::ordered_json Json(const restore::Replayed& replayed) const = 0;
 
   // Select, with its lines on standard error.
   [[nodiscard]] CommandResult Announce(const Point& point);

@@ -4,7 +4,7 @@
 #include <cstring>
 #include <functional>
 
-#include "archive/full_upload.h"
+#include "backup/archive/full_upload.h"
 #include "common/result.h"
 #include "common/terminal_text.h"
 #include "ctl/files/backup_file.h"
@@ -56,7 +56,7 @@ CommandResult ReadFileLines(const std::string& path, const Terminal& terminal, c
   }
 }
 
-CommandResult ReadStateLines(const replay::TempState& state, const Terminal& terminal, const TakeLine& take) {
+CommandResult ReadStateLines(const restore::TempState& state, const Terminal& terminal, const TakeLine& take) {
   backup::Exporter lines(archive::BackupOfState(state.Snapshot()));
   Progress progress(terminal);
   for (std::string line; lines.Next(&line);) {
@@ -76,8 +76,8 @@ class Cut {
         read_(std::move(read)),
         table_(
             [&context] {
-              return replay::TempState::Create(context.backends.scratch, context.TempDir(),
-                                               WarningsTo(context.terminal));
+              return restore::TempState::Create(context.backends.scratch, context.TempDir(),
+                                                WarningsTo(context.terminal));
             },
             kTableMemoryBytes),
         filter_({command.tenant, command.unmarked, command.missing}, table_) {}
@@ -133,7 +133,7 @@ class Cut {
 };
 
 CommandResult CutState(const FilterTenantCommand& command, const Timeline::Context& context,
-                       const replay::TempState& state, std::uint64_t log_lines) {
+                       const restore::TempState& state, std::uint64_t log_lines) {
   Cut cut(command, context, [&](const TakeLine& take) { return ReadStateLines(state, context.terminal, take); });
   RETURN_IF_ERROR(cut.Read());
   return cut.Finish(log_lines);
@@ -162,7 +162,7 @@ CommandResult CutFile(const FilterTenantCommand& command, const Timeline::Contex
 CommandResult CutStandardInput(const FilterTenantCommand& command, const Timeline::Context& context) {
   const Terminal& terminal = context.terminal;
   const auto directory =
-      replay::TempDirectory::Create(context.backends.scratch, context.TempDir(), WarningsTo(terminal));
+      restore::TempDirectory::Create(context.backends.scratch, context.TempDir(), WarningsTo(terminal));
   if (!directory) return NotKept(context.TempDir(), directory.error());
   const std::string path = (*directory)->path() + "/input";
   const auto file = terminal.files.Open(path, {.write = true, .create = true, .exclusive = true, .permissions = 0600});

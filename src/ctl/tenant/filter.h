@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "backup/format/parse.h"
+#include "backup/file/format/parse.h"
 #include "ctl/tenant/records.h"
 #include "ctl/tenant/spill_list.h"
 

@@ -2,8 +2,8 @@
 
 #include <vector>
 
+#include "backup/restore/log_source.h"
 #include "common/check.h"
-#include "replay/log_source.h"
 #include "sm/layout.h"
 
 namespace metasrv::ctl {
@@ -52,7 +52,7 @@ void SpillTable::Spill() {
   auto opened = open_();
   if (!opened) {
     failure_ = opened.error();
-  } else if (!replay::CopyRows(rows(), (*opened)->scratch(), [] {})) {
+  } else if (!restore::CopyRows(rows(), (*opened)->scratch(), [] {})) {
     failure_ = (*opened)->failure();
   } else {
     disk_ = *std::move(opened);

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <utility>
 
-#include "replay/temp_state.h"
+#include "backup/restore/temp_state.h"
 #include "sm/mem_store.h"
 
 namespace metasrv::ctl {
@@ -17,7 +17,7 @@ namespace metasrv::ctl {
 // An ordered map that begins in memory, and moves to a temporary state when it outgrows `memory_bytes`.
 class SpillTable {
  public:
-  using Open = std::function<std::expected<std::unique_ptr<replay::TempState>, replay::Failure>()>;
+  using Open = std::function<std::expected<std::unique_ptr<restore::TempState>, restore::Failure>()>;
   using Visitor = std::function<void(std::string_view rest_of_key, std::string_view value)>;
 
   SpillTable(Open open, std::size_t memory_bytes) : open_(std::move(open)), memory_bytes_(memory_bytes) {}
@@ -28,7 +28,7 @@ class SpillTable {
   void ForEach(const std::string& prefix, const Visitor& visit) const;
 
   // After a failure, writes have no effect.
-  [[nodiscard]] const std::optional<replay::Failure>& failure() const { return failure_; }
+  [[nodiscard]] const std::optional<restore::Failure>& failure() const { return failure_; }
 
  private:
   [[nodiscard]] const sm::Reader& rows() const;
@@ -38,8 +38,8 @@ class SpillTable {
   const std::size_t memory_bytes_;
   std::size_t written_bytes_ = 0;
   std::optional<sm::MemStore> memory_{std::in_place};
-  std::unique_ptr<replay::TempState> disk_;
-  std::optional<replay::Failure> failure_;
+  std::unique_ptr<restore::TempState> disk_;
+  std::optional<restore::Failure> failure_;
 };
 
 }  // namespace metasrv::ctl

@@ -4,7 +4,7 @@
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 
-#include "archive/catalog.h"
+#include "backup/archive/catalog.h"
 
 // How the commands that read an archive print its parts.
 namespace metasrv::ctl {

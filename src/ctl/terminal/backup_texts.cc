@@ -3,7 +3,7 @@
 #include <array>
 #include <cstdio>
 
-#include "backup/format/version.h"
+#include "backup/file/format/version.h"
 
 namespace metasrv::ctl {
 

@@ -46,10 +46,9 @@ bool MayChangeCluster(std::string_view request) {
 
 }  // namespace
 
-std::optional<std::string> ClusterChangeIn(const backup::ForwardRequest& request) {
-  if (const auto* join = std::get_if<backup::Join>(&request.body))
-    return JoinText(join->node_id.value(), join->endpoint);
-  if (const auto* leave = std::get_if<backup::Leave>(&request.body)) return LeaveText(leave->node_id.value());
+std::optional<std::string> ClusterChangeIn(const json::ForwardRequest& request) {
+  if (const auto* join = std::get_if<json::Join>(&request.body)) return JoinText(join->node_id.value(), join->endpoint);
+  if (const auto* leave = std::get_if<json::Leave>(&request.body)) return LeaveText(leave->node_id.value());
   const auto* command = std::get_if<pb::Command>(&request.body);
   return command == nullptr ? std::nullopt : ChangeIn(*command);
 }

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "backup/json/request_json.h"
+#include "json/request_json.h"
 #include "net/methods.h"
 #include "server/api/client_drain.h"
 #include "server/api/context.h"
@@ -84,6 +84,6 @@ class MetaApi {
 
 // Answers one of the three reads of KvReadV1 once the view is ready.
 void AnswerRead(const ApiContext& context, const CallRef& call, const CallMeter& meter, const node::ReadResult& view,
-                backup::ReadRequest request);
+                json::ReadRequest request);
 
 }  // namespace metasrv::server

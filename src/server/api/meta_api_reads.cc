@@ -4,7 +4,7 @@
 #include <variant>
 #include <vector>
 
-#include "backup/json/request_json.h"
+#include "json/request_json.h"
 #include "server/api/get_many_call.h"
 #include "server/api/knobs.h"
 #include "server/api/leader_hint.h"
@@ -46,16 +46,16 @@ void AddLeaderHint(const ApiContext& context, net::ServerCall& call) {
 struct DependsOn {
   const node::Lag& lag;
 
-  bool operator()(const backup::GetKv& get) const { return lag.MayWrite(get.key); }
-  bool operator()(const backup::MGetKv& mget) const {
+  bool operator()(const json::GetKv& get) const { return lag.MayWrite(get.key); }
+  bool operator()(const json::MGetKv& mget) const {
     return mget.keys.size() > api_knobs.compared_keys_max ||
            std::ranges::any_of(mget.keys, [this](const std::string& key) { return lag.MayWrite(key); });
   }
-  bool operator()(const backup::ListKv& list) const { return lag.MayWriteUnder(list.prefix); }
+  bool operator()(const json::ListKv& list) const { return lag.MayWriteUnder(list.prefix); }
 };
 
 // Calls `answer(meter, view, read)` with a view that is valid for `read`, or fails `reply`.
-void ReadThen(const ApiContext& context, const Reply& reply, backup::ReadRequest read, auto answer) {
+void ReadThen(const ApiContext& context, const Reply& reply, json::ReadRequest read, auto answer) {
   auto on_view = [&context, reply, read = std::move(read), answer = std::move(answer)](
                      const CallMeter& meter, const node::ReadResult& view) mutable {
     if (!view.lag || !std::visit(DependsOn{*view.lag}, read)) return answer(meter, view, std::move(read));
@@ -67,13 +67,13 @@ void ReadThen(const ApiContext& context, const Reply& reply, backup::ReadRequest
 }
 
 void AnswerWithItems(const ApiContext& context, const CallRef& call, const CallMeter& meter,
-                     const node::ReadResult& view, backup::ReadRequest request) {
-  if (auto* list = std::get_if<backup::ListKv>(&request)) {
+                     const node::ReadResult& view, json::ReadRequest request) {
+  if (auto* list = std::get_if<json::ListKv>(&request)) {
     return AnswerWith(context, call, meter, ItemKind::kList, ListItems(view, std::move(list->prefix), std::nullopt));
   }
-  auto* const get = std::get_if<backup::GetKv>(&request);
+  auto* const get = std::get_if<json::GetKv>(&request);
   std::vector<std::string> keys;
-  if (auto* mget = std::get_if<backup::MGetKv>(&request)) keys = std::move(mget->keys);
+  if (auto* mget = std::get_if<json::MGetKv>(&request)) keys = std::move(mget->keys);
   if (get != nullptr) keys.push_back(std::move(get->key));
   AnswerWith(context, call, meter, get != nullptr ? ItemKind::kGet : ItemKind::kMGet, KeyItems(view, std::move(keys)));
 }
@@ -82,15 +82,15 @@ struct ReportKeys {
   CallObserver& observer;
   CallId id;
 
-  void operator()(const backup::GetKv& get) const { observer.KeysRead(id, CallName::kGet, {&get.key, 1}); }
-  void operator()(const backup::MGetKv& mget) const { observer.KeysRead(id, CallName::kMGet, mget.keys); }
-  void operator()(const backup::ListKv& list) const { observer.KeysRead(id, CallName::kList, {&list.prefix, 1}); }
+  void operator()(const json::GetKv& get) const { observer.KeysRead(id, CallName::kGet, {&get.key, 1}); }
+  void operator()(const json::MGetKv& mget) const { observer.KeysRead(id, CallName::kMGet, mget.keys); }
+  void operator()(const json::ListKv& list) const { observer.KeysRead(id, CallName::kList, {&list.prefix, 1}); }
 };
 
 }  // namespace
 
 void AnswerRead(const ApiContext& context, const CallRef& call, const CallMeter& meter, const node::ReadResult& view,
-                backup::ReadRequest request) {
+                json::ReadRequest request) {
   context.observer.ReadServed(*call, view);
   if (call->may_answer()) return AnswerWithItems(context, call, meter, view, std::move(request));
   // Values may be large, and many may be asked for at once.
@@ -112,20 +112,20 @@ void MetaApi::KvReadV1(const CallRef& call, std::string_view bytes) {
   meta::RaftRequest long_request;
   if (auto allowed = Admit(*call, bytes, is_long ? long_request : read_request_); !allowed)
     return reply.Fail(allowed.error());
-  const auto serve = [this, reply, call](Decoded<backup::ReadRequest> request) {
+  const auto serve = [this, reply, call](Decoded<json::ReadRequest> request) {
     if (!request) return reply.Fail(request.error());
     std::visit(ReportKeys{context_.observer, reply.id()}, *request);
     ReadThen(context_, reply, *std::move(request),
-             [this, call](const CallMeter& meter, const auto& view, backup::ReadRequest read) {
+             [this, call](const CallMeter& meter, const auto& view, json::ReadRequest read) {
                AddLeaderHint(context_, *call);
                AnswerRead(context_, call, meter, view, std::move(read));
              });
   };
   if (is_long) {
     return DecodeJson(context_.lists, call->cancelled(), std::move(*long_request.mutable_data()), limits_.requests,
-                      backup::ParseReadRequest, net::Code::kInvalidArgument, serve);
+                      json::ParseReadRequest, net::Code::kInvalidArgument, serve);
   }
-  auto read = backup::ParseReadRequest(read_request_.data());
+  auto read = json::ParseReadRequest(read_request_.data());
   if (!read) return reply.Fail(ErrorOfJson(read.error(), net::Code::kInvalidArgument));
   serve(*std::move(read));
 }
@@ -137,17 +137,17 @@ void MetaApi::KvList(const CallRef& call, std::string_view bytes) {
   if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
   context_.observer.KeysRead(reply.id(), CallName::kList, {&request.prefix(), 1});
   const auto limit = request.has_limit() ? std::optional(request.limit()) : std::nullopt;
-  const auto on_view = [this, call, limit](const CallMeter& meter, const auto& view, backup::ReadRequest read) {
+  const auto on_view = [this, call, limit](const CallMeter& meter, const auto& view, json::ReadRequest read) {
     context_.observer.ReadServed(*call, view);
     if (drain_.has_begun()) AddLeaderHint(context_, *call);
-    std::string& prefix = std::get<backup::ListKv>(read).prefix;
+    std::string& prefix = std::get<json::ListKv>(read).prefix;
     auto answer = [this, call, meter, list = ListItems(view, std::move(prefix), limit)]() mutable {
       AnswerWith(context_, call, meter, ItemKind::kList, std::move(list));
     };
     if (call->may_answer()) return answer();
     call->Postpone(std::move(answer));
   };
-  ReadThen(context_, reply, backup::ListKv{request.prefix()}, on_view);
+  ReadThen(context_, reply, json::ListKv{request.prefix()}, on_view);
 }
 
 void MetaApi::KvGetMany(const CallRef& call) {

@@ -1,5 +1,5 @@
-#include "backup/json/reply_json.h"
-#include "backup/json/request_json.h"
+#include "json/reply_json.h"
+#include "json/request_json.h"
 #include "server/api/leader_hint.h"
 #include "server/api/meta_api.h"
 #include "server/api/origin.h"
@@ -97,12 +97,12 @@ void MetaApi::KvApi(const CallRef& call, std::string_view bytes) {
       if (!result.ok()) return reply.Fail(ErrorOfWrite(result, Routing::kForward));
       if (!result.reply.applied().has_kv()) return reply.Fail(IdOfAnotherWrite());
       reply.SucceedWithJson(std::move(result.reply), limits_.requests.request_bytes_max,
-                            [](const pb::ForwardReply& done) { return backup::UpsertReplyJson(done.applied().kv()); });
+                            [](const pb::ForwardReply& done) { return json::UpsertReplyJson(done.applied().kv()); });
     });
   };
   // INTERNAL, unlike KvReadV1: clients depend on the difference (grpc-api.md §3.4).
   DecodeJson(context_.lists, call->cancelled(), std::move(*request.mutable_data()), limits_.requests,
-             backup::ParseKvApiRequest, net::Code::kInternal, std::move(write));
+             json::ParseKvApiRequest, net::Code::kInternal, std::move(write));
 }
 
 void MetaApi::Transaction(const CallRef& call, std::string_view bytes) {

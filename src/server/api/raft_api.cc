@@ -4,8 +4,8 @@
 #include <utility>
 #include <variant>
 
-#include "backup/json/reply_json.h"
-#include "backup/json/request_json.h"
+#include "json/reply_json.h"
+#include "json/request_json.h"
 #include "server/api/cluster_change.h"
 #include "server/api/knobs.h"
 #include "server/api/meta_api.h"
@@ -21,7 +21,7 @@ constexpr const char* kPeerCallPath = "/metasrv.pb.PeerService/Call";
 // Above what the node parses: a predicate of a pb::KvTxn takes two levels where the client's request has one.
 constexpr int kPeerCallDepthMax = 3 * kMessageDepthMax;
 
-pb::ForwardRequest ToNodeRequest(const backup::Join& join) {
+pb::ForwardRequest ToNodeRequest(const json::Join& join) {
   pb::ForwardRequest request;
   pb::JoinRequest& out = *request.mutable_join();
   out.set_node_id(join.node_id.value());
@@ -47,12 +47,12 @@ class ReadAnswer {
 
   using Text = std::expected<std::string, std::string>;
 
-  Text operator()(const backup::GetKv& get) const {
+  Text operator()(const json::GetKv& get) const {
     const auto record = sm::GetRecord(*view_.state, get.key, view_.now);
     if (record && JsonBytes(get.key, *record) > bytes_max_) return TooLong("get_kv", get.key, "record");
-    return backup::GetReplyJson(record);
+    return json::GetReplyJson(record);
   }
-  Text operator()(const backup::MGetKv& mget) const {
+  Text operator()(const json::MGetKv& mget) const {
     std::vector<std::optional<meta::SeqV>> records;
     std::size_t bytes = 0;
     for (const std::string& key : mget.keys) {
@@ -61,9 +61,9 @@ class ReadAnswer {
       if (bytes > bytes_max_ || (bytes > api_knobs.json_list_bytes_max && records.size() > 1))
         return TooLong("mget_kv", key);
     }
-    return backup::MGetReplyJson(records);
+    return json::MGetReplyJson(records);
   }
-  Text operator()(const backup::ListKv& list) const {
+  Text operator()(const json::ListKv& list) const {
     std::vector<std::pair<std::string, meta::SeqV>> records;
     sm::PrefixScan scan(*view_.state, list.prefix, view_.now);
     std::size_t bytes = 0;
@@ -72,12 +72,12 @@ class ReadAnswer {
       if (bytes > bytes_max_ || bytes > api_knobs.json_list_bytes_max) return TooLong("list_kv", list.prefix);
       records.emplace_back(std::move(*item->mutable_key()), std::move(*item->mutable_value()));
     }
-    return backup::ListReplyJson(records);
+    return json::ListReplyJson(records);
   }
 
  private:
   static Text TooLong(const char* action, const std::string& of, const std::string& what = "list") {
-    return std::unexpected(backup::ReadErrorJson(
+    return std::unexpected(json::ReadErrorJson(
         action, of,
         {std::nullopt, "the " + what + " is larger than one message may be; read it with KvReadV1, which streams it"}));
   }
@@ -92,8 +92,8 @@ std::string RefusalJson(const std::string& action, std::string text) {
   if (const std::string prefix = "fail to " + action + ": "; text.starts_with(prefix)) text.erase(0, prefix.size());
   const std::string separator = ", source: ";
   const std::size_t split = text.find(separator);
-  if (split == std::string::npos) return backup::ReadErrorJson(action, text, {std::nullopt, "refused"});
-  return backup::ReadErrorJson(action, text.substr(0, split), {std::nullopt, text.substr(split + separator.size())});
+  if (split == std::string::npos) return json::ReadErrorJson(action, text, {std::nullopt, "refused"});
+  return json::ReadErrorJson(action, text.substr(0, split), {std::nullopt, text.substr(split + separator.size())});
 }
 
 // Peers are answered with the branch that ran, whichever kind the transaction was of (grpc-api.md §5.4, kv-semantics.md
@@ -151,11 +151,11 @@ bool RaftApi::AdmitPeerCall(net::ServerCall& call, std::string_view bytes) const
 }
 
 void RaftApi::Admit(const Reply& reply, net::ServerCall& call, std::string_view bytes,
-                    std::function<void(backup::ForwardRequest request)> serve) const {
+                    std::function<void(json::ForwardRequest request)> serve) const {
   meta::RaftRequest request;
   if (auto allowed = server::Admit(call, bytes, request); !allowed) return reply.Fail(allowed.error());
-  DecodeJson(context_.lists, call.cancelled(), std::move(*request.mutable_data()), limits_, backup::ParseForwardRequest,
-             net::Code::kInvalidArgument, [reply, serve = std::move(serve)](Decoded<backup::ForwardRequest> decoded) {
+  DecodeJson(context_.lists, call.cancelled(), std::move(*request.mutable_data()), limits_, json::ParseForwardRequest,
+             net::Code::kInvalidArgument, [reply, serve = std::move(serve)](Decoded<json::ForwardRequest> decoded) {
                decoded ? serve(*std::move(decoded)) : reply.Fail(decoded.error());
              });
 }
@@ -163,7 +163,7 @@ void RaftApi::Admit(const Reply& reply, net::ServerCall& call, std::string_view 
 void RaftApi::Forward(const CallRef& call, std::string_view bytes) {
   const Reply reply(context_, call, CallName::kOther, bytes.size());
   Admit(reply, *call, bytes,
-        [this, reply, call, origin = OriginOf(context_.gate, *call)](backup::ForwardRequest request) {
+        [this, reply, call, origin = OriginOf(context_.gate, *call)](json::ForwardRequest request) {
           if (const auto change = ClusterChangeIn(request)) context_.gate.Audit(*call, origin.login(), *change);
           if (auto* command = std::get_if<pb::Command>(&request.body)) *command->mutable_origin() = origin;
           const auto hops = static_cast<std::uint32_t>(std::min<std::uint64_t>(request.hops, 1));
@@ -173,8 +173,8 @@ void RaftApi::Forward(const CallRef& call, std::string_view bytes) {
 
 void RaftApi::KvReadV1(const CallRef& call, std::string_view bytes) {
   const Reply reply(context_, call, CallName::kOther, bytes.size());
-  Admit(reply, *call, bytes, [this, reply, call](backup::ForwardRequest request) {
-    auto* read = std::get_if<backup::ReadRequest>(&request.body);
+  Admit(reply, *call, bytes, [this, reply, call](json::ForwardRequest request) {
+    auto* read = std::get_if<json::ReadRequest>(&request.body);
     if (read == nullptr) return reply.Fail({net::Code::kInvalidArgument, "the body is not a read"});
     context_.node.Read([this, reply, call, keys = std::move(*read)](const node::ReadResult& view) mutable {
       if (view.status != node::ReadStatus::kReady) return reply.Fail(ErrorOfRead(view.status));
@@ -183,15 +183,15 @@ void RaftApi::KvReadV1(const CallRef& call, std::string_view bytes) {
   });
 }
 
-void RaftApi::Serve(const Reply& reply, std::uint32_t /*hops*/, const backup::Ping& /*ping*/) {
-  reply.Succeed(ToRaftReply(backup::PongJson()));
+void RaftApi::Serve(const Reply& reply, std::uint32_t /*hops*/, const json::Ping& /*ping*/) {
+  reply.Succeed(ToRaftReply(json::PongJson()));
 }
 
-void RaftApi::Serve(const Reply& reply, std::uint32_t /*hops*/, backup::ReadRequest read) {
+void RaftApi::Serve(const Reply& reply, std::uint32_t /*hops*/, json::ReadRequest read) {
   context_.node.Read([this, reply, read = std::move(read)](node::ReadResult view) mutable {
     if (view.status != node::ReadStatus::kReady) {
       return reply.Succeed(
-          ToRaftReply(std::unexpected(backup::CanNotForwardJson({std::nullopt, ErrorOfRead(view.status).text}))));
+          ToRaftReply(std::unexpected(json::CanNotForwardJson({std::nullopt, ErrorOfRead(view.status).text}))));
     }
     context_.observer.ReadServed(reply.call(), view);
     view.state = UntilCancelled(std::move(view.state), reply.call());
@@ -202,14 +202,14 @@ void RaftApi::Serve(const Reply& reply, std::uint32_t /*hops*/, backup::ReadRequ
   });
 }
 
-void RaftApi::Serve(const Reply& reply, std::uint32_t hops, const backup::Join& join) {
-  Pass(reply, hops, ToNodeRequest(join), "join", [](const auto&) { return backup::JoinReplyJson(); });
+void RaftApi::Serve(const Reply& reply, std::uint32_t hops, const json::Join& join) {
+  Pass(reply, hops, ToNodeRequest(join), "join", [](const auto&) { return json::JoinReplyJson(); });
 }
 
-void RaftApi::Serve(const Reply& reply, std::uint32_t hops, const backup::Leave& leave) {
+void RaftApi::Serve(const Reply& reply, std::uint32_t hops, const json::Leave& leave) {
   pb::ForwardRequest request;
   request.mutable_leave()->set_node_id(leave.node_id.value());
-  Pass(reply, hops, std::move(request), "leave", [](const auto&) { return backup::LeaveReplyJson(); });
+  Pass(reply, hops, std::move(request), "leave", [](const auto&) { return json::LeaveReplyJson(); });
 }
 
 void RaftApi::Serve(const Reply& reply, std::uint32_t hops, pb::Command command) {
@@ -218,7 +218,7 @@ void RaftApi::Serve(const Reply& reply, std::uint32_t hops, pb::Command command)
   pb::ForwardRequest request;
   *request.mutable_write() = std::move(command);
   Pass(reply, hops, std::move(request), "write", [branches, has_else](const pb::ForwardReply& done) {
-    return backup::AppliedStateJson(ByBranch(done.applied(), branches, has_else));
+    return json::AppliedStateJson(ByBranch(done.applied(), branches, has_else));
   });
 }
 
@@ -227,7 +227,7 @@ void RaftApi::Pass(const Reply& reply, std::uint32_t hops, pb::ForwardRequest re
   request.set_hops(hops);
   context_.node.Forward(std::move(request), [this, reply, action, render = std::move(render)](pb::ForwardReply done) {
     if (sm::IsLeftOut(done.applied())) return reply.Fail(ErrorOfLeftOut(context_.reply_bytes_max));
-    if (done.was_no_member()) reply.call().AddHeader(backup::kWasNoMemberHeader, "1");
+    if (done.was_no_member()) reply.call().AddHeader(json::kWasNoMemberHeader, "1");
     if (done.error() == pb::FORWARD_OK)
       return reply.SucceedWithJson(std::move(done), limits_.request_bytes_max, render);
     reply.Succeed(ToRaftReply(std::unexpected(ForwardErrorJson(done, action))));
@@ -236,19 +236,19 @@ void RaftApi::Pass(const Reply& reply, std::uint32_t hops, pb::ForwardRequest re
 
 std::string ForwardErrorJson(const pb::ForwardReply& reply, const std::string& action) {
   switch (reply.error()) {
-    case pb::FORWARD_NO_LEADER: return backup::CanNotForwardJson({std::nullopt, "need to forward but no known leader"});
-    case pb::FORWARD_TOO_MANY_HOPS: return backup::CanNotForwardJson({std::nullopt, "max number of forward reached"});
-    case pb::FORWARD_IN_PROGRESS: return backup::MembershipInProgressJson(std::nullopt, std::nullopt);
+    case pb::FORWARD_NO_LEADER: return json::CanNotForwardJson({std::nullopt, "need to forward but no known leader"});
+    case pb::FORWARD_TOO_MANY_HOPS: return json::CanNotForwardJson({std::nullopt, "max number of forward reached"});
+    case pb::FORWARD_IN_PROGRESS: return json::MembershipInProgressJson(std::nullopt, std::nullopt);
     case pb::FORWARD_UNREACHABLE:
-      return backup::ConnectionErrorJson("the leader can not be reached", {std::nullopt, reply.detail()});
-    case pb::FORWARD_BUSY: return backup::ConnectionErrorJson("busy, try again", {std::nullopt, reply.detail()});
+      return json::ConnectionErrorJson("the leader can not be reached", {std::nullopt, reply.detail()});
+    case pb::FORWARD_BUSY: return json::ConnectionErrorJson("busy, try again", {std::nullopt, reply.detail()});
     case pb::FORWARD_COPY:
     case pb::FORWARD_NO_SPACE:
     case pb::FORWARD_NOT_A_MEMBER:
     case pb::FORWARD_REFUSED: return RefusalJson(action, reply.detail());
     default:
-      return backup::ConnectionErrorJson("unknown outcome: the request may or may not take effect",
-                                         {std::nullopt, reply.detail()});
+      return json::ConnectionErrorJson("unknown outcome: the request may or may not take effect",
+                                       {std::nullopt, reply.detail()});
   }
 }
 

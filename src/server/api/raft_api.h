@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "backup/json/request_json.h"
+#include "json/request_json.h"
 #include "net/methods.h"
 #include "peer.pb.h"
 #include "server/api/context.h"
@@ -33,14 +33,14 @@ class RaftApi {
   void KvReadV1(const CallRef& call, std::string_view bytes);
   // Checks the message and the JSON in it, and calls `serve(request)` or fails `reply`.
   void Admit(const Reply& reply, net::ServerCall& call, std::string_view bytes,
-             std::function<void(backup::ForwardRequest request)> serve) const;
+             std::function<void(json::ForwardRequest request)> serve) const;
   // False: the call of a peer is beyond a limit and was answered.
   [[nodiscard]] bool AdmitPeerCall(net::ServerCall& call, std::string_view bytes) const;
 
-  void Serve(const Reply& reply, std::uint32_t hops, const backup::Ping& ping);
-  void Serve(const Reply& reply, std::uint32_t hops, backup::ReadRequest read);
-  void Serve(const Reply& reply, std::uint32_t hops, const backup::Join& join);
-  void Serve(const Reply& reply, std::uint32_t hops, const backup::Leave& leave);
+  void Serve(const Reply& reply, std::uint32_t hops, const json::Ping& ping);
+  void Serve(const Reply& reply, std::uint32_t hops, json::ReadRequest read);
+  void Serve(const Reply& reply, std::uint32_t hops, const json::Join& join);
+  void Serve(const Reply& reply, std::uint32_t hops, const json::Leave& leave);
   void Serve(const Reply& reply, std::uint32_t hops, pb::Command command);
   using Render = std::function<std::string(const pb::ForwardReply& done)>;
   void Pass(const Reply& reply, std::uint32_t hops, pb::ForwardRequest request, const char* action, Render render);

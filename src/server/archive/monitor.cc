@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "archive/names.h"
+#include "backup/archive/names.h"
 #include "common/units.h"
 
 namespace metasrv::server {

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "archive/archiver/options.h"
-#include "archive/archiver/status.h"
+#include "backup/writer/options.h"
+#include "backup/writer/status.h"
 #include "common/remedy.h"
 #include "server/access/exposure.h"
 

@@ -4,12 +4,12 @@
 #include <memory>
 #include <utility>
 
-#include "archive/lineage.h"
-#include "archive/object_reader.h"
+#include "backup/archive/lineage.h"
+#include "backup/archive/object_reader.h"
+#include "backup/restore/archive_source.h"
+#include "backup/restore/restore.h"
 #include "common/result.h"
 #include "node/peers/addresses.h"
-#include "replay/archive_source.h"
-#include "replay/restore.h"
 #include "sm/read.h"
 
 namespace metasrv::server {
@@ -38,16 +38,16 @@ std::vector<Endpoint> VotersIn(const sm::Reader& state) {
   return addresses;
 }
 
-replay::Filled ReplayEnd(const PredecessorSearch::Environment& env, const archive::Interval& interval) {
-  const replay::Warn warn = [&log = env.platform.log()](const std::string& text) { log.Warn("archive: " + text); };
-  const auto replay = [&](const archive::FullBackup& base) -> replay::Filled {
-    ASSIGN_OR_RETURN(auto state, replay::TempState::Create(env.offline, env.stores.raft_dir(), warn));
+restore::Filled ReplayEnd(const PredecessorSearch::Environment& env, const archive::Interval& interval) {
+  const restore::Warn warn = [&log = env.platform.log()](const std::string& text) { log.Warn("archive: " + text); };
+  const auto replay = [&](const archive::FullBackup& base) -> restore::Filled {
+    ASSIGN_OR_RETURN(auto state, restore::TempState::Create(env.offline, env.stores.raft_dir(), warn));
     const archive::Plan plan = PlanFrom(interval, base, {});
-    replay::ArchiveSource source(env.bucket, plan);
+    restore::ArchiveSource source(env.bucket, plan);
     RETURN_IF_ERROR(state->Replay(source, {}));
     return state;
   };
-  return replay::ReplayFromAny(BasesFor(interval, {}), replay, warn);
+  return restore::ReplayFromAny(BasesFor(interval, {}), replay, warn);
 }
 
 // Restores `history` as a cluster of this node alone, which the others join. Returns its former voters. Blocks.
@@ -57,9 +57,9 @@ OrText<std::vector<Endpoint>> RestoreAside(const PredecessorSearch::Environment&
   if (history == catalog.histories.end() || history->intervals.empty() || UnreachableEnd(*history)) {
     return std::unexpected("objects of history " + ShortName(id) + " are missing");
   }
-  const replay::Filled state = ReplayEnd(env, history->intervals.back());
+  const restore::Filled state = ReplayEnd(env, history->intervals.back());
   if (!state) return std::unexpected(state.error().error.detail);
-  const replay::Replayed& replayed = (*state)->replayed();
+  const restore::Replayed& replayed = (*state)->replayed();
   if (!replayed.has_last_hash_matched) return std::unexpected("the replay does not arrive at the recorded state hash");
   const std::optional<std::uint64_t> seq = SeqAfterRestore(catalog);
   if (seq < replayed.seq) return std::unexpected("the seqs in the archive leave no free range above them");
@@ -69,7 +69,7 @@ OrText<std::vector<Endpoint>> RestoreAside(const PredecessorSearch::Environment&
   cluster.parent.set_history(id.tag);
   cluster.parent.set_is_end(true);
   ASSIGN_OR_RETURN(stores::NewContent* const content, WithText(env.stores.BeginReplacement(env.offline)));
-  const auto written = replay::WriteMember(**state, cluster, seq.value() - replayed.seq, *content);
+  const auto written = restore::WriteMember(**state, cluster, seq.value() - replayed.seq, *content);
   if (!written) return std::unexpected(ToString(written.error()));
   RETURN_IF_ERROR(WithText(content->Sync()));
   return VotersIn(*(*state)->Snapshot());

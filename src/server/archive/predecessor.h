@@ -4,8 +4,8 @@
 #include <optional>
 #include <string>
 
-#include "archive/bucket.h"
-#include "archive/catalog.h"
+#include "backup/archive/bucket.h"
+#include "backup/archive/catalog.h"
 #include "node/context.h"
 #include "server/options.h"
 #include "server/platform.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "archive/archiver/archiver.h"
+#include "backup/writer/archiver.h"
 #include "server/archive/monitor.h"
 #include "server/options.h"
 #include "server/platform.h"

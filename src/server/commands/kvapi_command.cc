@@ -3,10 +3,10 @@
 #include <chrono>
 #include <nlohmann/json.hpp>
 
-#include "backup/format/encode.h"
-#include "backup/json/request_json.h"
+#include "backup/file/format/encode.h"
 #include "client/meta_client.h"
 #include "common/result.h"
+#include "json/request_json.h"
 #include "server/commands/commands.h"
 #include "server/config/tls_files.h"
 #include "sm/layout.h"
@@ -69,7 +69,7 @@ pb::UpsertKv DeletionOf(const KvApiArguments& arguments) {
 
 client::Done PrintChange(client::MetaClient& client, const pb::UpsertKv& upsert, std::ostream& out) {
   meta::RaftRequest request;
-  request.set_data(backup::KvApiRequestJson(upsert));
+  request.set_data(json::KvApiRequestJson(upsert));
   ASSIGN_OR_RETURN(const auto reply,
                    client.Ask<meta::RaftReply>({"/meta.MetaService/KvApi", request.SerializeAsString()}));
   Json change = Json::parse(reply.data(), nullptr, /*allow_exceptions=*/false);
@@ -86,11 +86,11 @@ client::Done PrintRecord(client::MetaClient& client, const std::string& key, std
 }
 
 // One JSON array, element by element: a list may be larger than the memory. After an error the array is not closed.
-client::Done PrintRecords(client::MetaClient& client, const backup::ReadRequest& read, std::ostream& out) {
+client::Done PrintRecords(client::MetaClient& client, const json::ReadRequest& read, std::ostream& out) {
   bool is_empty = true;
   auto done = client.Read(read, [&](const meta::StreamItem& item) -> client::Done {
     Json element = RecordOrNull(client::RecordOf(item));
-    if (std::holds_alternative<backup::ListKv>(read)) element = Json::array({item.key(), std::move(element)});
+    if (std::holds_alternative<json::ListKv>(read)) element = Json::array({item.key(), std::move(element)});
     out << (std::exchange(is_empty, false) ? "[\n  " : ",\n  ")
         << absl::StrReplaceAll(element.dump(2, ' ', false, Json::error_handler_t::replace), {{"\n", "\n  "}});
     if (!out) return std::unexpected("can not write to standard output");
@@ -114,8 +114,8 @@ std::expected<void, std::string> RunKvApi(const Config& config, const std::strin
   if (operation == "upsert") return PrintChange(client, UpsertOf(arguments), out);
   if (operation == "delete") return PrintChange(client, DeletionOf(arguments), out);
   if (operation == "get") return PrintRecord(client, arguments.key.front(), out);
-  if (operation == "mget") return PrintRecords(client, backup::MGetKv{arguments.key}, out);
-  return PrintRecords(client, backup::ListKv{arguments.prefix}, out);
+  if (operation == "mget") return PrintRecords(client, json::MGetKv{arguments.key}, out);
+  return PrintRecords(client, json::ListKv{arguments.prefix}, out);
 }
 
 }  // namespace metasrv::server

@@ -1,10 +1,10 @@
 #include <iostream>
 #include <nlohmann/json.hpp>
 
-#include "backup/json/request_json.h"
 #include "client/session.h"
 #include "common/result.h"
 #include "common/terminal_text.h"
+#include "json/request_json.h"
 #include "server/access/gate.h"
 #include "server/commands/commands.h"
 #include "server/config/raft_tls.h"
@@ -45,11 +45,11 @@ client::Access RaftAccessOf(const Config& config) {
 // Returns whether the node was a member. A leader of release 5 or earlier does not tell, and that counts as yes.
 client::Result<bool> LeaveVia(const RaftConfig& config, const client::Access& access, const std::string& address) {
   meta::RaftRequest request;
-  request.set_data(backup::LeaveRequestJson(1, NodeId(*config.leave_id)));
+  request.set_data(json::LeaveRequestJson(1, NodeId(*config.leave_id)));
   client::Call call{"/meta.RaftService/Forward", request.SerializeAsString()};
   bool was_member = true;
   call.on_headers = [&was_member](const client::Headers& headers) {
-    was_member = !headers.contains(backup::kWasNoMemberHeader);
+    was_member = !headers.contains(json::kWasNoMemberHeader);
   };
   if (config.raft_secret) call.headers["x-databend-meta-raft-secret"] = *config.raft_secret;
   if (!access.password.empty()) call.headers[access::kAuthorizationHeader] = access.BasicAuthorization();

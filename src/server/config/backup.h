@@ -5,8 +5,8 @@
 #include <optional>
 #include <string>
 
-#include "archive/archiver/options.h"
-#include "archive/cipher.h"
+#include "backup/archive/cipher.h"
+#include "backup/writer/options.h"
 #include "server/config/config.h"
 
 namespace metasrv::server {

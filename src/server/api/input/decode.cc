@@ -30,7 +30,7 @@ Decoded<DecodeCost> Measure(std::string_view bytes, const google::protobuf::Desc
       "the request nests deeper than the limit of " + std::to_string(depth_max) + " levels: flatten its predicates"});
 }
 
-net::Status ErrorOfJson(const backup::ParseError& error, net::Code malformed) {
+net::Status ErrorOfJson(const json::ParseError& error, net::Code malformed) {
   if (!error.is_too_deep) return {malformed, error.reason};
   return {net::Code::kInvalidArgument, error.reason + ": the request nests too deep; flatten it"};
 }

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <utility>
 
-#include "backup/format/parse.h"
+#include "backup/file/format/parse.h"
 #include "io/aside.h"
 #include "net/server_call.h"
 #include "server/api/call_error.h"
@@ -42,7 +42,7 @@ struct DecodeCost {
                                           const RequestLimits& limits, int depth_max = kMessageDepthMax);
 
 // `malformed` is the status code of a syntax error. Clients may retry that one, so a limit never has it.
-[[nodiscard]] net::Status ErrorOfJson(const backup::ParseError& error, net::Code malformed);
+[[nodiscard]] net::Status ErrorOfJson(const json::ParseError& error, net::Code malformed);
 
 // Errors: the port has no memory for another large request now.
 [[nodiscard]] Decoded<void> Reserve(net::ServerCall& call, std::size_t bytes);
@@ -67,10 +67,10 @@ void RunOrOffload(io::Aside& aside, const net::Cancelled& cancelled, bool is_slo
       });
 }
 
-// Parses `json` with one of the parsers of backup/json/request_json.h, and calls `then(Decoded<T>)` on the event loop.
+// Parses `json` with one of the parsers of json/request_json.h, and calls `then(Decoded<T>)` on the event loop.
 template <class T, class Then>
 void DecodeJson(io::Aside& aside, const net::Cancelled& cancelled, std::string json, const RequestLimits& limits,
-                std::expected<T, backup::ParseError> (*parse)(std::string_view, const backup::CountElement&),
+                std::expected<T, json::ParseError> (*parse)(std::string_view, const json::CountElement&),
                 net::Code malformed, Then then) {
   if (const auto error = ErrorOfLargeRequest(json.size(), limits)) return then(Decoded<T>(std::unexpected(*error)));
   const bool is_slow = json.size() > api_knobs.slow_json_bytes;

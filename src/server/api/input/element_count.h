@@ -6,12 +6,12 @@
 #include <optional>
 #include <string>
 
-#include "backup/json/elements.h"
+#include "json/elements.h"
 #include "server/api/limits.h"
 
 namespace metasrv::server {
 
-using backup::Element;
+using json::Element;
 
 // Counts the elements of one request against the limits.
 class ElementCount {

@@ -56,7 +56,7 @@ const Layout& LayoutOf(const Descriptor* type) {
     const auto wire_type = WireFormatLite::WireTypeForFieldType(static_cast<WireFormatLite::FieldType>(field->type()));
     FieldLayout layout{WireFormatLite::MakeTag(field->number(), wire_type), SlotOf(field), std::nullopt, nullptr};
     if (const Descriptor* child = ChildOf(field)) {
-      layout.element = backup::ElementOf(child);
+      layout.element = json::ElementOf(child);
       layout.child = &LayoutOf(child);
     }
     // No client's request has another list; those of peers are as long as the membership.

@@ -1,0 +1,56 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "backup/archive/bucket.h"
+#include "backup/archive/object_encoder.h"
+#include "backup/archive/requests.h"
+#include "backup/file/export/exporter.h"
+
+namespace metasrv::archive {
+
+// A backup of `state` whose log is purged up to the last applied entry. Requires: the state has one.
+[[nodiscard]] backup::Source BackupOfState(std::shared_ptr<const sm::Reader> state);
+
+// Uploads a full backup of a frozen state, in steps of bounded work. All calls block.
+class FullUpload {
+ public:
+  // Reads index and state hash from `state` itself, so that the name cannot disagree with the content. Requires: the
+  // state has applied an entry; none of its entries is later than `time`.
+  FullUpload(Bucket bucket, const HistoryId& history, std::shared_ptr<const sm::Reader> state, WallMillis time,
+             std::uint64_t tag);
+  ~FullUpload();
+  FullUpload(const FullUpload&) = delete;
+  FullUpload& operator=(const FullUpload&) = delete;
+
+  // Uploads about `bytes` of content. True: the backup is complete.
+  // Errors: those of the store; kCorrupt when the rows do not add up to the state hash. Only Abort may follow.
+  [[nodiscard]] io::Result<bool> Step(std::size_t bytes);
+  [[nodiscard]] io::Result<void> Abort();
+
+  [[nodiscard]] const FullBackup& full() const { return full_; }
+  [[nodiscard]] std::uint64_t uploaded_bytes() const { return uploaded_bytes_; }
+
+ private:
+  class HashedState;
+
+  // Appends to `content`. False after the last line.
+  [[nodiscard]] bool NextLines(std::size_t bytes, std::string& content);
+  [[nodiscard]] io::Result<void> Upload(const std::string& name, std::string_view content, bool is_last);
+
+  const Bucket bucket_;
+  const std::shared_ptr<HashedState> state_;
+  FullBackup full_;
+  std::optional<RequestsEncoder> requests_;
+  std::optional<backup::Exporter> lines_;
+  std::unique_ptr<io::ObjectUpload> upload_;
+  std::optional<ObjectEncoder> encoder_;
+  std::uint64_t uploaded_bytes_ = 0;
+};
+
+}  // namespace metasrv::archive

@@ -1,0 +1,37 @@
+#pragma once
+
+#include <google/protobuf/message_lite.h>
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "backup/archive/cipher.h"
+
+struct ZSTD_CCtx_s;
+
+namespace metasrv::archive {
+
+// Appends `message` with its size before it.
+void AppendRecord(const google::protobuf::MessageLite& message, std::string& content);
+
+// Turns the content of one object into its bytes: a zstd frame with a checksum, encrypted if there is a key.
+class ObjectEncoder {
+ public:
+  ObjectEncoder(const std::optional<Key>& key, std::string_view object_name);
+
+  // Both return the next bytes of the object. Finish is called once, last.
+  [[nodiscard]] std::string Add(std::string_view content) { return Encode(content, false); }
+  [[nodiscard]] std::string Finish(std::string_view content) { return Encode(content, true); }
+
+ private:
+  std::string Encode(std::string_view content, bool is_last);
+  void Compress(std::string_view content, bool is_last);
+
+  std::unique_ptr<ZSTD_CCtx_s, std::size_t (*)(ZSTD_CCtx_s*)> zstd_;
+  std::optional<ChunkCipher> cipher_;
+  std::string compressed_;  // not yet returned
+};
+
+}  // namespace metasrv::archive

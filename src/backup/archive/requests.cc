@@ -1,0 +1,138 @@
+#include "backup/archive/requests.h"
+
+#include <optional>
+#include <utility>
+
+#include "archive.pb.h"
+#include "backup/archive/knobs.h"
+#include "backup/archive/object_encoder.h"
+#include "common/result.h"
+#include "sm/dedup.h"
+#include "sm/knobs.h"
+#include "sm/layout.h"
+#include "sm/read.h"
+#include "sm/row_codec.h"
+#include "sm/state_hash.h"
+
+namespace metasrv::archive {
+namespace {
+
+pb::ArchivedRequest RequestAt(const sm::Reader& state, const sm::Iterator& row) {
+  const auto place = sm::ParseRow<pb::RequestPlace>(row.value());
+  pb::ArchivedRequest request;
+  request.set_id(place.id());
+  request.set_time_ms(place.time_ms());
+  request.set_bytes(static_cast<std::uint32_t>(place.bytes()));
+  if (const auto stored = state.Get(sm::RequestRow(place.id()))) {
+    auto known = sm::ParseRow<pb::KnownRequest>(*stored);
+    if (sm::RequestPlaceRow(known.number()) == row.key()) *request.mutable_reply() = std::move(*known.mutable_reply());
+  }
+  return request;
+}
+
+// Gives `request` the next place.
+void AddRows(const pb::ArchivedRequest& request, pb::RequestPlaces& places, sm::WriteBatch& rows) {
+  pb::RequestPlace place;
+  place.set_time_ms(request.time_ms());
+  place.set_id(request.id());
+  place.set_bytes(request.bytes());
+  rows.Put(sm::RequestPlaceRow(places.next()), place.SerializeAsString());
+  if (request.has_reply()) {
+    pb::KnownRequest known;
+    known.set_time_ms(request.time_ms());
+    known.set_number(places.next());
+    *known.mutable_reply() = request.reply();
+    rows.Put(sm::RequestRow(request.id()), known.SerializeAsString());
+  }
+  places.set_next(places.next() + 1);
+  places.set_bytes(places.bytes() + request.bytes());
+}
+
+std::optional<pb::ArchivedExpiry> ExpiryWithOwnSeq(const sm::Iterator& row) {
+  const auto [time_ms, seq] = sm::TimeAndSeqOfExpireRow(row.key());
+  const auto value = sm::ParseRow<pb::ExpireValue>(row.value());
+  if (value.seq() != seq || seq == sm::kExpiryValueSeq) return std::nullopt;
+  pb::ArchivedExpiry expiry;
+  expiry.set_time_ms(time_ms);
+  expiry.set_seq(seq);
+  expiry.set_key(value.key());
+  return expiry;
+}
+
+// Replaces the row that the import has written.
+void AddRow(const pb::ArchivedExpiry& expiry, std::uint64_t& state_hash, sm::WriteBatch& rows) {
+  const std::string row = sm::ExpireRow(expiry.time_ms(), expiry.seq());
+  pb::ExpireValue value;
+  value.set_key(expiry.key());
+  value.set_seq(sm::kExpiryValueSeq);
+  state_hash -= sm::RowHash(row, value.SerializeAsString());
+  value.set_seq(expiry.seq());
+  state_hash += sm::RowHash(row, value.SerializeAsString());
+  rows.Put(row, value.SerializeAsString());
+}
+
+std::unique_ptr<sm::Iterator> ScanTable(const sm::Reader& state, char table) {
+  const std::string prefix(1, table);
+  return state.Scan(prefix, sm::PrefixEnd(prefix));
+}
+
+}  // namespace
+
+bool RequestsEncoder::Next(std::size_t bytes, std::string& content) {
+  if (!places_) {
+    pb::ArchivedRequestsHeader header;
+    header.set_log_time_ms(sm::ReadLogTime(state_).value());
+    AppendRecord(header, content);
+    places_ = ScanTable(state_, sm::kRequestPlaceTable);
+    expiries_ = ScanTable(state_, sm::kExpireTable);
+  }
+  pb::ArchivedRow record;
+  std::size_t read = 0;
+  for (; places_->Valid() && read < bytes; places_->Next()) {
+    *record.mutable_request() = RequestAt(state_, *places_);
+    AppendRecord(record, content);
+    read += record.ByteSizeLong();
+  }
+  for (; expiries_->Valid() && read < bytes; expiries_->Next()) {
+    read += expiries_->key().size() + expiries_->value().size();
+    if (auto expiry = ExpiryWithOwnSeq(*expiries_)) {
+      *record.mutable_expiry() = *std::move(expiry);
+      AppendRecord(record, content);
+    }
+  }
+  return places_->Valid() || expiries_->Valid();
+}
+
+io::Result<std::uint64_t> ReadRequests(ObjectReader& reader, std::uint64_t state_hash,
+                                       const std::function<io::Result<void>(sm::WriteBatch)>& write) {
+  pb::ArchivedRequestsHeader header;
+  ASSIGN_OR_RETURN(const auto has_header, reader.NextRecord(header));
+  if (!has_header) return Corrupt(reader.name(), "it has no header");
+  pb::RequestPlaces places;
+  sm::WriteBatch rows;
+  std::size_t bytes = 0;
+  for (pb::ArchivedRow record;;) {
+    ASSIGN_OR_RETURN(const auto has_more, reader.NextRecord(record));
+    if (!has_more) break;
+    if (record.request().time_ms() > header.log_time_ms()) {
+      return Corrupt(reader.name(), "a request is later than the state");
+    }
+    // Such a record would add a row without changing the state hash.
+    if (record.expiry().seq() == sm::kExpiryValueSeq) return Corrupt(reader.name(), "an expiry entry has the seq 1");
+    if (record.has_request()) AddRows(record.request(), places, rows);
+    if (record.has_expiry()) AddRow(record.expiry(), state_hash, rows);
+    if (places.next() > sm::knobs.known_requests_max)
+      return Corrupt(reader.name(), "it has more requests than a state keeps");
+    bytes += sizeof(sm::WriteBatch::Change) + record.ByteSizeLong();
+    if (bytes < knobs.request_batch_bytes) continue;
+    RETURN_IF_ERROR(write(std::exchange(rows, {})));
+    bytes = 0;
+  }
+  rows.Put(std::string(sm::kRequestPlacesRow), places.SerializeAsString());
+  rows.Put(std::string(sm::kLogTimeRow), std::to_string(header.log_time_ms()));
+  rows.Put(std::string(sm::kStateHashRow), std::to_string(state_hash));
+  RETURN_IF_ERROR(write(std::move(rows)));
+  return state_hash;
+}
+
+}  // namespace metasrv::archive

@@ -1,0 +1,69 @@
+#include "backup/file/import/outline.h"
+
+#include <algorithm>
+
+#include "sm/row_codec.h"
+
+namespace metasrv::backup {
+
+void Outline::See(const Record& record) {
+  if (const auto* entry = std::get_if<EntryLine>(&record)) {
+    SeeEntry(entry->entry);
+  } else if (const auto* node = std::get_if<NodeIdLine>(&record)) {
+    node_id_ = node->id;
+  } else if (const auto* committed = std::get_if<CommittedLine>(&record)) {
+    committed_ = std::max(committed_, committed->id);
+  } else if (const auto* purged = std::get_if<PurgedLine>(&record)) {
+    position_ = std::max(position_, purged->id);
+  } else {
+    SeeState(record);
+  }
+}
+
+void Outline::SeeEntry(const Entry& entry) {
+  position_ = std::max(position_, std::optional(entry.id));
+  if (entry.kind == EntryKind::kMembership) log_members_ = entry.membership->nodes;
+  if (entry.kind != EntryKind::kNormal || !sm::ParseCommand(*entry.payload, command_)) return;
+  if (command_.has_upsert_kv() || command_.has_transaction() || command_.has_kv_transaction()) last_write_ = entry.id;
+}
+
+void Outline::SeeState(const Record& record) {
+  if (const auto* kv = std::get_if<KvLine>(&record)) {
+    if (greatest_key_ < kv->key) greatest_key_ = kv->key;
+  } else if (const auto* expire = std::get_if<ExpireLine>(&record)) {
+    if (greatest_expiring_key_ < expire->value.key()) greatest_expiring_key_ = expire->value.key();
+  } else if (const auto* sequences = std::get_if<SequencesLine>(&record)) {
+    last_seq_ = sequences->last_seq;
+  } else if (const auto* applied = std::get_if<LastAppliedLine>(&record)) {
+    applied_ = applied->id;
+    position_ = std::max(position_, applied_);
+  } else if (const auto* membership = std::get_if<LastMembershipLine>(&record)) {
+    state_members_ = FromProto(membership->membership.membership()).nodes;
+  } else if (const auto* node = std::get_if<NodeLine>(&record)) {
+    if (!std::ranges::count(addressed_, node->id)) addressed_.push_back(node->id);
+  }
+}
+
+bool Outline::IsOfNonMember() const {
+  const NodeSet members = log_members_.empty() ? state_members_.value_or(NodeSet()) : log_members_;
+  return node_id_ && !members.empty() && !Contains(members, *node_id_);
+}
+
+std::string Outline::WhatTheStateLacks() const {
+  if (greatest_expiring_key_ > greatest_key_) {
+    return "the records end before the key `" + *greatest_expiring_key_ + "`, which has an expiry entry";
+  }
+  // Data versions before V004 have this line last.
+  if (greatest_key_) return last_seq_ ? "" : "the state has records but no `Sequences` line";
+  if (!state_members_) return last_seq_ || applied_ ? "the state ends before its `LastMembership` line" : "";
+  const auto has_address = [this](NodeId id) { return std::ranges::count(addressed_, id) > 0; };
+  const bool lacks_nodes = last_seq_.value_or(0) > 0 && !std::ranges::all_of(*state_members_, has_address);
+  return lacks_nodes ? "the state ends before the last of its `Nodes` lines" : "";
+}
+
+std::string Outline::WhyCutShort() const {
+  if (!applied_ && committed_ > position_) return "the log ends before the committed entry " + ToString(*committed_);
+  return WhatTheStateLacks();
+}
+
+}  // namespace metasrv::backup

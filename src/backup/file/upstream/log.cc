@@ -1,0 +1,238 @@
+#include "backup/file/upstream/log.h"
+
+#include <algorithm>
+#include <numeric>
+#include <tuple>
+#include <utility>
+
+#include "backup/file/upstream/piece_reader.h"
+#include "common/parse.h"
+#include "common/result.h"
+
+namespace metasrv::backup {
+namespace {
+
+constexpr std::string_view kPrefix = "r-";
+constexpr std::string_view kSuffix = ".wal";
+constexpr std::size_t kNameDigits = 20;
+
+auto Rank(const Vote& vote) { return std::tuple(vote.term, vote.node_id, vote.committed); }
+
+std::unexpected<io::Error> Damaged(const std::string& name, std::uint64_t at, const std::string& why) {
+  return std::unexpected(io::Error{io::ErrorKind::kCorrupt, "databend-meta's log " + name + ": the record at byte " +
+                                                                std::to_string(at) + " " + why});
+}
+
+std::unexpected<std::string> Backwards(const char* what) { return std::unexpected(std::string(what) + " goes back"); }
+
+}  // namespace
+
+std::optional<std::uint64_t> BeginOfLogFile(std::string_view name) {
+  if (!name.starts_with(kPrefix) || !name.ends_with(kSuffix)) return std::nullopt;
+  std::string digits(name.substr(kPrefix.size(), name.size() - kPrefix.size() - kSuffix.size()));
+  std::erase(digits, '_');
+  return digits.size() == kNameDigits ? ParseNumber(digits) : std::nullopt;
+}
+
+// The records of all files, one after the other.
+class UpstreamLog::Walk {
+ public:
+  explicit Walk(const UpstreamLog& log) : log_(log) {}
+
+  // The next record, without what an entry holds; none behind the last one. Errors: kIo, kCorrupt.
+  std::expected<std::optional<UpstreamRecord>, io::Error> Next() {
+    while (!reader_ || reader_->AtEnd()) {
+      if (next_file_ == log_.files_.size()) return std::nullopt;
+      const File& file = log_.files_[next_file_++];
+      reader_.emplace(file.file, 0, file.file->size());
+    }
+    record_at_ = reader_->at();
+    std::string why;
+    const auto parse = [&](std::string_view bytes) -> std::expected<UpstreamRecordParser::Parsed, io::Error> {
+      auto parsed = parser_.Parse(bytes, UpstreamRecordParser::Depth::kIds);
+      if (parsed) return *std::move(parsed);
+      why = std::move(parsed.error());
+      return std::unexpected(io::Error{io::ErrorKind::kCorrupt, {}});
+    };
+    auto record = reader_->Take(parse);
+    if (record && *record) {
+      record_size_ = (*record)->second;
+      return std::move((*record)->first);
+    }
+    if (!record && why.empty()) return std::unexpected(record.error());
+    return EndAt(why);
+  }
+  // All of that entry. Requires: the last record was one. Errors: kCorrupt.
+  std::expected<Entry, io::Error> ReadEntry() {
+    auto record = parser_.Parse(reader_->Taken(record_size_), UpstreamRecordParser::Depth::kAll);
+    if (!record) return Damaged(file().name, record_at_, record.error());
+    return std::move((*record)->first.entry);
+  }
+  // Of the last record, in the row of all and in its file.
+  [[nodiscard]] std::uint64_t at() const { return file().begin + record_at_; }
+  [[nodiscard]] std::uint64_t at_in_file() const { return record_at_; }
+  [[nodiscard]] const File& file() const { return log_.files_[next_file_ - 1]; }
+  [[nodiscard]] const std::string& unfinished() const { return unfinished_; }
+
+ private:
+  // A crash leaves the begin of a record or zeros behind the last one, and nothing else. `why`: what is wrong there;
+  // empty: the record goes on behind the end of the file.
+  std::expected<std::optional<UpstreamRecord>, io::Error> EndAt(const std::string& why) {
+    ASSIGN_OR_RETURN(const auto rest, reader_->Peek(file().file->size() - record_at_));
+    const bool is_empty = std::ranges::all_of(rest, [](char byte) { return byte == 0; });
+    const bool is_begin = why.empty() && !HoldsRecordBegin(rest);
+    const bool is_last_file = next_file_ == log_.files_.size();
+    if (!is_last_file || !(is_empty || is_begin)) {
+      return Damaged(file().name, record_at_, why.empty() ? "is cut short" : why);
+    }
+    unfinished_ = file().name + ": the last " + std::to_string(rest.size()) + " bytes, from byte " +
+                  std::to_string(record_at_) + " on, are an unfinished record and were left out";
+    reader_->Skip(rest.size());
+    return std::nullopt;
+  }
+
+  const UpstreamLog& log_;
+  UpstreamRecordParser parser_;
+  std::size_t next_file_ = 0;
+  std::optional<PieceReader> reader_;
+  std::uint64_t record_at_ = 0;
+  std::size_t record_size_ = 0;
+  std::string unfinished_;
+};
+
+// Goes through all records again and gives out the entries that were neither removed nor purged later.
+class UpstreamLog::Cursor final : public io::EntryCursor {
+ public:
+  Cursor(std::shared_ptr<const UpstreamLog> log, OnReadFailure on_failure)
+      : log_(std::move(log)), on_failure_(std::move(on_failure)), walk_(*log_) {
+    LogIndex end = log_->end_;
+    for (auto cut = log_->cuts_.rbegin(); cut != log_->cuts_.rend(); ++cut) {
+      end = std::min(end, cut->end);
+      ends_.push_back({cut->at, end});
+    }
+  }
+
+  // None behind the last one. Errors: kIo, kCorrupt.
+  std::expected<std::optional<Entry>, io::Error> Take() {
+    while (true) {
+      ASSIGN_OR_RETURN(const auto record, walk_.Next());
+      if (!record) return std::nullopt;
+      while (!ends_.empty() && ends_.back().at < walk_.at()) ends_.pop_back();
+      if (record->type != UpstreamRecord::Type::kAppend) continue;
+      const LogIndex index = record->entry.id.index;
+      if (index >= log_->begin_ && (ends_.empty() || index < ends_.back().end)) return walk_.ReadEntry();
+    }
+  }
+
+  std::optional<Entry> Next() override {
+    auto entry = Take();
+    if (!entry) on_failure_(entry.error());
+    return std::move(entry).value_or(std::nullopt);
+  }
+
+ private:
+  const std::shared_ptr<const UpstreamLog> log_;
+  const OnReadFailure on_failure_;
+  Walk walk_;
+  std::vector<Cut> ends_;  // the next one last: of all entries before it, those before `end` are left
+};
+
+std::expected<std::shared_ptr<const UpstreamLog>, io::Error> UpstreamLog::Open(const io::StoredFolder& folder) {
+  auto log = std::make_shared<UpstreamLog>();
+  RETURN_IF_ERROR(log->FindFiles(folder));
+  RETURN_IF_ERROR(log->ReadAll());
+  for (Cursor entries(log, {});;) {
+    ASSIGN_OR_RETURN(const auto entry, entries.Take());
+    if (!entry) return log;
+  }
+}
+
+std::unique_ptr<io::EntryCursor> UpstreamLog::Scan(OnReadFailure on_failure) const {
+  return std::make_unique<Cursor>(shared_from_this(), std::move(on_failure));
+}
+
+std::uint64_t UpstreamLog::bytes() const {
+  return std::accumulate(files_.begin(), files_.end(), std::uint64_t{0},
+                         [](std::uint64_t sum, const File& file) { return sum + file.file->size(); });
+}
+
+UpstreamLog::Status UpstreamLog::FindFiles(const io::StoredFolder& folder) {
+  ASSIGN_OR_RETURN(const auto names, folder.List());
+  for (const std::string& name : names) {
+    const auto begin = BeginOfLogFile(name);
+    if (!begin) continue;
+    ASSIGN_OR_RETURN(auto file, folder.Open(name));
+    files_.push_back({name, *begin, std::move(file)});
+  }
+  std::ranges::sort(files_, {}, &File::begin);
+  for (std::size_t i = 1; i < files_.size(); ++i) {
+    const std::uint64_t expected = files_[i - 1].begin + files_[i - 1].file->size();
+    if (files_[i].begin == expected) continue;
+    return Damaged(files_[i - 1].name, files_[i - 1].file->size(), "is missing: the next file is " + files_[i].name);
+  }
+  return {};
+}
+
+UpstreamLog::Status UpstreamLog::ReadAll() {
+  Walk walk(*this);
+  while (true) {
+    ASSIGN_OR_RETURN(const auto record, walk.Next());
+    if (!record) break;
+    if (auto applied = Apply(*record, walk.at()); !applied) {
+      return Damaged(walk.file().name, walk.at_in_file(), "does not fit: " + applied.error());
+    }
+  }
+  unfinished_ = walk.unfinished();
+  if (vote_) facts_.hard_state = HardStateOf(*vote_);
+  return {};
+}
+
+std::expected<void, std::string> UpstreamLog::Apply(const UpstreamRecord& record, std::uint64_t at) {
+  switch (record.type) {
+    case UpstreamRecord::Type::kVote:
+      if (vote_ && Rank(*record.vote) < Rank(*vote_)) return Backwards("the vote");
+      vote_ = record.vote;
+      return {};
+    case UpstreamRecord::Type::kAppend: return Append(record.entry.id);
+    case UpstreamRecord::Type::kCommit:
+      if (facts_.committed && *record.id < *facts_.committed) return Backwards("the commit point");
+      facts_.committed = record.id;
+      return {};
+    case UpstreamRecord::Type::kTruncate: return Truncate(record.id, at), std::expected<void, std::string>();
+    case UpstreamRecord::Type::kPurge: return Purge(*record.id), std::expected<void, std::string>();
+    case UpstreamRecord::Type::kCheckpoint: break;
+  }
+  vote_ = record.vote;
+  last_ = record.id;
+  facts_.committed = record.commit;
+  facts_.purged = record.purged;
+  facts_.node_id = record.node_id;
+  return {};
+}
+
+std::expected<void, std::string> UpstreamLog::Append(const LogId& id) {
+  const bool follows = !last_ || (id.index == last_->index.Next() && id > *last_);
+  if (!follows) return std::unexpected("entry " + ToString(id) + " follows " + ToString(*last_));
+  if (id.index.value() == UINT64_MAX) return std::unexpected("no entry could follow " + ToString(id));
+  if (begin_ == end_) begin_ = id.index;
+  end_ = id.index.Next();
+  last_ = id;
+  return {};
+}
+
+void UpstreamLog::Truncate(const std::optional<LogId>& last, std::uint64_t at) {
+  const LogIndex end = last ? last->index.Next() : LogIndex(0);
+  if (last_ > last) last_ = last;
+  if (end >= end_) return;
+  cuts_.push_back({at, end});
+  end_ = std::max(begin_, end);
+}
+
+void UpstreamLog::Purge(const LogId& last) {
+  facts_.purged = std::max(facts_.purged.value_or(last), last);
+  last_ = std::max(last_.value_or(last), last);
+  begin_ = std::max(begin_, last.index.Next());
+  end_ = std::max(end_, begin_);
+}
+
+}  // namespace metasrv::backup

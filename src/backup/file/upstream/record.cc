@@ -1,0 +1,156 @@
+#include "backup/file/upstream/record.h"
+
+#include <array>
+#include <cstdint>
+#include <span>
+
+#include "backup/file/format/value_json.h"
+#include "backup/file/upstream/msgpack_json.h"
+#include "backup/file/upstream/piece_reader.h"
+
+namespace metasrv::backup {
+namespace {
+
+using json::As;
+using json::Cursor;
+using json::JsonParser;
+using json::Optional;
+using json::ReadFn;
+using json::U64;
+
+constexpr std::size_t kTypeBytes = 4;
+constexpr char kCheckpointVersion = 1;
+
+// A value of a record, by the name that it gets here. An optional one has a byte before it that says whether it is
+// there.
+struct Value {
+  std::string_view name;
+  bool is_optional = false;
+};
+
+constexpr std::string_view kPayload = "payload";
+constexpr std::array<Value, 1> kVote = {{{"vote"}}};
+constexpr std::array<Value, 2> kAppend = {{{"log_id"}, {kPayload}}};
+constexpr std::array<Value, 1> kId = {{{"id"}}};
+constexpr std::array<Value, 1> kMaybeId = {{{"id", true}}};
+constexpr std::array<Value, 5> kCheckpoint = {
+    {{"vote", true}, {"id", true}, {"commit", true}, {"purged", true}, {"user_data", true}}};
+
+// By the number that stands for the type.
+constexpr std::array<std::span<const Value>, 6> kValues = {kVote, kAppend, kId, kMaybeId, kId, kCheckpoint};
+
+bool ReadUserData(Cursor c, std::optional<NodeId>* out) {
+  return c.Object({Optional("node_id", U64([=](auto id) { *out = NodeId(id); }))});
+}
+
+bool ReadFacts(Cursor c, UpstreamRecord* out) {
+  return c.Object({Optional("log_id", As(ReadLogId, &out->entry.id)),
+                   Optional("vote", As(ReadOptionalVote, &out->vote)), Optional("id", As(ReadOptionalLogId, &out->id)),
+                   Optional("commit", As(ReadOptionalLogId, &out->commit)),
+                   Optional("purged", As(ReadOptionalLogId, &out->purged)),
+                   Optional("user_data", As(ReadUserData, &out->node_id))});
+}
+
+bool IsComplete(const UpstreamRecord& record) {
+  switch (record.type) {
+    case UpstreamRecord::Type::kVote: return record.vote.has_value();
+    case UpstreamRecord::Type::kCommit:
+    case UpstreamRecord::Type::kPurge: return record.id.has_value();
+    case UpstreamRecord::Type::kAppend:
+    case UpstreamRecord::Type::kTruncate:
+    case UpstreamRecord::Type::kCheckpoint: return true;
+  }
+  return false;
+}
+
+// What the values of one record become: the text of a JSON object, and where they end.
+class Transcription {
+ public:
+  Transcription(std::string* json, UpstreamRecordParser::Depth depth) : json_(json), depth_(depth) {}
+
+  // False when `bytes` end before the values do. Errors: what is wrong.
+  std::expected<bool, std::string> Run(std::string_view bytes, std::span<const Value> values) {
+    for (const Value& value : values) {
+      json_->push_back(json_->empty() ? '{' : ',');
+      json_->append("\"").append(value.name).append("\":");
+      const auto taken = Append(bytes.substr(size_), value);
+      if (!taken) return std::unexpected(std::string(value.name) + " " + taken.error());
+      if (!*taken) return false;
+      size_ += **taken;
+    }
+    json_->push_back('}');
+    return true;
+  }
+  [[nodiscard]] std::size_t size() const { return size_; }
+
+ private:
+  ValueLength Append(std::string_view bytes, const Value& value) {
+    if (value.name == kPayload && depth_ == UpstreamRecordParser::Depth::kIds) {
+      json_->append("null");
+      return LengthOfValue(bytes);
+    }
+    if (!value.is_optional) return AppendAsJson(bytes, json_);
+    if (bytes.empty()) return std::nullopt;
+    if (bytes.front() == 0) return json_->append("null"), 1;
+    if (bytes.front() != 1) return std::unexpected("has an unknown mark");
+    auto taken = AppendAsJson(bytes.substr(1), json_);
+    if (taken && *taken) ++**taken;
+    return taken;
+  }
+
+  std::string* json_;
+  const UpstreamRecordParser::Depth depth_;
+  std::size_t size_ = 0;
+};
+
+}  // namespace
+
+struct UpstreamRecordParser::Buffers {
+  std::string json;
+  JsonParser parser;
+};
+
+UpstreamRecordParser::UpstreamRecordParser() : buffers_(std::make_unique<Buffers>()) {}
+UpstreamRecordParser::~UpstreamRecordParser() = default;
+
+std::expected<UpstreamRecordParser::Parsed, std::string> UpstreamRecordParser::Parse(std::string_view bytes,
+                                                                                     Depth depth) {
+  if (bytes.size() <= kTypeBytes) return std::nullopt;
+  const std::uint64_t type = BigEndian(bytes.substr(0, kTypeBytes));
+  if (type >= kValues.size()) return std::unexpected("has the unknown type " + std::to_string(type));
+  UpstreamRecord record;
+  record.type = static_cast<UpstreamRecord::Type>(type);
+  std::size_t size = kTypeBytes;
+  if (record.type == UpstreamRecord::Type::kCheckpoint && bytes[size++] != kCheckpointVersion) {
+    return std::unexpected("is a checkpoint of an unknown version");
+  }
+  std::string& json = buffers_->json;
+  json.clear();
+  Transcription values(&json, depth);
+  const auto is_whole = values.Run(bytes.substr(size), kValues[type]);
+  if (!is_whole) return std::unexpected(is_whole.error());
+  size += values.size();
+  if (!*is_whole || bytes.size() < size + kChecksumBytes) return std::nullopt;
+  if (!ChecksumMatches(bytes.substr(0, size), bytes.substr(size))) return std::unexpected("has a wrong checksum");
+  const bool is_entry = record.type == UpstreamRecord::Type::kAppend && depth == Depth::kAll;
+  const ReadFn read = is_entry ? ReadFn(As(ReadEntry, &record.entry)) : ReadFn(As(ReadFacts, &record));
+  if (auto error = buffers_->parser.Parse(json, read)) {
+    return std::unexpected("holds what this program does not know: " + error->reason);
+  }
+  if (!IsComplete(record)) return std::unexpected("has no value");
+  return std::pair(std::move(record), size + kChecksumBytes);
+}
+
+// The end of a checksum, a type, and the begin of an id: four zeros and four bytes before the four of the type.
+bool HoldsRecordBegin(std::string_view bytes) {
+  constexpr std::string_view kIdBegin = "\x82\xa9leader_id";
+  constexpr std::size_t kBefore = kChecksumBytes + kTypeBytes;
+  for (std::size_t at = bytes.find(kIdBegin); at != bytes.npos; at = bytes.find(kIdBegin, at + 1)) {
+    if (at < kBefore || BigEndian(bytes.substr(at - kBefore, 4)) != 0) continue;
+    const std::uint64_t type = BigEndian(bytes.substr(at - kTypeBytes, kTypeBytes));
+    if (type == 0 || type == 1 || type == 2 || type == 4) return true;
+  }
+  return false;
+}
+
+}  // namespace metasrv::backup

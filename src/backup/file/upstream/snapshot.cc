@@ -1,0 +1,483 @@
+#include "backup/file/upstream/snapshot.h"
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <tuple>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "backup/file/format/value_json.h"
+#include "backup/file/upstream/piece_reader.h"
+#include "common/parse.h"
+#include "common/result.h"
+#include "common/utf8.h"
+#include "sm/layout.h"
+
+namespace metasrv::backup {
+namespace {
+
+using json::As;
+using json::Bytes;
+using json::Cursor;
+using json::Each;
+using json::JsonParser;
+using json::Optional;
+using json::ReadMessage;
+using json::Required;
+using json::String;
+using json::U64;
+
+constexpr std::size_t kNumberBytes = 8;
+constexpr std::size_t kHeadBytes = 24;                   // of a section: its name, its version, a checksum
+constexpr std::uint64_t kBlocksBegin = kHeadBytes + 12;  // behind the head of the file and the number of the table
+constexpr std::uint64_t kFooterBytes = std::uint64_t{3} * 24;  // where index, system data and statistics are
+constexpr std::string_view kRecords = "kv--/";
+constexpr std::string_view kExpiries = "exp-/";
+
+// Why something is damaged.
+using Why = std::string;
+
+// Numbers that a checksum of their own follows.
+template <std::size_t kCount>
+std::expected<std::array<std::uint64_t, kCount>, Why> CheckedNumbers(std::string_view bytes) {
+  if (bytes.size() < kCount * kNumberBytes + kChecksumBytes) return std::unexpected("ends too early");
+  const std::string_view numbers = bytes.substr(0, kCount * kNumberBytes);
+  if (!ChecksumMatches(numbers, bytes.substr(numbers.size()))) return std::unexpected("has a wrong checksum");
+  std::array<std::uint64_t, kCount> read{};
+  for (std::size_t i = 0; i < kCount; ++i) read[i] = BigEndian(numbers.substr(i * kNumberBytes, kNumberBytes));
+  return read;
+}
+
+// The version of a section. Errors: it is another section, or damaged.
+std::expected<std::uint64_t, Why> VersionOf(std::string_view bytes, std::string name) {
+  ASSIGN_OR_RETURN(const auto head, CheckedNumbers<2>(bytes));
+  name.resize(kNumberBytes);
+  if (head[0] != BigEndian(name)) return std::unexpected("is no section `" + std::string(name.c_str()) + "`");
+  return head[1];
+}
+
+std::expected<void, Why> CheckVersion(std::string_view bytes, const std::string& name) {
+  ASSIGN_OR_RETURN(const auto version, VersionOf(bytes, name));
+  return version == 1 ? std::expected<void, Why>()
+                      : std::unexpected("has the unknown version " + std::to_string(version));
+}
+
+// Takes values from the front of bytes. One step past the end means that there is more behind them.
+class Packed {
+ public:
+  explicit Packed(std::string_view bytes) : bytes_(bytes) {}
+
+  std::string_view Bytes(std::uint64_t count) {
+    if (count > bytes_.size() - at_) is_cut_ = true;
+    return is_cut_ ? std::string_view() : bytes_.substr(std::exchange(at_, at_ + count), count);
+  }
+  // In one byte, or in the 2, 4 or 8 behind it.
+  std::uint64_t Number() {
+    constexpr unsigned kLargestByte = 250;
+    const std::string_view first = Bytes(1);
+    if (is_cut_) return 0;
+    const unsigned value = static_cast<unsigned char>(first.front());
+    if (value <= kLargestByte) return value;
+    if (value > kLargestByte + 3) is_wrong_ = true;
+    return is_wrong_ ? 0 : BigEndian(Bytes(std::uint64_t{1} << (value - kLargestByte)));
+  }
+  std::string_view Text() { return Bytes(Number()); }
+
+  [[nodiscard]] bool is_cut() const { return is_cut_; }
+  [[nodiscard]] bool is_wrong() const { return is_wrong_; }
+  [[nodiscard]] std::size_t at() const { return at_; }
+  [[nodiscard]] bool AtEnd() const { return at_ == bytes_.size(); }
+
+ private:
+  std::string_view bytes_;
+  std::size_t at_ = 0;
+  bool is_cut_ = false;
+  bool is_wrong_ = false;
+};
+
+// "null", or an object.
+std::expected<void, Why> ReadMeta(JsonParser& parser, std::string_view text, meta::SeqV& record) {
+  if (text == "null") return {};
+  if (auto error = parser.Parse(text, As(ReadMessage<meta::KVMeta>, record.mutable_meta())))
+    return std::unexpected(error->reason);
+  return {};
+}
+
+// The name of an expiry entry: the digits of the time, a slash, those of the sequence number.
+std::optional<std::pair<std::uint64_t, std::uint64_t>> TimeAndSeq(std::string_view text) {
+  const auto time_ms = ParseNumber(TakeUntil(text, '/'));
+  const auto seq = ParseNumber(text);
+  return time_ms && seq ? std::optional(std::pair(*time_ms, *seq)) : std::nullopt;
+}
+
+struct SystemData {
+  std::optional<LogId> last_applied;
+  pb::StoredMembership membership;
+  std::map<NodeId, meta::Node> nodes;
+  std::uint64_t last_seq = 0;
+  std::vector<std::string> features;
+};
+
+bool ReadNodes(Cursor c, std::map<NodeId, meta::Node>* out) {
+  return c.Map([&](std::string_view name, Cursor node) {
+    const auto id = ParseNumber(name);
+    return id ? ReadMessage(node, &(*out)[NodeId(*id)]) : node.Fail("invalid node id");
+  });
+}
+
+bool ReadSystem(Cursor c, SystemData* out) {
+  const auto feature = [out](Cursor name) { return name.String(&out->features.emplace_back()); };
+  return c.Object({Optional("last_applied", As(ReadOptionalLogId, &out->last_applied)),
+                   Required("last_membership", As(ReadStoredMembership, &out->membership)),
+                   Required("nodes", As(ReadNodes, &out->nodes)),
+                   Required("sequence", U64([=](auto v) { out->last_seq = v; })),
+                   Optional("sm_features", Each(feature))});
+}
+
+sm::WriteBatch RowsOf(const SystemData& system) {
+  sm::WriteBatch rows;
+  rows.Put(std::string(sm::kLastSeqRow), std::to_string(system.last_seq));
+  if (system.last_applied) {
+    rows.Put(std::string(sm::kLastAppliedRow), ToProto(*system.last_applied).SerializeAsString());
+  }
+  rows.Put(std::string(sm::kLastMembershipRow), system.membership.SerializeAsString());
+  for (const auto& [id, node] : system.nodes) rows.Put(sm::NodeRow(id), node.SerializeAsString());
+  for (const std::string& feature : system.features) rows.Put(sm::FeatureRow(feature), "");
+  return rows;
+}
+
+// What orders the names: the last applied entry, which may be none, then the time of making.
+struct SnapshotName {
+  std::optional<LogId> last;
+  std::uint64_t time_ms = 0;
+};
+
+// "<term>-<node>-<index>-<time>", or "---<time>"; either may go on with "-k<number>".
+std::optional<SnapshotName> ParseSnapshotName(std::string_view name) {
+  constexpr std::string_view kSuffix = ".snap";
+  if (!name.ends_with(kSuffix)) return std::nullopt;
+  name.remove_suffix(kSuffix.size());
+  if (const std::size_t more = name.rfind("-k"); more != name.npos) name = name.substr(0, more);
+  std::array<std::optional<std::uint64_t>, 4> numbers;
+  if (std::ranges::count(name, '-') + 1 != std::ssize(numbers)) return std::nullopt;
+  for (std::optional<std::uint64_t>& number : numbers) {
+    const std::string_view text = TakeUntil(name, '-');
+    number = ParseNumber(text);
+    if (!number && !text.empty()) return std::nullopt;
+  }
+  const auto& [term, node, index, time_ms] = numbers;
+  const bool has_id = term && node && index;
+  if (!time_ms || (!has_id && (term || node || index))) return std::nullopt;
+  return SnapshotName{has_id ? std::optional(LogId{Term(*term), NodeId(*node), LogIndex(*index)}) : std::nullopt,
+                      *time_ms};
+}
+
+}  // namespace
+
+std::optional<std::string> NewestSnapshot(const std::vector<std::string>& names) {
+  std::optional<std::string> newest;
+  SnapshotName newest_parsed;
+  for (const std::string& name : names) {
+    const auto parsed = ParseSnapshotName(name);
+    if (!parsed) continue;
+    const bool is_newer = std::tie(parsed->last, parsed->time_ms) > std::tie(newest_parsed.last, newest_parsed.time_ms);
+    if (newest && !is_newer) continue;
+    newest = name;
+    newest_parsed = *parsed;
+  }
+  return newest;
+}
+
+// The rows of the blocks, in their order, which is that of sm/layout.h.
+class UpstreamSnapshot::FileRows {
+ public:
+  explicit FileRows(std::shared_ptr<const UpstreamSnapshot> snapshot)
+      : snapshot_(std::move(snapshot)), reader_(snapshot_->file_, kBlocksBegin, snapshot_->blocks_end_) {}
+
+  // Goes to the next row; false behind the last one. Errors: kIo, kCorrupt, kIncompatible.
+  std::expected<bool, io::Error> Next() {
+    while (true) {
+      while (rows_left_ == 0) {
+        if (block_end_ != 0 && reader_.at() != block_end_) return snapshot_->Damaged("a block has bytes too many");
+        if (block_end_ != 0) reader_.Skip(kChecksumBytes);
+        if (reader_.AtEnd()) return false;
+        RETURN_IF_ERROR(BeginBlock());
+      }
+      --rows_left_;
+      ++count_;
+      bool is_live = false;
+      RETURN_IF_ERROR(Take([&](Packed& in) { return ParseRow(in, is_live); }));
+      if (is_live) return true;
+    }
+  }
+  [[nodiscard]] const std::string& key() const { return key_; }
+  [[nodiscard]] const std::string& value() const { return value_; }
+  // Of all rows so far, removed ones included.
+  [[nodiscard]] std::uint64_t count() const { return count_; }
+  // The number that an expiry row has besides the one in its key.
+  [[nodiscard]] std::uint64_t own_seq() const { return own_seq_; }
+
+ private:
+  // Checks a block before anything in it is used.
+  std::expected<void, io::Error> BeginBlock() {
+    constexpr std::size_t kBlockHead = kHeadBytes + 24;
+    const std::uint64_t begin = reader_.at();
+    ASSIGN_OR_RETURN(const auto head, reader_.Peek(kBlockHead));
+    const auto version = VersionOf(head, "blk");
+    if (!version) return snapshot_->Damaged("block " + std::to_string(number_) + " " + version.error());
+    if (*version != 1) return Unknown(*version);
+    const auto sizes = CheckedNumbers<2>(head.substr(kHeadBytes));
+    if (!sizes) return snapshot_->Damaged("block " + std::to_string(number_) + " " + sizes.error());
+    const auto [number, bytes] = *sizes;
+    const std::uint64_t room = snapshot_->blocks_end_ - begin - kBlockHead;
+    if (number != number_ || room < kChecksumBytes || bytes > room - kChecksumBytes) {
+      return snapshot_->Damaged("block " + std::to_string(number_) + " has a wrong head");
+    }
+    ++number_;
+    if (auto checked = CheckPart(*snapshot_->file_, begin, kBlockHead + bytes); !checked) {
+      return snapshot_->Damaged("block " + std::to_string(number), checked.error());
+    }
+    reader_.Skip(kBlockHead);
+    block_end_ = reader_.at() + bytes;
+    return Take([this](Packed& in) {
+      rows_left_ = in.Number();
+      return std::expected<void, Why>();
+    });
+  }
+
+  [[nodiscard]] std::unexpected<io::Error> Unknown(std::uint64_t version) const {
+    return std::unexpected(io::Error{
+        io::ErrorKind::kIncompatible,
+        "databend-meta's snapshot " + snapshot_->name_ + " has blocks of version " + std::to_string(version) +
+            ", which are compressed: export the directory with the databend-metactl that belongs to it, then import "
+            "the backup here"});
+  }
+
+  // Takes what `parse` reads of a Packed.
+  std::expected<void, io::Error> Take(const auto& parse) {
+    using Parsed = std::optional<std::pair<std::monostate, std::size_t>>;
+    const std::uint64_t left = block_end_ - reader_.at();
+    ASSIGN_OR_RETURN(const auto taken, reader_.Take([&](std::string_view bytes) -> std::expected<Parsed, io::Error> {
+      Packed in(bytes.substr(0, left));
+      const auto parsed = parse(in);
+      if (in.is_cut() && bytes.size() < left) return Parsed();
+      if (in.is_cut()) return snapshot_->Damaged("a row reaches beyond its block");
+      if (in.is_wrong()) return snapshot_->Damaged("a number has an unknown form");
+      if (!parsed) return snapshot_->Damaged(parsed.error());
+      return std::pair(std::monostate(), in.at());
+    }));
+    if (!taken) return snapshot_->Damaged("a row reaches beyond its block");
+    return {};
+  }
+
+  std::expected<void, Why> ParseRow(Packed& in, bool& is_live) {
+    const std::string_view key = in.Text();
+    const std::uint64_t seq = in.Number();
+    const std::uint64_t mark = in.Number();
+    is_live = mark == 0;
+    if (in.is_cut() || in.is_wrong() || mark == 1) return {};
+    if (mark != 0) return std::unexpected("a row has the unknown mark " + std::to_string(mark));
+    Packed value(in.Text());
+    if (in.is_cut() || in.is_wrong()) return {};
+    const std::string_view version = value.Bytes(1);
+    const std::string_view meta = value.Text();
+    const std::string_view data = value.Text();
+    const bool is_whole = !value.is_cut() && !value.is_wrong() && value.AtEnd() && version.front() == 1;
+    if (!is_whole) return std::unexpected("the value of `" + std::string(key) + "` has an unknown form");
+    const bool is_text = IsUtf8(key) && (!key.starts_with(kExpiries) || IsUtf8(data));
+    if (!is_text) return std::unexpected("the key of row " + std::to_string(count_) + " is not UTF-8");
+    if (key.starts_with(kRecords)) return SetRecord(key.substr(kRecords.size()), seq, meta, data);
+    if (key.starts_with(kExpiries)) return SetExpiry(key.substr(kExpiries.size()), seq, data);
+    return std::unexpected("the row `" + std::string(key) + "` is neither a record nor an expiry entry");
+  }
+
+  std::expected<void, Why> SetRecord(std::string_view key, std::uint64_t seq, std::string_view meta,
+                                     std::string_view data) {
+    meta::SeqV record;
+    record.set_seq(seq);
+    if (auto read = ReadMeta(parser_, meta, record); !read) {
+      return std::unexpected("the metadata of `" + std::string(key) + "` can not be read: " + read.error());
+    }
+    record.set_data(data.data(), data.size());
+    key_ = sm::RecordRow(key);
+    value_ = record.SerializeAsString();
+    return {};
+  }
+
+  std::expected<void, Why> SetExpiry(std::string_view name, std::uint64_t own_seq, std::string_view key) {
+    const auto expiry = TimeAndSeq(name);
+    if (!expiry) return std::unexpected("an expiry entry has the name `" + std::string(name) + "`");
+    own_seq_ = std::max(own_seq, sm::kExpiryValueSeq);  // none is 1, as in a backup
+    pb::ExpireValue value;
+    value.set_seq(own_seq_ == expiry->second ? sm::kExpiryValueSeq : own_seq_);
+    value.set_key(key.data(), key.size());
+    key_ = sm::ExpireRow(expiry->first, expiry->second);
+    value_ = value.SerializeAsString();
+    return {};
+  }
+
+  const std::shared_ptr<const UpstreamSnapshot> snapshot_;
+  PieceReader reader_;
+  JsonParser parser_;
+  std::uint64_t number_ = 0;  // of the next block
+  std::uint64_t block_end_ = 0;
+  std::uint64_t rows_left_ = 0;
+  std::uint64_t count_ = 0;
+  std::uint64_t own_seq_ = 0;
+  std::string key_;
+  std::string value_;
+};
+
+// Those of the file and the others as one.
+class UpstreamSnapshot::MergedRows final : public sm::Iterator {
+ public:
+  MergedRows(std::shared_ptr<const UpstreamSnapshot> snapshot, std::string_view lower, std::string_view upper)
+      : upper_(upper),
+        on_failure_(snapshot->on_failure_),
+        others_(sm::ScanOf(snapshot->others_, lower, upper)),
+        file_(std::move(snapshot)) {
+    do {
+      NextOfFile();
+    } while (in_file_ && file_.key() < lower);
+  }
+  [[nodiscard]] bool Valid() const override { return in_file_ || others_->Valid(); }
+  void Next() override { IsOfFile() ? NextOfFile() : others_->Next(); }
+  [[nodiscard]] std::string_view key() const override { return IsOfFile() ? file_.key() : others_->key(); }
+  [[nodiscard]] std::string_view value() const override { return IsOfFile() ? file_.value() : others_->value(); }
+
+ private:
+  [[nodiscard]] bool IsOfFile() const { return in_file_ && (!others_->Valid() || file_.key() < others_->key()); }
+  void NextOfFile() {
+    const auto next = file_.Next();
+    if (!next) on_failure_(next.error());
+    in_file_ = next.value_or(false) && (upper_.empty() || file_.key() < upper_);
+  }
+
+  const std::string upper_;
+  const OnReadFailure on_failure_;
+  const std::unique_ptr<sm::Iterator> others_;
+  FileRows file_;
+  bool in_file_ = false;
+};
+
+std::expected<std::shared_ptr<const UpstreamSnapshot>, io::Error> UpstreamSnapshot::Open(
+    const std::string& name, std::shared_ptr<const io::StoredFile> file, OnReadFailure on_failure) {
+  auto snapshot = std::make_shared<UpstreamSnapshot>();
+  snapshot->on_failure_ = std::move(on_failure);
+  snapshot->name_ = name;
+  snapshot->file_ = std::move(file);
+  RETURN_IF_ERROR(snapshot->ReadLayout());
+  RETURN_IF_ERROR(snapshot->CheckRows());
+  return snapshot;
+}
+
+std::optional<std::string> UpstreamSnapshot::Get(std::string_view key) const {
+  const auto found = Scan(key, std::string(key) + '\0');
+  return found->Valid() ? std::optional(std::string(found->value())) : std::nullopt;
+}
+
+std::unique_ptr<sm::Iterator> UpstreamSnapshot::Scan(std::string_view lower, std::string_view upper) const {
+  return std::make_unique<MergedRows>(shared_from_this(), lower, upper);
+}
+
+std::unexpected<io::Error> UpstreamSnapshot::Damaged(const std::string& why) const {
+  return std::unexpected(io::Error{io::ErrorKind::kCorrupt, "databend-meta's snapshot " + name_ + ": " + why});
+}
+
+std::unexpected<io::Error> UpstreamSnapshot::Damaged(const std::string& part, const io::Error& error) const {
+  return error.kind == io::ErrorKind::kCorrupt ? Damaged(part + " " + error.detail) : std::unexpected(error);
+}
+
+UpstreamSnapshot::Status UpstreamSnapshot::ReadLayout() {
+  if (file_->size() < kBlocksBegin + kFooterBytes) return Damaged("it ends too early");
+  ASSIGN_OR_RETURN(const auto head, file_->Read(0, kBlocksBegin));
+  if (auto checked = CheckVersion(head, "rotbl"); !checked) return Damaged("its head " + checked.error());
+  const std::string_view table = std::string_view(head).substr(kHeadBytes);
+  if (!ChecksumMatches(table.substr(0, 4), table.substr(4))) return Damaged("its head has a wrong checksum");
+  const std::uint64_t footer_at = file_->size() - kFooterBytes;
+  ASSIGN_OR_RETURN(const auto footer, file_->Read(footer_at, kFooterBytes));
+  std::array<std::array<std::uint64_t, 2>, 3>
+      parts{};  // where index, system data and statistics begin, and their bytes
+  for (std::size_t i = 0; i < parts.size(); ++i) {
+    const auto part = CheckedNumbers<2>(std::string_view(footer).substr(i * kHeadBytes, kHeadBytes));
+    if (!part) return Damaged("its footer " + part.error());
+    const auto [begin, bytes] = parts[i] = *part;
+    const bool fits = begin >= kBlocksBegin && begin <= footer_at && bytes >= kHeadBytes && bytes <= footer_at - begin;
+    if (!fits) return Damaged("its footer names places outside of the file");
+  }
+  blocks_end_ = parts[0][0];
+  if (auto checked = CheckPart(*file_, blocks_end_, parts[0][1] - kChecksumBytes); !checked) {
+    return Damaged("its index", checked.error());
+  }
+  RETURN_IF_ERROR(ReadSystemData(parts[1][0], parts[1][1]));
+  return ReadStatistics(parts[2][0]);
+}
+
+UpstreamSnapshot::Status UpstreamSnapshot::ReadSystemData(std::uint64_t begin, std::uint64_t bytes) {
+  constexpr std::size_t kTextBegin = kHeadBytes + kNumberBytes + kChecksumBytes;
+  if (auto checked = CheckPart(*file_, begin, bytes - kChecksumBytes); !checked) {
+    return Damaged("its system data", checked.error());
+  }
+  ASSIGN_OR_RETURN(const auto section, file_->Read(begin, bytes));
+  const std::string_view text(section);
+  if (auto checked = CheckVersion(text, "rotbl_m"); !checked) return Damaged("its system data " + checked.error());
+  const auto length = CheckedNumbers<1>(text.substr(kHeadBytes));
+  if (!length || text.size() < kTextBegin || (*length)[0] > text.size() - kTextBegin) {
+    return Damaged("its system data has a wrong length");
+  }
+  JsonParser parser;
+  std::string user_data;
+  const auto envelope = [&](Cursor c) { return c.Object({Required("user_data", String(&user_data))}); };
+  auto error = parser.Parse(text.substr(kTextBegin, (*length)[0]), envelope);
+  SystemData system;
+  if (!error) error = parser.Parse(user_data, As(ReadSystem, &system));
+  if (error) return Damaged("its system data can not be read: " + error->reason);
+  sm::ApplyTo(others_, RowsOf(system));
+  return {};
+}
+
+UpstreamSnapshot::Status UpstreamSnapshot::ReadStatistics(std::uint64_t begin) {
+  PieceReader reader(file_, begin, file_->size() - kFooterBytes);
+  ASSIGN_OR_RETURN(const auto head, reader.Peek(kNumberBytes + kChecksumBytes));
+  const auto length = CheckedNumbers<1>(head);
+  if (!length) return Damaged("its statistics " + length.error());
+  reader.Skip(kNumberBytes + kChecksumBytes);
+  const std::uint64_t bytes = (*length)[0];
+  ASSIGN_OR_RETURN(const auto text, reader.Peek(bytes > file_->size() ? 0 : bytes + kChecksumBytes));
+  const bool is_whole = bytes <= file_->size() && text.size() >= bytes + kChecksumBytes;
+  if (!is_whole || !ChecksumMatches(text.substr(0, bytes), text.substr(bytes))) {
+    return Damaged("its statistics have a wrong checksum");
+  }
+  const auto read = [this](Cursor c) {
+    return c.Object({Required("key_num", U64([this](auto rows) { announced_rows_ = rows; }))});
+  };
+  if (auto error = JsonParser().Parse(text.substr(0, bytes), read)) return Damaged("its statistics: " + error->reason);
+  return {};
+}
+
+UpstreamSnapshot::Status UpstreamSnapshot::CheckRows() {
+  FileRows rows(shared_from_this());
+  std::string before;
+  std::uint64_t old_expiries = 0;  // sm::kOldExpiriesRow
+  for (;; ++row_count_) {
+    ASSIGN_OR_RETURN(const auto next, rows.Next());
+    if (!next) break;
+    if (row_count_ > 0 && rows.key() <= before) return Damaged("its rows are not in order");
+    before = rows.key();
+    if (before.front() != sm::kExpireTable || rows.own_seq() != sm::kExpiryValueSeq) continue;
+    const std::uint64_t seq = sm::TimeAndSeqOfExpireRow(before).second;
+    if (seq != sm::kExpiryValueSeq) old_expiries = std::max(old_expiries, seq);
+  }
+  if (rows.count() != announced_rows_) {
+    return Damaged("it has " + std::to_string(rows.count()) + " rows and says " + std::to_string(announced_rows_));
+  }
+  if (old_expiries == 0) return {};
+  sm::WriteBatch batch;
+  batch.Put(std::string(sm::kOldExpiriesRow), std::to_string(old_expiries));
+  sm::ApplyTo(others_, std::move(batch));
+  return {};
+}
+
+}  // namespace metasrv::backup

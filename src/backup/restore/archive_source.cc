@@ -1,0 +1,32 @@
+#include "backup/restore/archive_source.h"
+
+#include <utility>
+
+#include "backup/restore/full_reader.h"
+#include "common/result.h"
+
+namespace metasrv::restore {
+
+ArchiveSource::ArchiveSource(const archive::Bucket& bucket, const archive::Plan& plan) : bucket_(bucket), plan_(plan) {}
+
+io::Result<void> ArchiveSource::LoadBase(ScratchState& state, io::Worker& reader, const std::function<void()>& on_row) {
+  logs_.Prefetch();
+  return ReadFull(bucket_, plan_.base, &state, reader, on_row);
+}
+
+io::Result<Chunk> ArchiveSource::Next() {
+  ASSIGN_OR_RETURN(auto piece, logs_.Next());
+  if (!piece) return Chunk();
+  const std::string name = NameOf(piece->log);
+  Chunk chunk{.entries = std::move(piece->content.entries), .place = " in the object '" + name + "'"};
+  chunk.entries.erase(chunk.entries.begin(), chunk.entries.begin() + static_cast<std::ptrdiff_t>(piece->known));
+  const LogIndex last = chunk.entries.back().entry.id.index;
+  for (; !checkpoints_.empty() && checkpoints_.front().at.index <= last; checkpoints_ = checkpoints_.subspan(1)) {
+    const archive::FullBackup& full = checkpoints_.front();
+    chunk.hashes.push_back({full.at.index, full.state_hash, NameOf(full)});
+  }
+  if (const auto& hash = piece->content.state_hash) chunk.hashes.push_back({last, *hash, name});
+  return chunk;
+}
+
+}  // namespace metasrv::restore

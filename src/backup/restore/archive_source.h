@@ -1,0 +1,29 @@
+#pragma once
+
+#include <span>
+
+#include "backup/archive/bucket.h"
+#include "backup/archive/catalog.h"
+#include "backup/archive/log_reader.h"
+#include "backup/restore/source.h"
+
+namespace metasrv::restore {
+
+// A full backup and the log objects after it.
+// Errors: those of ObjectReader and LogReader.
+class ArchiveSource final : public Source {
+ public:
+  // Both outlive the source.
+  ArchiveSource(const archive::Bucket& bucket, const archive::Plan& plan);
+
+  io::Result<void> LoadBase(ScratchState& state, io::Worker& reader, const std::function<void()>& on_row) override;
+  io::Result<Chunk> Next() override;
+
+ private:
+  const archive::Bucket& bucket_;
+  const archive::Plan& plan_;
+  archive::LogReader logs_{bucket_, plan_.logs, plan_.base.at.index, plan_.base.at.term};
+  std::span<const archive::FullBackup> checkpoints_ = plan_.checkpoints;  // not yet reached
+};
+
+}  // namespace metasrv::restore

@@ -1,0 +1,18 @@
+#pragma once
+
+#include <functional>
+
+#include "backup/archive/bucket.h"
+#include "backup/restore/source.h"
+#include "io/worker.h"
+
+namespace metasrv::restore {
+
+// Reads both objects of a full backup, and checks them against their names. Fills `state`, if there is one. `reader`
+// parses the lines. `on_line` may be empty.
+// Errors: those of ObjectReader; ScratchFailed().
+[[nodiscard]] io::Result<void> ReadFull(const archive::Bucket& bucket, const archive::FullBackup& full,
+                                        ScratchState* state, io::Worker& reader,
+                                        const std::function<void()>& on_line = {});
+
+}  // namespace metasrv::restore

@@ -1,0 +1,67 @@
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "backup/restore/knobs.h"
+#include "sm/store.h"
+
+namespace metasrv::restore {
+
+// The record rows that the entries of one chunk name, read before they are applied. Sorted by key, because a
+// store reads and writes ascending keys about twice as fast as random ones.
+class PrefetchedRows {
+ public:
+  struct Row {
+    std::string key;
+    std::optional<std::string> value = {};
+    bool is_read = false;  // otherwise `value` is unknown
+    bool is_dirty = false;
+  };
+
+  PrefetchedRows() = default;
+  // The rows of `keys`, which may repeat. None is read yet.
+  explicit PrefetchedRows(std::vector<std::string_view> keys);
+
+  // The position of a row that is read.
+  [[nodiscard]] std::optional<std::size_t> Find(std::string_view row) const;
+  // Loads the rows of `keys` into the CPU cache, all at once: one by one, the misses take a quarter of a replay.
+  void Warm(std::span<const std::string_view> keys) const;
+
+  // The keys must not be changed.
+  [[nodiscard]] std::span<Row> rows() { return rows_; }
+  [[nodiscard]] std::span<const Row> rows() const { return rows_; }
+
+ private:
+  [[nodiscard]] std::size_t FirstSlot(std::string_view key) const;
+  [[nodiscard]] std::size_t NextSlot(std::size_t slot) const { return (slot + 1) & (slots_.size() - 1); }
+
+  std::vector<Row> rows_;
+  std::vector<std::uint32_t> slots_;  // a hash table with linear probing: a position plus 1, or 0 when free
+};
+
+// Reads such rows, on any number of threads at once.
+class RowPrefetch {
+ public:
+  explicit RowPrefetch(std::vector<std::string_view> keys) : rows_(std::move(keys)) {}
+
+  // Reads rows until no unclaimed one is left, or knobs.prefetched_bytes_max is reached. Requires: all threads have the
+  // same `state`.
+  void Read(const sm::Reader& state);
+  // Requires: every Read has returned.
+  [[nodiscard]] PrefetchedRows Take() { return std::move(rows_); }
+
+ private:
+  PrefetchedRows rows_;
+  std::atomic<std::size_t> claimed_ = 0;
+  std::atomic<std::size_t> bytes_ = 0;
+};
+
+}  // namespace metasrv::restore

@@ -1,0 +1,57 @@
+#include "backup/restore/restore.h"
+
+#include <utility>
+
+#include "backup/archive/full_upload.h"
+#include "backup/restore/log_source.h"
+#include "common/result.h"
+#include "sm/row_codec.h"
+#include "stores/offline_stores.h"
+
+namespace metasrv::restore {
+
+Filled ReplayFromAny(std::span<const archive::FullBackup> bases,
+                     const std::function<Filled(const archive::FullBackup& base)>& replay, const Warn& warn) {
+  for (;; bases = bases.subspan(1)) {
+    Filled state = replay(bases.front());
+    if (state || state.error().part != Failure::Part::kBase || !state.error().IsOfSource()) return state;
+    warn(state.error().error.detail + "; looking for an older full backup");
+    if (bases.size() == 1) return state;
+  }
+}
+
+std::expected<backup::ImportReport, backup::ImportError> WriteMember(const TempState& state,
+                                                                     const backup::NewCluster& cluster,
+                                                                     std::uint64_t seq_bump, backup::ImportSink& sink,
+                                                                     const std::function<void()>& on_record) {
+  backup::Exporter exporter(archive::BackupOfState(state.Snapshot()));
+  backup::Importer importer(sink);
+  while (auto record = exporter.NextRecord()) {
+    RETURN_IF_ERROR(importer.Add(*std::move(record)));
+    if (on_record) on_record();
+  }
+  return importer.Finish(cluster, seq_bump);
+}
+
+std::expected<backup::StateTotals, std::string> ApplyLog(stores::NewContent& content, LogIndex begin, LogIndex end,
+                                                         io::Workers& workers) {
+  const auto synced = content.Sync();
+  if (!synced) return std::unexpected(synced.error().detail);
+  stores::OfflineStores& stores = **synced;
+  const auto entries = stores.log().Scan(begin, end);
+  LogSource source([&entries]() -> io::Result<std::optional<Entry>> {
+    std::optional<Entry> entry = entries->Next();
+    if (!entry || entry->kind != EntryKind::kNormal) return entry;
+    // The import writes the members and the node table afterwards, and removes no row.
+    auto command = sm::WithoutNodeChange(*entry->payload);
+    return command ? Entry::Normal(entry->id, *std::move(command)) : entry;
+  });
+  ScratchState state(stores.state(), WaitOn(stores.loop()));
+  if (const auto replayed = Replay(source, {}, state, *workers.Start("replay-read")); !replayed) {
+    return std::unexpected(content.failure().value_or(replayed.error()).detail);
+  }
+  const sm::Machine& machine = state.machine();
+  return backup::StateTotals{machine.last_seq().value(), machine.state_hash(), machine.row_counts()};
+}
+
+}  // namespace metasrv::restore

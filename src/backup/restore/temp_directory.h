@@ -1,0 +1,35 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "stores/backend.h"
+
+namespace metasrv::restore {
+
+using Warn = std::function<void(const std::string& text)>;
+
+// A directory that is removed with the object. It is locked meanwhile, which tells it from one that a killed process
+// has left behind.
+class TempDirectory {
+ public:
+  // Removes such leftovers from `parent` first. The programs' umask makes it private.
+  [[nodiscard]] static io::Result<std::unique_ptr<TempDirectory>> Create(const stores::Backend& backend,
+                                                                         const std::string& parent, const Warn& warn);
+  ~TempDirectory();
+  TempDirectory(const TempDirectory&) = delete;
+  TempDirectory& operator=(const TempDirectory&) = delete;
+
+  [[nodiscard]] const std::string& path() const { return path_; }
+
+ private:
+  TempDirectory(io::FileSystem& files, std::string path, std::unique_ptr<io::File> lock, Warn warn);
+
+  io::FileSystem& files_;
+  const std::string path_;
+  const std::unique_ptr<io::File> lock_;
+  const Warn warn_;
+};
+
+}  // namespace metasrv::restore

@@ -1,0 +1,68 @@
+#include "backup/restore/temp_state.h"
+
+#include <utility>
+
+#include "io/real/data_dir.h"
+#include "stores/waiting_loop.h"
+
+namespace metasrv::restore {
+
+namespace {
+
+Failure TempStateFailed(io::Error error) {
+  error.detail = "cannot write the temporary state: " + error.detail;
+  return {Failure::Part::kTempState, std::move(error)};
+}
+
+}  // namespace
+
+ScratchState::Wait WaitOn(stores::WaitingLoop& loop) {
+  return [&loop](const std::function<bool()>& is_done) {
+    loop.RunReady();
+    loop.WaitUntil(is_done);
+  };
+}
+
+std::expected<std::unique_ptr<TempState>, Failure> TempState::Create(const stores::Backend& backend,
+                                                                     const std::string& parent, const Warn& warn) {
+  auto state = std::make_unique<TempState>(backend.workers);
+  auto directory = TempDirectory::Create(backend, parent, warn);
+  if (!directory) return std::unexpected(TempStateFailed(directory.error()));
+  state->directory_ = *std::move(directory);
+  const io::DataPaths paths(state->directory_->path());
+  if (auto created = io::CreateLayout(backend.files, paths); !created)
+    return std::unexpected(TempStateFailed(created.error()));
+  auto store = backend.OpenState(paths, {.writes_may_block = true}, *state->loop_);
+  if (!store) return std::unexpected(TempStateFailed(store.error()));
+  state->store_ = *std::move(store);
+  state->scratch_.emplace(*state->store_, WaitOn(*state->loop_));
+  return state;
+}
+
+TempState::TempState(io::Workers& workers) : workers_(workers), loop_(std::make_unique<stores::WaitingLoop>()) {}
+
+TempState::~TempState() = default;
+
+Failure TempState::failure() const { return TempStateFailed(store_->failure().value_or(io::Error{})); }
+
+std::expected<void, Failure> TempState::Replay(Source& source, const archive::Target& until, const Observer& observer) {
+  bool is_loaded = false;
+  Observer watching = observer;
+  watching.on_loaded = [&] {
+    is_loaded = true;
+    if (observer.on_loaded) observer.on_loaded();
+  };
+  auto replayed = restore::Replay(source, until, scratch(), *workers_.Start("replay-read"), watching);
+  if (replayed) {
+    replayed_ = *std::move(replayed);
+    rows_ = scratch().machine().row_counts().total();
+    return {};
+  }
+  if (replayed.error().kind == io::ErrorKind::kPoisoned) return std::unexpected(failure());
+  if (!is_loaded) return std::unexpected(Failure{Failure::Part::kBase, replayed.error()});
+  const sm::Machine& machine = scratch().machine();
+  return std::unexpected(Failure{Failure::Part::kLog, replayed.error(), machine.last_applied().value_or(LogId()).index,
+                                 machine.log_time()});
+}
+
+}  // namespace metasrv::restore

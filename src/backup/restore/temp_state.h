@@ -1,0 +1,69 @@
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "backup/restore/replay.h"
+#include "backup/restore/temp_directory.h"
+
+namespace metasrv::stores {
+class WaitingLoop;
+}
+
+namespace metasrv::restore {
+
+struct Failure {
+  enum class Part : std::uint8_t { kTempState, kBase, kLog };
+  Part part{};
+  io::Error error;
+  // For kLog: the last entry that was applied.
+  LogIndex last_good_index = {};
+  WallMillis last_good_time = {};
+
+  // The source is corrupt or gone, and another attempt would not help.
+  [[nodiscard]] bool IsOfSource() const {
+    return part != Part::kTempState &&
+           (error.kind == io::ErrorKind::kCorrupt || error.kind == io::ErrorKind::kNotFound);
+  }
+};
+
+// A state on a disk, in a temporary directory.
+class TempState {
+ public:
+  // An empty state in a new directory in `parent`.
+  [[nodiscard]] static std::expected<std::unique_ptr<TempState>, Failure> Create(const stores::Backend& backend,
+                                                                                 const std::string& parent,
+                                                                                 const Warn& warn);
+  explicit TempState(io::Workers& workers);
+  ~TempState();
+
+  // As restore::Replay.
+  [[nodiscard]] std::expected<void, Failure> Replay(Source& source, const archive::Target& until,
+                                                    const Observer& observer = {});
+
+  [[nodiscard]] ScratchState& scratch() { return scratch_.value(); }
+  // Requires: a write to scratch() has failed.
+  [[nodiscard]] Failure failure() const;
+  // Both require: Replay has succeeded. `rows` counts records and expiry entries.
+  [[nodiscard]] const Replayed& replayed() const { return replayed_; }
+  [[nodiscard]] std::uint64_t rows() const { return rows_; }
+  // Must not outlive this.
+  [[nodiscard]] std::shared_ptr<const sm::Reader> Snapshot() const { return store_->NewSnapshot(); }
+
+ private:
+  io::Workers& workers_;
+  std::unique_ptr<TempDirectory> directory_;
+  const std::unique_ptr<stores::WaitingLoop> loop_;
+  std::unique_ptr<io::StateStore> store_;
+  std::optional<ScratchState> scratch_;
+  Replayed replayed_;
+  std::uint64_t rows_ = 0;
+};
+
+// How a ScratchState waits for a store whose completions go to `loop`.
+[[nodiscard]] ScratchState::Wait WaitOn(stores::WaitingLoop& loop);
+
+}  // namespace metasrv::restore

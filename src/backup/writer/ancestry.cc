@@ -1,0 +1,53 @@
+#include "backup/writer/ancestry.h"
+
+#include <algorithm>
+#include <ranges>
+#include <vector>
+
+#include "backup/archive/bucket.h"
+#include "common/result.h"
+#include "node/wire.h"
+#include "sm/layout.h"
+#include "sm/read.h"
+#include "sm/row_codec.h"
+
+namespace metasrv::archive {
+namespace {
+
+Origin::Parent ToParent(const pb::ClusterParent& parent) {
+  return {ClusterId(parent.cluster_id()), parent.history(), LogIndex(parent.index())};
+}
+
+// Newest first: the parents of the forks, then the source of the restore.
+std::vector<Origin::Parent> AncestorsIn(const sm::Reader& state) {
+  const pb::StoredMembership stored = sm::ReadLastMembership(state);
+  const MembershipIdentity identity = node::FromProto(stored.identity());
+  std::vector<Origin::Parent> ancestors;
+  if (identity.fork) ancestors.push_back({identity.fork->parent, 0, identity.fork->entry.index.Prev()});
+  for (const pb::ClusterParent& parent : std::views::reverse(stored.ancestors())) ancestors.push_back(ToParent(parent));
+  if (const auto row = state.Get(sm::kParentRow)) ancestors.push_back(ToParent(sm::ParseRow<pb::ClusterParent>(*row)));
+  // An import that kept the members, or was made by a release, has left no record but the directory ids.
+  if (ancestors.empty() && !std::ranges::all_of(identity.disks, StartedEmpty, &RecordedDisk::disk)) {
+    ancestors.push_back({ClusterId(), 0, sm::ReadLastApplied(state).value().index});
+  }
+  return ancestors;
+}
+
+}  // namespace
+
+io::Result<std::optional<Origin::Parent>> FindParent(io::ObjectStore& store, const sm::Reader& state) {
+  const std::vector<Origin::Parent> ancestors = AncestorsIn(state);
+  if (ancestors.empty()) return std::nullopt;
+  for (const Origin::Parent& ancestor : ancestors) {
+    if (ancestor.cluster == ClusterId()) return ancestor;
+    ASSIGN_OR_RETURN(const auto histories, ListHistories(store, ancestor.cluster));
+    if (!histories.empty()) return ancestor;
+  }
+  return ancestors.front();
+}
+
+bool IsRestoredToEnd(const sm::Reader& state) {
+  return sm::ParseRow<pb::ClusterParent>(state.Get(sm::kParentRow).value_or("")).is_end();
+}
+
+}  // namespace metasrv::archive

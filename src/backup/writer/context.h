@@ -1,0 +1,80 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "backup/archive/bucket.h"
+#include "backup/writer/options.h"
+#include "node/context.h"
+
+namespace metasrv::archive {
+
+// Everything borrowed outlives the archiver, and the bucket's store outlives the jobs of all threads.
+struct ArchiverEnvironment {
+  node::Node& node;
+  const io::Clock& clock;
+  io::EventLoop& loop;
+  TraceSink& trace;
+  Bucket bucket;
+  // Calls to the bucket block. Nothing else runs on a writer's log thread, so that nothing delays an upload.
+  io::Aside& log_thread;
+  io::Aside& full_thread;         // full backups, merges and retention
+  io::Aside& check_thread;        // a writer's listings and read-backs
+  std::uint64_t random_seed = 0;  // different at every start
+};
+
+// What the parts of an archiver share.
+struct ArchiverContext {
+  const ArchiverOptions options;
+  const ArchiverEnvironment env;
+  Prng random{env.random_seed};
+  io::Lifetime lifetime = {};
+  std::uint64_t failures = 0;
+  std::uint64_t uploaded_bytes = 0;
+  std::uint64_t early_deletions = 0;
+  bool lacks_space = false;  // a write has found the storage full
+
+  void Log(TraceKind level, const std::string& text) const {
+    env.trace.Emit(env.node.id(), {level, 0, 0, "archive: " + text});
+  }
+
+  // Runs `work(bucket)` on `thread`, and then, if the archiver still lives, `then(result)` on the loop.
+  template <class Work, class Then>
+  void Run(io::Aside& thread, Work work, Then then) const {
+    io::Offload(
+        thread, [bucket = env.bucket, work = std::move(work)]() mutable { return work(bucket); },
+        lifetime.Guard(std::move(then)));
+  }
+};
+
+// The health of one kind of work: logs when it begins to fail and when it recovers, and spaces the retries.
+class Retries {
+ public:
+  // `activity`: a literal. The pause doubles from `first_pause` to `pause_max`.
+  Retries(ArchiverContext& context, const char* activity, Duration first_pause, Duration pause_max)
+      : context_(context), activity_(activity), first_pause_(first_pause), pause_max_(pause_max) {}
+
+  void Fail(const io::Error& error);
+  void Succeed();
+
+  [[nodiscard]] bool may_try() const { return context_.env.clock.Now() >= retry_at_; }
+  // Empty after a success.
+  [[nodiscard]] const std::string& error() const { return error_; }
+
+ private:
+  ArchiverContext& context_;
+  const char* activity_;
+  const Duration first_pause_;
+  const Duration pause_max_;
+  Duration pause_;
+  Instant retry_at_;
+  Instant warn_at_;
+  std::string error_;
+};
+
+// For work whose failed attempt may have read much, so that the pauses grow long.
+[[nodiscard]] Retries SlowRetries(ArchiverContext& context, const char* activity);
+
+}  // namespace metasrv::archive

@@ -1,0 +1,206 @@
+#include "backup/writer/log_shipper.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "backup/archive/knobs.h"
+#include "backup/writer/ancestry.h"
+#include "common/check.h"
+#include "common/result.h"
+#include "node/wire.h"
+#include "sm/row_codec.h"
+
+namespace metasrv::archive {
+namespace {
+
+WallMillis TimeOf(const Entry& entry) {
+  return WallMillis(entry.kind == EntryKind::kNormal ? sm::PeekTime(*entry.payload).value_or(0) : 0);
+}
+
+// Entries without a command come singly, or a few after an election.
+constexpr int kTimelessEntriesMax = 64;
+
+std::unexpected<io::Error> WouldBeUnencrypted(const HistoryId& encrypted) {
+  return std::unexpected(io::Error{
+      io::ErrorKind::kIncompatible,
+      "history " + ShortName(encrypted) + " is encrypted, and this node has no key, so it uploads nothing. Set " +
+          "backup.key_file; to archive in plain text from now on, set backup.allow_unencrypted = true"});
+}
+
+Cursor CursorAt(const Head& head) {
+  Cursor cursor{head.history, head.tail().value(), head.log_end.has_value()};
+  if (!cursor.is_log_object) cursor.last.time = WallMillis();
+  return cursor;
+}
+
+// The new key's log begins where the old one's ends, so that a reader with both keys misses no entry.
+Cursor Behind(const Head& old, const Cursor& next) { return {next.history, CursorAt(old).last, false}; }
+
+}  // namespace
+
+// After a confirmed read this node has applied all that any leader had archived when `head` was listed. A deposed
+// leader fails the read, instead of taking its successor's entries for a divergence.
+void LogShipper::Attach(ClusterId cluster, const std::optional<Head>& head, Attached done) {
+  context_.env.node.Read(
+      context_.lifetime.Guard([this, cluster, head, done = std::move(done)](const node::ReadResult& read) {
+        read.status == node::ReadStatus::kReady ? AttachConfirmed(cluster, head, done) : done(std::nullopt);
+      }));
+}
+
+void LogShipper::AttachConfirmed(ClusterId cluster, const std::optional<Head>& head, const Attached& done) {
+  if (!context_.env.node.status().last_applied) return done(std::nullopt);
+  if (!head) return BeginCluster(cluster, done);
+  if (head->history.key_id && !MayFollowEncrypted()) return done(WouldBeUnencrypted(head->history));
+  // A leader that began a history for a new key may have stored nothing in it, not even the entries since the old one.
+  if (!head->tail() && head->history.reason == Reason::kRekey) return AttachBehindGap(*head, done);
+  if (!head->tail()) return done(NewHistory(cluster, head, head->history.reason));
+  Compare(*head, [this, cluster, head, done](std::optional<Reason> reason) {
+    if (reason == Reason::kGap) return AttachBehindGap(*head, done);
+    if (reason) return done(NewHistory(cluster, head, *reason));
+    if (head->history.key_id == context_.env.bucket.key_id()) return done(CursorAt(*head));
+    done(Behind(*head, NewHistory(cluster, head, Reason::kRekey)));
+  });
+}
+
+bool LogShipper::MayFollowEncrypted() const { return context_.env.bucket.key || context_.options.allows_unencrypted; }
+
+void LogShipper::BeginCluster(ClusterId cluster, const Attached& done) {
+  const node::NodeStatus status = context_.env.node.status();
+  const Origin origin{cluster, status.next_log_time, status.last_seq, std::nullopt};
+  const auto store = [origin, state = context_.env.node.LocalState().value(),
+                      may_follow = MayFollowEncrypted()](const Bucket& bucket) -> io::Result<void> {
+    // A restored cluster has a new id.
+    ASSIGN_OR_RETURN(const auto encrypted, may_follow ? std::optional<HistoryId>() : FindEncrypted(bucket.store));
+    if (encrypted) return WouldBeUnencrypted(*encrypted);
+    Origin complete = origin;
+    ASSIGN_OR_RETURN(complete.parent, FindParent(bucket.store, *state));
+    return bucket.store.Put(NameOf(complete), "");
+  };
+  context_.Run(context_.env.log_thread, store, [this, cluster, done](const io::Result<void>& stored) {
+    if (!stored) return done(std::unexpected(stored.error()));
+    done(NewHistory(cluster, std::nullopt, Reason::kFirst));
+  });
+}
+
+void LogShipper::Compare(const Head& head, std::function<void(std::optional<Reason>)> done) {
+  const Mark tail = head.tail().value();
+  const std::optional<LogId> purged = context_.env.node.status().raft.purged;
+  if (purged && purged->index > tail.index) return done(Reason::kGap);
+  Matches(tail, head.log_end.has_value(), [this, tail, full = head.last_full, done = std::move(done)](bool matches) {
+    const auto decide = [done](bool is_own) { done(is_own ? std::nullopt : std::optional(Reason::kDiverged)); };
+    // A full backup can be ahead of the log.
+    matches&& full && full->index > tail.index ? Matches(*full, false, decide) : decide(matches);
+  });
+}
+
+// Terms repeat when all disks are rolled back; the milliseconds of commands do not.
+void LogShipper::Matches(const Mark& mark, bool is_exact, const std::function<void(bool)>& done) {
+  if (mark.index >= EndOf(context_.env.node.status().last_applied)) return done(false);
+  const auto on_read = [this, mark, is_exact, done](const std::vector<Entry>& own) {
+    const std::optional<LogId> id = own.empty() ? context_.env.node.status().raft.purged : own.front().id;
+    if (id && id->index == mark.index && id->term != mark.term) return done(false);
+    FindCommand(mark.index, [mark, is_exact, done](LogIndex, WallMillis time) {
+      done(time == WallMillis() || mark.time == WallMillis() || (is_exact ? time == mark.time : time <= mark.time));
+    });
+  };
+  context_.env.node.ReadApplied(mark.index, 1, 1, context_.lifetime.Guard(on_read));
+}
+
+void LogShipper::FindCommand(LogIndex index, const Found& done) { FindCommand(index, kTimelessEntriesMax, done); }
+
+void LogShipper::FindCommand(LogIndex index, int count, const Found& done) {
+  const auto on_read = [this, index, count, done](const std::vector<Entry>& own) {
+    const WallMillis time = own.empty() ? WallMillis() : TimeOf(own.front());
+    const bool is_last = own.empty() || time != WallMillis() || count == 1 || index == LogIndex();
+    is_last ? done(index, time) : FindCommand(index.Prev(), count - 1, done);
+  };
+  context_.env.node.ReadApplied(index, 1, 1, context_.lifetime.Guard(on_read));
+}
+
+// A deposed leader's history may appear after its successor has continued an older one, and purged what that holds.
+// Then no entry is missing: this node completes the older history, and begins the next one where that ends.
+void LogShipper::AttachBehindGap(const Head& head, const Attached& done) {
+  const ClusterId cluster = head.history.cluster;
+  const auto on_found = [this, cluster, head, done](const io::Result<std::optional<Head>>& found) {
+    if (!found) return done(std::nullopt);
+    const Head furthest = found->value_or(head);
+    if (!furthest.tail()) return done(NewHistory(cluster, head, head.history.reason));
+    Compare(furthest, [this, cluster, head, furthest, done](std::optional<Reason> reason) {
+      if (reason) return done(NewHistory(cluster, head, Reason::kGap));
+      const auto key_id = context_.env.bucket.key_id();
+      const bool has_one_key = head.history.key_id == key_id && furthest.history.key_id == key_id;
+      const Cursor next = NewHistory(cluster, head, has_one_key ? head.history.reason : Reason::kRekey);
+      furthest.history.key_id == key_id ? Bridge(CursorAt(furthest), next, done) : done(Behind(furthest, next));
+    });
+  };
+  context_.Run(
+      context_.env.log_thread, [cluster](const Bucket& bucket) { return FindFurthest(bucket.store, cluster); },
+      on_found);
+}
+
+void LogShipper::Bridge(const Cursor& from, const Cursor& next, const Attached& done) {
+  if (from.last.index >= next.last.index) return done(next);
+  Ship(from, next.last.index, [this, next, done](const io::Result<Shipped>& shipped) {
+    shipped && shipped->cursor ? Bridge(*shipped->cursor, next, done) : done(std::nullopt);
+  });
+}
+
+Cursor LogShipper::NewHistory(ClusterId cluster, const std::optional<Head>& head, Reason reason) {
+  const LogId last = context_.env.node.status().last_applied.value();
+  const HistoryId history{cluster, head ? head->history.ordinal + 1 : 1,
+                          static_cast<std::uint32_t>(context_.random.Next()), reason, context_.env.bucket.key_id()};
+  return {history, {last.index, last.term, WallMillis(), 0}, false};
+}
+
+void LogShipper::Ship(const Cursor& from, LogIndex needed, std::function<void(io::Result<Shipped>)> done) {
+  node::NodeStatus status = context_.env.node.status();
+  if (EndOf(status.last_applied) <= from.last.index.Next()) return done(Shipped{from, false});
+  auto on_read = [this, from, needed, status = std::move(status),
+                  done = std::move(done)](std::vector<Entry> entries) mutable {
+    if (entries.empty()) return done(Shipped{std::nullopt, false});
+    const bool has_more = entries.back().id != status.last_applied;
+    while (!has_more && !entries.empty() && entries.back().kind != EntryKind::kNormal &&
+           entries.back().id.index > needed) {
+      entries.pop_back();
+    }
+    if (entries.empty()) return done(Shipped{from, false});
+    Upload(from, std::move(entries), status, has_more, std::move(done));
+  };
+  context_.env.node.ReadApplied(from.last.index.Next(), knobs.shipped_entries_max, context_.options.log_object_bytes,
+                                context_.lifetime.Guard(std::move(on_read)));
+}
+
+// `status`: as of the read. Without `has_more` no command follows `entries` in it, so its state hash is theirs.
+void LogShipper::Upload(const Cursor& from, std::vector<Entry> entries, const node::NodeStatus& status, bool has_more,
+                        std::function<void(io::Result<Shipped>)> done) {
+  const LogId last = entries.back().id;
+  CHECK_EQ(entries.front().id.index, from.last.index.Next());
+  CHECK_EQ(last.index.value(), from.last.index.value() + entries.size());
+  CHECK_LE(entries.size(), kLogObjectEntriesMax);
+  LogObject log{from.history,
+                entries.front().id.index,
+                {last.index, last.term, from.last.time, status.last_seq},
+                context_.random.Next()};
+  LogContent content{from.last.term, from.last.time, {}, std::nullopt};
+  if (!has_more && !status.quarantined) content.state_hash = status.state_hash;
+  using Uploaded = io::Result<std::pair<LogObject, std::size_t>>;
+  auto upload = [log, content = std::move(content), entries = std::move(entries)](const Bucket& bucket) mutable {
+    for (Entry& entry : entries) {
+      const WallMillis time = TimeOf(entry);
+      log.last.time = std::max(log.last.time, time);
+      content.entries.push_back({std::move(entry), time});
+    }
+    const std::string bytes = EncodeLog(bucket.key, log, std::exchange(content, {}));
+    const auto put = bucket.store.Put(NameOf(log), bytes);
+    return put ? Uploaded(std::pair(log, bytes.size())) : std::unexpected(put.error());
+  };
+  context_.Run(context_.env.log_thread, std::move(upload),
+               [this, has_more, done = std::move(done)](const Uploaded& uploaded) {
+                 if (!uploaded) return done(std::unexpected(uploaded.error()));
+                 context_.uploaded_bytes += uploaded->second;
+                 const LogObject& object = uploaded->first;
+                 done(Shipped{Cursor{object.history, object.last, true}, has_more, object});
+               });
+}
+
+}  // namespace metasrv::archive
