@@ -1,5 +1,5 @@
 # Defines metasrv_rocksdb, and METASRV_ROCKSDB_NAME for `--version`. The headers are always the system's.
-option(METASRV_OPTIMIZED_ROCKSDB "Link the RocksDB of scripts/build-rocksdb, which has no assertions, instead of the system's" OFF)
+option(METASRV_OPTIMIZED_ROCKSDB "Link the RocksDB of scripts/packaging/build-rocksdb, which has no assertions, instead of the system's" OFF)
 
 find_package(RocksDB CONFIG REQUIRED)
 # The state store depends on how RocksDB handles I/O errors and crashes, which tests/io verifies at both ends of this range.
@@ -13,7 +13,7 @@ if(METASRV_OPTIMIZED_ROCKSDB)
   set(METASRV_ROCKSDB_NAME "rocksdb-${RocksDB_VERSION}-optimized")
   set(directory "${PROJECT_SOURCE_DIR}/build/rocksdb")
   # A byproduct, so that only the link steps wait for it, and only a new library repeats them.
-  add_custom_target(optimized_rocksdb COMMAND "${PROJECT_SOURCE_DIR}/scripts/build-rocksdb" "${directory}"
+  add_custom_target(optimized_rocksdb COMMAND "${PROJECT_SOURCE_DIR}/scripts/packaging/build-rocksdb" "${directory}"
                     BYPRODUCTS "${directory}/librocksdb.a" COMMENT "Checking RocksDB; its first build takes four minutes" VERBATIM)
   target_link_libraries(metasrv_rocksdb INTERFACE "${directory}/librocksdb.a" snappy lz4 zstd bz2 z)
 else()

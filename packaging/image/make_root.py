@@ -126,7 +126,7 @@ def main() -> None:
     add_certificates(root)
     packages = packages_of(libraries | {f"/usr/bin/{tool}" for tool in TOOLS})
     if "-optimized-" in output(options.programs / "databend-meta", "--version"):
-        packages.add("librocksdb-dev")  # scripts/build-rocksdb has put its source into the programs
+        packages.add("librocksdb-dev")  # scripts/packaging/build-rocksdb has put its source into the programs
     add_package_records(root, sorted({*packages, *PACKAGE_FILES, "ca-certificates"}))
 
 

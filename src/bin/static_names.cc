@@ -1,4 +1,4 @@
-// Linked into the static programs only (scripts/link-static).
+// Linked into the static programs only (scripts/packaging/link-static).
 #include <nss.h>
 
 namespace {
