@@ -158,7 +158,7 @@ std::string Complaints(const BackupLines& lines, NoticedBy noticed_by) {
   const auto report = verifier.Finish(false);
   if (!report) return ToString(report.error());
   std::string findings;
-  for (const backup::Finding& finding : report->findings) findings += finding.text + ". ";
+  for (const backup::Anomaly& finding : report->findings) findings += finding.text + ". ";
   return findings + std::to_string(report->findings.size()) + " findings are shown";
 }
 

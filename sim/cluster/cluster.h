@@ -301,7 +301,7 @@ class Cluster : private io::NetworkObserver {
   void CheckSetAside(Machine& machine);
   void CheckRetention(Machine& machine, const TraceEvent& event);
   [[nodiscard]] bool IsEmpty(const Machine& machine) const;
-  [[nodiscard]] Health HealthOf(const Machine& machine) const;
+  [[nodiscard]] DirectoryHealth HealthOf(const Machine& machine) const;
 
   // cluster_restores.cc
   void OnRestoredItself(Machine& machine);

@@ -87,7 +87,7 @@ void Cluster::NoteEmptied(Machine& machine) {
   Freeze(machine.volume);
   machine.old_disk.reset();
   machine.set_aside.reset();
-  if (HealthOf(machine) == Health::kSound && histories_.InMain(id)) {
+  if (HealthOf(machine) == DirectoryHealth::kSound && histories_.InMain(id)) {
     auto& partner = machine.volume.directory.partner;
     if (!partner) partner = PartnerOf(NodeOf(id), histories_.main().judges.Memberships());
     machine.old_disk = {machine.storage->TakeVolume(), machine.volume, EndpointOf(id)};
@@ -223,13 +223,14 @@ bool Cluster::IsEmpty(const Machine& machine) const {
   return !disk.IssuedLog().last() && !sm::ReadLastApplied(disk.IssuedState());
 }
 
-Health Cluster::HealthOf(const Machine& machine) const {
+DirectoryHealth Cluster::HealthOf(const Machine& machine) const {
   const Storage& disk = *machine.storage;
-  if (histories_.Of(machine.id).judges.Rotten(machine.id)) return Health::kCorruptState;
-  if (disk.is_corrupt()) return Health::kCorruptLog;
-  if (disk.lost_state()) return Health::kCorruptState;
-  if (!Contains(ids_, machine.id) || disk.DurableLog().end() < machine.volume.forgotten_end) return Health::kLost;
-  return IsEmpty(machine) ? Health::kEmpty : Health::kSound;
+  if (histories_.Of(machine.id).judges.Rotten(machine.id)) return DirectoryHealth::kCorruptState;
+  if (disk.is_corrupt()) return DirectoryHealth::kCorruptLog;
+  if (disk.lost_state()) return DirectoryHealth::kCorruptState;
+  if (!Contains(ids_, machine.id) || disk.DurableLog().end() < machine.volume.forgotten_end)
+    return DirectoryHealth::kLost;
+  return IsEmpty(machine) ? DirectoryHealth::kEmpty : DirectoryHealth::kSound;
 }
 
 Directory Cluster::DirectoryOf(NodeId id) const {

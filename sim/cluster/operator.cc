@@ -77,7 +77,7 @@ node::NodeOptions Operator::Configure(NodeId machine) {
   options.single = is_neighbour ? groups_.at(machine).front() == machine : member.has_single;
   if (!options.single && (is_neighbour || !StaysOutside(machine))) options.join = JoinOf(machine);
   // With `bootstrap_if_empty` a removed node keeps its `join`, and stays out for as long as it keeps its data.
-  const bool has_data = cluster_.DirectoryOf(machine).health != Health::kEmpty;
+  const bool has_data = cluster_.DirectoryOf(machine).health != DirectoryHealth::kEmpty;
   if (options_.bootstrap_if_empty != 0 && !is_neighbour && (StaysOutside(machine) ? has_data : options.single)) {
     options.join = JoinOf(machine);
     options.bootstrap_if_empty =
@@ -141,7 +141,7 @@ void Operator::Follow(NodeId machine, const Advice& advice) {
     case kStartFormerVoter:
       for (const NodeId voter : roster_.Members()) {
         const bool is_meant = ToString(FirstEndpointOf(cluster_.NodeOf(voter))) == advice.remedy.subject;
-        if (is_meant && !other && cluster_.DirectoryOf(voter).health == Health::kEmpty)
+        if (is_meant && !other && cluster_.DirectoryOf(voter).health == DirectoryHealth::kEmpty)
           Empty(voter, advice.remedy.subject);
       }
       [[fallthrough]];

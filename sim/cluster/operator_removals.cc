@@ -39,7 +39,7 @@ void Operator::BeginRemoval(NodeId machine) {
 
 void Operator::Leave(NodeId machine, NodeId via) {
   // An empty node may bootstrap, and answer for its own cluster.
-  if (!roster_.IsOurs(via) || cluster_.DirectoryOf(via).health == Health::kEmpty) return;
+  if (!roster_.IsOurs(via) || cluster_.DirectoryOf(via).health == DirectoryHealth::kEmpty) return;
   world_.Note("the operator asks " + Name(via) + " to remove " + Name(machine));
   Member& member = Of(machine);
   ++member.open_removals;

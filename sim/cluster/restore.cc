@@ -58,7 +58,7 @@ void JudgeByItself(const Lines& lines, const DiskImage& image, Verdict& verdict)
   if (!Summarizes(*report, image)) return verdict.Broken(kBackupIsSound, "the summary of `verify` is wrong");
   if (report->findings_total <= CountMembersWithoutAddress(*report)) return;
   std::string findings;
-  for (const backup::Finding& finding : report->findings) findings += finding.text + ". ";
+  for (const backup::Anomaly& finding : report->findings) findings += finding.text + ". ";
   verdict.Broken(kBackupIsSound, findings);
 }
 

@@ -100,7 +100,7 @@ bool Roster::IsInProduction(NodeId machine) const {
 
 bool Roster::MayHoldVote(NodeId machine) const {
   const Directory directory = cluster_.DirectoryOf(machine);
-  if (directory.health == Health::kEmpty) return false;
+  if (directory.health == DirectoryHealth::kEmpty) return false;
   const auto holds = [&](const Membership& membership) { return HoldsVote(directory, membership); };
   const std::vector<Membership> memberships = judges().Memberships();
   return IsOurs(machine) && std::ranges::any_of(memberships, holds) &&
@@ -132,7 +132,7 @@ void Roster::Retire(NodeId machine) {
 }
 
 void Roster::CheckEmptying(NodeId machine) {
-  const bool is_needed = MayHoldVote(machine) && cluster_.DirectoryOf(machine).health == Health::kSound;
+  const bool is_needed = MayHoldVote(machine) && cluster_.DirectoryOf(machine).health == DirectoryHealth::kSound;
   if (is_needed && !Tolerates(Hazard::kLoss, {machine}))
     verdict_.Broken(kAdviceIsSafe, Name(machine) + " holds a vote");
 }

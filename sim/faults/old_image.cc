@@ -14,7 +14,7 @@ class OldImage final : public Fault {
   using Fault::Fault;
   void Strike() override {
     const NodeId node = tools_.DrawNode();
-    if (cluster_.DirectoryOf(node).health == Health::kCorruptState)
+    if (cluster_.DirectoryOf(node).health == DirectoryHealth::kCorruptState)
       return;  // an image of a wrong state would bring it back after it was mended
     const auto image = images_.find(node);
     if (image == images_.end() ||

@@ -25,7 +25,7 @@ bool IsMajority(const NodeSet& some, const NodeSet& voters) {
 }
 
 bool IsCorrupt(const Directory& directory) {
-  return directory.health == Health::kCorruptLog || directory.health == Health::kCorruptState;
+  return directory.health == DirectoryHealth::kCorruptLog || directory.health == DirectoryHealth::kCorruptState;
 }
 
 struct Rules {
@@ -44,9 +44,9 @@ class Outlook {
     for (const Directory& directory : situation.directories) {
       const bool is_placed = !directory.is_moved || (rules.has_operator && !has_copy);
       const bool counts = HoldsVote(directory, membership) || !Votes(membership, directory.node);
-      if (directory.health == Health::kSound && is_placed && counts) usable_ = With(usable_, directory.node);
+      if (directory.health == DirectoryHealth::kSound && is_placed && counts) usable_ = With(usable_, directory.node);
       if (directory.is_moved && rules.exchanges_race) removable_ = With(removable_, directory.node);
-      if (directory.health == Health::kCorruptState) unrepairable_ = With(unrepairable_, directory.node);
+      if (directory.health == DirectoryHealth::kCorruptState) unrepairable_ = With(unrepairable_, directory.node);
       if (IsCorrupt(directory)) acknowledging_ = With(acknowledging_, directory.node);
     }
     // While a corrupt directory acknowledges entries, nodes go on joining.
@@ -117,7 +117,7 @@ bool RevivesPair(const Situation& situation) {
     const auto lacks_vote = [&](const Membership& membership) {
       return Votes(membership, directory.node) && !HoldsVote(directory, membership);
     };
-    return directory.health != Health::kSound || std::ranges::any_of(situation.memberships, lacks_vote);
+    return directory.health != DirectoryHealth::kSound || std::ranges::any_of(situation.memberships, lacks_vote);
   };
   return std::ranges::any_of(situation.directories, [&](const Directory& old) {
     return std::ranges::any_of(situation.directories, [&](const Directory& other) {
@@ -131,15 +131,15 @@ void Apply(Hazard hazard, NodeId machine, Situation& situation) {
   if (found == situation.directories.end()) return;
   switch (hazard) {
     case Hazard::kLoss:
-      found->health = Health::kLost;
+      found->health = DirectoryHealth::kLost;
       found->partner.reset();
       break;
     case Hazard::kOldDisk:
-      found->health = Health::kLost;
+      found->health = DirectoryHealth::kLost;
       found->partner = found->old_partner;
       break;
-    case Hazard::kCorruptLog: found->health = Health::kCorruptLog; break;
-    case Hazard::kCorruptState: found->health = Health::kCorruptState; break;
+    case Hazard::kCorruptLog: found->health = DirectoryHealth::kCorruptLog; break;
+    case Hazard::kCorruptState: found->health = DirectoryHealth::kCorruptState; break;
     case Hazard::kMove: found->is_moved = true; break;
     case Hazard::kRemoval: situation.leaving = With(situation.leaving, found->node); break;
     case Hazard::kCopy:
@@ -183,7 +183,7 @@ std::optional<Limit> LimitOf(Situation situation, Hazard hazard, const NodeSet& 
 
 bool MustRecoverOn(Situation situation, const NodeSet& machines) {
   for (Directory& directory : situation.directories) {
-    if (!Has(machines, directory.machine)) directory.health = Health::kLost;
+    if (!Has(machines, directory.machine)) directory.health = DirectoryHealth::kLost;
   }
   return !situation.memberships.empty() && KeepsQuorum(situation, {.has_operator = false});
 }

@@ -11,7 +11,7 @@
 
 namespace metasrv::sim {
 
-enum class Health : std::uint8_t {
+enum class DirectoryHealth : std::uint8_t {
   kSound,
   kEmpty,         // holds no entry yet
   kLost,          // is gone, or has forgotten entries that it acknowledged
@@ -24,7 +24,7 @@ struct Directory {
   NodeId machine;
   NodeId node;
   std::vector<Incarnation> ids{};  // that it has drawn itself; a copy inherits none
-  Health health = Health::kSound;
+  DirectoryHealth health = DirectoryHealth::kSound;
   bool is_imported = false;
   bool is_moved = false;                // is at a new address, and has not completed a start there
   bool is_copy = false;                 // ... and its original was left in place

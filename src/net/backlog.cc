@@ -32,7 +32,7 @@ void Backlog::Account::Resize(std::size_t& counted, std::size_t bytes) {
 void Backlog::Enforce() {
   const auto is_over = [this] { return bytes_ > bytes_max_ && bytes_ - bytes_max_ > allowance_; };
   while (is_over()) {
-    Account* const victim = Survey();
+    Account* const victim = PickVictim();
     if (victim == nullptr || !is_over()) return;
     bytes_ -= std::exchange(victim->bytes_, 0);
     allowance_ = 0;
@@ -41,7 +41,7 @@ void Backlog::Enforce() {
   }
 }
 
-Backlog::Account* Backlog::Survey() {
+Backlog::Account* Backlog::PickVictim() {
   std::size_t holders = 0;
   allowance_ = 0;
   for (const Account* account : accounts_) {

@@ -52,7 +52,7 @@ class Backlog {
  private:
   void Enforce();
   // Updates `allowance_`. Returns the next connection to abort; null when no connection holds memory.
-  Account* Survey();
+  Account* PickVictim();
 
   const std::size_t bytes_max_;
   std::size_t bytes_ = 0;

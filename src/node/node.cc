@@ -8,7 +8,7 @@
 #include "node/control/operator_calls.h"
 #include "node/describe.h"
 #include "node/driver/raft_driver.h"
-#include "node/health/health.h"
+#include "node/health/fitness_monitor.h"
 #include "node/integrity/history_check.h"
 #include "node/integrity/integrity.h"
 #include "node/peers/peers.h"
@@ -127,7 +127,7 @@ class Node::Impl final : public DriverListener {
   Context context;
   RaftDriver driver;
   Peers peers;
-  Health health;
+  FitnessMonitor health;
   Requests requests;
   Watchers watchers;
   Integrity integrity;

@@ -14,7 +14,7 @@
 #include "server/metrics/telemetry.h"
 #include "server/orchestration/size_enforcer.h"
 #include "server/orchestration/stop_guard.h"
-#include "server/peers/peers.h"
+#include "server/peers/peer_connections.h"
 #include "server/ports/grpc_services.h"
 #include "server/ports/ports.h"
 
@@ -87,7 +87,7 @@ class Server::Impl {
   Health health_{options_, platform_, telemetry_.metrics(), gate_};
   AdminService admin_{health_, platform_.clock()};
   std::optional<Stores> stores_;
-  std::unique_ptr<Peers> peers_;
+  std::unique_ptr<PeerConnections> peers_;
   std::unique_ptr<GrpcServices> grpc_;  // while null, the startup lane may still set its neighbours
   std::unique_ptr<node::Node> node_;
   std::unique_ptr<ArchiveService> archive_;  // null while it is off
@@ -288,8 +288,8 @@ node::Environment Server::Impl::NodeEnvironment() {
 
 Status Server::Impl::Recover() {
   ASSIGN_OR_RETURN(const auto dialers, platform_.MakeDialers());
-  peers_ = std::make_unique<Peers>(options_.peers, platform_, dialers,
-                                   [this]() -> const NodeTable& { return node_->nodes(); });
+  peers_ = std::make_unique<PeerConnections>(options_.peers, platform_, dialers,
+                                             [this]() -> const NodeTable& { return node_->nodes(); });
   platform_.log().Info(std::string("Starting MetaNode, is-single: ") + (options_.node.single ? "true" : "false"));
   auto created = node::Node::Create(NodeOptions(), NodeEnvironment());
   if (!created) return std::unexpected(StartError(created.error().detail, {}, created.error().kind));

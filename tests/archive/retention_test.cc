@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "backup/writer/survey.h"
+#include "backup/writer/head.h"
 #include "tests/archive/recording.h"
 
 namespace metasrv::archive {

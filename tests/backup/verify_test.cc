@@ -33,7 +33,7 @@ std::string FindingsAfter(const std::string& from, const std::string& to) {
   const auto report = Verify(lines);
   if (!report) return "refused: " + report.error().reason;
   std::string text;
-  for (const Finding& finding : report->findings) {
+  for (const Anomaly& finding : report->findings) {
     text += finding.text + (finding.line == 0 ? "" : " @" + std::to_string(finding.line)) + "\n";
   }
   return text;
@@ -59,7 +59,7 @@ TEST(Verify, FindsNothingInGenuineBackups) {
         "backup/cases/cluster_data.out.jsonl", "backup/cases/header_only.in.jsonl"}) {
     const auto report = Verify(ReadLines(file));
     ASSERT_TRUE(report.has_value()) << file << report.error().reason;
-    for (const Finding& finding : report->findings) ADD_FAILURE() << file << ": " << finding.text;
+    for (const Anomaly& finding : report->findings) ADD_FAILURE() << file << ": " << finding.text;
   }
 }
 
@@ -155,7 +155,7 @@ std::vector<std::string> ExpiryFindings(const Lines& lines) {
   const auto report = Verify(Document(lines));
   std::vector<std::string> texts;
   if (!report) return {report.error().reason};
-  for (const Finding& finding : report->findings) {
+  for (const Anomaly& finding : report->findings) {
     if (finding.text.find("expir") != std::string::npos) texts.push_back(finding.text);
   }
   return texts;
@@ -191,7 +191,7 @@ TEST(Verify, FindsRowsOutOfOrder) {
   ASSERT_TRUE(report.has_value());
   EXPECT_TRUE(report->may_repeat_keys);
   std::string texts;
-  for (const Finding& finding : report->findings) texts += finding.text + "\n";
+  for (const Anomaly& finding : report->findings) texts += finding.text + "\n";
   EXPECT_NE(texts.find("key `a` does not follow key `b`"), std::string::npos) << texts;
   EXPECT_NE(texts.find("expiry entry (8000, 2) comes after the records"), std::string::npos) << texts;
   EXPECT_NE(texts.find("expiry entry (7000, 1) does not follow (8000, 2)"), std::string::npos) << texts;

@@ -31,7 +31,7 @@ Situation Pair() { return Of({{kA, kB}}); }
 
 Directory& At(Situation& situation, NodeId node) { return situation.directories.at(node.value() - 1); }
 
-Situation With(Situation situation, NodeId node, Health health) {
+Situation With(Situation situation, NodeId node, DirectoryHealth health) {
   At(situation, node).health = health;
   return situation;
 }
@@ -42,7 +42,7 @@ Situation Moved(Situation situation, const NodeSet& nodes) {
 }
 
 Situation Copied(Situation situation, NodeId node, NodeId machine) {
-  situation.directories.push_back({machine, node, {IdOf(machine)}, Health::kSound, false, true, true});
+  situation.directories.push_back({machine, node, {IdOf(machine)}, DirectoryHealth::kSound, false, true, true});
   return situation;
 }
 
@@ -54,9 +54,9 @@ bool MayLose(const Situation& situation, NodeId machine) { return Tolerates(situ
 
 TEST(FaultModel, AClusterSurvivesTheLossOfAMinority) {
   EXPECT_TRUE(MayLose(Three(), kA));
-  EXPECT_TRUE(MayLose(With(Three(), kA, Health::kEmpty), kA));
-  EXPECT_FALSE(MayLose(With(Three(), kB, Health::kEmpty), kA));
-  EXPECT_TRUE(MayLose(With(Of({{kA, kB, kC, kD, kE}}), kB, Health::kEmpty), kA));
+  EXPECT_TRUE(MayLose(With(Three(), kA, DirectoryHealth::kEmpty), kA));
+  EXPECT_FALSE(MayLose(With(Three(), kB, DirectoryHealth::kEmpty), kA));
+  EXPECT_TRUE(MayLose(With(Of({{kA, kB, kC, kD, kE}}), kB, DirectoryHealth::kEmpty), kA));
   EXPECT_FALSE(MayLose(Of({{kA}}), kA));
 }
 
@@ -78,7 +78,7 @@ TEST(FaultModel, OnlyAnImportHoldsAVoteThatIsNotRecorded) {
 
 TEST(FaultModel, APairSurvivesOneLossUnlessItIsGrowing) {
   EXPECT_TRUE(MayLose(Pair(), kA));
-  EXPECT_FALSE(MayLose(With(Pair(), kB, Health::kEmpty), kA));
+  EXPECT_FALSE(MayLose(With(Pair(), kB, DirectoryHealth::kEmpty), kA));
   EXPECT_FALSE(MayLose(Of({{kA, kB}}, {kC}), kA));
   EXPECT_TRUE(MayLose(Of({{kA}, {kA, kB}}), kB));
   EXPECT_FALSE(MayLose(Of({{kA}, {kA, kB}}), kA));
@@ -87,21 +87,21 @@ TEST(FaultModel, APairSurvivesOneLossUnlessItIsGrowing) {
 TEST(FaultModel, TheOldDiskOfAPairMustNotMeetAnEmptyPartner) {
   Situation situation = Of({{kA, kB, kC, kD, kE}});
   At(situation, kA).old_partner = kB;
-  EXPECT_TRUE(Tolerates(With(situation, kC, Health::kEmpty), Hazard::kOldDisk, {kA}));
-  EXPECT_FALSE(Tolerates(With(situation, kB, Health::kEmpty), Hazard::kOldDisk, {kA}));
+  EXPECT_TRUE(Tolerates(With(situation, kC, DirectoryHealth::kEmpty), Hazard::kOldDisk, {kA}));
+  EXPECT_FALSE(Tolerates(With(situation, kB, DirectoryHealth::kEmpty), Hazard::kOldDisk, {kA}));
   At(situation, kA).partner = kB;
   EXPECT_FALSE(MayLose(situation, kB));
 }
 
 TEST(FaultModel, ALostLearnerMayStillBePromoted) {
   EXPECT_TRUE(MayLose(Of({{kA}}, {kB}), kB));
-  EXPECT_FALSE(MayLose(With(Of({{kA, kB, kC}}, {kD}), kA, Health::kEmpty), kD));
-  EXPECT_TRUE(MayLose(With(Of({{kA, kB, kC, kD}}, {kE}), kA, Health::kEmpty), kE));
+  EXPECT_FALSE(MayLose(With(Of({{kA, kB, kC}}, {kD}), kA, DirectoryHealth::kEmpty), kD));
+  EXPECT_TRUE(MayLose(With(Of({{kA, kB, kC, kD}}, {kE}), kA, DirectoryHealth::kEmpty), kE));
 }
 
 TEST(FaultModel, ARemovalAndALossShareOneBudget) {
   EXPECT_TRUE(Tolerates(Three(), Hazard::kRemoval, {kA}));
-  EXPECT_FALSE(Tolerates(With(Three(), kB, Health::kEmpty), Hazard::kRemoval, {kA}));
+  EXPECT_FALSE(Tolerates(With(Three(), kB, DirectoryHealth::kEmpty), Hazard::kRemoval, {kA}));
   Situation situation = Three();
   situation.leaving = {kA};
   EXPECT_FALSE(MayLose(situation, kB));
@@ -120,7 +120,7 @@ TEST(FaultModel, ACorruptLogMustBeSurvivableAfterEveryJoinThatIsStillToCome) {
 TEST(FaultModel, ACorruptStateNeedsAQuorumOfTheOthers) {
   EXPECT_TRUE(Tolerates(Three(), Hazard::kCorruptState, {kA}));
   EXPECT_FALSE(Tolerates(Pair(), Hazard::kCorruptState, {kA}));
-  EXPECT_FALSE(MayLose(With(Three(), kA, Health::kCorruptState), kB));
+  EXPECT_FALSE(MayLose(With(Three(), kA, DirectoryHealth::kCorruptState), kB));
 }
 
 TEST(FaultModel, AnyDirectoriesMayMoveOrBeCopied) {
@@ -128,7 +128,7 @@ TEST(FaultModel, AnyDirectoriesMayMoveOrBeCopied) {
     EXPECT_TRUE(Tolerates(Of({{kA}}), hazard, {kA}));
     EXPECT_TRUE(Tolerates(Pair(), hazard, {kA}));
     EXPECT_TRUE(Tolerates(Three(), hazard, {kA, kB, kC}));
-    EXPECT_TRUE(Tolerates(With(Three(), kB, Health::kEmpty), hazard, {kA}));
+    EXPECT_TRUE(Tolerates(With(Three(), kB, DirectoryHealth::kEmpty), hazard, {kA}));
   }
 }
 

@@ -139,7 +139,7 @@ std::function<void(io::Result<Value>)> Archiver::BeginOperation(Then then) {
 
 void Archiver::Survey() {
   const auto survey = [cluster = cluster_, known = head_](const Bucket& bucket) {
-    return archive::Survey(bucket.store, cluster, known);
+    return archive::ListHead(bucket.store, cluster, known);
   };
   context_.Run(context_.env.log_thread, survey,
                BeginOperation<std::optional<Head>>([this](const std::optional<Head>& head) { OnSurveyed(head); }));
@@ -158,7 +158,7 @@ void Archiver::OnSurveyed(const std::optional<Head>& head) {
 void Archiver::BeginRecheck() {
   recheck_ = std::make_shared<Recheck>(Recheck{cursor_.value()});
   const auto survey = [cluster = cluster_, known = head_](const Bucket& bucket) {
-    return archive::Survey(bucket.store, cluster, known);
+    return archive::ListHead(bucket.store, cluster, known);
   };
   context_.Run(context_.env.check_thread, survey,
                [recheck = recheck_](io::Result<std::optional<Head>> head) { recheck->head = std::move(head); });

@@ -7,7 +7,7 @@
 
 #include "backup/archive/log_object.h"
 #include "backup/writer/context.h"
-#include "backup/writer/survey.h"
+#include "backup/writer/head.h"
 
 namespace metasrv::archive {
 

@@ -25,7 +25,7 @@ struct VerifiedRange {
 };
 
 // Why some points cannot be restored.
-struct Finding {
+struct RestoreObstacle {
   std::string text;
   // It is void if these have expired meanwhile.
   std::optional<archive::HistoryId> history{};
@@ -33,7 +33,7 @@ struct Finding {
   std::optional<std::uint64_t> full_tag{};
 };
 
-bool HasExpired(const Finding& finding, const archive::Catalog& catalog) {
+bool HasExpired(const RestoreObstacle& finding, const archive::Catalog& catalog) {
   if (!finding.history) return false;
   const auto history = std::ranges::find(catalog.histories, *finding.history, &archive::History::id);
   if (history == catalog.histories.end() || history->intervals.empty()) return true;
@@ -92,9 +92,11 @@ class ArchiveVerifier {
 
   // Retention may have deleted objects while they were read. Lists the archive again.
   CommandResult DropExpiredFindings(const std::string& url) {
-    if (std::ranges::none_of(findings_, [](const Finding& finding) { return finding.history.has_value(); })) return {};
+    if (std::ranges::none_of(findings_, [](const RestoreObstacle& finding) { return finding.history.has_value(); }))
+      return {};
     RETURN_IF_ERROR(archive_.List(url));
-    std::erase_if(findings_, [this](const Finding& finding) { return HasExpired(finding, archive_.catalog()); });
+    std::erase_if(findings_,
+                  [this](const RestoreObstacle& finding) { return HasExpired(finding, archive_.catalog()); });
     return {};
   }
 
@@ -109,7 +111,7 @@ class ArchiveVerifier {
   }
 
   void PrintFindings() const {
-    for (const Finding& finding : findings_) PrintOneLine(err_, "finding: " + finding.text);
+    for (const RestoreObstacle& finding : findings_) PrintOneLine(err_, "finding: " + finding.text);
   }
 
   void Print(std::ostream& out) const {
@@ -129,7 +131,7 @@ class ArchiveVerifier {
                         {"to", PointJson(index, time)}});
     }
     auto findings = nlohmann::ordered_json::array();
-    for (const Finding& finding : findings_) findings.push_back(finding.text);
+    for (const RestoreObstacle& finding : findings_) findings.push_back(finding.text);
     return {{"restorable", std::move(ranges)},
             {"full_backups", good_fulls_},
             {"entries", entries_},
@@ -205,15 +207,16 @@ class ArchiveVerifier {
   }
 
   // Two replays may fail at the same object.
-  void AddFinding(Finding finding) {
-    if (std::ranges::count(findings_, finding.text, &Finding::text) == 0) findings_.push_back(std::move(finding));
+  void AddFinding(RestoreObstacle finding) {
+    if (std::ranges::count(findings_, finding.text, &RestoreObstacle::text) == 0)
+      findings_.push_back(std::move(finding));
   }
 
   OpenArchive& archive_;
   std::ostream& err_;
   const std::string temp_dir_;
   std::vector<VerifiedRange> ranges_;
-  std::vector<Finding> findings_;
+  std::vector<RestoreObstacle> findings_;
   std::uint64_t good_fulls_ = 0;
   std::uint64_t entries_ = 0;
   std::uint64_t hashes_ = 0;

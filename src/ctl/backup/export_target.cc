@@ -11,7 +11,7 @@ namespace metasrv::ctl {
 namespace {
 
 // Reads the backup `db` up to its first record, after which its position is known.
-CommandResult ReadOutline(const Terminal& terminal, const std::string& db, backup::Outline& outline) {
+CommandResult ReadSummary(const Terminal& terminal, const std::string& db, backup::Summary& summary) {
   ASSIGN_OR_RETURN(const auto lines, BackupReader::Open(terminal.files, db, terminal.in, terminal.memory));
   backup::LineParser parser;
   while (true) {
@@ -19,7 +19,7 @@ CommandResult ReadOutline(const Terminal& terminal, const std::string& db, backu
     if (!text) return {};
     const auto line = parser.Parse(*text);
     if (!line) return std::unexpected(line.error().reason);
-    outline.See(line->record);
+    summary.See(line->record);
     if (std::holds_alternative<backup::KvLine>(line->record)) return {};
   }
 }
@@ -39,7 +39,7 @@ CommandResult ExportTarget::OpenWriter() {
 
 CommandResult ExportTarget::Write(const backup::Record& record, std::string_view line) {
   if (!is_decided_) {
-    outline_.See(record);
+    summary_.See(record);
     if (std::holds_alternative<backup::KvLine>(record)) RETURN_IF_ERROR(Decide());
   }
   if (writer_) return writer_->Write(line);
@@ -69,14 +69,14 @@ CommandResult ExportTarget::Finish() {
 
 CommandResult ExportTarget::Decide() {
   is_decided_ = true;
-  if (is_unconfirmed_ && outline_.IsBlank() && !command_.allow_stale) {
+  if (is_unconfirmed_ && summary_.IsBlank() && !command_.allow_stale) {
     return std::unexpected("the node has no data yet: export from another node");
   }
-  if (command_.raft_dir && outline_.IsBlank()) {
+  if (command_.raft_dir && summary_.IsBlank()) {
     terminal_.err << "WARN: '" << *command_.raft_dir << "' holds no data, and so does this backup: is the path right?"
                   << std::endl;
   }
-  const bool has_left = command_.raft_dir && outline_.IsOfNonMember();
+  const bool has_left = command_.raft_dir && summary_.IsOfNonMember();
   if (has_left) {
     terminal_.err << "WARN: the node of '" << *command_.raft_dir
                   << "' is not a member of its cluster: this backup may lack acknowledged writes" << std::endl;
@@ -87,18 +87,18 @@ CommandResult ExportTarget::Decide() {
 
 CommandResult ExportTarget::CompareWithOldFile(bool may_be_stale) const {
   const std::string& db = command_.db;
-  if (db.empty() || (outline_.HasRecords() && !may_be_stale)) return {};
+  if (db.empty() || (summary_.HasRecords() && !may_be_stale)) return {};
   const auto info = terminal_.files.Stat(db, io::Links::kFollow);
   if (!info) return std::unexpected(info.error().detail);
   if (info->kind != io::FileKind::kFile || info->size == 0) return {};
-  backup::Outline old;
-  const CommandResult read = ReadOutline(terminal_, db, old);
-  if (!outline_.HasRecords() && (old.HasRecords() || !read)) {
+  backup::Summary old;
+  const CommandResult read = ReadSummary(terminal_, db, old);
+  if (!summary_.HasRecords() && (old.HasRecords() || !read)) {
     return std::unexpected("this export has no records, and " + db +
                            (old.HasRecords() ? " has some" : " may have some (" + read.error() + ")") +
                            ". The file is unchanged. Check the source; if it is right, give --db another name");
   }
-  if (may_be_stale && old.position() > outline_.position()) {
+  if (may_be_stale && old.position() > summary_.position()) {
     return std::unexpected(db + " reaches entry " + ToString(*old.position()) +
                            ", and this export is older. The file is unchanged. Export from another node, give --db "
                            "another name, or add --allow-stale");

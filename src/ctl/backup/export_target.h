@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "backup/file/export/exporter.h"
-#include "backup/file/import/outline.h"
+#include "backup/file/import/summary.h"
 #include "ctl/backup/commands.h"
 #include "ctl/files/backup_file.h"
 
@@ -41,7 +41,7 @@ class ExportTarget {
 
   const ExportCommand& command_;
   const Terminal& terminal_;
-  backup::Outline outline_;
+  backup::Summary summary_;
   std::unique_ptr<BackupWriter> writer_;  // null while lines are held back
   std::string held_;                      // lines for a file that opening would empty, until the decision
   bool is_unconfirmed_ = false;

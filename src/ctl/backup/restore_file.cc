@@ -1,6 +1,6 @@
 #include <utility>
 
-#include "backup/file/import/outline.h"
+#include "backup/file/import/summary.h"
 #include "common/terminal_text.h"
 #include "ctl/backup/commands.h"
 #include "ctl/backup/feed.h"
@@ -10,10 +10,10 @@ namespace metasrv::ctl {
 namespace {
 
 // Empty when the backup shows no sign of being incomplete.
-std::string WhyIncomplete(const backup::Outline& outline) {
-  const std::string why = outline.WhyCutShort();
+std::string WhyIncomplete(const backup::Summary& summary) {
+  const std::string why = summary.WhyCutShort();
   if (!why.empty()) return why + ": the backup may be cut short";
-  return outline.IsBlank() ? "the backup holds nothing" : "";
+  return summary.IsBlank() ? "the backup holds nothing" : "";
 }
 
 class FileRestoreSource final : public RestoreSource {
@@ -28,14 +28,14 @@ class FileRestoreSource final : public RestoreSource {
     const auto refused = [&](const std::string& error) {
       return std::unexpected(RefusedBackup(error, sink, command_.db, "All directories are"));
     };
-    backup::Outline outline;
-    backup::Importer importer(sink, &outline);
+    backup::Summary summary;
+    backup::Importer importer(sink, &summary);
     const auto fed = FeedLines(*lines_, terminal_, [&](std::string_view line) { return importer.Add(line); });
     if (!fed) return refused(fed.error());
     auto report = importer.Finish(cluster, command_.bump_seq.value_or(0));
     if (!report) return refused(OnOneLine(terminal_.err, ToString(report.error())));
     if (!report->IsUsable()) return refused(report->lost);
-    if (const std::string why = OnOneLine(terminal_.err, WhyIncomplete(outline)); !why.empty()) {
+    if (const std::string why = OnOneLine(terminal_.err, WhyIncomplete(summary)); !why.empty()) {
       if (!command_.allow_incomplete) return refused(why + ". To restore it as it is, add --allow-incomplete");
       terminal_.err << "WARN: " << why << std::endl;
     }

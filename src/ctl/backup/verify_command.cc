@@ -71,7 +71,7 @@ std::string VerifyJson(const backup::VerifyReport& report) {
   json["state_hash"] = StateHashText(report.import.state_hash);
   json["findings_total"] = report.findings_total;
   json["findings"] = Json::array();
-  for (const backup::Finding& finding : report.findings) {
+  for (const backup::Anomaly& finding : report.findings) {
     json["findings"].push_back({{"line", finding.line}, {"text", finding.text}});
   }
   return JsonLine(json);
@@ -85,7 +85,7 @@ std::string_view WhatImportDoes(const backup::VerifyReport& report) {
 }
 
 CommandResult Judge(const backup::VerifyReport& report, const VerifyCommand& command, const Terminal& terminal) {
-  for (const backup::Finding& finding : report.findings) {
+  for (const backup::Anomaly& finding : report.findings) {
     terminal.err << "finding: " << OnOneLine(terminal.err, finding.text);
     if (finding.line != 0) terminal.err << " (line " << finding.line << ")";
     terminal.err << "\n";

@@ -1,6 +1,6 @@
 #include <utility>
 
-#include "backup/file/import/outline.h"
+#include "backup/file/import/summary.h"
 #include "backup/restore/state_sink.h"
 #include "common/result.h"
 #include "common/terminal_text.h"
@@ -43,8 +43,8 @@ class SavedFile final : public SavedLog {
   std::expected<Extent, std::string> Load(restore::TempState& state) override {
     RETURN_IF_ERROR(Rewind());
     LogRangeSink sink(&state.scratch());
-    backup::Outline outline;
-    backup::Importer importer(sink, &outline);
+    backup::Summary summary;
+    backup::Importer importer(sink, &summary);
     const auto refused = [&](const std::string& error) {
       return std::unexpected(sink.has_failed() ? Explain(state.failure())
                                                : "'" + source_.url + "': " + OnOneLine(terminal_.err, error));
@@ -58,7 +58,7 @@ class SavedFile final : public SavedLog {
     if (!report) return refused(ToString(report.error()));
     if (!report->lost.empty()) return refused(report->lost);
     const LogIndex state_end = report->last_applied ? report->last_applied->index.Next() : sink.begin();
-    return Extent{sink.begin(), sink.end(), state_end, report->state_hash, ClusterId(), outline.WhyCutShort()};
+    return Extent{sink.begin(), sink.end(), state_end, report->state_hash, ClusterId(), summary.WhyCutShort()};
   }
 
   // An export has the entries before the state.

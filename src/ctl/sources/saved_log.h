@@ -19,7 +19,7 @@ class SavedLog {
     LogIndex state_end;  // the first entry that the state lacks
     std::uint64_t state_hash = 0;
     ClusterId cluster;               // 0: not known
-    std::string why_cut_short = {};  // as backup::Outline tells it
+    std::string why_cut_short = {};  // as backup::Summary tells it
   };
 
   virtual ~SavedLog() = default;

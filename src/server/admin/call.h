@@ -9,7 +9,7 @@
 #include "server/health/health.h"
 #include "server/metrics/telemetry.h"
 #include "server/options.h"
-#include "server/peers/peers.h"
+#include "server/peers/peer_connections.h"
 #include "server/top/service.h"
 
 namespace metasrv::server {
@@ -22,7 +22,7 @@ struct AdminContext {
   const io::StateStore& state;
   Health& health;
   const Telemetry& telemetry;
-  const Peers& peers;
+  const PeerConnections& peers;
   const top::Service& top;
   ArchiveService* archive;  // null while it is off
 };

@@ -88,7 +88,7 @@ Remedy RemedyForRefusal(const archive::Catalog& catalog, const node::NodeOptions
 
 PredecessorSearch::PredecessorSearch(Environment environment, Report report)
     : env_(std::move(environment)), report_(std::move(report)) {
-  Survey();
+  ListArchive();
 }
 
 void PredecessorSearch::Abandon() {
@@ -109,10 +109,11 @@ void PredecessorSearch::Run(const char* failure, Work work, Then then) {
 
 void PredecessorSearch::ReportAndRepeat(Read read) {
   report_(std::move(read));
-  timer_.Set(env_.platform.clock().Now() + env_.options.archive.value().archiver.upload_interval, [this] { Survey(); });
+  timer_.Set(env_.platform.clock().Now() + env_.options.archive.value().archiver.upload_interval,
+             [this] { ListArchive(); });
 }
 
-void PredecessorSearch::Survey() {
+void PredecessorSearch::ListArchive() {
   const archive::SurveyOptions ends{.needs_only_end = [](ClusterId) { return true; }};
   Run(
       "the archive cannot be listed: ",

@@ -43,7 +43,7 @@ class PredecessorSearch {
     friend bool operator==(const End&, const End&) = default;
   };
 
-  void Survey();
+  void ListArchive();
   void OnSurveyed(const archive::Catalog& catalog);
   void Restore(const End& end);
   void ReportAndRepeat(lifecycle::ArchiveRead read);

@@ -47,7 +47,7 @@ void ArchiveService::CheckLogHasAll(std::function<void(std::expected<void, std::
     done({});
   };
   io::Offload(
-      log_lane_, [&store = bucket_.store, cluster = node_.cluster()] { return archive::Survey(store, cluster, {}); },
+      log_lane_, [&store = bucket_.store, cluster = node_.cluster()] { return archive::ListHead(store, cluster, {}); },
       lifetime_.Guard(compare));
 }
 

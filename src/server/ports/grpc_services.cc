@@ -30,7 +30,7 @@ GrpcPortOptions WithKeepalive(GrpcPortOptions port) {
 }  // namespace
 
 GrpcServices::GrpcServices(const ServerOptions& options, Platform& platform, node::Node& node, access::Gate& gate,
-                           Telemetry& telemetry, Peers& peers, const Health& health)
+                           Telemetry& telemetry, PeerConnections& peers, const Health& health)
     : exports_(node.Pace(platform.lane(Lane::kExports))),
       context_{.node = node,
                .gate = gate,

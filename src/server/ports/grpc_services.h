@@ -9,7 +9,7 @@
 #include "server/health/health.h"
 #include "server/metrics/telemetry.h"
 #include "server/options.h"
-#include "server/peers/peers.h"
+#include "server/peers/peer_connections.h"
 #include "server/top/service.h"
 
 namespace metasrv::server {
@@ -20,7 +20,7 @@ class GrpcServices {
  public:
   // Everything else that is borrowed outlives this.
   GrpcServices(const ServerOptions& options, Platform& platform, node::Node& node, access::Gate& gate,
-               Telemetry& telemetry, Peers& peers, const Health& health);
+               Telemetry& telemetry, PeerConnections& peers, const Health& health);
 
   [[nodiscard]] rpc::Port::MakeSession ClientSessions() { return client_.Sessions(); }
   [[nodiscard]] rpc::Port::MakeSession RaftSessions() { return raft_.Sessions(); }

@@ -22,7 +22,7 @@ void Verifier::Look::Find(std::uint64_t line, std::string text) {
 
 void Verifier::Look::See(std::uint64_t number, const Line& line) {
   const Record& record = line.record;
-  outline_.See(record);
+  summary_.See(record);
   if (const auto* kv = std::get_if<KvLine>(&record)) {
     See(number, *kv);
   } else if (const auto* expire = std::get_if<ExpireLine>(&record)) {
@@ -191,8 +191,8 @@ std::expected<VerifyReport, ImportError> Verifier::Finish(bool ends_within_a_lin
   if (!import) return std::unexpected(import.error());
   VerifyReport report = look_.Take(*std::move(import));
   report.may_repeat_keys = sink_.was_asked();
-  report.is_blank = look_.outline().IsBlank();
-  const std::string missing = look_.outline().WhyCutShort();
+  report.is_blank = look_.summary().IsBlank();
+  const std::string missing = look_.summary().WhyCutShort();
   report.is_cut_short = !missing.empty();
   // A missing line is usually a finding already.
   if (ends_within_a_line || (report.is_cut_short && report.findings.empty())) {

@@ -9,13 +9,13 @@
 #include <vector>
 
 #include "backup/file/import/import.h"
-#include "backup/file/import/outline.h"
 #include "backup/file/import/pairing.h"
+#include "backup/file/import/summary.h"
 
 namespace metasrv::backup {
 
 // Something in a backup that an import would store as it is, but that no healthy node writes.
-struct Finding {
+struct Anomaly {
   std::uint64_t line = 0;  // 1-based; 0 when it is about several lines
   std::string text;
 };
@@ -36,10 +36,10 @@ struct VerifyReport {
   std::map<NodeId, meta::Node> nodes;
   std::uint64_t expiries = 0;
   std::uint64_t records = 0;
-  std::vector<Finding> findings;  // the first kFindingsMax
+  std::vector<Anomaly> findings;  // the first kFindingsMax
   std::uint64_t findings_total = 0;
-  bool is_cut_short = false;     // Outline::WhyCutShort
-  bool is_blank = false;         // Outline::IsBlank
+  bool is_cut_short = false;     // Summary::WhyCutShort
+  bool is_blank = false;         // Summary::IsBlank
   bool may_repeat_keys = false;  // only an import, which keeps the rows, can tell
 };
 
@@ -80,7 +80,7 @@ class Verifier {
    public:
     void See(std::uint64_t number, const Line& line) override;
     [[nodiscard]] VerifyReport Take(ImportReport import);
-    [[nodiscard]] const Outline& outline() const { return outline_; }
+    [[nodiscard]] const Summary& summary() const { return summary_; }
 
    private:
     void See(std::uint64_t number, const ExpireLine& line);
@@ -99,7 +99,7 @@ class Verifier {
 
     VerifyReport report_;
     std::map<LogIndex, LogId> terms_;  // the first entry of each leader, by its index
-    Outline outline_;
+    Summary summary_;
     Pairing pairing_;
     std::optional<Expiry> last_expiry_;
     std::optional<std::string> last_key_;

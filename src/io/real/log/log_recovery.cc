@@ -49,12 +49,12 @@ class Recovery {
       if (!record) flaws_.emplace(write, record.error());
       if (!record || !*record) break;
       RETURN_IF_ERROR(Follow(file, place, **record));
-      RETURN_IF_ERROR(Survey(reader, place + SectorsFor((*record)->head.bytes), log_.next_sector));
+      RETURN_IF_ERROR(ScanLooseSectors(reader, place + SectorsFor((*record)->head.bytes), log_.next_sector));
       place = log_.next_sector;
     }
     if (place == 0) log_.free.push_back(file);
     if (place == 0 && file->first_write != 0) file->is_sound = false;  // its first write was never finished
-    return Survey(reader, place, file->sectors());
+    return ScanLooseSectors(reader, place, file->sectors());
   }
 
   [[nodiscard]] Result<StoredLog> Finish() {
@@ -112,7 +112,7 @@ class Recovery {
 
   // Looks at sectors that belong to no whole record. A damaged one would be taken for a damaged record once the log
   // ends there. An intact one shows that the write before its own was finished: one write is under way at a time.
-  [[nodiscard]] Result<void> Survey(SegmentReader& reader, std::uint64_t begin, std::uint64_t end) {
+  [[nodiscard]] Result<void> ScanLooseSectors(SegmentReader& reader, std::uint64_t begin, std::uint64_t end) {
     LogSegment& file = *reader.segment();
     for (std::uint64_t place = begin; place < end; ++place) {
       const auto sector = reader.At(place);

@@ -12,9 +12,10 @@ namespace metasrv::node {
 
 // Keeps leadership with a node that is fit for it: watches the speed and the free space of the disk, and transfers
 // leadership when they fall short, before a stop, or at an operator's request.
-class Health {
+class FitnessMonitor {
  public:
-  Health(Context& context, RaftDriver& driver, std::function<std::size_t()> pending_writes, Space::OnFree on_free)
+  FitnessMonitor(Context& context, RaftDriver& driver, std::function<std::size_t()> pending_writes,
+                 Space::OnFree on_free)
       : transfer_(context, driver, std::move(pending_writes)),
         space_(context, driver, transfer_, std::move(on_free)),
         disk_(context, driver, transfer_),

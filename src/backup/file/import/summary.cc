@@ -1,4 +1,4 @@
-#include "backup/file/import/outline.h"
+#include "backup/file/import/summary.h"
 
 #include <algorithm>
 
@@ -6,7 +6,7 @@
 
 namespace metasrv::backup {
 
-void Outline::See(const Record& record) {
+void Summary::See(const Record& record) {
   if (const auto* entry = std::get_if<EntryLine>(&record)) {
     SeeEntry(entry->entry);
   } else if (const auto* node = std::get_if<NodeIdLine>(&record)) {
@@ -20,14 +20,14 @@ void Outline::See(const Record& record) {
   }
 }
 
-void Outline::SeeEntry(const Entry& entry) {
+void Summary::SeeEntry(const Entry& entry) {
   position_ = std::max(position_, std::optional(entry.id));
   if (entry.kind == EntryKind::kMembership) log_members_ = entry.membership->nodes;
   if (entry.kind != EntryKind::kNormal || !sm::ParseCommand(*entry.payload, command_)) return;
   if (command_.has_upsert_kv() || command_.has_transaction() || command_.has_kv_transaction()) last_write_ = entry.id;
 }
 
-void Outline::SeeState(const Record& record) {
+void Summary::SeeState(const Record& record) {
   if (const auto* kv = std::get_if<KvLine>(&record)) {
     if (greatest_key_ < kv->key) greatest_key_ = kv->key;
   } else if (const auto* expire = std::get_if<ExpireLine>(&record)) {
@@ -44,12 +44,12 @@ void Outline::SeeState(const Record& record) {
   }
 }
 
-bool Outline::IsOfNonMember() const {
+bool Summary::IsOfNonMember() const {
   const NodeSet members = log_members_.empty() ? state_members_.value_or(NodeSet()) : log_members_;
   return node_id_ && !members.empty() && !Contains(members, *node_id_);
 }
 
-std::string Outline::WhatTheStateLacks() const {
+std::string Summary::WhatTheStateLacks() const {
   if (greatest_expiring_key_ > greatest_key_) {
     return "the records end before the key `" + *greatest_expiring_key_ + "`, which has an expiry entry";
   }
@@ -61,7 +61,7 @@ std::string Outline::WhatTheStateLacks() const {
   return lacks_nodes ? "the state ends before the last of its `Nodes` lines" : "";
 }
 
-std::string Outline::WhyCutShort() const {
+std::string Summary::WhyCutShort() const {
   if (!applied_ && committed_ > position_) return "the log ends before the committed entry " + ToString(*committed_);
   return WhatTheStateLacks();
 }

@@ -1,4 +1,4 @@
-#include "backup/writer/survey.h"
+#include "backup/writer/head.h"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@ namespace {
 class Surveys : public ::testing::Test, protected TestArchive {
  protected:
   [[nodiscard]] std::optional<Head> Look(const std::optional<Head>& known = std::nullopt) const {
-    return Survey(*store, history.cluster, known).value();
+    return ListHead(*store, history.cluster, known).value();
   }
 };
 
@@ -61,7 +61,7 @@ TEST_F(Surveys, WithAHintNoticeDeletedObjectsAndHistories) {
 
 TEST_F(Surveys, ReportTheErrorOfTheStore) {
   store->Cancel();
-  EXPECT_FALSE(Survey(*store, history.cluster, std::nullopt).has_value());
+  EXPECT_FALSE(ListHead(*store, history.cluster, std::nullopt).has_value());
 }
 
 }  // namespace

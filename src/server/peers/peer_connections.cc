@@ -1,4 +1,4 @@
-#include "server/peers/peers.h"
+#include "server/peers/peer_connections.h"
 
 #include <algorithm>
 #include <utility>
@@ -23,8 +23,8 @@ rpc::PeerTransportOptions WithLog(rpc::PeerTransportOptions options, Logger& log
 
 }  // namespace
 
-Peers::Peers(rpc::PeerTransportOptions options, Platform& platform, const Dialers& dialers,
-             PeerDialers::ReadTable read_table)
+PeerConnections::PeerConnections(rpc::PeerTransportOptions options, Platform& platform, const Dialers& dialers,
+                                 PeerDialers::ReadTable read_table)
     : clock_(platform.clock()),
       dialers_(dialers, read_table),
       transport_(WithLog(std::move(options), platform.log(), std::move(read_table)), dialers_.ways(), platform.loop(),
@@ -32,13 +32,13 @@ Peers::Peers(rpc::PeerTransportOptions options, Platform& platform, const Dialer
       observed_(platform.Observe(transport_)),
       timer_(platform.loop()) {}
 
-void Peers::Stop() {
+void PeerConnections::Stop() {
   timer_.Cancel();
   transport_.Stop();
 }
 
 // A connection that was made before its peer published a TLS address must not stay in plain text.
-void Peers::FollowTlsAddresses() {
+void PeerConnections::FollowTlsAddresses() {
   if (!dialers_.dials_tls_ports()) return;
   for (const Endpoint& peer : dialers_.Misdialled()) transport_.Reconnect(peer);
   timer_.Set(clock_.Now() + kTlsAddressPause, [this] { FollowTlsAddresses(); });

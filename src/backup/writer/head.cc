@@ -1,4 +1,4 @@
-#include "backup/writer/survey.h"
+#include "backup/writer/head.h"
 
 #include <algorithm>
 #include <vector>
@@ -28,13 +28,13 @@ io::Result<Head> HeadOf(io::ObjectStore& store, const HistoryId& history, const 
 
 }  // namespace
 
-io::Result<std::optional<Head>> Survey(io::ObjectStore& store, ClusterId cluster, const std::optional<Head>& known) {
+io::Result<std::optional<Head>> ListHead(io::ObjectStore& store, ClusterId cluster, const std::optional<Head>& known) {
   ASSIGN_OR_RETURN(const auto newer,
                    ListHistories(store, cluster, known ? std::optional(known->history) : std::nullopt));
   if (newer.empty() && !known) return std::nullopt;
   ASSIGN_OR_RETURN(auto head,
                    newer.empty() ? HeadOf(store, known->history, known->log_end) : HeadOf(store, newer.back(), {}));
-  if (newer.empty() && !head.tail()) return Survey(store, cluster, std::nullopt);  // it may have been deleted
+  if (newer.empty() && !head.tail()) return ListHead(store, cluster, std::nullopt);  // it may have been deleted
   return head;
 }
 

@@ -10,7 +10,7 @@ namespace metasrv::backup {
 
 // What the lines of a backup show about it as a whole: whether it has data, how recent it is, and whether its end is
 // missing. Its memory does not grow with the backup.
-class Outline final : public LineObserver {
+class Summary final : public LineObserver {
  public:
   void See(std::uint64_t /*number*/, const Line& line) override { See(line.record); }
   void See(const Record& record);

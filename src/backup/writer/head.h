@@ -19,8 +19,8 @@ struct Head {
 };
 
 // None when the cluster has no history. `known`: an earlier result, which makes this take five calls. Blocks.
-[[nodiscard]] io::Result<std::optional<Head>> Survey(io::ObjectStore& store, ClusterId cluster,
-                                                     const std::optional<Head>& known);
+[[nodiscard]] io::Result<std::optional<Head>> ListHead(io::ObjectStore& store, ClusterId cluster,
+                                                       const std::optional<Head>& known);
 
 // The history of `cluster` whose tail is furthest; of equals the newest. None when no history has a tail. Blocks.
 [[nodiscard]] io::Result<std::optional<Head>> FindFurthest(io::ObjectStore& store, ClusterId cluster);

@@ -8,11 +8,11 @@
 namespace metasrv::server {
 
 // The connections of a server with its peers. Lives on the loop.
-class Peers {
+class PeerConnections {
  public:
   // May be called off the loop. `platform` outlives this.
-  Peers(rpc::PeerTransportOptions options, Platform& platform, const Dialers& dialers,
-        PeerDialers::ReadTable read_table);
+  PeerConnections(rpc::PeerTransportOptions options, Platform& platform, const Dialers& dialers,
+                  PeerDialers::ReadTable read_table);
 
   void Start() { FollowTlsAddresses(); }
   // Requires: the node has stopped.
