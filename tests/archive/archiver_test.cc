@@ -135,7 +135,7 @@ TEST(Auditor, ReadsTheObjectThatTakesThePlaceOfACorruptOneAtOnce) {
   auditor.Poll();
   world.loop.RunReady();
   EXPECT_EQ(auditor.restorable().value().index, full.index);
-  EXPECT_TRUE(auditor.TakeFault());
+  EXPECT_TRUE(auditor.fault());
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "backup/archive/knobs.h"
+#include "backup/archive/log_object.h"
 #include "backup/archive/object_reader.h"
 #include "common/result.h"
 
@@ -111,10 +112,6 @@ void Auditor::OnCompleted(const FullBackup& full) {
   audit_->fault.reset();
 }
 
-std::optional<Auditor::Fault> Auditor::TakeFault() {
-  return audit_ ? std::exchange(audit_->fault, std::nullopt) : std::nullopt;
-}
-
 bool Auditor::is_newest_full_sound() const {
   return audit_ && audit_->has_newest_full && !(audit_->scan && audit_->scan->is_new);
 }
@@ -141,7 +138,7 @@ void Auditor::Run(Retries& retries, Work work, Then then) {
   context_.Run(context_.env.check_thread, std::move(work),
                [this, &retries, count = audit_count_, then = std::move(then)](auto result) {
                  is_busy_ = false;
-                 result ? retries.Succeed() : retries.Fail(result.error());
+                 retries.Note(result);
                  if (count == audit_count_ && result) then(*std::move(result));
                  Poll();
                });
@@ -176,9 +173,9 @@ void Auditor::OnListed(std::optional<Interval> chain, const std::optional<LogInd
   audit.has_newest_full = !newest_full || (audit.chain && order(audit.chain->from()) >= order(*newest_full));
   audit.fault.reset();
   if (!audit.has_newest_full) {
-    audit.fault = Fault();
+    audit.fault = ChainFault();
   } else if (audit.chain && audit.chain->to.index < log_end) {
-    audit.fault = Fault{CursorAtEndOf(*audit.chain), log_end.value()};
+    audit.fault = ChainFault{CursorAtEndOf(*audit.chain), log_end.value()};
     audit.rereads_left = 0;  // the pass goes on behind the hole, once that is filled
   }
 }

@@ -9,7 +9,7 @@
 
 #include "backup/archive/catalog.h"
 #include "backup/writer/context.h"
-#include "backup/writer/log_shipper.h"
+#include "backup/writer/cursor.h"
 
 namespace metasrv::archive {
 
@@ -21,12 +21,6 @@ class Auditor {
   // Reads of old objects for each listing. A read is one log object, or Knobs::scan_step_bytes of a full backup.
   static constexpr std::size_t kRereadsPerListing = 4;
 
-  // What the chain lacks.
-  struct Fault {
-    std::optional<Cursor> hole;  // the entries after it; none: a full backup
-    LogIndex needed;             // the chain must reach this entry
-  };
-
   explicit Auditor(ArchiverContext& context);
 
   // This node writes from `cursor` on. `newest_full`: of its history.
@@ -36,8 +30,10 @@ class Auditor {
   void OnCompleted(const FullBackup& full);
   void Poll();
 
-  // The fault that the last listing has shown, once. The caller repairs it.
-  [[nodiscard]] std::optional<Fault> TakeFault();
+  // The fault that the last listing has shown. The Writer repairs it.
+  [[nodiscard]] std::optional<ChainFault> fault() const { return audit_ ? audit_->fault : std::nullopt; }
+  // Requires: there is a fault.
+  void ForgetFault() { audit_.value().fault.reset(); }
 
   [[nodiscard]] bool has_listed() const { return audit_ && audit_->has_listed; }
   [[nodiscard]] std::optional<Mark> restorable() const { return audit_ ? audit_->restorable : std::nullopt; }
@@ -64,7 +60,7 @@ class Auditor {
     Instant list_at{};
     bool has_listed = false;
     bool has_newest_full = false;  // in the last listing
-    std::optional<Fault> fault{};
+    std::optional<ChainFault> fault{};
   };
 
   template <class Work, class Then>

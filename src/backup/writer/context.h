@@ -58,6 +58,11 @@ class Retries {
 
   void Fail(const io::Error& error);
   void Succeed();
+  template <class Value>
+  void Note(const io::Result<Value>& outcome) {
+    if (outcome) return Succeed();
+    Fail(outcome.error());
+  }
 
   [[nodiscard]] bool may_try() const { return context_.env.clock.Now() >= retry_at_; }
   // Empty after a success.

@@ -72,7 +72,7 @@ void FullBackups::Begin(const node::NodeStatus& status) {
                      std::make_shared<FullUpload>(bucket, history, state, time, tag));
   };
   context_.Run(context_.env.full_thread, begin, [this](const std::pair<io::Result<void>, Upload>& result) {
-    result.first ? cleanup_retries_.Succeed() : cleanup_retries_.Fail(result.first.error());
+    cleanup_retries_.Note(result.first);
     Continue(result.second);
   });
 }
@@ -116,7 +116,7 @@ void FullBackups::Expire() {
   };
   context_.Run(context_.env.full_thread, expire, [this](const io::Result<bool>& has_more) {
     is_deleting_ = false;
-    has_more ? expiry_retries_.Succeed() : expiry_retries_.Fail(has_more.error());
+    expiry_retries_.Note(has_more);
     must_expire_ = has_more.value_or(true);
   });
 }
@@ -152,7 +152,7 @@ void FullBackups::RetryCleanup() {
   };
   context_.Run(context_.env.full_thread, abort, [this](const io::Result<void>& aborted) {
     is_deleting_ = false;
-    aborted ? cleanup_retries_.Succeed() : cleanup_retries_.Fail(aborted.error());
+    cleanup_retries_.Note(aborted);
   });
 }
 

@@ -7,16 +7,10 @@
 
 #include "backup/archive/log_object.h"
 #include "backup/writer/context.h"
+#include "backup/writer/cursor.h"
 #include "backup/writer/head.h"
 
 namespace metasrv::archive {
-
-// Where a leader's next log object begins.
-struct Cursor {
-  HistoryId history;
-  Mark last;                   // its time is that of the newest command; 0: not known
-  bool is_log_object = false;  // the bucket has a log object that ends here
-};
 
 // Moves a leader's applied entries into the bucket. It keeps no state; the caller runs one operation at a time. Only
 // applied entries are read, and those are committed, so even a deposed leader never uploads a wrong one.
@@ -30,11 +24,6 @@ class LogShipper {
   // is encrypted.
   void Attach(ClusterId cluster, const std::optional<Head>& head, Attached done);
 
-  struct Shipped {
-    std::optional<Cursor> cursor;  // none: the next entry is purged
-    bool has_more = false;
-    std::optional<LogObject> object{};  // that was uploaded
-  };
   // Uploads one object with the entries after `from`, if there are any. An object ends with a command where it can,
   // because only a command has a time to identify it; but entries up to `needed` are never left out.
   void Ship(const Cursor& from, LogIndex needed, std::function<void(io::Result<Shipped>)> done);

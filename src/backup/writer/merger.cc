@@ -20,7 +20,7 @@ void Merger::Poll(const std::optional<HistoryId>& history) {
                          const Bucket& bucket) { return MergeSome(bucket, id, hint, tag, options); };
   context_.Run(context_.env.full_thread, merge, [this, history](const io::Result<MergeStep>& step) {
     is_busy_ = false;
-    step ? retries_.Succeed() : retries_.Fail(step.error());
+    retries_.Note(step);
     if (step) context_.uploaded_bytes += step->uploaded_bytes;
     if (history != history_) return;
     has_more_ = !step || step->has_more;
