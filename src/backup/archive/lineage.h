@@ -49,7 +49,7 @@ struct LeftBehind {
 
 // The newest such history for the cluster that writes `current`, restorable or not; a proven one comes first. A history
 // that had ended when `current` began does not count if the operator has chosen an earlier point in this archive, or
-// after the trial period. `is_restored_to_end`: as IsRestoredToEnd in archiver/ancestry.h.
+// after the trial period. `is_restored_to_end`: as IsRestoredToEnd in writer/ancestry.h.
 [[nodiscard]] std::optional<LeftBehind> FindLeftBehind(const Catalog& catalog, const HistoryId& current,
                                                        bool is_restored_to_end = false);
 

@@ -8,7 +8,7 @@
 namespace metasrv::backup {
 
 // Values of consensus as JSON and back (export-format.md §3, §6). Readers fill `out`, which must be empty, and return
-// false after an error. Internal to this directory.
+// false after an error. Internal to backup/file.
 
 bool ReadLogId(json::Cursor c, LogId* out);
 bool ReadOptionalLogId(json::Cursor c, std::optional<LogId>* out);
