@@ -24,6 +24,7 @@ BANNED = [
     (r"^src/(?!consensus/)", r'#include "consensus/core\.h"', "ask Raft (consensus/raft.h); the rest is for its own layer, judges and tests"),
     (r"^src/(?!io/posix/thread_workers|bench/)", r"\bstd::(j?thread|async)\b(?!::)", "use io/posix/thread_workers.h"),
     (r"^src/", r"\bknobs(\.\w+)? [-+*/]?= ", "only the simulator and tests change a knob"),
+    (r"", r"\bprotobuf::internal\b|\bWireFormatLite\b|/wire_format(_lite)?\.h>", "use proto/wire_format.h: protobuf's internals are not stable"),
     (r"\.h$", r"^using namespace", "no using namespace in headers"),
     (r"^(src|sim|tests)/", r"\bassert\(", "use CHECK: it is always on"),
     # The shim's sleeps are the latency that it injects.

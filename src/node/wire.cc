@@ -1,7 +1,6 @@
 #include "node/wire.h"
 
 #include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/wire_format_lite.h>
 
 #include <algorithm>
 #include <array>
@@ -10,12 +9,12 @@
 #include "common/check.h"
 #include "common/prng.h"
 #include "node/knobs.h"
+#include "proto/wire_format.h"
 #include "sm/row_codec.h"
 
 namespace metasrv::node {
 namespace {
 
-using google::protobuf::internal::WireFormatLite;
 using google::protobuf::io::CodedOutputStream;
 
 bool StrictlyAscending(const NodeSet& set) {
@@ -219,8 +218,8 @@ std::size_t FieldHeadSize(std::size_t size) { return 1 + CodedOutputStream::Vari
 
 void AppendFieldHead(std::string& out, int field, std::size_t size) {
   std::array<std::uint8_t, 5 + 10> head{};  // two varints, of 32 and 64 bits
-  const std::uint8_t* end = CodedOutputStream::WriteVarint64ToArray(
-      size, WireFormatLite::WriteTagToArray(field, WireFormatLite::WIRETYPE_LENGTH_DELIMITED, head.data()));
+  std::uint8_t* end = CodedOutputStream::WriteTagToArray(proto::DelimitedTagOf(field), head.data());
+  end = CodedOutputStream::WriteVarint64ToArray(size, end);
   out.append(reinterpret_cast<const char*>(head.data()), static_cast<std::size_t>(end - head.data()));
 }
 

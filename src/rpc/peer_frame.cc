@@ -1,29 +1,27 @@
 #include "rpc/peer_frame.h"
 
 #include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/wire_format_lite.h>
 
 #include <cstdint>
 #include <utility>
 
 #include "peer.pb.h"
+#include "proto/wire_format.h"
 
 namespace metasrv::rpc {
 namespace {
 
-using google::protobuf::internal::WireFormatLite;
 using google::protobuf::io::CodedInputStream;
 using google::protobuf::io::CodedOutputStream;
 
-constexpr std::uint32_t TagOf(int field) {
-  return WireFormatLite::MakeTag(field, WireFormatLite::WIRETYPE_LENGTH_DELIMITED);
-}
+constexpr std::uint32_t kDataTag = proto::DelimitedTagOf(pb::PeerFrame::kDataFieldNumber);
+constexpr std::uint32_t kMoreTag = proto::DelimitedTagOf(pb::PeerFrame::kMoreFieldNumber);
 
 }  // namespace
 
 std::string FrameHead(std::size_t size) {
   std::uint8_t bytes[2 * 10];
-  std::uint8_t* end = CodedOutputStream::WriteVarint32ToArray(TagOf(pb::PeerFrame::kDataFieldNumber), bytes);
+  std::uint8_t* end = CodedOutputStream::WriteVarint32ToArray(kDataTag, bytes);
   end = CodedOutputStream::WriteVarint64ToArray(size, end);
   return {bytes, end};
 }
@@ -36,10 +34,10 @@ bool ReadFrame(std::string_view frame, const std::function<void(std::string_view
     if (!std::exchange(has_first, true)) take({});
   };
   while (const std::uint32_t tag = in.ReadTag()) {
-    if (tag != TagOf(pb::PeerFrame::kDataFieldNumber)) take_empty();
+    if (tag != kDataTag) take_empty();
     has_first = true;
-    if (tag != TagOf(pb::PeerFrame::kDataFieldNumber) && tag != TagOf(pb::PeerFrame::kMoreFieldNumber)) {
-      if (!WireFormatLite::SkipField(&in, tag)) return false;
+    if (tag != kDataTag && tag != kMoreTag) {
+      if (!proto::SkipField(in, tag)) return false;
       continue;
     }
     int size = 0;

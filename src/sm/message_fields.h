@@ -1,11 +1,12 @@
 #pragma once
 
 #include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/wire_format_lite.h>
 
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
+
+#include "proto/wire_format.h"
 
 namespace metasrv::sm {
 
@@ -13,20 +14,18 @@ namespace metasrv::sm {
 // message is malformed or `take` says so.
 template <class Take>
 bool ReadFields(std::string_view message, Take take) {
-  using google::protobuf::internal::WireFormatLite;
   google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(message.data()),
                                             static_cast<int>(message.size()));
   while (const std::uint32_t tag = in.ReadTag()) {
-    if (WireFormatLite::GetTagWireType(tag) != WireFormatLite::WIRETYPE_LENGTH_DELIMITED) {
-      if (!WireFormatLite::SkipField(&in, tag)) return false;
+    if (proto::WireTypeOf(tag) != proto::WireType::kLengthDelimited) {
+      if (!proto::SkipField(in, tag)) return false;
       continue;
     }
     int size = 0;
     if (!in.ReadVarintSizeAsInt(&size)) return false;
     const auto begin = static_cast<std::size_t>(in.CurrentPosition());
     if (!in.Skip(size)) return false;
-    if (!take(WireFormatLite::GetTagFieldNumber(tag), message.substr(begin, static_cast<std::size_t>(size))))
-      return false;
+    if (!take(proto::FieldNumberOf(tag), message.substr(begin, static_cast<std::size_t>(size)))) return false;
   }
   return in.ConsumedEntireMessage();
 }

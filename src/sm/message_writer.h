@@ -1,6 +1,6 @@
 #pragma once
 
-#include <google/protobuf/wire_format_lite.h>
+#include <google/protobuf/io/coded_stream.h>
 
 #include <cstddef>
 #include <cstdint>
@@ -9,22 +9,23 @@
 #include <string_view>
 #include <tuple>
 
+#include "proto/wire_format.h"
+
 // Serializes a protobuf message straight from its parts. Generated code needs an allocation for each string and nested
 // message, and cannot embed a message that is serialized already. Fields given in the order of their numbers yield the
 // same bytes as generated code. A field without a value is left out.
 namespace metasrv::sm::wire {
 
-using Format = google::protobuf::internal::WireFormatLite;
 using Stream = google::protobuf::io::CodedOutputStream;
 
-[[nodiscard]] inline std::size_t TagSize(int number) { return Format::TagSize(number, Format::TYPE_BYTES); }
+[[nodiscard]] inline std::size_t TagSize(int number) { return Stream::VarintSize32(proto::DelimitedTagOf(number)); }
 
 [[nodiscard]] inline std::size_t DelimitedSize(int number, std::size_t content) {
-  return TagSize(number) + Format::LengthDelimitedSize(content);
+  return TagSize(number) + Stream::VarintSize32(static_cast<std::uint32_t>(content)) + content;
 }
 
 inline std::uint8_t* WriteDelimiter(int number, std::size_t content, std::uint8_t* to) {
-  to = Format::WriteTagToArray(number, Format::WIRETYPE_LENGTH_DELIMITED, to);
+  to = Stream::WriteTagToArray(proto::DelimitedTagOf(number), to);
   return Stream::WriteVarint32ToArray(static_cast<std::uint32_t>(content), to);
 }
 
@@ -32,8 +33,12 @@ struct Varint {
   int number;
   std::optional<std::uint64_t> value;
 
-  [[nodiscard]] std::size_t size() const { return value ? TagSize(number) + Format::UInt64Size(*value) : 0; }
-  std::uint8_t* Write(std::uint8_t* to) const { return value ? Format::WriteUInt64ToArray(number, *value, to) : to; }
+  [[nodiscard]] std::size_t size() const { return value ? TagSize(number) + Stream::VarintSize64(*value) : 0; }
+  std::uint8_t* Write(std::uint8_t* to) const {
+    if (!value) return to;
+    to = Stream::WriteTagToArray(proto::TagOf(number, proto::WireType::kVarint), to);
+    return Stream::WriteVarint64ToArray(*value, to);
+  }
 };
 
 // Also a string, or a serialized message.

@@ -3,6 +3,7 @@
 #include <google/protobuf/io/coded_stream.h>
 
 #include "common/check.h"
+#include "proto/wire_format.h"
 #include "sm/layout.h"
 #include "sm/message_writer.h"
 #include "sm/row_codec.h"
@@ -17,13 +18,14 @@ RecordHead Parse(std::string_view record, std::string_view& data) {
   while (const std::uint32_t tag = in.ReadTag()) {
     std::uint64_t number = 0;  // or how many bytes follow
     CHECK(in.ReadVarint64(&number));
-    if (tag >> 3U == meta::SeqV::kSeqFieldNumber) head.seq = number;
+    const int field = proto::FieldNumberOf(tag);
+    if (field == meta::SeqV::kSeqFieldNumber) head.seq = number;
     const std::string_view content = record.substr(static_cast<std::size_t>(in.CurrentPosition()), number);
-    if (tag >> 3U == meta::SeqV::kDataFieldNumber) {
+    if (field == meta::SeqV::kDataFieldNumber) {
       data = content;
       CHECK(in.Skip(static_cast<int>(number)));
     }
-    if (tag >> 3U != meta::SeqV::kMetaFieldNumber) continue;
+    if (field != meta::SeqV::kMetaFieldNumber) continue;
     const auto meta = ParseRow<meta::KVMeta>(content);
     if (meta.has_expire_at()) head.expiry_ms = ExpireMillis(meta.expire_at());
     break;

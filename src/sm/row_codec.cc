@@ -1,14 +1,13 @@
 #include "sm/row_codec.h"
 
-#include "sm/message_fields.h"
-
 #include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/wire_format_lite.h>
 
 #include <cstdint>
 #include <utility>
 
+#include "proto/wire_format.h"
 #include "sm/later_operations.h"
+#include "sm/message_fields.h"
 #include "sm/operation_traits.h"
 
 namespace metasrv::sm {
@@ -90,12 +89,9 @@ std::optional<std::string> WithoutNodeChange(std::string_view command) {
 }
 
 std::optional<std::uint64_t> PeekTime(std::string_view command) {
-  using google::protobuf::internal::WireFormatLite;
   // Serialization writes fields in ascending order, so the time comes first when it is there.
-  constexpr std::uint32_t kTimeTag =
-      WireFormatLite::MakeTag(pb::Command::kTimeMsFieldNumber, WireFormatLite::WIRETYPE_VARINT);
-  constexpr std::uint32_t kLaterTag =
-      WireFormatLite::MakeTag(pb::LaterCommand::kCommandFieldNumber, WireFormatLite::WIRETYPE_LENGTH_DELIMITED);
+  constexpr std::uint32_t kTimeTag = proto::TagOf(pb::Command::kTimeMsFieldNumber, proto::WireType::kVarint);
+  constexpr std::uint32_t kLaterTag = proto::DelimitedTagOf(pb::LaterCommand::kCommandFieldNumber);
   google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(command.data()),
                                             static_cast<int>(command.size()));
   std::uint32_t tag = in.ReadTag();

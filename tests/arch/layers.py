@@ -30,6 +30,7 @@ THIRD_PARTY = {
 
 VALUES_OF_CONSENSUS = r"src/consensus/(types|message|membership|identity|fitness)\.h"
 MESSAGES = r"src/proto/\w+\.pb\.h"
+WIRE_FORMAT = r"src/proto/wire_format\.h"
 NET_STATUS = r"src/net/status\.h"
 BACKUP_FILES = r"src/(json|backup/file)/"
 ARCHIVE = r"src/backup/archive/"
@@ -48,10 +49,12 @@ LAYERS = {
                 BACKUP_FILES, NET_STATUS, VALUES_OF_CONSENSUS, MESSAGES], {"protobuf", "grpc", "absl", "openssl"}),
     "usage": ([r"src/common/", r"src/usage/"], {"cli11"}),
     "io": ([r"src/common/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS], set()),
-    "sm": ([r"src/common/", r"src/sm/", MESSAGES], {"protobuf"}),
-    "rpc": ([r"src/common/", r"src/io/\w+\.h", r"src/net/", r"src/rpc/", VALUES_OF_CONSENSUS, MESSAGES], {"protobuf"}),
+    "sm": ([r"src/common/", r"src/sm/", MESSAGES, WIRE_FORMAT], {"protobuf"}),
+    "rpc": ([r"src/common/", r"src/io/\w+\.h", r"src/net/", r"src/rpc/", VALUES_OF_CONSENSUS, MESSAGES, WIRE_FORMAT],
+            {"protobuf"}),
     "lifecycle": ([r"src/common/", r"src/consensus/", r"src/io/directory_record\.h", r"src/node/lifecycle/"], set()),
-    "node": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", MESSAGES], {"protobuf"}),
+    "node": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", MESSAGES, WIRE_FORMAT],
+             {"protobuf"}),
     "json": ([r"src/common/", r"src/sm/", r"src/json/", MESSAGES], {"protobuf", "simdjson", "nlohmann"}),
     "backup_file": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS, BACKUP_FILES, MESSAGES],
                {"protobuf", "simdjson", "nlohmann", "msgpack", "zlib"}),
@@ -74,7 +77,7 @@ LAYERS = {
     "io_objects": ([r"src/common/", r"src/io/\w+\.h", r"src/io/(http|objects|real/objects|s3)/"], set()),
     "server_access": ([r"src/common/", r"src/io/\w+\.h", r"src/net/", r"src/server/access/"], {"openssl"}),
     "server_api": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", BACKUP_FILES,
-                    r"src/net/", r"src/server/(access|api)/", MESSAGES], {"protobuf", "nlohmann"}),
+                    r"src/net/", r"src/server/(access|api)/", MESSAGES, WIRE_FORMAT], {"protobuf", "nlohmann"}),
     "server": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", BACKUP_FILES, r"src/net/",
                 r"src/rpc/", r"src/backup/(archive|writer|restore)/", STORES, r"src/stores/", SERVER, MESSAGES],
                {"protobuf", "prometheus", "nlohmann"}),
@@ -96,7 +99,7 @@ LAYERS = {
              r"src/stores/", r"src/backup/restore/", MESSAGES],
             {"protobuf", "absl", "cli11", "lua", "simdjson", "nlohmann", "toml", "zlib"}),
     "bench": ([r"src/common/", BACKUP_FILES, r"src/client/", r"src/usage/", r"src/bench/", r"src/sm/", r"src/io/\w+\.h",
-               r"src/io/posix/", r"src/net/", r"src/rpc/", VALUES_OF_CONSENSUS, MESSAGES],
+               r"src/io/posix/", r"src/net/", r"src/rpc/", VALUES_OF_CONSENSUS, MESSAGES, WIRE_FORMAT],
               {"protobuf", "absl", "cli11", "nlohmann"}),
     "simulation": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/io/sim/", r"src/node/",
                     BACKUP_FILES, r"src/net/", r"src/rpc/", SERVER, STORES, r"src/stores/",

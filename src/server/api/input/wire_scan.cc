@@ -2,7 +2,6 @@
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/wire_format_lite.h>
 
 #include <algorithm>
 #include <map>
@@ -11,13 +10,13 @@
 
 #include "common/check.h"
 #include "peer.pb.h"
+#include "proto/wire_format.h"
 
 namespace metasrv::server {
 namespace {
 
 using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
-using google::protobuf::internal::WireFormatLite;
 using google::protobuf::io::CodedInputStream;
 
 // The refusal of too many operations names their number. Counting so many takes about 40 ms.
@@ -48,13 +47,28 @@ std::uint64_t SlotOf(const FieldDescriptor* field) {
   return std::uint64_t{1} << static_cast<unsigned>(index);
 }
 
+proto::WireType UnpackedWireType(const FieldDescriptor* field) {
+  switch (field->type()) {
+    case FieldDescriptor::TYPE_STRING:
+    case FieldDescriptor::TYPE_BYTES:
+    case FieldDescriptor::TYPE_MESSAGE: return proto::WireType::kLengthDelimited;
+    case FieldDescriptor::TYPE_FIXED32:
+    case FieldDescriptor::TYPE_SFIXED32:
+    case FieldDescriptor::TYPE_FLOAT: return proto::WireType::kFixed32;
+    case FieldDescriptor::TYPE_FIXED64:
+    case FieldDescriptor::TYPE_SFIXED64:
+    case FieldDescriptor::TYPE_DOUBLE: return proto::WireType::kFixed64;
+    case FieldDescriptor::TYPE_GROUP: return proto::WireType::kStartGroup;
+    default: return proto::WireType::kVarint;
+  }
+}
+
 const Layout& LayoutOf(const Descriptor* type) {
   static thread_local std::map<const Descriptor*, Layout> layouts;
   const auto [place, is_new] = layouts.try_emplace(type);
   for (int i = 0; is_new && i < type->field_count(); ++i) {
     const FieldDescriptor* const field = type->field(i);
-    const auto wire_type = WireFormatLite::WireTypeForFieldType(static_cast<WireFormatLite::FieldType>(field->type()));
-    FieldLayout layout{WireFormatLite::MakeTag(field->number(), wire_type), SlotOf(field), std::nullopt, nullptr};
+    FieldLayout layout{proto::TagOf(field->number(), UnpackedWireType(field)), SlotOf(field), std::nullopt, nullptr};
     if (const Descriptor* child = ChildOf(field)) {
       layout.element = json::ElementOf(child);
       layout.child = &LayoutOf(child);
@@ -107,15 +121,15 @@ class Scanner {
 
   ScanEnd Unknown(std::uint32_t tag, int room) {
     if (!count_.Add(Element::kIgnored)) return ScanEnd::kStopped;
-    if (WireFormatLite::GetTagWireType(tag) != WireFormatLite::WIRETYPE_START_GROUP) return Skip(tag);
-    const int number = WireFormatLite::GetTagFieldNumber(tag);
-    return Fields({}, room - 1, WireFormatLite::MakeTag(number, WireFormatLite::WIRETYPE_END_GROUP));
+    if (proto::WireTypeOf(tag) != proto::WireType::kStartGroup) return Skip(tag);
+    const int number = proto::FieldNumberOf(tag);
+    return Fields({}, room - 1, proto::TagOf(number, proto::WireType::kEndGroup));
   }
 
   ScanEnd Skip(std::uint32_t tag) {
     int size = 0;
-    const bool has_size = WireFormatLite::GetTagWireType(tag) == WireFormatLite::WIRETYPE_LENGTH_DELIMITED;
-    const bool ok = has_size ? in_.ReadVarintSizeAsInt(&size) && in_.Skip(size) : WireFormatLite::SkipField(&in_, tag);
+    const bool has_size = proto::WireTypeOf(tag) == proto::WireType::kLengthDelimited;
+    const bool ok = has_size ? in_.ReadVarintSizeAsInt(&size) && in_.Skip(size) : proto::SkipField(in_, tag);
     return ok ? ScanEnd::kComplete : ScanEnd::kMalformed;
   }
 
