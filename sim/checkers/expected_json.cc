@@ -1,17 +1,10 @@
 #include "sim/checkers/expected_json.h"
 
+#include "common/join.h"
 #include "sm/row_codec.h"
 
 namespace metasrv::sim {
 namespace {
-
-// `text_of` each of `items`, with commas between them.
-std::string CommaList(const auto& items, const auto& text_of) {
-  std::string list;
-  for (const auto& item : items) list.append(text_of(item)).push_back(',');
-  if (!list.empty()) list.pop_back();
-  return list;
-}
 
 std::string IdJson(NodeId id) { return std::to_string(id.value()); }
 
@@ -26,7 +19,7 @@ std::string MetaJson(const meta::KVMeta& meta) {
 std::string NumberOrNull(bool is_set, std::uint64_t number) { return is_set ? std::to_string(number) : "null"; }
 
 std::string BytesJson(const std::string& bytes) {
-  return "[" + CommaList(bytes, [](char byte) { return std::to_string(static_cast<unsigned char>(byte)); }) + "]";
+  return "[" + JoinTexts(bytes, ",", [](char byte) { return std::to_string(static_cast<unsigned char>(byte)); }) + "]";
 }
 
 // In the reply to a transaction a record has the shape of its protobuf message.
@@ -93,10 +86,10 @@ std::string ExpectedJson(const std::optional<LogId>& id) {
 }
 
 std::string ExpectedJson(const Membership& membership) {
-  const auto config = [](const NodeSet& voters) { return "[" + CommaList(voters, IdJson) + "]"; };
+  const auto config = [](const NodeSet& voters) { return "[" + JoinTexts(voters, ",", IdJson) + "]"; };
   const auto node = [](NodeId id) { return '"' + IdJson(id) + R"(":{})"; };
-  return R"({"configs":[)" + CommaList(membership.configs, config) + R"(],"nodes":{)" +
-         CommaList(membership.nodes, node) + "}}";
+  return R"({"configs":[)" + JoinTexts(membership.configs, ",", config) + R"(],"nodes":{)" +
+         JoinTexts(membership.nodes, ",", node) + "}}";
 }
 
 std::string ExpectedJson(const meta::Node& node) {
@@ -119,7 +112,7 @@ std::string ExpectedJson(const pb::EncodedKvTxnReply& reply) {
     return R"({"response":{)" + ResponseMembers(sm::ParseRow<meta::TxnOpResponse>(one)) + "}}}";
   };
   return R"({"executed_branch":)" + NumberOrNull(reply.has_executed_branch(), reply.executed_branch()) +
-         R"(,"responses":[)" + CommaList(reply.responses(), response) + "]}";
+         R"(,"responses":[)" + JoinTexts(reply.responses(), ",", response) + "]}";
 }
 
 std::string ExpectedJson(const pb::UpsertReply& reply) {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/join.h"
 #include "sim/cluster/cluster.h"
 #include "sm/mem_store.h"
 #include "sm/read.h"
@@ -9,18 +10,13 @@
 namespace metasrv::sim {
 namespace {
 
-std::string Text(const NodeSet& nodes) {
-  std::string text;
-  for (const NodeId id : nodes) text += (text.empty() ? "" : " ") + std::to_string(id.value());
-  return text;
-}
+std::string IdsText(const NodeSet& nodes) { return JoinIds(nodes, " "); }
 
 // "1 2 3 and 1 3, learning: 4"
 std::string Text(const Membership& membership) {
-  std::string text;
-  for (const NodeSet& voters : membership.configs) text += (text.empty() ? "" : " and ") + Text(voters);
+  const std::string text = JoinTexts(membership.configs, " and ", IdsText);
   const NodeSet learners = membership.Learners();
-  return learners.empty() ? text : text + ", learning: " + Text(learners);
+  return learners.empty() ? text : text + ", learning: " + IdsText(learners);
 }
 
 std::optional<NodeState> StateOf(Cluster& cluster, NodeId id) {

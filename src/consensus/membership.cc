@@ -3,20 +3,13 @@
 #include <algorithm>
 #include <iterator>
 
+#include "common/join.h"
+
 namespace metasrv {
 namespace {
 
 bool IsSet(const NodeSet& set) {
   return std::adjacent_find(set.begin(), set.end(), [](NodeId a, NodeId b) { return a >= b; }) == set.end();
-}
-
-std::string Join(const NodeSet& set) {
-  std::string text;
-  for (NodeId id : set) {
-    if (!text.empty()) text += ",";
-    text += std::to_string(id.value());
-  }
-  return text;
 }
 
 }  // namespace
@@ -82,9 +75,9 @@ std::string ToString(const Membership& membership) {
   std::string text = "voters:[";
   for (std::size_t i = 0; i < membership.configs.size(); ++i) {
     if (i > 0) text += ",";
-    text += "{" + Join(membership.configs[i]) + "}";
+    text += "{" + JoinIds(membership.configs[i], ",") + "}";
   }
-  return text + "] learners:[" + Join(membership.Learners()) + "]";
+  return text + "] learners:[" + JoinIds(membership.Learners(), ",") + "]";
 }
 
 }  // namespace metasrv

@@ -1,16 +1,11 @@
 #include <algorithm>
 #include <string_view>
 
+#include "common/join.h"
 #include "usage/description.h"
 
 namespace metasrv::usage {
 namespace {
-
-std::string Joined(const std::vector<std::string>& words, std::string_view separator) {
-  std::string text;
-  for (const std::string& word : words) text.append(text.empty() ? "" : separator).append(word);
-  return text;
-}
 
 std::vector<std::string> NamesOf(const std::vector<Command>& commands) {
   std::vector<std::string> names;
@@ -53,7 +48,7 @@ std::string BashChoices(const Command& command, const std::string& within) {
     if (option.choices.empty() && (!option.takes_value || command.commands.empty())) continue;
     for (const std::string& name : option.names) {
       text += "    " + Quoted(within + " " + name) + ") COMPREPLY=($(compgen -W " +
-              Quoted(Joined(option.choices, " ")) + " -- \"$word\")); return ;;\n";
+              Quoted(JoinTexts(option.choices, " ")) + " -- \"$word\")); return ;;\n";
     }
   }
   return text;
@@ -66,7 +61,7 @@ std::string ZshOptions(const Command& command) {
   for (const Option& option : command.options) {
     const std::string value = !option.takes_value      ? ""
                               : option.choices.empty() ? ":value:_files"
-                                                       : ":value:(" + Joined(option.choices, " ") + ")";
+                                                       : ":value:(" + JoinTexts(option.choices, " ") + ")";
     for (const std::string& name : option.names) {
       const std::string help = Quoted(option.help, kZshSpecial);
       text += " '*" + name + "[" + help.substr(1, help.size() - 2) + "]" + value + "'";
@@ -83,7 +78,7 @@ std::string FishOptions(const Command& program, const Command& command, const st
       text += name.starts_with("--") ? " -l " + name.substr(2) : " -s " + name.substr(1);
     }
     if (option.takes_value) text += " -r";
-    if (!option.choices.empty()) text += " -f -a " + Quoted(Joined(option.choices, " "));
+    if (!option.choices.empty()) text += " -f -a " + Quoted(JoinTexts(option.choices, " "));
     text += " -d " + Quoted(option.help) + "\n";
   }
   return text;
@@ -123,7 +118,7 @@ std::string FishCommands(const Command& program, const Command& parent, const st
   const std::string unchosen =
       within.empty()
           ? "__fish_use_subcommand"
-          : Quoted(within + "; and not __fish_seen_subcommand_from " + Joined(NamesOf(parent.commands), " "));
+          : Quoted(within + "; and not __fish_seen_subcommand_from " + JoinTexts(NamesOf(parent.commands), " "));
   std::string text;
   for (const Command& command : parent.commands) {
     const std::string chosen = (within.empty() ? "" : within + "; and ") + FishCondition(parent, command);
@@ -140,12 +135,12 @@ std::string BashFindCommand(const std::vector<Command>& commands) {
   for (const Command& command : commands) patterns.push_back(Quoted(command.name));
   return "  for ((i = 1; i < COMP_CWORD; ++i)); do\n    words=${command:+$command }${COMP_WORDS[i]}\n    case $words "
          "in\n      " +
-         Joined(patterns, "|") + ") command=$words ;;\n    esac\n  done\n";
+         JoinTexts(patterns, "|") + ") command=$words ;;\n    esac\n  done\n";
 }
 
 std::string BashWords(const Command& command, const std::string& name) {
-  return "    " + Quoted(name) +
-         ") words=" + Quoted(Joined(NamesOf(command.commands), " ") + " " + Joined(NamesOf(command.options), " ")) +
+  return "    " + Quoted(name) + ") words=" +
+         Quoted(JoinTexts(NamesOf(command.commands), " ") + " " + JoinTexts(NamesOf(command.options), " ")) +
          (command.commands.empty() ? "" : " has_commands=1") + " ;;\n";
 }
 

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "common/join.h"
 #include "usage/description.h"
 
 namespace metasrv::usage {
@@ -21,11 +22,10 @@ std::string Plain(const std::string& text) {
 }
 
 std::string OptionText(const Option& option) {
-  std::string names;
-  for (const std::string& name : option.names) names += (names.empty() ? "" : ", ") + ("\\fB" + Plain(name) + "\\fR");
+  const auto bold = [](const std::string& name) { return "\\fB" + Plain(name) + "\\fR"; };
+  std::string names = JoinTexts(option.names, ", ", bold);
   if (option.takes_value) names += " \\fIvalue\\fR";
-  std::string choices;
-  for (const std::string& choice : option.choices) choices += (choices.empty() ? " One of: " : ", ") + choice;
+  const std::string choices = option.choices.empty() ? "" : " One of: " + JoinTexts(option.choices, ", ");
   return ".TP\n" + names + "\n" + Plain(option.help) + "." + Plain(choices) + (choices.empty() ? "" : ".") +
          (option.is_required ? " Required." : "") + "\n";
 }

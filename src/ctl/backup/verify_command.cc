@@ -4,6 +4,7 @@
 
 #include "backup/archive/full_upload.h"
 #include "backup/file/format/encode.h"
+#include "common/join.h"
 #include "common/terminal_text.h"
 #include "ctl/backup/commands.h"
 #include "ctl/backup/feed.h"
@@ -17,11 +18,7 @@ namespace {
 
 std::string TextOf(const std::optional<LogId>& id) { return id ? ToString(*id) : "None"; }
 
-std::string TextOf(const NodeSet& ids) {
-  std::string text;
-  for (const NodeId id : ids) text += (text.empty() ? "" : ", ") + std::to_string(id.value());
-  return "[" + text + "]";
-}
+std::string TextOf(const NodeSet& ids) { return "[" + JoinIds(ids, ", ") + "]"; }
 
 std::string LogText(const backup::VerifyReport& report) {
   std::string text = std::to_string(report.entries);

@@ -3,6 +3,7 @@
 #include <optional>
 #include <string_view>
 
+#include "common/join.h"
 #include "common/terminal_text.h"
 #include "ctl/dump/command_text.h"
 #include "ctl/values/value_text.h"
@@ -13,14 +14,13 @@ namespace metasrv::ctl {
 namespace {
 
 std::string VoterText(const NodeSet& ids, std::string_view open, std::string_view close) {
-  std::string text;
-  for (const NodeId id : ids) text += (text.empty() ? "" : ",") + std::to_string(id.value()) + ":EmptyNode";
-  return std::string(open) + text + std::string(close);
+  const auto node_text = [](NodeId id) { return std::to_string(id.value()) + ":EmptyNode"; };
+  return std::string(open) + JoinTexts(ids, ",", node_text) + std::string(close);
 }
 
 std::string MembershipText(const Membership& membership) {
-  std::string voters;
-  for (const auto& config : membership.configs) voters += (voters.empty() ? "" : ",") + VoterText(config, "{", "}");
+  const auto config_text = [](const NodeSet& config) { return VoterText(config, "{", "}"); };
+  const std::string voters = JoinTexts(membership.configs, ",", config_text);
   return "membership:{voters:[" + voters + "], learners:" + VoterText(membership.Learners(), "[", "]") + "}";
 }
 

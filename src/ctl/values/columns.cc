@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "common/join.h"
 #include "ctl/values/wire_fields.h"
 
 namespace metasrv::ctl {
@@ -55,11 +56,8 @@ std::string TypeText(std::string_view bytes, int depth) {
   if (type.Has(kArray)) return "Array(" + TypeText(type.Text(kArray), depth + 1) + ")";
   if (type.Has(kMap)) return "Map(" + TypeText(type.Text(kMap), depth + 1) + ")";
   if (type.Has(kTuple)) {
-    std::string members;
-    for (const std::string& member : FieldsOrNone(type.Text(kTuple)).Texts(2)) {
-      members += (members.empty() ? "" : ", ") + TypeText(member, depth + 1);
-    }
-    return "Tuple(" + members + ")";
+    const auto member_text = [depth](const std::string& member) { return TypeText(member, depth + 1); };
+    return "Tuple(" + JoinTexts(FieldsOrNone(type.Text(kTuple)).Texts(2), ", ", member_text) + ")";
   }
   const auto* const plain =
       std::ranges::find_if(kPlainTypes, [&type](const auto& known) { return type.Has(known.first); });
@@ -80,10 +78,8 @@ std::vector<Column> ColumnsOf(std::string_view schema) {
 }
 
 std::string ColumnsText(std::string_view schema) {
-  std::string text;
-  for (const Column& column : ColumnsOf(schema))
-    text += (text.empty() ? "" : ", ") + column.name + " " + column.definition;
-  return "(" + text + ")";
+  const auto column_text = [](const Column& column) { return column.name + " " + column.definition; };
+  return "(" + JoinTexts(ColumnsOf(schema), ", ", column_text) + ")";
 }
 
 }  // namespace metasrv::ctl

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "common/join.h"
 #include "ctl/values/stored_value.h"
 #include "ctl/values/value_text.h"
 
@@ -126,9 +127,7 @@ std::string GrantsText(const Grants& grants) {
       text += (grant.privileges >> static_cast<unsigned>(bit) & 1U) != 0 ? '1' : '0';
     }
   }
-  text += "], roles: {";
-  for (const std::string& role : grants.roles) text += (text.ends_with('{') ? "" : ", ") + QuotedText(role);
-  return text + "} }";
+  return text + "], roles: {" + JoinTexts(grants.roles, ", ", QuotedText) + "} }";
 }
 
 }  // namespace metasrv::ctl

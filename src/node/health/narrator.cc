@@ -2,17 +2,15 @@
 
 #include <utility>
 
+#include "common/join.h"
+
 namespace metasrv::node {
 namespace {
 
 std::string NodeText(NodeId id) { return "node " + std::to_string(id.value()); }
 std::string TermText(Term term) { return "term " + std::to_string(term.value()); }
 
-std::string ListText(const NodeSet& ids) {
-  std::string text;
-  for (const NodeId id : ids) text += (text.empty() ? "" : ", ") + std::to_string(id.value());
-  return text.empty() ? "none" : text;
-}
+std::string ListText(const NodeSet& ids) { return ids.empty() ? "none" : JoinIds(ids, ", "); }
 
 const char* ReasonText(HandOverReason reason) {
   switch (reason) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/join.h"
 #include "node/knobs.h"
 #include "node/requests/forward.h"
 #include "node/startup/wire.h"
@@ -277,12 +278,10 @@ void Members::OnForced(const MembershipDone& ended, const std::function<void(std
 // --- answering
 
 std::string Members::Describe(const NodeSet& nodes) const {
-  std::string text;
-  for (NodeId node : nodes) {
+  return JoinTexts(nodes, ", ", [this](NodeId node) {
     const auto endpoint = addresses_.Find(node);
-    text += (text.empty() ? "" : ", ") + std::to_string(node.value()) + (endpoint ? " at " + ToString(*endpoint) : "");
-  }
-  return text;
+    return std::to_string(node.value()) + (endpoint ? " at " + ToString(*endpoint) : "");
+  });
 }
 
 Outcome Members::ToOutcome(const MembershipDone& ended, const std::string& what) const {

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "common/join.h"
 #include "server/admin/routes.h"
 #include "server/api/call_error.h"
 #include "server/archive/service.h"
@@ -29,11 +30,7 @@ bool Has(const auto& names, const std::string& name) {
   return std::find(names.begin(), names.end(), name) != names.end();
 }
 
-std::string RustList(const NodeSet& ids) {
-  std::string text;
-  for (const NodeId id : ids) text += (text.empty() ? "" : ", ") + std::to_string(id.value());
-  return "[" + text + "]";
-}
+std::string RustList(const NodeSet& ids) { return "[" + JoinIds(ids, ", ") + "]"; }
 
 std::string RustOption(const std::optional<NodeId>& id) {
   return id ? "Some(" + std::to_string(id->value()) + ")" : "None";
