@@ -54,8 +54,6 @@ nlohmann::ordered_json FieldsJson(const ChangeRow& row) {
 
 }  // namespace
 
-std::string Printable(std::string_view text) { return EscapeControls(text, LineFeeds::kEscaped); }
-
 EntryStamp EntryStamp::Of(const archive::TimedEntry& entry) {
   const pb::Command command = CommandIn(entry.entry);
   return {entry.entry.id.index, entry.time, command.has_origin() ? std::optional(command.origin()) : std::nullopt};

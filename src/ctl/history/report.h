@@ -57,7 +57,4 @@ class ChangeReport {
   std::uint64_t rows_ = 0;
 };
 
-// A key or another text of a client, safe for one line of a terminal.
-[[nodiscard]] std::string Printable(std::string_view text);
-
 }  // namespace metasrv::ctl

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/escape.h"
 #include "common/result.h"
 #include "ctl/history/commands.h"
 #include "ctl/history/undo_plan.h"

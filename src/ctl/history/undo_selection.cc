@@ -4,6 +4,7 @@
 #include <ranges>
 #include <vector>
 
+#include "common/escape.h"
 #include "common/parse.h"
 #include "common/result.h"
 

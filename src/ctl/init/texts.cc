@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
+#include "common/escape.h"
 #include "common/remedy.h"
-#include "server/config/rules.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -15,7 +15,7 @@ constexpr const char* kKeepPrivate =
     "Keep this directory private, with a copy elsewhere: without backup.key the archive is unreadable.\n";
 
 std::string ClusterName(const std::vector<NodeConfig>& members) {
-  return server::Printable(members.front().settings.raft.cluster_name);
+  return Printable(members.front().settings.raft.cluster_name);
 }
 
 std::string MemberList(const std::vector<NodeConfig>& members, const std::vector<NodeConfig>& added = {}) {
@@ -55,7 +55,7 @@ std::string ContextCommand(const std::string& directory) {
 }
 
 std::string FileNote(const std::string& introduction, const std::set<std::string>& paths) {
-  return paths.empty() ? "" : introduction + ": " + server::Printable(absl::StrJoin(paths, ", ")) + "\n";
+  return paths.empty() ? "" : introduction + ": " + Printable(absl::StrJoin(paths, ", ")) + "\n";
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <cstdlib>
 
 #include "client/read_file.h"
+#include "common/escape.h"
 #include "server/config/backup.h"
 #include "server/config/secrets.h"
 #include "server/config/settings.h"

@@ -19,8 +19,6 @@ constexpr std::string_view kNotInLines("\r\n\0", 3);
 
 }  // namespace
 
-std::string Printable(const std::string& value) { return EscapeControls(value, LineFeeds::kEscaped); }
-
 std::string Shown(const std::string& value) { return "`" + Printable(value) + "`"; }
 
 JudgedText GrpcListenText(const std::string& text) {

@@ -38,9 +38,7 @@ struct Bounds {
   Outside outside = Outside::kNearest;
 };
 
-// A value as it can be read on a terminal and in a log, whatever bytes it has.
-[[nodiscard]] std::string Printable(const std::string& value);
-// The same in quotes.
+// Returns Printable(value) in backticks.
 [[nodiscard]] std::string Shown(const std::string& value);
 
 // The client port's address: one that is wrong is refused in published words.

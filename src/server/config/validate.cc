@@ -2,6 +2,7 @@
 #include <array>
 #include <utility>
 
+#include "common/escape.h"
 #include "common/utf8.h"
 #include "server/config/rules.h"
 #include "server/config/validate_access.h"

@@ -60,7 +60,7 @@ class Cursor {
   bool ok_ = true;
 };
 
-std::string Printable(std::string_view key) {
+std::string DescribeLogKey(std::string_view key) {
   const auto number = NumberOfKey(key);
   if (number && key.front() == kEntryTable) return "entry " + std::to_string(*number);
   if (number && key.front() == kBatchTable) return "batch " + std::to_string(*number);
@@ -68,7 +68,7 @@ std::string Printable(std::string_view key) {
 }
 
 std::unexpected<Error> Corrupt(std::string_view key, const char* why) {
-  return std::unexpected(Error{ErrorKind::kCorrupt, "raft log: " + Printable(key) + ": " + why});
+  return std::unexpected(Error{ErrorKind::kCorrupt, "raft log: " + DescribeLogKey(key) + ": " + why});
 }
 
 // The bytes behind a correct checksum.
