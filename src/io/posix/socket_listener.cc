@@ -1,16 +1,19 @@
 #include "io/posix/socket_listener.h"
 
+#include <poll.h>
 #include <sys/epoll.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <climits>
+#include <cstddef>
 #include <cstring>
 #include <utility>
 
-#include "io/posix/descriptors.h"
 #include "io/posix/socket_address.h"
 
 namespace metasrv::io {
@@ -31,6 +34,23 @@ constexpr std::array kConnectionErrors = {ECONNABORTED, ECONNRESET,  EHOSTDOWN, 
 constexpr std::array kShortageErrors = {EMFILE, ENFILE, ENOBUFS, ENOMEM};
 
 bool IsAmong(int error, const auto& errors) { return std::ranges::find(errors, error) != errors.end(); }
+
+// Returns whether this process can open `count` more files under its RLIMIT_NOFILE, and true if the kernel does not
+// say. The search opens nothing, because poll(2) reports POLLNVAL for a number that is not open. It begins at the
+// highest number, because the kernel hands out the lowest; so far from the limit it costs two system calls.
+bool HasFreeDescriptors(std::size_t count) {
+  rlimit limit{};
+  if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return true;
+  std::array<pollfd, 128> probes{};
+  std::size_t found = 0;
+  for (rlim_t end = std::min<rlim_t>(limit.rlim_cur, INT_MAX); end > 0 && found < count;) {
+    const std::size_t size = std::min<rlim_t>(probes.size(), end);
+    for (std::size_t i = 0; i < size; ++i) probes[i] = {.fd = static_cast<int>(--end), .events = 0, .revents = 0};
+    if (poll(probes.data(), size, 0) < 0) return true;
+    for (std::size_t i = 0; i < size; ++i) found += (probes[i].revents & POLLNVAL) != 0 ? 1 : 0;
+  }
+  return found >= count;
+}
 
 }  // namespace
 

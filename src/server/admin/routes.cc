@@ -1,9 +1,11 @@
 // The table of routes, and those that only report.
 #include "server/admin/routes.h"
 
+#include <memory>
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "common/parse.h"
 #include "server/admin/cluster_page.h"
 #include "server/api/status_text.h"
 #include "server/archive/render.h"
@@ -102,6 +104,24 @@ void DebugHomeRoute(const AdminCall& call) {
 }
 
 }  // namespace
+
+std::optional<std::string> AdminCall::Text(const char* parameter) const {
+  const auto found = request.query.find(parameter);
+  return found == request.query.end() ? std::nullopt : std::optional(found->second);
+}
+
+std::optional<std::uint64_t> AdminCall::Number(const char* parameter) const {
+  return ParseNumber(Text(parameter).value_or(""));
+}
+
+void AdminCall::AnswerInBackground(std::move_only_function<net::HttpReply()> make) const {
+  io::Offload(
+      server.platform.lane(Lane::kAdmin),
+      [connection = request.connection, make = std::move(make)]() mutable {
+        return connection.expired() ? net::HttpReply() : make();
+      },
+      answer);
+}
 
 const Routes& AdminRoutes() {
   static const Routes kRoutes = {

@@ -1,11 +1,49 @@
 #pragma once
 
+#include <cstdint>
+#include <functional>
 #include <map>
+#include <optional>
+#include <string>
 #include <string_view>
 
-#include "server/admin/call.h"
+#include "net/http1_session.h"
+#include "server/health/health.h"
+#include "server/metrics/telemetry.h"
+#include "server/options.h"
+#include "server/peers/peer_connections.h"
+#include "server/top/service.h"
 
 namespace metasrv::server {
+
+// What the admin routes use. All of it outlives the loop's run.
+struct AdminContext {
+  const ServerOptions& options;
+  Platform& platform;
+  node::Node& node;
+  const io::StateStore& state;
+  Health& health;
+  const Telemetry& telemetry;
+  const PeerConnections& peers;
+  const top::Service& top;
+  ArchiveService* archive;  // null while it is off
+};
+
+// One request to an admin route. The route runs on the loop, never blocks, and calls `answer` once: at once, or from
+// a callback that keeps a copy of the call.
+struct AdminCall {
+  [[nodiscard]] std::optional<std::string> Text(const char* parameter) const;
+  // None when the parameter is absent, or is no number.
+  [[nodiscard]] std::optional<std::uint64_t> Number(const char* parameter) const;
+  // Answers with what `make` returns in the admin lane, where it may block. Skips it when the client has gone.
+  void AnswerInBackground(std::move_only_function<net::HttpReply()> make) const;
+
+  const AdminContext& server;
+  net::HttpRequest request;
+  net::HttpAnswer answer;
+  bool accepts_open_metrics = false;
+  access::Role role = access::Role::kNone;
+};
 
 using Route = void (*)(const AdminCall& call);
 using Routes = std::map<std::string_view, Route>;  // by path
