@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "common/check.h"
+#include "common/result.h"
 #include "sim/cli/mutants.h"
 #include "sim/cli/page.h"
 #include "sim/cli/regressions.h"
@@ -122,12 +123,11 @@ bool TakeValue(std::string_view name, const std::string& value, Flags& flags) {
 
 // The file may say which run its decisions are for.
 std::expected<void, std::string> TakeSchedule(Flags& flags) {
-  auto situation = ReadSituation(flags.plan.schedule);
-  if (!situation) return std::unexpected(situation.error());
-  flags.schedule = std::move(situation->schedule);
-  if (flags.seed || situation->seed == 0) return {};
-  flags.seed = situation->seed;
-  flags.plan.overrides.insert(flags.plan.overrides.begin(), situation->overrides.begin(), situation->overrides.end());
+  ASSIGN_OR_RETURN(auto situation, ReadSituation(flags.plan.schedule));
+  flags.schedule = std::move(situation.schedule);
+  if (flags.seed || situation.seed == 0) return {};
+  flags.seed = situation.seed;
+  flags.plan.overrides.insert(flags.plan.overrides.begin(), situation.overrides.begin(), situation.overrides.end());
   return {};
 }
 
@@ -140,7 +140,7 @@ Parsed ParseFlags(const std::vector<std::string>& arguments) {
     ++i;
   }
   if (flags.plan.schedule.empty()) return flags;
-  if (auto taken = TakeSchedule(flags); !taken) return std::unexpected(taken.error());
+  RETURN_IF_ERROR(TakeSchedule(flags));
   return flags;
 }
 

@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/check.h"
+#include "common/result.h"
 #include "sim/cli/report.h"
 #include "sim/cli/sentences.h"
 
@@ -147,9 +148,7 @@ void OnCheckFailed(std::string_view message) {
 }  // namespace
 
 std::expected<std::string, std::string> RunForPage(const SavedRun& situation, const std::string& mutant, bool is_live) {
-  const auto derived = OptionsOf(situation);
-  if (!derived) return std::unexpected(derived.error());
-  const RunOptions& options = *derived;
+  ASSIGN_OR_RETURN(const RunOptions options, OptionsOf(situation));
   const Page page{situation, options, mutant.empty() ? "" : " --mutant " + mutant, is_live};
   int ends[2];
   if (pipe(ends) != 0) return std::unexpected("no pipe can be had");

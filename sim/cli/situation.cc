@@ -5,6 +5,8 @@
 #include <iterator>
 #include <sstream>
 
+#include "common/result.h"
+
 namespace metasrv::sim {
 namespace {
 
@@ -30,7 +32,7 @@ std::expected<void, std::string> ParseRun(const std::string& line, SavedRun& sit
 std::expected<RunOptions, std::string> OptionsOf(const SavedRun& situation) {
   RunOptions options = DeriveOptions(situation.seed);
   for (const std::string& assignment : situation.overrides) {
-    if (auto done = Override(options, assignment); !done) return std::unexpected(done.error());
+    RETURN_IF_ERROR(Override(options, assignment));
   }
   return options;
 }
@@ -55,7 +57,7 @@ std::expected<SavedRun, std::string> ReadSituation(const std::string& path) {
   std::string decisions;
   for (std::string line; std::getline(file, line);) {
     if (line.starts_with(kRun)) {
-      if (auto parsed = ParseRun(line, situation); !parsed) return std::unexpected(parsed.error());
+      RETURN_IF_ERROR(ParseRun(line, situation));
       line.clear();
     } else if (line == kOnly) {
       situation.schedule.only = true;

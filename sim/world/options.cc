@@ -3,6 +3,8 @@
 #include <array>
 #include <charconv>
 
+#include "common/result.h"
+
 namespace metasrv::sim {
 namespace {
 
@@ -57,9 +59,8 @@ std::expected<void, std::string> Override(RunOptions& options, std::string_view 
   const std::string_view name = assignment.substr(0, equals);
   const std::string_view text = assignment.substr(equals + 1);
   if (name == kOrder) {
-    const auto order = ParseOrder(text);
-    if (!order) return std::unexpected(order.error());
-    options.orders.push_back(*order);
+    ASSIGN_OR_RETURN(const auto order, ParseOrder(text));
+    options.orders.push_back(order);
     return {};
   }
   std::uint64_t value = 0;

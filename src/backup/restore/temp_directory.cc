@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/result.h"
 #include "io/files.h"
 
 namespace metasrv::restore {
@@ -51,7 +52,7 @@ io::Result<std::unique_ptr<TempDirectory>> TempDirectory::Create(const stores::B
   RemoveLeftovers(files, parent, warn);
   for (int attempt = 0; attempt < kCreateAttempts; ++attempt) {
     std::string path = io::JoinPath(parent, std::string(kTempPrefix) + std::to_string(backend.random()));
-    if (auto created = files.CreateDirectory(path); !created) return std::unexpected(created.error());
+    RETURN_IF_ERROR(files.CreateDirectory(path));
     auto lock = LockDirectory(files, path);
     if (!lock) {
       RemoveOrWarn(files, path, warn);

@@ -3,6 +3,7 @@
 #include <optional>
 #include <vector>
 
+#include "common/result.h"
 #include "ctl/archive/commands.h"
 #include "ctl/archive/lineage_view.h"
 #include "ctl/sources/open_archive.h"
@@ -172,9 +173,8 @@ StatusValue ArchiveJson(const archive::Catalog& catalog, const archive::Interval
 }  // namespace
 
 CommandResult Execute(const BackupStatusCommand& command, const Backends& backends, const Terminal& terminal) {
-  const auto opened = OpenArchive::Open(command.from, backends, terminal);
-  if (!opened) return std::unexpected(opened.error());
-  const archive::Catalog& catalog = (*opened)->catalog();
+  ASSIGN_OR_RETURN(const auto opened, OpenArchive::Open(command.from, backends, terminal));
+  const archive::Catalog& catalog = opened->catalog();
   const auto end = SelectInterval(catalog, {});
   if (command.json) {
     terminal.out << JsonLine(ArchiveJson(catalog, end.value_or(nullptr), terminal.clock.WallNow()));

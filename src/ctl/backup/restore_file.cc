@@ -1,6 +1,7 @@
 #include <utility>
 
 #include "backup/file/import/summary.h"
+#include "common/result.h"
 #include "common/terminal_text.h"
 #include "ctl/backup/commands.h"
 #include "ctl/backup/feed.h"
@@ -81,9 +82,8 @@ class FileRestoreSource final : public RestoreSource {
 }  // namespace
 
 OpenedRestoreSource OpenFileSource(const RestoreCommand& command, const Terminal& terminal) {
-  auto lines = BackupReader::Open(terminal.files, command.db, terminal.in, terminal.memory);
-  if (!lines) return std::unexpected(lines.error());
-  return std::make_unique<FileRestoreSource>(command, *std::move(lines), terminal);
+  ASSIGN_OR_RETURN(auto lines, BackupReader::Open(terminal.files, command.db, terminal.in, terminal.memory));
+  return std::make_unique<FileRestoreSource>(command, std::move(lines), terminal);
 }
 
 }  // namespace metasrv::ctl

@@ -1,6 +1,7 @@
 #include "ctl/backup/threaded_sink.h"
 
 #include <utility>
+#include "common/result.h"
 #include "ctl/files/knobs.h"
 
 namespace metasrv::ctl {
@@ -35,7 +36,7 @@ std::expected<void, std::string> ThreadedSink::Drain() const {
 }
 
 std::expected<backup::StateTotals, std::string> ThreadedSink::ApplyLog(LogIndex begin, LogIndex end) {
-  if (auto written = Drain(); !written) return std::unexpected(written.error());
+  RETURN_IF_ERROR(Drain());
   return target_.ApplyLog(begin, end);
 }
 

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "client/admin_client.h"
+#include "common/result.h"
 #include "ctl/cli/commands.h"
 #include "ctl/cluster/result_json.h"
 
@@ -13,10 +14,9 @@ using Json = nlohmann::ordered_json;
 
 // The JSON body of an admin answer.
 std::expected<Json, std::string> AdminJson(const std::string& address, const std::string& path) {
-  auto body = client::AdminClient().Get(address, path);
-  if (!body) return std::unexpected(body.error());
-  auto json = Json::parse(*body, nullptr, /*allow_exceptions=*/false);
-  if (json.is_discarded()) return std::unexpected("answer is not JSON: " + *body);
+  ASSIGN_OR_RETURN(auto body, client::AdminClient().Get(address, path));
+  auto json = Json::parse(body, nullptr, /*allow_exceptions=*/false);
+  if (json.is_discarded()) return std::unexpected("answer is not JSON: " + body);
   return json;
 }
 
@@ -30,44 +30,39 @@ bool IsTransfer(const Json& json) {
 CommandResult Execute(const TransferLeaderCommand& command, const std::string& admin_address,
                       const Terminal& terminal) {
   const std::string query = command.to ? "?to=" + std::to_string(*command.to) : "";
-  const auto json = AdminJson(admin_address, "/v1/ctrl/trigger_transfer_leader" + query);
-  if (!json) return std::unexpected(json.error());
-  if (!IsTransfer(*json)) return std::unexpected("unexpected answer: " + json->dump());
+  ASSIGN_OR_RETURN(const auto json, AdminJson(admin_address, "/v1/ctrl/trigger_transfer_leader" + query));
+  if (!IsTransfer(json)) return std::unexpected("unexpected answer: " + json.dump());
   if (command.json) {
-    terminal.out << json->dump() << '\n';
+    terminal.out << json.dump() << '\n';
     return {};
   }
-  terminal.out << "triggered leader transfer from " << (*json)["from"] << " to " << (*json)["to"] << ".\n"
-               << "voter ids: " << absl::StrReplaceAll((*json)["voter_ids"].dump(), {{",", ", "}}) << '\n';
+  terminal.out << "triggered leader transfer from " << json["from"] << " to " << json["to"] << ".\n"
+               << "voter ids: " << absl::StrReplaceAll(json["voter_ids"].dump(), {{",", ", "}}) << '\n';
   return {};
 }
 
 CommandResult Execute(const TriggerSnapshotCommand& command, const std::string& admin_address,
                       const Terminal& terminal) {
-  const auto body = client::AdminClient().Get(admin_address, "/v1/ctrl/trigger_snapshot");
-  if (!body) return std::unexpected(body.error());
+  RETURN_IF_ERROR(client::AdminClient().Get(admin_address, "/v1/ctrl/trigger_snapshot"));
   terminal.out << (command.json ? "{\"triggered\":true}\n" : "triggered snapshot successfully.\n");
   return {};
 }
 
 CommandResult Execute(const ConfirmMoveCommand& command, const std::string& admin_address, const Terminal& terminal) {
-  const auto json = AdminJson(admin_address, "/v1/ctrl/confirm_move");
-  if (!json) return std::unexpected(json.error());
-  terminal.out << (command.json ? json->dump() : "confirmed the move; /v1/ready passes when the node serves.") << '\n';
+  ASSIGN_OR_RETURN(const auto json, AdminJson(admin_address, "/v1/ctrl/confirm_move"));
+  terminal.out << (command.json ? json.dump() : "confirmed the move; /v1/ready passes when the node serves.") << '\n';
   return {};
 }
 
 CommandResult Execute(const SetFeatureCommand& command, const std::string& admin_address, const Terminal& terminal) {
-  const auto json = AdminJson(admin_address, client::SetFeaturePath(command.feature, command.enable));
-  if (!json) return std::unexpected(json.error());
-  terminal.out << (command.json ? json->dump() : "set-feature: Done; features:\n" + json->dump(2)) << '\n';
+  ASSIGN_OR_RETURN(const auto json, AdminJson(admin_address, client::SetFeaturePath(command.feature, command.enable)));
+  terminal.out << (command.json ? json.dump() : "set-feature: Done; features:\n" + json.dump(2)) << '\n';
   return {};
 }
 
 CommandResult Execute(const ListFeaturesCommand& command, const std::string& admin_address, const Terminal& terminal) {
-  const auto json = AdminJson(admin_address, "/v1/features/list");
-  if (!json) return std::unexpected(json.error());
-  terminal.out << json->dump(command.json ? -1 : 2) << '\n';
+  ASSIGN_OR_RETURN(const auto json, AdminJson(admin_address, "/v1/features/list"));
+  terminal.out << json.dump(command.json ? -1 : 2) << '\n';
   return {};
 }
 

@@ -64,47 +64,40 @@ std::expected<int, std::string> ExitStatusOf(const meta::ClusterStatus& status) 
 }  // namespace
 
 std::expected<int, std::string> ShowStatus(const StatusCommand& command, const Terminal& terminal) {
-  auto client = client::MetaClient::Connect(command.grpc_address, std::nullopt);
-  if (!client) return std::unexpected(client.error());
-  const auto status = (*client)->Status();
-  if (!status) return std::unexpected(status.error());
-  const std::vector<std::string> findings = FindingLines(*status);
-  command.json ? void(terminal.out << StatusJson(*status, findings)) : PrintStatus(*status, terminal.out);
+  ASSIGN_OR_RETURN(auto client, client::MetaClient::Connect(command.grpc_address, std::nullopt));
+  ASSIGN_OR_RETURN(const auto status, client->Status());
+  const std::vector<std::string> findings = FindingLines(status);
+  command.json ? void(terminal.out << StatusJson(status, findings)) : PrintStatus(status, terminal.out);
   terminal.out.flush();
-  if (!command.json && status->has_build()) PrintOneLine(terminal.err, "Build: " + status->build());
-  for (const std::string& port : status->access()) {
+  if (!command.json && status.has_build()) PrintOneLine(terminal.err, "Build: " + status.build());
+  for (const std::string& port : status.access()) {
     if (!command.json) PrintOneLine(terminal.err, "Access: " + port);
   }
   for (const std::string& finding : findings) PrintOneLine(terminal.err, "WARN: " + finding);
-  return command.check ? ExitStatusOf(*status) : 0;
+  return command.check ? ExitStatusOf(status) : 0;
 }
 
 CommandResult Execute(const GetCommand& command, const Terminal& terminal) {
-  auto client = Announce(command.grpc_address, terminal);
-  if (!client) return std::unexpected(client.error());
-  const auto record = (*client)->Get(command.key);
-  if (!record) return std::unexpected(record.error());
+  ASSIGN_OR_RETURN(auto client, Announce(command.grpc_address, terminal));
+  ASSIGN_OR_RETURN(const auto record, client->Get(command.key));
   std::optional<std::string> text;
-  if (command.decode && *record) text = ReadableValueText(command.key, (*record)->data());
-  terminal.out << (command.json ? RecordJson(*record, text)
+  if (command.decode && record) text = ReadableValueText(command.key, record->data());
+  terminal.out << (command.json ? RecordJson(record, text)
                    : text       ? OnOneLine(terminal.out, *text) + "\n"
-                                : GetText(*record));
+                                : GetText(record));
   return {};
 }
 
 CommandResult Execute(const UpsertCommand& command, const Terminal& terminal) {
-  auto client = Announce(command.grpc_address, terminal);
-  if (!client) return std::unexpected(client.error());
-  const auto reply = (*client)->Upsert(command.key, command.value);
-  if (!reply) return std::unexpected(reply.error());
-  terminal.out << (command.json ? UpsertJson(*reply) : UpsertText(*reply));
+  ASSIGN_OR_RETURN(auto client, Announce(command.grpc_address, terminal));
+  ASSIGN_OR_RETURN(const auto reply, client->Upsert(command.key, command.value));
+  terminal.out << (command.json ? UpsertJson(reply) : UpsertText(reply));
   return {};
 }
 
 CommandResult Execute(const ListCommand& command, const Terminal& terminal) {
-  auto client = Announce(command.grpc_address, terminal);
-  if (!client) return std::unexpected(client.error());
-  return (*client)->List(command.prefix, [&](const meta::StreamItem& item) -> CommandResult {
+  ASSIGN_OR_RETURN(auto client, Announce(command.grpc_address, terminal));
+  return client->List(command.prefix, [&](const meta::StreamItem& item) -> CommandResult {
     std::optional<std::string> text;
     if (command.decode) text = ReadableValueText(item.key(), item.value().data());
     terminal.out << (command.json ? ListItemJson(item, text) : OnOneLine(terminal.out, item.key()) + "\n");
@@ -115,14 +108,12 @@ CommandResult Execute(const ListCommand& command, const Terminal& terminal) {
 }
 
 CommandResult Execute(const DeleteCommand& command, const Terminal& terminal) {
-  auto client = Announce(command.grpc_address, terminal);
-  if (!client) return std::unexpected(client.error());
-  const auto previous = (*client)->Delete(command.key);
-  if (!previous) return std::unexpected(previous.error());
+  ASSIGN_OR_RETURN(auto client, Announce(command.grpc_address, terminal));
+  ASSIGN_OR_RETURN(const auto previous, client->Delete(command.key));
   if (command.json) {
-    terminal.out << DeleteJson(*previous);
-  } else if (*previous) {
-    terminal.out << "deleted " << QuotedText(command.key) << " (seq " << (*previous)->seq() << ")\n";
+    terminal.out << DeleteJson(previous);
+  } else if (previous) {
+    terminal.out << "deleted " << QuotedText(command.key) << " (seq " << previous->seq() << ")\n";
   } else {
     terminal.out << "nothing deleted: " << QuotedText(command.key) << " does not exist\n";
   }
@@ -130,15 +121,14 @@ CommandResult Execute(const DeleteCommand& command, const Terminal& terminal) {
 }
 
 CommandResult Execute(const WatchCommand& command, const Terminal& terminal) {
-  auto client = Announce(command.grpc_address, terminal);
-  if (!client) return std::unexpected(client.error());
+  ASSIGN_OR_RETURN(auto client, Announce(command.grpc_address, terminal));
   std::string prefix = command.prefix;
   while (prefix.ends_with('/')) prefix.pop_back();
   meta::WatchRequest request;
   request.set_key(prefix + "/");
   request.set_key_end(prefix + "0");  // the character after '/'
   request.set_initial_flush(true);
-  return (*client)->Stream<meta::WatchResponse>(
+  return client->Stream<meta::WatchResponse>(
       client::WatchCall(request), [&](const meta::WatchResponse& event) -> CommandResult {
         std::optional<std::string> text;
         if (command.decode && event.event().has_current()) {
@@ -153,15 +143,13 @@ CommandResult Execute(const WatchCommand& command, const Terminal& terminal) {
 }
 
 CommandResult Execute(const MemberListCommand& command, const Terminal& terminal) {
-  auto client = Announce(command.grpc_address, terminal);
-  if (!client) return std::unexpected(client.error());
-  const auto members = (*client)->MemberList();
-  if (!members) return std::unexpected(members.error());
+  ASSIGN_OR_RETURN(auto client, Announce(command.grpc_address, terminal));
+  ASSIGN_OR_RETURN(const auto members, client->MemberList());
   if (command.json) {
-    terminal.out << ListJson(*members);
+    terminal.out << ListJson(members);
     return {};
   }
-  for (const auto& member : *members) PrintOneLine(terminal.out, member);
+  for (const auto& member : members) PrintOneLine(terminal.out, member);
   return {};
 }
 
@@ -170,14 +158,13 @@ CommandResult Execute(const KeysLayoutCommand& command, const Terminal& terminal
   terminal.err << "\nKeys Layout:\n    From: online meta-service: " << command.grpc_address << "\n    Depth: " << depth
                << std::endl;
   if (auto alive = client::ProbeServer(command.grpc_address, terminal.err); !alive) return alive;
-  auto client = client::MetaClient::Connect(command.grpc_address, std::nullopt);
-  if (!client) return std::unexpected(client.error());
+  ASSIGN_OR_RETURN(auto client, client::MetaClient::Connect(command.grpc_address, std::nullopt));
   meta::KeysLayoutRequest request;
   if (command.depth) request.set_depth(*command.depth);
   request.set_live(command.live);
   request.set_bytes(command.bytes);
   bool has_counts = false;
-  RETURN_IF_ERROR((*client)->KeysLayout(request, [&](const meta::KeysCount& item) -> CommandResult {
+  RETURN_IF_ERROR(client->KeysLayout(request, [&](const meta::KeysCount& item) -> CommandResult {
     const bool is_first = !std::exchange(has_counts, true);
     if (is_first && command.bytes && !command.json && terminal.out_is_terminal) terminal.out << "PREFIX KEYS BYTES\n";
     if (command.bytes && !item.has_bytes()) return std::unexpected("--bytes needs a later release of the server");

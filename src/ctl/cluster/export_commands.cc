@@ -4,6 +4,7 @@
 #include "backup/file/format/parse.h"
 #include "client/address.h"
 #include "client/meta_client.h"
+#include "common/result.h"
 #include "common/terminal_text.h"
 #include "ctl/backup/export_target.h"
 #include "ctl/cli/commands.h"
@@ -69,11 +70,10 @@ CommandResult ExportFromServer(const ExportCommand& command, const Terminal& ter
   SayOnlineExport(command, terminal);
   GiveWay();
   if (auto alive = client::ProbeServer(command.grpc_address, terminal.err); !alive) return alive;
-  auto client = client::MetaClient::Connect(command.grpc_address, std::nullopt);
-  if (!client) return std::unexpected(client.error());
+  ASSIGN_OR_RETURN(auto client, client::MetaClient::Connect(command.grpc_address, std::nullopt));
   ExportTarget target(command, terminal);
   if (auto opened = target.Open(); !opened) return opened;
-  if (auto received = ReceiveLines(**client, command, target, terminal); !received) {
+  if (auto received = ReceiveLines(*client, command, target, terminal); !received) {
     return target.Failed(received.error());
   }
   return target.Finish();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/ids.h"
+#include "common/result.h"
 
 namespace metasrv::io {
 namespace {
@@ -28,7 +29,7 @@ std::expected<std::string_view, std::string> Speech::Receive(std::string_view by
   if (std::exchange(is_undecided_, false) && bytes.front() == kHandshakeRecord) tls_ = TlsLayer::Accept(credentials_);
   if (tls_ == nullptr) return bytes;
   plain.clear();
-  if (auto received = tls_->Receive(bytes, plain); !received) return std::unexpected(std::move(received.error()));
+  RETURN_IF_ERROR(tls_->Receive(bytes, plain));
   return plain;
 }
 

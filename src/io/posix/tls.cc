@@ -10,6 +10,7 @@
 #include <new>
 #include <utility>
 
+#include "common/result.h"
 #include "io/posix/cipher_suites.h"
 
 namespace metasrv::io {
@@ -135,7 +136,7 @@ std::expected<std::shared_ptr<const TlsCredentials>, std::string> TlsCredentials
   auto impl = std::make_unique<Impl>(TLS_server_method(), protocol);
   SSL_CTX* const context = impl->context.get();
   if (context == nullptr) return NoContext();
-  if (auto used = UseIdentity(context, pems); !used) return std::unexpected(used.error());
+  RETURN_IF_ERROR(UseIdentity(context, pems));
   SSL_CTX_set_alpn_select_cb(context, Impl::ChooseProtocol, impl.get());
   if (!pems.ca.empty()) {
     Trust(context, pems.ca);
@@ -154,7 +155,7 @@ std::expected<std::shared_ptr<const TlsCredentials>, std::string> TlsCredentials
   SSL_CTX* const context = impl->context.get();
   if (context == nullptr) return NoContext();
   if (!pems.cert.empty()) {
-    if (auto used = UseIdentity(context, pems); !used) return std::unexpected(used.error());
+    RETURN_IF_ERROR(UseIdentity(context, pems));
   }
   Trust(context, pems.ca);
   if (!pems.cert.empty()) CompleteChain(context);

@@ -5,6 +5,7 @@
 #include <initializer_list>
 
 #include "common/parse.h"
+#include "common/result.h"
 #include "common/text_encoding.h"
 #include "io/files.h"
 #include "io/s3/text.h"
@@ -78,9 +79,8 @@ std::expected<void, std::string> CheckLocation(const Location& location) {
         "s3://BUCKET/PREFIX?endpoint=https://HOST:PORT");
   }
   if (!location.endpoint.empty()) {
-    const auto address = ParseEndpoint(location.endpoint);
-    if (!address) return std::unexpected(address.error());
-    const std::string_view host = SplitAt(address->host, ':').first;
+    ASSIGN_OR_RETURN(const auto address, ParseEndpoint(location.endpoint));
+    const std::string_view host = SplitAt(address.host, ':').first;
     if (location.addressing == "virtual" && (host.starts_with('[') || ConsistsOf(host, "0123456789."))) {
       return std::unexpected("addressing=virtual needs an endpoint with a host name: use addressing=path");
     }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "auth.pb.h"
+#include "common/result.h"
 #include "server/api/version.h"
 
 namespace metasrv::server {
@@ -30,11 +31,10 @@ std::expected<meta::HandshakeResponse, net::Status> AnswerHandshake(access::Gate
   if (!auth.ParseFromString(request.payload())) {
     return std::unexpected(net::Status{net::Code::kInternal, "failed to decode the handshake payload as BasicAuth"});
   }
-  auto token = gate.LogIn(auth.username(), auth.password(), address);
-  if (!token) return std::unexpected(token.error());
+  ASSIGN_OR_RETURN(auto token, gate.LogIn(auth.username(), auth.password(), address));
   meta::HandshakeResponse response;
   response.set_protocol_version(kProtocolVersionDigits);
-  response.set_payload(*std::move(token));
+  response.set_payload(std::move(token));
   return response;
 }
 

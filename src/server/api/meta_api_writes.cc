@@ -1,3 +1,4 @@
+#include "common/result.h"
 #include "json/reply_json.h"
 #include "json/request_json.h"
 #include "server/api/leader_hint.h"
@@ -33,14 +34,13 @@ net::Status IdOfAnotherWrite() {
 
 Decoded<pb::Command> DecodeTransaction(std::string_view bytes) {
   pb::Command command;
-  if (auto parsed = ParseMeasured(bytes, *command.mutable_transaction()); !parsed)
-    return std::unexpected(parsed.error());
+  RETURN_IF_ERROR(ParseMeasured(bytes, *command.mutable_transaction()));
   return command;
 }
 
 Decoded<pb::Command> DecodeKvTransaction(std::string_view bytes) {
   meta::KvTransactionRequest request;
-  if (auto parsed = ParseMeasured(bytes, request); !parsed) return std::unexpected(parsed.error());
+  RETURN_IF_ERROR(ParseMeasured(bytes, request));
   pb::Command command;
   *command.mutable_kv_transaction() = sm::FromRequest(request);
   return command;

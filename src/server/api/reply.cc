@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <limits>
 #include <utility>
+#include "common/result.h"
 #include "server/api/knobs.h"
 
 namespace metasrv::server {
@@ -37,7 +38,7 @@ std::expected<void, net::Status> Parse(std::string_view bytes, google::protobuf:
   // A shorter message has no room for more unknown fields than are allowed, so it is measured only to explain an error.
   constexpr std::size_t kUncountedBytes = std::size_t{16} << 10U;
   if (bytes.size() <= kUncountedBytes && ParseMeasured(bytes, request)) return {};
-  if (const auto cost = Measure(bytes, request.GetDescriptor(), {}); !cost) return std::unexpected(cost.error());
+  RETURN_IF_ERROR(Measure(bytes, request.GetDescriptor(), {}));
   return ParseMeasured(bytes, request);
 }
 

@@ -7,6 +7,7 @@
 
 #include "client/read_file.h"
 #include "common/escape.h"
+#include "common/result.h"
 #include "server/config/backup.h"
 #include "server/config/secrets.h"
 #include "server/config/settings.h"
@@ -109,11 +110,11 @@ std::expected<Config, std::string> LoadConfig(const CommandLine& command_line, c
     if (!text) return std::unexpected(WhyUnreadable(file, from_environment, text.error()));
     if (auto done = ApplyToml(*text, config); !done) return std::unexpected(file + ": " + done.error());
   }
-  if (auto done = ApplyEnvironment(environment, config); !done) return std::unexpected(done.error());
-  if (auto done = ApplyFlags(command_line.flags, config); !done) return std::unexpected(done.error());
-  if (auto done = ReadSecretFiles(config); !done) return std::unexpected(done.error());
-  if (auto done = NormaliseValues(config); !done) return std::unexpected(done.error());
-  if (auto done = CheckBackupKeys(config); !done) return std::unexpected(done.error());
+  RETURN_IF_ERROR(ApplyEnvironment(environment, config));
+  RETURN_IF_ERROR(ApplyFlags(command_line.flags, config));
+  RETURN_IF_ERROR(ReadSecretFiles(config));
+  RETURN_IF_ERROR(NormaliseValues(config));
+  RETURN_IF_ERROR(CheckBackupKeys(config));
   ApplyLogShorthands(config);
   config.id_was_given = config.sources.contains("raft_config.id");
   return config;

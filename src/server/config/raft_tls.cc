@@ -4,6 +4,8 @@
 #include <initializer_list>
 #include <utility>
 
+#include "common/result.h"
+
 namespace metasrv::server {
 namespace {
 
@@ -14,9 +16,8 @@ Checked CheckName(const RaftConfig& config) {
   const bool has_domain = !config.raft_tls_domain.empty();
   const std::string name =
       has_domain ? config.raft_tls_domain : std::string(WithoutBrackets(config.raft_advertise_host));
-  const auto fits = IsCertificateFor(config.raft_tls_cert, name);
-  if (!fits) return std::unexpected(fits.error());
-  if (*fits) return {};
+  ASSIGN_OR_RETURN(const auto fits, IsCertificateFor(config.raft_tls_cert, name));
+  if (fits) return {};
   const std::string problem = "the certificate " + config.raft_tls_cert + " is not for the name " + name;
   if (has_domain) return std::unexpected(problem + ", which `raft_tls_domain` demands of every node");
   return std::unexpected(problem + ", under which the other nodes dial this one (`raft_advertise_host`); " +

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/escape.h"
+#include "common/result.h"
 #include "common/text_encoding.h"
 #include "common/units.h"
 #include "common/utf8.h"
@@ -60,7 +61,7 @@ JudgedText DataDirectoryText(const std::string& text) {
 }
 
 JudgedText DurationText(const std::string& text) {
-  if (const auto duration = ParseDuration(text); !duration) return std::unexpected(duration.error());
+  RETURN_IF_ERROR(ParseDuration(text));
   return text;
 }
 
@@ -70,7 +71,7 @@ JudgedText IfEmptyText(const std::string& text) {
 }
 
 JudgedText SizeText(const std::string& text) {
-  if (const auto size = ParseSize(text); !size) return std::unexpected(size.error());
+  RETURN_IF_ERROR(ParseSize(text));
   return text;
 }
 

@@ -4,6 +4,7 @@
 #include <system_error>
 
 #include "client/read_file.h"
+#include "common/result.h"
 #include "io/objects/open.h"
 #include "io/posix/posix_file_system.h"
 #include "io/posix/tls.h"
@@ -29,7 +30,7 @@ Checked CheckPort(const TlsFiles& files, const std::string& failure) {
 // Creates nothing. Permissions depend on the caller, and the default directory on the working directory.
 Checked CheckLogFiles(const Config& config) {
   if (!config.log_file.on) return {};
-  if (auto name = LogFileName(config); !name) return std::unexpected(name.error());
+  RETURN_IF_ERROR(LogFileName(config));
   const std::string& dir = config.log_file.dir;
   const std::string remedy = dir == Config().log_file.dir ? "" : DirectoryRemedy(dir, "");
   if (!remedy.empty()) return std::unexpected(NameOfLogDirectory(config) + ": " + remedy);
@@ -39,7 +40,7 @@ Checked CheckLogFiles(const Config& config) {
 // Opening a store reads the environment, and touches neither storage nor credentials.
 Checked CheckArchive(const Config& config) {
   if (!config.backup.is_on()) return {};
-  if (auto key = ReadArchiveKey(config); !key) return std::unexpected(key.error());
+  RETURN_IF_ERROR(ReadArchiveKey(config));
   const auto store = io::OpenObjectStore(config.backup.url, io::PosixFileSystem(), io::ObjectAccess::kWrite);
   if (!store) return std::unexpected(NameOf(config, "backup.url") + ": " + store.error());
   return {};

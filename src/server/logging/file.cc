@@ -9,6 +9,8 @@
 #include <filesystem>
 #include <vector>
 
+#include "common/result.h"
+
 namespace metasrv::server {
 namespace {
 
@@ -59,7 +61,7 @@ std::error_code CreateDirectories(const fs::path& directory, unsigned mode) {
 std::expected<std::unique_ptr<LogFile>, std::string> LogFile::Open(const LogFileOptions& options, std::time_t now) {
   std::unique_ptr<LogFile> file(new LogFile(options));
   file->StartHour(HourOf(now));
-  if (auto opened = file->OpenFile(now); !opened) return std::unexpected(opened.error());
+  RETURN_IF_ERROR(file->OpenFile(now));
   return file;
 }
 

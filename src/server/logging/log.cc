@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/result.h"
 #include "server/config/directory_help.h"
 #include "server/config/start_check.h"
 #include "server/logging/file.h"
@@ -171,9 +172,8 @@ class LogTraceSink final : public TraceSink {
 std::expected<void, std::string> OpenLog(const Config& config, unsigned umask) {
   auto opened = std::make_shared<Loggers>();
   if (config.log_file.on) {
-    const auto name = LogFileName(config);
-    if (!name) return std::unexpected(name.error());
-    LogFileOptions options{config.log_file.dir, *name, config.log_file.max_size, config.log_file.limit, umask};
+    ASSIGN_OR_RETURN(const auto name, LogFileName(config));
+    LogFileOptions options{config.log_file.dir, name, config.log_file.max_size, config.log_file.limit, umask};
     auto file = LogFile::Open(options, std::time(nullptr));
     if (!file) return std::unexpected(ExplainDirectory(NameOfLogDirectory(config), options.dir, file.error()));
     options.is_audit = true;

@@ -2,15 +2,16 @@
 
 #include <utility>
 
+#include "common/result.h"
+
 namespace metasrv::server {
 
 std::expected<void, std::string> Ports::Bind(std::span<const PortName> names) {
   for (const PortName name : names) {
     Slot& slot = At(name);
     if (slot.was_bound) continue;
-    auto bound = platform_.Bind(name);
-    if (!bound) return std::unexpected(bound.error());
-    slot.bound = *std::move(bound);
+    ASSIGN_OR_RETURN(auto bound, platform_.Bind(name));
+    slot.bound = std::move(bound);
     slot.was_bound = true;
   }
   return {};

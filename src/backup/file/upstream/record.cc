@@ -7,6 +7,7 @@
 #include "backup/file/format/value_json.h"
 #include "backup/file/upstream/msgpack_json.h"
 #include "backup/file/upstream/piece_reader.h"
+#include "common/result.h"
 
 namespace metasrv::backup {
 namespace {
@@ -127,10 +128,9 @@ std::expected<UpstreamRecordParser::Parsed, std::string> UpstreamRecordParser::P
   std::string& json = buffers_->json;
   json.clear();
   Transcription values(&json, depth);
-  const auto is_whole = values.Run(bytes.substr(size), kValues[type]);
-  if (!is_whole) return std::unexpected(is_whole.error());
+  ASSIGN_OR_RETURN(const auto is_whole, values.Run(bytes.substr(size), kValues[type]));
   size += values.size();
-  if (!*is_whole || bytes.size() < size + kChecksumBytes) return std::nullopt;
+  if (!is_whole || bytes.size() < size + kChecksumBytes) return std::nullopt;
   if (!ChecksumMatches(bytes.substr(0, size), bytes.substr(size))) return std::unexpected("has a wrong checksum");
   const bool is_entry = record.type == UpstreamRecord::Type::kAppend && depth == Depth::kAll;
   const ReadFn read = is_entry ? ReadFn(As(ReadEntry, &record.entry)) : ReadFn(As(ReadFacts, &record));

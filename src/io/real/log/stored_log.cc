@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include "common/result.h"
 #include "io/real/knobs.h"
 
 namespace metasrv::io {
@@ -58,18 +59,17 @@ std::expected<void, Error> StoredEntries::Load(const LogPlace& place) {
   lost_ = place.lost;
   if (lost_) return {};
   if (!reader_ || reader_->segment() != place.segment) reader_.emplace(place.segment);
-  const auto record = reader_->Record(place.sector, place.write, Payloads::kRead);
-  if (!record) return std::unexpected(record.error());
-  if (!*record) return std::unexpected(place.segment->Corrupt(place.sector, "has lost its record"));
+  ASSIGN_OR_RETURN(const auto record, reader_->Record(place.sector, place.write, Payloads::kRead));
+  if (!record) return std::unexpected(place.segment->Corrupt(place.sector, "has lost its record"));
   entries_.clear();
-  for (const LogChange& change : (*record)->changes) change.ApplyTo(entries_);
+  for (const LogChange& change : record->changes) change.ApplyTo(entries_);
   std::erase_if(entries_, [this](const Entry& entry) { return entry.id.index < next_; });
   return {};
 }
 
 std::expected<Entry, Error> StoredEntries::Next() {
   if (!places_.empty() && places_.front().first <= next_) {
-    if (auto loaded = Load(places_.front()); !loaded) return std::unexpected(loaded.error());
+    RETURN_IF_ERROR(Load(places_.front()));
     places_.pop_front();
   }
   if (lost_) entries_ = {Entry::Blank({lost_->term, lost_->node_id, next_})};

@@ -174,9 +174,8 @@ Result<std::shared_ptr<const sm::Reader>> OpenCorrupt(const std::string& directo
   options.best_efforts_recovery = goes_back;
   options.skip_stats_update_on_db_open = true;
   options.max_open_files = kSalvageFilesMax;
-  auto db = OpenDbToRead(options, directory);
-  if (!db) return std::unexpected(db.error());
-  return std::make_shared<SalvagedRows>(env, *std::move(db), on_loss);
+  ASSIGN_OR_RETURN(auto db, OpenDbToRead(options, directory));
+  return std::make_shared<SalvagedRows>(env, std::move(db), on_loss);
 }
 
 }  // namespace

@@ -254,10 +254,9 @@ class StateStore::Bulk final : public sm::BulkWrite {
 
 Result<std::unique_ptr<StateStore>> StateStore::Open(const StateOptions& options, std::shared_ptr<StateEngine> engine,
                                                      const StorageEnv& env) {
-  auto stored = RecoverGenerations(*engine, options.read_only);
-  if (!stored) return std::unexpected(stored.error());
+  ASSIGN_OR_RETURN(auto stored, RecoverGenerations(*engine, options.read_only));
   return std::unique_ptr<StateStore>(
-      new StateStore(std::make_unique<Impl>(options, std::move(engine), env, *std::move(stored))));
+      new StateStore(std::make_unique<Impl>(options, std::move(engine), env, std::move(stored))));
 }
 
 StateStore::StateStore(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}

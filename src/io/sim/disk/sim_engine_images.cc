@@ -4,6 +4,7 @@
 
 #include "common/check.h"
 #include "common/prng.h"
+#include "common/result.h"
 #include "io/files.h"
 
 namespace metasrv::io {
@@ -46,10 +47,9 @@ std::string SimEngineImages::PathIn(const std::string& directory) { return JoinP
 std::string SimEngineImages::Encode(Number number) { return RecordOf(number) + RecordOf(number); }
 
 Result<SimEngineImages::Number> SimEngineImages::Read(FileSystem& files, const std::string& directory) const {
-  const auto bytes = ReadFile(files, PathIn(directory), 2 * kRecordBytes);
-  if (!bytes) return std::unexpected(bytes.error());
-  for (std::size_t at = 0; at + kRecordBytes <= bytes->size(); at += kRecordBytes) {
-    const std::string_view record = std::string_view(*bytes).substr(at, kRecordBytes);
+  ASSIGN_OR_RETURN(const auto bytes, ReadFile(files, PathIn(directory), 2 * kRecordBytes));
+  for (std::size_t at = 0; at + kRecordBytes <= bytes.size(); at += kRecordBytes) {
+    const std::string_view record = std::string_view(bytes).substr(at, kRecordBytes);
     const Number number = ParseGeneration(record).value_or(0);
     if (number < images_.size() && record == RecordOf(number)) return number;
   }

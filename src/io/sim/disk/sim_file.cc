@@ -3,6 +3,8 @@
 #include <cerrno>
 #include <utility>
 
+#include "common/result.h"
+
 namespace metasrv::io {
 
 SimFile::SimFile(SimFileSystem& files, std::shared_ptr<SimInode> inode, std::string path, OpenMode mode)
@@ -56,7 +58,7 @@ Result<std::size_t> SimFile::WriteSome(std::uint64_t at, std::string_view bytes)
 }
 
 Result<std::uint64_t> SimFile::Size() const {
-  if (auto begun = Begin(FileCall::kSize); !begun) return std::unexpected(begun.error());
+  RETURN_IF_ERROR(Begin(FileCall::kSize));
   return inode_->data.size();
 }
 
@@ -92,7 +94,7 @@ Result<void> SimFile::SetDirect(bool direct) {
 }
 
 Result<bool> SimFile::IsAt(const std::string& path) const {
-  if (auto begun = Begin(FileCall::kStat); !begun) return std::unexpected(begun.error());
+  RETURN_IF_ERROR(Begin(FileCall::kStat));
   const auto place = files_.Resolve(path, Links::kFollow);
   if (!place && place.error() != ENOENT) return FailedCall(place.error(), "stat", path);
   return place && place->inode == inode_;
@@ -106,7 +108,7 @@ Result<void> SimFile::CopyAccessFrom(const std::string& path) {
 
 // No other process lives, so only locks of open files can conflict.
 Result<bool> SimFile::TryLock(LockKind kind) {
-  if (auto begun = Begin(FileCall::kLock); !begun) return std::unexpected(begun.error());
+  RETURN_IF_ERROR(Begin(FileCall::kLock));
   if (kind == LockKind::kProcess) return mode_.write ? Result<bool>(true) : Failed(EBADF, FileCall::kLock);
   const auto* holder = static_cast<const SimFile*>(inode_->flock_holder);
   if (holder != nullptr && holder != this && holder->epoch_ == epoch_) return false;
@@ -115,7 +117,7 @@ Result<bool> SimFile::TryLock(LockKind kind) {
 }
 
 Result<bool> SimFile::IsLockedByOtherProcess() const {
-  if (auto begun = Begin(FileCall::kLock); !begun) return std::unexpected(begun.error());
+  RETURN_IF_ERROR(Begin(FileCall::kLock));
   return false;
 }
 
