@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/remedy_action.h"
 #include "sim/checkers/exit_check.h"
 
 namespace metasrv::sim {
@@ -132,7 +133,7 @@ void Operator::Visit(NodeId machine) {
 void Operator::Follow(NodeId machine, const Advice& advice) {
   using enum Remedy::Action;
   const NodeId subject = roster_.MemberOf(advice.node);
-  const std::optional<NodeId> other = MachineAt(advice.remedy.subject);
+  const std::optional<NodeId> other = MachineAt(advice.remedy.address);
   // Only the operator knows which of two clusters is the real one.
   const bool other_is_real = other && roster_.IsInProduction(*other) && !roster_.IsInProduction(subject);
   const bool is_all_up = repaired_at_ && world_.now() >= std::max(*repaired_at_, Of(machine).started_at) +
@@ -140,9 +141,9 @@ void Operator::Follow(NodeId machine, const Advice& advice) {
   switch (advice.remedy.action) {
     case kStartFormerVoter:
       for (const NodeId voter : roster_.Members()) {
-        const bool is_meant = ToString(FirstEndpointOf(cluster_.NodeOf(voter))) == advice.remedy.subject;
+        const bool is_meant = FirstEndpointOf(cluster_.NodeOf(voter)) == advice.remedy.address;
         if (is_meant && !other && cluster_.DirectoryOf(voter).health == DirectoryHealth::kEmpty)
-          Empty(voter, advice.remedy.subject);
+          Empty(voter, advice.remedy.address);
       }
       [[fallthrough]];
     case kStartMember:
@@ -188,7 +189,7 @@ void Operator::Follow(NodeId machine, const Advice& advice) {
     case kSalvage:
     case kReplaceDiskAndJoin: return Empty(machine);
     case kReturnToAddress:
-      if (!other) Empty(machine, advice.remedy.subject);
+      if (!other) Empty(machine, advice.remedy.address);
       return;
     case kRejoin: return OnReportedRemoved(subject);
     case kStopOriginal:
@@ -204,9 +205,8 @@ bool Operator::IsDispensable(NodeId machine) const {
   return !roster_.IsOurs(machine) || (is_unbound && cluster_.DirectoryOf(machine).is_imported);
 }
 
-std::optional<NodeId> Operator::MachineAt(const std::string& address) const {
-  const auto found =
-      std::ranges::find(cluster_.ids(), address, [this](NodeId id) { return ToString(cluster_.EndpointOf(id)); });
+std::optional<NodeId> Operator::MachineAt(const Endpoint& address) const {
+  const auto found = std::ranges::find(cluster_.ids(), address, [this](NodeId id) { return cluster_.EndpointOf(id); });
   return found == cluster_.ids().end() ? std::nullopt : std::optional(*found);
 }
 
@@ -253,16 +253,15 @@ void Operator::EmptyClusterOf(NodeId machine) {
   }
 }
 
-void Operator::Empty(NodeId machine, const std::string& address) {
+void Operator::Empty(NodeId machine, const std::optional<Endpoint>& address) {
   world_.Note("the operator empties the directory of " + Name(machine) +
-              (address.empty() ? "" : ", and starts it at " + address));
-  probes_.Hit(address.empty() ? Probe::k_emptied_on_advice : Probe::k_returned_to_address);
+              (address ? ", and starts it at " + ToString(*address) : ""));
+  probes_.Hit(address ? Probe::k_returned_to_address : Probe::k_emptied_on_advice);
   roster_.CheckEmptying(machine);
   cluster_.Crash(machine);
   cluster_.WipeDisk(machine);
   if (has_formed_) NameAllInJoin(machine);
-  if (!address.empty())
-    cluster_.machine(machine).MoveTo({address.substr(0, address.rfind(':')), cluster_.EndpointOf(machine).port});
+  if (address) cluster_.machine(machine).MoveTo({address->host, cluster_.EndpointOf(machine).port});
   world_.After(kRestartPause, [this, machine] { cluster_.Start(machine); });
 }
 

@@ -67,14 +67,14 @@ class Operator final : public Supervisor {
   void Visit(NodeId machine);
   void Follow(NodeId machine, const Advice& advice);
   [[nodiscard]] bool IsDispensable(NodeId machine) const;
-  [[nodiscard]] std::optional<NodeId> MachineAt(const std::string& address) const;
+  [[nodiscard]] std::optional<NodeId> MachineAt(const Endpoint& address) const;
   // Whether that has changed its configuration.
   bool UpdateJoin(NodeId machine);
   void Restart(NodeId machine);
   void Confirm(NodeId machine, Probe probe);
-  // Empties the directory and starts the node again, at `address` if that is not empty.
   void EmptyClusterOf(NodeId machine);
-  void Empty(NodeId machine, const std::string& address = {});
+  // Empties the directory and starts the node again, at `address` if there is one.
+  void Empty(NodeId machine, const std::optional<Endpoint>& address = {});
 
   // operator_removals.cc
   void Ask(NodeId via, pb::ForwardRequest request, std::function<void(const pb::ForwardReply&)> done);

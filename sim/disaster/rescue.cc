@@ -7,6 +7,7 @@
 #include <sstream>
 #include <utility>
 
+#include "common/remedy_action.h"
 #include "ctl/backup/commands.h"
 #include "ctl/sources/data_directory.h"
 #include "io/files.h"

@@ -2,6 +2,8 @@
 
 #include <string_view>
 
+#include "common/remedy_action.h"
+
 namespace metasrv {
 namespace {
 
@@ -9,8 +11,7 @@ constexpr const char* kSeeLostQuorum = "see \"When the quorum is lost\" in the o
 constexpr const char* kNameInJoin = "name a member in its `join`, instead of `single`, and start it again";
 constexpr const char* kIfThatIsForeign =
     "If that node belongs to this cluster instead, stop and back up every node of that cluster, move their df_meta "
-    "away "
-    "and start them with `join`";
+    "away and start them with `join`";
 constexpr const char* kHowToSeparate =
     "To make a cluster of its own of the copy, export it with `databend-metactl export --raft-dir` and prepare new "
     "directories with `databend-metactl restore --initial-cluster`";
@@ -51,7 +52,7 @@ std::string PruneCall(const Site& site, const std::string& flags) {
 std::string AdviseOnMembers(const Remedy& remedy, const Site& site) {
   using enum Remedy::Action;
   switch (remedy.action) {
-    case kQuoted: return remedy.subject;
+    case kQuoted: return remedy.quote;
     case kWait: return "This passes by itself. If it lasts, read that node's log.";
     case kStartMember: return "Start it, or check the network and its log.";
     case kStartOrRemoveMember:
@@ -86,12 +87,15 @@ std::string AdviseOnMembers(const Remedy& remedy, const Site& site) {
     case kFinishMigration:
       return "Convert the remaining nodes, all at once. On each, stop upstream and start this program with the same "
              "configuration.";
+    case kAlignAccess:
+      return "Finish the rolling change: give all members the same settings and password files, and restart those that "
+             "you change.";
     case kSynchroniseClocks: return "Synchronise the clocks of all machines. Expiry follows the majority's.";
     case kAwaitLogTime:
       return "A clock was ahead, or is behind now. A TTL still lasts as long as it says, but an absolute expiry comes "
              "early, and the archive's times are too late. The log loses 3 s a minute until the two agree.";
     case kRenewCertificate:
-      return "Renew it, or correct " + remedy.subject + ". The node loads a replaced file without a restart.";
+      return "Renew it, or correct " + remedy.setting + ". The node loads a replaced file without a restart.";
     case kCorrectCertificate: return "The last good files stay in use, but a restart would fail: correct the files.";
     default: return "";
   }
@@ -99,6 +103,7 @@ std::string AdviseOnMembers(const Remedy& remedy, const Site& site) {
 
 std::string AdviseOnIdentity(const Remedy& remedy, const Site& site) {
   using enum Remedy::Action;
+  const std::string address = ToString(remedy.address);
   switch (remedy.action) {
     case kRejoin:
       return std::string("To add a removed node again, ") + kNameInJoin +
@@ -110,20 +115,19 @@ std::string AdviseOnIdentity(const Remedy& remedy, const Site& site) {
       return std::string("Stop it and back up what only it has. Then move its df_meta away, ") + kNameInJoin +
              ". Do the same with every node that has joined it.";
     case kReturnToAddress:
-      return "If that directory is lost, move df_meta away and start this node at its former address " + remedy.subject;
+      return "If that directory is lost, move df_meta away and start this node at its former address " + address;
     case kStartOwnOrEmpty:
       return std::string("Start the other members of its own cluster, or move df_meta away to join that one. ") +
              kIfThatIsForeign;
     case kBackUpOrCorrectJoin:
       return std::string(
                  "If it belongs to that cluster, stop it, back up what only it has, move its df_meta away and start it "
-                 "again. "
-                 "Otherwise correct its `join`. ") +
+                 "again. Otherwise correct its `join`. ") +
              kIfThatIsForeign + ".";
     case kRestoreLikeOthers:
       return std::string(
-                 "If the others were restored from a backup, restore this node from the same one; or back up "
-                 "what only it has, move its df_meta away, ") +
+                 "If the others were restored from a backup, restore this node from the same one; or back up what "
+                 "only it has, move its df_meta away, ") +
              kNameInJoin + ". " + kIfThatIsForeign;
     case kStopOriginal:
       return "Stop the other one first if node " + std::to_string(remedy.node.value()) + " is to move here. " +
@@ -131,10 +135,10 @@ std::string AdviseOnIdentity(const Remedy& remedy, const Site& site) {
     case kStopNamesake:
       return std::string("If the node is to move here, stop the other one and correct the name. ") + kHowToSeparate;
     case kConfirmMove:
-      return "Start the other members. If the process at " + remedy.subject +
+      return "Start the other members. If the process at " + address +
              " is gone for good and this directory is its latest state, run " + ConfirmCall(site);
     case kConfirmPledge:
-      return "Start it again. If both it and the process at " + remedy.subject + " are gone for good, run " +
+      return "Start it again. If both it and the process at " + address + " are gone for good, run " +
              ConfirmCall(site);
     case kConfirmFork:
       return "If those are copies, stop them and start the originals. If the processes at the old addresses are gone "
@@ -150,14 +154,13 @@ std::string AdviseOnIdentity(const Remedy& remedy, const Site& site) {
 std::string AdviseOnData(const Remedy& remedy, const Site& site) {
   using enum Remedy::Action;
   switch (remedy.action) {
-    case kFreeSpace: return remedy.subject;
+    case kFreeSpace: return remedy.quote;
     case kRelieveDisk: return "Look for what else uses it. Another node leads meanwhile, if a quorum is faster.";
     case kRepairStalledDisk: return "Repair or replace it. The process exits by itself after a minute.";
     case kCheckDisk:
-      return "It repairs itself from the other voters. Its log names the file; check the disk of " + remedy.subject +
-             ".";
+      return "It repairs itself from the other voters. Its log names the file; check the disk of " + remedy.path + ".";
     case kReplaceDisk:
-      return "Replace the disk of " + remedy.subject +
+      return "Replace the disk of " + remedy.path +
              ", and test the machine's memory. The node refills its directory at most three times a day.";
     case kAwaitSnapshot:
       return "If this does not end by itself within minutes, or comes back, check its memory and disk.";
@@ -177,11 +180,11 @@ std::string AdviseOnData(const Remedy& remedy, const Site& site) {
       return "start the node again, and it refills its directory from the other voters in its `join`; without any, "
              "run " +
              InBackticks(SalvageCommand(site.directory));
-    case kMoveAwayAndJoin: return "move " + remedy.subject + " away, and start the node with `join`";
+    case kMoveAwayAndJoin: return "move " + remedy.path + " away, and start the node with `join`";
     case kMoveContentsAndJoin: return "move the contents of all its folders away, and start the node with `join`";
     case kReplaceDiskAndJoin:
-      return "the node has refilled its directory " + remedy.subject + " times in 24 hours: replace the disk of " +
-             site.directory + ", and start it with `join`";
+      return "the node has refilled its directory " + std::to_string(remedy.count) +
+             " times in 24 hours: replace the disk of " + site.directory + ", and start it with `join`";
     case kSalvage:
       return "no other voter is known to have this data: save what is readable with " +
              InBackticks(SalvageCommand(site.directory)) +
@@ -194,7 +197,7 @@ std::string AdviseOnData(const Remedy& remedy, const Site& site) {
     case kSalvageSetAside:
       return "this node refills a corrupt directory; if the other voters have lost their data, save what is readable "
              "with " +
-             InBackticks(SalvageCommand(remedy.subject));
+             InBackticks(SalvageCommand(remedy.path));
     default: return "";
   }
 }
@@ -232,11 +235,11 @@ std::string AdviseOnArchive(const Remedy& remedy, const Site& site) {
              "good.";
     case kSynchroniseStoreClock: return "Synchronise the clocks of the nodes and of the storage, for example with NTP.";
     case kRestoreOrRelocate:
-      return ArchiveCall("status", site) + " shows it. Restore it with " + InBackticks(remedy.subject) +
+      return ArchiveCall("status", site) + " shows it. Restore it with " + InBackticks(remedy.restore_command) +
              ", or give the new cluster another `backup.url`";
     case kRestoreOrPrune:
-      return "To get that data, stop all nodes and move their df_meta away. Run " + InBackticks(remedy.subject) +
-             " on the machine of node " + std::to_string(remedy.node.value()) +
+      return "To get that data, stop all nodes and move their df_meta away. Run " +
+             InBackticks(remedy.restore_command) + " on the machine of node " + std::to_string(remedy.node.value()) +
              ", start it, and let the others join. To give the data up, run " + PruneCall(site, "") +
              " with that `--history`.";
     default: return "";

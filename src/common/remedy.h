@@ -27,87 +27,19 @@ struct Site {
   bool has_context = false;  // the reader is elsewhere, and has a context with the cluster's addresses and credentials
 };
 
+// An action and its arguments. remedy_action.h lists the actions, and says which arguments each one takes.
 struct Remedy {
-  // A comment names the fields that the action uses.
-  enum class Action : std::uint8_t {
-    kNone,    // the cause says it all
-    kQuoted,  // subject: advice that a member has rendered for its own site
-    kWait,
-    // Members
-    kStartMember,
-    kStartOrRemoveMember,  // node
-    kStartVoters,
-    kStartSilentVoters,
-    kStartOrNameMembers,
-    kStartOrNameMovedVoters,
-    kStartSurvivors,
-    kStartFormerVoter,  // subject: its address
-    kRestoreRedundancy,
-    kRepairVoters,
-    kAddVoter,
-    kAwaitElection,
-    kAwaitCatchUp,
-    kCheckLeaderLink,
-    kCheckLink,
-    kFinishUpgrade,
-    kFinishMigration,
-    // Identity
-    kRejoin,
-    kEmptyAndJoin,
-    kBackUpAndJoin,
-    kReturnToAddress,      // subject: that address
-    kBackUpOrCorrectJoin,  // subject: the address of the other cluster's node, as for the next two
-    kStartOwnOrEmpty,
-    kRestoreLikeOthers,
-    kStopOriginal,  // node; subject: its address
-    kStopNamesake,
-    kConfirmMove,     // subject: the former address
-    kConfirmPledge,   // subject: the former address
-    kConfirmFork,     // subject: the address of the fork's node
-    kStartOriginals,  // the same
-    // Disks and data
-    kFreeSpace,  // subject: the shortage, which ends with what to do (space_text.h)
-    kRelieveDisk,
-    kRepairStalledDisk,
-    kCheckDisk,    // subject: the directory
-    kReplaceDisk,  // subject: the directory
-    kAwaitSnapshot,
-    kCompareStates,
-    kExportRunning,
-    kExportDirectory,
-    kRestartToRefill,
-    kRestartWithJoin,
-    kMoveAwayAndJoin,  // subject: the path
-    kMoveContentsAndJoin,
-    kReplaceDiskAndJoin,  // subject: the number of refills
-    kSalvage,
-    kStartVotersOrSalvage,
-    kSalvageSetAside,  // subject: the path
-    // Clocks and certificates
-    kSynchroniseClocks,
-    kAwaitLogTime,
-    kRenewCertificate,  // subject: the setting
-    kCorrectCertificate,
-    // The archive
-    kRepairArchive,
-    kCheckArchiveAccess,
-    kAwaitFullBackup,
-    kKeepMoreLog,
-    kEnlargeArchive,
-    kAlignArchives,
-    kChooseHistory,
-    kCompleteArchive,
-    kFindLostObjects,
-    kSeparateArchives,
-    kPrepareSelfRestore,
-    kSynchroniseStoreClock,
-    kRestoreOrRelocate,  // subject: the command of RestoreCommandFor
-    kRestoreOrPrune,     // node; subject: the same, for that node
-  };
+  enum class Action : std::uint8_t;
 
-  Action action = Action::kNone;
-  std::string subject = {};
+  Action action = {};  // kNone by default
+  Endpoint address = {};
   NodeId node = {};
+  std::uint64_t count = 0;
+  std::string path = {};
+  std::string setting = {};  // as messages name it
+  // These two are texts, because a member renders them for its own site and sends them in its health report.
+  std::string quote = {};
+  std::string restore_command = {};  // of RestoreCommandFor
 
   friend bool operator==(const Remedy&, const Remedy&) = default;
 };

@@ -5,6 +5,7 @@
 #include <span>
 #include <utility>
 
+#include "common/remedy_action.h"
 #include "common/result.h"
 #include "io/snapshot_id.h"
 #include "server/admin/service.h"

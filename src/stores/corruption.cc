@@ -2,6 +2,7 @@
 
 #include <mutex>
 
+#include "common/remedy_action.h"
 #include "common/result.h"
 #include "io/files.h"
 #include "sm/read.h"
@@ -21,7 +22,9 @@ Remedy NoteCorruption(io::FileSystem& files, const std::string& raft_dir, const 
   const std::string meta = io::JoinPath(raft_dir, io::kMetaDirName);
   const RepairRecord record = ReadRepairRecord(files, meta).value_or(RepairRecord());
   if (record.node && record.voters.empty()) return {kSalvage};
-  if (!io::ReplaceFile(files, io::JoinPath(meta, io::kDamagedName), corruption)) return {kMoveAwayAndJoin, meta};
+  if (!io::ReplaceFile(files, io::JoinPath(meta, io::kDamagedName), corruption)) {
+    return {.action = kMoveAwayAndJoin, .path = meta};
+  }
   return {record.node ? kRestartToRefill : kRestartWithJoin};
 }
 

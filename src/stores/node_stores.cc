@@ -5,6 +5,7 @@
 
 #include "backup/file/import/import.h"
 #include "common/check.h"
+#include "common/remedy_action.h"
 #include "common/result.h"
 #include "io/files.h"
 #include "io/real/directory/reserve.h"
@@ -124,7 +125,7 @@ OpenError NodeStores::Refusal(OpenPlan plan, const lifecycle::DirectoryFacts& fa
   const io::Error corruption{io::ErrorKind::kCorrupt, corruption_text_};
   if (plan == OpenPlan::kRefuseLastCopy) return {corruption, {kSalvage}};
   if (plan == OpenPlan::kRefuseRepeatedCorruption)
-    return {corruption, {kReplaceDiskAndJoin, std::to_string(facts.recent_repairs)}};
+    return {corruption, {.action = kReplaceDiskAndJoin, .count = facts.recent_repairs}};
   const std::string cause = corruption_text_ + "; a link or a mount point in " + directory_->paths().meta +
                             " keeps the node from setting the data aside";
   return {{io::ErrorKind::kCorrupt, cause}, {kMoveContentsAndJoin}};
@@ -205,7 +206,8 @@ io::Repair NodeStores::repair() const {
 std::optional<Remedy> NodeStores::RemedyWithoutVoters() const {
   if (corruption_ != io::Corruption::kNone) return Remedy{Remedy::Action::kStartVotersOrSalvage};
   if (record_.damaged.empty()) return std::nullopt;
-  return Remedy{Remedy::Action::kSalvageSetAside, directory_->swap().damaged(record_.damaged.front())};
+  return Remedy{.action = Remedy::Action::kSalvageSetAside,
+                .path = directory_->swap().damaged(record_.damaged.front())};
 }
 
 void NodeStores::NotePlace(NodeId node, ClusterId cluster, std::vector<Endpoint> voters, bool has_place,

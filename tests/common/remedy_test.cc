@@ -4,14 +4,25 @@
 
 #include <utility>
 
+#include "common/remedy_action.h"
+
 namespace metasrv {
 namespace {
 
 TEST(Remedy, EveryActionHasAdvice) {
   for (int action = 1; action <= std::to_underlying(Remedy::Action::kRestoreOrPrune); ++action) {
-    EXPECT_NE(Advise({static_cast<Remedy::Action>(action), "subject"}, {}), "") << action;
+    EXPECT_NE(Advise({.action = static_cast<Remedy::Action>(action), .quote = "quote"}, {}), "") << action;
   }
   EXPECT_EQ(WithAdvice("cause", {}, {}), "cause");
+}
+
+TEST(Remedy, AdviceShowsItsArguments) {
+  using enum Remedy::Action;
+  EXPECT_TRUE(Advise({kReturnToAddress, {"::1", 28004}}, {}).ends_with("its former address [::1]:28004"));
+  EXPECT_TRUE(Advise({.action = kReplaceDiskAndJoin, .count = 3}, {}).contains("its directory 3 times"));
+  EXPECT_TRUE(Advise({.action = kMoveAwayAndJoin, .path = "/data"}, {}).starts_with("move /data away"));
+  EXPECT_TRUE(Advise({.action = kRenewCertificate, .setting = "`key`"}, {}).contains("or correct `key`."));
+  EXPECT_TRUE(Advise({.action = kRestoreOrRelocate, .restore_command = "run"}, {}).contains("Restore it with `run`"));
 }
 
 TEST(Remedy, ACommandQuotesItsPathsForTheShell) {
@@ -29,7 +40,7 @@ TEST(Remedy, ACommandNamesTheConfigurationFileInsteadOfTheFlagsOfASecuredPort) {
 // A directory may hold the only copy of a write, and upstream's files lie beside its df_meta.
 TEST(Remedy, NoAdviceEmptiesOrRemovesADirectory) {
   for (int action = 1; action <= std::to_underlying(Remedy::Action::kRestoreOrPrune); ++action) {
-    const std::string advice = Advise({static_cast<Remedy::Action>(action), "subject"}, {});
+    const std::string advice = Advise({.action = static_cast<Remedy::Action>(action), .quote = "quote"}, {});
     EXPECT_FALSE(advice.contains("empty ") || advice.contains("remove its") || advice.contains("remove their"))
         << advice;
   }

@@ -1,6 +1,7 @@
 // The fittest node leads, and a sick member does not hold up the others.
 #include <gtest/gtest.h>
 
+#include "common/remedy_action.h"
 #include "consensus/fitness.h"
 #include "tests/support/node_world.h"
 

@@ -1,4 +1,5 @@
 #include "server/health/finding_log.h"
+#include "common/remedy_action.h"
 
 #include <gtest/gtest.h>
 
@@ -15,8 +16,8 @@ class FindingLogTest : public testing::Test, private Logger {
     return std::exchange(lines_, {});
   }
 
-  const Finding full_{codes::kLowSpace, 2, "Full.", {Remedy::Action::kQuoted, "Add space."}};
-  const Finding silent_{codes::kNoAnswer, 2, "Silent.", {Remedy::Action::kQuoted, "Start it."}};
+  const Finding full_{codes::kLowSpace, 2, "Full.", {.action = Remedy::Action::kQuoted, .quote = "Add space."}};
+  const Finding silent_{codes::kNoAnswer, 2, "Silent.", {.action = Remedy::Action::kQuoted, .quote = "Start it."}};
 
  private:
   [[nodiscard]] bool Takes(LogLevel /*level*/) const override { return true; }

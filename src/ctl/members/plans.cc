@@ -8,6 +8,7 @@
 #include "common/ids.h"
 #include "common/parse.h"
 #include "common/remedy.h"
+#include "common/remedy_action.h"
 #include "common/result.h"
 
 namespace metasrv::ctl {

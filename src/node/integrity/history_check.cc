@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "common/remedy_action.h"
+
 namespace metasrv::node {
 namespace {
 

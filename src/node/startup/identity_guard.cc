@@ -1,5 +1,6 @@
 #include "node/startup/identity_guard.h"
 
+#include "common/remedy_action.h"
 #include "common/trace.h"
 #include "node/knobs.h"
 

@@ -1,5 +1,6 @@
 #include "node/startup/messages.h"
 
+#include "common/remedy_action.h"
 #include "consensus/quorum.h"
 #include "node/describe.h"
 #include "node/startup/identity_guard.h"
@@ -63,13 +64,13 @@ Explanation ExplainCopy(const NodeOptions& options, const Endpoint& there) {
   }
   return {NameOf(options) + " runs at " + ToString(there) + ", and this process at " +
               ToString(options.raft_advertise) + " has a copy of its data directory: two processes can not be one node",
-          {Remedy::Action::kStopOriginal, ToString(there), options.raft.id}};
+          {Remedy::Action::kStopOriginal, there, options.raft.id}};
 }
 
 Explanation ExplainForeignLeader(const NodeOptions& options, const std::string& foreign_leader,
                                  const Endpoint& address) {
   return {NameOf(options) + " belongs to another cluster than " + foreign_leader + ", which has it as a member",
-          {Remedy::Action::kRestoreLikeOthers, ToString(address)}};
+          {Remedy::Action::kRestoreLikeOthers, address}};
 }
 
 Explanation ExplainRemoval(const NodeOptions& options) {
@@ -178,24 +179,25 @@ Explanation Explain(const Wait& wait, const NodeOptions& options) {
     case Wait::Reason::kGathering:
       return {moved + ", and looks for a leader or for a majority that has moved too", {kStartOrNameMovedVoters}};
     case Wait::Reason::kNoQuorum:
-      return {moved + ", and the members that answer have no quorum without it", {kConfirmMove, peer}};
+      return {moved + ", and the members that answer have no quorum without it", {kConfirmMove, wait.peer}};
     case Wait::Reason::kPledgeIsOpen:
-      return {moved + ", and the moved voter that was to lead the new cluster does not answer", {kConfirmPledge, peer}};
-    case Wait::Reason::kLeftBehind: return {fork + "; " + name + " has not moved", {kConfirmFork, peer}};
+      return {moved + ", and the moved voter that was to lead the new cluster does not answer",
+              {kConfirmPledge, wait.peer}};
+    case Wait::Reason::kLeftBehind: return {fork + "; " + name + " has not moved", {kConfirmFork, wait.peer}};
     case Wait::Reason::kSurvivor:
       return {name + " was restored from an export, and the member at " + peer + " has newer data, but no quorum",
               {kStartSurvivors}};
     case Wait::Reason::kUnprovenImport:
       return {
           "the cluster of " + peer + " does not list this node, and may not be the one that its imported data is from",
-          {kStartOwnOrEmpty, peer}};
+          {kStartOwnOrEmpty, wait.peer}};
     case Wait::Reason::kNotCounted:
       if (wait.peer == options.raft_advertise) return {DescribeRefusedDisk(options.raft.id), {kEmptyAndJoin}};
       return {"the cluster has " + name + " as a voter at " + peer + ", with another directory",
-              {kReturnToAddress, peer}};
+              {kReturnToAddress, wait.peer}};
     case Wait::Reason::kOtherCluster:
       return {name + " has no leader, and the node at " + peer + " belongs to another cluster",
-              {kBackUpOrCorrectJoin, peer}};
+              {kBackUpOrCorrectJoin, wait.peer}};
     case Wait::Reason::kForeignLeader: return ExplainForeignLeader(options, "the node at " + peer, wait.peer);
     case Wait::Reason::kCorruptPeer:
       return {"the node at " + peer + " has corrupt data of a cluster, and its log names the remedy",
@@ -207,7 +209,7 @@ Explanation Explain(const Wait& wait, const NodeOptions& options) {
     case Wait::Reason::kFormerVoter:
       return {name + " is empty, and restores the archive once every voter of its cluster is. The one at " + peer +
                   " does not answer, or has data",
-              {kStartFormerVoter, peer}};
+              {kStartFormerVoter, wait.peer}};
     case Wait::Reason::kCorrupt:
       return {name + " has corrupt data, and no quorum of voters is there to repair it. The files stay in place",
               {kStartVotersOrSalvage}};
@@ -218,7 +220,7 @@ Explanation Explain(const Wait& wait, const NodeOptions& options) {
     case Wait::Reason::kRemoved: return ExplainRemoval(options);
     case Wait::Reason::kDivergedFromFork: break;
   }
-  return {fork + ", which lacks entries of this directory: it was made of older copies", {kStartOriginals, peer}};
+  return {fork + ", which lacks entries of this directory: it was made of older copies", {kStartOriginals, wait.peer}};
 }
 
 Lines Describe(const Note& note, const Situation& situation) {

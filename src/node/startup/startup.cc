@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/remedy_action.h"
 #include "node/startup/wire.h"
 
 namespace metasrv::node {
@@ -90,7 +91,7 @@ void Startup::Stop(const Exit& exit) {
 
 void Startup::FailRun(Exit exit) {
   tick_.Cancel();
-  if (space_.critical()) exit.remedy = {Remedy::Action::kFreeSpace, *space_.Shortage()};
+  if (space_.critical()) exit.remedy = {.action = Remedy::Action::kFreeSpace, .quote = *space_.Shortage()};
   if (done_) std::exchange(done_, nullptr)(std::unexpected(std::move(exit)));
 }
 

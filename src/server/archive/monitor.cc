@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "backup/archive/names.h"
+#include "common/remedy_action.h"
 #include "common/units.h"
 
 namespace metasrv::server {

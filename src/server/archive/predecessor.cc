@@ -8,6 +8,7 @@
 #include "backup/archive/object_reader.h"
 #include "backup/restore/archive_source.h"
 #include "backup/restore/restore.h"
+#include "common/remedy_action.h"
 #include "common/result.h"
 #include "node/peers/addresses.h"
 #include "sm/read.h"
@@ -80,8 +81,9 @@ Remedy RemedyForRefusal(const archive::Catalog& catalog, const node::NodeOptions
   const auto newest = std::ranges::max_element(ends, {}, [](const archive::Interval* end) { return end->to.time; });
   if (newest == ends.end() || !FindUnrestorable(catalog, **newest).empty()) return {Remedy::Action::kCompleteArchive};
   const archive::HistoryId& history = (*newest)->history();
-  return {Remedy::Action::kRestoreOrRelocate, RestoreCommandFor(ShortName(history), history.key_id.has_value(),
-                                                                node.raft.id, node.raft_advertise, node.site)};
+  const std::string command =
+      RestoreCommandFor(ShortName(history), history.key_id.has_value(), node.raft.id, node.raft_advertise, node.site);
+  return {.action = Remedy::Action::kRestoreOrRelocate, .restore_command = command};
 }
 
 }  // namespace

@@ -6,6 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "common/remedy_action.h"
+
 namespace metasrv::server {
 namespace {
 
@@ -83,9 +85,7 @@ std::optional<Finding> CompareAccess(const std::vector<HealthReport>& members) {
   return Finding{codes::kAccessDiffers,
                  std::nullopt,
                  "The members' access settings differ: " + text + ".",
-                 {Remedy::Action::kQuoted,
-                  "Finish the rolling change: give all members the same settings and password files, and restart those "
-                  "that you change."}};
+                 {Remedy::Action::kAlignAccess}};
 }
 
 void AddPasswordDigests(const std::vector<HealthReport>& polled, std::vector<HealthReport>& reports) {

@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "common/remedy_action.h"
 #include "consensus/fitness.h"
 #include "server/health/access_findings.h"
 #include "server/health/migration.h"
@@ -89,7 +90,8 @@ class Judge {
     if (IsSilent(member)) {
       const bool can_remove = !has_outage && informed_ != nullptr;
       Add(codes::kNoAnswer, located + " does not answer: " + member.silence + ".",
-          can_remove ? Remedy{Action::kStartOrRemoveMember, {}, NodeId(member.id)} : Remedy{Action::kStartMember},
+          can_remove ? Remedy{.action = Action::kStartOrRemoveMember, .node = NodeId(member.id)}
+                     : Remedy{Action::kStartMember},
           member.id);
     } else if (!IsWellKnown(member)) {
       Add(codes::kVersionsDiffer, MemberName(member) + " runs an earlier version, which does not tell how it is.",
@@ -200,7 +202,7 @@ class Judge {
       const auto& [text, remedy, is_fault] = warning;
       Add(is_fault ? fault_code : code,
           std::string(list.contains(',') ? "Nodes " : "Node ").append(list).append(": ").append(text).append("."),
-          {Action::kQuoted, remedy}, std::nullopt, remedy);
+          {.action = Action::kQuoted, .quote = remedy}, std::nullopt, remedy);
     }
   }
 
@@ -208,7 +210,8 @@ class Judge {
     const auto writer =
         std::ranges::find_if(members_, [](const HealthReport& one) { return one.left_behind.has_value(); });
     if (writer == members_.end()) return;
-    const Remedy remedy{Action::kRestoreOrPrune, writer->restore_command, NodeId(writer->id)};
+    const Remedy remedy{
+        .action = Action::kRestoreOrPrune, .node = NodeId(writer->id), .restore_command = writer->restore_command};
     if (writer->began_empty) {
       return Add(codes::kArchivePredecessor,
                  "This cluster began empty, but its archive holds an earlier one: " + *writer->left_behind + ".",

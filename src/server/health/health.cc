@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "common/remedy_action.h"
 #include "server/api/version.h"
 #include "server/archive/render.h"
 #include "server/health/access_findings.h"

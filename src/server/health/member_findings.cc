@@ -1,6 +1,7 @@
 // What one member's report says about that member.
 #include <algorithm>
 
+#include "common/remedy_action.h"
 #include "server/health/findings.h"
 #include "server/health/readiness.h"
 
@@ -21,7 +22,7 @@ class MemberJudge {
     JudgeCertificates();
     if (member_.foreign_join) {
       Add(codes::kForeignJoin, " ignores its `join`: it runs as another cluster than " + *member_.foreign_join,
-          {Action::kBackUpOrCorrectJoin, *member_.foreign_join});
+          {Action::kBackUpOrCorrectJoin, SplitHostPort(*member_.foreign_join).value_or(Endpoint())});
     }
     return std::move(findings_);
   }
@@ -40,10 +41,10 @@ class MemberJudge {
     if (member_.enrolment == Enrolment::kRemoved) {
       Add(codes::kRemoved, " was removed from its cluster, and still runs", {Action::kRejoin});
     } else if (abilities.Has(kNotMember)) {
-      Add(codes::kNotMember, " does not count as a member yet", {Action::kQuoted, member_.waiting});
+      Add(codes::kNotMember, " does not count as a member yet", {.action = Action::kQuoted, .quote = member_.waiting});
     }
     if (abilities.Has(kDiskFull) || abilities.Has(kLowSpace))
-      Add(codes::kLowSpace, " is short of disk space", {Action::kFreeSpace, member_.shortage + "."});
+      Add(codes::kLowSpace, " is short of disk space", {.action = Action::kFreeSpace, .quote = member_.shortage + "."});
     if (abilities.Has(kDiskStalled))
       Add(codes::kDiskStalled, "'s disk has not completed a write for ten seconds", {Action::kRepairStalledDisk});
     if (abilities.Has(kFilesLost))
@@ -65,10 +66,11 @@ class MemberJudge {
 
   void JudgeHistory() {
     if (member_.repairs == 1) {
-      Add(codes::kRepaired, " has met corrupt data within 24 hours", {Action::kCheckDisk, member_.directory});
+      Add(codes::kRepaired, " has met corrupt data within 24 hours",
+          {.action = Action::kCheckDisk, .path = member_.directory});
     } else if (member_.repairs > 1) {
       Add(codes::kRepeatedCorruption, " has met corrupt data " + std::to_string(member_.repairs) + " times in 24 hours",
-          {Action::kReplaceDisk, member_.directory});
+          {.action = Action::kReplaceDisk, .path = member_.directory});
     }
     if (member_.disputes > 0) {
       Add(codes::kStatesDiffer, " has seen that the voters' states differed, and no majority agreed",
@@ -83,7 +85,7 @@ class MemberJudge {
       Add(not_after > now + kExpiryUrgentDays * kDaySeconds ? codes::kCertificateExpires
                                                             : codes::kCertificateExpiresSoon,
           ", TLS: the certificate " + file + (now < not_after ? " expires on " : " expired on ") + date,
-          {Action::kRenewCertificate, setting}, file);
+          {.action = Action::kRenewCertificate, .setting = setting}, file);
     }
   }
 

@@ -4,6 +4,8 @@
 #include <set>
 #include <string>
 
+#include "common/remedy_action.h"
+
 namespace metasrv::server {
 
 std::vector<Finding> FoldMigration(const std::vector<HealthReport>& members, std::vector<Finding> findings) {
