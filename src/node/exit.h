@@ -21,7 +21,7 @@ struct Exit {
   std::vector<Endpoint> convicting_voters{};  // of kContradicted: those of the other history, if its leader has told
 
   // The server starts again in the same process.
-  [[nodiscard]] bool restarts() const { return reason >= ExitReason::kDiscard; }
+  [[nodiscard]] bool restarts() const { return LeadsToRestart(reason); }
 };
 
 }  // namespace metasrv::node

@@ -27,4 +27,29 @@ enum class ExitReason : std::uint8_t {
   kReopen,    // The node has fetched a state in the place of its corrupt one, or must try that one again.
 };
 
+// Returns whether the server starts again in the same process.
+[[nodiscard]] constexpr bool LeadsToRestart(ExitReason reason) {
+  switch (reason) {
+    case ExitReason::kStopped:
+    case ExitReason::kStartFailed:
+    case ExitReason::kLogFailed:
+    case ExitReason::kStateFailed:
+    case ExitReason::kDiskStalled:
+    case ExitReason::kNoSpace:
+    case ExitReason::kContradicted:
+    case ExitReason::kCopy:
+    case ExitReason::kDirectoryRefused:
+    case ExitReason::kRemoved:
+    case ExitReason::kForeignCluster:
+    case ExitReason::kJoinFailed:
+    case ExitReason::kTimeout:
+    case ExitReason::kArchiveHasData: return false;
+    case ExitReason::kDiscard:
+    case ExitReason::kRestore:
+    case ExitReason::kSetAside:
+    case ExitReason::kReopen: return true;
+  }
+  return false;
+}
+
 }  // namespace metasrv

@@ -46,10 +46,37 @@ struct Wait {
   std::string detail{};  // the last error
   Remedy remedy{};       // of kArchive; the other reasons imply theirs
 
-  [[nodiscard]] bool needs_operator() const {
-    return reason >= Reason::kFormerVoter || (reason == Reason::kArchive && !detail.empty());
+  [[nodiscard]] bool needs_operator() const { return EndedBy() != Ending::kItself; }
+  [[nodiscard]] bool is_confirmable() const { return EndedBy() == Ending::kConfirmation; }
+
+  // What it may take to end a wait.
+  enum class Ending : std::uint8_t { kItself, kOperator, kConfirmation };
+  [[nodiscard]] Ending EndedBy() const {
+    switch (reason) {
+      case Reason::kNone:
+      case Reason::kJoin:
+      case Reason::kNoLeader:
+      case Reason::kExchange:
+      case Reason::kGathering:
+      case Reason::kSilentPeer: return Ending::kItself;
+      case Reason::kArchive: return detail.empty() ? Ending::kItself : Ending::kOperator;
+      case Reason::kFormerVoter:
+      case Reason::kRemoved:
+      case Reason::kDivergedFromFork:
+      case Reason::kSurvivor:
+      case Reason::kUnprovenImport:
+      case Reason::kNotCounted:
+      case Reason::kOtherCluster:
+      case Reason::kForeignLeader:
+      case Reason::kCorrupt:
+      case Reason::kCorruptPeer:
+      case Reason::kDiverged: return Ending::kOperator;
+      case Reason::kNoQuorum:
+      case Reason::kPledgeIsOpen:
+      case Reason::kLeftBehind: return Ending::kConfirmation;
+    }
+    return Ending::kItself;
   }
-  [[nodiscard]] bool is_confirmable() const { return reason >= Reason::kNoQuorum; }
 };
 
 // A transition that the operator is told of.
