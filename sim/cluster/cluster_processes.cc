@@ -103,9 +103,10 @@ void Cluster::Launch(Machine& machine, node::NodeOptions options) {
 
 void Cluster::OnStep(Machine& machine, Step step) {
   Process& process = machine.process;
-  const bool begins_stop = *std::exchange(process.step, step) <= Step::kServe && step > Step::kServe;
+  const bool begins_stop = !IsStopStep(*process.step) && IsStopStep(step);
+  process.step = step;
   if (begins_stop) AwaitEnd(machine, kStopSecondsMax);
-  if (step > Step::kServe && !process.failure) {
+  if (IsStopStep(step) && !process.failure) {
     process.stop_check->OnStep(step, process.server->archive(), machine.hardware->clock().Now());
   }
   if (step == Step::kRecover) OnStoresOpened(machine);

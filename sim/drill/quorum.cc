@@ -68,7 +68,7 @@ void Drill::StopTogether(const NodeSet& voters) {
   world_.Note("the operator restarts " + std::to_string(stopped.size()) + " voters at once");
   probes_.Hit(Probe::k_drill_stop_together);
   for (const NodeId id : stopped) cluster_.StopGracefully(id, [&cluster = cluster_, id] { cluster.Start(id); });
-  const auto runs = [this](NodeId id) { return cluster_.Running(id) && cluster_.StepOf(id) <= server::Step::kServe; };
+  const auto runs = [this](NodeId id) { return cluster_.Running(id) && !IsStopStep(*cluster_.StepOf(id)); };
   const auto has_quorum = [&] { return 2 * std::ranges::count_if(voters, runs) > std::ssize(voters); };
   // A node's clock may run a tenth too fast.
   const Instant end = world_.now() + Duration::Millis(static_cast<std::int64_t>(options_.stop_wait_ms)) * 8 / 9;

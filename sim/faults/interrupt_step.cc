@@ -13,11 +13,11 @@ class InterruptStep final : public Fault {
     const std::uint32_t incarnation = cluster_.Incarnation(node);
     tools_.Later(Duration::Micros(static_cast<std::int64_t>(micros)), [this, node, step, incarnation] {
       if (cluster_.StepOf(node) != step || cluster_.Incarnation(node) != incarnation) return;
-      if (step < server::Step::kServe && tools_.Draw("signal", 0, 1) == 0) {
+      if (IsStartStep(step) && tools_.Draw("signal", 0, 1) == 0) {
         tools_.Hit("signal_in_start");
         return tools_.StopGracefully(node);
       }
-      tools_.Hit(step > server::Step::kServe ? "kill_in_stop" : "interrupt_step");
+      tools_.Hit(IsStopStep(step) ? "kill_in_stop" : "interrupt_step");
       tools_.TakeDown(node);
     });
   }

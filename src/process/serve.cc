@@ -188,7 +188,8 @@ class ServerRun {
       server::LogWarn(exit.text);
       return process_.Report(exit.text);
     }
-    if (exit.reason == ExitReason::kStartFailed && step_ > Step::kOpenStores) {
+    const bool is_opening = step_ == Step::kOpenAdminPort || step_ == Step::kOpenStores;
+    if (exit.reason == ExitReason::kStartFailed && !is_opening) {
       server::LogError("Failed to start MetaNode: " + exit.text);
     }
     SetExitDeadline(kFailure);

@@ -47,7 +47,7 @@ class Server::Impl {
  private:
   // The sequence
   void Enter(Step step);
-  [[nodiscard]] Phase CurrentPhase() const;
+  [[nodiscard]] Phase PhaseAt(Step step) const;
   void Run();
   // Ends the present step, unless a signal or a failure has ended it by then.
   [[nodiscard]] std::function<void()> Next();
@@ -118,8 +118,8 @@ access::GateOptions Server::Impl::GateOptions() {
 // A step runs in a task of its own, because the node may be the caller.
 void Server::Impl::Enter(Step step) {
   step_ = step;
-  health_.SetPhase(CurrentPhase());
-  if (step > Step::kServe) health_.SetStop(StopState::kStopping);
+  health_.SetPhase(PhaseAt(step));
+  if (IsStopStep(step)) health_.SetStop(StopState::kStopping);
   events_.on_step(step);
   platform_.loop().Post([this, step] {
     if (step_ == step) Run();
@@ -127,11 +127,25 @@ void Server::Impl::Enter(Step step) {
 }
 
 // While the stores open, they report a conversion themselves.
-Phase Server::Impl::CurrentPhase() const {
-  if (step_ == Step::kOpenAdminPort) return Phase::kOpening;
-  if (step_ <= Step::kStartNode) return Phase::kRecovering;
-  if (step_ < Step::kServe) return Phase::kJoining;
-  if (step_ == Step::kServe) return stop_guard_ ? Phase::kStopping : Phase::kServing;
+Phase Server::Impl::PhaseAt(Step step) const {
+  switch (step) {
+    case Step::kOpenAdminPort: return Phase::kOpening;
+    case Step::kOpenStores:
+    case Step::kRecover:
+    case Step::kStartNode: return Phase::kRecovering;
+    case Step::kBootstrap:
+    case Step::kOpenClientPort:
+    case Step::kRegister: return Phase::kJoining;
+    case Step::kServe: return stop_guard_ ? Phase::kStopping : Phase::kServing;
+    case Step::kTransferLeadership:
+    case Step::kCloseClientPort:
+    case Step::kDrainArchive:
+    case Step::kStopNode:
+    case Step::kReplaceDirectory:
+    case Step::kCloseRaftPorts:
+    case Step::kCloseAdminPorts:
+    case Step::kEnd: break;
+  }
   return exit_.reason == ExitReason::kDiscard ? Phase::kDiscarding : Phase::kStopping;
 }
 
@@ -165,7 +179,7 @@ void Server::Impl::Run() {
 
 std::function<void()> Server::Impl::Next() {
   return [this, from = step_] {
-    if (step_ == from) Enter(static_cast<Step>(std::to_underlying(from) + 1));
+    if (step_ == from) Enter(StepAfter(from));
   };
 }
 
@@ -182,20 +196,20 @@ void Server::Impl::InBackground(std::function<Status()> work, std::function<void
 }
 
 void Server::Impl::Stop() {
-  if (step_ > Step::kServe) return;
-  if (step_ < Step::kServe || options_.stop_wait == Duration()) return BeginStop();
+  if (IsStopStep(step_)) return;
+  if (IsStartStep(step_) || options_.stop_wait == Duration()) return BeginStop();
   if (!stop_guard_) stop_guard_.emplace(platform_, *node_, health_, options_.stop_wait, [this] { BeginStop(); });
-  health_.SetPhase(CurrentPhase());
+  health_.SetPhase(PhaseAt(step_));
 }
 
 void Server::Impl::BeginStop() {
-  if (step_ > Step::kServe) return;
+  if (IsStopStep(step_)) return;
   is_graceful_ = true;
   Enter(Step::kTransferLeadership);
 }
 
 void Server::Impl::Fail(node::Exit exit) {
-  if (step_ > Step::kServe) return;
+  if (IsStopStep(step_)) return;
   // The node hears only that a write has failed.
   if (const auto cause = node() != nullptr ? stores_->directory.state().failure() : std::nullopt) {
     exit.text += ": " + cause->detail;

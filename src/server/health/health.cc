@@ -100,7 +100,7 @@ void Health::OnPolled() {
   file_probe_.Check(*stores_, platform_.loop());
   join_probe_.Check(*node_, poller_.reports());
   // A start logs its own waits, and the members of a cluster do not start at the same moment.
-  if (phase_ >= Phase::kServing) finding_log_.OnPoll(PolledFindings(), platform_.clock().Now());
+  if (!IsStartPhase(phase_)) finding_log_.OnPoll(PolledFindings(), platform_.clock().Now());
 }
 
 void Health::CountCalls() {
@@ -148,7 +148,7 @@ HealthReport Health::OwnReport(const node::NodeStatus& status) const {
                       .foreign_join = join_probe_.foreign(),
                       .enrolment = refusal_ ? Enrolment::kWaiting : EnrolmentOf(status.wait.reason),
                       .waiting = refusal_.value_or(status.waiting),
-                      .starting = phase_ < Phase::kServing,
+                      .starting = IsStartPhase(phase_),
                       .stop = stop_,
                       .read = status.raft.leader ? read_probe_.outcome() : ReadOutcome::kLeaderUnknown,
                       .entries = EndOf(status.raft.last).value(),

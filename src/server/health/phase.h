@@ -16,4 +16,19 @@ enum class Phase : std::uint8_t {
   kStopping,
 };
 
+// Returns whether the server has not served yet, and has not begun to stop.
+[[nodiscard]] constexpr bool IsStartPhase(Phase phase) {
+  switch (phase) {
+    case Phase::kOpening:
+    case Phase::kConvertingUpstreamData:
+    case Phase::kConvertingLog:
+    case Phase::kRecovering:
+    case Phase::kJoining: return true;
+    case Phase::kServing:
+    case Phase::kDiscarding:
+    case Phase::kStopping: return false;
+  }
+  return false;
+}
+
 }  // namespace metasrv::server
