@@ -65,12 +65,13 @@ void Drill::JudgeAutomation() {
   const auto start_again = [&cluster = cluster_, subject, shrinks] {
     if (!shrinks) cluster.Start(subject);
   };
-  if (trigger <= Trigger::kShrink) cluster_.StopGracefully(subject, start_again);
+  const bool stops = trigger == Trigger::kStop || trigger == Trigger::kShrink;
+  if (stops) cluster_.StopGracefully(subject, start_again);
   if (trigger == Trigger::kSlowLeader) cluster_.machine(subject).disk().SetExtraLatency(Duration::Millis(60));
   if (trigger == Trigger::kLowLeader) Impair(cluster_, subject, Impairment::kLow);
   ExpectWrites(kStepTimeout * 2, "after " + event);
 
-  if (trigger <= Trigger::kShrink) std::erase(survivors_, subject);
+  if (stops) std::erase(survivors_, subject);
   Repair();
   const auto has_ended = [&] {
     return !cluster_.Stopping(subject) &&

@@ -28,7 +28,7 @@ struct Condition {
   Read read = Read::kUnknown;  // its recent linearizable read
 };
 
-// What limits a member. Ordered: an earlier one is worse.
+// What limits a member. The limitations are a scale, and may be compared: an earlier one is worse.
 enum class Limitation : std::uint8_t {
   kSilent,
   kUnreported,

@@ -26,9 +26,11 @@ using RequestId = Strong<struct RequestIdTag>;
 
 // How much room the disk has. Low: clients are refused what makes the state grow (the node's business). Critical: this
 // node neither leads nor takes entries, so that what must be written in any case still fits.
+// The levels are a scale, and may be compared: a higher one is worse.
 enum class SpaceLevel : std::uint8_t { kEnough, kLow, kCritical };
 
-// How a node's disk keeps up, as its driver measures it. Ordered: a higher level is worse.
+// How a node's disk keeps up, as its driver measures it.
+// The levels are a scale, and may be compared: a higher one is worse.
 enum class DiskLevel : std::uint8_t {
   kOk,
   kSlow,     // slow enough to endanger the leader's promises: better not lead

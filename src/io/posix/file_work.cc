@@ -16,6 +16,9 @@ struct Activity {
   std::atomic<SteadyClock::time_point> ended = SteadyClock::time_point::min();
 };
 
+constexpr std::array kKindsByPrecedence = {CommitDelay::kDeletion, CommitDelay::kAllocation, CommitDelay::kFlush,
+                                           CommitDelay::kCompaction};
+
 constinit std::array<Activity, kCommitDelayNames.size()> activities;
 
 }  // namespace
@@ -30,8 +33,9 @@ FileWork::~FileWork() {
 
 std::optional<CommitDelay> FileWork::Within(Duration span) {
   const auto begin = SteadyClock::now() - std::chrono::microseconds(span.micros());
-  for (std::size_t kind = 0; kind < activities.size(); ++kind) {
-    if (activities[kind].running > 0 || activities[kind].ended.load() >= begin) return static_cast<CommitDelay>(kind);
+  for (const CommitDelay kind : kKindsByPrecedence) {
+    const Activity& activity = activities[std::to_underlying(kind)];
+    if (activity.running > 0 || activity.ended.load() >= begin) return kind;
   }
   return std::nullopt;
 }

@@ -15,7 +15,7 @@ class FileWork {
   FileWork(const FileWork&) = delete;
   FileWork& operator=(const FileWork&) = delete;
 
-  // Of the kinds that ran within the last `span`, the first in the order of CommitDelay. Never blocks.
+  // Returns the first of deletion, allocation, flush and compaction that ran within the last `span`. Never blocks.
   [[nodiscard]] static std::optional<CommitDelay> Within(Duration span);
 
  private:

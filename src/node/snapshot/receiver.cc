@@ -47,8 +47,14 @@ bool SnapshotReceiver::Contains(const LogId& last) const {
 }
 
 bool SnapshotReceiver::IsRefilling() const {
-  return transfer_ && transfer_->stage <= Stage::kInstalling &&
-         !Contains(FromProto(transfer_->place.snapshot().last()));
+  if (!transfer_) return false;
+  switch (transfer_->stage) {
+    case Stage::kCollecting:
+    case Stage::kInstalling: return !Contains(FromProto(transfer_->place.snapshot().last()));
+    case Stage::kInstalled:
+    case Stage::kUseless: return false;
+  }
+  return false;
 }
 
 void SnapshotReceiver::OnOffer(NodeId from, const pb::SnapshotOffer& offer) {

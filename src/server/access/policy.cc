@@ -85,6 +85,15 @@ Verdict OnRaftPort(const Setup& setup, const Rule& rule, const Proof& proof) {
   return setup.checks_passwords ? ByLogin(rule.action, proof.login) : Verdict::kAllowed;
 }
 
+bool NeedsLogin(AdminLogin setting, bool is_order) {
+  switch (setting) {
+    case AdminLogin::kNone: return false;
+    case AdminLogin::kOrders: return is_order;
+    case AdminLogin::kAll: return true;
+  }
+  return true;
+}
+
 Verdict OnAdminPort(const Setup& setup, const Rule& rule, const Proof& proof) {
   // Only a caller that could read keys through the client port sees their names.
   if (rule.action == Action::kKeyNames) {
@@ -94,8 +103,7 @@ Verdict OnAdminPort(const Setup& setup, const Rule& rule, const Proof& proof) {
   const bool is_order = rule.action == Action::kOrder;
   if (is_order && proof.is_head) return Verdict::kHead;
   if (is_order && proof.is_cross_site) return Verdict::kCrossSite;
-  const bool needs_login = setup.admin_login >= (is_order ? AdminLogin::kOrders : AdminLogin::kAll);
-  return needs_login ? ByLogin(rule.action, proof.login) : Verdict::kAllowed;
+  return NeedsLogin(setup.admin_login, is_order) ? ByLogin(rule.action, proof.login) : Verdict::kAllowed;
 }
 
 }  // namespace

@@ -50,7 +50,7 @@ struct Setup {
   bool admin_callers_reach_clients = false;
 };
 
-// Ordered: a later one may do more.
+// The roles are a scale, and may be compared: a later one may do more.
 enum class Role : std::uint8_t { kNone, kStatusOnly, kReadOnly, kReadWrite };
 
 // What a caller has proved, and how it asks.

@@ -6,7 +6,7 @@
 
 namespace metasrv::server {
 
-// Ordered: a later one is worse.
+// The severities are a scale, and may be compared: a later one is worse.
 enum class Severity : std::uint8_t {
   kNotice,   // a choice of the operator, or a state that passes
   kWarning,  // needs the operator

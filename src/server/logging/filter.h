@@ -8,7 +8,7 @@
 
 namespace metasrv::server {
 
-// The numbers are spdlog's up to kError.
+// The levels are a scale, and may be compared. The numbers are spdlog's up to kError.
 enum class LogLevel : std::uint8_t { kTrace, kDebug, kInfo, kWarn, kError, kOff };
 
 // "INFO", "WARN" ... as log lines show them.

@@ -117,8 +117,16 @@ bool Exporter::HasState() const {
 }
 
 Exporter::Stage Exporter::After(Stage stage) const {
-  if (stage == Stage::kEntries && !HasState()) return Stage::kEnd;
-  return static_cast<Stage>(std::to_underlying(stage) + 1);
+  switch (stage) {
+    case Stage::kLogScalars: return Stage::kEntries;
+    case Stage::kEntries: return HasState() ? Stage::kStateScalars : Stage::kEnd;
+    case Stage::kStateScalars: return Stage::kNodes;
+    case Stage::kNodes: return Stage::kExpire;
+    case Stage::kExpire: return Stage::kRecords;
+    case Stage::kRecords:
+    case Stage::kEnd: return Stage::kEnd;
+  }
+  return Stage::kEnd;
 }
 
 bool Exporter::Advance() {
