@@ -39,7 +39,7 @@ std::vector<std::string> TakePeers(Lines& lines) {
 NewCluster ClusterOf(const std::vector<std::string>& peers) {
   const auto given = ParseNewCluster(peers, NodeId(1));
   if (given) return *given;
-  CHECK(!given.error().empty());
+  CHECK(!given.error().text.empty());
   const std::vector<std::string> small{"1=a:1", "2=[::1]:2"};
   const auto cluster = ParseNewCluster(small, NodeId(1));
   CHECK(cluster.has_value());

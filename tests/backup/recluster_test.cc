@@ -10,7 +10,7 @@ namespace {
 
 NewCluster ClusterOf(std::vector<std::string> peers, NodeId self) {
   auto cluster = ParseNewCluster(peers, self);
-  EXPECT_TRUE(cluster.has_value()) << cluster.error();
+  EXPECT_TRUE(cluster.has_value()) << cluster.error().text;
   return cluster.value_or(NewCluster());
 }
 
@@ -151,7 +151,9 @@ TEST(NewCluster, TakesTheLastOfTwoAddressesOfOneNode) {
 
 TEST(NewCluster, NeedsTheNodeItself) {
   std::vector<std::string> peers{"5=b:2", "4=a:1"};
-  EXPECT_EQ(ParseNewCluster(peers, NodeId(7)).error(), "node id (7) has to be one of cluster member([4, 5])");
+  const NewClusterError error = ParseNewCluster(peers, NodeId(7)).error();
+  EXPECT_EQ(error.kind, NewClusterError::Kind::kSelfIsNoMember);
+  EXPECT_EQ(error.text, "node id (7) has to be one of cluster member([4, 5])");
 }
 
 }  // namespace

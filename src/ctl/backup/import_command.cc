@@ -91,7 +91,11 @@ CommandResult ImportIntoDirectory(const ImportCommand& command, const OpenDirect
   std::optional<backup::NewCluster> cluster;
   if (!command.initial_cluster.empty()) {
     auto parsed = backup::ParseNewCluster(command.initial_cluster, NodeId(command.id));
-    if (!parsed) return std::unexpected(WithMemberHelp(parsed.error()));
+    if (!parsed) {
+      const auto& [kind, text] = parsed.error();
+      const bool is_about_id = kind == backup::NewClusterError::Kind::kSelfIsNoMember;
+      return std::unexpected(is_about_id ? text + "\n  name one of them with --id" : WithMemberHelp(text));
+    }
     cluster = std::move(*parsed);
     SayNewCluster(*cluster, terminal);
   }

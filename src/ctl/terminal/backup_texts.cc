@@ -16,10 +16,8 @@ std::string Quoted(std::string_view text) {
   return result + "\"";
 }
 
-std::string WithMemberHelp(std::string error) {
-  const bool is_about_id = error.starts_with("node id (");
-  return error + (is_about_id ? "\n  name one of them with --id"
-                              : "\n  a member is written <id>=<host>:<port>, as in 1=meta-1:28004");
+std::string WithMemberHelp(const std::string& error) {
+  return error + "\n  a member is written <id>=<host>:<port>, as in 1=meta-1:28004";
 }
 
 std::string StateHashText(std::uint64_t hash) {

@@ -13,8 +13,8 @@ namespace metasrv::ctl {
 // Text in double quotes with the quotes and backslashes inside escaped.
 [[nodiscard]] std::string Quoted(std::string_view text);
 
-// `error` of the members of a new cluster, with what to write instead.
-[[nodiscard]] std::string WithMemberHelp(std::string error);
+// Returns `error`, which is about one value of --initial-cluster, with the form of such a value.
+[[nodiscard]] std::string WithMemberHelp(const std::string& error);
 
 // "0123456789abcdef", as a node shows it at /v1/cluster/state_hash.
 [[nodiscard]] std::string StateHashText(std::uint64_t hash);

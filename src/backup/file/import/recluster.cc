@@ -110,13 +110,15 @@ std::expected<std::map<NodeId, Endpoint>, std::string> ParsePeers(std::span<cons
   return members;
 }
 
-std::expected<NewCluster, std::string> ParseNewCluster(std::span<const std::string> peers, NodeId self) {
+std::expected<NewCluster, NewClusterError> ParseNewCluster(std::span<const std::string> peers, NodeId self) {
+  using Kind = NewClusterError::Kind;
   auto members = ParsePeers(peers);
-  if (!members.has_value()) return std::unexpected(members.error());
+  if (!members.has_value()) return std::unexpected(NewClusterError{Kind::kInvalidPeer, members.error()});
   NewCluster cluster{self, *std::move(members)};
   if (!cluster.members.contains(self)) {
-    return std::unexpected("node id (" + std::to_string(self.value()) + ") has to be one of cluster member([" +
-                           ListOf(cluster.members) + "])");
+    const std::string text = "node id (" + std::to_string(self.value()) + ") has to be one of cluster member([" +
+                             ListOf(cluster.members) + "])";
+    return std::unexpected(NewClusterError{Kind::kSelfIsNoMember, text});
   }
   return cluster;
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <expected>
 #include <map>
 #include <span>
@@ -38,8 +39,14 @@ struct NewCluster {
 // Errors: the texts of §12.1.
 [[nodiscard]] std::expected<std::map<NodeId, Endpoint>, std::string> ParsePeers(std::span<const std::string> peers);
 
+struct NewClusterError {
+  enum class Kind : std::uint8_t { kInvalidPeer, kSelfIsNoMember };
+  Kind kind{};
+  std::string text;  // of §12.1
+};
+
 // All values of --initial-cluster together with --id.
-// Errors: the texts of §12.1.
-[[nodiscard]] std::expected<NewCluster, std::string> ParseNewCluster(std::span<const std::string> peers, NodeId self);
+[[nodiscard]] std::expected<NewCluster, NewClusterError> ParseNewCluster(std::span<const std::string> peers,
+                                                                         NodeId self);
 
 }  // namespace metasrv::backup

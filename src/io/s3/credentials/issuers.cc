@@ -28,19 +28,24 @@ std::unexpected<Error> NoCredentials(std::string cause, bool may_pass) {
   return std::unexpected(Error{ErrorKind::kIo, std::move(cause), may_pass ? EAGAIN : 0});
 }
 
-Result<std::string> Ask(const IssuerContext& context, const std::string& issuer, HttpRequest request) {
+std::expected<std::string, IssuerError> Ask(const IssuerContext& context, const std::string& issuer,
+                                            HttpRequest request) {
   request.answer_bytes_max = kAnswerBytesMax;
   if (request.timeout.count() == 0) request.timeout = kTimeout;
   request.connect_timeout = request.stall_timeout = request.timeout;
   auto response = context.http.Send(request);
-  if (!response) return NoCredentials(issuer + ": " + response.error().cause, response.error().may_pass());
+  const auto failed = [&](const std::string& cause, bool may_pass) {
+    const long http_status = response ? response->status : 0;
+    return std::unexpected(IssuerError{NoCredentials(issuer + ": " + cause, may_pass).error(), http_status});
+  };
+  if (!response) return failed(response.error().cause, response.error().may_pass());
   if (response->status == 200) return std::move(response->body);
   const auto said = ParseError(response->body);
   // STS gives these with status 400.
   const bool is_transient = said && (said->code.starts_with("Throttling") || said->code == "IDPCommunicationError");
-  return NoCredentials(issuer + ": HTTP " + std::to_string(response->status) +
-                           (said ? " " + (said->code + ": " + said->message).substr(0, kQuotedBytesMax) : ""),
-                       response->status >= 500 || response->status == 429 || is_transient);
+  return failed("HTTP " + std::to_string(response->status) +
+                    (said ? " " + (said->code + ": " + said->message).substr(0, kQuotedBytesMax) : ""),
+                response->status >= 500 || response->status == 429 || is_transient);
 }
 
 Result<std::string> ReadToken(const IssuerContext& context, const std::string& path) {

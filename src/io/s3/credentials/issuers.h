@@ -43,8 +43,12 @@ struct Role {
 
 // issuers.cc
 [[nodiscard]] std::unexpected<Error> NoCredentials(std::string cause, bool may_pass = false);
+struct IssuerError : Error {
+  long http_status = 0;  // 0: the issuer has not answered
+};
 // The body of a successful answer of `issuer`. Sets the request's limit and missing timeouts.
-[[nodiscard]] Result<std::string> Ask(const IssuerContext& context, const std::string& issuer, HttpRequest request);
+[[nodiscard]] std::expected<std::string, IssuerError> Ask(const IssuerContext& context, const std::string& issuer,
+                                                          HttpRequest request);
 // The content of a file with a token.
 [[nodiscard]] Result<std::string> ReadToken(const IssuerContext& context, const std::string& path);
 // The JSON that a process and the metadata endpoints give. Errors never repeat it.

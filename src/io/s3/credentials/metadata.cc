@@ -90,7 +90,7 @@ Result<Credentials> AskInstanceMetadata(const IssuerContext& context) {
   if (token) headers["x-aws-ec2-metadata-token"] = TrimSpace(SplitAt(*token, '\n').first);
   const std::string roles = "/latest/meta-data/iam/security-credentials/";
   auto names = ask("GET", roles, headers);
-  if (!names && !token && names.error().detail.contains("HTTP 401")) {
+  if (!names && !token && names.error().http_status == 401) {
     names.error().detail += ". It requires an IMDSv2 token, and that request failed (" + token.error().detail +
                             "). For a container, raise the instance's metadata hop limit to 2";
   }
