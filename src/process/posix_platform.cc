@@ -48,8 +48,9 @@ class ProcessLogger final : public server::Logger {
   }
 };
 
-std::string WithRemedy(const io::Error& error) {
-  return error.detail + (error.kind == io::ErrorKind::kLocked ? "; stop that process, or name another directory" : "");
+io::Error WithRemedy(io::Error error) {
+  if (error.kind == io::ErrorKind::kLocked) error.detail += "; stop that process, or name another directory";
+  return error;
 }
 
 // Enough to find the last applied entry of a state.

@@ -118,7 +118,7 @@ class LogFiles : public ::testing::Test {
 
   std::unique_ptr<LogFile> Open(std::uint64_t max_size, std::uint64_t limit, std::time_t now = kHour) {
     auto file = LogFile::Open({dir_, "databend-meta-1@c", max_size, limit}, now);
-    EXPECT_TRUE(file) << file.error();
+    EXPECT_TRUE(file) << file.error().detail;
     return std::move(*file);
   }
   std::size_t Count() const { return std::distance(fs::directory_iterator(dir_), fs::directory_iterator()); }
@@ -209,7 +209,8 @@ TEST_F(LogFiles, AnUnusableDirectoryIsAnError) {
   std::ofstream(::testing::TempDir() + "/plain-file") << "x";
   auto file = LogFile::Open({::testing::TempDir() + "/plain-file/logs", "n", 1, 1}, kHour);
   ASSERT_FALSE(file);
-  EXPECT_NE(file.error().find("plain-file"), std::string::npos);
+  EXPECT_NE(file.error().detail.find("plain-file"), std::string::npos);
+  EXPECT_NE(file.error().code, 0);
 }
 
 }  // namespace

@@ -8,7 +8,6 @@
 
 #include <cerrno>
 #include <cstdio>
-#include <cstring>
 #include <filesystem>
 #include <memory>
 #include <optional>
@@ -19,13 +18,15 @@ namespace {
 namespace fs = std::filesystem;
 
 // From the file itself: a static program can not ask the system's name services.
-std::string UserName(uid_t id) {
+std::optional<std::string> FindLogin(uid_t id) {
   const std::unique_ptr<std::FILE, int (*)(std::FILE*)> users(std::fopen("/etc/passwd", "re"), &std::fclose);
   while (const passwd* user = users == nullptr ? nullptr : fgetpwent(users.get())) {
     if (user->pw_uid == id) return user->pw_name;
   }
-  return "user " + std::to_string(id);
+  return std::nullopt;
 }
+
+std::string UserName(uid_t id) { return FindLogin(id).value_or("user " + std::to_string(id)); }
 
 std::string OwnerOf(const fs::path& path) {
   struct stat info {};
@@ -66,16 +67,14 @@ std::string RemedyOfOwner(const std::string& dir, const fs::path& nearest) {
   const std::string self = UserName(geteuid());
   const std::string problem =
       foreign->string() + " belongs to " + OwnerOf(*foreign) + ", and this process runs as " + self;
-  const std::string login = self.starts_with("user ") ? std::to_string(geteuid()) : self;
+  const std::string login = FindLogin(geteuid()).value_or(std::to_string(geteuid()));
   if (exists) return problem + ": run it as that user, or `chown -R " + login + " " + dir + "`";
   return problem + ", who may not make a directory there: make " + dir + " and give it to " + self;
 }
 
-bool Says(const std::string& text, int error) { return text.find(std::strerror(error)) != std::string::npos; }
-
 }  // namespace
 
-std::string DirectoryRemedy(const std::string& dir, const std::string& reason) {
+std::string DirectoryRemedy(const std::string& dir, int code) {
   if (dir.empty()) return "it is empty: name a directory, or remove the setting";
   std::error_code error;
   if (fs::is_symlink(dir, error) && !fs::exists(dir, error)) {
@@ -91,14 +90,15 @@ std::string DirectoryRemedy(const std::string& dir, const std::string& reason) {
     return "the file system of " + nearest.string() +
            " is mounted read-only: mount it for writing, or name another directory";
   }
-  if (Says(reason, EMFILE)) return "raise the limit of open files: `LimitNOFILE` of the unit, or `ulimit -n`";
-  if (Says(reason, EFBIG)) return "raise the limit of file sizes: `LimitFSIZE` of the unit, or `ulimit -f`";
-  return Says(reason, EACCES) || Says(reason, EPERM) ? RemedyOfOwner(dir, nearest) : "";
+  if (code == EMFILE || code == ENFILE)
+    return "raise the limit of open files: `LimitNOFILE` of the unit, or `ulimit -n`";
+  if (code == EFBIG) return "raise the limit of file sizes: `LimitFSIZE` of the unit, or `ulimit -f`";
+  return code == EACCES || code == EPERM ? RemedyOfOwner(dir, nearest) : "";
 }
 
-std::string ExplainDirectory(const std::string& setting, const std::string& dir, const std::string& error) {
-  const std::string remedy = DirectoryRemedy(dir, error);
-  return setting + ": " + error + (remedy.empty() ? "" : "; " + remedy);
+std::string ExplainDirectory(const std::string& setting, const std::string& dir, const io::Error& error) {
+  const std::string remedy = DirectoryRemedy(dir, error.code);
+  return setting + ": " + error.detail + (remedy.empty() ? "" : "; " + remedy);
 }
 
 }  // namespace metasrv::server

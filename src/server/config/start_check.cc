@@ -32,7 +32,7 @@ Checked CheckLogFiles(const Config& config) {
   if (!config.log_file.on) return {};
   RETURN_IF_ERROR(LogFileName(config));
   const std::string& dir = config.log_file.dir;
-  const std::string remedy = dir == Config().log_file.dir ? "" : DirectoryRemedy(dir, "");
+  const std::string remedy = dir == Config().log_file.dir ? "" : DirectoryRemedy(dir);
   if (!remedy.empty()) return std::unexpected(NameOfLogDirectory(config) + ": " + remedy);
   return {};
 }

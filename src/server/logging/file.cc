@@ -5,7 +5,6 @@
 #include <cerrno>
 #include <charconv>
 #include <cstdlib>
-#include <cstring>
 #include <filesystem>
 #include <vector>
 
@@ -58,7 +57,7 @@ std::error_code CreateDirectories(const fs::path& directory, unsigned mode) {
 
 }  // namespace
 
-std::expected<std::unique_ptr<LogFile>, std::string> LogFile::Open(const LogFileOptions& options, std::time_t now) {
+io::Result<std::unique_ptr<LogFile>> LogFile::Open(const LogFileOptions& options, std::time_t now) {
   std::unique_ptr<LogFile> file(new LogFile(options));
   file->StartHour(HourOf(now));
   RETURN_IF_ERROR(file->OpenFile(now));
@@ -87,17 +86,17 @@ void LogFile::StartHour(const std::string& hour) {
   if (!error && size >= options_.max_size) ++number_;
 }
 
-std::expected<void, std::string> LogFile::OpenFile(std::time_t now) {
+io::Result<void> LogFile::OpenFile(std::time_t now) {
   file_.reset();
   tried_ = now;
   size_ = 0;
   path_ = PathOf(number_);
   std::error_code error = CreateDirectories(options_.dir, 0777U & ~options_.umask);
-  if (error) return std::unexpected("cannot create log directory " + options_.dir + ": " + error.message());
+  if (error) return io::FailedCall(error.value(), "cannot create log directory", options_.dir);
   const bool is_new = !fs::exists(path_, error) && !error;
   if (is_new) DeleteOldest();
   file_.reset(std::fopen(path_.c_str(), "ae"));
-  if (file_ == nullptr) return std::unexpected("cannot open log file " + path_ + ": " + std::strerror(errno));
+  if (file_ == nullptr) return io::FailedCall(errno, "cannot open log file", path_);
   if (is_new && !options_.is_audit) AddPermissions(path_, 0666U & ~options_.umask);
   // What is buffered for a disk or pipe that hangs would hold up the end of the process.
   std::setvbuf(file_.get(), nullptr, _IONBF, 0);

@@ -3,11 +3,11 @@
 #include <cstdint>
 #include <cstdio>
 #include <ctime>
-#include <expected>
 #include <memory>
 #include <string>
 #include <string_view>
 
+#include "io/error.h"
 #include "server/logging/writer.h"
 
 namespace metasrv::server {
@@ -26,8 +26,7 @@ struct LogFileOptions {
 class LogFile final : public LogTarget {
  public:
   // Creates the directory and opens the file of `now`. Errors: the reason, naming the path.
-  [[nodiscard]] static std::expected<std::unique_ptr<LogFile>, std::string> Open(const LogFileOptions& options,
-                                                                                 std::time_t now);
+  [[nodiscard]] static io::Result<std::unique_ptr<LogFile>> Open(const LogFileOptions& options, std::time_t now);
 
   // Creates nothing before the first line.
   explicit LogFile(LogFileOptions options) : options_(std::move(options)) {}
@@ -43,7 +42,7 @@ class LogFile final : public LogTarget {
   };
 
   // Makes the directory, too. Errors: the reason, naming the path.
-  std::expected<void, std::string> OpenFile(std::time_t now);
+  io::Result<void> OpenFile(std::time_t now);
   void StartHour(const std::string& hour);
   void DeleteOldest() const;
   [[nodiscard]] std::string PathOf(std::uint64_t number) const;

@@ -2,11 +2,23 @@
 
 #include <rocksdb/status.h>
 
+#include <cerrno>
+#include <cstring>
 #include <string>
 
 #include "io/error.h"
 
 namespace metasrv::io {
+
+// Returns the errno of a failed system call if the operator gets advice for it, and otherwise 0. RocksDB keeps only the
+// text of an errno. The text of ENFILE begins with that of EMFILE, so it is tried first.
+[[nodiscard]] inline int ErrnoOf(const rocksdb::Status& status) {
+  const std::string text = status.ToString();
+  for (const int code : {ENFILE, EMFILE, EFBIG, EACCES, EPERM}) {
+    if (text.contains(std::strerror(code))) return code;
+  }
+  return 0;
+}
 
 // Turns RocksDB's answer into ours: the only place that does.
 // Requires: !status.ok().
@@ -26,7 +38,7 @@ namespace metasrv::io {
     if (status.IsInvalidArgument() || status.IsNotSupported()) return ErrorKind::kIncompatible;
     return ErrorKind::kIo;
   };
-  return Error{kind(), status.ToString()};
+  return Error{kind(), status.ToString(), ErrnoOf(status)};
 }
 
 // `what` says what was tried, for the operator.
