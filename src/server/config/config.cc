@@ -28,7 +28,7 @@ std::string WhyUnreadable(const std::string& path, bool from_environment, const 
 }
 
 // A list replaces whatever the lower sources said.
-Result Override(Config& config, const Setting& setting, const std::string& source,
+Result Override(Config& config, const Setting& setting, const ValueSource& source,
                 const std::vector<std::string>& values) {
   config.sources[setting.key] = source;
   setting.Reset();
@@ -43,15 +43,11 @@ Result ApplyFlags(const std::vector<FlagValue>& flags, Config& config) {
   for (const Setting& setting : SettingsOf(config)) {
     for (const FlagValue& given : flags) {
       if (setting.sources.flag == FlagShape::kNone || setting.FlagName() != given.flag) continue;
-      if (auto done = Override(config, setting, "flag " + given.flag, given.values); !done) return done;
+      if (auto done = Override(config, setting, {ValueSource::Kind::kFlag, given.flag}, given.values); !done)
+        return done;
     }
   }
   return {};
-}
-
-bool CameFromFlag(const Config& config, const char* key) {
-  const auto source = config.sources.find(key);
-  return source != config.sources.end() && source->second.starts_with("flag");
 }
 
 // The old short keys win over [log.file] unless they say nothing new (config-and-cli.md §2.1), and flags over both.
@@ -87,7 +83,7 @@ Result ApplyEnvironment(const EnvironmentReader& environment, Config& config) {
     if (!text) continue;
     const bool is_list = std::holds_alternative<std::vector<std::string>*>(setting.field);
     const std::vector<std::string> values = is_list ? SplitList(*text) : std::vector{*text};
-    const std::string source = "environment variable " + std::string(variable);
+    const ValueSource source{ValueSource::Kind::kVariable, variable};
     if (auto done = Override(config, setting, source, values); !done) return done;
   }
   return {};

@@ -136,6 +136,13 @@ struct KvApiArguments {
   std::string password;
 };
 
+// Where the value of a setting comes from.
+struct ValueSource {
+  enum class Kind : std::uint8_t { kFile, kVariable, kFlag };
+  Kind kind{};
+  std::string name;  // of the file, the environment variable or the flag
+};
+
 // Everything the server can be told, after merging defaults, file, environment and flags.
 struct Config {
   Config();  // with the defaults that do not depend on the machine
@@ -174,7 +181,7 @@ struct Config {
   KvApiArguments kvapi;
 
   bool id_was_given = false;                   // `id` came from somewhere else than the default
-  std::map<std::string, std::string> sources;  // by Setting::key, of what is not the default: "flag --id"
+  std::map<std::string, ValueSource> sources;  // by Setting::key, of what is not the default
   std::vector<std::string> warnings;           // to be logged once a log exists
   std::vector<std::string> value_warnings;     // about repaired or ignored values; also for standard error
   std::map<std::string, std::string> ignored_security_keys;  // unknown or misplaced, each with its remedy
@@ -187,6 +194,9 @@ struct Config {
 // Judges every value that does not come from the defaults, and brings it into its normal form. Errors: names key,
 // source, value and remedy.
 [[nodiscard]] std::expected<void, std::string> NormaliseValues(Config& config);
+
+// Returns whether a flag has set the value of a Setting::key.
+[[nodiscard]] bool CameFromFlag(const Config& config, const char* key);
 
 // "`raft_api_port` (environment variable KVSRV_API_PORT)", for messages about the value of a Setting::key.
 [[nodiscard]] std::string NameOf(const Config& config, std::string_view key);

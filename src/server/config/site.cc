@@ -92,7 +92,7 @@ client::Access AccessOf(const Config& config, const std::string& listen, const T
 bool IsDescribedByFile(const Config& config) {
   for (const auto& [key, source] : config.sources) {
     const bool locates_port = key.contains("api_address") || key.contains("raft_advertise") || key.contains("tls");
-    if (locates_port && !source.starts_with("file")) return false;
+    if (locates_port && source.kind != ValueSource::Kind::kFile) return false;
   }
   const auto is_absolute = [](const std::string& path) { return path.starts_with('/'); };
   return !config.config_file.empty() && std::ranges::all_of(NamedFiles(config), is_absolute);

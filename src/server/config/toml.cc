@@ -235,7 +235,7 @@ Result ApplyTable(const toml::table& root, Config& config) {
     const auto node = root.at_path(setting.key);
     if (!node) continue;
     RETURN_IF_ERROR(ApplyValue(setting, *node.node()));
-    config.sources[setting.key] = "file " + config.config_file;
+    config.sources[setting.key] = {ValueSource::Kind::kFile, config.config_file};
   }
   CollectUnknown(root, "", known, config);
   return ApplyCredentials(root, config);

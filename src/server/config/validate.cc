@@ -153,7 +153,7 @@ std::expected<void, std::string> ValidateAddresses(const Config& config) {
     const std::string published = "invalid socket address syntax while parsing " + Printable(config.grpc_api_address);
     const std::string name = NameOf(config, "grpc_api_address");
     // Who typed a flag knows where it is; scripts compare what is said of it with the published text.
-    if (name.find("(flag ") != std::string::npos) return std::unexpected(published);
+    if (CameFromFlag(config, "grpc_api_address")) return std::unexpected(published);
     return Refuse(published, name + ": write <ip>:<port>, an IPv6 address in brackets");
   }
   return ValidateSecurity(config);

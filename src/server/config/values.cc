@@ -139,6 +139,15 @@ std::string ShortName(std::string_view key) {
   return std::string(key.substr(key.starts_with('.') ? 1 : 0));
 }
 
+std::string DescribeSource(const ValueSource& source) {
+  switch (source.kind) {
+    case ValueSource::Kind::kFile: return "file " + source.name;
+    case ValueSource::Kind::kVariable: return "environment variable " + source.name;
+    case ValueSource::Kind::kFlag: return "flag " + source.name;
+  }
+  return source.name;
+}
+
 }  // namespace
 
 std::string Setting::FlagName() const {
@@ -165,9 +174,15 @@ void Setting::Reset() const {
   std::visit(reset, field);
 }
 
+bool CameFromFlag(const Config& config, const char* key) {
+  const auto source = config.sources.find(key);
+  return source != config.sources.end() && source->second.kind == ValueSource::Kind::kFlag;
+}
+
 std::string NameOf(const Config& config, std::string_view key) {
   const auto source = config.sources.find(std::string(key));
-  return "`" + ShortName(key) + "` (" + (source == config.sources.end() ? "default" : source->second) + ")";
+  return "`" + ShortName(key) + "` (" + (source == config.sources.end() ? "default" : DescribeSource(source->second)) +
+         ")";
 }
 
 Result NormaliseValues(Config& config) {

@@ -19,6 +19,13 @@ constexpr std::uint64_t kClocksApartMs = 3000;
 // A member that has started since may still be on the others' lists of unreachable ones.
 constexpr std::uint64_t kPollsCatchUpMs = 10'000;
 
+// "1, 2, 3"
+std::string IdList(const std::vector<std::uint64_t>& ids) {
+  std::string list;
+  for (const std::uint64_t id : ids) list += (list.empty() ? "" : ", ") + std::to_string(id);
+  return list;
+}
+
 std::string MemberName(const HealthReport& member) { return "Node " + std::to_string(member.id); }
 
 bool IsWellKnown(const HealthReport& member) { return member.contact == Condition::Contact::kReported; }
@@ -191,17 +198,16 @@ class Judge {
   // Members with the same warning share one finding.
   void JudgeWarnings(std::vector<access::Warning> HealthReport::*warnings, const FindingCode& code,
                      const FindingCode& fault_code) {
-    std::map<std::tuple<std::string, std::string, bool>, std::string> ids;
+    std::map<std::tuple<std::string, std::string, bool>, std::vector<std::uint64_t>> ids;
     for (const HealthReport& member : members_) {
       for (const access::Warning& warning : member.*warnings) {
-        std::string& list = ids[{warning.text, warning.remedy, warning.is_fault}];
-        list += (list.empty() ? "" : ", ") + std::to_string(member.id);
+        ids[{warning.text, warning.remedy, warning.is_fault}].push_back(member.id);
       }
     }
     for (const auto& [warning, list] : ids) {
       const auto& [text, remedy, is_fault] = warning;
       Add(is_fault ? fault_code : code,
-          std::string(list.contains(',') ? "Nodes " : "Node ").append(list).append(": ").append(text).append("."),
+          std::string(list.size() > 1 ? "Nodes " : "Node ").append(IdList(list)).append(": ").append(text).append("."),
           {.action = Action::kQuoted, .quote = remedy}, std::nullopt, remedy);
     }
   }
@@ -223,18 +229,17 @@ class Judge {
   }
 
   void JudgeArchiveSettings() {
-    std::map<std::string, std::string> ids;
+    std::map<std::string, std::vector<std::uint64_t>> ids;
     for (const HealthReport& member : members_) {
       if (!IsWellKnown(member)) continue;
       const std::string key = member.archive_key_id.empty() ? " without a key" : " with key " + member.archive_key_id;
-      std::string& list = ids[member.archive_url.empty() ? "off" : member.archive_url + key];
-      list += (list.empty() ? "" : ", ") + std::to_string(member.id);
+      ids[member.archive_url.empty() ? "off" : member.archive_url + key].push_back(member.id);
     }
     if (ids.size() < 2) return;
     std::string text;
     for (const auto& [setting, list] : ids) {
-      text.append(text.empty() ? "" : "; ").append(setting).append(list.contains(',') ? " on nodes " : " on node ");
-      text += list;
+      text.append(text.empty() ? "" : "; ").append(setting).append(list.size() > 1 ? " on nodes " : " on node ");
+      text += IdList(list);
     }
     Add(codes::kArchivesDiffer, "The members' archives differ: " + text + ".", {Action::kAlignArchives});
   }
