@@ -6,6 +6,7 @@
 
 #include "client/admin_client.h"
 #include "common/escape.h"
+#include "common/refusals.h"
 #include "common/result.h"
 #include "common/terminal_text.h"
 #include "common/units.h"
@@ -177,11 +178,13 @@ CommandResult Execute(const ForceQuorumCommand& command, const Probe& node, cons
   ASSIGN_OR_RETURN(const std::string address, AdminAddressOf(*overview.Find(survivor), overview));
   RETURN_IF_ERROR(Confirm(plan, command.yes, terminal));
   const std::string id = std::to_string(survivor);
-  const auto forced = client::AdminClient().Get(
-      address, "/v1/ctrl/force_single_voter?id=" + id + (command.discard_archived ? "&discard_archived=true" : ""));
-  if (!forced)
-    return std::unexpected(forced.error() +
-                           (forced.error().contains("discard_archived") ? " (--discard-archived)" : ""));
+  const std::string path =
+      "/v1/ctrl/force_single_voter?id=" + id + (command.discard_archived ? "&discard_archived=true" : "");
+  ASSIGN_OR_RETURN(const auto answer, client::AdminClient().Fetch(address, path));
+  if (answer.status / 100 != 2) {
+    const char* const hint = answer.Header(kDiscardsArchivedHeader).empty() ? "" : " (--discard-archived)";
+    return std::unexpected(client::StatusText(answer) + hint);
+  }
   terminal.out << "Node " << id << " is the only voter. Move df_meta away on the others, and let them join.\n";
   return {};
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/join.h"
+#include "common/refusals.h"
 #include "node/knobs.h"
 #include "node/requests/forward.h"
 #include "node/startup/wire.h"
@@ -224,7 +225,7 @@ void Members::StartLeave(const RequestPtr& request) {
   if (node == context_.id()) {
     return Finish(request,
                   Failed(pb::FORWARD_REFUSED, "fail to leave: can not leave id=" + std::to_string(node.value()) +
-                                                  " via itself, source: leave-via-self"));
+                                                  " via itself, source: " + kLeaveViaSelf));
   }
   Change(node, MembershipGoal::kAbsent, [this, request](const MembershipDone& ended) { OnLeft(request, ended); });
 }

@@ -7,6 +7,7 @@
 
 #include "common/check.h"
 #include "common/escape.h"
+#include "common/refusals.h"
 #include "common/utf8.h"
 #include "net/text.h"
 #include "server/access/browser.h"
@@ -34,11 +35,12 @@ std::string RoleText(Verdict verdict, const std::string& user) {
 net::Status StatusOf(Verdict verdict, const net::ServerCall& call, const std::string& user, std::string why_no_login) {
   if (IsAboutRole(verdict)) return {net::Code::kPermissionDenied, RoleText(verdict, user)};
   if (verdict == Verdict::kNeedsSecret) {
-    why_no_login = std::string("raft secret is ") + SecretProblem(call) + ": from:" + call.peer();
+    why_no_login = std::string(kRaftSecretIs) + SecretProblem(call) + ": from:" + call.peer();
   } else if (verdict == Verdict::kNeedsNodeCertificate) {
     why_no_login = "the certificate is for client use only; a node's is for server use, too";
   } else if (why_no_login.empty()) {
-    why_no_login = "this node has a login, so its raft port wants the raft secret, a node's certificate or a login";
+    why_no_login =
+        std::string(kNodeHasLogin) + ", so its raft port wants the raft secret, a node's certificate or a login";
   }
   return {net::Code::kUnauthenticated, std::move(why_no_login)};
 }

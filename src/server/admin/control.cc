@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/join.h"
+#include "common/refusals.h"
 #include "server/admin/routes.h"
 #include "server/api/call_error.h"
 #include "server/archive/service.h"
@@ -170,8 +171,11 @@ void ForceSingleVoter(const AdminCall& call) {
         {400, "this gives up all other voters for good; confirm it with id=" + id + ", the id of this node"});
   }
   const auto force = [&node = call.server.node, answer = call.answer, id](const Accepted& checked) {
-    if (!checked)
-      return answer({409, "refused: " + checked.error() + ". To go on without them, add discard_archived=true"});
+    if (!checked) {
+      return answer({.status = 409,
+                     .body = "refused: " + checked.error() + ". To go on without them, add discard_archived=true",
+                     .header = kDiscardsArchivedLine});
+    }
     node.ForceSingleVoter([answer, id](const Accepted& forced) {
       answer(forced ? JsonReply(R"({"single_voter":)" + id + "}") : HttpReply{409, "refused: " + forced.error()});
     });

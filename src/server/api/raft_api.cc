@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "common/refusals.h"
 #include "json/reply_json.h"
 #include "json/request_json.h"
 #include "server/api/cluster_change.h"
@@ -86,14 +87,19 @@ class ReadAnswer {
   const std::uint64_t bytes_max_;
 };
 
-// A refusal reads "fail to <action>: <msg>, source: <cause>" (grpc-api.md §5.6); the node's own texts may have that
-// shape already.
-std::string RefusalJson(const std::string& action, std::string text) {
-  if (const std::string prefix = "fail to " + action + ": "; text.starts_with(prefix)) text.erase(0, prefix.size());
-  const std::string separator = ", source: ";
-  const std::size_t split = text.find(separator);
-  if (split == std::string::npos) return json::ReadErrorJson(action, text, {std::nullopt, "refused"});
-  return json::ReadErrorJson(action, text.substr(0, split), {std::nullopt, text.substr(split + separator.size())});
+// Tools print a refusal as "fail to <action>: <msg>, source: <cause>" (grpc-api.md §5.6).
+std::string RefusalJson(const std::string& action, const std::string& message) {
+  return json::ReadErrorJson(action, message, {std::nullopt, "refused"});
+}
+
+// A leader has no other reason to refuse its own removal, and in every release its reply names the leader.
+bool IsLeaveViaSelf(const pb::ForwardReply& reply, std::optional<NodeId> leaving) {
+  return reply.error() == pb::FORWARD_REFUSED && reply.has_leader() && leaving == NodeId(reply.leader());
+}
+
+std::string LeaveViaSelfJson(std::uint64_t id) {
+  const std::string message = "can not leave id=" + std::to_string(id) + " via itself";
+  return json::ReadErrorJson("leave", message, {std::nullopt, kLeaveViaSelf});
 }
 
 // Peers are answered with the branch that ran, whichever kind the transaction was of (grpc-api.md §5.4, kv-semantics.md
@@ -225,13 +231,17 @@ void RaftApi::Serve(const Reply& reply, std::uint32_t hops, pb::Command command)
 void RaftApi::Pass(const Reply& reply, std::uint32_t hops, pb::ForwardRequest request, const char* action,
                    Render render) {
   request.set_hops(hops);
-  context_.node.Forward(std::move(request), [this, reply, action, render = std::move(render)](pb::ForwardReply done) {
-    if (sm::IsLeftOut(done.applied())) return reply.Fail(ErrorOfLeftOut(context_.reply_bytes_max));
-    if (done.was_no_member()) reply.call().AddHeader(json::kWasNoMemberHeader, "1");
-    if (done.error() == pb::FORWARD_OK)
-      return reply.SucceedWithJson(std::move(done), limits_.request_bytes_max, render);
-    reply.Succeed(ToRaftReply(std::unexpected(ForwardErrorJson(done, action))));
-  });
+  const auto leaving = request.has_leave() ? std::optional(NodeId(request.leave().node_id())) : std::nullopt;
+  context_.node.Forward(
+      std::move(request), [this, reply, action, leaving, render = std::move(render)](pb::ForwardReply done) {
+        if (sm::IsLeftOut(done.applied())) return reply.Fail(ErrorOfLeftOut(context_.reply_bytes_max));
+        if (done.was_no_member()) reply.call().AddHeader(json::kWasNoMemberHeader, "1");
+        if (done.error() == pb::FORWARD_OK)
+          return reply.SucceedWithJson(std::move(done), limits_.request_bytes_max, render);
+        const std::string error =
+            IsLeaveViaSelf(done, leaving) ? LeaveViaSelfJson(done.leader()) : ForwardErrorJson(done, action);
+        reply.Succeed(ToRaftReply(std::unexpected(error)));
+      });
 }
 
 std::string ForwardErrorJson(const pb::ForwardReply& reply, const std::string& action) {

@@ -2,6 +2,7 @@
 #include <nlohmann/json.hpp>
 
 #include "client/session.h"
+#include "common/refusals.h"
 #include "common/result.h"
 #include "common/terminal_text.h"
 #include "json/request_json.h"
@@ -26,11 +27,12 @@ std::string Describe(const std::string& error_json) {
   const Json::json_pointer read_error("/DataError/ReadError");
   if (error.is_object() && error.contains(read_error)) {
     const Json& read = error[read_error];
-    const std::string text = "fail to " + read.value("action", "") + ": " + read.value("msg", "") +
-                             ", source: " + read.value("/source/msg"_json_pointer, "");
+    const std::string source = read.value("/source/msg"_json_pointer, "");
+    const std::string text =
+        "fail to " + read.value("action", "") + ": " + read.value("msg", "") + ", source: " + source;
     const char* const remedy =
         " (that node is the leader: `databend-metactl member remove` transfers leadership first)";
-    return text + (text.contains("leave-via-self") ? remedy : "");
+    return text + (source == kLeaveViaSelf ? remedy : "");
   }
   return error_json;
 }

@@ -4,6 +4,7 @@
 #include <initializer_list>
 #include <utility>
 
+#include "common/refusals.h"
 #include "common/result.h"
 
 namespace metasrv::server {
@@ -30,16 +31,16 @@ bool SaysOneOf(const std::string& reason, std::initializer_list<const char*> tex
 
 // Of a dialled address that is not what it should be.
 std::string RemedyOfAddress(const std::string& reason) {
-  if (SaysOneOf(reason, {"call is unknown"})) return "is that a port for clients? Name the node's `raft_api_port`";
+  if (SaysOneOf(reason, {kCallIsUnknown})) return "is that a port for clients? Name the node's `raft_api_port`";
   if (SaysOneOf(reason, {"http1.x server", "speaks HTTP/1.1"}))
     return "that is an admin port: name the node's `raft_api_port`";
   if (SaysOneOf(reason, {"Connection refused"})) return "does that node run, and is this its `raft_api_port`?";
   if (SaysOneOf(reason, {"Domain name not found", "DNS resolution failed"})) {
     return "correct the name, or add it to DNS or /etc/hosts";
   }
-  if (SaysOneOf(reason, {"this node has a login"}))
+  if (SaysOneOf(reason, {kNodeHasLogin}))
     return "name the configuration file with -c, or log in with --username and --password";
-  if (SaysOneOf(reason, {"raft secret is"})) return "set `raft_secret` here to one of its `raft_accepted_secrets`";
+  if (SaysOneOf(reason, {kRaftSecretIs})) return "set `raft_secret` here to one of its `raft_accepted_secrets`";
   return "";
 }
 
