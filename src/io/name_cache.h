@@ -11,6 +11,7 @@
 
 #include "common/ids.h"
 #include "io/clock.h"
+#include "io/connection_fault.h"
 #include "io/event_loop.h"
 #include "io/lifetime.h"
 
@@ -24,6 +25,7 @@ struct HostAddress {
 struct LookupError {
   bool is_unknown = false;  // there is no such name; false: the resolver could not tell
   std::string reason;
+  ConnectionFault fault = ConnectionFault::kUnresolvedName;
 };
 
 using Lookup = std::expected<std::vector<HostAddress>, LookupError>;

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "common/ids.h"
+#include "io/connection_fault.h"
 
 namespace metasrv::io {
 
@@ -55,6 +56,8 @@ class Stream {
   [[nodiscard]] virtual bool has_tls() const { return false; }
   // The other side has shown a trusted certificate that is valid for server use, as that of every node is.
   [[nodiscard]] virtual bool has_node_certificate() const { return false; }
+  // Returns why the stream has closed. It is valid from the call of OnClosed on.
+  [[nodiscard]] virtual ConnectionFault fault() const { return ConnectionFault::kOther; }
 };
 
 // Takes connections that come in.

@@ -7,10 +7,16 @@ namespace metasrv::rpc {
 namespace {
 
 // What listens where no HTTP/2 is spoken, by its first byte.
-std::string WhatElse(char first_byte) {
+io::ConnectionFault FaultOfFirstByte(char first_byte) {
   constexpr char kTlsAlert = 0x15;
-  if (first_byte == kTlsAlert) return "the port speaks TLS";
-  return first_byte == 'H' ? "the port speaks HTTP/1.1, not gRPC" : "the port does not speak gRPC";
+  if (first_byte == kTlsAlert) return io::ConnectionFault::kSpeaksTls;
+  return first_byte == 'H' ? io::ConnectionFault::kSpeaksHttp1 : io::ConnectionFault::kOther;
+}
+
+std::string WhatElse(io::ConnectionFault fault) {
+  if (fault == io::ConnectionFault::kSpeaksTls) return "the port speaks TLS";
+  return fault == io::ConnectionFault::kSpeaksHttp1 ? "the port speaks HTTP/1.1, not gRPC"
+                                                    : "the port does not speak gRPC";
 }
 
 }  // namespace
@@ -53,7 +59,8 @@ void ClientConnection::OnRoom(std::string& out) {
 }
 
 void ClientConnection::OnClosed(io::StreamEnd end, const std::string& reason) {
-  const std::string why = session_.is_broken() ? WhatElse(first_byte_) : reason;
+  fault_ = session_.is_broken() ? FaultOfFirstByte(first_byte_) : stream_->fault();
+  const std::string why = session_.is_broken() ? WhatElse(fault_) : reason;
   if (end != io::StreamEnd::kNobody && !has_stood()) end = io::StreamEnd::kNotReached;
   was_refused_ = end == io::StreamEnd::kNobody;
   events_.on_end(end, why);

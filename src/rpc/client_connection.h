@@ -43,6 +43,8 @@ class ClientConnection final : private io::StreamHandler, private net::SessionOw
   }
   // The dial has ended as io::StreamEnd::kNobody.
   [[nodiscard]] bool was_refused() const { return was_refused_; }
+  // Returns why the connection has ended. It is kOther until `on_end` is called.
+  [[nodiscard]] io::ConnectionFault fault() const { return fault_; }
 
  private:
   // net::SessionOwner
@@ -64,6 +66,7 @@ class ClientConnection final : private io::StreamHandler, private net::SessionOw
   bool was_heard_ = false;
   bool was_refused_ = false;
   char first_byte_ = 0;
+  io::ConnectionFault fault_ = io::ConnectionFault::kOther;
 };
 
 }  // namespace metasrv::rpc

@@ -85,7 +85,7 @@ class PeerLink::PendingCall final : public net::AnswerHandler {
                             : connection_.was_refused() ? io::CallEnd::kNobody
                                                         : io::CallEnd::kNotReached;
     if (timed_out_) return done_(how, "the call timed out");
-    done_(how, link_.Explained(end.status.text));
+    done_(how, link_.Explained(end.status.text, connection_.fault()));
   }
 
   PeerLink& link_;
@@ -226,12 +226,13 @@ void PeerLink::OnEnd(io::StreamEnd end, const std::string& reason) {
   // A peer that closes a long-lived connection is probably restarting at the same address.
   const bool may_restart = end == io::StreamEnd::kClosed && clock_.Now() - connected_at_ >= kStable;
   if (!may_restart && end != io::StreamEnd::kNobody) ways_[way_]->Demote(to_, connection_->address());
+  const io::ConnectionFault fault = connection_->fault();
   ending_.emplace(connection_number_, std::move(connection_));
   end_ = end;
   reason_ = reason;
   if (!std::exchange(traffic_.connected, false)) ++traffic_.connect_failures;
   is_upstream_ = false;
-  OnStreamLost(reason);
+  OnStreamLost(reason, fault);
   if (end == io::StreamEnd::kClosed && on_disconnect_) on_disconnect_(to_);
 }
 
@@ -239,10 +240,10 @@ void PeerLink::OnStreamEnd(const net::CallEnd& end) {
   is_upstream_ = end.was_told && end.status.code == net::Code::kUnimplemented;
   if (IsStreamStable() || refused_since_ == Instant::Never()) refused_since_ = clock_.Now();
   if (end.was_told && end.status.code == kMisrouted) Reconnect();
-  OnStreamLost(is_upstream_ ? kUpstream : end.status.text);
+  OnStreamLost(is_upstream_ ? kUpstream : end.status.text, io::ConnectionFault::kOther);
 }
 
-void PeerLink::OnStreamLost(const std::string& reason) {
+void PeerLink::OnStreamLost(const std::string& reason, io::ConnectionFault fault) {
   const bool was_stable = IsStreamStable();
   stream_since_ = Instant::Never();
   stream_ = nullptr;
@@ -258,10 +259,10 @@ void PeerLink::OnStreamLost(const std::string& reason) {
   } else if (HasWayFailed()) {
     way_ = (way_ + 1) % ways_.size();
   }
-  BackOff(reason);
+  BackOff(reason, fault);
 }
 
-void PeerLink::BackOff(const std::string& reason) {
+void PeerLink::BackOff(const std::string& reason, io::ConnectionFault fault) {
   if (retry_ == 0) {
     retry_ = loop_.RunAt(clock_.Now() + back_off_, [this] {
       retry_ = 0;
@@ -272,11 +273,11 @@ void PeerLink::BackOff(const std::string& reason) {
   }
   if (clock_.Now() >= restarts_until_) back_off_ = std::min(back_off_ * 3 / 2, options_.reconnect_max);
   if (std::exchange(told_unreachable_, true) || !options_.on_unreachable) return;
-  options_.on_unreachable(to_, Explained(reason));
+  options_.on_unreachable(to_, Explained(reason, fault));
 }
 
-std::string PeerLink::Explained(const std::string& reason) const {
-  return options_.explain ? options_.explain(reason, has_worked_) : reason;
+std::string PeerLink::Explained(const std::string& reason, io::ConnectionFault fault) const {
+  return options_.explain ? options_.explain(reason, fault, has_worked_) : reason;
 }
 
 // The wrong process answers calls too, but its connection is replaced before the stream is stable.

@@ -66,12 +66,12 @@ class PeerLink {
   void Write(std::string bytes);
   void OnConnected();
   void OnAnswered();
-  [[nodiscard]] std::string Explained(const std::string& reason) const;
+  [[nodiscard]] std::string Explained(const std::string& reason, io::ConnectionFault fault) const;
   void OnEnd(io::StreamEnd end, const std::string& reason);
   void OnStreamEnd(const net::CallEnd& end);
-  void OnStreamLost(const std::string& reason);
+  void OnStreamLost(const std::string& reason, io::ConnectionFault fault);
   // Nothing is tried for a while, and then if there is something to say.
-  void BackOff(const std::string& reason);
+  void BackOff(const std::string& reason, io::ConnectionFault fault);
   [[nodiscard]] std::vector<net::Field> Headers() const;
 
   const Endpoint to_;

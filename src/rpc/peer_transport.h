@@ -33,7 +33,7 @@ struct PeerTransportOptions {
   std::string secret = {};  // sent with every stream and call unless empty
   // Adds to the reason for a failure what an operator should know.
   // `has_worked`: this process has reached that peer before.
-  std::function<std::string(std::string reason, bool has_worked)> explain = {};
+  std::function<std::string(std::string reason, io::ConnectionFault fault, bool has_worked)> explain = {};
   // Called when a peer that was or might have been reachable is not, once until it is reachable again.
   std::function<void(const Endpoint& peer, const std::string& reason)> on_unreachable = {};
 };

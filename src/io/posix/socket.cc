@@ -44,6 +44,7 @@ class SocketStream final : public Stream {
   [[nodiscard]] const std::string& peer() const override { return socket_->peer(); }
   [[nodiscard]] bool has_tls() const override { return socket_->has_tls(); }
   [[nodiscard]] bool has_node_certificate() const override { return socket_->has_node_certificate(); }
+  [[nodiscard]] ConnectionFault fault() const override { return socket_->fault(); }
 
  private:
   const std::shared_ptr<Socket> socket_;
@@ -130,7 +131,7 @@ void Socket::OnReady(std::uint32_t events) {
   if ((events & EPOLLOUT) != 0) SendSoon();
   if ((events & (EPOLLIN | kBroken)) == 0) return;
   // After the end of the input recv reports no error, and epoll repeats a hang-up for ever.
-  if ((events_ & EPOLLIN) == 0) return Close(StreamEnd::kClosed, "the other side closed the connection");
+  if ((events_ & EPOLLIN) == 0) return CloseAfterPeer();
   if (!speech_->ready() && ++shared_.handshakes_ > kHandshakesPerTurn) return;  // the loop tells again
   const ssize_t got = recv(file_, shared_.received_.data(), shared_.received_.size(), 0);
   if (got > 0) return Take({shared_.received_.data(), static_cast<std::size_t>(got)});
@@ -162,7 +163,7 @@ void Socket::Take(std::string_view bytes) {
 
 void Socket::TakeEnd() {
   if (state_ == State::kOpen && stood_ && handler_->OnReceivedEnd()) return WatchFor(events_ & ~EPOLLIN);
-  Close(StreamEnd::kClosed, "the other side closed the connection");
+  CloseAfterPeer();
 }
 
 void Socket::WantSend() {
@@ -183,11 +184,16 @@ void Socket::Drop() {
   CloseFile();
 }
 
-void Socket::Close(StreamEnd end, const std::string& reason) {
+void Socket::Close(StreamEnd end, const std::string& reason, ConnectionFault fault) {
   if (state_ == State::kClosed) return;
+  fault_ = fault;
   CloseFile();
   if (end != StreamEnd::kNobody && !stood_) end = StreamEnd::kNotReached;
   if (handler_ != nullptr) std::exchange(handler_, nullptr)->OnClosed(end, reason);
+}
+
+void Socket::CloseAfterPeer() {
+  Close(StreamEnd::kClosed, "the other side closed the connection", ConnectionFault::kClosedByPeer);
 }
 
 // Every error but a reset means that the local kernel gave the connection up.

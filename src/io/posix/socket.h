@@ -70,7 +70,7 @@ class Socket final : public FileHandler, public std::enable_shared_from_this<Soc
   // within `handshake_timeout`.
   void OpenDialled(int file, Speech speech, std::string address, Duration handshake_timeout);
   // There is no connection, or none any more. Told from inside.
-  void Close(StreamEnd end, const std::string& reason);
+  void Close(StreamEnd end, const std::string& reason, ConnectionFault fault = ConnectionFault::kOther);
 
   // What Stream has.
   void Start(StreamHandler& handler) { handler_ = &handler; }
@@ -79,6 +79,7 @@ class Socket final : public FileHandler, public std::enable_shared_from_this<Soc
   [[nodiscard]] const std::string& peer() const { return peer_; }
   [[nodiscard]] bool has_tls() const { return speech_ && speech_->ready() && !speech_->is_plain(); }
   [[nodiscard]] bool has_node_certificate() const { return speech_ && speech_->has_node_certificate(); }
+  [[nodiscard]] ConnectionFault fault() const { return fault_; }
   // Nobody has the stream any more.
   void Drop();
   [[nodiscard]] bool dropped() const { return handler_ == nullptr; }
@@ -98,6 +99,7 @@ class Socket final : public FileHandler, public std::enable_shared_from_this<Soc
   void SayLast();
   void SendSoon();
   void WatchFor(std::uint32_t events);
+  void CloseAfterPeer();
   void CloseAfterError(int error);
   void CloseFile();
 
@@ -105,6 +107,7 @@ class Socket final : public FileHandler, public std::enable_shared_from_this<Soc
   std::string peer_;
   StreamHandler* handler_ = nullptr;
   State state_ = State::kOpening;
+  ConnectionFault fault_ = ConnectionFault::kOther;
   int file_ = -1;
   WatchedFile watched_ = 0;
   std::uint32_t events_ = 0;  // that are watched for

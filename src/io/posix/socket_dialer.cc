@@ -180,7 +180,8 @@ std::unique_ptr<Stream> SocketDialer::Dial(const Endpoint& to) {
     // The dialer lives as long as its mailbox takes tasks.
     mailbox->Post([this, socket, host, lookup = std::move(lookup)] {
       if (lookup) return Connect(socket, host, NativeAddresses(*lookup));
-      socket->Close(lookup.error().is_unknown ? StreamEnd::kNobody : StreamEnd::kNotReached, lookup.error().reason);
+      const LookupError& error = lookup.error();
+      socket->Close(error.is_unknown ? StreamEnd::kNobody : StreamEnd::kNotReached, error.reason, error.fault);
     });
   });
   return MakeStream(socket);
@@ -204,7 +205,8 @@ void SocketDialer::LookUpAside(const Endpoint& name, NameCache::Done done) {
       answer(found ? Lookup(HostAddresses(*found)) : std::unexpected(found.error()));
     });
   } catch (const std::system_error& error) {
-    answer(std::unexpected(LookupError{false, std::string("no thread to look the name up: ") + error.what()}));
+    const std::string reason = std::string("no thread to look the name up: ") + error.what();
+    answer(std::unexpected(LookupError{false, reason, ConnectionFault::kOther}));
   }
 }
 

@@ -57,7 +57,9 @@ client::Result<bool> LeaveVia(const RaftConfig& config, const client::Access& ac
   if (!access.password.empty()) call.headers[access::kAuthorizationHeader] = access.BasicAuthorization();
   const auto describe = [&](const client::Failure& failure) {
     const bool is_unknown = failure.status.code == net::Code::kUnimplemented;
-    return address + ": " + ExplainUnreachable(config, is_unknown ? "the call is unknown there" : failure.status.text);
+    const std::string reason = is_unknown ? "the call is unknown there" : failure.status.text;
+    const auto fault = is_unknown ? io::ConnectionFault::kUnknownCall : io::ConnectionFault::kOther;
+    return address + ": " + ExplainUnreachable(config, reason, fault);
   };
   client::Session session(address, {.access = access, .timeout = kTimeout, .describe = describe, .logs_in = false});
   ASSIGN_OR_RETURN(const auto reply, session.Ask<meta::RaftReply>(std::move(call)));

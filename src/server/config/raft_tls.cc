@@ -11,6 +11,7 @@ namespace metasrv::server {
 namespace {
 
 using Checked = std::expected<void, std::string>;
+using io::ConnectionFault;
 
 // The others look for this name in the certificate, and would say nothing but that they can not connect.
 Checked CheckName(const RaftConfig& config) {
@@ -25,17 +26,20 @@ Checked CheckName(const RaftConfig& config) {
                          "have it made for that name, or set `raft_tls_domain` to a name that all certificates bear");
 }
 
+// gRPC, OpenSSL and the system tell a cause only in words, and so does a peer (common/refusals.h).
 bool SaysOneOf(const std::string& reason, std::initializer_list<const char*> texts) {
   return std::ranges::any_of(texts, [&](const char* text) { return reason.find(text) != std::string::npos; });
 }
 
 // Of a dialled address that is not what it should be.
-std::string RemedyOfAddress(const std::string& reason) {
-  if (SaysOneOf(reason, {kCallIsUnknown})) return "is that a port for clients? Name the node's `raft_api_port`";
-  if (SaysOneOf(reason, {"http1.x server", "speaks HTTP/1.1"}))
+std::string RemedyOfAddress(const std::string& reason, ConnectionFault fault) {
+  if (fault == ConnectionFault::kUnknownCall || SaysOneOf(reason, {kCallIsUnknown}))
+    return "is that a port for clients? Name the node's `raft_api_port`";
+  if (fault == ConnectionFault::kSpeaksHttp1 || SaysOneOf(reason, {"http1.x server"}))
     return "that is an admin port: name the node's `raft_api_port`";
   if (SaysOneOf(reason, {"Connection refused"})) return "does that node run, and is this its `raft_api_port`?";
-  if (SaysOneOf(reason, {"Domain name not found", "DNS resolution failed"})) {
+  if (fault == ConnectionFault::kUnresolvedName ||
+      SaysOneOf(reason, {"Domain name not found", "DNS resolution failed"})) {
     return "correct the name, or add it to DNS or /etc/hosts";
   }
   if (SaysOneOf(reason, {kNodeHasLogin}))
@@ -44,13 +48,17 @@ std::string RemedyOfAddress(const std::string& reason) {
   return "";
 }
 
-std::string RemedyOf(const RaftConfig& config, const std::string& reason) {
+bool WasDropped(const std::string& reason, ConnectionFault fault) {
+  return fault == ConnectionFault::kClosedByPeer || SaysOneOf(reason, {"Connection reset", "Broken pipe"});
+}
+
+std::string RemedyOf(const RaftConfig& config, const std::string& reason, ConnectionFault fault) {
   const bool tls = RaftTlsFiles(config).enabled();
   if (config.raft_tls_client_root_ca_cert && !tls && SaysOneOf(reason, {"certificate verify failed"})) {
     return "that node's `raft_tls_server_cert` must come from `raft_tls_client_root_ca_cert`, and be for "
            "`raft_tls_client_domain_name` or else for its host";
   }
-  if (SaysOneOf(reason, {"Socket closed", "Connection reset", "Broken pipe", "closed the connection", "speaks TLS"})) {
+  if (WasDropped(reason, fault) || fault == ConnectionFault::kSpeaksTls || SaysOneOf(reason, {"Socket closed"})) {
     if (tls) return "does that node refuse the certificate " + config.raft_tls_cert + "? Its log tells why";
     return "if that node has TLS between nodes, this one needs `raft_tls_cert`, `raft_tls_key` and `raft_tls_ca`, too";
   }
@@ -65,7 +73,7 @@ std::string RemedyOf(const RaftConfig& config, const std::string& reason) {
   if (SaysOneOf(reason, {"certificate verify failed"})) {
     return "none of the authorities in " + config.raft_tls_ca + " (`raft_tls_ca`) vouches for that node's certificate";
   }
-  return RemedyOfAddress(reason);
+  return RemedyOfAddress(reason, fault);
 }
 
 }  // namespace
@@ -116,12 +124,10 @@ Checked CheckRaftTls(const RaftConfig& config, PeerRole role) {
   return {};
 }
 
-std::string ExplainUnreachable(const RaftConfig& config, std::string reason, bool has_worked) {
+std::string ExplainUnreachable(const RaftConfig& config, std::string reason, ConnectionFault fault, bool has_worked) {
   // A peer that has stopped causes these too, so after a working connection they are no sign of a wrong setting.
-  if (has_worked &&
-      SaysOneOf(reason, {"Connection refused", "Connection reset", "Broken pipe", "closed the connection"}))
-    return reason;
-  const std::string remedy = RemedyOf(config, reason);
+  if (has_worked && (WasDropped(reason, fault) || SaysOneOf(reason, {"Connection refused"}))) return reason;
+  const std::string remedy = RemedyOf(config, reason, fault);
   return remedy.empty() ? reason : std::move(reason) + " (" + remedy + ")";
 }
 

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "io/connection_fault.h"
 #include "server/config/config.h"
 #include "server/config/tls_files.h"
 
@@ -32,6 +33,7 @@ namespace metasrv::server {
 [[nodiscard]] std::expected<void, std::string> CheckRaftTls(const RaftConfig& config, PeerRole role);
 
 // Why a raft port was not reached or did not answer, and what to do.
-[[nodiscard]] std::string ExplainUnreachable(const RaftConfig& config, std::string reason, bool has_worked = false);
+[[nodiscard]] std::string ExplainUnreachable(const RaftConfig& config, std::string reason, io::ConnectionFault fault,
+                                             bool has_worked = false);
 
 }  // namespace metasrv::server
