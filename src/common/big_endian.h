@@ -8,7 +8,7 @@
 
 #include "common/check.h"
 
-// Numbers of 8 bytes in keys, which then sort as the numbers do.
+// Encodes 64-bit numbers big-endian, so that keys that contain them sort in numeric order.
 namespace metasrv {
 
 inline void AppendBigEndian(std::string& row, std::uint64_t number) {

@@ -8,17 +8,17 @@
 
 namespace metasrv {
 
-// A commit that takes this long on the leader is attributed to a cause.
+// The leader attributes a commit that takes at least this long to a CommitDelay.
 inline constexpr Duration kSlowCommit = Duration::Millis(10);
 
-// What a commit has mostly waited for.
+// The main cause of a slow commit's latency.
 enum class CommitDelay : std::uint8_t {
-  kLogWrite,  // the leader's log, while the node did no other file work
-  kApply,
-  kPeer,
-  // The leader's log, while the node also did this:
+  kLogWrite,  // a write to the leader's log, while the node did no other file work
+  kApply,     // the state machine, which was still applying entries
+  kPeer,      // the acknowledgements of the followers
+  // A write to the leader's log, while the node also did the following file work:
   kDeletion,
-  kAllocation,  // of a log segment
+  kAllocation,  // allocation of a log segment
   kFlush,
   kCompaction,
 };

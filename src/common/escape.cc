@@ -8,7 +8,7 @@
 namespace metasrv {
 namespace {
 
-// Of the character that begins with `lead`; 1 for ASCII and for a continuation byte.
+// Returns the length of the UTF-8 character that begins with `lead`: 1 for ASCII and for a continuation byte.
 std::size_t LengthOf(char lead) {
   return static_cast<std::size_t>(std::max(std::countl_one(static_cast<unsigned char>(lead)), 1));
 }

@@ -7,7 +7,7 @@ namespace metasrv {
 
 enum class HexCase : unsigned char { kLower, kUpper };
 
-// Two digits for each byte.
+// Returns two hexadecimal digits for each byte.
 [[nodiscard]] inline std::string HexOf(std::string_view bytes, HexCase letters = HexCase::kLower) {
   const char* const digits = letters == HexCase::kLower ? "0123456789abcdef" : "0123456789ABCDEF";
   std::string hex;
@@ -15,12 +15,16 @@ enum class HexCase : unsigned char { kLower, kUpper };
   return hex;
 }
 
-// %XX for every byte but ASCII letters, digits and those of `kept`.
+// Replaces each byte by %XX, except ASCII letters, digits and the characters in `kept`.
 [[nodiscard]] inline std::string PercentEscape(std::string_view text, std::string_view kept, HexCase letters) {
   std::string escaped;
   for (const char c : text) {
     const bool is_kept = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || kept.contains(c);
-    is_kept ? escaped += c : escaped += '%' + HexOf({&c, 1}, letters);
+    if (is_kept) {
+      escaped += c;
+    } else {
+      escaped += '%' + HexOf({&c, 1}, letters);
+    }
   }
   return escaped;
 }

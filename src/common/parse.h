@@ -9,7 +9,7 @@
 
 namespace metasrv {
 
-// None unless all of `text` is a number that fits `Number`. A blank or a plus sign is not accepted.
+// Returns nullopt unless all of `text` is a number that fits `Number`. Spaces and a plus sign are rejected.
 template <class Number = std::uint64_t>
 [[nodiscard]] std::optional<Number> ParseNumber(std::string_view text, int base = 10) {
   Number number{};
@@ -17,7 +17,8 @@ template <class Number = std::uint64_t>
   return error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
 }
 
-// Removes the part before `separator` and the separator from `text`, and returns that part. Without one: all of `text`.
+// Removes everything up to and including the first `separator` from `text`, and returns the part before the separator.
+// If there is no separator, it takes all of `text`.
 inline std::string_view TakeUntil(std::string_view& text, char separator) {
   const std::string_view part = text.substr(0, text.find(separator));
   text.remove_prefix(std::min(part.size() + 1, text.size()));

@@ -1,21 +1,21 @@
 #pragma once
 
-// How a caller tells the refusals of a node apart, where the status alone does not. All of these are part of a
+// Markers that let a caller distinguish a node's refusals where the status code alone does not. They are part of a
 // protocol, so they must not change.
 namespace metasrv {
 
-// The admin port sends this header with its refusal of a forced quorum that would give up archived writes. Release 5
-// and earlier ones send none.
+// The admin port sends this header when it refuses to force a quorum because that would discard archived writes.
+// Releases up to 5 do not send it.
 inline constexpr const char* kDiscardsArchivedHeader = "x-databend-meta-discards-archived";
 inline constexpr const char* kDiscardsArchivedLine = "x-databend-meta-discards-archived: 1";
 
-// The `source` of the leader's refusal to remove itself (grpc-api.md §5.6).
+// The `source` field of the error that the leader returns when it is asked to remove itself (grpc-api.md §5.6).
 inline constexpr const char* kLeaveViaSelf = "leave-via-self";
 
-// The beginnings of gRPC status messages. A status has no field for a finer code, and released nodes send only these
-// words.
+// Prefixes of gRPC status messages, which callers match. A status has no field for a finer error code, and released
+// nodes send only these texts.
 inline constexpr const char* kCallIsUnknown = "the call is unknown";
-inline constexpr const char* kRaftSecretIs = "raft secret is ";
+inline constexpr const char* kRaftSecretErrorPrefix = "raft secret is ";
 inline constexpr const char* kNodeHasLogin = "this node has a login";
 
 }  // namespace metasrv

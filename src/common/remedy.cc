@@ -9,7 +9,7 @@ namespace {
 
 constexpr const char* kSeeLostQuorum = "see \"When the quorum is lost\" in the operations manual";
 constexpr const char* kNameInJoin = "name a member in its `join`, instead of `single`, and start it again";
-constexpr const char* kIfThatIsForeign =
+constexpr const char* kIfOtherNodeIsOurs =
     "If that node belongs to this cluster instead, stop and back up every node of that cluster, move their df_meta "
     "away and start them with `join`";
 constexpr const char* kHowToSeparate =
@@ -32,7 +32,7 @@ std::string AdminToolCall(const std::string& command, const Site& site) {
   return ToolCall(command, site, site.admin, "--admin-api-address");
 }
 
-// Any node takes this command, so a context needs no address.
+// Formats a command that any node accepts, so an operator with a context needs to give no address.
 std::string ClusterCall(const std::string& command, const Site& site) {
   return site.has_context ? InBackticks("databend-metactl " + command) : AdminToolCall(command, site);
 }
@@ -118,21 +118,21 @@ std::string AdviseOnIdentity(const Remedy& remedy, const Site& site) {
       return "If that directory is lost, move df_meta away and start this node at its former address " + address;
     case kStartOwnOrEmpty:
       return std::string("Start the other members of its own cluster, or move df_meta away to join that one. ") +
-             kIfThatIsForeign;
+             kIfOtherNodeIsOurs;
     case kBackUpOrCorrectJoin:
       return std::string(
                  "If it belongs to that cluster, stop it, back up what only it has, move its df_meta away and start it "
                  "again. Otherwise correct its `join`. ") +
-             kIfThatIsForeign + ".";
+             kIfOtherNodeIsOurs + ".";
     case kRestoreLikeOthers:
       return std::string(
                  "If the others were restored from a backup, restore this node from the same one; or back up what "
                  "only it has, move its df_meta away, ") +
-             kNameInJoin + ". " + kIfThatIsForeign;
+             kNameInJoin + ". " + kIfOtherNodeIsOurs;
     case kStopOriginal:
       return "Stop the other one first if node " + std::to_string(remedy.node.value()) + " is to move here. " +
              kHowToSeparate;
-    case kStopNamesake:
+    case kStopDuplicate:
       return std::string("If the node is to move here, stop the other one and correct the name. ") + kHowToSeparate;
     case kConfirmMove:
       return "Start the other members. If the process at " + address +
@@ -248,13 +248,13 @@ std::string AdviseOnArchive(const Remedy& remedy, const Site& site) {
 
 }  // namespace
 
-// Each action belongs to one of the four groups.
+// Each action is handled by only one of the four functions. The others return an empty string.
 std::string Advise(const Remedy& remedy, const Site& site) {
   return AdviseOnMembers(remedy, site) + AdviseOnIdentity(remedy, site) + AdviseOnData(remedy, site) +
          AdviseOnArchive(remedy, site);
 }
 
-// Advice that begins in lower case continues the sentence of its cause.
+// Advice that begins in lower case continues the sentence of the cause. Other advice is a new sentence.
 std::string WithAdvice(const std::string& cause, const Remedy& remedy, const Site& site) {
   const std::string advice = Advise(remedy, site);
   if (advice.empty()) return cause;

@@ -7,20 +7,21 @@
 // Only source files that name an action include this header, so that a new action recompiles few of them.
 namespace metasrv {
 
-// A comment names the arguments of Remedy that the action takes.
+// What the operator is advised to do; remedy.cc has the texts. The comment of an action names the fields of Remedy that
+// it uses.
 enum class Remedy::Action : std::uint8_t {
-  kNone,    // The cause says it all.
-  kQuoted,  // quote: the advice
+  kNone,    // The error message needs no advice.
+  kQuoted,  // `quote`: the complete advice
   kWait,
-  // Members
+  // Actions on the members of the cluster.
   kStartMember,
-  kStartOrRemoveMember,  // node
+  kStartOrRemoveMember,  // `node`: the member that does not answer
   kStartVoters,
   kStartSilentVoters,
   kStartOrNameMembers,
   kStartOrNameMovedVoters,
   kStartSurvivors,
-  kStartFormerVoter,  // address: of that voter
+  kStartFormerVoter,  // `address`: the voter of the archived cluster
   kRestoreRedundancy,
   kRepairVoters,
   kAddVoter,
@@ -31,44 +32,44 @@ enum class Remedy::Action : std::uint8_t {
   kFinishUpgrade,
   kFinishMigration,
   kAlignAccess,
-  // Identity
+  // Actions on the identity of a node or of its cluster.
   kRejoin,
   kEmptyAndJoin,
   kBackUpAndJoin,
-  kReturnToAddress,      // address: the former one
-  kBackUpOrCorrectJoin,  // address: of the other cluster's node
-  kStartOwnOrEmpty,      // address: of the other cluster's node
-  kRestoreLikeOthers,    // address: of the other cluster's node
-  kStopOriginal,         // address and node: of the original
-  kStopNamesake,
-  kConfirmMove,     // address: the former one
-  kConfirmPledge,   // address: the former one
-  kConfirmFork,     // address: of the fork's node
-  kStartOriginals,  // address: of the fork's node
-  // Disks and data
-  kFreeSpace,  // quote: the shortage, which ends with what to do (space_text.h)
+  kReturnToAddress,      // `address`: the node's former address
+  kBackUpOrCorrectJoin,  // `address`: a node of the other cluster
+  kStartOwnOrEmpty,      // `address`: a node of the other cluster
+  kRestoreLikeOthers,    // `address`: a node of the other cluster
+  kStopOriginal,         // `address`, `node`: the process whose directory was copied
+  kStopDuplicate,        // Another process runs as this node at the same address.
+  kConfirmMove,          // `address`: the node's former address
+  kConfirmPledge,        // `address`: the node's former address
+  kConfirmFork,          // `address`: a node of the forked cluster
+  kStartOriginals,       // `address`: a node of the forked cluster
+  // Actions on disks and data.
+  kFreeSpace,  // `quote`: the description of the full disk, which ends with the advice (space_text.h)
   kRelieveDisk,
   kRepairStalledDisk,
-  kCheckDisk,    // path: the member's directory
-  kReplaceDisk,  // path: the member's directory
+  kCheckDisk,    // `path`: the member's data directory
+  kReplaceDisk,  // `path`: the member's data directory
   kAwaitSnapshot,
   kCompareStates,
   kExportRunning,
   kExportDirectory,
   kRestartToRefill,
   kRestartWithJoin,
-  kMoveAwayAndJoin,  // path: what to move
+  kMoveAwayAndJoin,  // `path`: the directory to move away
   kMoveContentsAndJoin,
-  kReplaceDiskAndJoin,  // count: of the refills
+  kReplaceDiskAndJoin,  // `count`: the number of repairs in the last 24 hours
   kSalvage,
   kStartVotersOrSalvage,
-  kSalvageSetAside,  // path: the corrupt copy
-  // Clocks and certificates
+  kSalvageSetAside,  // `path`: the corrupt data that was set aside
+  // Actions on clocks and certificates.
   kSynchroniseClocks,
   kAwaitLogTime,
-  kRenewCertificate,  // setting
+  kRenewCertificate,  // `setting`: the setting that names the certificate
   kCorrectCertificate,
-  // The archive
+  // Actions on the backup archive.
   kRepairArchive,
   kCheckArchiveAccess,
   kAwaitFullBackup,
@@ -81,8 +82,8 @@ enum class Remedy::Action : std::uint8_t {
   kSeparateArchives,
   kPrepareSelfRestore,
   kSynchroniseStoreClock,
-  kRestoreOrRelocate,  // restore_command
-  kRestoreOrPrune,     // node, and the restore_command for it
+  kRestoreOrRelocate,  // `restore_command`: the command that restores the archive
+  kRestoreOrPrune,     // `node`, `restore_command`: the node to restore, and the command that does so
 };
 
 }  // namespace metasrv

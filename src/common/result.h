@@ -3,7 +3,7 @@
 #include <expected>
 #include <utility>
 
-// Error propagation for std::expected, with the names and the meaning that Abseil's users know.
+// Error propagation for std::expected, with the names and semantics of Abseil's status macros.
 
 // Evaluates a std::expected, and returns its error from the enclosing function if it has one.
 #define RETURN_IF_ERROR(...)                                                                           \
@@ -11,7 +11,8 @@
     if (auto outcome_ = (__VA_ARGS__); !outcome_) return std::unexpected(std::move(outcome_).error()); \
   } while (false)
 
-// The same, and otherwise moves the value to `target`, a declaration or an lvalue. Expands to several statements.
+// Like RETURN_IF_ERROR, but moves a successful value into `target`, which is a declaration or an lvalue. Expands to
+// several statements.
 #define ASSIGN_OR_RETURN(target, ...) METASRV_ASSIGN_OR_RETURN(METASRV_OUTCOME(__LINE__), target, __VA_ARGS__)
 
 #define METASRV_ASSIGN_OR_RETURN(outcome, target, ...)              \

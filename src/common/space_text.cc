@@ -6,7 +6,7 @@ namespace metasrv {
 
 std::string DescribeBytes(std::uint64_t bytes) {
   constexpr std::array kUnits = {" bytes", " KiB", " MiB"};
-  // Half of a small number must not be lost.
+  // A size below 10 of the next unit keeps its unit unless it converts exactly, because rounding could drop half of it.
   const auto fits_next_unit = [&bytes] {
     return bytes >= std::uint64_t{10} * 1024 || (bytes > 0 && bytes % 1024 == 0);
   };
@@ -16,10 +16,10 @@ std::string DescribeBytes(std::uint64_t bytes) {
 }
 
 std::string DescribeFullDisk(const std::string& path, std::optional<std::uint64_t> free, std::uint64_t needed) {
-  // A quota may be used up while the disk has room.
-  const bool has_room = free && *free >= needed;
+  // A write can fail on an exhausted quota although the disk has free space.
+  const bool has_free_space = free && *free >= needed;
   return "the disk of '" + path + "' has " + (free ? DescribeBytes(*free) : "too little") + " free" +
-         (has_room ? ", but no more may be written" : ", and at least " + DescribeBytes(needed) + " are needed") +
+         (has_free_space ? ", but no more may be written" : ", and at least " + DescribeBytes(needed) + " are needed") +
          ": remove other files from it, enlarge it, or raise the quota";
 }
 

@@ -6,11 +6,11 @@
 
 namespace metasrv {
 
-// "1754 bytes", "12 KiB", "511 MiB": rounded down.
+// Formats a size, rounded down: "1754 bytes", "12 KiB", "511 MiB".
 [[nodiscard]] std::string DescribeBytes(std::uint64_t bytes);
 
-// What an operator needs to know of a full disk: how much is free where `path` is, how much is needed at least, and
-// what helps. `free`: none when nobody knows.
+// Describes a full disk for the operator: the free space on the disk of `path`, the minimum that is needed, and the
+// remedy. `free` is nullopt if the free space is unknown.
 [[nodiscard]] std::string DescribeFullDisk(const std::string& path, std::optional<std::uint64_t> free,
                                            std::uint64_t needed);
 

@@ -9,9 +9,11 @@
 
 #include "common/time.h"
 
-// Counters that one thread changes and any thread reads. They lock no memory, so they may count every call.
+// Counters that one thread writes and any thread reads. They use no locked instructions, so they are cheap enough to
+// count every call.
 namespace metasrv {
 
+// A counter with a single writer.
 class Tally {
  public:
   void Add(std::uint64_t count) { count_.store(value() + count, std::memory_order_relaxed); }
@@ -21,9 +23,11 @@ class Tally {
   std::atomic<std::uint64_t> count_ = 0;
 };
 
+// A snapshot of a DurationTally.
 struct DurationTotals {
   std::uint64_t count = 0;
-  // An upper bound in milliseconds, and how many took at most so long. Ascending; the last bound is infinite.
+  // Cumulative buckets: an upper bound in milliseconds, and the number of durations up to that bound. The bounds
+  // ascend, and the last one is infinite.
   std::vector<std::pair<double, std::uint64_t>> took = {};
   double sum_millis = 0;
 };
@@ -31,7 +35,7 @@ struct DurationTotals {
 // A histogram of durations.
 class DurationTally {
  public:
-  // `bounds_millis` ascend, and outlive this.
+  // Requires: the bucket bounds `bounds_millis` ascend, and outlive this object.
   explicit DurationTally(std::span<const int> bounds_millis) : bounds_(bounds_millis), buckets_(bounds_.size() + 1) {}
 
   void Add(Duration took) {
@@ -40,7 +44,7 @@ class DurationTally {
     buckets_[bucket].Add(1);
     micros_.Add(static_cast<std::uint64_t>(took.micros()));
   }
-  // Does not allocate.
+  // Returns the number of recorded durations. Unlike Totals(), it does not allocate.
   [[nodiscard]] std::uint64_t count() const {
     std::uint64_t sum = 0;
     for (const Tally& bucket : buckets_) sum += bucket.value();
@@ -57,7 +61,7 @@ class DurationTally {
  private:
   const std::span<const int> bounds_;
   std::vector<Tally> buckets_;
-  Tally micros_;
+  Tally micros_;  // the sum of all recorded durations
 };
 
 }  // namespace metasrv

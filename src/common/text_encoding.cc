@@ -5,7 +5,7 @@
 namespace metasrv {
 namespace {
 
-using Encoding = TextBeginning::Encoding;
+using Encoding = DetectedEncoding::Encoding;
 
 void AppendUtf8(std::uint32_t character, std::string* text) {
   const auto continuation = [character](int shift) {
@@ -30,7 +30,7 @@ std::string_view TrimSpace(std::string_view text) {
   return text.empty() ? text : text.substr(text.find_first_not_of(kSpace));
 }
 
-TextBeginning BeginningOfText(std::string_view first) {
+DetectedEncoding DetectEncoding(std::string_view first) {
   if (first.starts_with("\xef\xbb\xbf")) return {Encoding::kUtf8, 3};
   if (first.starts_with("\xff\xfe")) return {Encoding::kUtf16Little, 2};
   if (first.starts_with("\xfe\xff")) return {Encoding::kUtf16Big, 2};
@@ -41,11 +41,11 @@ TextBeginning BeginningOfText(std::string_view first) {
 std::expected<void, std::string> Utf16Decoder::Add(std::string_view bytes, std::string* text) {
   for (const char c : bytes) {
     const auto byte = static_cast<unsigned char>(c);
-    if (!half_unit_) {
-      half_unit_ = byte;
+    if (!pending_byte_) {
+      pending_byte_ = byte;
       continue;
     }
-    const unsigned first = *std::exchange(half_unit_, std::nullopt);
+    const unsigned first = *std::exchange(pending_byte_, std::nullopt);
     const std::uint32_t unit = big_endian_ ? first << 8U | byte : first | static_cast<unsigned>(byte) << 8U;
     if (auto added = AddUnit(unit, text); !added) return added;
   }
@@ -53,36 +53,37 @@ std::expected<void, std::string> Utf16Decoder::Add(std::string_view bytes, std::
 }
 
 std::expected<void, std::string> Utf16Decoder::Finish() const {
-  if (high_ != 0) return HalfAPair();
-  if (half_unit_) return Wrong("the UTF-16 text ends within a character: it was cut short");
+  if (high_surrogate_ != 0) return UnpairedSurrogateError();
+  if (pending_byte_) return ErrorAtPosition("the UTF-16 text ends within a character: it was cut short");
   return {};
 }
 
 std::expected<void, std::string> Utf16Decoder::AddUnit(std::uint32_t unit, std::string* text) {
   const bool is_high = unit >= 0xd800 && unit < 0xdc00;
   const bool is_low = unit >= 0xdc00 && unit < 0xe000;
-  if (is_low != (high_ != 0)) return HalfAPair();
+  if (is_low != (high_surrogate_ != 0)) return UnpairedSurrogateError();
   if (is_high) {
-    high_ = unit;
+    high_surrogate_ = unit;
     return {};
   }
   const std::size_t before = text->size();
-  AppendUtf8(is_low ? 0x10000 + ((std::exchange(high_, 0) - 0xd800) << 10U) + (unit - 0xdc00) : unit, text);
+  AppendUtf8(is_low ? 0x10000 + ((std::exchange(high_surrogate_, 0) - 0xd800) << 10U) + (unit - 0xdc00) : unit, text);
   column_ = unit == '\n' ? 1 : column_ + text->size() - before;
   line_ += unit == '\n' ? 1 : 0;
   return {};
 }
 
-std::unexpected<std::string> Utf16Decoder::HalfAPair() const {
-  return Wrong("half of a UTF-16 pair stands alone: the text is corrupt or truncated; save it again as UTF-8");
+std::unexpected<std::string> Utf16Decoder::UnpairedSurrogateError() const {
+  return ErrorAtPosition(
+      "half of a UTF-16 pair stands alone: the text is corrupt or truncated; save it again as UTF-8");
 }
 
-std::unexpected<std::string> Utf16Decoder::Wrong(const std::string& what) const {
+std::unexpected<std::string> Utf16Decoder::ErrorAtPosition(const std::string& what) const {
   return std::unexpected(what + " (line " + std::to_string(line_) + ", column " + std::to_string(column_) + ")");
 }
 
 std::expected<std::string, std::string> DecodeText(std::string_view bytes) {
-  const auto [encoding, mark_bytes] = BeginningOfText(bytes);
+  const auto [encoding, mark_bytes] = DetectEncoding(bytes);
   bytes.remove_prefix(mark_bytes);
   if (encoding == Encoding::kUtf8) return std::string(bytes);
   Utf16Decoder decoder(encoding);

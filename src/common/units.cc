@@ -14,7 +14,7 @@ struct Unit {
   std::string_view name;
   std::int64_t factor;
 };
-// In milliseconds, the largest first.
+// The factors are in milliseconds. The largest unit comes first.
 constexpr std::array<Unit, 6> kTimeUnits{
     {{"w", 604'800'000}, {"d", 86'400'000}, {"h", 3'600'000}, {"m", 60'000}, {"s", 1000}, {"ms", 1}}};
 constexpr std::array<Unit, 10> kSizeUnits{{{"", 1},
@@ -31,14 +31,14 @@ constexpr double kMillisMin = 10;
 constexpr double kMillisMax = 36'500 * 86'400'000.0;
 constexpr double kSizeMax = 1ULL << 60U;
 
-// Removes the leading `characters` and the blanks after them from `text`, and returns the former.
+// Removes the leading run of `characters` and the spaces after it from `text`, and returns that run.
 std::string_view TakeRun(std::string_view& text, std::string_view characters) {
   const std::string_view run = text.substr(0, text.find_first_not_of(characters));
   text.remove_prefix(std::min(text.find_first_not_of(' ', run.size()), text.size()));
   return run;
 }
 
-// Removes a number and its unit from the front of `text`.
+// Removes a number and its unit from the front of `text`, and returns their product, or nullopt if either is invalid.
 std::optional<double> TakeQuantity(std::string_view& text, std::span<const Unit> units) {
   const std::string_view digits = TakeRun(text, "0123456789.");
   const auto unit = std::ranges::find(units, TakeRun(text, "wdhmsKMGTiB"), &Unit::name);
@@ -76,7 +76,7 @@ std::expected<std::uint64_t, std::string> ParseSize(std::string_view text) {
 std::string FormatDuration(Duration duration) {
   std::string text;
   std::int64_t millis = duration.millis();
-  for (const Unit& unit : std::span(kTimeUnits).subspan(1)) {  // "7d" rather than "1w"
+  for (const Unit& unit : std::span(kTimeUnits).subspan(1)) {  // skips weeks: "7d" rather than "1w"
     if (millis >= unit.factor) text += std::to_string(millis / unit.factor).append(unit.name);
     millis %= unit.factor;
   }

@@ -9,14 +9,15 @@
 
 namespace metasrv {
 
-// Durations and sizes with units. Errors: the cause and the remedy.
+// Parses and formats durations and sizes with units. An error message tells the user what to write instead.
 
-// "90s", "1h30m", "1.5d": ms, s, m, h, d and w. From 10 ms to 100 years.
+// Parses a duration such as "90s", "1h30m" or "1.5d". The units are ms, s, m, h, d and w, and the range is 10 ms to 100
+// years.
 [[nodiscard]] std::expected<Duration, std::string> ParseDuration(std::string_view text);
-// "1GiB", "500 MB", or a number of bytes. Positive.
+// Parses a positive size such as "1GiB", "500 MB", or a plain number of bytes.
 [[nodiscard]] std::expected<std::uint64_t, std::string> ParseSize(std::string_view text);
 
-// A form that ParseDuration reads: "1h30m".
+// Formats `duration` so that ParseDuration can read it, for example as "1h30m".
 [[nodiscard]] std::string FormatDuration(Duration duration);
 
 }  // namespace metasrv

@@ -21,15 +21,16 @@ Abilities Assess(const Condition& condition) {
   rule(kDiskFull, condition.space == SpaceLevel::kCritical, kNo, kYes, kNo);
   rule(kDiskStalled, condition.disk == DiskLevel::kStalled, kNo, kYes, kNo);
   rule(kInstalling, condition.is_installing, kNo, kNo, kNo);
-  // Its reads do not show this while the cluster is idle, or while snapshots keep its state current.
+  // The member's reads do not reveal a hanging write while the cluster is idle, or while snapshots keep its state
+  // current.
   rule(kWriteHangs, condition.has_hanging_write && condition.disk != DiskLevel::kStalled, kUnknown, kYes, kNo);
-  // It still acknowledges entries, but a restart may lose them.
+  // A member that has lost files still acknowledges entries, but a restart may lose them.
   rule(kFilesLost, condition.has_lost_files, kUnknown, kYes, kNo);
   rule(kQuarantined, condition.is_quarantined, kYes, kNo, kNo);
   rule(kStarting, condition.is_starting, kYes, kNo, kNo);
   // A member that lags fails its reads, because a read waits for every earlier commit.
   rule(kReadFailed, condition.read == Condition::Read::kFailed, kYes, kNo, kNo);
-  rule(kDeclines, condition.declines, kYes, kYes, kNo);
+  rule(kDeclines, condition.declines_to_lead, kYes, kYes, kNo);
   rule(kNotProbed, condition.read == Condition::Read::kUnknown, kYes, kUnknown, kUnknown);
   rule(kLowSpace, condition.space == SpaceLevel::kLow, kYes, kYes, kNo);
   rule(kStopping, condition.is_stopping, kYes, kYes, kNo);

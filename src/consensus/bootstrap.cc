@@ -1,4 +1,4 @@
-// The two ways in which a cluster begins: from an empty log, or from the log of another cluster.
+// The two ways to create a cluster: a bootstrap from an empty log, and a fork from the log of another cluster.
 #include <algorithm>
 #include <utility>
 
@@ -16,8 +16,9 @@ void RaftCore::Handle(const Bootstrap& bootstrap) {
   StartPreVote();
 }
 
-// The membership is the first entry of the term: a log that holds anything of the fork says which cluster it belongs
-// to. Only logs with that entry record the new voters, so every later leader has it.
+// Makes this node the leader of a fork: a new cluster that continues this log with new voters. The new membership is
+// the first entry of the term, so any log that holds an entry of the fork also identifies the fork. Only logs with that
+// entry record the new voters, so every later leader has it.
 void RaftCore::Handle(ForkCluster fork) {
   if (!CanLead()) return;
   CHECK(std::holds_alternative<Follower>(role_));

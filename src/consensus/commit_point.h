@@ -9,16 +9,17 @@
 
 namespace metasrv {
 
-// How far the log is committed, and how much of that the state machine was handed. Neither ever falls (thesis §3.5).
-// The state machine is handed nothing while another state is on its way into its place, or while it is known to be
-// wrong (docs/decisions/0022), nor while it is busy with what it has.
+// Tracks for RaftCore how far the log is committed, and how far the committed entries have been emitted, that is,
+// passed to the state machine. Neither index ever decreases (thesis §3.5). No entry is emitted while a snapshot is
+// being installed, while the state is quarantined as corrupt (docs/decisions/0022), or while the state machine is busy
+// with earlier entries.
 class CommitPoint {
  public:
   explicit CommitPoint(LogIndex end) : end_(end), emitted_end_(end) {}
 
   [[nodiscard]] LogIndex end() const { return end_; }
   [[nodiscard]] LogIndex emitted_end() const { return emitted_end_; }
-  // False when that much is committed already.
+  // Advances the commit index to `end`. Returns false if that much is already committed.
   [[nodiscard]] bool Raise(LogIndex end) {
     if (end <= end_) return false;
     end_ = end;
@@ -30,13 +31,21 @@ class CommitPoint {
   void SetBusy(bool busy) { is_busy_ = busy; }
   void Emitted(LogIndex end) { emitted_end_ = std::max(emitted_end_, end); }
 
-  // Entries that are to be handed out are read back from the disk, one read at a time. False: one is under way.
-  [[nodiscard]] bool BeginLoad() { return !std::exchange(is_loading_, true); }
-  void EndLoad() { CHECK(std::exchange(is_loading_, false)); }
+  // Committed entries that are no longer in memory are loaded from disk, one read at a time. Returns false if a read
+  // is already in progress.
+  [[nodiscard]] bool BeginLoad() {
+    if (is_loading_) return false;
+    is_loading_ = true;
+    return true;
+  }
+  void EndLoad() {
+    CHECK(is_loading_);
+    is_loading_ = false;
+  }
 
   [[nodiscard]] bool is_installing() const { return installing_.has_value(); }
   void BeginInstall(SnapshotMeta state) { installing_ = std::move(state); }
-  // Requires: `state` is the one that was begun. The state machine is right again.
+  // Ends the installation, and with it any quarantine. Requires: `state` was passed to BeginInstall.
   void EndInstall(const SnapshotMeta& state) {
     CHECK(installing_ == state);
     installing_.reset();
@@ -47,7 +56,7 @@ class CommitPoint {
   void Quarantine() { is_quarantined_ = true; }
 
  private:
-  friend class StateDigest;  // names every member, for the exhaustive test
+  friend class StateDigest;  // the model checker hashes the private fields
   LogIndex end_;
   LogIndex emitted_end_;
   bool is_loading_ = false;

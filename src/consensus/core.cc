@@ -46,7 +46,7 @@ RaftCore::RaftCore(const RaftOptions& options, Recovered recovered, Instant now,
   }
   SetCommitEnd(recovered.committed_end);
   if (MayOweLoyalty()) {
-    election_.BeLoyalAfterStartUntil(now + std::max(options_.election_timeout_min, options_.promise_max));
+    election_.StickAfterRestartUntil(now + std::max(options_.election_timeout_min, options_.promise_max));
   }
   ResetElectionTimer();
   if (recovered.is_converted) BeginTakeover();
@@ -217,7 +217,7 @@ void RaftCore::ResetElectionTimer(std::int64_t factor) {
   const auto low = static_cast<std::uint64_t>(options_.election_timeout_min.micros());
   const auto high = static_cast<std::uint64_t>(options_.election_timeout_max.micros());
   // The promise of a start may outlast the election timeout.
-  const Instant from = std::max(step_.now, election_.loyal_until() - options_.election_timeout_min);
+  const Instant from = std::max(step_.now, election_.sticky_until() - options_.election_timeout_min);
   Instant at = from + Duration::Micros(static_cast<std::int64_t>(prng_.Between(low, high - 1))) * factor;
   // A node with a slow disk lets every healthy one try first.
   if (disk_.health() != DiskLevel::kOk) at = at + (options_.election_timeout_max - options_.election_timeout_min);

@@ -69,7 +69,7 @@ class RaftCore {
   // Every quorum contains this node (docs/decisions/0013).
   [[nodiscard]] bool IsIndispensable() const;
   // Its state and its storage allow this node to lead.
-  [[nodiscard]] bool CanLead() const { return commit_.MayEmit() && disk_.CanCarryLeader(); }
+  [[nodiscard]] bool CanLead() const { return commit_.MayEmit() && disk_.AllowsLeading(); }
   [[nodiscard]] Fitness fitness() const;
   // As in Raft.
   [[nodiscard]] Abilities AbilitiesOf(NodeId follower) const;

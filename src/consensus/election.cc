@@ -59,7 +59,7 @@ void RaftCore::CountOwnVote() {
   if (candidate->votes.Won(membership_.current())) BecomeLeader();
 }
 
-bool RaftCore::LeaderIsFresh() const { return std::holds_alternative<Leader>(role_) || election_.IsLoyal(step_.now); }
+bool RaftCore::LeaderIsFresh() const { return std::holds_alternative<Leader>(role_) || election_.IsSticky(step_.now); }
 
 // Whether a leader may count on an answer that this node gave in an earlier life, or gave before its clock went wrong.
 // Before it answers anybody, a node has made a term durable; and who is the only voter answers to nobody.

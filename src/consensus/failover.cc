@@ -1,6 +1,6 @@
-// Early elections after a leader's process has exited, and after a takeover from upstream. Either changes only when a
-// follower asks and when it stops refusing: pre-vote and quorum still decide, so a leader that a quorum hears stays in
-// office (thesis §9.6).
+// Early elections after the leader's process has exited, and after a takeover from upstream. Both only change when a
+// follower campaigns and when its leader stickiness ends. Pre-vote and quorum still decide, so a leader that reaches a
+// quorum is not deposed (thesis §9.6).
 #include <algorithm>
 
 #include "common/check.h"
@@ -9,8 +9,9 @@
 namespace metasrv {
 namespace {
 
-// Long enough for an election on a local network: 20 ms with the default heartbeat interval.
-Duration SlotOf(const RaftOptions& options) { return options.heartbeat_interval / 25; }
+// Returns the gap between the campaigns of two voters. It is long enough for an election on a local network: 20 ms with
+// the default heartbeat interval.
+Duration CampaignSlotOf(const RaftOptions& options) { return options.heartbeat_interval / 25; }
 
 }  // namespace
 
@@ -20,8 +21,9 @@ void RaftCore::Handle(const Disconnected& disconnected) {
   CampaignInTurn(Without(membership_.current().Voters(), disconnected.node));
 }
 
-// A converted disk has promised nothing to a leader of this program. With leases the node still keeps the stickiness
-// of a start, because the operator may have put upstream's files back in the place of a disk that had made a promise.
+// A directory that was just converted from upstream has promised nothing to a leader of this program. With leases the
+// node still observes the leader stickiness of a restart, because the operator may have restored upstream's files over
+// a directory that had made a promise.
 void RaftCore::BeginTakeover() {
   election_.BeginTakeover();
   election_.SetLeased(options_.lease);
@@ -35,17 +37,18 @@ void RaftCore::CampaignForTakeover() {
 // The candidates campaign in the order of their ids, one slot apart, so that they do not split the vote.
 void RaftCore::CampaignInTurn(const NodeSet& candidates) {
   const auto rank = std::ranges::lower_bound(candidates, options_.id) - candidates.begin();
-  const Duration slot = SlotOf(options_);
+  const Duration slot = CampaignSlotOf(options_);
   const auto last_rank = std::ssize(candidates);
   election_.SuspectLeader(step_.now, slot / 4 + slot * (disk_.health() == DiskLevel::kOk ? rank : last_rank + rank));
-  CHECK(!election_.IsLoyal(election_.campaign_at()));
+  CHECK(!election_.IsSticky(election_.campaign_at()));
 }
 
-// A voter may have refused because it had not seen the disconnect yet.
+// Retries a pre-vote early after a disconnect of the leader, because a voter may have refused before it noticed that
+// disconnect.
 void RaftCore::RetryPreVoteSoon() {
   CHECK(std::holds_alternative<PreCandidate>(role_));
-  if (!election_.IsHurried(step_.now)) return;
-  const Duration round = SlotOf(options_) * std::ssize(membership_.current().Voters());
+  if (!election_.ShouldRetryFast(step_.now)) return;
+  const Duration round = CampaignSlotOf(options_) * std::ssize(membership_.current().Voters());
   election_.CampaignAt(std::min(election_.campaign_at(), step_.now + round));
 }
 

@@ -5,18 +5,19 @@
 
 namespace metasrv {
 
-// How well a member would lead. Followers report it in every answer (docs/decisions/0046).
+// How suitable a member is as the leader. Followers report it in every response (docs/decisions/0046).
 struct Fitness {
   DiskLevel disk = DiskLevel::kOk;
-  bool may_lead = true;            // it is ready, and its state and storage allow it
-  bool is_short_of_space = false;  // as leader it refuses writes
-  Duration sync_latency{};         // the median of its recent log writes, or the age of one that hangs; 0: not known
+  bool may_lead = true;            // the member is ready, and its state and storage allow it to lead
+  bool is_short_of_space = false;  // as the leader, the member would refuse writes
+  // The median latency of the member's recent log writes, or the age of a write that hangs. 0 if unknown.
+  Duration sync_latency{};
 
   friend bool operator==(const Fitness&, const Fitness&) = default;
 };
 
-// Whether the disk of `one` is clearly faster. It never holds both ways, so leadership does not flap. An unknown
-// latency beats only a disk that is slow by itself.
+// Returns whether the disk of `one` is clearly faster than that of `other`. This never holds both ways, so leadership
+// does not flap. If the latency of `one` is unknown, `other` must also have a worse DiskLevel.
 [[nodiscard]] constexpr bool IsFaster(const Fitness& one, const Fitness& other) {
   constexpr std::int64_t kSlowerFactor = 4;
   constexpr Duration kNoticeable = Duration::Millis(20);

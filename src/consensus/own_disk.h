@@ -8,7 +8,8 @@
 
 namespace metasrv {
 
-// The disk below this node, as far as consensus is concerned: its name, how it does, and whether it counts.
+// What RaftCore knows about this node's data directory: its directory id (`name`), its health and free space, and
+// whether the leader accepts it as this voter's directory.
 class OwnDisk {
  public:
   explicit OwnDisk(Incarnation name) : name_(name) {}
@@ -17,35 +18,36 @@ class OwnDisk {
   [[nodiscard]] DiskLevel health() const { return health_; }
   [[nodiscard]] SpaceLevel space() const { return space_; }
   [[nodiscard]] Duration sync_latency() const { return sync_latency_; }
-  // The leader counts on another disk under this node's name (docs/decisions/0013).
+  // Returns whether the leader has recorded a different directory id for this node (docs/decisions/0013).
   [[nodiscard]] bool is_refused() const { return is_refused_; }
-  // Such a disk is set aside and refilled. Until then it takes neither entries nor a snapshot: its state lacks what an
-  // export omits, and its rows are kept for the operator.
+  // Returns whether this is an imported directory that the leader refuses. Such a directory is set aside and refilled.
+  // Until then it accepts neither entries nor a snapshot: its state lacks what an export omits, and its rows are kept
+  // for the operator.
   [[nodiscard]] bool IsRefusedImport() const { return is_refused_ && !StartedEmpty(name_); }
 
-  // A candidate must store its own vote, and a leader what it is asked to write.
-  [[nodiscard]] bool CanCarryLeader() const {
-    return health_ != DiskLevel::kStalled && space_ != SpaceLevel::kCritical;
-  }
+  // A candidate must be able to store its own vote, and a leader the entries that it appends.
+  [[nodiscard]] bool AllowsLeading() const { return health_ != DiskLevel::kStalled && space_ != SpaceLevel::kCritical; }
 
-  // The disk counts under `name` from now on.
+  // Gives the directory the new id `name`.
   void Rename(Incarnation name) {
     name_ = name;
     is_refused_ = false;
   }
-  // The leader counts on the disk `recorded`; none is said to a learner, which may have any. True when this disk is
-  // refused and was not before.
+  // Notes the directory id that the leader has recorded for this node. A learner is sent 0, which matches any
+  // directory. Returns true if this directory has just become refused.
   [[nodiscard]] bool NoteRecorded(Incarnation recorded) {
     const bool is_refused = recorded != Incarnation() && recorded != name_;
-    return !std::exchange(is_refused_, is_refused) && is_refused;
+    const bool was_refused = is_refused_;
+    is_refused_ = is_refused;
+    return is_refused && !was_refused;
   }
   void SetSyncLatency(Duration latency) { sync_latency_ = latency; }
-  // Both return what was so before.
+  // Both setters return the previous level.
   DiskLevel SetHealth(DiskLevel health) { return std::exchange(health_, health); }
   SpaceLevel SetSpace(SpaceLevel space) { return std::exchange(space_, space); }
 
  private:
-  friend class StateDigest;  // names every member, for the exhaustive test
+  friend class StateDigest;  // the model checker hashes the private fields
   Incarnation name_;
   bool is_refused_ = false;
   DiskLevel health_ = DiskLevel::kOk;

@@ -96,7 +96,7 @@ void RaftCore::Handle(const ClockJumped& jump) {
     return;
   }
   if (jump.kind == ClockJumped::Kind::kPause || !MayOweLoyalty()) return;
-  election_.BeLoyalUntil(step_.now + options_.election_timeout_min);
+  election_.StickToLeaderUntil(step_.now + options_.election_timeout_min);
   election_.SetLeased(true);
   if (std::holds_alternative<Follower>(role_)) {
     ResetElectionTimer();

@@ -20,7 +20,7 @@ void RaftCore::FollowLeader(NodeId leader) {
     SetHardState({.term = hard_state_.term, .voted_for = leader, .leader_established = true});
   }
   CHECK(hard_state_.voted_for == leader);
-  election_.BeLoyalUntil(step_.now + options_.election_timeout_min);
+  election_.StickToLeaderUntil(step_.now + options_.election_timeout_min);
   ResetElectionTimer();
 }
 

@@ -5,15 +5,15 @@
 
 namespace metasrv {
 
-// What the step that runs has decided so far. Only its end hands it out: everything that it writes is one write, and
-// messages that promise something wait for that (output.h).
+// Collects the results of the current Raft step, which are returned only when the step ends. Everything that the step
+// stores is one atomic write, and messages that make a promise wait for that write (output.h).
 struct StepOutcome {
   Instant now;
   Output out;
   Persist write;
   bool has_write = false;
 
-  // To add to what is written.
+  // Returns the step's write for the caller to add to, and notes that the step has one.
   [[nodiscard]] Persist& Write() {
     has_write = true;
     return write;

@@ -43,7 +43,7 @@ Abilities RaftCore::AbilitiesOf(NodeId follower) const {
   const Fitness& reported = *progress->fitness();
   return Assess({.contact = Condition::Contact::kReported,
                  .is_installing = progress->takes_snapshot(),
-                 .declines = !reported.may_lead,
+                 .declines_to_lead = !reported.may_lead,
                  .space = reported.is_short_of_space ? SpaceLevel::kLow : SpaceLevel::kEnough,
                  .disk = reported.disk,
                  .read = Condition::Read::kServed});
@@ -57,7 +57,7 @@ std::optional<NodeId> RaftCore::BestSuccessor(const auto& qualifies) const {
   };
   std::optional<NodeId> best;
   for (const auto& [id, progress] : tracker.peers()) {
-    if (!MayTakeOver(id) || !AbilitiesOf(id).LeadsDespite(Limitation::kLowSpace) || !qualifies(id)) continue;
+    if (!MayTakeOver(id) || !AbilitiesOf(id).CanLeadDespite(Limitation::kLowSpace) || !qualifies(id)) continue;
     if (!best || rank(id) > rank(*best)) best = id;
   }
   return best;
@@ -70,7 +70,7 @@ bool RaftCore::HasCommittedEntries(NodeId follower) const {
 
 // If most voters are short of space, further writes would fill them, and then not even a deletion could commit.
 std::optional<NodeId> RaftCore::SuccessorWithSpace() const {
-  const auto has_space = [this](NodeId id) { return AbilitiesOf(id).LeadsDespite(Limitation::kDiskSlow); };
+  const auto has_space = [this](NodeId id) { return AbilitiesOf(id).CanLeadDespite(Limitation::kDiskSlow); };
   const auto is_short = [this](NodeId id) {
     return id == options_.id || AbilitiesOf(id).leads.cause == Limitation::kLowSpace;
   };
@@ -82,12 +82,12 @@ std::optional<NodeId> RaftCore::SuccessorWithSpace() const {
 // Without a faster quorum, every commit would wait for a slow disk under the next leader too.
 std::optional<NodeId> RaftCore::FasterSuccessor() const {
   const auto is_faster = [this](NodeId id) {
-    return AbilitiesOf(id).LeadsDespite(Limitation::kLowSpace) &&
+    return AbilitiesOf(id).CanLeadDespite(Limitation::kLowSpace) &&
            IsFaster(*std::get<Leader>(role_).tracker.Find(id)->fitness(), fitness());
   };
   if (!HasQuorum(membership_.current(), is_faster)) return std::nullopt;
   return BestSuccessor([&](NodeId id) {
-    return is_faster(id) && AbilitiesOf(id).LeadsDespite(Limitation::kDiskSlow) && HasCommittedEntries(id);
+    return is_faster(id) && AbilitiesOf(id).CanLeadDespite(Limitation::kDiskSlow) && HasCommittedEntries(id);
   });
 }
 

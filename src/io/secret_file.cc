@@ -39,8 +39,8 @@ Result<std::string> ReadPipeOnce(FileSystem& files, const std::string& path) {
 }
 
 const char* OddityOf(std::string_view bytes, std::string_view exact, std::string_view text) {
-  const TextBeginning beginning = BeginningOfText(bytes);
-  if (beginning.encoding != TextBeginning::Encoding::kUtf8) return "is UTF-16";
+  const DetectedEncoding beginning = DetectEncoding(bytes);
+  if (beginning.encoding != DetectedEncoding::Encoding::kUtf8) return "is UTF-16";
   if (beginning.mark_bytes > 0) return "begins with a byte order mark";
   if (text != exact) return "has blanks or empty lines around its text";
   if (text.contains('\n')) return "has several lines";

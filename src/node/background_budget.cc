@@ -5,7 +5,7 @@
 namespace metasrv::node {
 namespace {
 
-// The time that one unit of CPU time pays for.
+// The elapsed time that a job must allow for each unit of CPU time. A price of 20 limits it to a twentieth of a core.
 constexpr std::int64_t kLowPriorityPrice = 20;
 constexpr std::int64_t kBackupPrice = 4;
 constexpr std::int64_t kHighPriorityPrice = 2;
@@ -32,31 +32,31 @@ Instant BackgroundBudget::Charge(Priority priority, Duration cpu_time, Instant n
   return pay(is_high ? high_paid_at_ : backup_paid_at_, price);
 }
 
-void PacedAside::Run(io::Task work, io::Task then) {
+void PacedExecutor::Run(io::Task work, io::Task then) {
   auto measure = [&clock = clock_, work = std::move(work)]() mutable {
     const Duration before = clock.ThreadCpuTime();
     work();
     return clock.ThreadCpuTime() - before;
   };
   auto token = priority_ == BackgroundBudget::Priority::kHigh ? budget_->bulk_token() : nullptr;
-  auto rest = [this, token = std::move(token), then = std::move(then)](Duration cpu_time) mutable {
-    Rest(cpu_time, std::move(then));
+  auto delay = [this, token = std::move(token), then = std::move(then)](Duration cpu_time) mutable {
+    DelayContinuation(cpu_time, std::move(then));
   };
-  io::Offload(thread_, std::move(measure), lifetime_.Guard(std::move(rest)));
+  io::Offload(thread_, std::move(measure), lifetime_.Guard(std::move(delay)));
 }
 
-void PacedAside::Rest(Duration cpu_time, io::Task then) {
+void PacedExecutor::DelayContinuation(Duration cpu_time, io::Task then) {
   const Instant now = clock_.Now();
   const Instant until = budget_->Charge(priority_, cpu_time, now);
-  if (resting_.empty() && until <= now) return then();
-  if (resting_.empty()) timer_.Set(until, [this] { Resume(); });
-  resting_.emplace_back(until, std::move(then));
+  if (delayed_.empty() && until <= now) return then();
+  if (delayed_.empty()) timer_.Set(until, [this] { Resume(); });
+  delayed_.emplace_back(until, std::move(then));
 }
 
-void PacedAside::Resume() {
-  io::Task then = std::move(resting_.front().second);
-  resting_.pop_front();
-  if (!resting_.empty()) timer_.Set(resting_.front().first, [this] { Resume(); });
+void PacedExecutor::Resume() {
+  io::Task then = std::move(delayed_.front().second);
+  delayed_.pop_front();
+  if (!delayed_.empty()) timer_.Set(delayed_.front().first, [this] { Resume(); });
   then();
 }
 

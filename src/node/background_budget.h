@@ -9,12 +9,12 @@
 
 namespace metasrv::node {
 
-// The CPU time that all long background work of a node shares while the node is busy with writes. A low thread priority
-// is not enough: writes wait for wake-ups, and those take longer on cores that are not idle.
+// The CPU budget that all long-running background jobs of a node share while the node is busy with writes. A low thread
+// priority is not enough: writes wait for thread wake-ups, which take longer on cores that are not idle.
 class BackgroundBudget {
  public:
   enum class Priority : std::uint8_t {
-    kLow,     // the scrubber: a twentieth of a core, less what the others use
+    kLow,     // the scrubber: a twentieth of a core, minus what the other priorities use
     kBackup,  // exports and full backups: together a quarter of a core
     kHigh,    // snapshot transfers, which restore redundancy: half a core
   };
@@ -22,32 +22,33 @@ class BackgroundBudget {
   explicit BackgroundBudget(Duration busy_write_gap) : busy_write_gap_(busy_write_gap) {}
 
   void CountWrite() { ++writes_; }
-  // Books a step that has just used `cpu_time`. Returns when its job may continue.
+  // Charges the `cpu_time` that a step of a job has just used. Returns the time at which the job may continue.
   [[nodiscard]] Instant Charge(Priority priority, Duration cpu_time, Instant now);
 
-  // Work that reads the whole state holds a copy: a full backup, an export, and each step of a snapshot transfer.
+  // A job that reads the whole state holds a copy of this token while it runs: a full backup, an export, and each step
+  // of a snapshot transfer.
   [[nodiscard]] std::shared_ptr<const char> bulk_token() const { return bulk_token_; }
-  // Such a job has loaded the disk at some time since `since`.
+  // Returns whether a job that reads the whole state has loaded the disk at any time after `since`.
   [[nodiscard]] bool HadBulkWork(Instant since) const { return bulk_token_.use_count() > 1 || bulk_until_ > since; }
 
  private:
   const Duration busy_write_gap_;
   const std::shared_ptr<const char> bulk_token_ = std::make_shared<const char>('\0');
-  Instant bulk_until_;
+  Instant bulk_until_;  // when the last step of a snapshot transfer was charged
   Instant measured_at_;
-  std::int64_t writes_ = 0;  // since then
+  std::int64_t writes_ = 0;  // the number of writes since `measured_at_`
   bool is_busy_ = false;
-  // When the steps so far are within their share.
+  // For each priority, the time at which the CPU time used so far is within its share again.
   Instant low_paid_at_;
   Instant backup_paid_at_;
   Instant high_paid_at_;
 };
 
-// A background thread whose work is charged to the budget: `then` is delayed until the budget allows the next step.
-// Destroying it drops the continuations that have not run.
-class PacedAside final : public io::Aside {
+// An executor that charges its work to the BackgroundBudget, and delays the continuation `then` until the budget allows
+// the next step. Destroying it drops the continuations that have not run.
+class PacedExecutor final : public io::Aside {
  public:
-  PacedAside(const Context& context, io::Aside& thread, BackgroundBudget::Priority priority)
+  PacedExecutor(const Context& context, io::Aside& thread, BackgroundBudget::Priority priority)
       : clock_(context.env.clock),
         thread_(thread),
         budget_(context.budget),
@@ -57,14 +58,15 @@ class PacedAside final : public io::Aside {
   void Run(io::Task work, io::Task then) override;
 
  private:
-  void Rest(Duration cpu_time, io::Task then);
+  void DelayContinuation(Duration cpu_time, io::Task then);
   void Resume();
 
   const io::Clock& clock_;
   io::Aside& thread_;
   const std::shared_ptr<BackgroundBudget> budget_;
   const BackgroundBudget::Priority priority_;
-  std::deque<std::pair<Instant, io::Task>> resting_;  // continuations keep the order of their work
+  // Continuations with their due times, in the order of their work.
+  std::deque<std::pair<Instant, io::Task>> delayed_;
   Timer timer_;
   io::Lifetime lifetime_;
 };

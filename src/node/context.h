@@ -49,7 +49,7 @@ struct Context {
   NodeOptions options;  // options.raft.id is the effective id
   Environment env;
   io::Lifetime lifetime;
-  std::shared_ptr<BackgroundBudget> budget{};  // a PacedAside may outlive the node
+  std::shared_ptr<BackgroundBudget> budget{};  // a PacedExecutor may outlive the node
   ClusterId cluster{};                         // that the data directory is bound to; 0: none yet
 
   [[nodiscard]] NodeId id() const { return options.raft.id; }

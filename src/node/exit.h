@@ -11,16 +11,18 @@
 
 namespace metasrv::node {
 
-// Why a node stops or gives up its start: for programs, and for the operator.
+// Why a node stops or aborts its start, both as a code for programs and as text for the operator.
 struct Exit {
   ExitReason reason{};
-  std::string text;                          // the cause
-  io::ErrorKind error = io::ErrorKind::kIo;  // of kStartFailed, kLogFailed and kStateFailed
+  std::string text;  // the cause, for the operator
+  // The kind of I/O error, with kStartFailed, kLogFailed and kStateFailed.
+  io::ErrorKind error = io::ErrorKind::kIo;
   Remedy remedy{};
-  std::optional<Endpoint> join{};             // of kDiscard and kSetAside: a member of the cluster to join
-  std::vector<Endpoint> convicting_voters{};  // of kContradicted: those of the other history, if its leader has told
+  std::optional<Endpoint> join{};  // with kDiscard and kSetAside: a member of the cluster to join
+  // With kContradicted: the voters of the cluster whose history differs from this node's, if its leader sent them.
+  std::vector<Endpoint> other_history_voters{};
 
-  // The server starts again in the same process.
+  // Returns whether the server starts again in the same process.
   [[nodiscard]] bool restarts() const { return LeadsToRestart(reason); }
 };
 

@@ -6,41 +6,43 @@ namespace metasrv::node {
 
 // The internal limits of this layer. Only the simulator changes them (sim/world/knobs.cc).
 struct Knobs {
-  // Entries that are applied at once: their clients are answered in one turn of the loop.
+  // The most entries in one apply batch. Their clients are answered in one turn of the event loop.
   std::size_t apply_batch_entries = 1024;
-  // Small steps with pauses spare the disk: 25 MiB/s at most, also on an idle node.
+  // The bytes that the scrubber reads in one step. Small steps with pauses limit it to 25 MiB/s, even on an idle node.
   std::size_t scrub_step_bytes = std::size_t{256} << 10U;
-  // Checkpoints that a node reports.
+  // How many of its own state-hash checkpoints a node reports to its peers.
   std::size_t own_checkpoints_max = 4;
-  // Checkpoints of other nodes that it remembers.
+  // How many state-hash checkpoints of other nodes a node remembers.
   std::size_t reported_checkpoints_max = 16;
-  // Differences that it remembers having logged.
+  // How many state-hash mismatches the audit remembers, so that it logs each only once.
   std::size_t audit_notes_max = 64;
-  // Appends to one peer whose round trips are being measured.
+  // The most appends to one peer whose round-trip times are measured at once.
   std::size_t timed_appends_max = 128;
-  // An entry of this size is parsed off the loop, and applied to a draft while it is being replicated.
+  // An entry of at least this size is parsed off the event loop, and executed speculatively while it is replicated.
   std::size_t large_entry_bytes = std::size_t{12} << 10U;
-  // Memory for the keys of committed entries that are not applied yet. Beyond it, all reads wait for them.
+  // The memory limit for the keys of committed entries that are not applied yet. Beyond it, all reads wait until those
+  // entries are applied.
   std::size_t pending_key_bytes_max = std::size_t{16} << 20U;
-  // Joins and removals that a leader serves at once.
+  // The most join and removal requests that a leader serves at once.
   std::size_t member_requests_max = 64;
-  // Acknowledgements wait while the installer has more than this many chunks to write.
+  // A snapshot receiver delays its acknowledgements while more than this many chunks wait to be written.
   std::size_t unwritten_chunks_max = 8;
-  // More than a sender's window: only repeated chunks get beyond it, and they are dropped.
+  // The most snapshot bytes that may wait for verification. This exceeds a sender's window, so only retransmitted
+  // chunks go beyond it, and they are dropped.
   std::size_t unverified_bytes_max = std::size_t{12} << 20U;
-  // Unacknowledged chunks: enough to keep a link busy, and little enough that a heartbeat behind them is not late.
+  // The most unacknowledged snapshot chunks: enough to keep a link busy, but too few to delay a heartbeat behind them.
   std::size_t window_chunks = 4;
-  // Chunks that are cut before the window has room for them.
+  // How many snapshot chunks a sender prepares before its window allows it to send them.
   std::size_t ahead_chunks = 2;
-  // States that a sender keeps for transfers that may resume.
+  // How many pinned states a snapshot sender keeps for transfers that may resume.
   std::size_t pins_max = 3;
-  // Warnings about unknown senders, which must not fill the memory.
+  // The most distinct warnings about unknown senders that a node logs and remembers. The limit bounds their memory.
   std::size_t stranger_warnings_max = 64;
-  // A log may keep a snapshot alive, so that a watcher's buffer holds only so many.
+  // The most change logs in a watcher's buffer. They are limited because each may keep a snapshot of the state alive.
   std::size_t feed_logs_max = 32;
-  // From this size on a payload is not copied into the message.
+  // An entry's payload of at least this size is shared with the outgoing message instead of being copied into it.
   std::size_t shared_payload_bytes_min = 65536;
-  // From this size on the messages to all peers share one copy of the encoded entries.
+  // Encoded entries of at least this size are shared by the messages to all peers.
   std::size_t shared_entries_bytes_min = 4096;
 };
 inline constinit Knobs knobs;

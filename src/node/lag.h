@@ -10,11 +10,12 @@
 
 namespace metasrv::node {
 
-// The committed entries that an early view lacks (Node::ReadEarly). They may also remove expired records, but the view
-// hides those already: its time is no earlier than theirs.
+// Describes the committed entries that are missing from the view of an early read (Node::ReadEarly). The view is
+// current for all keys that they do not write. They may also remove expired records, but the view already hides those,
+// because its log time is not earlier than theirs.
 struct Lag {
-  LogId last;
-  std::vector<std::shared_ptr<const sm::KeySet>> writes;
+  LogId last;                                             // the last of the missing entries
+  std::vector<std::shared_ptr<const sm::KeySet>> writes;  // the keys that the missing entries may write
 
   [[nodiscard]] bool MayWrite(std::string_view key) const {
     return std::ranges::any_of(writes, [key](const auto& keys) { return keys->Contains(key); });

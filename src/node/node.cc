@@ -224,7 +224,7 @@ void Node::Impl::OnApplied(const Entry& entry, sm::Applied& applied) {
   context.budget->CountWrite();
   if (applied.reply.has_node()) peers.OnNodeCommand(entry);
   if (applied.reply.has_node() || entry.kind == EntryKind::kMembership) startup.OnMembersChanged();
-  if (entry.kind == EntryKind::kMembership) health.narrator().OnMembership(entry);
+  if (entry.kind == EntryKind::kMembership) health.event_logger().OnMembership(entry);
   snapshots.compaction().OnApplied(entry, applied);
   if (change_hook) change_hook(applied);
   requests.proposals().OnApplied(applied);
@@ -243,7 +243,7 @@ void Node::Impl::OnInstalled(const SnapshotMeta& meta) {
 }
 
 void Node::Impl::OnView(const RaftView& view) {
-  health.narrator().OnView(view);
+  health.event_logger().OnView(view);
   requests.OnView(view);
   startup.OnView();
 }
@@ -260,7 +260,7 @@ void Node::Impl::OnQuiet() {
 void Node::Impl::ListenToPeers() {
   context.env.transport.SetDisconnectHandler(context.lifetime.Guard([this](const Endpoint& peer) {
     if (const auto leader = driver.view().leader; leader && peers.addresses().Find(*leader) == peer)
-      health.narrator().OnLeaderDisconnected();
+      health.event_logger().OnLeaderDisconnected();
     peers.OnDisconnect(peer);
   }));
   context.env.transport.Start(
@@ -277,7 +277,7 @@ void Node::Impl::OnMessage(std::string_view bytes) {
   if (!startup.Admit(*message)) return;
   peers.OnReceived(*message, bytes.size());
   const auto* raft = std::get_if<Message>(&message->body);
-  if (raft != nullptr && !startup.lifecycle().Heeds(*raft)) return;
+  if (raft != nullptr && !startup.lifecycle().AcceptsMessage(*raft)) return;
   history.OnMessage(*std::move(message));
 }
 
@@ -285,7 +285,7 @@ void Node::Impl::Deliver(Decoded message) {
   const NodeId from = message.from;
   if (auto* raft = std::get_if<Message>(&message.body)) {
     if (const auto* order = std::get_if<TimeoutNow>(raft)) health.transfer().OnTimeoutNow(*order);
-    health.narrator().OnMessage(from, *raft);
+    health.event_logger().OnMessage(from, *raft);
     driver.Feed(Received{from, std::move(*raft), message.incarnation});
   } else if (auto* chunk = std::get_if<pb::SnapshotChunk>(&message.body)) {
     snapshots.receiver().OnChunk(from, std::move(*chunk));
@@ -314,10 +314,10 @@ void Node::Impl::OnCall(const std::string& bytes, io::Transport::Responder respo
   // A leader without a cluster id has not given the sender its id: it may be an import of an old export.
   const bool leads_unbound = driver.raft().leads() && driver.raft().cluster() == ClusterId();
   const bool is_foreign =
-      sender != ClusterId() && (leads_unbound || !startup.lifecycle().kinship(driver.raft()).Admits(sender, false));
+      sender != ClusterId() && (leads_unbound || !startup.lifecycle().classifier(driver.raft()).Admits(sender, false));
   if (const auto reply = is_foreign ? std::nullopt : operator_calls.Answer(request))
     return respond(reply->SerializeAsString());
-  if (is_foreign || startup.lifecycle().IsDeaf()) {
+  if (is_foreign || startup.lifecycle().IgnoresRaftMessages()) {
     return respond(
         Failed(pb::FORWARD_NO_LEADER, "the node that was asked is not in this cluster").reply.SerializeAsString());
   }
@@ -409,7 +409,7 @@ std::expected<ExportSource, StateDefect> Node::Export() const {
   return source;
 }
 std::unique_ptr<io::Aside> Node::Pace(io::Aside& thread) {
-  return std::make_unique<PacedAside>(impl_->context, thread, BackgroundBudget::Priority::kBackup);
+  return std::make_unique<PacedExecutor>(impl_->context, thread, BackgroundBudget::Priority::kBackup);
 }
 void Node::ReadApplied(LogIndex begin, std::size_t count_max, std::size_t bytes_max, EntriesDone done) {
   impl_->driver.ReadApplied(begin, count_max, bytes_max, std::move(done));

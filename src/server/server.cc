@@ -286,8 +286,9 @@ node::Environment Server::Impl::NodeEnvironment() {
                                 .report = [this](node::ReportDetail detail) { return health_.Report(detail); },
                                 .on_place =
                                     [this](node::Place place) {
-                                      stores_->directory.NotePlace(node_->id(), place.cluster, std::move(place.voters),
-                                                                   place.is_committed, stores_->offline);
+                                      stores_->directory.RecordMembership(node_->id(), place.cluster,
+                                                                          std::move(place.voters), place.is_committed,
+                                                                          stores_->offline);
                                     },
                                 .on_verdict_ended = [this] { stores_->directory.EndVerdict(); },
                                 .file_work = [this](Duration span) { return platform_.RecentFileWork(span); }};
@@ -386,7 +387,7 @@ void Server::Impl::StopNode() {
     if (!noted) platform_.log().Warn("the divergence is not stored; do not restart: " + noted.error().detail);
     next();
   };
-  stores_->directory.NoteVerdict(exit_.text, exit_.convicting_voters,
+  stores_->directory.NoteVerdict(exit_.text, exit_.other_history_voters,
                                  [&loop = platform_.loop(), on_noted](const io::Result<void>& noted) {
                                    loop.Post(std::bind_front(on_noted, noted));
                                  });

@@ -14,11 +14,13 @@ namespace metasrv::stores {
 using LogOpener =
     std::function<io::Result<std::unique_ptr<io::LogStore>>(const io::SegmentLogOptions&, const io::StorageEnv&)>;
 
+// Receives a description of each part of the data that a salvage could not read.
 using OnLoss = std::function<void(const std::string& loss)>;
 using StateSalvager = std::function<io::Result<std::shared_ptr<const sm::Reader>>(const std::string& directory,
                                                                                   LogIndex needed_end, OnLoss)>;
 
-// What differs between the stores of a program and those of the simulator. The references outlive all stores.
+// The dependencies of the log and state stores that differ between production and the simulator. The referenced objects
+// must outlive all stores.
 struct Backend {
   // Errors: kLocked, kCorrupt, kIo, kNoSpace, kIncompatible.
   [[nodiscard]] io::Result<std::unique_ptr<io::LogStore>> OpenLog(const io::DataPaths& paths, io::LogUse use,
@@ -26,11 +28,11 @@ struct Backend {
                                                                   const io::RecoveryOptions& recovery = {},
                                                                   std::function<void()> on_single_append = {},
                                                                   io::LogBarrier* barrier = nullptr) const;
-  // Sets `table_bytes` of `options`. Errors: kCorrupt, kIo, kNoSpace, kIncompatible.
+  // Overrides `options.table_bytes`. Errors: kCorrupt, kIo, kNoSpace, kIncompatible.
   [[nodiscard]] io::Result<std::unique_ptr<io::StateStore>> OpenState(const io::DataPaths& paths,
                                                                       io::StateOptions options,
                                                                       io::EventLoop& loop) const;
-  // The same on another file system.
+  // Returns a copy of this backend that uses the file system `other`.
   [[nodiscard]] Backend On(io::FileSystem& other) const {
     return {other, workers, clock, random, open_log, open_engine, salvage_state, segment_bytes, table_bytes};
   }
@@ -41,7 +43,7 @@ struct Backend {
   std::function<std::uint64_t()> random;
   LogOpener open_log;
   io::EngineOpener open_engine;
-  // As io::SalvageState.
+  // Opens what is readable of a corrupt state, like io::SalvageState.
   StateSalvager salvage_state{};
   std::uint64_t segment_bytes = io::SegmentLogOptions().segment_bytes;
   std::size_t table_bytes = io::StateOptions().table_bytes;

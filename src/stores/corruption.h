@@ -9,10 +9,10 @@
 #include "stores/backend.h"
 #include "stores/repair_record.h"
 
-// What becomes of a data directory whose stores are corrupt (docs/decisions/0045). Every call blocks.
+// Records and examines the corruption of a data directory's stores (docs/decisions/0045). Every call blocks.
 namespace metasrv::stores {
 
-// Why a directory does not open.
+// Why a data directory cannot be opened, with the advice for the operator.
 struct OpenError : io::Error {
   // NOLINTNEXTLINE(google-explicit-constructor): most errors of the stores imply no remedy
   OpenError(io::Error cause, Remedy advice = {}) : io::Error(std::move(cause)), remedy(std::move(advice)) {}
@@ -22,15 +22,15 @@ struct OpenError : io::Error {
 template <class Value>
 using Opened = std::expected<Value, OpenError>;
 
-// For a process that has met corruption and is about to exit: tells the next start not to trust the state, if other
-// voters can help. Thread-safe.
+// Called by a process that has found corruption and is about to exit. If other voters can repair the state, it leaves a
+// note that makes the next start distrust the state. Returns the advice for the operator. Thread-safe.
 [[nodiscard]] Remedy NoteCorruption(io::FileSystem& files, const std::string& raft_dir, const std::string& corruption);
 
-// What NoteCorruption has left in a df_meta. Errors: kIo.
+// Returns the note that NoteCorruption has left in the df_meta folder `meta`, if any. Errors: kIo.
 [[nodiscard]] io::Result<std::optional<std::string>> ReadCorruption(io::FileSystem& files, const std::string& meta);
 
-// Whether a log with `epochs` has everything that is readable in the corrupt df_meta `meta`. Errors: kIo; kCorrupt if
-// nothing tells how far that data reaches.
+// Returns whether a log with `epochs` contains everything that is readable in the corrupt df_meta folder `meta`.
+// Errors: kIo; kCorrupt if no entry is readable, so that the extent of the data is unknown.
 [[nodiscard]] io::Result<bool> IsCoveredBy(const sm::Epochs& epochs, const Backend& backend, const std::string& meta);
 
 }  // namespace metasrv::stores

@@ -7,7 +7,7 @@
 namespace metasrv::stores {
 namespace {
 
-// A log without a directory id has never voted, so nothing is gained by keeping it.
+// A log without a directory id does not count as intact: its node has never voted, so keeping it gains nothing.
 io::Result<bool> HasIntactLog(const Backend& backend, const io::DataPaths& paths, io::EventLoop& loop) {
   const auto log = backend.OpenLog(paths, io::LogUse::kRead, loop);
   if (!log && (log.error().kind == io::ErrorKind::kCorrupt || log.error().kind == io::ErrorKind::kNotFound))
@@ -17,8 +17,8 @@ io::Result<bool> HasIntactLog(const Backend& backend, const io::DataPaths& paths
   return contents.incarnation.has_value();
 }
 
-io::Result<void> InspectRemains(const Backend& backend, const io::DataDir& directory, io::EventLoop& loop,
-                                Inspection& found) {
+io::Result<void> InspectRepairOptions(const Backend& backend, const io::DataDir& directory, io::EventLoop& loop,
+                                      Inspection& found) {
   ASSIGN_OR_RETURN(found.outline, ReadOutline(backend.files, directory.paths().meta));
   ASSIGN_OR_RETURN(const bool has_log, HasIntactLog(backend, directory.paths(), loop));
   found.facts.has_log_and_outline = has_log && found.outline;
@@ -46,7 +46,7 @@ io::Result<Inspection> Inspect(const Backend& backend, const io::DataDir& direct
   found.facts.has_failed_to_open = open_error.has_value();
   found.facts.knows_other_voters = !found.record.voters.empty();
   found.facts.recent_repairs = found.record.RecentRepairs(backend.clock.WallNow()).size();
-  if (noted || open_error) RETURN_IF_ERROR(InspectRemains(backend, directory, loop, found));
+  if (noted || open_error) RETURN_IF_ERROR(InspectRepairOptions(backend, directory, loop, found));
   return found;
 }
 

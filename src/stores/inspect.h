@@ -11,17 +11,17 @@
 
 namespace metasrv::stores {
 
-// The facts about a data directory, and the contents that their plan needs.
+// The facts about a data directory for lifecycle::PlanOpen, and the contents that are needed to carry out the plan.
 struct Inspection {
   lifecycle::DirectoryFacts facts;
   RepairRecord record;
-  std::string corruption;          // for the operator; empty: none is known
-  std::string verdict;             // as in io::Repair
+  std::string corruption;          // describes the corruption for the operator; empty if none is known
+  std::string verdict;             // a leader's finding that this history has diverged; empty if there is none
   std::optional<Outline> outline;  // read only if there is corruption
 };
 
-// Reads `directory`, and writes nothing. `default_record` stands in if it has none. `open_error`: the corruption that
-// this start has met. Blocks. Errors: kIo, kIncompatible.
+// Reads `directory` without writing to it. `default_record` is used if it has no repair record. `open_error` is the
+// corruption that this start has already found, if any. Blocks. Errors: kIo, kIncompatible.
 [[nodiscard]] io::Result<Inspection> Inspect(const Backend& backend, const io::DataDir& directory,
                                              const RepairRecord& default_record,
                                              const std::optional<std::string>& open_error, io::EventLoop& loop);

@@ -6,9 +6,9 @@ namespace metasrv::stores {
 
 // The internal limits of this layer. Only the simulator changes them (sim/world/knobs.cc).
 struct Knobs {
-  // Log writes that an import has under way at most, a batch each.
+  // The most log writes, of one batch each, that an import has in flight.
   std::size_t import_log_writes_max = 8;
-  // A takeover reports its progress after so many records.
+  // The conversion of upstream's files reports its progress each time it has copied this many records.
   std::size_t records_per_report = 100'000;
 };
 inline constinit Knobs knobs;

@@ -28,7 +28,7 @@ std::expected<void, std::string> NewContent::WriteLog(io::LogBatch batch) {
 }
 
 std::expected<void, std::string> NewContent::WriteState(std::vector<sm::Row> rows) {
-  // The store hears only so that rows have become durable, and lets go of them.
+  // Runs the pending completions. Only through them does the store learn that rows are durable, and free their memory.
   stores_->loop().RunReady();
   auto written = sink_.WriteState(std::move(rows));
   if (!written) return std::unexpected(stores_->state_failure().detail);
@@ -38,7 +38,7 @@ std::expected<void, std::string> NewContent::WriteState(std::vector<sm::Row> row
 io::Result<OfflineStores*> NewContent::Sync() {
   CHECK(stores_);
   auto synced = stores_->WriteAndSync({});
-  // The first error has the reason.
+  // The first failure takes precedence, because it names the cause.
   if (const auto error = failure()) return std::unexpected(*error);
   RETURN_IF_ERROR(synced);
   return stores_.get();

@@ -14,8 +14,9 @@ namespace metasrv::stores {
 
 class OfflineStores;
 
-// New content for a data directory, being built beside the present one. Dropping it without Commit() forgets it. Its
-// writes wait when the disk does not keep up, so that an import needs little memory.
+// Builds new content for a data directory next to the current content, for an import, a restore or a conversion.
+// Destroying it without Commit() discards the new content. Its writes block when the disk does not keep up, so that an
+// import needs little memory.
 class NewContent final : public backup::ImportSink {
  public:
   // Errors: those of the stores and of DataDir::BeginImport.
@@ -26,14 +27,14 @@ class NewContent final : public backup::ImportSink {
   std::expected<void, std::string> WriteState(std::vector<sm::Row> rows) override;
   [[nodiscard]] bool HasRow(std::string_view key) const override { return sink_.HasRow(key); }
 
-  // The stores, once all that was written is durable. Errors: the first one of the disk.
+  // Waits until all writes are durable, and returns the stores. Errors: the first disk error.
   [[nodiscard]] io::Result<OfflineStores*> Sync();
-  // The disk error that has made a write fail, if any.
+  // Returns the disk error that has made a write fail, if any.
   [[nodiscard]] std::optional<io::Error> failure() const;
-  // Makes everything durable and puts it in the place of the present content, atomically, the state being the snapshot
-  // `snapshot_id`. Called once, last. Errors: the first one of the disk.
+  // Makes everything durable, marks the state as the snapshot `snapshot_id`, and atomically replaces the current
+  // content. Must be the last call. Errors: the first disk error.
   [[nodiscard]] io::Result<void> Commit(const std::string& snapshot_id);
-  // Instead of Commit, as DataImport::Seal.
+  // Like Commit, but the content is replaced only when the directory is next opened (DataImport::Seal).
   [[nodiscard]] io::Result<void> Seal(const std::string& snapshot_id);
 
  private:
@@ -41,7 +42,7 @@ class NewContent final : public backup::ImportSink {
   NewContent(io::FileSystem& files, std::unique_ptr<io::DataImport> import, std::unique_ptr<OfflineStores> stores);
 
   io::FileSystem& files_;
-  std::unique_ptr<io::DataImport> import_;  // outlives the stores inside it
+  std::unique_ptr<io::DataImport> import_;  // must outlive the stores, whose files are in its directory
   std::unique_ptr<OfflineStores> stores_;
   backup::StoreSink sink_;
 };

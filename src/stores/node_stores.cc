@@ -30,14 +30,14 @@ Opened<std::unique_ptr<NodeStores>> NodeStores::Open(const Backend& backend, Nod
   RETURN_IF_ERROR(stores->FollowPlan(options, loop));
   CHECK(stores->log_ && stores->state_);
   io::KeepReserve(stores->files_, stores->directory_->paths().meta);
-  stores->marker_ = backend.workers.Start("snapshot-mark");
+  stores->worker_ = backend.workers.Start("snapshot-mark");
   return stores;
 }
 
-// The log closes first, because the last flush of the state waits for the log's last writes. Jobs of the marker use
-// both.
+// The log closes first, because the state's final flush waits for the log's last writes. Background jobs use both
+// stores, so they must end before that.
 NodeStores::~NodeStores() {
-  if (marker_) marker_->WaitForJobs(0);
+  if (worker_) worker_->WaitForJobs(0);
   log_.reset();
 }
 
@@ -93,8 +93,8 @@ Opened<void> NodeStores::FollowPlan(const NodeStoresOptions& options, io::EventL
       case OpenPlan::kRefuseUnreplaceable: return std::unexpected(Refusal(plan, found.facts));
     }
   }
-  // A note of corruption counts for one start. So a repair that has not ended leaves the next start to try the files
-  // again.
+  // A corruption note applies to only one start. So if the repair does not complete, the next start tries the original
+  // files again.
   return has_note ? files_.Remove(io::JoinPath(paths.meta, io::kDamagedName)) : io::Result<void>();
 }
 
@@ -110,10 +110,10 @@ io::Result<void> NodeStores::Convert(const NodeStoresOptions& options) {
   return PinFolders();
 }
 
-// The repair is counted first, and once, however often a crash interrupts the swap.
+// The repair is counted before the swap, and only once, however often a crash interrupts the swap.
 io::Result<void> NodeStores::AdoptFetchedState() {
-  if (!record_.is_counted) {
-    record_.is_counted = true;
+  if (!record_.is_fetch_counted) {
+    record_.is_fetch_counted = true;
     record_.CountRepair(backend_.clock.WallNow());
     RETURN_IF_ERROR(WriteRepairRecord(files_, directory_->paths().meta, record_));
   }
@@ -140,7 +140,8 @@ io::Result<void> NodeStores::OpenLog(const io::DataPaths& paths, const io::Recov
   return {};
 }
 
-// The state is read before it is opened for writing, which would delete the tables that a truncated MANIFEST lacks.
+// The state is first opened read-only, because opening it for writing would delete the tables that a truncated MANIFEST
+// no longer lists.
 io::Result<void> NodeStores::OpenStores(const io::DataPaths& paths, const NodeStoresOptions& options,
                                         io::EventLoop& loop) {
   ASSIGN_OR_RETURN(const auto applied, SavedData::LastApplied(backend_, paths));
@@ -178,11 +179,11 @@ void NodeStores::WarnOfRepair(const std::string& action) const {
   messages_.warn("the data directory is corrupt: " + corruption_text_ + ". The node " + action + ". Check the disk");
 }
 
-// The voters are written first, because the verdict's examination needs them.
+// The voters are written first, because the next start needs them to examine the verdict.
 void NodeStores::NoteVerdict(std::string verdict, std::vector<Endpoint> voters,
                              std::move_only_function<void(io::Result<void>)> done) {
   if (!voters.empty()) record_.voters = std::move(voters);
-  marker_->Add([this, record = record_, verdict = std::move(verdict), done = std::move(done)]() mutable {
+  worker_->Add([this, record = record_, verdict = std::move(verdict), done = std::move(done)]() mutable {
     const std::string& meta = directory_->paths().meta;
     const io::Result<void> recorded = WriteRepairRecord(files_, meta, record);
     done(recorded ? WriteVerdict(files_, meta, verdict) : recorded);
@@ -190,7 +191,7 @@ void NodeStores::NoteVerdict(std::string verdict, std::vector<Endpoint> voters,
 }
 
 void NodeStores::EndVerdict() {
-  marker_->Add([this] {
+  worker_->Add([this] {
     if (const auto removed = RemoveVerdict(files_, directory_->paths().meta); !removed)
       messages_.warn("the next start examines the verdict again: " + removed.error().detail);
   });
@@ -210,13 +211,13 @@ std::optional<Remedy> NodeStores::RemedyWithoutVoters() const {
                 .path = directory_->swap().damaged(record_.damaged.front())};
 }
 
-void NodeStores::NotePlace(NodeId node, ClusterId cluster, std::vector<Endpoint> voters, bool has_place,
-                           const Backend& offline) {
+void NodeStores::RecordMembership(NodeId node, ClusterId cluster, std::vector<Endpoint> voters, bool is_member,
+                                  const Backend& offline) {
   if (corruption_ != io::Corruption::kNone) return;
-  // A node that refills passes through earlier memberships.
-  if (record_.is_refilling() && !has_place) return;
+  // A refilling node replays earlier memberships, which must not overwrite the record.
+  if (record_.is_refilling() && !is_member) return;
   const RepairRecord former = std::exchange(record_, {node, cluster, std::move(voters), {}, record_.repaired_at});
-  // Two clusters may use the same entry ids.
+  // Two clusters may use the same entry ids, so epochs are compared only within one cluster.
   const bool is_own = former.cluster == ClusterId() || former.cluster == cluster;
   const sm::Epochs epochs = is_own && !former.damaged.empty() ? sm::Epochs::Load(*state_) : sm::Epochs();
   auto write = [this, next = record_, former, epochs, offline, outline = OutlineOf(*state_)] {
@@ -228,7 +229,7 @@ void NodeStores::NotePlace(NodeId node, ClusterId cluster, std::vector<Endpoint>
     if (done && next != former) done = WriteRepairRecord(files_, meta, next);
     if (!done) messages_.warn("the record for repairs is out of date until the next start: " + done.error().detail);
   };
-  log_barrier_.AfterIssued([this, write = std::move(write)]() mutable { marker_->Add(std::move(write)); });
+  log_barrier_.AfterIssued([this, write = std::move(write)]() mutable { worker_->Add(std::move(write)); });
 }
 
 io::Result<void> NodeStores::RemoveIfCovered(std::uint64_t number, const sm::Epochs& epochs, const Backend& offline) {
@@ -244,7 +245,7 @@ io::Result<void> NodeStores::RemoveIfCovered(std::uint64_t number, const sm::Epo
 
 void NodeStores::MarkSnapshot(std::string id) {
   if (corruption_ != io::Corruption::kNone) return;
-  marker_->Add([this, id = std::move(id)] {
+  worker_->Add([this, id = std::move(id)] {
     if (const auto marked = io::MarkSnapshot(directory_->files(), directory_->paths().snapshot, id); !marked) {
       messages_.warn("the snapshot " + id + " is complete, but has no name: " + marked.error().detail);
     }
@@ -252,7 +253,7 @@ void NodeStores::MarkSnapshot(std::string id) {
 }
 
 void NodeStores::CheckFiles(std::move_only_function<void(io::Result<void>)> done) {
-  marker_->Add([this, done = std::move(done)]() mutable {
+  worker_->Add([this, done = std::move(done)]() mutable {
     const io::Result<void> log = log_->CheckFiles();
     done(log ? state_->CheckFiles(backend_.files) : log);
   });
@@ -275,7 +276,7 @@ io::Result<void> NodeStores::Discard(NodeId node, const Endpoint& member) {
                    member);
 }
 
-// The note in the old directory keeps it from being removed by the swap.
+// The corruption note in the old directory keeps the swap from deleting that directory.
 io::Result<void> NodeStores::SetAside(const Endpoint& member) {
   CHECK(corruption_ != io::Corruption::kNone);
   RepairRecord record = record_;

@@ -23,16 +23,17 @@ namespace metasrv::stores {
 
 struct NodeStoresOptions {
   std::string raft_dir;
-  NodeId id;                     // for a directory that does not tell it
-  std::vector<Endpoint> join{};  // refill a corrupt directory that does not name its voters
+  NodeId id;                     // used if the directory does not record a node id
+  std::vector<Endpoint> join{};  // the peers that refill a corrupt directory that does not list its voters
   Messages messages;
-  // A conversion of databend-meta's files begins or has succeeded; may be empty.
+  // Called when a conversion of upstream's files begins (true) and when it has succeeded (false). May be empty.
   std::function<void(bool is_running)> on_takeover;
-  std::function<void()> on_single_append;  // as in SegmentLogOptions
-  std::function<void()> on_durable;        // as in StateOptions
+  std::function<void()> on_single_append;  // passed on to io::SegmentLogOptions
+  std::function<void()> on_durable;        // passed on to io::StateOptions
 };
 
-// The data directory of a running node, with both stores open.
+// The data directory of a running node, with its log and state stores open. The server opens it at each start, and uses
+// it to record corruption and to replace the directory.
 class NodeStores {
  public:
   explicit NodeStores(const Backend& backend) : files_(backend.files), backend_(backend.On(files_)) {}
@@ -40,58 +41,63 @@ class NodeStores {
   NodeStores(const NodeStores&) = delete;
   NodeStores& operator=(const NodeStores&) = delete;
 
-  // Locks or creates the directory, makes what it finds durable, and carries out what lifecycle::PlanOpen decides.
-  // Blocks. Errors: those of DataDir, of the takeover and of the stores.
+  // Locks or creates the directory, fsyncs the files that it finds, and carries out what lifecycle::PlanOpen decides.
+  // Blocks. Errors: those of DataDir, of the conversion of upstream's files, and of the stores.
   [[nodiscard]] static Opened<std::unique_ptr<NodeStores>> Open(const Backend& backend, NodeStoresOptions options,
                                                                 io::EventLoop& loop);
 
   [[nodiscard]] io::LogStore& log() { return *log_; }
   [[nodiscard]] io::StateStore& state() { return *state_; }
 
-  // Open has converted upstream's files.
+  // Returns whether Open has converted upstream's files.
   [[nodiscard]] bool is_converted() const { return is_converted_; }
 
-  // Names the durable state for scripts, off the loop. A failure is only a warning.
+  // Marks the durable state as the snapshot `id`, for scripts that look for one. Runs in the background. A failure is
+  // only logged as a warning.
   void MarkSnapshot(std::string id);
 
-  // Checks off the loop that the files of both stores are still at their paths. `done` runs on that thread.
+  // Checks in the background that the files of both stores are still at their paths. `done` runs on the background
+  // thread.
   void CheckFiles(std::move_only_function<void(io::Result<void>)> done);
 
-  // Used on the loop, or before it runs the node.
+  // May be called only on the event loop, or before the loop runs the node.
   [[nodiscard]] const RepairRecord& record() const { return record_; }
   [[nodiscard]] io::Repair repair() const;
-  // The remedy for a node that finds no voter to repair its data; none if that is not corrupt.
+  // Returns the advice for a node that finds no voter to repair its data, or nullopt if its data is not corrupt.
   [[nodiscard]] std::optional<Remedy> RemedyWithoutVoters() const;
-  // Records the node's cluster, its other voters and the outline of its state, off the loop. `has_place`: an applied
-  // membership counts this directory. The data that it replaces is then read with `offline`, and removed if the state
-  // contains it. A failure is only a warning.
-  void NotePlace(NodeId node, ClusterId cluster, std::vector<Endpoint> voters, bool has_place, const Backend& offline);
+  // Records the node's cluster, the other voters and the outline of the state, in the background. `is_member` means
+  // that an applied membership counts this directory. Corrupt data that was set aside is then read with `offline`, and
+  // removed if the state contains all of it. A failure is only logged as a warning.
+  void RecordMembership(NodeId node, ClusterId cluster, std::vector<Endpoint> voters, bool is_member,
+                        const Backend& offline);
 
-  // As stores::NoteCorruption, in the directory that this node has locked. Thread-safe.
+  // Calls stores::NoteCorruption for the directory that this node has locked. Thread-safe.
   [[nodiscard]] Remedy NoteCorruption(const std::string& corruption) {
     return stores::NoteCorruption(files_, raft_dir_, corruption);
   }
 
-  // Stores `verdict` for repair() of later starts, off the loop. `voters`: of the cluster that has convicted the
-  // directory, if they are known. `done` runs on that thread. Errors: kIo, kNoSpace.
+  // Stores a leader's `verdict` that this directory's history has diverged, so that repair() returns it at later
+  // starts. `voters` are those of that leader's cluster, if known. The write and `done` run on a background thread.
+  // Errors: kIo, kNoSpace.
   void NoteVerdict(std::string verdict, std::vector<Endpoint> voters,
                    std::move_only_function<void(io::Result<void>)> done);
-  // Removes it, off the loop. A failure is only a warning.
+  // Removes the stored verdict in the background. A failure is only logged as a warning.
   void EndVerdict();
 
   [[nodiscard]] const std::string& raft_dir() const { return raft_dir_; }
-  // Begins new content beside the running node's, in the place of any earlier one. These two block, and are called off
-  // the loop, one at a time. Errors: those of NewContent::Begin.
+  // BeginReplacement starts new content next to the running node's, and discards any earlier replacement. It and
+  // DropReplacement block, and must be called off the event loop, one at a time. Errors: those of NewContent::Begin.
   [[nodiscard]] io::Result<NewContent*> BeginReplacement(const Backend& backend);
   void DropReplacement() { replacement_.reset(); }
 
-  // These three make the next Open replace the directory. One of them is called once, off the loop, after the node has
-  // stopped. Errors: kIo, kNoSpace, kIncompatible.
-  // By the replacement. Requires: it is complete.
+  // The next three functions make the next Open replace the directory. Only one of them is called, once, off the event
+  // loop, after the node has stopped. Errors: kIo, kNoSpace, kIncompatible.
+  //
+  // Replaces the directory by the content from BeginReplacement. Requires: that content is complete.
   [[nodiscard]] io::Result<void> SealReplacement();
-  // By an empty one, whose node joins through `member`.
+  // Replaces the directory by an empty one, whose node joins through `member`.
   [[nodiscard]] io::Result<void> Discard(NodeId node, const Endpoint& member);
-  // The same, and the corrupt data is kept.
+  // Like Discard, but keeps the corrupt data in a renamed folder.
   [[nodiscard]] io::Result<void> SetAside(const Endpoint& member);
 
  private:
@@ -123,11 +129,11 @@ class NodeStores {
   std::string verdict_;
   Messages messages_;
   std::unique_ptr<io::DataDir> directory_;
-  std::unique_ptr<io::DataImport> empty_;  // holds the stores while the log is corrupt
+  std::unique_ptr<io::DataImport> empty_;  // the directory of the temporary empty stores while the log is corrupt
   io::LogBarrier log_barrier_;
   std::unique_ptr<io::LogStore> log_;
   std::unique_ptr<io::StateStore> state_;
-  std::unique_ptr<io::Worker> marker_;
+  std::unique_ptr<io::Worker> worker_;  // the background thread for snapshot marks, records and file checks
   std::unique_ptr<NewContent> replacement_;
 };
 

@@ -7,8 +7,8 @@
 
 namespace metasrv::stores {
 
-// Both stores of a node that does not run, open for writing, and a loop for their completions that runs on the caller's
-// thread while it waits.
+// The log and state stores of a stopped node, open for writing. Their completions run on a private event loop, on the
+// caller's thread while it waits.
 class OfflineStores {
  public:
   // Errors: those of the stores.
@@ -21,8 +21,7 @@ class OfflineStores {
   [[nodiscard]] io::Error state_failure() const { return state_->failure().value_or(io::Error{}); }
   [[nodiscard]] WaitingLoop& loop() { return loop_; }
 
-  // Writes `last` and waits until it and everything before it are durable, in both
-  // stores.
+  // Writes `last`, and waits until it and all earlier writes are durable in both stores.
   [[nodiscard]] io::Result<void> WriteAndSync(io::LogBatch last);
 
  private:

@@ -69,7 +69,8 @@ io::Result<io::DataPaths> CreateOutlinedState(const Backend& backend, io::DataPa
   return OnFetchedState(std::move(paths));
 }
 
-// The install of a snapshot is atomic, and takes the quarantine's row away.
+// A fetched state is complete if it is not quarantined, because installing a snapshot is atomic and removes the
+// quarantine row.
 io::Result<io::DataPaths> WithFetchedState(const Backend& backend, const io::DataPaths& paths) {
   ASSIGN_OR_RETURN(const bool exists, io::Exists(backend.files, paths.fetched));
   if (!exists) return paths;

@@ -8,26 +8,29 @@
 #include "sm/store.h"
 #include "stores/backend.h"
 
-// The repair of a corrupt state beside an intact log (docs/decisions/0045). The node runs on an outline of its state in
-// DataPaths::fetched until the leader's snapshot has replaced that. All calls but OutlineOf block.
+// Supports the repair of a corrupt state whose log is intact (docs/decisions/0045). The node runs on an *outline* of
+// its state, in DataPaths::fetched, until the leader's snapshot has replaced it. All functions but OutlineOf block.
 namespace metasrv::stores {
 
-// The rows that a node needs in order to vote and to store entries: last applied entry, membership and node table.
+// The few rows of the state that a node needs in order to vote and to store entries: the last applied entry, the
+// membership, the leader epochs and the node table.
 using Outline = std::map<std::string, std::string>;
 
 [[nodiscard]] Outline OutlineOf(const sm::Reader& state);
-// `meta`: a df_meta. Atomic and durable. Errors: kIo, kNoSpace.
+// Writes `outline` into the df_meta folder `meta`, atomically and durably. Errors: kIo, kNoSpace.
 [[nodiscard]] io::Result<void> WriteOutline(io::FileSystem& files, const std::string& meta, const Outline& outline);
-// None if it is absent or corrupt. Errors: kIo.
+// Returns nullopt if the outline is absent or corrupt. Errors: kIo.
 [[nodiscard]] io::Result<std::optional<Outline>> ReadOutline(io::FileSystem& files, const std::string& meta);
 
-// Makes `outline` a state that is quarantined for `reason`. It contains at least the entries up to `purged`. Returns
-// the paths with that state. Requires: DataSwap::Begin for the state. Errors: those of the state store.
+// Creates a state that holds only `outline`, and is quarantined for `reason`. Its last applied entry is at least
+// `purged`. Returns `paths` with that state. Requires: DataSwap::Begin was called for the state. Errors: those of the
+// state store.
 [[nodiscard]] io::Result<io::DataPaths> CreateOutlinedState(const Backend& backend, io::DataPaths paths,
                                                             Outline outline, const std::optional<LogId>& purged,
                                                             const std::string& reason);
 
-// `paths`, with the fetched state in the place of the corrupt one if it is complete. Errors: kIo, kIncompatible.
+// Returns `paths`, with the fetched state instead of the corrupt one if the fetched state is complete. Errors: kIo,
+// kIncompatible.
 [[nodiscard]] io::Result<io::DataPaths> WithFetchedState(const Backend& backend, const io::DataPaths& paths);
 
 }  // namespace metasrv::stores

@@ -49,10 +49,10 @@ io::Result<RepairRecord> ReadRepairRecord(io::FileSystem& files, const std::stri
 }
 
 io::Result<void> WriteRepairRecord(io::FileSystem& files, const std::string& meta, const RepairRecord& record) {
-  nlohmann::json json = {{"node", record.node.value().value()}, {"cluster", record.cluster.value()},
-                         {"voters", nlohmann::json::array()},   {"damaged", record.damaged},
-                         {"repaired_at", record.repaired_at},   {"rejoins", record.rejoins},
-                         {"is_counted", record.is_counted}};
+  nlohmann::json json = {{"node", record.node.value().value()},  {"cluster", record.cluster.value()},
+                         {"voters", nlohmann::json::array()},    {"damaged", record.damaged},
+                         {"repaired_at", record.repaired_at},    {"rejoins", record.rejoins},
+                         {"is_counted", record.is_fetch_counted}};
   for (const Endpoint& voter : record.voters) json["voters"].push_back({{"host", voter.host}, {"port", voter.port}});
   return io::ReplaceFile(files, io::JoinPath(meta, kRecordName),
                          json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n");

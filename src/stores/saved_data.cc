@@ -12,8 +12,8 @@ namespace metasrv::stores {
 
 io::Result<void> SavedData::OpenState(const Backend& backend, const io::DataPaths& paths) {
   state_ = std::make_shared<sm::MemStore>();
-  ASSIGN_OR_RETURN(const auto survey, io::DataSurvey::Of(backend.files, paths));
-  if (!survey.HasState()) return {};
+  ASSIGN_OR_RETURN(const auto scan, io::DataSurvey::Of(backend.files, paths));
+  if (!scan.HasState()) return {};
   ASSIGN_OR_RETURN(store_, backend.OpenState(paths, {.read_only = true}, loop_));
   state_ = store_->NewSnapshot();
   return {};
@@ -37,8 +37,8 @@ io::Result<std::unique_ptr<SavedData>> SavedData::Open(const Backend& backend, c
 // Reads every row, so that all losses are known.
 io::Result<void> SavedData::SalvageState(const Backend& backend, const io::DataPaths& paths, const OnLoss& on_loss) {
   state_ = std::make_shared<sm::MemStore>();
-  ASSIGN_OR_RETURN(const auto survey, io::DataSurvey::Of(backend.files, paths));
-  if (!survey.HasState()) return {};
+  ASSIGN_OR_RETURN(const auto scan, io::DataSurvey::Of(backend.files, paths));
+  if (!scan.HasState()) return {};
   ASSIGN_OR_RETURN(const auto log, backend.OpenLog(paths, io::LogUse::kRead, loop_, {{}, [](const std::string&) {}}));
   ASSIGN_OR_RETURN(const auto facts, log->Visit(nullptr));
   auto state = backend.salvage_state(paths.state, EndOf(facts.purged), on_loss);
@@ -48,7 +48,7 @@ io::Result<void> SavedData::SalvageState(const Backend& backend, const io::DataP
   return {};
 }
 
-// An import may have a state that its log does not give.
+// The directory must have started empty, because an imported state may differ from a replay of its log.
 io::Result<bool> SavedData::HasWholeLog() const {
   std::optional<LogIndex> first;
   ASSIGN_OR_RETURN(const auto log,

@@ -16,7 +16,8 @@ namespace {
 
 using Status = std::expected<void, io::Error>;
 
-// The new files take less than the old ones, of which only the newest snapshot counts.
+// `bytes`, the size of upstream's files with only their newest snapshot, is an upper bound for the size of the new
+// files.
 Status CheckSpace(io::FileSystem& files, const std::string& path, std::uint64_t bytes) {
   const std::uint64_t needed = bytes + io::kFreeBytesMin;
   if (io::FreeDiskBytes(files, path).value_or(needed) >= needed) return {};
@@ -43,7 +44,8 @@ std::expected<backup::ImportReport, io::Error> Copy(backup::Exporter from, backu
   return *std::move(report);
 }
 
-// This comes first, so that a conversion that fails or is interrupted leaves no outdated folder for the way back.
+// This runs before the conversion, so that a failed or interrupted conversion leaves no outdated folder for a rollback
+// to upstream.
 Status SetAsideEarlierConversions(const io::DataDir& directory, const Messages& messages) {
   ASSIGN_OR_RETURN(const auto renamed, directory.swap().SetAsideUpstreamFiles());
   for (const io::DataSwap::Renamed& folder : renamed) {
@@ -85,7 +87,8 @@ Status ConvertUpstreamData(const Backend& backend, io::DataDir& directory, NodeI
   return {};
 }
 
-// The node renames nothing, because release 5 reused free names: the highest number need not be the latest conversion.
+// The node only warns and renames nothing, because release 5 reused free names: the highest number need not be the
+// latest conversion.
 Status WarnOfNumberedUpstreamFiles(const io::DataDir& directory, const Messages& messages) {
   ASSIGN_OR_RETURN(const auto numbered, directory.swap().NumberedUpstreamFiles());
   if (numbered.empty()) return {};

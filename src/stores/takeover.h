@@ -11,20 +11,20 @@
 
 namespace metasrv::stores {
 
-// Reads what databend-meta has left in a directory, in place. Requires: directory.is_upstream().
+// Reads the files that upstream has left in `directory`, in place. Requires: directory.is_upstream().
 // Errors: those of backup::ReadUpstream.
 [[nodiscard]] std::expected<backup::UpstreamData, io::Error> ReadUpstreamData(const io::DataDir& directory,
                                                                               const backup::OnReadFailure& on_failure);
 
-// For the operator. Called on any thread.
+// Callbacks that report lines to the operator. They may be called on any thread.
 struct Messages {
   std::function<void(const std::string& line)> info;
   std::function<void(const std::string& line)> warn;
 };
 
-// Makes this program's own files of what upstream has left; a crash at any moment leaves either, whole. Upstream's
-// files stay, in DataSwap::upstream_files(), and those of earlier conversions are set aside. `id` is for a node that
-// never was given one. Requires: directory.is_upstream().
+// Converts upstream's files into this program's format. A crash at any moment leaves one of the two complete.
+// Upstream's files are kept in DataSwap::upstream_files(), and those of earlier conversions are set aside. `id` is used
+// if the files record no node id. Requires: directory.is_upstream().
 // Errors: kNoSpace; those of backup::ReadUpstream and of the stores.
 [[nodiscard]] std::expected<void, io::Error> ConvertUpstreamData(const Backend& backend, io::DataDir& directory,
                                                                  NodeId id, const Messages& messages);

@@ -44,7 +44,7 @@ class BackgroundBudgetTest : public testing::Test {
   BackgroundBudgetTest() { world_.loop.cpu_time_per_job = Duration::Millis(1); }
 
   std::unique_ptr<io::Aside> Paced(Priority priority) {
-    return std::make_unique<PacedAside>(context_, thread_, priority);
+    return std::make_unique<PacedExecutor>(context_, thread_, priority);
   }
   EndlessJob& Begin(Priority priority) { return jobs_.emplace_back(Paced(priority)); }
 

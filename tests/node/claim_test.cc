@@ -15,11 +15,11 @@ TEST(Claim, EndsWhenTheRemovalIsAppendedAlthoughTheNodeTableStillHasTheNode) {
   test::RaftCluster cluster;
   cluster.CreateRecorded({member});
   const Raft& raft = cluster.raft(member);
-  Lifecycle lifecycle({.node = member, .life = 1, .address = here}, {raft.incarnation(), {.home = here}}, raft,
+  Lifecycle lifecycle({.node = member, .instance_id = 1, .address = here}, {raft.incarnation(), {.home = here}}, raft,
                       Instant(), Prng(1));
   View view{.raft = raft, .addresses = {{member, here}, {asker, there}}, .recorded = {{member, here}, {asker, there}}};
   ASSERT_FALSE(lifecycle.Step(Instant(), {view, DirectoryStored{}}).exit.has_value());
-  const Question question{{.node = asker, .life = 2, .address = there}};
+  const ProbeRequest question{{.node = asker, .instance_id = 2, .address = there}};
   EXPECT_TRUE(lifecycle.AnswerTo(question, view).claims);
   view.addresses.erase(asker);
   EXPECT_FALSE(lifecycle.AnswerTo(question, view).claims);

@@ -30,16 +30,17 @@ std::string Classified(const Case& given) {
   test::RaftCluster nodes;
   given.own == Own::kImport ? nodes.CreateImported({kSelf, kPeer}) : nodes.CreateEmpty(kSelf);
   const io::DirectoryRecord record{.follows = given.own == Own::kFollower ? kOwn : ClusterId()};
-  Answer answer{{.node = kPeer, .life = 1, .cluster = given.cluster, .standing = Standing::kMember}};
+  ProbeResponse answer{{.node = kPeer, .instance_id = 1, .cluster = given.cluster, .status = MemberStatus::kMember}};
   if (given.parent) answer.profile.fork = Fork{*given.parent, {}};
   if (given.continues) answer.holds_end = LogIndex(1);
   const Endpoint address{"peer", 1};
-  const Sighting seen = Kinship(record, nodes.raft(kSelf)).Classify(address, answer, given.claims, given.is_configured);
-  return std::string(seen.is_ours ? "ours" : "foreign") + (seen.is_fork ? ", fork" : "") +
+  const ProbeResult seen =
+      PeerClassifier(record, nodes.raft(kSelf)).Classify(address, answer, given.claims, given.is_configured);
+  return std::string(seen.is_own_cluster ? "ours" : "foreign") + (seen.is_fork ? ", fork" : "") +
          (seen.endangers_import ? ", unproven" : "");
 }
 
-TEST(Kinship, ClassifiesEachKindOfAnswer) {
+TEST(PeerClassifier, ClassifiesEachKindOfAnswer) {
   const std::vector<Case> cases = {
       {.what = "an empty directory, any cluster", .own = Own::kEmpty, .cluster = kOther, .expected = "ours"},
       {.what = "an empty directory, a fork",

@@ -95,7 +95,7 @@ TEST_F(RestoredVolumes, ALateNodeWithAHigherTermDeposesNoLeader) {
   ASSERT_GT(world_[3].log.contents.hard_state->term, term);
   world_.Start(3);
   ASSERT_TRUE(world_.RunUntil([&] { return world_[3].exit.has_value(); }));
-  EXPECT_EQ(world_[3].exit->convicting_voters, (std::vector{world_[1].endpoint, world_[2].endpoint}));
+  EXPECT_EQ(world_[3].exit->other_history_voters, (std::vector{world_[1].endpoint, world_[2].endpoint}));
   EXPECT_EQ(world_.node(1).raft().term(), term);
   EXPECT_EQ(world_.Get(2, "k"), "new");
 }

@@ -63,7 +63,7 @@ TEST_F(WaitingTest, HasteBringsATimeForwardAndNeverPutsItOff) {
   waiting_.Add(1, "chosen", In(100));
   waiting_.Add(2, "soon", In(5));
   waiting_.Add(3, "other", In(100));
-  waiting_.Hasten(In(10), [](int key, const std::string&) { return key != 3; });
+  waiting_.CapDeadlines(In(10), [](int key, const std::string&) { return key != 3; });
   RunFor(5);
   EXPECT_EQ(due_, Names{"soon"});
   RunFor(5);

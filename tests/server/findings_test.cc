@@ -218,7 +218,7 @@ RC_GTEST_PROP(Findings, AMemberThatIsNotReadyFailsAProbeAndTheCheckAndIsNoSucces
   RC_ASSERT(member.abilities().IsReady() == ChecksOf(member).empty());
   if (member.abilities().IsReady()) return;
   RC_ASSERT(Diagnose(members).at(0).code.severity >= Severity::kWarning);
-  RC_ASSERT(!member.abilities().LeadsDespite(Limitation::kDiskSlow));
+  RC_ASSERT(!member.abilities().CanLeadDespite(Limitation::kDiskSlow));
 }
 
 TEST(Findings, AMemberOfRelease4ServesUnlessItSendsAComplaint) {

@@ -13,7 +13,7 @@ std::string JudgeLeaderAfter(void (*edit)(pb::ProcessIdentity&)) {
   const Log log = LogOf({2});
   pb::ProcessIdentity profile;
   profile.set_node_id(1);
-  profile.set_standing(static_cast<std::uint32_t>(lifecycle::Standing::kMember));
+  profile.set_standing(static_cast<std::uint32_t>(lifecycle::MemberStatus::kMember));
   profile.set_term(2);
   profile.set_leads(true);
   profile.set_has_leader(true);

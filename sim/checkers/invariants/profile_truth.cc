@@ -11,7 +11,7 @@ void JudgeProfile(const NodeView& node, const pb::ProcessIdentity& profile, Verd
   const auto demand = [&](bool is_true, const char* what) {
     if (!is_true) verdict.Broken(kProfilesAreTrue, Name(node.machine) + " reports another " + what);
   };
-  const bool is_member = profile.standing() == static_cast<std::uint32_t>(lifecycle::Standing::kMember);
+  const bool is_member = profile.standing() == static_cast<std::uint32_t>(lifecycle::MemberStatus::kMember);
   const bool leads = is_member && node.role == RoleName::kLeader;
   const auto last = profile.has_last() ? std::optional(sm::FromProto(profile.last())) : std::nullopt;
   const LogIndex commit_end = profile.has_committed() ? LogIndex(profile.committed().index()).Next() : LogIndex();

@@ -13,7 +13,7 @@ namespace {
 
 class Utf16Source final : public ByteSource {
  public:
-  Utf16Source(TextBeginning::Encoding encoding, std::unique_ptr<ByteSource> rest)
+  Utf16Source(DetectedEncoding::Encoding encoding, std::unique_ptr<ByteSource> rest)
       : decoder_(encoding), rest_(std::move(rest)), block_(knobs.decode_block_bytes) {}
 
   std::expected<std::size_t, std::string> Read(std::span<char> to) override {
@@ -48,10 +48,10 @@ class DecodingSource final : public ByteSource {
 
   std::expected<std::size_t, std::string> Read(std::span<char> to) override {
     if (!std::exchange(begun_, true)) {
-      ASSIGN_OR_RETURN(const std::string first, ReadFirst(*bytes_, kTextBeginningBytes));
-      const auto [encoding, mark_bytes] = BeginningOfText(first);
+      ASSIGN_OR_RETURN(const std::string first, ReadFirst(*bytes_, kEncodingPrefixBytes));
+      const auto [encoding, mark_bytes] = DetectEncoding(first);
       bytes_ = Prepend(first.substr(mark_bytes), std::move(bytes_));
-      if (encoding != TextBeginning::Encoding::kUtf8)
+      if (encoding != DetectedEncoding::Encoding::kUtf8)
         bytes_ = std::make_unique<Utf16Source>(encoding, std::move(bytes_));
     }
     return bytes_->Read(to);

@@ -7,7 +7,7 @@
 namespace metasrv::node {
 namespace {
 
-// People wait for it, and a member that hangs is as good as one that is gone.
+// The timeout is short because an operator is waiting, and a member that hangs can be reported as down.
 constexpr Duration kCallTimeout = Duration::Seconds(1);
 constexpr const char* kRunsUpstream = "it still runs upstream";
 
@@ -35,16 +35,16 @@ std::optional<pb::ForwardReply> OperatorCalls::Answer(const pb::ForwardRequest& 
     return reply;
   }
   if (!request.has_order()) return std::nullopt;
-  if (const auto done = CarryOut(request.order()); !done) {
+  if (const auto done = Execute(request.order()); !done) {
     reply.set_error(pb::FORWARD_REFUSED);
     reply.set_detail(done.error());
   }
   return reply;
 }
 
-std::expected<void, std::string> OperatorCalls::CarryOut(const pb::OrderRequest& order) {
+std::expected<void, std::string> OperatorCalls::Execute(const pb::OrderRequest& order) {
   if (order.take_full_backup()) {
-    ++backup_orders_;
+    ++backup_requests_;
     return {};
   }
   if (order.take_snapshot()) {
@@ -67,7 +67,7 @@ void OperatorCalls::Ask(NodeId member, const pb::ForwardRequest& request, std::f
   if (!there) return done(std::unexpected("its address is not known"));
   Call(*there, request, [this, member, there, done = std::move(done)](Reply reply) {
     if (reply && reply->has_process() && reply->process().node_id() != member.value()) {
-      context_.env.transport.Reconnect(*there);  // the name may have a better address
+      context_.env.transport.Reconnect(*there);  // the host name may resolve to a better address
       return done(std::unexpected("its address leads to node " + std::to_string(reply->process().node_id())));
     }
     done(std::move(reply));
@@ -115,7 +115,7 @@ void OperatorCalls::AskMembers(ReportDetail detail, std::function<void(std::vect
     const auto address = addresses_.Find(id);
     round->reports.push_back({id, address ? ToString(*address) : "", {}});
   }
-  if (round->reports.empty()) return round->done({});  // it has still to join
+  if (round->reports.empty()) return round->done({});  // this node has not joined a cluster yet
   round->missing = round->reports.size();
   pb::ForwardRequest request;
   pb::ReportRequest& asks = *request.mutable_report();

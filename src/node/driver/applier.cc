@@ -14,7 +14,7 @@
 namespace metasrv::node {
 namespace {
 
-// Commands take this share of the bytes of a batch, which leaves room for the records that they replace.
+// Commands may fill only 1/kCommandShare of a batch's byte limit. The rest is left for the records that they replace.
 constexpr std::size_t kCommandShare = 4;
 
 bool IsLarge(const Entry& entry) {
@@ -30,11 +30,11 @@ std::string DescribeUnreadable(const Entry& entry) {
 
 struct Applier::Batch {
   std::vector<Entry> entries;
-  std::size_t bytes = 0;                        // of their commands
-  std::list<pb::StoredMembership> memberships;  // with `entries`, what `log_entries` points into
+  std::size_t bytes = 0;                        // the total size of the commands
+  std::list<pb::StoredMembership> memberships;  // `log_entries` points into this list and into `entries`
   std::vector<sm::LogEntry> log_entries;
   Instant start;
-  std::optional<sm::Machine::Draft> draft;
+  std::optional<sm::Machine::Draft> pending;  // the result of the execution, until it is adopted
   std::atomic<bool> cancelled = false;
   bool has_large_entry = false;
 
@@ -65,7 +65,7 @@ void Applier::Apply(std::vector<Entry> entries) {
 
 void Applier::ApplyWaiting() {
   while (!waiting_.empty() && !is_busy()) {
-    if (is_drafting_ahead() && batch_->entries.front().id == waiting_.front().id) return ResumeAhead();
+    if (is_speculating() && batch_->entries.front().id == waiting_.front().id) return ConfirmSpeculation();
     Cancel();
     std::shared_ptr<Batch> batch = TakeBatch();
     if (context_.env.state_store.IsBacklogged()) {
@@ -73,32 +73,36 @@ void Applier::ApplyWaiting() {
       return AwaitFlush();
     }
     TryOnLoop(*batch);
-    if (!batch->draft) {
-      Enter(State::kDrafting, std::move(batch));
-      return BeginDraft();
+    if (!batch->pending) {
+      Enter(State::kExecuting, std::move(batch));
+      return BeginExecution();
     }
     Adopt(*batch);
   }
 }
 
-// A draft changes nothing until it is adopted, so its entry need not be committed.
-void Applier::DraftAhead() {
+// A pending result changes nothing until it is adopted, so the entry need not be committed yet.
+void Applier::Speculate() {
   const Log& log = raft_.log();
   const LogIndex next = applied_end();
-  if (is_drafting_ahead() && log.IdAt(next) != batch_->entries.front().id) Cancel();
+  if (is_speculating() && log.IdAt(next) != batch_->entries.front().id) Cancel();
   if (state_ != State::kIdle || next >= log.end() || next < log.cached_begin() || !IsLarge(log.At(next))) return;
   if (raft_.quarantined() || context_.env.state_store.IsBacklogged()) return;
-  Enter(State::kDraftingAhead, std::make_shared<Batch>());
+  Enter(State::kSpeculating, std::make_shared<Batch>());
   batch_->start = context_.Now();
   const Entry& entry = log.At(next);
   batch_->Add(AsApplied(entry, import_point_), owner_.IsAwaited(entry.id), context_.options.reply_bytes_max);
-  BeginDraft();
+  BeginExecution();
 }
 
-void Applier::ResumeAhead() {
+// The speculatively executed entry is now committed. If its execution has already ended, the batch is finished in a
+// later turn.
+void Applier::ConfirmSpeculation() {
   waiting_.pop_front();
-  if (std::exchange(state_, State::kDrafting) == State::kDraftedAhead) {
-    context_.env.loop.Post(context_.lifetime.Guard([this, batch = batch_] { OnDrafted(batch); }));
+  const bool has_executed = state_ == State::kSpeculated;
+  state_ = State::kExecuting;
+  if (has_executed) {
+    context_.env.loop.Post(context_.lifetime.Guard([this, batch = batch_] { OnExecuted(batch); }));
   }
 }
 
@@ -122,20 +126,21 @@ std::optional<LogIndex> Applier::applying_end() const {
   return batch_->entries.back().id.index.Next();
 }
 
-// One turn may feed many inputs, so the budget is refilled in a later one: when half of it is spent.
+// Executes `batch` on the event loop if it fits into the loop's budget. One turn of the loop may feed many inputs, so
+// the budget is refilled only in a later turn, by a task that is posted when half of it is spent.
 void Applier::TryOnLoop(Batch& batch) {
   if (batch.has_large_entry || batch.bytes >= std::min(context_.options.apply_aside_bytes, loop_budget_.bytes)) return;
   const sm::WorkLimit& full = context_.options.loop_work;
   const auto is_low = [&] { return 2 * loop_budget_.rows < full.rows || 2 * loop_budget_.bytes < full.bytes; };
   const bool was_low = is_low();
   loop_budget_.bytes -= batch.bytes;
-  batch.draft = machine_.TryDraft(batch.log_entries, loop_budget_);
+  batch.pending = machine_.TryDraft(batch.log_entries, loop_budget_);
   if (was_low || !is_low()) return;
   context_.env.loop.Post(context_.lifetime.Guard([this] { loop_budget_ = context_.options.loop_work; }));
 }
 
-// A batch ends at a checkpoint, so that the state hash of that index is there to be read. It ends with a large entry,
-// whose client can then prepare its next request while the other entries are applied.
+// A batch ends at a checkpoint, so that the state hash at that index can be read. It also ends after a large entry, so
+// that this entry's client can prepare its next request while the following entries are applied.
 std::shared_ptr<Applier::Batch> Applier::TakeBatch() {
   const NodeOptions& options = context_.options;
   std::uint64_t count = std::min<std::uint64_t>(waiting_.size(), knobs.apply_batch_entries);
@@ -158,43 +163,45 @@ std::shared_ptr<Applier::Batch> Applier::TakeBatch() {
   return batch;
 }
 
-// Backpressure: the entries wait in the log, not as rows in memory.
+// Applies backpressure: until the store has flushed, entries wait in the log instead of becoming rows in memory.
 void Applier::AwaitFlush() {
   context_.env.state_store.Flush(context_.lifetime.Guard([this, batch = batch_](bool ok) {
     if (!ok) return owner_.Fail({ExitReason::kStateFailed, "state store: a flush failed"});
     if (batch != batch_) return;
-    state_ = State::kDrafting;
-    BeginDraft();
+    state_ = State::kExecuting;
+    BeginExecution();
   }));
 }
 
-void Applier::BeginDraft() {
-  batch_->draft = machine_.Begin();
+void Applier::BeginExecution() {
+  batch_->pending = machine_.Begin();
   const sm::WorkLimit limit = context_.options.batch_work;
-  context_.env.aside.Run([batch = batch_, limit] { batch->draft->Apply(batch->log_entries, limit, batch->cancelled); },
-                         context_.lifetime.Guard([this, batch = batch_] { OnDrafted(batch); }));
+  context_.env.aside.Run(
+      [batch = batch_, limit] { batch->pending->Apply(batch->log_entries, limit, batch->cancelled); },
+      context_.lifetime.Guard([this, batch = batch_] { OnExecuted(batch); }));
 }
 
-void Applier::OnDrafted(const std::shared_ptr<Batch>& batch) {
+void Applier::OnExecuted(const std::shared_ptr<Batch>& batch) {
   if (batch != batch_) return;
-  if (state_ == State::kDraftingAhead) {
-    state_ = State::kDraftedAhead;
-  } else if (raft_.quarantined() || !batch->draft->needs_commit()) {
+  if (state_ == State::kSpeculating) {
+    state_ = State::kSpeculated;
+  } else if (raft_.quarantined() || !batch->pending->needs_commit()) {
     owner_.Resume([this] { Finish(); });
   } else {
     state_ = State::kCommitting;
-    batch->draft->Commit(context_.lifetime.Guard([this, batch](bool ok) {
+    batch->pending->Commit(context_.lifetime.Guard([this, batch](bool ok) {
       if (!ok) return owner_.Fail({ExitReason::kStateFailed, "state store: a write failed"});
       if (batch == batch_) owner_.Resume([this] { Finish(); });
     }));
   }
 }
 
-// A reply that comes from a corrupt state must not reach a client, even if its rows are in the store.
+// A quarantined node drops the batch, because a reply computed from a corrupt state must not reach a client, even if
+// the batch's rows are already in the store.
 void Applier::Finish() {
   const std::shared_ptr<Batch> batch = batch_;
   if (raft_.quarantined()) {
-    if (state_ == State::kCommitting) static_cast<void>(machine_.Adopt(*std::move(batch->draft)));
+    if (state_ == State::kCommitting) static_cast<void>(machine_.Adopt(*std::move(batch->pending)));
     return Drop();
   }
   Enter(State::kIdle, nullptr);
@@ -202,16 +209,16 @@ void Applier::Finish() {
   ApplyWaiting();
 }
 
-// Entries that did not fit into the draft wait again.
+// Makes the batch's result the current state. Entries that exceeded the batch's work limit return to the queue.
 void Applier::Adopt(Batch& batch) {
-  if (auto scratch = batch.draft->TakeScratch()) context_.Discard(std::move(scratch));
-  const bool is_large = batch.has_large_entry || batch.draft->needs_commit();
-  auto applied = machine_.Adopt(*std::move(batch.draft));
+  if (auto scratch = batch.pending->TakeScratch()) context_.Discard(std::move(scratch));
+  const bool is_large = batch.has_large_entry || batch.pending->needs_commit();
+  auto applied = machine_.Adopt(*std::move(batch.pending));
   if (!applied) return owner_.Fail({ExitReason::kStateFailed, "state store: a write failed"});
   const auto rest = std::span(batch.entries).subspan(applied->size());
   waiting_.insert(waiting_.begin(), rest.begin(), rest.end());
   context_.Measure(Stage::kApply, batch.start);
-  DraftAhead();  // the apply thread works while the loop answers
+  Speculate();  // keeps the apply thread busy while the loop answers the clients
   context_.Emit({TraceKind::kApplied, applied_end().value(), 0, {}});
   for (std::size_t i = 0; i < applied->size(); ++i) {
     if ((*applied)[i].unreadable) context_.Warn(DescribeUnreadable(batch.entries[i]));

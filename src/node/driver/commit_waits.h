@@ -9,13 +9,13 @@
 
 namespace metasrv::node {
 
-// Adds up how long the oldest unapplied entry has waited for the log, the applier and the peers. Every later entry
-// waits behind it, so the difference of two readings explains the latency of any commit between them.
+// Accumulates how long the leader's oldest unapplied entry has waited for the log, the applier and the peers. Every
+// later entry waits behind it, so the difference of two readings explains the latency of any commit between them.
 class CommitWaits {
  public:
-  using Reading = std::array<Duration, 3>;  // by CommitDelay
+  using Reading = std::array<Duration, 3>;  // the total waiting times, indexed by CommitDelay
 
-  // Requires: `wait` is kLogWrite, kApply or kPeer.
+  // Attributes the time from `now` on to `wait`. Requires: `wait` is kLogWrite, kApply or kPeer.
   void Enter(CommitDelay wait, Instant now) {
     totals_ = Read(now);
     current_ = wait;

@@ -47,7 +47,7 @@ void ImportPoint::Match(const Entry& entry) {
   candidate_.reset();
 }
 
-// The state of any import may differ from what its log gives.
+// Even an import without an import point may have a state that differs from a replay of its log.
 LogIndex ImportPoint::imported_end() const {
   if (found_) return found_->index.Next();
   return std::min(LogIndex(begins_with_import_ ? 1 : 0), applied_end_);

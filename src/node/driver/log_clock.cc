@@ -9,52 +9,55 @@
 namespace metasrv::node {
 namespace {
 
-constexpr std::uint64_t kSteady = LogClock::kSlewPart;
-constexpr __uint128_t kMillisecond = __uint128_t{1000} * kSteady;
+// The ticks per microsecond of a clock that does not slew.
+constexpr std::uint64_t kNormalPace = LogClock::kSlewDivisor;
+constexpr __uint128_t kTicksPerMilli = __uint128_t{1000} * kNormalPace;
 
-// Clocks that differ by no more than this agree.
-constexpr __uint128_t kAgreement = 1000 * kMillisecond;
-// A wall clock that is this far behind the newest entry is wrong.
-constexpr __uint128_t kBehindMax = 60'000 * kMillisecond;
+// Two clocks agree if they differ by at most this much.
+constexpr __uint128_t kAgreementTolerance = 1000 * kTicksPerMilli;
+// A wall clock that is this far behind the newest entry is considered wrong.
+constexpr __uint128_t kBehindMax = 60'000 * kTicksPerMilli;
 
 WallMillis ToMillis(__uint128_t time) {
-  return WallMillis(static_cast<std::uint64_t>(std::min<__uint128_t>(time / kMillisecond, UINT64_MAX)));
+  return WallMillis(static_cast<std::uint64_t>(std::min<__uint128_t>(time / kTicksPerMilli, UINT64_MAX)));
 }
 
 }  // namespace
 
 LogClock::LogClock(NodeId self, const io::Clock& clock, std::uint64_t newest, Duration reading_age_max)
-    : self_(self), clock_(clock), reading_age_max_(reading_age_max), newest_{newest * kMillisecond, clock.Now()} {}
+    : self_(self), clock_(clock), reading_age_max_(reading_age_max), newest_{newest * kTicksPerMilli, clock.Now()} {}
 
 LogClock::Ticks LogClock::Extrapolate(const Reading& reading, Instant now, std::uint64_t pace) {
   return reading.time + static_cast<Ticks>((now - reading.at).micros()) * pace;
 }
 
-// A time that this clock has passed must not set it, because the delay until it is noted would be lost.
+// A time that this clock has already passed is ignored. Adopting it would lose the time that has elapsed since it was
+// issued.
 void LogClock::Note(std::uint64_t time) {
   const Instant now = clock_.Now();
-  if (time * kMillisecond > Extrapolate(newest_, now, kSteady - 1)) newest_ = {time * kMillisecond, now};
+  if (time * kTicksPerMilli > Extrapolate(newest_, now, kNormalPace - 1)) newest_ = {time * kTicksPerMilli, now};
 }
 
-// A node that has restarted does not know that log time lags. It must learn that from its voters, or it would leap.
+// A restarted node does not know whether log time lags. It must learn that from its voters, or its log time would jump.
 void LogClock::Inherit(const LogTimeReport& report) {
   Note(report.newest.value());
   if (!is_current_) lags_ = lags_ || report.lags;
 }
 
 void LogClock::Follow(const LogTimeReport& report) {
-  const Ticks time = report.newest.value() * kMillisecond;
+  const Ticks time = report.newest.value() * kTicksPerMilli;
   if (time > newest_.time) newest_ = {time, clock_.Now()};
   is_current_ = true;
   lags_ = report.lags;
 }
 
 void LogClock::NoteWallClock(NodeId peer, WallMillis wall) {
-  peers_[peer] = {wall.value() * kMillisecond, clock_.Now()};
+  peers_[peer] = {wall.value() * kTicksPerMilli, clock_.Now()};
 }
 
-// Followers do not hear each other, so a node that is elected again still has the readings of its last leadership. Such
-// a clock may have been corrected since, and must not make a majority with one that is wrong now.
+// Returns the voters' wall clocks, without outdated readings. Followers exchange no messages, so a node that is elected
+// again still has the readings of its previous leadership. Such a clock may have been corrected since, and must not
+// form a majority with a clock that is wrong now.
 std::vector<LogClock::Ticks> LogClock::WallClocksOf(const NodeSet& voters, Ticks own, Instant now) const {
   std::vector<Reading> readings;
   for (const NodeId voter : voters) {
@@ -66,7 +69,7 @@ std::vector<LogClock::Ticks> LogClock::WallClocksOf(const NodeSet& voters, Ticks
   const Instant majority_heard_at = readings[std::min(MajorityOf(voters.size()), readings.size()) - 1].at;
   std::vector<Ticks> times;
   for (const Reading& reading : readings) {
-    if (reading.at + reading_age_max_ >= majority_heard_at) times.push_back(Extrapolate(reading, now, kSteady));
+    if (reading.at + reading_age_max_ >= majority_heard_at) times.push_back(Extrapolate(reading, now, kNormalPace));
   }
   return times;
 }
@@ -74,7 +77,7 @@ std::vector<LogClock::Ticks> LogClock::WallClocksOf(const NodeSet& voters, Ticks
 // A majority of the clocks has reached `low`, and a majority has not passed `high`. This node's own clock replaces a
 // bound that it agrees with, because it needs no extrapolation.
 LogClock::Bounds LogClock::BoundsOf(const Membership& membership, Instant now) const {
-  const Ticks own = clock_.WallNow().value() * kMillisecond;
+  const Ticks own = clock_.WallNow().value() * kTicksPerMilli;
   const NodeSet voters = membership.Voters();
   std::vector<Ticks> times = WallClocksOf(voters, own, now);
   if (times.empty()) return {own, own};
@@ -85,15 +88,15 @@ LogClock::Bounds LogClock::BoundsOf(const Membership& membership, Instant now) c
   // After a restart of the cluster, the newest entry breaks the tie between clocks that disagree.
   while (!is_current_ && low < high && times[low] + kBehindMax < newest_.time) ++low;
   const auto or_own = [own](Ticks bound) {
-    return own <= bound + kAgreement && bound <= own + kAgreement ? own : bound;
+    return own <= bound + kAgreementTolerance && bound <= own + kAgreementTolerance ? own : bound;
   };
   return {or_own(times[low]), or_own(times[high])};
 }
 
 LogClock::Ticks LogClock::TimeWithin(const Bounds& bounds, Instant now) const {
-  Ticks time = std::clamp(Extrapolate(newest_, now, kSteady), bounds.low, bounds.high);
-  if (lags_) time = std::min(time, Extrapolate(newest_, now, kSteady + 1));
-  return std::max(time, Extrapolate(newest_, now, kSteady - 1));
+  Ticks time = std::clamp(Extrapolate(newest_, now, kNormalPace), bounds.low, bounds.high);
+  if (lags_) time = std::min(time, Extrapolate(newest_, now, kNormalPace + 1));
+  return std::max(time, Extrapolate(newest_, now, kNormalPace - 1));
 }
 
 WallMillis LogClock::Issue(const Membership& membership) {
@@ -101,7 +104,7 @@ WallMillis LogClock::Issue(const Membership& membership) {
   const Bounds bounds = BoundsOf(membership, now);
   newest_ = {TimeWithin(bounds, now), now};
   is_current_ = true;
-  lags_ = bounds.high > newest_.time + kAgreement;
+  lags_ = bounds.high > newest_.time + kAgreementTolerance;
   return ToMillis(newest_.time);
 }
 

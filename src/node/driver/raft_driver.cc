@@ -127,7 +127,7 @@ void RaftDriver::WorkOff(auto first) {
       RunStep(std::move(next));
     }
     if (stopped_) break;
-    if (!installing_) applier_.DraftAhead();
+    if (!installing_) applier_.Speculate();
     if (std::exchange(reported_view_, view_) != view_) listener_.OnView(view_);
     listener_.OnQuiet();
   }

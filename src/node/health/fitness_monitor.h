@@ -10,8 +10,8 @@
 
 namespace metasrv::node {
 
-// Keeps leadership with a node that is fit for it: watches the speed and the free space of the disk, and transfers
-// leadership when they fall short, before a stop, or at an operator's request.
+// Keeps leadership with a node that is fit for it. It watches the latency and the free space of the disk, and transfers
+// leadership when either falls short, before a stop, or at an operator's request.
 class FitnessMonitor {
  public:
   FitnessMonitor(Context& context, RaftDriver& driver, std::function<std::size_t()> pending_writes,
@@ -19,7 +19,7 @@ class FitnessMonitor {
       : transfer_(context, driver, std::move(pending_writes)),
         space_(context, driver, transfer_, std::move(on_free)),
         disk_(context, driver, transfer_),
-        narrator_(context, driver, transfer_) {}
+        event_logger_(context, driver, transfer_) {}
 
   void Stop() {
     space_.Stop();
@@ -39,13 +39,13 @@ class FitnessMonitor {
   [[nodiscard]] LeadershipTransfer& transfer() { return transfer_; }
   [[nodiscard]] Space& space() { return space_; }
   [[nodiscard]] DiskWatch& disk() { return disk_; }
-  [[nodiscard]] Narrator& narrator() { return narrator_; }
+  [[nodiscard]] ClusterEventLogger& event_logger() { return event_logger_; }
 
  private:
   LeadershipTransfer transfer_;
   Space space_;
   DiskWatch disk_;
-  Narrator narrator_;
+  ClusterEventLogger event_logger_;
 };
 
 }  // namespace metasrv::node

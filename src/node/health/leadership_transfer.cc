@@ -56,7 +56,7 @@ TransferReply LeadershipTransfer::Trigger(std::optional<NodeId> to) {
   const NodeSet& candidates = raft.membership.configs.back();
   NodeSet able = candidates;
   std::erase_if(able,
-                [this](NodeId id) { return !driver_.raft().AbilitiesOf(id).LeadsDespite(Limitation::kDiskSlow); });
+                [this](NodeId id) { return !driver_.raft().AbilitiesOf(id).CanLeadDespite(Limitation::kDiskSlow); });
   if (!to) to = Following(able.empty() ? candidates : able, context_.id());
   reply.to = to;
   if (!Contains(candidates, *to)) {
@@ -149,7 +149,7 @@ void LeadershipTransfer::Yield(HandOverReason reason, NodeId to) {
   if (yielded_at_ && now < *yielded_at_ + Doubled(context_.options.disk_hand_over_pause, timeouts_)) return;
   // Raft has chosen `to` by the time of its last step.
   driver_.Feed(Tick{});
-  if (!driver_.leads() || !driver_.raft().AbilitiesOf(to).LeadsDespite(Limitation::kLowSpace)) return;
+  if (!driver_.leads() || !driver_.raft().AbilitiesOf(to).CanLeadDespite(Limitation::kLowSpace)) return;
   yielded_at_ = now;
   Start(reason, to);
 }

@@ -25,14 +25,14 @@ const char* ReasonText(HandOverReason reason) {
 
 }  // namespace
 
-void Narrator::OnMessage(NodeId from, const Message& message) {
+void ClusterEventLogger::OnMessage(NodeId from, const Message& message) {
   if (const auto* order = std::get_if<TimeoutNow>(&message)) transfer_term_ = Term(order->term.value() + 1);
   if (const auto* vote = std::get_if<VoteRequest>(&message); vote != nullptr && vote->transfer)
     transfer_term_ = vote->term;
   if (from == last_.leader) is_disconnected_ = false;
 }
 
-Narrator::Loss Narrator::WhySteppedDown(const RaftView& view) const {
+ClusterEventLogger::Loss ClusterEventLogger::WhySteppedDown(const RaftView& view) const {
   const Raft& raft = driver_.raft();
   if (last_.successor && view.term > last_.term) {
     return {"it transferred leadership to " + NodeText(*last_.successor) + " " + ReasonText(transfer_.reason()),
@@ -45,16 +45,16 @@ Narrator::Loss Narrator::WhySteppedDown(const RaftView& view) const {
   return {"no quorum of the voters has answered within the election timeout"};
 }
 
-Narrator::Loss Narrator::WhyLeaderLost(const RaftView& view) const {
+ClusterEventLogger::Loss ClusterEventLogger::WhyLeaderLost(const RaftView& view) const {
   if (view.term > last_.term && view.term == transfer_term_) return {"it transfers leadership", true};
   if (is_disconnected_) return {"its connection was closed"};
-  // A learner is not asked for its vote, so it cannot tell a transfer from a failure.
+  // A learner receives no vote request, so it cannot distinguish a leadership transfer from a failure.
   if (view.term > last_.term)
     return {"a voter has begun " + TermText(view.term), !driver_.raft().membership().IsVoter(context_.id())};
   return {"it has sent nothing within the election timeout"};
 }
 
-void Narrator::OnView(const RaftView& view) {
+void ClusterEventLogger::OnView(const RaftView& view) {
   const bool has_changed = view.leader != last_.leader || view.term != last_.term;
   if (has_changed && last_.leader) {
     const Loss loss = last_.leads ? WhySteppedDown(view) : WhyLeaderLost(view);
@@ -73,14 +73,18 @@ void Narrator::OnView(const RaftView& view) {
   last_ = view;
 }
 
-void Narrator::OnMembership(const Entry& entry) {
+void ClusterEventLogger::OnMembership(const Entry& entry) {
   if (entry.membership->IsJoint()) return;
   context_.Info("membership at entry " + std::to_string(entry.id.index.value()) + ": voters " +
                 ListText(entry.membership->Voters()) + "; learners " + ListText(entry.membership->Learners()));
 }
 
-void Narrator::Log(std::string line) const {
-  has_incident_ ? context_.Warn(std::move(line)) : context_.Info(std::move(line));
+void ClusterEventLogger::Log(std::string line) const {
+  if (has_incident_) {
+    context_.Warn(std::move(line));
+  } else {
+    context_.Info(std::move(line));
+  }
 }
 
 }  // namespace metasrv::node

@@ -7,20 +7,21 @@
 
 namespace metasrv::node {
 
-// Logs each change of the leader with its cause, and each change of the membership. An unplanned loss of the leader is
-// a warning, and so is the next leader, so that a log of that level shows when the incident has ended.
-class Narrator {
+// Logs each leader change with its cause, and each membership change. An unplanned loss of the leader is logged as a
+// warning. So is the election that follows, so that a log at warning level also shows when the incident ended.
+class ClusterEventLogger {
  public:
-  Narrator(const Context& context, const RaftDriver& driver, const LeadershipTransfer& transfer)
+  ClusterEventLogger(const Context& context, const RaftDriver& driver, const LeadershipTransfer& transfer)
       : context_(context), driver_(driver), transfer_(transfer) {}
 
-  // Before Raft gets the message.
+  // Must be called before Raft receives `message`.
   void OnMessage(NodeId from, const Message& message);
   void OnLeaderDisconnected() { is_disconnected_ = true; }
   void OnView(const RaftView& view);
   void OnMembership(const Entry& entry);
 
  private:
+  // Why a leadership has ended.
   struct Loss {
     std::string cause;
     bool is_planned = false;
@@ -33,9 +34,9 @@ class Narrator {
   const RaftDriver& driver_;
   const LeadershipTransfer& transfer_;
   RaftView last_;
-  Term transfer_term_;  // that the last transfer of another leader was to begin
-  bool is_disconnected_ = false;
-  bool has_incident_ = false;
+  Term transfer_term_;            // the term that the latest leadership transfer of another leader was to begin
+  bool is_disconnected_ = false;  // the connection to the leader has closed
+  bool has_incident_ = false;     // the last leader was lost unexpectedly, and has no successor yet
 };
 
 }  // namespace metasrv::node

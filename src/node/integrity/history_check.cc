@@ -9,16 +9,16 @@
 namespace metasrv::node {
 namespace {
 
-// A deposed leader may still send beside its successor.
+// Several accepted leaders are remembered, because a deposed leader may still send messages alongside its successor.
 constexpr std::size_t kAcceptedMax = 4;
-// A candidate asks again within this many election timeouts.
+// A refusal is remembered for this many election timeouts, within which a candidate asks again.
 constexpr int kRefusalTimeouts = 4;
 
 const AppendRequest* AppendIn(const Decoded& message) {
   return std::get_if<AppendRequest>(std::get_if<Message>(&message.body));
 }
 
-// The term of a message that only a leader sends.
+// Returns the term of `message` if only a leader sends such a message, and otherwise nullopt.
 std::optional<Term> LeadersTerm(const Decoded& message) {
   if (const auto* offer = std::get_if<pb::SnapshotOffer>(&message.body)) return Term(offer->term());
   const auto* raft = std::get_if<Message>(&message.body);
@@ -54,7 +54,7 @@ void HistoryCheck::OnAppended(std::span<const Entry> entries) {
   for (const Entry& entry : entries) Append(entry, epochs_);
 }
 
-// A log that has the snapshot's last entry keeps the entries behind it.
+// If the log contains the snapshot's last entry, it keeps the entries after it, and its epochs remain valid.
 void HistoryCheck::OnInstalled(const LogId& last) {
   if (driver_.raft().log().IdAt(last.index) != last) epochs_ = sm::Epochs::Load(context_.env.state_store);
 }
@@ -66,7 +66,7 @@ void HistoryCheck::OnMessage(Decoded message) {
   if (const auto* request = std::get_if<VoteRequest>(std::get_if<Message>(&message.body))) {
     if (const auto missing = FindMissingEntry(*request, message)) return RefuseCandidate(message.from, *missing);
   }
-  // A leader of release 4 cannot be asked.
+  // A leader of release 4 sends no instance id, and does not answer history queries.
   const std::optional<Term> term = LeadersTerm(message);
   if (!term || message.life == 0) return deliver_(std::move(message));
   const Leadership leadership{*term, message.life};
@@ -75,16 +75,17 @@ void HistoryCheck::OnMessage(Decoded message) {
     Accept(leadership);
     return deliver_(std::move(message));
   }
-  // A leader of an earlier term is asked too. Raft would depose it at once, although this node's term may be of another
-  // history.
+  // A leader of an earlier term is queried too. Raft would depose it at once, although this node's higher term may
+  // belong to another history.
   Ask(message.from, leadership);
   if (*term >= driver_.raft().term()) Hold(leadership, std::move(message));
 }
 
-// --- as a voter
+// --- the voter's side
 
-// The comparison is the one that the candidate would make as the leader. By leader completeness (thesis §3.6.3) a
-// candidate that fails it cannot win unless disks have lost data, so the refusal delays no regular election.
+// Returns a committed entry of this node that the candidate lacks, by the comparison that the candidate would make as
+// the leader. By leader completeness (thesis §3.6.3) such a candidate cannot win unless disks have lost data, so
+// refusing it delays no regular election.
 std::optional<LogId> HistoryCheck::FindMissingEntry(const VoteRequest& request, const Decoded& message) const {
   const Raft& raft = driver_.raft();
   const bool overrules_log = request.indispensable && !Counts(request.recorded, raft.incarnation());
@@ -109,14 +110,15 @@ std::optional<NodeId> HistoryCheck::RefusedCandidate() const {
   return refusal_ && context_.Now() <= refusal_->at + span ? std::optional(refusal_->candidate) : std::nullopt;
 }
 
-// --- as a follower
+// --- the follower's side
 
-// Each message of the leader repeats the query.
+// Sends this node's epochs to the leader. The query needs no retry timer, because each message from the leader triggers
+// it again.
 void HistoryCheck::Ask(NodeId leader, const Leadership& leadership) {
   const LogIndex commit_end = driver_.raft().commit_end();
   pb::HistoryQuery query;
   query.set_term(leadership.term.value());
-  query.set_life(leadership.life);
+  query.set_life(leadership.instance_id);
   query.set_asker_life(context_.life());
   query.set_commit_end(commit_end.value());
   *query.mutable_epochs() = epochs_.ToProto(commit_end == LogIndex(0) ? commit_end : commit_end.Prev());
@@ -125,15 +127,16 @@ void HistoryCheck::Ask(NodeId leader, const Leadership& leadership) {
   peers_.Send(leader, query);
 }
 
-// The leader repeats what is dropped here, but entries only with its next heartbeat.
+// Holds back one message. The leader resends any dropped message, but entries only with its next heartbeat, so a
+// heartbeat does not replace a held message with entries.
 void HistoryCheck::Hold(const Leadership& leadership, Decoded message) {
   if (!held_ || held_->leadership != leadership || !IsHeartbeat(message) || IsHeartbeat(held_->message)) {
     held_ = {leadership, std::move(message)};
   }
 }
 
-// Epochs do not reach back for ever, so Raft can find a divergence that they have missed. The leader must confirm that
-// one too, unless it cannot be asked.
+// Only the latest epochs are kept, so Raft can find a divergence that their comparison has missed. The leader must
+// confirm that divergence too. If the leader does not answer history queries, the node exits at once.
 void HistoryCheck::OnContradicted(const LogId& entry) {
   const Term term = driver_.raft().term();
   if (contradiction_ && contradiction_->term == term) return;
@@ -168,13 +171,15 @@ void HistoryCheck::Exit(Term term, const LogId& entry, std::vector<Endpoint> vot
                         ": the other voters have lost acknowledged writes, or were forced or restored without this "
                         "node. This node keeps its data",
                 .remedy = {Remedy::Action::kExportDirectory},
-                .convicting_voters = std::move(voters)});
+                .other_history_voters = std::move(voters)});
 }
 
-// --- as a leader
+// --- the leader's side
 
-// A deposed leader lacks its successor's entries, and one that has committed nothing may have been elected by mistake.
-// A linearizable read rules out both: it needs a commit in this term, and a quorum that follows after the query.
+// Answers a follower's history query. A divergence is reported only after a linearizable read, for two reasons: a
+// deposed leader lacks its successor's entries, and a leader that has committed nothing may have been elected by
+// mistake. The read rules out both, because it needs a commit in this term, and a quorum that still follows after the
+// query.
 void HistoryCheck::Answer(NodeId from, const pb::HistoryQuery& query) {
   if (!Leads(Term(query.term())) || query.life() != context_.life()) return;
   const auto theirs = sm::Epochs::FromProto(query.epochs());
@@ -190,11 +195,11 @@ void HistoryCheck::Answer(NodeId from, const pb::HistoryQuery& query) {
   *answer.mutable_diverged() = ToProto(*diverged);
   reads_.Add(Reads::View::kFull, [this, from, answer](const ReadResult& read) {
     confirming_.erase(from);
-    if (read.status == ReadStatus::kReady && Leads(Term(answer.term()))) Convict(from, answer);
+    if (read.status == ReadStatus::kReady && Leads(Term(answer.term()))) ReportDivergence(from, answer);
   });
 }
 
-void HistoryCheck::Convict(NodeId follower, pb::HistoryAnswer answer) {
+void HistoryCheck::ReportDivergence(NodeId follower, pb::HistoryAnswer answer) {
   for (const NodeId voter : Without(driver_.raft().membership().Voters(), follower)) {
     const std::optional<Endpoint> address =
         voter == context_.id() ? context_.options.raft_advertise : peers_.addresses().Find(voter);

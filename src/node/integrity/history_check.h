@@ -14,44 +14,48 @@
 
 namespace metasrv::node {
 
-// Keeps the histories apart that rolled-back disks or a forced quorum can produce (docs/decisions/0051). Every message
-// of a peer passes it on its way to Raft.
+// Keeps divergent histories apart (docs/decisions/0051). Rolled-back disks or a forced quorum can leave a leader
+// without committed entries, or give two different entries the same id. Nodes detect that by comparing their leader
+// epochs (sm/epochs.h). Every message from a peer passes through this class before it reaches Raft.
 //
-// - A voter ignores a candidate that lacks its committed entries.
-// - A follower holds back a leader's first message, and sends its own epochs for comparison.
-// - A leader that finds a divergence first confirms with a quorum that it still leads. Only then does it convict the
-//   follower, which stops and keeps its data.
+// - A voter ignores a candidate that lacks the voter's committed entries.
+// - A follower holds back a leader's first message, and sends its own epochs to the leader for comparison.
+// - A leader that finds a divergence first confirms with a quorum that it still leads. Only then does it report the
+//   divergence to the follower, which stops and keeps its data.
 class HistoryCheck {
  public:
   using Deliver = std::function<void(Decoded message)>;
 
-  // `epochs`: of the recovered log. `deliver` gets the messages that may pass.
+  // `epochs` are those of the recovered log. `deliver` receives the messages that pass the check.
   HistoryCheck(Context& context, RaftDriver& driver, Peers& peers, Reads& reads, sm::Epochs epochs, Deliver deliver);
 
   void OnMessage(Decoded message);
   void OnAppended(std::span<const Entry> entries);
-  // A snapshot that ends with `last` has replaced the state. Requires: consensus has not been told yet.
+  // Called when a snapshot that ends with `last` has replaced the state. Requires: Raft has not been notified yet.
   void OnInstalled(const LogId& last);
-  // Raft has ignored a message of the present term's leader, which contradicts the committed `entry`.
+  // Called when Raft has ignored a message from the current leader because it contradicts the committed `entry`.
   void OnContradicted(const LogId& entry);
 
-  // A node that has lately asked for this node's vote in vain, because it lacks a committed entry.
+  // Returns the candidate that this node has recently refused its vote because the candidate lacks a committed entry.
   [[nodiscard]] std::optional<NodeId> RefusedCandidate() const;
 
  private:
-  // One term of one process: a node that was rolled back may lead the same term again.
+  // Identifies a leader by its term and its process instance, because a node that was rolled back may lead the same
+  // term again.
   struct Leadership {
     Term term;
-    std::uint64_t life = 0;
+    std::uint64_t instance_id = 0;
 
     friend bool operator==(const Leadership&, const Leadership&) = default;
   };
+  // A leader's message that is held back until the histories have been compared.
   struct Held {
     Leadership leadership;
     Decoded message;
   };
+  // A committed entry that a leader has contradicted.
   struct Contradiction {
-    Term term;  // of the leader
+    Term term;  // the term of that leader
     LogId entry;
   };
   struct Refusal {
@@ -59,33 +63,33 @@ class HistoryCheck {
     Instant at;
   };
 
-  // As a voter.
+  // The voter's side.
   [[nodiscard]] std::optional<LogId> FindMissingEntry(const VoteRequest& request, const Decoded& message) const;
   void RefuseCandidate(NodeId candidate, const LogId& missing);
 
-  // As a follower.
+  // The follower's side.
   void Ask(NodeId leader, const Leadership& leadership);
   void Hold(const Leadership& leadership, Decoded message);
   void OnAnswer(const Leadership& leadership, const pb::HistoryAnswer& answer);
   void Accept(const Leadership& leadership);
   void Exit(Term term, const LogId& entry, std::vector<Endpoint> voters);
 
-  // As a leader.
+  // The leader's side.
   void Answer(NodeId from, const pb::HistoryQuery& query);
-  void Convict(NodeId follower, pb::HistoryAnswer answer);
+  void ReportDivergence(NodeId follower, pb::HistoryAnswer answer);
   [[nodiscard]] bool Leads(Term term) const { return driver_.leads() && driver_.view().term == term; }
 
   Context& context_;
   RaftDriver& driver_;
   Peers& peers_;
   Reads& reads_;
-  sm::Epochs epochs_;  // of the whole log
+  sm::Epochs epochs_;  // the leader epochs of the whole log
   const Deliver deliver_;
-  std::deque<Leadership> accepted_;  // the newest few
+  std::deque<Leadership> accepted_;  // the latest leaders that have passed the comparison
   std::optional<Held> held_;
   std::optional<Contradiction> contradiction_;
-  std::optional<Refusal> refusal_;  // the latest one
-  std::set<NodeId> confirming_;     // followers whose conviction waits for a quorum
+  std::optional<Refusal> refusal_;  // the latest refusal of a candidate
+  std::set<NodeId> confirming_;     // diverged followers, while this leader confirms its leadership with a quorum
 };
 
 // Adds `entry` to the epochs of a log.

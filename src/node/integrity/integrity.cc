@@ -8,6 +8,7 @@
 namespace metasrv::node {
 namespace {
 
+// A quarantined node repeats its snapshot request after this many heartbeat intervals.
 constexpr int kAskAfterHeartbeats = 2;
 constexpr std::size_t kCountedQuarantinesMax = 100;
 constexpr Duration kDay = Duration::Seconds(86'400);
@@ -25,7 +26,7 @@ Integrity::Integrity(Context& context, RaftDriver& driver, Peers& peers, Reads& 
       quarantined_(sm::ReadQuarantine(context.env.state_store).has_value()) {}
 
 void Integrity::Start() {
-  Bar(quarantined_);
+  BlockReadsAndWatches(quarantined_);
   if (quarantined_) Quarantine(*sm::ReadQuarantine(context_.env.state_store) + " (found before the restart)", true);
   audit_.Start();
   scrubber_.Start();
@@ -47,8 +48,9 @@ void Integrity::OnReport(NodeId from, const pb::CheckpointReport& report) {
 }
 
 void Integrity::OnWrongState(const std::string& reason) {
-  if (driver_.stopped() || driver_.installing() || std::exchange(quarantined_, true)) return;
-  Bar(true);
+  if (driver_.stopped() || driver_.installing() || quarantined_) return;
+  quarantined_ = true;
+  BlockReadsAndWatches(true);
   audit_.Forget();
   if (!driver_.machine().MarkQuarantined(reason)) {
     return driver_.Fail({ExitReason::kStateFailed, "state store: a write failed"});
@@ -85,15 +87,16 @@ void Integrity::AskForSnapshot() {
 void Integrity::OnInstalled() {
   audit_.Forget();
   scrubber_.Forget();
-  Bar(false);
-  if (!std::exchange(quarantined_, false)) return;
+  BlockReadsAndWatches(false);
+  if (!quarantined_) return;
+  quarantined_ = false;
   ask_again_.Cancel();
   const auto last = driver_.machine().last_applied();
   context_.Emit({TraceKind::kResynced, last ? last->index.value() : 0, 0, {}});
   context_.Info("the state of this node was replaced by the leader's: it serves again");
 }
 
-void Integrity::Bar(bool barred) {
+void Integrity::BlockReadsAndWatches(bool barred) {
   reads_.SetBarred(barred);
   watchers_.SetBarred(barred);
 }

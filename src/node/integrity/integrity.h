@@ -11,10 +11,10 @@
 
 namespace metasrv::node {
 
-// Detects and repairs a corrupt state (docs/decisions/0022). When the audit or the scrubber finds one, the node is
-// quarantined: it serves no read or watch, does not lead and applies nothing, but keeps its log and its votes, and asks
-// the leader for a snapshot until one has replaced the state. The quarantine survives restarts: its mark is a row of
-// the corrupt state itself, and goes with it.
+// Detects and repairs a corrupt state (docs/decisions/0022). When the audit or the scrubber finds corruption, the node
+// is quarantined: it serves no reads or watches, does not lead, and applies nothing. It keeps its log and its vote, and
+// requests a snapshot from the leader until one has replaced the state. The quarantine survives restarts, because its
+// marker is a row of the corrupt state, and disappears with that state.
 class Integrity {
  public:
   Integrity(Context& context, RaftDriver& driver, Peers& peers, Reads& reads, Watchers& watchers);
@@ -25,7 +25,7 @@ class Integrity {
 
   void OnBatchApplied();
   void OnReport(NodeId from, const pb::CheckpointReport& report);
-  // A snapshot has replaced the state.
+  // Called when a snapshot has replaced the state. Ends the quarantine.
   void OnInstalled();
   // Begins a pass of the scrubber, unless one is under way.
   void Scrub() { scrubber_.RunNow(); }
@@ -38,7 +38,7 @@ class Integrity {
   void OnWrongState(const std::string& reason);
   void Quarantine(const std::string& reason, bool after_restart);
   void AskForSnapshot();
-  void Bar(bool barred);
+  void BlockReadsAndWatches(bool barred);
 
   Context& context_;
   RaftDriver& driver_;
@@ -50,7 +50,7 @@ class Integrity {
   Timer ask_again_{context_.env.loop};
   bool quarantined_;
   std::uint64_t quarantine_count_ = 0;
-  std::deque<Instant> quarantined_at_;  // the last few times
+  std::deque<Instant> quarantined_at_;  // the start times of the latest quarantines
 };
 
 }  // namespace metasrv::node

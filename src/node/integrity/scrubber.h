@@ -31,7 +31,7 @@ class Scrubber {
   void Finish(const Pass& pass);
 
   Context& context_;
-  PacedAside thread_;
+  PacedExecutor thread_;
   OnWrong on_wrong_;
   Timer timer_;
   std::shared_ptr<Pass> pass_;  // that is under way

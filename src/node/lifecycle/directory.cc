@@ -7,18 +7,20 @@
 namespace metasrv::lifecycle {
 namespace {
 
-// Without a record, the log tells where the directory belongs. The import of a single node belongs wherever it starts
-// first, because its address may be a placeholder (config-and-cli.md §6.8).
+// Returns the home address of a directory without a record, which is its node's address in the log. A single-node
+// import is at home wherever it first starts, because its address may be a placeholder (config-and-cli.md §6.8).
 Endpoint HomeOf(const Stored& stored, const Endpoint& here) {
   const bool is_single_import = !stored.id && stored.membership.nodes.size() < 2;
   return is_single_import ? here : stored.address.value_or(here);
 }
 
-// A directory that moves again before it was counted stays the successor of the same voter, and keeps its pledge.
+// Gives the directory a new id for its new address. If it moves again before its cluster has recorded it, it keeps its
+// former id and its pledge, so that it still succeeds the same voter.
 Directory Move(Directory directory, const Stored& stored, const Endpoint& here, Prng& random) {
   io::DirectoryRecord& record = directory.record;
   const MembershipIdentity& identity = stored.membership.identity;
-  // A learner has no recorded id, so its address tells. Any later promotion is of the present id.
+  // A learner has no recorded id, so its address shows whether the cluster had accepted it. Any later promotion has
+  // recorded the current id.
   const bool was_counted = stored.membership.IsVoter(stored.node) ? identity.Recorded(stored.node) == directory.id
                                                                   : stored.address == record.home;
   if (record.former == Incarnation() || was_counted) {

@@ -8,7 +8,7 @@
 
 namespace metasrv::lifecycle {
 
-// The identity of a data directory. Both parts are stored in one atomic write.
+// The identity of a data directory: its directory id and its record. Both are stored in one atomic write.
 struct Directory {
   Incarnation id;
   io::DirectoryRecord record;
@@ -19,22 +19,25 @@ struct Directory {
 // What a start finds in a data directory.
 struct Stored {
   NodeId node;
-  std::optional<Incarnation> id;              // none: new, or imported and never started
-  std::optional<io::DirectoryRecord> record;  // none: as above, or an older version gave it its id
-  bool is_empty = false;                      // no term, no entry and no state: it has promised nothing
-  const Membership& membership;               // the newest one in its log
-  std::optional<Endpoint> address;            // at which its log has its node
+  std::optional<Incarnation> id;  // nullopt if the directory is new, or imported and never started
+  // Nullopt if `id` is, and also if an older version assigned the id.
+  std::optional<io::DirectoryRecord> record;
+  bool is_empty = false;            // it has no term, entry or state, so it has promised nothing
+  const Membership& membership;     // the newest membership in the log
+  std::optional<Endpoint> address;  // this node's address according to the log
 };
 
+// The result of OpenDirectory.
 struct Opened {
   Directory directory;
-  bool must_store = false;  // before the process sends anything
+  bool must_store = false;  // `directory` must be durable before the process sends anything
 };
 
-// The identity of the directory when its node starts at `here`. A directory never keeps its id at another address.
+// Determines the identity of the directory when its node starts at the address `here`. A directory never keeps its id
+// at another address, because it may be a copy (docs/decisions/0035).
 [[nodiscard]] Opened OpenDirectory(const Stored& stored, const Endpoint& here, Prng random);
 
-// A new id. It counts only where a membership records it.
+// Returns a new random directory id. Votes under that id count only after a membership has recorded it.
 [[nodiscard]] Incarnation DrawDirectoryId(Prng& random);
 
 }  // namespace metasrv::lifecycle

@@ -1,5 +1,6 @@
-// A node that a leader has convicted of another history (docs/decisions/0051). Its own history may have a quorum
-// without that leader, so it stays out of elections for as long as the other history may serve.
+// The start of a node whose history a leader has found to diverge from its own (docs/decisions/0051). The node's
+// history may have a quorum without that leader, so the node stays out of elections for as long as the other history
+// may serve clients.
 #include <vector>
 
 #include "consensus/quorum.h"
@@ -8,19 +9,21 @@
 namespace metasrv::lifecycle {
 namespace {
 
-// The peer is empty, or one of the two logs has the other's committed entries. A purged entry proves nothing.
-bool HasNoOtherHistory(const Sighting& peer, const Log& own) {
+// Returns whether the peer is empty, or one of the two logs contains the other's committed entries. A purged entry
+// cannot be compared, and proves nothing.
+bool HasNoOtherHistory(const ProbeResult& peer, const Log& own) {
   const Profile& profile = peer.profile();
-  if (profile.standing == Standing::kUnknown || profile.keeps_data) return false;
+  if (profile.status == MemberStatus::kUnknown || profile.has_corrupt_copy) return false;
   if (!profile.last) return true;
   const bool continues_own = peer.answer.holds_end && !peer.answer.has_purged_end;
   const bool is_prefix = profile.committed && own.IdAt(profile.committed->index) == profile.committed;
-  return peer.is_ours && (continues_own || is_prefix);
+  return peer.is_own_cluster && (continues_own || is_prefix);
 }
 
 }  // namespace
 
-// The convicting leader has named its voters. Release 5 has not, so the node's own voters stand in for them.
+// Returns whether the voters of the other history may still form a quorum. The leader that found the divergence has
+// listed them. A leader of release 5 has not, so this node's own voters are used instead.
 bool Lifecycle::MayOtherHistoryServe(const View& view) const {
   std::vector<Endpoint> voters = setup_.repair.voters;
   if (voters.empty()) {
@@ -30,21 +33,23 @@ bool Lifecycle::MayOtherHistoryServe(const View& view) const {
   }
   if (voters.empty()) return true;
   const std::size_t majority = MajorityOf(voters.size());
-  for (const Sighting& peer : Sightings(view.raft)) {
-    // A leader compares the histories itself. If it does not reach this node, it may have given the node up.
-    if (peer.is_ours && peer.profile().has_leader) return true;
+  for (const ProbeResult& peer : ProbeResults(view.raft)) {
+    // If the peer has a leader, that leader must compare the histories. If it does not contact this node, it may have
+    // removed the node.
+    if (peer.is_own_cluster && peer.profile().has_leader) return true;
     if (HasNoOtherHistory(peer, view.raft.log())) std::erase(voters, peer.address);
   }
   return voters.size() >= majority;
 }
 
-// A leader reaches Raft only after it has compared the histories and found no divergence.
+// Having a leader ends the verdict, because a leader's messages reach Raft only after a comparison of the histories has
+// found no divergence.
 void Lifecycle::Advance(Diverged&, const View& view) {
   if (!has_begun_) return;
   if (HasLeader(view.raft) || !MayOtherHistoryServe(view)) {
     out_.ends_verdict = true;
-    Tell({Note::Kind::kVerdictEnded});
-    return Enter(Idle{.must_compare = IsUnrecordedImport(view.raft)});
+    AddNote({Note::Kind::kVerdictEnded});
+    return Enter(Idle{.must_seek_survivor = IsUnrecordedImport(view.raft)});
   }
   wait_ = {Wait::Reason::kDiverged};
   if (now_ >= deadline_) Fail({ExitReason::kContradicted});

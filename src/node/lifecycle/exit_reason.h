@@ -4,9 +4,9 @@
 
 namespace metasrv {
 
-// Why a node stops, or gives up its start.
+// Why a node stops, or aborts its start.
 enum class ExitReason : std::uint8_t {
-  kStopped,      // on request
+  kStopped,      // the stop was requested
   kStartFailed,  // the stores, the node or a port could not be opened
   kLogFailed,
   kStateFailed,
@@ -14,17 +14,21 @@ enum class ExitReason : std::uint8_t {
   kNoSpace,
   kContradicted,      // the leader lacks an entry that this node knows to be committed
   kCopy,              // another process runs as this node
-  kDirectoryRefused,  // the cluster records another directory for this node
+  kDirectoryRefused,  // the cluster has recorded another directory id for this node
   kRemoved,
-  kForeignCluster,  // this node's members belong to another cluster now
+  kForeignCluster,  // this node's peers now belong to another cluster
   kJoinFailed,
-  kTimeout,         // no leader within wait_leader_timeout
-  kArchiveHasData,  // the node is empty, and must not bootstrap a cluster in the place of the archive's
-  // The server starts again. All but kReopen replace the directory first.
-  kDiscard,   // A cluster has this node as a member, and has all that its directory holds: the node joins it empty.
-  kRestore,   // Every voter of the archive's cluster is empty: the restored state replaces the directory.
-  kSetAside,  // The other voters can refill the corrupt directory: the node keeps it aside, and joins them empty.
-  kReopen,    // The node has fetched a state in the place of its corrupt one, or must try that one again.
+  kTimeout,         // there was no leader within `wait_leader_timeout`
+  kArchiveHasData,  // the node is empty, and must not bootstrap because the archive holds a cluster
+  // With the following reasons the server starts again. All but kReopen replace the data directory first.
+  // A cluster lists this node as a member, and has all data of its directory. The node joins it with an empty one.
+  kDiscard,
+  // Every voter of the archived cluster is empty. The restored state replaces the directory.
+  kRestore,
+  // The other voters can replace the corrupt data. The node sets its directory aside, and joins with an empty one.
+  kSetAside,
+  // The node has fetched a state to replace its corrupt one, or must try to open the old state again.
+  kReopen,
 };
 
 // Returns whether the server starts again in the same process.

@@ -15,73 +15,77 @@
 
 namespace metasrv::lifecycle {
 
-// How an empty directory gets its cluster.
+// How a node with an empty directory finds or creates its cluster. A cluster *claims* a node by listing that node's id
+// at its address.
 enum class StartMode : std::uint8_t {
-  kJoin,
-  kSingle,         // it bootstraps one, unless a cluster claims it
-  kIfAllAreEmpty,  // the same, if the nodes of `join` are empty and none of them goes first
-  kRejoin,         // it replaces a member's directory, and never bootstraps
+  kJoin,           // the node joins an existing cluster
+  kSingle,         // the node bootstraps a cluster, unless an existing one claims it
+  kIfAllAreEmpty,  // as kSingle, but only if all nodes of `join` are empty and none of them has priority
+  kRejoin,         // the directory replaces that of a member, so the node never bootstraps
 };
 
-// What a process is configured to be. Constant for its life.
+// The configuration of a Lifecycle. It is constant for the lifetime of the process.
 struct Setup {
   NodeId node;
-  std::uint64_t life = 0;
-  Endpoint address;
+  std::uint64_t instance_id = 0;  // a random number that identifies this process
+  Endpoint address;               // the Raft address that this node advertises
   std::optional<std::string> client_address{};
   StartMode mode = StartMode::kJoin;
   bool learner = false;
   std::vector<Endpoint> join{};
-  bool is_first_start = false;  // on this directory: no process has given it an id
-  bool has_plain_join = false;  // without `bootstrap_if_empty`, `join` also undoes a removal of a directory with data
-  Duration bootstrap_delay{};   // an empty `single` node waits this long for a cluster to claim it
-  Duration grace{};             // a moved node leaves the original this long to start
-  Duration timeout{};           // of a start that makes no progress
+  bool is_first_start = false;  // no earlier process has given this directory an id
+  // `join` is set without `bootstrap_if_empty`. It then undoes a removal even if the directory has data.
+  bool has_plain_join = false;
+  Duration bootstrap_delay{};  // an empty `single` node waits this long for a cluster to claim it
+  Duration grace{};            // how long a node waits for a leader, and a moved node for its original to start
+  Duration timeout{};          // how long a start may make no progress
   io::Repair repair{};
-  bool asks_archive = false;  // before a bootstrap
+  bool asks_archive = false;  // the node checks the backup archive before it bootstraps
 };
 
-// The node as it is at the moment of a step.
+// The current state of the node, which Startup passes to each step of the Lifecycle.
 struct View {
   const Raft& raft;
-  std::map<NodeId, Endpoint> addresses{};    // of the members, the leader, and the nodes in the node table
-  std::map<NodeId, Endpoint> recorded{};     // the node table
-  std::map<NodeId, Endpoint> being_added{};  // to that table, by entries that are not applied yet
-  NodeSet heard{};                           // nodes whose messages have arrived lately
-  NodeSet upstream{};                        // members that still run upstream's program
-  bool is_registered = false;                // the node table has this node's present addresses
+  // The addresses at which the members, the leader, and the nodes in the node table are reached.
+  std::map<NodeId, Endpoint> addresses{};
+  std::map<NodeId, Endpoint> recorded{};     // the addresses in the replicated node table
+  std::map<NodeId, Endpoint> being_added{};  // addresses that unapplied entries will add to the node table
+  NodeSet heard{};                           // the nodes from which a message has arrived recently
+  NodeSet upstream{};                        // the members that still run upstream's program
+  bool is_registered = false;                // the node table has this node's current addresses
   bool has_client_data = false;
-  bool hears_foreign_leader = false;        // the leader of another cluster sends its log here
-  std::optional<Endpoint> other_history{};  // a candidate there lacks entries that this node has committed
-  std::uint64_t progress = 0;               // changes while this node receives a log or a snapshot
+  bool hears_foreign_leader = false;  // the leader of another cluster sends its log to this node
+  // The address of a candidate that lacks entries that this node has committed.
+  std::optional<Endpoint> other_history{};
+  std::uint64_t progress = 0;  // changes while this node receives a log or a snapshot
 };
 
 // Time has passed, or the view has changed.
 struct Tick {};
 // The ports are open: the node may join and register.
 struct Begin {};
-// Output::store is durable. Also the first input, once what the start had to write is durable.
+// Output::store is durable. This is also the first input, which follows the writes of the start.
 struct DirectoryStored {};
-// The first entries of the cluster that Output::bootstrap began are written.
+// The first entries of the cluster that Output::bootstrap created have been written.
 struct Bootstrapped {};
 
-// A snapshot has replaced the state, durably.
+// A snapshot has durably replaced the state.
 struct StateInstalled {};
 
-// The result of one of Output::surveys.
-struct Surveyed {
+// The response to one of Output::probes, or the error.
+struct ProbeEnded {
   Endpoint address;
-  std::expected<Answer, std::string> result;
+  std::expected<ProbeResponse, std::string> result;
 };
-// Another process has surveyed this one.
-struct Questioned {
-  Question question;
+// Another process has probed this one.
+struct ProbeReceived {
+  ProbeRequest question;
 };
 // A Raft message for this node came from `address`, and was not admitted.
 struct Contacted {
   Endpoint address;
 };
-// A member says that the process at `address` has taken this node's place.
+// A member reports that the process at `address` has replaced this one as this node.
 struct Displaced {
   Endpoint address;
 };
@@ -91,32 +95,34 @@ struct JoinEnded {
   enum class Result : std::uint8_t { kJoined, kRetry, kRefused, kCopy, kRemoved };
   Result result{};
   std::string detail{};
-  std::optional<LogIndex> last_removal{};  // with kRetry, for a request that has asked for it
+  std::optional<LogIndex> last_removal{};  // with kRetry: the fencing token, if the request had `asks_last_removal`
 };
 // The result of Output::registration.
 struct RegistrationEnded {
   std::optional<std::string> error{};
 };
 
-// What the archive holds of an earlier cluster. Follows Output::reads_archive, and repeats while it may change.
+// What the backup archive holds of an earlier cluster. This input follows Output::reads_archive, and is repeated for as
+// long as the result may change.
 struct ArchiveRead {
   enum class Result : std::uint8_t {
     kNoData,
-    kPending,     // it cannot be read, is being written, or is being restored
-    kRefused,     // it has data, and the operator must restore it
-    kRestorable,  // its state is ready to replace the directory, and a listing has just shown no newer write
+    kPending,     // the archive cannot be read, is being written, or is being restored
+    kRefused,     // the archive has data, and the operator must restore it
+    kRestorable,  // the restored state is ready to replace the directory, and a fresh listing shows no newer write
   };
   Result result = Result::kPending;
-  std::string detail{};            // for the operator
-  std::vector<Endpoint> voters{};  // of that cluster, once they are known
+  std::string detail{};            // an explanation for the operator
+  std::vector<Endpoint> voters{};  // the voters of the archived cluster, once they are known
   Remedy remedy{};
 };
 
-// The operator states that the old processes are gone for good. Requires: Lifecycle::wait().is_confirmable().
+// The operator has run `confirm-move`, and so states that the processes at the old addresses are gone for good.
+// Requires: Lifecycle::wait().is_confirmable().
 struct Confirmed {};
 
-using Event = std::variant<Tick, Begin, DirectoryStored, Bootstrapped, StateInstalled, Surveyed, Questioned, Contacted,
-                           Displaced, JoinEnded, RegistrationEnded, ArchiveRead, Confirmed>;
+using Event = std::variant<Tick, Begin, DirectoryStored, Bootstrapped, StateInstalled, ProbeEnded, ProbeReceived,
+                           Contacted, Displaced, JoinEnded, RegistrationEnded, ArchiveRead, Confirmed>;
 
 struct Input {
   const View& view;

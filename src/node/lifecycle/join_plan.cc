@@ -5,7 +5,8 @@
 namespace metasrv::lifecycle {
 namespace {
 
-// Two moved nodes may have swapped their addresses, so only a node that answers can hold an address against them.
+// Two moved nodes may have swapped their addresses, so the requested address counts as in use only if its other user
+// answers.
 std::optional<JoinRefusal> RefuseMove(const JoinRequest& request, const RaftStatus& status, const Raft& raft,
                                       const JoinFacts& facts) {
   if (request.node == status.id || raft.HearsOtherDisk(request.node, request.directory)) return JoinRefusal::kCopy;
@@ -28,13 +29,13 @@ std::optional<JoinRefusal> RefuseJoin(const JoinRequest& request, const RaftStat
 
 JoinPlan StepsFor(const JoinRequest& request, const Raft& raft) {
   const bool replaces = ReplacesVoter(request, raft);
-  // A pair replaces a directory without a quorum of the old ones. That is safe only for a directory that answers at the
-  // old address, which proves that the old process is not there any more.
+  // A cluster of two voters replaces a directory without a quorum of the old directories. That is safe only if the new
+  // directory answers at the old address, which proves that the old process is no longer there.
   const bool is_pair = replaces && raft.IsIndispensable();
   JoinPlan plan{.uses_address = !(is_pair && request.has_moved), .steps = {}};
   if (replaces) plan.steps.push_back(JoinStep::kReplace);
   if (replaces && !is_pair) plan.steps.push_back(JoinStep::kEvict);
-  // A voter that has not moved keeps its record (administration.md §2.2).
+  // A voter that has not moved keeps its record in the node table (administration.md §2.2).
   if (request.has_moved || !raft.membership().IsVoter(request.node)) plan.steps.push_back(JoinStep::kRecord);
   plan.steps.push_back(JoinStep::kAdmit);
   return plan;
@@ -42,7 +43,7 @@ JoinPlan StepsFor(const JoinRequest& request, const Raft& raft) {
 
 }  // namespace
 
-bool IsFixed(const Endpoint& address) {
+bool HasLiteralHost(const Endpoint& address) {
   const std::string& host = address.host;
   return host == "localhost" || host.contains(':') || host.find_first_not_of("0123456789.") == std::string::npos;
 }
@@ -60,9 +61,10 @@ std::expected<JoinPlan, JoinRefusal> PlanJoin(const JoinRequest& request, const 
   if (request.cluster != ClusterId() && cluster != ClusterId() && request.cluster != cluster) {
     return std::unexpected(JoinRefusal::kOtherCluster);
   }
-  // A leave removes the node's record; an interrupted exchange does not.
+  // A removal deletes the node's record from the node table, while an interrupted replacement of its directory does
+  // not. So the record distinguishes the two.
   if ((request.must_be_listed || request.last_removal) && !status.membership.Contains(request.node)) {
-    if (!facts.table_is_current) return JoinPlan{.uses_address = false, .steps = {JoinStep::kSettle}};
+    if (!facts.table_is_current) return JoinPlan{.uses_address = false, .steps = {JoinStep::kAwaitNodeTable}};
     const bool is_fenced = request.must_be_listed || facts.last_removal > request.last_removal;
     if (!facts.recorded && is_fenced) return std::unexpected(JoinRefusal::kRemoved);
   }
@@ -73,7 +75,8 @@ std::expected<JoinPlan, JoinRefusal> PlanJoin(const JoinRequest& request, const 
 
 ChangeMembership ChangeFor(JoinStep step, const JoinRequest& request) {
   CHECK(step != JoinStep::kRecord);
-  if (step == JoinStep::kSettle || step == JoinStep::kEvict) return {{}, request.node, MembershipGoal::kAbsent, {}};
+  if (step == JoinStep::kAwaitNodeTable || step == JoinStep::kEvict)
+    return {{}, request.node, MembershipGoal::kAbsent, {}};
   const bool as_learner = step == JoinStep::kAdmit && request.learner;
   return {{}, request.node, as_learner ? MembershipGoal::kLearner : MembershipGoal::kVoter, request.directory};
 }

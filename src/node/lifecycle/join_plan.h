@@ -9,47 +9,51 @@
 
 namespace metasrv::lifecycle {
 
-// A node asks the leader to become a member.
+// A node's request to the leader to become a member.
 struct JoinRequest {
   NodeId node;
   Endpoint address;
-  Incarnation directory{};  // 0: not told
-  ClusterId cluster{};      // that the directory is bound to; 0: none
+  Incarnation directory{};  // the node's directory id; 0 if the request has none
+  ClusterId cluster{};      // the cluster that the directory is bound to; 0 if none
   bool learner = false;
-  bool has_moved = false;            // the directory was this node's at another address
-  bool owns_former_address = false;  // ... which still leads to it
-  bool must_be_listed = false;       // the request must not undo any removal
+  bool has_moved = false;  // the directory belonged to this node at another address
+  // That address now leads to this process, or the operator has confirmed the move.
+  bool owns_former_address = false;
+  bool must_be_listed = false;  // the node must still be a member: the request undoes no removal
   // A fencing token: the request may undo the node's removals up to this index, and no later one (decision 0053).
   // Upstream's requests and those of releases 1 to 5 have none, and may undo any removal.
   std::optional<LogIndex> last_removal{};
-  bool asks_last_removal = false;  // the leader only answers with that token
+  bool asks_last_removal = false;  // the leader only returns the fencing token, and changes nothing
 };
 
 // What the leader knows about the requested node and address, besides its Raft state.
 struct JoinFacts {
-  std::optional<Endpoint> recorded;  // in the node table, or in an entry that is not applied yet
-  std::optional<Endpoint> known;     // at which the node is reached now
+  std::optional<Endpoint> recorded;  // the node's address in the node table, or in an unapplied entry
+  std::optional<Endpoint> known;     // the address at which the leader currently reaches the node
   std::optional<NodeId> other_user;  // another node that is recorded or joining at the requested address
-  LogIndex last_removal{};           // of the node, as the state records it; 0: none
-  bool table_is_current = false;     // the state is as new as the membership
+  LogIndex last_removal{};           // the index of the node's latest removal in the state; 0 if none
+  bool table_is_current = false;     // the node table is as new as the membership
 };
 
 enum class JoinRefusal : std::uint8_t {
   kOtherCluster,
-  kAddressInUse,         // by JoinFacts::other_user
-  kIdRecordedElsewhere,  // the node votes with another directory, at JoinFacts::recorded
-  kIdAnswersElsewhere,   // the node votes, and answers at JoinFacts::known
+  kAddressInUse,         // JoinFacts::other_user has the requested address
+  kIdRecordedElsewhere,  // the node is a voter with another directory, at JoinFacts::recorded
+  kIdAnswersElsewhere,   // the node is a voter, and answers at JoinFacts::known
   kCopy,                 // the process at the former address still answers
-  kNeededForQuorum,      // no quorum without the moved node could commit the exchange
+  kNeededForQuorum,      // no quorum could commit the replacement of the moved voter without that voter
   kRemoved,
 };
 
+// One action of the leader in serving a join request.
 enum class JoinStep : std::uint8_t {
-  kSettle,   // wait until the node table is current, then plan again
-  kReplace,  // ChangeMembership to voter: verifies that the new directory answers; a pair records it in this step
-  kEvict,    // remove the voter with its old directory
-  kRecord,   // write the addresses to the node table
-  kAdmit,    // add the node as a learner, and promote it unless it is to stay one
+  kAwaitNodeTable,  // wait until the node table is current, then plan again
+  // Verify that the new directory answers, by a ChangeMembership to voter. In a cluster of two voters this step also
+  // records the new directory id.
+  kReplace,
+  kEvict,   // remove the voter with its old directory
+  kRecord,  // write the addresses to the node table
+  kAdmit,   // add the node as a learner, and promote it unless it is to stay one
 };
 
 struct JoinPlan {
@@ -57,19 +61,21 @@ struct JoinPlan {
   std::vector<JoinStep> steps;
 };
 
-// Decides a join. Requires: raft.leads(), and !request.asks_last_removal.
+// Returns the steps with which the leader serves `request`, or why it refuses. Requires: raft.leads(), and
+// !request.asks_last_removal.
 [[nodiscard]] std::expected<JoinPlan, JoinRefusal> PlanJoin(const JoinRequest& request, const Raft& raft,
                                                             const JoinFacts& facts);
 
-// An IP address, or localhost. Any other name may resolve late, or lead somewhere else at the next attempt.
-[[nodiscard]] bool IsFixed(const Endpoint& address);
+// Returns whether the host is an IP address or localhost. Any other name may resolve late, or to another machine at the
+// next attempt.
+[[nodiscard]] bool HasLiteralHost(const Endpoint& address);
 
-// The node votes, with another directory than the one that asks.
+// Returns whether the requesting node is already a voter, but with a different directory id.
 [[nodiscard]] bool ReplacesVoter(const JoinRequest& request, const Raft& raft);
 
-// The change that carries out `step`. Requires: step != kRecord.
+// Returns the membership change that carries out `step`. Requires: step != kRecord.
 [[nodiscard]] ChangeMembership ChangeFor(JoinStep step, const JoinRequest& request);
-// Whether the join goes on after that change has ended with `result`.
+// Returns whether the join continues after the change for `step` has ended with `result`.
 [[nodiscard]] bool Succeeded(JoinStep step, MembershipResult result);
 
 }  // namespace metasrv::lifecycle

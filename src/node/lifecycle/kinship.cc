@@ -2,54 +2,58 @@
 
 namespace metasrv::lifecycle {
 
-// A fork shares its first entries and its node ids with its parent, so only a directory's own choice lets it in.
-bool Kinship::Admits(ClusterId sender, bool sender_is_forked) const {
+// An unbound directory matches any cluster, except a fork. A fork shares its first entries and its node ids with its
+// parent, so it is admitted only by a directory that has chosen it.
+bool PeerClassifier::Admits(ClusterId sender, bool sender_is_forked) const {
   const ClusterId own = cluster();
   if (sender_is_forked || is_forked()) return sender == own;
   return sender == own || sender == ClusterId() || own == ClusterId();
 }
 
-// A cluster that began empty has no unbound directories but those of its new members.
-bool Kinship::Admits(const Origin& sender) const {
+// In a cluster that was bootstrapped empty, only new members have unbound directories. So any other unbound sender is
+// foreign.
+bool PeerClassifier::Admits(const Origin& sender) const {
   if (sender.follows_or_leads && IsOtherImport(sender)) return false;
   const bool began_empty = raft_.cluster() != ClusterId() && raft_.cluster() == record_.bootstrapped;
   if (began_empty && sender.cluster == ClusterId() && !raft_.membership().Contains(sender.node)) return false;
   return Admits(sender.cluster, sender.is_forked);
 }
 
-// A node that loses its directory returns with a new one that began empty. A second import of it has either no cluster
-// id yet, or that of an earlier restore of the same backup.
-bool Kinship::IsOtherImport(const Origin& sender) const {
+// Returns whether the sender is a second import under the id of a voter. A node that has lost its directory returns
+// with one that started empty. A second import did not start empty, and has either no cluster id yet, or that of an
+// earlier restore of the same backup.
+bool PeerClassifier::IsOtherImport(const Origin& sender) const {
   const Incarnation recorded = raft_.membership().identity.Recorded(sender.node);
   const Incarnation directory = sender.directory;
   if (directory == Incarnation() || StartedEmpty(directory) || Counts(recorded, directory)) return false;
   return sender.cluster == ClusterId() || !StartedEmpty(recorded);
 }
 
-bool Kinship::IsOurs(const Profile& profile) const {
-  return profile.life == 0 ||
+bool PeerClassifier::IsOwnCluster(const Profile& profile) const {
+  return profile.instance_id == 0 ||
          Admits({profile.node, profile.directory, profile.cluster, profile.fork.has_value(), profile.has_leader});
 }
 
-// An import is unbound until an entry with the cluster id is committed, and any cluster would accept it and replace its
-// data. The only evidence that a bound peer is of its own cluster is the operator's `join`, together with committed
-// entries that the peer has not purged.
-bool Kinship::EndangersImport(const Sighting& sighting) const {
-  const Profile& peer = sighting.profile();
+// An import is unbound until an entry with the cluster id is committed. Until then any cluster would accept it and
+// overwrite its data. The only evidence that a bound peer belongs to the import's own cluster is that the operator's
+// `join` names the peer, and that the peer has the import's committed entries and has not purged them.
+bool PeerClassifier::EndangersImport(const ProbeResult& probe) const {
+  const Profile& peer = probe.profile();
   const bool is_import = cluster() == ClusterId() && raft_.log().last();
-  if (!is_import || peer.cluster == ClusterId() || peer.standing == Standing::kUnknown || sighting.claims) return false;
+  if (!is_import || peer.cluster == ClusterId() || peer.status == MemberStatus::kUnknown || probe.claims) return false;
   const ClusterId uncommitted = raft_.membership().identity.cluster;
   if (uncommitted != ClusterId()) return uncommitted != peer.cluster;
-  const bool is_confirmed = sighting.answer.holds_end > LogIndex(0) && !sighting.answer.has_purged_end;
-  return !sighting.is_configured || !is_confirmed;
+  const bool is_confirmed = probe.answer.holds_end > LogIndex(0) && !probe.answer.has_purged_end;
+  return !probe.is_configured || !is_confirmed;
 }
 
-Sighting Kinship::Classify(const Endpoint& address, const Answer& answer, bool claims, bool is_configured) const {
+ProbeResult PeerClassifier::Classify(const Endpoint& address, const ProbeResponse& answer, bool claims,
+                                     bool is_configured) const {
   const Profile& peer = answer.profile;
-  Sighting sighting{address, answer, claims, is_configured, IsOurs(peer)};
-  sighting.is_fork = peer.fork && peer.cluster != cluster() && Admits(peer.fork->parent, false);
-  sighting.endangers_import = EndangersImport(sighting);
-  return sighting;
+  ProbeResult probe{address, answer, claims, is_configured, IsOwnCluster(peer)};
+  probe.is_fork = peer.fork && peer.cluster != cluster() && Admits(peer.fork->parent, false);
+  probe.endangers_import = EndangersImport(probe);
+  return probe;
 }
 
 }  // namespace metasrv::lifecycle

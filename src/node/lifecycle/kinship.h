@@ -6,47 +6,53 @@
 
 namespace metasrv::lifecycle {
 
-// What a Raft message or an answer says about its sender.
+// The identity of the sender of a Raft message or of a probe response.
 struct Origin {
   NodeId node;
   Incarnation directory;
   ClusterId cluster;
-  bool is_forked = false;
-  bool follows_or_leads = false;  // a candidate counts too
+  bool is_forked = false;         // the sender's cluster is a fork of another one (docs/decisions/0035)
+  bool follows_or_leads = false;  // the sender leads, has a leader, or is a candidate
 };
 
-// The answer of another process, classified.
-struct Sighting {
+// A peer's probe response, together with that peer's relation to this node.
+struct ProbeResult {
   const Endpoint& address;
-  const Answer& answer;
-  bool claims = false;         // its cluster has this node at this address
-  bool is_configured = false;  // `join` names the address
-  bool is_ours = false;
-  bool is_fork = false;           // it has the log of a fork of this directory's cluster
-  bool endangers_import = false;  // its cluster would replace this import, and may not be the import's own
+  const ProbeResponse& answer;
+  bool claims = false;          // the peer's cluster lists this node at this node's address
+  bool is_configured = false;   // `join` names the peer's address
+  bool is_own_cluster = false;  // the peer may belong to this node's cluster
+  bool is_fork = false;         // the peer has the log of a fork of this node's cluster
+  // The peer's cluster would overwrite this imported directory, and may be a foreign one.
+  bool endangers_import = false;
 
   [[nodiscard]] const Profile& profile() const { return answer.profile; }
 };
 
-// Decides which processes belong to the cluster of a directory. It borrows both arguments.
-class Kinship {
+// Decides which processes belong to the same cluster as this node's directory. The Lifecycle uses it to classify probe
+// responses, and IdentityGuard to admit Raft messages. A directory is *bound* once it has a cluster id. Both arguments
+// of the constructor must outlive the object.
+class PeerClassifier {
  public:
-  Kinship(const io::DirectoryRecord& record, const Raft& raft) : record_(record), raft_(raft) {}
+  PeerClassifier(const io::DirectoryRecord& record, const Raft& raft) : record_(record), raft_(raft) {}
 
-  // The cluster that the directory is bound to; 0: none yet.
+  // Returns the cluster that the directory is bound to, or 0 if there is none yet.
   [[nodiscard]] ClusterId cluster() const { return record_.follows != ClusterId() ? record_.follows : raft_.cluster(); }
   [[nodiscard]] bool is_forked() const { return record_.follows != ClusterId() || raft_.membership().identity.fork; }
-  // The directory is bound to no cluster and has never moved, so its own cluster knows it by its own address.
+  // Returns whether the directory is bound to no cluster and has never moved. Its own cluster then knows it by its
+  // current address.
   [[nodiscard]] bool is_unbound_at_home() const { return cluster() == ClusterId() && record_.former == Incarnation(); }
 
+  // Both overloads return whether this node may accept messages from the sender.
   [[nodiscard]] bool Admits(ClusterId sender, bool sender_is_forked) const;
   [[nodiscard]] bool Admits(const Origin& sender) const;
-  [[nodiscard]] bool IsOurs(const Profile& profile) const;
-  [[nodiscard]] Sighting Classify(const Endpoint& address, const Answer& answer, bool claims, bool is_configured) const;
+  [[nodiscard]] bool IsOwnCluster(const Profile& profile) const;
+  [[nodiscard]] ProbeResult Classify(const Endpoint& address, const ProbeResponse& answer, bool claims,
+                                     bool is_configured) const;
 
  private:
   [[nodiscard]] bool IsOtherImport(const Origin& sender) const;
-  [[nodiscard]] bool EndangersImport(const Sighting& sighting) const;
+  [[nodiscard]] bool EndangersImport(const ProbeResult& probe) const;
 
   const io::DirectoryRecord& record_;
   const Raft& raft_;

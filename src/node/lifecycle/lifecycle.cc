@@ -1,4 +1,4 @@
-// The step, and the transitions that several states share.
+// Lifecycle::Step, and the transitions that several states share.
 #include "node/lifecycle/lifecycle.h"
 
 #include <algorithm>
@@ -9,7 +9,8 @@
 namespace metasrv::lifecycle {
 namespace {
 
-// A learner is promoted only on request: by `join` or `single`, or because a move or a repair has made it one.
+// Returns whether the node asks to be a voter. An existing learner does so only if `join` or `single` is set, or if a
+// move or a repair has demoted it.
 bool WantsVote(const Setup& setup, const Directory& directory, const Membership& membership) {
   if (membership.IsVoter(setup.node)) return true;
   const bool has_moved = directory.record.former != Incarnation() || directory.record.follows != ClusterId();
@@ -17,9 +18,9 @@ bool WantsVote(const Setup& setup, const Directory& directory, const Membership&
   return !setup.learner && (asks || has_moved || !membership.IsLearner(setup.node));
 }
 
-// Only the operator undoes a removal: with a plain `join`, or by emptying the directory. Neither a repair nor an
-// import counts as that, and nor does a directory that has stayed empty because the leader never reached it.
-bool MayReturn(const Setup& setup, const Raft& raft) {
+// Only the operator undoes a removal: with a plain `join`, or by emptying the directory. A repair or an import does not
+// count as emptying it, and nor does a directory that stayed empty because the leader never reached it.
+bool MayUndoRemoval(const Setup& setup, const Raft& raft) {
   const bool is_new = setup.is_first_start && !raft.log().last() && setup.mode != StartMode::kRejoin;
   return !setup.join.empty() && (setup.has_plain_join || is_new);
 }
@@ -30,7 +31,7 @@ Lifecycle::Lifecycle(Setup setup, Directory directory, const Raft& raft, Instant
     : setup_(std::move(setup)),
       random_(random),
       wants_vote_(WantsVote(setup_, directory, raft.membership())),
-      may_return_(MayReturn(setup_, raft)),
+      may_undo_removal_(MayUndoRemoval(setup_, raft)),
       directory_(std::move(directory)),
       state_(Idle{}),
       now_(now),
@@ -38,9 +39,9 @@ Lifecycle::Lifecycle(Setup setup, Directory directory, const Raft& raft, Instant
       leader_seen_at_(now) {
   CHECK(directory_.id == raft.incarnation());
   CHECK(directory_.record.home == setup_.address);
-  CHECK_NE(setup_.life, 0U);
-  if (MayBeFirst(raft)) state_ = Listening{now + setup_.bootstrap_delay};
-  if (IsUnrecordedImport(raft)) state_ = Idle{.must_compare = true};
+  CHECK_NE(setup_.instance_id, 0U);
+  if (IsBootstrapCandidate(raft)) state_ = Listening{now + setup_.bootstrap_delay};
+  if (IsUnrecordedImport(raft)) state_ = Idle{.must_seek_survivor = true};
   if (!setup_.repair.verdict.empty() && raft.log().last()) state_ = Diverged{};
   if (setup_.repair.corruption == io::Corruption::kLog) state_ = Corrupt{};
 }
@@ -53,12 +54,12 @@ Output Lifecycle::Step(Instant now, Input input) {
   if (HasLeader(view.raft)) leader_seen_at_ = now;
   std::visit([&](auto& event) { Handle(std::move(event), view); }, input.event);
   if (!is_storing_ && !out_.exit) Advance(view);
-  if (!is_storing_ && !out_.exit && LacksState()) WatchStateRepair(view);
-  if (!is_storing_ && !out_.exit) AskPeers(view);
+  if (!is_storing_ && !out_.exit && HasCorruptState()) WatchStateRepair(view);
+  if (!is_storing_ && !out_.exit) ProbePeers(view);
   return std::exchange(out_, {});
 }
 
-// A state that is entered acts in the same step, unless the view is out of date by then.
+// A newly entered state is advanced in the same step, unless a pending write or fork has made the view outdated.
 void Lifecycle::Advance(const View& view) {
   CHECK(directory_.id == view.raft.incarnation());
   if (const auto original = FindOriginal(view)) return Fail({ExitReason::kCopy, *original});
@@ -73,8 +74,8 @@ void Lifecycle::Advance(const View& view) {
 void Lifecycle::Handle(const Begin&, const View&) {
   CHECK(!has_begun_);
   has_begun_ = true;
-  // A cloned machine may have the host name of its original.
-  survey_.Hint(setup_.address);
+  // The node probes its own address, because a cloned machine may have the host name of its original.
+  prober_.AddHint(setup_.address);
 }
 
 void Lifecycle::Handle(const DirectoryStored&, const View&) {
@@ -82,31 +83,35 @@ void Lifecycle::Handle(const DirectoryStored&, const View&) {
   is_storing_ = false;
 }
 
-// A node that is still joining is expected not to count.
+// A node that is still joining ignores the report, because its directory is not expected to count yet.
 void Lifecycle::Handle(const Displaced& displaced, const View&) {
-  const bool had_place = std::holds_alternative<Registering>(state_) || std::holds_alternative<Serving>(state_);
-  if (had_place) Fail({ExitReason::kCopy, displaced.address});
+  const bool was_member = std::holds_alternative<Registering>(state_) || std::holds_alternative<Serving>(state_);
+  if (was_member) Fail({ExitReason::kCopy, displaced.address});
 }
 
 void Lifecycle::Handle(const Confirmed&, const View& view) {
   CHECK(wait_.is_confirmable());
   const Wait wait = wait_;
   if (wait.reason != Wait::Reason::kLeftBehind) return TakeFormerId();
-  // An import refills, as it does from any survivor.
-  IsUnrecordedImport(view.raft) ? Fail({ExitReason::kDiscard, wait.peer}) : Follow(wait.peer, DrawDirectoryId(random_));
+  // An imported directory is discarded and refilled from the fork, as it would be from any surviving member.
+  if (IsUnrecordedImport(view.raft)) {
+    Fail({ExitReason::kDiscard, wait.peer});
+  } else {
+    FollowFork(wait.peer, DrawDirectoryId(random_));
+  }
 }
 
 void Lifecycle::Advance(Idle& idle, const View& view) {
   if (!has_begun_) return;
   leader_seen_at_ = now_;
-  if (idle.must_compare) return Enter(Imported{now_ + setup_.bootstrap_delay});
+  if (idle.must_seek_survivor) return Enter(Imported{now_ + setup_.bootstrap_delay});
   if (HasMoved(view)) {
-    Moved moved{.from = RecordedAddress(view), .since = now_, .hope_at = now_, .lacking_at = now_};
-    Tell({Note::Kind::kMoved, moved.from});
+    Moved moved{.from = RecordedAddress(view), .since = now_, .fork_possible_at = now_, .no_quorum_at = now_};
+    AddNote({Note::Kind::kMoved, moved.from});
     return Enter(std::move(moved));
   }
   if (NeedsJoin(view.raft)) return Enter(Joining{});
-  Tell({Note::Kind::kSkipsJoin});
+  AddNote({Note::Kind::kSkipsJoin});
   StartRegistering(idle.must_register);
 }
 
@@ -133,7 +138,8 @@ bool Lifecycle::HasNewId() const {
   return directory_.record.former != Incarnation() && directory_.record.former != directory_.id;
 }
 
-// A voter's move ends when its log records the new id. A learner has no recorded id, so its address tells.
+// Returns whether the directory has moved, and its cluster has not accepted the move yet. A voter's move ends when its
+// log records the new directory id. A learner has no recorded id, so its address is compared instead.
 bool Lifecycle::HasMoved(const View& view) const {
   const Membership& membership = view.raft.membership();
   if (!HasNewId()) return false;
@@ -141,15 +147,15 @@ bool Lifecycle::HasMoved(const View& view) const {
   const auto address = view.addresses.find(setup_.node);
   if (membership.Contains(setup_.node) && address != view.addresses.end() && address->second != setup_.address)
     return true;
-  // The cluster may need the former id for its quorum, by a promotion that this log does not have.
-  const std::vector<Sighting> peers = Sightings(view.raft);
-  const auto has_leader = [](const Sighting& peer) { return peer.profile().has_leader; };
-  const auto records_it = [&](const Sighting& peer) { return peer.answer.recorded == directory_.record.former; };
+  // The cluster may need the former directory id for its quorum, because of a promotion that this log does not have.
+  const std::vector<ProbeResult> peers = ProbeResults(view.raft);
+  const auto has_leader = [](const ProbeResult& peer) { return peer.profile().has_leader; };
+  const auto records_it = [&](const ProbeResult& peer) { return peer.answer.recorded == directory_.record.former; };
   return !HasLeader(view.raft) && std::ranges::none_of(peers, has_leader) && std::ranges::any_of(peers, records_it);
 }
 
-// The log decides, not the state: after a power cut the state may be far behind, and it catches up only under a leader,
-// for which this node may be needed.
+// Membership is read from the log, not from the state. After a power loss the state may be far behind, and it catches
+// up only under a leader, whose election may need this node.
 bool Lifecycle::IsMember(const Raft& raft) const {
   const Membership& membership = raft.membership();
   if (cluster(raft) != raft.cluster()) return false;
@@ -163,12 +169,12 @@ bool Lifecycle::ReplacesLostDirectory(const Raft& raft) const {
   return began_empty && raft.membership().IsVoter(setup_.node) && !raft.CountsDisk(setup_.node, directory_.id);
 }
 
-bool Lifecycle::IsDeaf() const {
+bool Lifecycle::IgnoresRaftMessages() const {
   const bool has_no_cluster = std::holds_alternative<Listening>(state_) ||
                               std::holds_alternative<Bootstrapping>(state_) || std::holds_alternative<Corrupt>(state_);
   if (is_storing_ || has_no_cluster || std::holds_alternative<Failed>(state_)) return true;
-  if (const auto* moved = std::get_if<Moved>(&state_)) return !moved->listens;
-  return IsComparing() || ((std::holds_alternative<Idle>(state_) || IsDiverged()) && HasNewId());
+  if (const auto* moved = std::get_if<Moved>(&state_)) return !moved->accepts_messages;
+  return IsSeekingSurvivor() || ((std::holds_alternative<Idle>(state_) || IsDiverged()) && HasNewId());
 }
 
 }  // namespace metasrv::lifecycle

@@ -14,37 +14,49 @@
 
 namespace metasrv::lifecycle {
 
-// How a process becomes and stays a member: bootstrap, join, move, fork and registration (docs/internals/consensus.md,
-// "Lifecycle"). Pure and copyable, like Raft. Each step records its event, and then compares what the node wants with
-// what its log and its peers say. So a lost reply, a replaced entry and a restart are all the same case.
+// Decides how a process becomes and stays a member: bootstrap, join, move, fork and registration
+// (docs/internals/consensus.md, "Lifecycle"). Like Raft it is a pure, copyable state machine; node::Startup drives it.
+// Each step records its event, and then compares what the node wants with what its log and its peers report. So a lost
+// reply, a replaced entry and a restart need no special cases.
+//
+// Terms (docs/decisions/0013, 0035):
+// - A *probe* is a read-only request that asks a peer for its Profile and for what it knows about this node.
+// - A cluster *claims* a node if it lists that node's id at that node's address.
+// - A directory *counts* if the membership accepts its directory id for its node's votes and acknowledgements.
+// - A directory has *moved* if it starts at another address. It then takes a new id, because it may be a copy.
+// - A *fork* is a new cluster in which a quorum of moved voters continues the log. Each of these voters durably
+//   *pledges* itself to the one that creates the fork.
 class Lifecycle {
  public:
-  // `raft` is as the start recovered it, with `directory`'s id. The first step is DirectoryStored.
+  // `raft` is the freshly recovered instance, and has the id of `directory`. The first event must be DirectoryStored.
   Lifecycle(Setup setup, Directory directory, const Raft& raft, Instant now, Prng random);
 
-  // Requires: `now` does not go backwards; a Tick follows within kSurveyInterval.
+  // Requires: `now` does not go backwards, and a Tick follows within kProbeInterval.
   [[nodiscard]] Output Step(Instant now, Input input);
 
-  [[nodiscard]] Answer AnswerTo(const Question& question, const View& view) const;
+  // Returns this node's response to a peer's probe.
+  [[nodiscard]] ProbeResponse AnswerTo(const ProbeRequest& question, const View& view) const;
 
-  [[nodiscard]] Kinship kinship(const Raft& raft) const { return {directory_.record, raft}; }
-  [[nodiscard]] ClusterId cluster(const Raft& raft) const { return kinship(raft).cluster(); }
-  // An empty node that has not decided yet between bootstrapping and joining.
+  [[nodiscard]] PeerClassifier classifier(const Raft& raft) const { return {directory_.record, raft}; }
+  [[nodiscard]] ClusterId cluster(const Raft& raft) const { return classifier(raft).cluster(); }
+  // Returns whether the node is empty, and has not yet decided between bootstrapping and joining.
   [[nodiscard]] bool IsListening() const { return std::holds_alternative<Listening>(state_); }
-  // The start has ended.
+  // Returns whether the start has completed.
   [[nodiscard]] bool IsServing() const { return std::holds_alternative<Serving>(state_); }
-  // The node neither takes nor sends Raft messages for now.
-  [[nodiscard]] bool IsDeaf() const;
-  // The directory began empty, and its log still records the lost one as this voter. It may lack any part of the data.
+  // Returns whether the node must neither receive nor send Raft messages for now.
+  [[nodiscard]] bool IgnoresRaftMessages() const;
+  // Returns whether the directory began empty, while its log still records a lost directory as this voter. Such a
+  // directory may lack any part of the data.
   [[nodiscard]] bool ReplacesLostDirectory(const Raft& raft) const;
-  // A stored verdict stands.
+  // Returns whether a leader's stored verdict that this node's history has diverged is still in force.
   [[nodiscard]] bool IsDiverged() const { return std::holds_alternative<Diverged>(state_); }
-  // A convicted node hears leaders, so that they compare histories again, but it gives no vote.
-  [[nodiscard]] bool Heeds(const Message& message) const {
+  // A diverged node ignores vote requests. It accepts a leader's messages, so that the leader compares the histories
+  // again.
+  [[nodiscard]] bool AcceptsMessage(const Message& message) const {
     return !IsDiverged() || !std::holds_alternative<VoteRequest>(message);
   }
-  // The node must not campaign, even as the only voter.
-  [[nodiscard]] bool Abstains() const { return IsComparing() || IsDiverged(); }
+  // Returns whether the node must not campaign, even as the only voter.
+  [[nodiscard]] bool Abstains() const { return IsSeekingSurvivor() || IsDiverged(); }
 
   [[nodiscard]] const State& state() const { return state_; }
   [[nodiscard]] const Wait& wait() const { return wait_; }
@@ -60,42 +72,44 @@ class Lifecycle {
   void Advance(Idle& idle, const View& view);
   void Advance(Failed&, const View&) {}
   void Enter(State state);
+  // Asks the driver to write `directory`. The Lifecycle does not advance until DirectoryStored arrives.
   void Store(Directory directory);
-  void Tell(Note note) { out_.notes.push_back(std::move(note)); }
+  void AddNote(Note note) { out_.notes.push_back(std::move(note)); }
   void Fail(Failure failure);
   void ExtendDeadline() { deadline_ = now_ + setup_.timeout; }
-  // The directory has moved, and the operator has not given it its former id back.
+  // Returns whether the directory has moved, and the operator has not restored its former id with `confirm-move`.
   [[nodiscard]] bool HasNewId() const;
   [[nodiscard]] bool HasMoved(const View& view) const;
   [[nodiscard]] bool IsMember(const Raft& raft) const;
 
   // peers.cc
-  void Handle(Surveyed surveyed, const View& view);
-  void Handle(const Questioned& questioned, const View& view);
+  void Handle(ProbeEnded ended, const View& view);
+  void Handle(const ProbeReceived& received, const View& view);
   void Handle(const Contacted& contacted, const View& view);
-  void AskPeers(const View& view);
-  [[nodiscard]] Targets TargetsOf(const View& view) const;
-  [[nodiscard]] bool IsCalm(const View& view) const;
+  void ProbePeers(const View& view);
+  [[nodiscard]] ProbeTargets ProbeTargetsOf(const View& view) const;
+  [[nodiscard]] bool IsInSteadyState(const View& view) const;
   void LearnAddress(const Profile& profile, const View& view);
   [[nodiscard]] Profile ProfileOf(const View& view) const;
-  [[nodiscard]] Standing StandingOf(const View& view) const;
+  [[nodiscard]] MemberStatus MemberStatusOf(const View& view) const;
   [[nodiscard]] std::vector<Endpoint> PeersFor(const Profile& asker, const View& view) const;
-  // `with_recent`: also the last answer of a process that has just failed to give one.
-  [[nodiscard]] std::vector<Sighting> Sightings(const Raft& raft, bool with_recent = false) const;
-  // A process has treated this node as a member, and has not been surveyed yet.
+  // Returns the classified responses of the peers. `with_recent` also includes the previous response of a peer whose
+  // latest probe has just failed.
+  [[nodiscard]] std::vector<ProbeResult> ProbeResults(const Raft& raft, bool with_recent = false) const;
+  // Returns whether a process has treated this node as a member, and its probe is still outstanding.
   [[nodiscard]] bool AwaitsClaim() const;
   [[nodiscard]] std::optional<Wait> FindObstacle(const Raft& raft) const;
   [[nodiscard]] std::optional<Endpoint> FindOriginal(const View& view) const;
-  [[nodiscard]] bool HoldsFormerPlace(const Profile& other, const Raft& raft) const;
+  [[nodiscard]] bool HoldsFormerIdentity(const Profile& other, const Raft& raft) const;
 
   // bootstrap.cc
   void Handle(const Bootstrapped&, const View& view);
   void Advance(Listening& listening, const View& view);
   void Advance(Bootstrapping&, const View&) {}
   void Handle(ArchiveRead read, const View& view);
-  [[nodiscard]] bool MayBeFirst(const Raft& raft) const;
+  [[nodiscard]] bool IsBootstrapCandidate(const Raft& raft) const;
   [[nodiscard]] bool AwaitsPeers(const Listening& listening, const Raft& raft);
-  [[nodiscard]] bool GoesFirst(const Raft& raft) const;
+  [[nodiscard]] bool HasBootstrapPriority(const Raft& raft) const;
   [[nodiscard]] bool AwaitsArchive(Listening& listening, const Raft& raft);
   [[nodiscard]] std::optional<Endpoint> FindPeerWithData(const Raft& raft,
                                                          const std::vector<Endpoint>& voters = {}) const;
@@ -105,8 +119,8 @@ class Lifecycle {
   void Handle(const StateInstalled&, const View& view);
   void Advance(Corrupt&, const View& view);
   void WatchStateRepair(const View& view);
-  [[nodiscard]] bool LacksState() const;
-  [[nodiscard]] std::optional<Sighting> FindDonor(const Raft& raft) const;
+  [[nodiscard]] bool HasCorruptState() const;
+  [[nodiscard]] std::optional<ProbeResult> FindRepairSource(const Raft& raft) const;
   [[nodiscard]] bool CanRefill(NodeId node, const Raft& raft) const;
 
   // diverged.cc
@@ -114,25 +128,25 @@ class Lifecycle {
   [[nodiscard]] bool MayOtherHistoryServe(const View& view) const;
 
   // imported.cc
-  // An import that looks for a survivor.
-  [[nodiscard]] bool IsComparing() const;
+  // Returns whether this imported directory is still looking for a surviving member of its original cluster.
+  [[nodiscard]] bool IsSeekingSurvivor() const;
   void Advance(Imported& imported, const View& view);
-  void AwaitRefuser(const Raft& raft);
+  void AwaitRefusingLeader(const Raft& raft);
   [[nodiscard]] bool IsUnrecordedImport(const Raft& raft) const;
-  [[nodiscard]] std::optional<Sighting> FindSurvivor(const Raft& raft) const;
+  [[nodiscard]] std::optional<ProbeResult> FindSurvivor(const Raft& raft) const;
 
   // moved.cc
   void Advance(Moved& moved, const View& view);
   void Advance(Forking&, const View& view);
   void WatchMembers(Moved& moved, const View& view) const;
   [[nodiscard]] bool IsNeededByPair(const Raft& raft) const;
-  void Gather(Moved& moved, const View& view);
-  [[nodiscard]] std::vector<Sighting> MovedPeers(const Raft& raft) const;
-  [[nodiscard]] bool Pledge(const std::vector<Sighting>& peers, const Profile& self);
-  [[nodiscard]] bool ForkWithPledges(const std::vector<Sighting>& peers, const Profile& self, const View& view);
-  [[nodiscard]] bool RedeemPledge(const Raft& raft);
+  void PursueFork(Moved& moved, const View& view);
+  [[nodiscard]] std::vector<ProbeResult> MovedPeers(const Raft& raft) const;
+  [[nodiscard]] bool Pledge(const std::vector<ProbeResult>& peers, const Profile& self);
+  [[nodiscard]] bool ForkWithPledges(const std::vector<ProbeResult>& peers, const Profile& self, const View& view);
+  [[nodiscard]] bool FollowPledgedFork(const Raft& raft);
   [[nodiscard]] std::optional<Wait> FindFork(const Raft& raft) const;
-  void Follow(const Endpoint& peer, Incarnation id);
+  void FollowFork(const Endpoint& peer, Incarnation id);
   void TakeFormerId();
 
   // membership.cc
@@ -149,42 +163,44 @@ class Lifecycle {
   [[nodiscard]] bool OwnsFormerAddress() const;
   [[nodiscard]] Endpoint RecordedAddress(const View& view) const;
   [[nodiscard]] JoinRequest RequestFor(const View& view) const;
-  [[nodiscard]] bool IsHopeless(const Joining& joining, const View& view) const;
+  [[nodiscard]] bool IsJoinExhausted(const Joining& joining, const View& view) const;
   [[nodiscard]] std::vector<std::string> JoinErrors(const Joining& joining) const;
   [[nodiscard]] bool ChooseFork(const Raft& raft);
-  [[nodiscard]] bool IsLeftBehind(const View& view);
-  [[nodiscard]] bool IsLonely() const { return now_ >= leader_seen_at_ + setup_.grace; }
+  [[nodiscard]] bool WaitIfLeftBehind(const View& view);
+  // Returns whether the node has had no leader for the whole grace period.
+  [[nodiscard]] bool LeaderGraceExpired() const { return now_ >= leader_seen_at_ + setup_.grace; }
   void StartRegistering(bool must_write);
 
-  // At most one join and one registration are outstanding, whatever the state.
+  // The outstanding requests. In any state there is at most one join and one registration.
   struct Calls {
-    std::optional<Endpoint> join;
+    std::optional<Endpoint> join;  // the target of the outstanding join request
     Instant next_join_at;
     std::size_t join_count = 0;
-    std::string join_error;
+    std::string join_error;  // the error of the latest join request
     Registration registration = Registration::kNone;
   };
 
   Setup setup_;
   Prng random_;
   bool wants_vote_ = false;
-  bool may_return_ = false;               // this start may undo a removal that precedes it
-  std::optional<LogIndex> last_removal_;  // the fencing token of the join requests, once the leader has told it
+  bool may_undo_removal_ = false;         // this start may undo a removal of the node that happened before it
+  std::optional<LogIndex> last_removal_;  // the fencing token for join requests, once the leader has sent it
   Directory directory_;
-  bool is_storing_ = true;  // directory_ is not durable yet: the node neither acts on it nor tells it
-  bool has_begun_ = false;
+  // `directory_` is not durable yet, so the node neither acts on it nor reports it to peers.
+  bool is_storing_ = true;
+  bool has_begun_ = false;  // the Begin event has arrived
   State state_;
-  Survey survey_;
+  PeerProber prober_;
   Calls calls_;
   Wait wait_;
   Instant now_;
-  Instant deadline_;  // of the present state
+  Instant deadline_;  // when the current state times out
   Instant leader_seen_at_;
-  std::uint64_t progress_ = 0;
-  Output out_;  // of the present step
+  std::uint64_t progress_ = 0;  // the View::progress of the previous step while joining
+  Output out_;                  // the output of the current step
 };
 
-// The node leads, or has heard its leader within an election timeout.
+// Returns whether the node leads, or has received a message from its leader within an election timeout.
 [[nodiscard]] inline bool HasLeader(const Raft& raft) { return raft.leader() && raft.LeaderIsFresh(); }
 
 }  // namespace metasrv::lifecycle

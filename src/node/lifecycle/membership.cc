@@ -1,4 +1,4 @@
-// Joining, registering and serving (config-and-cli.md §5.3, §6.2).
+// The states Joining, Registering and Serving (config-and-cli.md §5.3, §6.2).
 #include <algorithm>
 #include <utility>
 
@@ -10,9 +10,11 @@ namespace {
 
 constexpr std::uint64_t kJoinPauseMinMillis = 100;
 constexpr std::uint64_t kJoinPauseSpreadMillis = 600;
-constexpr Duration kAttemptsPerAddress = Duration::Seconds(2);
-constexpr Duration kFirstPause = Duration::Millis(500);
-constexpr Duration kLongestPause = Duration::Seconds(5);
+// How long a node keeps trying, per address in `join`, while none of those addresses can be reached.
+constexpr Duration kRetryTimePerAddress = Duration::Seconds(2);
+// The bounds of the backoff between attempts to register.
+constexpr Duration kRegisterBackoffMin = Duration::Millis(500);
+constexpr Duration kRegisterBackoffMax = Duration::Seconds(5);
 
 }  // namespace
 
@@ -23,39 +25,41 @@ bool Lifecycle::NeedsJoin(const Raft& raft) const {
 }
 
 bool Lifecycle::HasTriedJoin() const {
-  return std::ranges::all_of(setup_.join, [&](const auto& at) { return survey_.WasTried(at); });
+  return std::ranges::all_of(setup_.join, [&](const auto& at) { return prober_.WasTried(at); });
 }
 
-// The configured addresses come first. An empty directory asks others only if they claim it.
+// Returns the peers to which a join request may be sent. The addresses in `join` take precedence. An empty directory
+// asks other peers only if their cluster claims this node.
 std::vector<Endpoint> Lifecycle::JoinTargets(const View& view) const {
   const Raft& raft = view.raft;
   const auto* joining = std::get_if<Joining>(&state_);
-  // A configured member of another cluster is asked too, so that the operator gets its refusal.
-  const bool asks_any = joining != nullptr && !kinship(raft).is_forked();
+  // A node of another cluster is asked too if `join` names it, so that the operator sees its refusal.
+  const bool asks_any = joining != nullptr && !classifier(raft).is_forked();
   std::vector<Endpoint> configured;
   std::vector<Endpoint> others;
-  for (const Sighting& sighting : Sightings(raft)) {
-    const Profile& peer = sighting.profile();
-    if (!peer.has_leader && peer.standing != Standing::kUnknown) continue;
-    if (joining != nullptr && joining->refusals.contains(sighting.address)) continue;
-    if (sighting.endangers_import) continue;
-    if (sighting.is_configured && (sighting.is_ours || asks_any)) {
-      configured.push_back(sighting.address);
-    } else if (sighting.is_ours && (sighting.claims || raft.log().last() || kinship(raft).is_forked())) {
-      others.push_back(sighting.address);
+  for (const ProbeResult& probe : ProbeResults(raft)) {
+    const Profile& peer = probe.profile();
+    if (!peer.has_leader && peer.status != MemberStatus::kUnknown) continue;
+    if (joining != nullptr && joining->rejections.contains(probe.address)) continue;
+    if (probe.endangers_import) continue;
+    if (probe.is_configured && (probe.is_own_cluster || asks_any)) {
+      configured.push_back(probe.address);
+    } else if (probe.is_own_cluster && (probe.claims || raft.log().last() || classifier(raft).is_forked())) {
+      others.push_back(probe.address);
     }
   }
-  const bool was_refused = joining != nullptr && !joining->refusals.empty();
+  const bool was_refused = joining != nullptr && !joining->rejections.empty();
   return !configured.empty() || !HasTriedJoin() || was_refused ? configured : others;
 }
 
-// The old process is not at the former address: that leads here, or the operator has said so.
+// Returns whether the old process is known not to be at the former address: either that address leads to this process,
+// or the operator has confirmed the move.
 bool Lifecycle::OwnsFormerAddress() const {
   const auto* moved = std::get_if<Moved>(&state_);
   if (moved == nullptr) return directory_.record.former == directory_.id;
-  const Survey::Peer* peer = survey_.Find(moved->from);
+  const PeerProber::Peer* peer = prober_.Find(moved->from);
   return moved->from == setup_.address ||
-         (peer != nullptr && peer->answer && peer->answer->profile.life == setup_.life);
+         (peer != nullptr && peer->answer && peer->answer->profile.instance_id == setup_.instance_id);
 }
 
 Endpoint Lifecycle::RecordedAddress(const View& view) const {
@@ -67,9 +71,10 @@ JoinRequest Lifecycle::RequestFor(const View& view) const {
   const Raft& raft = view.raft;
   const bool is_recorded = raft.membership().identity.Recorded(setup_.node) == directory_.id && !raft.disk_refused();
   const bool is_starting = !std::holds_alternative<Serving>(state_);
-  // A recorded voter loses its place only by a removal, which an earlier release may have made without a fence.
-  const bool may_join_anew = !setup_.join.empty() && is_starting && (may_return_ || !is_recorded);
-  const bool asks_last_removal = may_return_ && is_starting && !last_removal_;
+  // A recorded voter stops being a member only by a removal, which an earlier release may have made without a fencing
+  // token.
+  const bool may_join_anew = !setup_.join.empty() && is_starting && (may_undo_removal_ || !is_recorded);
+  const bool asks_last_removal = may_undo_removal_ && is_starting && !last_removal_;
   return {
       .node = setup_.node,
       .address = setup_.address,
@@ -77,7 +82,8 @@ JoinRequest Lifecycle::RequestFor(const View& view) const {
       .cluster = cluster(raft),
       .learner = !wants_vote_,
       .has_moved = directory_.record.former != Incarnation() && raft.membership().Contains(setup_.node) && !is_recorded,
-      // A learner that has moved back is joining, not moved, although the leader may have promoted its former id.
+      // A learner that has moved back to its old address is in Joining, not Moved, although the leader may have
+      // promoted its former directory id.
       .owns_former_address = OwnsFormerAddress() || RecordedAddress(view) == setup_.address,
       .must_be_listed = !may_join_anew && cluster(raft) == raft.cluster(),
       .last_removal = asks_last_removal ? std::nullopt : std::optional(last_removal_.value_or(LogIndex())),
@@ -102,50 +108,53 @@ void Lifecycle::Handle(const JoinEnded& ended, const View&) {
     last_removal_ = ended.last_removal;
     return;
   }
-  // Two copies of one directory must not take the leader's attention from each other for ever.
-  const std::uint64_t pause = kJoinPauseMinMillis + MixHash(setup_.life, calls_.join_count) % kJoinPauseSpreadMillis;
+  // The pause is randomised, so that two copies of one directory do not disrupt each other's join requests forever.
+  const std::uint64_t pause =
+      kJoinPauseMinMillis + MixHash(setup_.instance_id, calls_.join_count) % kJoinPauseSpreadMillis;
   calls_.next_join_at = now_ + Duration::Millis(static_cast<std::int64_t>(pause));
   calls_.join_error = ended.detail;
   if (auto* serving = std::get_if<Serving>(&state_)) {
     serving->was_removed = ended.result == Result::kRemoved;
-  } else if (ended.result == Result::kRemoved && may_return_) {
+  } else if (ended.result == Result::kRemoved && may_undo_removal_) {
     Enter(Joining{.was_removed = true});
   } else if (ended.result == Result::kRemoved) {
     Fail({ExitReason::kRemoved});
   } else if (const auto* moved = std::get_if<Moved>(&state_); moved != nullptr && ended.result == Result::kCopy) {
     if (!OwnsFormerAddress()) Fail({ExitReason::kCopy, moved->from});
   } else if (auto* joining = std::get_if<Joining>(&state_)) {
-    if (ended.result == Result::kRefused) joining->refusals[asked] = ended.detail;
+    if (ended.result == Result::kRefused) joining->rejections[asked] = ended.detail;
     if (ended.result != Result::kJoined) return;
-    Tell({Note::Kind::kJoined});
+    AddNote({Note::Kind::kJoined});
     StartRegistering(true);
   }
 }
 
 // --- joining
 
-bool Lifecycle::IsHopeless(const Joining& joining, const View& view) const {
+// Returns whether further join attempts are pointless, because every address has refused or cannot be reached.
+bool Lifecycle::IsJoinExhausted(const Joining& joining, const View& view) const {
   if (calls_.join || !JoinTargets(view).empty()) return false;
-  if (!joining.refusals.empty()) return true;
-  // The last volume was lost while this node was joining. Its next start bootstraps or restores.
-  if (setup_.mode == StartMode::kIfAllAreEmpty && MayBeFirst(view.raft) && !FindPeerWithData(view.raft)) return true;
+  if (!joining.rejections.empty()) return true;
+  // The last volume with data was lost while this node was joining. Its next start will bootstrap or restore.
+  if (setup_.mode == StartMode::kIfAllAreEmpty && IsBootstrapCandidate(view.raft) && !FindPeerWithData(view.raft))
+    return true;
   const auto is_closed = [&](const Endpoint& address) {
-    const Survey::Peer* peer = survey_.Find(address);
-    return IsFixed(address) && peer != nullptr && peer->was_tried && !peer->answer && !peer->timed_out;
+    const PeerProber::Peer* peer = prober_.Find(address);
+    return HasLiteralHost(address) && peer != nullptr && peer->was_tried && !peer->answer && !peer->timed_out;
   };
-  const bool has_place = IsMember(view.raft) || kinship(view.raft).is_forked() || !view.upstream.empty();
-  return !has_place && !setup_.join.empty() && std::ranges::all_of(setup_.join, is_closed) &&
-         std::ranges::none_of(Sightings(view.raft), &Sighting::is_ours);
+  const bool has_cluster = IsMember(view.raft) || classifier(view.raft).is_forked() || !view.upstream.empty();
+  return !has_cluster && !setup_.join.empty() && std::ranges::all_of(setup_.join, is_closed) &&
+         std::ranges::none_of(ProbeResults(view.raft), &ProbeResult::is_own_cluster);
 }
 
 std::vector<std::string> Lifecycle::JoinErrors(const Joining& joining) const {
   std::vector<std::string> errors;
-  for (const auto& [address, refusal] : joining.refusals) errors.push_back(refusal);
+  for (const auto& [address, refusal] : joining.rejections) errors.push_back(refusal);
   for (const Endpoint& address : setup_.join) {
-    const Survey::Peer* peer = survey_.Find(address);
+    const PeerProber::Peer* peer = prober_.Find(address);
     if (peer != nullptr && !peer->error.empty()) errors.push_back(peer->error);
   }
-  if (joining.refusals.empty() && !calls_.join_error.empty()) errors.push_back(calls_.join_error);
+  if (joining.rejections.empty() && !calls_.join_error.empty()) errors.push_back(calls_.join_error);
   return errors;
 }
 
@@ -158,46 +167,50 @@ void Lifecycle::Advance(Joining& joining, const View& view) {
   if (HasMoved(view)) return Enter(Idle{});
   if (IsUnrecordedImport(raft) && FindSurvivor(raft)) return Enter(Imported{now_});
   if (!NeedsJoin(raft) && HasLeader(raft)) {
-    Tell({Note::Kind::kJoined});
+    AddNote({Note::Kind::kJoined});
     return StartRegistering(true);
   }
-  if (std::exchange(progress_, view.progress) != view.progress || !view.upstream.empty()) ExtendDeadline();
-  if (raft.log().last() ? IsLeftBehind(view) : ChooseFork(raft)) return;
+  const bool has_progressed = progress_ != view.progress;
+  progress_ = view.progress;
+  if (has_progressed || !view.upstream.empty()) ExtendDeadline();
+  if (raft.log().last() ? WaitIfLeftBehind(view) : ChooseFork(raft)) return;
   const std::vector<std::string> errors = JoinErrors(joining);
-  const bool is_lost = !HasLeader(raft) && JoinTargets(view).empty() && (IsLonely() || !joining.refusals.empty());
+  const bool is_lost =
+      !HasLeader(raft) && JoinTargets(view).empty() && (LeaderGraceExpired() || !joining.rejections.empty());
   wait_ = {is_lost ? Wait::Reason::kNoLeader : Wait::Reason::kJoin, {}, errors.empty() ? "" : errors.back()};
   if (is_lost) wait_ = FindObstacle(raft).value_or(wait_);
-  const bool is_hopeless = IsHopeless(joining, view);
-  joining.hopeless_since = is_hopeless ? std::optional(joining.hopeless_since.value_or(now_)) : std::nullopt;
-  const Duration attempts = joining.refusals.empty() ? kAttemptsPerAddress * std::ssize(setup_.join) : Duration();
-  if (now_ >= deadline_ || (is_hopeless && now_ >= *joining.hopeless_since + attempts)) {
+  const bool is_exhausted = IsJoinExhausted(joining, view);
+  joining.exhausted_since = is_exhausted ? std::optional(joining.exhausted_since.value_or(now_)) : std::nullopt;
+  const Duration attempts = joining.rejections.empty() ? kRetryTimePerAddress * std::ssize(setup_.join) : Duration();
+  if (now_ >= deadline_ || (is_exhausted && now_ >= *joining.exhausted_since + attempts)) {
     return Fail({ExitReason::kJoinFailed, {}, errors, FindObstacle(raft).value_or(Wait())});
   }
   AskToJoin(view);
 }
 
-// An empty directory binds itself to a fork before the first entries, which name the fork's parent. It does not wait
-// for a leader, for whose election a pair needs it. The configured addresses come first: a clone may claim the node
-// too.
+// Binds an empty directory to a fork, and returns whether it has. That must precede the first entries, because they
+// name the fork's parent cluster. The node does not wait for the fork to have a leader, because a cluster of two needs
+// this node to elect one. The addresses in `join` take precedence, because a cloned cluster may claim this node too.
 bool Lifecycle::ChooseFork(const Raft& raft) {
   std::optional<Endpoint> configured;
   std::optional<Endpoint> claiming;
   bool prefers_join = !HasTriedJoin();
-  for (const Sighting& sighting : Sightings(raft)) {
-    const Profile& peer = sighting.profile();
-    if (peer.standing != Standing::kMember) continue;
+  for (const ProbeResult& probe : ProbeResults(raft)) {
+    const Profile& peer = probe.profile();
+    if (peer.status != MemberStatus::kMember) continue;
     if (peer.cluster == cluster(raft)) return false;
-    prefers_join |= sighting.is_configured && peer.has_leader;
-    if (peer.fork && sighting.is_configured) configured = sighting.address;
-    if (peer.fork && sighting.claims) claiming = sighting.address;
+    prefers_join |= probe.is_configured && peer.has_leader;
+    if (peer.fork && probe.is_configured) configured = probe.address;
+    if (peer.fork && probe.claims) claiming = probe.address;
   }
   const std::optional<Endpoint> chosen = configured || prefers_join ? configured : claiming;
-  if (chosen) Follow(*chosen, directory_.id);
+  if (chosen) FollowFork(*chosen, directory_.id);
   return chosen.has_value();
 }
 
-// An unmoved directory follows a fork only at the operator's word: the fork may be a test on copies.
-bool Lifecycle::IsLeftBehind(const View& view) {
+// Returns whether the node must wait because a quorum has forked without it. A directory that has not moved follows a
+// fork only after `confirm-move`, because the fork may be a test on copies.
+bool Lifecycle::WaitIfLeftBehind(const View& view) {
   const std::optional<Wait> fork = HasLeader(view.raft) || !view.raft.log().last() ? std::nullopt : FindFork(view.raft);
   if (!fork || calls_.join || !JoinTargets(view).empty()) return false;
   wait_ = *fork;
@@ -208,14 +221,14 @@ bool Lifecycle::IsLeftBehind(const View& view) {
 // --- registering
 
 void Lifecycle::StartRegistering(bool must_write) {
-  Tell({Note::Kind::kAwaitsLeader});
-  Enter(Registering{.must_write = must_write, .pause = kFirstPause});
+  AddNote({Note::Kind::kAwaitsLeader});
+  Enter(Registering{.must_write = must_write, .pause = kRegisterBackoffMin});
 }
 
 void Lifecycle::Advance(Registering& registering, const View& view) {
   const Raft& raft = view.raft;
-  if (!view.upstream.empty()) ExtendDeadline();  // the operator may take a day to replace all members
-  if (IsLeftBehind(view)) return;
+  if (!view.upstream.empty()) ExtendDeadline();  // the operator may take a day to migrate all members
+  if (WaitIfLeftBehind(view)) return;
   const bool is_refused = raft.disk_refused() && IsMember(raft);
   if (IsUnrecordedImport(raft) && (is_refused || FindSurvivor(raft))) return Enter(Imported{now_});
   const std::optional<Endpoint> foreign_leader = FindForeignLeader(view);
@@ -225,46 +238,49 @@ void Lifecycle::Advance(Registering& registering, const View& view) {
     return Fail({ExitReason::kTimeout, {}, {}, HasLeader(raft) ? Wait() : FindObstacle(raft).value_or(Wait())});
   }
   if (!HasLeader(raft)) {
-    // A learner can be admitted before it has an entry.
-    const bool is_unreached = IsLonely() && !raft.log().last();
+    // A learner can be admitted before it has received any entry.
+    const bool is_unreached = LeaderGraceExpired() && !raft.log().last();
     if (is_unreached && ChooseFork(raft)) return;
-    if (IsLonely())
+    if (LeaderGraceExpired())
       wait_ = FindObstacle(raft).value_or(
           Wait{is_unreached && JoinTargets(view).empty() ? Wait::Reason::kNoLeader : Wait::Reason::kNone});
-    if (IsLonely() && view.other_history && !wait_.needs_operator())
+    if (LeaderGraceExpired() && view.other_history && !wait_.needs_operator())
       wait_ = {Wait::Reason::kDiverged, *view.other_history};
     if (foreign_leader) wait_ = {Wait::Reason::kForeignLeader, *foreign_leader};
-    // The cluster may have removed this node while it was down, or it has just chosen a fork.
-    if (IsLonely() || cluster(raft) != raft.cluster()) AskToJoin(view);
+    // The node asks to join because the cluster may have removed it while it was down, or because it has just chosen a
+    // fork.
+    if (LeaderGraceExpired() || cluster(raft) != raft.cluster()) AskToJoin(view);
     return;
   }
   if (raft.disk_refused()) {
     // A directory that has moved has had two ids, and the leader may have recorded the other one.
     const bool was_replaced = IsMember(raft) && directory_.record.former == Incarnation();
-    return was_replaced ? Fail({ExitReason::kDirectoryRefused}) : Enter(Joining{});
+    if (was_replaced) return Fail({ExitReason::kDirectoryRefused});
+    return Enter(Joining{});
   }
-  // The start ends after the repair, on the fetched state.
-  if (LacksState()) return ExtendDeadline();
+  // A node with a corrupt state completes its start only after the repair, when it has restarted on the fetched state.
+  if (HasCorruptState()) return ExtendDeadline();
   if (calls_.registration != Registration::kNone || now_ < registering.retry_at) return;
-  Tell({Note::Kind::kRegisters});
+  AddNote({Note::Kind::kRegisters});
   out_.registration = calls_.registration = registering.must_write ? Registration::kWrite : Registration::kRead;
 }
 
-// That leader may have stopped since its last message, so a survey must find it too.
+// Returns a node of a foreign cluster whose leader sends its log to this node. That leader may have stopped since its
+// last message, so a probe must also find its cluster.
 std::optional<Endpoint> Lifecycle::FindForeignLeader(const View& view) const {
-  if (!view.hears_foreign_leader || !IsLonely()) return std::nullopt;
-  for (const Sighting& peer : Sightings(view.raft)) {
-    if (peer.claims && !peer.is_ours) return peer.address;
+  if (!view.hears_foreign_leader || !LeaderGraceExpired()) return std::nullopt;
+  for (const ProbeResult& peer : ProbeResults(view.raft)) {
+    if (peer.claims && !peer.is_own_cluster) return peer.address;
   }
   return std::nullopt;
 }
 
-// A node that starts where it always was writes nothing.
+// Registration usually begins with a read, so that a node whose record in the node table is current writes nothing.
 void Lifecycle::Handle(const RegistrationEnded& ended, const View& view) {
   const Raft& raft = view.raft;
   const Registration call = std::exchange(calls_.registration, Registration::kNone);
   CHECK(call != Registration::kNone);
-  if (!std::holds_alternative<Registering>(state_)) return;  // the leader has refused the directory meanwhile
+  if (!std::holds_alternative<Registering>(state_)) return;  // the leader has refused the directory in the meantime
   auto& registering = std::get<Registering>(state_);
   const bool is_read = call == Registration::kRead;
   // The next leader may have replaced the entry that admitted this node.
@@ -274,12 +290,12 @@ void Lifecycle::Handle(const RegistrationEnded& ended, const View& view) {
   if (is_read && (ended.error || !view.is_registered)) {
     out_.registration = calls_.registration = Registration::kWrite;
   } else if (ended.error) {
-    Tell({Note::Kind::kRetriesRegistration, {}, *ended.error, registering.pause});
+    AddNote({Note::Kind::kRetriesRegistration, {}, *ended.error, registering.pause});
     registering.error = ended.error;
     registering.retry_at = now_ + registering.pause;
-    registering.pause = std::min(registering.pause * 2, kLongestPause);
+    registering.pause = std::min(registering.pause * 2, kRegisterBackoffMax);
   } else if (raft.disk_refused()) {
-    registering.retry_at = now_ + kFirstPause;
+    registering.retry_at = now_ + kRegisterBackoffMin;
   } else {
     out_.has_started = true;
     Enter(Serving{});
@@ -288,15 +304,16 @@ void Lifecycle::Handle(const RegistrationEnded& ended, const View& view) {
 
 // --- serving
 
-// A start can end without a vote, and an exchange that a copy began can take the vote away.
+// A serving node may still have to join: its start can complete before it is a voter, and a join request from a copy of
+// its directory can take its vote away.
 void Lifecycle::Advance(Serving& serving, const View& view) {
   if (serving.was_removed && IsMember(view.raft) && HasLeader(view.raft)) serving.was_removed = false;
   if (serving.was_removed) wait_ = {Wait::Reason::kRemoved};
-  if (serving.was_removed || IsLeftBehind(view)) return;
-  // A learner can finish its start before it has an entry.
-  if (!view.raft.log().last() && IsLonely() && ChooseFork(view.raft)) return;
-  if (IsLonely() && view.other_history) wait_ = {Wait::Reason::kDiverged, *view.other_history};
-  if (NeedsJoin(view.raft) || IsLonely()) AskToJoin(view);
+  if (serving.was_removed || WaitIfLeftBehind(view)) return;
+  // A learner can complete its start before it has received any entry.
+  if (!view.raft.log().last() && LeaderGraceExpired() && ChooseFork(view.raft)) return;
+  if (LeaderGraceExpired() && view.other_history) wait_ = {Wait::Reason::kDiverged, *view.other_history};
+  if (NeedsJoin(view.raft) || LeaderGraceExpired()) AskToJoin(view);
   if (!is_storing_) YieldToOlderCluster(view);
 }
 

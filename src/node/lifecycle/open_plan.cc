@@ -5,7 +5,7 @@ namespace metasrv::lifecycle {
 OpenPlan PlanOpen(const DirectoryFacts& facts) {
   if (facts.is_upstream) return OpenPlan::kConvert;
   if (facts.has_fetched_state) return OpenPlan::kAdoptFetchedState;
-  // The last copy of the data serves as far as it can, whatever an earlier process has noted.
+  // A node that has the only copy of the data serves as far as it can, even if an earlier process has noted corruption.
   const bool is_suspect = facts.has_noted_corruption && facts.knows_other_voters;
   if (!is_suspect && !facts.has_failed_to_open) return OpenPlan::kOpen;
   if (!facts.knows_other_voters) return OpenPlan::kRefuseLastCopy;

@@ -10,57 +10,64 @@
 
 namespace metasrv::lifecycle {
 
-// A process's place in its cluster. The numbers are part of the peer protocol.
-enum class Standing : std::uint8_t {
-  kUnknown = 0,  // it runs an older version, which tells only node, directory, life and cluster; bacb2e8 tells nothing
-  kOutside = 1,  // its log does not list it, or records another directory for it
+// Whether a process is a member of its cluster, according to its own log. The numbers are part of the peer protocol.
+enum class MemberStatus : std::uint8_t {
+  // The process runs an older version, which reports only its node, directory, instance and cluster ids. Release
+  // bacb2e8 reports nothing.
+  kUnknown = 0,
+  kOutside = 1,  // the log does not list the node, or records another directory id for it
   kMember = 2,
-  kMoved = 3,  // its log lists it at another address
+  kMoved = 3,  // the log lists the node at another address
 };
 
-// What a process tells other processes about itself. Everything in it is durable, except the role and the log's tail.
+// What a process reports about itself in probes and probe responses. All of it is durable, except the role and the tail
+// of the log.
 struct Profile {
   NodeId node;
   Incarnation directory{};
-  std::uint64_t life = 0;  // drawn at random by each process; 0: the process did not identify itself
-  ClusterId cluster{};     // that the directory is bound to; 0: none yet
-  Standing standing{};
+  std::uint64_t instance_id = 0;  // drawn at random by each process; 0 if the process did not identify itself
+  ClusterId cluster{};            // the cluster that the directory is bound to; 0 if none yet
+  MemberStatus status{};
   Endpoint address{};
   std::optional<std::string> client_address{};
   bool leads = false;
-  bool has_leader = false;  // it leads, or has heard its leader within an election timeout
+  bool has_leader = false;  // the node leads, or has had a message from its leader within an election timeout
   Term term{};
-  std::optional<LogId> last{};
+  std::optional<LogId> last{};  // the last entry of the log
   std::optional<LogId> committed{};
-  std::optional<Fork> fork{};  // of `cluster`, without the former addresses
-  bool may_bootstrap = false;  // with StartMode::kIfAllAreEmpty or kSingle
-  bool keeps_data = false;     // beside its stores, because it is corrupt
-  // kMoved only.
-  Incarnation former{};
-  Incarnation pledge{};
-  bool gathers = false;  // it has the best log of a quorum of moved voters, and asks for their pledges
+  std::optional<Fork> fork{};     // set if `cluster` is a fork; without the former addresses
+  bool may_bootstrap = false;     // the start mode is kIfAllAreEmpty or kSingle
+  bool has_corrupt_copy = false;  // the node has set corrupt data aside, so it must not be taken for empty
+  // The remaining fields are set only with MemberStatus::kMoved.
+  Incarnation former{};           // the directory id before the move
+  Incarnation pledge{};           // the former id of the directory that may count this one for a fork; 0 if none
+  bool collects_pledges = false;  // the node has the best log of a quorum of moved voters, and asks for their pledges
 };
 
-// The request of a survey.
-struct Question {
+// A probe: a read-only request that asks a peer for its profile, and for what it knows about the asker.
+struct ProbeRequest {
   Profile asker;
-  std::optional<NodeId> expected{};  // the node of the asker's cluster that should be at this address
+  std::optional<NodeId> expected{};  // the node that the asker's cluster lists at the probed address
 };
 
-// The reply of a survey: the profile of the process, and what it knows about the asker.
-struct Answer {
+// The response to a probe: the responder's profile, and what it knows about the asker.
+struct ProbeResponse {
   Profile profile;
-  bool claims = false;                  // its cluster has the asker's node at the asker's address
-  bool left_behind = false;             // the asker's node was a member of the parent, and has no vote in the fork yet
-  Incarnation recorded{};               // the directory that counts for the asker's node; 0: none is recorded
-  std::optional<LogIndex> holds_end{};  // the asker's commit index, if this log continues those committed entries
-  std::vector<Endpoint> peers{};        // further addresses that are worth a survey
-  bool has_no_vote = false;             // the asker's node is no voter of its cluster
-  bool has_purged_end = false;  // `holds_end` is assumed: this log cannot compare the asker's last committed entry
-  // Its cluster has every committed entry without the asker's directory, and can count a new one. None: an older
-  // version.
+  bool claims = false;  // the responder's cluster lists the asker's node at the asker's address
+  // The responder's cluster is a fork. The asker's node was a member of the parent, and is not yet a voter of the fork.
+  bool left_behind = false;
+  Incarnation recorded{};  // the directory id that is recorded for the asker's node; 0 if none
+  // The asker's commit index, if the responder's log contains the asker's committed entries.
+  std::optional<LogIndex> holds_end{};
+  std::vector<Endpoint> peers{};  // further addresses for the asker to probe
+  bool has_no_vote = false;       // the asker's node is not a voter of the responder's cluster
+  // `holds_end` is only assumed, because the responder has purged the asker's last committed entry.
+  bool has_purged_end = false;
+  // Whether the responder's cluster has every committed entry without the asker's directory, and can record a new
+  // directory for the asker. Nullopt if the responder runs an older version.
   std::optional<bool> can_refill{};
-  std::optional<Endpoint> voter_address{};  // at which its cluster has the asker's node as a voter
+  // The address at which the responder's cluster lists the asker's node as a voter.
+  std::optional<Endpoint> voter_address{};
 };
 
 }  // namespace metasrv::lifecycle

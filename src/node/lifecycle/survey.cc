@@ -6,14 +6,14 @@
 
 namespace metasrv::lifecycle {
 
-void Survey::Hint(const Endpoint& address, bool has_claimed) {
+void PeerProber::AddHint(const Endpoint& address, bool has_claimed) {
   if (address.host.empty() || (peers_.size() >= kPeersMax && !peers_.contains(address))) return;
   Peer& peer = peers_[address];
   peer.is_hint = true;
   peer.has_claimed |= has_claimed;
 }
 
-std::vector<Endpoint> Survey::Due(Instant now, const Targets& targets, bool keeps_hints) {
+std::vector<Endpoint> PeerProber::StartDueProbes(Instant now, const ProbeTargets& targets, bool keeps_hints) {
   std::erase_if(peers_, [&](const auto& item) {
     const auto& [address, peer] = item;
     const bool is_useful_hint = peer.is_hint && (!peer.was_tried || (keeps_hints && peer.answer));
@@ -22,7 +22,7 @@ std::vector<Endpoint> Survey::Due(Instant now, const Targets& targets, bool keep
   for (const auto& [address, target] : targets) peers_.try_emplace(address);
   std::vector<Endpoint> due;
   for (auto& [address, peer] : peers_) {
-    const Target target = targets.contains(address) ? targets.at(address) : Target{};
+    const ProbeTarget target = targets.contains(address) ? targets.at(address) : ProbeTarget{};
     if (peer.is_asking || (peer.asked_at && now < *peer.asked_at + target.interval)) continue;
     peer.is_asking = true;
     peer.asked_at = now;
@@ -32,12 +32,13 @@ std::vector<Endpoint> Survey::Due(Instant now, const Targets& targets, bool keep
   return due;
 }
 
-const Survey::Peer& Survey::OnResult(Instant now, const Endpoint& address, std::expected<Answer, std::string> result) {
+const PeerProber::Peer& PeerProber::OnResult(Instant now, const Endpoint& address,
+                                             std::expected<ProbeResponse, std::string> result) {
   Peer& peer = peers_.at(address);
   CHECK(peer.is_asking);
   peer.is_asking = false;
   peer.was_tried = true;
-  peer.timed_out = !result && now - *peer.asked_at >= kSurveyTimeout / 2;
+  peer.timed_out = !result && now - *peer.asked_at >= kProbeTimeout / 2;
   peer.error = result ? std::string() : std::move(result.error());
   peer.answer = result ? std::optional(*std::move(result)) : std::nullopt;
   if (peer.answer) {
@@ -47,12 +48,12 @@ const Survey::Peer& Survey::OnResult(Instant now, const Endpoint& address, std::
   return peer;
 }
 
-const Survey::Peer* Survey::Find(const Endpoint& address) const {
+const PeerProber::Peer* PeerProber::Find(const Endpoint& address) const {
   const auto found = peers_.find(address);
   return found == peers_.end() ? nullptr : &found->second;
 }
 
-bool Survey::WasTried(const Endpoint& address) const {
+bool PeerProber::WasTried(const Endpoint& address) const {
   const Peer* peer = Find(address);
   return peer != nullptr && peer->was_tried;
 }

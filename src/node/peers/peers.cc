@@ -5,9 +5,10 @@
 namespace metasrv::node {
 namespace {
 
-constexpr Duration kSilence = Duration::Seconds(1);  // a living peer answers several times as often
+// A peer counts as silent after this long without a message. A live peer answers several times as often.
+constexpr Duration kSilence = Duration::Seconds(1);
 
-// For the log (administration.md §5.2).
+// Formats a change of the node table for the log file (administration.md §5.2).
 std::string DescribeNodeCommand(const pb::Command& command) {
   if (command.has_add_node()) {
     const auto& add = command.add_node();
@@ -50,22 +51,22 @@ void Peers::SendRaftMessage(NodeId to, const Message& message) {
   MessageEncoder::Parts parts = encoder_.EncodeInParts(to, message);
   const bool is_vote_request = std::holds_alternative<VoteRequest>(message);
   if (is_vote_request) AddCandidateEpochs(own_epochs_(), parts.head);
-  if (IsSilent(to) || is_vote_request) SendWhereRecorded(to, parts);
+  if (IsSilent(to) || is_vote_request) SendToRecordedAddress(to, parts);
   SendEncoded(to, std::move(parts));
 }
 
-// A copy of a member's directory may have sent last, so that this node uses the copy's address for the member. The node
-// must also try the recorded address, or two members can each keep sending to the wrong one.
-void Peers::SendWhereRecorded(NodeId to, MessageEncoder::Parts message) {
+// If the last message came from a copy of a member's directory, this node uses the copy's address for that member. So
+// it must also try the address in the node table, or two members could each keep sending to the wrong address.
+void Peers::SendToRecordedAddress(NodeId to, MessageEncoder::Parts message) {
   const auto record = addresses_.table().find(to);
   if (record == addresses_.table().end()) return;
   const Endpoint there = EndpointOf(record->second);
-  if (addresses_.Find(to) != there && !IsTaken(there)) SendTo(there, std::move(message));
+  if (addresses_.Find(to) != there && !IsUsedByLiveMember(there)) SendTo(there, std::move(message));
 }
 
 void Peers::SendEncoded(NodeId to, MessageEncoder::Parts message) {
   const auto endpoint = addresses_.Find(to);
-  if (endpoint && !(IsSilent(to) && IsTaken(*endpoint))) SendTo(*endpoint, std::move(message));
+  if (endpoint && !(IsSilent(to) && IsUsedByLiveMember(*endpoint))) SendTo(*endpoint, std::move(message));
 }
 
 bool Peers::IsSilent(NodeId node) const {
@@ -73,8 +74,9 @@ bool Peers::IsSilent(NodeId node) const {
   return heard == last_heard_.end() || context_.Now() > heard->second + kSilence;
 }
 
-// A member that speaks from `address` ends a stream that brings a message for another one, and so loses its own.
-bool Peers::IsTaken(const Endpoint& address) const {
+// Returns whether a live member sends from `address`. That member would close a stream that carries a message for
+// another node, and so lose its own messages too.
+bool Peers::IsUsedByLiveMember(const Endpoint& address) const {
   return std::ranges::any_of(HeardWithin(kSilence), [&](NodeId id) { return addresses_.Find(id) == address; });
 }
 
@@ -94,17 +96,19 @@ void Peers::OnReceived(const Decoded& message, std::size_t bytes) {
   if (raft == nullptr) return;
   replication_times_.OnReceive(message.from, *raft);
   if (std::holds_alternative<AppendRequest>(*raft) && TermOf(*raft) >= driver_.raft().term()) {
-    led_from_[message.from] = message.sender;
+    append_sources_[message.from] = message.sender;
   }
   if (message.log_time.newest != WallMillis()) driver_.NoteLogTime(*raft, message.log_time);
 }
 
 void Peers::OnDisconnect(const Endpoint& peer) {
-  // Surveys begin at once: the process may be back with an empty directory before the next heartbeat.
+  // Forgetting the peer starts its probes at once, because it may be back with an empty directory before the next
+  // heartbeat.
   std::erase_if(last_heard_, [&](const auto& heard) { return addresses_.Find(heard.first) == peer; });
   const std::optional<NodeId> leader = driver_.view().leader;
-  if (!leader || led_from_[*leader] != peer) return;
-  // The leader's last messages may still wait on its own connection, and would pass for a sign of life after the hint.
+  if (!leader || append_sources_[*leader] != peer) return;
+  // The report is delayed, because the leader's last messages may still be queued on its own connection. Arriving after
+  // the report, they would make the leader seem alive.
   disconnect_.Set(context_.Now() + context_.options.raft.heartbeat_interval / 100,
                   [this, node = *leader] { driver_.Feed(Disconnected{node}); });
 }

@@ -13,31 +13,33 @@
 
 namespace metasrv::node {
 
-// The other nodes, as this one knows them: their addresses, when they were last heard, and the messages to them.
+// This node's connection to the other nodes: it keeps their addresses, notes when each last sent a message, and sends
+// the messages to them.
 class Peers {
  public:
   Peers(Context& context, RaftDriver& driver, Addresses addresses);
 
-  // Queues a message of Raft until the next Flush.
+  // Queues a Raft message until the next Flush.
   void Enqueue(NodeId to, const Message& message) { outbox_.Add(to, message); }
   void Flush();
-  // Sends at once. The message is dropped if the address of `to` is not known.
+  // Sends `message` at once, or drops it if the address of `to` is unknown.
   void SendEncoded(NodeId to, MessageEncoder::Parts message);
   void Send(NodeId to, const Notice& notice) { SendEncoded(to, {encoder_.Encode(to, notice), nullptr}); }
-  // A muted node sends nothing, because receivers take a sender's address for that of its node.
+  // A muted node sends nothing, because receivers would adopt the sender's address as the address of its node id.
   void SetMuted(bool muted) { muted_ = muted; }
-  // `epochs` returns those of this node's log, which go with each of its vote requests.
+  // `epochs` returns the leader epochs of this node's log, which are attached to each vote request.
   void SetOwnEpochs(std::function<pb::Epochs()> epochs) { own_epochs_ = std::move(epochs); }
   void Stop();
 
-  // An admitted message of `bytes` has arrived.
+  // Called for each admitted message. `bytes` is its encoded size.
   void OnReceived(const Decoded& message, std::size_t bytes);
   void OnDisconnect(const Endpoint& peer);
-  // `entry` was applied, and holds a command on the node table.
+  // Called when `entry`, which changes the node table, has been applied.
   void OnNodeCommand(const Entry& entry);
 
+  // Returns the nodes from which a message has arrived within the last `span`.
   [[nodiscard]] NodeSet HeardWithin(Duration span) const;
-  // As Node::UpstreamMembers.
+  // Returns the members that still run upstream's program.
   [[nodiscard]] NodeSet UpstreamMembers() const;
   void FillStatus(NodeStatus& status) const;
   [[nodiscard]] Addresses& addresses() { return addresses_; }
@@ -45,10 +47,10 @@ class Peers {
 
  private:
   void SendRaftMessage(NodeId to, const Message& message);
-  // Sends to the address in the node table, if the node was heard elsewhere since.
-  void SendWhereRecorded(NodeId to, MessageEncoder::Parts message);
+  // Sends to the address of `to` in the node table, if its latest message came from a different address.
+  void SendToRecordedAddress(NodeId to, MessageEncoder::Parts message);
   [[nodiscard]] bool IsSilent(NodeId node) const;
-  [[nodiscard]] bool IsTaken(const Endpoint& address) const;
+  [[nodiscard]] bool IsUsedByLiveMember(const Endpoint& address) const;
   void SendTo(const Endpoint& there, MessageEncoder::Parts message);
 
   Context& context_;
@@ -60,9 +62,10 @@ class Peers {
   ReplicationTimes replication_times_{context_};
   std::map<NodeId, std::uint64_t> received_bytes_;
   std::map<NodeId, Instant> last_heard_;
-  // The source of each node's last append. A leader's entry in `addresses_` may be that of a copy of its directory.
-  std::map<NodeId, Endpoint> led_from_;
-  Timer disconnect_{context_.env.loop};
+  // The address from which each node's last append came. A leader's address in `addresses_` may be that of a copy of
+  // its directory.
+  std::map<NodeId, Endpoint> append_sources_;
+  Timer disconnect_{context_.env.loop};  // delays the report of a leader's disconnect to Raft
   bool muted_ = false;
 };
 

@@ -280,7 +280,7 @@ void Forwarder::Finish(JobPtr job, Outcome outcome) {
 
 void Forwarder::OnView(const RaftView& view) {
   if (!view.leader || view.successor) return;
-  waiting_.Hasten(context_.Now(), [](std::uint64_t, const JobPtr& job) { return !job->asked; });
+  waiting_.CapDeadlines(context_.Now(), [](std::uint64_t, const JobPtr& job) { return !job->asked; });
 }
 
 void Forwarder::Stop() {

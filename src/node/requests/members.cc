@@ -168,11 +168,11 @@ void Members::NextJoinStep(const RequestPtr& request) {
   if (step != lifecycle::JoinStep::kRecord) {
     return Change(ChangeFor(step, join), [this, request, step](const MembershipDone& ended) {
       if (!Succeeded(step, ended.result)) return OnJoinFailed(request, ended);
-      step == lifecycle::JoinStep::kSettle ? StartJoin(request, true) : NextJoinStep(request);
+      step == lifecycle::JoinStep::kAwaitNodeTable ? StartJoin(request, true) : NextJoinStep(request);
     });
   }
   const pb::JoinRequest& body = request->body.join();
-  Published published;
+  AdvertisedAddresses published;
   if (body.has_grpc_api_advertise_address()) published.client_address = body.grpc_api_advertise_address();
   if (body.has_raft_tls_advertise_address()) published.tls_address = body.raft_tls_advertise_address();
   request->added_record = !addresses_.table().contains(join.node);
@@ -191,7 +191,7 @@ void Members::OnJoinFailed(const RequestPtr& request, const MembershipDone& ende
       request->added_record && outcome.reply.error() == pb::FORWARD_REFUSED && join.cluster == ClusterId();
   // The name of a node that asks for itself may not resolve here yet, so it is worth another attempt.
   if (ended.result == MembershipResult::kNotCaughtUp && join.directory != Incarnation() &&
-      !lifecycle::IsFixed(join.address)) {
+      !lifecycle::HasLiteralHost(join.address)) {
     outcome.reply.set_error(pb::FORWARD_IN_PROGRESS);
   }
   if (!leaves_record || Effective().Contains(node)) return Finish(request, outcome);

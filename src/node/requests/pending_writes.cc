@@ -53,7 +53,7 @@ void PendingWrites::Extend() {
       }));
 }
 
-// Merges small runs of similar size, so that a long apply leaves a logarithmic number of them.
+// Merges small runs of similar size, so that their number grows only logarithmically during a long apply.
 void PendingWrites::Add(Run run) {
   while (!runs_.empty() && runs_.back().keys->bytes() <= 2 * run.keys->bytes() && run.keys->bytes() < kMergedBytesMax) {
     run.keys = std::make_shared<const sm::KeySet>(*runs_.back().keys, *run.keys);
@@ -68,7 +68,7 @@ void PendingWrites::DropLast() {
   runs_.pop_back();
 }
 
-// By log matching, a run is intact if the log still has its last entry.
+// By Raft's log matching property, a run is still valid if the log still has its last entry.
 void PendingWrites::Trim() {
   while (!runs_.empty() && runs_.front().last.index < driver_.applied_end()) {
     bytes_ -= runs_.front().keys->bytes();

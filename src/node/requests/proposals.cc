@@ -55,7 +55,7 @@ void Proposals::Propose(std::vector<LocalWrite> writes) {
 
 std::string Proposals::Serialize(pb::Command& command) {
   command.set_time_ms(driver_.IssueTime().value());
-  if (driver_.log_clock().lags()) sm::ExtendTimesToLive(command, LogClock::kSlewPart);
+  if (driver_.log_clock().lags()) sm::ExtendTimesToLive(command, LogClock::kSlewDivisor);
   return sm::Serialize(command);
 }
 

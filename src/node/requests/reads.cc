@@ -132,7 +132,7 @@ void Reads::OnReadReady(const ReadReady& ready) {
 
 void Reads::OnView(const RaftView& view) {
   if (!view.leader) return;
-  batches_.Hasten(context_.Now(), [](std::uint64_t, const Batch& batch) { return !batch.end; });
+  batches_.CapDeadlines(context_.Now(), [](std::uint64_t, const Batch& batch) { return !batch.end; });
 }
 
 void Reads::OnQuiet() {
@@ -151,8 +151,7 @@ void Reads::ServeApplied() {
 // A lag includes the batch that is being applied, so that the state will stand exactly at its end.
 void Reads::ServeEarly() {
   // A follower that serves reads collects the keys of a large entry before that is committed.
-  if (applier_.is_drafting_ahead() && !driver_.view().leads && std::exchange(had_early_reader_, false))
-    pending_.Extend();
+  if (applier_.is_speculating() && !driver_.view().leads && std::exchange(had_early_reader_, false)) pending_.Extend();
   if (early_batches_.empty() || !applier_.applying_end()) return;
   pending_.Extend();
   const LogIndex end = std::min(pending_.end(), driver_.raft().published_end());

@@ -10,7 +10,7 @@
 
 namespace metasrv::node {
 
-// The writes, reads and membership changes that this node has accepted. Each is answered exactly once.
+// Owns the writes, reads and membership changes that this node has accepted. Each is answered exactly once.
 class Requests {
  public:
   Requests(Context& context, RaftDriver& driver, Addresses& addresses, const Space& space,
@@ -25,6 +25,7 @@ class Requests {
     reads_.OnView(view);
   }
 
+  // Called when the driver has processed all pending inputs.
   void OnQuiet() {
     forwarder_.OnQuiet();
     reads_.OnQuiet();
@@ -43,7 +44,7 @@ class Requests {
     status.proposals_failed = forwarder_.failed();
   }
 
-  // Writes, joins and leaves enter here.
+  // The entry point for writes, joins and leaves.
   [[nodiscard]] Forwarder& forwarder() { return forwarder_; }
   [[nodiscard]] Reads& reads() { return reads_; }
   [[nodiscard]] Members& members() { return members_; }

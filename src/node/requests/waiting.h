@@ -12,37 +12,37 @@
 
 namespace metasrv::node {
 
-// Requests that wait, each under the key of what will settle it, and each until some time at the latest; one timer
-// serves them all. What is handed out has left the table, so that answering it may lead to new requests.
+// A table of pending requests, each with a deadline, and keyed by whatever will complete it. One timer serves all
+// deadlines. A request is removed from the table before it is returned, so answering it may safely add new requests.
 template <class Key, class Request>
 class Waiting {
  public:
-  // `on_due` gets the requests whose time has come, in the order of keys. Times are looked at no more often than once
-  // in `pause`, so that it stays cheap when many requests end one by one.
+  // `on_due` receives the requests whose deadline has passed, in key order. Deadlines are checked at most once per
+  // `pause`, which keeps the checks cheap when many requests expire one by one.
   explicit Waiting(Context& context, std::function<void(Request)> on_due = nullptr, Duration pause = {})
       : context_(context), on_due_(std::move(on_due)), pause_(pause), timer_(context.env.loop) {}
 
-  // `due` may be Never. Requires: nothing waits under `key`.
+  // The deadline `due` may be Instant::Never(). Requires: no request is pending under `key`.
   void Add(const Key& key, Request request, Instant due) {
     const bool added = entries_.emplace(key, Entry{std::move(request), due}).second;
     CHECK(added);
-    LookAt(due);
+    ScheduleCheck(due);
   }
 
-  // Nothing when it has left already.
+  // Removes and returns the request under `key`, or returns nullopt if it is no longer pending.
   [[nodiscard]] std::optional<Request> Take(const Key& key) {
     const auto found = entries_.find(key);
     if (found == entries_.end()) return std::nullopt;
     return Remove(found).second;
   }
 
-  // The first one, unless its key is behind `last`.
+  // Removes and returns the request with the smallest key, unless that key is greater than `last`.
   [[nodiscard]] std::optional<std::pair<Key, Request>> TakeUpTo(const Key& last) {
     if (entries_.empty() || last < entries_.begin()->first) return std::nullopt;
     return Remove(entries_.begin());
   }
 
-  // Those for which `chosen(request, due)` holds, in the order of keys.
+  // Removes and returns the requests for which `chosen(request, due)` holds, in key order.
   template <class Chosen>
   [[nodiscard]] std::vector<Request> TakeIf(const Chosen& chosen) {
     std::vector<Request> taken;
@@ -53,19 +53,20 @@ class Waiting {
     return taken;
   }
 
-  // All, in the order of keys.
+  // Removes and returns all requests, in key order.
   std::vector<Request> Drain() {
     timer_.Cancel();
     return TakeIf([](const Request&, Instant) { return true; });
   }
 
-  // Those for which `chosen(key, request)` holds are due at `at`, or earlier.
+  // Moves the deadline forward to `at` for the requests for which `chosen(key, request)` holds. An earlier deadline is
+  // kept.
   template <class Chosen>
-  void Hasten(Instant at, const Chosen& chosen) {
+  void CapDeadlines(Instant at, const Chosen& chosen) {
     for (auto& [key, entry] : entries_) {
       if (!chosen(key, entry.request)) continue;
       entry.due = std::min(entry.due, at);
-      LookAt(at);
+      ScheduleCheck(at);
     }
   }
 
@@ -84,18 +85,18 @@ class Waiting {
     return removed;
   }
 
-  void LookAt(Instant at) {
-    if (at != Instant::Never()) timer_.SetAtLatest(at, [this] { Look(); });
+  void ScheduleCheck(Instant at) {
+    if (at != Instant::Never()) timer_.SetAtLatest(at, [this] { ExpireDue(); });
   }
 
-  void Look() {
+  void ExpireDue() {
     const Instant now = context_.Now();
     Instant next = Instant::Never();
     std::vector<Request> due = TakeIf([&](const Request&, Instant at) {
       if (at > now) next = std::min(next, at);
       return at <= now;
     });
-    LookAt(std::max(next, now + pause_));
+    ScheduleCheck(std::max(next, now + pause_));
     for (Request& request : due) on_due_(std::move(request));
   }
 

@@ -10,32 +10,32 @@
 
 namespace metasrv::node {
 
-// The receiver's work on each byte of a transfer: verifies the parts of a chunk, joins them, parses and hashes its
-// rows. Used by one thread.
+// Does the per-byte work of receiving a snapshot: it verifies the checksum of each part of a chunk, joins the parts,
+// and parses and hashes the rows. Only one thread uses it.
 class ChunkAssembler {
  public:
   struct Chunk {
     sm::RowBatch rows;
-    pb::SnapshotStaging place;             // behind these rows
-    std::optional<pb::SnapshotDone> done;  // of the last chunk
+    pb::SnapshotStaging place;             // the progress of the transfer after these rows
+    std::optional<pb::SnapshotDone> done;  // set for the last chunk
   };
   struct Result {
     bool damaged = false;        // the part's checksum is wrong
-    std::optional<Chunk> chunk;  // that the part has completed
-    std::size_t part_end = 0;    // bytes of the next chunk that have arrived
+    std::optional<Chunk> chunk;  // set if this part has completed a chunk
+    std::size_t part_end = 0;    // how many bytes of the next chunk have arrived
   };
 
-  // `place`: what was collected before.
+  // `place` is the progress of the transfer so far, from which it resumes.
   explicit ChunkAssembler(pb::SnapshotStaging place) : place_(std::move(place)) {}
 
-  // `chunk` is a whole chunk or a part of one. It is ignored unless it is the next one.
+  // `chunk` is a whole chunk or a part of one. It is ignored unless it is the next in sequence.
   [[nodiscard]] Result Take(pb::SnapshotChunk chunk);
 
  private:
   [[nodiscard]] std::optional<Chunk> Complete(const pb::SnapshotChunk& last_part);
 
   pb::SnapshotStaging place_;
-  std::string part_;
+  std::string part_;  // the received parts of the incomplete chunk
 };
 
 }  // namespace metasrv::node

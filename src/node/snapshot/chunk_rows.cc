@@ -10,7 +10,7 @@
 namespace metasrv::node {
 namespace {
 
-// Protobuf leaves out an empty field.
+// Protobuf omits an empty field.
 std::size_t FieldSize(std::string_view bytes) { return bytes.empty() ? 0 : FieldHeadSize(bytes.size()) + bytes.size(); }
 
 void AppendField(int field, std::string_view bytes, std::string& out) {

@@ -8,11 +8,12 @@
 
 namespace metasrv::node {
 
-// The wire format of pb::StateRows without its generated class, which allocates five times for each row.
+// Writes and reads the wire format of pb::StateRows without the generated class, which allocates five times for each
+// row.
 
 void AppendRow(std::string_view key, std::string_view value, std::string& serialized);
 
-// The rows point into `serialized`, which the batch owns. None when the bytes are not a StateRows.
+// Returns nullopt if the bytes are not a valid StateRows. The rows point into `serialized`, which the batch owns.
 [[nodiscard]] std::optional<sm::RowBatch> ParseRows(std::string serialized);
 
 }  // namespace metasrv::node

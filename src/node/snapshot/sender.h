@@ -120,7 +120,7 @@ class SnapshotSender {
   Context& context_;
   RaftDriver& driver_;
   Peers& peers_;
-  PacedAside thread_;
+  PacedExecutor thread_;
   OnDoubted on_doubted_;
   std::deque<SendSnapshot> waiting_;
   std::optional<Transfer> transfer_;

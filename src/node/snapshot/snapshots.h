@@ -7,8 +7,8 @@
 
 namespace metasrv::node {
 
-// The state as a replacement for the log: flushes it and purges the log behind it, sends it to peers that need purged
-// entries, and receives the leader's.
+// Owns everything that uses the state in place of the log: it flushes the state and purges the entries that the state
+// contains, sends snapshots to peers that need purged entries, and receives snapshots from the leader.
 class Snapshots {
  public:
   Snapshots(Context& context, RaftDriver& driver, Peers& peers, const Space& space, Integrity& integrity)
@@ -18,7 +18,7 @@ class Snapshots {
         receiver_(context, driver, peers, space),
         compaction_(context, driver, sender_) {}
 
-  // As Node::TriggerSnapshot.
+  // Flushes the state and purges the log now, for Node::TriggerSnapshot.
   void Trigger() {
     if (MayCompact()) compaction_.Trigger();
   }

@@ -30,7 +30,7 @@ std::string DescribeRefusedDisk(NodeId node) {
          " is not counted: the cluster knows it with another data directory than this one";
 }
 
-IdentityGuard::Verdict IdentityGuard::Check(const Decoded& message, const lifecycle::Kinship& kinship) {
+IdentityGuard::Verdict IdentityGuard::Check(const Decoded& message, const lifecycle::PeerClassifier& kinship) {
   // Two nodes may have been given one address by mistake: a node never answers in another's name.
   if (message.to != context_.id()) {
     WarnOnce(message.from, "a message for node " + std::to_string(message.to.value()) +

@@ -25,7 +25,7 @@ class IdentityGuard {
     kMisrouted,  // it is for another node, or from this one
     kForeign,    // it is from another cluster
   };
-  [[nodiscard]] Verdict Check(const Decoded& message, const lifecycle::Kinship& kinship);
+  [[nodiscard]] Verdict Check(const Decoded& message, const lifecycle::PeerClassifier& kinship);
 
   // What to tell the sender of `message`, whose data directory has been replaced in the cluster by that of another
   // process under the same id; nothing when that is not known for sure. `known`: where the member is reached.

@@ -60,7 +60,7 @@ Explanation ExplainCopy(const NodeOptions& options, const Endpoint& there) {
     return {"another process runs as " + NameOf(options) + " at " + ToString(there) +
                 ", where this one says that it is reached: this one has a copy of the other's data directory, or the "
                 "name leads to the wrong machine",
-            {Remedy::Action::kStopNamesake}};
+            {Remedy::Action::kStopDuplicate}};
   }
   return {NameOf(options) + " runs at " + ToString(there) + ", and this process at " +
               ToString(options.raft_advertise) + " has a copy of its data directory: two processes can not be one node",
@@ -176,11 +176,11 @@ Explanation Explain(const Wait& wait, const NodeOptions& options) {
     case Wait::Reason::kNoLeader:
       return {name + " is joining its cluster, and finds no member with a leader" + detail, {kStartOrNameMembers}};
     case Wait::Reason::kExchange: return {moved + ", and waits for the leader to count it here" + detail};
-    case Wait::Reason::kGathering:
+    case Wait::Reason::kSeekingQuorum:
       return {moved + ", and looks for a leader or for a majority that has moved too", {kStartOrNameMovedVoters}};
     case Wait::Reason::kNoQuorum:
       return {moved + ", and the members that answer have no quorum without it", {kConfirmMove, wait.peer}};
-    case Wait::Reason::kPledgeIsOpen:
+    case Wait::Reason::kPledgeHolderSilent:
       return {moved + ", and the moved voter that was to lead the new cluster does not answer",
               {kConfirmPledge, wait.peer}};
     case Wait::Reason::kLeftBehind: return {fork + "; " + name + " has not moved", {kConfirmFork, wait.peer}};

@@ -9,22 +9,23 @@
 #include "node/lifecycle/output.h"
 #include "node/options.h"
 
-// What the operator reads about a start (config-and-cli.md §5.3, §6.2).
+// The texts that explain a start to the operator (config-and-cli.md §5.3, §6.2).
 namespace metasrv::node {
 
-// What the texts refer to.
+// The facts about the node that the texts mention.
 struct Situation {
   const NodeOptions& options;
   const lifecycle::View& view;
   std::optional<LogId> last_applied;
-  std::string foreign_leader;  // the leader of another cluster that has this node as a member
-  NodeSet answering;           // members that have sent a message within the last seconds
-  bool began_empty = false;    // the process has started with an empty log
+  std::string foreign_leader;  // describes the leader of another cluster that lists this node as a member
+  NodeSet answering;           // the members that have sent a message within the last few seconds
+  bool began_empty = false;    // the process started with an empty log
 };
 
+// Lines of output, by destination.
 struct Lines {
   std::vector<std::string> terminal{};
-  std::vector<std::string> info{};  // for the log
+  std::vector<std::string> info{};  // for the log file
   std::vector<std::string> warnings{};
 };
 
@@ -36,11 +37,11 @@ struct Explanation {
 };
 
 [[nodiscard]] Lines Describe(const lifecycle::Note& note, const Situation& situation);
-// Empty when the node waits for nothing.
+// The explanation is empty if the node is not waiting.
 [[nodiscard]] Explanation Explain(const lifecycle::Wait& wait, const NodeOptions& options);
 [[nodiscard]] Exit ExitOf(const lifecycle::Failure& failure, const Situation& situation);
 
-// The audit line of the operator's confirmation. Requires: wait.is_confirmable().
+// Returns the audit log line for the operator's `confirm-move`. Requires: wait.is_confirmable().
 [[nodiscard]] std::string DescribeConfirmation(const lifecycle::Wait& wait, const NodeOptions& options);
 
 }  // namespace metasrv::node

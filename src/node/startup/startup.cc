@@ -10,10 +10,12 @@ namespace metasrv::node {
 namespace {
 
 constexpr Duration kJoinTimeout = Duration::Seconds(10);
-// The nodes of a new cluster are started one after another, so they wait for each other for a while.
+// The nodes of a new cluster are started one after another, so a wait of up to this long causes no warning.
 constexpr Duration kExpectedWait = Duration::Seconds(60);
 constexpr Duration kGraceMin = Duration::Seconds(2);
-constexpr Duration kLongSilence = Duration::Seconds(10);  // a voter without a leader campaigns several times as often
+// A voter that has sent nothing for this long is reported as silent. Without a leader, a live voter campaigns several
+// times as often.
+constexpr Duration kLongSilence = Duration::Seconds(10);
 
 lifecycle::StartMode StartModeOf(const NodeOptions& options) {
   using enum lifecycle::StartMode;
@@ -27,7 +29,7 @@ lifecycle::Setup SetupOf(const Context& context, bool is_first_start) {
   std::vector<Endpoint> join = options.join;
   std::erase(join, options.raft_advertise);
   return {.node = context.id(),
-          .life = context.life(),
+          .instance_id = context.life(),
           .address = options.raft_advertise,
           .client_address = options.grpc_advertise,
           .mode = StartModeOf(options),
@@ -42,7 +44,9 @@ lifecycle::Setup SetupOf(const Context& context, bool is_first_start) {
           .asks_archive = context.env.read_archive != nullptr};
 }
 
-Published PublishedBy(const NodeOptions& options) { return {options.grpc_advertise, options.raft_tls_advertise}; }
+AdvertisedAddresses AdvertisedAddressesOf(const NodeOptions& options) {
+  return {options.grpc_advertise, options.raft_tls_advertise};
+}
 
 }  // namespace
 
@@ -59,19 +63,21 @@ Startup::Startup(Context& context, RaftDriver& driver, Peers& peers, Requests& r
       lifecycle_(SetupOf(context_, is_first_start), std::move(directory), driver.raft(), context_.Now(),
                  Prng(context_.env.random_seed).Fork("lifecycle")),
       tick_(context_.env.loop) {
-  peers_.SetMuted(lifecycle_.IsDeaf());
+  peers_.SetMuted(lifecycle_.IgnoresRaftMessages());
   OnQuiet();
 }
 
 void Startup::Abstain() {
   const bool abstains = lifecycle_.Abstains();
-  if (std::exchange(abstains_, abstains) != abstains) driver_.Feed(metasrv::Abstain{abstains});
+  if (abstains_ == abstains) return;
+  abstains_ = abstains;
+  driver_.Feed(metasrv::Abstain{abstains});
 }
 
 void Startup::Start() {
-  has_new_place_ = !driver_.raft().membership().nodes.empty();
+  has_membership_changed_ = !driver_.raft().membership().nodes.empty();
   Step(lifecycle::DirectoryStored{});
-  tick_.Set(context_.Now() + lifecycle::kSurveyInterval, [this] { Tick(); });
+  tick_.Set(context_.Now() + lifecycle::kProbeInterval, [this] { Tick(); });
 }
 
 void Startup::Run(Progress progress, Done done) {
@@ -97,7 +103,7 @@ void Startup::FailRun(Exit exit) {
 
 void Startup::Tick() {
   if (driver_.stopped()) return;
-  tick_.Set(context_.Now() + lifecycle::kSurveyInterval, [this] { Tick(); });
+  tick_.Set(context_.Now() + lifecycle::kProbeInterval, [this] { Tick(); });
   requests_.members().CompleteFork();
   Step(lifecycle::Tick{});
 }
@@ -110,13 +116,14 @@ void Startup::Post(lifecycle::Event event) {
 void Startup::OnQuiet() {
   const Raft& raft = driver_.raft();
   context_.cluster = lifecycle_.cluster(raft);
-  peers_.encoder().SetIdentity(raft.incarnation(), context_.cluster, lifecycle_.kinship(raft).is_forked());
+  peers_.encoder().SetIdentity(raft.incarnation(), context_.cluster, lifecycle_.classifier(raft).is_forked());
   if (raft.leads()) is_filling_ = false;
-  // While a verdict stands, the directory's record names the voters of the other history.
-  if (!has_new_place_ || lifecycle_.IsDiverged()) return;
-  has_new_place_ = false;
+  // The repair record of a diverged directory lists the voters of the other history, and must not be overwritten.
+  if (!has_membership_changed_ || lifecycle_.IsDiverged()) return;
+  has_membership_changed_ = false;
   Place place = CurrentPlace();
-  // A learner has no recorded directory id, so the membership of its lost directory would count too.
+  // A learner is excluded because it has no recorded directory id, so the membership of its lost directory would count
+  // too.
   if (place.is_committed && !context_.options.learner) is_filling_ = false;
   if (context_.env.on_place) context_.env.on_place(std::move(place));
 }
@@ -136,9 +143,9 @@ Place Startup::CurrentPlace() const {
 }
 
 pb::ForwardReply Startup::Answer(const pb::IdentifyRequest& request) {
-  const lifecycle::Question question = DecodeQuestion(request);
-  if (request.has_asker()) Post(lifecycle::Questioned{question});
-  return EncodeAnswer(lifecycle_.AnswerTo(question, Look()));
+  const lifecycle::ProbeRequest question = DecodeProbeRequest(request);
+  if (request.has_asker()) Post(lifecycle::ProbeReceived{question});
+  return EncodeProbeResponse(lifecycle_.AnswerTo(question, BuildView()));
 }
 
 std::expected<void, std::string> Startup::ConfirmMove() {
@@ -160,7 +167,8 @@ void Startup::ForceSingleVoter(std::function<void(std::expected<void, std::strin
   }
   if (lifecycle_.IsDiverged())
     return done(std::unexpected(Explain(lifecycle_.wait(), context_.options).Text(context_.options)));
-  // Upstream's nodes may be a majority that serves clients, and this node would never hear their leader.
+  // Upstream's nodes may be a majority that serves clients, and this node would never receive a message from their
+  // leader.
   if (const NodeSet upstream = peers_.UpstreamMembers(); !upstream.empty()) {
     return done(
         std::unexpected(WithAdvice("the cluster is half migrated: node " + std::to_string(upstream.front().value()) +
@@ -180,13 +188,13 @@ void Startup::FillStatus(NodeStatus& status) const {
   status.foreign_leader = guard_.ForeignLeader();
 }
 
-// --- admission
+// --- admission of peers' messages
 
 bool Startup::Admit(const Decoded& message) {
   using Verdict = IdentityGuard::Verdict;
-  if (const Verdict verdict = guard_.Check(message, lifecycle_.kinship(driver_.raft()));
-      verdict != Verdict::kAdmitted || lifecycle_.IsDeaf()) {
-    // An unbound node that has dialled this very address needs the connection for its join request.
+  if (const Verdict verdict = guard_.Check(message, lifecycle_.classifier(driver_.raft()));
+      verdict != Verdict::kAdmitted || lifecycle_.IgnoresRaftMessages()) {
+    // A node without a cluster id that has dialled this node's own address needs the connection for its join request.
     const bool may_join = verdict == Verdict::kForeign && message.cluster == ClusterId() &&
                           !message.IsForOtherAddress(context_.options.raft_advertise);
     if (verdict != Verdict::kAdmitted && !may_join) context_.env.transport.RejectSender();
@@ -196,7 +204,8 @@ bool Startup::Admit(const Decoded& message) {
   const auto displaced = guard_.WhyDisplaced(message, peers_.addresses().Find(message.from));
   if (!displaced) return true;
   context_.env.transport.Send(message.sender, peers_.encoder().Encode(message.from, *displaced));
-  // The leader's membership is the newest. A follower may lag behind, and then the sender's address is the newer one.
+  // Only the leader drops the message, because its membership is the newest. A follower may lag behind, and then the
+  // sender's address is the newer one.
   return !driver_.leads();
 }
 
@@ -211,14 +220,14 @@ void Startup::OnInstalled() {
 }
 
 void Startup::OnTrace(const TraceEvent& event) {
-  // A directory that is joining is expected not to count.
+  // A refused directory is not reported while the node waits, because a joining directory is not expected to count yet.
   const bool is_expected = lifecycle_.wait().reason != lifecycle::Wait::Reason::kNone;
   if (event.kind != TraceKind::kDiskRefused || !is_expected) guard_.OnTrace(event);
 }
 
 // --- the view
 
-lifecycle::View Startup::Look() const {
+lifecycle::View Startup::BuildView() const {
   const Raft& raft = driver_.raft();
   const auto& table = peers_.addresses().table();
   lifecycle::View view{.raft = raft,
@@ -232,7 +241,8 @@ lifecycle::View Startup::Look() const {
   if (const std::optional<NodeId> leader = raft.leader()) nodes = With(std::move(nodes), *leader);
   for (const auto& [id, record] : table) {
     view.recorded[id] = EndpointOf(record);
-    // A fork would take a removed node for one that it has left behind, and admit it again.
+    // A node that is being removed is omitted, or a fork would take it for a member that it has left behind, and admit
+    // it again.
     if (!peers_.addresses().IsBeingRemoved(id)) nodes = With(std::move(nodes), id);
   }
   for (const NodeId id : nodes) {
@@ -240,7 +250,7 @@ lifecycle::View Startup::Look() const {
   }
   view.is_registered = table.contains(context_.id()) && table.at(context_.id()).SerializeAsString() ==
                                                             AddSelf(true).add_node().node().SerializeAsString();
-  // An installation takes its time without a message.
+  // Installing a snapshot takes time without any message, so the clock counts as progress during it.
   const auto now = static_cast<std::uint64_t>(context_.Now().micros());
   view.progress = raft.log().end().value() + receiver_.received_bytes() + (driver_.installing() ? now : 0);
   return view;
@@ -259,9 +269,9 @@ Situation Startup::SituationOf(const lifecycle::View& view) const {
 
 void Startup::Step(lifecycle::Event event) {
   if (driver_.stopped()) return;
-  const lifecycle::View view = Look();
+  const lifecycle::View view = BuildView();
   lifecycle::Output out = lifecycle_.Step(context_.Now(), {view, std::move(event)});
-  peers_.SetMuted(lifecycle_.IsDeaf());
+  peers_.SetMuted(lifecycle_.IgnoresRaftMessages());
   for (const lifecycle::Note& note : out.notes) Print(Describe(note, SituationOf(view)));
   ReportWait();
   if (out.exit) return End(ExitOf(*out.exit, SituationOf(view)));
@@ -281,7 +291,7 @@ void Startup::CarryOut(lifecycle::Output out) {
     context_.env.read_archive(context_.lifetime.Guard([this](lifecycle::ArchiveRead read) { Post(std::move(read)); }));
   }
   if (out.fork) Fork(*std::move(out.fork));
-  for (const auto& [address, question] : out.surveys) Survey(address, question);
+  for (const auto& [address, question] : out.probes) SendProbe(address, question);
   if (out.join) Join(out.join->first, out.join->second);
   if (out.registration != lifecycle::Registration::kNone) Register(out.registration);
   is_bootstrapping_ = (is_bootstrapping_ || out.bootstrap) && !out.has_started;
@@ -295,7 +305,8 @@ void Startup::Store(const lifecycle::Directory& directory) {
   driver_.StoreDirectory(directory.id, directory.record, [this] { Post(lifecycle::DirectoryStored{}); });
 }
 
-// A new cluster's log goes on with the node's record, and with the membership again (export-format.md §10.7).
+// After the first membership, a new cluster's log continues with the node's record and a repetition of the membership
+// (export-format.md §10.7).
 void Startup::Bootstrap(const metasrv::Bootstrap& bootstrap) {
   driver_.Feed(bootstrap);
   const auto on_rewritten = [this](const MembershipDone& ended) {
@@ -310,7 +321,8 @@ void Startup::Bootstrap(const metasrv::Bootstrap& bootstrap) {
   });
 }
 
-// Clients find their nodes in the node table, so it must not lead them to the parent.
+// The fork's first commands rewrite the node table. Clients find their nodes in it, so it must not lead them to the
+// parent cluster.
 void Startup::Fork(lifecycle::ForkPlan plan) {
   std::vector<std::string>& commands = plan.input.commands;
   for (const lifecycle::Profile& member : plan.members) {
@@ -323,10 +335,10 @@ void Startup::Fork(lifecycle::ForkPlan plan) {
   driver_.Feed(std::move(plan.input));
 }
 
-void Startup::Survey(const Endpoint& address, const lifecycle::Question& question) {
-  context_.env.transport.Call(address, EncodeQuestion(question).SerializeAsString(), lifecycle::kSurveyTimeout,
+void Startup::SendProbe(const Endpoint& address, const lifecycle::ProbeRequest& question) {
+  context_.env.transport.Call(address, EncodeProbeRequest(question).SerializeAsString(), lifecycle::kProbeTimeout,
                               context_.lifetime.Guard([this, address](io::CallEnd end, const std::string& bytes) {
-                                Post(lifecycle::Surveyed{address, DecodeAnswer(address, end, bytes)});
+                                Post(lifecycle::ProbeEnded{address, DecodeProbeResponse(address, end, bytes)});
                               }));
 }
 
@@ -343,14 +355,14 @@ void Startup::Join(const Endpoint& address, const lifecycle::JoinRequest& reques
       context_.Info("still joining" + via + ": " + std::to_string(received >> 20U) + " MiB of snapshot received, " +
                     std::to_string(driver_.raft().log().end().value()) + " log entries");
       ended.detail.clear();
-    } else if (IsNew() && ended.result != lifecycle::JoinEnded::Result::kRefused) {
+    } else if (IsRecentEmptyStart() && ended.result != lifecycle::JoinEnded::Result::kRefused) {
       context_.Info(ended.detail + " while joining" + via);
     } else {
       context_.Warn(ended.detail + " while joining" + via);
     }
     Post(std::move(ended));
   };
-  context_.env.transport.Call(address, EncodeJoin(request, PublishedBy(context_.options)).SerializeAsString(),
+  context_.env.transport.Call(address, EncodeJoin(request, AdvertisedAddressesOf(context_.options)).SerializeAsString(),
                               kJoinTimeout, context_.lifetime.Guard(on_reply));
 }
 
@@ -366,10 +378,10 @@ void Startup::Register(lifecycle::Registration registration) {
   });
 }
 
-// Unlike a client, the start has no other node to turn to.
-void Startup::AwaitCatchUp(Instant give_up) {
-  requests_.reads().Add(Reads::View::kFull, [this, give_up](const ReadResult& read) {
-    if (read.status == ReadStatus::kBehind && context_.Now() < give_up) return AwaitCatchUp(give_up);
+// Repeats a linearizable read until the node has caught up. Unlike a client, the start cannot turn to another node.
+void Startup::AwaitCatchUp(Instant deadline) {
+  requests_.reads().Add(Reads::View::kFull, [this, deadline](const ReadResult& read) {
+    if (read.status == ReadStatus::kBehind && context_.Now() < deadline) return AwaitCatchUp(deadline);
     EndRegistration(read.status == ReadStatus::kReady, "no leader");
   });
 }
@@ -379,10 +391,10 @@ void Startup::EndRegistration(bool ok, const std::string& error) {
 }
 
 pb::Command Startup::AddSelf(bool overriding) const {
-  return AddNode(context_.id(), context_.options.raft_advertise, PublishedBy(context_.options), overriding);
+  return AddNode(context_.id(), context_.options.raft_advertise, AdvertisedAddressesOf(context_.options), overriding);
 }
 
-// --- the operator
+// --- output for the operator
 
 void Startup::Print(const Lines& lines) const {
   for (const std::string& line : lines.info) context_.Info(line);
@@ -392,15 +404,16 @@ void Startup::Print(const Lines& lines) const {
   }
 }
 
-bool Startup::IsNew() const { return began_empty_ && context_.Now() < created_at_ + kExpectedWait; }
+bool Startup::IsRecentEmptyStart() const { return began_empty_ && context_.Now() < created_at_ + kExpectedWait; }
 
-// Reports only waits that may last, and each once. An expected wait is repeated as a warning if it lasts too long.
+// Reports each wait that may last, once. An expected wait is logged as information, and again as a warning if it lasts
+// too long.
 void Startup::ReportWait() {
   const lifecycle::Wait& wait = lifecycle_.wait();
   const bool needs_operator = wait.needs_operator();
   if (!needs_operator && wait.detail.empty()) return;
   const std::string text = Explain(wait, context_.options).Text(context_.options);
-  const bool warns = needs_operator || !IsNew();
+  const bool warns = needs_operator || !IsRecentEmptyStart();
   if (reported_wait_ == text && has_warned_of_wait_ == warns) return;
   reported_wait_ = text;
   has_warned_of_wait_ = warns;
@@ -409,8 +422,14 @@ void Startup::ReportWait() {
       {.terminal = needs_operator ? std::vector{"Waiting: " + text} : std::vector<std::string>(), .warnings = {text}});
 }
 
-// A failed start is reported to its caller, which stops the node. A node that serves stops at once. So does one whose
-// directory is to be replaced, because it would lose what it commits while its ports close.
-void Startup::End(const Exit& exit) { done_ && !exit.restarts() ? FailRun(exit) : driver_.Fail(exit); }
+// A failed start is reported to the caller of Run, which stops the node. A serving node stops at once. So does a node
+// whose directory is to be replaced, because it would lose what it commits while its ports close.
+void Startup::End(const Exit& exit) {
+  if (done_ && !exit.restarts()) {
+    FailRun(exit);
+  } else {
+    driver_.Fail(exit);
+  }
+}
 
 }  // namespace metasrv::node

@@ -15,9 +15,10 @@
 
 namespace metasrv::node {
 
-// Drives the Lifecycle: feeds it timers, replies and the node's view, and carries out its Output. It decides nothing.
-// No step runs inside a step of Raft, so whatever an output feeds to Raft has happened before the next step.
-// It also admits the messages of peers, because the Lifecycle knows which cluster this node belongs to.
+// Drives the Lifecycle: it feeds in timers, replies and the node's View, and carries out the Output. It makes no
+// decisions itself. No Lifecycle step runs inside a Raft step, so Raft has processed what one output feeds it before
+// the next step. Startup also admits the messages of peers, because the Lifecycle knows which cluster this node belongs
+// to.
 class Startup {
  public:
   using Progress = std::function<void(const std::string& line)>;
@@ -27,61 +28,63 @@ class Startup {
           const SnapshotReceiver& receiver, const HistoryCheck& history, lifecycle::Directory directory,
           bool is_first_start);
 
-  // Tells Raft whether the lifecycle lets it campaign. Called before the first tick.
+  // Notifies Raft of whether the Lifecycle lets it campaign. Must be called before Raft's first tick.
   void Abstain();
-  // What the start had to write is durable.
+  // Runs the first step. Requires: the writes of the start are durable.
   void Start();
-  // Joins and registers. `done` is called once.
+  // Joins the cluster and registers the node. `done` is called once.
   void Run(Progress progress, Done done);
   void Stop(const Exit& exit);
-  // As Node::AfterBootstrap.
+  // Calls `done` when the node has bootstrapped its cluster and registered, or knows that it will not bootstrap one.
   void AfterBootstrap(std::function<void()> done) { after_bootstrap_ = std::move(done); }
 
-  // Whether Raft and the other parts may see the message.
+  // Returns whether Raft and the other components may receive `message`.
   [[nodiscard]] bool Admit(const Decoded& message);
   void OnDisplaced(const pb::Displaced& displaced);
   void OnTrace(const TraceEvent& event);
-  // Leadership has changed.
+  // Called when leadership has changed.
   void OnView() { Post(lifecycle::Tick{}); }
-  // Raft may have learned its cluster.
+  // Called when the driver has processed all pending inputs, after which Raft may know its cluster id.
   void OnQuiet();
-  // The applied membership or node table has changed.
-  void OnMembersChanged() { has_new_place_ = true; }
-  // A snapshot has replaced the state.
+  // Called when the applied membership or node table has changed.
+  void OnMembersChanged() { has_membership_changed_ = true; }
+  // Called when a snapshot has replaced the state.
   void OnInstalled();
+  // Responds to a peer's probe.
   [[nodiscard]] pb::ForwardReply Answer(const pb::IdentifyRequest& request);
-  // Errors: why there is nothing to confirm.
+  // Carries out the operator's `confirm-move`. Errors: the reason why there is nothing to confirm.
   [[nodiscard]] std::expected<void, std::string> ConfirmMove();
-  // As Node::ForceSingleVoter.
+  // Makes this node the only voter, for Node::ForceSingleVoter.
   void ForceSingleVoter(std::function<void(std::expected<void, std::string>)> done);
   void FillStatus(NodeStatus& status) const;
 
   [[nodiscard]] const lifecycle::Lifecycle& lifecycle() const { return lifecycle_; }
-  // Run has been called, and has not ended.
+  // Returns whether Run has been called and has not completed.
   [[nodiscard]] bool is_running() const { return done_ != nullptr; }
-  // As StateDefect::kNotFilled.
+  // Returns whether the directory began empty, and has not caught up with its cluster yet (StateDefect::kNotFilled).
   [[nodiscard]] bool is_filling() const { return is_filling_; }
 
  private:
   void Tick();
+  // Returns this node's cluster, the other voters, and whether its own membership is committed.
   [[nodiscard]] Place CurrentPlace() const;
-  // Steps with `event` once the present callback has returned.
+  // Runs a step with `event` after the current callback has returned.
   void Post(lifecycle::Event event);
   void Step(lifecycle::Event event);
-  [[nodiscard]] lifecycle::View Look() const;
+  [[nodiscard]] lifecycle::View BuildView() const;
   [[nodiscard]] Situation SituationOf(const lifecycle::View& view) const;
   void CarryOut(lifecycle::Output out);
   void Store(const lifecycle::Directory& directory);
   void Bootstrap(const metasrv::Bootstrap& bootstrap);
   void Fork(lifecycle::ForkPlan plan);
-  void Survey(const Endpoint& address, const lifecycle::Question& question);
+  void SendProbe(const Endpoint& address, const lifecycle::ProbeRequest& question);
   void Join(const Endpoint& address, const lifecycle::JoinRequest& request);
   void Register(lifecycle::Registration registration);
-  void AwaitCatchUp(Instant give_up);
+  void AwaitCatchUp(Instant deadline);
   void EndRegistration(bool ok, const std::string& error);
   void Print(const Lines& lines) const;
-  // The node has started with an empty log, and only a short time ago.
-  [[nodiscard]] bool IsNew() const;
+  // Returns whether the node started with an empty log, and only a short time ago.
+  [[nodiscard]] bool IsRecentEmptyStart() const;
   void ReportWait();
   void End(const Exit& exit);
   void FailRun(Exit exit);
@@ -101,13 +104,13 @@ class Startup {
   Done done_;
   std::function<void()> after_bootstrap_;
   bool abstains_ = false;
-  bool has_new_place_ = false;     // which the environment has not been told
-  bool is_bootstrapping_ = false;  // from its first entry until the node has registered
+  bool has_membership_changed_ = false;  // Environment::on_place has not been notified of the change yet
+  bool is_bootstrapping_ = false;        // true from the cluster's first entry until the node has registered
   const Instant created_at_ = context_.Now();
   const bool began_empty_ = !driver_.raft().log().last();
   bool is_filling_ =
       began_empty_ || context_.options.repair.rejoins || lifecycle_.ReplacesLostDirectory(driver_.raft());
-  std::string reported_wait_;
+  std::string reported_wait_;  // the text of the wait that was logged last
   bool has_warned_of_wait_ = false;
   Exit exit_{ExitReason::kStopped, "this node is stopping"};  // what Run reports once the node has stopped
 };

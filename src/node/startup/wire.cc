@@ -8,19 +8,19 @@
 namespace metasrv::node {
 namespace {
 
+using lifecycle::MemberStatus;
 using lifecycle::Profile;
-using lifecycle::Standing;
 
-// A moved directory's former id, for a leader of an older version: matches whichever id is recorded.
+// Sent as a moved directory's former id. For a leader of an older version, it matches whichever id is recorded.
 constexpr std::uint64_t kAnyFormerId = UINT64_MAX;
 
 pb::ProcessIdentity Encode(const Profile& profile) {
   pb::ProcessIdentity out;
   out.set_node_id(profile.node.value());
   out.set_incarnation(profile.directory.value());
-  out.set_life(profile.life);
+  out.set_life(profile.instance_id);
   out.set_cluster_id(profile.cluster.value());
-  out.set_standing(static_cast<std::uint32_t>(profile.standing));
+  out.set_standing(static_cast<std::uint32_t>(profile.status));
   *out.mutable_address() = ToProto(profile.address);
   if (profile.client_address) out.set_client_address(*profile.client_address);
   out.set_leads(profile.leads);
@@ -30,29 +30,29 @@ pb::ProcessIdentity Encode(const Profile& profile) {
   if (profile.committed) *out.mutable_committed() = ToProto(*profile.committed);
   if (profile.fork) *out.mutable_fork() = ToProto(*profile.fork);
   out.set_may_bootstrap(profile.may_bootstrap);
-  out.set_keeps_data(profile.keeps_data);
+  out.set_keeps_data(profile.has_corrupt_copy);
   out.set_former(profile.former.value());
   out.set_pledge(profile.pledge.value());
-  out.set_gathers(profile.gathers);
+  out.set_gathers(profile.collects_pledges);
   return out;
 }
 
 Profile Decode(const pb::ProcessIdentity& in) {
-  const bool is_known = in.standing() <= static_cast<std::uint32_t>(Standing::kMoved) && in.incarnation() != 0;
+  const bool is_known = in.standing() <= static_cast<std::uint32_t>(MemberStatus::kMoved) && in.incarnation() != 0;
   Profile profile{.node = NodeId(in.node_id()),
                   .directory = Incarnation(in.incarnation()),
-                  .life = in.life(),
+                  .instance_id = in.life(),
                   .cluster = ClusterId(in.cluster_id()),
-                  .standing = is_known ? static_cast<Standing>(in.standing()) : Standing::kOutside,
+                  .status = is_known ? static_cast<MemberStatus>(in.standing()) : MemberStatus::kOutside,
                   .address = FromProto(in.address()),
                   .leads = in.leads(),
                   .has_leader = in.has_leader(),
                   .term = Term(in.term()),
                   .may_bootstrap = in.may_bootstrap(),
-                  .keeps_data = in.keeps_data(),
+                  .has_corrupt_copy = in.keeps_data(),
                   .former = Incarnation(in.former()),
                   .pledge = Incarnation(in.pledge()),
-                  .gathers = in.gathers()};
+                  .collects_pledges = in.gathers()};
   if (in.has_client_address()) profile.client_address = in.client_address();
   if (in.has_last()) profile.last = FromProto(in.last());
   if (in.has_committed()) profile.committed = FromProto(in.committed());
@@ -70,19 +70,19 @@ std::expected<pb::ForwardReply, std::string> ReplyOf(const Endpoint& from, io::C
 
 }  // namespace
 
-pb::ForwardRequest EncodeQuestion(const lifecycle::Question& question) {
+pb::ForwardRequest EncodeProbeRequest(const lifecycle::ProbeRequest& question) {
   pb::ForwardRequest request;
   *request.mutable_identify()->mutable_asker() = Encode(question.asker);
   if (question.expected) request.mutable_identify()->set_expected_node(question.expected->value());
   return request;
 }
 
-lifecycle::Question DecodeQuestion(const pb::IdentifyRequest& request) {
+lifecycle::ProbeRequest DecodeProbeRequest(const pb::IdentifyRequest& request) {
   return {Decode(request.asker()),
           request.has_expected_node() ? std::optional(NodeId(request.expected_node())) : std::nullopt};
 }
 
-pb::ForwardReply EncodeAnswer(const lifecycle::Answer& answer) {
+pb::ForwardReply EncodeProbeResponse(const lifecycle::ProbeResponse& answer) {
   pb::ForwardReply reply;
   *reply.mutable_process() = Encode(answer.profile);
   pb::SurveyAnswer& out = *reply.mutable_survey();
@@ -98,15 +98,15 @@ pb::ForwardReply EncodeAnswer(const lifecycle::Answer& answer) {
   return reply;
 }
 
-std::expected<lifecycle::Answer, std::string> DecodeAnswer(const Endpoint& address, io::CallEnd end,
-                                                           const std::string& bytes) {
+std::expected<lifecycle::ProbeResponse, std::string> DecodeProbeResponse(const Endpoint& address, io::CallEnd end,
+                                                                         const std::string& bytes) {
   const auto reply = ReplyOf(address, end, bytes);
   if (!reply) return std::unexpected(reply.error());
-  // Release bacb2e8 refuses the request as unknown, and takes a join all the same.
-  if (reply->error() == pb::FORWARD_REFUSED) return lifecycle::Answer{};
+  // Release bacb2e8 refuses a probe as an unknown request, but still accepts a join request.
+  if (reply->error() == pb::FORWARD_REFUSED) return lifecycle::ProbeResponse{};
   if (!reply->has_process()) return std::unexpected(reply->detail());
   const pb::SurveyAnswer& in = reply->survey();
-  lifecycle::Answer answer{Decode(reply->process()), in.claims(), in.left_behind(), Incarnation(in.recorded())};
+  lifecycle::ProbeResponse answer{Decode(reply->process()), in.claims(), in.left_behind(), Incarnation(in.recorded())};
   answer.has_no_vote = in.has_no_vote();
   answer.has_purged_end = in.has_purged_end();
   if (in.has_can_refill()) answer.can_refill = in.can_refill();
@@ -116,7 +116,7 @@ std::expected<lifecycle::Answer, std::string> DecodeAnswer(const Endpoint& addre
   return answer;
 }
 
-pb::ForwardRequest EncodeJoin(const lifecycle::JoinRequest& request, const Published& published) {
+pb::ForwardRequest EncodeJoin(const lifecycle::JoinRequest& request, const AdvertisedAddresses& published) {
   pb::ForwardRequest out;
   out.set_hops(1);
   out.set_registers(request.must_be_listed);
@@ -138,7 +138,7 @@ pb::ForwardRequest EncodeJoin(const lifecycle::JoinRequest& request, const Publi
 
 lifecycle::JoinRequest DecodeJoin(const pb::ForwardRequest& request) {
   const pb::JoinRequest& join = request.join();
-  // Release 0ca4326 names the former id, and relies on the leader not to undo a removal.
+  // Release 0ca4326 sends the actual former directory id, and relies on the leader not to undo a removal.
   const bool names_former_id = join.former_incarnation() != 0 && join.former_incarnation() != kAnyFormerId;
   return {.node = NodeId(join.node_id()),
           .address = EndpointOf(join),
@@ -166,7 +166,7 @@ lifecycle::JoinEnded DecodeJoinReply(const Endpoint& address, io::CallEnd end, c
   }
 }
 
-pb::Command AddNode(NodeId id, const Endpoint& address, const Published& published, bool overriding) {
+pb::Command AddNode(NodeId id, const Endpoint& address, const AdvertisedAddresses& published, bool overriding) {
   pb::Command command;
   auto* add = command.mutable_add_node();
   add->set_node_id(id.value());

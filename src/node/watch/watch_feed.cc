@@ -10,7 +10,8 @@
 namespace metasrv::node {
 namespace {
 
-// A slice is this share of what one turn may do, since many watchers may get one in the same turn.
+// A slice is limited to 1/kSlicesPerTurn of one turn's work, because many watchers may receive a slice in the same
+// turn.
 constexpr std::size_t kSlicesPerTurn = 8;
 constexpr Duration kPauseMin = Duration::Millis(1);
 constexpr Duration kPauseMax = Duration::Millis(64);

@@ -19,20 +19,23 @@ namespace metasrv::node {
 
 [[nodiscard]] SharedWatchMessage ToWatchMessage(const sm::Change& change, std::shared_ptr<WatchLedger> ledger);
 
-// Feeds one watcher the changes of entries that have too many for one turn of the loop, and all that follows them. It
-// reads them off the loop, a slice at a time and only as fast as the watcher takes them.
+// Feeds one watcher the changes of entries that have too many changes for one turn of the event loop, and everything
+// that follows them. It reads the changes on a background thread, a slice at a time, and only as fast as the watcher
+// consumes them.
 class WatchFeed {
  public:
-  // The last call, which may destroy the feed. `is_drained`: the watcher has everything; otherwise it is too slow.
+  // The feed's last callback, which may destroy it. `is_drained` is true if the watcher has received everything, and
+  // false if it is too slow.
   using OnEnd = std::function<void(bool is_drained)>;
   using Log = std::shared_ptr<const sm::ChangeLog>;
   using Item = std::variant<SharedWatchMessage, Log>;
 
-  // `spec` and `watcher` outlive the feed. It begins in a later turn, with the logs and messages added by then.
+  // `spec` and `watcher` must outlive the feed. The feed starts in a later turn, with the items added by then.
   WatchFeed(Context& context, const WatchSpec& spec, Watcher& watcher, std::shared_ptr<WatchLedger> ledger,
             OnEnd on_end);
 
-  // False when the watcher is too slow: more than its buffer has been waiting behind the first log for too long.
+  // Queues `item`. Returns false if the watcher is too slow: the items behind the first one have exceeded its buffer
+  // for too long.
   [[nodiscard]] bool Add(Item item);
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
@@ -50,10 +53,10 @@ class WatchFeed {
   const std::shared_ptr<WatchLedger> ledger_;
   const OnEnd on_end_;
   std::deque<Item> items_;
-  std::size_t bytes_ = 0;                     // of the items
+  std::size_t bytes_ = 0;                     // the total cost of `items_`
   Instant fitted_at_;                         // when an added item last fitted into the buffer
-  std::shared_ptr<sm::ChangeCursor> cursor_;  // into the first item
-  Duration pause_;                            // before the next look at a watcher that has enough waiting
+  std::shared_ptr<sm::ChangeCursor> cursor_;  // the read position in the change log at the front of `items_`
+  Duration pause_;                            // the backoff before a watcher with a full backlog is checked again
   Timer timer_;
   io::Lifetime lifetime_;
 };

@@ -35,7 +35,7 @@ std::string RoleText(Verdict verdict, const std::string& user) {
 net::Status StatusOf(Verdict verdict, const net::ServerCall& call, const std::string& user, std::string why_no_login) {
   if (IsAboutRole(verdict)) return {net::Code::kPermissionDenied, RoleText(verdict, user)};
   if (verdict == Verdict::kNeedsSecret) {
-    why_no_login = std::string(kRaftSecretIs) + SecretProblem(call) + ": from:" + call.peer();
+    why_no_login = std::string(kRaftSecretErrorPrefix) + SecretProblem(call) + ": from:" + call.peer();
   } else if (verdict == Verdict::kNeedsNodeCertificate) {
     why_no_login = "the certificate is for client use only; a node's is for server use, too";
   } else if (why_no_login.empty()) {

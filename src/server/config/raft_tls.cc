@@ -44,7 +44,8 @@ std::string RemedyOfAddress(const std::string& reason, ConnectionFault fault) {
   }
   if (SaysOneOf(reason, {kNodeHasLogin}))
     return "name the configuration file with -c, or log in with --username and --password";
-  if (SaysOneOf(reason, {kRaftSecretIs})) return "set `raft_secret` here to one of its `raft_accepted_secrets`";
+  if (SaysOneOf(reason, {kRaftSecretErrorPrefix}))
+    return "set `raft_secret` here to one of its `raft_accepted_secrets`";
   return "";
 }
 

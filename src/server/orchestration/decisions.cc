@@ -65,7 +65,7 @@ StopVerdict JudgeStop(NodeId self, const Membership& membership, std::span<const
 
 std::optional<NodeId> NextLeader(const Membership& membership, std::span<const HealthReport> members) {
   for (const HealthReport& member : InCluster(membership, members)) {
-    if (membership.IsVoter(NodeId(member.id)) && member.abilities().LeadsDespite(Limitation::kDiskSlow))
+    if (membership.IsVoter(NodeId(member.id)) && member.abilities().CanLeadDespite(Limitation::kDiskSlow))
       return NodeId(member.id);
   }
   return std::nullopt;

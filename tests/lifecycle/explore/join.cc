@@ -73,7 +73,7 @@ void Process::AdvanceJoins(const Output& out, Io io) {
       EndJoin(node, Result::kRetry, io);
     } else if (has_ended || (before.entry && before.entry->index < raft_.emitted_end())) {
       joins_.at(node).steps.pop_front();
-      step == JoinStep::kSettle ? Plan(node, true, io) : RunStep(node, io);
+      step == JoinStep::kAwaitNodeTable ? Plan(node, true, io) : RunStep(node, io);
     }
   }
 }

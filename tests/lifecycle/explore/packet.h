@@ -42,7 +42,7 @@ struct StateCopy {
 struct Packet {
   Endpoint from;
   Endpoint to;
-  std::variant<RaftPacket, lifecycle::Question, JoinCall, JoinReply, SnapshotWanted, StateCopy, lifecycle::Event>
+  std::variant<RaftPacket, lifecycle::ProbeRequest, JoinCall, JoinReply, SnapshotWanted, StateCopy, lifecycle::Event>
       content;
 };
 

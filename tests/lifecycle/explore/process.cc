@@ -37,7 +37,9 @@ std::map<NodeId, Endpoint> AddressesIn(const std::vector<Entry>& log) {
 std::string RecordCommand(NodeId node, const Endpoint& address) { return std::to_string(node.value()) + address.host; }
 
 Process::Process(const lifecycle::Setup& setup, Raft raft, const lifecycle::Directory& directory, Instant now)
-    : setup_(setup), raft_(std::move(raft)), lifecycle_(setup, directory, raft_, now, Prng(setup.life).Fork("ids")) {}
+    : setup_(setup),
+      raft_(std::move(raft)),
+      lifecycle_(setup, directory, raft_, now, Prng(setup.instance_id).Fork("ids")) {}
 
 Process Process::Start(lifecycle::Setup setup, Io io) {
   Volume& volume = io.volume;
@@ -54,11 +56,11 @@ Process Process::Start(lifecycle::Setup setup, Io io) {
   if (volume.directory) stored.id = volume.directory->id;
   if (volume.directory) stored.record = volume.directory->record;
   if (addresses.contains(setup.node)) stored.address = addresses.at(setup.node);
-  volume.directory = OpenDirectory(stored, setup.address, Prng(setup.life)).directory;
+  volume.directory = OpenDirectory(stored, setup.address, Prng(setup.instance_id)).directory;
   recovered.incarnation = volume.directory->id;
 
-  Process process(setup, Raft(OptionsOf(setup.node), std::move(recovered), io.now, Prng(setup.life)), *volume.directory,
-                  io.now);
+  Process process(setup, Raft(OptionsOf(setup.node), std::move(recovered), io.now, Prng(setup.instance_id)),
+                  *volume.directory, io.now);
   process.addresses_ = addresses;
   process.foreseen_end_ = LogIndex(volume.log.size());
   const io::Corruption corruption = setup.repair.corruption;
@@ -73,7 +75,7 @@ void Process::Tick(Io io) {
   if (io.now >= raft_.next_deadline()) Feed(metasrv::Tick{}, io);
   if (io.now >= join_deadline_) Receive({{}, {}, JoinReply{join_number_, {lifecycle::JoinEnded::Result::kRetry}}}, io);
   if (io.now < next_tick_) return;
-  next_tick_ = io.now + lifecycle::kSurveyInterval;
+  next_tick_ = io.now + lifecycle::kProbeInterval;
   Step(lifecycle::Tick{}, io);
   if (raft_.quarantined()) AskForState(io);
   if (!reads_archive_) return;
@@ -87,9 +89,9 @@ void Process::Receive(Packet packet, Io io) {
   if (auto* wanted = std::get_if<SnapshotWanted>(&packet.content)) return Feed(*wanted, io);
   if (auto* copy = std::get_if<StateCopy>(&packet.content)) return Install(std::move(*copy), io);
   if (auto* event = std::get_if<lifecycle::Event>(&packet.content)) return Step(std::move(*event), io);
-  if (auto* question = std::get_if<lifecycle::Question>(&packet.content)) {
-    Send(packet.from, lifecycle::Surveyed{packet.to, lifecycle_.AnswerTo(*question, Look(io.now))}, io);
-    return Step(lifecycle::Questioned{std::move(*question)}, io);
+  if (auto* question = std::get_if<lifecycle::ProbeRequest>(&packet.content)) {
+    Send(packet.from, lifecycle::ProbeEnded{packet.to, lifecycle_.AnswerTo(*question, Look(io.now))}, io);
+    return Step(lifecycle::ProbeReceived{std::move(*question)}, io);
   }
   const JoinReply& reply = std::get<JoinReply>(packet.content);
   if (reply.number != join_number_ || join_deadline_ == Instant::Never()) return;
@@ -145,9 +147,9 @@ void Process::CarryOut(lifecycle::Output out, Io io) {
     for (const auto& member : out.fork->members) commands.push_back(RecordCommand(member.node, member.address));
     Feed(std::move(out.fork->input), io);
   }
-  for (auto& [address, question] : out.surveys) Send(address, std::move(question), io);
+  for (auto& [address, question] : out.probes) Send(address, std::move(question), io);
   if (out.join) {
-    join_number_ = MixHash(setup_.life, join_number_);
+    join_number_ = MixHash(setup_.instance_id, join_number_);
     join_deadline_ = io.now + kJoinTimeout;
     Send(out.join->first, JoinCall{out.join->second, join_number_}, io);
   }
@@ -169,13 +171,14 @@ void Process::OnRaftPacket(const Endpoint& from, RaftPacket packet, Io io) {
   const bool leads_or_campaigns =
       std::holds_alternative<AppendRequest>(packet.message) || std::holds_alternative<VoteRequest>(packet.message);
   const lifecycle::Origin origin{packet.from, packet.directory, packet.cluster, packet.is_forked, leads_or_campaigns};
-  if (lifecycle_.IsDeaf() || !lifecycle_.kinship(raft_).Admits(origin)) {
+  if (lifecycle_.IgnoresRaftMessages() || !lifecycle_.classifier(raft_).Admits(origin)) {
     if (!packet.is_forked) Step(lifecycle::Contacted{from}, io);
     return;
   }
   addresses_[packet.from] = from;
   heard_[packet.from] = io.now;
-  if (lifecycle_.Heeds(packet.message)) Feed(Received{packet.from, std::move(packet.message), packet.directory}, io);
+  if (lifecycle_.AcceptsMessage(packet.message))
+    Feed(Received{packet.from, std::move(packet.message), packet.directory}, io);
 }
 
 void Process::Feed(Input input, Io io) {
@@ -191,7 +194,7 @@ void Process::Feed(Input input, Io io) {
   for (const Outgoing& outgoing : out.messages) {
     if (!addresses_.contains(outgoing.to)) continue;
     const RaftPacket packet{
-        setup_.node,     outgoing.to, raft_.incarnation(), cluster(), lifecycle_.kinship(raft_).is_forked(),
+        setup_.node,     outgoing.to, raft_.incarnation(), cluster(), lifecycle_.classifier(raft_).is_forked(),
         outgoing.message};
     Send(addresses_.at(outgoing.to), packet, io);
   }

@@ -35,7 +35,7 @@ std::optional<std::string> Properties::CheckSafety(const World& world) {
     const ClusterId cluster = machine.process->cluster();
     if (first_ == ClusterId()) first_ = cluster;
     const bool is_second = cluster != ClusterId() && cluster != first_ &&
-                           !machine.process->lifecycle().kinship(machine.process->raft()).is_forked();
+                           !machine.process->lifecycle().classifier(machine.process->raft()).is_forked();
     if (is_second && world.formation() != Formation::kSingleFirst)
       return "nodes with one configuration form two clusters";
     if (auto broken = CheckProcess(machine)) return broken;
@@ -48,7 +48,7 @@ std::optional<std::string> Properties::CheckProcess(const Machine& machine) {
   const ClusterId cluster = machine.process->cluster();
   const std::vector<Entry>& log = machine.volume->log;
   if (cluster == ClusterId()) return std::nullopt;
-  if (machine.process->lifecycle().kinship(raft).is_forked() && !machine.may_follow)
+  if (machine.process->lifecycle().classifier(raft).is_forked() && !machine.may_follow)
     return "an unmoved directory joins a fork";
   if (raft.leads() && leaders_.try_emplace({cluster, raft.term()}, machine.address).first->second != machine.address) {
     return "a term of one cluster has two leaders";

@@ -33,7 +33,7 @@ void Process::SendState(NodeId to, Io io) {
 
 // The volume keeps its whole log, which stands for the state at the next start.
 void Process::Install(StateCopy copy, Io io) {
-  if (!raft_.quarantined() || lifecycle_.IsDeaf() || copy.cluster != cluster()) return;
+  if (!raft_.quarantined() || lifecycle_.IgnoresRaftMessages() || copy.cluster != cluster()) return;
   Feed(copy.received, io);
   if (!raft_.core().installing()) return;
   const LogId last = *copy.received.meta.last;

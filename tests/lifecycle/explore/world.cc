@@ -77,7 +77,7 @@ void World::Start(Machine& machine) {
   const bool is_uniform = formation_ != Formation::kSingleFirst;
   const Incarnation stored = machine.volume->directory ? machine.volume->directory->id : Incarnation(wipe_count_);
   lifecycle::Setup setup{.node = machine.node,
-                         .life = MixHash(Hash64(machine.address.host), stored.value()) | 1U,
+                         .instance_id = MixHash(Hash64(machine.address.host), stored.value()) | 1U,
                          .address = machine.address,
                          .mode = machine.volume->repair.rejoins ? kRejoin
                                  : is_uniform                   ? kIfAllAreEmpty
@@ -103,8 +103,8 @@ void World::Stop(Machine& machine) {
   machine.process.reset();
   for (Packet& packet : std::exchange(network_, {})) {
     auto* event = std::get_if<lifecycle::Event>(&packet.content);
-    auto* surveyed = event != nullptr ? std::get_if<lifecycle::Surveyed>(event) : nullptr;
-    const bool is_question = std::holds_alternative<lifecycle::Question>(packet.content);
+    auto* surveyed = event != nullptr ? std::get_if<lifecycle::ProbeEnded>(event) : nullptr;
+    const bool is_question = std::holds_alternative<lifecycle::ProbeRequest>(packet.content);
     if (packet.to == machine.address && (!is_question || packet.from == packet.to)) continue;
     if (packet.from == machine.address && surveyed != nullptr) surveyed->result = std::unexpected("crashed");
     if (packet.from != machine.address || surveyed != nullptr) network_.push_back(std::move(packet));
@@ -256,8 +256,8 @@ void World::Deliver(Packet packet) {
   // The result of a survey arrives exactly once.
   const bool is_event = std::holds_alternative<lifecycle::Event>(packet.content);
   if (target.process && (!is_cut || is_event)) return target.process->Receive(std::move(packet), IoOf(target));
-  if (std::holds_alternative<lifecycle::Question>(packet.content)) {
-    network_.push_back({packet.to, packet.from, lifecycle::Surveyed{packet.to, std::unexpected("no answer")}});
+  if (std::holds_alternative<lifecycle::ProbeRequest>(packet.content)) {
+    network_.push_back({packet.to, packet.from, lifecycle::ProbeEnded{packet.to, std::unexpected("no answer")}});
   }
 }
 
