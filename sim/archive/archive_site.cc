@@ -26,7 +26,7 @@ archive::ArchiverOptions ArchiverOptionsOf(const RunOptions& options) {
           .full_interval = millis(options.archive_full_ms),
           .full_after_entries = options.archive_full_entries,
           .upload_interval = millis(options.archive_upload_ms),
-          .survey_interval = millis(options.archive_survey_ms),
+          .listing_interval = millis(options.archive_survey_ms),
           .log_object_bytes = options.archive_object_bytes,
           .full_step_bytes = options.archive_object_bytes,
           .delete_step_objects = kDeleteStepObjects,

@@ -153,7 +153,9 @@ void Drill::TakeBackup() {
   world_.Note("the operator asks " + Name(*node) + " for a full backup");
   const io::SimBucket::Objects before = cluster_.archive().bucket().objects();
   if (!Get(*node, "/v1/ctrl/trigger_backup")) return;
-  const auto is_done = [&] { return cluster_.Running(leader_) && !cluster_.ArchiveStatusOf(leader_).is_full_ordered; };
+  const auto is_done = [&] {
+    return cluster_.Running(leader_) && !cluster_.ArchiveStatusOf(leader_).is_full_requested;
+  };
   if (!await_(is_done, kRecoveryTimeout, Name(leader_) + " does not finish the backup")) return;
   const auto is_new = [&](const auto& object) {
     return archive::ParseFullName(object.first) && !before.contains(object.first);

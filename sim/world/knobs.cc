@@ -48,7 +48,7 @@ constexpr auto kKnobs = std::to_array<Knob>({
     {"backup.import_batch_bytes", &backup::knobs.import_batch_bytes, Shrunk(1, 2000)},
     {"backup.kept_buffer_bytes", &json::knobs.kept_buffer_bytes, Shrunk(64, 500)},
     {"backup.read_bytes", &backup::knobs.read_bytes, Shrunk(1, 500)},
-    {"backup.first_piece_bytes", &backup::knobs.first_piece_bytes, Shrunk(1, 200)},
+    {"backup.first_piece_bytes", &backup::knobs.initial_record_bytes, Shrunk(1, 200)},
     {"backup.short_request_bytes", &json::knobs.short_request_bytes, Shrunk(0, 200)},
     {"ctl.file_block_bytes", &ctl::knobs.file_block_bytes, Shrunk(64, 2000)},
     {"ctl.kept_line_bytes", &ctl::knobs.kept_line_bytes, Shrunk(64, 500)},

@@ -14,8 +14,9 @@ using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
 using google::protobuf::Reflection;
 
-// A condition without a target never holds. A KvTransaction can only say that as: no seq is smaller than 0.
-meta::TxnCondition Never(const std::string& key) {
+// Returns a condition that is always false. It replaces a condition without a target, which never holds and which a
+// KvTransaction cannot express.
+meta::TxnCondition AlwaysFalseCondition(const std::string& key) {
   meta::TxnCondition condition;
   condition.set_key(key);
   condition.set_seq(0);
@@ -37,7 +38,11 @@ void WriteScalar(JsonWriter& w, const ShapePart& part, const Reflection& reflect
   CHECK_EQ(part.type, FieldDescriptor::CPPTYPE_STRING);
   std::string scratch;
   const std::string& text = reflection.GetStringReference(message, part.field, &scratch);
-  part.is_bytes ? w.Bytes(text) : w.String(text);
+  if (part.is_bytes) {
+    w.Bytes(text);
+  } else {
+    w.String(text);
+  }
 }
 
 void WriteEnum(JsonWriter& w, const Shape& shape, int number) {
@@ -45,7 +50,7 @@ void WriteEnum(JsonWriter& w, const Shape& shape, int number) {
   w.String(shape.parts[known ? static_cast<std::size_t>(number) : 0].name);
 }
 
-// The value of a part that is there.
+// Writes the value of `part`. Requires: the part is present in `message`, or is always written.
 void WriteContent(JsonWriter& w, const ShapePart& part, const Reflection& reflection, const Message& message) {
   if (part.field == nullptr) return WriteMessage(w, *part.shape, message);
   if (part.shape == nullptr) return WriteScalar(w, part, reflection, message);
@@ -71,13 +76,15 @@ bool IsSet(const ShapePart& part, const Reflection& reflection, const Message& m
 void WriteObject(JsonWriter& w, const Shape& shape, const Message& message) {
   w.BeginObject();
   for (const ShapePart& part : shape.parts) {
-    const bool is_there = part.absent == Absent::kNever || IsSet(part, *shape.reflection, message);
-    if (!is_there && part.absent == Absent::kOmitted) continue;
+    const bool is_present = part.absent == Absent::kNever || IsSet(part, *shape.reflection, message);
+    if (!is_present && part.absent == Absent::kOmitted) continue;
     w.Raw(part.begin);
-    if (is_there) {
+    if (is_present) {
       WriteContent(w, part, *shape.reflection, message);
+    } else if (part.absent == Absent::kTrue) {
+      w.Bool(true);
     } else {
-      part.absent == Absent::kTrue ? w.Bool(true) : w.Null();
+      w.Null();
     }
   }
   w.EndObject();
@@ -85,11 +92,11 @@ void WriteObject(JsonWriter& w, const Shape& shape, const Message& message) {
 
 void WriteChoice(JsonWriter& w, const Shape& shape, const Message& message) {
   const FieldDescriptor* set = shape.reflection->GetOneofFieldDescriptor(message, shape.choice);
-  CHECK(set != nullptr || shape.otherwise);
-  const std::size_t place = set != nullptr ? static_cast<std::size_t>(set->index_in_oneof()) : *shape.otherwise;
-  const ShapePart& part = shape.parts[place];
+  CHECK(set != nullptr || shape.default_part);
+  const std::size_t index = set != nullptr ? static_cast<std::size_t>(set->index_in_oneof()) : *shape.default_part;
+  const ShapePart& part = shape.parts[index];
   w.Raw(part.begin);
-  if (shape.names[place].unit) return;
+  if (shape.names[index].unit) return;
   WriteContent(w, part, *shape.reflection, message);
   w.EndObject();
 }
@@ -109,7 +116,7 @@ std::uint64_t MaxOf(const FieldDescriptor* field) {
   return is_port ? std::numeric_limits<std::uint16_t>::max() : std::numeric_limits<std::uint32_t>::max();
 }
 
-// Numbers without a name are kept.
+// Accepts any 32-bit number, even if the enum has no name for it.
 bool ReadEnumNumber(Cursor c, std::int32_t* out) {
   std::int64_t number = 0;
   if (!c.I64(&number)) return false;
@@ -127,20 +134,30 @@ bool ReadScalar(Cursor c, const ShapePart& part, const Reflection& reflection, M
   bool flag = false;
   switch (part.type) {
     case FieldDescriptor::CPPTYPE_UINT64:
-      return c.U64(&number) && (reflection.SetUInt64(out, part.field, number), true);
+      if (!c.U64(&number)) return false;
+      reflection.SetUInt64(out, part.field, number);
+      return true;
     case FieldDescriptor::CPPTYPE_UINT32:
-      return c.U64UpTo(MaxOf(part.field), &number) &&
-             (reflection.SetUInt32(out, part.field, static_cast<std::uint32_t>(number)), true);
+      if (!c.U64UpTo(MaxOf(part.field), &number)) return false;
+      reflection.SetUInt32(out, part.field, static_cast<std::uint32_t>(number));
+      return true;
     case FieldDescriptor::CPPTYPE_INT64:
-      return c.I64(&signed_number) && (reflection.SetInt64(out, part.field, signed_number), true);
-    case FieldDescriptor::CPPTYPE_BOOL: return c.Bool(&flag) && (reflection.SetBool(out, part.field, flag), true);
+      if (!c.I64(&signed_number)) return false;
+      reflection.SetInt64(out, part.field, signed_number);
+      return true;
+    case FieldDescriptor::CPPTYPE_BOOL:
+      if (!c.Bool(&flag)) return false;
+      reflection.SetBool(out, part.field, flag);
+      return true;
     case FieldDescriptor::CPPTYPE_ENUM:
-      return ReadEnumNumber(c, &enumerator) && (reflection.SetEnumValue(out, part.field, enumerator), true);
+      if (!ReadEnumNumber(c, &enumerator)) return false;
+      reflection.SetEnumValue(out, part.field, enumerator);
+      return true;
     default: return ReadText(c, part, reflection, out);
   }
 }
 
-// Reads a message that is a field of another one.
+// Reads a nested message, and counts it if it is an Element.
 bool ReadChild(Cursor c, const ShapePart& part, Message* out) {
   const auto element = c.counts_elements() ? ElementOf(part.field->message_type()) : std::nullopt;
   return (!element || c.Count(*element)) && ReadMessage(c, *part.shape, out);
@@ -150,8 +167,8 @@ bool ReadContent(Cursor c, const ShapePart& part, const Reflection& reflection, 
   if (part.field == nullptr) return ReadMessage(c, *part.shape, out);
   if (part.shape == nullptr) return ReadScalar(c, part, reflection, out);
   if (part.shape->kind == Shape::Kind::kEnum) {
-    return c.Variant(part.shape->names, [&](std::size_t place, Cursor) {
-      reflection.SetEnumValue(out, part.field, static_cast<int>(place));
+    return c.Variant(part.shape->names, [&](std::size_t index, Cursor) {
+      reflection.SetEnumValue(out, part.field, static_cast<int>(index));
       return true;
     });
   }
@@ -162,10 +179,10 @@ bool ReadContent(Cursor c, const ShapePart& part, const Reflection& reflection, 
 }
 
 bool ReadParts(Cursor c, const Shape& shape, Message* out) {
-  // Two pointers: a std::function holds no more without a place of its own.
-  const auto read = [&shape, out](std::size_t place, Cursor value) {
-    const ShapePart& part = shape.parts[place];
-    const bool is_unit = shape.kind == Shape::Kind::kChoice && shape.names[place].unit;
+  // The lambda captures only two pointers, because a std::function would allocate for more.
+  const auto read = [&shape, out](std::size_t index, Cursor value) {
+    const ShapePart& part = shape.parts[index];
+    const bool is_unit = shape.kind == Shape::Kind::kChoice && shape.names[index].unit;
     if (!is_unit) return ReadContent(value, part, *shape.reflection, out);
     shape.reflection->MutableMessage(out, part.field);
     return true;
@@ -183,7 +200,7 @@ void WriteMessage(JsonWriter& w, const Shape& shape, const Message& message) {
   if (shape.needs_target) {
     const auto& condition = static_cast<const meta::TxnCondition&>(message);
     if (condition.target_case() == meta::TxnCondition::TARGET_NOT_SET) {
-      return WriteObject(w, shape, Never(condition.key()));
+      return WriteObject(w, shape, AlwaysFalseCondition(condition.key()));
     }
   }
   switch (shape.kind) {
@@ -201,7 +218,11 @@ bool ReadMessage(Cursor c, const Shape& shape, Message* out) {
 void WriteLogId(JsonWriter& w, const LogId& id) { WriteMessage(w, sm::ToProto(id)); }
 
 void WriteOptionalLogId(JsonWriter& w, const std::optional<LogId>& id) {
-  id.has_value() ? WriteLogId(w, *id) : w.Null();
+  if (id.has_value()) {
+    WriteLogId(w, *id);
+  } else {
+    w.Null();
+  }
 }
 
 }  // namespace metasrv::json

@@ -11,10 +11,10 @@
 
 namespace metasrv::json {
 
-// Messages as JSON and back, by the one table of shape.cc.
+// Converts protobuf messages to and from JSON. The table in shape.cc defines both directions.
 
 void WriteMessage(JsonWriter& w, const Shape& shape, const google::protobuf::Message& message);
-// Fills `out`, which must be empty; false after an error.
+// Fills `out`, which must be empty. Returns false after an error.
 bool ReadMessage(Cursor c, const Shape& shape, google::protobuf::Message* out);
 
 template <class Message>

@@ -5,11 +5,11 @@
 
 namespace metasrv::json {
 
-// Why a text was refused.
+// Why the parser has rejected a JSON text.
 struct ParseError {
-  std::string reason;      // for example: missing field `seq`
-  std::size_t column = 1;  // 1-based byte position in the text; just behind it when its end is what is wrong
-  bool is_too_deep = false;
+  std::string reason;        // for example: missing field `seq`
+  std::size_t column = 1;    // the 1-based byte position of the error; one past the end if the text ends too early
+  bool is_too_deep = false;  // the text exceeds the nesting limit
 };
 
 }  // namespace metasrv::json

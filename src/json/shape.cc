@@ -15,17 +15,18 @@ using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
 using google::protobuf::OneofDescriptor;
 
-// A message without a row is an object of its fields in the order of the .proto file, null for an `optional` one that
-// is absent; a oneof is one member. So a new operation of a transaction needs no row.
+// A Row gives the JSON pattern of one message. A message without a row becomes an object of its fields in the order of
+// the .proto file, in which an absent `optional` field is null and a oneof is one member. A new transaction operation
+// therefore needs no row. The pattern syntax is:
 //
 //   a b        an object with these members, in this order
 //   n=a        field a is called n
 //   n{a b}     an object around some of the fields
 //   a?         null when absent
 //   a-         omitted when absent
-//   a!         may be missing in a text; written as true when absent
-//   |a         the alternative that is set and nothing around it; `a` when none is
-//   [a]        the elements of a and nothing around them
+//   a!         may be missing on reading; written as true when absent
+//   |a         only the oneof alternative that is set, without an enclosing object; `a` if none is set
+//   [a]        only the array of a's elements, without an enclosing object
 struct Row {
   std::string_view message;
   std::string_view pattern;
@@ -51,7 +52,7 @@ constexpr Row kRows[] = {
     {"meta.FetchIncreaseU64", "key match_seq? delta max_value"},
 };
 
-// In a KvTransaction.
+// These rows override kRows inside a KvTransaction.
 constexpr Row kKvTransactionRows[] = {
     {"metasrv.pb.Predicate", "|all"},
     {"metasrv.pb.PredicateList", "[children]"},
@@ -63,14 +64,15 @@ constexpr Row kKvTransactionRows[] = {
     {"meta.PutSequential", "prefix sequence_key payload{value expire_at_ms=expires_at_ms? ttl_ms?}"},
 };
 
-// In a reply.
+// These rows override kRows inside a reply.
 constexpr Row kReplyRows[] = {
     {"meta.SeqV", "seq data meta?"},
     {"meta.KVMeta", "expire_at? proposed_at_ms?"},
     {"metasrv.pb.NodeReply", "prev? result?"},
 };
 
-// Alternatives that are not called like their field: "delete_by_prefix" is "DeleteByPrefix".
+// The oneof alternatives whose JSON name is not the field name in CamelCase, as "DeleteByPrefix" is for
+// "delete_by_prefix".
 constexpr std::pair<std::string_view, std::string_view> kNames[] = {
     {"metasrv.pb.Command.upsert_kv", "UpsertKV"},
     {"metasrv.pb.MatchSeq.ge", "GE"},
@@ -78,7 +80,7 @@ constexpr std::pair<std::string_view, std::string_view> kNames[] = {
     {"metasrv.pb.Predicate.any", "Or"},
 };
 
-// What alternatives were called before October 2025, and what they had then. Read, never written.
+// The name and the members that an alternative had before October 2025. This form is read, but never written.
 struct FormerName {
   std::string_view field;
   std::string_view name;
@@ -99,7 +101,7 @@ std::optional<std::string_view> PatternOf(const Descriptor* message, Dialect dia
   return own ? own : PatternOf(kRows, message->full_name());
 }
 
-// "put_sequential" and "PUT_SEQUENTIAL" as "PutSequential".
+// Converts "put_sequential" or "PUT_SEQUENTIAL" to "PutSequential".
 std::string Capitalized(std::string_view words) {
   std::string name;
   bool begins = true;
@@ -136,7 +138,8 @@ Absent AbsenceOf(std::string_view& pattern) {
   return Take(pattern, '!') ? Absent::kTrue : Absent::kNever;
 }
 
-// To be called when the parts stay where they are. `message`: null for a kEnum.
+// Fills in the derived fields of `shape`. Requires: `shape.parts` is final, because `shape.names` points into it.
+// `message` is null for a kEnum.
 void Complete(const Descriptor* message, Shape& shape) {
   if (message != nullptr) {
     const auto* prototype = google::protobuf::MessageFactory::generated_factory()->GetPrototype(message);
@@ -164,7 +167,7 @@ const Shape& ShapeTree::Of(const Descriptor* message, Dialect dialect) {
   if (message == pb::KvTxn::descriptor()) dialect = Dialect::kKvTransaction;
   const auto [at, is_new] = messages_.try_emplace({message, dialect});
   Shape& shape = at->second;
-  if (!is_new) return shape;  // perhaps still being made: messages may hold their own kind
+  if (!is_new) return shape;  // it may still be under construction, because messages can be recursive
   shape.is_predicate = message == meta::BooleanExpression::descriptor() || message == pb::Predicate::descriptor();
   shape.needs_target = dialect == Dialect::kKvTransaction && message == meta::TxnCondition::descriptor();
   std::optional<std::string_view> pattern = PatternOf(message, dialect);
@@ -183,7 +186,7 @@ const Shape& ShapeTree::Of(const Descriptor* message, Dialect dialect) {
 ShapePart ShapeTree::PartOf(const FieldDescriptor* field, Dialect dialect) {
   ShapePart part{.name = field->name(), .field = field};
   if (field->message_type() != nullptr) part.shape = &Of(field->message_type(), dialect);
-  // Only a KvTransaction names its comparisons; elsewhere they are numbers, known or not.
+  // Only a KvTransaction writes comparison operators by name. Elsewhere they are numbers, including unknown ones.
   if (field->enum_type() != nullptr && dialect == Dialect::kKvTransaction) {
     Shape& names = others_.emplace_back();
     names.kind = Shape::Kind::kEnum;
@@ -238,13 +241,14 @@ void ShapeTree::AddParts(const Descriptor* message, Dialect dialect, std::string
   }
 }
 
-void ShapeTree::MakeChoice(const OneofDescriptor* choice, Dialect dialect, std::string_view otherwise, Shape& shape) {
+void ShapeTree::MakeChoice(const OneofDescriptor* choice, Dialect dialect, std::string_view default_part,
+                           Shape& shape) {
   shape.kind = Shape::Kind::kChoice;
   shape.choice = choice;
   for (int i = 0; i < choice->field_count(); ++i) {
     shape.parts.push_back(PartOf(choice->field(i), dialect));
     shape.parts.back().name = NameOfAlternative(choice->field(i));
-    if (choice->field(i)->name() == otherwise) shape.otherwise = static_cast<std::size_t>(i);
+    if (choice->field(i)->name() == default_part) shape.default_part = static_cast<std::size_t>(i);
   }
   for (auto [field, name, pattern] : kFormerNames) {
     const FieldDescriptor* now =

@@ -17,32 +17,33 @@
 
 namespace metasrv::json {
 
-// How protobuf messages look as JSON (export-format.md §3, §6 to §8; grpc-api.md §5): one table, which message_json.h
-// both writes and reads by. Internal to this directory.
+// A Shape describes the JSON form of a protobuf message (export-format.md §3, §6 to §8; grpc-api.md §5). One table
+// defines the shapes, and message_json.h uses them for both writing and reading. Internal to this directory.
 
-// Where a message stands decides how some of them look.
+// The context in which a message appears. Some messages have a different JSON form in each context.
 enum class Dialect : std::uint8_t { kLog, kKvTransaction, kReply };
 
-// How a member that the message does not have is written. Read, it may be missing or null.
+// How a member is written if the message lacks its field. On reading, such a member may be missing or null.
 enum class Absent : std::uint8_t {
-  kNever,    // it is always there, and must be when it is read
-  kNull,     // as null
-  kOmitted,  // not at all
-  kTrue,     // as true
+  kNever,    // the member is always written, and is required on reading
+  kNull,     // written as null
+  kOmitted,  // not written
+  kTrue,     // written as true
 };
 
 struct Shape;
 
-// One member of an object, or one alternative.
+// One member of a JSON object, or one alternative of a oneof.
 struct ShapePart {
   std::string name;
-  const google::protobuf::FieldDescriptor* field = nullptr;  // null: `shape` shows more of the same message
-  const Shape* shape = nullptr;                              // null: a number, a flag, a text or bytes
+  // Null if `shape` covers other fields of the same message.
+  const google::protobuf::FieldDescriptor* field = nullptr;
+  const Shape* shape = nullptr;  // null for a scalar: number, bool, string or bytes
   Absent absent = Absent::kNever;
-  // What is written before the content: `"name":` for a member, `{"name":` for an alternative, `"name"` without
-  // content.
+  // The text that precedes the content: `"name":` for a member, `{"name":` for an alternative, and `"name"` for an
+  // alternative without content.
   std::string begin;
-  // Of `field`; asking its descriptor costs more than writing the value.
+  // Cached properties of `field`, because querying its descriptor costs more than writing the value.
   google::protobuf::FieldDescriptor::CppType type{};
   bool is_bytes = false;
   bool is_repeated = false;
@@ -51,22 +52,23 @@ struct ShapePart {
 
 struct Shape {
   enum class Kind : std::uint8_t {
-    kObject,  // all parts, by name
+    kObject,  // an object with all parts as members
     kChoice,  // the one part that is set: {"<name>":<content>}, or "<name>" when it is an Empty
-    kList,    // the elements of the only part
-    kEnum,    // the name of a number
+    kList,    // an array of the elements of the only part
+    kEnum,    // the name of an enum value
   };
   Kind kind = Kind::kObject;
   std::vector<ShapePart> parts;
-  const google::protobuf::OneofDescriptor* choice = nullptr;  // of a kChoice; its first parts are the fields in order
-  std::optional<std::size_t> otherwise;                       // of a kChoice: the part that is written when none is set
-  bool is_predicate = false;                                  // Cursor::Predicate
-  bool needs_target = false;                                  // a TxnCondition that cannot be without one
-  std::vector<KnownName> names;                               // of `parts`
-  const google::protobuf::Reflection* reflection = nullptr;   // of the message; null for a kEnum
+  // For kChoice: the oneof, whose fields are the first parts, in order.
+  const google::protobuf::OneofDescriptor* choice = nullptr;
+  std::optional<std::size_t> default_part;  // for kChoice: the part that is written if no field is set
+  bool is_predicate = false;     // the message is read through Cursor::Predicate, which has its own nesting limit
+  bool needs_target = false;     // the message is a TxnCondition whose JSON form requires a target
+  std::vector<KnownName> names;  // the names of `parts`
+  const google::protobuf::Reflection* reflection = nullptr;  // the message's reflection; null for kEnum
 };
 
-// A message's shape, with those of all messages in it.
+// Builds and owns the shape of a message, and the shapes of all messages nested in it.
 class ShapeTree {
  public:
   ShapeTree(const google::protobuf::Descriptor* message, Dialect dialect) : root_(&Of(message, dialect)) {}
@@ -79,15 +81,15 @@ class ShapeTree {
   const Shape& Of(const google::protobuf::Descriptor* message, Dialect dialect);
   ShapePart PartOf(const google::protobuf::FieldDescriptor* field, Dialect dialect);
   ShapePart PartOf(const google::protobuf::OneofDescriptor* choice, Dialect dialect);
-  // All fields.
+  // Adds a part for every field of `message`.
   void AddFields(const google::protobuf::Descriptor* message, Dialect dialect, Shape& shape);
-  // Those that `pattern` names, up to its end or a closing bracket.
+  // Adds the parts that `pattern` names, and consumes the pattern up to its end or a closing bracket.
   void AddParts(const google::protobuf::Descriptor* message, Dialect dialect, std::string_view& pattern, Shape& shape);
-  void MakeChoice(const google::protobuf::OneofDescriptor* choice, Dialect dialect, std::string_view otherwise,
+  void MakeChoice(const google::protobuf::OneofDescriptor* choice, Dialect dialect, std::string_view default_part,
                   Shape& shape);
 
   std::map<std::pair<const google::protobuf::Descriptor*, Dialect>, Shape> messages_;
-  std::deque<Shape> others_;  // groups, choices and enums
+  std::deque<Shape> others_;  // the shapes of groups, oneofs and enums
   const Shape* root_;
 };
 

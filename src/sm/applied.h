@@ -19,15 +19,15 @@ struct Change {
 
 class ChangeLog;
 
-// What one entry did. For a write that was known already (dedup.h): the reply of the first time. `reply` is unset for
-// blank and membership entries and for SetFeature.
+// The result of applying one entry. A duplicate of an earlier write (dedup.h) gets the reply of the first attempt.
+// `reply` is unset for blank and membership entries and for SetFeature.
 struct Applied {
   LogId id;
   pb::AppliedState reply;
-  bool is_awaited = true;  // LogEntry::is_awaited
+  bool is_awaited = true;  // a client waits for the reply; copied from LogEntry::is_awaited
   std::vector<Change> changes;
-  std::shared_ptr<const ChangeLog> bulk_changes;  // of a bulk entry, instead of `changes`
-  bool unreadable = false;  // the command can not be parsed: the entry counts as applied and did nothing
+  std::shared_ptr<const ChangeLog> bulk_changes;  // replaces `changes` for a bulk entry
+  bool unreadable = false;  // the command cannot be parsed, so the entry was applied without effect
 };
 
 }  // namespace metasrv::sm

@@ -7,10 +7,12 @@
 
 namespace metasrv::sm {
 
-// The BulkWrite of a store that keeps all rows in memory: it collects the parts, waits for a flush, and writes them.
+// The BulkWrite of a store that keeps all rows in memory. It collects the parts, and on Commit waits for a flush and
+// then writes them as one batch.
 class BufferedBulkWrite final : public BulkWrite {
  public:
-  // `is_replaced`: whether an installer has committed since this was made.
+  // `is_replaced` returns true if an Installer has replaced the store's content since this object was created. Commit
+  // then drops the batch.
   BufferedBulkWrite(Store& store, std::function<bool()> is_replaced)
       : store_(store), is_replaced_(std::move(is_replaced)) {}
 

@@ -10,10 +10,10 @@ namespace metasrv::sm {
 
 // Both functions cover every branch of a transaction, because the state decides which one runs.
 
-// Adds the keys that `command` looks up by name. They point into `command`, and may repeat.
+// Adds the keys that `command` looks up by name. The views point into `command`, and may repeat.
 void AddNamedKeys(const pb::Command& command, std::vector<std::string_view>& keys);
 
-// Adds every key whose record `command` may change, other than by its expiry.
+// Adds every key whose record `command` may change. Records that merely expire are not included.
 void AddWrittenKeys(const pb::Command& command, KeySet::Items& items);
 
 }  // namespace metasrv::sm

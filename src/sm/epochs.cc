@@ -10,7 +10,7 @@
 
 namespace metasrv::sm {
 
-// An older version keeps the row and does not update it.
+// The stored row may be stale, because an older version keeps it without updating it.
 Epochs Epochs::Load(const Reader& state) {
   const std::optional<LogId> last = ReadLastApplied(state);
   if (!last) return {};
@@ -52,7 +52,7 @@ pb::Epochs Epochs::ToProto(LogIndex from) const {
   return message;
 }
 
-// A partial epoch is recorded with the next entry, so that the row does not depend on when the node restarts.
+// A partial epoch is recorded with the next entry, so that the stored row does not depend on when the node restarts.
 bool Epochs::MustRecord(const LogId& id) const {
   if (epochs_.empty()) return true;
   const Epoch& newest = epochs_.back();
@@ -64,7 +64,7 @@ void Epochs::Append(const LogId& id, std::string_view command) {
   while (!epochs_.empty() && epochs_.back().first.index >= id.index) epochs_.pop_back();
   if (!epochs_.empty() && epochs_.back().mark && epochs_.back().mark->index >= id.index) epochs_.back().mark.reset();
   if (epochs_.empty() || epochs_.back().first.leader_id() != id.leader_id()) {
-    // The log of an import may begin anywhere.
+    // The first epoch may be partial, because an imported log can begin at any index.
     epochs_.push_back({.first = id, .is_partial = epochs_.empty() && id.index != LogIndex(0)});
     if (epochs_.size() > knobs.epochs_max) epochs_.erase(epochs_.begin());
   }
@@ -93,8 +93,8 @@ std::optional<LogIndex> Epochs::FindConflict(const Epoch& one, const Epoch& othe
   return first_mark < shared_end && one.mark != other.mark ? std::optional(first_mark) : std::nullopt;
 }
 
-// The leader must have the follower's committed entries, all entries of its own term, and, by log matching, all entries
-// before an epoch that both have.
+// The leader must have the follower's committed entries, all entries of the leader's own term, and, by the Log Matching
+// property, all entries before an epoch that both logs contain.
 std::optional<LogId> Epochs::FindDivergence(const Epochs& follower, LogIndex commit_end) const {
   LogIndex required_end = commit_end;
   for (const Epoch& theirs : follower.epochs_ | std::views::reverse) {
@@ -112,7 +112,7 @@ std::optional<LogId> Epochs::FindDivergence(const Epochs& follower, LogIndex com
   return std::nullopt;
 }
 
-// By log matching, the last entry stands for all before it.
+// By the Log Matching property, a log that contains the last entry of `other` also contains all entries before it.
 bool Epochs::Covers(const Epochs& other) const {
   if (other.epochs_.empty()) return true;
   const auto has_last = [&](const Epoch& epoch) {

@@ -16,7 +16,8 @@ struct Item {
   std::size_t position = 0;
 };
 
-// Seven bytes, and then how many of them the key has: digits compare as their keys do.
+// Returns one radix digit: the next seven key bytes, followed by the number of those bytes that the key has. Digits
+// compare in the same order as their keys.
 std::uint64_t DigitOf(std::string_view rest) {
   static_assert(std::endian::native == std::endian::little);
   std::uint64_t bytes = 0;
@@ -28,7 +29,7 @@ std::uint64_t DigitOf(std::string_view rest) {
   return (std::byteswap(bytes) & ~std::uint64_t{0xFF}) | std::min(rest.size(), kDigitBytes);
 }
 
-// The length of the prefix that all keys of `group` share. They share `offset` bytes at least.
+// Returns the length of the common prefix of the keys in `group`. Requires: they share at least `offset` bytes.
 std::size_t SharedBytes(std::span<const std::string_view> keys, std::span<const Item> group, std::size_t offset) {
   std::string_view shared = keys[group.front().position].substr(offset);
   for (const Item& item : group.subspan(1)) {
@@ -38,7 +39,8 @@ std::size_t SharedBytes(std::span<const std::string_view> keys, std::span<const 
   return offset + shared.size();
 }
 
-// Often all keys but a few share a digit, and only those few need sorting.
+// Partitions around the middle item's digit first, because often most keys share one digit and only the few others need
+// sorting.
 void SortByDigit(std::span<Item> group) {
   if (std::ranges::is_sorted(group, {}, &Item::digit)) return;
   const std::uint64_t pivot = group[group.size() / 2].digit;
@@ -50,7 +52,7 @@ void SortByDigit(std::span<Item> group) {
 
 }  // namespace
 
-// Sorts by the first digit in which keys differ, then each group of equal digits likewise.
+// Sorts by the first digit in which the keys differ, and then repeats this within each group of equal digits.
 std::vector<std::size_t> AscendingOrder(std::span<const std::string_view> keys) {
   std::vector<Item> items(keys.size());
   for (std::size_t i = 0; i < keys.size(); ++i) items[i].position = i;
@@ -64,8 +66,8 @@ std::vector<std::size_t> AscendingOrder(std::span<const std::string_view> keys) 
     SortByDigit(group);
     for (auto first = group.begin(); first != group.end();) {
       const auto end = std::find_if(first, group.end(), [&](const Item& item) { return item.digit != first->digit; });
-      const bool goes_on = (first->digit & 0xFFU) == kDigitBytes;
-      if (end - first > 1 && goes_on) groups.emplace_back(std::span(first, end), offset + kDigitBytes);
+      const bool has_more_bytes = (first->digit & 0xFFU) == kDigitBytes;
+      if (end - first > 1 && has_more_bytes) groups.emplace_back(std::span(first, end), offset + kDigitBytes);
       first = end;
     }
   }

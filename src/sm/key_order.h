@@ -7,7 +7,8 @@
 
 namespace metasrv::sm {
 
-// The positions of `keys`, ordered by key. Several times as fast as a comparison sort if keys share long prefixes.
+// Returns the positions of `keys` in ascending key order. This radix sort is several times as fast as a comparison sort
+// if the keys share long prefixes.
 [[nodiscard]] std::vector<std::size_t> AscendingOrder(std::span<const std::string_view> keys);
 
 }  // namespace metasrv::sm

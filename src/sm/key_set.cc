@@ -43,8 +43,8 @@ void KeySet::DropCovered() {
 }
 
 bool KeySet::Contains(std::string_view key) const {
-  const auto behind = std::ranges::upper_bound(items_, key, {}, &Item::text);
-  return behind != items_.begin() && Covers(*std::prev(behind), key);
+  const auto after = std::ranges::upper_bound(items_, key, {}, &Item::text);
+  return after != items_.begin() && Covers(*std::prev(after), key);
 }
 
 bool KeySet::ContainsAnyUnder(std::string_view prefix) const {

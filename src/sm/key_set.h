@@ -7,7 +7,8 @@
 
 namespace metasrv::sm {
 
-// An immutable set of keys. A prefix stands for all keys that start with it.
+// An immutable set of keys and prefixes, such as those that a command may write. A prefix stands for all keys that
+// start with it.
 class KeySet {
  public:
   struct Item {
@@ -18,17 +19,18 @@ class KeySet {
 
   // `items` may repeat and overlap.
   explicit KeySet(Items items);
+  // Creates the union of two sets.
   KeySet(const KeySet& one, const KeySet& other);
 
   [[nodiscard]] bool Contains(std::string_view key) const;
   [[nodiscard]] bool ContainsAnyUnder(std::string_view prefix) const;
-  // Of memory.
+  // Returns the memory that the set occupies.
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
  private:
   void DropCovered();
 
-  Items items_;  // ascending, and none is covered by another
+  Items items_;  // sorted; no item is covered by another
   std::size_t bytes_ = 0;
 };
 

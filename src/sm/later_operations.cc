@@ -9,15 +9,15 @@ std::vector<std::string> LaterOperations() {
   std::vector<std::string> names;
   const auto* type = meta::TxnOp::descriptor();
   for (int i = 0; i < type->field_count(); ++i) {
-    if (type->field(i)->number() >= kLaterNumbers) names.push_back(type->field(i)->name());
+    if (type->field(i)->number() >= kFirstLaterFieldNumber) names.push_back(type->field(i)->name());
   }
   return names;
 }
 
-std::optional<std::string> WhyNotYet(const pb::Command& command, const Reader& state) {
+std::optional<std::string> DisabledOperationError(const pb::Command& command, const Reader& state) {
   std::string missing;
   const bool waits = AnyOperation(command, [&](const meta::TxnOp& operation) {
-    if (!IsLater(operation)) return false;
+    if (!IsLaterOperation(operation)) return false;
     missing = meta::TxnOp::descriptor()->FindFieldByNumber(operation.request_case())->name();
     return !state.Get(FeatureRow(missing)).has_value();
   });
@@ -27,11 +27,11 @@ std::optional<std::string> WhyNotYet(const pb::Command& command, const Reader& s
          "`databend-metactl set-feature --feature " + missing + " --enable true` at the leader";
 }
 
-void ForgetLaterOperations(pb::Command& command) {
-  if (!AnyOperation(command, IsLater)) return;
+void ClearLaterOperations(pb::Command& command) {
+  if (!AnyOperation(command, IsLaterOperation)) return;
   const auto forget = [](auto& operations) {
     for (meta::TxnOp& operation : operations) {
-      if (IsLater(operation)) operation.Clear();
+      if (IsLaterOperation(operation)) operation.Clear();
     }
   };
   if (command.has_kv_transaction()) {

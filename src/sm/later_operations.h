@@ -9,24 +9,27 @@
 
 namespace metasrv::sm {
 
-// Operations of transactions that the first released version does not have. Their fields in meta::TxnOp are numbered
-// from kLaterNumbers, where databend-meta will hardly get. An earlier version skips a field that it does not know, and
-// would do something else than its peers. Therefore:
+// A "later operation" is a transaction operation that the first release does not have. Its field in meta::TxnOp is
+// numbered from kFirstLaterFieldNumber on, which upstream is unlikely to reach. An older version skips an unknown
+// field, and would diverge from its peers. Three rules prevent this:
 //
-// - A feature of the operation's name (kv-semantics.md §9) is off until an operator says that all nodes have it.
-// - An entry with such an operation is a pb::LaterCommand, at which an earlier version stops instead of going wrong.
-// - In any other entry, a node of an earlier version took the operation for none, and so does every node.
-inline constexpr int kLaterNumbers = 1000;
+// - A feature with the operation's name (kv-semantics.md §9) stays off until an operator confirms that all nodes
+//   support it.
+// - An entry with such an operation is a pb::LaterCommand, at which an older version stops instead of diverging.
+// - In any other entry, an older version treats the operation as empty, so every version does the same.
+inline constexpr int kFirstLaterFieldNumber = 1000;
 
-[[nodiscard]] inline bool IsLater(const meta::TxnOp& operation) { return operation.request_case() >= kLaterNumbers; }
+[[nodiscard]] inline bool IsLaterOperation(const meta::TxnOp& operation) {
+  return operation.request_case() >= kFirstLaterFieldNumber;
+}
 
-// Their names.
+// Returns the names of the later operations.
 [[nodiscard]] std::vector<std::string> LaterOperations();
 
-// Why `command` has to wait for a feature, with the remedy; none when it has not.
-[[nodiscard]] std::optional<std::string> WhyNotYet(const pb::Command& command, const Reader& state);
+// Returns an error text with the remedy if `command` uses an operation whose feature is off, and nullopt otherwise.
+[[nodiscard]] std::optional<std::string> DisabledOperationError(const pb::Command& command, const Reader& state);
 
-// Takes them for no operation.
-void ForgetLaterOperations(pb::Command& command);
+// Replaces each later operation in `command` by an empty operation, which is how an older version reads it.
+void ClearLaterOperations(pb::Command& command);
 
 }  // namespace metasrv::sm

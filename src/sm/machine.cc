@@ -46,10 +46,10 @@ pb::AppliedState WithoutResponses(const pb::AppliedState& reply) {
     pb::EncodedTxnReply& txn = *kept.mutable_transaction();
     txn.set_success(reply.transaction().success());
     txn.set_execution_path(reply.transaction().execution_path());
-    LeaveOut(*txn.mutable_responses());
+    OmitResponses(*txn.mutable_responses());
   } else {
     kept.mutable_kv_transaction()->set_executed_branch(reply.kv_transaction().executed_branch());
-    LeaveOut(*kept.mutable_kv_transaction()->mutable_responses());
+    OmitResponses(*kept.mutable_kv_transaction()->mutable_responses());
   }
   return kept;
 }
@@ -161,7 +161,7 @@ std::optional<Machine::Draft> Machine::TryDraft(const Reader& rows, std::span<co
   const MeteredReader metered(rows, meter, MeteredReader::Mode::kNonBlocking);
   Scratch scratch;
   Outcome outcome = Run(metered, facts_, entries, meter, scratch);
-  budget = meter.LeftOf(budget);
+  budget = meter.RemainingOf(budget);
   if (!meter.is_complete()) return std::nullopt;
   return Draft(std::move(outcome));
 }
@@ -255,7 +255,7 @@ Applied Machine::RunEntry(Overlay& state, Facts& facts, const LogEntry& entry, g
   TrackRemovals(command, entry.id.index, facts.last_membership);
   // The reply to a named write is kept, whether or not a client waits for it now.
   const bool is_kept = !command.request_id().empty();
-  ReplyRoom room(entry.is_awaited || is_kept, entry.is_awaited ? entry.reply_bytes_max : knobs.reply_bytes_max);
+  ReplyBudget room(entry.is_awaited || is_kept, entry.is_awaited ? entry.reply_bytes_max : knobs.reply_bytes_max);
   ApplyCommand({state, command.time_ms(), room}, command, facts.log_time_ms, facts.known_requests, applied.reply);
   applied.changes = state.TakeRecordChanges();
   // It may be large, and a batch may have many.

@@ -10,8 +10,8 @@
 
 namespace metasrv::sm {
 
-// Calls `take(number, bytes)` for each length-delimited field of a serialized message, without a copy. False when the
-// message is malformed or `take` says so.
+// Calls `take(number, bytes)` for each length-delimited field of a serialized message, without copying. Returns false
+// if the message is malformed or `take` returns false.
 template <class Take>
 bool ReadFields(std::string_view message, Take take) {
   google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(message.data()),

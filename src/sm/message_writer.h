@@ -11,9 +11,9 @@
 
 #include "proto/wire_format.h"
 
-// Serializes a protobuf message straight from its parts. Generated code needs an allocation for each string and nested
-// message, and cannot embed a message that is serialized already. Fields given in the order of their numbers yield the
-// same bytes as generated code. A field without a value is left out.
+// Serializes a protobuf message directly from its fields. Generated code allocates for each string and nested message,
+// and cannot embed a message that is already serialized. Fields that are passed in the order of their numbers yield the
+// same bytes as generated code. A field without a value is omitted.
 namespace metasrv::sm::wire {
 
 using Stream = google::protobuf::io::CodedOutputStream;
@@ -41,7 +41,7 @@ struct Varint {
   }
 };
 
-// Also a string, or a serialized message.
+// A length-delimited field: bytes, a string or a serialized message.
 struct Bytes {
   int number;
   std::optional<std::string_view> value;
@@ -54,7 +54,7 @@ struct Bytes {
   }
 };
 
-// Fields that are not `optional` in their .proto file are left out when they have their default value.
+// These functions omit a field that has its default value, as protobuf does for fields that are not `optional`.
 [[nodiscard]] inline Varint UnlessZero(int number, std::uint64_t value) {
   return {number, value == 0 ? std::nullopt : std::optional(value)};
 }
@@ -85,8 +85,8 @@ class Nested {
 void Append(std::string& bytes, const auto&... fields) {
   const std::size_t begin = bytes.size();
   const std::size_t end = begin + SizeOf(fields...);
-  // GCC 12 tells the function about more room than was asked for.
-  bytes.resize_and_overwrite(end, [&](char* all, std::size_t /*room*/) {
+  // The callback ignores its size argument, because GCC 12 passes the capacity instead of the requested size.
+  bytes.resize_and_overwrite(end, [&](char* all, std::size_t /*capacity*/) {
     auto* to = reinterpret_cast<std::uint8_t*>(all + begin);
     ((to = fields.Write(to)), ...);
     return end;

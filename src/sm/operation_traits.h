@@ -10,19 +10,19 @@
 
 namespace metasrv::sm {
 
-// What a transaction's operation writes, for those who judge and show operations without running them.
+// The record that a transaction operation writes, for code that validates or displays operations without running them.
 struct WrittenRecord {
-  const std::string* key = nullptr;      // or what it begins with
-  const std::string* value = nullptr;    // null: a number
-  const std::string* counter = nullptr;  // the key of a number that is written as well
+  const std::string* key = nullptr;      // the key, or its prefix for a sequential put
+  const std::string* value = nullptr;    // null if the operation writes a number
+  const std::string* counter = nullptr;  // the key of a counter that the operation also writes
   std::optional<std::uint64_t> expire_at;
   std::optional<std::uint64_t> ttl_ms;
 };
 
-// None of an operation that reads or deletes. What it points to is part of `operation`.
+// Returns nullopt for an operation that only reads or deletes. The pointers in the result refer into `operation`.
 [[nodiscard]] std::optional<WrittenRecord> WrittenBy(const meta::TxnOp& operation);
 
-// Whether `holds` says so of any operation, in whichever branch.
+// Returns true if `holds` is true for any operation in any branch of `command`.
 [[nodiscard]] bool AnyOperation(const pb::Command& command, const auto& holds) {
   const auto any = [&](const auto& operations) { return std::ranges::any_of(operations, holds); };
   const auto any_of_branch = [&](const auto& branch) { return any(branch.operations()); };

@@ -218,7 +218,7 @@ std::vector<ExpireEntry> Overlay::TakeExpiring(std::uint64_t before_ms) {
   while (std::optional<ExpireEntry> row = FirstExpiring(before_ms)) {
     DropExpireRow(row->time_ms, row->seq);
     rows.push_back(*std::move(row));
-    meter_.Foresee(rows.size() * (1 + kRowsPerChange));
+    meter_.ExpectRows(rows.size() * (1 + kRowsPerChange));
   }
   return rows;
 }

@@ -16,7 +16,7 @@ RecordHead Parse(std::string_view record, std::string_view& data) {
                                             static_cast<int>(record.size()));
   RecordHead head;
   while (const std::uint32_t tag = in.ReadTag()) {
-    std::uint64_t number = 0;  // or how many bytes follow
+    std::uint64_t number = 0;  // a varint's value, or the length of a length-delimited field
     CHECK(in.ReadVarint64(&number));
     const int field = proto::FieldNumberOf(tag);
     if (field == meta::SeqV::kSeqFieldNumber) head.seq = number;

@@ -10,7 +10,7 @@
 
 namespace metasrv::sm {
 
-// What identifies a record's row in the expiry index.
+// The seq and the expiry time of a record, which together identify its row in the expiry index.
 struct RecordHead {
   std::uint64_t seq = 0;
   std::optional<std::uint64_t> expiry_ms;
@@ -18,7 +18,7 @@ struct RecordHead {
   friend bool operator==(const RecordHead&, const RecordHead&) = default;
 };
 
-// Of a serialized meta.SeqV; skips the value, which may be long.
+// Parses the head of a serialized meta.SeqV, and skips the value, which may be long.
 [[nodiscard]] RecordHead ParseRecordHead(std::string_view record);
 
 // An immutable record in its stored form, a serialized meta.SeqV. Rows and responses embed these bytes.
@@ -39,10 +39,10 @@ class Record {
  private:
   std::string stored_;
   std::string_view data_;  // inside `stored_`
-  RecordHead head_;
+  RecordHead head_;        // points into `stored_`
 };
 
-// Null: no record. A value may be large, so readers share it.
+// Readers share a record, because its value may be large. Null means that the key has no record.
 using SharedRecord = std::shared_ptr<const Record>;
 
 [[nodiscard]] inline std::optional<std::string_view> StoredFormOf(const SharedRecord& record) {

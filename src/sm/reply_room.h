@@ -11,16 +11,17 @@
 
 namespace metasrv::sm {
 
-// Each is a serialized meta::TxnOpResponse.
+// Each element is a serialized meta::TxnOpResponse.
 using TxnResponses = google::protobuf::RepeatedPtrField<std::string>;
 
-// Decides which records a command copies into its reply: none when no client reads it, and no more than can be sent.
-class ReplyRoom {
+// Decides which records a command copies into its reply: none if no client waits for the reply, and never more than can
+// be sent.
+class ReplyBudget {
  public:
   // Requires: bytes_max >= knobs.reply_bytes_max.
-  ReplyRoom(bool is_awaited, std::uint64_t bytes_max) : is_awaited_(is_awaited), bytes_max_(bytes_max) {}
+  ReplyBudget(bool is_awaited, std::uint64_t bytes_max) : is_awaited_(is_awaited), bytes_max_(bytes_max) {}
 
-  // Whether to copy a record with so much data.
+  // Charges a record with `bytes` of data to the budget, and returns true if the record may be copied into the reply.
   [[nodiscard]] bool Take(std::uint64_t bytes) {
     if (!is_awaited_ || is_exceeded_) return false;
     taken_ += bytes;
@@ -34,7 +35,7 @@ class ReplyRoom {
   [[nodiscard]] bool exceeds_default() const { return exceeds_default_; }
 
  private:
-  // Protobuf's limit is 2 GiB; the rest is for keys.
+  // Protobuf limits a message to 2 GiB. The difference is reserved for keys.
   static constexpr std::uint64_t kEncodableBytes = 1'900'000'000;
 
   [[nodiscard]] bool Exceeds(std::uint64_t limit) const {
@@ -49,12 +50,13 @@ class ReplyRoom {
   std::uint64_t largest_ = 0;
 };
 
-// A transaction whose responses are too large has a single one, which says nothing. No other response does that.
-inline void LeaveOut(TxnResponses& responses) {
+// Replaces responses that are too large by a single empty response. No real response is empty, so the marker is
+// unambiguous.
+inline void OmitResponses(TxnResponses& responses) {
   TxnResponses().Swap(&responses);  // Clear() would keep the memory
   responses.Add();
 }
-[[nodiscard]] inline bool IsLeftOut(const pb::AppliedState& reply) {
+[[nodiscard]] inline bool AreResponsesOmitted(const pb::AppliedState& reply) {
   const TxnResponses& responses =
       reply.has_transaction() ? reply.transaction().responses() : reply.kv_transaction().responses();
   return responses.size() == 1 && responses[0].empty();

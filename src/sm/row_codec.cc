@@ -35,7 +35,7 @@ std::string Serialize(const google::protobuf::MessageLite& message) {
 
 std::string Serialize(const pb::Command& command) {
   const google::protobuf::MessageLite& message = command;
-  if (!AnyOperation(command, IsLater)) return Serialize(message);
+  if (!AnyOperation(command, IsLaterOperation)) return Serialize(message);
   pb::LaterCommand later;
   *later.mutable_command() = command;
   // Operations that this node does not know: nobody may run them because of those that it does.
@@ -63,7 +63,7 @@ bool ParseCommand(std::string_view bytes, pb::Command& command) {
     return true;
   }
   if (!ParseCommand(bytes, static_cast<google::protobuf::MessageLite&>(command))) return false;
-  ForgetLaterOperations(command);
+  ClearLaterOperations(command);
   return true;
 }
 

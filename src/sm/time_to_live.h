@@ -6,7 +6,8 @@
 
 namespace metasrv::sm {
 
-// Lengthens every time to live of `command` by a `part`th, rounded up. Saturates.
+// Extends every time to live in `command` by 1/`part` of its length, rounded up. The result saturates instead of
+// overflowing.
 void ExtendTimesToLive(pb::Command& command, std::uint64_t part);
 
 }  // namespace metasrv::sm

@@ -19,7 +19,7 @@ void RunAll(const EntryContext& entry, const Operations& operations, TxnResponse
     std::string response = RunOperation(entry, operation);
     if (responds) responses.Add(std::move(response));
   }
-  if (entry.room.is_exceeded()) LeaveOut(responses);
+  if (entry.room.is_exceeded()) OmitResponses(responses);
 }
 
 bool AllHold(Overlay& state, const google::protobuf::RepeatedPtrField<meta::TxnCondition>& conditions) {

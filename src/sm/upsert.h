@@ -15,7 +15,7 @@ namespace metasrv::sm {
 struct EntryContext {
   Overlay& state;
   std::uint64_t time_ms;  // the entry's own time, 0 when it has none
-  ReplyRoom& room;        // of the reply
+  ReplyBudget& room;      // of the reply
 
   // The stored form of a record, for the reply. None if there is no record or no room for it.
   [[nodiscard]] std::optional<std::string_view> Tell(const SharedRecord& record) const {

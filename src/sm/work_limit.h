@@ -5,7 +5,8 @@
 
 namespace metasrv::sm {
 
-// A bound on work with the state. A row that is read counts once, a record that is changed kRowsPerChange times more.
+// A limit on the work of reading or changing the state. Reading a row counts as one row, and changing a record counts
+// as kRowsPerChange more.
 struct WorkLimit {
   std::size_t rows = SIZE_MAX;
   std::size_t bytes = SIZE_MAX;

@@ -7,7 +7,7 @@ namespace {
 
 class MeteredIterator final : public Iterator {
  public:
-  // `rows` may be null: no rows.
+  // If `rows` is null, the iterator is empty.
   MeteredIterator(std::unique_ptr<Iterator> rows, WorkMeter& meter) : rows_(std::move(rows)), meter_(meter) {
     if (rows_ != nullptr) Charge();
   }

@@ -14,10 +14,11 @@
 
 namespace metasrv::sm {
 
-// Counts the work of one attempt to read or to apply. The result of an attempt that is not complete must be discarded.
+// Counts the work of one attempt to read the state or to apply entries. The caller must discard the attempt's result
+// unless is_complete() is true.
 class WorkMeter {
  public:
-  // `cancelled` may be null; another thread sets it to end the attempt.
+  // `cancelled` may be null. Another thread sets it to end the attempt.
   explicit WorkMeter(WorkLimit limit = {}, const std::atomic<bool>* cancelled = nullptr)
       : limit_(limit), cancelled_(cancelled) {}
 
@@ -25,19 +26,20 @@ class WorkMeter {
     rows_ += rows;
     bytes_ += bytes;
   }
-  // At least `rows` more will be charged: ends the attempt now if they do not fit.
-  void Foresee(std::size_t rows) {
+  // Announces that at least `rows` more rows will be charged, and ends the attempt now if they would exceed the limit.
+  void ExpectRows(std::size_t rows) {
     if (rows_ + rows > limit_.rows) rows_ += rows;
   }
-  // A read would have blocked, and its row was reported absent.
+  // Records that a read would have blocked, and that its row was reported as absent instead.
   void NoteBlocked() { is_blocked_ = true; }
-  // For work that is proportional to what was charged already.
+  // Removes the limit, for remaining work that is proportional to the work already charged.
   void LiftLimit() { limit_ = {}; }
 
-  [[nodiscard]] WorkLimit LeftOf(WorkLimit budget) const {
+  [[nodiscard]] WorkLimit RemainingOf(WorkLimit budget) const {
     return {budget.rows - std::min(budget.rows, rows_), budget.bytes - std::min(budget.bytes, bytes_)};
   }
-  // The attempt must stop. After a blocked read alone it may go on, which prefetches the other rows that it needs.
+  // Returns true if the attempt must stop. A blocked read alone does not stop it, because continuing prefetches the
+  // other rows that the attempt needs.
   [[nodiscard]] bool is_exhausted() const {
     return rows_ > limit_.rows || bytes_ > limit_.bytes ||
            (cancelled_ != nullptr && cancelled_->load(std::memory_order_relaxed));
@@ -53,12 +55,12 @@ class WorkMeter {
   bool is_blocked_ = false;
 };
 
-// Charges a meter for every row. Once the meter is exhausted, rows appear absent and scans end.
+// A Reader that charges a WorkMeter for every row. Once the meter is exhausted, rows appear absent and scans end.
 class MeteredReader final : public Reader {
  public:
   enum class Mode : std::uint8_t { kNonBlocking, kBlocking };
 
-  // `rows` and `meter` outlive this and its iterators.
+  // `rows` and `meter` must outlive this reader and its iterators.
   MeteredReader(const Reader& rows, WorkMeter& meter, Mode mode) : rows_(rows), meter_(meter), mode_(mode) {}
 
   [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override;

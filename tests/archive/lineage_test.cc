@@ -131,11 +131,11 @@ TEST_F(Lineage, AMissingParentClusterProvesNoLossOfWrites) {
 
 TEST_F(Lineage, ADrillWithoutWritesCountsOnlyUntilProductionHasOutlivedIt) {
   Drill(0);
-  EXPECT_EQ(FindOnlyEnd(List()).error(), Obstacle::kAmbiguous);
+  EXPECT_EQ(FindUnambiguousEnd(List()).error(), SelfRestoreObstacle::kAmbiguous);
   EXPECT_FALSE(FindLeftBehind(List(), history));
   NameLog(history, 31, 35, 450);
   EXPECT_EQ(Meant(), "1");
-  EXPECT_TRUE(FindOnlyEnd(List()));
+  EXPECT_TRUE(FindUnambiguousEnd(List()));
 }
 
 TEST_F(Lineage, OldDisksLackTheWritesOfTheirSuccessor) {
@@ -144,20 +144,20 @@ TEST_F(Lineage, OldDisksLackTheWritesOfTheirSuccessor) {
   const LeftBehind left = FindLeftBehind(List(), history).value();
   EXPECT_EQ(left.history, second_);
   EXPECT_FALSE(left.began_empty);
-  EXPECT_EQ(FindOnlyEnd(List()).error(), Obstacle::kAmbiguous);
+  EXPECT_EQ(FindUnambiguousEnd(List()).error(), SelfRestoreObstacle::kAmbiguous);
 }
 
 TEST_F(Lineage, NewerWritesWithoutAFullBackupAreNeverPassedOver) {
   ASSERT_TRUE(store->Delete(NameOf(Drill(1))));
   const Catalog catalog = List();
-  EXPECT_EQ(FindOnlyEnd(catalog).error(), Obstacle::kIncomplete);
+  EXPECT_EQ(FindUnambiguousEnd(catalog).error(), SelfRestoreObstacle::kIncomplete);
   EXPECT_EQ(FindUnrestorable(catalog, catalog.histories.front().intervals.front()).at(0).history, second_);
   EXPECT_EQ(FindLeftBehind(catalog, history).value().history, second_);
 }
 
 TEST_F(Lineage, AMissingLogObjectKeepsANodeFromRestoringTheEnd) {
   NameLog(history, 33, 35, 450);
-  EXPECT_EQ(FindOnlyEnd(List()).error(), Obstacle::kIncomplete);
+  EXPECT_EQ(FindUnambiguousEnd(List()).error(), SelfRestoreObstacle::kIncomplete);
 }
 
 TEST(ArchiveContent, IsEmptyOnlyWithoutClustersOrWithCompleteHistoriesThatHaveNoWrite) {

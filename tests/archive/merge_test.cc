@@ -117,7 +117,7 @@ TEST_F(Merges, KeepTheTimesOfUploadsWhereTheClockWasAhead) {
   std::vector<LogIndex> ahead;
   const Catalog catalog = List();
   for (const Upload& upload : catalog.histories.at(0).uploads) {
-    if (DatingOf(upload.last.time, upload.stored_at) == Dating::kAhead) ahead.push_back(upload.last.index);
+    if (TimingOf(upload.last.time, upload.stored_at) == EntryTiming::kAhead) ahead.push_back(upload.last.index);
   }
   EXPECT_EQ(ahead, std::vector{LogIndex(11)});
 }

@@ -73,8 +73,8 @@ RC_GTEST_PROP(Names, SortByHistoryAndThenByLastEntry, ()) {
   a.tier = b.tier = *rc::gen::element(Tier::kRecent, Tier::kMerged, Tier::kFlat);
   RC_ASSERT(ParseLogName(NameOf(a)).value().tier == a.tier);
   if (a.last.index < b.last.index) RC_ASSERT(NameOf(a) < NameOf(b));
-  RC_ASSERT((NameOf(a) > BeforeLogAt(history, a.tier, b.last.index)) == (a.last.index >= b.last.index));
-  RC_ASSERT(NameOf(a) > BeforeLogAt(history, a.tier, a.last.index));
+  RC_ASSERT((NameOf(a) > LogListingStart(history, a.tier, b.last.index)) == (a.last.index >= b.last.index));
+  RC_ASSERT(NameOf(a) > LogListingStart(history, a.tier, a.last.index));
 }
 
 TEST(Names, OfFoldersStateTheReasonAndTheKey) {

@@ -52,7 +52,7 @@ class WriterSteps : public testing::Test {
   }
   // Begins a recheck beside an upload that ends at entry 30.
   std::uint64_t BeginRecheck() {
-    Wait(options_.survey_interval);
+    Wait(options_.listing_interval);
     const Output out = Step(Tick{});
     Step(Uploaded{ShippedTo(30)});
     return out.recheck.value().number;
@@ -73,7 +73,7 @@ TEST_F(WriterSteps, AFollowerKeepsItsLogFromTheLastArchivedCommandAndListsRegula
   EXPECT_TRUE(listed.hold.value().includes_last_command);
   EXPECT_FALSE(listed.job);
   EXPECT_FALSE(Step(Tick{}).job);
-  Wait(options_.survey_interval);
+  Wait(options_.listing_interval);
   EXPECT_EQ(JobOf<List>(Tick{}).known.value().log_end, MarkOf(10));
 }
 

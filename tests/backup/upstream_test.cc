@@ -157,12 +157,12 @@ TEST(Upstream, OldShapesOfCommandsAreRead) {
       << lines[5];
 }
 
-TEST(BeginOfLogFile, ReadsTheNamesOfTheLogAndNoOthers) {
-  EXPECT_EQ(BeginOfLogFile("r-00_000_000_000_000_000_000.wal"), 0U);
-  EXPECT_EQ(BeginOfLogFile("r-00_000_000_000_001_200_000.wal"), 1'200'000U);
+TEST(StreamOffsetOfLogFile, ReadsTheNamesOfTheLogAndNoOthers) {
+  EXPECT_EQ(StreamOffsetOfLogFile("r-00_000_000_000_000_000_000.wal"), 0U);
+  EXPECT_EQ(StreamOffsetOfLogFile("r-00_000_000_000_001_200_000.wal"), 1'200'000U);
   for (const char* other :
        {"LOCK", "r-1.wal", "r-00_000_000_000_000_000_000.wal.tmp", "r-xx_000_000_000_000_000_000.wal", ""}) {
-    EXPECT_FALSE(BeginOfLogFile(other)) << other;
+    EXPECT_FALSE(StreamOffsetOfLogFile(other)) << other;
   }
 }
 

@@ -59,7 +59,7 @@ TEST(BackupTable, AShortRetentionShortensTheDefaultFullInterval) {
   const Config config = WithBackup("url = '/a'\nretention = '1h'\nupload_interval = '4s'\nlog_keep = 4096").value();
   const archive::ArchiverOptions options = ArchiverOptionsOf(config.backup);
   EXPECT_EQ(options.full_interval, Duration::Seconds(3600));
-  EXPECT_EQ(options.survey_interval, Duration::Seconds(30));
+  EXPECT_EQ(options.listing_interval, Duration::Seconds(30));
   EXPECT_EQ(LogKeepBytes(config.backup), 4096U);
 }
 

@@ -17,14 +17,14 @@ pb::Command WithLaterOperation() {
 
 TEST(LaterOperations, WaitForTheFeatureOfTheirName) {
   sm::MemStore store;
-  const auto refusal = sm::WhyNotYet(WithLaterOperation(), store);
+  const auto refusal = sm::DisabledOperationError(WithLaterOperation(), store);
   ASSERT_TRUE(refusal);
   EXPECT_NE(refusal->find("set-feature --feature delete_first --enable true"), std::string::npos) << *refusal;
-  EXPECT_FALSE(sm::WhyNotYet(*ParseEntry("T0: Txn then [delete_by_prefix \"p/\"]").command, store));
+  EXPECT_FALSE(sm::DisabledOperationError(*ParseEntry("T0: Txn then [delete_by_prefix \"p/\"]").command, store));
   sm::WriteBatch feature;
   feature.Put(sm::FeatureRow("delete_first"), "");
   ASSERT_TRUE(store.Write(std::move(feature)));
-  EXPECT_FALSE(sm::WhyNotYet(WithLaterOperation(), store));
+  EXPECT_FALSE(sm::DisabledOperationError(WithLaterOperation(), store));
 }
 
 TEST(LaterOperations, MakeAnEntryThatTheFirstReleasedVersionStopsAt) {
@@ -56,7 +56,7 @@ TEST(LaterOperations, AreNoneInAnEntryOfANodeThatDidNotKnowThem) {
     const pb::Command command = *ParseEntry("T0: " + std::string(transaction)).command;
     pb::Command read;
     ASSERT_TRUE(sm::ParseCommand(command.SerializeAsString(), read));
-    EXPECT_TRUE(sm::AnyOperation(command, sm::IsLater)) << transaction;
+    EXPECT_TRUE(sm::AnyOperation(command, sm::IsLaterOperation)) << transaction;
     EXPECT_TRUE(sm::AnyOperation(read, [](const meta::TxnOp& operation) {
       return operation.request_case() == meta::TxnOp::REQUEST_NOT_SET;
     })) << transaction;

@@ -74,10 +74,10 @@ class Replica {
 TEST(LargeAnswers, AreLeftOutAndTheTransactionTakesEffect) {
   Replica replica;
   const sm::Applied first = replica.Apply(Transaction(), true);
-  EXPECT_TRUE(sm::IsLeftOut(first.reply));
+  EXPECT_TRUE(sm::AreResponsesOmitted(first.reply));
   EXPECT_EQ(Print(first.changes), "n: ∅→#2=\"1\"");
   const sm::Applied second = replica.Apply(KvTransaction(), true);
-  EXPECT_TRUE(sm::IsLeftOut(second.reply));
+  EXPECT_TRUE(sm::AreResponsesOmitted(second.reply));
   EXPECT_EQ(replica.Count(), "2");
 }
 
@@ -107,7 +107,7 @@ TEST(LargeAnswers, AreWholeUnderARaisedLimitAndReplicasStillKeepTheSameReply) {
 }
 
 TEST(LargeAnswers, TakeNoRecordBeyondTheLimit) {
-  sm::ReplyRoom room(true, sm::knobs.reply_bytes_max);
+  sm::ReplyBudget room(true, sm::knobs.reply_bytes_max);
   EXPECT_TRUE(room.Take(28 * kMiB));
   EXPECT_TRUE(room.Take(28 * kMiB));
   EXPECT_FALSE(room.Take(29 * kMiB));
@@ -116,7 +116,7 @@ TEST(LargeAnswers, TakeNoRecordBeyondTheLimit) {
 }
 
 TEST(LargeAnswers, OfAPutHaveTheOldAndTheNewRecordHoweverLarge) {
-  sm::ReplyRoom room(true, sm::knobs.reply_bytes_max);
+  sm::ReplyBudget room(true, sm::knobs.reply_bytes_max);
   EXPECT_TRUE(room.Take(500 * kMiB));
   EXPECT_TRUE(room.Take(500 * kMiB));
   EXPECT_TRUE(room.Take(kMiB)) << "of another operation";

@@ -10,17 +10,19 @@
 namespace metasrv::archive {
 namespace {
 
-// Greater than every name in the folder.
-std::string BehindFolder(const auto& folder) {
+// Returns a name that sorts after every name in `folder`, so that a listing can skip the folder.
+std::string NameAfterFolder(const auto& folder) {
   std::string name = PrefixOf(folder);
   ++name.back();
   return name;
 }
 
-// A larger page would make the store pass the delete markers of the next folder, so it grows only among other objects.
-constexpr std::size_t kOthersPerPageObject = 4;
+// ListFolders starts with pages of one object, because a larger page would make the store scan the delete markers of
+// the next folder. The page grows by one for each run of this many objects that are in no folder.
+constexpr std::size_t kPageGrowthDivisor = 4;
 
-// The folders below `prefix` that `parse` knows, from the name `position` on, each with its first object.
+// Lists the folders below `prefix` that `parse` recognizes, starting after the name `position`. Maps each folder to the
+// name of its first object.
 template <class Folder>
 io::Result<std::map<Folder, std::string>> ListFolders(io::ObjectStore& store, const std::string& prefix,
                                                       std::string position,
@@ -28,12 +30,12 @@ io::Result<std::map<Folder, std::string>> ListFolders(io::ObjectStore& store, co
                                                       const OnObject& on_other) {
   std::map<Folder, std::string> folders;
   for (std::size_t others = 0;;) {
-    const std::size_t count = std::min(1 + others / kOthersPerPageObject, knobs.page_objects);
+    const std::size_t count = std::min(1 + others / kPageGrowthDivisor, knobs.page_objects);
     ASSIGN_OR_RETURN(const auto page, store.List(prefix, position, count));
     if (page.empty()) return folders;
     for (const io::ObjectInfo& object : page) {
       const std::optional<Folder> folder = parse(object.name);
-      position = folder ? BehindFolder(*folder) : object.name;
+      position = folder ? NameAfterFolder(*folder) : object.name;
       others = folder ? 0 : others + 1;
       if (folder) {
         folders.emplace(*folder, object.name);
@@ -64,11 +66,12 @@ io::Result<void> VisitObjects(io::ObjectStore& store, const std::string& prefix,
 io::Result<std::vector<HistoryId>> ListHistories(io::ObjectStore& store, ClusterId cluster,
                                                  const std::optional<HistoryId>& after, const OnObject& on_other) {
   ASSIGN_OR_RETURN(const auto folders,
-                   ListFolders(store, PrefixOf(cluster), after ? BehindFolder(*after) : "", ParseHistory, on_other));
+                   ListFolders(store, PrefixOf(cluster), after ? NameAfterFolder(*after) : "", ParseHistory, on_other));
   std::vector<HistoryId> histories;
   for (const auto& [history, first_object] : folders) {
     if (first_object == TombstoneOf(history)) {
-      // A leader may go on in a history that an operator has deleted.
+      // The tombstone alone does not prove that the history is gone: a leader may keep writing to a history that an
+      // operator has deleted.
       ASSIGN_OR_RETURN(const auto fulls, store.List(FullPrefixOf(history), "", 1));
       if (fulls.empty()) continue;
     }
@@ -83,7 +86,7 @@ io::Result<std::vector<ClusterId>> ListClusters(io::ObjectStore& store, const On
   return std::vector(clusters.begin(), clusters.end());
 }
 
-std::optional<FullBackup> FullOf(const io::ObjectInfo& object) {
+std::optional<FullBackup> OwningFullBackup(const io::ObjectInfo& object) {
   const auto full = ParseFullName(object.name);
   return full ? full : ParseRequestsName(object.name);
 }

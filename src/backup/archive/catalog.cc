@@ -11,8 +11,10 @@
 namespace metasrv::archive {
 namespace {
 
+// A restored cluster continues at a multiple of this seq.
 constexpr std::uint64_t kSeqStride = 1'000'000'000'000;
 
+// Moves `to` forward to `mark`. Neither its index nor its time ever decreases.
 void Advance(Mark& to, const Mark& mark) {
   const WallMillis time = std::max(to.time, mark.time);
   if (mark.index >= to.index) to = mark;
@@ -48,9 +50,13 @@ io::Result<History> ReadHistory(io::ObjectStore& store, const HistoryId& id, boo
     history.seq_max = std::max(history.seq_max, mark.seq);
   };
   for (const io::ObjectInfo& object : full_folder) {
-    const auto full = FullOf(object);
-    full ? count(full->at, object.size) : on_foreign(object);
-    if (full) history.full_end = full->at;
+    const auto full = OwningFullBackup(object);
+    if (!full) {
+      on_foreign(object);
+      continue;
+    }
+    count(full->at, object.size);
+    history.full_end = full->at;
   }
   for (const auto& [log, bytes, stored_at] : logs) {
     count(log.last, bytes);
@@ -60,8 +66,9 @@ io::Result<History> ReadHistory(io::ObjectStore& store, const HistoryId& id, boo
   return history;
 }
 
-// Whether `earlier` now includes `later`. A new key's history has log objects from before its first full backup.
-io::Result<bool> Append(const Bucket& bucket, Interval& earlier, const Interval& later) {
+// Appends `later` to `earlier` if only a key change separates them, and returns whether it did. The log is listed
+// again, because the history of a new key also has log objects from before its first full backup.
+io::Result<bool> JoinIfRekeyed(const Bucket& bucket, Interval& earlier, const Interval& later) {
   const HistoryId& before = earlier.fulls.back().history;
   const HistoryId& next = later.history();
   const bool follows = next.cluster == before.cluster && next.ordinal == before.ordinal + 1;
@@ -75,14 +82,14 @@ io::Result<bool> Append(const Bucket& bucket, Interval& earlier, const Interval&
   return true;
 }
 
-bool Precedes(const Mark& mark, const Target& target) {
+bool IsAtOrBefore(const Mark& mark, const Target& target) {
   return (!target.time || mark.time <= *target.time) && (!target.index || mark.index <= *target.index);
 }
 
-bool Holds(const Interval& interval, const Target& target) {
+bool ContainsTarget(const Interval& interval, const Target& target) {
   if (target.history && *target.history != interval.history().tag) return false;
-  // Any of them, because the clock may have been ahead at the first one.
-  const auto is_base = [&](const FullBackup& full) { return Precedes(full.at, target); };
+  // Any full backup may serve as the base, because the clock may have been ahead when the first one was taken.
+  const auto is_base = [&](const FullBackup& full) { return IsAtOrBefore(full.at, target); };
   return std::ranges::any_of(interval.fulls, is_base) && (!target.time || *target.time <= interval.to.time) &&
          (!target.index || *target.index <= interval.to.index);
 }
@@ -97,10 +104,10 @@ void Interval::Add(const FullBackup& full) { Advance(to, fulls.emplace_back(full
 
 bool Catalog::HoldsData() const {
   const auto holds_data = [](const History& history) { return history.seq_max > 0 || history.intervals.empty(); };
-  return has_bare_cluster || std::ranges::any_of(histories, holds_data);
+  return has_cluster_without_history || std::ranges::any_of(histories, holds_data);
 }
 
-io::Result<Catalog> ReadCatalog(io::ObjectStore& store, const SurveyOptions& options) {
+io::Result<Catalog> ReadCatalog(io::ObjectStore& store, const ReadCatalogOptions& options) {
   Catalog catalog;
   std::uint64_t count = 0;
   const auto advance = [&] {
@@ -123,20 +130,20 @@ io::Result<Catalog> ReadCatalog(io::ObjectStore& store, const SurveyOptions& opt
       if (history.objects > 0) catalog.histories.push_back(std::move(history));
     }
     const bool has_history = !catalog.histories.empty() && catalog.histories.back().id.cluster == cluster;
-    catalog.has_bare_cluster |= !has_history && count > count_before;
+    catalog.has_cluster_without_history |= !has_history && count > count_before;
   }
   return catalog;
 }
 
 io::Result<Interval> JoinAcrossKeys(const Bucket& bucket, const Catalog& catalog, const Interval& interval) {
   std::optional<Interval> joined;
-  bool has_it = false;
+  bool includes_interval = false;
   for (const History& history : catalog.histories) {
     for (const Interval& next : history.intervals) {
-      ASSIGN_OR_RETURN(const bool is_joined, joined ? Append(bucket, *joined, next) : false);
-      if (!is_joined && has_it) return std::move(joined).value();
+      ASSIGN_OR_RETURN(const bool is_joined, joined ? JoinIfRekeyed(bucket, *joined, next) : false);
+      if (!is_joined && includes_interval) return std::move(joined).value();
       if (!is_joined) joined = next;
-      has_it = has_it || &next == &interval;
+      includes_interval = includes_interval || &next == &interval;
     }
   }
   return std::move(joined).value();
@@ -147,11 +154,12 @@ std::optional<Mark> UnreachableEnd(const History& history) {
   return history.log_end->index > history.intervals.back().to.index ? history.log_end : std::nullopt;
 }
 
-// A late upload proves nothing, since it may have been delayed.
+// A late upload does not indicate clock skew, because the upload may simply have been delayed.
 bool HasClockSkew(const History& history, WallMillis now) {
   if (history.uploads.empty()) return false;
   const Upload& last = history.uploads.back();
-  return DatingOf(last.last.time, last.stored_at) == Dating::kAhead || DatingOf(last.stored_at, now) == Dating::kAhead;
+  return TimingOf(last.last.time, last.stored_at) == EntryTiming::kAhead ||
+         TimingOf(last.stored_at, now) == EntryTiming::kAhead;
 }
 
 Mark NewestPoint(const History& history) {
@@ -163,27 +171,27 @@ std::vector<const Interval*> FindIntervals(const Catalog& catalog, const Target&
   std::vector<const Interval*> holding;
   for (const History& history : catalog.histories) {
     for (const Interval& interval : history.intervals) {
-      if (Holds(interval, target)) holding.push_back(&interval);
+      if (ContainsTarget(interval, target)) holding.push_back(&interval);
     }
   }
-  if (const Interval* own = target.cluster ? InPastOf(catalog, *target.cluster, holding, target) : nullptr)
+  if (const Interval* own = target.cluster ? FindInAncestry(catalog, *target.cluster, holding, target) : nullptr)
     return {own};
   const bool is_end = !target.time && !target.index;
-  if (is_end) holding = WithoutDrills(catalog, holding);
-  std::vector<const Interval*> meant;
+  if (is_end) holding = WithoutRestoreDrills(catalog, holding);
+  std::vector<const Interval*> candidates;
   for (const Interval* interval : holding) {
     const auto replaces = [&](const Interval* other) {
-      return is_end ? Supersedes(catalog, *other, *interval) : Agree(catalog, *interval, *other);
+      return is_end ? Supersedes(catalog, *other, *interval) : FollowsWithoutDivergence(catalog, *interval, *other);
     };
-    if (std::ranges::none_of(holding, replaces)) meant.push_back(interval);
+    if (std::ranges::none_of(holding, replaces)) candidates.push_back(interval);
   }
-  return meant.empty() ? holding : meant;  // wrong clocks can make histories supersede each other in a circle
+  return candidates.empty() ? holding : candidates;  // wrong clocks can make histories supersede each other in a circle
 }
 
 std::vector<FullBackup> BasesFor(const Interval& interval, const Target& target) {
   std::vector<FullBackup> bases;
   std::copy_if(interval.fulls.rbegin(), interval.fulls.rend(), std::back_inserter(bases),
-               [&](const FullBackup& full) { return Precedes(full.at, target); });
+               [&](const FullBackup& full) { return IsAtOrBefore(full.at, target); });
   return bases;
 }
 

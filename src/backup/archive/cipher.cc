@@ -17,7 +17,7 @@ using CipherContext = std::unique_ptr<EVP_CIPHER_CTX, decltype(&EVP_CIPHER_CTX_f
 
 const unsigned char* Unsigned(const char* bytes) { return reinterpret_cast<const unsigned char*>(bytes); }
 
-// Appends the transformed `input` to `out`. OpenSSL fails here only when memory is exhausted.
+// Encrypts or decrypts `input`, and appends the result to `out`. OpenSSL fails here only when memory is exhausted.
 CipherContext Transform(const Key::Bytes& key, std::uint64_t chunk_number, bool encrypt, std::string_view input,
                         std::string& out) {
   std::array<unsigned char, 12> nonce{};
@@ -35,7 +35,7 @@ CipherContext Transform(const Key::Bytes& key, std::uint64_t chunk_number, bool 
   return context;
 }
 
-bool Conclude(const CipherContext& context) {
+bool FinalizeCipher(const CipherContext& context) {
   unsigned char unused = 0;
   int size = 0;
   return EVP_CipherFinal_ex(context.get(), &unused, &size) == 1;
@@ -87,7 +87,7 @@ Key::Bytes Key::Derive(std::string_view label) const {
 
 void ChunkCipher::Encrypt(std::string_view chunk, std::string& out) {
   const CipherContext context = Transform(key_, chunk_number_++, true, chunk, out);
-  CHECK(Conclude(context));
+  CHECK(FinalizeCipher(context));
   std::array<char, kTagBytes> tag{};
   CHECK(EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_GCM_GET_TAG, kTagBytes, tag.data()) == 1);
   out.append(tag.data(), tag.size());
@@ -99,7 +99,7 @@ bool ChunkCipher::Decrypt(std::string_view chunk, std::string& out) {
   chunk.remove_suffix(kTagBytes);
   const CipherContext context = Transform(key_, chunk_number_++, false, chunk, out);
   CHECK(EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_GCM_SET_TAG, kTagBytes, tag.data()) == 1);
-  return Conclude(context);
+  return FinalizeCipher(context);
 }
 
 }  // namespace metasrv::archive

@@ -14,12 +14,13 @@ class Key {
  public:
   using Bytes = std::array<unsigned char, 32>;
 
-  // The content of a key file: 32 bytes as hexadecimal digits or in base64. Errors: the cause and the remedy.
+  // Parses the content of a key file: 32 bytes as hexadecimal digits or in base64. Errors: a text with the cause and
+  // the remedy.
   [[nodiscard]] static std::expected<Key, std::string> Parse(std::string_view file_content);
 
-  // Tells keys apart, and reveals nothing of them.
+  // Returns a fingerprint that distinguishes keys without revealing the secret.
   [[nodiscard]] std::uint32_t id() const;
-  // HMAC-SHA256 of `label`.
+  // Returns the HMAC-SHA256 of `label` under the secret.
   [[nodiscard]] Bytes Derive(std::string_view label) const;
 
  private:
@@ -30,15 +31,15 @@ class Key {
 // the chunk's number can serve as the nonce, and an object that was renamed fails authentication.
 class ChunkCipher {
  public:
-  // Of plain text in each chunk but the last. The last one is shorter, so that a truncated object is detected.
+  // The plaintext size of every chunk but the last. The last chunk is always shorter, so that truncation is detected.
   static constexpr std::size_t kChunkBytes = std::size_t{64} << 10U;
   static constexpr std::size_t kTagBytes = 16;
 
   ChunkCipher(const Key& key, std::string_view object_name) : key_(key.Derive(object_name)) {}
 
-  // Both append to `out`.
+  // Encrypts the next chunk, and appends the ciphertext and its tag to `out`.
   void Encrypt(std::string_view chunk, std::string& out);
-  // False when authentication fails.
+  // Decrypts the next chunk, and appends the plaintext to `out`. Returns false if authentication fails.
   [[nodiscard]] bool Decrypt(std::string_view chunk, std::string& out);
 
  private:

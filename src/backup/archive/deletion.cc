@@ -15,7 +15,7 @@
 namespace metasrv::archive {
 namespace {
 
-// The first `count_max` objects of `tier` that end at or after `from` and before `kept`.
+// Lists the first `count_max` objects of `tier` that end at or after `from` and before `kept`.
 io::Result<ListedLogs> ListBefore(io::ObjectStore& store, const HistoryId& history, Tier tier, LogIndex from,
                                   const std::optional<Mark>& kept, std::size_t count_max) {
   ListedLogs logs;
@@ -27,15 +27,15 @@ io::Result<ListedLogs> ListBefore(io::ObjectStore& store, const HistoryId& histo
   return logs;
 }
 
-// The full backups of an idle cluster differ in their time only.
+// Compares the time as well as the index, because the full backups of an idle cluster differ only in their time.
 bool IsBefore(const FullBackup& full, const std::optional<Mark>& kept) {
   return !kept || std::tie(full.at.index, full.at.time) < std::tie(kept->index, kept->time);
 }
 
-io::Result<void> FindSound(std::span<const FullBackup> proofs, const ReadBack& read_back) {
+io::Result<void> RequireIntactBackup(std::span<const FullBackup> replacements, const ReadBack& read_back) {
   io::Error error{io::ErrorKind::kNotFound, "there is none"};
-  for (const FullBackup& proof : std::views::reverse(proofs)) {
-    const io::Result<void> read = read_back(proof);
+  for (const FullBackup& replacement : std::views::reverse(replacements)) {
+    const io::Result<void> read = read_back(replacement);
     if (read) return {};
     error = read.error();
     if (!IsLost(error) && error.kind != io::ErrorKind::kIncompatible) break;
@@ -62,8 +62,8 @@ io::Result<Deletion> PlanCut(io::ObjectStore& store, const Cut& cut, const ReadB
   const std::optional<Mark>& kept = cut.kept;
   ASSIGN_OR_RETURN(const auto full_folder, ListFullFolder(store, history));
   const std::vector<FullBackup> fulls = CompleteFullBackups(full_folder);
-  if (cut.restores_writes && !fulls.empty() && IsBefore(fulls.front(), kept))
-    RETURN_IF_ERROR(FindSound(cut.proofs, read_back));
+  if (cut.holds_writes && !fulls.empty() && IsBefore(fulls.front(), kept))
+    RETURN_IF_ERROR(RequireIntactBackup(cut.replacements, read_back));
   CHECK_GT(count_max, 0U);
   Deletion deletion;
   deletion.kept = kept;
@@ -74,10 +74,10 @@ io::Result<Deletion> PlanCut(io::ObjectStore& store, const Cut& cut, const ReadB
     deletion.bytes += bytes;
   };
   for (const io::ObjectInfo& object : full_folder) {
-    if (const auto full = FullOf(object); full && IsBefore(*full, kept)) add(object.name, object.size);
+    if (const auto full = OwningFullBackup(object); full && IsBefore(*full, kept)) add(object.name, object.size);
   }
-  // The oldest merged object tells where the delete markers among the recent ones need not be passed. So merged objects
-  // are deleted last, and a history that goes on keeps its newest one.
+  // The oldest merged object marks where the listing of recent objects can start, which skips the delete markers before
+  // that index. Merged objects are therefore deleted last, and a history that continues keeps its newest merged object.
   ASSIGN_OR_RETURN(ListedLogs merged, ListBefore(store, history, Tier::kMerged, LogIndex(), std::nullopt, SIZE_MAX));
   const LogIndex recent_from = merged.empty() ? LogIndex() : merged.front().log.first;
   if (kept && !merged.empty()) merged.pop_back();
@@ -88,7 +88,7 @@ io::Result<Deletion> PlanCut(io::ObjectStore& store, const Cut& cut, const ReadB
     for (const ListedLog& listed : logs) add(NameOf(listed.log), listed.bytes);
   }
   for (const ListedLog& listed : merged) add(NameOf(listed.log), listed.bytes);
-  if (!kept && !deletion.has_more && !deletion.names.empty()) deletion.ends = history;
+  if (!kept && !deletion.has_more && !deletion.names.empty()) deletion.ended_history = history;
   return deletion;
 }
 
@@ -117,12 +117,12 @@ io::Result<Deletion> PlanMerge(const Bucket& bucket, const LogObject& merged, st
 }
 
 io::Result<void> Delete(io::ObjectStore& store, const Deletion& deletion, const std::function<void()>& on_deleted) {
-  CHECK(!deletion.ends || (!deletion.kept && !deletion.has_more));
+  CHECK(!deletion.ended_history || (!deletion.kept && !deletion.has_more));
   for (const std::string& name : deletion.names) {
     RETURN_IF_ERROR(store.Delete(name));
     if (on_deleted) on_deleted();
   }
-  if (deletion.ends && store.leaves_markers()) return store.Put(TombstoneOf(*deletion.ends), "");
+  if (deletion.ended_history && store.leaves_markers()) return store.Put(TombstoneOf(*deletion.ended_history), "");
   return {};
 }
 

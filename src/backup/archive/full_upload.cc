@@ -27,7 +27,7 @@ class HashingIterator final : public sm::Iterator {
 
 }  // namespace
 
-// Hashes the rows that the exporter walks over, so that a state with a corrupt row never becomes a backup.
+// Hashes the rows that the exporter scans, so that a state with a corrupt row never becomes a backup.
 class FullUpload::HashedState final : public sm::Reader {
  public:
   explicit HashedState(std::shared_ptr<const sm::Reader> state)
@@ -63,7 +63,7 @@ FullUpload::FullUpload(Bucket bucket, const HistoryId& history, std::shared_ptr<
 
 FullUpload::~FullUpload() = default;
 
-// The requests go first: the object with the lines completes the backup.
+// The requests object is uploaded first, so that the JSON lines object completes the backup.
 io::Result<bool> FullUpload::Step(std::size_t bytes) {
   std::string content;
   if (!lines_) {
@@ -82,7 +82,10 @@ io::Result<bool> FullUpload::Step(std::size_t bytes) {
   return is_last;
 }
 
-io::Result<void> FullUpload::Abort() { return upload_ ? std::exchange(upload_, nullptr)->Abort() : io::Result<void>(); }
+io::Result<void> FullUpload::Abort() {
+  if (!upload_) return {};
+  return std::exchange(upload_, nullptr)->Abort();
+}
 
 bool FullUpload::NextLines(std::size_t bytes, std::string& content) {
   for (std::string line; content.size() < bytes; content += '\n') {

@@ -14,22 +14,25 @@
 
 namespace metasrv::archive {
 
-// A backup of `state` whose log is purged up to the last applied entry. Requires: the state has one.
+// Returns an export source for `state`, with a log that is purged up to the last applied entry. Requires: the state has
+// applied an entry.
 [[nodiscard]] backup::Source BackupOfState(std::shared_ptr<const sm::Reader> state);
 
-// Uploads a full backup of a frozen state, in steps of bounded work. All calls block.
+// Uploads a full backup of a state snapshot, in steps of bounded work. The leader's FullBackups drives it. All calls
+// block.
 class FullUpload {
  public:
-  // Reads index and state hash from `state` itself, so that the name cannot disagree with the content. Requires: the
-  // state has applied an entry; none of its entries is later than `time`.
+  // Reads the index and the state hash from `state` itself, so that the object name cannot disagree with the content.
+  // Requires: the state has applied an entry; none of its entries is later than `time`.
   FullUpload(Bucket bucket, const HistoryId& history, std::shared_ptr<const sm::Reader> state, WallMillis time,
              std::uint64_t tag);
   ~FullUpload();
   FullUpload(const FullUpload&) = delete;
   FullUpload& operator=(const FullUpload&) = delete;
 
-  // Uploads about `bytes` of content. True: the backup is complete.
-  // Errors: those of the store; kCorrupt when the rows do not add up to the state hash. Only Abort may follow.
+  // Uploads about `bytes` of content, and returns true when the backup is complete.
+  // Errors: those of the store; kCorrupt if the rows do not match the state hash. After an error, only Abort may be
+  // called.
   [[nodiscard]] io::Result<bool> Step(std::size_t bytes);
   [[nodiscard]] io::Result<void> Abort();
 
@@ -39,7 +42,7 @@ class FullUpload {
  private:
   class HashedState;
 
-  // Appends to `content`. False after the last line.
+  // Appends about `bytes` of exported lines to `content`. Returns false after the last line.
   [[nodiscard]] bool NextLines(std::size_t bytes, std::string& content);
   [[nodiscard]] io::Result<void> Upload(const std::string& name, std::string_view content, bool is_last);
 

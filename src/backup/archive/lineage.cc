@@ -19,10 +19,11 @@ bool MayBeParent(const Origin::Parent& parent, const HistoryId& history) {
   return parent.cluster == history.cluster && (parent.history == 0 || parent.history == history.tag);
 }
 
-// The parent, then its ancestors. One between them may have ended before its first backup was complete.
+// Returns `parent` and then its ancestors. The direct parent is not enough, because it may have ended before its first
+// backup was complete.
 std::vector<Origin::Parent> AncestryFrom(const Catalog& catalog, const Origin::Parent& parent) {
   std::vector<Origin::Parent> line = {parent};
-  // Names can make a circle.
+  // The loop is bounded because the origin names may form a cycle.
   while (line.size() <= catalog.origins.size()) {
     const auto origin = catalog.origins.find(line.back().cluster);
     if (origin == catalog.origins.end() || !origin->second.parent) break;
@@ -31,19 +32,20 @@ std::vector<Origin::Parent> AncestryFrom(const Catalog& catalog, const Origin::P
   return line;
 }
 
-// Whether the cluster of `origin` began with every write of `earlier`.
+// Returns true if the cluster of `origin` began with every write of `earlier`.
 bool BeganAtEndOf(const Catalog& catalog, const Origin& origin, const Interval& earlier) {
   const std::vector<Origin::Parent> line = AncestryFrom(catalog, origin.parent.value());
   const auto has_all = [&](const Origin::Parent& source) {
-    // A backup file names no cluster, and may be of any. That must not be assumed of an ancestor's source.
-    const bool may_be_it =
+    // A backup file names no cluster, so it may be a backup of `earlier`. This is assumed only of the cluster's direct
+    // source, not of an ancestor's source.
+    const bool may_be_earlier =
         source.cluster == ClusterId() ? &source == line.data() : MayBeParent(source, earlier.history());
-    return may_be_it && source.index >= earlier.to.index;
+    return may_be_earlier && source.index >= earlier.to.index;
   };
   return origin.seq >= earlier.to.seq && std::ranges::any_of(line, has_all);
 }
 
-// Whether `present` may continue all of `earlier` through histories that the archive lacks.
+// Returns true if `present` may continue all of `earlier` through histories that the archive lacks.
 bool IsLinkMissing(const Catalog& catalog, const Origin& origin, const Interval& earlier, const Interval& present) {
   if (earlier.history().cluster == present.history().cluster) {
     const auto diverges = [&](const History& history) {
@@ -59,22 +61,23 @@ bool IsLinkMissing(const Catalog& catalog, const Origin& origin, const Interval&
          std::ranges::count(line, earlier.history().cluster, &Origin::Parent::cluster) == 0;
 }
 
-// A history that ended before the parent was passed over by an earlier restore, not by this one.
+// Returns true unless `other` ended before the parent did. In that case an earlier restore skipped `other`, not the
+// restore from `parent`.
 bool EndsAfterParent(const Catalog& catalog, const Origin::Parent& parent, const Interval& other) {
   return std::ranges::none_of(catalog.histories, [&](const History& history) {
     return MayBeParent(parent, history.id) && history.intervals.back().to.time > other.to.time;
   });
 }
 
-// The catalog as if no object were missing: each history has one interval, up to its newest point.
+// Returns the catalog as if no object were missing: each history has one interval, up to its newest point.
 Catalog AsIfComplete(const Catalog& catalog) {
   Catalog complete{{}, catalog.origins};
   for (const History& history : catalog.histories) {
     const Mark end = NewestPoint(history);
     const Mark from = history.intervals.empty() ? end : history.intervals.front().from();
-    History& outline = complete.histories.emplace_back();
-    outline.id = history.id;
-    outline.intervals.push_back({{FullBackup{history.id, from}}, {}, end});
+    History& simplified = complete.histories.emplace_back();
+    simplified.id = history.id;
+    simplified.intervals.push_back({{FullBackup{history.id, from}}, {}, end});
   }
   return complete;
 }
@@ -105,8 +108,8 @@ const History* ParentOf(const Catalog& catalog, const History& history) {
   return ancestor;
 }
 
-// A history between them that is deleted may have diverged.
-bool Agree(const Catalog& catalog, const Interval& earlier, const Interval& later) {
+// A gap in the ordinals counts as a divergence, because the deleted history may have been a diverged one.
+bool FollowsWithoutDivergence(const Catalog& catalog, const Interval& earlier, const Interval& later) {
   if (earlier.history() == later.history()) return later.to.index > earlier.to.index;
   if (earlier.history().cluster != later.history().cluster || earlier.history() > later.history()) return false;
   std::uint32_t ordinal = earlier.history().ordinal;
@@ -118,29 +121,31 @@ bool Agree(const Catalog& catalog, const Interval& earlier, const Interval& late
   return true;
 }
 
-// Seqs only grow, also across a restore: a smaller one gives away a cluster that has started empty, or from old disks.
+// Seqs only grow, even across a restore. A smaller seq in `later` therefore reveals a cluster that started empty or
+// from old disks.
 bool Supersedes(const Catalog& catalog, const Interval& later, const Interval& earlier) {
   if (later.history() == earlier.history()) return later.to.index > earlier.to.index;
   if (later.to.seq < earlier.to.seq) return false;
   if (earlier.to.seq == 0 && later.to.seq > 0) return true;
   if (later.history().cluster == earlier.history().cluster) {
     return later.history() > earlier.history() &&
-           (Agree(catalog, earlier, later) || IsPastTrial(later.from().time, later.to.time));
+           (FollowsWithoutDivergence(catalog, earlier, later) || IsPastTrial(later.from().time, later.to.time));
   }
   const Origin origin = OriginOf(catalog, later.history().cluster);
   if (!origin.parent || origin.time <= earlier.to.time) return false;
   return BeganAtEndOf(catalog, origin, earlier) || IsPastTrial(origin.time, later.to.time);
 }
 
-// The origin's seq includes writes from before the first upload. A restore from an archive begins at a known seq.
-bool IsUnwritten(const Catalog& catalog, ClusterId cluster, const Mark& end) {
+// The origin's seq alone is no proof, because it includes the writes before the first upload. A restore from an archive
+// begins at a recognizable seq, so such writes can be ruled out there.
+bool HasNoOwnWrites(const Catalog& catalog, ClusterId cluster, const Mark& end) {
   const auto found = catalog.origins.find(cluster);
   if (found == catalog.origins.end()) return false;
   const Origin& origin = found->second;
   return origin.parent && end.seq <= origin.seq && (origin.parent->history == 0 || IsSeqOfRestore(origin.seq));
 }
 
-std::vector<const Interval*> WithoutDrills(const Catalog& catalog, const std::vector<const Interval*>& ends) {
+std::vector<const Interval*> WithoutRestoreDrills(const Catalog& catalog, const std::vector<const Interval*>& ends) {
   std::vector<const Interval*> others;
   for (const Interval* end : ends) {
     const ClusterId cluster = end->history().cluster;
@@ -148,13 +153,13 @@ std::vector<const Interval*> WithoutDrills(const Catalog& catalog, const std::ve
       const ClusterId parent = catalog.origins.at(cluster).parent.value().cluster;
       return other->history().cluster == parent && other->to.time > end->to.time;
     };
-    if (!IsUnwritten(catalog, cluster, end->to) || std::ranges::none_of(ends, has_outlived)) others.push_back(end);
+    if (!HasNoOwnWrites(catalog, cluster, end->to) || std::ranges::none_of(ends, has_outlived)) others.push_back(end);
   }
   return others;
 }
 
-const Interval* InPastOf(const Catalog& catalog, ClusterId cluster, std::span<const Interval* const> intervals,
-                         const Target& target) {
+const Interval* FindInAncestry(const Catalog& catalog, ClusterId cluster, std::span<const Interval* const> intervals,
+                               const Target& target) {
   for (const Origin::Parent& line : AncestryFrom(catalog, {cluster, 0, LogIndex(UINT64_MAX)})) {
     for (const Interval* interval : std::views::reverse(intervals)) {
       if (MayBeParent(line, interval->history()) && target.index <= line.index) return interval;
@@ -188,7 +193,7 @@ std::optional<LeftBehind> FindLeftBehind(const Catalog& listed, const HistoryId&
       is_missed = began_empty || (!is_chosen && !is_settled);
     } else {
       const bool is_inherited = origin.parent && BeganAtEndOf(catalog, origin, *other);
-      is_missed = !is_own && !is_inherited && !IsUnwritten(catalog, other->history().cluster, other->to);
+      is_missed = !is_own && !is_inherited && !HasNoOwnWrites(catalog, other->history().cluster, other->to);
     }
     if (!is_missed) continue;
     const bool is_proven = !is_earlier || !IsLinkMissing(catalog, origin, *other, present);
@@ -207,17 +212,18 @@ std::vector<LeftBehind> FindUnrestorable(const Catalog& catalog, const Interval&
     const bool is_included =
         history.id.cluster == chosen.history().cluster
             ? end->to.index <= chosen.to.index && end->to.seq <= chosen.to.seq
-            : IsUnwritten(catalog, history.id.cluster, end->to) &&
+            : HasNoOwnWrites(catalog, history.id.cluster, end->to) &&
                   catalog.origins.at(history.id.cluster).parent->cluster == chosen.history().cluster;
     if (!is_included) found.push_back({history.id, end->to});
   }
   return found;
 }
 
-std::expected<const Interval*, Obstacle> FindOnlyEnd(const Catalog& catalog) {
+std::expected<const Interval*, SelfRestoreObstacle> FindUnambiguousEnd(const Catalog& catalog) {
   const std::vector<const Interval*> ends = EndsWithData(catalog);
-  if (ends.size() > 1) return std::unexpected(Obstacle::kAmbiguous);
-  if (ends.empty() || !FindUnrestorable(catalog, *ends.front()).empty()) return std::unexpected(Obstacle::kIncomplete);
+  if (ends.size() > 1) return std::unexpected(SelfRestoreObstacle::kAmbiguous);
+  if (ends.empty() || !FindUnrestorable(catalog, *ends.front()).empty())
+    return std::unexpected(SelfRestoreObstacle::kIncomplete);
   return ends.front();
 }
 

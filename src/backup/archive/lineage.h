@@ -10,54 +10,63 @@
 // How the histories of an archive descend from each other (archive-format.md §4).
 namespace metasrv::archive {
 
-// A history that has left writes of another one behind may be a trial, until it has been written for this long.
+// A history that lacks writes of an older history may be a trial restore. It supersedes the older history only after it
+// has been written for this long.
 inline constexpr Duration kTrialPeriod = Duration::Seconds(24 * 3600);
 
-// As recorded, or else estimated from the cluster's first full backup. Requires: one of the two exists.
+// Returns the cluster's recorded origin, or else an estimate from its first full backup. Requires: the catalog has the
+// origin or a full backup.
 [[nodiscard]] Origin OriginOf(const Catalog& catalog, ClusterId cluster);
 
-// The history that `history` began from. Null: it began empty or from a file, or its parent is deleted.
+// Returns the history from which `history` began, or null if it began empty or from a file, or if its parent is
+// deleted.
 [[nodiscard]] const History* ParentOf(const Catalog& catalog, const History& history);
 
-// Whether `later` serves as well as `earlier` for a point that both hold.
-[[nodiscard]] bool Agree(const Catalog& catalog, const Interval& earlier, const Interval& later);
+// Returns true if `later` follows `earlier` in the same cluster without a divergence, so that both restore the same
+// state at a point that both contain.
+[[nodiscard]] bool FollowsWithoutDivergence(const Catalog& catalog, const Interval& earlier, const Interval& later);
 
-// Whether `later` has taken the place of `earlier`, so that a restore to the end does not mean `earlier`.
+// Returns true if `later` has replaced `earlier`, so that a restore to the end of the archive must not choose
+// `earlier`.
 [[nodiscard]] bool Supersedes(const Catalog& catalog, const Interval& later, const Interval& earlier);
 
-// Whether `cluster` began with the data of another one, and has used no seq of its own up to `end`.
-[[nodiscard]] bool IsUnwritten(const Catalog& catalog, ClusterId cluster, const Mark& end);
+// Returns true if `cluster` began with the data of another cluster, and has used no seq of its own up to `end`.
+[[nodiscard]] bool HasNoOwnWrites(const Catalog& catalog, ClusterId cluster, const Mark& end);
 
-// `ends` without those of restore drills: unwritten clusters whose parent has outlived them.
-[[nodiscard]] std::vector<const Interval*> WithoutDrills(const Catalog& catalog,
-                                                         const std::vector<const Interval*>& ends);
+// Returns `ends` without the intervals of restore drills. A drill is a restored cluster that has no writes of its own,
+// and whose parent has a later end.
+[[nodiscard]] std::vector<const Interval*> WithoutRestoreDrills(const Catalog& catalog,
+                                                                const std::vector<const Interval*>& ends);
 
-// The one of `intervals`, which hold `target`, through which `cluster` has arrived at its present state; or null.
-[[nodiscard]] const Interval* InPastOf(const Catalog& catalog, ClusterId cluster,
-                                       std::span<const Interval* const> intervals, const Target& target);
+// Returns the interval that lies on the path by which `cluster` reached its present state, or null if there is none.
+// Requires: all `intervals` contain `target`.
+[[nodiscard]] const Interval* FindInAncestry(const Catalog& catalog, ClusterId cluster,
+                                             std::span<const Interval* const> intervals, const Target& target);
 
-// What a restore to the end may mean, without the intervals that hold no write.
+// Returns the candidates for a restore to the end of the archive, without the intervals that contain no write.
 [[nodiscard]] std::vector<const Interval*> EndsWithData(const Catalog& catalog);
 
-// Archived writes that a cluster or a restore lacks.
+// A history with archived writes that a running cluster or a restore lacks.
 struct LeftBehind {
   HistoryId history;
   Mark end;
-  bool began_empty = false;  // that cluster has none of them
-  bool is_proven = true;     // false: the cluster may have them, but the histories that would show it are missing
+  bool began_empty = false;  // the cluster began empty, so it has none of these writes
+  bool is_proven = true;     // false if the cluster may have the writes, but the linking histories are missing
 };
 
-// The newest such history for the cluster that writes `current`, restorable or not; a proven one comes first. A history
-// that had ended when `current` began does not count if the operator has chosen an earlier point in this archive, or
-// after the trial period. `is_restored_to_end`: as IsRestoredToEnd in writer/ancestry.h.
+// Returns the newest history, restorable or not, with writes that the cluster of `current` lacks. A proven loss takes
+// precedence over an unproven one. A history that had ended when `current` began is ignored if the operator chose an
+// earlier point of this archive, or once kTrialPeriod has passed. `is_restored_to_end` is the result of IsRestoredToEnd
+// (writer/ancestry.h).
 [[nodiscard]] std::optional<LeftBehind> FindLeftBehind(const Catalog& catalog, const HistoryId& current,
                                                        bool is_restored_to_end = false);
 
-// The histories whose newest writes a restore of the end of `chosen` would pass over, because objects are missing.
+// Returns the histories whose newest writes a restore to the end of `chosen` would omit because objects are missing.
 [[nodiscard]] std::vector<LeftBehind> FindUnrestorable(const Catalog& catalog, const Interval& chosen);
 
-enum class Obstacle : std::uint8_t { kIncomplete, kAmbiguous };
-// The interval that a node may restore without an operator. Requires: the archive holds data.
-[[nodiscard]] std::expected<const Interval*, Obstacle> FindOnlyEnd(const Catalog& catalog);
+// Why a node cannot restore the archive without an operator: objects are missing, or several histories qualify.
+enum class SelfRestoreObstacle : std::uint8_t { kIncomplete, kAmbiguous };
+// Returns the interval that a node may restore without an operator. Requires: the archive holds data.
+[[nodiscard]] std::expected<const Interval*, SelfRestoreObstacle> FindUnambiguousEnd(const Catalog& catalog);
 
 }  // namespace metasrv::archive

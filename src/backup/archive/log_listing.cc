@@ -7,13 +7,13 @@
 namespace metasrv::archive {
 namespace {
 
-// The store's clock may differ by this much, and S3 tells whole seconds.
-constexpr std::uint64_t kClocksAgreeMillis = 5'000;
+// The store's clock may differ from the cluster's by this much. S3 also reports only whole seconds.
+constexpr std::uint64_t kClockToleranceMillis = 5'000;
 
 bool Continues(const LogObject& log, LogIndex end) { return log.last.index > end && log.first <= end.Next(); }
 
-// The end of ChainAfter.
-LogIndex Reach(LogIndex end, const ListedLogs& logs) {
+// Returns the last index of the chain that ChainAfter(end, logs) would return, or `end` if that chain is empty.
+LogIndex ContiguousEnd(LogIndex end, const ListedLogs& logs) {
   for (const ListedLog& listed : logs) {
     if (Continues(listed.log, end)) end = listed.log.last.index;
   }
@@ -31,7 +31,7 @@ io::Result<void> VisitLogs(io::ObjectStore& store, const HistoryId& history, Tie
     if (tier != Tier::kMerged) return visit({*log, object.size, object.modified});
     return visit({*log, object.size, log->stored_at == WallMillis() ? std::nullopt : std::optional(log->stored_at)});
   };
-  return VisitObjects(store, LogPrefixOf(history, tier), BeforeLogAt(history, tier, from), parse);
+  return VisitObjects(store, LogPrefixOf(history, tier), LogListingStart(history, tier, from), parse);
 }
 
 io::Result<ListedLogs> ListLogs(io::ObjectStore& store, const HistoryId& history, LogIndex from, const Names& lost,
@@ -50,9 +50,10 @@ io::Result<ListedLogs> ListLogs(io::ObjectStore& store, const HistoryId& history
   };
   RETURN_IF_ERROR(add(Tier::kFlat, from, lost, on_other));
   RETURN_IF_ERROR(add(Tier::kMerged, from, lost, on_other));
-  RETURN_IF_ERROR(add(Tier::kRecent, Reach(from, logs), lost, on_other));
-  // A merge leaves the newest object, so what it has deleted meanwhile shows as a hole.
-  const LogIndex reached = Reach(from, logs);
+  RETURN_IF_ERROR(add(Tier::kRecent, ContiguousEnd(from, logs), lost, on_other));
+  // A merge never deletes the newest object, so the objects that a concurrent merge has deleted appear as a gap. In
+  // that case the merged objects are listed again.
+  const LogIndex reached = ContiguousEnd(from, logs);
   if (logs.empty() || reached == last_of(logs.back())) return logs;
   Names known = lost;
   for (const ListedLog& listed : logs) {
@@ -75,11 +76,11 @@ std::vector<LogObject> ChainAfter(LogIndex after, const ListedLogs& logs) {
   return chain;
 }
 
-Dating DatingOf(WallMillis time, WallMillis stored_at) {
+EntryTiming TimingOf(WallMillis time, WallMillis stored_at) {
   if (time > stored_at)
-    return time.value() - stored_at.value() > kClocksAgreeMillis ? Dating::kAhead : Dating::kPlausible;
+    return time.value() - stored_at.value() > kClockToleranceMillis ? EntryTiming::kAhead : EntryTiming::kPlausible;
   const bool is_late = time != WallMillis() && stored_at.value() - time.value() > kUploadDelayMillis;
-  return is_late ? Dating::kLate : Dating::kPlausible;
+  return is_late ? EntryTiming::kLate : EntryTiming::kPlausible;
 }
 
 }  // namespace metasrv::archive

@@ -36,7 +36,8 @@ std::string StemOf(const FullBackup& full) {
          Hex64(full.state_hash) + "-" + Hex64(full.tag);
 }
 
-// Reads the fields of a name leniently. Each parser then formats its result, and accepts only the same name.
+// Reads the fields of a name without validating them. To validate, each parser formats its result again and compares it
+// with the name.
 class Fields {
  public:
   explicit Fields(std::string_view name) : rest_(name) {}
@@ -89,7 +90,7 @@ FullBackup FullBackupOf(std::string_view name) {
   return full;
 }
 
-// The index after it must exist.
+// Rejects the largest index, because readers compute the next index, which would overflow.
 bool IsUsable(LogIndex index) { return index.value() < UINT64_MAX; }
 
 }  // namespace
@@ -113,8 +114,8 @@ std::string LogPrefixOf(const HistoryId& history, Tier tier) {
   return PrefixOf(history) + (tier == Tier::kRecent ? "log/recent/" : tier == Tier::kMerged ? "log/merged/" : "log/0");
 }
 
-// No folder has more than 1,000 indexes or subfolders.
-std::string BeforeLogAt(const HistoryId& history, Tier tier, LogIndex index) {
+// The index is split into nested folders, so that no folder holds more than 1,000 indexes or subfolders.
+std::string LogListingStart(const HistoryId& history, Tier tier, LogIndex index) {
   const std::string digits = Sortable(index.value());
   if (tier == Tier::kFlat) return PrefixOf(history) + "log/" + digits;
   return LogPrefixOf(history, tier) + digits.substr(0, 11) + "/" + digits.substr(11, 3) + "/" + digits.substr(14, 3) +
@@ -131,7 +132,7 @@ std::string NameOf(const Origin& origin) {
 
 std::string NameOf(const LogObject& log) {
   const std::string stored_at = log.tier == Tier::kMerged ? "-" + std::to_string(log.stored_at.value()) : "";
-  return BeforeLogAt(log.history, log.tier, log.last.index) + "-" + std::to_string(log.first.value()) + "-" +
+  return LogListingStart(log.history, log.tier, log.last.index) + "-" + std::to_string(log.first.value()) + "-" +
          TimeTermSeq(log.last) + "-" + Hex64(log.tag) + stored_at + Suffix(log.history, "log");
 }
 

@@ -12,7 +12,7 @@
 namespace metasrv::archive {
 namespace {
 
-// The fastest regular level: the archiver competes with the service for CPU time.
+// This is the fastest regular zstd level, because the archiver competes with the service for CPU time.
 constexpr int kCompressionLevel = 1;
 
 }  // namespace
@@ -53,7 +53,7 @@ void ObjectEncoder::Compress(std::string_view content, bool is_last) {
     compressed_.resize(begin + std::max(unflushed, ZSTD_compressBound(in.size - in.pos)));
     ZSTD_outBuffer out{compressed_.data(), compressed_.size(), begin};
     unflushed = ZSTD_compressStream2(zstd_.get(), &out, &in, is_last ? ZSTD_e_end : ZSTD_e_continue);
-    CHECK(ZSTD_isError(unflushed) == 0);  // only when memory is exhausted
+    CHECK(ZSTD_isError(unflushed) == 0);  // zstd fails here only when memory is exhausted
     compressed_.resize(out.pos);
   } while (in.pos < in.size || (is_last && unflushed > 0));
 }

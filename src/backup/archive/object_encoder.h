@@ -13,15 +13,15 @@ struct ZSTD_CCtx_s;
 
 namespace metasrv::archive {
 
-// Appends `message` with its size before it.
+// Appends `message` to `content`, preceded by its size as a varint.
 void AppendRecord(const google::protobuf::MessageLite& message, std::string& content);
 
-// Turns the content of one object into its bytes: a zstd frame with a checksum, encrypted if there is a key.
+// Encodes the content of one object as a zstd frame with a checksum, and encrypts the frame if there is a key.
 class ObjectEncoder {
  public:
   ObjectEncoder(const std::optional<Key>& key, std::string_view object_name);
 
-  // Both return the next bytes of the object. Finish is called once, last.
+  // Add and Finish return the next bytes of the object. Call Finish exactly once, as the last call.
   [[nodiscard]] std::string Add(std::string_view content) { return Encode(content, false); }
   [[nodiscard]] std::string Finish(std::string_view content) { return Encode(content, true); }
 
@@ -31,7 +31,7 @@ class ObjectEncoder {
 
   std::unique_ptr<ZSTD_CCtx_s, std::size_t (*)(ZSTD_CCtx_s*)> zstd_;
   std::optional<ChunkCipher> cipher_;
-  std::string compressed_;  // not yet returned
+  std::string compressed_;  // compressed bytes that are not returned yet
 };
 
 }  // namespace metasrv::archive

@@ -13,7 +13,8 @@
 namespace metasrv::archive {
 namespace {
 
-constexpr std::size_t kStep = ChunkCipher::kChunkBytes + ChunkCipher::kTagBytes;
+// The stored size of one encrypted chunk.
+constexpr std::size_t kStoredChunkBytes = ChunkCipher::kChunkBytes + ChunkCipher::kTagBytes;
 constexpr std::size_t kVarintBytesMax = 10;
 constexpr std::size_t kDecompressBytesMin = 4096;
 
@@ -37,7 +38,7 @@ ObjectReader::ObjectReader(const Bucket& bucket, const HistoryId& history, std::
     : bucket_(bucket),
       history_(history),
       name_(std::move(name)),
-      fetch_bytes_(std::clamp(fetch_bytes / kStep * kStep, kStep, kFetchBytes)),
+      fetch_bytes_(std::clamp(fetch_bytes / kStoredChunkBytes * kStoredChunkBytes, kStoredChunkBytes, kFetchBytes)),
       zstd_(ZSTD_createDCtx(), ZSTD_freeDCtx) {
   CHECK(zstd_ != nullptr);
   if (const Key* key = bucket.KeyOf(history)) cipher_.emplace(*key, name_);
@@ -47,7 +48,7 @@ io::Result<std::optional<std::string_view>> ObjectReader::NextLine() {
   std::size_t size = unread().find('\n');
   while (size == std::string_view::npos) {
     const std::size_t searched = unread().size();
-    ASSIGN_OR_RETURN(const auto has_more, Need(searched + 1));
+    ASSIGN_OR_RETURN(const auto has_more, EnsureBuffered(searched + 1));
     if (!has_more && searched == 0) return std::nullopt;
     if (!has_more) return Corrupt(name_, "it ends within a line");
     size = unread().find('\n', searched);
@@ -58,7 +59,7 @@ io::Result<std::optional<std::string_view>> ObjectReader::NextLine() {
 }
 
 io::Result<bool> ObjectReader::NextRecord(google::protobuf::MessageLite& record) {
-  RETURN_IF_ERROR(Need(kVarintBytesMax));
+  RETURN_IF_ERROR(EnsureBuffered(kVarintBytesMax));
   if (unread().empty()) return false;
   const std::string_view head = unread().substr(0, kVarintBytesMax);
   google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(head.data()),
@@ -66,7 +67,7 @@ io::Result<bool> ObjectReader::NextRecord(google::protobuf::MessageLite& record)
   std::uint64_t size = 0;
   if (!in.ReadVarint64(&size)) return Corrupt(name_, "the size of a record is malformed");
   content_read_ += static_cast<std::size_t>(in.CurrentPosition());
-  ASSIGN_OR_RETURN(const auto is_whole, Need(size));
+  ASSIGN_OR_RETURN(const auto is_whole, EnsureBuffered(size));
   if (!is_whole) return Corrupt(name_, "it ends within a record");
   if (!record.ParseFromArray(unread().data(), static_cast<int>(size))) return Corrupt(name_, "a record is malformed");
   content_read_ += size;
@@ -75,20 +76,24 @@ io::Result<bool> ObjectReader::NextRecord(google::protobuf::MessageLite& record)
 
 io::Result<bool> ObjectReader::Skip(std::size_t bytes) {
   for (std::size_t skipped = 0; skipped < bytes; content_read_ = content_.size()) {
-    ASSIGN_OR_RETURN(const bool has_more, Need(1));
+    ASSIGN_OR_RETURN(const bool has_more, EnsureBuffered(1));
     if (!has_more) return false;
     skipped += unread().size();
   }
   return true;
 }
 
-io::Result<bool> ObjectReader::Need(std::size_t bytes) {
+io::Result<bool> ObjectReader::EnsureBuffered(std::size_t bytes) {
   if (bytes > kContentBytesMax) return Corrupt(name_, "a line or record exceeds the limit of 1 GiB");
   while (unread().size() < bytes) {
     const bool is_drained = compressed_read_ == compressed_.size();
     if (has_frame_ended_ && !is_drained) return Corrupt(name_, "it has bytes after its end");
     if (has_frame_ended_ && is_fetched_) return false;
-    RETURN_IF_ERROR(is_drained && !is_fetched_ ? Fetch() : Decompress());
+    if (is_drained && !is_fetched_) {
+      RETURN_IF_ERROR(Fetch());
+    } else {
+      RETURN_IF_ERROR(Decompress());
+    }
   }
   return true;
 }
@@ -120,9 +125,9 @@ io::Result<void> ObjectReader::Fetch() {
     return {};
   }
   compressed_.clear();
-  const std::size_t chunks = bytes.size() / kStep + (is_fetched_ ? 1 : 0);
+  const std::size_t chunks = bytes.size() / kStoredChunkBytes + (is_fetched_ ? 1 : 0);
   for (std::size_t i = 0; i < chunks; ++i) {
-    if (!cipher_->Decrypt(std::string_view(bytes).substr(i * kStep, kStep), compressed_)) {
+    if (!cipher_->Decrypt(std::string_view(bytes).substr(i * kStoredChunkBytes, kStoredChunkBytes), compressed_)) {
       return Corrupt(name_, "authentication failed: it was changed, truncated or renamed");
     }
   }

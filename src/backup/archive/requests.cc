@@ -18,34 +18,34 @@ namespace metasrv::archive {
 namespace {
 
 pb::ArchivedRequest RequestAt(const sm::Reader& state, const sm::Iterator& row) {
-  const auto place = sm::ParseRow<pb::RequestPlace>(row.value());
+  const auto slot = sm::ParseRow<pb::RequestPlace>(row.value());
   pb::ArchivedRequest request;
-  request.set_id(place.id());
-  request.set_time_ms(place.time_ms());
-  request.set_bytes(static_cast<std::uint32_t>(place.bytes()));
-  if (const auto stored = state.Get(sm::RequestRow(place.id()))) {
+  request.set_id(slot.id());
+  request.set_time_ms(slot.time_ms());
+  request.set_bytes(static_cast<std::uint32_t>(slot.bytes()));
+  if (const auto stored = state.Get(sm::RequestRow(slot.id()))) {
     auto known = sm::ParseRow<pb::KnownRequest>(*stored);
     if (sm::RequestPlaceRow(known.number()) == row.key()) *request.mutable_reply() = std::move(*known.mutable_reply());
   }
   return request;
 }
 
-// Gives `request` the next place.
-void AddRows(const pb::ArchivedRequest& request, pb::RequestPlaces& places, sm::WriteBatch& rows) {
-  pb::RequestPlace place;
-  place.set_time_ms(request.time_ms());
-  place.set_id(request.id());
-  place.set_bytes(request.bytes());
-  rows.Put(sm::RequestPlaceRow(places.next()), place.SerializeAsString());
+// Adds the rows that append `request` to the queue of remembered requests.
+void AddRows(const pb::ArchivedRequest& request, pb::RequestPlaces& queue, sm::WriteBatch& rows) {
+  pb::RequestPlace slot;
+  slot.set_time_ms(request.time_ms());
+  slot.set_id(request.id());
+  slot.set_bytes(request.bytes());
+  rows.Put(sm::RequestPlaceRow(queue.next()), slot.SerializeAsString());
   if (request.has_reply()) {
     pb::KnownRequest known;
     known.set_time_ms(request.time_ms());
-    known.set_number(places.next());
+    known.set_number(queue.next());
     *known.mutable_reply() = request.reply();
     rows.Put(sm::RequestRow(request.id()), known.SerializeAsString());
   }
-  places.set_next(places.next() + 1);
-  places.set_bytes(places.bytes() + request.bytes());
+  queue.set_next(queue.next() + 1);
+  queue.set_bytes(queue.bytes() + request.bytes());
 }
 
 std::optional<pb::ArchivedExpiry> ExpiryWithOwnSeq(const sm::Iterator& row) {
@@ -59,7 +59,7 @@ std::optional<pb::ArchivedExpiry> ExpiryWithOwnSeq(const sm::Iterator& row) {
   return expiry;
 }
 
-// Replaces the row that the import has written.
+// Replaces the expiry row that the import has written by one that stores its own seq, and updates `state_hash`.
 void AddRow(const pb::ArchivedExpiry& expiry, std::uint64_t& state_hash, sm::WriteBatch& rows) {
   const std::string row = sm::ExpireRow(expiry.time_ms(), expiry.seq());
   pb::ExpireValue value;
@@ -79,17 +79,17 @@ std::unique_ptr<sm::Iterator> ScanTable(const sm::Reader& state, char table) {
 }  // namespace
 
 bool RequestsEncoder::Next(std::size_t bytes, std::string& content) {
-  if (!places_) {
+  if (!request_queue_) {
     pb::ArchivedRequestsHeader header;
     header.set_log_time_ms(sm::ReadLogTime(state_).value());
     AppendRecord(header, content);
-    places_ = ScanTable(state_, sm::kRequestPlaceTable);
+    request_queue_ = ScanTable(state_, sm::kRequestPlaceTable);
     expiries_ = ScanTable(state_, sm::kExpireTable);
   }
   pb::ArchivedRow record;
   std::size_t read = 0;
-  for (; places_->Valid() && read < bytes; places_->Next()) {
-    *record.mutable_request() = RequestAt(state_, *places_);
+  for (; request_queue_->Valid() && read < bytes; request_queue_->Next()) {
+    *record.mutable_request() = RequestAt(state_, *request_queue_);
     AppendRecord(record, content);
     read += record.ByteSizeLong();
   }
@@ -100,7 +100,7 @@ bool RequestsEncoder::Next(std::size_t bytes, std::string& content) {
       AppendRecord(record, content);
     }
   }
-  return places_->Valid() || expiries_->Valid();
+  return request_queue_->Valid() || expiries_->Valid();
 }
 
 io::Result<std::uint64_t> ReadRequests(ObjectReader& reader, std::uint64_t state_hash,
@@ -108,7 +108,7 @@ io::Result<std::uint64_t> ReadRequests(ObjectReader& reader, std::uint64_t state
   pb::ArchivedRequestsHeader header;
   ASSIGN_OR_RETURN(const auto has_header, reader.NextRecord(header));
   if (!has_header) return Corrupt(reader.name(), "it has no header");
-  pb::RequestPlaces places;
+  pb::RequestPlaces queue;
   sm::WriteBatch rows;
   std::size_t bytes = 0;
   for (pb::ArchivedRow record;;) {
@@ -117,18 +117,18 @@ io::Result<std::uint64_t> ReadRequests(ObjectReader& reader, std::uint64_t state
     if (record.request().time_ms() > header.log_time_ms()) {
       return Corrupt(reader.name(), "a request is later than the state");
     }
-    // Such a record would add a row without changing the state hash.
+    // A record with this seq could add a row without changing the state hash, so the hash check would miss it.
     if (record.expiry().seq() == sm::kExpiryValueSeq) return Corrupt(reader.name(), "an expiry entry has the seq 1");
-    if (record.has_request()) AddRows(record.request(), places, rows);
+    if (record.has_request()) AddRows(record.request(), queue, rows);
     if (record.has_expiry()) AddRow(record.expiry(), state_hash, rows);
-    if (places.next() > sm::knobs.known_requests_max)
+    if (queue.next() > sm::knobs.known_requests_max)
       return Corrupt(reader.name(), "it has more requests than a state keeps");
     bytes += sizeof(sm::WriteBatch::Change) + record.ByteSizeLong();
     if (bytes < knobs.request_batch_bytes) continue;
     RETURN_IF_ERROR(write(std::exchange(rows, {})));
     bytes = 0;
   }
-  rows.Put(std::string(sm::kRequestPlacesRow), places.SerializeAsString());
+  rows.Put(std::string(sm::kRequestPlacesRow), queue.SerializeAsString());
   rows.Put(std::string(sm::kLogTimeRow), std::to_string(header.log_time_ms()));
   rows.Put(std::string(sm::kStateHashRow), std::to_string(state_hash));
   RETURN_IF_ERROR(write(std::move(rows)));

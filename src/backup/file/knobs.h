@@ -6,12 +6,12 @@ namespace metasrv::backup {
 
 // The internal limits of this layer. Only the simulator changes them (sim/world/knobs.cc).
 struct Knobs {
-  // How much an import collects before it hands it to the sink.
+  // An import collects this many bytes before it passes them to the sink.
   std::size_t import_batch_bytes = 1024 * 1024;
-  // The size of one read of upstream's files.
+  // The size of one read from an upstream log or snapshot file.
   std::size_t read_bytes = std::size_t{1} << 20U;
-  // The first guess at the size of a record in those files.
-  std::size_t first_piece_bytes = std::size_t{64} << 10U;
+  // The initial guess at the size of a record in an upstream file. The reader doubles it until the record fits.
+  std::size_t initial_record_bytes = std::size_t{64} << 10U;
 };
 inline constinit Knobs knobs;
 

@@ -15,17 +15,17 @@ io::Result<void> ArchiveSource::LoadBase(ScratchState& state, io::Worker& reader
 }
 
 io::Result<Chunk> ArchiveSource::Next() {
-  ASSIGN_OR_RETURN(auto piece, logs_.Next());
-  if (!piece) return Chunk();
-  const std::string name = NameOf(piece->log);
-  Chunk chunk{.entries = std::move(piece->content.entries), .place = " in the object '" + name + "'"};
-  chunk.entries.erase(chunk.entries.begin(), chunk.entries.begin() + static_cast<std::ptrdiff_t>(piece->known));
+  ASSIGN_OR_RETURN(auto loaded, logs_.Next());
+  if (!loaded) return Chunk();
+  const std::string name = NameOf(loaded->log);
+  Chunk chunk{.entries = std::move(loaded->content.entries), .location = " in the object '" + name + "'"};
+  chunk.entries.erase(chunk.entries.begin(), chunk.entries.begin() + static_cast<std::ptrdiff_t>(loaded->overlap));
   const LogIndex last = chunk.entries.back().entry.id.index;
   for (; !checkpoints_.empty() && checkpoints_.front().at.index <= last; checkpoints_ = checkpoints_.subspan(1)) {
     const archive::FullBackup& full = checkpoints_.front();
     chunk.hashes.push_back({full.at.index, full.state_hash, NameOf(full)});
   }
-  if (const auto& hash = piece->content.state_hash) chunk.hashes.push_back({last, *hash, name});
+  if (const auto& hash = loaded->content.state_hash) chunk.hashes.push_back({last, *hash, name});
   return chunk;
 }
 

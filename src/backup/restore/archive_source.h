@@ -9,11 +9,11 @@
 
 namespace metasrv::restore {
 
-// A full backup and the log objects after it.
+// The replay source for an archive: a full backup and the log objects after it.
 // Errors: those of ObjectReader and LogReader.
 class ArchiveSource final : public Source {
  public:
-  // Both outlive the source.
+  // `bucket` and `plan` must outlive the source.
   ArchiveSource(const archive::Bucket& bucket, const archive::Plan& plan);
 
   io::Result<void> LoadBase(ScratchState& state, io::Worker& reader, const std::function<void()>& on_row) override;
@@ -23,7 +23,7 @@ class ArchiveSource final : public Source {
   const archive::Bucket& bucket_;
   const archive::Plan& plan_;
   archive::LogReader logs_{bucket_, plan_.logs, plan_.base.at.index, plan_.base.at.term};
-  std::span<const archive::FullBackup> checkpoints_ = plan_.checkpoints;  // not yet reached
+  std::span<const archive::FullBackup> checkpoints_ = plan_.checkpoints;  // those that the replay has not reached
 };
 
 }  // namespace metasrv::restore

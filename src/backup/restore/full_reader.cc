@@ -18,7 +18,7 @@ using archive::FullBackup;
 using archive::ObjectReader;
 using ParsedLines = std::vector<std::expected<backup::Line, json::ParseError>>;
 
-// Parses the lines of an object in batches, one ahead of the caller.
+// Parses the lines of an object on a worker thread, one batch ahead of the caller.
 class LineReader {
  public:
   LineReader(ObjectReader& object, io::Worker& worker) : object_(object), worker_(worker) { ParseAhead(); }
@@ -26,7 +26,7 @@ class LineReader {
   LineReader(const LineReader&) = delete;
   LineReader& operator=(const LineReader&) = delete;
 
-  // Replaces `lines` by the next ones; none at the end.
+  // Replaces `lines` by the next batch, which is empty at the end of the object.
   [[nodiscard]] io::Result<void> Next(ParsedLines& lines) {
     worker_.WaitForJobs(0);
     if (!status_) return status_;
@@ -58,7 +58,7 @@ class LineReader {
   io::Result<void> status_;
 };
 
-// Returns the state hash of the lines.
+// Imports the backup's JSON lines into `sink`, and returns their state hash.
 io::Result<std::uint64_t> ReadLines(const Bucket& bucket, const FullBackup& full, StateSink& sink, io::Worker& worker,
                                     const std::function<void()>& on_line) {
   ObjectReader object(bucket, full.history, NameOf(full));

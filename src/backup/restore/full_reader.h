@@ -8,8 +8,8 @@
 
 namespace metasrv::restore {
 
-// Reads both objects of a full backup, and checks them against their names. Fills `state`, if there is one. `reader`
-// parses the lines. `on_line` may be empty.
+// Reads both objects of a full backup, and checks their contents against their names. Loads the rows into `state`
+// unless it is null. The worker `reader` parses the lines. `on_line` may be empty.
 // Errors: those of ObjectReader; ScratchFailed().
 [[nodiscard]] io::Result<void> ReadFull(const archive::Bucket& bucket, const archive::FullBackup& full,
                                         ScratchState* state, io::Worker& reader,

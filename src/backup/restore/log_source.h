@@ -8,10 +8,11 @@
 
 namespace metasrv::restore {
 
-// The next entry; none at the end.
+// Returns the next log entry, or nullopt at the end.
 using EntryReader = std::function<io::Result<std::optional<Entry>>()>;
 
-// The log of a backup file or of a data directory. Its base is what the state holds already.
+// The replay source for the log of a backup file or a data directory. It loads no base, because the caller has already
+// filled the state.
 class LogSource final : public Source {
  public:
   explicit LogSource(EntryReader entries) : entries_(std::move(entries)) {}
@@ -26,7 +27,7 @@ class LogSource final : public Source {
   EntryReader entries_;
 };
 
-// Gives `state` every row of a data directory's. False after a disk error.
+// Copies every row of `from`, a data directory's state, into `state`. Returns false after a disk error.
 [[nodiscard]] bool CopyRows(const sm::Reader& from, ScratchState& state, const std::function<void()>& on_row);
 
 }  // namespace metasrv::restore

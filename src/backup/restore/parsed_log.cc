@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t kArenaBlockBytes = std::size_t{1} << 20U;
 
-// A leader writes no field into a LaterCommand that it does not know itself.
+// A leader writes only fields that it knows into a LaterCommand, so any unknown field comes from a newer version.
 bool HasUnknownOperation(std::string_view payload) {
   pb::LaterCommand later;
   if (!sm::IsLaterCommand(payload) || !sm::ParseCommand(payload, later)) return false;

@@ -14,7 +14,7 @@ constexpr std::size_t kCacheLineBytes = 64;
 // The hardware prefetches the rest of a longer value.
 constexpr std::size_t kWarmedBytesMax = 512;
 
-// GCC takes a function that only prefetches for one without effect, and drops the calls that it does not inline.
+// This must be inlined: GCC treats a function that only prefetches as free of side effects, and drops calls to it.
 [[gnu::always_inline]] inline void WarmBytes(const void* bytes, std::size_t size) {
   const auto* const begin = static_cast<const char*>(bytes);
   for (std::size_t at = 0; at < std::min(size, kWarmedBytesMax); at += kCacheLineBytes) __builtin_prefetch(begin + at);
@@ -49,7 +49,7 @@ std::optional<std::size_t> PrefetchedRows::Find(std::string_view row) const {
   return std::nullopt;
 }
 
-// Each pass needs what the previous one has loaded.
+// The passes are separate because each one dereferences memory that the previous pass has prefetched.
 void PrefetchedRows::Warm(std::span<const std::string_view> keys) const {
   if (rows_.empty()) return;
   for (const std::string_view key : keys) WarmBytes(key.data(), key.size());

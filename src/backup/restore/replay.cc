@@ -27,9 +27,10 @@ class ChunkReader {
   ChunkReader(const ChunkReader&) = delete;
   ChunkReader& operator=(const ChunkReader&) = delete;
 
-  // Gives the chunk's rows to the state. The result is valid until the next call, and empty at the end.
+  // Returns the next chunk, and puts its prefetched rows into the state's cache. The chunk is valid until the next
+  // call, and is empty at the end.
   [[nodiscard]] io::Result<ParsedLog*> Next() {
-    // On a large state the reads take longer than all else, so this thread helps with them.
+    // On a large state the row reads dominate the replay, so this thread helps the worker with them.
     worker_.WaitForJobs(1);
     prefetch_->Read(*view_);
     worker_.WaitForJobs(0);
@@ -53,7 +54,7 @@ class ChunkReader {
     });
   }
 
-  // The worker frees `old_rows`, which it has allocated.
+  // `old_rows` moves into the job, so that the worker thread that allocated the rows also frees them.
   void PrefetchAhead(PrefetchedRows old_rows) {
     view_ = state_.store().NewSnapshot();
     worker_.Add([this, old_rows = std::move(old_rows)]() mutable {
@@ -66,7 +67,7 @@ class ChunkReader {
   ScratchState& state_;
   io::Worker& worker_;
   ParsedLog current_;
-  // The worker uses these.
+  // The worker thread uses the following members.
   io::Result<ParsedLog> ahead_;
   std::optional<RowPrefetch> prefetch_;
   std::shared_ptr<const sm::Snapshot> view_;
@@ -81,8 +82,8 @@ class Replayer {
     ChunkReader chunks(source, state_, reader);
     while (!until_.index || EndOf(state_.machine().last_applied()) <= *until_.index) {
       ASSIGN_OR_RETURN(ParsedLog* const chunk, chunks.Next());
-      ASSIGN_OR_RETURN(const bool goes_on, Add(*chunk));
-      if (!goes_on) break;
+      ASSIGN_OR_RETURN(const bool has_more, Add(*chunk));
+      if (!has_more) break;
     }
     return {};
   }
@@ -97,14 +98,14 @@ class Replayer {
   }
 
  private:
-  // Applies the entries that are within the target. False: the target or the end is reached.
+  // Applies the entries up to the target. Returns false once the target or the end of the source is reached.
   io::Result<bool> Add(ParsedLog& parsed) {
     const std::span<const TimedEntry> all = parsed.content.entries;
     const auto end = std::ranges::find_if(all, [this](const TimedEntry& entry) { return IsBeyondTarget(entry); });
     const std::vector<LogId>& unknown = parsed.unknown_commands;
     if (!unknown.empty() && (end == all.end() || unknown.front().index < end->entry.id.index)) {
       return std::unexpected(io::Error{io::ErrorKind::kIncompatible,
-                                       "entry " + ToString(unknown.front()) + parsed.content.place +
+                                       "entry " + ToString(unknown.front()) + parsed.content.location +
                                            " has a command that this version does not know; use the version that "
                                            "wrote it, or restore to an earlier index"});
     }

@@ -10,11 +10,12 @@
 
 namespace metasrv::restore {
 
-Filled ReplayFromAny(std::span<const archive::FullBackup> bases,
-                     const std::function<Filled(const archive::FullBackup& base)>& replay, const Warn& warn) {
+TempStateResult ReplayFromAny(std::span<const archive::FullBackup> bases,
+                              const std::function<TempStateResult(const archive::FullBackup& base)>& replay,
+                              const Warn& warn) {
   for (;; bases = bases.subspan(1)) {
-    Filled state = replay(bases.front());
-    if (state || state.error().part != Failure::Part::kBase || !state.error().IsOfSource()) return state;
+    TempStateResult state = replay(bases.front());
+    if (state || state.error().part != Failure::Part::kBase || !state.error().IsSourceLost()) return state;
     warn(state.error().error.detail + "; looking for an older full backup");
     if (bases.size() == 1) return state;
   }
@@ -42,7 +43,8 @@ std::expected<backup::StateTotals, std::string> ApplyLog(stores::NewContent& con
   LogSource source([&entries]() -> io::Result<std::optional<Entry>> {
     std::optional<Entry> entry = entries->Next();
     if (!entry || entry->kind != EntryKind::kNormal) return entry;
-    // The import writes the members and the node table afterwards, and removes no row.
+    // Node changes are dropped, because the import writes the membership and the node table afterwards and removes no
+    // existing row.
     auto command = sm::WithoutNodeChange(*entry->payload);
     return command ? Entry::Normal(entry->id, *std::move(command)) : entry;
   });

@@ -11,22 +11,24 @@
 #include "backup/restore/temp_state.h"
 #include "stores/new_content.h"
 
-// The steps of a restore, for the control tool and for a node that restores itself.
+// The steps of a restore, shared by `databend-metactl` and by a node that restores itself.
 namespace metasrv::restore {
 
-using Filled = std::expected<std::unique_ptr<TempState>, Failure>;
+using TempStateResult = std::expected<std::unique_ptr<TempState>, Failure>;
 
-// What `replay` makes of the first of `bases` that is not corrupt or gone. Requires: there is one to try.
-[[nodiscard]] Filled ReplayFromAny(std::span<const archive::FullBackup> bases,
-                                   const std::function<Filled(const archive::FullBackup& base)>& replay,
-                                   const Warn& warn);
+// Calls `replay` with each of `bases` in turn, until it meets a base that is neither corrupt nor missing, and returns
+// the last result. Requires: `bases` is not empty.
+[[nodiscard]] TempStateResult ReplayFromAny(
+    std::span<const archive::FullBackup> bases,
+    const std::function<TempStateResult(const archive::FullBackup& base)>& replay, const Warn& warn);
 
-// Writes `state` as a member of `cluster`, with its seq raised by `seq_bump`. `on_record` may be empty.
+// Writes `state` to `sink` as the data of a member of `cluster`, with its seq raised by `seq_bump`. `on_record` may be
+// empty.
 [[nodiscard]] std::expected<backup::ImportReport, backup::ImportError> WriteMember(
     const TempState& state, const backup::NewCluster& cluster, std::uint64_t seq_bump, backup::ImportSink& sink,
     const std::function<void()>& on_record = {});
 
-// As ImportSink::ApplyLog, for `content`.
+// Implements ImportSink::ApplyLog for `content`: applies its log entries [begin, end) to its state.
 [[nodiscard]] std::expected<backup::StateTotals, std::string> ApplyLog(stores::NewContent& content, LogIndex begin,
                                                                        LogIndex end, io::Workers& workers);
 

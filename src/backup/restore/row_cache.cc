@@ -50,7 +50,8 @@ void RowCache::Absorb(sm::WriteBatch& batch) {
     if (const auto position = cached_.Find(change.key)) {
       PrefetchedRows::Row& row = cached_.rows()[*position];
       row.value = std::move(change.value);
-      if (!std::exchange(row.is_dirty, true)) dirty_.push_back(*position);
+      if (!row.is_dirty) dirty_.push_back(*position);
+      row.is_dirty = true;
     } else {
       if (change.key.starts_with(sm::kRecordTable)) NoteUncached(change.key);
       batch.changes.push_back(std::move(change));
@@ -94,13 +95,15 @@ std::size_t RowCache::CarryOver(PrefetchedRows& next) {
   for (const std::string& key : uncached_) {
     const auto position = next.Find(key);
     if (!position || bytes > knobs.prefetched_bytes_max) continue;
-    bytes += SizeOf(targets[*position].value = store_.Get(key));
+    targets[*position].value = store_.Get(key);
+    bytes += SizeOf(targets[*position].value);
   }
   return bytes;
 }
 
 sm::WriteBatch RowCache::Advance(PrefetchedRows& next) {
-  const bool is_usable = !std::exchange(is_next_stale_, false) && CarryOver(next) <= knobs.prefetched_bytes_max;
+  const bool is_usable = !is_next_stale_ && CarryOver(next) <= knobs.prefetched_bytes_max;
+  is_next_stale_ = false;
   uncached_.clear();
   uncached_bytes_ = 0;
   sm::WriteBatch evicted;

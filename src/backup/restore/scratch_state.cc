@@ -16,7 +16,7 @@ sm::WorkLimit BatchWork() { return {.rows = knobs.batch_rows, .bytes = std::size
 
 }  // namespace
 
-bool ScratchState::Write(sm::WriteBatch batch) { return MakeRoom() && store_.Write(std::move(batch)); }
+bool ScratchState::Write(sm::WriteBatch batch) { return FlushIfBacklogged() && store_.Write(std::move(batch)); }
 
 const sm::Machine& ScratchState::machine() {
   if (!machine_) machine_.emplace(store_);
@@ -26,7 +26,7 @@ const sm::Machine& ScratchState::machine() {
 bool ScratchState::Apply(std::span<const TimedEntry> entries, const OnApplied& on_applied,
                          std::span<pb::Command* const> commands) {
   while (!entries.empty()) {
-    if (!MakeRoom()) return false;
+    if (!FlushIfBacklogged()) return false;
     const auto applied = ApplySome(entries.first(std::min(entries.size(), knobs.batch_entries)), commands);
     if (!applied) return false;
     for (std::size_t i = 0; on_applied && i < applied->size(); ++i) on_applied(entries[i], (*applied)[i]);
@@ -53,23 +53,23 @@ std::optional<std::vector<sm::Applied>> ScratchState::ApplySome(std::span<const 
     }
   }
   sm::WorkLimit budget = BatchWork();
-  std::optional<sm::Machine::Draft> draft = machine().TryDraft(cache_, log, budget);
-  if (!draft) draft = DraftFromStore(log);
-  if (!draft) return std::nullopt;
-  cache_.Absorb(draft->changes());
-  return machine_->Adopt(*std::move(draft));
+  std::optional<sm::Machine::Draft> pending = machine().TryDraft(cache_, log, budget);
+  if (!pending) pending = ApplyWithoutCache(log);
+  if (!pending) return std::nullopt;
+  cache_.Absorb(pending->changes());
+  return machine_->Adopt(*std::move(pending));
 }
 
-// For entries that scan dirty rows, or do much work.
-std::optional<sm::Machine::Draft> ScratchState::DraftFromStore(std::span<const sm::LogEntry> entries) {
+// The slow path, which bypasses the cache. It serves entries that scan dirty rows or exceed the work limit.
+std::optional<sm::Machine::Draft> ScratchState::ApplyWithoutCache(std::span<const sm::LogEntry> entries) {
   if (!WriteBack()) return std::nullopt;
   const std::atomic<bool> never_cancelled = false;
-  sm::Machine::Draft draft = machine_->Begin();
-  draft.Apply(entries, BatchWork(), never_cancelled);
-  if (!draft.needs_commit()) return draft;
+  sm::Machine::Draft pending = machine_->Begin();
+  pending.Apply(entries, BatchWork(), never_cancelled);
+  if (!pending.needs_commit()) return pending;
   cache_.Invalidate();
-  if (!Await([&](auto done) { draft.Commit(std::move(done)); })) return std::nullopt;
-  return draft;
+  if (!Await([&](auto done) { pending.Commit(std::move(done)); })) return std::nullopt;
+  return pending;
 }
 
 bool ScratchState::Await(const std::function<void(std::move_only_function<void(bool)>)>& begin) {
@@ -79,7 +79,7 @@ bool ScratchState::Await(const std::function<void(std::move_only_function<void(b
   return result.value_or(false);
 }
 
-bool ScratchState::MakeRoom() {
+bool ScratchState::FlushIfBacklogged() {
   wait_([] { return true; });
   return !store_.IsBacklogged() || Await([this](auto done) { store_.Flush(std::move(done)); });
 }

@@ -17,21 +17,23 @@ using archive::TimedEntry;
 // The state that a replay builds, in a store of its own. All calls block; memory does not grow with the state.
 class ScratchState {
  public:
-  // Runs the store's completions: those that are ready, and more until `is_done` holds.
+  // Runs the store's ready completions, and then waits for more until `is_done` returns true.
   using Wait = std::function<void(const std::function<bool()>& is_done)>;
   using OnApplied = std::function<void(const TimedEntry& entry, const sm::Applied& applied)>;
 
-  // `store` is empty, and outlives this.
+  // `store` must outlive this object. It is empty, or already holds the base state.
   ScratchState(sm::Store& store, Wait wait) : store_(store), wait_(std::move(wait)) {}
 
-  // False after a disk error, as Apply. Requires: machine() has not been called.
+  // Writes rows of the base state. Returns false after a disk error. Requires: machine() has not been called.
   [[nodiscard]] bool Write(sm::WriteBatch batch);
-  // `commands` are empty or as in ParsedLog. Requires: the entries follow the last applied one.
+  // Applies `entries`, and returns false after a disk error. `commands` is empty, or holds the parsed commands as
+  // ParsedLog does. Requires: the entries follow the last applied entry.
   [[nodiscard]] bool Apply(std::span<const TimedEntry> entries, const OnApplied& on_applied,
                            std::span<pb::Command* const> commands = {});
 
-  // Caches `rows` for the next entries, and leaves the previous ones in their place. From now on store() lacks changes
-  // until WriteBack. Requires: `rows` were read from a snapshot of store() that is newer than the previous call.
+  // Caches `rows` for the next entries, and leaves the previously cached rows in `rows`. From then on, store() lacks
+  // the cached changes until WriteBack. Requires: `rows` was read from a snapshot of store() taken after the previous
+  // call.
   [[nodiscard]] bool Cache(PrefetchedRows& rows) { return WriteIfAny(cache_.Advance(rows)); }
   [[nodiscard]] bool WriteBack() { return WriteIfAny(cache_.TakeDirty()); }
 
@@ -41,10 +43,11 @@ class ScratchState {
  private:
   [[nodiscard]] std::optional<std::vector<sm::Applied>> ApplySome(std::span<const TimedEntry> entries,
                                                                   std::span<pb::Command* const> commands);
-  [[nodiscard]] std::optional<sm::Machine::Draft> DraftFromStore(std::span<const sm::LogEntry> entries);
+  [[nodiscard]] std::optional<sm::Machine::Draft> ApplyWithoutCache(std::span<const sm::LogEntry> entries);
   [[nodiscard]] bool WriteIfAny(sm::WriteBatch batch) { return batch.changes.empty() || Write(std::move(batch)); }
   [[nodiscard]] bool Await(const std::function<void(std::move_only_function<void(bool)>)>& begin);
-  [[nodiscard]] bool MakeRoom();
+  // Waits for a flush if the store has a write backlog. Returns false after a disk error.
+  [[nodiscard]] bool FlushIfBacklogged();
 
   sm::Store& store_;
   const Wait wait_;

@@ -15,30 +15,31 @@ namespace metasrv::restore {
 struct RecordedHash {
   LogIndex index;
   std::uint64_t hash = 0;
-  std::string object;  // that records it
+  std::string object;  // the name of the object that records the hash
 };
 
-// Some entries of a log.
+// Consecutive log entries that a Source returns together.
 struct Chunk {
-  std::vector<TimedEntry> entries = {};   // a time of 0 is taken from the command
-  std::vector<RecordedHash> hashes = {};  // at these entries, ascending
-  std::string place = {};                 // for errors, such as " in the object 'NAME'"
+  std::vector<TimedEntry> entries = {};   // a time of 0 is later replaced by the time in the command
+  std::vector<RecordedHash> hashes = {};  // the hashes recorded at these entries, by ascending index
+  std::string location = {};              // a phrase for error messages, such as " in the object 'NAME'"
 };
 
-// A base state, and the entries after it. One replay reads it.
+// The input of a replay: a base state, and the log entries after it. A source serves only one replay.
 class Source {
  public:
   virtual ~Source() = default;
 
-  // Called once, first. `reader` may work ahead of this thread. `on_row` shows progress.
-  // Errors: also ScratchFailed().
+  // Loads the base state. It is called once, before Next. `reader` may work ahead of this thread, and `on_row` reports
+  // progress.
+  // Errors: the source's own; ScratchFailed().
   [[nodiscard]] virtual io::Result<void> LoadBase(ScratchState& state, io::Worker& reader,
                                                   const std::function<void()>& on_row) = 0;
-  // The entries that follow the last ones; none at the end. Called on the reader's thread.
+  // Returns the next entries, or an empty chunk at the end. It is called on the reader's thread.
   [[nodiscard]] virtual io::Result<Chunk> Next() = 0;
 };
 
-// The store of a ScratchState has had a disk error, and knows the cause. The kind is kPoisoned.
+// Returns the kPoisoned error that reports a disk error in a ScratchState. The state's store knows the cause.
 [[nodiscard]] inline std::unexpected<io::Error> ScratchFailed() {
   return std::unexpected(io::Error{io::ErrorKind::kPoisoned, "cannot write the temporary state of the replay"});
 }

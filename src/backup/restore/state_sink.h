@@ -10,17 +10,17 @@
 
 namespace metasrv::restore {
 
-// Takes the state of an import, and drops its log.
+// An import sink that writes the imported state into a ScratchState, and discards the imported log.
 class StateSink : public backup::ImportSink {
  public:
-  // `state`: null drops the state, too.
+  // If `state` is null, the sink discards the state too.
   explicit StateSink(ScratchState* state) : state_(state) {}
 
   std::expected<void, std::string> WriteLog(io::LogBatch /*batch*/) override { return {}; }
   std::expected<void, std::string> WriteState(std::vector<sm::Row> rows) override;
   [[nodiscard]] bool HasRow(std::string_view key) const override;
 
-  // The store has had a disk error.
+  // Returns true if the last write has failed with a disk error.
   [[nodiscard]] bool has_failed() const { return has_failed_; }
 
  private:

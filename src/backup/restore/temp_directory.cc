@@ -9,7 +9,8 @@ namespace metasrv::restore {
 namespace {
 
 constexpr std::string_view kTempPrefix = "metactl-replay-";
-// Another process may take a new directory for a leftover before it is locked.
+// Creation is retried, because another process may mistake the new directory for a leftover and remove it before it is
+// locked.
 constexpr int kCreateAttempts = 8;
 
 bool IsTempName(std::string_view name) {
@@ -17,7 +18,7 @@ bool IsTempName(std::string_view name) {
          name.find_first_not_of("0123456789", kTempPrefix.size()) == std::string_view::npos;
 }
 
-// Null if another process has locked or removed it.
+// Returns the locked directory, or null if another process has locked or removed it.
 io::Result<std::unique_ptr<io::File>> LockDirectory(io::FileSystem& files, const std::string& path) {
   auto directory = files.Open(path, {});
   if (!directory) return directory.error().kind == io::ErrorKind::kNotFound ? nullptr : std::move(directory);
@@ -33,7 +34,7 @@ void RemoveOrWarn(io::FileSystem& files, const std::string& path, const Warn& wa
   }
 }
 
-// Skips what it cannot open: in a shared directory that belongs to other users.
+// Skips the directories that cannot be opened, because in a shared parent they belong to other users.
 void RemoveLeftovers(io::FileSystem& files, const std::string& parent, const Warn& warn) {
   for (const std::string& name : files.List(parent).value_or(std::vector<std::string>())) {
     if (!IsTempName(name)) continue;

@@ -10,11 +10,12 @@ namespace metasrv::restore {
 
 using Warn = std::function<void(const std::string& text)>;
 
-// A directory that is removed with the object. It is locked meanwhile, which tells it from one that a killed process
-// has left behind.
+// A temporary directory that the destructor removes. It stays locked until then, which distinguishes it from a
+// directory that a killed process has left behind.
 class TempDirectory {
  public:
-  // Removes such leftovers from `parent` first. The programs' umask makes it private.
+  // Creates a directory in `parent`, after removing the leftovers of killed processes there. The programs' umask makes
+  // the directory private.
   [[nodiscard]] static io::Result<std::unique_ptr<TempDirectory>> Create(const stores::Backend& backend,
                                                                          const std::string& parent, const Warn& warn);
   ~TempDirectory();

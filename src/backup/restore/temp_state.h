@@ -15,6 +15,7 @@ class WaitingLoop;
 
 namespace metasrv::restore {
 
+// Why a replay has failed, and in which part: the temporary state, the base backup or the log.
 struct Failure {
   enum class Part : std::uint8_t { kTempState, kBase, kLog };
   Part part{};
@@ -23,34 +24,35 @@ struct Failure {
   LogIndex last_good_index = {};
   WallMillis last_good_time = {};
 
-  // The source is corrupt or gone, and another attempt would not help.
-  [[nodiscard]] bool IsOfSource() const {
+  // Returns true if the source is corrupt or missing, so that a retry would not help.
+  [[nodiscard]] bool IsSourceLost() const {
     return part != Part::kTempState &&
            (error.kind == io::ErrorKind::kCorrupt || error.kind == io::ErrorKind::kNotFound);
   }
 };
 
-// A state on a disk, in a temporary directory.
+// A ScratchState with its own on-disk store in a temporary directory. A restore replays into it, and then copies the
+// result to its targets.
 class TempState {
  public:
-  // An empty state in a new directory in `parent`.
+  // Creates an empty state in a new directory in `parent`.
   [[nodiscard]] static std::expected<std::unique_ptr<TempState>, Failure> Create(const stores::Backend& backend,
                                                                                  const std::string& parent,
                                                                                  const Warn& warn);
   explicit TempState(io::Workers& workers);
   ~TempState();
 
-  // As restore::Replay.
+  // Runs restore::Replay on this state.
   [[nodiscard]] std::expected<void, Failure> Replay(Source& source, const archive::Target& until,
                                                     const Observer& observer = {});
 
   [[nodiscard]] ScratchState& scratch() { return scratch_.value(); }
   // Requires: a write to scratch() has failed.
   [[nodiscard]] Failure failure() const;
-  // Both require: Replay has succeeded. `rows` counts records and expiry entries.
+  // replayed() and rows() require that Replay has succeeded. rows() counts records and expiry entries.
   [[nodiscard]] const Replayed& replayed() const { return replayed_; }
   [[nodiscard]] std::uint64_t rows() const { return rows_; }
-  // Must not outlive this.
+  // The snapshot must not outlive this object.
   [[nodiscard]] std::shared_ptr<const sm::Reader> Snapshot() const { return store_->NewSnapshot(); }
 
  private:
@@ -63,7 +65,7 @@ class TempState {
   std::uint64_t rows_ = 0;
 };
 
-// How a ScratchState waits for a store whose completions go to `loop`.
+// Returns the Wait function for a ScratchState whose store posts its completions to `loop`.
 [[nodiscard]] ScratchState::Wait WaitOn(stores::WaitingLoop& loop);
 
 }  // namespace metasrv::restore

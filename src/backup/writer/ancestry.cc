@@ -18,7 +18,7 @@ Origin::Parent ToParent(const pb::ClusterParent& parent) {
   return {ClusterId(parent.cluster_id()), parent.history(), LogIndex(parent.index())};
 }
 
-// Newest first: the parents of the forks, then the source of the restore.
+// Returns the cluster's ancestors, newest first: the parents of its forks, and then the source of its restore.
 std::vector<Origin::Parent> AncestorsIn(const sm::Reader& state) {
   const pb::StoredMembership stored = sm::ReadLastMembership(state);
   const MembershipIdentity identity = node::FromProto(stored.identity());
@@ -26,7 +26,8 @@ std::vector<Origin::Parent> AncestorsIn(const sm::Reader& state) {
   if (identity.fork) ancestors.push_back({identity.fork->parent, 0, identity.fork->entry.index.Prev()});
   for (const pb::ClusterParent& parent : std::views::reverse(stored.ancestors())) ancestors.push_back(ToParent(parent));
   if (const auto row = state.Get(sm::kParentRow)) ancestors.push_back(ToParent(sm::ParseRow<pb::ClusterParent>(*row)));
-  // An import that kept the members, or was made by a release, has left no record but the directory ids.
+  // An import that kept the members, or was made by an older version, records no parent. Only the directory ids show
+  // that the cluster began with data.
   if (ancestors.empty() && !std::ranges::all_of(identity.disks, StartedEmpty, &RecordedDisk::disk)) {
     ancestors.push_back({ClusterId(), 0, sm::ReadLastApplied(state).value().index});
   }

@@ -7,12 +7,13 @@
 
 namespace metasrv::archive {
 
-// The parent for the origin of the cluster that has `state`; none if it began empty. A cluster that was forked before
-// it archived anything is skipped, because a reader could not follow the lineage through it. Blocks.
+// Returns the parent to record in the origin of the cluster that has `state`, or nullopt if the cluster began empty. An
+// ancestor that was forked before it archived anything is skipped, because a reader could not follow the lineage
+// through it. Blocks.
 [[nodiscard]] io::Result<std::optional<Origin::Parent>> FindParent(io::ObjectStore& store, const sm::Reader& state);
 
-// Whether the restore that began this cluster has taken all that it found in the archive. It may have read a copy that
-// lagged, so later writes in the archive are then a loss, not the operator's choice. Blocks.
+// Returns true if this cluster began with a restore to the end of the archive. That restore may have read a lagging
+// copy of the archive, so any later writes in the archive are a loss, not the operator's choice. Blocks.
 [[nodiscard]] bool IsRestoredToEnd(const sm::Reader& state);
 
 }  // namespace metasrv::archive

@@ -8,7 +8,7 @@
 namespace metasrv::archive {
 namespace {
 
-// The archiver polls the node, so that it adds nothing to the path of a write.
+// The archiver polls the node this many times per upload interval. Polling adds no work to the write path.
 constexpr std::int64_t kTicksPerUpload = 8;
 constexpr Duration kDrainTimeout = Duration::Seconds(2);
 
@@ -21,7 +21,7 @@ io::Result<std::optional<Head>> ListIn(const writer::List& list, const Bucket& b
 Archiver::Archiver(const ArchiverOptions& options, ArchiverEnvironment environment)
     : context_{options, environment},
       retries_(context_, "archiving the log", options.upload_interval / kTicksPerUpload, options.upload_interval),
-      recheck_retries_(context_, "archiving the log", options.upload_interval, options.survey_interval) {}
+      recheck_retries_(context_, "archiving the log", options.upload_interval, options.listing_interval) {}
 
 void Archiver::Start() { Tick(); }
 
@@ -76,7 +76,7 @@ void Archiver::PollFullBackups(const node::NodeStatus& status) {
     backup_request_.OnBackupWritten();
   }
   backup_request_.NoteCount(status.backup_orders);
-  if (auditor_.is_newest_full_sound()) backup_request_.OnBackupReadBack();
+  if (auditor_.is_newest_full_intact()) backup_request_.OnBackupReadBack();
   if (!writer_.role().leading_term) backup_request_.Cancel();
   if (backup_request_.is_due()) fulls_.Demand();
   const bool awaits_log = !fulls_.newest() && writer_.OwesLogAfterRekey();
@@ -95,7 +95,7 @@ void Archiver::ObserveNode(const node::NodeStatus& status) {
 
 // --- the Writer's output
 
-// The job comes last, because it may end within this call.
+// The job is started last, because it may complete within this call.
 void Archiver::Feed(const writer::Input& input) {
   const writer::Output out = writer_.Step(context_.env.clock.Now(), input);
   if (out.resigns) {
@@ -104,8 +104,8 @@ void Archiver::Feed(const writer::Input& input) {
   }
   if (out.recheck) Run(*out.recheck);
   if (out.recheck_outcome) recheck_retries_.Note(*out.recheck_outcome);
-  if (out.ends_failure) retries_.Succeed();
-  if (out.takes_fault) auditor_.ForgetFault();
+  if (out.clears_error) retries_.Succeed();
+  if (out.clears_fault) auditor_.ForgetFault();
   if (out.counts_failure) ++context_.failures;
   if (out.log) context_.Log(out.log->level, out.log->text);
   if (out.adopts) {
@@ -129,7 +129,7 @@ std::function<void(io::Result<Value>)> Archiver::OnJobEnd(ToInput to_input) {
     ObserveNode(context_.env.node.status());
     if (!result) retries_.Fail(result.error());
     Feed(result ? writer::Input(to_input(*result)) : writer::JobFailed{});
-    // The next job begins in a task of its own, because the node may be the caller.
+    // The next job starts from a timer instead of here, because the node itself may be running this callback.
     tick_.Set(context_.env.clock.Now(), [this] { Tick(); });
   };
 }
@@ -178,7 +178,7 @@ WallMillis Archiver::ArchivedTime() const {
   return std::max(full.value_or(Mark()).time, head.log_end.value_or(Mark()).time);
 }
 
-// A follower does not check the chain.
+// A follower does not audit the chain, so it assumes that everything archived is restorable.
 WallMillis Archiver::RestorableTime() const {
   return auditor_.has_listed() ? auditor_.restorable().value_or(Mark()).time : ArchivedTime();
 }
@@ -196,7 +196,7 @@ ArchiveStatus Archiver::status() const {
   const node::NodeStatus node = context_.env.node.status();
   ArchiveStatus status;
   const std::optional<Head>& head = writer_.head();
-  // The Writer's role is as old as the last tick.
+  // The node's role is checked too, because the Writer's role is only as recent as the last tick.
   status.is_writer = writer_.history() && node.raft.role == RoleName::kLeader;
   if (status.is_writer) {
     status.history = writer_.history();
@@ -208,7 +208,8 @@ ArchiveStatus Archiver::status() const {
   if (head && head->history == status.history) status.end = head->tail();
   status.is_full_running = fulls_.running().has_value();
   if (behind_since_) {
-    // Under continuous writes a node is always behind, by the age of the newest archived command.
+    // Under continuous writes the archive is always behind, so the lag is capped at the age of the newest restorable
+    // command.
     const std::uint64_t now = std::max(context_.env.clock.WallNow(), node.log_time).value();
     const auto waited = static_cast<std::uint64_t>((context_.env.clock.Now() - *behind_since_).millis());
     const std::uint64_t age = now - std::min(now, RestorableTime().value());
@@ -216,7 +217,7 @@ ArchiveStatus Archiver::status() const {
   }
   status.error = FirstError();
   status.restorable = auditor_.restorable();
-  status.is_full_ordered = backup_request_.IsPending(node.backup_orders);
+  status.is_full_requested = backup_request_.IsPending(node.backup_orders);
   status.early_deletions = context_.early_deletions;
   status.shortfalls = watch_.shortfalls();
   status.failures = context_.failures;

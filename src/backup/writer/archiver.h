@@ -17,28 +17,29 @@
 
 namespace metasrv::archive {
 
-// The continuous backup of one node (decision 0043). Every node lists the bucket and keeps the entries that the archive
-// lacks; the leader also uploads. The bucket is the only record of progress: nothing is replicated or stored for it.
+// The continuous backup of one node (decision 0043). Every node lists the bucket and retains the log entries that the
+// archive lacks, and the leader also uploads them. The bucket is the only record of progress: the archiver replicates
+// and persists no state of its own.
 //
-// The Archiver connects the Writer, which decides, with the parts that call the bucket. It runs on the node's loop, and
-// never makes the node wait.
+// The Archiver connects the Writer, which makes the decisions, with the components that call the bucket. It runs on the
+// node's event loop, and never blocks the node.
 class Archiver {
  public:
   Archiver(const ArchiverOptions& options, ArchiverEnvironment environment);
 
   // Called once, after Node::Start.
   void Start();
-  // For a graceful stop: uploads what is applied and not archived. Calls `done` then, or after upload_interval,
-  // and within two seconds.
+  // Uploads the applied entries that are not archived yet, for a graceful stop. Calls `done` when they are uploaded,
+  // but after upload_interval or two seconds at the latest, whichever is shorter.
   void Drain(std::function<void()> done);
-  // Does nothing more, and drops the results of running jobs. Idempotent.
+  // Stops all work, and discards the results of running jobs. Idempotent.
   void Stop();
 
   [[nodiscard]] ArchiveStatus status() const;
 
  private:
   void Tick();
-  // Lets each part begin what is due.
+  // Lets each component start the work that is due.
   void Poll();
   void PollFullBackups(const node::NodeStatus& status);
   void ObserveNode(const node::NodeStatus& status);
@@ -49,7 +50,7 @@ class Archiver {
   void Run(const writer::Attach& attach);
   void Run(const writer::Upload& upload);
   void Run(const writer::Recheck& recheck);
-  // Returns the callback of a job, which feeds the Writer with `to_input(result)` or with the failure.
+  // Returns the completion callback of a job. The callback feeds the Writer with `to_input(result)`, or with JobFailed.
   template <class Value, class ToInput>
   [[nodiscard]] std::function<void(io::Result<Value>)> OnJobEnd(ToInput to_input);
   void HoldLog(const writer::LogHold& hold);
@@ -67,13 +68,13 @@ class Archiver {
   CatalogWatch watch_{context_};
   Auditor auditor_{context_};
   Merger merger_{context_};
-  Retries retries_;
+  Retries retries_;  // the backoff for the jobs of the log thread
   Retries recheck_retries_;
   node::Timer tick_{context_.env.loop};
   node::Timer drain_timeout_{context_.env.loop};
   std::function<void()> on_drained_;
-  std::optional<Instant> behind_since_;  // since when an applied command is not restorable
-  std::uint64_t hold_count_ = 0;         // only the search for the newest LogHold takes effect
+  std::optional<Instant> behind_since_;  // since when some applied command has not been restorable
+  std::uint64_t hold_count_ = 0;         // numbers the LogHolds, so that the search for a superseded hold is ignored
 };
 
 }  // namespace metasrv::archive

@@ -12,10 +12,12 @@
 namespace metasrv::archive {
 namespace {
 
+// Bounds on the memory of an audit: the objects that await their read-back, and the names of lost objects.
 constexpr std::size_t kUnreadMax = 1024;
 constexpr std::size_t kLostMax = 4096;
 
-// The outcome of a read: none, or why the object is lost. The store's own errors are those of the Result.
+// Why an object is missing or corrupt, or nullopt if it is intact. A failure of the store itself is reported as the
+// error of the enclosing Result.
 using Loss = std::optional<io::Error>;
 
 template <class Value>
@@ -25,7 +27,7 @@ io::Result<Loss> LossIn(const io::Result<Value>& read) {
   return std::unexpected(read.error());
 }
 
-// From the newest full backup that is not lost. None: there is no such backup.
+// Lists the chain from the newest full backup that is not in `lost`. Returns nullopt if there is no such backup.
 io::Result<std::optional<Interval>> ListChain(io::ObjectStore& store, const HistoryId& history, const Names& lost) {
   ASSIGN_OR_RETURN(auto objects, ListFullFolder(store, history));
   std::erase_if(objects, [&](const io::ObjectInfo& object) { return lost.contains(object.name); });
@@ -49,7 +51,7 @@ Cursor CursorAtEndOf(const Interval& chain) {
 
 }  // namespace
 
-// Checks the checksums of both objects of a full backup, in steps. Only the check thread reads with it.
+// Verifies the checksums of both objects of a full backup, in steps. Step runs only on the check thread.
 struct Auditor::FullScan {
   FullScan(const ArchiverContext& context, const FullBackup& backup, bool is_own_write)
       : bucket(context.env.bucket), fetch_bytes(context.options.full_step_bytes), full(backup), is_new(is_own_write) {}
@@ -76,8 +78,8 @@ struct Auditor::FullScan {
 
 Auditor::Auditor(ArchiverContext& context)
     : context_(context),
-      list_retries_(context, "checking the chain", context.options.upload_interval, context.options.survey_interval),
-      read_retries_(context, "reading back", context.options.upload_interval, context.options.survey_interval) {}
+      list_retries_(context, "checking the chain", context.options.upload_interval, context.options.listing_interval),
+      read_retries_(context, "reading back", context.options.upload_interval, context.options.listing_interval) {}
 
 void Auditor::Follow(const Cursor& cursor, const std::optional<Mark>& newest_full) {
   const auto log_end = cursor.is_log_object ? std::optional(cursor.last.index) : std::nullopt;
@@ -96,7 +98,7 @@ void Auditor::Resign() {
 
 void Auditor::OnUploaded(const LogObject& log) {
   if (!audit_ || audit_->history != log.history) return;
-  // It fills a hole.
+  // An upload that overlaps the known log is a repair, so the chain is listed again at once.
   if (log.first <= audit_->log_end) audit_->list_at = Instant();
   audit_->log_end = std::max(audit_->log_end.value_or(LogIndex()), log.last.index);
   if (audit_->unread.size() == kUnreadMax) audit_->unread.pop_front();
@@ -112,7 +114,7 @@ void Auditor::OnCompleted(const FullBackup& full) {
   audit_->fault.reset();
 }
 
-bool Auditor::is_newest_full_sound() const {
+bool Auditor::is_newest_full_intact() const {
   return audit_ && audit_->has_newest_full && !(audit_->scan && audit_->scan->is_new);
 }
 
@@ -146,7 +148,7 @@ void Auditor::Run(Retries& retries, Work work, Then then) {
 
 void Auditor::List() {
   Audit& audit = audit_.value();
-  audit.list_at = context_.env.clock.Now() + context_.options.survey_interval;
+  audit.list_at = context_.env.clock.Now() + context_.options.listing_interval;
   const auto list = [history = audit.history, lost = audit.lost](const Bucket& bucket) {
     return ListChain(bucket.store, history, lost);
   };
@@ -155,11 +157,11 @@ void Auditor::List() {
   });
 }
 
-// `log_end` and `newest_full` were written before the listing began.
+// `log_end` and `newest_full` describe what had been uploaded before the listing began.
 void Auditor::OnListed(std::optional<Interval> chain, const std::optional<LogIndex>& log_end,
                        const std::optional<Mark>& newest_full) {
   Audit& audit = audit_.value();
-  if (audit.list_at != Instant()) audit.list_at = context_.env.clock.Now() + context_.options.survey_interval;
+  if (audit.list_at != Instant()) audit.list_at = context_.env.clock.Now() + context_.options.listing_interval;
   audit.has_listed = true;
   audit.rereads_left = kRereadsPerListing;
   audit.chain = std::move(chain);
@@ -176,7 +178,7 @@ void Auditor::OnListed(std::optional<Interval> chain, const std::optional<LogInd
     audit.fault = ChainFault();
   } else if (audit.chain && audit.chain->to.index < log_end) {
     audit.fault = ChainFault{CursorAtEndOf(*audit.chain), log_end.value()};
-    audit.rereads_left = 0;  // the pass goes on behind the hole, once that is filled
+    audit.rereads_left = 0;  // the pass continues after the gap, once the gap is repaired
   }
 }
 
@@ -191,13 +193,13 @@ void Auditor::ReadLogObject(const LogObject& log, Then then) {
 
 void Auditor::ReadBack() {
   const LogObject log = audit_.value().unread.front();
-  ReadLogObject(log, [this, log](bool is_sound) {
+  ReadLogObject(log, [this, log](bool is_intact) {
     std::erase_if(audit_.value().unread, [&](const LogObject& own) { return own.tag == log.tag; });
-    if (is_sound) Extend(audit_.value().restorable, log);
+    if (is_intact) Extend(audit_.value().restorable, log);
   });
 }
 
-// A pass reads the log objects of the chain, and then its full backup.
+// Performs one reread. A pass rereads the log objects of the chain, and then its full backup.
 void Auditor::Reread() {
   Audit& audit = audit_.value();
   --audit.rereads_left;
@@ -205,9 +207,9 @@ void Auditor::Reread() {
   const auto next =
       std::ranges::upper_bound(chain.logs, audit.reread_end, {}, [](const LogObject& log) { return log.last.index; });
   if (!audit.scan && next != chain.logs.end()) {
-    // Another object may take the place of a lost one in the next listing.
-    return ReadLogObject(*next, [this, end = next->last.index](bool is_sound) {
-      if (is_sound) audit_.value().reread_end = end;
+    // The position does not advance past a lost object, because the next listing may show a replacement for it.
+    return ReadLogObject(*next, [this, end = next->last.index](bool is_intact) {
+      if (is_intact) audit_.value().reread_end = end;
     });
   }
   if (!audit.scan) audit.scan = std::make_shared<FullScan>(context_, chain.fulls.front(), false);
@@ -228,11 +230,12 @@ void Auditor::Scan() {
   });
 }
 
-// An object may be absent because it was merged or has expired, so only the next listing tells whether it is missed.
+// An object may be absent because it was merged or has expired, so only the next listing shows whether the chain has a
+// gap.
 void Auditor::OnLost(const std::string& name, const io::Error& error) {
   Audit& audit = audit_.value();
   if (error.kind == io::ErrorKind::kCorrupt) context_.Log(TraceKind::kWarning, error.detail);
-  if (audit.lost.size() == kLostMax) audit.lost.clear();  // the next pass finds them again
+  if (audit.lost.size() == kLostMax) audit.lost.clear();  // the next pass rediscovers the lost objects
   audit.lost.insert(name);
   audit.list_at = Instant();
 }

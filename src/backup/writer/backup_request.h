@@ -4,7 +4,7 @@
 
 namespace metasrv::archive {
 
-// Follows an operator's request for a full backup, until a backup that began after the request is written and read
+// Tracks an operator's request for a full backup, until a backup that began after the request has been written and read
 // back. The Archiver drives it.
 class BackupRequest {
  public:
@@ -22,7 +22,8 @@ class BackupRequest {
   void OnBackupReadBack() {
     if (stage_ == Stage::kWritten) stage_ = Stage::kNone;
   }
-  // The leader may continue in another history, for which an earlier backup does not count.
+  // Makes a pending request due again. The leader may now write another history, for which an earlier backup does not
+  // count.
   void Restart() {
     if (stage_ != Stage::kNone) stage_ = Stage::kDue;
   }

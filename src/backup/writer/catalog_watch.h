@@ -9,12 +9,13 @@
 
 namespace metasrv::archive {
 
-// A writer's regular survey of the whole archive, which compares it with what the cluster promises.
+// Periodically lists the whole archive on the leader, and reports where it falls short of the cluster's guarantees,
+// such as lost restore points or writes that the cluster lacks.
 class CatalogWatch {
  public:
   explicit CatalogWatch(ArchiverContext& context) : context_(context) {}
 
-  // `history`: that this node writes, once it has a full backup.
+  // `history` is the history that this node writes, or nullopt until that history has a full backup.
   void Poll(const std::optional<HistoryId>& history);
 
   [[nodiscard]] const Shortfalls& shortfalls() const { return shortfalls_; }
@@ -24,7 +25,8 @@ class CatalogWatch {
     WallMillis from;
     WallMillis to;
   };
-  // The entry before which points of that history are lost; 0: all of them.
+  // A history, and the index before which its restore points are lost. An index of 0 means that all its points are
+  // lost.
   using Loss = std::pair<HistoryId, LogIndex>;
 
   void ReadOrigin();
@@ -36,8 +38,8 @@ class CatalogWatch {
   std::optional<HistoryId> history_;
   std::optional<bool> is_restored_to_end_;
   Shortfalls shortfalls_;
-  std::map<HistoryId, Span> promised_;  // what has been restorable, within the retention period
-  std::map<Loss, Instant> losses_;      // with the time of their discovery
+  std::map<HistoryId, Span> restorable_spans_;  // the times that have been restorable, within the retention period
+  std::map<Loss, Instant> losses_;              // each loss, with the time of its discovery
   std::optional<Instant> foreign_write_at_;
   Instant due_at_ = Instant::Never();
   bool is_busy_ = false;

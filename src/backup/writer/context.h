@@ -11,21 +11,23 @@
 
 namespace metasrv::archive {
 
-// Everything borrowed outlives the archiver, and the bucket's store outlives the jobs of all threads.
+// What an archiver borrows from its server. Every reference must outlive the archiver, and the bucket's store must
+// outlive the jobs of all threads.
 struct ArchiverEnvironment {
   node::Node& node;
   const io::Clock& clock;
   io::EventLoop& loop;
   TraceSink& trace;
   Bucket bucket;
-  // Calls to the bucket block. Nothing else runs on a writer's log thread, so that nothing delays an upload.
+  // Calls to the bucket block, so they run on three background threads. While the leader is uploading, nothing else
+  // runs on its log thread, so that nothing delays an upload.
   io::Aside& log_thread;
   io::Aside& full_thread;         // full backups, merges and retention
-  io::Aside& check_thread;        // a writer's listings and read-backs
+  io::Aside& check_thread;        // the leader's listings and read-backs
   std::uint64_t random_seed = 0;  // different at every start
 };
 
-// What the parts of an archiver share.
+// The options, environment and counters that the components of an archiver share.
 struct ArchiverContext {
   const ArchiverOptions options;
   const ArchiverEnvironment env;
@@ -34,13 +36,13 @@ struct ArchiverContext {
   std::uint64_t failures = 0;
   std::uint64_t uploaded_bytes = 0;
   std::uint64_t early_deletions = 0;
-  bool lacks_space = false;  // a write has found the storage full
+  bool lacks_space = false;  // a write has failed because the storage is full
 
   void Log(TraceKind level, const std::string& text) const {
     env.trace.Emit(env.node.id(), {level, 0, 0, "archive: " + text});
   }
 
-  // Runs `work(bucket)` on `thread`, and then, if the archiver still lives, `then(result)` on the loop.
+  // Runs `work(bucket)` on `thread`, and then `then(result)` on the loop, unless the archiver has stopped by then.
   template <class Work, class Then>
   void Run(io::Aside& thread, Work work, Then then) const {
     io::Offload(
@@ -49,10 +51,11 @@ struct ArchiverContext {
   }
 };
 
-// The health of one kind of work: logs when it begins to fail and when it recovers, and spaces the retries.
+// Tracks the failures of one kind of work. It logs when the work begins to fail and when it recovers, and applies
+// exponential backoff to the retries.
 class Retries {
  public:
-  // `activity`: a literal. The pause doubles from `first_pause` to `pause_max`.
+  // `activity` must be a string literal. The backoff doubles from `first_pause` up to `pause_max`.
   Retries(ArchiverContext& context, const char* activity, Duration first_pause, Duration pause_max)
       : context_(context), activity_(activity), first_pause_(first_pause), pause_max_(pause_max) {}
 
@@ -65,7 +68,7 @@ class Retries {
   }
 
   [[nodiscard]] bool may_try() const { return context_.env.clock.Now() >= retry_at_; }
-  // Empty after a success.
+  // Returns the last error, or "" after a success.
   [[nodiscard]] const std::string& error() const { return error_; }
 
  private:
@@ -79,7 +82,7 @@ class Retries {
   std::string error_;
 };
 
-// For work whose failed attempt may have read much, so that the pauses grow long.
+// Returns Retries with a long backoff, for work whose failed attempts may read much data.
 [[nodiscard]] Retries SlowRetries(ArchiverContext& context, const char* activity);
 
 }  // namespace metasrv::archive

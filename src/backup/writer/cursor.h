@@ -10,20 +10,20 @@ namespace metasrv::archive {
 // Where a leader's next log object begins.
 struct Cursor {
   HistoryId history;
-  Mark last;                   // its time is that of the newest command; 0 if that is unknown
-  bool is_log_object = false;  // the bucket has a log object that ends here
+  Mark last;                   // the last archived entry; its time is that of the newest command, or 0 if unknown
+  bool is_log_object = false;  // the bucket has a log object that ends at `last`
 };
 
 // The result of one upload of entries.
 struct Shipped {
-  std::optional<Cursor> cursor;       // empty if the next entry is purged
+  std::optional<Cursor> cursor;       // the cursor after the upload; nullopt if the next entry is purged
   bool has_more = false;              // applied entries follow the cursor
-  std::optional<LogObject> object{};  // empty if there was nothing to upload
+  std::optional<LogObject> object{};  // the uploaded object; nullopt if there was nothing to upload
 };
 
-// What the chain from the newest full backup to the cursor lacks.
+// A defect in the chain of objects that leads from the newest full backup to the cursor.
 struct ChainFault {
-  std::optional<Cursor> hole;  // the entries after it are missing; if it is empty, the full backup is missing
+  std::optional<Cursor> hole;  // the entries after this cursor are missing; nullopt if the full backup is missing
   LogIndex needed;             // the chain must reach this entry
 };
 

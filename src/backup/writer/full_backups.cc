@@ -14,7 +14,8 @@ FullBackups::FullBackups(ArchiverContext& context)
       cleanup_retries_(SlowRetries(context, "aborting unfinished uploads")) {}
 
 void FullBackups::Follow(const HistoryId& history, const std::optional<Mark>& newest) {
-  if (std::exchange(history_, history) == history) return;
+  if (history_ == history) return;
+  history_ = history;
   newest_ = newest;
   completed_.reset();
   is_demanded_ = false;
@@ -28,8 +29,8 @@ void FullBackups::Follow(const HistoryId& history, const std::optional<Mark>& ne
 
 bool FullBackups::Poll(const node::NodeStatus& status, bool is_reading_back, bool awaits_log) {
   if (!history_ || running_ || is_deleting_) return false;
-  if (context_.lacks_space && may_make_room_ && expiry_retries_.may_try()) {
-    MakeRoom();
+  if (context_.lacks_space && may_delete_early_ && expiry_retries_.may_try()) {
+    FreeSpace();
     return false;
   }
   const bool expires = must_expire_ && expiry_retries_.may_try();
@@ -38,7 +39,8 @@ bool FullBackups::Poll(const node::NodeStatus& status, bool is_reading_back, boo
     Begin(status);
     return true;
   }
-  // The failed backup has arrived all the same, or another leader has taken one since.
+  // If no backup is due, an earlier error is obsolete: the failed upload has arrived after all, or another leader has
+  // taken a backup since.
   if (!IsDue(status)) upload_retries_.Succeed();
   if (expires) {
     Expire();
@@ -67,7 +69,7 @@ void FullBackups::Begin(const node::NodeStatus& status) {
   due_at_ = context_.env.clock.Now();
   const auto begin = [history = *history_, state = context_.env.node.LocalState().value(), time = status.next_log_time,
                       tag = context_.random.Next()](const Bucket& bucket) {
-    // Uploads of crashed leaders take space that no listing shows.
+    // The unfinished uploads of crashed leaders are aborted first, because they occupy space that no listing shows.
     return std::pair(bucket.store.AbortUploads(FullPrefixOf(history)),
                      std::make_shared<FullUpload>(bucket, history, state, time, tag));
   };
@@ -83,13 +85,14 @@ void FullBackups::Continue(const Upload& upload) {
   context_.Run(context_.env.full_thread, step,
                [this, upload, before = upload->uploaded_bytes()](const io::Result<bool>& is_complete) {
                  context_.uploaded_bytes += upload->uploaded_bytes() - before;
-                 if (is_complete) return *is_complete ? OnComplete(upload->full()) : Continue(upload);
+                 if (is_complete && *is_complete) return OnComplete(upload->full());
+                 if (is_complete) return Continue(upload);
                  upload_retries_.Fail(is_complete.error());
                  Abort(upload);
                });
 }
 
-// If this fails, the next backup of the history aborts the upload.
+// A failure is ignored, because the next backup of the history aborts all unfinished uploads.
 void FullBackups::Abort(const Upload& upload) {
   context_.Run(
       context_.env.full_thread, [upload](const Bucket&) { return upload->Abort(); },
@@ -99,9 +102,11 @@ void FullBackups::Abort(const Upload& upload) {
 void FullBackups::OnComplete(const FullBackup& full) {
   upload_retries_.Succeed();
   context_.lacks_space = false;
-  may_make_room_ = true;
+  may_delete_early_ = true;
   context_.Log(TraceKind::kInfo, "wrote the full backup " + NameOf(full));
-  if (std::exchange(running_, std::nullopt) != history_) return;
+  const bool is_current_history = running_ == history_;
+  running_.reset();
+  if (!is_current_history) return;
   newest_ = full.at;
   completed_ = full;
   due_at_ = due_at_ + context_.options.full_interval;
@@ -121,8 +126,8 @@ void FullBackups::Expire() {
   });
 }
 
-// One backup at a time: the next write shows whether that was enough.
-void FullBackups::MakeRoom() {
+// Deletes only the oldest backup. The next write shows whether that has freed enough space.
+void FullBackups::FreeSpace() {
   is_deleting_ = true;
   const auto expire = [history = *history_, options = context_.options](const Bucket& bucket) {
     return ExpireOldest(bucket.store, history, options, std::bind_front(CheckChecksums, bucket));
@@ -130,16 +135,16 @@ void FullBackups::MakeRoom() {
   context_.Run(context_.env.full_thread, expire, [this](const io::Result<std::optional<EarlyDeletion>>& deleted) {
     is_deleting_ = false;
     if (!deleted) expiry_retries_.Fail(deleted.error());
-    must_expire_ |= !deleted;  // which clears the error
+    must_expire_ |= !deleted;  // the next successful Expire clears the error
     context_.lacks_space = false;
     if (!deleted) return;
     expiry_retries_.Succeed();
     if (const std::optional<EarlyDeletion>& early = *deleted) {
-      may_make_room_ = early->has_freed_space;
+      may_delete_early_ = early->has_freed_space;
       context_.Log(TraceKind::kWarning, "the storage is full: deleted the oldest full backup, " + NameOf(early->full) +
                                             ", and its log. " +
-                                            (may_make_room_ ? "Add space, or shorten backup.retention"
-                                                            : "That freed no space, so the others stay. Add space"));
+                                            (may_delete_early_ ? "Add space, or shorten backup.retention"
+                                                               : "That freed no space, so the others stay. Add space"));
       ++context_.early_deletions;
     }
   });

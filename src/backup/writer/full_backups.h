@@ -9,23 +9,23 @@
 
 namespace metasrv::archive {
 
-// A leader's full backups: takes one when it is due, and then applies the retention. One job at a time.
+// Takes the leader's full backups when they are due, and applies the retention after each. It runs one job at a time.
 class FullBackups {
  public:
   explicit FullBackups(ArchiverContext& context);
 
-  // This node writes `history` from now on, whose newest full backup is `newest`. Requires: no backup of another
-  // history is running.
+  // Starts to take backups for `history`, whose newest full backup is `newest`. Requires: no backup of another history
+  // is running.
   void Follow(const HistoryId& history, const std::optional<Mark>& newest);
-  // It writes none any more. A running backup is aborted.
+  // Stops taking backups, because this node no longer writes a history. A running backup is aborted.
   void Resign() { history_.reset(); }
-  // The next backup is due now, even if one is running.
+  // Makes the next backup due now, even if a backup is running.
   void Demand() { is_demanded_ = true; }
-  // Begins a backup if one is due. True: it has begun. A scheduled one waits for the read-back of the last one and for
-  // the retention, which would otherwise starve when a backup takes longer than the interval.
-  // No backup begins while it `awaits_log`.
+  // Starts a backup if one is due, and returns true if it did. A scheduled backup waits for the read-back of the
+  // previous backup and for the retention, which would otherwise starve when a backup takes longer than the interval.
+  // No backup starts while `awaits_log` is true.
   bool Poll(const node::NodeStatus& status, bool is_reading_back, bool awaits_log);
-  // A backup that has been completed since the last call.
+  // Returns the backup that has completed since the last call, if any.
   [[nodiscard]] std::optional<FullBackup> TakeCompleted() { return std::exchange(completed_, std::nullopt); }
 
   // The history of the backup that is running.
@@ -42,7 +42,7 @@ class FullBackups {
   void Abort(const Upload& upload);
   void OnComplete(const FullBackup& full);
   void Expire();
-  void MakeRoom();
+  void FreeSpace();
   void RetryCleanup();
 
   ArchiverContext& context_;
@@ -55,9 +55,11 @@ class FullBackups {
   std::optional<HistoryId> running_;
   std::optional<FullBackup> completed_;
   bool is_demanded_ = false;
-  bool must_expire_ = false;
+  bool must_expire_ = false;  // the retention has yet to run, or has more to delete
   bool is_deleting_ = false;
-  bool may_make_room_ = true;  // false from an early deletion that has freed nothing until the next full backup
+  // Whether old backups may be deleted early to free space. An early deletion that frees nothing clears this until the
+  // next full backup completes.
+  bool may_delete_early_ = true;
 };
 
 }  // namespace metasrv::archive

@@ -8,7 +8,8 @@
 namespace metasrv::archive {
 namespace {
 
-// The listing of the log starts as late as it can.
+// To keep the listing short, this looks for the end of the log from the latest known position first, and only then from
+// earlier ones.
 io::Result<Head> HeadOf(io::ObjectStore& store, const HistoryId& history, const std::optional<Mark>& known_end) {
   ASSIGN_OR_RETURN(const auto objects, ListFullFolder(store, history));
   const std::vector<FullBackup> fulls = CompleteFullBackups(objects);
@@ -34,7 +35,7 @@ io::Result<std::optional<Head>> ListHead(io::ObjectStore& store, ClusterId clust
   if (newer.empty() && !known) return std::nullopt;
   ASSIGN_OR_RETURN(auto head,
                    newer.empty() ? HeadOf(store, known->history, known->log_end) : HeadOf(store, newer.back(), {}));
-  if (newer.empty() && !head.tail()) return ListHead(store, cluster, std::nullopt);  // it may have been deleted
+  if (newer.empty() && !head.tail()) return ListHead(store, cluster, std::nullopt);  // the history may be deleted
   return head;
 }
 

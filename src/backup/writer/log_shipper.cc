@@ -17,8 +17,9 @@ WallMillis TimeOf(const Entry& entry) {
   return WallMillis(entry.kind == EntryKind::kNormal ? sm::PeekTime(*entry.payload).value_or(0) : 0);
 }
 
-// Entries without a command come singly, or a few after an election.
-constexpr int kTimelessEntriesMax = 64;
+// FindCommand gives up after this many entries. Entries without a command occur singly, or a few in a row after an
+// election.
+constexpr int kEntriesWithoutCommandMax = 64;
 
 std::unexpected<io::Error> WouldBeUnencrypted(const HistoryId& encrypted) {
   return std::unexpected(io::Error{
@@ -33,17 +34,20 @@ Cursor CursorAt(const Head& head) {
   return cursor;
 }
 
-// The new key's log begins where the old one's ends, so that a reader with both keys misses no entry.
-Cursor Behind(const Head& old, const Cursor& next) { return {next.history, CursorAt(old).last, false}; }
+// Returns a cursor in the history of `next` that starts at the end of `old`. The new key's log thus begins where the
+// old key's log ends, and a reader with both keys misses no entry.
+Cursor CursorAtEndOf(const Head& old, const Cursor& next) { return {next.history, CursorAt(old).last, false}; }
 
 }  // namespace
 
-// After a confirmed read this node has applied all that any leader had archived when `head` was listed. A deposed
-// leader fails the read, instead of taking its successor's entries for a divergence.
+// Attach first performs a linearizable read. After it, this node has applied every entry that any leader had archived
+// when `head` was listed. A deposed leader fails the read, instead of mistaking its successor's entries for a
+// divergence.
 void LogShipper::Attach(ClusterId cluster, const std::optional<Head>& head, Attached done) {
   context_.env.node.Read(
       context_.lifetime.Guard([this, cluster, head, done = std::move(done)](const node::ReadResult& read) {
-        read.status == node::ReadStatus::kReady ? AttachConfirmed(cluster, head, done) : done(std::nullopt);
+        if (read.status != node::ReadStatus::kReady) return done(std::nullopt);
+        AttachConfirmed(cluster, head, done);
       }));
 }
 
@@ -51,14 +55,15 @@ void LogShipper::AttachConfirmed(ClusterId cluster, const std::optional<Head>& h
   if (!context_.env.node.status().last_applied) return done(std::nullopt);
   if (!head) return BeginCluster(cluster, done);
   if (head->history.key_id && !MayFollowEncrypted()) return done(WouldBeUnencrypted(head->history));
-  // A leader that began a history for a new key may have stored nothing in it, not even the entries since the old one.
-  if (!head->tail() && head->history.reason == Reason::kRekey) return AttachBehindGap(*head, done);
+  // A leader that began a history for a new key may have stored no complete object in it, not even the entries since
+  // the end of the previous history.
+  if (!head->tail() && head->history.reason == Reason::kRekey) return AttachAfterGap(*head, done);
   if (!head->tail()) return done(NewHistory(cluster, head, head->history.reason));
   Compare(*head, [this, cluster, head, done](std::optional<Reason> reason) {
-    if (reason == Reason::kGap) return AttachBehindGap(*head, done);
+    if (reason == Reason::kGap) return AttachAfterGap(*head, done);
     if (reason) return done(NewHistory(cluster, head, *reason));
     if (head->history.key_id == context_.env.bucket.key_id()) return done(CursorAt(*head));
-    done(Behind(*head, NewHistory(cluster, head, Reason::kRekey)));
+    done(CursorAtEndOf(*head, NewHistory(cluster, head, Reason::kRekey)));
   });
 }
 
@@ -69,7 +74,7 @@ void LogShipper::BeginCluster(ClusterId cluster, const Attached& done) {
   const Origin origin{cluster, status.next_log_time, status.last_seq, std::nullopt};
   const auto store = [origin, state = context_.env.node.LocalState().value(),
                       may_follow = MayFollowEncrypted()](const Bucket& bucket) -> io::Result<void> {
-    // A restored cluster has a new id.
+    // All clusters are searched for an encrypted history, because a restored cluster has a new id.
     ASSIGN_OR_RETURN(const auto encrypted, may_follow ? std::optional<HistoryId>() : FindEncrypted(bucket.store));
     if (encrypted) return WouldBeUnencrypted(*encrypted);
     Origin complete = origin;
@@ -88,12 +93,14 @@ void LogShipper::Compare(const Head& head, std::function<void(std::optional<Reas
   if (purged && purged->index > tail.index) return done(Reason::kGap);
   Matches(tail, head.log_end.has_value(), [this, tail, full = head.last_full, done = std::move(done)](bool matches) {
     const auto decide = [done](bool is_own) { done(is_own ? std::nullopt : std::optional(Reason::kDiverged)); };
-    // A full backup can be ahead of the log.
-    matches&& full && full->index > tail.index ? Matches(*full, false, decide) : decide(matches);
+    // The newest full backup is checked too if it is ahead of the archived log.
+    if (matches && full && full->index > tail.index) return Matches(*full, false, decide);
+    decide(matches);
   });
 }
 
-// Terms repeat when all disks are rolled back; the milliseconds of commands do not.
+// The log time is compared as well as the term, because terms repeat after all disks have been rolled back, but the
+// timestamps of commands do not.
 void LogShipper::Matches(const Mark& mark, bool is_exact, const std::function<void(bool)>& done) {
   if (mark.index >= EndOf(context_.env.node.status().last_applied)) return done(false);
   const auto on_read = [this, mark, is_exact, done](const std::vector<Entry>& own) {
@@ -106,20 +113,22 @@ void LogShipper::Matches(const Mark& mark, bool is_exact, const std::function<vo
   context_.env.node.ReadApplied(mark.index, 1, 1, context_.lifetime.Guard(on_read));
 }
 
-void LogShipper::FindCommand(LogIndex index, const Found& done) { FindCommand(index, kTimelessEntriesMax, done); }
+void LogShipper::FindCommand(LogIndex index, const Found& done) { FindCommand(index, kEntriesWithoutCommandMax, done); }
 
 void LogShipper::FindCommand(LogIndex index, int count, const Found& done) {
   const auto on_read = [this, index, count, done](const std::vector<Entry>& own) {
     const WallMillis time = own.empty() ? WallMillis() : TimeOf(own.front());
     const bool is_last = own.empty() || time != WallMillis() || count == 1 || index == LogIndex();
-    is_last ? done(index, time) : FindCommand(index.Prev(), count - 1, done);
+    if (is_last) return done(index, time);
+    FindCommand(index.Prev(), count - 1, done);
   };
   context_.env.node.ReadApplied(index, 1, 1, context_.lifetime.Guard(on_read));
 }
 
-// A deposed leader's history may appear after its successor has continued an older one, and purged what that holds.
-// Then no entry is missing: this node completes the older history, and begins the next one where that ends.
-void LogShipper::AttachBehindGap(const Head& head, const Attached& done) {
+// Handles an apparent gap after the newest history. A deposed leader's new history may appear after its successor has
+// continued an older history and purged the entries archived there. No entry is missing in that case: this node
+// completes the older history, and begins the next one where the older one ends.
+void LogShipper::AttachAfterGap(const Head& head, const Attached& done) {
   const ClusterId cluster = head.history.cluster;
   const auto on_found = [this, cluster, head, done](const io::Result<std::optional<Head>>& found) {
     if (!found) return done(std::nullopt);
@@ -130,7 +139,8 @@ void LogShipper::AttachBehindGap(const Head& head, const Attached& done) {
       const auto key_id = context_.env.bucket.key_id();
       const bool has_one_key = head.history.key_id == key_id && furthest.history.key_id == key_id;
       const Cursor next = NewHistory(cluster, head, has_one_key ? head.history.reason : Reason::kRekey);
-      furthest.history.key_id == key_id ? Bridge(CursorAt(furthest), next, done) : done(Behind(furthest, next));
+      if (furthest.history.key_id == key_id) return ShipAndAttach(CursorAt(furthest), next, done);
+      done(CursorAtEndOf(furthest, next));
     });
   };
   context_.Run(
@@ -138,10 +148,11 @@ void LogShipper::AttachBehindGap(const Head& head, const Attached& done) {
       on_found);
 }
 
-void LogShipper::Bridge(const Cursor& from, const Cursor& next, const Attached& done) {
+void LogShipper::ShipAndAttach(const Cursor& from, const Cursor& next, const Attached& done) {
   if (from.last.index >= next.last.index) return done(next);
   Ship(from, next.last.index, [this, next, done](const io::Result<Shipped>& shipped) {
-    shipped && shipped->cursor ? Bridge(*shipped->cursor, next, done) : done(std::nullopt);
+    if (!shipped || !shipped->cursor) return done(std::nullopt);
+    ShipAndAttach(*shipped->cursor, next, done);
   });
 }
 
@@ -170,7 +181,8 @@ void LogShipper::Ship(const Cursor& from, LogIndex needed, std::function<void(io
                                 context_.lifetime.Guard(std::move(on_read)));
 }
 
-// `status`: as of the read. Without `has_more` no command follows `entries` in it, so its state hash is theirs.
+// `status` was taken when the entries were read. Unless `has_more` is set, no command was applied after `entries` at
+// that time, so its state hash is the hash after `entries`.
 void LogShipper::Upload(const Cursor& from, std::vector<Entry> entries, const node::NodeStatus& status, bool has_more,
                         std::function<void(io::Result<Shipped>)> done) {
   const LogId last = entries.back().id;

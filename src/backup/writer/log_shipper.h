@@ -12,25 +12,26 @@
 
 namespace metasrv::archive {
 
-// Moves a leader's applied entries into the bucket. It keeps no state; the caller runs one operation at a time. Only
-// applied entries are read, and those are committed, so even a deposed leader never uploads a wrong one.
+// Uploads a leader's applied entries to the bucket. It keeps no state, and the Archiver runs one operation at a time.
+// It reads only applied entries, which are committed, so even a deposed leader never uploads a wrong entry.
 class LogShipper {
  public:
   explicit LogShipper(ArchiverContext& context) : context_(context) {}
 
   using Attached = std::function<void(io::Result<std::optional<Cursor>>)>;
-  // Decides whether this node continues the newest history or begins the next one: a history is continued only by a
-  // node that has its last entry. None: the node cannot tell now. Errors: also for a node without a key, if the archive
-  // is encrypted.
+  // Decides whether this node continues the newest history or begins the next one, and passes the cursor to `done`. A
+  // node continues a history only if it has that history's last entry. The result is nullopt if the node cannot decide
+  // yet. Errors: those of the store; kIncompatible if the archive is encrypted and this node has no key.
   void Attach(ClusterId cluster, const std::optional<Head>& head, Attached done);
 
-  // Uploads one object with the entries after `from`, if there are any. An object ends with a command where it can,
-  // because only a command has a time to identify it; but entries up to `needed` are never left out.
+  // Uploads one object with the entries after `from`, if there are any. The object ends with a command if possible,
+  // because only a command has a log time that identifies it. Entries up to `needed` are never held back for this
+  // reason.
   void Ship(const Cursor& from, LogIndex needed, std::function<void(io::Result<Shipped>)> done);
 
   using Found = std::function<void(LogIndex, WallMillis)>;
-  // Tells the index and the time of this node's last applied command up to `index`. If the search ends without one, as
-  // at a purged entry, it tells that index and the time 0.
+  // Reports the index and the time of this node's last applied command at or before `index`. If the search stops
+  // without a command, for example at a purged entry, it reports the index where it stopped and the time 0.
   void FindCommand(LogIndex index, const Found& done);
 
  private:
@@ -38,14 +39,16 @@ class LogShipper {
   [[nodiscard]] bool MayFollowEncrypted() const;
   // Stores the cluster's origin, and begins its first history.
   void BeginCluster(ClusterId cluster, const Attached& done);
-  // Tells why this node cannot continue `head`; none: it can. Requires: `head` has a tail.
+  // Reports why this node cannot continue the history of `head`, or nullopt if it can. Requires: `head` has a tail.
   void Compare(const Head& head, std::function<void(std::optional<Reason>)> done);
   void FindCommand(LogIndex index, int count, const Found& done);
-  // Whether this node's log leads to `mark`, as far as it can tell. `is_exact`: the time is that of a command.
+  // Reports false if this node's log provably does not contain `mark`. If `is_exact`, the mark's time is that of a
+  // command and must match. Otherwise it is only an upper bound.
   void Matches(const Mark& mark, bool is_exact, const std::function<void(bool)>& done);
-  void AttachBehindGap(const Head& head, const Attached& done);
-  // Ships from `from` up to the entry at which `next` begins, and then attaches to `next`.
-  void Bridge(const Cursor& from, const Cursor& next, const Attached& done);
+  // Handles a head that this node cannot continue directly, by looking for an older history that reaches further.
+  void AttachAfterGap(const Head& head, const Attached& done);
+  // Uploads the entries from `from` up to the entry at which `next` begins, and then attaches to `next`.
+  void ShipAndAttach(const Cursor& from, const Cursor& next, const Attached& done);
   [[nodiscard]] Cursor NewHistory(ClusterId cluster, const std::optional<Head>& head, Reason reason);
   void Upload(const Cursor& from, std::vector<Entry> entries, const node::NodeStatus& status, bool has_more,
               std::function<void(io::Result<Shipped>)> done);

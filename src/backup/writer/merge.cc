@@ -13,29 +13,31 @@
 namespace metasrv::archive {
 namespace {
 
-// Contiguous log objects, as one.
+// Accumulates contiguous log objects into one merged object.
 class Merged {
  public:
-  // False: `piece` begins the next one. A change of the dating does too, so that a wrong clock stays visible.
-  bool Add(LogReader::Piece piece, WallMillis stored_at, std::size_t bytes_max) {
-    const auto entries = std::span(piece.content.entries).subspan(is_empty() ? 0 : piece.known);
+  // Adds `loaded`, or returns false if it must begin the next merged object. That is the case at the size limits, and
+  // when the EntryTiming changes, so that a wrong clock stays visible after the merge.
+  bool Add(LogReader::LoadedObject loaded, WallMillis stored_at, std::size_t bytes_max) {
+    const auto entries = std::span(loaded.content.entries).subspan(is_empty() ? 0 : loaded.overlap);
     std::size_t bytes = bytes_;
     for (const TimedEntry& timed : entries) bytes += timed.entry.ByteSize();
-    const Dating dating = stored_at == WallMillis() ? Dating::kPlausible : DatingOf(piece.last.time, stored_at);
+    const EntryTiming timing =
+        stored_at == WallMillis() ? EntryTiming::kPlausible : TimingOf(loaded.last.time, stored_at);
     if (is_empty()) {
-      log_ = {piece.log.history, piece.log.first, piece.last};
-      content_ = {piece.content.previous_term, piece.content.previous_time, {}, std::nullopt};
+      log_ = {loaded.log.history, loaded.log.first, loaded.last};
+      content_ = {loaded.content.previous_term, loaded.content.previous_time, {}, std::nullopt};
     } else if (bytes > bytes_max || content_.entries.size() + entries.size() > kLogObjectEntriesMax ||
-               dating != dating_) {
+               timing != timing_) {
       return false;
     }
     std::ranges::move(entries, std::back_inserter(content_.entries));
-    log_.last = {piece.last.index, piece.last.term, std::max(log_.last.time, piece.last.time),
-                 std::max(log_.last.seq, piece.last.seq)};
+    log_.last = {loaded.last.index, loaded.last.term, std::max(log_.last.time, loaded.last.time),
+                 std::max(log_.last.seq, loaded.last.seq)};
     log_.stored_at = stored_at;
-    content_.state_hash = piece.content.state_hash;
+    content_.state_hash = loaded.content.state_hash;
     bytes_ = bytes;
-    dating_ = dating;
+    timing_ = timing;
     return true;
   }
 
@@ -57,7 +59,7 @@ class Merged {
   LogObject log_;
   LogContent content_;
   std::size_t bytes_ = 0;
-  Dating dating_{};
+  EntryTiming timing_{};
 };
 
 io::Result<std::optional<LogObject>> FindNewestMerged(io::ObjectStore& store, const HistoryId& history, LogIndex hint) {
@@ -69,19 +71,20 @@ io::Result<std::optional<LogObject>> FindNewestMerged(io::ObjectStore& store, co
   return newest || hint == LogIndex() ? newest : FindNewestMerged(store, history, LogIndex());
 }
 
-// Empty if no object has the entry after `end`, or that object is lost.
+// Reads and merges the contiguous objects after `end`. The result is empty if no readable object has the entry after
+// `end`.
 io::Result<Merged> ReadRun(const Bucket& bucket, const ListedLogs& recent, LogIndex end, std::size_t bytes_max) {
   const std::vector<LogObject> chain = ChainAfter(end, recent);
   LogReader reader(bucket, chain, end, std::nullopt);
   Merged merged;
   while (true) {
-    auto piece = reader.Next();
-    if (!piece && !IsLost(piece.error())) return std::unexpected(piece.error());
-    if (!piece || !piece->has_value()) return merged;
+    auto loaded = reader.Next();
+    if (!loaded && !IsLost(loaded.error())) return std::unexpected(loaded.error());
+    if (!loaded || !loaded->has_value()) return merged;
     const auto listed =
-        std::ranges::find(recent, piece->value().log.tag, [](const ListedLog& one) { return one.log.tag; });
+        std::ranges::find(recent, loaded->value().log.tag, [](const ListedLog& one) { return one.log.tag; });
     const WallMillis stored_at = listed == recent.end() ? WallMillis() : listed->stored_at.value_or(WallMillis());
-    if (!merged.Add(std::move(*piece).value(), stored_at, bytes_max)) return merged;
+    if (!merged.Add(std::move(*loaded).value(), stored_at, bytes_max)) return merged;
   }
 }
 
@@ -93,7 +96,8 @@ io::Result<MergeStep> MergeSome(const Bucket& bucket, const HistoryId& history, 
   const LogIndex end = newest ? newest->last.index : LogIndex();
   std::vector<LogObject> sources;
   ListedLogs recent;
-  // The last one must stay, for ListLogs. So it must not end where another one does, which two leaders can bring about.
+  // The last recent object must stay unmerged, so that ListLogs can detect a concurrent merge. It must therefore end
+  // after all the others. Two objects can end at the same index if two leaders have uploaded them.
   const auto has_enough = [&] {
     return recent.size() > options.merge_objects && recent.back().log.last.index > recent.rbegin()[1].log.last.index;
   };
@@ -109,7 +113,7 @@ io::Result<MergeStep> MergeSome(const Bucket& bucket, const HistoryId& history, 
   if (has_deleted || !has_enough()) return MergeStep{end, 0, has_deleted};
   recent.pop_back();
   ASSIGN_OR_RETURN(Merged merged, ReadRun(bucket, recent, end, options.log_object_bytes));
-  // After a hole it goes on with the first object that can be read.
+  // After a gap in the log, the merge resumes at the first readable object.
   for (auto next = recent.begin(); merged.is_empty() && next != recent.end(); ++next) {
     const LogIndex before = std::max(next->log.first, end.Next()).Prev();
     ASSIGN_OR_RETURN(merged, ReadRun(bucket, recent, before, options.log_object_bytes));

@@ -9,7 +9,8 @@ namespace metasrv::archive {
 Merger::Merger(ArchiverContext& context) : context_(context), retries_(SlowRetries(context, "merging log objects")) {}
 
 void Merger::Poll(const std::optional<HistoryId>& history) {
-  if (std::exchange(history_, history) != history) {
+  if (history_ != history) {
+    history_ = history;
     hint_ = LogIndex();
     has_more_ = true;
   }

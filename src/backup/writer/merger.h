@@ -8,7 +8,8 @@
 
 namespace metasrv::archive {
 
-// Runs the steps of merge.h for the history that this node writes: at first, and then as uploads accumulate.
+// Runs MergeSome (merge.h) for the history that this node writes: once when the node begins to write it, and then
+// whenever enough uploads have accumulated.
 class Merger {
  public:
   explicit Merger(ArchiverContext& context);
@@ -22,8 +23,8 @@ class Merger {
   ArchiverContext& context_;
   Retries retries_;
   std::optional<HistoryId> history_;
-  LogIndex hint_;
-  std::size_t uploads_ = 0;  // since the last step began
+  LogIndex hint_;            // where the newest merged object ends, as the last step has reported
+  std::size_t uploads_ = 0;  // the number of uploads since the last step began
   bool has_more_ = false;
   bool is_busy_ = false;
 };

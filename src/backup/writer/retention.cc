@@ -16,7 +16,7 @@ struct FullFolder {
   std::vector<FullBackup> fulls;
 };
 
-// Oldest first, up to `current`.
+// Lists the full backups of the cluster's histories, from the oldest history up to `current`.
 io::Result<std::vector<FullFolder>> ListFolders(io::ObjectStore& store, const HistoryId& current) {
   ASSIGN_OR_RETURN(const auto histories, ListHistories(store, current.cluster));
   std::vector<FullFolder> folders;
@@ -28,8 +28,9 @@ io::Result<std::vector<FullFolder>> ListFolders(io::ObjectStore& store, const Hi
   return folders;
 }
 
-// Every time from the cutoff on must stay restorable. A clock that has leapt ahead must not expire the archive, so the
-// store's clock has to agree, and as many full backups stay as the schedule makes within the retention period.
+// Returns the time from which on every point must stay restorable. A clock that has jumped ahead must not expire the
+// archive. The cutoff is therefore bounded by the store's clock too, and keeps as many full backups as the schedule
+// produces within the retention period.
 WallMillis CutoffOf(const std::vector<FullFolder>& folders, WallMillis now, const ArchiverOptions& options) {
   std::vector<WallMillis> times;
   for (const FullFolder& folder : folders) {
@@ -37,7 +38,7 @@ WallMillis CutoffOf(const std::vector<FullFolder>& folders, WallMillis now, cons
   }
   const auto kept = static_cast<std::size_t>((options.retention.micros() - 1) / options.full_interval.micros() + 1);
   if (times.size() <= kept) return {};
-  // A backup that is dated after a later one was taken with a wrong clock, and cannot be the base.
+  // A backup with a later time than one of its successors was taken with a wrong clock, and cannot be the base.
   const WallMillis next = std::ranges::min(std::span(times).last(kept));
   const auto base = std::find_if(times.rbegin() + static_cast<std::ptrdiff_t>(kept), times.rend(),
                                  [next](WallMillis time) { return time <= next; });
@@ -47,18 +48,20 @@ WallMillis CutoffOf(const std::vector<FullFolder>& folders, WallMillis now, cons
   return std::min(WallMillis(now.value() - std::min(now.value(), retention)), *base);
 }
 
-// The newest time in the history. An incomplete full backup counts, because a former leader may still be uploading it.
+// Returns the newest time in the history. An incomplete full backup counts, because a former leader may still be
+// uploading it.
 io::Result<WallMillis> EndTimeOf(io::ObjectStore& store, const FullFolder& folder) {
   ASSIGN_OR_RETURN(const auto end, FindLogEnd(store, folder.history,
                                               folder.fulls.empty() ? LogIndex(0) : folder.fulls.back().at.index));
   WallMillis time = end.value_or(Mark()).time;
   for (const io::ObjectInfo& object : folder.objects) {
-    if (const auto full = FullOf(object)) time = std::max(time, full->at.time);
+    if (const auto full = OwningFullBackup(object)) time = std::max(time, full->at.time);
   }
   return time;
 }
 
-// A leader cannot read back the backups of an earlier key, so such a history stays whole until its end has expired.
+// A leader cannot read back the backups of an earlier key, so a history with such a key is kept whole until its end has
+// expired.
 io::Result<Deletion> PlanRetention(io::ObjectStore& store, const FullFolder& folder, const FullFolder& current,
                                    WallMillis cutoff, const ReadBack& read_back, std::size_t count_max) {
   if (&folder != &current && (folder.fulls.empty() || folder.fulls.back().at.time < cutoff)) {
@@ -69,7 +72,7 @@ io::Result<Deletion> PlanRetention(io::ObjectStore& store, const FullFolder& fol
   return PlanExpiry(store, folder.fulls, cutoff, read_back, count_max);
 }
 
-// Room for a log object, and for a full backup of twice the present size.
+// Returns the free space that the archiver needs: one log object, and a full backup of twice the present size.
 std::uint64_t NeededBytes(const std::vector<FullFolder>& folders, const ArchiverOptions& options) {
   std::uint64_t largest = 0;
   for (const FullFolder& folder : folders) {
@@ -101,16 +104,16 @@ io::Result<std::optional<EarlyDeletion>> ExpireOldest(io::ObjectStore& store, co
   std::vector<FullBackup> fulls;
   for (const FullFolder& folder : folders) fulls.insert(fulls.end(), folder.fulls.begin(), folder.fulls.end());
   if (fulls.size() < 2) return std::nullopt;
-  const bool goes_on = fulls[1].history == fulls[0].history;
+  const bool keeps_history = fulls[1].history == fulls[0].history;
   const Cut cut{
-      fulls[0].history, goes_on ? std::optional(fulls[1].at) : std::nullopt, {fulls.begin() + 1, fulls.end()}};
+      fulls[0].history, keeps_history ? std::optional(fulls[1].at) : std::nullopt, {fulls.begin() + 1, fulls.end()}};
   ASSIGN_OR_RETURN(const Deletion deletion, PlanCut(store, cut, read_back));
   const std::optional<std::uint64_t> before = store.FreeBytes();
   if (!before || *before >= NeededBytes(folders, options) || deletion.names.empty()) return std::nullopt;
   const io::Result<void> deleted = Delete(store, deletion);
-  // A deletion that reports an error may have taken effect.
+  // A deletion that reports an error may still have taken effect, so this checks whether the first object is gone.
   if (!deleted && store.Get(deletion.names.front(), 0, 1)) return std::unexpected(deleted.error());
-  // Other files may take some of the space meanwhile.
+  // Half of the deleted bytes suffice as evidence, because other files may take some of the freed space meanwhile.
   return EarlyDeletion{fulls[0], deleted && store.FreeBytes() > *before + deletion.bytes / 2};
 }
 

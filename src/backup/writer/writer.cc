@@ -25,8 +25,8 @@ Output::Line DescribeNewHistory(const Cursor& cursor) {
   return {TraceKind::kInfo, begins};
 }
 
-// The cursor has moved from `before` to `after` during the listing. The listed end must lie between them. Otherwise
-// another node has written objects, or this node's objects are gone.
+// Returns true if the listed end of the log lies between `before` and `after`, the cursors at the start and at the end
+// of the listing. Otherwise another node has written objects, or this node's objects are gone.
 bool AgreesWithCursor(const std::optional<Head>& head, const Cursor& before, const Cursor& after) {
   if (!head || head->history < after.history) return !before.is_log_object;
   if (head->history != after.history) return false;
@@ -59,13 +59,13 @@ bool Writer::OwesLogAfterRekey() const {
 
 // --- the node
 
-// Another leader may have written since this node's last leadership, so a cursor never outlasts an election.
+// A new leadership discards the cursor, because another leader may have written since this node last led.
 void Writer::Handle(const Role& role) {
   if (role == role_) return;
   const bool is_other_cluster = role.cluster != role_.cluster;
   role_ = role;
   out_.resigns = true;
-  if (job_) job_->is_void = true;
+  if (job_) job_->is_stale = true;
   if (is_other_cluster) head_.reset();
   if (role.leading_term || is_other_cluster) {
     ListAgain();
@@ -108,8 +108,8 @@ void Writer::BeginDueJob(const Tick& tick) {
     return;
   }
   if (tick.fault && !tick.is_stopping) {
-    out_.takes_fault = true;
-    // A full backup that is running begins a new chain.
+    out_.clears_fault = true;
+    // No repair is needed while a full backup is running, because that backup begins a new chain.
     if (!tick.is_full_running) Repair(*tick.fault);
   }
   if (job_ || (now_ < uploading->upload_at && !tick.is_stopping)) return;
@@ -125,7 +125,7 @@ void Writer::BeginJob(Job job, bool ends_drain) {
 
 std::optional<Writer::JobInFlight> Writer::EndJob() {
   const JobInFlight job = std::exchange(job_, std::nullopt).value();
-  return job.is_void ? std::nullopt : std::optional(job);
+  return job.is_stale ? std::nullopt : std::optional(job);
 }
 
 void Writer::Handle(const JobFailed& /*failed*/) {
@@ -146,11 +146,11 @@ void Writer::Handle(const Listed& listed) {
   head_ = listed.head;
   HoldLog();
   if (!role_.leading_term) {
-    list_at_ = now_ + options_.survey_interval;
-    out_.ends_failure = true;
+    list_at_ = now_ + options_.listing_interval;
+    out_.clears_error = true;
     return;
   }
-  list_at_ = now_ + options_.upload_interval;  // in case the node cannot attach
+  list_at_ = now_ + options_.upload_interval;  // the time of the retry if the node cannot attach
   state_ = Attaching{};
   BeginJob(Attach{role_.cluster, head_});
 }
@@ -162,7 +162,8 @@ void Writer::Handle(const Attached& attached) {
   if (!attached.cursor) return;
   const Cursor& cursor = *attached.cursor;
   CHECK_EQ(cursor.history.cluster, role_.cluster);
-  // A bucket that is too slow for the log causes gap after gap. It still gets full backups, if each may finish.
+  // A running full backup of another history may finish first. A bucket that is too slow for the log causes one gap
+  // after another, and would otherwise never receive a full backup.
   if (attached.running_full && attached.running_full != cursor.history) return;
   const bool is_new = !head_ || head_->history != cursor.history;
   if (is_new) out_.log = DescribeNewHistory(cursor);
@@ -170,7 +171,7 @@ void Writer::Handle(const Attached& attached) {
   const std::optional<Mark> newest_full = is_new ? std::nullopt : head_->last_full;
   const bool is_rekey = is_new && cursor.history.reason == Reason::kRekey;
   state_ = Uploading{cursor, is_rekey ? attached.applied : newest_full.value_or(Mark()).index};
-  list_at_ = now_ + options_.survey_interval;
+  list_at_ = now_ + options_.listing_interval;
   out_.adopts = {cursor, newest_full};
   HoldLog();
 }
@@ -181,7 +182,8 @@ void Writer::Handle(const Rechecked& rechecked) {
     uploading->recheck->head = rechecked.head;
 }
 
-// No upload may be in flight, so that the cursor has passed every object of this node.
+// Compares the result of a recheck with the cursor. Requires: no upload is in flight, so that the cursor covers every
+// object that this node has written.
 void Writer::EndRecheck(Uploading& uploading) {
   CHECK(!job_);
   const Uploading::PendingRecheck recheck = std::exchange(uploading.recheck, std::nullopt).value();
@@ -194,7 +196,7 @@ void Writer::EndRecheck(Uploading& uploading) {
   const std::optional<Head>& head = *listed;
   const Cursor cursor = uploading.cursor;
   if (!AgreesWithCursor(head, recheck.before, cursor)) return ListAgain();
-  list_at_ = now_ + options_.survey_interval;
+  list_at_ = now_ + options_.listing_interval;
   if (head && head->history == cursor.history) head_ = head;
   if (head_ && cursor.is_log_object) head_->log_end = cursor.last;
 }
@@ -219,14 +221,14 @@ void Writer::Handle(const Uploaded& uploaded) {
   }
   if (shipped.object) NoteUploaded(*shipped.object);
   HoldLog();
-  out_.ends_failure = true;
+  out_.clears_error = true;
   out_.ends_drain = job->ends_drain && !shipped.has_more;
 }
 
 void Writer::Repair(const ChainFault& fault) {
   const LogIndex hole = fault.hole ? fault.hole->last.index : LogIndex();
   if (now_ < repair_at_ && hole <= last_hole_) return;
-  repair_at_ = now_ + options_.survey_interval;
+  repair_at_ = now_ + options_.listing_interval;
   last_hole_ = hole;
   out_.counts_failure = true;
   if (fault.hole) return BeginJob(Upload{*fault.hole, fault.needed, /*is_repair=*/true});
@@ -257,7 +259,8 @@ void Writer::NoteUploaded(const LogObject& log) {
   out_.uploaded = log;
 }
 
-// A node with a cursor has already proved that the history is its own. Without a known end it keeps its whole log.
+// Decides which entries the node must not purge. A node with a cursor has already proved that the history matches its
+// log, so it need not keep the last command. A node that knows no end of the archive keeps its whole log.
 void Writer::HoldLog() {
   if (const auto* uploading = std::get_if<Uploading>(&state_)) {
     out_.hold = {uploading->cursor.last.index};

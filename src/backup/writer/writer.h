@@ -18,14 +18,16 @@
 //       +----------------------------------------------------------------------+
 namespace metasrv::archive::writer {
 
-// The node does not lead. It lists the bucket to learn which entries it may purge.
+// The node is not the leader. It lists the bucket to learn which entries it may purge.
 struct Following {};
-// The node leads, and must learn where the newest history ends.
+// The node is the leader, and must learn where the newest history ends.
 struct Listing {};
-// The node compares that end with its own log, to continue the history or to begin the next one.
+// The leader compares the end of the newest history with its own log, to continue that history or to begin the next
+// one.
 struct Attaching {};
-// The node leads, and uploads its applied entries.
+// The node is the leader, and uploads its applied entries.
 struct Uploading {
+  // A listing that runs concurrently with the uploads, and its result once it has arrived.
   struct PendingRecheck {
     std::uint64_t number = 0;
     Cursor before;  // the cursor when the listing began
@@ -33,12 +35,14 @@ struct Uploading {
   };
 
   Cursor cursor;
-  LogIndex needed;  // the log must reach the newest full backup, or a restore sees a gap before that backup
+  // The archived log must reach this index of the newest full backup. Otherwise a restore sees a gap before that
+  // backup.
+  LogIndex needed;
   Instant upload_at{};
   std::optional<PendingRecheck> recheck{};
 };
-// The node has lost its leadership, and uploads the rest. It gives up at the first failure, because its successor
-// uploads the same entries.
+// The node has lost its leadership, and uploads its remaining applied entries. It gives up at the first failure,
+// because its successor uploads the same entries.
 struct Draining {
   Cursor cursor;
   LogIndex needed;
@@ -59,16 +63,17 @@ class Writer {
   [[nodiscard]] std::optional<HistoryId> history() const;
   // The end of the cluster's newest history, as last listed or written.
   [[nodiscard]] const std::optional<Head>& head() const { return head_; }
-  // The history began with a key change, and lacks the entries since the previous one. A successor continues a history
-  // without log objects from its full backup, so those entries must be uploaded before the first full backup.
+  // Returns true if the history began with a key change, and the entries since the previous history are not uploaded
+  // yet. They must be uploaded before the first full backup, because a successor continues a history without log
+  // objects from its full backup and would skip them.
   [[nodiscard]] bool OwesLogAfterRekey() const;
-  // As ArchiveStatus::gaps.
+  // Returns the value for ArchiveStatus::gaps.
   [[nodiscard]] std::uint64_t gap_count() const { return gap_count_; }
 
  private:
   struct JobInFlight {
-    bool ends_drain = false;  // it is the last upload that a graceful stop waits for
-    bool is_void = false;     // the node's role has changed since the job began, so its result does not count
+    bool ends_drain = false;  // the job is the last upload, which a graceful stop waits for
+    bool is_stale = false;    // the node's role has changed since the job began, so its result is ignored
   };
 
   void Handle(const Role& role);
@@ -83,7 +88,7 @@ class Writer {
 
   void BeginDueJob(const Tick& tick);
   void BeginJob(Job job, bool ends_drain = false);
-  // Returns the job that has ended, unless it is void.
+  // Clears the job in flight, and returns it unless it is stale.
   [[nodiscard]] std::optional<JobInFlight> EndJob();
   void EndRecheck(Uploading& uploading);
   void Repair(const ChainFault& fault);
@@ -99,12 +104,12 @@ class Writer {
   Instant list_at_;
   std::uint64_t recheck_count_ = 0;
   std::uint64_t gap_count_ = 0;
-  // A bucket that loses everything must not be rewritten without a pause. So the next repair waits until `repair_at_`,
-  // unless its hole lies beyond the last one.
+  // Repairs are rate-limited, so that a bucket that loses every object is not rewritten in a tight loop. The next
+  // repair waits until `repair_at_`, unless its gap lies beyond `last_hole_`.
   Instant repair_at_;
   LogIndex last_hole_;
 
-  // These two are valid during Step.
+  // `now_` and `out_` are valid only during Step.
   Instant now_;
   Output out_;
 };

@@ -12,15 +12,15 @@
 // The inputs and the output of Writer::Step.
 namespace metasrv::archive::writer {
 
-// The node's place in its cluster, as far as the archive depends on it.
+// The node's cluster and leadership, as far as the archive depends on them.
 struct Role {
   ClusterId cluster;                 // 0 until the node is a member
-  std::optional<Term> leading_term;  // empty unless the node leads with an intact state
+  std::optional<Term> leading_term;  // nullopt unless the node is the leader and its state is intact
 
   friend bool operator==(const Role&, const Role&) = default;
 };
 
-// Time has passed. The fields describe the parts beside the Writer.
+// A periodic input. Its fields carry the state of the archiver's other components.
 struct Tick {
   bool is_stopping = false;  // a graceful stop waits for the last upload
   bool is_failing = false;   // the last job has failed
@@ -35,12 +35,12 @@ struct FullBegan {
   LogIndex last;
 };
 
-// The next five inputs end the job in flight.
+// Each of the next five inputs reports the completion of the job in flight.
 struct Listed {
-  std::optional<Head> head;  // empty if the cluster has no history
+  std::optional<Head> head;  // nullopt if the cluster has no history
 };
 struct Attached {
-  std::optional<Cursor> cursor;             // empty if the node could not decide yet
+  std::optional<Cursor> cursor;             // nullopt if the node could not decide yet
   LogIndex applied{};                       // the node's last applied entry
   std::optional<HistoryId> running_full{};  // the history of the full backup that is running
 };
@@ -52,7 +52,7 @@ struct Repaired {
 };
 struct JobFailed {};
 
-// The listing of Recheck `number` has ended.
+// The listing of the Recheck with this `number` has completed.
 struct Rechecked {
   std::uint64_t number = 0;
   io::Result<std::optional<Head>> head;
@@ -72,11 +72,12 @@ struct Attach {
 struct Upload {
   Cursor from;
   LogIndex needed;
-  bool is_repair = false;  // it ends with Repaired instead of Uploaded
+  bool is_repair = false;  // the job completes with Repaired instead of Uploaded
 };
 using Job = std::variant<List, Attach, Upload>;
 
-// A listing on the check thread, beside the uploads. It notices objects that another node has written or deleted.
+// A listing on the check thread, concurrent with the uploads. It detects objects that another node has written or
+// deleted.
 struct Recheck {
   std::uint64_t number = 0;
   List list;
@@ -85,17 +86,19 @@ struct Recheck {
 // The node must not purge the entries from `first` on.
 struct LogHold {
   LogIndex first;
-  // The hold begins at the last command up to `first`. That command's time proves to a later leader that the history
-  // is its own.
+  // If set, the hold begins at the last command at or before `first`. A later leader needs that command's time to
+  // verify that the history matches its own log.
   bool includes_last_command = false;
 };
 
-// The driver carries the members out in this order.
+// The effects of one Writer::Step. The Archiver carries them out in the order of the members.
 struct Output {
+  // A message for the node's log file.
   struct Line {
     TraceKind level{};
     std::string text;
   };
+  // The history that the node begins to write.
   struct Adoption {
     Cursor cursor;
     std::optional<Mark> newest_full;
@@ -104,13 +107,13 @@ struct Output {
   bool resigns = false;  // the node no longer takes or audits the full backups of its history
   std::optional<Recheck> recheck;
   std::optional<io::Result<void>> recheck_outcome;
-  bool ends_failure = false;  // the archiving of the log works
-  bool takes_fault = false;   // Tick::fault is handled, and the next audit reports it again if it lasts
+  bool clears_error = false;  // a job has succeeded, so the error and the backoff are cleared
+  bool clears_fault = false;  // Tick::fault has been handled; the next audit reports it again if it persists
   bool counts_failure = false;
   std::optional<Line> log;
   std::optional<Adoption> adopts;  // the node takes and audits the full backups of this history from now on
   std::optional<LogObject> uploaded;
-  bool demands_full = false;
+  bool demands_full = false;  // a full backup is due at once
   std::optional<LogHold> hold;
   bool ends_drain = false;  // a graceful stop need not wait any longer
   std::optional<Job> job;

@@ -88,7 +88,7 @@ class Pruner {
   [[nodiscard]] bool IsReplaced(const archive::History& history, const Intervals& ends) const {
     const auto needs_it = [&](const archive::Interval* end) {
       const archive::History& own = *std::ranges::find(catalog_.histories, end->history(), &archive::History::id);
-      const bool is_drill = IsUnwritten(catalog_, own.id.cluster, end->to) && ParentOf(catalog_, own) == &history;
+      const bool is_drill = HasNoOwnWrites(catalog_, own.id.cluster, end->to) && ParentOf(catalog_, own) == &history;
       return &own == &history || is_drill ||
              std::ranges::count(FindUnrestorable(catalog_, *end), history.id, &archive::LeftBehind::history) > 0;
     };

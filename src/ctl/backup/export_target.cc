@@ -76,7 +76,7 @@ CommandResult ExportTarget::Decide() {
     terminal_.err << "WARN: '" << *command_.raft_dir << "' holds no data, and so does this backup: is the path right?"
                   << std::endl;
   }
-  const bool has_left = command_.raft_dir && summary_.IsOfNonMember();
+  const bool has_left = command_.raft_dir && summary_.IsFromNonMember();
   if (has_left) {
     terminal_.err << "WARN: the node of '" << *command_.raft_dir
                   << "' is not a member of its cluster: this backup may lack acknowledged writes" << std::endl;

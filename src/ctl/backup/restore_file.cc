@@ -12,7 +12,7 @@ namespace {
 
 // Empty when the backup shows no sign of being incomplete.
 std::string WhyIncomplete(const backup::Summary& summary) {
-  const std::string why = summary.WhyCutShort();
+  const std::string why = summary.TruncationEvidence();
   if (!why.empty()) return why + ": the backup may be cut short";
   return summary.IsBlank() ? "the backup holds nothing" : "";
 }

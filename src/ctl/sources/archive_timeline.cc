@@ -58,7 +58,7 @@ class ArchiveTimeline final : public Timeline {
       terminal.err << "    Full backup: " << PointText(full.at) << "; log objects: " << plan.logs.size() << std::endl;
       return ReplayPlan(*archive_, plan, context().TempDir(), observer.on_applied);
     };
-    restore::Filled state = restore::ReplayFromAny(bases, replay, WarningsTo(terminal));
+    restore::TempStateResult state = restore::ReplayFromAny(bases, replay, WarningsTo(terminal));
     if (!state) return std::unexpected(WithRemedy(state.error()));
     RETURN_IF_ERROR(CheckHashes((*state)->replayed()));
     return *std::move(state);
@@ -127,7 +127,7 @@ class ArchiveTimeline final : public Timeline {
   }
 
   [[nodiscard]] std::string WithRemedy(const restore::Failure& failure) const {
-    if (!failure.IsOfSource()) return Explain(failure);
+    if (!failure.IsSourceLost()) return Explain(failure);
     if (failure.part == restore::Failure::Part::kBase) {
       return "history " + name() +
              " has no good full backup before this point. `backup verify` shows what can be restored";

@@ -9,9 +9,9 @@ namespace metasrv::ctl {
 
 namespace {
 
-using archive::Dating;
+using archive::EntryTiming;
 
-Dating DatingOf(const archive::Upload& upload) { return archive::DatingOf(upload.last.time, upload.stored_at); }
+EntryTiming TimingOf(const archive::Upload& upload) { return archive::TimingOf(upload.last.time, upload.stored_at); }
 
 // The upload at which the entries of `upload` begin.
 const archive::Upload& StartOf(const archive::Upload& upload, const archive::History& history) {
@@ -39,9 +39,9 @@ CommandResult CheckClock(const archive::Catalog& catalog, const Point& point) {
   for (const archive::History& history : catalog.histories) {
     if (point.target.history && *point.target.history != history.id.tag) continue;
     // The times of a copy are later than those of the uploads, so they clear no entry.
-    const bool may_be_copy = std::ranges::count(history.uploads, Dating::kPlausible, DatingOf) == 0;
+    const bool may_be_copy = std::ranges::count(history.uploads, EntryTiming::kPlausible, TimingOf) == 0;
     const auto is_misdated = [&](const archive::Upload& upload) {
-      return DatingOf(upload) == Dating::kAhead && time < upload.last.time &&
+      return TimingOf(upload) == EntryTiming::kAhead && time < upload.last.time &&
              (may_be_copy || StartOf(upload, history).stored_at.value() <= time.value() + archive::kUploadDelayMillis);
     };
     const auto misdated = std::ranges::find_if(history.uploads, is_misdated);
@@ -59,7 +59,7 @@ CommandResult CheckClock(const archive::Catalog& catalog, const Point& point) {
 std::string ClockWarning(const archive::History& history, const Point& point) {
   if (!point.target.time) return {};
   const WallMillis time = *point.target.time;
-  const auto is_late = [](const archive::Upload& upload) { return DatingOf(upload) == Dating::kLate; };
+  const auto is_late = [](const archive::Upload& upload) { return TimingOf(upload) == EntryTiming::kLate; };
   const auto late = std::ranges::find_if(history.uploads, [&](const archive::Upload& upload) {
     return is_late(upload) && StartOf(upload, history).last.time <= time && time < upload.stored_at;
   });

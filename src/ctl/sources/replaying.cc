@@ -62,8 +62,8 @@ std::expected<void, restore::Failure> ReplayWithProgress(restore::TempState& sta
                        .on_applied = on_entry});
 }
 
-restore::Filled ReplayPlan(const OpenArchive& from, const archive::Plan& plan, const std::string& parent,
-                           const restore::ScratchState::OnApplied& on_applied) {
+restore::TempStateResult ReplayPlan(const OpenArchive& from, const archive::Plan& plan, const std::string& parent,
+                                    const restore::ScratchState::OnApplied& on_applied) {
   ASSIGN_OR_RETURN(auto state,
                    restore::TempState::Create(from.backends().scratch, parent, WarningsTo(from.terminal())));
   restore::ArchiveSource source(from.bucket(), plan);

@@ -27,7 +27,8 @@ void SayTempDir(const std::string& parent, const Terminal& terminal);
     const restore::ScratchState::OnApplied& on_applied, const Terminal& terminal);
 
 // Runs `plan` in a new directory in `parent`.
-[[nodiscard]] restore::Filled ReplayPlan(const OpenArchive& from, const archive::Plan& plan, const std::string& parent,
-                                         const restore::ScratchState::OnApplied& on_applied);
+[[nodiscard]] restore::TempStateResult ReplayPlan(const OpenArchive& from, const archive::Plan& plan,
+                                                  const std::string& parent,
+                                                  const restore::ScratchState::OnApplied& on_applied);
 
 }  // namespace metasrv::ctl

@@ -58,7 +58,7 @@ class SavedFile final : public SavedLog {
     if (!report) return refused(ToString(report.error()));
     if (!report->lost.empty()) return refused(report->lost);
     const LogIndex state_end = report->last_applied ? report->last_applied->index.Next() : sink.begin();
-    return Extent{sink.begin(), sink.end(), state_end, report->state_hash, ClusterId(), summary.WhyCutShort()};
+    return Extent{sink.begin(), sink.end(), state_end, report->state_hash, ClusterId(), summary.TruncationEvidence()};
   }
 
   // An export has the entries before the state.

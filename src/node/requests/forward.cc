@@ -74,7 +74,7 @@ std::optional<Outcome> Forwarder::Refuse(const pb::ForwardRequest& request, std:
     return Failed(pb::FORWARD_BUSY, "too many changes of the membership are waiting");
   }
   if (auto reason = sm::WhyInvalid(request.write())) return Failed(pb::FORWARD_REFUSED, *reason);
-  if (auto reason = sm::WhyNotYet(request.write(), context_.env.state_store)) {
+  if (auto reason = sm::DisabledOperationError(request.write(), context_.env.state_store)) {
     return Failed(pb::FORWARD_REFUSED, *reason);
   }
   if (bytes > context_.options.command_bytes_max) {

@@ -183,7 +183,7 @@ void ForceSingleVoter(const AdminCall& call) {
   // A node that has a leader refuses for that reason.
   const bool checks = call.server.archive != nullptr && call.Text("discard_archived") != "true" &&
                       !call.server.node.raft().LeaderIsFresh();
-  checks ? call.server.archive->CheckLogHasAll(force) : force({});
+  checks ? call.server.archive->CheckLogCoversArchive(force) : force({});
 }
 
 void ConfirmMove(const AdminCall& call) {

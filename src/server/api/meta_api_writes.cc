@@ -111,7 +111,7 @@ void MetaApi::Transaction(const CallRef& call, std::string_view bytes) {
       context_.observer.WriteEnded(reply.id(), result);
       if (!result.ok()) return reply.Fail(ErrorOfWrite(result, Routing::kForward));
       if (!result.reply.applied().has_transaction()) return reply.Fail(IdOfAnotherWrite());
-      if (sm::IsLeftOut(result.reply.applied())) return reply.Fail(ErrorOfLeftOut(context_.reply_bytes_max));
+      if (sm::AreResponsesOmitted(result.reply.applied())) return reply.Fail(ErrorOfLeftOut(context_.reply_bytes_max));
       reply.SucceedWith(std::move(*result.reply.mutable_applied()->mutable_transaction()),
                         result.forwarded_to ? LeaderHint(context_.node, *result.forwarded_to) : std::nullopt);
     });
@@ -126,7 +126,7 @@ void MetaApi::KvTransaction(const CallRef& call, std::string_view bytes) {
       context_.observer.WriteEnded(reply.id(), result);
       if (!result.ok()) return reply.Fail(ErrorOfWrite(result, Routing::kRedirect), LeaderHint(context_.node));
       if (!result.reply.applied().has_kv_transaction()) return reply.Fail(IdOfAnotherWrite());
-      if (sm::IsLeftOut(result.reply.applied())) return reply.Fail(ErrorOfLeftOut(context_.reply_bytes_max));
+      if (sm::AreResponsesOmitted(result.reply.applied())) return reply.Fail(ErrorOfLeftOut(context_.reply_bytes_max));
       reply.SucceedWith(std::move(*result.reply.mutable_applied()->mutable_kv_transaction()));
     });
   };

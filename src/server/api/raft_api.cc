@@ -234,7 +234,7 @@ void RaftApi::Pass(const Reply& reply, std::uint32_t hops, pb::ForwardRequest re
   const auto leaving = request.has_leave() ? std::optional(NodeId(request.leave().node_id())) : std::nullopt;
   context_.node.Forward(
       std::move(request), [this, reply, action, leaving, render = std::move(render)](pb::ForwardReply done) {
-        if (sm::IsLeftOut(done.applied())) return reply.Fail(ErrorOfLeftOut(context_.reply_bytes_max));
+        if (sm::AreResponsesOmitted(done.applied())) return reply.Fail(ErrorOfLeftOut(context_.reply_bytes_max));
         if (done.was_no_member()) reply.call().AddHeader(json::kWasNoMemberHeader, "1");
         if (done.error() == pb::FORWARD_OK)
           return reply.SucceedWithJson(std::move(done), limits_.request_bytes_max, render);

@@ -10,7 +10,8 @@
 namespace metasrv::server {
 namespace {
 
-// A follower learns of an upload up to 8.5 intervals late. The alerts in packaging/monitoring use the same limits.
+// The lag limit leaves a margin for a follower, which learns of an upload up to 8.5 upload intervals late. The alerts
+// in packaging/monitoring use the same limits.
 constexpr std::int64_t kLagMaxInUploadIntervals = 30;
 constexpr std::int64_t kFullAgeMaxInFullIntervals = 2;
 constexpr Duration kLossShownFor = Duration::Seconds(3600);
@@ -29,9 +30,10 @@ ArchiveMonitor::ArchiveMonitor(const Site& site, std::optional<std::uint32_t> ke
 
 ArchiveReport ArchiveMonitor::Observe(const archive::ArchiveStatus& status, Instant now, WallMillis wall_now) {
   without_full_since_ = status.full_time ? std::nullopt : std::optional(without_full_since_.value_or(now));
-  if (std::exchange(gaps_, status.gaps) != status.gaps) gap_shown_until_ = now + kLossShownFor;
-  if (std::exchange(early_deletions_, status.early_deletions) != status.early_deletions)
-    deletion_shown_until_ = now + kLossShownFor;
+  if (gaps_ != status.gaps) gap_shown_until_ = now + kLossShownFor;
+  gaps_ = status.gaps;
+  if (early_deletions_ != status.early_deletions) deletion_shown_until_ = now + kLossShownFor;
+  early_deletions_ = status.early_deletions;
   ArchiveReport report = configured_;
   report.status = status;
   if (status.end && status.end->time != WallMillis()) report.entry_age = AgeOf(status.end->time, wall_now);

@@ -12,27 +12,28 @@
 
 namespace metasrv::server {
 
-// The archive as one node shows it in metrics, status and findings.
+// One node's view of the archive, as shown in its metrics, status and health findings.
 struct ArchiveReport {
   std::string url;
-  std::string key_id;  // empty: not encrypted
+  std::string key_id;  // empty if the archive is not encrypted
   archive::ArchiverOptions options;
   archive::ArchiveStatus status = {};
-  std::optional<Duration> entry_age = {};       // of the newest archived entry
-  std::optional<Duration> restorable_age = {};  // of status.restorable
-  std::optional<Duration> full_age = {};        // of the newest full backup
-  // Their texts hold no measured value, so that members with the same trouble share one finding.
+  std::optional<Duration> entry_age = {};       // the age of the newest archived entry
+  std::optional<Duration> restorable_age = {};  // the age of status.restorable
+  std::optional<Duration> full_age = {};        // the age of the newest full backup
+  // The warning texts contain no measured values, so that members with the same problem share one finding.
   std::vector<access::Warning> warnings = {};
 };
 
-// Turns the archiver's status into reports. It times the conditions that are normal for a while.
+// Turns the archiver's status into reports for the ArchiveService. It also tracks how long a condition has lasted,
+// because some conditions are normal for a while.
 class ArchiveMonitor {
  public:
-  // `restores_itself`: `backup.if_empty` is `restore`.
+  // `restores_itself` is true if `backup.if_empty` is `restore`.
   ArchiveMonitor(const Site& site, std::optional<std::uint32_t> key_id, const archive::ArchiverOptions& options,
                  bool restores_itself);
 
-  // Call it at least once per survey_interval.
+  // Returns the report for `status`. It must be called at least once per listing_interval.
   ArchiveReport Observe(const archive::ArchiveStatus& status, Instant now, WallMillis wall_now);
 
  private:

@@ -18,11 +18,13 @@ namespace metasrv::server {
 namespace {
 
 using Read = lifecycle::ArchiveRead;
+// A value, or an error text for the operator.
 template <class Value>
 using OrText = std::expected<Value, std::string>;
 
-// A writer at the same addresses in another network shows only by its uploads.
-constexpr int kQuietSurveysMin = 3;
+// The end of the archive must stay unchanged for this many listings. A cluster that runs at the same addresses in
+// another network can be detected only by its uploads.
+constexpr int kUnchangedListingsMin = 3;
 
 template <class Value>
 OrText<Value> WithText(io::Result<Value> result) {
@@ -39,9 +41,9 @@ std::vector<Endpoint> VotersIn(const sm::Reader& state) {
   return addresses;
 }
 
-restore::Filled ReplayEnd(const PredecessorSearch::Environment& env, const archive::Interval& interval) {
+restore::TempStateResult ReplayEnd(const PredecessorSearch::Environment& env, const archive::Interval& interval) {
   const restore::Warn warn = [&log = env.platform.log()](const std::string& text) { log.Warn("archive: " + text); };
-  const auto replay = [&](const archive::FullBackup& base) -> restore::Filled {
+  const auto replay = [&](const archive::FullBackup& base) -> restore::TempStateResult {
     ASSIGN_OR_RETURN(auto state, restore::TempState::Create(env.offline, env.stores.raft_dir(), warn));
     const archive::Plan plan = PlanFrom(interval, base, {});
     restore::ArchiveSource source(env.bucket, plan);
@@ -51,14 +53,16 @@ restore::Filled ReplayEnd(const PredecessorSearch::Environment& env, const archi
   return restore::ReplayFromAny(BasesFor(interval, {}), replay, warn);
 }
 
-// Restores `history` as a cluster of this node alone, which the others join. Returns its former voters. Blocks.
-OrText<std::vector<Endpoint>> RestoreAside(const PredecessorSearch::Environment& env, const archive::HistoryId& id) {
+// Restores the history `id` beside the node's directory, as a single-node cluster that the other nodes then join.
+// Returns the addresses of the history's former voters. Blocks.
+OrText<std::vector<Endpoint>> RestoreReplacement(const PredecessorSearch::Environment& env,
+                                                 const archive::HistoryId& id) {
   ASSIGN_OR_RETURN(const archive::Catalog catalog, WithText(archive::ReadCatalog(env.bucket.store)));
   const auto history = std::ranges::find(catalog.histories, id, &archive::History::id);
   if (history == catalog.histories.end() || history->intervals.empty() || UnreachableEnd(*history)) {
     return std::unexpected("objects of history " + ShortName(id) + " are missing");
   }
-  const restore::Filled state = ReplayEnd(env, history->intervals.back());
+  const restore::TempStateResult state = ReplayEnd(env, history->intervals.back());
   if (!state) return std::unexpected(state.error().error.detail);
   const restore::Replayed& replayed = (*state)->replayed();
   if (!replayed.has_last_hash_matched) return std::unexpected("the replay does not arrive at the recorded state hash");
@@ -116,14 +120,14 @@ void PredecessorSearch::ReportAndRepeat(Read read) {
 }
 
 void PredecessorSearch::ListArchive() {
-  const archive::SurveyOptions ends{.needs_only_end = [](ClusterId) { return true; }};
+  const archive::ReadCatalogOptions ends{.needs_only_end = [](ClusterId) { return true; }};
   Run(
       "the archive cannot be listed: ",
       [ends](const Environment& env) { return WithText(archive::ReadCatalog(env.bucket.store, ends)); },
-      [this](const archive::Catalog& catalog) { OnSurveyed(catalog); });
+      [this](const archive::Catalog& catalog) { OnListed(catalog); });
 }
 
-void PredecessorSearch::OnSurveyed(const archive::Catalog& catalog) {
+void PredecessorSearch::OnListed(const archive::Catalog& catalog) {
   if (!catalog.HoldsData()) return report_({.result = Read::Result::kNoData});
   if (env_.options.archive.value().if_empty == IfEmpty::kRefuse) {
     return report_(
@@ -131,8 +135,8 @@ void PredecessorSearch::OnSurveyed(const archive::Catalog& catalog) {
          .detail = "the archive holds the data of an earlier cluster, so `backup.if_empty` forbids a new one",
          .remedy = RemedyForRefusal(catalog, env_.options.node)});
   }
-  const auto only = FindOnlyEnd(catalog);
-  if (!only && only.error() == archive::Obstacle::kAmbiguous) {
+  const auto only = FindUnambiguousEnd(catalog);
+  if (!only && only.error() == archive::SelfRestoreObstacle::kAmbiguous) {
     return ReportAndRepeat({.detail = "the archive has several histories that could be meant",
                             .remedy = {Remedy::Action::kChooseHistory}});
   }
@@ -142,10 +146,15 @@ void PredecessorSearch::OnSurveyed(const archive::Catalog& catalog) {
   }
   const End end{(*only)->history(), (*only)->to};
   const bool is_first = !seen_;
-  quiet_surveys_ = std::exchange(seen_, end) == end ? quiet_surveys_ + 1 : 0;
-  if (!is_first && quiet_surveys_ == 0) return ReportAndRepeat({.detail = "another process still writes the archive"});
-  if (restored_ != end) return is_first || quiet_surveys_ >= kQuietSurveysMin ? Restore(end) : ReportAndRepeat({});
-  if (quiet_surveys_ < kQuietSurveysMin) return ReportAndRepeat({.voters = voters_});
+  unchanged_listings_ = seen_ == end ? unchanged_listings_ + 1 : 0;
+  seen_ = end;
+  if (!is_first && unchanged_listings_ == 0)
+    return ReportAndRepeat({.detail = "another process still writes the archive"});
+  if (restored_ != end) {
+    if (is_first || unchanged_listings_ >= kUnchangedListingsMin) return Restore(end);
+    return ReportAndRepeat({});
+  }
+  if (unchanged_listings_ < kUnchangedListingsMin) return ReportAndRepeat({.voters = voters_});
   ReportAndRepeat({Read::Result::kRestorable,
                    "this node restores history " + ShortName(end.history) + " up to entry " +
                        std::to_string(end.mark.index.value()),
@@ -157,7 +166,7 @@ void PredecessorSearch::Restore(const End& end) {
   report_({.detail = "it is reading history " + ShortName(end.history) + " of the archive"});
   Run(
       "the archive cannot be restored: ",
-      [history = end.history](const Environment& env) { return RestoreAside(env, history); },
+      [history = end.history](const Environment& env) { return RestoreReplacement(env, history); },
       [this, end](const std::vector<Endpoint>& voters) {
         restored_ = end;
         voters_ = voters;

@@ -12,14 +12,14 @@
 
 namespace metasrv::server {
 
-// Carries out `backup.if_empty` for a node that is about to bootstrap a cluster: looks for an earlier cluster in the
-// archive, and restores it beside the node's empty directory. The lifecycle decides whether that takes its place.
-// Lives on the loop.
+// Carries out `backup.if_empty` for a node that is about to bootstrap a cluster. It looks for an earlier cluster in the
+// archive, and restores that cluster's data beside the node's empty directory. The lifecycle decides whether the
+// restored data replaces the empty directory. Runs on the event loop.
 class PredecessorSearch {
  public:
   using Report = std::function<void(lifecycle::ArchiveRead)>;
 
-  // All references outlive the jobs of Lane::kArchiveFull.
+  // All references must outlive the jobs of Lane::kArchiveFull.
   struct Environment {
     const ServerOptions& options;
     Platform& platform;
@@ -28,14 +28,14 @@ class PredecessorSearch {
     archive::Bucket bucket;
   };
 
-  // Begins at once, and reports after every step.
+  // Starts the search at once, and calls `report` after every step.
   PredecessorSearch(Environment environment, Report report);
 
-  // The node has found or begun a cluster: removes what was restored.
+  // Ends the search and removes the restored data, because the node has found or bootstrapped a cluster.
   void Abandon();
 
  private:
-  // The end of the archive.
+  // The newest restorable point of the archive.
   struct End {
     archive::HistoryId history;
     archive::Mark mark;
@@ -44,10 +44,11 @@ class PredecessorSearch {
   };
 
   void ListArchive();
-  void OnSurveyed(const archive::Catalog& catalog);
+  void OnListed(const archive::Catalog& catalog);
   void Restore(const End& end);
   void ReportAndRepeat(lifecycle::ArchiveRead read);
-  // Runs `work` in the lane, and then `then` with its value. Reports its error after `failure`.
+  // Runs `work` in Lane::kArchiveFull, and passes its value to `then`. An error is reported with `failure` as its
+  // prefix, and the search repeats.
   template <class Work, class Then>
   void Run(const char* failure, Work work, Then then);
 
@@ -55,10 +56,10 @@ class PredecessorSearch {
   const Report report_;
   io::Lifetime lifetime_;
   node::Timer timer_{env_.platform.loop()};
-  std::optional<End> seen_;
-  int quiet_surveys_ = 0;  // in a row that have found `seen_` again
-  std::optional<End> restored_;
-  std::vector<Endpoint> voters_;  // at `restored_`
+  std::optional<End> seen_;       // the end that the last listing has found
+  int unchanged_listings_ = 0;    // the number of consecutive listings that have found `seen_` unchanged
+  std::optional<End> restored_;   // the end that has been restored
+  std::vector<Endpoint> voters_;  // the cluster's voters at `restored_`
 };
 
 }  // namespace metasrv::server

@@ -22,7 +22,7 @@ nlohmann::ordered_json ArchiveJson(const ArchiveReport& report) {
                 {"last_entry_age_seconds", report.entry_age ? Value(InSeconds(*report.entry_age)) : Value()},
                 {"full_backup_age_seconds", report.full_age ? Value(InSeconds(*report.full_age)) : Value()},
                 {"is_full_backup_running", status.is_full_running},
-                {"is_full_backup_ordered", status.is_full_ordered},
+                {"is_full_backup_ordered", status.is_full_requested},
                 {"restorable_index", status.restorable ? Value(status.restorable->index.value()) : Value()},
                 {"restorable_age_seconds", report.restorable_age ? Value(InSeconds(*report.restorable_age)) : Value()},
                 {"lag_seconds", InSeconds(status.lag)},

@@ -9,10 +9,10 @@
 
 namespace metasrv::server {
 
-// The member "archive" of the status and of the self report (administration.md §3.2).
+// Returns the JSON member "archive" of the status and of the self report (administration.md §3.2).
 [[nodiscard]] nlohmann::ordered_json ArchiveJson(const ArchiveReport& report);
 
-// The families metasrv_archive_* (administration.md §4).
+// Appends the metric families metasrv_archive_* to `out` (administration.md §4).
 void AppendArchiveFamilies(const ArchiveReport& report, std::vector<prometheus::MetricFamily>& out);
 
 }  // namespace metasrv::server

@@ -5,7 +5,7 @@ namespace metasrv::server {
 ArchiveService::ArchiveService(const ServerOptions& options, Platform& platform, node::Node& node, TraceSink& trace,
                                const archive::Bucket& bucket)
     : clock_(platform.clock()),
-      observe_interval_(options.archive->archiver.survey_interval),
+      observe_interval_(options.archive->archiver.listing_interval),
       node_(node),
       log_lane_(platform.lane(Lane::kArchiveLog)),
       bucket_(bucket),
@@ -32,7 +32,7 @@ void ArchiveService::Stop() {
   bucket_.store.Cancel();
 }
 
-void ArchiveService::CheckLogHasAll(std::function<void(std::expected<void, std::string>)> done) {
+void ArchiveService::CheckLogCoversArchive(std::function<void(std::expected<void, std::string>)> done) {
   const auto compare = [this, done = std::move(done)](const io::Result<std::optional<archive::Head>>& head) {
     if (!head)
       return done(std::unexpected("the archive may have newer writes, and cannot be listed: " + head.error().detail));

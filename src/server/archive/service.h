@@ -13,10 +13,10 @@
 
 namespace metasrv::server {
 
-// The archiver of a server, with its monitor. Lives on the loop.
+// Owns a server's archiver and its monitor. Runs on the event loop.
 class ArchiveService {
  public:
-  // May be called off the loop. Everything borrowed outlives this. Requires: the archive is on.
+  // The constructor may run on any thread. Every reference must outlive this object. Requires: the archive is enabled.
   ArchiveService(const ServerOptions& options, Platform& platform, node::Node& node, TraceSink& trace,
                  const archive::Bucket& bucket);
 
@@ -26,8 +26,9 @@ class ArchiveService {
   ArchiveReport Report();
   [[nodiscard]] const archive::Bucket& bucket() const { return bucket_; }
 
-  // Errors: the archive has entries that this node's log lacks, or cannot be listed.
-  void CheckLogHasAll(std::function<void(std::expected<void, std::string>)> done);
+  // Checks that this node's log reaches the end of the archive. Errors: the archive has entries that the log lacks, or
+  // cannot be listed.
+  void CheckLogCoversArchive(std::function<void(std::expected<void, std::string>)> done);
 
  private:
   void ObserveRegularly();

@@ -47,7 +47,7 @@ archive::ArchiverOptions ArchiverOptionsOf(const BackupConfig& backup) {
   options.retention = DurationOr(backup.retention, options.retention);
   options.full_interval = DurationOr(backup.full_interval, options.full_interval);
   options.upload_interval = DurationOr(backup.upload_interval, options.upload_interval);
-  options.survey_interval = options.upload_interval * 15 / 2;
+  options.listing_interval = options.upload_interval * 15 / 2;
   options.allows_unencrypted = backup.allow_unencrypted;
   return options;
 }

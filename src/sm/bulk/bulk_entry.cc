@@ -47,7 +47,7 @@ std::uint64_t BulkEntry::Erase(Survivors::Range range, std::uint64_t max) {
   return count;
 }
 
-// Shortens `gap` to the part that was erased.
+// Erases up to `max` records in `gap`, and shortens `gap` to the erased part. Returns the number of records erased.
 std::uint64_t BulkEntry::EraseGap(Survivors::Range& gap, std::uint64_t max) {
   std::uint64_t count = 0;
   for (auto rows = survivors_.Scan(gap.lower, gap.upper); rows->Valid(); rows->Next()) {
@@ -70,7 +70,7 @@ std::uint64_t BulkEntry::EraseGap(Survivors::Range& gap, std::uint64_t max) {
 void BulkEntry::Delete(std::string_view row, std::string_view value) {
   deleted_.Add(row, value);
   deletions_.Delete(std::string(row));
-  deletions_bytes_ += 2 * row.size();  // a lookup may hold a copy
+  deletions_bytes_ += 2 * row.size();  // counted twice, because a Lookup may hold a copy of the key
   if (row.starts_with(kRecordTable)) log_->NoteKey(KeyOfRecordRow(row));
 }
 

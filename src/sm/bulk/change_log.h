@@ -16,21 +16,21 @@
 
 namespace metasrv::sm {
 
-// The changes of one entry, in order, without the records that it found in the store: a cursor reads those again from
-// the state before the entry. So its memory follows the size of the command, not the rows that the command touched.
-// Immutable once it is shared; cursors may run on any thread.
+// The changes of one bulk entry, in order, for the watchers. The log omits the old records that were in the store, and
+// a ChangeCursor rereads them from the snapshot before the entry. Its memory therefore grows with the size of the
+// command, not with the number of rows touched. It is immutable once shared, and cursors may run on any thread.
 class ChangeLog {
  public:
-  // The records that expired, from this time in the expiry index on.
+  // The deletion of the expired records whose times in the expiry index are `from_ms` or later.
   struct Sweep {
     std::uint64_t from_ms;
   };
-  // The deletion of the stored records that the sweep has left in the rows [lower, upper).
+  // The deletion of the stored records in the rows [lower, upper), except those that the Sweep has already deleted.
   struct Erasure {
     std::string lower;
     std::string upper;
   };
-  // A change whose `before` is the stored record.
+  // A change whose old value is the record in the snapshot.
   struct StoredChange {
     std::string key;
     SharedRecord after;
@@ -40,7 +40,7 @@ class ChangeLog {
   // `before` may be null when every step is a Change.
   explicit ChangeLog(std::shared_ptr<const Snapshot> before = nullptr) : before_(std::move(before)) {}
 
-  // `time_ms`: of the entry. Requires: the first step.
+  // `time_ms` is the entry's log time. Requires: no step has been added yet.
   void AddSweep(std::uint64_t from_ms, std::uint64_t time_ms);
   void Add(Change change);
   void Add(StoredChange change);
@@ -48,12 +48,12 @@ class ChangeLog {
   // Must be called for each record of a Sweep or an Erasure.
   void NoteKey(std::string_view key);
 
-  // False only if no key in [begin, end) has changed.
+  // Returns false only if no key in [begin, end) has changed.
   [[nodiscard]] bool MayChange(std::string_view begin, std::string_view end) const {
     return keys_.MayContain(begin, end);
   }
   [[nodiscard]] std::uint64_t count() const { return count_; }
-  // Its memory, without that of the snapshot.
+  // Returns the memory that the log occupies, without the snapshot.
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
  private:
@@ -67,18 +67,18 @@ class ChangeLog {
   std::size_t bytes_ = 0;
 };
 
-// Reads the changes of a range of keys, in slices. May block.
+// Reads the changes of a ChangeLog within a key range, in slices of bounded work. May block.
 class ChangeCursor {
  public:
-  // The keys begin <= key < end; no end: all from `begin` on.
+  // Reads the keys in [begin, end), or all keys from `begin` on if `end` is nullopt.
   ChangeCursor(std::shared_ptr<const ChangeLog> log, std::string_view begin, std::optional<std::string_view> end);
 
   [[nodiscard]] bool at_end() const { return step_ == log_->steps_.size(); }
-  // The next changes, perhaps none. Stops after the row that exceeds `limit`.
+  // Returns the next slice of changes, which may be empty. The slice ends after the row that exceeds `limit`.
   [[nodiscard]] std::vector<Change> Next(WorkLimit limit);
 
  private:
-  // Each does one unit of a step, and returns whether the step is finished.
+  // Each overload processes one row of a step, and returns true if the step is finished.
   bool Advance(const Change& change);
   bool Advance(const ChangeLog::StoredChange& change);
   bool Advance(const ChangeLog::Sweep& sweep);
@@ -90,8 +90,8 @@ class ChangeCursor {
   const std::string lower_;
   const std::string upper_;
   std::size_t step_ = 0;
-  std::unique_ptr<Iterator> rows_;  // of the present step
-  WorkMeter meter_;                 // of the present slice
+  std::unique_ptr<Iterator> rows_;  // the scan of the current step
+  WorkMeter meter_;                 // the work of the current slice
   std::vector<Change> slice_;
 };
 

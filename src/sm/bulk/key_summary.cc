@@ -15,7 +15,7 @@ void KeySummary::Add(std::string_view key) {
   }
 }
 
-// Truncation keeps the order of keys, and makes none greater.
+// There are no false negatives, because truncating keys preserves their order and never makes a key greater.
 bool KeySummary::MayContain(std::string_view begin, std::string_view end) const {
   const auto first = prefixes_.lower_bound(begin.substr(0, length_));
   return first != prefixes_.end() && *first < end;

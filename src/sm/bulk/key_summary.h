@@ -8,16 +8,17 @@
 
 namespace metasrv::sm {
 
-// A range filter of constant size: the distinct prefixes of the keys that were added, shortened as they grow in number.
+// A range filter of bounded size. It stores the distinct prefixes of the added keys, and shortens all prefixes when
+// there are too many.
 class KeySummary {
  public:
   void Add(std::string_view key);
-  // False only if no added key lies in [begin, end).
+  // Returns false only if no added key lies in [begin, end).
   [[nodiscard]] bool MayContain(std::string_view begin, std::string_view end) const;
 
  private:
   std::set<std::string, std::less<>> prefixes_;
-  std::size_t length_ = 64;
+  std::size_t length_ = 64;  // the current prefix length
 };
 
 }  // namespace metasrv::sm

@@ -6,21 +6,23 @@
 
 namespace metasrv::sm {
 
-// Scans one gap between hidden ranges after the other.
+// Scans the gaps between the hidden ranges in order, and skips the records that have expired.
 class Survivors::RecordIterator final : public Iterator {
  public:
-  RecordIterator(const Survivors& survivors, Range range) : survivors_(survivors), rest_(std::move(range)) { Settle(); }
+  RecordIterator(const Survivors& survivors, Range range) : survivors_(survivors), rest_(std::move(range)) {
+    SkipHiddenRows();
+  }
 
   [[nodiscard]] bool Valid() const override { return rows_ != nullptr && rows_->Valid(); }
   void Next() override {
     rows_->Next();
-    Settle();
+    SkipHiddenRows();
   }
   [[nodiscard]] std::string_view key() const override { return rows_->key(); }
   [[nodiscard]] std::string_view value() const override { return rows_->value(); }
 
  private:
-  void Settle() {
+  void SkipHiddenRows() {
     const Reader& stored = survivors_.stored_;
     for (;;) {
       for (; Valid(); rows_->Next()) {

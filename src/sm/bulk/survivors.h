@@ -12,8 +12,8 @@
 
 namespace metasrv::sm {
 
-// The stored state without the rows that the mass deletions of one entry have removed so far. It keeps the deletions as
-// a time and ranges, not as rows.
+// A view of the stored state without the rows that the mass deletions of one BulkEntry have removed so far. It
+// represents the deletions as an expiry time and key ranges, not as individual rows.
 class Survivors final : public Reader {
  public:
   struct Range {
@@ -21,19 +21,19 @@ class Survivors final : public Reader {
     std::string upper;
   };
 
-  // `stored` outlives this.
+  // `stored` must outlive this object.
   explicit Survivors(const Reader& stored) : stored_(stored) {}
 
-  // Hides what the sweep of an entry with this time removes.
+  // Hides the rows that the expiry sweep of an entry with this log time removes.
   void HideSwept(std::uint64_t time_ms) { swept_before_ms_ = time_ms; }
-  // Hides the records in these rows, with their rows of the expiry index. Requires: none of the range is hidden yet.
+  // Hides the records in `range`, and their rows in the expiry index. Requires: no part of the range is hidden yet.
   void Hide(Range range);
-  // The first part of `range` that Hide was not given; none when there is no such part.
+  // Returns the first part of `range` that was not passed to Hide, or nullopt if there is no such part.
   [[nodiscard]] std::optional<Range> FirstGap(Range range) const;
   [[nodiscard]] std::uint64_t swept_before_ms() const { return swept_before_ms_; }
 
   [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override;
-  // Requires: both bounds are those of record rows; nothing is hidden while the iterator is in use.
+  // Requires: both bounds are keys of record rows; no further rows are hidden while the iterator is in use.
   [[nodiscard]] std::unique_ptr<Iterator> Scan(std::string_view lower, std::string_view upper) const override;
 
  private:
@@ -44,7 +44,7 @@ class Survivors final : public Reader {
 
   const Reader& stored_;
   std::uint64_t swept_before_ms_ = 0;
-  std::map<std::string, std::string, std::less<>> hidden_;  // upper bound -> lower bound; disjoint
+  std::map<std::string, std::string, std::less<>> hidden_;  // disjoint ranges, as upper bound -> lower bound
 };
 
 }  // namespace metasrv::sm

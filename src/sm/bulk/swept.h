@@ -11,19 +11,19 @@
 
 namespace metasrv::sm {
 
-// The head of the record that a row of the expiry index stands for.
+// Returns the seq and the expiry time that the key of an expiry index row encodes.
 [[nodiscard]] inline RecordHead HeadOfExpireRow(std::string_view row) {
   const auto [time_ms, seq] = TimeAndSeqOfExpireRow(row);
   return {seq, time_ms};
 }
 
-// The row of the record that a row of the expiry index names in its value. An imported backup may hold index rows whose
-// record is absent or has another head, and records without an index row.
+// Returns the key of the record row that the value of an expiry index row names. An imported backup may contain index
+// rows whose record is absent or has another seq or expiry time, and records without an index row.
 [[nodiscard]] inline std::string RecordRowNamedBy(std::string_view expire_value) {
   return RecordRow(ParseRow<pb::ExpireValue>(expire_value).key());
 }
 
-// Whether the sweep of an entry with the time `time_ms` removes this record of `state`.
+// Returns true if the expiry sweep of an entry with the log time `time_ms` removes this record from `state`.
 [[nodiscard]] inline bool IsSwept(const Reader& state, std::string_view row, const RecordHead& head,
                                   std::uint64_t time_ms) {
   if (!head.expiry_ms || *head.expiry_ms >= time_ms) return false;

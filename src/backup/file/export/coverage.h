@@ -4,13 +4,13 @@
 
 namespace metasrv::backup {
 
-// The response header in which a node says what its export covers (grpc-api.md §8.4), and its values.
+// The response header in which a node reports which writes its export covers (grpc-api.md §8.4). Its values follow.
 inline constexpr const char* kCoverageHeader = "x-databend-meta-export-coverage";
-// Every write that was acknowledged before the call.
+// The export contains every write that was acknowledged before the call.
 inline constexpr std::string_view kCoverageConfirmed = "confirmed";
-// What the node has: no leader has confirmed that this is all.
+// The export contains the node's local data, and no leader has confirmed that this data is complete.
 inline constexpr std::string_view kCoverageUnconfirmed = "unconfirmed";
-// As unconfirmed, and the node is in no cluster: it is not filled yet, or has left.
+// The export is unconfirmed, and the node is in no cluster: it has not received its data yet, or has left.
 inline constexpr std::string_view kCoverageNotAMember = "not-a-member";
 
 }  // namespace metasrv::backup

@@ -21,11 +21,11 @@ using json::U64;
 using json::Unit;
 using json::With;
 
-// A command whose messages have their place on the stack, as long as there is room: a backup has many, each for a
-// moment.
-class CommandPlace {
+// A command whose messages are allocated on the stack as far as they fit. This saves heap allocations, because a backup
+// has many short-lived commands.
+class StackCommand {
  public:
-  CommandPlace() : arena_(memory_.data(), memory_.size()) {}
+  StackCommand() : arena_(memory_.data(), memory_.size()) {}
 
   [[nodiscard]] pb::Command& command() { return *command_; }
 
@@ -58,7 +58,7 @@ bool ReadNodeSet(Cursor c, NodeSet* out) {
   return true;
 }
 
-// `{"<id>":{}..}`: ids as decimal text, contents without meaning.
+// Reads `{"<id>":{}..}`. The keys are node ids in decimal, and the values are ignored.
 bool ReadNodeKeys(Cursor c, NodeSet* out) {
   auto entry = [&](std::string_view name, Cursor value) {
     const auto id = ParseNumber(name);
@@ -115,7 +115,11 @@ bool ReadOptionalVote(Cursor c, std::optional<Vote>* out) { return ReadOptional(
 void WriteStoredMembership(JsonWriter& w, const pb::StoredMembership& membership) {
   w.BeginObject();
   w.Key("log_id");
-  membership.has_log_id() ? WriteMessage(w, membership.log_id()) : w.Null();
+  if (membership.has_log_id()) {
+    WriteMessage(w, membership.log_id());
+  } else {
+    w.Null();
+  }
   w.Key("membership");
   WriteMembership(w, FromProto(membership.membership()));
   w.EndObject();
@@ -141,12 +145,13 @@ void WriteEntry(JsonWriter& w, const Entry& entry) {
     case EntryKind::kBlank: w.String("Blank"); break;
     case EntryKind::kMembership: WriteVariant(w, "Membership", [&] { WriteMembership(w, *entry.membership); }); break;
     case EntryKind::kNormal: {
-      CommandPlace place;
-      pb::Command& command = place.command();
+      StackCommand storage;
+      pb::Command& command = storage.command();
       if (sm::ParseCommand(*entry.payload, command)) {
         WriteVariant(w, "Normal", [&] { WriteMessage(w, command); });
       } else {
-        w.String("Blank");  // sm::Machine skips it; this is what any reader of the format skips
+        // sm::Machine skips an unparsable command, so it is exported as a blank entry, which every reader skips.
+        w.String("Blank");
       }
       break;
     }
@@ -160,8 +165,8 @@ bool ReadEntry(Cursor c, Entry* out) {
     return true;
   };
   auto normal = [=](Cursor payload) {
-    CommandPlace place;
-    pb::Command& command = place.command();
+    StackCommand storage;
+    pb::Command& command = storage.command();
     if (!ReadMessage(payload, &command)) return false;
     out->kind = EntryKind::kNormal;
     out->payload = std::make_shared<const std::string>(sm::Serialize(command));

@@ -7,8 +7,8 @@
 
 namespace metasrv::backup {
 
-// Values of consensus as JSON and back (export-format.md §3, §6). Readers fill `out`, which must be empty, and return
-// false after an error. Internal to backup/file.
+// Converts Raft values to and from JSON (export-format.md §3, §6). Each Read function fills `out`, which must be empty,
+// and returns false after an error. Internal to backup/file.
 
 bool ReadLogId(json::Cursor c, LogId* out);
 bool ReadOptionalLogId(json::Cursor c, std::optional<LogId>* out);

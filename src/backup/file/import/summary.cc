@@ -8,7 +8,7 @@ namespace metasrv::backup {
 
 void Summary::See(const Record& record) {
   if (const auto* entry = std::get_if<EntryLine>(&record)) {
-    SeeEntry(entry->entry);
+    ObserveEntry(entry->entry);
   } else if (const auto* node = std::get_if<NodeIdLine>(&record)) {
     node_id_ = node->id;
   } else if (const auto* committed = std::get_if<CommittedLine>(&record)) {
@@ -16,18 +16,18 @@ void Summary::See(const Record& record) {
   } else if (const auto* purged = std::get_if<PurgedLine>(&record)) {
     position_ = std::max(position_, purged->id);
   } else {
-    SeeState(record);
+    ObserveState(record);
   }
 }
 
-void Summary::SeeEntry(const Entry& entry) {
+void Summary::ObserveEntry(const Entry& entry) {
   position_ = std::max(position_, std::optional(entry.id));
   if (entry.kind == EntryKind::kMembership) log_members_ = entry.membership->nodes;
   if (entry.kind != EntryKind::kNormal || !sm::ParseCommand(*entry.payload, command_)) return;
   if (command_.has_upsert_kv() || command_.has_transaction() || command_.has_kv_transaction()) last_write_ = entry.id;
 }
 
-void Summary::SeeState(const Record& record) {
+void Summary::ObserveState(const Record& record) {
   if (const auto* kv = std::get_if<KvLine>(&record)) {
     if (greatest_key_ < kv->key) greatest_key_ = kv->key;
   } else if (const auto* expire = std::get_if<ExpireLine>(&record)) {
@@ -40,30 +40,30 @@ void Summary::SeeState(const Record& record) {
   } else if (const auto* membership = std::get_if<LastMembershipLine>(&record)) {
     state_members_ = FromProto(membership->membership.membership()).nodes;
   } else if (const auto* node = std::get_if<NodeLine>(&record)) {
-    if (!std::ranges::count(addressed_, node->id)) addressed_.push_back(node->id);
+    if (!std::ranges::count(nodes_with_address_, node->id)) nodes_with_address_.push_back(node->id);
   }
 }
 
-bool Summary::IsOfNonMember() const {
+bool Summary::IsFromNonMember() const {
   const NodeSet members = log_members_.empty() ? state_members_.value_or(NodeSet()) : log_members_;
   return node_id_ && !members.empty() && !Contains(members, *node_id_);
 }
 
-std::string Summary::WhatTheStateLacks() const {
+std::string Summary::StateTruncationEvidence() const {
   if (greatest_expiring_key_ > greatest_key_) {
     return "the records end before the key `" + *greatest_expiring_key_ + "`, which has an expiry entry";
   }
-  // Data versions before V004 have this line last.
+  // Data versions before V004 write the `Sequences` line last.
   if (greatest_key_) return last_seq_ ? "" : "the state has records but no `Sequences` line";
   if (!state_members_) return last_seq_ || applied_ ? "the state ends before its `LastMembership` line" : "";
-  const auto has_address = [this](NodeId id) { return std::ranges::count(addressed_, id) > 0; };
+  const auto has_address = [this](NodeId id) { return std::ranges::count(nodes_with_address_, id) > 0; };
   const bool lacks_nodes = last_seq_.value_or(0) > 0 && !std::ranges::all_of(*state_members_, has_address);
   return lacks_nodes ? "the state ends before the last of its `Nodes` lines" : "";
 }
 
-std::string Summary::WhyCutShort() const {
+std::string Summary::TruncationEvidence() const {
   if (!applied_ && committed_ > position_) return "the log ends before the committed entry " + ToString(*committed_);
-  return WhatTheStateLacks();
+  return StateTruncationEvidence();
 }
 
 }  // namespace metasrv::backup

@@ -8,43 +8,43 @@
 
 namespace metasrv::backup {
 
-// What the lines of a backup show about it as a whole: whether it has data, how recent it is, and whether its end is
-// missing. Its memory does not grow with the backup.
+// Summarizes a backup from its lines: whether it has data, how recent it is, and whether it is truncated. Export,
+// verification and restore use it. Its memory does not grow with the backup.
 class Summary final : public LineObserver {
  public:
   void See(std::uint64_t /*number*/, const Line& line) override { See(line.record); }
   void See(const Record& record);
 
-  // It has neither log nor state, as the export of an empty directory.
+  // Returns true if the backup has neither log nor state, like the export of an empty directory.
   [[nodiscard]] bool IsBlank() const { return !position_ && !greatest_key_ && last_seq_.value_or(0) == 0; }
-  // The state has records, or the log has writes that the state lacks.
+  // Returns true if the state has records, or the log has writes that the state has not applied.
   [[nodiscard]] bool HasRecords() const { return greatest_key_ || last_write_ > applied_; }
-  // The newest entry in log or state.
+  // Returns the id of the newest entry in the log or the state.
   [[nodiscard]] const std::optional<LogId>& position() const { return position_; }
-  // Its newest membership lacks the node that it is from.
-  [[nodiscard]] bool IsOfNonMember() const;
+  // Returns true if the backup's newest membership lacks the node that the backup was taken from.
+  [[nodiscard]] bool IsFromNonMember() const;
 
-  // Evidence that the end of the backup is missing; empty: none. Plain text has no end mark, so a cut between two
-  // records leaves evidence only if a record that expires is lost.
-  [[nodiscard]] std::string WhyCutShort() const;
+  // Returns a description of the evidence that the backup is truncated, or "" if there is none. Plain text has no end
+  // marker, so a cut between two records is detected only if it loses a record that has an expiry entry.
+  [[nodiscard]] std::string TruncationEvidence() const;
 
  private:
-  void SeeEntry(const Entry& entry);
-  void SeeState(const Record& record);
-  [[nodiscard]] std::string WhatTheStateLacks() const;
+  void ObserveEntry(const Entry& entry);
+  void ObserveState(const Record& record);
+  [[nodiscard]] std::string StateTruncationEvidence() const;
 
   std::optional<NodeId> node_id_;
   std::optional<LogId> committed_;
   std::optional<LogId> position_;
   std::optional<LogId> applied_;
-  std::optional<LogId> last_write_;  // of the entries that may write records
+  std::optional<LogId> last_write_;  // the newest log entry that may write records
   NodeSet log_members_;
   std::optional<NodeSet> state_members_;
-  NodeSet addressed_;  // the members that have a Nodes line
+  NodeSet nodes_with_address_;  // the members that have a `Nodes` line
   std::optional<std::uint64_t> last_seq_;
   std::optional<std::string> greatest_key_;
   std::optional<std::string> greatest_expiring_key_;
-  pb::Command command_;  // keeps its memory between entries
+  pb::Command command_;  // reused, to keep its allocations between entries
 };
 
 }  // namespace metasrv::backup

@@ -192,7 +192,7 @@ std::expected<VerifyReport, ImportError> Verifier::Finish(bool ends_within_a_lin
   VerifyReport report = look_.Take(*std::move(import));
   report.may_repeat_keys = sink_.was_asked();
   report.is_blank = look_.summary().IsBlank();
-  const std::string missing = look_.summary().WhyCutShort();
+  const std::string missing = look_.summary().TruncationEvidence();
   report.is_cut_short = !missing.empty();
   // A missing line is usually a finding already.
   if (ends_within_a_line || (report.is_cut_short && report.findings.empty())) {

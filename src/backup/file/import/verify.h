@@ -38,7 +38,7 @@ struct VerifyReport {
   std::uint64_t records = 0;
   std::vector<Anomaly> findings;  // the first kFindingsMax
   std::uint64_t findings_total = 0;
-  bool is_cut_short = false;     // Summary::WhyCutShort
+  bool is_cut_short = false;     // Summary::TruncationEvidence
   bool is_blank = false;         // Summary::IsBlank
   bool may_repeat_keys = false;  // only an import, which keeps the rows, can tell
 };

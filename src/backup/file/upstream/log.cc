@@ -18,28 +18,30 @@ constexpr std::size_t kNameDigits = 20;
 
 auto Rank(const Vote& vote) { return std::tuple(vote.term, vote.node_id, vote.committed); }
 
-std::unexpected<io::Error> Damaged(const std::string& name, std::uint64_t at, const std::string& why) {
+std::unexpected<io::Error> Corruption(const std::string& name, std::uint64_t at, const std::string& why) {
   return std::unexpected(io::Error{io::ErrorKind::kCorrupt, "databend-meta's log " + name + ": the record at byte " +
                                                                 std::to_string(at) + " " + why});
 }
 
-std::unexpected<std::string> Backwards(const char* what) { return std::unexpected(std::string(what) + " goes back"); }
+std::unexpected<std::string> RegressionError(const char* what) {
+  return std::unexpected(std::string(what) + " goes back");
+}
 
 }  // namespace
 
-std::optional<std::uint64_t> BeginOfLogFile(std::string_view name) {
+std::optional<std::uint64_t> StreamOffsetOfLogFile(std::string_view name) {
   if (!name.starts_with(kPrefix) || !name.ends_with(kSuffix)) return std::nullopt;
   std::string digits(name.substr(kPrefix.size(), name.size() - kPrefix.size() - kSuffix.size()));
   std::erase(digits, '_');
   return digits.size() == kNameDigits ? ParseNumber(digits) : std::nullopt;
 }
 
-// The records of all files, one after the other.
-class UpstreamLog::Walk {
+// Iterates over the records of all log files, in order.
+class UpstreamLog::RecordScanner {
  public:
-  explicit Walk(const UpstreamLog& log) : log_(log) {}
+  explicit RecordScanner(const UpstreamLog& log) : log_(log) {}
 
-  // The next record, without what an entry holds; none behind the last one. Errors: kIo, kCorrupt.
+  // Returns the next record without an entry's payload, or nullopt after the last record. Errors: kIo, kCorrupt.
   std::expected<std::optional<UpstreamRecord>, io::Error> Next() {
     while (!reader_ || reader_->AtEnd()) {
       if (next_file_ == log_.files_.size()) return std::nullopt;
@@ -60,30 +62,31 @@ class UpstreamLog::Walk {
       return std::move((*record)->first);
     }
     if (!record && why.empty()) return std::unexpected(record.error());
-    return EndAt(why);
+    return HandleInvalidTail(why);
   }
-  // All of that entry. Requires: the last record was one. Errors: kCorrupt.
+  // Parses the current record again, with its payload. Requires: the record is an entry. Errors: kCorrupt.
   std::expected<Entry, io::Error> ReadEntry() {
-    auto record = parser_.Parse(reader_->Taken(record_size_), UpstreamRecordParser::Depth::kAll);
-    if (!record) return Damaged(file().name, record_at_, record.error());
+    auto record = parser_.Parse(reader_->LastValue(record_size_), UpstreamRecordParser::Depth::kAll);
+    if (!record) return Corruption(file().name, record_at_, record.error());
     return std::move((*record)->first.entry);
   }
-  // Of the last record, in the row of all and in its file.
+  // The offset of the current record, in the record stream and in its file.
   [[nodiscard]] std::uint64_t at() const { return file().begin + record_at_; }
   [[nodiscard]] std::uint64_t at_in_file() const { return record_at_; }
   [[nodiscard]] const File& file() const { return log_.files_[next_file_ - 1]; }
   [[nodiscard]] const std::string& unfinished() const { return unfinished_; }
 
  private:
-  // A crash leaves the begin of a record or zeros behind the last one, and nothing else. `why`: what is wrong there;
-  // empty: the record goes on behind the end of the file.
-  std::expected<std::optional<UpstreamRecord>, io::Error> EndAt(const std::string& why) {
+  // Handles bytes that are not a valid record. A crash leaves only a partial record or zeros, and only at the end of
+  // the last file; anything else is corruption. `why` is the parse error, or empty if the record extends past the end
+  // of the file.
+  std::expected<std::optional<UpstreamRecord>, io::Error> HandleInvalidTail(const std::string& why) {
     ASSIGN_OR_RETURN(const auto rest, reader_->Peek(file().file->size() - record_at_));
     const bool is_empty = std::ranges::all_of(rest, [](char byte) { return byte == 0; });
-    const bool is_begin = why.empty() && !HoldsRecordBegin(rest);
+    const bool is_partial_record = why.empty() && !ContainsRecordStart(rest);
     const bool is_last_file = next_file_ == log_.files_.size();
-    if (!is_last_file || !(is_empty || is_begin)) {
-      return Damaged(file().name, record_at_, why.empty() ? "is cut short" : why);
+    if (!is_last_file || !(is_empty || is_partial_record)) {
+      return Corruption(file().name, record_at_, why.empty() ? "is cut short" : why);
     }
     unfinished_ = file().name + ": the last " + std::to_string(rest.size()) + " bytes, from byte " +
                   std::to_string(record_at_) + " on, are an unfinished record and were left out";
@@ -94,33 +97,34 @@ class UpstreamLog::Walk {
   const UpstreamLog& log_;
   UpstreamRecordParser parser_;
   std::size_t next_file_ = 0;
-  std::optional<PieceReader> reader_;
+  std::optional<BufferedReader> reader_;
   std::uint64_t record_at_ = 0;
   std::size_t record_size_ = 0;
   std::string unfinished_;
 };
 
-// Goes through all records again and gives out the entries that were neither removed nor purged later.
+// Reads all records again, and returns the entries that no later record has truncated or purged.
 class UpstreamLog::Cursor final : public io::EntryCursor {
  public:
   Cursor(std::shared_ptr<const UpstreamLog> log, OnReadFailure on_failure)
-      : log_(std::move(log)), on_failure_(std::move(on_failure)), walk_(*log_) {
+      : log_(std::move(log)), on_failure_(std::move(on_failure)), scanner_(*log_) {
     LogIndex end = log_->end_;
-    for (auto cut = log_->cuts_.rbegin(); cut != log_->cuts_.rend(); ++cut) {
-      end = std::min(end, cut->end);
-      ends_.push_back({cut->at, end});
+    for (auto truncation = log_->truncations_.rbegin(); truncation != log_->truncations_.rend(); ++truncation) {
+      end = std::min(end, truncation->end);
+      truncations_ahead_.push_back({truncation->at, end});
     }
   }
 
-  // None behind the last one. Errors: kIo, kCorrupt.
+  // Returns the next entry, or nullopt after the last one. Errors: kIo, kCorrupt.
   std::expected<std::optional<Entry>, io::Error> Take() {
     while (true) {
-      ASSIGN_OR_RETURN(const auto record, walk_.Next());
+      ASSIGN_OR_RETURN(const auto record, scanner_.Next());
       if (!record) return std::nullopt;
-      while (!ends_.empty() && ends_.back().at < walk_.at()) ends_.pop_back();
+      while (!truncations_ahead_.empty() && truncations_ahead_.back().at < scanner_.at()) truncations_ahead_.pop_back();
       if (record->type != UpstreamRecord::Type::kAppend) continue;
       const LogIndex index = record->entry.id.index;
-      if (index >= log_->begin_ && (ends_.empty() || index < ends_.back().end)) return walk_.ReadEntry();
+      if (index >= log_->begin_ && (truncations_ahead_.empty() || index < truncations_ahead_.back().end))
+        return scanner_.ReadEntry();
     }
   }
 
@@ -133,8 +137,10 @@ class UpstreamLog::Cursor final : public io::EntryCursor {
  private:
   const std::shared_ptr<const UpstreamLog> log_;
   const OnReadFailure on_failure_;
-  Walk walk_;
-  std::vector<Cut> ends_;  // the next one last: of all entries before it, those before `end` are left
+  RecordScanner scanner_;
+  // The truncations ahead of the cursor, the nearest one last. Of the entries that precede a truncation in the stream,
+  // only those below its `end` survive it and all later truncations.
+  std::vector<Truncation> truncations_ahead_;
 };
 
 std::expected<std::shared_ptr<const UpstreamLog>, io::Error> UpstreamLog::Open(const io::StoredFolder& folder) {
@@ -159,7 +165,7 @@ std::uint64_t UpstreamLog::bytes() const {
 UpstreamLog::Status UpstreamLog::FindFiles(const io::StoredFolder& folder) {
   ASSIGN_OR_RETURN(const auto names, folder.List());
   for (const std::string& name : names) {
-    const auto begin = BeginOfLogFile(name);
+    const auto begin = StreamOffsetOfLogFile(name);
     if (!begin) continue;
     ASSIGN_OR_RETURN(auto file, folder.Open(name));
     files_.push_back({name, *begin, std::move(file)});
@@ -168,45 +174,45 @@ UpstreamLog::Status UpstreamLog::FindFiles(const io::StoredFolder& folder) {
   for (std::size_t i = 1; i < files_.size(); ++i) {
     const std::uint64_t expected = files_[i - 1].begin + files_[i - 1].file->size();
     if (files_[i].begin == expected) continue;
-    return Damaged(files_[i - 1].name, files_[i - 1].file->size(), "is missing: the next file is " + files_[i].name);
+    return Corruption(files_[i - 1].name, files_[i - 1].file->size(), "is missing: the next file is " + files_[i].name);
   }
   return {};
 }
 
 UpstreamLog::Status UpstreamLog::ReadAll() {
-  Walk walk(*this);
+  RecordScanner scanner(*this);
   while (true) {
-    ASSIGN_OR_RETURN(const auto record, walk.Next());
+    ASSIGN_OR_RETURN(const auto record, scanner.Next());
     if (!record) break;
-    if (auto applied = Apply(*record, walk.at()); !applied) {
-      return Damaged(walk.file().name, walk.at_in_file(), "does not fit: " + applied.error());
+    if (auto applied = Apply(*record, scanner.at()); !applied) {
+      return Corruption(scanner.file().name, scanner.at_in_file(), "does not fit: " + applied.error());
     }
   }
-  unfinished_ = walk.unfinished();
-  if (vote_) facts_.hard_state = HardStateOf(*vote_);
+  unfinished_ = scanner.unfinished();
+  if (vote_) metadata_.hard_state = HardStateOf(*vote_);
   return {};
 }
 
 std::expected<void, std::string> UpstreamLog::Apply(const UpstreamRecord& record, std::uint64_t at) {
   switch (record.type) {
     case UpstreamRecord::Type::kVote:
-      if (vote_ && Rank(*record.vote) < Rank(*vote_)) return Backwards("the vote");
+      if (vote_ && Rank(*record.vote) < Rank(*vote_)) return RegressionError("the vote");
       vote_ = record.vote;
       return {};
     case UpstreamRecord::Type::kAppend: return Append(record.entry.id);
     case UpstreamRecord::Type::kCommit:
-      if (facts_.committed && *record.id < *facts_.committed) return Backwards("the commit point");
-      facts_.committed = record.id;
+      if (metadata_.committed && *record.id < *metadata_.committed) return RegressionError("the commit point");
+      metadata_.committed = record.id;
       return {};
-    case UpstreamRecord::Type::kTruncate: return Truncate(record.id, at), std::expected<void, std::string>();
-    case UpstreamRecord::Type::kPurge: return Purge(*record.id), std::expected<void, std::string>();
+    case UpstreamRecord::Type::kTruncate: Truncate(record.id, at); return {};
+    case UpstreamRecord::Type::kPurge: Purge(*record.id); return {};
     case UpstreamRecord::Type::kCheckpoint: break;
   }
   vote_ = record.vote;
   last_ = record.id;
-  facts_.committed = record.commit;
-  facts_.purged = record.purged;
-  facts_.node_id = record.node_id;
+  metadata_.committed = record.commit;
+  metadata_.purged = record.purged;
+  metadata_.node_id = record.node_id;
   return {};
 }
 
@@ -224,12 +230,12 @@ void UpstreamLog::Truncate(const std::optional<LogId>& last, std::uint64_t at) {
   const LogIndex end = last ? last->index.Next() : LogIndex(0);
   if (last_ > last) last_ = last;
   if (end >= end_) return;
-  cuts_.push_back({at, end});
+  truncations_.push_back({at, end});
   end_ = std::max(begin_, end);
 }
 
 void UpstreamLog::Purge(const LogId& last) {
-  facts_.purged = std::max(facts_.purged.value_or(last), last);
+  metadata_.purged = std::max(metadata_.purged.value_or(last), last);
   last_ = std::max(last_.value_or(last), last);
   begin_ = std::max(begin_, last.index.Next());
   end_ = std::max(end_, begin_);

@@ -15,59 +15,61 @@
 
 namespace metasrv::backup {
 
-// The Raft log that databend-meta has left (data version V004), read in place. One endless row of records is cut into
-// files; what the log holds is what they add up to. Memory does not grow with it.
+// Reads upstream's Raft log (data version V004) in place, for an export or a takeover. The log is one stream of records
+// that is split into files, and its content is the result of applying the records in order. Memory does not grow with
+// the log.
 class UpstreamLog : public std::enable_shared_from_this<UpstreamLog> {
  public:
-  // Reads all of it. Errors: kIo; kCorrupt with file, place and remedy.
+  // Reads and verifies the whole log. Errors: kIo; kCorrupt with the file, the offset and the reason.
   [[nodiscard]] static std::expected<std::shared_ptr<const UpstreamLog>, io::Error> Open(
       const io::StoredFolder& folder);
 
-  // Everything but the entries.
-  [[nodiscard]] const io::LogContents& facts() const { return facts_; }
+  // Returns the log's metadata, without the entries.
+  [[nodiscard]] const io::LogContents& metadata() const { return metadata_; }
   [[nodiscard]] std::uint64_t entry_count() const { return end_.value() - begin_.value(); }
-  // Bytes of all files.
+  // Returns the total size of the log files.
   [[nodiscard]] std::uint64_t bytes() const;
-  // What a crash left behind the last record, for people; empty: nothing.
+  // Describes the torn record that a crash left at the end of the log, for the operator. Empty if there is none.
   [[nodiscard]] const std::string& unfinished() const { return unfinished_; }
 
-  // The entries that are in the log.
+  // Returns a cursor over the entries that are neither truncated nor purged.
   [[nodiscard]] std::unique_ptr<io::EntryCursor> Scan(OnReadFailure on_failure) const;
 
  private:
   struct File {
     std::string name;
-    std::uint64_t begin = 0;  // of its first byte in the row of records
+    std::uint64_t begin = 0;  // the offset of the file's first byte in the record stream
     std::shared_ptr<const io::StoredFile> file;
   };
-  // Every entry behind `end` that stands before `at` in the row of records was removed.
-  struct Cut {
+  // A truncation record at stream offset `at`. It removes the entries from index `end` on that precede it in the
+  // stream.
+  struct Truncation {
     std::uint64_t at = 0;
     LogIndex end;
   };
-  class Walk;
+  class RecordScanner;
   class Cursor;
   using Status = std::expected<void, io::Error>;
 
   Status FindFiles(const io::StoredFolder& folder);
   Status ReadAll();
-  // Errors: why the record can not follow those before it.
+  // Applies the record at stream offset `at`. Errors: why the record cannot follow the previous ones.
   std::expected<void, std::string> Apply(const UpstreamRecord& record, std::uint64_t at);
   std::expected<void, std::string> Append(const LogId& id);
   void Truncate(const std::optional<LogId>& last, std::uint64_t at);
   void Purge(const LogId& last);
 
   std::vector<File> files_;
-  io::LogContents facts_;
+  io::LogContents metadata_;
   std::optional<Vote> vote_;
   std::optional<LogId> last_;
-  LogIndex begin_;  // of the entries that are there
+  LogIndex begin_;  // the log contains the entries [begin_, end_)
   LogIndex end_;
-  std::vector<Cut> cuts_;
+  std::vector<Truncation> truncations_;
   std::string unfinished_;
 };
 
-// Where a file of that name begins in the row of records; none: it is no file of the log.
-[[nodiscard]] std::optional<std::uint64_t> BeginOfLogFile(std::string_view name);
+// Returns the stream offset that a log file's name encodes, or nullopt if `name` is not that of a log file.
+[[nodiscard]] std::optional<std::uint64_t> StreamOffsetOfLogFile(std::string_view name);
 
 }  // namespace metasrv::backup

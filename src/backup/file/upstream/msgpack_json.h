@@ -8,13 +8,13 @@
 
 namespace metasrv::backup {
 
-// The length of the MessagePack value at the begin of `bytes`; none when it goes on behind them.
-// Errors: why it is no such value.
+// The length of the MessagePack value at the start of `bytes`, or nullopt if the value extends past `bytes`.
+// Errors: why the bytes are not a supported value.
 using ValueLength = std::expected<std::optional<std::size_t>, std::string>;
 [[nodiscard]] ValueLength LengthOfValue(std::string_view bytes);
 
-// Appends that value to `json`, which is of no use when there is none: byte strings as arrays of numbers, numbers that
-// name members as text.
+// Converts the MessagePack value at the start of `bytes`, appends it to `json`, and returns its length. Byte strings
+// become arrays of numbers, and numeric map keys become strings. Unless a length is returned, `json` is undefined.
 [[nodiscard]] ValueLength AppendAsJson(std::string_view bytes, std::string* json);
 
 }  // namespace metasrv::backup

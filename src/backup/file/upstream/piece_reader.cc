@@ -16,15 +16,15 @@ unsigned long Crc(unsigned long so_far, std::string_view bytes) {
 
 }  // namespace
 
-std::expected<std::string_view, io::Error> PieceReader::Peek(std::size_t bytes) {
+std::expected<std::string_view, io::Error> BufferedReader::Peek(std::size_t bytes) {
   const std::uint64_t wanted = std::min<std::uint64_t>(bytes, end_ - at_);
-  const bool is_there = at_ >= piece_at_ && at_ + wanted <= piece_at_ + piece_.size();
-  if (!is_there) {
-    ASSIGN_OR_RETURN(piece_, file_->Read(at_, std::min<std::uint64_t>(std::max<std::uint64_t>(wanted, knobs.read_bytes),
-                                                                      end_ - at_)));
-    piece_at_ = at_;
+  const bool is_buffered = at_ >= buffer_offset_ && at_ + wanted <= buffer_offset_ + buffer_.size();
+  if (!is_buffered) {
+    ASSIGN_OR_RETURN(buffer_, file_->Read(at_, std::min<std::uint64_t>(
+                                                   std::max<std::uint64_t>(wanted, knobs.read_bytes), end_ - at_)));
+    buffer_offset_ = at_;
   }
-  return std::string_view(piece_).substr(at_ - piece_at_);
+  return std::string_view(buffer_).substr(at_ - buffer_offset_);
 }
 
 std::uint64_t BigEndian(std::string_view bytes) {
@@ -37,12 +37,12 @@ bool ChecksumMatches(std::string_view bytes, std::string_view checksum) {
   return BigEndian(checksum.substr(0, kChecksumBytes)) == Crc(0, bytes);
 }
 
-std::expected<void, io::Error> CheckPart(const io::StoredFile& file, std::uint64_t begin, std::uint64_t bytes) {
+std::expected<void, io::Error> VerifyChecksum(const io::StoredFile& file, std::uint64_t begin, std::uint64_t bytes) {
   unsigned long sum = 0;
   for (std::uint64_t at = begin; at < begin + bytes;) {
-    ASSIGN_OR_RETURN(const auto piece, file.Read(at, std::min<std::uint64_t>(knobs.read_bytes, begin + bytes - at)));
-    sum = Crc(sum, piece);
-    at += piece.size();
+    ASSIGN_OR_RETURN(const auto chunk, file.Read(at, std::min<std::uint64_t>(knobs.read_bytes, begin + bytes - at)));
+    sum = Crc(sum, chunk);
+    at += chunk.size();
   }
   ASSIGN_OR_RETURN(const auto stored, file.Read(begin + bytes, kChecksumBytes));
   if (BigEndian(stored) == sum) return {};

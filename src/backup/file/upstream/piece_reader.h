@@ -13,30 +13,31 @@
 
 namespace metasrv::backup {
 
-// Reads values of unknown length one after the other, with a piece of their file in memory.
-class PieceReader {
+// Reads consecutive values of unknown length from an upstream file, with one chunk of the file in memory.
+class BufferedReader {
  public:
-  // The bytes [begin, end) of `file`.
-  PieceReader(std::shared_ptr<const io::StoredFile> file, std::uint64_t begin, std::uint64_t end)
+  // Reads the bytes [begin, end) of `file`.
+  BufferedReader(std::shared_ptr<const io::StoredFile> file, std::uint64_t begin, std::uint64_t end)
       : file_(std::move(file)), at_(begin), end_(end) {}
 
-  // Of the next value.
+  // Returns the file offset of the next value.
   [[nodiscard]] std::uint64_t at() const { return at_; }
   [[nodiscard]] bool AtEnd() const { return at_ == end_; }
-  // At least `bytes` of what follows, or all of it. Valid until the next call. Errors: kIo.
+  // Returns at least the next `bytes` bytes, or all that remain. The view is valid until the next call. Errors: kIo.
   [[nodiscard]] std::expected<std::string_view, io::Error> Peek(std::size_t bytes);
-  // Requires: so many bytes follow.
+  // Requires: at least `bytes` bytes remain.
   void Skip(std::size_t bytes) { at_ += bytes; }
-  // The last value that was taken, which had so many bytes. Valid until the next call.
-  [[nodiscard]] std::string_view Taken(std::size_t bytes) const {
-    return std::string_view(piece_).substr(at_ - bytes - piece_at_, bytes);
+  // Returns the bytes of the value that Take has just read, whose length is `bytes`. The view is valid until the next
+  // call.
+  [[nodiscard]] std::string_view LastValue(std::size_t bytes) const {
+    return std::string_view(buffer_).substr(at_ - bytes - buffer_offset_, bytes);
   }
 
-  // Takes the next value. `parse(bytes)` gives a pair of the value and its length, none when it goes on behind `bytes`,
-  // or an error. None: the value goes on behind the end.
+  // Reads the next value. `parse(bytes)` returns the value and its length, nullopt if the value extends past `bytes`,
+  // or an error. Take returns nullopt if the value extends past the end of the range.
   template <class Parse>
   auto Take(const Parse& parse) -> decltype(parse(std::string_view())) {
-    for (std::size_t wanted = knobs.first_piece_bytes;; wanted *= 2) {
+    for (std::size_t wanted = knobs.initial_record_bytes;; wanted *= 2) {
       const auto bytes = Peek(wanted);
       if (!bytes) return std::unexpected(bytes.error());
       auto parsed = parse(*bytes);
@@ -50,19 +51,19 @@ class PieceReader {
   std::shared_ptr<const io::StoredFile> file_;
   std::uint64_t at_;
   std::uint64_t end_;
-  std::string piece_;  // from piece_at_ on
-  std::uint64_t piece_at_ = 0;
+  std::string buffer_;  // the file's bytes from `buffer_offset_` on
+  std::uint64_t buffer_offset_ = 0;
 };
 
-// CRC-32 (IEEE) as databend-meta stores it: in eight bytes, the number's first byte first.
+// Upstream stores a CRC-32 (IEEE) as a big-endian number of eight bytes.
 inline constexpr std::size_t kChecksumBytes = 8;
 [[nodiscard]] bool ChecksumMatches(std::string_view bytes, std::string_view checksum);
-// Over a part of a file that a checksum follows; `begin` counts from the file's begin.
-// Errors: kIo, kCorrupt when the checksum is another one.
-[[nodiscard]] std::expected<void, io::Error> CheckPart(const io::StoredFile& file, std::uint64_t begin,
-                                                       std::uint64_t bytes);
+// Verifies the file range [begin, begin + bytes) against the checksum that follows it.
+// Errors: kIo; kCorrupt if the checksum differs.
+[[nodiscard]] std::expected<void, io::Error> VerifyChecksum(const io::StoredFile& file, std::uint64_t begin,
+                                                            std::uint64_t bytes);
 
-// A number whose first byte comes first. Requires: at most eight bytes.
+// Decodes a big-endian number. Requires: at most eight bytes.
 [[nodiscard]] std::uint64_t BigEndian(std::string_view bytes);
 
 }  // namespace metasrv::backup

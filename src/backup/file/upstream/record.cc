@@ -22,8 +22,8 @@ using json::U64;
 constexpr std::size_t kTypeBytes = 4;
 constexpr char kCheckpointVersion = 1;
 
-// A value of a record, by the name that it gets here. An optional one has a byte before it that says whether it is
-// there.
+// One field of a record, with the name that it gets in the intermediate JSON. An optional field is preceded by a byte
+// that says whether it is present.
 struct Value {
   std::string_view name;
   bool is_optional = false;
@@ -37,14 +37,14 @@ constexpr std::array<Value, 1> kMaybeId = {{{"id", true}}};
 constexpr std::array<Value, 5> kCheckpoint = {
     {{"vote", true}, {"id", true}, {"commit", true}, {"purged", true}, {"user_data", true}}};
 
-// By the number that stands for the type.
+// The fields of each record type, indexed by the type's number in the file.
 constexpr std::array<std::span<const Value>, 6> kValues = {kVote, kAppend, kId, kMaybeId, kId, kCheckpoint};
 
 bool ReadUserData(Cursor c, std::optional<NodeId>* out) {
   return c.Object({Optional("node_id", U64([=](auto id) { *out = NodeId(id); }))});
 }
 
-bool ReadFacts(Cursor c, UpstreamRecord* out) {
+bool ReadRecordFields(Cursor c, UpstreamRecord* out) {
   return c.Object({Optional("log_id", As(ReadLogId, &out->entry.id)),
                    Optional("vote", As(ReadOptionalVote, &out->vote)), Optional("id", As(ReadOptionalLogId, &out->id)),
                    Optional("commit", As(ReadOptionalLogId, &out->commit)),
@@ -64,12 +64,12 @@ bool IsComplete(const UpstreamRecord& record) {
   return false;
 }
 
-// What the values of one record become: the text of a JSON object, and where they end.
-class Transcription {
+// Converts the MessagePack fields of one record into a JSON object, and counts the bytes that they occupy.
+class JsonTranscoder {
  public:
-  Transcription(std::string* json, UpstreamRecordParser::Depth depth) : json_(json), depth_(depth) {}
+  JsonTranscoder(std::string* json, UpstreamRecordParser::Depth depth) : json_(json), depth_(depth) {}
 
-  // False when `bytes` end before the values do. Errors: what is wrong.
+  // Returns false if `bytes` ends before the last field does. Errors: a description of the corruption.
   std::expected<bool, std::string> Run(std::string_view bytes, std::span<const Value> values) {
     for (const Value& value : values) {
       json_->push_back(json_->empty() ? '{' : ',');
@@ -92,7 +92,10 @@ class Transcription {
     }
     if (!value.is_optional) return AppendAsJson(bytes, json_);
     if (bytes.empty()) return std::nullopt;
-    if (bytes.front() == 0) return json_->append("null"), 1;
+    if (bytes.front() == 0) {
+      json_->append("null");
+      return 1;
+    }
     if (bytes.front() != 1) return std::unexpected("has an unknown mark");
     auto taken = AppendAsJson(bytes.substr(1), json_);
     if (taken && *taken) ++**taken;
@@ -127,13 +130,13 @@ std::expected<UpstreamRecordParser::Parsed, std::string> UpstreamRecordParser::P
   }
   std::string& json = buffers_->json;
   json.clear();
-  Transcription values(&json, depth);
+  JsonTranscoder values(&json, depth);
   ASSIGN_OR_RETURN(const auto is_whole, values.Run(bytes.substr(size), kValues[type]));
   size += values.size();
   if (!is_whole || bytes.size() < size + kChecksumBytes) return std::nullopt;
   if (!ChecksumMatches(bytes.substr(0, size), bytes.substr(size))) return std::unexpected("has a wrong checksum");
   const bool is_entry = record.type == UpstreamRecord::Type::kAppend && depth == Depth::kAll;
-  const ReadFn read = is_entry ? ReadFn(As(ReadEntry, &record.entry)) : ReadFn(As(ReadFacts, &record));
+  const ReadFn read = is_entry ? ReadFn(As(ReadEntry, &record.entry)) : ReadFn(As(ReadRecordFields, &record));
   if (auto error = buffers_->parser.Parse(json, read)) {
     return std::unexpected("holds what this program does not know: " + error->reason);
   }
@@ -141,8 +144,9 @@ std::expected<UpstreamRecordParser::Parsed, std::string> UpstreamRecordParser::P
   return std::pair(std::move(record), size + kChecksumBytes);
 }
 
-// The end of a checksum, a type, and the begin of an id: four zeros and four bytes before the four of the type.
-bool HoldsRecordBegin(std::string_view bytes) {
+// Looks for the start of a log id or a vote that is preceded by the previous record's checksum (four zero bytes and
+// four CRC bytes) and by a record type (four bytes).
+bool ContainsRecordStart(std::string_view bytes) {
   constexpr std::string_view kIdBegin = "\x82\xa9leader_id";
   constexpr std::size_t kBefore = kChecksumBytes + kTypeBytes;
   for (std::size_t at = bytes.find(kIdBegin); at != bytes.npos; at = bytes.find(kIdBegin, at + 1)) {

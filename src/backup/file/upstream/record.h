@@ -12,20 +12,20 @@
 
 namespace metasrv::backup {
 
-// One record of the log of databend-meta (data version V004).
+// One record of upstream's log (data version V004).
 struct UpstreamRecord {
   enum class Type { kVote, kAppend, kCommit, kTruncate, kPurge, kCheckpoint };
 
   Type type{};
-  Entry entry;                  // kAppend
-  std::optional<Vote> vote;     // kVote, kCheckpoint
-  std::optional<LogId> id;      // kCommit, kTruncate, kPurge; of the last entry: kCheckpoint
-  std::optional<LogId> commit;  // kCheckpoint, as all that follows
+  Entry entry;                  // set for kAppend
+  std::optional<Vote> vote;     // set for kVote and kCheckpoint
+  std::optional<LogId> id;      // the argument of kCommit, kTruncate and kPurge; the last entry for kCheckpoint
+  std::optional<LogId> commit;  // this field and the following ones are set only for kCheckpoint
   std::optional<LogId> purged;
   std::optional<NodeId> node_id;
 };
 
-// Reads records, whose length only their content tells. Keeps its buffers; not thread-safe.
+// Parses log records, which have no length prefix. The parser reuses its buffers, and is not thread-safe.
 class UpstreamRecordParser {
  public:
   UpstreamRecordParser();
@@ -33,10 +33,11 @@ class UpstreamRecordParser {
   UpstreamRecordParser(const UpstreamRecordParser&) = delete;
   UpstreamRecordParser& operator=(const UpstreamRecordParser&) = delete;
 
-  // kIds: an entry gets its id only, and what it holds is not looked at.
+  // With kIds, the parser reads only the id of an entry, and skips its payload.
   enum class Depth { kIds, kAll };
   using Parsed = std::optional<std::pair<UpstreamRecord, std::size_t>>;
-  // The record at the begin of `bytes`, and its length; none when it goes on behind `bytes`. Errors: what is wrong.
+  // Returns the record at the start of `bytes` and its length, or nullopt if the record extends past `bytes`. Errors: a
+  // description of the corruption.
   [[nodiscard]] std::expected<Parsed, std::string> Parse(std::string_view bytes, Depth depth);
 
  private:
@@ -44,8 +45,8 @@ class UpstreamRecordParser {
   std::unique_ptr<Buffers> buffers_;
 };
 
-// Whether a record of an entry, a vote, a commit or a purge begins inside of `bytes`: what stands there then occurs in
-// no record.
-[[nodiscard]] bool HoldsRecordBegin(std::string_view bytes);
+// Returns true if an entry, vote, commit or purge record starts inside `bytes`. The byte pattern of such a start occurs
+// inside no record, so `bytes` is then more than one torn record.
+[[nodiscard]] bool ContainsRecordStart(std::string_view bytes);
 
 }  // namespace metasrv::backup

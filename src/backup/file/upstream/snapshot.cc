@@ -30,18 +30,20 @@ using json::String;
 using json::U64;
 
 constexpr std::size_t kNumberBytes = 8;
-constexpr std::size_t kHeadBytes = 24;                   // of a section: its name, its version, a checksum
-constexpr std::uint64_t kBlocksBegin = kHeadBytes + 12;  // behind the head of the file and the number of the table
-constexpr std::uint64_t kFooterBytes = std::uint64_t{3} * 24;  // where index, system data and statistics are
+constexpr std::size_t kHeadBytes = 24;                   // a section header: name, version and checksum
+constexpr std::uint64_t kBlocksBegin = kHeadBytes + 12;  // the blocks follow the file header and the table number
+// The footer locates index, system data and statistics.
+constexpr std::uint64_t kFooterBytes = std::uint64_t{3} * 24;
+// The key prefixes of records and of expiry entries in the file.
 constexpr std::string_view kRecords = "kv--/";
 constexpr std::string_view kExpiries = "exp-/";
 
-// Why something is damaged.
-using Why = std::string;
+// A description of the corruption.
+using ErrorText = std::string;
 
-// Numbers that a checksum of their own follows.
+// Reads `kCount` big-endian numbers, and verifies the checksum that follows them.
 template <std::size_t kCount>
-std::expected<std::array<std::uint64_t, kCount>, Why> CheckedNumbers(std::string_view bytes) {
+std::expected<std::array<std::uint64_t, kCount>, ErrorText> CheckedNumbers(std::string_view bytes) {
   if (bytes.size() < kCount * kNumberBytes + kChecksumBytes) return std::unexpected("ends too early");
   const std::string_view numbers = bytes.substr(0, kCount * kNumberBytes);
   if (!ChecksumMatches(numbers, bytes.substr(numbers.size()))) return std::unexpected("has a wrong checksum");
@@ -50,62 +52,66 @@ std::expected<std::array<std::uint64_t, kCount>, Why> CheckedNumbers(std::string
   return read;
 }
 
-// The version of a section. Errors: it is another section, or damaged.
-std::expected<std::uint64_t, Why> VersionOf(std::string_view bytes, std::string name) {
+// Returns the version in the header of the section `name`. Errors: the header is another section's, or is corrupt.
+std::expected<std::uint64_t, ErrorText> VersionOf(std::string_view bytes, std::string name) {
   ASSIGN_OR_RETURN(const auto head, CheckedNumbers<2>(bytes));
   name.resize(kNumberBytes);
   if (head[0] != BigEndian(name)) return std::unexpected("is no section `" + std::string(name.c_str()) + "`");
   return head[1];
 }
 
-std::expected<void, Why> CheckVersion(std::string_view bytes, const std::string& name) {
+std::expected<void, ErrorText> CheckVersion(std::string_view bytes, const std::string& name) {
   ASSIGN_OR_RETURN(const auto version, VersionOf(bytes, name));
-  return version == 1 ? std::expected<void, Why>()
+  return version == 1 ? std::expected<void, ErrorText>()
                       : std::unexpected("has the unknown version " + std::to_string(version));
 }
 
-// Takes values from the front of bytes. One step past the end means that there is more behind them.
-class Packed {
+// Decodes variable-length values from the front of a buffer. A read past the end sets `is_truncated`, which tells the
+// caller that the buffer was too short.
+class ValueDecoder {
  public:
-  explicit Packed(std::string_view bytes) : bytes_(bytes) {}
+  explicit ValueDecoder(std::string_view bytes) : bytes_(bytes) {}
 
   std::string_view Bytes(std::uint64_t count) {
-    if (count > bytes_.size() - at_) is_cut_ = true;
-    return is_cut_ ? std::string_view() : bytes_.substr(std::exchange(at_, at_ + count), count);
+    if (count > bytes_.size() - at_) is_truncated_ = true;
+    if (is_truncated_) return {};
+    const std::size_t begin = at_;
+    at_ += count;
+    return bytes_.substr(begin, count);
   }
-  // In one byte, or in the 2, 4 or 8 behind it.
+  // A number up to 250 is one byte. A first byte of 251, 252 or 253 announces a number in the next 2, 4 or 8 bytes.
   std::uint64_t Number() {
     constexpr unsigned kLargestByte = 250;
     const std::string_view first = Bytes(1);
-    if (is_cut_) return 0;
+    if (is_truncated_) return 0;
     const unsigned value = static_cast<unsigned char>(first.front());
     if (value <= kLargestByte) return value;
-    if (value > kLargestByte + 3) is_wrong_ = true;
-    return is_wrong_ ? 0 : BigEndian(Bytes(std::uint64_t{1} << (value - kLargestByte)));
+    if (value > kLargestByte + 3) is_malformed_ = true;
+    return is_malformed_ ? 0 : BigEndian(Bytes(std::uint64_t{1} << (value - kLargestByte)));
   }
   std::string_view Text() { return Bytes(Number()); }
 
-  [[nodiscard]] bool is_cut() const { return is_cut_; }
-  [[nodiscard]] bool is_wrong() const { return is_wrong_; }
+  [[nodiscard]] bool is_truncated() const { return is_truncated_; }
+  [[nodiscard]] bool is_malformed() const { return is_malformed_; }
   [[nodiscard]] std::size_t at() const { return at_; }
   [[nodiscard]] bool AtEnd() const { return at_ == bytes_.size(); }
 
  private:
   std::string_view bytes_;
   std::size_t at_ = 0;
-  bool is_cut_ = false;
-  bool is_wrong_ = false;
+  bool is_truncated_ = false;
+  bool is_malformed_ = false;
 };
 
-// "null", or an object.
-std::expected<void, Why> ReadMeta(JsonParser& parser, std::string_view text, meta::SeqV& record) {
+// Parses a record's metadata, which is "null" or a JSON object.
+std::expected<void, ErrorText> ReadMeta(JsonParser& parser, std::string_view text, meta::SeqV& record) {
   if (text == "null") return {};
   if (auto error = parser.Parse(text, As(ReadMessage<meta::KVMeta>, record.mutable_meta())))
     return std::unexpected(error->reason);
   return {};
 }
 
-// The name of an expiry entry: the digits of the time, a slash, those of the sequence number.
+// Parses the name of an expiry entry, which is "<time>/<seq>" in decimal.
 std::optional<std::pair<std::uint64_t, std::uint64_t>> TimeAndSeq(std::string_view text) {
   const auto time_ms = ParseNumber(TakeUntil(text, '/'));
   const auto seq = ParseNumber(text);
@@ -148,13 +154,13 @@ sm::WriteBatch RowsOf(const SystemData& system) {
   return rows;
 }
 
-// What orders the names: the last applied entry, which may be none, then the time of making.
+// The sort key of a snapshot's file name: the last applied entry, if any, and then the creation time.
 struct SnapshotName {
   std::optional<LogId> last;
   std::uint64_t time_ms = 0;
 };
 
-// "<term>-<node>-<index>-<time>", or "---<time>"; either may go on with "-k<number>".
+// Parses "<term>-<node>-<index>-<time>" or "---<time>". Either form may be followed by "-k<number>".
 std::optional<SnapshotName> ParseSnapshotName(std::string_view name) {
   constexpr std::string_view kSuffix = ".snap";
   if (!name.ends_with(kSuffix)) return std::nullopt;
@@ -190,17 +196,17 @@ std::optional<std::string> NewestSnapshot(const std::vector<std::string>& names)
   return newest;
 }
 
-// The rows of the blocks, in their order, which is that of sm/layout.h.
+// Iterates over the rows in the file's blocks. Their order is also that of sm/layout.h.
 class UpstreamSnapshot::FileRows {
  public:
   explicit FileRows(std::shared_ptr<const UpstreamSnapshot> snapshot)
       : snapshot_(std::move(snapshot)), reader_(snapshot_->file_, kBlocksBegin, snapshot_->blocks_end_) {}
 
-  // Goes to the next row; false behind the last one. Errors: kIo, kCorrupt, kIncompatible.
+  // Advances to the next row, and returns false after the last one. Errors: kIo, kCorrupt, kIncompatible.
   std::expected<bool, io::Error> Next() {
     while (true) {
       while (rows_left_ == 0) {
-        if (block_end_ != 0 && reader_.at() != block_end_) return snapshot_->Damaged("a block has bytes too many");
+        if (block_end_ != 0 && reader_.at() != block_end_) return snapshot_->Corruption("a block has bytes too many");
         if (block_end_ != 0) reader_.Skip(kChecksumBytes);
         if (reader_.AtEnd()) return false;
         RETURN_IF_ERROR(BeginBlock());
@@ -208,46 +214,46 @@ class UpstreamSnapshot::FileRows {
       --rows_left_;
       ++count_;
       bool is_live = false;
-      RETURN_IF_ERROR(Take([&](Packed& in) { return ParseRow(in, is_live); }));
+      RETURN_IF_ERROR(Take([&](ValueDecoder& in) { return ParseRow(in, is_live); }));
       if (is_live) return true;
     }
   }
   [[nodiscard]] const std::string& key() const { return key_; }
   [[nodiscard]] const std::string& value() const { return value_; }
-  // Of all rows so far, removed ones included.
+  // Returns the number of rows read so far, including tombstones.
   [[nodiscard]] std::uint64_t count() const { return count_; }
-  // The number that an expiry row has besides the one in its key.
+  // Returns the seq that the current expiry row stores in addition to the seq in its key.
   [[nodiscard]] std::uint64_t own_seq() const { return own_seq_; }
 
  private:
-  // Checks a block before anything in it is used.
+  // Verifies the next block before any of its content is used.
   std::expected<void, io::Error> BeginBlock() {
     constexpr std::size_t kBlockHead = kHeadBytes + 24;
     const std::uint64_t begin = reader_.at();
     ASSIGN_OR_RETURN(const auto head, reader_.Peek(kBlockHead));
     const auto version = VersionOf(head, "blk");
-    if (!version) return snapshot_->Damaged("block " + std::to_string(number_) + " " + version.error());
-    if (*version != 1) return Unknown(*version);
+    if (!version) return snapshot_->Corruption("block " + std::to_string(number_) + " " + version.error());
+    if (*version != 1) return UnsupportedVersion(*version);
     const auto sizes = CheckedNumbers<2>(head.substr(kHeadBytes));
-    if (!sizes) return snapshot_->Damaged("block " + std::to_string(number_) + " " + sizes.error());
+    if (!sizes) return snapshot_->Corruption("block " + std::to_string(number_) + " " + sizes.error());
     const auto [number, bytes] = *sizes;
-    const std::uint64_t room = snapshot_->blocks_end_ - begin - kBlockHead;
-    if (number != number_ || room < kChecksumBytes || bytes > room - kChecksumBytes) {
-      return snapshot_->Damaged("block " + std::to_string(number_) + " has a wrong head");
+    const std::uint64_t available = snapshot_->blocks_end_ - begin - kBlockHead;
+    if (number != number_ || available < kChecksumBytes || bytes > available - kChecksumBytes) {
+      return snapshot_->Corruption("block " + std::to_string(number_) + " has a wrong head");
     }
     ++number_;
-    if (auto checked = CheckPart(*snapshot_->file_, begin, kBlockHead + bytes); !checked) {
-      return snapshot_->Damaged("block " + std::to_string(number), checked.error());
+    if (auto checked = VerifyChecksum(*snapshot_->file_, begin, kBlockHead + bytes); !checked) {
+      return snapshot_->Corruption("block " + std::to_string(number), checked.error());
     }
     reader_.Skip(kBlockHead);
     block_end_ = reader_.at() + bytes;
-    return Take([this](Packed& in) {
+    return Take([this](ValueDecoder& in) {
       rows_left_ = in.Number();
-      return std::expected<void, Why>();
+      return std::expected<void, ErrorText>();
     });
   }
 
-  [[nodiscard]] std::unexpected<io::Error> Unknown(std::uint64_t version) const {
+  [[nodiscard]] std::unexpected<io::Error> UnsupportedVersion(std::uint64_t version) const {
     return std::unexpected(io::Error{
         io::ErrorKind::kIncompatible,
         "databend-meta's snapshot " + snapshot_->name_ + " has blocks of version " + std::to_string(version) +
@@ -255,36 +261,36 @@ class UpstreamSnapshot::FileRows {
             "the backup here"});
   }
 
-  // Takes what `parse` reads of a Packed.
+  // Runs `parse` on a ValueDecoder over the rest of the block, and consumes the bytes that it reads.
   std::expected<void, io::Error> Take(const auto& parse) {
     using Parsed = std::optional<std::pair<std::monostate, std::size_t>>;
     const std::uint64_t left = block_end_ - reader_.at();
     ASSIGN_OR_RETURN(const auto taken, reader_.Take([&](std::string_view bytes) -> std::expected<Parsed, io::Error> {
-      Packed in(bytes.substr(0, left));
+      ValueDecoder in(bytes.substr(0, left));
       const auto parsed = parse(in);
-      if (in.is_cut() && bytes.size() < left) return Parsed();
-      if (in.is_cut()) return snapshot_->Damaged("a row reaches beyond its block");
-      if (in.is_wrong()) return snapshot_->Damaged("a number has an unknown form");
-      if (!parsed) return snapshot_->Damaged(parsed.error());
+      if (in.is_truncated() && bytes.size() < left) return Parsed();
+      if (in.is_truncated()) return snapshot_->Corruption("a row reaches beyond its block");
+      if (in.is_malformed()) return snapshot_->Corruption("a number has an unknown form");
+      if (!parsed) return snapshot_->Corruption(parsed.error());
       return std::pair(std::monostate(), in.at());
     }));
-    if (!taken) return snapshot_->Damaged("a row reaches beyond its block");
+    if (!taken) return snapshot_->Corruption("a row reaches beyond its block");
     return {};
   }
 
-  std::expected<void, Why> ParseRow(Packed& in, bool& is_live) {
+  std::expected<void, ErrorText> ParseRow(ValueDecoder& in, bool& is_live) {
     const std::string_view key = in.Text();
     const std::uint64_t seq = in.Number();
     const std::uint64_t mark = in.Number();
     is_live = mark == 0;
-    if (in.is_cut() || in.is_wrong() || mark == 1) return {};
+    if (in.is_truncated() || in.is_malformed() || mark == 1) return {};
     if (mark != 0) return std::unexpected("a row has the unknown mark " + std::to_string(mark));
-    Packed value(in.Text());
-    if (in.is_cut() || in.is_wrong()) return {};
+    ValueDecoder value(in.Text());
+    if (in.is_truncated() || in.is_malformed()) return {};
     const std::string_view version = value.Bytes(1);
     const std::string_view meta = value.Text();
     const std::string_view data = value.Text();
-    const bool is_whole = !value.is_cut() && !value.is_wrong() && value.AtEnd() && version.front() == 1;
+    const bool is_whole = !value.is_truncated() && !value.is_malformed() && value.AtEnd() && version.front() == 1;
     if (!is_whole) return std::unexpected("the value of `" + std::string(key) + "` has an unknown form");
     const bool is_text = IsUtf8(key) && (!key.starts_with(kExpiries) || IsUtf8(data));
     if (!is_text) return std::unexpected("the key of row " + std::to_string(count_) + " is not UTF-8");
@@ -293,8 +299,8 @@ class UpstreamSnapshot::FileRows {
     return std::unexpected("the row `" + std::string(key) + "` is neither a record nor an expiry entry");
   }
 
-  std::expected<void, Why> SetRecord(std::string_view key, std::uint64_t seq, std::string_view meta,
-                                     std::string_view data) {
+  std::expected<void, ErrorText> SetRecord(std::string_view key, std::uint64_t seq, std::string_view meta,
+                                           std::string_view data) {
     meta::SeqV record;
     record.set_seq(seq);
     if (auto read = ReadMeta(parser_, meta, record); !read) {
@@ -306,10 +312,10 @@ class UpstreamSnapshot::FileRows {
     return {};
   }
 
-  std::expected<void, Why> SetExpiry(std::string_view name, std::uint64_t own_seq, std::string_view key) {
+  std::expected<void, ErrorText> SetExpiry(std::string_view name, std::uint64_t own_seq, std::string_view key) {
     const auto expiry = TimeAndSeq(name);
     if (!expiry) return std::unexpected("an expiry entry has the name `" + std::string(name) + "`");
-    own_seq_ = std::max(own_seq, sm::kExpiryValueSeq);  // none is 1, as in a backup
+    own_seq_ = std::max(own_seq, sm::kExpiryValueSeq);  // a seq of 0 becomes 1, as in a backup
     pb::ExpireValue value;
     value.set_seq(own_seq_ == expiry->second ? sm::kExpiryValueSeq : own_seq_);
     value.set_key(key.data(), key.size());
@@ -319,9 +325,9 @@ class UpstreamSnapshot::FileRows {
   }
 
   const std::shared_ptr<const UpstreamSnapshot> snapshot_;
-  PieceReader reader_;
+  BufferedReader reader_;
   JsonParser parser_;
-  std::uint64_t number_ = 0;  // of the next block
+  std::uint64_t number_ = 0;  // the number of the next block
   std::uint64_t block_end_ = 0;
   std::uint64_t rows_left_ = 0;
   std::uint64_t count_ = 0;
@@ -330,26 +336,36 @@ class UpstreamSnapshot::FileRows {
   std::string value_;
 };
 
-// Those of the file and the others as one.
+// Merges the file's rows with the system rows, in key order.
 class UpstreamSnapshot::MergedRows final : public sm::Iterator {
  public:
   MergedRows(std::shared_ptr<const UpstreamSnapshot> snapshot, std::string_view lower, std::string_view upper)
       : upper_(upper),
         on_failure_(snapshot->on_failure_),
-        others_(sm::ScanOf(snapshot->others_, lower, upper)),
+        system_rows_(sm::ScanOf(snapshot->system_rows_, lower, upper)),
         file_(std::move(snapshot)) {
     do {
-      NextOfFile();
+      AdvanceFile();
     } while (in_file_ && file_.key() < lower);
   }
-  [[nodiscard]] bool Valid() const override { return in_file_ || others_->Valid(); }
-  void Next() override { IsOfFile() ? NextOfFile() : others_->Next(); }
-  [[nodiscard]] std::string_view key() const override { return IsOfFile() ? file_.key() : others_->key(); }
-  [[nodiscard]] std::string_view value() const override { return IsOfFile() ? file_.value() : others_->value(); }
+  [[nodiscard]] bool Valid() const override { return in_file_ || system_rows_->Valid(); }
+  void Next() override {
+    if (IsFileRowCurrent()) {
+      AdvanceFile();
+    } else {
+      system_rows_->Next();
+    }
+  }
+  [[nodiscard]] std::string_view key() const override { return IsFileRowCurrent() ? file_.key() : system_rows_->key(); }
+  [[nodiscard]] std::string_view value() const override {
+    return IsFileRowCurrent() ? file_.value() : system_rows_->value();
+  }
 
  private:
-  [[nodiscard]] bool IsOfFile() const { return in_file_ && (!others_->Valid() || file_.key() < others_->key()); }
-  void NextOfFile() {
+  [[nodiscard]] bool IsFileRowCurrent() const {
+    return in_file_ && (!system_rows_->Valid() || file_.key() < system_rows_->key());
+  }
+  void AdvanceFile() {
     const auto next = file_.Next();
     if (!next) on_failure_(next.error());
     in_file_ = next.value_or(false) && (upper_.empty() || file_.key() < upper_);
@@ -357,7 +373,7 @@ class UpstreamSnapshot::MergedRows final : public sm::Iterator {
 
   const std::string upper_;
   const OnReadFailure on_failure_;
-  const std::unique_ptr<sm::Iterator> others_;
+  const std::unique_ptr<sm::Iterator> system_rows_;
   FileRows file_;
   bool in_file_ = false;
 };
@@ -382,34 +398,34 @@ std::unique_ptr<sm::Iterator> UpstreamSnapshot::Scan(std::string_view lower, std
   return std::make_unique<MergedRows>(shared_from_this(), lower, upper);
 }
 
-std::unexpected<io::Error> UpstreamSnapshot::Damaged(const std::string& why) const {
+std::unexpected<io::Error> UpstreamSnapshot::Corruption(const std::string& why) const {
   return std::unexpected(io::Error{io::ErrorKind::kCorrupt, "databend-meta's snapshot " + name_ + ": " + why});
 }
 
-std::unexpected<io::Error> UpstreamSnapshot::Damaged(const std::string& part, const io::Error& error) const {
-  return error.kind == io::ErrorKind::kCorrupt ? Damaged(part + " " + error.detail) : std::unexpected(error);
+std::unexpected<io::Error> UpstreamSnapshot::Corruption(const std::string& part, const io::Error& error) const {
+  return error.kind == io::ErrorKind::kCorrupt ? Corruption(part + " " + error.detail) : std::unexpected(error);
 }
 
 UpstreamSnapshot::Status UpstreamSnapshot::ReadLayout() {
-  if (file_->size() < kBlocksBegin + kFooterBytes) return Damaged("it ends too early");
+  if (file_->size() < kBlocksBegin + kFooterBytes) return Corruption("it ends too early");
   ASSIGN_OR_RETURN(const auto head, file_->Read(0, kBlocksBegin));
-  if (auto checked = CheckVersion(head, "rotbl"); !checked) return Damaged("its head " + checked.error());
+  if (auto checked = CheckVersion(head, "rotbl"); !checked) return Corruption("its head " + checked.error());
   const std::string_view table = std::string_view(head).substr(kHeadBytes);
-  if (!ChecksumMatches(table.substr(0, 4), table.substr(4))) return Damaged("its head has a wrong checksum");
+  if (!ChecksumMatches(table.substr(0, 4), table.substr(4))) return Corruption("its head has a wrong checksum");
   const std::uint64_t footer_at = file_->size() - kFooterBytes;
   ASSIGN_OR_RETURN(const auto footer, file_->Read(footer_at, kFooterBytes));
-  std::array<std::array<std::uint64_t, 2>, 3>
-      parts{};  // where index, system data and statistics begin, and their bytes
+  // The offset and the size of the index, the system data and the statistics.
+  std::array<std::array<std::uint64_t, 2>, 3> parts{};
   for (std::size_t i = 0; i < parts.size(); ++i) {
     const auto part = CheckedNumbers<2>(std::string_view(footer).substr(i * kHeadBytes, kHeadBytes));
-    if (!part) return Damaged("its footer " + part.error());
+    if (!part) return Corruption("its footer " + part.error());
     const auto [begin, bytes] = parts[i] = *part;
     const bool fits = begin >= kBlocksBegin && begin <= footer_at && bytes >= kHeadBytes && bytes <= footer_at - begin;
-    if (!fits) return Damaged("its footer names places outside of the file");
+    if (!fits) return Corruption("its footer names places outside of the file");
   }
   blocks_end_ = parts[0][0];
-  if (auto checked = CheckPart(*file_, blocks_end_, parts[0][1] - kChecksumBytes); !checked) {
-    return Damaged("its index", checked.error());
+  if (auto checked = VerifyChecksum(*file_, blocks_end_, parts[0][1] - kChecksumBytes); !checked) {
+    return Corruption("its index", checked.error());
   }
   RETURN_IF_ERROR(ReadSystemData(parts[1][0], parts[1][1]));
   return ReadStatistics(parts[2][0]);
@@ -417,15 +433,15 @@ UpstreamSnapshot::Status UpstreamSnapshot::ReadLayout() {
 
 UpstreamSnapshot::Status UpstreamSnapshot::ReadSystemData(std::uint64_t begin, std::uint64_t bytes) {
   constexpr std::size_t kTextBegin = kHeadBytes + kNumberBytes + kChecksumBytes;
-  if (auto checked = CheckPart(*file_, begin, bytes - kChecksumBytes); !checked) {
-    return Damaged("its system data", checked.error());
+  if (auto checked = VerifyChecksum(*file_, begin, bytes - kChecksumBytes); !checked) {
+    return Corruption("its system data", checked.error());
   }
   ASSIGN_OR_RETURN(const auto section, file_->Read(begin, bytes));
   const std::string_view text(section);
-  if (auto checked = CheckVersion(text, "rotbl_m"); !checked) return Damaged("its system data " + checked.error());
+  if (auto checked = CheckVersion(text, "rotbl_m"); !checked) return Corruption("its system data " + checked.error());
   const auto length = CheckedNumbers<1>(text.substr(kHeadBytes));
   if (!length || text.size() < kTextBegin || (*length)[0] > text.size() - kTextBegin) {
-    return Damaged("its system data has a wrong length");
+    return Corruption("its system data has a wrong length");
   }
   JsonParser parser;
   std::string user_data;
@@ -433,50 +449,51 @@ UpstreamSnapshot::Status UpstreamSnapshot::ReadSystemData(std::uint64_t begin, s
   auto error = parser.Parse(text.substr(kTextBegin, (*length)[0]), envelope);
   SystemData system;
   if (!error) error = parser.Parse(user_data, As(ReadSystem, &system));
-  if (error) return Damaged("its system data can not be read: " + error->reason);
-  sm::ApplyTo(others_, RowsOf(system));
+  if (error) return Corruption("its system data can not be read: " + error->reason);
+  sm::ApplyTo(system_rows_, RowsOf(system));
   return {};
 }
 
 UpstreamSnapshot::Status UpstreamSnapshot::ReadStatistics(std::uint64_t begin) {
-  PieceReader reader(file_, begin, file_->size() - kFooterBytes);
+  BufferedReader reader(file_, begin, file_->size() - kFooterBytes);
   ASSIGN_OR_RETURN(const auto head, reader.Peek(kNumberBytes + kChecksumBytes));
   const auto length = CheckedNumbers<1>(head);
-  if (!length) return Damaged("its statistics " + length.error());
+  if (!length) return Corruption("its statistics " + length.error());
   reader.Skip(kNumberBytes + kChecksumBytes);
   const std::uint64_t bytes = (*length)[0];
   ASSIGN_OR_RETURN(const auto text, reader.Peek(bytes > file_->size() ? 0 : bytes + kChecksumBytes));
   const bool is_whole = bytes <= file_->size() && text.size() >= bytes + kChecksumBytes;
   if (!is_whole || !ChecksumMatches(text.substr(0, bytes), text.substr(bytes))) {
-    return Damaged("its statistics have a wrong checksum");
+    return Corruption("its statistics have a wrong checksum");
   }
   const auto read = [this](Cursor c) {
     return c.Object({Required("key_num", U64([this](auto rows) { announced_rows_ = rows; }))});
   };
-  if (auto error = JsonParser().Parse(text.substr(0, bytes), read)) return Damaged("its statistics: " + error->reason);
+  if (auto error = JsonParser().Parse(text.substr(0, bytes), read))
+    return Corruption("its statistics: " + error->reason);
   return {};
 }
 
 UpstreamSnapshot::Status UpstreamSnapshot::CheckRows() {
   FileRows rows(shared_from_this());
   std::string before;
-  std::uint64_t old_expiries = 0;  // sm::kOldExpiriesRow
+  std::uint64_t old_expiries = 0;  // the value of sm::kOldExpiriesRow
   for (;; ++row_count_) {
     ASSIGN_OR_RETURN(const auto next, rows.Next());
     if (!next) break;
-    if (row_count_ > 0 && rows.key() <= before) return Damaged("its rows are not in order");
+    if (row_count_ > 0 && rows.key() <= before) return Corruption("its rows are not in order");
     before = rows.key();
     if (before.front() != sm::kExpireTable || rows.own_seq() != sm::kExpiryValueSeq) continue;
     const std::uint64_t seq = sm::TimeAndSeqOfExpireRow(before).second;
     if (seq != sm::kExpiryValueSeq) old_expiries = std::max(old_expiries, seq);
   }
   if (rows.count() != announced_rows_) {
-    return Damaged("it has " + std::to_string(rows.count()) + " rows and says " + std::to_string(announced_rows_));
+    return Corruption("it has " + std::to_string(rows.count()) + " rows and says " + std::to_string(announced_rows_));
   }
   if (old_expiries == 0) return {};
   sm::WriteBatch batch;
   batch.Put(std::string(sm::kOldExpiriesRow), std::to_string(old_expiries));
-  sm::ApplyTo(others_, std::move(batch));
+  sm::ApplyTo(system_rows_, std::move(batch));
   return {};
 }
 

@@ -15,18 +15,19 @@
 
 namespace metasrv::backup {
 
-// The state that databend-meta has left in a snapshot file (data version V004), as the rows that this program would
-// have (sm/layout.h), read in place. Memory does not grow with it.
+// Reads an upstream snapshot file (data version V004) in place, and presents it as the rows of this program's state
+// (sm/layout.h), for an export or a takeover. Memory does not grow with the snapshot.
 class UpstreamSnapshot final : public sm::Reader, public std::enable_shared_from_this<UpstreamSnapshot> {
  public:
-  // Reads all of it. Errors: kIo; kCorrupt, kIncompatible with file, place and reason.
+  // Reads and verifies the whole file. Errors: kIo; kCorrupt or kIncompatible with the file, the location and the
+  // reason.
   [[nodiscard]] static std::expected<std::shared_ptr<const UpstreamSnapshot>, io::Error> Open(
       const std::string& name, std::shared_ptr<const io::StoredFile> file, OnReadFailure on_failure);
 
   [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override;
   [[nodiscard]] std::unique_ptr<sm::Iterator> Scan(std::string_view lower, std::string_view upper) const override;
 
-  // Records and expiry entries.
+  // Returns the number of records and expiry entries.
   [[nodiscard]] std::uint64_t row_count() const { return row_count_; }
 
  private:
@@ -38,20 +39,20 @@ class UpstreamSnapshot final : public sm::Reader, public std::enable_shared_from
   Status ReadSystemData(std::uint64_t begin, std::uint64_t bytes);
   Status ReadStatistics(std::uint64_t begin);
   Status CheckRows();
-  [[nodiscard]] std::unexpected<io::Error> Damaged(const std::string& why) const;
-  // A failed read is no damage, and stays as it is.
-  [[nodiscard]] std::unexpected<io::Error> Damaged(const std::string& part, const io::Error& error) const;
+  [[nodiscard]] std::unexpected<io::Error> Corruption(const std::string& why) const;
+  // Adds the names of the file and of `part` to a kCorrupt error. Any other error is returned unchanged.
+  [[nodiscard]] std::unexpected<io::Error> Corruption(const std::string& part, const io::Error& error) const;
 
   std::string name_;
   std::shared_ptr<const io::StoredFile> file_;
   OnReadFailure on_failure_;
   std::uint64_t blocks_end_ = 0;
-  std::uint64_t announced_rows_ = 0;
+  std::uint64_t announced_rows_ = 0;  // the row count that the file's statistics state
   std::uint64_t row_count_ = 0;
-  sm::PersistentMap others_;  // the rows that are no records and no expiry entries
+  sm::PersistentMap system_rows_;  // the rows other than records and expiry entries
 };
 
-// The newest of these file names that a finished snapshot can have; none when there is none.
+// Returns the newest of the `names` that denote a finished snapshot, or nullopt if there is none.
 [[nodiscard]] std::optional<std::string> NewestSnapshot(const std::vector<std::string>& names);
 
 }  // namespace metasrv::backup

@@ -13,7 +13,7 @@ std::expected<UpstreamData, io::Error> ReadUpstream(const io::StoredFolder& log,
                                                     const OnReadFailure& on_failure) {
   ASSIGN_OR_RETURN(const auto read, UpstreamLog::Open(log));
   UpstreamData data;
-  data.log = read->facts();
+  data.log = read->metadata();
   data.entries = read->Scan(on_failure);
   data.count = read->entry_count();
   data.bytes = read->bytes();
