@@ -27,8 +27,9 @@ enum : std::uint8_t { kNextFile = 0x40, kDamaged = 0x80 };
 std::string SectorOf(std::uint8_t kind, std::string_view content, std::uint64_t place) {
   if ((kind & 15U) == 0) return std::string(kSectorBytes, '\0');
   std::string record(content);
-  record.resize(kSectorRoom);
-  std::string sector(reinterpret_cast<const char*>(Seal(record, kind & 15U, kind & 16U, place).data()), kSectorBytes);
+  record.resize(kSectorPayloadBytes);
+  std::string sector(reinterpret_cast<const char*>(SplitIntoSectors(record, kind & 15U, kind & 16U, place).data()),
+                     kSectorBytes);
   if ((kind & kDamaged) != 0) ++sector[100];
   return sector;
 }
@@ -38,8 +39,8 @@ void Fill(std::string_view input, FileSystem& disk) {
   for (std::size_t sectors = 0; !input.empty() && sectors < kSectorsMax; ++sectors) {
     const auto kind = static_cast<std::uint8_t>(input.front());
     if (files.empty() || (kind & kNextFile) != 0) files.emplace_back();
-    files.back() += SectorOf(kind, input.substr(1, kSectorRoom), files.back().size() / kSectorBytes);
-    input.remove_prefix(std::min(input.size(), 1 + kSectorRoom));
+    files.back() += SectorOf(kind, input.substr(1, kSectorPayloadBytes), files.back().size() / kSectorBytes);
+    input.remove_prefix(std::min(input.size(), 1 + kSectorPayloadBytes));
   }
   for (std::size_t i = 0; i < files.size(); ++i) {
     files[i].resize((files[i].size() + kBlockBytes - 1) / kBlockBytes * kBlockBytes, '\0');
@@ -49,7 +50,7 @@ void Fill(std::string_view input, FileSystem& disk) {
 
 std::string EntriesOf(const StoredLog& log) {
   std::string text;
-  for (StoredEntries entries(log, log.facts.extent.first, log.facts.extent.end); !entries.AtEnd();) {
+  for (StoredEntries entries(log, log.metadata.extent.first, log.metadata.extent.end); !entries.AtEnd();) {
     const auto entry = entries.Next();
     CHECK(entry.has_value());
     text += ToString(entry->id) + " " + std::to_string(entry->ByteSize()) + " ";
@@ -67,19 +68,19 @@ void Check(std::string_view input) {
     return;
   }
   const std::string before = EntriesOf(*found);
-  for (const SharedSegment& file : found->TakeWaste(kBlockBytes, std::nullopt)) {
+  for (const SharedSegment& file : found->TakeSurplusFiles(kBlockBytes, std::nullopt)) {
     CHECK(directory->Remove(file->name).has_value());
   }
   std::vector<LogChange> changes(1);
   changes.front().batch.hard_state = HardState{.term = Term(77), .voted_for = NodeId(1)};
-  changes.front().after = found->facts.extent;
+  changes.front().after = found->metadata.extent;
   LogTail tail(*std::move(found), *directory, {kBlockBytes, 99}, InlineWorkers().Start("log-files"));
   CHECK(tail.Write(changes).has_value());
-  tail.Follow(changes, std::nullopt);
+  tail.CompleteWrite(changes, std::nullopt);
   const auto again = RecoverLog(*directory);
   CHECK_EQ(again ? std::string() : again.error().detail, "");
   CHECK_EQ(EntriesOf(*again), before);
-  CHECK(again->facts.rest.hard_state->term == Term(77));
+  CHECK(again->metadata.rest.hard_state->term == Term(77));
 }
 
 }  // namespace

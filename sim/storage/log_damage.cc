@@ -57,7 +57,7 @@ void DamageLogSomewhere(io::FileSystem& files, Prng& random) {
   // A misdirected write.
   if (how == 2 && victim.at != newest.at) return Overwrite(files, victim, newest.sector);
   io::Sector flipped = victim.sector;
-  flipped.content[random.Below(io::kSectorRoom)] ^= 1;
+  flipped.content[random.Below(io::kSectorPayloadBytes)] ^= 1;
   Overwrite(files, victim, flipped);
 }
 

@@ -136,14 +136,14 @@ void Storage::CheckRepair() {
 
 void Storage::CheckSetAside() {
   const stores::RepairRecord& record = stores_->record();
-  if (record.damaged.empty() || found_.log.last()) return Broken(kDamageStops, "it starts");
+  if (record.corrupt_copy.empty() || found_.log.last()) return Broken(kDamageStops, "it starts");
   io::SimFileSystem files(0);
   files.Load(disk_.files());
   files.CutPower();
   files.Restart();
   const io::DataPaths kept(
-      io::DataSwap::Of(files, io::JoinPath(kRaftDir, io::kMetaDirName))->damaged(record.damaged.back()));
-  if (!io::DataSurvey::Of(files, kept)->HasState()) Broken(kDamageStops, "its corrupt data is gone");
+      io::DataSwap::Of(files, io::JoinPath(kRaftDir, io::kMetaDirName))->corrupt_copy(record.corrupt_copy.back()));
+  if (!io::DataListing::Of(files, kept)->HasState()) Broken(kDamageStops, "its corrupt data is gone");
   context_.probes.Hit(Probe::k_corrupt_data_set_aside);
 }
 
@@ -296,28 +296,28 @@ void Storage::Damage() {
   const auto whole = ReadBack();
   if (!whole) return Broken(kRestartable, whole.error().detail);
   Found(*whole);
-  io::SimFileSystem damaged(0);
-  damaged.Load(disk_.files());
+  io::SimFileSystem corrupt_copy(0);
+  corrupt_copy.Load(disk_.files());
   lost_state_ = whole->state;
-  const bool has_outline = stores::ReadOutline(damaged, io::JoinPath(kRaftDir, io::kMetaDirName))->has_value();
+  const bool has_outline = stores::ReadOutline(corrupt_copy, io::JoinPath(kRaftDir, io::kMetaDirName))->has_value();
   // A block of the state that no start reads, a file of the state, or one of the log.
   const std::uint64_t where = has_outline && whole->log.incarnation ? random_.Below(4) : 2;
-  if (where == 1) DamageState(damaged);
+  if (where == 1) DamageState(corrupt_copy);
   if (where > 1) {
-    DamageLogSomewhere(damaged, random_);
-    const auto read = ReadDirectory(ToolBackend(damaged), context_.shape.images);
-    if (read) CheckHarmless(damaged, *whole, *read);
-    if (read) DamageState(damaged);
+    DamageLogSomewhere(corrupt_copy, random_);
+    const auto read = ReadDirectory(ToolBackend(corrupt_copy), context_.shape.images);
+    if (read) CheckHarmless(corrupt_copy, *whole, *read);
+    if (read) DamageState(corrupt_copy);
     if (read) ledger_.Reset(read->log);
   }
   is_corrupt_ = where > 1;
   if (where == 0 || random_.Below(4) == 0)
-    static_cast<void>(stores::NoteCorruption(damaged, kRaftDir, "as a running node has found"));
-  disk_.files().Load(damaged);
+    static_cast<void>(stores::NoteCorruption(corrupt_copy, kRaftDir, "as a running node has found"));
+  disk_.files().Load(corrupt_copy);
 }
 
 // The log may have lost entries that the state contains, or a write that was never acknowledged.
-void Storage::CheckHarmless(io::SimFileSystem& damaged, const DiskImage& whole, const DiskImage& read) {
+void Storage::CheckHarmless(io::SimFileSystem& corrupt_copy, const DiskImage& whole, const DiskImage& read) {
   LogImage purged = whole.log;
   io::LogBatch purge;
   purge.purge_to = sm::ReadLastApplied(sm::MapReader(whole.state));
@@ -326,8 +326,8 @@ void Storage::CheckHarmless(io::SimFileSystem& damaged, const DiskImage& whole, 
     return Broken(kDamageStops, "its log had " + Summary(whole.log) + ", and opens with " + Summary(read.log));
   }
   if (read.log == purged && read.log != whole.log) context_.probes.Hit(Probe::k_corrupt_entries_purged);
-  const auto started = StartAndStop(ToolBackend(damaged));
-  const auto again = ReadDirectory(ToolBackend(damaged), context_.shape.images);
+  const auto started = StartAndStop(ToolBackend(corrupt_copy));
+  const auto again = ReadDirectory(ToolBackend(corrupt_copy), context_.shape.images);
   if (!started || !again || !HasSameContent(*again, read)) Broken(kRestartable, "harmless damage changes a start");
 }
 

@@ -107,7 +107,7 @@ bool Storage::TakeOver(const DiskImage& image) {
   disk_.files().Load(upstream);
   Replace(*converted, [this] { return StartAndStop(ToolBackend(disk_.files())); });
   upstream.Load(disk_.files());
-  const auto survey = io::DataSurvey::Of(upstream, kept);
+  const auto survey = io::DataListing::Of(upstream, kept);
   if (!survey || !survey->IsUpstream()) Broken(kImportIsAtomic, "the files of databend-meta are gone");
   if (is_second_attempt && !io::Exists(upstream, kept.meta + ".earlier.1/first").value_or(false))
     Broken(kImportIsAtomic, "the files of an earlier conversion are gone");

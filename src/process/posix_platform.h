@@ -92,7 +92,7 @@ class PosixPlatform final : public server::Platform {
   Network network_;
   std::unique_ptr<stores::NodeStores> stores_;
   std::unique_ptr<io::ObjectStore> bucket_;
-  std::map<server::Lane, io::ThreadAside> lanes_;
+  std::map<server::Lane, io::ThreadExecutor> lanes_;
 };
 
 }  // namespace metasrv

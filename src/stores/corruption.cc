@@ -22,14 +22,14 @@ Remedy NoteCorruption(io::FileSystem& files, const std::string& raft_dir, const 
   const std::string meta = io::JoinPath(raft_dir, io::kMetaDirName);
   const RepairRecord record = ReadRepairRecord(files, meta).value_or(RepairRecord());
   if (record.node && record.voters.empty()) return {kSalvage};
-  if (!io::ReplaceFile(files, io::JoinPath(meta, io::kDamagedName), corruption)) {
+  if (!io::ReplaceFile(files, io::JoinPath(meta, io::kCorruptionMarkerName), corruption)) {
     return {.action = kMoveAwayAndJoin, .path = meta};
   }
   return {record.node ? kRestartToRefill : kRestartWithJoin};
 }
 
 io::Result<std::optional<std::string>> ReadCorruption(io::FileSystem& files, const std::string& meta) {
-  auto corruption = io::ReadFile(files, io::JoinPath(meta, io::kDamagedName), kNoteBytesMax);
+  auto corruption = io::ReadFile(files, io::JoinPath(meta, io::kCorruptionMarkerName), kNoteBytesMax);
   if (corruption) return *std::move(corruption);
   if (corruption.error().kind == io::ErrorKind::kNotFound) return std::nullopt;
   return std::unexpected(corruption.error());

@@ -63,7 +63,7 @@ io::Result<void> NodeStores::PinFolders() {
 Opened<void> NodeStores::FollowPlan(const NodeStoresOptions& options, io::EventLoop& loop) {
   const io::DataPaths& paths = directory_->paths();
   const RepairRecord default_record{
-      .node = options.id, .cluster = {}, .voters = options.join, .damaged = {}, .repaired_at = {}};
+      .node = options.id, .cluster = {}, .voters = options.join, .corrupt_copy = {}, .repaired_at = {}};
   std::optional<std::string> open_error;
   bool has_note = false;
   while (!state_) {
@@ -95,7 +95,7 @@ Opened<void> NodeStores::FollowPlan(const NodeStoresOptions& options, io::EventL
   }
   // A corruption note applies to only one start. So if the repair does not complete, the next start tries the original
   // files again.
-  return has_note ? files_.Remove(io::JoinPath(paths.meta, io::kDamagedName)) : io::Result<void>();
+  return has_note ? files_.Remove(io::JoinPath(paths.meta, io::kCorruptionMarkerName)) : io::Result<void>();
 }
 
 io::Result<void> NodeStores::Convert(const NodeStoresOptions& options) {
@@ -201,14 +201,14 @@ io::Repair NodeStores::repair() const {
   const bool lacks_log = corruption_ == io::Corruption::kLog;
   const bool rejoins = lacks_log || record_.is_refilling();
   if (!rejoins && corruption_ == io::Corruption::kNone && verdict_.empty()) return {};
-  return {corruption_, rejoins, lacks_log || !record_.damaged.empty(), record_.cluster, record_.voters, verdict_};
+  return {corruption_, rejoins, lacks_log || !record_.corrupt_copy.empty(), record_.cluster, record_.voters, verdict_};
 }
 
 std::optional<Remedy> NodeStores::RemedyWithoutVoters() const {
   if (corruption_ != io::Corruption::kNone) return Remedy{Remedy::Action::kStartVotersOrSalvage};
-  if (record_.damaged.empty()) return std::nullopt;
+  if (record_.corrupt_copy.empty()) return std::nullopt;
   return Remedy{.action = Remedy::Action::kSalvageSetAside,
-                .path = directory_->swap().damaged(record_.damaged.front())};
+                .path = directory_->swap().corrupt_copy(record_.corrupt_copy.front())};
 }
 
 void NodeStores::RecordMembership(NodeId node, ClusterId cluster, std::vector<Endpoint> voters, bool is_member,
@@ -219,11 +219,11 @@ void NodeStores::RecordMembership(NodeId node, ClusterId cluster, std::vector<En
   const RepairRecord former = std::exchange(record_, {node, cluster, std::move(voters), {}, record_.repaired_at});
   // Two clusters may use the same entry ids, so epochs are compared only within one cluster.
   const bool is_own = former.cluster == ClusterId() || former.cluster == cluster;
-  const sm::Epochs epochs = is_own && !former.damaged.empty() ? sm::Epochs::Load(*state_) : sm::Epochs();
+  const sm::Epochs epochs = is_own && !former.corrupt_copy.empty() ? sm::Epochs::Load(*state_) : sm::Epochs();
   auto write = [this, next = record_, former, epochs, offline, outline = OutlineOf(*state_)] {
     const std::string& meta = directory_->paths().meta;
     io::Result<void> done = WriteOutline(files_, meta, outline);
-    for (const std::uint64_t number : former.damaged) {
+    for (const std::uint64_t number : former.corrupt_copy) {
       if (done) done = RemoveIfCovered(number, epochs, offline);
     }
     if (done && next != former) done = WriteRepairRecord(files_, meta, next);
@@ -233,10 +233,10 @@ void NodeStores::RecordMembership(NodeId node, ClusterId cluster, std::vector<En
 }
 
 io::Result<void> NodeStores::RemoveIfCovered(std::uint64_t number, const sm::Epochs& epochs, const Backend& offline) {
-  const std::string path = directory_->swap().damaged(number);
+  const std::string path = directory_->swap().corrupt_copy(number);
   ASSIGN_OR_RETURN(const bool exists, io::Exists(files_, path));
   const auto is_covered = exists ? IsCoveredBy(epochs, offline, path) : true;
-  if (is_covered.value_or(false)) return directory_->swap().RemoveDamaged(number);
+  if (is_covered.value_or(false)) return directory_->swap().RemoveCorruptCopy(number);
   messages_.warn("the corrupt data in " + path + " is kept, because " +
                  (is_covered ? "it may have entries that the cluster lacks" : is_covered.error().detail) +
                  ". Save them with `" + SalvageCommand(path) + "` if you need them, and delete the folder");
@@ -272,7 +272,7 @@ io::Result<void> NodeStores::SealReplacement() {
 }
 
 io::Result<void> NodeStores::Discard(NodeId node, const Endpoint& member) {
-  return SealEmpty({.node = node, .cluster = {}, .voters = {}, .damaged = {}, .repaired_at = {}, .rejoins = true},
+  return SealEmpty({.node = node, .cluster = {}, .voters = {}, .corrupt_copy = {}, .repaired_at = {}, .rejoins = true},
                    member);
 }
 
@@ -280,12 +280,14 @@ io::Result<void> NodeStores::Discard(NodeId node, const Endpoint& member) {
 io::Result<void> NodeStores::SetAside(const Endpoint& member) {
   CHECK(corruption_ != io::Corruption::kNone);
   RepairRecord record = record_;
-  ASSIGN_OR_RETURN(const auto number, directory_->swap().NumberForDamaged());
-  record.damaged.push_back(number);
+  ASSIGN_OR_RETURN(const auto number, directory_->swap().NextCorruptCopyNumber());
+  record.corrupt_copy.push_back(number);
   record.CountRepair(backend_.clock.WallNow());
-  RETURN_IF_ERROR(io::ReplaceFile(files_, io::JoinPath(directory_->paths().meta, io::kDamagedName), corruption_text_));
+  RETURN_IF_ERROR(
+      io::ReplaceFile(files_, io::JoinPath(directory_->paths().meta, io::kCorruptionMarkerName), corruption_text_));
   RETURN_IF_ERROR(SealEmpty(std::move(record), member));
-  messages_.warn("the node keeps its corrupt data in " + directory_->swap().damaged(number) + " until it votes again");
+  messages_.warn("the node keeps its corrupt data in " + directory_->swap().corrupt_copy(number) +
+                 " until it votes again");
   return {};
 }
 

@@ -50,7 +50,7 @@ io::Result<RepairRecord> ReadRepairRecord(io::FileSystem& files, const std::stri
 
 io::Result<void> WriteRepairRecord(io::FileSystem& files, const std::string& meta, const RepairRecord& record) {
   nlohmann::json json = {{"node", record.node.value().value()},  {"cluster", record.cluster.value()},
-                         {"voters", nlohmann::json::array()},    {"damaged", record.damaged},
+                         {"voters", nlohmann::json::array()},    {"damaged", record.corrupt_copy},
                          {"repaired_at", record.repaired_at},    {"rejoins", record.rejoins},
                          {"is_counted", record.is_fetch_counted}};
   for (const Endpoint& voter : record.voters) json["voters"].push_back({{"host", voter.host}, {"port", voter.port}});

@@ -18,13 +18,13 @@ struct RepairRecord {
   ClusterId cluster;
   std::vector<Endpoint> voters;  // the addresses of the other voters
   // The numbers of the folders with corrupt data, which are kept until the node votes again.
-  std::vector<std::uint64_t> damaged;
+  std::vector<std::uint64_t> corrupt_copy;
   std::vector<std::uint64_t> repaired_at;  // the wall-clock times of recent repairs, in milliseconds
   bool rejoins = false;                    // the directory replaces one that its node has discarded
   // `repaired_at` already includes the repair by the fetched state, which may not have been swapped in yet.
   bool is_fetch_counted = false;
 
-  [[nodiscard]] bool is_refilling() const { return rejoins || !damaged.empty(); }
+  [[nodiscard]] bool is_refilling() const { return rejoins || !corrupt_copy.empty(); }
   // Returns the times of the repairs in the last 24 hours.
   [[nodiscard]] std::vector<std::uint64_t> RecentRepairs(WallMillis now) const;
   void CountRepair(WallMillis now);

@@ -12,7 +12,7 @@ namespace metasrv::stores {
 
 io::Result<void> SavedData::OpenState(const Backend& backend, const io::DataPaths& paths) {
   state_ = std::make_shared<sm::MemStore>();
-  ASSIGN_OR_RETURN(const auto scan, io::DataSurvey::Of(backend.files, paths));
+  ASSIGN_OR_RETURN(const auto scan, io::DataListing::Of(backend.files, paths));
   if (!scan.HasState()) return {};
   ASSIGN_OR_RETURN(store_, backend.OpenState(paths, {.read_only = true}, loop_));
   state_ = store_->NewSnapshot();
@@ -37,7 +37,7 @@ io::Result<std::unique_ptr<SavedData>> SavedData::Open(const Backend& backend, c
 // Reads every row, so that all losses are known.
 io::Result<void> SavedData::SalvageState(const Backend& backend, const io::DataPaths& paths, const OnLoss& on_loss) {
   state_ = std::make_shared<sm::MemStore>();
-  ASSIGN_OR_RETURN(const auto scan, io::DataSurvey::Of(backend.files, paths));
+  ASSIGN_OR_RETURN(const auto scan, io::DataListing::Of(backend.files, paths));
   if (!scan.HasState()) return {};
   ASSIGN_OR_RETURN(const auto log, backend.OpenLog(paths, io::LogUse::kRead, loop_, {{}, [](const std::string&) {}}));
   ASSIGN_OR_RETURN(const auto facts, log->Visit(nullptr));

@@ -108,7 +108,7 @@ TEST_F(CompactionPlan, ReclaimsTheShardWithTheMostGarbageFirstAndOnlyIfItFits) {
   EXPECT_EQ(PlanForSpace(input_).value().files, (Names{"over d", "d"}));
   input_.free_bytes = 60 * kMiB;
   EXPECT_FALSE(PlanForSpace(input_));
-  Bottom('c').garbage = Garbage{.bytes = 48 * kMiB, .is_all = true};
+  Bottom('c').garbage = Garbage{.bytes = 48 * kMiB, .is_whole_file = true};
   EXPECT_EQ(PlanForSpace(input_).value().files, (Names{"over c", "c"}));
 }
 
@@ -123,7 +123,7 @@ TEST_F(CompactionPlan, AcceptsMoreGarbageUnderLoadAndLessOnATightDisk) {
 }
 
 TEST_F(CompactionPlan, WaitsForTheSnapshotThatReadsTheGarbage) {
-  Bottom('c').garbage = Garbage{.bytes = 40 * kMiB, .is_in_itself = true};
+  Bottom('c').garbage = Garbage{.bytes = 40 * kMiB, .has_obsolete_entries = true};
   Bottom('c').largest_sequence = 100;
   input_.oldest_snapshot = 99;
   EXPECT_FALSE(PlanForSpace(input_));

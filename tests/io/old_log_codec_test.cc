@@ -85,20 +85,20 @@ TEST(LogCodec, ScalarsComeBackAndKnowTheirRow) {
 
 // --- What a batch does to a log ---
 
-TEST(LogFacts, AnAppendMustContinueTheLog) {
-  io::LogFacts five{{LogIndex(0), LogIndex(5), false}, {}};
+TEST(LogMetadata, AnAppendMustContinueTheLog) {
+  io::LogMetadata five{{LogIndex(0), LogIndex(5), false}, {}};
   EXPECT_FALSE(five.Apply(Appending(TextEntries(1, 6, 1))));
   EXPECT_FALSE(five.Apply(Appending(TextEntries(1, 4, 1))));
   EXPECT_EQ(five.extent.end, LogIndex(5)) << "nothing has changed";
   EXPECT_TRUE(five.Apply(Appending(TextEntries(1, 5, 1))));
-  io::LogFacts purged{{LogIndex(5), LogIndex(5), true}, {}};
+  io::LogMetadata purged{{LogIndex(5), LogIndex(5), true}, {}};
   EXPECT_FALSE(purged.Apply(Appending(TextEntries(1, 6, 1))));
 }
 
-TEST(LogFacts, TheExtentAfterABatchIsWhatAModelHolds) {
+TEST(LogMetadata, TheExtentAfterABatchIsWhatAModelHolds) {
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
     Prng prng(seed);
-    io::LogFacts facts;
+    io::LogMetadata facts;
     LogModel model;
     for (int i = 0; i < 30; ++i) {
       const io::LogBatch batch = RandomBatch(prng, model);

@@ -74,7 +74,7 @@ class SocketDialerTest : public testing::Test {
   io::DialerOptions Options() {
     return {.connect_timeout = Duration::Millis(200),
             .handshake_timeout = Duration::Millis(50),
-            .lookup_patience = Duration::Seconds(60),
+            .lookup_timeout = Duration::Seconds(60),
             .look_up = [this](const std::string&, std::uint16_t) -> std::expected<io::Addresses, io::LookupError> {
               if (addresses_.empty()) return std::unexpected(io::LookupError{true, "no such name"});
               return addresses_;

@@ -12,13 +12,13 @@
 namespace metasrv::io {
 namespace {
 
-TEST(ThreadAside, DoesAllWorkOffTheLoopAndOneThreadDoesItInOrder) {
+TEST(ThreadExecutor, DoesAllWorkOffTheLoopAndOneThreadDoesItInOrder) {
   const OsClock clock;
   EpollLoop loop(clock);
   std::vector<int> worked;
   std::vector<int> told;
   {
-    ThreadAside aside(loop, {});
+    ThreadExecutor aside(loop, {});
     for (int i = 0; i < 100; ++i) {
       aside.Run([&worked, i] { worked.push_back(i); },
                 [&, i] {
@@ -35,23 +35,23 @@ TEST(ThreadAside, DoesAllWorkOffTheLoopAndOneThreadDoesItInOrder) {
   EXPECT_EQ(told, worked);
 }
 
-TEST(ThreadAside, SeveralThreadsWorkAtATimeAndAllOfItIsDoneBeforeTheyEnd) {
+TEST(ThreadExecutor, SeveralThreadsWorkAtATimeAndAllOfItIsDoneBeforeTheyEnd) {
   const OsClock clock;
   EpollLoop loop(clock);
   std::latch together(3);
   {
-    ThreadAside aside(loop, {.threads_max = 3});
+    ThreadExecutor aside(loop, {.threads_max = 3});
     for (int i = 0; i < 3; ++i) aside.Run([&together] { together.arrive_and_wait(); }, [] {});
   }
   EXPECT_TRUE(together.try_wait());
 }
 
-TEST(ThreadAside, WorkPausesUntilTheLoopTakesTheResults) {
+TEST(ThreadExecutor, WorkPausesUntilTheLoopTakesTheResults) {
   const OsClock clock;
   EpollLoop loop(clock);
   bool is_delivered = false;
   bool was_delivered = false;
-  ThreadAside aside(loop, {}, std::chrono::microseconds(0));
+  ThreadExecutor aside(loop, {}, std::chrono::microseconds(0));
   aside.Run([] {}, [&] { is_delivered = true; });
   aside.Run([&] { was_delivered = is_delivered; }, [&] { loop.Stop(); });
   EXPECT_FALSE(aside.WaitIdle(Duration::Millis(20)));

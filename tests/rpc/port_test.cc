@@ -21,7 +21,7 @@ class SocketTest : public testing::Test, public io::StreamHandler {
  protected:
   SocketTest() {
     CHECK_EQ(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, files_), 0);
-    CHECK(socket_->Open(files_[0], io::Speech(nullptr, false)).has_value());
+    CHECK(socket_->Open(files_[0], io::OptionalTls(nullptr, false)).has_value());
     socket_->Start(*this);
   }
   void OnReceived(std::string_view /*bytes*/) override {}

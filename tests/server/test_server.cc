@@ -77,7 +77,7 @@ class TestServer::TestPlatform final : public Platform {
   RecordingLog log_;
   NullTrace trace_;
   std::unique_ptr<stores::NodeStores> stores_;
-  std::map<Lane, io::ThreadAside> lanes_;
+  std::map<Lane, io::ThreadExecutor> lanes_;
   io::ThreadWorker thread_{{.name = "meta-loop"}};
 };
 

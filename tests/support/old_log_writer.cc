@@ -160,7 +160,7 @@ OldLogWriter::OldLogWriter(std::string directory) : directory_(std::move(directo
 }
 
 void OldLogWriter::Write(LogBatch batch) {
-  const LogFacts before = facts_;
+  const LogMetadata before = facts_;
   CHECK(facts_.Apply(batch));
   const bool is_purged = facts_.rest.purged != before.rest.purged;
   rocksdb::WriteBatch rows;

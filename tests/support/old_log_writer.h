@@ -34,7 +34,7 @@ class OldLogWriter {
  private:
   const std::string directory_;
   std::unique_ptr<rocksdb::DB> db_;
-  io::LogFacts facts_;
+  io::LogMetadata facts_;
   std::uint64_t number_ = 0;
 };
 

@@ -4,19 +4,19 @@
 
 namespace metasrv::io {
 
-// Decides when a loop polls for work instead of sleeping. A client that sends each write when the last one is answered
-// waits for five wake-ups per write, which is a fifth of its time on a quick disk. Only writes of one entry are noted:
-// many clients keep the loop busy anyway.
+// Decides when the EpollLoop polls for work instead of sleeping. A client that sends each write after the reply to the
+// previous one waits for five thread wake-ups per write, which is a fifth of its latency on a fast disk. Only log
+// writes of a single entry are recorded, because many clients keep the loop busy anyway.
 class BusyPoll {
  public:
   void NoteWrite(Instant now);
-  // The polling thread gave its processor away at `began`, and has it again at `now`.
+  // Records a sched_yield of the polling thread that lasted from `began` until `now`.
   void NoteYield(Instant began, Instant now);
   [[nodiscard]] bool IsOn(Instant now) const;
 
  private:
   Instant last_write_;
-  int credit_ = 0;  // rises with writes that follow each other closely, falls with others
+  int credit_ = 0;  // rises with each write that closely follows the previous one, and falls with every other write
   Instant paused_until_;
 };
 

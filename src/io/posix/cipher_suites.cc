@@ -16,7 +16,7 @@ void KeepOnlyAeadSuites(SSL_CTX* context) {
     if (!is_of_tls13 && SSL_CIPHER_is_aead(suite) == 1) names.append(SSL_CIPHER_get_name(suite)).append(":");
   }
   if (SSL_CTX_set_cipher_list(context, names.c_str()) == 1) return;
-  // No suite of TLS 1.2 is left.
+  // No TLS 1.2 suite is left, so require TLS 1.3.
   SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION);
   ERR_clear_error();
 }

@@ -9,24 +9,25 @@
 
 namespace metasrv::io {
 
-// Tells an operator what is wrong with those who connect: once in ten seconds, since others decide how many they are.
-class Complaints {
+// Logs at most one line in ten seconds, and drops the others. A listener reports failed incoming connections through
+// this class, because remote hosts could otherwise flood the log.
+class ThrottledLog {
  public:
   using Log = std::function<void(const std::string& line)>;
 
-  // `clock` outlives this.
-  Complaints(const Clock& clock, Log log) : clock_(clock), log_(std::move(log)) {}
+  // `clock` must outlive this object.
+  ThrottledLog(const Clock& clock, Log log) : clock_(clock), log_(std::move(log)) {}
 
   void Add(const std::string& line) {
-    if (clock_.Now() < next_) return;
-    next_ = clock_.Now() + Duration::Seconds(10);
+    if (clock_.Now() < next_line_at_) return;
+    next_line_at_ = clock_.Now() + Duration::Seconds(10);
     log_(line);
   }
 
  private:
   const Clock& clock_;
   const Log log_;
-  Instant next_;
+  Instant next_line_at_;
 };
 
 }  // namespace metasrv::io

@@ -14,15 +14,16 @@ namespace metasrv::io {
 // it runs at full speed. Thread-safe.
 class DiskPacer {
  public:
-  // The one of this process.
+  // Returns the process-wide instance.
   [[nodiscard]] static DiskPacer& Get();
 
   void OnLogWritten(std::size_t bytes);
 
-  // False on the log's own thread, which cannot wait for itself.
+  // Returns whether the log was written recently. Always false on the log's writer thread, which cannot wait for
+  // itself.
   [[nodiscard]] bool IsLogBusy();
-  // Blocks until the next log write has ended, for a few milliseconds at most, if IsLogBusy. Returns how many bytes the
-  // step may write: several times as many as the log, so that the next segment is ready in time.
+  // If IsLogBusy(), blocks until the next log write completes, for a few milliseconds at most. Returns how many bytes
+  // the caller may write in its next step: a multiple of the last log write, so that the next segment is ready in time.
   std::size_t AwaitTurn();
 
  private:

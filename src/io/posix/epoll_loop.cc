@@ -17,23 +17,23 @@ namespace {
 
 constexpr std::int64_t kMicrosPerSecond = 1'000'000;
 constexpr std::int64_t kNanosPerMicro = 1'000;
-// Bounds the delay after a wake-up that failed.
+// The loop sleeps at most this long, which bounds the delay after a failed wake-up.
 constexpr Duration kLongestWait = Duration::Seconds(1);
 constexpr std::size_t kEventsPerTurn = 256;
 constexpr std::array kTurnMillis = {1, 2, 5, 10, 20, 50, 100, 200, 500, 1000};
 
-// With the precision of the clock where the kernel has that (Linux 5.11), else in whole milliseconds. Older container
-// runtimes do not know the call, and answer EPERM.
-int Wait(int epoll, std::span<epoll_event> events, Duration patience) {
+// Waits with epoll_pwait2, which has a precise timeout (Linux 5.11), or else with epoll_wait, in whole milliseconds.
+// Older container runtimes do not know epoll_pwait2, and return EPERM.
+int Wait(int epoll, std::span<epoll_event> events, Duration timeout) {
   const auto count = static_cast<int>(events.size());
   static std::atomic<bool> has_precision = true;
   if (has_precision) {
-    const timespec time{patience.micros() / kMicrosPerSecond, patience.micros() % kMicrosPerSecond * kNanosPerMicro};
+    const timespec time{timeout.micros() / kMicrosPerSecond, timeout.micros() % kMicrosPerSecond * kNanosPerMicro};
     const int ready = epoll_pwait2(epoll, events.data(), count, &time, nullptr);
     if (ready >= 0 || errno == EINTR) return ready;
     if (errno == ENOSYS || errno == EPERM) has_precision = false;
   }
-  return epoll_wait(epoll, events.data(), count, static_cast<int>((patience.micros() + 999) / 1000));
+  return epoll_wait(epoll, events.data(), count, static_cast<int>((timeout.micros() + 999) / 1000));
 }
 
 std::expected<void, std::error_code> Control(int epoll, int operation, int file, std::uint32_t events, WatchedFile id) {
@@ -48,7 +48,7 @@ std::expected<void, std::error_code> Control(int epoll, int operation, int file,
 
 EpollLoop::EpollLoop(const Clock& clock) : clock_(clock), epoll_(epoll_create1(EPOLL_CLOEXEC)), turns_(kTurnMillis) {
   if (epoll_ >= 0) event_ = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-  // Each wake-up is an edge, so the loop never has to read the counter.
+  // The eventfd is edge-triggered, so the loop never has to read its counter.
   if (event_ >= 0 && Control(epoll_, EPOLL_CTL_ADD, event_, EPOLLIN | EPOLLET, 0)) return;
   const int error = errno;
   if (event_ >= 0) close(event_);
@@ -78,11 +78,11 @@ void EpollLoop::Stop() {
   Wake();
 }
 
-// After an error the loop wakes by itself, within kLongestWait.
+// If the write fails, the loop still wakes within kLongestWait.
 void EpollLoop::Wake() const { static_cast<void>(eventfd_write(event_, 1)); }
 
 void EpollLoop::Post(Task task) {
-  // A dropped task is destroyed by the caller's frame, after the lock: its destructor may post again.
+  // A dropped task is destroyed after the lock is released, because its destructor may call Post again.
   bool wake = false;
   {
     const std::lock_guard lock(mutex_);
@@ -116,9 +116,9 @@ std::expected<WatchedFile, std::error_code> EpollLoop::Watch(int file, std::uint
     free_files_.push_back(static_cast<std::uint32_t>(files_.size()));
     files_.emplace_back();
   }
-  const std::uint32_t place = free_files_.back();
-  Watched& watched = files_[place];
-  const WatchedFile id = std::uint64_t{++watched.uses} << 32U | place;
+  const std::uint32_t slot = free_files_.back();
+  Watched& watched = files_[slot];
+  const WatchedFile id = std::uint64_t{++watched.uses} << 32U | slot;
   auto added = Control(epoll_, EPOLL_CTL_ADD, file, events, id);
   // A failed Forget has left its registration behind.
   if (!added && added.error() == std::errc::file_exists) added = Control(epoll_, EPOLL_CTL_MOD, file, events, id);
@@ -134,18 +134,18 @@ std::expected<void, std::error_code> EpollLoop::Change(WatchedFile file, std::ui
 }
 
 void EpollLoop::Forget(WatchedFile file) {
-  const auto place = static_cast<std::uint32_t>(file);
-  Watched& watched = files_[place];
+  const auto slot = static_cast<std::uint32_t>(file);
+  Watched& watched = files_[slot];
   CHECK_EQ(watched.uses, static_cast<std::uint32_t>(file >> 32U));
   // After an error WaitForWork ignores the events of the file, and closing the file ends its registration.
   static_cast<void>(Control(epoll_, EPOLL_CTL_DEL, watched.file, 0, file));
   watched.handler = nullptr;
-  free_files_.push_back(place);
+  free_files_.push_back(slot);
 }
 
 // --- A turn
 
-Duration EpollLoop::Patience() {
+Duration EpollLoop::WaitTimeout() {
   if (has_more_ || !mailbox_.empty() || stopped_) return {};
   if (timers_.empty()) return kLongestWait;
   const Instant next = timers_.begin()->first.first;
@@ -157,11 +157,11 @@ void EpollLoop::NoteDiskWrite() {
   if (poll_) poll_->NoteWrite(clock_.Now());
 }
 
-// Whoever else wants the processor gets it between two looks.
-int EpollLoop::WaitForFiles(std::span<epoll_event> ready, Duration patience) {
-  if (!poll_ || patience == Duration()) return Wait(epoll_, ready, patience);
+// Busy-polls while BusyPoll allows it, and then sleeps. The loop yields the CPU to other threads between two polls.
+int EpollLoop::WaitForFiles(std::span<epoll_event> ready, Duration timeout) {
+  if (!poll_ || timeout == Duration()) return Wait(epoll_, ready, timeout);
   Instant now = clock_.Now();
-  const Instant end = now + patience;
+  const Instant end = now + timeout;
   while (now < end && poll_->IsOn(now)) {
     if (const int count = Wait(epoll_, ready, Duration()); count != 0) return count;
     sched_yield();
@@ -173,13 +173,13 @@ int EpollLoop::WaitForFiles(std::span<epoll_event> ready, Duration patience) {
 
 void EpollLoop::WaitForWork() {
   std::array<epoll_event, kEventsPerTurn> ready;
-  Duration patience;
+  Duration timeout;
   {
     const std::lock_guard lock(mutex_);
-    patience = Patience();
-    sleeping_ = patience > Duration();
+    timeout = WaitTimeout();
+    sleeping_ = timeout > Duration();
   }
-  const int count = WaitForFiles(ready, patience);
+  const int count = WaitForFiles(ready, timeout);
   turn_began_ = clock_.Now();
   {
     const std::lock_guard lock(mutex_);
@@ -188,13 +188,13 @@ void EpollLoop::WaitForWork() {
   for (int i = 0; i < count && !stopped_; ++i) {
     const epoll_event& event = ready[static_cast<std::size_t>(i)];
     if (event.data.u64 == 0) continue;
-    // An earlier handler may have closed this file, and its place may have been taken.
+    // An earlier handler may have closed this file, and another file may have reused its slot.
     const Watched& watched = files_[event.data.u64 & UINT32_MAX];
     if (watched.handler != nullptr && watched.uses == event.data.u64 >> 32U) watched.handler->OnReady(event.events);
   }
 }
 
-// Those that the handlers of this turn have posted are among them.
+// Runs the posted tasks, including those that the file handlers of this turn have posted.
 void EpollLoop::RunTasks() {
   {
     const std::lock_guard lock(mutex_);
@@ -202,7 +202,7 @@ void EpollLoop::RunTasks() {
   }
   for (Task& task : batch_) {
     if (stopped_) break;
-    // The task dies before the next one runs, as its captures may be what the next one waits for.
+    // Destroy each task before the next one runs, because the next one may wait for the release of its captures.
     Task current = std::move(task);
     current();
   }
@@ -211,7 +211,8 @@ void EpollLoop::RunTasks() {
 
 void EpollLoop::RunDueTimers() {
   if (timers_.empty()) return;
-  // One reading of the clock: a timer that asks for "now" again waits for the next turn and cannot starve the tasks.
+  // The clock is read only once, so a timer that reschedules itself for "now" waits for the next turn and cannot starve
+  // the tasks.
   const TimerKey limit{clock_.Now(), last_timer_};
   while (!timers_.empty() && timers_.begin()->first <= limit && !stopped_) {
     auto due = timers_.extract(timers_.begin());
@@ -222,7 +223,7 @@ void EpollLoop::RunDueTimers() {
 
 void EpollLoop::EndTurn() {
   has_more_ = false;
-  for (const auto& task : turn_ends_) has_more_ |= !stopped_ && task();
+  for (const auto& task : turn_end_tasks_) has_more_ |= !stopped_ && task();
   turns_.Add(clock_.Now() - turn_began_);
 }
 

@@ -23,7 +23,8 @@ bool LoopWatchdog::AwaitStuckLoop(const CountTurns& count_turns, Duration tick, 
   for (int silent_ticks = 0; silent_ticks < ticks_max;) {
     if (wake_.wait_for(lock, std::chrono::microseconds(tick.micros()), [this] { return is_ending_; })) return false;
     const std::uint64_t turns = count_turns();
-    silent_ticks = std::exchange(seen, turns) == turns ? silent_ticks + 1 : 0;
+    silent_ticks = turns == seen ? silent_ticks + 1 : 0;
+    seen = turns;
   }
   return true;
 }

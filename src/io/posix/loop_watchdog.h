@@ -10,30 +10,30 @@
 
 namespace metasrv::io {
 
-// Notices from a thread of its own that an event loop no longer ends turns. The node's watch of its disk runs on the
-// loop, which a hanging disk can still stop through a page fault.
+// Detects, from its own thread, that an event loop no longer completes turns. The node's own detection of a stalled
+// disk is not enough: it runs on the loop, which a hanging disk can still block through a page fault.
 //
-// It neither allocates nor shares a lock with the loop, so a deadlock cannot stop both. It counts its own ticks instead
-// of time, so that a pause of the whole process is not held against the loop.
+// The watchdog neither allocates nor shares a lock with the loop, so a deadlock cannot stop both. It counts its own
+// ticks instead of elapsed time, so that a pause of the whole process does not count as a stuck loop.
 class LoopWatchdog {
  public:
-  // The number of turns that have ended. Thread-safe and lock-free.
+  // Returns the number of turns that the loop has completed. Must be thread-safe and lock-free.
   using CountTurns = std::function<std::uint64_t()>;
 
-  // Calls `on_stuck` once, on its own thread, when no turn has ended for `ticks_max` ticks.
+  // Calls `on_stuck` once, on the watchdog's thread, when no turn has completed for `ticks_max` ticks.
   LoopWatchdog(CountTurns count_turns, Duration tick, int ticks_max, std::function<void()> on_stuck);
   ~LoopWatchdog();
   LoopWatchdog(const LoopWatchdog&) = delete;
   LoopWatchdog& operator=(const LoopWatchdog&) = delete;
 
  private:
-  // False when the watchdog ends first.
+  // Blocks until the loop is stuck. Returns false if the watchdog is destroyed first.
   [[nodiscard]] bool AwaitStuckLoop(const CountTurns& count_turns, Duration tick, int ticks_max);
 
   std::mutex mutex_;
   std::condition_variable wake_;
   bool is_ending_ = false;
-  ThreadWorker worker_{{.name = "watchdog"}};  // last: its job uses the rest
+  ThreadWorker worker_{{.name = "watchdog"}};  // declared last, because its job uses the other members
 };
 
 }  // namespace metasrv::io

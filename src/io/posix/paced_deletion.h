@@ -7,8 +7,9 @@
 
 namespace metasrv::io {
 
-// Surrounds the removal of a file. Freeing many blocks at once stalls all writes on a disk that is mounted with
-// `discard`, so this keeps a large file open, and its destructor truncates it at the pace of the DiskPacer.
+// A scope guard that the caller creates before it unlinks a file. Freeing many blocks at once stalls all writes on a
+// disk that is mounted with `discard`. So the guard keeps a large file open, and its destructor truncates the file in
+// steps, at the pace of the DiskPacer.
 //
 // The file is freed at once if the log is idle or the disk is nearly full. It is left intact while it has another name
 // or another open descriptor, in any process. An error only ends the pacing.

@@ -52,7 +52,7 @@ class PosixFile final : public File {
       : path_(std::move(path)), descriptor_(descriptor), mode_(mode) {
     if (mode.preallocates) work_.emplace(CommitDelay::kAllocation);
   }
-  // An error of close concerns unsynced bytes only, for which nothing was promised.
+  // An error of close(2) is ignored: it concerns only unsynced bytes, whose durability was never promised.
   ~PosixFile() override { close(descriptor_); }
   PosixFile(const PosixFile&) = delete;
   PosixFile& operator=(const PosixFile&) = delete;

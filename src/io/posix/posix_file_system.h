@@ -4,7 +4,7 @@
 
 namespace metasrv::io {
 
-// The file system of the operating system.
+// Returns the operating system's file system.
 [[nodiscard]] FileSystem& PosixFileSystem();
 
 }  // namespace metasrv::io

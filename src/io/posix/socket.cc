@@ -17,17 +17,18 @@ namespace metasrv::io {
 namespace {
 
 constexpr std::size_t kReadBytes = std::size_t{256} << 10U;
-// Buffers that all sockets share keep no more memory than this.
+// A shared scratch buffer releases its memory once its capacity exceeds this size.
 constexpr std::size_t kKeepBytes = std::size_t{4} << 20U;
-// A step of TLS may take a millisecond.
+// A TLS handshake step may take a millisecond, so a turn of the loop runs only this many.
 constexpr int kHandshakesPerTurn = 4;
-// Together they take up to 22 MiB.
+// The limit of sockets with an incomplete handshake message. Their buffers take up to 22 MiB together.
 constexpr std::size_t kBufferedHandshakesMax = 128;
-// Who was told the last word has so long to close.
-constexpr Duration kPatience = Duration::Seconds(2);
-// Who has not been served by then comes first in the next turn: new requests, heartbeats and timers wait meanwhile.
+// After this side has shut down its output, the peer has this long to close the connection.
+constexpr Duration kLingerTimeout = Duration::Seconds(2);
+// The time limit for sending in one turn, because new requests, heartbeats and timers wait meanwhile. Sockets that were
+// not served come first in the next turn.
 constexpr Duration kSendingPerTurn = Duration::Millis(5);
-constexpr std::uint32_t kBroken = EPOLLERR | EPOLLHUP;
+constexpr std::uint32_t kErrorEvents = EPOLLERR | EPOLLHUP;
 
 void Clear(std::string& text) {
   text.clear();
@@ -63,20 +64,21 @@ Sockets::Sockets(EpollLoop& loop, const Clock& clock) : loop_(loop), clock_(cloc
 }
 
 bool Sockets::SendAll() {
-  handshakes_ = 0;
+  handshake_steps_ = 0;
   if (senders_.empty()) return false;
-  turn_.swap(senders_);
+  current_senders_.swap(senders_);
   const Instant end = clock_.Now() + kSendingPerTurn;
   std::size_t served = 0;
   do {
-    turn_[served++]->Send();
-  } while (served < turn_.size() && clock_.Now() < end);
-  senders_.insert(senders_.begin(), std::make_move_iterator(turn_.begin() + static_cast<std::ptrdiff_t>(served)),
-                  std::make_move_iterator(turn_.end()));
-  turn_.clear();
-  Clear(plain_);
-  Clear(text_);
-  Clear(out_);
+    current_senders_[served++]->Send();
+  } while (served < current_senders_.size() && clock_.Now() < end);
+  senders_.insert(senders_.begin(),
+                  std::make_move_iterator(current_senders_.begin() + static_cast<std::ptrdiff_t>(served)),
+                  std::make_move_iterator(current_senders_.end()));
+  current_senders_.clear();
+  Clear(plain_input_);
+  Clear(plain_output_);
+  Clear(wire_output_);
   return !senders_.empty();
 }
 
@@ -85,15 +87,14 @@ void Sockets::AddBuffering(std::weak_ptr<Socket> socket) {
   if (buffering_.size() <= kBufferedHandshakesMax) return;
   const auto oldest = buffering_.front().lock();
   buffering_.pop_front();
-  if (oldest && oldest->speech_->buffers_handshake())
-    oldest->Close(StreamEnd::kClosed, "too many TLS handshakes stall");
+  if (oldest && oldest->tls_->buffers_handshake()) oldest->Close(StreamEnd::kClosed, "too many TLS handshakes stall");
 }
 
 // --- Socket
 
 Socket::~Socket() { CloseFile(); }
 
-std::expected<void, std::error_code> Socket::Open(int file, Speech speech, std::shared_ptr<Complaints> complaints) {
+std::expected<void, std::error_code> Socket::Open(int file, OptionalTls tls, std::shared_ptr<ThrottledLog> error_log) {
   CHECK_EQ(file_, -1);
   const auto watched = shared_.loop_.Watch(file, EPOLLIN, *this);
   if (!watched) {
@@ -102,81 +103,81 @@ std::expected<void, std::error_code> Socket::Open(int file, Speech speech, std::
   }
   file_ = file;
   ++shared_.open_count_;
-  speech_ = std::move(speech);
-  complaints_ = std::move(complaints);
+  tls_ = std::move(tls);
+  error_log_ = std::move(error_log);
   state_ = State::kOpen;
   events_ = EPOLLIN;
   watched_ = *watched;
-  SendSoon();  // TLS may begin the talk
-  stood_ = speech_->ready();
-  if (stood_ && handler_ != nullptr) handler_->OnConnected();
+  ScheduleSend();  // a TLS client has its ClientHello to send
+  was_established_ = tls_->ready();
+  if (was_established_ && handler_ != nullptr) handler_->OnConnected();
   return {};
 }
 
-void Socket::OpenDialled(int file, Speech speech, std::string address, Duration handshake_timeout) {
+void Socket::OpenDialled(int file, OptionalTls tls, std::string address, Duration handshake_timeout) {
   peer_ = std::move(address);
-  if (!speech.ready()) {
+  if (!tls.ready()) {
     handshake_timer_ = shared_.loop_.RunAt(shared_.clock_.Now() + handshake_timeout, [self = shared_from_this()] {
       self->handshake_timer_ = 0;
-      if (!self->stood_) self->Close(StreamEnd::kNotReached, "the TLS handshake timed out");
+      if (!self->was_established_) self->Close(StreamEnd::kNotReached, "the TLS handshake timed out");
     });
   }
-  if (const auto opened = Open(file, std::move(speech)); !opened) {
+  if (const auto opened = Open(file, std::move(tls)); !opened) {
     Close(StreamEnd::kNotReached, "epoll_ctl: " + opened.error().message());
   }
 }
 
 void Socket::OnReady(std::uint32_t events) {
   const auto self = shared_from_this();
-  if ((events & EPOLLOUT) != 0) SendSoon();
-  if ((events & (EPOLLIN | kBroken)) == 0) return;
-  // After the end of the input recv reports no error, and epoll repeats a hang-up for ever.
+  if ((events & EPOLLOUT) != 0) ScheduleSend();
+  if ((events & (EPOLLIN | kErrorEvents)) == 0) return;
+  // After EOF, recv reports no error, and epoll would repeat the hang-up event forever.
   if ((events_ & EPOLLIN) == 0) return CloseAfterPeer();
-  if (!speech_->ready() && ++shared_.handshakes_ > kHandshakesPerTurn) return;  // the loop tells again
+  if (!tls_->ready() && ++shared_.handshake_steps_ > kHandshakesPerTurn) return;  // epoll reports the event again
   const ssize_t got = recv(file_, shared_.received_.data(), shared_.received_.size(), 0);
-  if (got > 0) return Take({shared_.received_.data(), static_cast<std::size_t>(got)});
-  if (got == 0) return TakeEnd();
+  if (got > 0) return HandleInput({shared_.received_.data(), static_cast<std::size_t>(got)});
+  if (got == 0) return HandleEof();
   if (errno != EAGAIN && errno != EINTR) CloseAfterError(errno);
 }
 
-void Socket::Take(std::string_view bytes) {
+void Socket::HandleInput(std::string_view bytes) {
   if (state_ != State::kOpen) return;
-  const bool was_buffering = speech_->buffers_handshake();
-  const auto plain = speech_->Receive(bytes, shared_.plain_);
+  const bool was_buffering = tls_->buffers_handshake();
+  const auto plain = tls_->Receive(bytes, shared_.plain_input_);
   if (!plain) {
-    // Who speaks no TLS is told; gRPC's clients take what is said later for an error that no other connection would
-    // mend.
+    // The TLS alert is sent only if it is this side's first output, as for a client that does not use TLS. gRPC clients
+    // treat a later alert as a permanent error, which reconnecting cannot fix.
     std::string last;
-    if (!speech_->has_spoken()) speech_->TakeOutput(last);
+    if (!tls_->has_sent_handshake()) tls_->TakeOutput(last);
     Write(last);
-    if (complaints_) complaints_->Add("does not understand " + peer_ + ": " + plain.error());
+    if (error_log_) error_log_->Add("does not understand " + peer_ + ": " + plain.error());
     return Close(StreamEnd::kClosed, plain.error());
   }
-  if (!was_buffering && speech_->buffers_handshake()) shared_.AddBuffering(weak_from_this());
-  if (!speech_->is_plain()) SendSoon();
-  if (!stood_ && speech_->ready()) {
-    stood_ = true;
+  if (!was_buffering && tls_->buffers_handshake()) shared_.AddBuffering(weak_from_this());
+  if (!tls_->is_plain()) ScheduleSend();
+  if (!was_established_ && tls_->ready()) {
+    was_established_ = true;
     handler_->OnConnected();
   }
   if (!plain->empty() && state_ == State::kOpen) handler_->OnReceived(*plain);
 }
 
-void Socket::TakeEnd() {
-  if (state_ == State::kOpen && stood_ && handler_->OnReceivedEnd()) return WatchFor(events_ & ~EPOLLIN);
+void Socket::HandleEof() {
+  if (state_ == State::kOpen && was_established_ && handler_->OnReceivedEnd()) return WatchFor(events_ & ~EPOLLIN);
   CloseAfterPeer();
 }
 
 void Socket::WantSend() {
   if (state_ == State::kFinishing) return;
-  wants_room_ = true;
-  SendSoon();
+  wants_send_ = true;
+  ScheduleSend();
 }
 
 void Socket::Finish() {
   if (state_ != State::kOpen) return;
   state_ = State::kFinishing;
-  wants_room_ = false;
-  SendSoon();
+  wants_send_ = false;
+  ScheduleSend();
 }
 
 void Socket::Drop() {
@@ -188,7 +189,7 @@ void Socket::Close(StreamEnd end, const std::string& reason, ConnectionFault fau
   if (state_ == State::kClosed) return;
   fault_ = fault;
   CloseFile();
-  if (end != StreamEnd::kNobody && !stood_) end = StreamEnd::kNotReached;
+  if (end != StreamEnd::kNobody && !was_established_) end = StreamEnd::kNotReached;
   if (handler_ != nullptr) std::exchange(handler_, nullptr)->OnClosed(end, reason);
 }
 
@@ -196,7 +197,7 @@ void Socket::CloseAfterPeer() {
   Close(StreamEnd::kClosed, "the other side closed the connection", ConnectionFault::kClosedByPeer);
 }
 
-// Every error but a reset means that the local kernel gave the connection up.
+// Every error other than a reset means that the local kernel has given up on the connection.
 void Socket::CloseAfterError(int error) {
   const bool was_reset = error == ECONNRESET || error == EPIPE;
   Close(was_reset ? StreamEnd::kClosed : StreamEnd::kSilent, std::strerror(error));
@@ -204,7 +205,7 @@ void Socket::CloseAfterError(int error) {
 
 void Socket::CloseFile() {
   state_ = State::kClosed;
-  if (patience_ != 0) shared_.loop_.Cancel(std::exchange(patience_, 0));
+  if (linger_timer_ != 0) shared_.loop_.Cancel(std::exchange(linger_timer_, 0));
   if (handshake_timer_ != 0) shared_.loop_.Cancel(std::exchange(handshake_timer_, 0));
   if (file_ < 0) return;
   shared_.loop_.Forget(watched_);
@@ -214,37 +215,39 @@ void Socket::CloseFile() {
 
 // --- Sending, at the end of a turn
 
-void Socket::SendSoon() {
-  if (file_ < 0 || std::exchange(sends_soon_, true)) return;
+void Socket::ScheduleSend() {
+  if (file_ < 0 || is_send_scheduled_) return;
+  is_send_scheduled_ = true;
   shared_.senders_.push_back(shared_from_this());
 }
 
 void Socket::Send() {
-  sends_soon_ = false;
+  is_send_scheduled_ = false;
   if (file_ < 0) return;
   if (!unsent_.empty()) Write(std::exchange(unsent_, {}));
   if (file_ >= 0 && unsent_.empty()) {
-    std::string& out = shared_.out_;
+    std::string& out = shared_.wire_output_;
     out.clear();
-    Gather(out);
+    CollectOutput(out);
     if (file_ >= 0) Write(out);
   }
   if (file_ < 0) return;
   WatchFor(unsent_.empty() ? events_ & ~EPOLLOUT : events_ | EPOLLOUT);
   if (file_ < 0 || !unsent_.empty()) return;
-  if (state_ == State::kFinishing && patience_ == 0) SayLast();
-  if (wants_room_ && speech_->ready()) SendSoon();
+  if (state_ == State::kFinishing && linger_timer_ == 0) ShutDownOutput();
+  if (wants_send_ && tls_->ready()) ScheduleSend();
 }
 
-void Socket::Gather(std::string& out) {
-  const bool may_speak = state_ == State::kOpen && speech_->ready();
-  if (may_speak && std::exchange(wants_room_, false)) {
-    if (speech_->is_plain()) return handler_->OnRoom(out);
-    shared_.text_.clear();
-    handler_->OnRoom(shared_.text_);
-    if (file_ >= 0) speech_->Send(shared_.text_, out);
+void Socket::CollectOutput(std::string& out) {
+  const bool may_send = state_ == State::kOpen && tls_->ready();
+  if (may_send && wants_send_) {
+    wants_send_ = false;
+    if (tls_->is_plain()) return handler_->OnRoom(out);
+    shared_.plain_output_.clear();
+    handler_->OnRoom(shared_.plain_output_);
+    if (file_ >= 0) tls_->Send(shared_.plain_output_, out);
   } else {
-    speech_->TakeOutput(out);
+    tls_->TakeOutput(out);
   }
 }
 
@@ -256,23 +259,25 @@ void Socket::Write(std::string_view bytes) {
   unsent_.assign(bytes);
 }
 
-// Closing at once could destroy what the other side has not read yet.
-void Socket::SayLast() {
-  speech_->End();
+// Half-closes the connection and waits for the peer to close. Closing at once could reset the connection, and discard
+// data that the peer has not read yet.
+void Socket::ShutDownOutput() {
+  tls_->End();
   std::string last;
-  speech_->TakeOutput(last);
+  tls_->TakeOutput(last);
   Write(last);
   if (file_ < 0) return;
   shutdown(file_, SHUT_WR);
   if ((events_ & EPOLLIN) == 0) return Close(StreamEnd::kClosed, "both sides ended the connection");
-  patience_ = shared_.loop_.RunAt(shared_.clock_.Now() + kPatience, [self = shared_from_this()] {
-    self->patience_ = 0;
+  linger_timer_ = shared_.loop_.RunAt(shared_.clock_.Now() + kLingerTimeout, [self = shared_from_this()] {
+    self->linger_timer_ = 0;
     self->Close(StreamEnd::kClosed, "the connection was ended");
   });
 }
 
 void Socket::WatchFor(std::uint32_t events) {
-  if (file_ < 0 || std::exchange(events_, events) == events) return;
+  if (file_ < 0 || events_ == events) return;
+  events_ = events;
   if (const auto changed = shared_.loop_.Change(watched_, events); !changed) CloseAfterError(changed.error().value());
 }
 

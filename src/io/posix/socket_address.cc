@@ -47,7 +47,7 @@ std::expected<Addresses, ResolveError> Resolve(const std::string& host, std::uin
   Addresses addresses;
   const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> list(found, &freeaddrinfo);
   for (const addrinfo* one = list.get(); one != nullptr; one = one->ai_next) {
-    // A name may stand in /etc/hosts twice.
+    // /etc/hosts may list a name twice, so skip duplicates.
     const auto is_same = [one](const auto& known) { return std::memcmp(&known, one->ai_addr, one->ai_addrlen) == 0; };
     if (std::ranges::none_of(addresses, is_same)) std::memcpy(&addresses.emplace_back(), one->ai_addr, one->ai_addrlen);
   }

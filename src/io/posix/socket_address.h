@@ -11,13 +11,13 @@
 
 namespace metasrv::io {
 
-// "10.0.0.1:5" or "[::1]:5"; an IPv4 address that came over IPv6 is written as one.
+// Formats an address as "10.0.0.1:5" or "[::1]:5". An IPv4-mapped IPv6 address is written as IPv4.
 [[nodiscard]] std::string AddressText(const sockaddr_storage& address);
 
 using Addresses = std::vector<sockaddr_storage>;
 
-// `code` is the result of getaddrinfo. It says nothing about the name if `local_error` is set, which is the errno that
-// has kept this process from asking.
+// `code` is the result of getaddrinfo. A nonzero `local_error` is the errno that kept this process from making the
+// query; `code` then says nothing about the name.
 struct ResolveError {
   int code = 0;
   int local_error = 0;
@@ -25,12 +25,12 @@ struct ResolveError {
 
 // Returns the distinct results of getaddrinfo with `flags`.
 [[nodiscard]] std::expected<Addresses, ResolveError> Resolve(const std::string& host, std::uint16_t port, int flags);
-// The addresses of a host, a name or an IP address with or without brackets, in the order to try them. Blocks while a
-// name is looked up.
+// Returns the addresses of `host` in the order to try them. `host` is a name, or an IP address with or without
+// brackets. Blocks during the lookup of a name.
 [[nodiscard]] std::expected<Addresses, LookupError> LookUp(const std::string& host, std::uint16_t port);
-// Those of an IP address; empty for a name. Does not block.
+// Parses `host` as an IP address, without blocking. The result is empty if `host` is a name.
 [[nodiscard]] Addresses ParseAddress(const std::string& host, std::uint16_t port);
-// The length that the system wants to hear for an address.
+// Returns the address length that socket calls such as connect(2) expect.
 [[nodiscard]] socklen_t SizeOf(const sockaddr_storage& address);
 
 }  // namespace metasrv::io

@@ -17,9 +17,9 @@
 namespace metasrv::io {
 namespace {
 
-// The system gives up a connection over which nothing is heard for so long. Errors are ignored: sandboxes lack some of
-// these options, and the connection works without them.
-void NoticeDeadLink(int file) {
+// Disables Nagle's algorithm, and lets the kernel drop a connection whose peer has been silent for five seconds. Errors
+// are ignored: sandboxes lack some of these options, and the connection works without them.
+void SetTcpOptions(int file) {
   const auto set = [file](int level, int name, int value) { setsockopt(file, level, name, &value, sizeof value); };
   set(IPPROTO_TCP, TCP_NODELAY, 1);
   set(SOL_SOCKET, SO_KEEPALIVE, 1);
@@ -43,11 +43,12 @@ Addresses NativeAddresses(const std::vector<HostAddress>& hosts) {
   return addresses;
 }
 
-// Tries addresses until one answers; owns itself meanwhile.
-class Attempt final : public FileHandler, public std::enable_shared_from_this<Attempt> {
+// Tries each address in turn until one accepts the connection. The object keeps itself alive meanwhile.
+class ConnectAttempt final : public FileHandler, public std::enable_shared_from_this<ConnectAttempt> {
  public:
-  Attempt(Sockets& shared, const SocketSecurity& security, DialerOptions options, std::shared_ptr<NameCache> names,
-          std::string host, std::shared_ptr<Socket> socket, Addresses addresses)
+  ConnectAttempt(Sockets& shared, const SocketSecurity& security, DialerOptions options,
+                 std::shared_ptr<NameCache> names, std::string host, std::shared_ptr<Socket> socket,
+                 Addresses addresses)
       : shared_(shared),
         security_(security),
         options_(std::move(options)),
@@ -64,13 +65,16 @@ class Attempt final : public FileHandler, public std::enable_shared_from_this<At
   }
 
  private:
-  // True: it is under way.
+  // Starts a non-blocking connect. Returns false if it has failed immediately.
   bool Connect(const sockaddr_storage& address) {
     file_ = socket(address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (file_ < 0) return Note(errno), false;
-    NoticeDeadLink(file_);
+    if (file_ < 0) {
+      RecordError(errno);
+      return false;
+    }
+    SetTcpOptions(file_);
     if (connect(file_, reinterpret_cast<const sockaddr*>(&address), SizeOf(address)) != 0 && errno != EINPROGRESS) {
-      Note(errno);
+      RecordError(errno);
       close(file_);
       return false;
     }
@@ -99,17 +103,17 @@ class Attempt final : public FileHandler, public std::enable_shared_from_this<At
     shared_.loop().Forget(watched_);
     const std::string address = AddressText(addresses_[next_ - 1]);
     if (error == 0 && !socket_->dropped()) {
-      return socket_->OpenDialled(file_, Speech(security_, host_), address, options_.handshake_timeout);
+      return socket_->OpenDialled(file_, OptionalTls(security_, host_), address, options_.handshake_timeout);
     }
     close(file_);
-    // An address that refuses keeps its place: trying it costs no time, and its process may be restarting.
+    // An address that refuses is not demoted: trying it costs no time, and its process may be restarting.
     if (error != 0 && error != ECONNREFUSED) names_->Demote(host_, address);
-    Note(error);
+    RecordError(error);
     TryNext();
   }
 
-  // Who refuses is more telling than who does not answer.
-  void Note(int error) {
+  // Records the reason to report. A refusal takes precedence, because it is more informative than a timeout.
+  void RecordError(int error) {
     if (!refused_ || error == ECONNREFUSED) reason_ = std::strerror(error);
     refused_ |= error == ECONNREFUSED;
   }
@@ -121,18 +125,18 @@ class Attempt final : public FileHandler, public std::enable_shared_from_this<At
   const std::string host_;
   const std::shared_ptr<Socket> socket_;
   const Addresses addresses_;
-  std::size_t next_ = 0;
+  std::size_t next_ = 0;  // the index of the next address to try
   int file_ = -1;
   WatchedFile watched_ = 0;
   TimerId timeout_ = 0;
   bool refused_ = false;
   std::string reason_;
-  std::shared_ptr<Attempt> self_;  // while the loop may call
+  std::shared_ptr<ConnectAttempt> self_;  // keeps this object alive while the loop may call it
 };
 
 }  // namespace
 
-// The way onto the loop, as long as there is a dialer.
+// Posts tasks to the event loop from any thread, and drops them once the dialer is destroyed.
 class SocketDialer::Mailbox : public std::enable_shared_from_this<Mailbox> {
  public:
   explicit Mailbox(EpollLoop& loop) : loop_(&loop) {}
@@ -163,7 +167,8 @@ SocketDialer::SocketDialer(Sockets& shared, SocketSecurity security, DialerOptio
       security_(std::move(security)),
       options_(std::move(options)),
       names_(std::make_shared<NameCache>(shared.loop(), shared.clock(),
-                                         std::bind_front(&SocketDialer::LookUpAside, this), options_.lookup_patience)),
+                                         std::bind_front(&SocketDialer::LookUpInBackground, this),
+                                         options_.lookup_timeout)),
       mailbox_(std::make_shared<Mailbox>(shared.loop())) {}
 
 SocketDialer::~SocketDialer() { mailbox_->Close(); }
@@ -177,7 +182,7 @@ std::unique_ptr<Stream> SocketDialer::Dial(const Endpoint& to) {
     return MakeStream(socket);
   }
   names_->Resolve(to, [this, mailbox = mailbox_, socket, host = to.host](Lookup lookup) {
-    // The dialer lives as long as its mailbox takes tasks.
+    // Using `this` is safe, because the mailbox runs no task after the dialer's destruction.
     mailbox->Post([this, socket, host, lookup = std::move(lookup)] {
       if (lookup) return Connect(socket, host, NativeAddresses(*lookup));
       const LookupError& error = lookup.error();
@@ -190,12 +195,12 @@ std::unique_ptr<Stream> SocketDialer::Dial(const Endpoint& to) {
 void SocketDialer::Demote(const Endpoint& to, const std::string& address) { names_->Demote(to.host, address); }
 
 void SocketDialer::Connect(std::shared_ptr<Socket> socket, const std::string& host, Addresses addresses) {
-  std::make_shared<Attempt>(shared_, security_, options_, names_, host, std::move(socket), std::move(addresses))
+  std::make_shared<ConnectAttempt>(shared_, security_, options_, names_, host, std::move(socket), std::move(addresses))
       ->TryNext();
 }
 
-// A resolver may take half a minute, which nobody waits for when the process ends.
-void SocketDialer::LookUpAside(const Endpoint& name, NameCache::Done done) {
+// The thread is detached, because a lookup may take half a minute and must not delay the exit of the process.
+void SocketDialer::LookUpInBackground(const Endpoint& name, NameCache::Done done) {
   const auto answer = [mailbox = mailbox_, done = std::make_shared<NameCache::Done>(std::move(done))](Lookup lookup) {
     mailbox->Post([done, lookup = std::move(lookup)] { (*done)(lookup); });
   };

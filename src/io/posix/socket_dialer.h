@@ -15,20 +15,21 @@
 namespace metasrv::io {
 
 struct DialerOptions {
-  Duration connect_timeout = Duration::Seconds(2);    // of one address
-  Duration handshake_timeout = Duration::Seconds(5);  // of TLS
-  Duration lookup_patience = NameCache::kPatience;
+  Duration connect_timeout = Duration::Seconds(2);    // for each address
+  Duration handshake_timeout = Duration::Seconds(5);  // for the TLS handshake
+  // If a DNS lookup takes longer than this, the dial uses the previous answer.
+  Duration lookup_timeout = NameCache::kPatience;
   // Called on a background thread, which may outlive the dialer.
   std::function<std::expected<Addresses, LookupError>(const std::string& host, std::uint16_t port)> look_up = LookUp;
 };
 
-// Makes connections: looks the name up afresh on a thread of its own, then tries its addresses one after the other
-// (io/name_cache.h). A link that is dead is noticed within five seconds, also when nothing is sent.
+// Makes outgoing TCP connections. Each dial resolves the name again on a separate thread, and then tries its addresses
+// in turn (io/name_cache.h). A dead link is detected within five seconds, even on an idle connection.
 class SocketDialer final : public Dialer {
  public:
   // `shared` outlives the dialer and its streams.
   SocketDialer(Sockets& shared, SocketSecurity security, DialerOptions options = {});
-  // What is still being looked up is forgotten.
+  // The results of pending name lookups are discarded.
   ~SocketDialer() override;
   SocketDialer(const SocketDialer&) = delete;
   SocketDialer& operator=(const SocketDialer&) = delete;
@@ -39,13 +40,13 @@ class SocketDialer final : public Dialer {
 
  private:
   class Mailbox;
-  void LookUpAside(const Endpoint& name, NameCache::Done done);
+  void LookUpInBackground(const Endpoint& name, NameCache::Done done);
   void Connect(std::shared_ptr<Socket> socket, const std::string& host, Addresses addresses);
 
   Sockets& shared_;
   const SocketSecurity security_;
   const DialerOptions options_;
-  const std::shared_ptr<NameCache> names_;  // attempts may outlive the dialer
+  const std::shared_ptr<NameCache> names_;  // shared, because connection attempts may outlive the dialer
   const std::shared_ptr<Mailbox> mailbox_;
 };
 

@@ -21,8 +21,9 @@ namespace {
 
 constexpr int kAcceptsPerTurn = 64;
 constexpr Duration kPause = Duration::Millis(200);
-// After one pause there is often room again, as connections become idle.
-constexpr int kPausesToTell = 2;
+// A single pause is not logged, because connections often become idle meanwhile and can then be closed.
+constexpr int kPausesBeforeWarning = 2;
+// The pause while TLS certificates are being reloaded.
 constexpr Duration kReloadPause = Duration::Millis(2);
 constexpr std::size_t kSpareDescriptors = 128;
 constexpr Duration kSpareCheckInterval = Duration::Millis(500);
@@ -30,14 +31,15 @@ constexpr Duration kSpareCheckInterval = Duration::Millis(500);
 // Errors of accept(2) that concern one connection, which is gone.
 constexpr std::array kConnectionErrors = {ECONNABORTED, ECONNRESET,  EHOSTDOWN,  EHOSTUNREACH, EINTR,  ENETDOWN, ENONET,
                                           ENETUNREACH,  ENOPROTOOPT, EOPNOTSUPP, EPERM,        EPROTO, ETIMEDOUT};
-// Errors that closing another connection can end.
+// Errors of accept(2) that closing another connection can resolve.
 constexpr std::array kShortageErrors = {EMFILE, ENFILE, ENOBUFS, ENOMEM};
 
 bool IsAmong(int error, const auto& errors) { return std::ranges::find(errors, error) != errors.end(); }
 
-// Returns whether this process can open `count` more files under its RLIMIT_NOFILE, and true if the kernel does not
-// say. The search opens nothing, because poll(2) reports POLLNVAL for a number that is not open. It begins at the
-// highest number, because the kernel hands out the lowest; so far from the limit it costs two system calls.
+// Returns whether this process can open `count` more files under its RLIMIT_NOFILE, and true if that cannot be
+// determined. The search opens nothing, because poll(2) reports POLLNVAL for a descriptor that is not open. It begins
+// at the highest number, because the kernel allocates the lowest. A process that is far from the limit thus needs only
+// two system calls.
 bool HasFreeDescriptors(std::size_t count) {
   rlimit limit{};
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return true;
@@ -59,7 +61,7 @@ SocketListener::SocketListener(Sockets& shared, std::vector<int> bound, SocketSe
       bound_(std::move(bound)),
       security_(std::move(security)),
       log_(std::move(log)),
-      complaints_(std::make_shared<Complaints>(shared.clock(), log_)) {}
+      error_log_(std::make_shared<ThrottledLog>(shared.clock(), log_)) {}
 
 SocketListener::~SocketListener() {
   shared_.loop().Cancel(pause_);
@@ -72,7 +74,7 @@ void SocketListener::Start(Take take, MakeRoom make_room) {
   take_ = std::move(take);
   make_room_ = std::move(make_room);
   Resume();
-  spare_check_ = shared_.loop().RunAt(shared_.clock().Now() + kSpareCheckInterval, [this] { CloseIdleWhileShort(); });
+  spare_check_ = shared_.loop().RunAt(shared_.clock().Now() + kSpareCheckInterval, [this] { FreeSpareDescriptors(); });
 }
 
 void SocketListener::OnReady(std::uint32_t /*events*/) {
@@ -94,18 +96,19 @@ bool SocketListener::Accept(int listener, const SocketSecurity::Credentials& cre
   const int file = accept4(listener, reinterpret_cast<sockaddr*>(&address), &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
   if (file < 0) return errno != EAGAIN && HandleAcceptError(errno);
   failures_ = 0;
-  if (std::exchange(pauses_, 0) >= kPausesToTell) log_("accepts connections again");
+  if (pauses_ >= kPausesBeforeWarning) log_("accepts connections again");
+  pauses_ = 0;
   const auto socket = std::make_shared<Socket>(shared_, AddressText(address));
-  if (const auto opened = socket->Open(file, Speech(credentials, security_.plain_text_too), complaints_)) {
+  if (const auto opened = socket->Open(file, OptionalTls(credentials, security_.plain_text_too), error_log_)) {
     take_(MakeStream(socket));
   } else {
-    complaints_->Add("dropped the connection of " + socket->peer() + ": epoll_ctl: " + opened.error().message() +
-                     "; raise fs.epoll.max_user_watches or the memory limit");
+    error_log_->Add("dropped the connection of " + socket->peer() + ": epoll_ctl: " + opened.error().message() +
+                    "; raise fs.epoll.max_user_watches or the memory limit");
   }
   return true;
 }
 
-// An error that repeats without end is not that of one connection: a security policy may deny every accept.
+// An error that keeps repeating pauses the listener whatever its kind: a security policy may deny every accept.
 bool SocketListener::HandleAcceptError(int error) {
   failures_ = std::min(failures_ + 1, kAcceptsPerTurn);
   if (failures_ < kAcceptsPerTurn) {
@@ -115,20 +118,21 @@ bool SocketListener::HandleAcceptError(int error) {
   return false;
 }
 
-// Under a low limit the connections get half of what the stores leave, so that the node stays reachable.
+// Under a low RLIMIT_NOFILE, connections get half of the descriptors that the stores leave free, so that the node stays
+// reachable.
 bool SocketListener::LeavesSpareDescriptors() const {
   return HasFreeDescriptors(std::min(kSpareDescriptors, shared_.open_count()));
 }
 
-void SocketListener::CloseIdleWhileShort() {
+void SocketListener::FreeSpareDescriptors() {
   for (int i = 0; i < kAcceptsPerTurn; ++i) {
     if (LeavesSpareDescriptors() || !make_room_()) break;
   }
-  spare_check_ = shared_.loop().RunAt(shared_.clock().Now() + kSpareCheckInterval, [this] { CloseIdleWhileShort(); });
+  spare_check_ = shared_.loop().RunAt(shared_.clock().Now() + kSpareCheckInterval, [this] { FreeSpareDescriptors(); });
 }
 
 void SocketListener::Pause(const std::string& reason) {
-  if (++pauses_ == kPausesToTell) log_("accepts no connection for the moment: " + reason);
+  if (++pauses_ == kPausesBeforeWarning) log_("accepts no connection for the moment: " + reason);
   StopAcceptingFor(kPause);
 }
 

@@ -10,13 +10,14 @@
 
 namespace metasrv::io {
 
-// Accepts the connections of a port. When the system gives no further one, it says so once, pauses for a moment, and
-// goes on by itself. It leaves file descriptors to the stores, and closes idle connections when the stores grow.
+// Accepts the connections of a port. When accepting fails, the listener logs that once, pauses briefly, and retries. It
+// keeps file descriptors free for the stores, and closes idle connections when the stores need more.
 class SocketListener final : public Listener, private FileHandler {
  public:
-  using Log = Complaints::Log;
+  using Log = ThrottledLog::Log;
 
-  // `shared` outlives the listener and its streams. `bound`: non-blocking sockets that listen; owned from now on.
+  // `shared` must outlive the listener and its streams. The listener takes ownership of the sockets in `bound`, which
+  // must be non-blocking and listening.
   SocketListener(Sockets& shared, std::vector<int> bound, SocketSecurity security, Log log);
   ~SocketListener() override;
   SocketListener(const SocketListener&) = delete;
@@ -26,14 +27,14 @@ class SocketListener final : public Listener, private FileHandler {
 
  private:
   void OnReady(std::uint32_t events) override;
-  // False: no client waits, or accepting fails.
+  // Accepts one connection. Returns false if no client is waiting, or if the listener has paused after an error.
   bool Accept(int listener, const SocketSecurity::Credentials& credentials);
-  // False: the listener has paused.
+  // Returns false if the error has paused the listener.
   bool HandleAcceptError(int error);
   [[nodiscard]] bool LeavesSpareDescriptors() const;
-  void CloseIdleWhileShort();
+  void FreeSpareDescriptors();
   void Pause(const std::string& reason);
-  // Connections wait in the kernel's queue meanwhile.
+  // Pauses the listener. New connections wait in the kernel's backlog meanwhile.
   void StopAcceptingFor(Duration time);
   void Resume();
 
@@ -41,13 +42,13 @@ class SocketListener final : public Listener, private FileHandler {
   const std::vector<int> bound_;
   const SocketSecurity security_;
   const Log log_;
-  const std::shared_ptr<Complaints> complaints_;
+  const std::shared_ptr<ThrottledLog> error_log_;
   Take take_;
   MakeRoom make_room_;
   std::vector<WatchedFile> watched_;
-  TimerId pause_ = 0;
-  TimerId spare_check_ = 0;
-  // Since the last connection that was accepted.
+  TimerId pause_ = 0;        // the timer that resumes accepting; 0 unless paused
+  TimerId spare_check_ = 0;  // the timer of the periodic check for spare file descriptors
+  // These count the pauses and the failed accept calls since the last accepted connection.
   int pauses_ = 0;
   int failures_ = 0;
 };

@@ -10,37 +10,39 @@
 
 namespace metasrv::io {
 
-// How the two sides of a connection are told apart and hidden from others.
+// The TLS settings of a listener or a dialer.
 struct SocketSecurity {
   using Credentials = std::shared_ptr<const TlsCredentials>;
-  // Asked before new connections; none: plain text. For a listener it may return null while it reloads certificates,
-  // and the listener asks again shortly.
+  // Supplies the credentials for new connections; an empty function means plaintext. For a listener the function may
+  // return null while it reloads certificates, and the listener then retries shortly.
   std::function<Credentials()> credentials = {};
-  bool plain_text_too = false;   // who connects may speak either
-  std::string server_name = {};  // expected when dialling; empty: the host that was dialled
+  bool plain_text_too = false;   // a listener accepts both plaintext and TLS
+  std::string server_name = {};  // the name expected in the server's certificate; empty: the dialled host
 };
 
-// What one connection speaks, plain text or TLS, between its socket and its user.
-class Speech {
+// Sits between a Socket and its handler. It encrypts and decrypts on a TLS connection, and passes bytes through on a
+// plaintext one.
+class OptionalTls {
  public:
-  // For a connection that came in. Null `credentials`: plain text. The first byte tells when both are allowed.
-  Speech(SocketSecurity::Credentials credentials, bool plain_text_too);
-  // For one that was dialled, to `host`.
-  Speech(const SocketSecurity& security, const std::string& host);
+  // For an incoming connection. Null `credentials` mean plaintext. If both modes are allowed, the first received byte
+  // selects the mode.
+  OptionalTls(SocketSecurity::Credentials credentials, bool plain_text_too);
+  // For an outgoing connection to `host`.
+  OptionalTls(const SocketSecurity& security, const std::string& host);
 
-  // What `bytes` from the socket mean; kept in `plain` unless they are plain text themselves. Errors: why the
-  // connection must end.
+  // Returns the plaintext of the received `bytes`: a view of the buffer `plain` with TLS, and `bytes` itself without.
+  // Errors: the reason why the connection must be closed.
   [[nodiscard]] std::expected<std::string_view, std::string> Receive(std::string_view bytes, std::string& plain);
-  // Appends to `out` what to write for `plain`. Requires: ready().
+  // Appends `plain` to `out`, encrypted if the connection uses TLS. Requires: ready().
   void Send(std::string_view plain, std::string& out);
-  // Appends what TLS has to say for itself.
+  // Appends pending TLS protocol messages, such as handshake records and alerts, to `out`.
   void TakeOutput(std::string& out);
-  // Nothing follows.
+  // Queues a close_notify alert if the connection uses TLS.
   void End();
-  // TLS has said something already.
-  [[nodiscard]] bool has_spoken() const { return has_spoken_; }
+  // Returns whether TakeOutput has ever produced bytes.
+  [[nodiscard]] bool has_sent_handshake() const { return has_sent_handshake_; }
 
-  // The user may speak.
+  // Returns whether application data can be sent: the mode is known, and any handshake has completed.
   [[nodiscard]] bool ready() const { return !is_undecided_ && (tls_ == nullptr || tls_->ready()); }
   [[nodiscard]] bool is_plain() const { return !is_undecided_ && tls_ == nullptr; }
   [[nodiscard]] bool buffers_handshake() const { return tls_ != nullptr && tls_->buffers_handshake(); }
@@ -48,8 +50,8 @@ class Speech {
 
  private:
   SocketSecurity::Credentials credentials_;
-  bool is_undecided_ = false;
-  bool has_spoken_ = false;
+  bool is_undecided_ = false;  // both modes are allowed, and no byte has arrived yet
+  bool has_sent_handshake_ = false;
   std::unique_ptr<TlsLayer> tls_;
 };
 

@@ -6,7 +6,7 @@
 namespace metasrv::io {
 namespace {
 
-// A new file gets the lowest number that is free.
+// This relies on open(2) returning the lowest free descriptor.
 void ReserveIfClosed(int file, int mode) {
   if (fcntl(file, F_GETFD) == -1) static_cast<void>(open("/dev/null", mode));
 }

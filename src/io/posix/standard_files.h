@@ -2,9 +2,9 @@
 
 namespace metasrv::io {
 
-// Keeps the numbers of standard files that the parent has closed, as `>&-` does in a shell. The next files that the
-// process opens would get them otherwise, and what it prints would end in these. Reading and writing fails as before,
-// so that no backup goes nowhere unnoticed. Requires: called first in `main`.
+// Occupies the descriptors of stdin, stdout and stderr if the parent has closed them, as `>&-` does in a shell.
+// Otherwise the next opened files would get these descriptors, and printed output would be written into them. Reading
+// and writing still fail, so a backup to a closed stdout is not lost silently. Requires: called first in `main`.
 void ReserveClosedStandardFiles();
 
 }  // namespace metasrv::io

@@ -4,13 +4,13 @@
 
 namespace metasrv::io {
 
-ThreadAside::~ThreadAside() {
+ThreadExecutor::~ThreadExecutor() {
   const std::lock_guard lock(mutex_);
   stopping_ = true;
   delivered_.notify_all();
 }
 
-void ThreadAside::Run(Task work, Task then) {
+void ThreadExecutor::Run(Task work, Task then) {
   worker_.Add([this, work = std::move(work), then = std::move(then)]() mutable {
     WaitForLoop();
     const auto began = std::chrono::steady_clock::now();
@@ -20,12 +20,12 @@ void ThreadAside::Run(Task work, Task then) {
   });
 }
 
-void ThreadAside::WaitForLoop() {
+void ThreadExecutor::WaitForLoop() {
   std::unique_lock lock(mutex_);
-  delivered_.wait(lock, [this] { return stopping_ || !IsAhead(); });
+  delivered_.wait(lock, [this] { return stopping_ || !IsAheadOfLoop(); });
 }
 
-void ThreadAside::Deliver(Task then, std::chrono::nanoseconds work_time) {
+void ThreadExecutor::Deliver(Task then, std::chrono::nanoseconds work_time) {
   if (!undelivered_max_) return loop_.Post(std::move(then));
   {
     const std::lock_guard lock(mutex_);
@@ -34,9 +34,9 @@ void ThreadAside::Deliver(Task then, std::chrono::nanoseconds work_time) {
   loop_.Post([this, then = std::move(then), work_time]() mutable {
     then();
     const std::lock_guard lock(mutex_);
-    const bool was_ahead = IsAhead();
+    const bool was_ahead = IsAheadOfLoop();
     undelivered_ -= work_time;
-    if (was_ahead && !IsAhead()) delivered_.notify_all();
+    if (was_ahead && !IsAheadOfLoop()) delivered_.notify_all();
   });
 }
 

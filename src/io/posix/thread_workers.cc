@@ -55,7 +55,7 @@ void SetPriority(ThreadPriority priority) {
   }
 }
 
-// For top, gdb and perf.
+// Sets the thread name that top, gdb and perf show.
 void NameThisThread(const char* name) { pthread_setname_np(pthread_self(), name); }
 
 class ThreadStarter final : public Workers {

@@ -13,25 +13,25 @@
 
 namespace metasrv::io {
 
-// What a thread gets of a core that others want too. If the kernel refuses, the thread keeps the normal priority.
+// A thread's share of a contended CPU core. If the kernel refuses the setting, the thread keeps the normal priority.
 enum class ThreadPriority : std::uint8_t {
-  kUrgent,  // a normal share, but it preempts the others when it wakes
+  kUrgent,  // a normal share, but the thread preempts others when it wakes
   kNormal,
   kBulk,        // a third of a normal share
-  kCompaction,  // a ninth
+  kCompaction,  // a ninth of a normal share
 };
 
 struct ThreadOptions {
   const char* name = "worker";  // at most 15 characters
-  std::size_t threads_max = 1;  // all but the first start on demand; only a single thread keeps the order of the jobs
+  std::size_t threads_max = 1;  // further threads start on demand; only a single thread runs the jobs in order
   ThreadPriority priority = ThreadPriority::kNormal;
-  bool yields = false;  // after each job, so that threads that have woken need not wait for the end of its time slice
+  bool yields = false;  // yield after each job, so that woken threads need not wait for the end of the time slice
 };
 
 // A queue of jobs, and the threads of the operating system that run them.
 class ThreadWorker final : public Worker {
  public:
-  // Starts the first thread, so that a running node never depends on getting a new one.
+  // Starts the first thread immediately, so that a running node never depends on creating a thread.
   explicit ThreadWorker(const ThreadOptions& options);
   ~ThreadWorker() override;
   ThreadWorker(const ThreadWorker&) = delete;
@@ -39,7 +39,7 @@ class ThreadWorker final : public Worker {
 
   void Add(Task job) override;
   void WaitForJobs(std::size_t jobs_max) override;
-  // Whether all jobs finish within `timeout`.
+  // Waits until all jobs have finished. Returns false after `timeout`.
   [[nodiscard]] bool WaitIdle(Duration timeout);
 
  private:
@@ -60,7 +60,7 @@ class ThreadWorker final : public Worker {
 // Throws std::system_error when the system refuses the thread.
 void RunDetached(const char* name, Task job);
 
-// Starts a ThreadWorker with one thread for each name.
+// Returns the factory that starts a single-threaded ThreadWorker for each request.
 [[nodiscard]] Workers& ThreadWorkers();
 
 }  // namespace metasrv::io

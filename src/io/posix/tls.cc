@@ -29,12 +29,12 @@ using Key = std::unique_ptr<EVP_PKEY, Free>;
 using Context = std::unique_ptr<SSL_CTX, Free>;
 using Checked = std::expected<void, std::string>;
 
-constexpr int kChunkBytes = 16384;  // of one record, at most
+constexpr int kChunkBytes = 16384;  // the largest plaintext of one TLS record
 
 Source SourceOf(const std::string& text) { return Source(BIO_new_mem_buf(text.data(), static_cast<int>(text.size()))); }
 
-// What OpenSSL noted last, and nothing of earlier troubles on this thread.
-std::string ReasonOf() {
+// Returns the text of OpenSSL's most recent error on this thread, and clears the error queue.
+std::string TakeLastError() {
   std::array<char, 256> text{};
   const unsigned long error = ERR_peek_last_error();
   if (error == 0) return "TLS failed";
@@ -44,7 +44,8 @@ std::string ReasonOf() {
 }
 
 std::unexpected<std::string> NoContext() {
-  return std::unexpected("OpenSSL does not start; check its configuration (openssl.cnf, OPENSSL_CONF): " + ReasonOf());
+  return std::unexpected("OpenSSL does not start; check its configuration (openssl.cnf, OPENSSL_CONF): " +
+                         TakeLastError());
 }
 
 Certificate ReadCertificate(BIO* source) { return Certificate(PEM_read_bio_X509(source, nullptr, nullptr, nullptr)); }
@@ -53,22 +54,22 @@ Checked UseIdentity(SSL_CTX* context, const TlsPems& pems) {
   const Source chain = SourceOf(pems.cert);
   const Certificate own = ReadCertificate(chain.get());
   if (own == nullptr || SSL_CTX_use_certificate(context, own.get()) != 1) {
-    return std::unexpected("the certificate can not be used: " + ReasonOf());
+    return std::unexpected("the certificate can not be used: " + TakeLastError());
   }
   while (Certificate between = ReadCertificate(chain.get())) SSL_CTX_add0_chain_cert(context, between.release());
-  ERR_clear_error();                                              // the end of the text
+  ERR_clear_error();                                              // reaching the end of the PEM text leaves an error
   const auto refuse = [](char*, int, int, void*) { return -1; };  // OpenSSL would ask for a passphrase on the terminal
   const Key key(PEM_read_bio_PrivateKey(SourceOf(pems.key).get(), nullptr, refuse, nullptr));
   // SSL_CTX_use_PrivateKey alone accepts a key of another type than the certificate's.
   if (key == nullptr || SSL_CTX_use_PrivateKey(context, key.get()) != 1 || SSL_CTX_check_private_key(context) != 1) {
-    return std::unexpected("the private key can not be used: " + ReasonOf());
+    return std::unexpected("the private key can not be used: " + TakeLastError());
   }
   return {};
 }
 
-// Every CA is a trust anchor, also an intermediate one. The flag is set on the context: on the store it would end the
-// own chain at the first CA, too.
-void Trust(SSL_CTX* context, const std::string& authorities) {
+// Makes every CA in `authorities` a trust anchor, even an intermediate one. X509_V_FLAG_PARTIAL_CHAIN is set on the
+// context, because on the store it would also cut this side's own chain at the first CA.
+void AddTrustAnchors(SSL_CTX* context, const std::string& authorities) {
   const Source source = SourceOf(authorities);
   while (const Certificate authority = ReadCertificate(source.get())) {
     if (X509_check_ca(authority.get()) == 0 && X509_self_signed(authority.get(), 0) != 1) continue;
@@ -78,8 +79,9 @@ void Trust(SSL_CTX* context, const std::string& authorities) {
   ERR_clear_error();
 }
 
-// Adds the intermediate CAs that only `ca` has to the own chain, but not the root. A chain from the certificate's file
-// stays as it is unless the result reaches a root, because OpenSSL would cut it behind a trusted intermediate CA.
+// Adds to this side's chain the intermediate CAs that only `ca` contains, but not the root. A chain from the
+// certificate file stays as it is unless the result reaches a root, because OpenSSL would cut it after a trusted
+// intermediate CA.
 void CompleteChain(SSL_CTX* context) {
   STACK_OF(X509)* given = nullptr;
   SSL_CTX_get0_chain_certs(context, &given);
@@ -109,15 +111,16 @@ struct TlsCredentials::Impl {
       : context(SSL_CTX_new(method)), protocol(static_cast<char>(name.size()) + name) {
     if (context == nullptr) return;
     KeepOnlyAeadSuites(context.get());
-    // The system's configuration may demand more.
+    // Require TLS 1.2, unless the system's configuration already requires a newer version.
     if (SSL_CTX_get_min_proto_version(context.get()) >= TLS1_2_VERSION) return;
     SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
   }
 
   Context context;
-  std::string protocol;  // as ALPN writes a list of one
+  std::string protocol;  // in ALPN wire format: a length byte and the name
 
-  // Who offers protocols must offer ours; who offers none may know anyway.
+  // The ALPN callback. A client that offers protocols must offer ours. A client without ALPN is accepted, because it
+  // may know the protocol in advance.
   static int ChooseProtocol(SSL* /*ssl*/, const unsigned char** out, unsigned char* out_size, const unsigned char* in,
                             unsigned in_size, void* impl) {
     const std::string& own = static_cast<const Impl*>(impl)->protocol;
@@ -139,9 +142,9 @@ std::expected<std::shared_ptr<const TlsCredentials>, std::string> TlsCredentials
   RETURN_IF_ERROR(UseIdentity(context, pems));
   SSL_CTX_set_alpn_select_cb(context, Impl::ChooseProtocol, impl.get());
   if (!pems.ca.empty()) {
-    Trust(context, pems.ca);
+    AddTrustAnchors(context, pems.ca);
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
-    // Who connects again shows the certificate again.
+    // Disable session resumption, so that a reconnecting client presents its certificate again.
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
   }
@@ -157,7 +160,7 @@ std::expected<std::shared_ptr<const TlsCredentials>, std::string> TlsCredentials
   if (!pems.cert.empty()) {
     RETURN_IF_ERROR(UseIdentity(context, pems));
   }
-  Trust(context, pems.ca);
+  AddTrustAnchors(context, pems.ca);
   if (!pems.cert.empty()) CompleteChain(context);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
   SSL_CTX_set_alpn_protos(context, reinterpret_cast<const unsigned char*>(impl->protocol.data()),
@@ -167,8 +170,8 @@ std::expected<std::shared_ptr<const TlsCredentials>, std::string> TlsCredentials
 
 // --- TlsLayer
 
-// OpenSSL's memory BIOs keep their largest size for ever, so this layer has a BIO of its own: it reads from the
-// caller's bytes and writes to a string that TakeOutput frees.
+// OpenSSL's memory BIOs never shrink, so this layer has its own BIO. It reads from the caller's bytes, and writes to a
+// string that TakeOutput frees.
 struct TlsLayer::Impl {
   Impl(std::shared_ptr<const TlsCredentials> with, SSL_CTX* context)
       : credentials(std::move(with)), ssl(SSL_new(context)) {
@@ -176,13 +179,13 @@ struct TlsLayer::Impl {
     if (ssl == nullptr || bio == nullptr) throw std::bad_alloc();
     BIO_set_data(bio, this);
     BIO_set_init(bio, 1);
-    SSL_set_bio(ssl.get(), bio, bio);  // owns it from now on
+    SSL_set_bio(ssl.get(), bio, bio);  // `ssl` takes ownership of the BIO
     SSL_set_mode(ssl.get(), SSL_MODE_RELEASE_BUFFERS);
   }
 
-  static int Read(BIO* bio, char* to, std::size_t room, std::size_t* count) {
+  static int Read(BIO* bio, char* to, std::size_t capacity, std::size_t* count) {
     std::string_view& input = static_cast<Impl*>(BIO_get_data(bio))->input;
-    *count = input.copy(to, room);
+    *count = input.copy(to, capacity);
     input.remove_prefix(*count);
     BIO_clear_retry_flags(bio);
     if (*count == 0) BIO_set_retry_read(bio);
@@ -231,13 +234,13 @@ struct TlsLayer::Impl {
 
   [[nodiscard]] std::string Reason(int result) const {
     const long verified = SSL_get_verify_result(ssl.get());
-    std::string reason = SSL_get_error(ssl.get(), result) == SSL_ERROR_SYSCALL ? "TLS failed" : ReasonOf();
+    std::string reason = SSL_get_error(ssl.get(), result) == SSL_ERROR_SYSCALL ? "TLS failed" : TakeLastError();
     if (verified == X509_V_OK) return reason;
     return reason + ": " + X509_verify_cert_error_string(verified);
   }
 
   const std::shared_ptr<const TlsCredentials> credentials;
-  std::string_view input;  // the unread part of what Receive was given
+  std::string_view input;  // the unread part of the bytes passed to Receive
   std::string output;
   std::unique_ptr<SSL, Free> ssl;
 };
@@ -260,7 +263,7 @@ std::unique_ptr<TlsLayer> TlsLayer::Connect(std::shared_ptr<const TlsCredentials
   // Without an expected name OpenSSL would accept every certificate of the authority.
   if (!ExpectName(ssl, name)) SSL_set_verify(ssl, SSL_VERIFY_PEER, [](int, X509_STORE_CTX*) { return 0; });
   SSL_set_connect_state(ssl);
-  SSL_do_handshake(ssl);  // writes the first message
+  SSL_do_handshake(ssl);  // queues the ClientHello
   return std::unique_ptr<TlsLayer>(new TlsLayer(std::move(impl)));
 }
 
@@ -278,7 +281,7 @@ void TlsLayer::Send(std::string_view plain) {
   while (!plain.empty()) {
     const auto size = static_cast<int>(std::min<std::size_t>(plain.size(), std::numeric_limits<int>::max()));
     const int sent = SSL_write(impl_->ssl.get(), plain.data(), size);
-    if (sent <= 0) return ERR_clear_error();  // the session is over, which Receive tells
+    if (sent <= 0) return ERR_clear_error();  // the session has ended; Receive reports that
     plain.remove_prefix(static_cast<std::size_t>(sent));
   }
 }

@@ -7,22 +7,22 @@
 
 namespace metasrv::io {
 
-// The texts of PEM files.
+// The contents of the PEM files of a TLS configuration.
 struct TlsPems {
-  std::string cert = {};  // the certificate, then what leads from it to the authority
+  std::string cert = {};  // this side's certificate, followed by its intermediate CAs
   std::string key = {};
-  std::string ca = {};  // authorities that the other side's certificate must come from
+  std::string ca = {};  // the CAs that must have issued the peer's certificate
   friend bool operator==(const TlsPems&, const TlsPems&) = default;
 };
 
-// What connections need that begin now. Thread-safe and immutable.
+// A parsed TLS configuration (an SSL_CTX) from which new connections are created. Thread-safe and immutable.
 class TlsCredentials {
  public:
-  // For those who are called. With `ca`, who connects must show a certificate. `protocol`: of the ports above, as ALPN
-  // names it ("h2"). Errors: what is wrong with the texts.
+  // Creates server credentials. If `ca` is set, clients must present a certificate. `protocol` is the ALPN name of the
+  // application protocol, such as "h2". Errors: a description of the invalid PEM content.
   [[nodiscard]] static std::expected<std::shared_ptr<const TlsCredentials>, std::string> ForServer(
       const TlsPems& pems, const std::string& protocol);
-  // For those who call. `cert` and `key` are shown when there are any.
+  // Creates client credentials. The client presents `cert` if that is set.
   [[nodiscard]] static std::expected<std::shared_ptr<const TlsCredentials>, std::string> ForClient(
       const TlsPems& pems, const std::string& protocol);
   ~TlsCredentials();
@@ -36,30 +36,32 @@ class TlsCredentials {
   std::unique_ptr<Impl> impl_;
 };
 
-// TLS of one connection, between its socket and its user: bytes in, bytes out.
+// The TLS state of one connection. It does no I/O: the caller passes in received bytes, and takes out bytes to send.
 class TlsLayer {
  public:
   [[nodiscard]] static std::unique_ptr<TlsLayer> Accept(std::shared_ptr<const TlsCredentials> credentials);
-  // `name` is expected in the certificate of the other side: a host name or an IP address.
+  // `name` is the host name or IP address that the server's certificate must contain.
   [[nodiscard]] static std::unique_ptr<TlsLayer> Connect(std::shared_ptr<const TlsCredentials> credentials,
                                                          const std::string& name);
   ~TlsLayer();
   TlsLayer(const TlsLayer&) = delete;
   TlsLayer& operator=(const TlsLayer&) = delete;
 
-  // Takes in what came over the socket, and appends what it means to `plain`. Errors: why the connection must end.
+  // Decrypts the received `bytes`, and appends the result to `plain`. Errors: the reason why the connection must be
+  // closed.
   [[nodiscard]] std::expected<void, std::string> Receive(std::string_view bytes, std::string& plain);
-  // Encrypts what is to be sent. Requires: ready().
+  // Encrypts `plain` for the next TakeOutput. Requires: ready().
   void Send(std::string_view plain);
-  // Says that nothing follows.
+  // Queues a close_notify alert.
   void End();
-  // Appends what is to be written to the socket to `out`; also before the handshake is done, and after errors.
+  // Moves the bytes to send to the end of `out`. There may be some during the handshake and after an error, too.
   void TakeOutput(std::string& out);
-  // The handshake is done.
+  // Returns whether the handshake has completed.
   [[nodiscard]] bool ready() const;
-  // A client's hello or certificate is incomplete. OpenSSL has allocated its announced size, up to 170 KiB.
+  // Returns whether a client's hello or certificate message is incomplete. OpenSSL has then allocated the message's
+  // announced size, up to 170 KiB.
   [[nodiscard]] bool buffers_handshake() const;
-  // As in Stream.
+  // Returns whether the peer has presented a trusted certificate that is valid for server use, as every node's is.
   [[nodiscard]] bool has_node_certificate() const;
 
  private:

@@ -37,7 +37,7 @@ Result<std::unique_ptr<DataDir>> DataDir::Open(FileSystem& files, const std::str
   auto lock = Locked(files.Open(raft_dir, {}), "Directory '" + raft_dir + "' is already locked by another process");
   if (!lock) return std::unexpected(lock.error());
   // A df_meta that a node has set aside can be read where it is.
-  ASSIGN_OR_RETURN(const bool is_damaged_meta, Exists(files, JoinPath(raft_dir, kDamagedName)));
+  ASSIGN_OR_RETURN(const bool is_damaged_meta, Exists(files, JoinPath(raft_dir, kCorruptionMarkerName)));
   const DataPaths paths(is_damaged_meta && missing != Missing::kCreate ? raft_dir : JoinPath(raft_dir, kMetaDirName));
   auto swap = DataSwap::Of(files, paths.meta);
   if (!swap) return std::unexpected(swap.error());
@@ -62,7 +62,7 @@ Result<void> DataDir::Prepare(Missing missing) {
   ASSIGN_OR_RETURN(const bool is_sealed, swap_.IsSealed());
   if (is_sealed) log_lock_ = {};  // a file that is open cannot be removed from a shared file system
   if (auto recovered = swap_.Recover(); !recovered) return recovered;
-  auto survey = DataSurvey::Of(files_, paths_);
+  auto survey = DataListing::Of(files_, paths_);
   if (!survey) return std::unexpected(survey.error());
   found_ = *std::move(survey);
   if (auto checked = found_.CheckWriter(raft_dir_); !checked) return checked;

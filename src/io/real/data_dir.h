@@ -67,7 +67,7 @@ class DataDir {
   [[nodiscard]] const DataSwap& swap() const { return swap_; }
 
   // What Open found.
-  [[nodiscard]] const DataSurvey& found() const { return found_; }
+  [[nodiscard]] const DataListing& found() const { return found_; }
   // Makes that durable. Required before the stores are written. Errors: kIo, kNoSpace.
   [[nodiscard]] Result<void> SyncFound();
 
@@ -90,7 +90,7 @@ class DataDir {
   const DataSwap swap_;
   const DataPaths paths_;
   LogLock log_lock_;
-  DataSurvey found_;
+  DataListing found_;
   std::unique_ptr<File> upstream_lock_;  // keeps databend-meta out
 };
 

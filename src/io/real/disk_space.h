@@ -8,17 +8,16 @@
 
 namespace metasrv::io {
 
-// Opening the databases of a node takes less.
+// An upper bound for the free space that opening a node's stores needs.
 inline constexpr std::uint64_t kOpenBytes = std::uint64_t{8} << 20U;
-// With less free space a log takes no more entries: room for what must still be written.
+// Below this free space the log accepts no more entries. The rest is kept for writes that cannot be refused.
 inline constexpr std::uint64_t kFreeBytesMin = std::uint64_t{128} << 20U;
 
-// Bytes that any process may still write to the file system of `path`, without those that are kept for root; none when
-// that is not known.
+// Returns the free bytes of the file system of `path`, excluding those reserved for root, or nullopt if unknown.
 [[nodiscard]] std::optional<std::uint64_t> FreeDiskBytes(FileSystem& files, const std::string& path);
 
-// Adds to an error of the kind kNoSpace how much is free where `path` is, that `needed` bytes are needed, and what
-// helps. Other errors stay as they are.
+// Extends a kNoSpace error with the free space at `path`, the `needed` bytes and the remedy. Returns other errors
+// unchanged.
 [[nodiscard]] Error ExplainSpace(FileSystem& files, Error error, const std::string& path, std::uint64_t needed);
 
 }  // namespace metasrv::io

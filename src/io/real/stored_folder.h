@@ -10,7 +10,7 @@
 
 namespace metasrv::io {
 
-// A directory to be read. One that does not exist has no files.
+// Gives read access to the files of a directory. A missing directory is treated as empty.
 class RealFolder final : public StoredFolder {
  public:
   RealFolder(FileSystem& files, std::string path) : files_(files), path_(std::move(path)) {}
@@ -22,7 +22,7 @@ class RealFolder final : public StoredFolder {
   std::string path_;
 };
 
-// The first `size` bytes of an open file.
+// Returns a read-only view of the first `size` bytes of an open file.
 [[nodiscard]] std::shared_ptr<const StoredFile> AsStoredFile(std::shared_ptr<const File> file, std::string path,
                                                              std::uint64_t size);
 

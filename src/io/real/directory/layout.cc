@@ -23,28 +23,28 @@ bool HasNameLike(const std::vector<std::string>& names, std::string_view prefix,
       names, [&](const std::string& name) { return name.starts_with(prefix) && name.ends_with(suffix); });
 }
 
-// Of any version of any program.
+// Returns whether `text` has the form of a version marker, whichever version or program it names.
 bool IsMarker(std::string_view text) {
   const std::string_view head = kVersionMarker.substr(0, kVersionMarker.find('V') + 1);
   const std::size_t end = text.find_first_not_of("0123456789", head.size());
   return text.starts_with(head) && text.ends_with('}') && text[end] == '"';
 }
 
-std::unexpected<Error> Foreign(const std::string& raft_dir, const std::string& why) {
+std::unexpected<Error> ForeignDataError(const std::string& raft_dir, const std::string& why) {
   return std::unexpected(
       Error{ErrorKind::kIncompatible,
             "'" + raft_dir + "' was written by another program or version (" + why +
                 "): export it with the databend-metactl that belongs to it, then import the backup here"});
 }
 
-std::unexpected<Error> ToBeConverted(const std::string& raft_dir, const std::string& what) {
+std::unexpected<Error> NeedsConversionError(const std::string& raft_dir, const std::string& what) {
   return std::unexpected(
       Error{ErrorKind::kIncompatible, "'" + raft_dir + "' " + what +
                                           ": start a databend-meta from 1.2.655 (November 2024) on with it once, which "
                                           "converts it to version V004, stop that, and then start this program"});
 }
 
-// A name in `parent_names` that cannot be listed is an error, also when it is a link to nothing.
+// Lists `path` if `parent_names` contains it. A failure to list it is an error, even if it is a dangling link.
 Result<void> ListStore(FileSystem& files, const std::vector<std::string>& parent_names, const std::string& path,
                        std::vector<std::string>& names) {
   if (!HasName(parent_names, path.substr(path.rfind('/') + 1))) return {};
@@ -65,47 +65,47 @@ DataPaths::DataPaths(const std::string& meta_dir)
       fetched(JoinPath(stores, "state.fetched")),
       snapshot(JoinPath(stores, "snapshot")) {}
 
-Result<DataSurvey> DataSurvey::Of(FileSystem& files, const DataPaths& paths) {
-  DataSurvey survey;
-  ASSIGN_OR_RETURN(survey.meta, ListIfPresent(files, paths.meta));
-  RETURN_IF_ERROR(ListStore(files, survey.meta, paths.stores, survey.stores));
-  RETURN_IF_ERROR(ListStore(files, survey.stores, paths.log, survey.log));
-  RETURN_IF_ERROR(ListStore(files, survey.stores, paths.state, survey.state));
-  RETURN_IF_ERROR(ListStore(files, survey.stores, paths.snapshot, survey.snapshot));
-  if (HasName(survey.meta, "VERSION")) {
-    ASSIGN_OR_RETURN(survey.version, ReadFile(files, JoinPath(paths.meta, "VERSION"), kMarkerBytesMax));
+Result<DataListing> DataListing::Of(FileSystem& files, const DataPaths& paths) {
+  DataListing listing;
+  ASSIGN_OR_RETURN(listing.meta, ListIfPresent(files, paths.meta));
+  RETURN_IF_ERROR(ListStore(files, listing.meta, paths.stores, listing.stores));
+  RETURN_IF_ERROR(ListStore(files, listing.stores, paths.log, listing.log));
+  RETURN_IF_ERROR(ListStore(files, listing.stores, paths.state, listing.state));
+  RETURN_IF_ERROR(ListStore(files, listing.stores, paths.snapshot, listing.snapshot));
+  if (HasName(listing.meta, "VERSION")) {
+    ASSIGN_OR_RETURN(listing.version, ReadFile(files, JoinPath(paths.meta, "VERSION"), kMarkerBytesMax));
   }
-  std::erase_if(survey.version, [](char c) { return std::string_view(" \t\n\v\f\r").contains(c); });
-  survey.has_lost_marker =
-      !IsMarker(survey.version) && survey.HasState() && HasNameLike(survey.log, "0", kSegmentSuffix);
-  if (survey.has_lost_marker) survey.version = kVersionMarker;
-  return survey;
+  std::erase_if(listing.version, [](char c) { return std::string_view(" \t\n\v\f\r").contains(c); });
+  listing.has_lost_marker =
+      !IsMarker(listing.version) && listing.HasState() && HasNameLike(listing.log, "0", kSegmentSuffix);
+  if (listing.has_lost_marker) listing.version = kVersionMarker;
+  return listing;
 }
 
-bool DataSurvey::IsUpstream() const {
+bool DataListing::IsUpstream() const {
   return (HasNameLike(log, "r-", ".wal") || HasNameLike(snapshot, "", ".snap")) && !HasName(stores, "state");
 }
 
 // RocksDB writes the file CURRENT last when it creates a database, and tables only afterwards.
-bool DataSurvey::HasState() const { return HasName(state, "CURRENT") || HasNameLike(state, "", ".sst"); }
+bool DataListing::HasState() const { return HasName(state, "CURRENT") || HasNameLike(state, "", ".sst"); }
 
-Result<void> DataSurvey::CheckWriter(const std::string& raft_dir) const {
+Result<void> DataListing::CheckWriter(const std::string& raft_dir) const {
   if (version.contains("\"upgrading\"")) {
-    return ToBeConverted(raft_dir, "holds an upgrade of databend-meta that did not end (" + version + ")");
+    return NeedsConversionError(raft_dir, "holds an upgrade of databend-meta that did not end (" + version + ")");
   }
   for (const std::string older : {"V0", "V001", "V002", "V003"}) {
     if (version.contains("\"" + older + "\"") || (version.empty() && HasName(meta, older))) {
-      return ToBeConverted(raft_dir, "holds data of databend-meta in version " + older);
+      return NeedsConversionError(raft_dir, "holds data of databend-meta in version " + older);
     }
   }
-  if (!version.empty() && version != kVersionMarker) return Foreign(raft_dir, "its VERSION is " + version);
+  if (!version.empty() && version != kVersionMarker) return ForeignDataError(raft_dir, "its VERSION is " + version);
   if (IsUpstream()) return {};
   if (HasNameLike(log, "r-", ".wal")) {
-    return Foreign(raft_dir, "databend-meta was started on it after its conversion, and left r-*.wal files");
+    return ForeignDataError(raft_dir, "databend-meta was started on it after its conversion, and left r-*.wal files");
   }
-  // A process that died before it wrote the marker has left nothing but empty directories.
+  // A missing marker is fine beside empty folders, which a process leaves if it dies before it writes the marker.
   if (version.empty() && HasName(stores, "state") && !IsEmpty())
-    return Foreign(raft_dir, "its VERSION file is missing");
+    return ForeignDataError(raft_dir, "its VERSION file is missing");
   return {};
 }
 

@@ -11,42 +11,44 @@ namespace metasrv::io {
 // The folder in `raft_dir` that holds the data.
 inline constexpr std::string_view kMetaDirName = "df_meta";
 
-// A file in df_meta: its stores are corrupt, and the file says how.
-inline constexpr std::string_view kDamagedName = "DAMAGED";
+// A file in df_meta that marks the stores as corrupt, and describes the corruption.
+inline constexpr std::string_view kCorruptionMarkerName = "DAMAGED";
 
-// Where the stores of one node live below one data directory.
+// The paths of one node's stores inside a data directory.
 struct DataPaths {
   explicit DataPaths(const std::string& meta_dir);
 
-  std::string meta;      // `meta_dir`
-  std::string stores;    // the parent of the others
+  std::string meta;      // the df_meta folder
+  std::string stores;    // the parent of the folders below
   std::string log;       // entries, hard state, identity
   std::string state;     // the state machine
   std::string fetched;   // a state that is to replace a corrupt one
-  std::string snapshot;  // where snapshot_mark.h names the durable state
+  std::string snapshot;  // holds the marker file that names the durable state (snapshot_mark.h)
 };
 
-// What a df_meta holds. Any part of it may be absent.
-struct DataSurvey {
+// The file names and the version marker that a df_meta folder contains. Any part may be absent.
+struct DataListing {
   // Errors: kIo. An unreadable part never counts as absent.
-  [[nodiscard]] static Result<DataSurvey> Of(FileSystem& files, const DataPaths& paths);
+  [[nodiscard]] static Result<DataListing> Of(FileSystem& files, const DataPaths& paths);
 
-  // databend-meta uses the same version marker for files of its own, so the files decide.
+  // Returns whether upstream wrote the directory. Upstream uses the same version marker, so the file names decide.
   [[nodiscard]] bool IsUpstream() const;
-  // No store was ever opened in it.
+  // Returns whether no store was ever opened in the directory.
   [[nodiscard]] bool IsEmpty() const { return log.empty() && state.empty(); }
-  // A state was created in it, whatever is left of that.
+  // Returns whether a state store was ever created in the directory, even if only parts of it remain.
   [[nodiscard]] bool HasState() const;
   // Errors: kIncompatible for data of another program or version, with the remedy.
   [[nodiscard]] Result<void> CheckWriter(const std::string& raft_dir) const;
 
-  std::string version;           // the marker without blanks; empty when there is none
-  bool has_lost_marker = false;  // beside stores of this program, so `version` is theirs
-  // The names in each of the DataPaths, without the lost+found of a mount point.
+  std::string version;  // the content of the VERSION file without whitespace; empty if there is none
+  // The VERSION file is missing or corrupt, but the stores are this program's. `version` then holds the expected
+  // marker.
+  bool has_lost_marker = false;
+  // The entry names of each folder in DataPaths, without the lost+found of a mount point.
   std::vector<std::string> meta, stores, log, state, snapshot;
 };
 
-// Creates the folders and then the version marker, durably. A df_meta without the marker is still empty.
+// Creates the folders and then the version marker, durably. A df_meta without the marker still counts as empty.
 [[nodiscard]] Result<void> CreateLayout(FileSystem& files, const DataPaths& paths);
 
 }  // namespace metasrv::io

@@ -9,13 +9,14 @@
 
 namespace metasrv::io {
 
-// A file system that changes nothing below a pinned path once that path leads to another directory, as it does after a
-// volume was mounted over it. Locks are on open files, so they do not cover that directory.
+// A file system wrapper that refuses changes below a pinned path once that path leads to a different directory, for
+// example after a volume was mounted over it. The process holds its locks on open files, so they would not protect the
+// new directory.
 class PinnedFiles final : public FileSystem {
  public:
   explicit PinnedFiles(FileSystem& base) : base_(base) {}
 
-  // Remembers the directory that is at `path` now, if any. Requires: no other thread uses this yet.
+  // Pins the directory that is at `path` now, if there is one. Requires: no other thread uses this object yet.
   [[nodiscard]] Result<void> Pin(const std::string& path);
   // Errors: kIo, if the innermost pinned directory that contains `path` was replaced.
   [[nodiscard]] Result<void> Check(const std::string& path) const;

@@ -7,13 +7,13 @@
 
 namespace metasrv::io {
 
-// A file that only takes up room. A start on a full disk deletes it, so that the node can always open its stores and
-// report what is wrong.
+// The size of the reserve file, which only occupies disk space. A start on a full disk deletes the file, so that the
+// node can always open its stores and report the problem.
 inline constexpr std::uint64_t kReserveBytes = std::uint64_t{16} << 20U;
 
-// Makes sure that there is one in `meta_dir`, when there is much more room than it takes. A failure changes nothing.
+// Creates the reserve file in `meta_dir` if it is missing and the disk has ample free space. A failure changes nothing.
 void KeepReserve(FileSystem& files, const std::string& meta_dir);
-// Removes it when less than its size is free. Whether it did.
+// Removes the reserve file if less than kReserveBytes is free. Returns whether it was removed.
 bool ReleaseReserve(FileSystem& files, const std::string& meta_dir);
 
 }  // namespace metasrv::io

@@ -11,7 +11,8 @@
 namespace metasrv::io {
 namespace {
 
-// An empty file in importing(). Earlier releases remove that folder all the same, so a seal cannot outlive its data.
+// The empty file that marks importing() as complete. It lies inside that folder, which earlier releases remove
+// regardless, so the marker cannot outlive its data.
 constexpr std::string_view kSealName = "SEALED";
 
 }  // namespace
@@ -47,14 +48,14 @@ Result<std::vector<DataSwap::Renamed>> DataSwap::SetAsideUpstreamFiles() const {
   if (first.kind != FileKind::kAbsent) paths.insert(paths.begin(), upstream_files());
   std::vector<Renamed> renamed;
   for (const std::string& path : paths) {
-    ASSIGN_OR_RETURN(const auto place, PlaceForEarlierUpstreamFiles());
-    RETURN_IF_ERROR(RenameDurably(path, place));
-    renamed.push_back({path, place});
+    ASSIGN_OR_RETURN(const auto new_path, NextEarlierUpstreamPath());
+    RETURN_IF_ERROR(RenameDurably(path, new_path));
+    renamed.push_back({path, new_path});
   }
   return renamed;
 }
 
-Result<std::string> DataSwap::PlaceForEarlierUpstreamFiles() const {
+Result<std::string> DataSwap::NextEarlierUpstreamPath() const {
   for (int number = 1;; ++number) {
     std::string path = upstream_files() + ".earlier." + std::to_string(number);
     ASSIGN_OR_RETURN(const auto info, files_.Stat(path, Links::kDoNotFollow));
@@ -62,17 +63,19 @@ Result<std::string> DataSwap::PlaceForEarlierUpstreamFiles() const {
   }
 }
 
-std::string DataSwap::damaged(std::uint64_t number) const { return current_ + ".damaged." + std::to_string(number); }
+std::string DataSwap::corrupt_copy(std::uint64_t number) const {
+  return current_ + ".damaged." + std::to_string(number);
+}
 
-Result<std::uint64_t> DataSwap::NumberForDamaged() const {
+Result<std::uint64_t> DataSwap::NextCorruptCopyNumber() const {
   for (std::uint64_t number = 1;; ++number) {
-    ASSIGN_OR_RETURN(const bool is_taken, Exists(files_, damaged(number)));
+    ASSIGN_OR_RETURN(const bool is_taken, Exists(files_, corrupt_copy(number)));
     if (!is_taken) return number;
   }
 }
 
-Result<void> DataSwap::RemoveDamaged(std::uint64_t number) const {
-  RETURN_IF_ERROR(RemoveTree(files_, damaged(number)));
+Result<void> DataSwap::RemoveCorruptCopy(std::uint64_t number) const {
+  RETURN_IF_ERROR(RemoveTree(files_, corrupt_copy(number)));
   return SyncPath(files_, ParentOf(current_));
 }
 
@@ -145,13 +148,14 @@ Result<void> DataSwap::Seal() const {
   return ReplaceFile(files_, JoinPath(importing().meta, kSealName), "");
 }
 
-// The state's folder is emptied instead of renamed, because a df_meta without it passes for one of upstream.
+// The old state folder is emptied instead of renamed away, because a df_meta without one would be mistaken for
+// upstream's.
 Result<void> DataSwap::CommitState() const {
   const DataPaths paths(current_);
   DataPaths replaced = paths;
   replaced.state = paths.fetched;
-  ASSIGN_OR_RETURN(const auto survey, DataSurvey::Of(files_, replaced));
-  RETURN_IF_ERROR(SyncDataDirectory(files_, replaced, survey));
+  ASSIGN_OR_RETURN(const auto listing, DataListing::Of(files_, replaced));
+  RETURN_IF_ERROR(SyncDataDirectory(files_, replaced, listing));
   ASSIGN_OR_RETURN(const auto corrupt, ListIfPresent(files_, paths.state));
   for (const std::string& name : corrupt) RETURN_IF_ERROR(RemoveTree(files_, JoinPath(paths.state, name)));
   RETURN_IF_ERROR(files_.Rename(paths.fetched, paths.state));
@@ -166,21 +170,21 @@ Result<void> DataSwap::Commit(Scope scope) const {
 }
 
 Result<void> DataSwap::Retire() const {
-  // This folder is renamed to importing() in its turn.
+  // Remove the seal, because the next swap renames this folder to importing() in order to delete it.
   RETURN_IF_ERROR(RemoveIfPresent(files_, JoinPath(current_, kSealName)));
   RETURN_IF_ERROR(SyncPath(files_, current_));
   const DataPaths old = replaced();
-  ASSIGN_OR_RETURN(const auto survey, DataSurvey::Of(files_, old));
-  if (std::ranges::count(survey.meta, kDamagedName) > 0) {
-    ASSIGN_OR_RETURN(const auto number, NumberForDamaged());
-    return RenameDurably(old.meta, damaged(number));
+  ASSIGN_OR_RETURN(const auto listing, DataListing::Of(files_, old));
+  if (std::ranges::count(listing.meta, kCorruptionMarkerName) > 0) {
+    ASSIGN_OR_RETURN(const auto number, NextCorruptCopyNumber());
+    return RenameDurably(old.meta, corrupt_copy(number));
   }
-  if (survey.IsUpstream()) {
-    // A conversion frees the name before it begins, but an earlier release may have begun this one.
+  if (listing.IsUpstream()) {
+    // A conversion frees the name upstream_files() before it begins, but an earlier release may have begun this one.
     RETURN_IF_ERROR(SetAsideUpstreamFiles());
     return RenameDurably(old.meta, upstream_files());
   }
-  // A crash may leave a part of it, which could pass for the files of databend-meta.
+  // Rename the folder before removing it, because a partly removed replaced() could be mistaken for upstream's files.
   auto renamed = RenameDurably(old.meta, importing().meta);
   if (!renamed) return renamed.error().kind == ErrorKind::kNotFound ? Result<void>() : renamed;
   return RemoveTree(files_, importing().meta);

@@ -9,21 +9,21 @@
 namespace metasrv::io {
 namespace {
 
-// Skips what is no regular file: opening a FIFO would block.
+// Fsyncs the named files and their directory. Only regular files are opened, because opening a FIFO would block.
 Result<void> SyncFiles(FileSystem& files, const std::string& directory, const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     if (name == kLogLockName) continue;
     const std::string path = JoinPath(directory, name);
     ASSIGN_OR_RETURN(const auto info, files.Stat(path, Links::kFollow));
     if (info.kind != FileKind::kFile) continue;
-    // A file that this process cannot read is not one of the stores'.
+    // A file that this process may not read does not belong to the stores.
     if (auto synced = SyncPath(files, path); !synced && synced.error().code != EACCES) return synced;
   }
   return names.empty() ? Result<void>() : SyncPath(files, directory);
 }
 
-// Follows ".." rather than the text of the path, which may lead through links. Ends at the root of the volume, or at a
-// directory that this process may not read, and so has not created.
+// Fsyncs the ancestors of `path`. It follows ".." instead of shortening the path, which may contain links. It stops at
+// the root of the volume, or at a directory that this process may not read and therefore has not created.
 Result<void> SyncAncestors(FileSystem& files, std::string path) {
   constexpr int kDepthMax = 32;  // for kernels that do not report mount points
   for (int depth = 0; depth < kDepthMax; ++depth) {
@@ -47,13 +47,13 @@ Result<void> SyncPathToLink(FileSystem& files, const std::string& path) {
 
 }  // namespace
 
-Result<void> SyncDataDirectory(FileSystem& files, const DataPaths& paths, const DataSurvey& survey) {
-  Result<void> synced = SyncFiles(files, paths.state, survey.state);
-  if (synced && survey.IsUpstream()) synced = SyncFiles(files, paths.log, survey.log);
-  if (synced && survey.IsUpstream()) synced = SyncFiles(files, paths.snapshot, survey.snapshot);
+Result<void> SyncDataDirectory(FileSystem& files, const DataPaths& paths, const DataListing& listing) {
+  Result<void> synced = SyncFiles(files, paths.state, listing.state);
+  if (synced && listing.IsUpstream()) synced = SyncFiles(files, paths.log, listing.log);
+  if (synced && listing.IsUpstream()) synced = SyncFiles(files, paths.snapshot, listing.snapshot);
   if (synced) synced = SyncPath(files, paths.stores);
   if (synced)
-    synced = SyncFiles(files, paths.meta, survey.meta.empty() ? std::vector<std::string>{"VERSION"} : survey.meta);
+    synced = SyncFiles(files, paths.meta, listing.meta.empty() ? std::vector<std::string>{"VERSION"} : listing.meta);
   if (synced) synced = SyncAncestors(files, paths.meta);
   return synced ? SyncPathToLink(files, paths.meta) : synced;
 }

@@ -6,8 +6,8 @@
 
 namespace metasrv::io {
 
-// Makes a data directory and the path to it durable. It may be a copy that is still in the page cache, or what a
-// killed process has left. The log syncs its own files when it opens. Errors: kIo, kNoSpace.
-[[nodiscard]] Result<void> SyncDataDirectory(FileSystem& files, const DataPaths& paths, const DataSurvey& survey);
+// Makes a data directory and the path to it durable. The directory may be a fresh copy, or the files of a killed
+// process, and so exist only in the page cache. The log syncs its own files when it opens. Errors: kIo, kNoSpace.
+[[nodiscard]] Result<void> SyncDataDirectory(FileSystem& files, const DataPaths& paths, const DataListing& listing);
 
 }  // namespace metasrv::io

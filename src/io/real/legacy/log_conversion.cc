@@ -18,11 +18,11 @@ namespace {
 constexpr std::size_t kGroupBytes = std::size_t{4} << 20U;
 constexpr std::uint64_t kEntriesPerReport = 100'000;
 
-// RocksDB's file CURRENT makes a directory its own. While it is there the log is the old one, and new files are worth
-// nothing; without it the others of RocksDB are worth nothing.
-constexpr std::string_view kOldMark = "CURRENT";
+// Removing RocksDB's file CURRENT commits the conversion. While the file exists, the old log is valid and segment files
+// are leftovers. Once it is gone, RocksDB's other files are leftovers.
+constexpr std::string_view kRocksDbCurrentFile = "CURRENT";
 
-// A file that can not go does not keep the others.
+// Removes the files whose names satisfy `which`. A failed removal is reported, but does not stop the others.
 Result<void> RemoveAll(const LogDirectory& directory, auto which) {
   ASSIGN_OR_RETURN(const auto names, directory.List());
   Result<void> result;
@@ -33,10 +33,10 @@ Result<void> RemoveAll(const LogDirectory& directory, auto which) {
   return result;
 }
 
-bool IsNew(std::string_view name) { return name.ends_with(kSegmentSuffix); }
+bool IsSegmentFile(std::string_view name) { return name.ends_with(kSegmentSuffix); }
 
-// Whether RocksDB gives such a name to a file, other than CURRENT and the lock.
-bool IsOld(std::string_view name) {
+// Returns whether `name` is that of a RocksDB file other than CURRENT and LOCK.
+bool IsRocksDbFile(std::string_view name) {
   const std::size_t digits = std::min(name.find_first_not_of("0123456789"), name.size());
   const std::string_view rest = name.substr(digits);
   if (digits > 0) return rest == ".log" || rest == ".sst" || rest == ".dbtmp";
@@ -44,10 +44,10 @@ bool IsOld(std::string_view name) {
          name.starts_with("OPTIONS-");
 }
 
-// Writes a log from its begin, waiting for each write.
-class Copy {
+// Writes a new segment log from its first entry on, and blocks for each write.
+class LogCopier {
  public:
-  Copy(LogDirectory& directory, const StorageEnv& env, const ConversionProgress& on_progress)
+  LogCopier(LogDirectory& directory, const StorageEnv& env, const ConversionProgress& on_progress)
       : on_progress_(on_progress),
         tail_(StoredLog(), directory, {SegmentLogOptions().segment_bytes, static_cast<std::uint32_t>(~env.seed)},
               env.workers.Start("log-files")) {}
@@ -59,7 +59,7 @@ class Copy {
     if (bytes_ >= kGroupBytes) Write();
   }
 
-  // What the log holds besides its entries.
+  // Writes the remaining entries, and then the metadata in `contents`, such as the hard state.
   Result<void> Finish(const LogContents& contents) {
     Write();
     batch_ = BatchOf(contents);
@@ -72,11 +72,11 @@ class Copy {
     std::vector<LogChange> changes(1);
     changes.front().batch = std::exchange(batch_, {});
     bytes_ = 0;
-    CHECK(facts_.Apply(changes.front().batch));
-    changes.front().after = facts_.extent;
+    CHECK(metadata_.Apply(changes.front().batch));
+    changes.front().after = metadata_.extent;
     if (!result_) return;
     result_ = tail_.Write(changes);
-    if (result_) tail_.Follow(changes, std::nullopt);
+    if (result_) tail_.CompleteWrite(changes, std::nullopt);
   }
 
   const ConversionProgress& on_progress_;
@@ -84,15 +84,15 @@ class Copy {
   LogBatch batch_;
   std::size_t bytes_ = 0;
   std::uint64_t entries_ = 0;
-  LogFacts facts_;
+  LogMetadata metadata_;
   Result<void> result_;
 };
 
 Result<void> CopyAll(const std::string& path, LogDirectory& directory, const StorageEnv& env,
                      const ConversionProgress& on_progress) {
-  RETURN_IF_ERROR(RemoveAll(directory, IsNew));
+  RETURN_IF_ERROR(RemoveAll(directory, IsSegmentFile));
   ASSIGN_OR_RETURN(const auto old, OpenOldLog(path));
-  Copy copy(directory, env, on_progress);
+  LogCopier copy(directory, env, on_progress);
   ASSIGN_OR_RETURN(const auto contents, old->Visit([&copy](Entry entry) { copy.Add(std::move(entry)); }));
   return copy.Finish(contents);
 }
@@ -104,10 +104,11 @@ Result<void> ConvertOldLog(const std::string& path, LogDirectory& directory, con
   ASSIGN_OR_RETURN(const auto is_old, IsOldLog(env.files, path));
   if (is_old) {
     RETURN_IF_ERROR(CopyAll(path, directory, env, on_progress));
-    RETURN_IF_ERROR(directory.Remove(std::string(kOldMark)));
+    RETURN_IF_ERROR(directory.Remove(std::string(kRocksDbCurrentFile)));
   }
-  // Every start looks for it, as a crash may have come before. What can not go takes up room and does no harm.
-  static_cast<void>(RemoveAll(directory, IsOld));
+  // Every start removes RocksDB's leftovers, because a crash may have interrupted an earlier cleanup. A file that
+  // cannot be removed only wastes space.
+  static_cast<void>(RemoveAll(directory, IsRocksDbFile));
   return {};
 }
 

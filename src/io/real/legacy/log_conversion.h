@@ -9,12 +9,12 @@
 
 namespace metasrv::io {
 
-// Told of a long conversion from time to time; may be empty.
+// Called periodically during a conversion with the number of entries copied so far; may be empty.
 using ConversionProgress = std::function<void(std::uint64_t entries)>;
 
-// Makes segments of a log that was stored as a RocksDB, and removes what is left of that one; does nothing where there
-// is none. Other files in the directory stay. A crash at any moment leaves either log, whole. `directory` is `path`,
-// open for writing. Errors: kCorrupt, kIo, kNoSpace, kIncompatible.
+// Converts a log of the first release, which is a RocksDB, into segment files, and removes the RocksDB's files. Does
+// nothing if there is no such log. Other files in the directory stay. A crash at any moment leaves either the old or
+// the new log complete. `directory` is `path`, opened for writing. Errors: kCorrupt, kIo, kNoSpace, kIncompatible.
 [[nodiscard]] Result<void> ConvertOldLog(const std::string& path, LogDirectory& directory, const StorageEnv& env,
                                          const ConversionProgress& on_progress);
 

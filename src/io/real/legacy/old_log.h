@@ -14,11 +14,11 @@ class Env;
 
 namespace metasrv::io {
 
-// Whether the log in `directory` is one that was stored before logs had files of their own: a RocksDB.
+// Returns whether `directory` holds a log in the format of the first release, which is a RocksDB.
 [[nodiscard]] Result<bool> IsOldLog(FileSystem& files, const std::string& directory);
 
-// Opens such a log, and changes nothing on its disk: writes fail. Damage is an error; only the last record may be
-// unfinished, and is then as if it had never been begun. `env` null: the operating system's.
+// Opens a log of the first release read-only: nothing on the disk changes, and writes fail. Corruption is an error.
+// Only the last record may be torn, and is then ignored. A null `env` selects RocksDB's default environment.
 // Errors: kCorrupt, kIo, kIncompatible.
 [[nodiscard]] std::expected<std::unique_ptr<LogStore>, Error> OpenOldLog(const std::string& directory,
                                                                          rocksdb::Env* env = nullptr);

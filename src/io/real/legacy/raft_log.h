@@ -7,8 +7,9 @@
 
 namespace metasrv::io {
 
-// OpenSegmentLog for a log of any released format. One that was stored as a RocksDB is read as it is, or converted
-// before it is written: a crash leaves either, whole. Errors: kLocked, kCorrupt, kIo, kNoSpace, kIncompatible.
+// Like OpenSegmentLog, but accepts every released format. A log that is stored as a RocksDB is read as it is, or
+// converted if it is opened for writing. A crash leaves either the old or the new log complete. Errors: kLocked,
+// kCorrupt, kIo, kNoSpace, kIncompatible.
 [[nodiscard]] Result<std::unique_ptr<LogStore>> OpenRaftLog(const SegmentLogOptions& options, const StorageEnv& env,
                                                             const ConversionProgress& on_progress = {});
 

@@ -6,7 +6,7 @@
 namespace metasrv::io {
 namespace {
 
-// Asking the file system for each write would cost as much as the rest of it.
+// Free space is measured periodically, because a query for each write would cost as much as the write itself.
 constexpr Duration kMeasureInterval = Duration::Millis(100);
 
 }  // namespace
@@ -26,7 +26,7 @@ std::optional<std::uint64_t> FreeSpace::Bytes() {
     due_ = now + kMeasureInterval;
     worker_->Add([this] { Measure(); });
   }
-  const std::uint64_t least = least_.load(std::memory_order_relaxed);
+  const std::uint64_t least = min_free_bytes_.load(std::memory_order_relaxed);
   return least == kUnknown ? std::nullopt : std::optional(least);
 }
 
@@ -34,7 +34,7 @@ void FreeSpace::Measure() {
   for (std::size_t i = 0; i < directories_.size(); ++i) {
     if (const auto free = files_.FreeBytes(directories_[i])) measured_[i] = std::min(*free, kUnknown - 1);
   }
-  least_.store(std::ranges::min(measured_), std::memory_order_relaxed);
+  min_free_bytes_.store(std::ranges::min(measured_), std::memory_order_relaxed);
   is_measuring_ = false;
 }
 

@@ -11,13 +11,15 @@
 
 namespace metasrv::io {
 
-// The free space of the fullest of several directories, for the event loop: a thread asks the file system.
+// Tracks the lowest free space among several directories. A background thread queries the file system, so that the
+// event loop never blocks.
 class FreeSpace {
  public:
-  // Blocks for the first measurement.
+  // Blocks until the first measurement has finished.
   FreeSpace(const StorageEnv& env, std::vector<std::string> directories);
 
-  // The last measurement that succeeded; none before the first. Starts the next one when that is due. On the loop.
+  // Returns the last successful measurement, or nullopt if there is none. Starts the next measurement when it is due.
+  // Called on the event loop.
   [[nodiscard]] std::optional<std::uint64_t> Bytes();
 
  private:
@@ -28,11 +30,11 @@ class FreeSpace {
   FileSystem& files_;
   const Clock& clock_;
   const std::vector<std::string> directories_;
-  std::vector<std::uint64_t> measured_;  // by directory; the thread's
-  std::atomic<std::uint64_t> least_ = kUnknown;
+  std::vector<std::uint64_t> measured_;  // the free bytes of each directory; used only by Measure
+  std::atomic<std::uint64_t> min_free_bytes_ = kUnknown;
   std::atomic<bool> is_measuring_ = false;
   Instant due_;
-  const std::unique_ptr<Worker> worker_;  // last: its jobs use the rest
+  const std::unique_ptr<Worker> worker_;  // declared last, because its jobs use the other members
 };
 
 }  // namespace metasrv::io

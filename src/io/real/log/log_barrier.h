@@ -9,9 +9,10 @@
 
 namespace metasrv::io {
 
-// The write-ahead rule of a node's directory: nothing that derives from an entry reaches the disk before the entry
-// does. A node applies committed entries without waiting for its own log, so the state store and the outline wait here
-// before they write (decision 0052). The log reports its writes. Used on the loop.
+// Enforces the write-ahead rule: nothing that derives from a log entry reaches the disk before the entry does. A node
+// applies committed entries without waiting for its own fsync, so the state store and the writer of the OUTLINE file
+// wait at this barrier before they write (decision 0052). The log reports its writes through OnIssued and OnDurable.
+// Used on the event loop.
 class LogBarrier {
  public:
   void OnIssued() { ++issued_; }
@@ -31,7 +32,7 @@ class LogBarrier {
  private:
   std::uint64_t issued_ = 0;
   std::uint64_t durable_ = 0;
-  std::deque<std::pair<std::uint64_t, Task>> waiting_;  // each with the number of writes that it waits for
+  std::deque<std::pair<std::uint64_t, Task>> waiting_;  // each task with the write count that it waits for
 };
 
 }  // namespace metasrv::io

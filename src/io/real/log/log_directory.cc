@@ -17,13 +17,13 @@
 namespace metasrv::io {
 namespace {
 
-// Ends the name of a file while it is being made.
-constexpr const char* kDraftSuffix = ".new";
+// The suffix of a file while it is being created.
+constexpr const char* kTemporarySuffix = ".new";
 
 // Direct I/O is an optimization: without it, writes go through the page cache and are as durable.
 void PreferDirect(File& file) { static_cast<void>(file.SetDirect(true)); }
 
-// A device with blocks larger than ours accepts direct I/O, and then refuses the write.
+// Falls back to buffered I/O on EINVAL: a device with blocks above kBlockBytes accepts O_DIRECT, but rejects the write.
 Result<void> WriteBlocks(File& file, std::uint64_t at, std::string_view bytes) {
   auto written = WriteAll(file, at, bytes);
   if (written || written.error().code != EINVAL || !file.SetDirect(false)) return written;
@@ -40,8 +40,9 @@ Result<void> WriteZeros(File& file, std::uint64_t bytes) {
   return {};
 }
 
-// The page cache may hold a copy that was never synced, or a write that has failed: Linux keeps such pages, as clean.
-Result<void> ReadOnlyWhatIsDurable(File& file) {
+// Ensures that later reads return only durable data. The page cache may hold a copy that was never synced, or a failed
+// write, whose pages Linux keeps and marks as clean.
+Result<void> SyncAndDropCache(File& file) {
   RETURN_IF_ERROR(file.Sync());
   auto dropped = file.DropCache();
   return dropped || dropped.error().code == ENOSYS ? Result<void>() : dropped;
@@ -49,7 +50,7 @@ Result<void> ReadOnlyWhatIsDurable(File& file) {
 
 constexpr std::string_view kMarkPrefix = "DURABLE";
 
-// Takes "-" and a number off the front of `text`.
+// Parses "-<number>" at the start of `text`, and removes it.
 bool TakeNumber(std::string_view& text, std::uint64_t& number) {
   if (!text.starts_with('-')) return false;
   const auto [end, error] = std::from_chars(text.data() + 1, text.data() + text.size(), number);
@@ -71,7 +72,7 @@ std::optional<LogMark> ParseLogMark(std::string_view name) {
   return is_mark ? std::optional(mark) : std::nullopt;
 }
 
-// A file is listed until its removal begins.
+// The files that CheckFiles verifies. A file stays in the map until its removal begins.
 struct LogDirectory::OpenFiles {
   std::mutex mutex;
   std::map<std::string, std::weak_ptr<const File>> by_path;
@@ -83,11 +84,11 @@ LogDirectory::LogDirectory(FileSystem& files, std::string path)
 Result<std::unique_ptr<LogDirectory>> LogDirectory::Open(FileSystem& files, const std::string& path, LogUse use) {
   std::unique_ptr<LogDirectory> directory(new LogDirectory(files, path));
   if (use == LogUse::kRead) return directory;
-  if (auto taken = directory->TakeForWriting(); !taken) return directory->Explained(taken.error(), kOpenBytes);
+  if (auto taken = directory->PrepareForWriting(); !taken) return directory->WithSpaceAdvice(taken.error(), kOpenBytes);
   return directory;
 }
 
-Result<void> LogDirectory::TakeForWriting() {
+Result<void> LogDirectory::PrepareForWriting() {
   RETURN_IF_ERROR(CreateDirectories(files_, path_));
   RETURN_IF_ERROR(lock_.Take(files_, path_, LogLock::Missing::kCreate));
   ASSIGN_OR_RETURN(const auto names, List());
@@ -95,7 +96,7 @@ Result<void> LogDirectory::TakeForWriting() {
     if (ParseLogMark(name) > ParseLogMark(mark_name_)) mark_name_ = name;
   }
   for (const std::string& name : names) {
-    if (!name.ends_with(kDraftSuffix) && (!ParseLogMark(name) || name == mark_name_)) continue;
+    if (!name.ends_with(kTemporarySuffix) && (!ParseLogMark(name) || name == mark_name_)) continue;
     RETURN_IF_ERROR(RemoveIfPresent(files_, JoinPath(path_, name)));
   }
   return SyncPath(files_, path_);
@@ -110,17 +111,17 @@ Result<std::vector<std::string>> LogDirectory::List() const {
 
 Result<std::shared_ptr<const StoredFile>> LogDirectory::OpenFile(const std::string& name) const {
   const std::string path = JoinPath(path_, name);
-  // Write access, so that a start finds out about wrong permissions before the node serves.
+  // Open with write access, so that wrong permissions are detected at startup, before the node serves.
   ASSIGN_OR_RETURN(auto file, files_.Open(path, {.write = lock_.held()}));
   if (lock_.held()) {
-    if (auto durable = ReadOnlyWhatIsDurable(*file); !durable) return Explained(durable.error(), kOpenBytes);
+    if (auto durable = SyncAndDropCache(*file); !durable) return WithSpaceAdvice(durable.error(), kOpenBytes);
   }
   ASSIGN_OR_RETURN(const auto size, file->Size());
   return Track(std::move(file), path, size / kBlockBytes * kBlockBytes);
 }
 
 // A failed allocation falls back to writing, which reports the error if it persists.
-Result<void> LogDirectory::MakeZeros(const std::string& path, std::uint64_t bytes, Blocks blocks) const {
+Result<void> LogDirectory::CreateZeroedFile(const std::string& path, std::uint64_t bytes, Blocks blocks) const {
   constexpr OpenMode kMode{.write = true, .create = true, .truncate = true, .preallocates = true};
   ASSIGN_OR_RETURN(const auto file, files_.Open(path, kMode));
   if (blocks == Blocks::kWritten || !file->Allocate(bytes)) RETURN_IF_ERROR(WriteZeros(*file, bytes));
@@ -130,13 +131,13 @@ Result<void> LogDirectory::MakeZeros(const std::string& path, std::uint64_t byte
 Result<std::shared_ptr<const StoredFile>> LogDirectory::Create(const std::string& name, std::uint64_t bytes,
                                                                Blocks blocks) const {
   const std::string path = JoinPath(path_, name);
-  const std::string draft = path + kDraftSuffix;
-  Result<void> made = MakeZeros(draft, bytes, blocks);
-  if (made) made = files_.Rename(draft, path);
+  const std::string temporary = path + kTemporarySuffix;
+  Result<void> made = CreateZeroedFile(temporary, bytes, blocks);
+  if (made) made = files_.Rename(temporary, path);
   if (made) made = SyncPath(files_, path_);
   if (!made) {
-    static_cast<void>(files_.Remove(draft));  // or else the next start does it
-    return Explained(made.error(), bytes);
+    static_cast<void>(files_.Remove(temporary));  // if this fails, the next start removes the file
+    return WithSpaceAdvice(made.error(), bytes);
   }
   ASSIGN_OR_RETURN(auto file, files_.Open(path, {}));
   return Track(std::move(file), path, bytes);
@@ -181,7 +182,7 @@ Result<void> LogDirectory::Write(const std::string& name, std::uint64_t at, std:
     PreferDirect(*written_);
   }
   auto written = WriteBlocks(*written_, at, bytes);
-  return written ? written : Explained(written.error(), kOpenBytes);
+  return written ? written : WithSpaceAdvice(written.error(), kOpenBytes);
 }
 
 Result<void> LogDirectory::SetMark(const LogMark& mark) {
@@ -195,12 +196,12 @@ Result<void> LogDirectory::SetMark(const LogMark& mark) {
     set = file ? (*file)->Sync() : std::unexpected(file.error());
   }
   if (set) set = SyncPath(files_, path_);
-  if (!set) return Explained(set.error(), kOpenBytes);
+  if (!set) return WithSpaceAdvice(set.error(), kOpenBytes);
   mark_name_ = name;
   return {};
 }
 
-std::unexpected<Error> LogDirectory::Explained(Error error, std::uint64_t needed) const {
+std::unexpected<Error> LogDirectory::WithSpaceAdvice(Error error, std::uint64_t needed) const {
   return std::unexpected(ExplainSpace(files_, std::move(error), path_, needed));
 }
 

@@ -14,73 +14,74 @@
 
 namespace metasrv::io {
 
-// Says that a write of the log was durable, so that recovery notices the loss of the newest file. It is the name of an
-// empty file: a rename changes it atomically, and it has no content that could be corrupt.
+// Records that a given write of the log was durable, so that recovery detects the loss of the newest file. The mark is
+// stored as the name of an empty file: a rename changes it atomically, and it has no content that could be corrupt.
 struct LogMark {
-  std::uint64_t write = 0;
-  std::uint64_t file_bytes = 0;  // of the file with that write
+  std::uint64_t write = 0;       // the sequence number of the durable write
+  std::uint64_t file_bytes = 0;  // the size of the file that holds that write
 
   friend auto operator<=>(const LogMark&, const LogMark&) = default;
 };
 
 [[nodiscard]] std::string NameOf(const LogMark& mark);
-// None for the name of another file.
+// Returns nullopt if `name` is not the name of a mark.
 [[nodiscard]] std::optional<LogMark> ParseLogMark(std::string_view name);
 
-// Ends the names of a log's files.
+// The suffix of the log's segment files.
 inline constexpr std::string_view kSegmentSuffix = ".wal";
-// Writes begin and end at multiples of this, as direct I/O needs it.
+// Writes begin and end at multiples of this size, as direct I/O requires.
 inline constexpr std::size_t kBlockBytes = 4096;
 
 enum class LogUse { kRead, kWrite };
 
-// How a new file gets its blocks.
+// How a new log file gets its disk blocks.
 enum class Blocks {
-  kWritten,
-  // Only allocated, where the file system can do that. That saves writing the zeros, and costs each first write to a
-  // block a commit of the file system's journal.
+  kWritten,  // filled with zeros
+  // Only allocated, if the file system supports fallocate. This saves writing the zeros, but the first write to each
+  // block costs a commit of the file system's journal.
   kReserved,
 };
 
-// The files of one log. Their sizes never change. Thread-safe, but for one Write at a time; every call may block.
-// Errors, of all: kIo, kNoSpace.
+// Creates, opens, writes and removes the files of one log. A file's size never changes. Thread-safe, except that only
+// one Write may run at a time. Every call may block. Errors of all methods: kIo, kNoSpace.
 class LogDirectory {
  public:
-  // For kWrite it creates the directory if that is missing, locks it, removes unfinished files, and makes the names of
-  // the others durable. Errors: also kLocked.
+  // With LogUse::kWrite, creates the directory if it is missing, locks it, removes unfinished files, and fsyncs the
+  // directory. Errors: also kLocked.
   [[nodiscard]] static Result<std::unique_ptr<LogDirectory>> Open(FileSystem& files, const std::string& path,
                                                                   LogUse use);
 
   [[nodiscard]] Result<std::vector<std::string>> List() const;
-  // In a directory that is open for writing, everything that the result reads is durable.
+  // Opens a file for reading. If the directory is open for writing, everything read from the file is durable.
   [[nodiscard]] Result<std::shared_ptr<const StoredFile>> OpenFile(const std::string& name) const;
-  // Makes a file of zeros, durable with its name. A crash leaves it whole, or none of that name.
+  // Durably creates a file that reads as zeros. A crash leaves either the complete file or none of that name.
   [[nodiscard]] Result<std::shared_ptr<const StoredFile>> Create(const std::string& name, std::uint64_t bytes,
                                                                  Blocks blocks) const;
-  // Durable on return.
+  // Removes a file, and returns when the removal is durable.
   [[nodiscard]] Result<void> Remove(const std::string& name) const;
-  // Durable on return. Requires: `at`, size and memory are multiples of kBlockBytes.
+  // Returns when the bytes are durable. Requires: `at`, and the size and address of `bytes`, are multiples of
+  // kBlockBytes.
   [[nodiscard]] Result<void> Write(const std::string& name, std::uint64_t at, std::string_view bytes);
-  // Replaces the mark, durably. Counts as a Write.
+  // Durably replaces the LogMark. Must not run concurrently with a Write or another SetMark.
   [[nodiscard]] Result<void> SetMark(const LogMark& mark);
-  // As LogStore::CheckFiles.
+  // Fails if an open file was deleted or replaced (see LogStore::CheckFiles).
   [[nodiscard]] Result<void> CheckFiles() const;
 
  private:
   struct OpenFiles;
 
   LogDirectory(FileSystem& files, std::string path);
-  [[nodiscard]] Result<void> TakeForWriting();
-  [[nodiscard]] Result<void> MakeZeros(const std::string& path, std::uint64_t bytes, Blocks blocks) const;
-  [[nodiscard]] std::unexpected<Error> Explained(Error error, std::uint64_t needed) const;
+  [[nodiscard]] Result<void> PrepareForWriting();
+  [[nodiscard]] Result<void> CreateZeroedFile(const std::string& path, std::uint64_t bytes, Blocks blocks) const;
+  [[nodiscard]] std::unexpected<Error> WithSpaceAdvice(Error error, std::uint64_t needed) const;
   [[nodiscard]] std::shared_ptr<const StoredFile> Track(std::shared_ptr<const File> file, const std::string& path,
                                                         std::uint64_t bytes) const;
 
   FileSystem& files_;
   const std::string path_;
-  LogLock lock_;           // held: the files may be written to
-  std::string mark_name_;  // empty: there is none
-  // The file of the last Write. The others need one descriptor each, for reads.
+  LogLock lock_;           // held if the directory is open for writing
+  std::string mark_name_;  // the file name of the current LogMark; empty if there is none
+  // Only the file of the last Write stays open for writing. The other files need just one descriptor each, for reads.
   std::string written_name_;
   std::unique_ptr<File> written_;
   const std::shared_ptr<OpenFiles> open_;

@@ -5,7 +5,7 @@
 namespace metasrv::io {
 namespace {
 
-// The entries after reset, truncation and append; none when there would be a gap.
+// Returns the extent after the batch's reset, truncation and append, or nullopt if the append would leave a gap.
 std::optional<LogExtent> Extend(const LogBatch& batch, LogExtent extent) {
   if (batch.reset_to) {
     const LogIndex next = batch.reset_to->index.Next();
@@ -26,7 +26,7 @@ std::optional<LogExtent> Extend(const LogBatch& batch, LogExtent extent) {
 
 }  // namespace
 
-bool LogFacts::Apply(const LogBatch& batch) {
+bool LogMetadata::Apply(const LogBatch& batch) {
   const std::optional<LogExtent> extended = Extend(batch, extent);
   if (!extended) return false;
   extent = *extended;

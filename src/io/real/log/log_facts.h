@@ -7,8 +7,8 @@
 
 namespace metasrv::io {
 
-// The entries that the log holds: [first, end). `anchored` when something was purged, so that `first` is binding for
-// the next entry even if there is none.
+// The index range [first, end) of a log's entries. `anchored` is set once entries were purged: the next entry must then
+// have the index `first` even if the log is empty.
 struct LogExtent {
   LogIndex first;
   LogIndex end;
@@ -18,17 +18,17 @@ struct LogExtent {
   friend bool operator==(const LogExtent&, const LogExtent&) = default;
 };
 
-// What a log holds, but for the entries themselves.
-struct LogFacts {
+// The contents of a log without its entries: their range, the hard state, the node's identity and so on.
+struct LogMetadata {
   LogExtent extent;
-  LogContents rest;  // its `entries` stay empty
+  LogContents rest;  // everything but the range; its `entries` member stays empty
 
-  // Follows `batch`. False, and nothing has changed, when its entries do not continue the log. What was purged never
-  // goes back (K9, K11), except by a reset.
+  // Updates the metadata for `batch`. Returns false, and changes nothing, if the batch's entries do not continue the
+  // log. The purge point never moves back, except by a reset (storage.md, K9 and K11).
   [[nodiscard]] bool Apply(const LogBatch& batch);
 };
 
-// The batch that writes everything in `contents` but the entries.
+// Returns the batch that writes everything in `contents` except the entries.
 [[nodiscard]] LogBatch BatchOf(const LogContents& contents);
 
 }  // namespace metasrv::io

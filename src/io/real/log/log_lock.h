@@ -8,18 +8,19 @@
 
 namespace metasrv::io {
 
-// The process loses the lock when it closes any descriptor of this file.
+// The lock file. POSIX releases the lock when the process closes any descriptor of this file.
 inline constexpr std::string_view kLogLockName = "LOCK";
 
-// Keeps other machines out of a data directory on a file system that they share. `flock` on a directory holds on one
-// machine only there. This is the lock that RocksDB itself takes on the file LOCK of an open log, so that it also
-// excludes earlier versions.
+// An fcntl lock that keeps other machines out of a data directory on a shared file system, where `flock` on a directory
+// is effective only on one machine. RocksDB takes the same lock on the file LOCK of an open log, so this lock also
+// excludes earlier releases.
 class LogLock {
  public:
+  // What Take does if the lock file does not exist.
   enum class Missing { kCreate, kIgnore };
 
-  // Locks the log in `directory`. With kIgnore it does nothing when there is none yet, or when this machine may only
-  // read. Errors: kLocked, kIo.
+  // Locks the log in `directory`. With kIgnore, succeeds without a lock if the lock file is missing or the file system
+  // is read-only. Errors: kLocked, kIo.
   [[nodiscard]] Result<void> Take(FileSystem& files, const std::string& directory, Missing missing = Missing::kIgnore);
   [[nodiscard]] bool held() const { return file_ != nullptr; }
 

@@ -8,7 +8,7 @@
 namespace metasrv::io {
 namespace {
 
-// Which members of a batch there are.
+// The flags of an encoded batch. They say which optional fields follow, or hold a boolean themselves.
 enum Part : std::uint32_t {
   kNodeId = 1,
   kHardState = 2,
@@ -23,40 +23,41 @@ enum Part : std::uint32_t {
   kDirectoryRecord = 1024,
 };
 
-// In the place of an EntryKind: a membership that is followed by its fork.
+// Stored instead of an EntryKind for a membership entry that is followed by the description of its fork.
 constexpr std::uint8_t kForkedMembership = 3;
 
-// Leaves room to count on from any index that is read.
+// Decoding rejects larger indexes, so that incrementing a decoded index cannot overflow.
 constexpr std::uint64_t kIndexMax = std::uint64_t{1} << 62U;
 
-// What is stored of each type, in its order. `code` is a Writer, which puts the members, or a Reader, which takes them.
+// Matches `Plain` with or without const, so that one function serves both Writer and Reader.
 template <class Type, class Plain>
 concept Is = std::same_as<std::remove_const_t<Type>, Plain>;
 
-void Members(auto& code, Is<RecordHead> auto& head) { code(head.bytes, head.needed_from); }
-void Members(auto& code, Is<LogId> auto& id) { code(id.term, id.leader, id.index); }
-void Members(auto& code, Is<LogExtent> auto& extent) { code(extent.first, extent.end); }
-void Members(auto& code, Is<RecordedDisk> auto& recorded) { code(recorded.node, recorded.disk); }
-void Members(auto& code, Is<Endpoint> auto& endpoint) { code(endpoint.host, endpoint.port); }
-void Members(auto& code, Is<FormerAddress> auto& former) { code(former.node, former.address); }
-void Members(auto& code, Is<Fork> auto& fork) { code(fork.parent, fork.entry, fork.former); }
-void Members(auto& code, Is<DirectoryRecord> auto& record) {
-  bool unused = false;  // release b26aab3 does not start on a directory that has it set
-  code(record.home, record.former, record.pledge, record.follows, record.bootstrapped, unused);
+// These overloads list the stored members of each type, in their order on disk. `codec` is a Writer or a Reader.
+void VisitMembers(auto& codec, Is<RecordHead> auto& head) { codec(head.bytes, head.needed_from); }
+void VisitMembers(auto& codec, Is<LogId> auto& id) { codec(id.term, id.leader, id.index); }
+void VisitMembers(auto& codec, Is<LogExtent> auto& extent) { codec(extent.first, extent.end); }
+void VisitMembers(auto& codec, Is<RecordedDisk> auto& recorded) { codec(recorded.node, recorded.disk); }
+void VisitMembers(auto& codec, Is<Endpoint> auto& endpoint) { codec(endpoint.host, endpoint.port); }
+void VisitMembers(auto& codec, Is<FormerAddress> auto& former) { codec(former.node, former.address); }
+void VisitMembers(auto& codec, Is<Fork> auto& fork) { codec(fork.parent, fork.entry, fork.former); }
+void VisitMembers(auto& codec, Is<DirectoryRecord> auto& record) {
+  bool unused = false;  // release b26aab3 refuses to start if this byte is set
+  codec(record.home, record.former, record.pledge, record.follows, record.bootstrapped, unused);
 }
-void Members(auto& code, Is<Membership> auto& membership) {
-  code(membership.configs, membership.nodes, membership.identity.cluster, membership.identity.disks);
+void VisitMembers(auto& codec, Is<Membership> auto& membership) {
+  codec(membership.configs, membership.nodes, membership.identity.cluster, membership.identity.disks);
 }
-// `code` is also told which part of a batch a member is.
-void Parts(Is<LogBatch> auto& batch, auto code) {
-  code(kNodeId, batch.node_id);
-  code(kHardState, batch.hard_state);
-  code(kCommitted, batch.committed);
-  code(kResetTo, batch.reset_to);
-  code(kTruncateFrom, batch.truncate_from);
-  code(kPurgeTo, batch.purge_to);
-  code(kIncarnation, batch.incarnation);
-  code(kDirectoryRecord, batch.record);
+// Calls `codec` for each optional field of a batch, together with the field's flag.
+void VisitOptionalFields(Is<LogBatch> auto& batch, auto codec) {
+  codec(kNodeId, batch.node_id);
+  codec(kHardState, batch.hard_state);
+  codec(kCommitted, batch.committed);
+  codec(kResetTo, batch.reset_to);
+  codec(kTruncateFrom, batch.truncate_from);
+  codec(kPurgeTo, batch.purge_to);
+  codec(kIncarnation, batch.incarnation);
+  codec(kDirectoryRecord, batch.record);
 }
 
 struct Writer {
@@ -80,9 +81,9 @@ struct Writer {
     std::uint32_t parts = change.after.anchored ? kAnchored : 0U;
     if (state && state->voted_for) parts |= kVoted;
     if (state && state->leader_established) parts |= kEstablished;
-    Parts(change.batch, [&](Part part, const auto& member) { parts |= member ? part : 0U; });
+    VisitOptionalFields(change.batch, [&](Part part, const auto& member) { parts |= member ? part : 0U; });
     (*this)(parts, change.after);
-    Parts(change.batch, [&](Part, const auto& member) {
+    VisitOptionalFields(change.batch, [&](Part, const auto& member) {
       if (member) Put(*member);
     });
     Put(change.batch.append);
@@ -97,16 +98,16 @@ struct Writer {
     } else if constexpr (requires { value.value(); }) {
       Put(value.value());
     } else {
-      Members(*this, value);
+      VisitMembers(*this, value);
     }
   }
 };
 
-// Reads what Writer wrote.
+// Decodes the output of Writer.
 struct Reader {
   std::string_view rest;
   Payloads payloads;
-  bool ok = true;  // nothing was missing or wrong so far
+  bool ok = true;  // false once the input was truncated or invalid
 
   void operator()(auto&... values) { (Take(values), ...); }
   std::string_view TakeBytes(std::size_t count) {
@@ -142,7 +143,7 @@ struct Reader {
     Take(change.after);
     ok &= change.after.first <= change.after.end;
     change.after.anchored = (parts & kAnchored) != 0;
-    Parts(change.batch, [&](Part part, auto& member) {
+    VisitOptionalFields(change.batch, [&](Part part, auto& member) {
       if ((parts & part) != 0) Take(member.emplace());
     });
     if (std::optional<HardState>& state = change.batch.hard_state) {
@@ -161,7 +162,7 @@ struct Reader {
       value = Type(Take<std::uint64_t>());
       ok &= !std::same_as<Type, LogIndex> || value.value() <= kIndexMax;
     } else {
-      Members(*this, value);
+      VisitMembers(*this, value);
     }
   }
 };
@@ -175,7 +176,7 @@ void LogChange::ApplyTo(std::deque<Entry>& entries) const {
 }
 
 std::string EncodeRecord(std::uint64_t needed_from, const std::vector<LogChange>& changes) {
-  constexpr std::size_t kFieldBytes = 128;  // an estimate, for a change or an entry without its payload
+  constexpr std::size_t kFieldBytes = 128;  // the estimated size of a change or an entry, without the payload
   std::size_t estimate = 0;
   for (const LogChange& change : changes) {
     estimate += kFieldBytes;

@@ -12,23 +12,23 @@
 
 namespace metasrv::io {
 
-// A batch, and what the log is after it.
+// A batch, together with the log's extent after that batch.
 struct LogChange {
   LogBatch batch;
   LogExtent after;
 
-  // Older entries at and after this index are gone (K5).
+  // Returns the index from which this change replaces all earlier entries (storage.md, K5).
   [[nodiscard]] LogIndex begin() const { return batch.append.empty() ? after.end : batch.append.front().id.index; }
-  // Changes the newest entries of a log.
+  // Applies this change to `entries`, which holds the newest entries of a log.
   void ApplyTo(std::deque<Entry>& entries) const;
 };
 
 struct RecordHead {
-  std::uint32_t bytes = 0;        // of the record, this included
-  std::uint64_t needed_from = 0;  // the oldest write that is still needed
+  std::uint32_t bytes = 0;        // the size of the record, including this header
+  std::uint64_t needed_from = 0;  // the sequence number of the oldest write that is still needed
 };
 
-// What one write of the log holds (docs/internals/storage.md, "The log's files").
+// The content of one write to the log (docs/internals/storage.md, "The log's files").
 struct LogRecord {
   RecordHead head;
   std::vector<LogChange> changes;  // at least one
@@ -37,7 +37,7 @@ struct LogRecord {
 [[nodiscard]] std::string EncodeRecord(std::uint64_t needed_from, const std::vector<LogChange>& changes);
 
 enum class Payloads { kRead, kSkip };
-// None when the bytes are no record.
+// Returns nullopt if `bytes` is not a valid record.
 [[nodiscard]] std::optional<LogRecord> DecodeRecord(std::string_view bytes, Payloads payloads);
 
 }  // namespace metasrv::io

@@ -12,25 +12,28 @@
 namespace metasrv::io {
 namespace {
 
-// The first entry from which on all are readable.
+// Returns the first index from which all entries are readable.
 LogIndex ReadableBegin(const StoredLog& log) {
-  return log.places.empty() ? log.facts.extent.end : std::max(log.facts.extent.first, log.places.front().first);
+  return log.locations.empty() ? log.metadata.extent.end
+                               : std::max(log.metadata.extent.first, log.locations.front().first);
 }
 
-// An entry with the same id proves that the state contains all earlier ones.
+// Returns whether the log has a readable entry with `id`. If `id` is the last applied entry, the Log Matching property
+// then guarantees that the state includes all earlier entries of this log.
 Result<bool> HasEntry(const StoredLog& log, const LogId& id) {
-  if (id.index < ReadableBegin(log) || id.index >= log.facts.extent.end) return false;
+  if (id.index < ReadableBegin(log) || id.index >= log.metadata.extent.end) return false;
   ASSIGN_OR_RETURN(const Entry entry, StoredEntries(log, id.index, id.index.Next()).Next());
   return entry.id == id;
 }
 
-// Follows all files, the oldest first. Only the last record tells which of them are needed, so a flaw is judged at the
-// end.
+// Replays all log files, the oldest first. Only the last record says which files are still needed, so defects are
+// collected on the way and evaluated in Finish.
 class Recovery {
  public:
   Recovery(const RecoveryOptions& options, std::optional<LogMark> mark) : options_(options), mark_(mark) {}
 
-  // Without a mark, nothing tells whether a damaged first sector is that of the newest file.
+  // Reads which write begins `file`. Without a LogMark a corrupt first sector is an error, because the file might be
+  // the newest one.
   [[nodiscard]] Result<void> ReadFirstWrite(const SharedSegment& file) {
     const auto first = SegmentReader(file).At(0);
     if (!first && (first.error().kind != ErrorKind::kCorrupt || (!mark_ && !options_.on_loss)))
@@ -42,19 +45,19 @@ class Recovery {
 
   [[nodiscard]] Result<void> Read(const SharedSegment& file) {
     SegmentReader reader(file);
-    std::uint64_t place = 0;
-    for (std::uint64_t write = file->first_write; write != 0 && place < file->sectors(); ++write) {
-      const auto record = reader.Record(place, write, Payloads::kSkip);
+    std::uint64_t sector_index = 0;
+    for (std::uint64_t write = file->first_write; write != 0 && sector_index < file->sectors(); ++write) {
+      const auto record = reader.Record(sector_index, write, Payloads::kSkip);
       if (!record && record.error().kind != ErrorKind::kCorrupt) return std::unexpected(record.error());
-      if (!record) flaws_.emplace(write, record.error());
+      if (!record) defects_.emplace(write, record.error());
       if (!record || !*record) break;
-      RETURN_IF_ERROR(Follow(file, place, **record));
-      RETURN_IF_ERROR(ScanLooseSectors(reader, place + SectorsFor((*record)->head.bytes), log_.next_sector));
-      place = log_.next_sector;
+      RETURN_IF_ERROR(ApplyRecord(file, sector_index, **record));
+      RETURN_IF_ERROR(ScanLooseSectors(reader, sector_index + SectorsFor((*record)->head.bytes), log_.next_sector));
+      sector_index = log_.next_sector;
     }
-    if (place == 0) log_.free.push_back(file);
-    if (place == 0 && file->first_write != 0) file->is_sound = false;  // its first write was never finished
-    return ScanLooseSectors(reader, place, file->sectors());
+    if (sector_index == 0) log_.free.push_back(file);
+    if (sector_index == 0 && file->first_write != 0) file->is_writable = false;  // its first write is torn
+    return ScanLooseSectors(reader, sector_index, file->sectors());
   }
 
   [[nodiscard]] Result<StoredLog> Finish() {
@@ -64,14 +67,16 @@ class Recovery {
       if (!is_covered) return std::unexpected(whole.error());
       log_.due_purge = options_.applied;
     }
-    if (!log_.segments.empty() && !log_.segments.back()->is_sound) log_.next_sector = log_.segments.back()->sectors();
+    if (!log_.segments.empty() && !log_.segments.back()->is_writable)
+      log_.next_sector = log_.segments.back()->sectors();
     return std::move(log_);
   }
 
  private:
+  // Fails if the newest writes are lost or corrupt.
   [[nodiscard]] Result<void> CheckEnd() const {
-    if (const auto flaw = flaws_.upper_bound(log_.last_write); flaw != flaws_.end())
-      return std::unexpected(unreadable_.value_or(flaw->second));
+    if (const auto defect = defects_.upper_bound(log_.last_write); defect != defects_.end())
+      return std::unexpected(unreadable_.value_or(defect->second));
     if (!mark_) return {};
     if (log_.last_write < mark_->write) return Missing("write", log_.last_write + 1);
     const LogSegment& newest = *log_.segments.back();
@@ -81,47 +86,51 @@ class Recovery {
     return {};
   }
 
+  // Fails if the oldest writes that are still needed are lost or corrupt.
   [[nodiscard]] Result<void> CheckBegin() const {
     const std::uint64_t oldest = log_.segments.empty() ? 0 : log_.segments.front()->first_write;
     if (oldest != needed_from_) {
-      const auto flaw = flaws_.lower_bound(needed_from_);
-      return flaw == flaws_.end() || unreadable_ ? Missing("write", needed_from_) : std::unexpected(flaw->second);
+      const auto defect = defects_.lower_bound(needed_from_);
+      return defect == defects_.end() || unreadable_ ? Missing("write", needed_from_) : std::unexpected(defect->second);
     }
-    const LogExtent& extent = log_.facts.extent;
-    const LogPlace* first = log_.places.empty() ? nullptr : &log_.places.front();
+    const LogExtent& extent = log_.metadata.extent;
+    const RecordLocation* first = log_.locations.empty() ? nullptr : &log_.locations.front();
     const bool is_whole = first != nullptr && first->first <= extent.first && first->write >= oldest;
     if (extent.Count() > 0 && !is_whole) return Missing("entry", extent.first.value());
     return {};
   }
 
-  [[nodiscard]] Result<void> Follow(const SharedSegment& file, std::uint64_t place, const LogRecord& record) {
-    if (place == 0 && file->first_write <= log_.last_write) return std::unexpected(file->Corrupt(0, "repeats a write"));
-    if (place == 0 && file->first_write != log_.last_write + 1) {
-      // Each file begins with all but the entries, so the log can begin anew behind a gap.
+  [[nodiscard]] Result<void> ApplyRecord(const SharedSegment& file, std::uint64_t sector_index,
+                                         const LogRecord& record) {
+    if (sector_index == 0 && file->first_write <= log_.last_write)
+      return std::unexpected(file->Corrupt(0, "repeats a write"));
+    if (sector_index == 0 && file->first_write != log_.last_write + 1) {
+      // Each file begins with a copy of the log's metadata, so recovery can restart after a gap.
       log_.free.insert(log_.free.end(), log_.segments.begin(), log_.segments.end());
       StoredLog anew;
-      anew.facts.extent = record.changes.front().after;
+      anew.metadata.extent = record.changes.front().after;
       anew.free = std::move(log_.free);
       anew.last_write = file->first_write - 1;
       log_ = std::move(anew);
     }
     needed_from_ = record.head.needed_from;
     if (log_.Apply(file, record.head, record.changes)) return {};
-    return std::unexpected(file->Corrupt(place, "leaves a gap, or holds other entries than it says"));
+    return std::unexpected(file->Corrupt(sector_index, "leaves a gap, or holds other entries than it says"));
   }
 
-  // Looks at sectors that belong to no whole record. A damaged one would be taken for a damaged record once the log
-  // ends there. An intact one shows that the write before its own was finished: one write is under way at a time.
+  // Checks sectors that belong to no complete record. A corrupt sector makes the file unwritable, because it would look
+  // like a corrupt record once the log ends there. An intact sector proves that the write before its own was completed,
+  // because only one write is in flight at a time.
   [[nodiscard]] Result<void> ScanLooseSectors(SegmentReader& reader, std::uint64_t begin, std::uint64_t end) {
     LogSegment& file = *reader.segment();
-    for (std::uint64_t place = begin; place < end; ++place) {
-      const auto sector = reader.At(place);
+    for (std::uint64_t sector_index = begin; sector_index < end; ++sector_index) {
+      const auto sector = reader.At(sector_index);
       if (!sector && sector.error().kind != ErrorKind::kCorrupt) return std::unexpected(sector.error());
-      if (!sector) file.is_sound = false;
+      if (!sector) file.is_writable = false;
       if (!sector || sector->write <= log_.last_write + 1) continue;
       const std::uint64_t before = sector->write - 1;
-      flaws_.emplace(before,
-                     file.Corrupt(place, "is newer than write " + std::to_string(before) + ", which is not there"));
+      defects_.emplace(
+          before, file.Corrupt(sector_index, "is newer than write " + std::to_string(before) + ", which is not there"));
     }
     return {};
   }
@@ -134,10 +143,12 @@ class Recovery {
 
   const RecoveryOptions& options_;
   const std::optional<LogMark> mark_;
-  std::optional<Error> unreadable_;  // a file whose writes are not known, and so the likely cause of a gap
+  // The error of a file with a corrupt first sector. Its writes are unknown, so it is the likely cause of a gap.
+  std::optional<Error> unreadable_;
   StoredLog log_;
-  std::uint64_t needed_from_ = 0;         // as the last record says
-  std::map<std::uint64_t, Error> flaws_;  // by write: what is wrong if the log needs it and does not have it
+  std::uint64_t needed_from_ = 0;  // the oldest needed write, according to the last record
+  // For each write number, the error to report if the log needs that write and lacks it.
+  std::map<std::uint64_t, Error> defects_;
 };
 
 }  // namespace

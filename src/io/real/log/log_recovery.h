@@ -11,15 +11,15 @@
 namespace metasrv::io {
 
 struct RecoveryOptions {
-  // The last entry of the durable state. The loss of entries up to it is no error, if the newest file is whole.
+  // The last entry that the durable state includes. Losing entries up to it is no error if the newest file is intact.
   std::optional<LogId> applied{};
-  // If set, it is told of corruption in place of an error. The result is then that of SalvageLog.
+  // If set, corruption is reported to this callback instead of failing, and the result is that of SalvageLog.
   std::function<void(const std::string& loss)> on_loss{};
 };
 
-// Reads a log as a disk has it, and changes nothing. Of what power cuts can leave, only the last write may be
-// unfinished; it is as if it had never been begun. Everything else is damage, and damage is never answered as a shorter
-// log. Errors: kCorrupt, kIo.
+// Reads the log from the disk without changing anything. A power cut can only tear the last write, and recovery ignores
+// a torn write. Every other defect is corruption, which is never reported as a shorter log, because the node would then
+// forget committed entries. Errors: kCorrupt, kIo.
 [[nodiscard]] std::expected<StoredLog, Error> RecoverLog(const LogDirectory& directory,
                                                          const RecoveryOptions& options = {});
 

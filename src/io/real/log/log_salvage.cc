@@ -15,51 +15,53 @@ struct FoundRecord {
   std::uint64_t sector = 0;
   LogRecord record;  // without payloads
 };
-using Records = std::map<std::uint64_t, FoundRecord>;  // by write
+using Records = std::map<std::uint64_t, FoundRecord>;  // keyed by the write's sequence number
 
-// A record begins at a block, and the sectors of one write are adjacent.
+// Adds the intact records of `file` to `records`. A record begins at a block boundary and its sectors are adjacent, so
+// only the first block of each write is tried.
 Result<void> FindRecords(const SharedSegment& file, Records& records) {
   SegmentReader reader(file);
   std::uint64_t tried = 0;
-  for (std::uint64_t place = 0; place < file->sectors(); place += kBlockSectors) {
-    const auto sector = reader.At(place);
+  for (std::uint64_t position = 0; position < file->sectors(); position += kBlockSectors) {
+    const auto sector = reader.At(position);
     if (!sector && sector.error().kind != ErrorKind::kCorrupt) return std::unexpected(sector.error());
-    if (!sector || sector->write == 0 || std::exchange(tried, sector->write) == sector->write) continue;
-    auto record = reader.Record(place, tried, Payloads::kSkip);
+    if (!sector || sector->write == 0 || sector->write == tried) continue;
+    tried = sector->write;
+    auto record = reader.Record(position, tried, Payloads::kSkip);
     if (!record && record.error().kind != ErrorKind::kCorrupt) return std::unexpected(record.error());
-    if (record && *record) records.try_emplace(tried, FoundRecord{file, place, **std::move(record)});
+    if (record && *record) records.try_emplace(tried, FoundRecord{file, position, **std::move(record)});
   }
   return {};
 }
 
-// Lets `log` go on with `write`, although the writes before it are lost. `last`: the newest entry so far.
+// Lets `log` continue with `write` although the preceding writes are lost. `last` is the newest entry found so far.
 void Resume(StoredLog& log, std::uint64_t write, const FoundRecord& found, const std::optional<LogId>& last) {
   const LogChange& next = found.record.changes.front();
-  const LogIndex end = log.facts.extent.end;
-  if (last && !log.places.empty() && end < next.begin())
-    log.places.push_back({.first = end, .lost = last->leader_id()});
-  log.facts.extent = {next.after.first, std::max(next.after.first, next.begin()), next.after.anchored};
+  const LogIndex end = log.metadata.extent.end;
+  if (last && !log.locations.empty() && end < next.begin())
+    log.locations.push_back({.first = end, .lost = last->leader_id()});
+  log.metadata.extent = {next.after.first, std::max(next.after.first, next.begin()), next.after.anchored};
   log.segments = {found.file};
   log.next_sector = found.sector;
   log.last_write = write - 1;
 }
 
-// The log begins behind the losses that the state covers.
+// Reports the lost entries that the state does not include, and moves the start of the log past those that it does.
 void ReportLosses(StoredLog& log, const RecoveryOptions& options) {
-  LogExtent& extent = log.facts.extent;
-  LogIndex first = log.places.empty() ? extent.end : std::max(extent.first, log.places.front().first);
-  for (auto place = log.places.begin(); place != log.places.end(); ++place) {
-    if (!place->lost) continue;
-    const LogIndex end = place + 1 == log.places.end() ? extent.end : (place + 1)->first;
-    const LogIndex begin = std::max({place->first, first, std::min(end, EndOf(options.applied))});
-    if (begin > place->first) first = begin;
+  LogExtent& extent = log.metadata.extent;
+  LogIndex first = log.locations.empty() ? extent.end : std::max(extent.first, log.locations.front().first);
+  for (auto position = log.locations.begin(); position != log.locations.end(); ++position) {
+    if (!position->lost) continue;
+    const LogIndex end = position + 1 == log.locations.end() ? extent.end : (position + 1)->first;
+    const LogIndex begin = std::max({position->first, first, std::min(end, EndOf(options.applied))});
+    if (begin > position->first) first = begin;
     if (begin >= end) continue;
-    std::optional<LogId>& committed = log.facts.rest.committed;
+    std::optional<LogId>& committed = log.metadata.rest.committed;
     if (committed && begin <= committed->index && committed->index < end) committed.reset();
     options.on_loss("entries " + std::to_string(begin.value()) + " to " + std::to_string(end.Prev().value()) +
                     ". Their keys keep older values, and later conditional writes may have another outcome");
   }
-  if (first != extent.first) log.facts.rest.purged.reset();
+  if (first != extent.first) log.metadata.rest.purged.reset();
   extent.first = first;
 }
 

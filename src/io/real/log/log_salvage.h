@@ -6,8 +6,9 @@
 
 namespace metasrv::io {
 
-// Every readable entry in the `files` of a corrupt log. Blank entries stand in for lost ones between them, which
-// `options.on_loss` is told of unless the state contains them. The result must not be written to. Errors: kIo.
+// Recovers every readable entry from the `files` of a corrupt log. Blank entries replace the lost ones in between. Each
+// loss is reported to `options.on_loss`, unless the state includes those entries. The result must not be written to.
+// Errors: kIo.
 [[nodiscard]] Result<StoredLog> SalvageLog(const std::vector<SharedSegment>& files, const RecoveryOptions& options);
 
 }  // namespace metasrv::io

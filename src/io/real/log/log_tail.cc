@@ -13,7 +13,7 @@ namespace metasrv::io {
 LogTail::LogTail(StoredLog log, LogDirectory& directory, LogTailOptions options, std::unique_ptr<Worker> file_worker)
     : log_(std::move(log)), directory_(directory), options_(options), file_worker_(std::move(file_worker)) {
   const auto note = [this](const SharedSegment& file) {
-    last_name_ = std::max<std::uint64_t>(last_name_, std::strtoull(file->name.c_str(), nullptr, 10));
+    last_file_number_ = std::max<std::uint64_t>(last_file_number_, std::strtoull(file->name.c_str(), nullptr, 10));
   };
   std::ranges::for_each(log_.free, note);
   std::ranges::for_each(log_.segments, note);
@@ -21,30 +21,30 @@ LogTail::LogTail(StoredLog log, LogDirectory& directory, LogTailOptions options,
 
 std::string LogTail::Encode(const std::vector<LogChange>& changes, std::uint64_t own_first) {
   const LogIndex first = changes.back().after.first;
-  const bool is_stored = log_.facts.extent.first <= first && first < log_.facts.extent.end;
+  const bool is_stored = log_.metadata.extent.first <= first && first < log_.metadata.extent.end;
   head_.needed_from = is_stored ? log_.Find(first)->segment->first_write : own_first;
   std::string record = EncodeRecord(head_.needed_from, changes);
   head_.bytes = static_cast<std::uint32_t>(record.size());
   return record;
 }
 
-std::vector<Block> LogTail::Lay(const std::vector<LogChange>& changes) {
+std::vector<Block> LogTail::LayOutRecord(const std::vector<LogChange>& changes) {
   file_ = log_.segments.empty() ? nullptr : log_.segments.back();
   sector_ = log_.next_sector;
   std::string record = file_ != nullptr ? Encode(changes, file_->first_write) : "";
   if (file_ == nullptr || sector_ + SectorsFor(record.size()) > file_->sectors()) {
-    // Files before the new one may be gone when the log is read again.
-    std::vector<LogChange> all = {{BatchOf(log_.facts.rest), log_.facts.extent}};
+    // A file starts with a copy of the log's metadata, because earlier files may be gone at the next recovery.
+    std::vector<LogChange> all = {{BatchOf(log_.metadata.rest), log_.metadata.extent}};
     all.insert(all.end(), changes.begin(), changes.end());
     record = Encode(all, log_.last_write + 1);
     file_ = nullptr;
     sector_ = 0;
   }
-  return Seal(record, log_.last_write + 1, options_.opening, sector_);
+  return SplitIntoSectors(record, log_.last_write + 1, options_.open_nonce, sector_);
 }
 
 Result<void> LogTail::Write(const std::vector<LogChange>& changes) {
-  const std::vector<Block> blocks = Lay(changes);
+  const std::vector<Block> blocks = LayOutRecord(changes);
   const std::string_view bytes(reinterpret_cast<const char*>(blocks.data()), blocks.size() * kBlockBytes);
   if (file_ == nullptr) {
     ASSIGN_OR_RETURN(file_, NextFile(bytes.size()));
@@ -60,13 +60,15 @@ Result<SharedSegment> LogTail::NextFile(std::uint64_t bytes) {
   TakeSpare();
   const auto found = std::ranges::find_if(
       log_.free, [bytes](const SharedSegment& file) { return file->file->size() >= bytes && file.use_count() == 1; });
-  if (found == log_.free.end()) return Make(++last_name_, std::max(options_.segment_bytes, bytes), bytes);
+  if (found == log_.free.end())
+    return CreateSegment(++last_file_number_, std::max(options_.segment_bytes, bytes), bytes);
   SharedSegment file = std::move(*found);
   log_.free.erase(found);
   return file;
 }
 
-Result<SharedSegment> LogTail::Make(std::uint64_t number, std::uint64_t bytes, std::uint64_t write_bytes) const {
+Result<SharedSegment> LogTail::CreateSegment(std::uint64_t number, std::uint64_t bytes,
+                                             std::uint64_t write_bytes) const {
   constexpr std::uint64_t kTenDigits = 10'000'000'000;
   const std::string name = std::to_string(kTenDigits + number).substr(1) + std::string(kSegmentSuffix);
   ASSIGN_OR_RETURN(
@@ -75,13 +77,13 @@ Result<SharedSegment> LogTail::Make(std::uint64_t number, std::uint64_t bytes, s
   return std::make_shared<LogSegment>(LogSegment{name, std::move(file)});
 }
 
-void LogTail::Follow(const std::vector<LogChange>& changes, std::optional<std::uint64_t> free_bytes) {
+void LogTail::CompleteWrite(const std::vector<LogChange>& changes, std::optional<std::uint64_t> free_bytes) {
   if (sector_ == 0) file_->first_write = log_.last_write + 1;
   CHECK(log_.Apply(std::exchange(file_, nullptr), head_, changes));
   TakeSpare();
-  for (SharedSegment& file : log_.TakeWaste(options_.segment_bytes, free_bytes)) {
-    // The worker closes the file, which can block. It does that first, because only the removal of a closed file is
-    // paced. The next start finds a file that stays.
+  for (SharedSegment& file : log_.TakeSurplusFiles(options_.segment_bytes, free_bytes)) {
+    // The worker closes the file, because closing can block. It closes before it removes, because only the removal of a
+    // closed file is paced. If the removal fails, the next start finds the file again.
     file_worker_->Add([this, file = std::move(file)]() mutable {
       const std::string name = std::exchange(file, nullptr)->name;
       static_cast<void>(directory_.Remove(name));
@@ -95,14 +97,14 @@ void LogTail::MakeSpare() {
   const std::uint64_t writes = log_.last_write + 1 - log_.segments.back()->first_write;
   const std::uint64_t mean_bytes = log_.next_sector * kSectorBytes / writes;
   awaits_spare_ = true;
-  file_worker_->Add([this, number = ++last_name_, mean_bytes] {
-    auto made = Make(number, options_.segment_bytes, mean_bytes);
+  file_worker_->Add([this, number = ++last_file_number_, mean_bytes] {
+    auto made = CreateSegment(number, options_.segment_bytes, mean_bytes);
     const std::lock_guard lock(spare_mutex_);
     spare_ = std::move(made);
   });
 }
 
-// A spare file that could not be made is no error: the write that needs one tries again.
+// Failing to create the spare file is no error, because the write that needs a file tries again.
 void LogTail::TakeSpare() {
   if (!awaits_spare_) return;
   const std::lock_guard lock(spare_mutex_);

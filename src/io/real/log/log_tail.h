@@ -13,53 +13,58 @@
 namespace metasrv::io {
 
 struct LogTailOptions {
-  std::uint64_t segment_bytes = 0;  // of new files, unless a write needs more
-  std::uint32_t opening = 0;        // not that of an earlier opening of this log, or hardly ever
+  std::uint64_t segment_bytes = 0;  // the size of new files, unless a write needs more
+  std::uint32_t open_nonce = 0;     // random, so that it almost certainly differs each time the log is opened
 };
 
-// Where a log ends on its disk, and the files that it goes on in. A write is Write, and Follow when that has succeeded.
-// Any thread may make one of these calls at a time; Write leaves the entries of log() readable.
+// Appends records to the log's files, and creates, reuses and removes those files. Each append is a blocking Write and,
+// if that has succeeded, a CompleteWrite, which updates log(). Any thread may make these calls, one at a time. The
+// entries of log() stay readable during a Write.
 class LogTail {
  public:
-  // `directory` outlives this. `file_worker` makes and removes files, so that no write waits for that.
+  // `directory` must outlive this object. `file_worker` creates and removes files, so that writes do not wait for that.
   LogTail(StoredLog log, LogDirectory& directory, LogTailOptions options, std::unique_ptr<Worker> file_worker);
 
-  // Makes a file if none has room, and returns when the write is durable. Errors: kIo, kNoSpace.
+  // Writes one record, and returns when it is durable. Creates a file if none has enough space. Errors: kIo, kNoSpace.
   [[nodiscard]] Result<void> Write(const std::vector<LogChange>& changes);
-  // Never blocks. `free_bytes`: of the disk, if known.
-  void Follow(const std::vector<LogChange>& changes, std::optional<std::uint64_t> free_bytes);
+  // Applies the last successful Write to log(). Never blocks. `free_bytes` is the free disk space, if known.
+  void CompleteWrite(const std::vector<LogChange>& changes, std::optional<std::uint64_t> free_bytes);
 
-  // Between Write and Follow: the mark for a write that has begun a file.
+  // Returns the LogMark to store if the last Write has started a file. Requires: called between Write and
+  // CompleteWrite.
   [[nodiscard]] std::optional<LogMark> MarkOfNewFile() const;
 
   [[nodiscard]] const StoredLog& log() const { return log_; }
 
  private:
-  // Sets the place of the write.
-  [[nodiscard]] std::vector<Block> Lay(const std::vector<LogChange>& changes);
-  // `own_first`: the first write of the file that the record will be in.
+  // Encodes the record as sectors, and sets `file_` and `sector_` to its position.
+  [[nodiscard]] std::vector<Block> LayOutRecord(const std::vector<LogChange>& changes);
+  // Encodes the record. `own_first` is the first write of the file that will hold it.
   [[nodiscard]] std::string Encode(const std::vector<LogChange>& changes, std::uint64_t own_first);
-  // A free file with room that has no reader any more, or a new one.
+  // Returns a free file of at least `bytes` that no reader holds, or else a new file.
   [[nodiscard]] Result<SharedSegment> NextFile(std::uint64_t bytes);
-  // `write_bytes`: the expected size of the writes to the file.
-  [[nodiscard]] Result<SharedSegment> Make(std::uint64_t number, std::uint64_t bytes, std::uint64_t write_bytes) const;
+  // Creates a log file. `write_bytes` is the expected size of the writes to it.
+  [[nodiscard]] Result<SharedSegment> CreateSegment(std::uint64_t number, std::uint64_t bytes,
+                                                    std::uint64_t write_bytes) const;
+  // Has the worker create the next file in advance.
   void MakeSpare();
+  // Moves the spare file to the free files if the worker has finished it.
   void TakeSpare();
 
   StoredLog log_;
   LogDirectory& directory_;
   const LogTailOptions options_;
-  std::uint64_t last_name_ = 0;
+  std::uint64_t last_file_number_ = 0;
 
-  // The last write.
+  // The header and position of the current write.
   RecordHead head_;
-  SharedSegment file_;  // null: it begins a file that is yet to be found
+  SharedSegment file_;  // null: the write starts a file that has not been chosen yet
   std::uint64_t sector_ = 0;
 
   bool awaits_spare_ = false;
   std::mutex spare_mutex_;
-  std::optional<Result<SharedSegment>> spare_;  // a file that was made ahead
-  const std::unique_ptr<Worker> file_worker_;   // last: its jobs use the rest
+  std::optional<Result<SharedSegment>> spare_;  // a file that the worker has created in advance
+  const std::unique_ptr<Worker> file_worker_;   // declared last, because its jobs use the other members
 };
 
 }  // namespace metasrv::io

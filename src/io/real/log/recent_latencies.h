@@ -8,8 +8,8 @@
 
 namespace metasrv::io {
 
-// The latencies of a log's last writes. One outlier does not move their median, and old ones say nothing about the
-// disk.
+// Keeps the latencies of the log's last writes. It reports their median, which one outlier does not move. Samples
+// expire, because old ones say nothing about the disk's present state.
 class RecentLatencies {
  public:
   static constexpr Duration kValidity = Duration::Seconds(20);

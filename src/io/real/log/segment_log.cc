@@ -59,6 +59,7 @@ std::vector<std::string> VolumesOf(const SegmentLogOptions& options) {
   return {options.directory, options.state_directory};
 }
 
+// The LogStore that OpenSegmentLog returns. Its methods run on the event loop, and its file I/O on worker threads.
 class SegmentLog final : public LogStore {
  public:
   SegmentLog(const SegmentLogOptions& options, const StorageEnv& env, std::unique_ptr<LogDirectory> directory,
@@ -68,7 +69,7 @@ class SegmentLog final : public LogStore {
         loop_(env.loop),
         clock_(env.clock),
         space_(env, VolumesOf(options)),
-        issued_(found.facts),
+        issued_(found.metadata),
         tail_(std::move(found), *directory_, {options.segment_bytes, static_cast<std::uint32_t>(env.seed)},
               env.workers.Start("log-files")),
         writer_(env.workers.Start("raft-log")),
@@ -77,34 +78,36 @@ class SegmentLog final : public LogStore {
   ~SegmentLog() override {
     lifetime_.End();
     writer_->WaitForJobs(0);
-    if (written_) Follow(*written_);
-    while (TakeGroup()) Follow(WriteGroup());
-    // If this fails, the last write can pass for a torn one, as after a crash.
+    if (written_) CompleteWrite(*written_);
+    while (TakeGroup()) CompleteWrite(WriteGroup());
+    // If marking fails, recovery may mistake corruption of the last write for a torn write, as it can after a crash.
     if (!failure_) static_cast<void>(MarkLastWrite());
   }
 
-  // The node acts on what recovery has found, so that must not pass for a torn write later.
+  // Completes recovery: writes a pending purge, and marks the last write as durable. The node acts on what recovery has
+  // found, so a later recovery must not drop that write as torn.
   [[nodiscard]] Outcome Prepare() {
     if (const auto purge = tail_.log().due_purge; purge && options_.use == LogUse::kWrite) {
       const LogBatch batch = PurgeOf(*purge);
       CHECK(issued_.Apply(batch));
       if (options_.barrier != nullptr) options_.barrier->OnIssued();
       group_.push_back({batch, issued_.extent});
-      Follow(WriteGroup());
+      CompleteWrite(WriteGroup());
     }
     return failure_ ? std::unexpected(*failure_) : MarkLastWrite();
   }
 
   void Write(LogBatch batch, Done done) override {
     if (options_.barrier != nullptr) options_.barrier->OnIssued();
-    Judge(batch);
+    CheckAdmission(batch);
     if (!refusal_) {
       CHECK(issued_.Apply(batch));
       queue_.push_back({std::move(batch), issued_.extent});
     }
-    dones_.push_back(std::move(done));
-    // What is issued in one turn of the loop becomes one write.
-    if (!group_.empty() || std::exchange(is_posted_, true)) return;
+    completions_.push_back(std::move(done));
+    // All batches that are issued in one turn of the loop become one write.
+    if (!group_.empty() || is_posted_) return;
+    is_posted_ = true;
     loop_.Post(lifetime_.Guard([this] {
       is_posted_ = false;
       WriteNext();
@@ -128,7 +131,7 @@ class SegmentLog final : public LogStore {
     return std::make_unique<StoredCursor>(StoredEntries(tail_.log(), begin, end), options_.on_bad_read);
   }
 
-  // What is on the disk, and then what is on its way there.
+  // Visits the entries on the disk, and then those that are issued but not written yet.
   [[nodiscard]] std::expected<LogContents, Error> Visit(const Visitor& visit) const override {
     if (failure_) return std::unexpected(Poisoned());
     if (!visit) return issued_.rest;
@@ -156,25 +159,25 @@ class SegmentLog final : public LogStore {
   [[nodiscard]] SyncLatency sync_latency() const override { return latencies_.Summary(clock_.Now()); }
   [[nodiscard]] std::optional<std::uint64_t> FreeBytes() const override { return space_.Bytes(); }
   [[nodiscard]] Outcome CheckFiles() const override { return directory_->CheckFiles(); }
-  [[nodiscard]] bool HasRoom() override { return told_room_.emplace(DiskHasRoom()); }
+  [[nodiscard]] bool HasRoom() override { return promised_space_.emplace(DiskHasSpace()); }
 
  private:
-  [[nodiscard]] const LogExtent& stored() const { return tail_.log().facts.extent; }
-  [[nodiscard]] bool DiskHasRoom() const { return FreeBytes().value_or(UINT64_MAX) >= kFreeBytesMin; }
+  [[nodiscard]] const LogExtent& stored() const { return tail_.log().metadata.extent; }
+  [[nodiscard]] bool DiskHasSpace() const { return FreeBytes().value_or(UINT64_MAX) >= kFreeBytesMin; }
   [[nodiscard]] Error Poisoned() const {
     return {ErrorKind::kPoisoned, "the raft log failed before: " + failure_->detail};
   }
 
-  // K12: growth is refused before anything was touched. Later batches would stand on what is not there, so the first
-  // refusal is the last word of this log.
-  void Judge(const LogBatch& batch) {
+  // Sets `refusal_` if the log must not accept `batch`. An append to a full disk is refused before anything has changed
+  // (storage.md, K12). The first refusal is final, because later batches would depend on the refused one.
+  void CheckAdmission(const LogBatch& batch) {
     if (options_.use == LogUse::kRead) refusal_ = Error{ErrorKind::kIo, "the raft log was opened to be read"};
-    if (refusal_ || batch.append.empty() || (told_room_ ? *told_room_ : DiskHasRoom())) return;
+    if (refusal_ || batch.append.empty() || (promised_space_ ? *promised_space_ : DiskHasSpace())) return;
     refusal_ = Error{ErrorKind::kNoSpace, "the raft log takes no more entries; " +
                                               DescribeFullDisk(options_.directory, FreeBytes(), kFreeBytesMin)};
   }
 
-  // The next write: what waits, up to a limit. False when there is nothing to write.
+  // Moves queued batches into `group_`, up to the size limit of one write. Returns false if there is nothing to write.
   bool TakeGroup() {
     std::size_t group_bytes = 0;
     while (!failure_ && !queue_.empty()) {
@@ -189,15 +192,19 @@ class SegmentLog final : public LogStore {
     return !group_.empty();
   }
 
+  // Starts the next write. If there is none, fails the batches that were refused or that follow an error.
   void WriteNext() {
     BeginNow();
-    while (group_.empty() && !dones_.empty()) {
-      const Error error = failure_ ? Poisoned() : failure_.emplace(*refusal_);
-      Answer(std::unexpected(error));
+    while (group_.empty() && !completions_.empty()) {
+      // The first refused batch gets the refusal itself, which then fails the log for all later batches.
+      const Error error = failure_ ? Poisoned() : *refusal_;
+      if (!failure_) failure_ = error;
+      RunNextCompletion(std::unexpected(error));
     }
   }
 
-  // The first write to a file is acknowledged only once the loss of that file would be noticed.
+  // The first write to a file is acknowledged only after the LogMark is updated, so that recovery would detect the loss
+  // of that file.
   [[nodiscard]] Outcome WriteGroup() {
     RETURN_IF_ERROR(tail_.Write(group_));
     const std::optional<LogMark> mark = tail_.MarkOfNewFile();
@@ -210,7 +217,7 @@ class SegmentLog final : public LogStore {
     return directory_->SetMark({log.last_write, log.segments.back()->file->size()});
   }
 
-  // Even io_submit can block, on a frozen file system for one, so the loop hands every write to a thread.
+  // Even io_submit can block, for example on a frozen file system, so the loop passes every write to a thread.
   void Begin() {
     if (options_.on_single_append && group_.size() == 1 && group_.front().batch.append.size() == 1) {
       options_.on_single_append();
@@ -224,23 +231,24 @@ class SegmentLog final : public LogStore {
     });
   }
 
+  // Handles the result of a write on the loop: runs its completions, and starts the next write.
   void End(const Outcome& outcome) {
     const std::size_t count = group_.size();
-    Follow(outcome);
-    for (std::size_t i = 0; i < count; ++i) Answer(outcome);
+    CompleteWrite(outcome);
+    for (std::size_t i = 0; i < count; ++i) RunNextCompletion(outcome);
     WriteNext();
   }
 
-  void Follow(const Outcome& outcome) {
-    if (outcome) tail_.Follow(group_, FreeBytes());
+  void CompleteWrite(const Outcome& outcome) {
+    if (outcome) tail_.CompleteWrite(group_, FreeBytes());
     if (outcome && options_.barrier != nullptr) options_.barrier->OnDurable(group_.size());
     if (!outcome) failure_ = outcome.error();
     group_.clear();
   }
 
-  void Answer(const Outcome& outcome) {
-    Done done = std::move(dones_.front());
-    dones_.pop_front();
+  void RunNextCompletion(const Outcome& outcome) {
+    Done done = std::move(completions_.front());
+    completions_.pop_front();
     if (done) done(outcome);
   }
 
@@ -251,22 +259,22 @@ class SegmentLog final : public LogStore {
   mutable FreeSpace space_;
   Lifetime lifetime_;
 
-  LogFacts issued_;                // the log as it is once everything issued has been written
-  std::deque<LogChange> queue_;    // what waits for the next write
-  std::deque<Done> dones_;         // of group_, of queue_, and of what was refused, in this order
-  std::optional<bool> told_room_;  // what HasRoom last answered
-  std::optional<Error> refusal_;
-  std::optional<Error> failure_;
+  LogMetadata issued_;                  // the log's metadata after all issued batches
+  std::deque<LogChange> queue_;         // batches that wait for the next write
+  std::deque<Done> completions_;        // callbacks of `group_`, then of `queue_`, then of refused batches
+  std::optional<bool> promised_space_;  // the last result of HasRoom, which binds later writes
+  std::optional<Error> refusal_;        // set once a batch was refused
+  std::optional<Error> failure_;        // the first error; every later write fails
   std::uint64_t written_bytes_ = 0;
   RecentLatencies latencies_;
 
   LogTail tail_;
-  std::vector<LogChange> group_;    // the write that is under way
-  bool is_posted_ = false;          // a task that begins the next write
-  std::optional<Outcome> written_;  // by the writer; not reported yet
+  std::vector<LogChange> group_;    // the batches of the write in flight
+  bool is_posted_ = false;          // a task that starts the next write is posted to the loop
+  std::optional<Outcome> written_;  // the writer thread's result, until the loop handles it
 
   const std::unique_ptr<Worker> writer_;
-  const std::unique_ptr<Worker> reader_;  // reads do not wait behind writes
+  const std::unique_ptr<Worker> reader_;  // a separate thread, so that reads do not wait behind writes
 };
 
 }  // namespace
@@ -279,9 +287,9 @@ Result<std::unique_ptr<LogStore>> OpenSegmentLog(const SegmentLogOptions& option
 Result<std::unique_ptr<LogStore>> OpenSegmentLog(const SegmentLogOptions& options, const StorageEnv& env,
                                                  std::unique_ptr<LogDirectory> directory) {
   ASSIGN_OR_RETURN(auto found, RecoverLog(*directory, options.recovery));
-  if (found.due_purge && options.use == LogUse::kRead) CHECK(found.facts.Apply(PurgeOf(*found.due_purge)));
+  if (found.due_purge && options.use == LogUse::kRead) CHECK(found.metadata.Apply(PurgeOf(*found.due_purge)));
   const auto free_bytes = FreeDiskBytes(env.files, options.directory);
-  for (const SharedSegment& file : found.TakeWaste(options.segment_bytes, free_bytes)) {
+  for (const SharedSegment& file : found.TakeSurplusFiles(options.segment_bytes, free_bytes)) {
     if (options.use == LogUse::kRead) break;
     RETURN_IF_ERROR(directory->Remove(file->name));
   }

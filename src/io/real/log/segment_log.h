@@ -17,25 +17,27 @@ namespace metasrv::io {
 
 struct SegmentLogOptions {
   std::string directory;
-  // The state's. It may be on another volume, whose free space then counts too. May be empty.
+  // The directory of the state store; may be empty. If it is on another volume, that volume's free space counts too.
   std::string state_directory;
   LogUse use = LogUse::kWrite;                             // kRead: nothing on the disk is changed, and writes fail
   std::uint64_t segment_bytes = std::uint64_t{16} << 20U;  // larger writes get a file of their own
-  std::size_t group_bytes_max = std::size_t{4} << 20U;     // what one write carries, unless one batch is larger
+  std::size_t group_bytes_max = std::size_t{4} << 20U;     // the limit of one write, unless a single batch is larger
   std::function<void()> on_single_append;  // called on the loop when a write of one entry begins; may be empty
   RecoveryOptions recovery{};              // `on_loss` requires kRead
   // Called on the reading thread when a cursor's read fails, before the process exits with status 1; may be empty.
   std::function<void(const Error&)> on_bad_read{};
-  // The log reports its writes here, also those of its destructor. May be null; outlives the log.
+  // The log reports its writes to this barrier, including those of its destructor. May be null; must outlive the log.
   LogBarrier* barrier = nullptr;
 };
 
-// Opens or creates the Raft log in files of a fixed size, which are written from begin to end and then used again
-// (docs/internals/storage.md). One write is in flight; everything issued meanwhile becomes the next one, so that a lone
-// client never waits for company, and a hundred share a sync. The destructor, on the loop or after it stopped, writes
-// what was issued; completions that have not run by then never do. Errors: kLocked, kCorrupt, kIo, kNoSpace.
+// Opens or creates the Raft log. It consists of fixed-size files, which are written sequentially and then reused
+// (docs/internals/storage.md). The log uses group commit: one write is in flight, and all batches issued meanwhile form
+// the next one. So a single client never waits for a batch to fill, and many clients share one fsync.
+//
+// The destructor must run on the loop or after the loop has stopped. It writes all issued batches, but drops the
+// completions that have not run yet. Errors: kLocked, kCorrupt, kIo, kNoSpace.
 [[nodiscard]] Result<std::unique_ptr<LogStore>> OpenSegmentLog(const SegmentLogOptions& options, const StorageEnv& env);
-// The same for a directory that is open already.
+// Opens the log in a directory that is already open.
 [[nodiscard]] Result<std::unique_ptr<LogStore>> OpenSegmentLog(const SegmentLogOptions& options, const StorageEnv& env,
                                                                std::unique_ptr<LogDirectory> directory);
 

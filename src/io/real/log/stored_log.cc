@@ -14,14 +14,14 @@ bool StoredLog::Apply(const SharedSegment& segment, const RecordHead& head, cons
   }
   ++last_write;
   for (const LogChange& change : changes) {
-    if (change.after.first > facts.extent.first) segments_at_purges = {segments_at_purges[1], segments.size()};
-    if (!facts.Apply(change.batch) || facts.extent != change.after) return false;
-    while (!places.empty() && places.back().first >= change.begin()) places.pop_back();
-    if (!change.batch.append.empty() && (places.empty() || places.back().write != last_write)) {
-      places.push_back({change.begin(), segment, next_sector, last_write});
+    if (change.after.first > metadata.extent.first) segments_at_purges = {segments_at_purges[1], segments.size()};
+    if (!metadata.Apply(change.batch) || metadata.extent != change.after) return false;
+    while (!locations.empty() && locations.back().first >= change.begin()) locations.pop_back();
+    if (!change.batch.append.empty() && (locations.empty() || locations.back().write != last_write)) {
+      locations.push_back({change.begin(), segment, next_sector, last_write});
     }
-    while (places.size() > 1 && places[1].first <= change.after.first) places.pop_front();
-    if (change.after.Count() == 0) places.clear();
+    while (locations.size() > 1 && locations[1].first <= change.after.first) locations.pop_front();
+    if (change.after.Count() == 0) locations.clear();
   }
   next_sector += BlocksFor(head.bytes) * kBlockSectors;
   while (segments.size() > 1 && segments[1]->first_write <= head.needed_from) {
@@ -31,36 +31,39 @@ bool StoredLog::Apply(const SharedSegment& segment, const RecordHead& head, cons
   return true;
 }
 
-std::deque<LogPlace>::const_iterator StoredLog::Find(LogIndex index) const {
-  return std::ranges::upper_bound(places, index, {}, &LogPlace::first) - 1;
+std::deque<RecordLocation>::const_iterator StoredLog::Find(LogIndex index) const {
+  return std::ranges::upper_bound(locations, index, {}, &RecordLocation::first) - 1;
 }
 
-std::vector<SharedSegment> StoredLog::TakeWaste(std::uint64_t segment_bytes, std::optional<std::uint64_t> free_bytes) {
+std::vector<SharedSegment> StoredLog::TakeSurplusFiles(std::uint64_t segment_bytes,
+                                                       std::optional<std::uint64_t> free_bytes) {
   constexpr std::uint64_t kShareOfFreeSpace = 64;
   const std::uint64_t affordable = free_bytes.value_or(UINT64_MAX) / kShareOfFreeSpace / segment_bytes;
-  // One large purge is no sign of a busy log, but two in a row are.
+  // Keep as many files as the log had before both of its last two purges: one large purge does not indicate a busy log,
+  // but two in a row do.
   const std::uint64_t needed = std::max(segments.size(), std::ranges::min(segments_at_purges));
   const auto kept_max = std::clamp<std::uint64_t>(std::min(affordable, needed), 1, knobs.free_files_max);
-  std::vector<SharedSegment> waste;
+  std::vector<SharedSegment> surplus;
   std::size_t kept = 0;
   std::erase_if(free, [&](const SharedSegment& file) {
-    const bool stays = file->is_sound && file->file->size() == segment_bytes && ++kept <= kept_max;
-    if (!stays) waste.push_back(file);
+    const bool stays = file->is_writable && file->file->size() == segment_bytes && ++kept <= kept_max;
+    if (!stays) surplus.push_back(file);
     return !stays;
   });
-  return waste;
+  return surplus;
 }
 
 StoredEntries::StoredEntries(const StoredLog& log, LogIndex begin, LogIndex end) : next_(begin), end_(end) {
-  if (begin < end) places_.assign(log.Find(begin), std::ranges::lower_bound(log.places, end, {}, &LogPlace::first));
+  if (begin < end)
+    locations_.assign(log.Find(begin), std::ranges::lower_bound(log.locations, end, {}, &RecordLocation::first));
 }
 
-std::expected<void, Error> StoredEntries::Load(const LogPlace& place) {
-  lost_ = place.lost;
+std::expected<void, Error> StoredEntries::Load(const RecordLocation& location) {
+  lost_ = location.lost;
   if (lost_) return {};
-  if (!reader_ || reader_->segment() != place.segment) reader_.emplace(place.segment);
-  ASSIGN_OR_RETURN(const auto record, reader_->Record(place.sector, place.write, Payloads::kRead));
-  if (!record) return std::unexpected(place.segment->Corrupt(place.sector, "has lost its record"));
+  if (!reader_ || reader_->segment() != location.segment) reader_.emplace(location.segment);
+  ASSIGN_OR_RETURN(const auto record, reader_->Record(location.sector, location.write, Payloads::kRead));
+  if (!record) return std::unexpected(location.segment->Corrupt(location.sector, "has lost its record"));
   entries_.clear();
   for (const LogChange& change : record->changes) change.ApplyTo(entries_);
   std::erase_if(entries_, [this](const Entry& entry) { return entry.id.index < next_; });
@@ -68,9 +71,9 @@ std::expected<void, Error> StoredEntries::Load(const LogPlace& place) {
 }
 
 std::expected<Entry, Error> StoredEntries::Next() {
-  if (!places_.empty() && places_.front().first <= next_) {
-    RETURN_IF_ERROR(Load(places_.front()));
-    places_.pop_front();
+  if (!locations_.empty() && locations_.front().first <= next_) {
+    RETURN_IF_ERROR(Load(locations_.front()));
+    locations_.pop_front();
   }
   if (lost_) entries_ = {Entry::Blank({lost_->term, lost_->node_id, next_})};
   if (entries_.empty() || entries_.front().id.index != next_) {

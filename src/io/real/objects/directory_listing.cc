@@ -17,8 +17,8 @@ namespace {
 constexpr std::string_view kUploadSuffix = ".upload";
 constexpr std::size_t kReadAheadGrowth = 4;
 
-// The last component of the object whose temporary file is `entry`.
-std::optional<std::string_view> TargetOfDraft(std::string_view entry) {
+// If `entry` is the name of a temporary file, returns the last path component of its object.
+std::optional<std::string_view> TargetOfTemporary(std::string_view entry) {
   if (!entry.starts_with('.') || !entry.ends_with(kUploadSuffix)) return std::nullopt;
   entry.remove_suffix(kUploadSuffix.size());
   const std::size_t dot = entry.find_last_not_of("0123456789");
@@ -26,7 +26,8 @@ std::optional<std::string_view> TargetOfDraft(std::string_view entry) {
   return entry.substr(1, dot - 1);
 }
 
-// Visits the folders that can hold names with `prefix` beyond `after`. A folder's name is empty or ends with "/".
+// Visits the folders that can hold names that begin with `prefix` and sort after `after`. A folder's name is empty or
+// ends with "/".
 class FolderWalk {
  public:
   FolderWalk(FileSystem& files, const std::string& root, const std::string& prefix, const std::string& after)
@@ -37,7 +38,7 @@ class FolderWalk {
     ASSIGN_OR_RETURN(auto heap, Entries(folder));
     for (std::string& entry : heap) entry.insert(0, folder);
     std::erase_if(heap, [&](const std::string& name) {
-      return IsForeign(folder, name) || !(Matches(name) || MayHold(name + "/"));
+      return IsHidden(folder, name) || !(Matches(name) || MayHold(name + "/"));
     });
     std::ranges::make_heap(heap, std::greater());
     while (!heap.empty() && found.size() < count) {
@@ -50,7 +51,7 @@ class FolderWalk {
       }
       ASSIGN_OR_RETURN(const auto info, files_.Stat(JoinPath(root_, name), Links::kFollow));
       if (info.kind == FileKind::kDirectory && MayHold(name + "/")) {
-        // The file "a-b" comes before the content of the folder "a".
+        // Queue the folder as "a/", because the file "a-b" sorts before the contents of the folder "a".
         heap.push_back(name + "/");
         std::ranges::push_heap(heap, std::greater());
       } else if (info.kind == FileKind::kFile && Matches(name)) {
@@ -61,14 +62,14 @@ class FolderWalk {
     return {};
   }
 
-  Result<void> FindDrafts(const std::string& folder, std::vector<std::string>& found) {
+  Result<void> FindTemporaryFiles(const std::string& folder, std::vector<std::string>& found) {
     ASSIGN_OR_RETURN(const auto entries, Entries(folder));
     for (const std::string& entry : entries) {
       const std::string name = folder + entry;
-      if (const auto target = TargetOfDraft(entry)) {
+      if (const auto target = TargetOfTemporary(entry)) {
         if (Matches(folder + std::string(*target))) found.push_back(name);
-      } else if (!IsForeign(folder, name) && MayHold(name + "/")) {
-        RETURN_IF_ERROR(FindDrafts(name + "/", found));
+      } else if (!IsHidden(folder, name) && MayHold(name + "/")) {
+        RETURN_IF_ERROR(FindTemporaryFiles(name + "/", found));
       }
     }
     return {};
@@ -77,7 +78,7 @@ class FolderWalk {
   [[nodiscard]] bool has_met_large_folder() const { return has_met_large_folder_; }
 
  private:
-  // None if the folder has been removed meanwhile, or is a file.
+  // Lists a folder. The result is empty if the folder has been removed meanwhile, or is a file.
   Result<std::vector<std::string>> Entries(const std::string& folder) {
     auto entries = files_.List(JoinPath(root_, folder));
     if (entries) has_met_large_folder_ |= entries->size() >= knobs.large_folder_entries;
@@ -85,8 +86,8 @@ class FolderWalk {
     return std::vector<std::string>();
   }
 
-  // Temporary files, and what file systems keep for themselves (.nfs0001, .snapshot, lost+found).
-  static bool IsForeign(const std::string& folder, const std::string& name) {
+  // Returns true for temporary files and for the file system's own entries (.nfs0001, .snapshot, lost+found).
+  static bool IsHidden(const std::string& folder, const std::string& name) {
     return name[folder.size()] == '.' || name == "lost+found";
   }
   [[nodiscard]] bool Matches(const std::string& name) const { return name.starts_with(prefix_) && name > after_; }
@@ -104,15 +105,16 @@ class FolderWalk {
 
 }  // namespace
 
-std::string DraftName(const std::string& name, std::uint64_t number) {
+std::string TemporaryName(const std::string& name, std::uint64_t number) {
   const std::size_t leaf = name.rfind('/') + 1;  // 0 without a folder
   return name.substr(0, leaf) + "." + name.substr(leaf) + "." + std::to_string(number) + std::string(kUploadSuffix);
 }
 
-Result<std::vector<std::string>> FindDrafts(FileSystem& files, const std::string& root, const std::string& prefix) {
+Result<std::vector<std::string>> FindTemporaryFiles(FileSystem& files, const std::string& root,
+                                                    const std::string& prefix) {
   const std::string from_the_start;
   std::vector<std::string> found;
-  RETURN_IF_ERROR(FolderWalk(files, root, prefix, from_the_start).FindDrafts("", found));
+  RETURN_IF_ERROR(FolderWalk(files, root, prefix, from_the_start).FindTemporaryFiles("", found));
   return found;
 }
 
@@ -120,7 +122,7 @@ Result<std::vector<ObjectInfo>> DirectoryListing::Page(const std::string& prefix
                                                        std::size_t count) {
   Cursor cursor = Exchange({});
   if (cursor.prefix != prefix || cursor.after != after) cursor = {};
-  // Only a new walk can tell that there are no more objects.
+  // If the read-ahead cannot fill the page, walk again: only a new walk can show that there are no more objects.
   if (cursor.ahead.size() < count) {
     const std::size_t batch =
         std::max(count, std::min(cursor.batch, knobs.read_ahead_max / kReadAheadGrowth) * kReadAheadGrowth);

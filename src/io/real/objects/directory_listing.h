@@ -14,14 +14,14 @@
 // Finds the files of a directory store. Names are relative to its root.
 namespace metasrv::io {
 
-// The temporary file of an upload: "a/b" becomes "a/.b.NUMBER.upload".
-[[nodiscard]] std::string DraftName(const std::string& name, std::uint64_t number);
-// The temporary files of the objects whose names begin with `prefix`.
-[[nodiscard]] Result<std::vector<std::string>> FindDrafts(FileSystem& files, const std::string& root,
-                                                          const std::string& prefix);
+// Returns the name of an upload's temporary file: "a/b" becomes "a/.b.NUMBER.upload".
+[[nodiscard]] std::string TemporaryName(const std::string& name, std::uint64_t number);
+// Returns the temporary files of the objects whose names begin with `prefix`.
+[[nodiscard]] Result<std::vector<std::string>> FindTemporaryFiles(FileSystem& files, const std::string& root,
+                                                                  const std::string& prefix);
 
-// ObjectStore::List. A folder can only be read whole, so a listing that pages through a large one reads ahead.
-// Thread-safe.
+// Implements ObjectStore::List for a directory. A folder can only be read as a whole, so a listing that pages through a
+// large one reads ahead. Thread-safe.
 class DirectoryListing {
  public:
   DirectoryListing(FileSystem& files, std::string root) : files_(files), root_(std::move(root)) {}
@@ -30,7 +30,7 @@ class DirectoryListing {
                                                      std::size_t count);
 
  private:
-  // Where the last page of a large folder has ended.
+  // The position after the last page of a large folder, and the objects that were read ahead.
   struct Cursor {
     std::string prefix;
     std::string after;

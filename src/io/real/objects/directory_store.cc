@@ -13,11 +13,11 @@
 namespace metasrv::io {
 namespace {
 
-constexpr OpenMode kNewDraft = {.write = true, .create = true, .exclusive = true, .permissions = 0600};
-// A Delete may remove an empty folder between its creation and the creation of a file in it.
-constexpr int kDraftAttemptsMax = 16;
+constexpr OpenMode kTemporaryFileMode = {.write = true, .create = true, .exclusive = true, .permissions = 0600};
+// Creating a file is retried, because a concurrent Delete may remove its new folder while that is still empty.
+constexpr int kCreateAttemptsMax = 16;
 
-// kNotFound is only for an object that a read does not find.
+// Converts kNotFound to kIo, because kNotFound is reserved for a read of a missing object.
 std::unexpected<Error> WriteFailure(Error error) {
   if (error.kind == ErrorKind::kNotFound) error.kind = ErrorKind::kIo;
   return std::unexpected(std::move(error));
@@ -44,9 +44,9 @@ class DirectoryStore final : public ObjectStore {
 
   Result<void> AbortUploads(const std::string& prefix) override {
     RETURN_IF_ERROR(CheckWritable());
-    const auto drafts = FindDrafts(files_, root_, prefix);
-    if (!drafts) return WriteFailure(drafts.error());
-    for (const std::string& draft : *drafts) RETURN_IF_ERROR(Remove(draft));
+    const auto temporaries = FindTemporaryFiles(files_, root_, prefix);
+    if (!temporaries) return WriteFailure(temporaries.error());
+    for (const std::string& temporary : *temporaries) RETURN_IF_ERROR(Remove(temporary));
     return {};
   }
 
@@ -90,8 +90,8 @@ class DirectoryStore final : public ObjectStore {
     return std::unexpected(Error{ErrorKind::kIo, "write to " + root_ + cause});
   }
 
-  Result<void> Publish(const std::string& draft, const std::string& name) {
-    if (auto renamed = files_.Rename(JoinPath(root_, draft), JoinPath(root_, name)); !renamed) {
+  Result<void> Publish(const std::string& temporary, const std::string& name) {
+    if (auto renamed = files_.Rename(JoinPath(root_, temporary), JoinPath(root_, name)); !renamed) {
       if (IsAbsence(renamed.error())) renamed.error().detail += "; the upload of " + name + " was aborted";
       return renamed;
     }
@@ -99,7 +99,8 @@ class DirectoryStore final : public ObjectStore {
     return SyncAboveRoot();
   }
 
-  // Also removes the folders that become empty. That is safe: rmdir fails once a writer has created its file.
+  // Removes a file and the folders that become empty. That is safe, because rmdir fails once a writer has created a
+  // file there.
   Result<void> Remove(const std::string& name) {
     const auto removed = files_.Remove(JoinPath(root_, name));
     if (!removed && !IsAbsence(removed.error())) return removed;
@@ -138,7 +139,8 @@ class DirectoryStore final : public ObjectStore {
     return is_folder ? files_.MayCreateIn(path) : false;
   }
 
-  // All folders up to the root: another process may have created one, and died before its fsync.
+  // Fsyncs all folders from `name` up to the root, because another process may have created one and died before its
+  // fsync.
   Result<void> SyncFolders(std::string name) {
     while (name != ".") {
       name = ParentOf(name);
@@ -148,7 +150,8 @@ class DirectoryStore final : public ObjectStore {
     return {};
   }
 
-  // The same for the root itself. No writer has created a directory in one that is unreadable or read-only.
+  // Fsyncs the ancestors of the root, once. An unreadable or read-only ancestor is skipped, because no writer can have
+  // created a directory in it.
   Result<void> SyncAboveRoot() {
     if (is_root_durable_) return {};
     for (std::string path = root_; ParentOf(path) != path; path = ParentOf(path)) {
@@ -165,15 +168,15 @@ class DirectoryStore final : public ObjectStore {
   const ObjectAccess access_;
   const std::uint64_t seed_;
   DirectoryListing listing_;
-  std::atomic<std::uint64_t> draft_count_ = 0;
+  std::atomic<std::uint64_t> upload_count_ = 0;
   std::atomic<bool> is_root_durable_ = false;
   std::atomic<bool> is_cancelled_ = false;
 };
 
 class DirectoryUpload final : public ObjectUpload {
  public:
-  DirectoryUpload(DirectoryStore& store, std::string name, std::string draft, std::unique_ptr<File> file)
-      : store_(store), name_(std::move(name)), draft_(std::move(draft)), file_(std::move(file)) {}
+  DirectoryUpload(DirectoryStore& store, std::string name, std::string temporary, std::unique_ptr<File> file)
+      : store_(store), name_(std::move(name)), temporary_(std::move(temporary)), file_(std::move(file)) {}
 
   Result<void> Append(std::string_view bytes) override {
     const std::uint64_t at = std::exchange(size_, size_ + bytes.size());
@@ -184,19 +187,19 @@ class DirectoryUpload final : public ObjectUpload {
 
   Result<void> Complete() override {
     RETURN_IF_ERROR(file_->Sync());
-    const auto published = store_.Publish(draft_, name_);
+    const auto published = store_.Publish(temporary_, name_);
     return published ? published : WriteFailure(published.error());
   }
 
   Result<void> Abort() override {
-    file_.reset();  // NFS keeps an open file under another name, and with it its folder
-    return store_.Remove(draft_);
+    file_.reset();  // NFS renames a removed file that is still open, which would keep its folder
+    return store_.Remove(temporary_);
   }
 
  private:
   DirectoryStore& store_;
   const std::string name_;
-  const std::string draft_;
+  const std::string temporary_;
   std::unique_ptr<File> file_;
   std::uint64_t size_ = 0;
 };
@@ -205,14 +208,14 @@ Result<std::unique_ptr<ObjectUpload>> DirectoryStore::BeginUpload(const std::str
   RETURN_IF_ERROR(CheckWritable());
   RETURN_IF_ERROR(CheckObjectName(name));
   // A name is never used twice: the writer of an aborted upload would rename the next writer's unfinished file.
-  const std::string draft = DraftName(name, MixHash(MixHash(0, seed_), draft_count_++));
-  const std::string path = JoinPath(root_, draft);
+  const std::string temporary = TemporaryName(name, MixHash(MixHash(0, seed_), upload_count_++));
+  const std::string path = JoinPath(root_, temporary);
   for (int attempt = 1;; ++attempt) {
     const auto folder = CreateDirectories(files_, ParentOf(path));
-    auto file = folder ? files_.Open(path, kNewDraft) : std::unexpected(folder.error());
-    if (file) return std::make_unique<DirectoryUpload>(*this, name, draft, std::move(*file));
+    auto file = folder ? files_.Open(path, kTemporaryFileMode) : std::unexpected(folder.error());
+    if (file) return std::make_unique<DirectoryUpload>(*this, name, temporary, std::move(*file));
     const bool may_be_race = file.error().code == ENOENT || file.error().code == EEXIST;
-    if (!may_be_race || attempt == kDraftAttemptsMax) return WriteFailure(file.error());
+    if (!may_be_race || attempt == kCreateAttemptsMax) return WriteFailure(file.error());
   }
 }
 

@@ -9,11 +9,12 @@
 
 namespace metasrv::io {
 
-// The directory `root` as an object store, which several processes may share. An object is a file with the mode 0600,
-// and has no modification time. Makes no call of `files` yet.
+// Opens the directory `root` as an object store, which several processes may share. Each object is a file with the mode
+// 0600. This function does not access the file system yet.
 //
-// kWrite: a missing root is an empty store, and the first write creates it. kRead: it is an error, and so is a write.
-// `seed` names the temporary files. Requires: no other process has the same one.
+// With kWrite, a missing root is an empty store, and the first write creates it. With kRead, a missing root is an
+// error, and so is every write. `seed` determines the names of temporary files. Requires: no other process uses the
+// same seed.
 [[nodiscard]] std::unique_ptr<ObjectStore> OpenDirectoryStore(FileSystem& files, std::string root, ObjectAccess access,
                                                               std::uint64_t seed);
 

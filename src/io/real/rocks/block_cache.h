@@ -15,16 +15,16 @@
 
 namespace metasrv::io {
 
-// For larger rows a cache miss costs little more than the copy that a hit needs as well.
+// Rows above this size gain little from the cache: a miss costs little more than the copy that a hit needs as well.
 inline constexpr std::uint64_t kCachedRowBytesMax = 4096;
 
 // The block cache of a state. RocksDB keeps the blocks of deleted files until the cache is full, so the capacity
 // follows the size of the state: a large memory budget is not filled with dead blocks. Thread-safe.
 class BlockCache {
  public:
-  // A block stays in the cache only if it fits into its shard, and a flat index has megabytes. A large cache needs
-  // several shards all the same: a shard blocks its readers while its hash table grows.
-  // `allocate`: as in RocksStateOptions.
+  // A small cache has one shard, because a block is cached only if it fits into its shard, and a flat index takes
+  // megabytes. A large cache needs several, because a shard blocks its readers while its hash table grows. `allocate`
+  // is RocksStateOptions::allocate_block.
   BlockCache(std::size_t bytes_max, void* (*allocate)(std::size_t bytes)) : bytes_max_(bytes_max) {
     rocksdb::LRUCacheOptions options;
     options.capacity = bytes_max;
@@ -33,8 +33,8 @@ class BlockCache {
     blocks_ = rocksdb::NewLRUCache(options);
   }
 
-  // `state_bytes`: of the rows, each counted up to kCachedRowBytesMax. Shrinks in small steps, since eviction blocks
-  // readers.
+  // Adapts the capacity to `state_bytes`, the size of all rows with each counted up to kCachedRowBytesMax. The cache
+  // shrinks in small steps, because eviction blocks readers.
   void FitTo(std::uint64_t state_bytes) {
     const std::size_t used = blocks_->GetUsage();
     const std::uint64_t wanted = std::max<std::uint64_t>(2 * state_bytes, kFloorBytes);

@@ -8,10 +8,11 @@
 namespace metasrv::io {
 namespace {
 
-// Reads soon fill the cache with a state of fewer row tables than this, and an idle node need not hold it.
+// A state smaller than this many row tables is not preloaded: reads soon cache it anyway, and an idle node need not
+// hold it in memory.
 constexpr std::uint64_t kTablesMin = 12;
 
-// Under heavy writes only bottom files live long enough.
+// Under heavy writes, only bottom-level files live long enough to be worth loading.
 bool IsWorthLoading(const SstFile& file, bool is_busy) {
   return (file.level == kBottomLevel || !is_busy) && file.raw_bytes <= file.entries * kCachedRowBytesMax &&
          2 * file.tombstones < file.entries;
@@ -48,19 +49,21 @@ bool CacheWarmer::LoadNext(const CompactionInput& input, Generation generation) 
   return true;
 }
 
-// An error ends the scan. The read that needs the block reports it.
+// Scans the file to fill the cache. An error only ends the scan; a later read that needs the block reports it.
 void CacheWarmer::Load(const SstFile& file) {
   const std::string end = file.largest + '\0';
   const rocksdb::Slice bound(end);
   rocksdb::ReadOptions options;
   options.iterate_upper_bound = &bound;
   options.readahead_size = std::size_t{256} << 10U;
-  // RocksDB does not pass the name of the file. Another file that matches is loaded too, which does no harm.
+  // RocksDB does not pass the file's name to the filter, so the entry count identifies it. Loading another file with
+  // the same count does no harm.
   options.table_filter = [&file](const rocksdb::TableProperties& table) { return table.num_entries == file.entries; };
   const std::unique_ptr<rocksdb::Iterator> rows(db_.NewIterator(options));
   rows->Seek(file.smallest);
   while (rows->Valid()) rows->Next();
-  // A scan does not load the file's filter, and RocksDB 9 does not when it opens the database.
+  // A point lookup loads the file's Bloom filter. A scan does not load it, nor does RocksDB 9 when it opens the
+  // database.
   std::string unused;
   db_.Get({}, file.smallest + '\0', &unused).PermitUncheckedError();
 }

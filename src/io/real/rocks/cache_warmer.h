@@ -17,7 +17,7 @@ class CacheWarmer {
  public:
   CacheWarmer(rocksdb::DB& db, std::uint64_t cache_bytes, std::uint64_t table_bytes);
 
-  // Loads one file of `generation`. False when none is worth it.
+  // Loads one file of `generation` into the cache. Returns false if no file is worth loading.
   [[nodiscard]] bool LoadNext(const CompactionInput& input, Generation generation);
 
  private:
@@ -26,7 +26,7 @@ class CacheWarmer {
   rocksdb::DB& db_;
   const std::uint64_t cache_bytes_;
   const std::uint64_t state_bytes_min_;
-  std::set<std::string> loaded_;  // names of live files
+  std::set<std::string> loaded_;  // the names of the live files that were loaded
 };
 
 }  // namespace metasrv::io

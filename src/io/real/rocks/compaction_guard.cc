@@ -11,7 +11,7 @@ using rocksdb::IODebugContext;
 using rocksdb::IOOptions;
 using rocksdb::IOStatus;
 
-// Set while this thread compacts.
+// The first write error of the compaction on this thread, or OK. It is nullopt outside RunGuardedCompaction.
 thread_local std::optional<IOStatus> deferred_error;
 
 class CompactionOutput final : public rocksdb::FSWritableFileOwnerWrapper {

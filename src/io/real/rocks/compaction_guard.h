@@ -12,7 +12,8 @@ namespace metasrv::io {
 // every output that has rows, to verify it, before it records the compaction.
 [[nodiscard]] std::shared_ptr<rocksdb::FileSystem> NewCompactionGuard(const std::shared_ptr<rocksdb::FileSystem>& base);
 
-// Returns the deferred error, or else the status of `compact`. Requires: that compacts on the calling thread.
+// Runs `compact`, and returns the deferred error or else its status. Requires: `compact` compacts on the calling
+// thread.
 [[nodiscard]] rocksdb::Status RunGuardedCompaction(const std::function<rocksdb::Status()>& compact);
 
 }  // namespace metasrv::io

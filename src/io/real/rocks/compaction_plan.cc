@@ -16,14 +16,14 @@ namespace {
 constexpr std::uint64_t kMiB = std::uint64_t{1} << 20U;
 constexpr std::uint64_t kFileBytesMax = 48 * kMiB;
 constexpr std::uint64_t kStepBytesMax = 256 * kMiB;
-// No step may take the last of the free space: flushes need it.
+// Every compaction leaves this much free space, because flushes need it.
 constexpr std::uint64_t kReservedBytes = 32 * kMiB;
 constexpr int kLowestRunLevel = kBottomLevel - 1;
-// Each file takes a file descriptor.
+// The number of files in sorted runs is limited, because each takes a file descriptor.
 constexpr std::size_t kRunFilesMax = 256;
 // This many tombstones slow a scan by milliseconds, however little space they hide.
 constexpr std::uint64_t kManyTombstones = 10'000;
-// Writers of larger rows are limited by the disk's bandwidth, and hardly notice more files in a lookup.
+// Above this row size, writes are limited by the disk's bandwidth, and more files per lookup hardly slow them.
 constexpr std::uint64_t kLargeRowBytes = 4096;
 constexpr std::size_t kLargeRowsFilesPerRun = 3 * kLevel0FilesPerRun;
 
@@ -57,10 +57,12 @@ Files Join(Files first, const Files& second) {
 
 std::uint64_t Bytes(const Files& files) { return Sum(files, &SstFile::bytes); }
 std::uint64_t GarbageBytes(const SstFile& file) { return file.garbage ? file.garbage->bytes : 0; }
-bool IsSurveyed(const SstFile& file) { return file.garbage.has_value(); }
-bool HasOwnGarbage(const SstFile& file) { return file.tombstones > 0 || (file.garbage && file.garbage->is_in_itself); }
+bool HasEstimate(const SstFile& file) { return file.garbage.has_value(); }
+bool HasOwnGarbage(const SstFile& file) {
+  return file.tombstones > 0 || (file.garbage && file.garbage->has_obsolete_entries);
+}
 
-// Files below level 0 that overlap no others.
+// A key range whose files below level 0 overlap no files outside it, so that it can be compacted on its own.
 struct Shard {
   std::string smallest;
   std::string largest;
@@ -84,7 +86,7 @@ std::vector<Shard> OverlappingGroups(Files files) {
   return groups;
 }
 
-// Small neighbours form one shard, so that their files are merged in time.
+// Joins small neighbouring groups into one shard, so that their files are eventually merged.
 std::vector<Shard> Shards(const Files& files, std::uint64_t file_bytes) {
   std::vector<Shard> shards;
   for (Shard& group : OverlappingGroups(files)) {
@@ -105,7 +107,7 @@ class Planner {
     for (const SstFile& file : input.files) all_.push_back(&file);
     level0_ = Level(0);
     runs_ = Where(all_, [](const SstFile& file) { return file.level > 0 && file.level < kBottomLevel; });
-    for (const SstFile* file : runs_) top_ = std::min(top_, file->level);
+    for (const SstFile* file : runs_) top_run_level_ = std::min(top_run_level_, file->level);
     file_bytes_ = std::min(std::max(Bytes(all_) / 16, input.table_bytes), kFileBytesMax);
     shards_ = Shards(Join(runs_, Level(kBottomLevel)), file_bytes_);
     hard_limit_ = input.free_bytes - std::min(input.free_bytes, kReservedBytes);
@@ -114,7 +116,7 @@ class Planner {
   }
 
   [[nodiscard]] std::optional<Compaction> ForReads() const {
-    const bool is_crowded = top_ == 1 || runs_.size() > std::max(kRunFilesMax, 2 * shards_.size());
+    const bool is_crowded = top_run_level_ == 1 || runs_.size() > std::max(kRunFilesMax, 2 * shards_.size());
     std::optional<Compaction> step;
     if (level0_.size() >= (is_crowded ? 2 : 1) * Level0FilesPerRun(input_)) step = PushLevel0();
     if (!step) step = MergeOutgrownShard();
@@ -128,7 +130,7 @@ class Planner {
       if (IsDue(shard)) due.push_back(&shard);
     }
     // The tombstones that hide a shard's rows may still be in level 0.
-    if (Any(level0_, IsSurveyed) && (!due.empty() || IsLevel0Due())) {
+    if (Any(level0_, HasEstimate) && (!due.empty() || IsLevel0Due())) {
       if (auto step = PushLevel0()) return step;
     }
     std::ranges::stable_sort(due, std::greater(), [](const Shard* shard) { return Sum(shard->all(), GarbageBytes); });
@@ -143,20 +145,21 @@ class Planner {
     return Where(all_, [level](const SstFile& file) { return file.level == level; });
   }
 
-  // A snapshot may read versions that rows of these files hide.
+  // Returns whether a snapshot may still read row versions that these files hide.
   [[nodiscard]] bool IsPinned(const Files& files) const {
     return Any(files, [this](const SstFile& file) { return file.largest_sequence > input_.oldest_snapshot; });
   }
 
-  // The free space that a merge into the bottom level needs until it deletes its input.
+  // Returns the free space that a merge of `files` into the bottom level needs until it deletes its input.
   [[nodiscard]] std::uint64_t SpaceToMerge(const Files& files) const {
-    // The survey also counts rows as garbage whose tombstones are in level 0.
-    const bool lacks_tombstones = files.size() < all_.size() && Any(level0_, IsSurveyed);
+    // The estimate also counts rows as garbage whose tombstones are in level 0, but a merge without those files keeps
+    // them.
+    const bool lacks_tombstones = files.size() < all_.size() && Any(level0_, HasEstimate);
     if (lacks_tombstones || IsPinned(files)) return Bytes(files);
-    return Bytes(Where(files, [](const SstFile& file) { return !file.garbage || !file.garbage->is_all; }));
+    return Bytes(Where(files, [](const SstFile& file) { return !file.garbage || !file.garbage->is_whole_file; }));
   }
 
-  // A merge holds the current row of each file of level 0, and of each other level. Two inputs are always allowed.
+  // A merge holds one row in memory for each level-0 file and for each other level. Two inputs are always allowed.
   [[nodiscard]] bool FitsInMemory(const Files& files) const {
     std::vector<std::uint64_t> rows;
     std::array<std::uint64_t, kBottomLevel + 1> by_level{};
@@ -173,12 +176,12 @@ class Planner {
     return gain >= input_.table_bytes / 32 && gain * bytes_per_gain >= bytes;
   }
 
-  // One pass over everything is then cheaper than sorting the tombstones into a run first.
+  // If most of the state is garbage, one pass over all files is cheaper than first sorting the tombstones into a run.
   [[nodiscard]] bool IsMostlyGarbage() const {
     const std::uint64_t garbage = Sum(all_, GarbageBytes);
     const std::uint64_t live = Bytes(all_) - garbage;
     return IsWorthRewriting(garbage, Bytes(all_)) && live <= std::min(garbage, soft_limit_) && !IsPinned(all_) &&
-           Any(level0_, IsSurveyed) && SpaceToMerge(all_) <= std::max(soft_limit_, spare_bytes_) && FitsInMemory(all_);
+           Any(level0_, HasEstimate) && SpaceToMerge(all_) <= std::max(soft_limit_, spare_bytes_) && FitsInMemory(all_);
   }
 
   [[nodiscard]] bool IsLevel0Due() const {
@@ -189,21 +192,23 @@ class Planner {
            (tombstones > 0 && !input_.hints.empty());
   }
 
-  // A shard that was merged under the oldest snapshot is not due until that snapshot ends.
+  // Returns whether the shard has enough garbage for a rewrite. A shard that was merged after the oldest snapshot began
+  // is not due until that snapshot is released.
   [[nodiscard]] bool IsDue(const Shard& shard) const {
     const Files files = shard.all();
-    if (!Any(files, IsSurveyed) || IsPinned(shard.bottom)) return false;
+    if (!Any(files, HasEstimate) || IsPinned(shard.bottom)) return false;
     const std::uint64_t tombstones = Sum(files, &SstFile::tombstones);
     const bool is_hinted = std::ranges::any_of(
         input_.hints, [&shard](const std::string& key) { return shard.smallest <= key && key <= shard.largest; });
     if (is_hinted && tombstones > 0) return true;
     const std::uint64_t bytes = Bytes(shard.bottom);
     const std::uint64_t row_bytes = bytes / std::max<std::uint64_t>(Sum(shard.bottom, &SstFile::entries), 1);
-    // Rows of runs may be overwrites.
+    // The runs' size counts as possible gain, because their rows may overwrite rows of the bottom level.
     const std::uint64_t gain = std::max({Sum(files, GarbageBytes), Bytes(shard.runs), tombstones * row_bytes});
     return IsWorthRewriting(gain, bytes) || Any(files, &SstFile::has_range_tombstone);
   }
 
+  // Returns whether a merge could remove rows of the shard despite the oldest snapshot.
   [[nodiscard]] bool CanShrink(const Shard& shard) const {
     return Any(shard.bottom, HasOwnGarbage) ||
            Any(shard.runs, [this](const SstFile& file) { return file.smallest_sequence <= input_.oldest_snapshot; });
@@ -215,7 +220,7 @@ class Planner {
     return step;
   }
 
-  // Into bottom files of about equal size.
+  // Plans a merge of `files` into bottom-level files of about equal size.
   [[nodiscard]] Compaction Merge(const Files& files) const {
     Compaction step = Step(files, kBottomLevel);
     const std::uint64_t bytes = Bytes(files) - Sum(files, GarbageBytes);
@@ -223,7 +228,7 @@ class Planner {
     return step;
   }
 
-  // Makes a run of the oldest files of level 0, together with the runs on top that are not much larger.
+  // Merges the oldest level-0 files into a sorted run, together with the newest runs that are not much larger.
   [[nodiscard]] std::optional<Compaction> PushLevel0() const {
     const bool is_small_state = Bytes(all_) <= std::min(std::max(2 * Bytes(level0_), file_bytes_), soft_limit_);
     if (is_small_state && FitsInMemory(all_)) return Merge(all_);
@@ -232,7 +237,7 @@ class Planner {
       if (!files.empty() && (Bytes(files) + file->bytes > soft_limit_ || !FitsInMemory(Join(files, {file})))) break;
       files.push_back(file);
     }
-    int level = top_ - 1;
+    int level = top_run_level_ - 1;
     for (; level < kLowestRunLevel; ++level) {
       const Files run = Level(level + 1);
       const bool is_small =
@@ -246,7 +251,8 @@ class Planner {
     return Step(files, level, std::move(cuts));
   }
 
-  // New rows in a narrow range reach the bottom level at once: waiting would save no work.
+  // Merges a shard whose runs are larger than its bottom files. New rows in a narrow key range thus reach the bottom
+  // level at once, because waiting would save no work.
   [[nodiscard]] std::optional<Compaction> MergeOutgrownShard() const {
     for (const Shard& shard : shards_) {
       if (Bytes(shard.runs) <= std::max(Bytes(shard.bottom), file_bytes_ / 2)) continue;
@@ -270,7 +276,7 @@ class Planner {
     return std::nullopt;
   }
 
-  // The whole shard if that is a small step, else a step towards it.
+  // Merges the whole shard if the output is small enough, and otherwise plans a smaller step towards that.
   [[nodiscard]] std::optional<Compaction> MergeShard(const Shard& shard) const {
     const std::uint64_t space = FitsInMemory(shard.all()) ? SpaceToMerge(shard.all()) : UINT64_MAX;
     if (space <= soft_limit_) return Merge(shard.all());
@@ -281,11 +287,13 @@ class Planner {
     const Files files = Join({oldest}, Where(shard.bottom, [oldest](const SstFile& file) {
                                return file.smallest <= oldest->largest && oldest->smallest <= file.largest;
                              }));
-    // The survey also counts what newer runs hide, which this merge does not remove.
+    // This check uses the full input size, because the estimate includes rows that newer runs hide, which this merge
+    // keeps.
     return Bytes(files) <= hard_limit_ ? std::optional(Merge(files)) : std::nullopt;
   }
 
-  // Files of earlier releases and ingested files can span several bottom files. A range tombstone cannot be cut.
+  // Splits a run's file that spans several bottom files, as ingested files and those of earlier releases can. A file
+  // with a range tombstone cannot be split.
   [[nodiscard]] std::optional<Compaction> SplitWideFile(const Shard& shard) const {
     for (const SstFile* file : shard.runs) {
       if (file->has_range_tombstone || file->bytes > hard_limit_) continue;
@@ -303,12 +311,12 @@ class Planner {
   Files all_;
   Files level0_;
   Files runs_;
-  int top_ = kBottomLevel;  // the level of the newest run
+  int top_run_level_ = kBottomLevel;  // the level of the newest run
   std::vector<Shard> shards_;
-  std::uint64_t file_bytes_ = 0;
-  std::uint64_t spare_bytes_ = 0;  // free beyond a tight disk
-  std::uint64_t soft_limit_ = 0;   // of the output of a step that can be made smaller ...
-  std::uint64_t hard_limit_ = 0;   // ... and of any step
+  std::uint64_t file_bytes_ = 0;   // the target size of an output file
+  std::uint64_t spare_bytes_ = 0;  // the free space above kTightDiskBytes
+  std::uint64_t soft_limit_ = 0;   // the output limit of a step that can be made smaller
+  std::uint64_t hard_limit_ = 0;   // the output limit of every step
 };
 
 }  // namespace

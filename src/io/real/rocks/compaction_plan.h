@@ -14,34 +14,36 @@
 // Runs are cut where the bottom files begin, so the key space falls into shards that are compacted one at a time.
 namespace metasrv::io {
 
-// See Level0FilesPerRun.
+// The default number of level-0 files that are merged into one sorted run (see Level0FilesPerRun).
 inline constexpr std::size_t kLevel0FilesPerRun = 12;
-// With less free space, small amounts of garbage are worth a compaction. The node refuses writes a little further down.
+// Below this free space, even small amounts of garbage are worth a compaction. The node refuses writes at a slightly
+// lower threshold.
 inline constexpr std::uint64_t kTightDiskBytes = std::uint64_t{640} << 20U;
 
 struct CompactionInput {
   std::vector<SstFile> files;  // level 0 has the newest file first
   std::uint64_t free_bytes = 0;
-  std::uint64_t oldest_snapshot = UINT64_MAX;  // its sequence number
-  std::uint64_t table_bytes = 0;               // of a row table; the other sizes scale with it
-  bool is_busy = false;                        // writes come fast, and will soon make more garbage
-  std::vector<std::string> hints;              // see TombstoneHints
+  std::uint64_t oldest_snapshot = UINT64_MAX;  // the sequence number of the oldest RocksDB snapshot
+  std::uint64_t table_bytes = 0;               // the size of a row table; the other limits scale with it
+  bool is_busy = false;                        // the write rate is high, so more garbage will follow soon
+  std::vector<std::string> hints;              // keys at which scans met many tombstones (TombstoneHints)
 };
 
 struct Compaction {
   std::vector<std::string> files;
   int output_level = kBottomLevel;  // never 0
   std::vector<std::string> cuts;    // ascending keys that begin an output file
-  std::uint64_t file_bytes = 0;     // limit of an output file
+  std::uint64_t file_bytes = 0;     // the size limit of an output file
 };
 
-// Level 0 becomes a run when it has this many files: kLevel0FilesPerRun, or more while its rows are large.
+// Returns how many level-0 files are merged into one run: kLevel0FilesPerRun, or more while their rows are large.
 [[nodiscard]] std::size_t Level0FilesPerRun(const CompactionInput& input);
 
-// The next step that keeps the number of files that a read must search small.
+// Returns the next compaction that reduces the number of files that a read must search, if one is due.
 [[nodiscard]] std::optional<Compaction> PlanForReads(const CompactionInput& input);
 
-// The next step that removes garbage. Each step consumes files of the last survey, so a series of them ends.
+// Returns the next compaction that removes garbage, if one is due. Each one consumes files that have a garbage
+// estimate, and its output has none, so repeated calls terminate.
 [[nodiscard]] std::optional<Compaction> PlanForSpace(const CompactionInput& input);
 
 }  // namespace metasrv::io

@@ -15,8 +15,8 @@ namespace {
 
 // Flushes wait when level 0 has the files for this many runs.
 constexpr std::size_t kLevel0RunsMax = 4;
-// Writes count as busy from this share of a row table per round on. Reclaiming their garbage eagerly would rewrite each
-// byte eight times.
+// The store counts as busy once it writes 1/kBusyTableShare of a row table per round. Reclaiming garbage eagerly at
+// that rate would rewrite each byte eight times.
 constexpr std::size_t kBusyTableShare = 32;
 
 std::size_t Level0Files(rocksdb::DB& db) {
@@ -67,18 +67,18 @@ void Compactor::ReclaimNow() {
 
 void Compactor::WaitForBacklog() {
   std::unique_lock lock(mutex_);
-  while (holds_flushes_ && is_working_) {
+  while (throttles_flushes_ && is_working_) {
     const std::size_t seen = steps_;
     lock.unlock();
     if (Level0Files(*database_.db) < kLevel0RunsMax * level0_files_per_run_) return;
     lock.lock();
-    changed_.wait(lock, [this, seen] { return !holds_flushes_ || !is_working_ || steps_ != seen; });
+    changed_.wait(lock, [this, seen] { return !throttles_flushes_ || !is_working_ || steps_ != seen; });
   }
 }
 
 void Compactor::ReleaseWaiters() {
   const std::lock_guard lock(mutex_);
-  holds_flushes_ = false;
+  throttles_flushes_ = false;
   changed_.notify_all();
 }
 
@@ -113,28 +113,33 @@ bool Compactor::Pause(Clock::duration duration) {
 rocksdb::Status Compactor::Reclaim() {
   CompactionInput input{.hints = database_.hints.Take()};
   const std::uint64_t sequence = database_.db->GetLatestSequenceNumber();
-  options_.hooks.before_round(!input.hints.empty(), std::exchange(round_sequence_, sequence) != sequence);
+  const bool has_changed = sequence != round_sequence_;
+  round_sequence_ = sequence;
+  options_.hooks.before_round(!input.hints.empty(), has_changed);
   database_.spare_cursor.Drop();
-  // Lets that flush finish and short-lived snapshots end. What takes longer is left to the next round.
+  // Wait for the flush that the hook has requested, and for short-lived snapshots to end. The next round handles those
+  // that take longer.
   if (!Pause(options_.reclaim_interval / 32)) return {};
-  // A start deletes the rows of an interrupted install through the memtable.
+  // Flush the memtable, which holds the tombstones with which a start deletes the rows of an interrupted install.
   rocksdb::Status status = database_.db->Flush(rocksdb::FlushOptions());
-  if (status.ok()) status = Observe(input, {});
+  if (status.ok()) status = RefreshInput(input, {});
   if (!status.ok()) return status;
-  input.is_busy = kBusyTableShare * std::exchange(new_bytes_, 0) >= options_.table_bytes;
+  input.is_busy = kBusyTableShare * new_bytes_ >= options_.table_bytes;
+  new_bytes_ = 0;
   const std::string seen = Fingerprint(input);
-  if (std::exchange(last_round_, seen) == seen && input.hints.empty()) return {};
-  const auto survey = SurveyGarbage(*database_.db);
-  return survey ? RunSteps(std::move(input), *survey) : survey.error();
+  if (seen == last_fingerprint_ && input.hints.empty()) return {};
+  last_fingerprint_ = seen;
+  const auto estimates = EstimateGarbage(*database_.db);
+  return estimates ? RunSteps(std::move(input), *estimates) : estimates.error();
 }
 
-rocksdb::Status Compactor::RunSteps(CompactionInput input, const GarbageSurvey& survey) {
+rocksdb::Status Compactor::RunSteps(CompactionInput input, const GarbageEstimates& estimates) {
   // A round begins with a step for space, which may remove in one pass what a step for reads would first sort.
-  for (bool space_first = !survey.empty();; space_first = false) {
-    if (rocksdb::Status observed = Observe(input, survey); !observed.ok()) return observed;
+  for (bool space_first = !estimates.empty();; space_first = false) {
+    if (rocksdb::Status observed = RefreshInput(input, estimates); !observed.ok()) return observed;
     std::optional<Compaction> step = space_first ? PlanForSpace(input) : std::nullopt;
     if (!step) step = PlanForReads(input);
-    if (!step && !survey.empty()) step = PlanForSpace(input);
+    if (!step && !estimates.empty()) step = PlanForSpace(input);
     if (!step && !warmer_.LoadNext(input, generation_)) return {};
     rocksdb::Status status = step ? Compact(*std::move(step)) : rocksdb::Status::OK();
     // An installer has deleted an input file meanwhile. The next flush or round plans again.
@@ -143,17 +148,17 @@ rocksdb::Status Compactor::RunSteps(CompactionInput input, const GarbageSurvey& 
     const std::lock_guard lock(mutex_);
     ++steps_;
     changed_.notify_all();
-    // Under constant writes there is always another step for reads. Those go on after the round.
-    if (stopping_ || (survey.empty() && Clock::now() >= next_round_)) {
+    // Under constant writes another compaction for reads is always due, so interrupt them when a round is due.
+    if (stopping_ || (estimates.empty() && Clock::now() >= next_round_)) {
       has_new_files_ = true;
       return {};
     }
   }
 }
 
-rocksdb::Status Compactor::Observe(CompactionInput& input, const GarbageSurvey& survey) {
+rocksdb::Status Compactor::RefreshInput(CompactionInput& input, const GarbageEstimates& estimates) {
   rocksdb::DB& db = *database_.db;
-  auto files = ListFiles(db, survey);
+  auto files = ListFiles(db, estimates);
   if (!files) return files.error();
   input.files = *std::move(files);
   const std::uint64_t counted = counted_sequence_;
@@ -169,17 +174,17 @@ rocksdb::Status Compactor::Observe(CompactionInput& input, const GarbageSurvey& 
   database_.block_cache->FitTo(raw_bytes);
   database_.index_layout->SetMetadataBytes(metadata_bytes);
   input.table_bytes = options_.table_bytes;
-  // The store always has a snapshot.
+  // The store always holds a snapshot, so this property is always defined.
   db.GetIntProperty(rocksdb::DB::Properties::kOldestSnapshotSequence, &input.oldest_snapshot);
-  // A file system that does not tell its free space is taken to have enough.
+  // If the file system does not report its free space, assume that there is enough.
   if (!db.GetFileSystem()->GetFreeSpace(db.GetName(), {}, &input.free_bytes, nullptr).ok()) {
     input.free_bytes = UINT64_MAX;
   }
   return {};
 }
 
-// In RocksDB 7.8 a manual compaction into level 0 can misorder files beside ingestion (its pull request 10922). No step
-// has level 0 as its output.
+// No step may have level 0 as its output: in RocksDB 7.8, a manual compaction into level 0 can misorder files during a
+// concurrent ingestion (RocksDB pull request 10922).
 rocksdb::Status Compactor::Compact(Compaction step) {
   database_.cutter->CutBefore(std::move(step.cuts));
   rocksdb::CompactionOptions how;

@@ -20,9 +20,9 @@
 
 namespace metasrv::io {
 
-// Runs all compactions of the state on a thread of its own: after a flush those that reads need, and periodically a
-// round that reclaims space. RocksDB's own picker ignores free space, and waits for more writes before it removes
-// deleted rows. Thread-safe.
+// Runs all compactions of the state on its own thread. After a flush it runs those that keep reads fast, and
+// periodically it runs a round that reclaims space. RocksDB's own picker is not used, because it ignores free space and
+// waits for more writes before it removes deleted rows. Thread-safe.
 class Compactor final : public BackgroundCompaction {
  public:
   struct Options {
@@ -31,7 +31,7 @@ class Compactor final : public BackgroundCompaction {
     CompactionHooks hooks;  // called on the compactor's thread
   };
 
-  // `database` outlives this.
+  // `database` must outlive the compactor.
   Compactor(StateDatabase& database, Generation generation, Options options);
   // Cancels a running compaction. The database takes no writes afterwards.
   ~Compactor() override;
@@ -41,7 +41,7 @@ class Compactor final : public BackgroundCompaction {
   void OnFlushed() override;
   void OnSwitched(Generation generation) override { generation_ = generation; }
   void ReclaimNow() override;
-  // Blocks while level 0 has far too many files and compaction is working on that.
+  // Blocks while level 0 has far too many files and a compaction is running.
   void WaitForBacklog() override;
   void ReleaseWaiters() override;
 
@@ -50,11 +50,14 @@ class Compactor final : public BackgroundCompaction {
 
   void Run();
   [[nodiscard]] rocksdb::Status Reclaim();
-  // Runs steps until none is left, and warms the cache between them. With a survey, also steps that reclaim space.
-  [[nodiscard]] rocksdb::Status RunSteps(CompactionInput input, const GarbageSurvey& survey);
-  [[nodiscard]] rocksdb::Status Observe(CompactionInput& input, const GarbageSurvey& survey);
+  // Runs compactions until none is due, and warms the cache between them. Compactions that reclaim space run only if
+  // `estimates` is not empty.
+  [[nodiscard]] rocksdb::Status RunSteps(CompactionInput input, const GarbageEstimates& estimates);
+  // Updates `input` with the current files, free space and oldest snapshot. Also adapts the block cache and the index
+  // layout.
+  [[nodiscard]] rocksdb::Status RefreshInput(CompactionInput& input, const GarbageEstimates& estimates);
   [[nodiscard]] rocksdb::Status Compact(Compaction step);
-  // False when the compactor is stopping.
+  // Sleeps for `duration`. Returns false if the compactor is stopping.
   [[nodiscard]] bool Pause(Clock::duration duration);
 
   StateDatabase& database_;
@@ -62,20 +65,21 @@ class Compactor final : public BackgroundCompaction {
   std::atomic<Generation> generation_;
   std::atomic<std::size_t> level0_files_per_run_ = kLevel0FilesPerRun;
   CacheWarmer warmer_;
-  std::string last_round_;            // what the last round saw; an unchanged database needs no survey
+  std::string last_fingerprint_;      // the files and limits at the last round; if unchanged, no estimate is made
   std::uint64_t round_sequence_ = 0;  // RocksDB's sequence number at that round
-  std::uint64_t new_bytes_ = 0;       // of the files that were added since that round ...
-  std::uint64_t counted_sequence_;    // ... up to this sequence number
+  std::uint64_t new_bytes_ = 0;       // the size of the files that were added since the last round
+  std::uint64_t counted_sequence_;    // `new_bytes_` includes the files up to this sequence number
 
   std::mutex mutex_;
   std::condition_variable changed_;
   Clock::time_point next_round_;
-  std::size_t steps_ = 0;
+  std::size_t steps_ = 0;  // the number of completed steps
   bool has_new_files_ = true;
   bool is_working_ = false;
-  bool holds_flushes_ = true;
+  bool throttles_flushes_ = true;  // false after ReleaseWaiters
   bool stopping_ = false;
-  // Last: its job uses the rest. Writers cannot starve it: they wait for it in WaitForBacklog.
+  // Declared last, because its job uses the other members. Writers cannot starve this low-priority thread, because they
+  // wait for it in WaitForBacklog.
   ThreadWorker worker_{{.name = "state-compact", .priority = ThreadPriority::kCompaction}};
 };
 

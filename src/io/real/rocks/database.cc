@@ -27,7 +27,7 @@ rocksdb::Options DbOptions(const RocksStateOptions& options, const StateDatabase
   db.write_buffer_size = options.table_bytes;
   db.statistics = rocksdb::CreateDBStatistics();
   db.statistics->set_stats_level(rocksdb::StatsLevel::kExceptHistogramOrTimers);
-  // The reader that releases a replaced file last may be the event loop.
+  // Obsolete files are deleted in the background, because the last reader to release one may be the event loop.
   db.avoid_unnecessary_blocking_io = true;
   // Limits writeback in flight: an fsync of the Raft log on the same disk waits behind all of it. Smaller
   // steps spread that delay over more commits, and do not lower their p99.
@@ -38,16 +38,17 @@ rocksdb::Options DbOptions(const RocksStateOptions& options, const StateDatabase
   // The Compactor picks all compactions.
   db.disable_auto_compactions = true;
   db.compaction_readahead_size = std::size_t{128} << 10U;
-  // With these two, ingestion never puts a file into an empty level above the highest run, which is the Compactor's.
+  // These two options keep ingestion from putting a file into an empty level above the highest run, which the Compactor
+  // needs for the next run.
   db.level_compaction_dynamic_level_bytes = true;
   db.max_bytes_for_level_base = std::uint64_t{1} << 50U;
   db.max_open_files = options.open_files_max.value_or(-1);
-  // Each shard of the table cache rounds its share of that limit up.
+  // Use one shard, because each shard of the table cache rounds up its share of max_open_files.
   if (options.open_files_max) db.table_cache_numshardbits = 0;
   return db;
 }
 
-// The environment of a database that is written.
+// The environment of a writable database. Its file system wrappers work around defects of RocksDB.
 class GuardedEnv final : public rocksdb::EnvWrapper {
  public:
   GuardedEnv(rocksdb::Env& base, const std::shared_ptr<rocksdb::FileSystem>& files, const StateDatabase& database)
@@ -66,7 +67,8 @@ Result<std::shared_ptr<rocksdb::Env>> MakeEnv(const RocksStateOptions& options, 
   return std::shared_ptr<rocksdb::Env>(new GuardedEnv(*env, files, database), delete_before_base);
 }
 
-// RocksDB's open reports some failed calls as an invalid argument or as corruption.
+// Returns the error of the last failed file system call if there is one, because RocksDB's open reports some such
+// failures as an invalid argument or as corruption.
 Error WithCause(const Error& error, const ReadFailureWatch& reads) {
   const bool may_hide_cause = error.kind == ErrorKind::kIncompatible || error.kind == ErrorKind::kCorrupt;
   if (!may_hide_cause || reads.status().ok()) return error;

@@ -38,16 +38,16 @@ class TombstoneHints {
   }
 
  private:
-  // A hint that is dropped comes again with the next scan.
+  // Further hints are dropped; the next scan of that range reports them again.
   static constexpr std::size_t kKeysMax = 64;
 
   std::mutex mutex_;
   std::vector<std::string> keys_;
 };
 
-// Keeps a compaction and an ingestion of several files apart. RocksDB 9.10 checks each ingested file against running
-// compactions, but then registers one key range for all files of a level, and fails an assertion if a compaction lies
-// between two of them. RocksDB 7.8 registers no range, so it needs no lock. Thread-safe.
+// Prevents a compaction from running during an ingestion of several files. RocksDB 9.10 checks each ingested file
+// against running compactions, but then registers one key range for all files of a level, and fails an assertion if a
+// compaction lies between two of them. RocksDB 7.8 registers no range, so it needs no lock. Thread-safe.
 class CompactionLock {
  public:
   [[nodiscard]] std::unique_lock<std::mutex> Acquire() {
@@ -61,18 +61,19 @@ class CompactionLock {
   std::mutex mutex_;
 };
 
-// One idle non-blocking cursor. Making a RocksDB iterator costs more than a short scan. Thread-safe.
+// Caches one idle non-blocking cursor, because creating a RocksDB iterator costs more than a short scan. Thread-safe.
 class SpareCursor {
  public:
   struct Loan {
-    std::unique_ptr<DbCursor> cursor;  // null: the borrower makes one
-    std::uint64_t epoch = 0;
+    std::unique_ptr<DbCursor> cursor;  // null: the borrower must create a cursor
+    std::uint64_t epoch = 0;           // the number of Drop calls before the loan
   };
 
   // `owner` identifies the snapshot that the cursor reads.
   [[nodiscard]] Loan Take(std::uint64_t owner);
   void Return(std::uint64_t owner, Loan loan);
-  // Releases the files that a compaction has replaced. A cursor on loan is dropped when it returns.
+  // Destroys the cached cursor, so that it releases the files that a compaction has replaced. A cursor on loan is
+  // destroyed when it is returned.
   void Drop();
 
  private:
@@ -87,7 +88,7 @@ struct StateDatabase {
   // Errors: kCorrupt, kIo, kNoSpace, kIncompatible.
   [[nodiscard]] static std::expected<std::shared_ptr<StateDatabase>, Error> Open(const RocksStateOptions& options);
 
-  // A client's read has failed: ends the process.
+  // Reports a failed read to `on_bad_read`, and exits the process.
   [[noreturn]] void FailRead(const rocksdb::Status& status) const;
 
   std::function<void(const Error&)> on_bad_read;

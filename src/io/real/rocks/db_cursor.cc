@@ -26,17 +26,18 @@ void DbCursor::Seek(std::string_view lower, std::string_view upper) {
   const ReadFailureWatch reads;
   if (!rows_) rows_.reset(database_.db->NewIterator(options_));
   rows_->Seek(target_.replace(sizeof(Generation), std::string::npos, lower));
-  Settle(reads);
+  UpdatePosition(reads);
 }
 
 void DbCursor::Next() {
   const ReadFailureWatch reads;
   rows_->Next();
-  Settle(reads);
+  UpdatePosition(reads);
 }
 
-void DbCursor::Settle(const ReadFailureWatch& reads) {
-  // RocksDB 7.8 can lose the error of a failed read and go on without that file, so its status is not enough.
+void DbCursor::UpdatePosition(const ReadFailureWatch& reads) {
+  // RocksDB 7.8 can lose the error of a failed read and continue without that file, so the iterator's status is not
+  // enough.
   blocked_ = mode_ == ReadMode::kNonBlocking && ReadLimit::WasHit();
   if (!blocked_ && !rows_->Valid() && rows_->status().IsIncomplete()) {
     const std::string position = LastSkippedRowKey();

@@ -15,9 +15,9 @@ namespace metasrv::io {
 
 struct StateDatabase;
 
-// Iterates over one generation of a RocksDB snapshot. Keys have no generation prefix. A failed read ends the process.
-// While it lives, it keeps files that compaction has replaced. In ReadMode::kNonBlocking it stops at the caller's
-// ReadLimit.
+// Iterates over one generation of a RocksDB snapshot, and returns keys without the generation prefix. A failed read
+// exits the process. The cursor pins the files that compaction replaces during its lifetime. In ReadMode::kNonBlocking
+// it stops at the caller's ReadLimit.
 class DbCursor final : public RowCursor {
  public:
   // `database` outlives the cursor. `snapshot` outlives every call but the destructor.
@@ -30,11 +30,12 @@ class DbCursor final : public RowCursor {
   [[nodiscard]] std::string_view key() const override { return key_; }
   [[nodiscard]] std::string_view value() const override { return rows_->value().ToStringView(); }
   [[nodiscard]] bool blocked() const override { return blocked_; }
-  // Set when tombstones blocked the cursor: the step found no row below this key.
+  // Set if the cursor blocked on a run of tombstones. The last Seek or Next found no row before this key.
   [[nodiscard]] const std::optional<std::string>& skipped_to() const { return skipped_to_; }
 
  private:
-  void Settle(const ReadFailureWatch& reads);
+  // Updates the cursor after the iterator has moved, and handles read errors and long runs of tombstones.
+  void UpdatePosition(const ReadFailureWatch& reads);
   [[nodiscard]] std::string LastSkippedRowKey() const;
 
   StateDatabase& database_;

@@ -22,7 +22,8 @@ std::optional<std::string> ValueOrDie(const StateDatabase& database, const rocks
 
 }  // namespace
 
-// The database's spare cursor, or a new one that becomes the spare. Limits the thread's reads while it lives.
+// Borrows the database's spare cursor, or creates one that becomes the spare. It imposes a ReadLimit on the thread
+// during its lifetime.
 class DbSnapshot::BorrowedCursor final : public RowCursor {
  public:
   explicit BorrowedCursor(const DbSnapshot& lender)
@@ -100,7 +101,8 @@ std::unique_ptr<RowCursor> DbSnapshot::TryScan(std::string_view lower, std::stri
   return nullptr;
 }
 
-// Only a range that slides forward is worth a look ahead: the next row may be large.
+// Caches an empty range. With `look_ahead` the range is extended to the next row. That read may be large, so it is made
+// only for scans that keep moving forward.
 void DbSnapshot::RememberGap(Gap gap, bool look_ahead, DbCursor& cursor) const {
   const char first = gap.lower[0];
   if (look_ahead && first != '\xff') {

@@ -32,7 +32,7 @@ class DbSnapshot final : public FrozenRows {
  private:
   class BorrowedCursor;
 
-  // No row has lower <= key < upper.
+  // An empty key range: no row has lower <= key < upper.
   struct Gap {
     std::string lower;
     std::string upper;
@@ -47,8 +47,8 @@ class DbSnapshot final : public FrozenRows {
   const rocksdb::Snapshot* const snapshot_;
   const std::uint64_t id_;  // unique in the process
 
-  // The last empty range that a non-blocking scan found, by the first byte of its keys. The state machine asks for the
-  // next slice of its expiry index with most writes.
+  // Caches the last empty range that a non-blocking scan has found, for each first byte of a key. This pays off because
+  // the state machine scans the next slice of its expiry index with most writes.
   mutable std::mutex mutex_;
   mutable std::map<char, Gap> gaps_;
 };

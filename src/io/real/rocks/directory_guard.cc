@@ -20,7 +20,8 @@ class DirectoryGuard final : public rocksdb::FileSystemWrapper {
   [[nodiscard]] const char* Name() const override { return "DirectoryGuard"; }
   [[nodiscard]] Result<void> Pin(const std::string& directory) { return pinned_.Pin(directory); }
 
-  // The open comes first, because it refuses a read that must not block.
+  // Open before checking the directory: the check can block, and the base file system refuses to open for a
+  // non-blocking read.
   IOStatus NewRandomAccessFile(const std::string& path, const FileOptions& options,
                                std::unique_ptr<rocksdb::FSRandomAccessFile>* file, IODebugContext* debug) override {
     IOStatus status = target()->NewRandomAccessFile(path, options, file, debug);

@@ -9,8 +9,9 @@
 
 namespace metasrv::io {
 
-// A file system that stays in the directory that is at `directory` now, as PinnedFiles does. It opens no table of
-// another one either, because two databases use the same names. Guards nothing if `directory` is absent. Errors: kIo.
+// Returns a RocksDB file system that refuses changes once the path `directory` leads to a different directory, as
+// PinnedFiles does. It also refuses to open tables there, because all databases use the same file names. It guards
+// nothing if `directory` is absent. Errors: kIo.
 [[nodiscard]] Result<std::shared_ptr<rocksdb::FileSystem>> NewDirectoryGuard(
     const std::shared_ptr<rocksdb::FileSystem>& base, const std::string& directory);
 

@@ -15,10 +15,10 @@ namespace metasrv::io {
 // Writes an SST file beside the database, for ingestion. After an error it does nothing, and Finish reports the error.
 class ExternalFile {
  public:
-  // `options`: those of the database in `directory`.
+  // `options` are those of the database in `directory`.
   ExternalFile(const rocksdb::Options& options, const std::string& directory, Generation generation);
 
-  // No value: a tombstone. Requires: keys ascend strictly.
+  // Adds a row, or a tombstone if `value` is nullopt. Requires: keys ascend strictly.
   void Add(std::string_view key, std::optional<std::string_view> value);
   // Syncs the file. Requires: a row was added.
   [[nodiscard]] rocksdb::Status Finish() { return status_.ok() ? writer_.Finish() : status_; }
@@ -34,11 +34,11 @@ class ExternalFile {
   rocksdb::Status status_;
 };
 
-// Whether `path`, or a name in the directory, is that of an ExternalFile.
+// Returns whether `path`, which may be a bare file name, names an ExternalFile.
 [[nodiscard]] bool IsExternalFile(std::string_view path);
 
-// Moves the files into the database as one atomic, durable change, after all earlier changes. Of files with the same
-// key, the later one wins.
+// Moves the files into the database as one atomic, durable change, after all earlier changes. If several files have the
+// same key, the later file wins.
 [[nodiscard]] rocksdb::Status IngestFiles(rocksdb::DB& db, const std::vector<std::string>& paths);
 
 // Deletes the external files that a crash has left. Requires: called before the first ExternalFile of the database.

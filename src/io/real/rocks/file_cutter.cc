@@ -9,7 +9,7 @@
 namespace metasrv::io {
 namespace {
 
-// Building a filter takes 8 bytes a row.
+// The row limit of a file, because building its Bloom filter takes 8 bytes of memory per row.
 constexpr std::uint64_t kRowsMax = 500'000;
 
 class Partitioner final : public rocksdb::SstPartitioner {
@@ -21,7 +21,8 @@ class Partitioner final : public rocksdb::SstPartitioner {
   rocksdb::PartitionerResult ShouldPartition(const rocksdb::PartitionerRequest& request) override {
     const std::string_view previous = request.prev_user_key->ToStringView();
     const std::string_view key = request.current_user_key->ToStringView();
-    if (request.current_output_file_size < file_bytes_) rows_ = 0;  // RocksDB has begun a file by size
+    // RocksDB has started a new file at the size limit.
+    if (request.current_output_file_size < file_bytes_) rows_ = 0;
     file_bytes_ = request.current_output_file_size;
     bool is_cut = KeyspaceOf(previous) != KeyspaceOf(key) || (++rows_ > kRowsMax && previous != key);
     for (; !cuts_.empty() && cuts_.front() <= key; cuts_ = cuts_.subspan(1)) is_cut |= previous < cuts_.front();
@@ -34,7 +35,7 @@ class Partitioner final : public rocksdb::SstPartitioner {
   }
 
  private:
-  std::span<const std::string> cuts_;  // those behind the last key
+  std::span<const std::string> cuts_;  // the cuts that have not been passed yet
   std::uint64_t rows_ = 0;
   std::uint64_t file_bytes_ = 0;
 };

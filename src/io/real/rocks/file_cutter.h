@@ -13,7 +13,7 @@ namespace metasrv::io {
 // before a file has so many rows that building its filter takes much memory. Used by the compactor's thread.
 class FileCutter final : public rocksdb::SstPartitionerFactory {
  public:
-  // For the next compaction. Requires: `keys` ascend.
+  // Sets the keys at which the next compaction starts a new output file. Requires: `keys` ascend.
   void CutBefore(std::vector<std::string> keys) { keys_ = std::move(keys); }
 
   [[nodiscard]] std::unique_ptr<rocksdb::SstPartitioner> CreatePartitioner(

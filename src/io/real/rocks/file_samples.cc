@@ -12,7 +12,7 @@ namespace {
 constexpr const char* kProperty = "metasrv.samples";
 constexpr std::size_t kSamplesMax = 64;
 constexpr std::size_t kKeyBytesMax = 512;
-// A small file keeps fewer samples, down to half of this many.
+// A small file's samples are halved until at most this many remain, or the stride reaches kSmallFileStride.
 constexpr std::size_t kSmallFileSamples = 8;
 constexpr std::uint64_t kSmallFileStride = std::uint64_t{128} << 10U;
 
@@ -33,7 +33,7 @@ bool TakeNumber(std::string_view& text, std::uint64_t& number) {
   return true;
 }
 
-// Takes one sample at a random place in each stride of bytes, and doubles the stride when it has too many.
+// Takes one sample at a random offset in each stride of bytes, and doubles the stride when it has too many samples.
 class Sampler final : public rocksdb::TablePropertiesCollector {
  public:
   rocksdb::Status AddUserKey(const rocksdb::Slice& key, const rocksdb::Slice& value, rocksdb::EntryType type,

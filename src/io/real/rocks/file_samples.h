@@ -15,7 +15,7 @@ namespace metasrv::io {
 // Counting tombstones cannot do that: one of them may hide 30 bytes or 30 MB.
 struct FileSamples {
   struct Row {
-    std::string key;  // empty: too long to be kept
+    std::string key;  // empty if the key is too long to store
     std::uint64_t bytes = 0;
   };
 
@@ -25,10 +25,10 @@ struct FileSamples {
   std::vector<Row> rows;
 };
 
-// Adds FileSamples to each file that is written.
+// Returns the collector that adds FileSamples to each new SST file.
 [[nodiscard]] std::shared_ptr<rocksdb::TablePropertiesCollectorFactory> NewFileSampler();
 
-// None for a file of an earlier release.
+// Returns nullopt if the file has no valid samples, as in files of an earlier release.
 [[nodiscard]] std::optional<FileSamples> ReadFileSamples(const rocksdb::TableProperties& properties);
 
 }  // namespace metasrv::io

@@ -13,7 +13,8 @@
 namespace metasrv::io {
 namespace {
 
-// Large values stay unread. A lookup that would need one has found that the row is still large.
+// The read limit of one lookup. A lookup that exceeds it has shown that the row is still large, without reading the
+// value.
 constexpr std::size_t kLookupBytesMax = std::size_t{64} << 10U;
 // With fewer samples, a file may have many live rows although no sample has one.
 constexpr std::size_t kConclusiveSamples = 16;
@@ -23,7 +24,7 @@ struct LiveFile {
   std::shared_ptr<const rocksdb::TableProperties> properties;
 };
 
-// Leaves out a file that an installer deletes meanwhile.
+// Lists the live files, except those that a snapshot installer deletes during the call.
 std::expected<std::vector<LiveFile>, rocksdb::Status> LiveFiles(rocksdb::DB& db) {
   std::vector<rocksdb::LiveFileMetaData> metas;
   db.GetLiveFilesMetaData(&metas);
@@ -37,7 +38,8 @@ std::expected<std::vector<LiveFile>, rocksdb::Status> LiveFiles(rocksdb::DB& db)
   return files;
 }
 
-// A flat index has a whole key for each block, and a delta of another.
+// Estimates the size of the file's filter and flat index. The index stores one whole and one delta-encoded key per
+// block.
 std::uint64_t MetadataBytes(const rocksdb::TableProperties& file) {
   const std::uint64_t key_bytes = file.raw_key_size / std::max<std::uint64_t>(file.num_entries, 1);
   return file.num_data_blocks * (key_bytes + key_bytes / 2) + file.filter_size;
@@ -54,15 +56,15 @@ void CacheMetadata(rocksdb::DB& db, const std::string& key) {
   const std::string behind = key + '\0';
   const std::string end = behind + '\0';
   std::string unused;
-  db.Get({}, behind, &unused).PermitUncheckedError();  // the lookup meets the same error
+  db.Get({}, behind, &unused).PermitUncheckedError();  // the later lookup reports the error
   const rocksdb::Slice bound(end);
   rocksdb::ReadOptions options;
   options.iterate_upper_bound = &bound;
   std::unique_ptr<rocksdb::Iterator>(db.NewIterator(options))->Seek(behind);
 }
 
-// Whether the row was deleted, or replaced by a much smaller one. The size of the newer files accounts for other
-// overwrites.
+// Returns whether the row was deleted, or replaced by a much smaller one. The planner accounts for other overwrites by
+// the size of the newer files.
 std::expected<bool, rocksdb::Status> IsGone(rocksdb::DB& db, const rocksdb::ReadOptions& options,
                                             const FileSamples::Row& row) {
   if (row.key.empty()) return false;
@@ -78,7 +80,7 @@ std::expected<bool, rocksdb::Status> IsGone(rocksdb::DB& db, const rocksdb::Read
   return false;
 }
 
-// A file of an earlier release has no samples: its first and last key stand in.
+// A file of an earlier release has no samples, so its first and last key serve as samples.
 FileSamples SamplesOf(const LiveFile& file) {
   if (auto samples = ReadFileSamples(*file.properties)) return *std::move(samples);
   const std::uint64_t tombstones = file.properties->num_deletions;
@@ -100,36 +102,36 @@ std::expected<Garbage, rocksdb::Status> GarbageOf(rocksdb::DB& db, const rocksdb
                        static_cast<double>(std::max<std::uint64_t>(samples.obsolete_bytes + samples.sampled_bytes, 1));
   const bool is_conclusive = samples.rows.empty() || samples.rows.size() >= kConclusiveSamples || is_range_deleted;
   return Garbage{.bytes = static_cast<std::uint64_t>(share * static_cast<double>(file.meta.size)),
-                 .is_all = is_conclusive && gone == samples.rows.size(),
-                 .is_in_itself = samples.obsolete_bytes > 0};
+                 .is_whole_file = is_conclusive && gone == samples.rows.size(),
+                 .has_obsolete_entries = samples.obsolete_bytes > 0};
 }
 
 }  // namespace
 
-std::expected<GarbageSurvey, rocksdb::Status> SurveyGarbage(rocksdb::DB& db) {
-  // Tombstones that arrive during the survey are in none of its files, and must not count.
+std::expected<GarbageEstimates, rocksdb::Status> EstimateGarbage(rocksdb::DB& db) {
+  // Read from a snapshot, because tombstones that arrive later are in none of the listed files, and must not count.
   rocksdb::ManagedSnapshot snapshot(&db);
   rocksdb::ReadOptions options;
   options.snapshot = snapshot.snapshot();
   options.fill_cache = false;
   ASSIGN_OR_RETURN(const auto files, LiveFiles(db));
-  GarbageSurvey survey;
+  GarbageEstimates estimates;
   for (const LiveFile& file : files) {
     const bool is_range_deleted = std::ranges::any_of(files, [&file](const LiveFile& other) {
       return other.properties->num_range_deletions > 0 && other.meta.smallestkey <= file.meta.smallestkey &&
              file.meta.largestkey <= other.meta.largestkey;
     });
     ASSIGN_OR_RETURN(const auto garbage, GarbageOf(db, options, file, is_range_deleted));
-    survey.emplace(file.meta.name, garbage);
+    estimates.emplace(file.meta.name, garbage);
   }
-  return survey;
+  return estimates;
 }
 
-std::expected<std::vector<SstFile>, rocksdb::Status> ListFiles(rocksdb::DB& db, const GarbageSurvey& survey) {
+std::expected<std::vector<SstFile>, rocksdb::Status> ListFiles(rocksdb::DB& db, const GarbageEstimates& estimates) {
   ASSIGN_OR_RETURN(auto live, LiveFiles(db));
   std::vector<SstFile> files;
   for (auto& [meta, properties] : live) {
-    const auto garbage = survey.find(meta.name);
+    const auto garbage = estimates.find(meta.name);
     files.push_back({.name = meta.name,
                      .level = meta.level,
                      .smallest = std::move(meta.smallestkey),
@@ -143,7 +145,7 @@ std::expected<std::vector<SstFile>, rocksdb::Status> ListFiles(rocksdb::DB& db, 
                      .has_range_tombstone = properties->num_range_deletions > 0,
                      .smallest_sequence = meta.smallest_seqno,
                      .largest_sequence = meta.largest_seqno,
-                     .garbage = garbage == survey.end() ? std::nullopt : std::optional(garbage->second)});
+                     .garbage = garbage == estimates.end() ? std::nullopt : std::optional(garbage->second)});
   }
   return files;
 }

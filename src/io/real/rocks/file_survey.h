@@ -11,14 +11,14 @@
 
 namespace metasrv::io {
 
-// By file name.
-using GarbageSurvey = std::map<std::string, Garbage>;
+// Maps the name of each SST file to its estimated garbage.
+using GarbageEstimates = std::map<std::string, Garbage>;
 
-// Looks up the sampled rows of every live file. Blocks.
-[[nodiscard]] std::expected<GarbageSurvey, rocksdb::Status> SurveyGarbage(rocksdb::DB& db);
+// Estimates the garbage of every live file by looking up its sampled rows. Blocks.
+[[nodiscard]] std::expected<GarbageEstimates, rocksdb::Status> EstimateGarbage(rocksdb::DB& db);
 
-// The live files by level; level 0 has the newest file first.
+// Returns the live files, ordered by level; level 0 has the newest file first.
 [[nodiscard]] std::expected<std::vector<SstFile>, rocksdb::Status> ListFiles(rocksdb::DB& db,
-                                                                             const GarbageSurvey& survey);
+                                                                             const GarbageEstimates& estimates);
 
 }  // namespace metasrv::io

@@ -15,7 +15,7 @@ using rocksdb::IODebugContext;
 using rocksdb::IOOptions;
 using rocksdb::IOStatus;
 
-// A file that ends after so many bytes.
+// Makes a file appear to end after `bytes`.
 class ShortenedFile final : public rocksdb::FSSequentialFileOwnerWrapper {
  public:
   ShortenedFile(std::unique_ptr<rocksdb::FSSequentialFile> target, std::uint64_t bytes)

@@ -8,11 +8,11 @@
 
 namespace metasrv::io {
 
-// An environment in which nothing can be changed, so that a database can be read on a full or read-only disk. The
-// newest write-ahead log ends where its records do, as if it had been cut.
+// A RocksDB environment that refuses every change, so that a database can be read on a full or read-only disk. The
+// newest write-ahead log appears truncated at the end of its records.
 class FrozenEnv final : public rocksdb::EnvWrapper {
  public:
-  // `base` outlives this. `newest_wal`: none when there is no such log.
+  // `base` must outlive this object. `newest_wal` is nullopt if there is no write-ahead log.
   FrozenEnv(rocksdb::Env& base, std::optional<WalEnd> newest_wal);
 };
 

@@ -11,7 +11,7 @@ IndexLayout::IndexLayout(const BlockCache& cache) : block_cache_bytes_(cache.byt
   table.format_version = 5;
   table.block_cache = cache.blocks();
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
-  // A record may be as large as thousands of blocks. It shares none with its neighbours.
+  // Give a large record a block of its own, because it may be as large as thousands of normal blocks.
   table.block_size_deviation = 99;
   table.index_type = rocksdb::BlockBasedTableOptions::kBinarySearchWithFirstKey;
   table.index_shortening = rocksdb::BlockBasedTableOptions::IndexShorteningMode::kNoShortening;

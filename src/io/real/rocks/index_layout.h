@@ -14,14 +14,14 @@ namespace metasrv::io {
 
 // RocksDB's block-based tables, with one of two layouts for the index and the filter of each new file. Thread-safe.
 //
-// A flat index has the first and the last key of each block, so a read beside a large row never loads that row. But
-// it is cached as one block, and a cache miss reads a megabyte. A partitioned index lacks the first keys, and a miss
-// reads 4 KiB. New files get that one while flat indexes would crowd the block cache.
+// A flat index has the first and the last key of each block, so a read next to a large row never loads that row. But it
+// is cached as one block, and a cache miss reads a megabyte. A partitioned index lacks the first keys, and a miss reads
+// 4 KiB. New files get a partitioned index while flat ones would take most of the block cache.
 class IndexLayout final : public rocksdb::TableFactory {
  public:
   explicit IndexLayout(const BlockCache& cache);
 
-  // `bytes`: of flat indexes and filters for the whole state.
+  // Selects the layout of new files. `bytes` is the size of flat indexes and filters for the whole state.
   void SetMetadataBytes(std::uint64_t bytes) { *is_partitioned_ = bytes > block_cache_bytes_ / 4 * 3; }
 
   [[nodiscard]] const char* Name() const override { return "IndexLayout"; }
@@ -43,7 +43,8 @@ class IndexLayout final : public rocksdb::TableFactory {
   const std::size_t block_cache_bytes_;
   std::shared_ptr<rocksdb::TableFactory> flat_;  // reads both layouts
   std::shared_ptr<rocksdb::TableFactory> partitioned_;
-  std::shared_ptr<std::atomic<bool>> is_partitioned_ = std::make_shared<std::atomic<bool>>(false);  // with all clones
+  // Shared with all clones of this factory.
+  std::shared_ptr<std::atomic<bool>> is_partitioned_ = std::make_shared<std::atomic<bool>>(false);
 };
 
 }  // namespace metasrv::io

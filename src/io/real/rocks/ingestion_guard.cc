@@ -43,7 +43,8 @@ class IngestionFileSystem final : public rocksdb::FileSystemWrapper {
     return status;
   }
 
-  // A full or failing disk fails the copy too, which reports that.
+  // Reports every failure as "not supported", so that RocksDB copies the file. On a full or failing disk the copy then
+  // fails with the real error.
   IOStatus LinkFile(const std::string& from, const std::string& to, const IOOptions& options,
                     IODebugContext* debug) override {
     const IOStatus status = target()->LinkFile(from, to, options, debug);

@@ -25,7 +25,7 @@ using OnLoss = std::function<void(const std::string&)>;
 struct Table {
   std::string name;
   std::unique_ptr<rocksdb::SstFileReader> reader;
-  std::uint64_t applied_end = 0;  // 0: it lacks that row
+  std::uint64_t applied_end = 0;  // the file's last applied index plus one; 0 if the file lacks that row
 
   [[nodiscard]] std::unique_ptr<rocksdb::Iterator> Seek(const std::string& key) const {
     std::unique_ptr<rocksdb::Iterator> rows(reader->NewIterator({}));
@@ -65,13 +65,13 @@ class LooseTables final : public sm::Reader {
     Cursor(const LooseTables& owner, const std::string& lower, std::string upper)
         : owner_(owner), upper_(std::move(upper)) {
       for (const Table& table : owner.tables_) rows_.push_back(table.Seek(lower));
-      Settle();
+      SkipToVisibleRow();
     }
 
     [[nodiscard]] bool Valid() const override { return newest_ != nullptr; }
     void Next() override {
       Skip();
-      Settle();
+      SkipToVisibleRow();
     }
     [[nodiscard]] std::string_view key() const override {
       return newest_->key().ToStringView().substr(sizeof(Generation));
@@ -86,7 +86,7 @@ class LooseTables final : public sm::Reader {
       }
     }
 
-    void Settle() {
+    void SkipToVisibleRow() {
       for (FindNewest(); Valid() && IsStaleExpiry(); FindNewest()) Skip();
     }
 
@@ -94,7 +94,7 @@ class LooseTables final : public sm::Reader {
       newest_ = nullptr;
       for (std::size_t i = 0; i < rows_.size(); ++i) {
         rocksdb::Iterator& row = *rows_[i];
-        if (!row.status().ok()) owner_.Lose(owner_.tables_[i], row.status());
+        if (!row.status().ok()) owner_.ReportLoss(owner_.tables_[i], row.status());
         if (!row.Valid() || row.key().ToStringView() >= upper_) continue;
         const int order = newest_ != nullptr ? row.key().compare(newest_->key()) : -1;
         if (order < 0 || (order == 0 && SeqOf(row) >= SeqOf(*newest_))) newest_ = &row;
@@ -114,16 +114,18 @@ class LooseTables final : public sm::Reader {
 
     const LooseTables& owner_;
     const std::string upper_;
-    std::vector<std::unique_ptr<rocksdb::Iterator>> rows_;  // of each table
+    std::vector<std::unique_ptr<rocksdb::Iterator>> rows_;  // one iterator for each table
     rocksdb::Iterator* newest_ = nullptr;
   };
 
-  void Lose(const Table& table, const rocksdb::Status& status) const {
-    if (reported_.insert(table.name).second)
+  void ReportLoss(const Table& table, const rocksdb::Status& status) const {
+    const bool is_first_report = reported_.insert(table.name).second;
+    if (is_first_report)
       on_loss_("a part of the table " + table.name + ", whose keys may have older values: " + status.ToString());
   }
 
-  std::vector<Table> tables_;  // of a row that is no record, the last version is the newest
+  // Sorted by `applied_end`. For a row without a sequence number, the last table has the newest version.
+  std::vector<Table> tables_;
   const OnLoss on_loss_;
   std::string prefix_ = GenerationPrefix(kFirstGeneration);
   mutable std::set<std::string> reported_;

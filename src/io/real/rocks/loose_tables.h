@@ -9,10 +9,10 @@
 
 namespace metasrv::io {
 
-// The rows in the tables of a state that has no usable MANIFEST. That file alone orders the tables, so the rows' own
-// sequence numbers decide between versions, and no deletion in one table hides a row of another. The state hash shows
-// whether that has changed anything; `on_loss` is told if so. Changes nothing on the disk. Not thread-safe.
-// Errors: kIo, kNotFound.
+// Salvages the rows from the SST files of a state that has no usable MANIFEST. Only the MANIFEST orders the files, so
+// each record's own sequence number decides between its versions, and a tombstone in one file hides no row of another.
+// If the state hash shows that the result differs from the original, `on_loss` is called. Changes nothing on the disk.
+// Not thread-safe. Errors: kIo, kNotFound.
 [[nodiscard]] Result<std::shared_ptr<const sm::Reader>> ReadLooseTables(
     const std::string& directory, std::function<void(const std::string& loss)> on_loss);
 

@@ -18,27 +18,27 @@ class ManifestFile final : public rocksdb::FSWritableFileOwnerWrapper {
       : FSWritableFileOwnerWrapper(std::move(target)), has_failed_(has_failed) {}
 
   IOStatus Append(const rocksdb::Slice& data, const IOOptions& options, IODebugContext* debug) override {
-    return Note(target()->Append(data, options, debug));
+    return RecordIfFailed(target()->Append(data, options, debug));
   }
   IOStatus Append(const rocksdb::Slice& data, const IOOptions& options, const rocksdb::DataVerificationInfo& info,
                   IODebugContext* debug) override {
-    return Note(target()->Append(data, options, info, debug));
+    return RecordIfFailed(target()->Append(data, options, info, debug));
   }
   IOStatus Flush(const IOOptions& options, IODebugContext* debug) override {
-    return Note(target()->Flush(options, debug));
+    return RecordIfFailed(target()->Flush(options, debug));
   }
   IOStatus RangeSync(std::uint64_t at, std::uint64_t bytes, const IOOptions& options, IODebugContext* debug) override {
-    return Note(target()->RangeSync(at, bytes, options, debug));
+    return RecordIfFailed(target()->RangeSync(at, bytes, options, debug));
   }
   IOStatus Sync(const IOOptions& options, IODebugContext* debug) override {
-    return Note(target()->Sync(options, debug));
+    return RecordIfFailed(target()->Sync(options, debug));
   }
   IOStatus Fsync(const IOOptions& options, IODebugContext* debug) override {
-    return Note(target()->Fsync(options, debug));
+    return RecordIfFailed(target()->Fsync(options, debug));
   }
 
  private:
-  IOStatus Note(IOStatus status) {
+  IOStatus RecordIfFailed(IOStatus status) {
     if (!status.ok()) has_failed_ = true;
     return status;
   }

@@ -24,15 +24,16 @@ using rocksdb::IODebugContext;
 using rocksdb::IOOptions;
 using rocksdb::IOStatus;
 
-// RocksDB asks for readahead only when it has used up the last one, and begins at 8 KiB with each cursor. A larger
-// range lets the disk work while the scan does.
+// Readahead covers this multiple of the requested range, so that the disk works while the scan does. RocksDB requests
+// readahead only when it has used up the previous range, and starts at 8 KiB with each cursor.
 constexpr std::size_t kReadaheadFactor = 4;
 
 thread_local ReadLimit* current_limit = nullptr;
 thread_local std::uint64_t read_failures = 0;
 thread_local IOStatus last_read_failure;
 
-// RocksDB's callers take "not found" for an absent row.
+// Records a failure for ReadFailureWatch. "Not found" becomes an I/O error, because callers would take it for an absent
+// row.
 IOStatus NoteIfFailed(IOStatus status) {
   if (status.ok()) return status;
   ++read_failures;
@@ -64,7 +65,8 @@ class LimitedFile : public rocksdb::FSRandomAccessFile {
     return IOStatus::IOError("read limit");
   }
 
-  // Opening a file may wait for the disk. It happens in a read only with a limit of open files.
+  // Refuses to open a file during a non-blocking read, because opening may wait for the disk. A read opens files only
+  // if `open_files_max` is set.
   [[nodiscard]] static bool MayOpen() {
     ReadLimit* const limit = current_limit;
     if (limit == nullptr || limit->source_ == ReadLimit::Source::kDisk) return true;
@@ -72,7 +74,8 @@ class LimitedFile : public rocksdb::FSRandomAccessFile {
     return false;
   }
 
-  // RocksDB asks for readahead even when the blocks are in its cache. So it begins only with a read inside the range.
+  // Only records the range, because RocksDB requests readahead even for blocks in its cache. The readahead starts with
+  // the first file read inside the range.
   IOStatus Prefetch(std::uint64_t offset, std::size_t size, const IOOptions& /*options*/,
                     IODebugContext* /*debug*/) final {
     if (current_limit != nullptr) return IOStatus::OK();
@@ -92,7 +95,7 @@ class LimitedFile : public rocksdb::FSRandomAccessFile {
 
   virtual IOStatus ReadBlocking(std::uint64_t offset, std::size_t size, rocksdb::Slice& result,
                                 char* scratch) const = 0;
-  // False unless all bytes were in memory.
+  // Reads without blocking. Returns false unless all bytes were in memory.
   [[nodiscard]] virtual bool ReadCached(std::uint64_t offset, std::size_t size, char* scratch) const = 0;
   virtual void StartPrefetch(std::uint64_t offset, std::size_t size) const = 0;
 
@@ -207,14 +210,14 @@ class ReadLimitFileSystem final : public rocksdb::FileSystemWrapper {
   IOStatus GetChildren(const std::string& path, const IOOptions& options, std::vector<std::string>* names,
                        IODebugContext* debug) override {
     IOStatus status = target()->GetChildren(path, options, names, debug);
-    // RocksDB also lists an archive that it never creates, and needs to hear "not found" for it.
+    // RocksDB also lists a folder "archive" that it never creates, and expects "not found" for it.
     if (!path.ends_with("/archive")) static_cast<void>(NoteIfFailed(status));
     return status;
   }
 
   IOStatus GetFileSize(const std::string& path, const IOOptions& options, std::uint64_t* size,
                        IODebugContext* debug) override {
-    // After a failure RocksDB also tries the name that LevelDB would use.
+    // After a failure RocksDB retries with LevelDB's suffix ".ldb". That second failure must not hide the first.
     IOStatus status = target()->GetFileSize(path, options, size, debug);
     return path.ends_with(".ldb") ? status : NoteIfFailed(std::move(status));
   }
@@ -227,7 +230,7 @@ class ReadLimitEnv final : public rocksdb::EnvWrapper {
     system_clock_ = base.GetSystemClock();
   }
 
-  // RocksDB asks the environment for these two, not its file system.
+  // RocksDB calls the next two methods on the environment, not on its file system.
   rocksdb::Status FileExists(const std::string& path) override {
     rocksdb::Status status = EnvWrapper::FileExists(path);
     if (!status.ok() && path.ends_with("/CURRENT"))

@@ -13,8 +13,8 @@ namespace metasrv::io {
 class ReadLimit {
  public:
   enum class Source {
-    kPageCache,  // a read of other data fails and starts a prefetch
-    kDisk,
+    kPageCache,  // a read of uncached data fails, and starts a prefetch
+    kDisk,       // reads may block; only their total size is limited
   };
 
   ReadLimit(Source source, std::size_t bytes);
@@ -22,7 +22,7 @@ class ReadLimit {
   ReadLimit(const ReadLimit&) = delete;
   ReadLimit& operator=(const ReadLimit&) = delete;
 
-  // Whether this thread has a limit that has failed a read.
+  // Returns whether this thread's current limit has made a read fail.
   [[nodiscard]] static bool WasHit();
 
  private:
@@ -33,13 +33,13 @@ class ReadLimit {
   bool was_hit_ = false;
 };
 
-// Notices a failed open, listing or table read on this thread, since its construction. RocksDB 7.8 can lose such an
-// error and go on without that file, so the status of an iterator is not enough. A read beyond a ReadLimit does not
-// count.
+// Detects whether an open, a listing or a table read has failed on this thread since the object's construction. RocksDB
+// 7.8 can lose such an error and continue without that file, so the status of an iterator is not enough. A read beyond
+// a ReadLimit does not count as a failure.
 class ReadFailureWatch {
  public:
   ReadFailureWatch();
-  // The last failure; ok without one.
+  // Returns the last failure, or OK if there was none.
   [[nodiscard]] rocksdb::Status status() const;
 
  private:

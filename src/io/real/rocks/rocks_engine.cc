@@ -23,7 +23,8 @@
 namespace metasrv::io {
 namespace {
 
-// Never read. RocksDB 7.8 fails an assertion on a disk error in a compaction that has nothing but a range tombstone.
+// A dummy row that Drop writes with each range tombstone, and that is never read. RocksDB 7.8 fails an assertion on a
+// disk error in a compaction that contains only a range tombstone.
 constexpr std::string_view kDroppedRow = "dropped";
 
 // Write and Drop go to RocksDB's memtable, without a write-ahead log.
@@ -60,7 +61,7 @@ class RocksEngine final : public StateEngine {
     return WriteToMemtable(batch);
   }
 
-  // Writes nothing when there are no such rows. The compactor flushes the tombstone and reclaims the space.
+  // Writes a range tombstone, unless the range has no rows. The compactor flushes the tombstone and reclaims the space.
   Result<void> Drop(Generation first, Generation end) override {
     if (first >= end) return {};
     const std::string lower = GenerationPrefix(first);
@@ -79,7 +80,8 @@ class RocksEngine final : public StateEngine {
     return status.ok() ? WriteToMemtable(batch) : ToResult(status);
   }
 
-  // Deleting files ignores snapshots. The tombstone covers the rows in other files.
+  // DeleteFilesInRange ignores snapshots, so the generation must have none. Drop then covers the rows in the remaining
+  // files.
   Result<void> DropUnread(Generation generation) override {
     const std::string lower = GenerationPrefix(generation);
     const std::string upper = GenerationPrefix(generation + 1);

@@ -21,26 +21,27 @@ namespace metasrv::io {
 struct RocksStateOptions {
   std::string directory;  // created when missing
   std::size_t block_cache_bytes = std::size_t{64} << 20U;
-  std::size_t table_bytes = StateOptions().table_bytes;  // as in StateOptions; the sizes of files scale with it
-  // Nothing on the disk is changed, and writes fail. Requires: there is a state in `directory`.
+  std::size_t table_bytes = StateOptions().table_bytes;  // the size of a row table; file sizes scale with it
+  // If set, nothing on the disk is changed, and writes fail. Requires: there is a state in `directory`.
   bool read_only = false;
-  rocksdb::Env* env = nullptr;       // not owned; null: the operating system's
-  std::function<void()> on_durable;  // as in StateOptions
+  rocksdb::Env* env = nullptr;       // not owned; null selects RocksDB's default environment
+  std::function<void()> on_durable;  // see StateOptions::on_durable
   // How often the store flushes its rows and looks for space to reclaim.
   std::chrono::milliseconds reclaim_interval{8'000};
-  // Memory for the block cache, which is released with free(). Null: operator new.
+  // Allocates memory for the block cache, which releases it with free(). Null selects operator new.
   void* (*allocate_block)(std::size_t bytes) = nullptr;
   // Called on the reading thread after a failed read, before the process exits with status 1; may be empty.
   std::function<void(const Error&)> on_bad_read;
-  // Beyond this many descriptors, files are closed and opened again on demand, which is slower. None: no limit.
+  // Beyond this many descriptors, files are closed and reopened on demand, which is slower. Nullopt means no limit.
   std::optional<int> open_files_max;
-  bool writes_may_block = false;  // as in StateOptions
+  bool writes_may_block = false;  // see StateOptions::writes_may_block
 };
 
-// The state's engine on RocksDB. Errors: as of an EngineOpener.
+// Opens or creates the StateEngine that is backed by RocksDB. Errors: those of an EngineOpener.
 [[nodiscard]] Result<std::shared_ptr<StateEngine>> OpenRocksEngine(const RocksStateOptions& options);
 
-// A store on that engine, with threads as its workers. `loop` runs the completions and must outlive the store.
+// Opens a StateStore on RocksDB, with real threads as its workers. `loop` runs the completions and must outlive the
+// store.
 [[nodiscard]] Result<std::unique_ptr<StateStore>> OpenRocksState(const RocksStateOptions& options, EventLoop& loop);
 
 }  // namespace metasrv::io

@@ -21,11 +21,11 @@
 namespace metasrv::io {
 namespace {
 
-// The end of an unreadable range is searched in so many bytes more than its first key has.
+// The search for the end of an unreadable range tries keys up to this many bytes longer than the range's first key.
 constexpr std::size_t kSearchedBytes = 64;
 constexpr int kSalvageFilesMax = 64;
 
-// "key `a`" for a record, for the operator.
+// Describes a row for the operator, for example as "key `a`".
 std::string DescribeRow(std::string_view row_key) {
   const std::string_view row = row_key.substr(std::min(row_key.size(), sizeof(Generation)));
   const std::string records = sm::RecordRow("");
@@ -54,7 +54,7 @@ class SalvagedRows final : public sm::Reader {
    public:
     Cursor(const SalvagedRows& owner, std::string lower, std::string upper)
         : owner_(owner), position_(std::move(lower)), upper_(std::move(upper)) {
-      if (!SeeksTo(position_)) SkipCorruption();
+      if (!TrySeek(position_)) SkipCorruption();
     }
 
     [[nodiscard]] bool Valid() const override { return rows_->Valid() && rows_->key().ToStringView() < upper_; }
@@ -69,33 +69,38 @@ class SalvagedRows final : public sm::Reader {
     [[nodiscard]] std::string_view value() const override { return rows_->value().ToStringView(); }
 
    private:
-    // With a new iterator, because one that has failed may keep its error.
-    bool SeeksTo(const std::string& target) {
+    // Returns whether a seek to `target` succeeds. It uses a new iterator, because a failed one may keep its error.
+    bool TrySeek(const std::string& target) {
       rows_.reset(owner_.db_->NewIterator({}));
       rows_->Seek(target);
       return rows_->status().ok();
     }
-    bool SeeksBehind(const std::string& prefix) { return SeeksTo(std::min(sm::PrefixEnd(prefix), upper_)); }
+    bool TrySeekPast(const std::string& prefix) { return TrySeek(std::min(sm::PrefixEnd(prefix), upper_)); }
 
-    // Seeks fail up to the end of the corrupt block or file. Shortens the last key until a seek behind all keys with
-    // that prefix succeeds, and then bisects each further byte of the last target that fails.
+    // Moves to the first readable row after a corrupt block or file, inside which all seeks fail. It shortens the last
+    // read key until a seek past all keys with that prefix succeeds. Then it extends the prefix byte by byte, with a
+    // binary search for the smallest byte at which that seek still succeeds.
     void SkipCorruption() {
       const std::string cause = rows_->status().ToString();
       std::string prefix = position_;
-      while (prefix.size() > sizeof(Generation) && !SeeksBehind(prefix)) prefix.pop_back();
-      while (prefix.size() < position_.size() + kSearchedBytes) prefix.push_back(FirstByteThatSeeks(prefix));
-      static_cast<void>(SeeksBehind(prefix));
+      while (prefix.size() > sizeof(Generation) && !TrySeekPast(prefix)) prefix.pop_back();
+      while (prefix.size() < position_.size() + kSearchedBytes) prefix.push_back(FirstReadableNextByte(prefix));
+      static_cast<void>(TrySeekPast(prefix));
       owner_.on_loss_("the rows of the state between " + DescribeRow(position_) + " and " +
                       (Valid() ? DescribeRow(rows_->key().ToStringView()) : "its end") + ": " + cause);
     }
 
-    char FirstByteThatSeeks(const std::string& prefix) {
+    char FirstReadableNextByte(const std::string& prefix) {
       unsigned low = 0;
       for (unsigned high = UINT8_MAX; low < high;) {
         const unsigned middle = (low + high) / 2;
         const std::string longer = prefix + static_cast<char>(middle);
-        const bool seeks = sm::PrefixEnd(longer) > position_ && SeeksBehind(longer);
-        seeks ? high = middle : low = middle + 1;
+        const bool seeks = sm::PrefixEnd(longer) > position_ && TrySeekPast(longer);
+        if (seeks) {
+          high = middle;
+        } else {
+          low = middle + 1;
+        }
       }
       return static_cast<char>(low);
     }
@@ -106,7 +111,8 @@ class SalvagedRows final : public sm::Reader {
     std::unique_ptr<rocksdb::Iterator> rows_;
   };
 
-  // Without the row that names it, the generation is that of the last row.
+  // Returns the key prefix of the current generation. If the row `current` is unreadable, the last row's generation is
+  // used.
   [[nodiscard]] std::string FindGeneration() const {
     std::string prefix;
     const rocksdb::Status status = db_->Get({}, RowKey(kNoGeneration, kCurrentRow), &prefix);
@@ -140,7 +146,7 @@ class TextFile final : public rocksdb::FSSequentialFile {
   std::string text_;
 };
 
-// The file CURRENT seems to name `manifest`, whatever has become of it.
+// A file system in which CURRENT appears to name `manifest`, even if that file is missing or corrupt.
 class ChosenManifest final : public rocksdb::FileSystemWrapper {
  public:
   explicit ChosenManifest(std::string manifest)
@@ -163,15 +169,16 @@ class ChosenManifest final : public rocksdb::FileSystemWrapper {
   const std::string manifest_;
 };
 
-// `goes_back`: to the last version whose files are all there.
+// Opens the database with the given MANIFEST. With `may_roll_back`, RocksDB falls back to the last version whose files
+// all exist.
 Result<std::shared_ptr<const sm::Reader>> OpenCorrupt(const std::string& directory, const std::string& manifest,
-                                                      bool goes_back, const SalvagedRows::OnLoss& on_loss) {
+                                                      bool may_roll_back, const SalvagedRows::OnLoss& on_loss) {
   const std::shared_ptr<rocksdb::Env> base = rocksdb::NewCompositeEnv(std::make_shared<ChosenManifest>(manifest));
   const std::shared_ptr<rocksdb::Env> env(new FrozenEnv(*base, std::nullopt),
                                           [base](rocksdb::Env* outer) { delete outer; });
   rocksdb::Options options = BaseOptions(env.get());
   options.paranoid_checks = false;
-  options.best_efforts_recovery = goes_back;
+  options.best_efforts_recovery = may_roll_back;
   options.skip_stats_update_on_db_open = true;
   options.max_open_files = kSalvageFilesMax;
   ASSIGN_OR_RETURN(auto db, OpenDbToRead(options, directory));
@@ -184,9 +191,9 @@ Result<std::shared_ptr<const sm::Reader>> SalvageState(const std::string& direct
                                                        std::function<void(const std::string& loss)> on_loss) {
   ASSIGN_OR_RETURN(auto manifests, ListIfPresent(PosixFileSystem(), directory));
   std::erase_if(manifests, [](const std::string& name) { return !name.starts_with("MANIFEST-"); });
-  for (const bool goes_back : {false, true}) {
+  for (const bool may_roll_back : {false, true}) {
     for (const std::string& manifest : manifests | std::views::reverse) {
-      auto rows = OpenCorrupt(directory, manifest, goes_back, on_loss);
+      auto rows = OpenCorrupt(directory, manifest, may_roll_back, on_loss);
       if (!rows && rows.error().kind == ErrorKind::kIo) return rows;
       const std::optional<LogId> applied = rows ? sm::ReadLastApplied(**rows) : std::nullopt;
       if (applied && EndOf(applied) >= needed_end) return rows;

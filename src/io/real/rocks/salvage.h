@@ -10,10 +10,10 @@
 
 namespace metasrv::io {
 
-// The readable rows of a corrupt state. Reads skip the others and tell `on_loss` which keys they may lack. The rows may
-// be those of an earlier flush, if the files of the last one are lost, as long as it has `needed_end` entries;
-// otherwise they are those of ReadLooseTables. Changes nothing on the disk. Not thread-safe. Errors: those of
-// OpenDbToRead.
+// Returns a reader for the readable rows of a corrupt state. Reads skip unreadable rows, and report the affected key
+// range to `on_loss`. If the files of the last flush are lost, the rows are those of an earlier flush, provided that it
+// has applied all entries before `needed_end`. Otherwise they come from ReadLooseTables. Changes nothing on the disk.
+// Not thread-safe. Errors: those of OpenDbToRead.
 [[nodiscard]] Result<std::shared_ptr<const sm::Reader>> SalvageState(
     const std::string& directory, LogIndex needed_end, std::function<void(const std::string& loss)> on_loss);
 

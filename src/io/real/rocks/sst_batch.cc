@@ -7,7 +7,7 @@
 namespace metasrv::io {
 namespace {
 
-// A smaller file says little about the next ones.
+// The compression ratio of a file below this size is ignored, because it says little about the next files.
 constexpr std::uint64_t kSampleBytesMin = std::uint64_t{1} << 20U;
 constexpr std::uint64_t kProbeBytes = 4 * kSampleBytesMin;
 constexpr int kUncompressedFiles = 3;
@@ -24,7 +24,7 @@ SstBatch::SstBatch(const StateDatabase& database, FileUse use)
       options_(database.options) {}
 
 void SstBatch::Add(Generation generation, std::string_view key, std::optional<std::string_view> value) {
-  // A file has rows of one generation: one that spanned others would be compacted with them.
+  // A file holds rows of only one generation, because a file that spanned others would be compacted with them.
   if (file_ && (generation != generation_ || key <= file_->last_key())) FinishFile();
   if (!status_.ok()) return;
   if (!work_) work_.emplace(CommitDelay::kFlush);
@@ -43,8 +43,8 @@ void SstBatch::FinishFile() {
   bytes_ = 0;
 }
 
-// Failed attempts to compress take a third of this thread's time. After a file that has hardly shrunk, a few skip them.
-// Then a small file probes whether the rows compress again.
+// Compressing incompressible rows wastes a third of this thread's time. So after a file that has hardly shrunk, the
+// next few are written uncompressed. Then a small file probes whether the rows compress again.
 void SstBatch::ChooseCompression(const std::string& path) {
   is_probe_ = uncompressed_files_ == 1;
   if (uncompressed_files_ > 0) {
@@ -61,14 +61,15 @@ void SstBatch::Ingest() {
   FinishFile();
   const auto lock = paths_.size() > 1 ? compaction_lock_.Acquire() : std::unique_lock<std::mutex>();
   if (status_.ok()) status_ = IngestFiles(db_, paths_);
-  // RocksDB ignores a failure to remove the old name of a linked file, which would keep its space.
+  // Remove the files' old names. RocksDB ignores its own failure to do so, and the hard link would keep the space in
+  // use.
   Discard();
 }
 
 void SstBatch::Discard() {
   file_.reset();
   bytes_ = 0;
-  // The next start deletes a file that stays.
+  // If a deletion fails, the next start deletes the file.
   for (const std::string& path : std::exchange(paths_, {})) {
     env_->GetFileSystem()->DeleteFile(path, {}, nullptr).PermitUncheckedError();
   }

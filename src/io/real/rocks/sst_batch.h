@@ -35,22 +35,22 @@ class SstBatch final : public SortedFiles {
  private:
   void ChooseCompression(const std::string& path);
 
-  rocksdb::DB& db_;                  // for Ingest only: this may outlive it
-  CompactionLock& compaction_lock_;  // likewise
+  rocksdb::DB& db_;                  // only Ingest uses the database, which this object may outlive
+  CompactionLock& compaction_lock_;  // owned by the database, so only Ingest uses it
   const std::shared_ptr<rocksdb::Env> env_;
   const std::string directory_;
   const FileUse use_;
-  const rocksdb::CompressionType compression_;  // of the database
-  rocksdb::Options options_;                    // of the next file
-  int uncompressed_files_ = 0;                  // still to be written
-  bool is_probe_ = false;                       // the next file is compressed, after uncompressed ones
+  const rocksdb::CompressionType compression_;  // the database's configured compression
+  rocksdb::Options options_;                    // the options for the next file
+  int uncompressed_files_ = 0;                  // how many more files to write without compression
+  bool is_probe_ = false;                       // the next file tests whether compression pays off again
   rocksdb::Status status_;
-  std::vector<std::string> paths_;  // not ingested yet
+  std::vector<std::string> paths_;  // the files that were not ingested yet
 
-  std::optional<FileWork> work_;  // from the first row until the ingestion
+  std::optional<FileWork> work_;  // set from the first row until the ingestion
   std::optional<ExternalFile> file_;
-  Generation generation_ = 0;  // of `file_`
-  std::uint64_t bytes_ = 0;    // of the rows in `file_`
+  Generation generation_ = 0;  // the generation of the rows in `file_`
+  std::uint64_t bytes_ = 0;    // the uncompressed size of the rows in `file_`
 };
 
 }  // namespace metasrv::io

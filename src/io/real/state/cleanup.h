@@ -19,7 +19,7 @@ class Cleanup {
     job();
   }
 
-  // Shares `object`, which the cleanup thread destroys.
+  // Converts `object` to a shared_ptr whose deleter runs on the cleanup thread.
   template <class T>
   [[nodiscard]] std::shared_ptr<T> Share(std::unique_ptr<T> object) const {
     return {object.release(), [cleanup = *this](T* last) { cleanup.Run([owned = std::unique_ptr<T>(last)] {}); }};

@@ -11,8 +11,9 @@
 
 namespace metasrv::io {
 
-// The jobs of the store's flush worker, in the order of issue (K15). A job that depends on the log or on another worker
-// is held here until its release, and so are all later jobs. So no job waits for another one. Thread-safe.
+// Passes jobs to the state store's flush worker in the order of issue (storage.md, K15). A job that depends on the log
+// or on another worker is held here until its release, and so are all later jobs. A running job therefore never blocks
+// on another one. Thread-safe.
 class FlushQueue {
  public:
   using Ticket = std::uint64_t;
@@ -37,7 +38,7 @@ class FlushQueue {
     }
   }
 
-  // As in Worker. Held jobs do not count.
+  // Blocks until the worker has at most `jobs_max` unfinished jobs. Held jobs do not count.
   void WaitForJobs(std::size_t jobs_max) { worker_->WaitForJobs(jobs_max); }
 
  private:
@@ -48,7 +49,7 @@ class FlushQueue {
 
   std::mutex mutex_;
   std::deque<HeldJob> held_;
-  Ticket first_ticket_ = 0;  // of the front of `held_`
+  Ticket first_ticket_ = 0;  // the ticket of the first job in `held_`
   const std::unique_ptr<Worker> worker_;
 };
 

@@ -26,7 +26,7 @@ Result<Generation> ReadCurrentGeneration(StateEngine& engine) {
   return *generation;
 }
 
-// None unless rows of a generation after `current` are staged.
+// Returns nullopt unless a generation after `current` is staged.
 Result<std::optional<StagedGeneration>> ReadStaged(StateEngine& engine, Generation current) {
   const auto row = engine.Get(kNoGeneration, kStagedRow);
   if (!row) return FailedTo("read state", row.error());
@@ -37,7 +37,7 @@ Result<std::optional<StagedGeneration>> ReadStaged(StateEngine& engine, Generati
   return StagedGeneration{*generation, (*row)->substr(sizeof(Generation))};
 }
 
-// An install that a crash cut short left rows of a generation that stay unread, unless they are staged.
+// Deletes every generation except the current and the staged one. A crash during an install can leave others behind.
 Result<void> DropLeftovers(StateEngine& engine, Generation current, const std::optional<StagedGeneration>& staged) {
   const Generation last = std::numeric_limits<Generation>::max();
   Result<void> dropped = engine.Drop(kFirstGeneration, current);
@@ -123,12 +123,13 @@ void Generations::Run(Task work, Done done) {
     if (!host_.failure()) work();
     PoisonUnlessOk(files_->status());
     if (!done) return;
-    // The present state is not more durable for this, whatever the result.
+    // Report gets `false` whatever the result, because this work has not made the current state more durable.
     host_.Report([done = std::move(done), ok = !host_.failure()](bool) mutable { done(ok); }, false);
   });
 }
 
-// The last rows and the switch are one ingestion. The flush worker reports it, in order with flushes (K15).
+// One ingestion adds the last rows and switches the generation. The flush worker reports the switch, so that it is
+// ordered with the flushes (storage.md, K15).
 void Generations::SwitchTo(Generation generation, Done done) {
   staged_.reset();
   Run([this, generation] {
@@ -152,8 +153,9 @@ void Generations::ReportSwitch(Generation generation, Done done) {
 
 void Generations::OnSwitched(std::shared_ptr<const FrozenRows> base) {
   const Generation old = std::exchange(current_, base->generation());
-  host_.ShowGeneration(std::move(base));
-  // Behind the last flush of the old generation. A crash before the drop is durable leaves the rows to the next start.
+  host_.ActivateGeneration(std::move(base));
+  // Drop the old generation after its last flush. If a crash comes before the drop is durable, the next start deletes
+  // the rows.
   host_.flushes().Add([this, old] { Run([this, old] { PoisonUnlessOk(engine_.Drop(old, old + 1)); }); });
 }
 
@@ -167,7 +169,7 @@ void Generations::ForgetStaged() {
 }
 
 void Generations::WriteRows(Generation generation, sm::RowBatch batch, std::string mark) {
-  // Rows behind the last mark share no file with staged ones: they may have to be forgotten.
+  // Rows without a mark may have to be discarded, so they must not share a file with staged rows.
   if (mark.empty()) IngestStaged();
   if (!std::ranges::is_sorted(batch.rows)) std::ranges::sort(batch.rows);
   for (const auto& [key, value] : batch.rows) files_->Add(generation, key, value);

@@ -14,30 +14,30 @@
 
 namespace metasrv::io {
 
-// What an installer needs of its store.
+// The part of the state store that Generations uses to install a snapshot.
 class InstallHost {
  public:
   using Done = std::move_only_function<void(bool ok)>;
 
   virtual ~InstallHost() = default;
 
-  // On a worker. The generation as the engine has it now.
+  // Returns an engine snapshot of `generation`. Called on a worker.
   [[nodiscard]] virtual std::shared_ptr<const FrozenRows> Freeze(Generation generation) const = 0;
-  // On the loop. Queues the flush of earlier writes. From now on reads and writes use the generation of `base`, which
-  // has all its rows.
-  virtual void ShowGeneration(std::shared_ptr<const FrozenRows> base) = 0;
-  // Its jobs also run when the store closes.
+  // Switches reads and writes to the generation of `base`, which holds all its rows. Earlier writes are queued for a
+  // flush first. Called on the loop.
+  virtual void ActivateGeneration(std::shared_ptr<const FrozenRows> base) = 0;
+  // Returns the store's flush queue, whose jobs also run when the store closes.
   [[nodiscard]] virtual FlushQueue& flushes() = 0;
 
-  // On any thread. Calls `done(ok)` on the loop unless the store is gone. With `ok` the store also announces that more
-  // of the state is durable.
+  // Calls `done(ok)` on the loop, unless the store is destroyed first. If `ok`, the store also announces that more of
+  // the state is durable. May be called on any thread.
   virtual void Report(Done done, bool ok) = 0;
-  // On a worker. Fails the store for good (K6).
+  // Fails the store permanently (storage.md, K6). Called on a worker.
   virtual void Poison(Error error, std::string_view what) = 0;
   [[nodiscard]] virtual std::optional<Error> failure() const = 0;
 };
 
-// An unfinished installation: where its rows are, and the mark that goes with them.
+// An unfinished snapshot install: the generation that holds its rows, and the position mark from which it can resume.
 struct StagedGeneration {
   Generation generation = 0;
   std::string mark;
@@ -56,15 +56,15 @@ struct StoredGenerations {
 // thread of its own, so that a transfer does not delay the flushes of the present state.
 class Generations {
  public:
-  // `host` and `engine` outlive this, and this outlives the jobs that it gives to `host`.
+  // `host` and `engine` must outlive this object, which must outlive the jobs that it gives to `host`.
   Generations(InstallHost& host, StateEngine& engine, std::unique_ptr<Worker> worker, StoredGenerations stored);
 
-  // As in sm::Store.
+  // These three implement the methods of sm::Store with the same names.
   [[nodiscard]] std::unique_ptr<sm::Installer> NewInstaller();
   [[nodiscard]] std::optional<std::string> Staged() const;
   [[nodiscard]] std::unique_ptr<sm::Installer> ResumeInstaller();
 
-  // For shutdown: blocks until this has released every job that it holds among the host's flushes.
+  // Blocks until this object has released every job that it holds in the host's flush queue. Used at shutdown.
   void WaitForJobs() { worker_->WaitForJobs(0); }
 
  private:
@@ -78,10 +78,10 @@ class Generations {
   void OnSwitched(std::shared_ptr<const FrozenRows> base);
   void ForgetStaged();
 
-  // On the flush worker.
+  // Runs on the flush worker.
   void ReportSwitch(Generation generation, Done done);
 
-  // On the installer's thread.
+  // These methods run on the installer's thread.
   void WriteRows(Generation generation, sm::RowBatch batch, std::string mark);
   void IngestStaged();
   void PoisonUnlessOk(const Result<void>& result);
@@ -92,11 +92,11 @@ class Generations {
   Generation newest_;
   std::optional<StagedGeneration> staged_;
 
-  // The installer's thread owns these two.
+  // Only the installer's thread uses `files_` and `unflushed_`.
   const std::unique_ptr<SortedFiles> files_;
-  std::optional<StagedGeneration> unflushed_;  // set: `files_` holds the rows up to this mark, and no others
+  std::optional<StagedGeneration> unflushed_;  // if set, `files_` holds exactly the rows up to this mark
 
-  const std::unique_ptr<Worker> worker_;  // last: its jobs use the rest
+  const std::unique_ptr<Worker> worker_;  // declared last, because its jobs use the other members
 };
 
 }  // namespace metasrv::io

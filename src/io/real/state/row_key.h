@@ -7,25 +7,26 @@
 
 namespace metasrv::io {
 
-// Rows of one generation live under its number (be64).
+// Numbers the complete copies of the state; each snapshot install creates a new one. Every row key begins with its
+// generation, as 8 big-endian bytes.
 using Generation = std::uint64_t;
 inline constexpr Generation kFirstGeneration = 1;
 
 // Reserved for rows about the whole store.
 inline constexpr Generation kNoGeneration = 0;
-// The prefix of the generation that clients read. Absent: kFirstGeneration.
+// The row that holds the prefix of the generation that clients read. If it is absent, that is kFirstGeneration.
 inline constexpr std::string_view kCurrentRow = "current";
-// The prefix of the generation of an unfinished install, followed by its mark.
+// The row that holds the generation prefix of an unfinished snapshot install, followed by its position mark.
 inline constexpr std::string_view kStagedRow = "staged";
 
-// The prefix of the generation's rows; that of the next one is the first key behind them.
+// Returns the key prefix of the generation's rows. The next generation's prefix is their exclusive upper bound.
 [[nodiscard]] inline std::string GenerationPrefix(Generation generation) {
   std::string prefix;
   for (int shift = 56; shift >= 0; shift -= 8) prefix.push_back(static_cast<char>(generation >> shift));
   return prefix;
 }
 
-// The generation whose prefix `bytes` begin with; none when they are too short.
+// Parses the generation prefix at the start of `bytes`. Returns nullopt if `bytes` is too short.
 [[nodiscard]] inline std::optional<Generation> ParseGeneration(std::string_view bytes) {
   if (bytes.size() < sizeof(Generation)) return std::nullopt;
   Generation generation = 0;

@@ -17,17 +17,17 @@ namespace metasrv::io {
 struct RowTable::Change {
   static constexpr std::uint32_t kNotLarge = UINT32_MAX;
 
-  std::atomic<Version> version = 0;  // changes while others look for an older one
+  std::atomic<Version> version = 0;  // atomic, because readers pass this change while it is overwritten
   const Change* older = nullptr;
   char* bytes = nullptr;
   std::size_t size = 0;
-  std::uint32_t room = 0;           // behind this change
-  std::uint32_t large = kNotLarge;  // its place in large_
+  std::uint32_t capacity = 0;       // the bytes available for a value directly after this struct
+  std::uint32_t large = kNotLarge;  // the value's index in `large_`
   bool deletes = false;
 
   [[nodiscard]] Value value() const { return deletes ? Value() : Value({bytes, size}); }
 
-  // The newest one that counts at `upto`, or null.
+  // Returns the newest change in the list with a version up to `upto`, or null.
   [[nodiscard]] const Change* At(Version upto) const {
     const Change* change = this;
     while (change != nullptr && change->version.load(std::memory_order_relaxed) > upto) change = change->older;
@@ -35,11 +35,11 @@ struct RowTable::Change {
   }
 };
 
-// A row is one piece of memory: this, `height` links to the rows behind it, and its key. The order is a skip list: the
-// lowest links lead through all rows, each higher one through about a quarter of those below.
+// A node of the skip list. One allocation holds this struct, `height` links to later rows, and the key. The lowest
+// level links all rows, and each higher level about a quarter of the level below.
 struct RowTable::Row {
   std::atomic<const Change*> newest;
-  Row* same_bucket;
+  Row* next_in_bucket;
   std::size_t hash;
   std::uint32_t key_size;
   std::uint32_t height;
@@ -57,12 +57,12 @@ namespace {
 constexpr std::size_t kBytesPerBucket = 512;
 constexpr std::size_t kBucketsMin = 64;
 constexpr std::size_t kBlockBytesMin = std::size_t{16} << 10U;
-// Blocks of this size lie in large pages (src/process/large_pages.cc), in which a search finds its rows sooner.
+// Blocks of this size are backed by huge pages (src/process/large_pages.cc), which makes searches faster.
 constexpr std::size_t kBlockBytesMax = std::size_t{8} << 20U;
-constexpr std::size_t kLineBytes = 64;
-constexpr std::size_t kFetchedBytes = 5 * kLineBytes;
+constexpr std::size_t kCacheLineBytes = 64;
+constexpr std::size_t kPrefetchBytes = 5 * kCacheLineBytes;
 
-// The low bits of a hash choose the bucket.
+// Selects a filter bit by the hash's high bits, because the low bits select the bucket.
 std::uint64_t FilterBit(std::size_t hash) { return std::uint64_t{1} << (std::rotl(hash, 6) & 63U); }
 
 }  // namespace
@@ -73,7 +73,7 @@ RowTable::RowTable(std::size_t bytes)
       heights_(bytes),
       buckets_(static_cast<Bucket*>(Allocate(bucket_count_ * sizeof(Bucket)))) {
   std::uninitialized_value_construct_n(buckets_, bucket_count_);
-  bytes_ = 0;  // of rows
+  bytes_ = 0;  // the buckets do not count
 }
 
 RowTable::~RowTable() { CHECK_EQ(holds_.load(std::memory_order_acquire), 0U); }
@@ -96,12 +96,12 @@ RowTable::Row* RowTable::FindRow(std::string_view key, std::size_t hash) const {
   if ((bucket.filter.load(std::memory_order_relaxed) & FilterBit(hash)) == 0) return nullptr;
   Row* row = bucket.first.load(std::memory_order_acquire);
   while (row != nullptr) {
-    // The key and the first value lie behind the row: what is read next arrives together with it.
-    for (std::size_t at = kLineBytes; at <= kFetchedBytes; at += kLineBytes) {
+    // Prefetch the key and the first value, which follow the row in memory and are read next.
+    for (std::size_t at = kCacheLineBytes; at <= kPrefetchBytes; at += kCacheLineBytes) {
       __builtin_prefetch(reinterpret_cast<const char*>(row) + at);
     }
     if (row->hash == hash && row->key() == key) break;
-    row = row->same_bucket;
+    row = row->next_in_bucket;
   }
   return row;
 }
@@ -112,7 +112,7 @@ RowTable::Row* RowTable::LowerBound(std::string_view key, std::array<Link*, kHei
   for (std::size_t level = kHeightMax; level-- > 0;) {
     Link* link = smaller == nullptr ? &first_[level] : &smaller->next(level);
     Row* next = link->load(std::memory_order_acquire);
-    // What a higher level has found is known not to be smaller.
+    // The row that the level above has found is known not to be smaller, so it needs no comparison.
     while (next != nullptr && next != found && next->key() < key) {
       smaller = next;
       link = &smaller->next(level);
@@ -127,8 +127,8 @@ RowTable::Row* RowTable::LowerBound(std::string_view key, std::array<Link*, kHei
 RowTable::Change* RowTable::NewChange(std::optional<std::string> value, Version version) {
   const std::size_t size = value ? value->size() : 0;
   const bool is_large = size > knobs.copied_bytes_max;
-  const std::size_t room = is_large ? 0 : size;
-  auto* change = new (Allocate(sizeof(Change) + room)) Change;
+  const std::size_t capacity = is_large ? 0 : size;
+  auto* change = new (Allocate(sizeof(Change) + capacity)) Change;
   change->version = version;
   change->size = size;
   change->deletes = !value;
@@ -137,7 +137,7 @@ RowTable::Change* RowTable::NewChange(std::optional<std::string> value, Version 
     change->large = static_cast<std::uint32_t>(large_.size());
     change->bytes = large_.emplace_back(std::make_unique<std::string>(*std::move(value)))->data();
   } else {
-    change->room = static_cast<std::uint32_t>(room);
+    change->capacity = static_cast<std::uint32_t>(capacity);
     change->bytes = reinterpret_cast<char*>(change + 1);
     if (value) std::memcpy(change->bytes, value->data(), size);
   }
@@ -149,7 +149,7 @@ bool RowTable::Overwrite(Change& change, const std::optional<std::string>& value
     bytes_ -= std::exchange(large_[change.large], nullptr)->size();
     return false;
   }
-  if (value && value->size() > change.room) return false;
+  if (value && value->size() > change.capacity) return false;
   change.version = version;
   change.deletes = !value;
   change.size = value ? value->size() : 0;
@@ -169,7 +169,7 @@ void RowTable::Put(std::string_view key, std::optional<std::string> value, Versi
     return AddRow(key, hash, std::move(value), version);
   }
   auto* newest = const_cast<Change*>(row->newest.load(std::memory_order_relaxed));
-  // Only the writer makes holds, so that there is none until this returns if there is none now.
+  // Only the writer creates holds, so none can appear during this call.
   const bool is_held = newest->version <= held_ && holds_.load(std::memory_order_acquire) > 0;
   if (!is_held && Overwrite(*newest, value, version)) return;
   Change* change = NewChange(std::move(value), version);
@@ -186,16 +186,16 @@ bool RowTable::FollowsLastAdded(std::string_view key) const {
 void RowTable::AddRow(std::string_view key, std::size_t hash, std::optional<std::string> value, Version version) {
   std::size_t height = 1;
   for (std::uint64_t draw = heights_.Next(); height < kHeightMax && (draw & 3U) == 0; draw >>= 2U) ++height;
-  void* const place = Allocate(Row::Bytes(height, key.size()));
-  const Change* const change = NewChange(std::move(value), version);  // right behind it
+  void* const memory = Allocate(Row::Bytes(height, key.size()));
+  const Change* const change = NewChange(std::move(value), version);  // allocated directly after the row
   Bucket& bucket = BucketOf(hash);
-  Row* row = new (place) Row{change, bucket.first.load(std::memory_order_relaxed), hash,
-                             static_cast<std::uint32_t>(key.size()), static_cast<std::uint32_t>(height)};
+  Row* row = new (memory) Row{change, bucket.first.load(std::memory_order_relaxed), hash,
+                              static_cast<std::uint32_t>(key.size()), static_cast<std::uint32_t>(height)};
   for (std::size_t level = 0; level < height; ++level) {
     new (&row->next(level)) Link(before_[level]->load(std::memory_order_relaxed));
   }
   std::memcpy(reinterpret_cast<char*>(&row->next(height)), key.data(), key.size());
-  // The row is complete: readers may find it from here on.
+  // The row is complete, so publish it to readers.
   for (std::size_t level = 0; level < height; ++level) {
     std::exchange(before_[level], &row->next(level))->store(row, std::memory_order_release);
   }

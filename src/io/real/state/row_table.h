@@ -14,18 +14,18 @@
 
 namespace metasrv::io {
 
-// Rows of the state that were written lately, in memory and in order. One thread writes; any thread reads at the same
-// time without waiting. Every change has a version, the number of the batch it belongs to: who reads names the last
-// version that counts. Versions that nobody can ask for any more make room at once; the others, and all rows, when the
-// table goes.
+// The state store's memtable: an ordered, multi-version map of the recently written rows. One thread writes, and any
+// thread may read concurrently without a lock. Each change carries a version, which is the number of its batch, and a
+// reader passes the newest version that it wants to see. A version that no Hold keeps is overwritten in place. Held
+// versions and the rows themselves are freed only with the table.
 class RowTable {
  public:
   using Version = std::uint64_t;
 
-  // What a row was changed to; no bytes: it was deleted.
+  // The new value of a row; nullopt is a tombstone.
   using Value = std::optional<std::string_view>;
 
-  // `bytes`: about how much it will hold.
+  // `bytes` is the expected size of the table's contents.
   explicit RowTable(std::size_t bytes);
   ~RowTable();
   RowTable(const RowTable&) = delete;
@@ -36,18 +36,18 @@ class RowTable {
 
   // Gives `version` to the changes of version 0, which were made before their version was known.
   // Requires: the table has no other change, and no reader.
-  void Number(Version version) { first_version_ = last_ = version; }
+  void AssignVersion(Version version) { first_version_ = last_ = version; }
 
-  // The row as of `version`, which is the newest or held; none when it was not changed by then. The bytes live as long
-  // as the Hold, or, without one, until the next Put.
+  // Returns the row as of `version`, or nullopt if the table has no change of it up to that version. `version` must be
+  // the newest or a held one. The bytes stay valid as long as the Hold or, without one, until the next Put.
   [[nodiscard]] std::optional<Value> Find(std::string_view key, Version version) const;
 
-  // What it takes in memory, but for the table of places.
+  // Returns the memory that the rows use, excluding the hash buckets.
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
   class Cursor;
 
-  // Keeps the newest version that there is when it is made, so that other threads can read it, and later ones too.
+  // Keeps the table's newest version from being overwritten, so that other threads can read it while writes continue.
   class Hold {
    public:
     // Requires: called by the writer.
@@ -69,46 +69,48 @@ class RowTable {
   struct Row;
   using Link = std::atomic<Row*>;
 
-  // Each row of a bucket sets one bit of its filter, so that most lookups of an absent key touch no row.
+  // A bucket of the hash index. Each of its rows sets one bit of `filter`, so that most lookups of an absent key touch
+  // no row.
   struct Bucket {
     Link first;
     std::atomic<std::uint64_t> filter;
   };
 
-  static constexpr std::size_t kHeightMax = 12;
+  static constexpr std::size_t kHeightMax = 12;  // the number of levels of the skip list
 
   [[nodiscard]] static std::size_t Hash(std::string_view key);
   [[nodiscard]] Bucket& BucketOf(std::size_t hash) const { return buckets_[hash & (bucket_count_ - 1)]; }
   [[nodiscard]] Row* FindRow(std::string_view key, std::size_t hash) const;
-  // The first row that is not smaller than `key`, or null. `before`: the links that lead behind smaller rows, per
-  // height; may be null.
+  // Returns the first row that is not smaller than `key`, or null. If `before` is not null, it receives the link at
+  // which `key` would be inserted on each level of the skip list.
   [[nodiscard]] Row* LowerBound(std::string_view key, std::array<Link*, kHeightMax>* before) const;
-  // Whether `key` lies right behind the row that was added last, before every other.
+  // Returns whether `key` sorts between the last added row and that row's successor.
   [[nodiscard]] bool FollowsLastAdded(std::string_view key) const;
-  // Requires: `before_` leads to the place of `key`.
+  // Requires: `before_` holds the links at which `key` must be inserted.
   void AddRow(std::string_view key, std::size_t hash, std::optional<std::string> value, Version version);
   [[nodiscard]] Change* NewChange(std::optional<std::string> value, Version version);
-  // Whether `change`, which nobody else reads, could take the value; if not, it has given its memory back.
+  // Stores `value` in `change`, and returns false if it does not fit. A large old value is freed, and also yields
+  // false. Requires: no reader can see `change`.
   [[nodiscard]] bool Overwrite(Change& change, const std::optional<std::string>& value, Version version);
   [[nodiscard]] void* Allocate(std::size_t bytes);
 
   mutable std::atomic<std::size_t> holds_ = 0;
   mutable Version held_ = 0;   // the newest version that was ever held
-  Version last_ = 0;           // of all changes
-  Version first_version_ = 0;  // see Number
+  Version last_ = 0;           // the newest version of any change
+  Version first_version_ = 0;  // the version that AssignVersion gave to the changes of version 0
   const std::size_t block_bytes_;
-  const std::size_t bucket_count_;  // a power of two
-  mutable std::array<Link, kHeightMax> first_{};
-  // Batches are sorted, and new keys come in runs: the next row then needs no search.
+  const std::size_t bucket_count_;                // a power of two
+  mutable std::array<Link, kHeightMax> first_{};  // the head of the skip list on each level
+  // Batches are sorted and new keys come in runs, so the next row often follows this one and needs no search.
   const Row* last_added_ = nullptr;
-  std::array<Link*, kHeightMax> before_{};  // the links that lead behind it, per height
-  Prng heights_;
+  std::array<Link*, kHeightMax> before_{};  // on each level, the link for an insertion after `last_added_`
+  Prng heights_;                            // draws the skip list height of each new row
   std::size_t bytes_ = 0;
   std::vector<std::unique_ptr<std::byte[]>> blocks_;
-  std::byte* free_ = nullptr;
+  std::byte* free_ = nullptr;  // the unused part of the newest block
   std::size_t free_bytes_ = 0;
-  Bucket* const buckets_;                            // in the first block
-  std::vector<std::unique_ptr<std::string>> large_;  // values that kept their memory
+  Bucket* const buckets_;                            // allocated in the first block
+  std::vector<std::unique_ptr<std::string>> large_;  // large values, which are moved in instead of copied
 };
 
 // Walks the rows in ascending order, whatever their version. Any thread may have one.
@@ -120,10 +122,10 @@ class RowTable::Cursor {
   [[nodiscard]] bool Valid() const { return row_ != nullptr; }
   void Next();                                 // Requires: Valid()
   [[nodiscard]] std::string_view key() const;  // Requires: Valid()
-  // The row's last change with a version in (after, upto]; none when there is no such change. Requires: Valid(), and
+  // Returns the row's last change with a version in (after, upto], or nullopt if there is none. Requires: Valid(), and
   // `upto` is the newest version or held.
   [[nodiscard]] std::optional<Value> Find(Version after, Version upto) const;
-  // The version of that change.
+  // Returns the version of the change that Find returns.
   [[nodiscard]] std::optional<Version> LastVersion(Version after, Version upto) const;
 
  private:

@@ -9,7 +9,8 @@
 namespace metasrv::io {
 namespace {
 
-// Rows of any version count. A table never loses a row, so the answer also holds for the past.
+// Returns whether no row table has a row of any version in the chunk's range. A table never loses a row, so a true
+// result also holds for the past.
 bool IsOnlyInBase(const StateLayers& layers, std::string_view lower, std::string_view upper, const StateChunk& chunk) {
   const std::string_view end = chunk.next() ? std::string_view(*chunk.next()) : upper;
   return std::ranges::none_of(layers.tables, [&](const auto& table) {
@@ -18,7 +19,7 @@ bool IsOnlyInBase(const StateLayers& layers, std::string_view lower, std::string
   });
 }
 
-// Does not lock `one`: releasing a base may block.
+// Compares the pointers without locking `one`, because releasing the last reference to an engine snapshot may block.
 bool IsSame(const std::weak_ptr<const FrozenRows>& one, const std::shared_ptr<const FrozenRows>& other) {
   return !one.owner_before(other) && !other.owner_before(one);
 }

@@ -12,9 +12,9 @@
 
 namespace metasrv::io {
 
-// Lets concurrent scans of one range read each row from the engine once, as when all clients reconnect and load the
-// same prefix. A chunk is shared only where no row table has a row, because there the views of one base are equal. It
-// is freed with its last scan. Thread-safe.
+// Lets concurrent scans of one range read each row from the engine only once, as when all clients reconnect and load
+// the same prefix. A chunk is shared only if no row table has a row in its range, because only there do all views of
+// one engine snapshot agree. A chunk is freed with the last scan that uses it. Thread-safe.
 class SharedChunks {
  public:
   struct Position {
@@ -22,10 +22,11 @@ class SharedChunks {
     std::size_t row = 0;
   };
 
-  // Where a scan of lower <= key < upper can continue. Requires: `upper` is not empty.
+  // Returns the position in a shared chunk at which a scan of lower <= key < upper can continue, if there is one.
+  // Requires: `upper` is not empty.
   [[nodiscard]] std::optional<Position> Find(const StateLayers& layers, std::string_view lower,
                                              std::string_view upper) const;
-  // Requires: `chunk` was loaded with these arguments, and is not blocked.
+  // Offers `chunk` to other scans. Requires: `chunk` was loaded with these arguments, and is not blocked.
   void Offer(const StateLayers& layers, std::string_view lower, std::string_view upper,
              const std::shared_ptr<const StateChunk>& chunk);
 

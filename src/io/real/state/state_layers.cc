@@ -15,17 +15,21 @@ std::optional<RowTable::Value> FindInTables(const StateLayers& layers, std::stri
   return std::nullopt;
 }
 
-// Walks all layers at once: at each key, the value of the topmost one that has it.
+// A merging iterator over all layers. At each key it yields the value of the topmost layer that has the key.
 class MergedWalk {
  public:
   MergedWalk(const StateLayers& layers, RowTable::Version version, std::string_view lower, std::string_view upper,
              ReadMode mode)
-      : base_(*layers.base), version_(version), mode_(mode), upper_(upper), below_(base_.Scan(lower, upper, mode)) {
+      : base_(*layers.base),
+        version_(version),
+        mode_(mode),
+        upper_(upper),
+        engine_rows_(base_.Scan(lower, upper, mode)) {
     for (const auto& table : layers.tables) {
       const RowTable::Cursor rows(*table, lower);
-      if (rows.Valid() && (upper.empty() || rows.key() < upper)) above_.push_back(rows);
+      if (rows.Valid() && (upper.empty() || rows.key() < upper)) table_rows_.push_back(rows);
     }
-    Settle();
+    SkipToVisibleRow();
   }
 
   [[nodiscard]] bool Valid() const { return valid_; }
@@ -33,26 +37,26 @@ class MergedWalk {
   [[nodiscard]] std::string_view key() const { return key_; }
   [[nodiscard]] std::string_view value() const { return value_; }
   void Next() {
-    Leave();
-    Settle();
+    StepPastKey();
+    SkipToVisibleRow();
   }
 
  private:
-  [[nodiscard]] bool HasBelow() const { return below_ && below_->Valid(); }
+  [[nodiscard]] bool HasEngineRow() const { return engine_rows_ && engine_rows_->Valid(); }
 
-  // Every layer steps over the present key.
-  void Leave() {
-    for (RowTable::Cursor& rows : above_) {
+  // Advances every layer that is at the current key.
+  void StepPastKey() {
+    for (RowTable::Cursor& rows : table_rows_) {
       if (rows.Valid() && rows.key() == key_) rows.Next();
     }
-    if (is_below_) below_->Next();
+    if (engine_has_key_) engine_rows_->Next();
   }
 
-  // Finds the next row that is there: not deleted, and not newer than the version.
-  void Settle() {
-    for (std::size_t skipped = 0;; ++skipped, Leave()) {
-      blocked_ =
-          (below_ && below_->blocked()) || (mode_ == ReadMode::kNonBlocking && skipped > knobs.non_blocking_skips_max);
+  // Advances to the next visible row: one that is neither deleted nor newer than `version_`.
+  void SkipToVisibleRow() {
+    for (std::size_t skipped = 0;; ++skipped, StepPastKey()) {
+      blocked_ = (engine_rows_ && engine_rows_->blocked()) ||
+                 (mode_ == ReadMode::kNonBlocking && skipped > knobs.non_blocking_skips_max);
       valid_ = !blocked_ && FindKey();
       if (!valid_ || FindValue()) return;
       if (skipped == knobs.skips_without_hint_max) base_.HintTombstones(key_);
@@ -60,50 +64,51 @@ class MergedWalk {
   }
 
   bool FindKey() {
-    bool found = is_below_ = HasBelow();
-    if (found) key_ = below_->key();
-    for (const RowTable::Cursor& rows : above_) {
+    engine_has_key_ = HasEngineRow();
+    bool found = engine_has_key_;
+    if (found) key_ = engine_rows_->key();
+    for (const RowTable::Cursor& rows : table_rows_) {
       if (!rows.Valid() || (found && rows.key() >= key_)) continue;
       key_ = rows.key();
       found = true;
-      is_below_ = false;
+      engine_has_key_ = false;
     }
-    return is_below_ || (found && (upper_.empty() || key_ < upper_));
+    return engine_has_key_ || (found && (upper_.empty() || key_ < upper_));
   }
 
   bool FindValue() {
-    for (const RowTable::Cursor& rows : above_) {
+    for (const RowTable::Cursor& rows : table_rows_) {
       if (!rows.Valid() || rows.key() != key_) continue;
       const auto found = rows.Find(0, version_);
       if (!found) continue;
       if (*found) value_ = **found;
       return found->has_value();
     }
-    if (is_below_) value_ = below_->value();
-    return is_below_;
+    if (engine_has_key_) value_ = engine_rows_->value();
+    return engine_has_key_;
   }
 
   const FrozenRows& base_;
   const RowTable::Version version_;
   const ReadMode mode_;
   const std::string_view upper_;
-  std::vector<RowTable::Cursor> above_;
-  const std::unique_ptr<RowCursor> below_;
+  std::vector<RowTable::Cursor> table_rows_;
+  const std::unique_ptr<RowCursor> engine_rows_;
   bool valid_ = false;
   bool blocked_ = false;
-  bool is_below_ = false;  // the engine has the present key
+  bool engine_has_key_ = false;  // the engine's cursor is at the current key
   std::string_view key_;
   std::string_view value_;
 };
 
-// Looks up ascending keys in the engine. A cursor steps to a key that is near, and knows a gap without a step. Keys
-// that lie far apart get point lookups, which the filters make cheaper than a seek in every sorted run.
+// Looks up ascending keys in the engine. A cursor steps to a nearby key, and recognizes a key in a gap without moving.
+// Keys that lie far apart get point lookups, which the Bloom filters make cheaper than a seek in every sorted run.
 class AscendingLookup {
  public:
-  // `last`: the greatest key that will be asked for.
+  // `last` is the greatest key that will be looked up.
   AscendingLookup(const FrozenRows& base, const std::string& last) : base_(base), end_(last + '\0') {}
 
-  // Valid until the next call.
+  // The result is valid until the next call.
   [[nodiscard]] RowTable::Value Find(std::string_view key) {
     if (!cursor_) cursor_ = base_.Scan(key, end_, ReadMode::kUncached);
     if (!cursor_) return std::nullopt;
@@ -111,10 +116,12 @@ class AscendingLookup {
     for (std::size_t step = 0; step < steps_max && IsBefore(key); ++step) cursor_->Next();
     if (!IsBefore(key)) {
       far_keys_ = 0;
-    } else if (far_keys_++ % kFarKeysPerSeek > 1) {
-      found_ = base_.Get(key, ReadMode::kUncached);
-      return found_;
     } else {
+      const std::size_t earlier_far_keys = far_keys_++;
+      if (earlier_far_keys % kFarKeysPerSeek > 1) {
+        found_ = base_.Get(key, ReadMode::kUncached);
+        return found_;
+      }
       cursor_->Seek(key, end_);
       far_keys_ %= kFarKeysPerSeek;
     }
@@ -122,6 +129,7 @@ class AscendingLookup {
   }
 
  private:
+  // While keys lie far apart, the cursor is repositioned once in this many keys, in case they become dense again.
   static constexpr std::size_t kFarKeysPerSeek = 32;
 
   [[nodiscard]] bool IsBefore(std::string_view key) const { return cursor_->Valid() && cursor_->key() < key; }
@@ -129,7 +137,7 @@ class AscendingLookup {
   const FrozenRows& base_;
   const std::string end_;
   std::unique_ptr<RowCursor> cursor_;
-  std::size_t far_keys_ = 0;  // in a row
+  std::size_t far_keys_ = 0;  // consecutive keys that the cursor did not reach by stepping
   std::optional<std::string> found_;
 };
 
@@ -191,27 +199,27 @@ StateChunk::StateChunk(const StateLayers& layers, RowTable::Version version, std
       next_ = rows.key();
       break;
     }
-    if (places_.empty()) bytes_.reserve(bytes + bytes / 4);
+    if (offsets_.empty()) bytes_.reserve(bytes + bytes / 4);
     Add(rows.key(), rows.value());
   }
   blocked_ = rows.blocked();
 }
 
 void StateChunk::Add(std::string_view key, std::string_view value) {
-  Place& place = places_.emplace_back();
-  place.key = bytes_.size();
+  RowOffsets& offsets = offsets_.emplace_back();
+  offsets.key = bytes_.size();
   bytes_ += key;
-  place.value = bytes_.size();
+  offsets.value = bytes_.size();
   bytes_ += value;
-  place.end = bytes_.size();
+  offsets.end = bytes_.size();
 }
 
 std::string_view StateChunk::key(std::size_t row) const {
-  return std::string_view(bytes_).substr(places_[row].key, places_[row].value - places_[row].key);
+  return std::string_view(bytes_).substr(offsets_[row].key, offsets_[row].value - offsets_[row].key);
 }
 
 std::string_view StateChunk::value(std::size_t row) const {
-  return std::string_view(bytes_).substr(places_[row].value, places_[row].end - places_[row].value);
+  return std::string_view(bytes_).substr(offsets_[row].value, offsets_[row].end - offsets_[row].value);
 }
 
 }  // namespace metasrv::io

@@ -16,7 +16,8 @@
 
 namespace metasrv::io {
 
-// The state as a stack: rows of a layer hide those of the layers below. The reads are those of sm::Reader.
+// The state as a stack of row tables on top of an engine snapshot, `base`. A layer's rows hide those of the layers
+// below. The methods behave like those of sm::Reader.
 struct StateLayers {
   std::vector<std::shared_ptr<const RowTable>> tables;  // the newest first
   std::shared_ptr<const FrozenRows> base;
@@ -30,21 +31,23 @@ struct StateLayers {
 // A chunk of a scan: rows that were copied out of all layers, in order.
 class StateChunk {
  public:
-  // The rows at `version` with lower <= key < upper, until they are `bytes` or more; `upper` empty: no upper bound.
+  // Copies the rows at `version` with lower <= key < upper, until their size reaches `bytes`. An empty `upper` means no
+  // upper bound.
   StateChunk(const StateLayers& layers, RowTable::Version version, std::string_view lower, std::string_view upper,
              std::size_t bytes, ReadMode mode);
 
-  [[nodiscard]] std::size_t count() const { return places_.size(); }
+  [[nodiscard]] std::size_t count() const { return offsets_.size(); }
   [[nodiscard]] std::size_t bytes() const { return bytes_.size(); }
   [[nodiscard]] std::string_view key(std::size_t row) const;
   [[nodiscard]] std::string_view value(std::size_t row) const;
-  // The key of the first row behind the chunk; none when there is no more, or when blocked().
+  // Returns the key of the first row after the chunk, or nullopt at the end of the range or if blocked().
   [[nodiscard]] const std::optional<std::string>& next() const { return next_; }
-  // Reading the row behind the chunk would block.
+  // Returns whether reading the row after the chunk would block.
   [[nodiscard]] bool blocked() const { return blocked_; }
 
  private:
-  struct Place {
+  // The offsets in `bytes_` of one row's key, value and end.
+  struct RowOffsets {
     std::size_t key;
     std::size_t value;
     std::size_t end;
@@ -52,7 +55,7 @@ class StateChunk {
   void Add(std::string_view key, std::string_view value);
 
   std::string bytes_;
-  std::vector<Place> places_;
+  std::vector<RowOffsets> offsets_;
   std::optional<std::string> next_;
   bool blocked_ = false;
 };

@@ -6,7 +6,7 @@
 namespace metasrv::io {
 namespace {
 
-// Returns the number of tombstones.
+// Puts the batch's changes into `table`, and returns the number of tombstones.
 std::size_t PutAll(sm::WriteBatch batch, RowTable::Version version, RowTable& table) {
   std::size_t tombstones = 0;
   for (auto& [key, value] : batch.changes) {
@@ -24,25 +24,26 @@ StateRows::StateRows(std::size_t table_bytes, std::shared_ptr<const FrozenRows> 
       views_(std::move(views)),
       cleanup_(std::move(cleanup)),
       newest_(cleanup_.Share(std::make_unique<RowTable>(table_bytes))) {
-  Stack(std::move(base));
+  RebuildLayers(std::move(base));
 }
 
-// Every base behind `before_bulk_` has the bulk write, which a view made before EndBulk must never see. Such a view
-// keeps the tables with the few changes since BeginBulk.
+// A view that is created before EndBulk must never see the bulk write, but every engine snapshot after `before_bulk_`
+// contains it. So such a view is rebased onto the snapshot at `before_bulk_`, and keeps the tables with the few changes
+// since BeginBulk.
 std::shared_ptr<const sm::Snapshot> StateRows::View() const {
-  StateView::Need need{.version = before_bulk_.value_or(version_)};
-  need.is_met = durable_ == need.version;
+  StateView::RebaseTarget target{.version = before_bulk_.value_or(version_)};
+  target.has_matching_base = durable_ == target.version;
   if (before_bulk_) {
-    const auto is_later = [&need](const SealedTable& table) { return table.last > need.version; };
-    need.kept_tables = 1 + static_cast<std::size_t>(std::ranges::count_if(sealed_, is_later));
+    const auto is_later = [&target](const SealedTable& table) { return table.last > target.version; };
+    target.kept_tables = 1 + static_cast<std::size_t>(std::ranges::count_if(sealed_, is_later));
   }
-  return std::make_shared<StateView>(views_, layers_, version_, need);
+  return std::make_shared<StateView>(views_, layers_, version_, target);
 }
 
 void StateRows::Write(sm::WriteBatch batch) { newest_tombstones_ += PutAll(std::move(batch), ++version_, *newest_); }
 
 void StateRows::Write(PreparedRows rows) {
-  rows.table->Number(version_ + 1);
+  rows.table->AssignVersion(version_ + 1);
   Seal(std::move(rows));
   ++version_;
 }
@@ -82,7 +83,7 @@ void StateRows::OnDurable(RowTable::Version version, const std::shared_ptr<const
   views_->Rebase(version, base);
   if (base->generation() != generation()) return;
   durable_ = version;
-  Stack(base);
+  RebuildLayers(base);
 }
 
 NewChanges StateRows::BeginBulk() {
@@ -97,7 +98,7 @@ void StateRows::EndBulk(const std::shared_ptr<const FrozenRows>& base) {
   if (!before_bulk_) return;
   const RowTable::Version before = *before_bulk_;
   before_bulk_.reset();
-  evicted_ = std::max(evicted_, before);  // older tables would hide its rows
+  evicted_ = std::max(evicted_, before);  // older tables would hide the bulk write's rows
   OnDurable(before + 1, base);
 }
 
@@ -105,7 +106,7 @@ void StateRows::SwitchTo(std::shared_ptr<const FrozenRows> base) {
   Seal(table_bytes_);
   before_bulk_.reset();
   evicted_ = durable_ = taken_ = ++version_;
-  Stack(std::move(base));
+  RebuildLayers(std::move(base));
 }
 
 void StateRows::Seal(PreparedRows next) {
@@ -113,10 +114,10 @@ void StateRows::Seal(PreparedRows next) {
   newest_ = std::move(next.table);
   newest_tombstones_ = next.tombstones;
   taken_bytes_ = 0;
-  Stack(layers_->base);
+  RebuildLayers(layers_->base);
 }
 
-void StateRows::Stack(std::shared_ptr<const FrozenRows> base) {
+void StateRows::RebuildLayers(std::shared_ptr<const FrozenRows> base) {
   while (!sealed_.empty() && sealed_.back().last <= durable_ &&
          (sealed_.size() > 1 || sealed_.back().last <= evicted_)) {
     sealed_.pop_back();

@@ -18,15 +18,15 @@
 
 namespace metasrv::io {
 
-// A batch in a table of its own, which any thread may build.
+// A write batch as a row table of its own, which any thread may build.
 struct PreparedRows {
   std::shared_ptr<RowTable> table;
   std::size_t tombstones = 0;
 };
 
-// The present state: the table that takes writes, the sealed ones before it, and the engine. The last sealed table
-// stays although its changes are in the engine: what was written lately is read again soon.
-// Used by one thread; views by any.
+// The current rows of the state store, in three layers: the row table that takes writes, the older sealed (read-only)
+// tables, and an engine snapshot. The newest sealed table is kept even after its flush, because recently written rows
+// are soon read again. Used by one thread; its views may be used by any thread.
 class StateRows {
  public:
   StateRows(std::size_t table_bytes, std::shared_ptr<const FrozenRows> base, std::shared_ptr<StateViews> views,
@@ -40,37 +40,38 @@ class StateRows {
   [[nodiscard]] Generation generation() const { return layers_->base->generation(); }
 
   void Write(sm::WriteBatch batch);
-  // The same in constant time: their table takes the writes from now on. Requires: !has_changes().
+  // Applies a prepared batch in constant time: its table takes the writes from now on. Requires: !has_changes().
   void Write(PreparedRows rows);
-  // Thread-safe.
+  // Builds the table for a batch. Thread-safe.
   [[nodiscard]] static PreparedRows Prepare(sm::WriteBatch batch, std::size_t table_bytes, const Cleanup& cleanup);
   [[nodiscard]] bool has_changes() const { return taken_ != version_; }
-  // Enough was written since TakeChanges: a start after a crash would have to do it again.
-  [[nodiscard]] bool is_due() const { return is_full() || UntakenBytes() >= table_bytes_ / 4; }
-  // A table's worth of changes is not durable.
+  // Returns whether enough was written since TakeChanges to flush, which bounds the replay after a crash.
+  [[nodiscard]] bool is_flush_due() const { return is_full() || UntakenBytes() >= table_bytes_ / 4; }
+  // Returns whether at least a table's worth of changes is not durable yet.
   [[nodiscard]] bool is_backlogged() const { return flushing_bytes_ + UntakenBytes() >= table_bytes_; }
-  // The tables have enough tombstones to slow a scan.
+  // Returns whether the tables have enough tombstones to slow a scan.
   [[nodiscard]] bool has_many_tombstones() const;
 
-  // What was written since the last call, to be made durable. Seals the table when it is full.
+  // Returns the changes since the last call, which the caller must flush. Seals the table if it is full.
   [[nodiscard]] NewChanges TakeChanges();
-  // The same, but all present tables are dropped once the changes are durable.
+  // Like TakeChanges, but all current tables are dropped once the changes are durable.
   [[nodiscard]] NewChanges TakeChangesAndEvict();
-  // Changes up to `version` are in the engine, which is `base` now.
+  // Reports that the changes up to `version` are durable. `base` is an engine snapshot that contains them.
   void OnDurable(RowTable::Version version, const std::shared_ptr<const FrozenRows>& base);
 
-  // Takes the changes that must be in the engine before the files of a bulk write.
+  // Starts a bulk write. Returns the changes that must reach the engine before the bulk write's files.
   [[nodiscard]] NewChanges BeginBulk();
-  // Shows the bulk write. `base` has it, and no later change. Requires: OnDurable was called for those of BeginBulk.
+  // Makes the bulk write visible. `base` contains it, and no later change. Requires: OnDurable was called for the
+  // changes that BeginBulk returned.
   void EndBulk(const std::shared_ptr<const FrozenRows>& base);
 
-  // Shows another generation, and drops a bulk write that has begun. Requires: !has_changes().
+  // Switches to the generation of `base`, and abandons a bulk write in progress. Requires: !has_changes().
   void SwitchTo(std::shared_ptr<const FrozenRows> base);
 
  private:
   struct SealedTable {
     std::shared_ptr<const RowTable> rows;
-    RowTable::Version last = 0;
+    RowTable::Version last = 0;  // the newest version in the table
     std::size_t tombstones = 0;
   };
   struct Flushing {
@@ -80,10 +81,10 @@ class StateRows {
 
   [[nodiscard]] bool is_full() const { return newest_->bytes() >= table_bytes_; }
   [[nodiscard]] std::size_t UntakenBytes() const { return newest_->bytes() - std::min(newest_->bytes(), taken_bytes_); }
-  // Begins a table that is laid out for `bytes`. Requires: !has_changes().
+  // Seals the newest table, and starts one that is sized for `bytes`. Requires: !has_changes().
   void Seal(std::size_t bytes) { Seal({cleanup_.Share(std::make_unique<RowTable>(bytes))}); }
   void Seal(PreparedRows next);
-  void Stack(std::shared_ptr<const FrozenRows> base);
+  void RebuildLayers(std::shared_ptr<const FrozenRows> base);
 
   const std::size_t table_bytes_;
   const std::shared_ptr<StateViews> views_;
@@ -91,14 +92,14 @@ class StateRows {
   std::shared_ptr<RowTable> newest_;
   std::size_t newest_tombstones_ = 0;
   std::vector<SealedTable> sealed_;  // the newest first
-  RowTable::Version version_ = 0;    // of the last batch ...
-  RowTable::Version taken_ = 0;      // ... of the last one that was taken ...
-  RowTable::Version durable_ = 0;    // ... and that is in the engine
-  RowTable::Version evicted_ = 0;    // tables up to here go as soon as they are durable
-  // Set between BeginBulk and EndBulk: the last version before the bulk write, which has the next one.
+  RowTable::Version version_ = 0;    // the version of the last batch
+  RowTable::Version taken_ = 0;      // the last version that TakeChanges has returned
+  RowTable::Version durable_ = 0;    // the last version that is durable in the engine
+  RowTable::Version evicted_ = 0;    // tables up to this version are dropped as soon as they are durable
+  // The last version before the bulk write, which itself gets the next version. Set only between BeginBulk and EndBulk.
   std::optional<RowTable::Version> before_bulk_;
-  std::size_t taken_bytes_ = 0;  // of the newest table, when changes were taken
-  std::deque<Flushing> flushing_;
+  std::size_t taken_bytes_ = 0;    // the size of the newest table at the last TakeChanges
+  std::deque<Flushing> flushing_;  // changes that were taken and are not durable yet
   std::size_t flushing_bytes_ = 0;
   std::shared_ptr<const StateLayers> layers_;
 };

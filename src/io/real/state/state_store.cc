@@ -31,7 +31,7 @@ class StateStore::Impl final : public InstallHost {
         compaction_(options.read_only ? nullptr : StartCompaction()),
         generations_(*this, *engine_, env.workers.Start("state-install"), std::move(stored)),
         flushes_(env.workers.Start("state-flush")) {}
-  // What was written becomes durable while `flushes_` ends.
+  // Queues a last flush, which completes in the destructor of `flushes_`.
   ~Impl() override {
     lifetime_.End();
     if (compaction_) compaction_->ReleaseWaiters();
@@ -45,13 +45,13 @@ class StateStore::Impl final : public InstallHost {
   [[nodiscard]] const StateRows& rows() const { return rows_; }
   [[nodiscard]] Generations& generations() { return generations_; }
 
-  // One atomic change of the current generation. False once anything failed (K6).
+  // Applies one batch atomically to the current generation. Returns false once the store has failed (storage.md, K6).
   bool Change(auto batch) {
     if (!IsWritable()) return false;
     const bool waits = options_.writes_may_block && rows_.is_backlogged();
     rows_.Write(std::move(batch));
     is_written_.store(true, std::memory_order_relaxed);
-    if (!rows_.is_due()) return true;
+    if (!rows_.is_flush_due()) return true;
     if (waits) flushes_.WaitForJobs(knobs.unfinished_flushes_max);
     QueueFlush(rows_.TakeChanges());
     return true;
@@ -92,7 +92,7 @@ class StateStore::Impl final : public InstallHost {
     return files_.Freeze(generation);
   }
 
-  void ShowGeneration(std::shared_ptr<const FrozenRows> base) override {
+  void ActivateGeneration(std::shared_ptr<const FrozenRows> base) override {
     FlushRows();
     rows_.SwitchTo(std::move(base));
     if (compaction_) compaction_->OnSwitched(rows_.generation());
@@ -107,7 +107,7 @@ class StateStore::Impl final : public InstallHost {
     });
   }
 
-  // The file system is asked outside the lock, which the loop takes for every write.
+  // ExplainSpace queries the file system, so it runs outside the lock, which the loop takes for every write.
   void Poison(Error error, std::string_view what) override {
     error.detail = std::string(what) + " in " + engine_->directory() + ": " + error.detail;
     error = ExplainSpace(file_system_, std::move(error), engine_->directory(), kFreeBytesMin);
@@ -135,8 +135,8 @@ class StateStore::Impl final : public InstallHost {
          .on_failure = [this](Error error) { Poison(std::move(error), "compact state"); }});
   }
 
-  // On any thread. Compaction sees only what is flushed, and keeps what the store's own snapshot reads. So the loop
-  // flushes and renews that snapshot, also when the last change was an installer's.
+  // Called on any thread before a compaction round. Compaction sees only flushed rows, and keeps whatever the store's
+  // own snapshot reads. So the loop flushes and renews that snapshot, even if the last change came from an installer.
   void PrepareRound(bool is_hinted, bool has_changed) {
     const bool is_written = is_written_.exchange(false, std::memory_order_relaxed);
     if (!has_changed && !is_written && !is_hinted) return;
@@ -145,7 +145,7 @@ class StateStore::Impl final : public InstallHost {
     }));
   }
 
-  // Begins to make a file of what was written since the last call.
+  // Queues a flush of the changes since the last one, if there are any.
   void FlushRows() {
     if (rows_.has_changes()) QueueFlush(rows_.TakeChanges());
   }
@@ -175,15 +175,15 @@ class StateStore::Impl final : public InstallHost {
     const bool ok = !failure();
     Report(
         [this, base = files_.Freeze(generation), done = std::move(done)](bool is_ingested) mutable {
-          if (is_ingested) ShowBulk(base);
+          if (is_ingested) MakeBulkVisible(base);
           done(is_ingested);
         },
         ok);
   }
 
-  void ShowBulk(const std::shared_ptr<const FrozenRows>& base) {
+  void MakeBulkVisible(const std::shared_ptr<const FrozenRows>& base) {
     rows_.EndBulk(base);
-    // Replaces the small table that took the writes meanwhile.
+    // Replace the small table that took the writes during the bulk write.
     QueueFlush(rows_.TakeChangesAndEvict());
     compaction_->ReclaimNow();
   }
@@ -205,17 +205,17 @@ class StateStore::Impl final : public InstallHost {
   const std::shared_ptr<Worker> cleaner_;
   const Cleanup cleanup_{cleaner_};
   const std::shared_ptr<StateViews> views_ = std::make_shared<StateViews>();
-  TableFiles files_;  // only the flush worker adds
+  TableFiles files_;  // only the flush worker calls Add
   StateRows rows_;
 
-  std::atomic<bool> is_written_ = false;                    // since the last round of compaction
+  std::atomic<bool> is_written_ = false;  // set if a batch was written since the last compaction round
   const std::unique_ptr<BackgroundCompaction> compaction_;  // null when read-only; stops after the last flush
 
   Generations generations_;
-  FlushQueue flushes_;  // last: its jobs use the rest
+  FlushQueue flushes_;  // declared last, because its jobs use the other members
 };
 
-// Each part is one file. A write of one part is a table in memory.
+// A bulk write. Each part from Add becomes one SST file, whereas a batch from AddWhole becomes a row table in memory.
 class StateStore::Bulk final : public sm::BulkWrite {
  public:
   explicit Bulk(Impl& store)
@@ -248,7 +248,7 @@ class StateStore::Bulk final : public sm::BulkWrite {
   const Generation generation_;
   const std::size_t table_bytes_;
   const Cleanup cleanup_;
-  std::shared_ptr<SortedFiles> parts_;  // null after its commit
+  std::shared_ptr<SortedFiles> parts_;  // null after the files were committed
   PreparedRows whole_;
 };
 
@@ -296,7 +296,7 @@ Result<void> StateStore::CheckFiles(FileSystem& files) const {
   for (const auto& [path, bytes_min] : live) {
     ASSIGN_OR_RETURN(const FileInfo found, files.Stat(path, Links::kFollow));
     if (found.kind != FileKind::kAbsent && found.size >= bytes_min) continue;
-    // A compaction may have deleted it meanwhile.
+    // The file is missing, which is no error if a compaction has deleted it meanwhile.
     ASSIGN_OR_RETURN(const auto still_live, impl_->engine().LiveFiles());
     if (still_live.contains(path))
       return std::unexpected(Error{ErrorKind::kNotFound, path + " was deleted or replaced"});

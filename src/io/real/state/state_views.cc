@@ -27,7 +27,8 @@ class StateView::ChunkIterator final : public sm::Iterator {
   [[nodiscard]] bool blocked() const override { return at_.chunk->blocked(); }
 
  private:
-  // Scans without an upper bound verify or copy the state, and read for themselves.
+  // Loads the chunk that starts at `lower`. Scans without an upper bound verify or copy the whole state, and share no
+  // chunks.
   void Load(std::string_view lower) {
     if (mode_ == ReadMode::kBlocking && scanned_ >= knobs.cached_bytes_max) mode_ = ReadMode::kUncached;
     at_ = {};
@@ -53,17 +54,17 @@ class StateView::ChunkIterator final : public sm::Iterator {
 };
 
 StateView::StateView(std::shared_ptr<StateViews> views, std::shared_ptr<const StateLayers> layers,
-                     RowTable::Version version, Need need)
-    : views_(std::move(views)), version_(version), need_(need) {
+                     RowTable::Version version, RebaseTarget target)
+    : views_(std::move(views)), version_(version), target_(target) {
   held_.hold = std::make_shared<const RowTable::Hold>(layers->tables.front());
   held_.layers = std::move(layers);
   const std::lock_guard lock(views_->mutex_);
-  place_ = views_->waiting_.insert(views_->waiting_.end(), this);
+  waiting_position_ = views_->waiting_.insert(views_->waiting_.end(), this);
 }
 
 StateView::~StateView() {
   const std::lock_guard lock(views_->mutex_);
-  if (place_) views_->waiting_.erase(*place_);
+  if (waiting_position_) views_->waiting_.erase(*waiting_position_);
 }
 
 StateView::HeldLayers StateView::held() const {
@@ -74,7 +75,7 @@ StateView::HeldLayers StateView::held() const {
 void StateView::Rebase(std::shared_ptr<const FrozenRows> base) {
   const std::lock_guard lock(mutex_);
   auto tables = held_.layers->tables;
-  tables.resize(need_.kept_tables);
+  tables.resize(target_.kept_tables);
   if (tables.empty()) held_.hold.reset();
   held_.layers = std::make_shared<const StateLayers>(StateLayers{std::move(tables), std::move(base)});
 }
@@ -101,25 +102,27 @@ std::vector<RowTable::Version> StateViews::Between(RowTable::Version after, RowT
   std::vector<RowTable::Version> versions;
   const std::lock_guard lock(mutex_);
   for (const StateView* view : waiting_) {
-    if (view->need_.version >= before) break;
-    if (view->need_.version > after) versions.push_back(after = view->need_.version);
+    if (view->target_.version >= before) break;
+    if (view->target_.version <= after) continue;
+    after = view->target_.version;
+    versions.push_back(after);
   }
   return versions;
 }
 
 void StateViews::Rebase(RowTable::Version version, const std::shared_ptr<const FrozenRows>& base) {
   const std::lock_guard lock(mutex_);
-  for (auto place = waiting_.begin(); place != waiting_.end() && (*place)->need_.version <= version;) {
-    StateView& view = **place;
-    const bool is_match = view.need_.version == version;
-    // The base of an older version is still on its way to the loop, which rebases this view then.
-    if (!is_match && !view.need_.is_met) {
-      ++place;
+  for (auto position = waiting_.begin(); position != waiting_.end() && (*position)->target_.version <= version;) {
+    StateView& view = **position;
+    const bool is_match = view.target_.version == version;
+    // The snapshot for this view's older version is still on its way to the loop, which will rebase the view then.
+    if (!is_match && !view.target_.has_matching_base) {
+      ++position;
       continue;
     }
     view.Rebase(is_match ? base : view.held().layers->base);
-    view.place_.reset();
-    place = waiting_.erase(place);
+    view.waiting_position_.reset();
+    position = waiting_.erase(position);
   }
 }
 

@@ -18,16 +18,17 @@ namespace metasrv::io {
 
 class StateView;
 
-// The views of one store that still read row tables. Thread-safe.
+// Tracks the views of one store that still read row tables. Thread-safe.
 //
-// A view begins in the middle of a table. Once the changes up to there are in the engine, a snapshot of that shows the
-// same rows: the view is rebased onto it and releases its tables. So idle clients keep no tables, however many they
-// are.
+// A new view reads the row tables at its version. Once the changes up to that version are in the engine, an engine
+// snapshot shows the same rows. The view is then rebased onto that snapshot, and releases its tables. So idle clients
+// keep no tables in memory, however many clients there are.
 class StateViews {
  public:
-  // The versions in (after, before) that views wait for, ascending and distinct.
+  // Returns the versions in (after, before) for which views await an engine snapshot, ascending and distinct.
   [[nodiscard]] std::vector<RowTable::Version> Between(RowTable::Version after, RowTable::Version before) const;
-  // `base` is the state at `version`. Rebases the views that wait for it, and older ones whose own base is enough.
+  // `base` is the engine snapshot at `version`. Rebases the views that wait for it, and older views whose own base
+  // already has their version.
   void Rebase(RowTable::Version version, const std::shared_ptr<const FrozenRows>& base);
 
  private:
@@ -38,19 +39,19 @@ class StateViews {
   SharedChunks chunks_;
 };
 
-// The state after one batch. Outlives the store.
+// A read-only snapshot of the state after one batch. It may outlive the store.
 class StateView final : public sm::Snapshot, public std::enable_shared_from_this<StateView> {
  public:
-  // What lets a view release its tables.
-  struct Need {
-    RowTable::Version version = 0;  // a base that is the state at this version
-    bool is_met = false;            // its own base is one
-    std::size_t kept_tables = 0;    // the newest tables, which have the view's changes behind that version
+  // Describes the engine snapshot that lets a view release its row tables.
+  struct RebaseTarget {
+    RowTable::Version version = 0;   // the version at which the snapshot must be taken
+    bool has_matching_base = false;  // the view's own base is already at that version
+    std::size_t kept_tables = 0;     // how many of the newest tables the view still needs for later changes
   };
 
-  // Requires: called by the thread that writes to the first table of `layers`; `need.version` never decreases.
+  // Requires: called by the thread that writes to the first table of `layers`; `target.version` never decreases.
   StateView(std::shared_ptr<StateViews> views, std::shared_ptr<const StateLayers> layers, RowTable::Version version,
-            Need need);
+            RebaseTarget target);
   ~StateView() override;
   StateView(const StateView&) = delete;
   StateView& operator=(const StateView&) = delete;
@@ -58,7 +59,7 @@ class StateView final : public sm::Snapshot, public std::enable_shared_from_this
   [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override;
   [[nodiscard]] std::expected<std::optional<std::string>, sm::WouldBlock> TryGet(std::string_view key) const override;
   void GetMany(std::span<const std::string> keys, const RowVisitor& visit) const override;
-  // An iterator copies rows in chunks: while it waits, perhaps for a slow client, it keeps only the view.
+  // The iterator copies rows in chunks, so it pins only the view while it waits, for example for a slow client.
   [[nodiscard]] std::unique_ptr<sm::Iterator> Scan(std::string_view lower, std::string_view upper) const override;
   [[nodiscard]] std::unique_ptr<sm::Iterator> TryScan(std::string_view lower, std::string_view upper) const override;
 
@@ -66,11 +67,11 @@ class StateView final : public sm::Snapshot, public std::enable_shared_from_this
   friend class StateViews;
   class ChunkIterator;
 
-  // A write overwrites rows that no Hold keeps. A reader has a copy of both members until it has copied its rows, since
-  // another thread may rebase the view meanwhile.
+  // The layers, and the Hold that keeps writes from overwriting their rows. A reader keeps a copy of both until it has
+  // copied its rows, because another thread may rebase the view meanwhile.
   struct HeldLayers {
     std::shared_ptr<const StateLayers> layers;
-    std::shared_ptr<const RowTable::Hold> hold;  // of the first table: the others take no writes
+    std::shared_ptr<const RowTable::Hold> hold;  // holds only the first table, because the others are read-only
   };
 
   [[nodiscard]] HeldLayers held() const;
@@ -78,10 +79,11 @@ class StateView final : public sm::Snapshot, public std::enable_shared_from_this
 
   const std::shared_ptr<StateViews> views_;
   const RowTable::Version version_;
-  const Need need_;
-  mutable std::mutex mutex_;  // of `held_`
+  const RebaseTarget target_;
+  mutable std::mutex mutex_;  // guards `held_`
   HeldLayers held_;
-  std::optional<std::list<StateView*>::iterator> place_;  // among the waiting ones; guarded by their mutex
+  // This view's position in StateViews::waiting_. Guarded by StateViews::mutex_.
+  std::optional<std::list<StateView*>::iterator> waiting_position_;
 };
 
 }  // namespace metasrv::io

@@ -33,8 +33,9 @@ Result<void> TableFiles::Ingest(const NewChanges& changes) {
   return file->status();
 }
 
-// No snapshot can show a part of an ingestion. Writes are slower, but allow a snapshot at each of `versions`. Each step
-// is the state after a batch, so a crash still leaves a prefix (K3).
+// Flushes through the engine's Write, in one step for each of `versions`. That is slower than an ingestion, but a
+// snapshot cannot show part of an ingestion, and views need one at each version. Each step ends at a batch boundary, so
+// a crash still leaves a prefix of the batches (storage.md, K3).
 Result<void> TableFiles::WriteInSteps(const NewChanges& changes, std::span<const RowTable::Version> versions) {
   std::vector<std::vector<RowChange>> steps(versions.size() + 1);
   for (RowTable::Cursor row(*changes.table->table(), {}); row.Valid(); row.Next()) {

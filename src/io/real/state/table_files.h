@@ -10,7 +10,7 @@
 
 namespace metasrv::io {
 
-// Changes of a table with versions in (after, upto], of rows of one generation. There may be none.
+// The changes of one flush: those in `table` with versions in (after, upto], all of one generation. There may be none.
 struct NewChanges {
   std::unique_ptr<const RowTable::Hold> table;
   Generation generation = kFirstGeneration;
@@ -18,16 +18,16 @@ struct NewChanges {
   RowTable::Version upto = 0;
 };
 
-// Makes changes durable as one sorted file. Used by one thread.
+// Flushes the changes of a row table to the engine, normally as one sorted file. Used by one thread.
 class TableFiles {
  public:
-  // `engine` outlives this.
+  // `engine` must outlive this object.
   TableFiles(StateEngine& engine, std::shared_ptr<StateViews> views, Cleanup cleanup);
 
-  // Adds them, and rebases the views up to their last version. Returns the generation as it is then. Requires: all
-  // earlier changes were added.
+  // Makes `changes` durable, and rebases the views up to their last version. Returns an engine snapshot that contains
+  // them. Requires: all earlier changes were added.
   [[nodiscard]] Result<std::shared_ptr<const FrozenRows>> Add(const NewChanges& changes);
-  // The generation as it is now.
+  // Returns an engine snapshot of `generation`, which the cleanup thread destroys.
   [[nodiscard]] std::shared_ptr<const FrozenRows> Freeze(Generation generation) const;
 
  private:
