@@ -50,7 +50,7 @@ class AdminClient::Request final : private io::StreamHandler {
 
  private:
   void OnReceived(std::string_view bytes) override { received_ += bytes; }
-  void OnRoom(std::string& out) override { out += std::exchange(unsent_, {}); }
+  void OnWritable(std::string& out) override { out += std::exchange(unsent_, {}); }
   void OnClosed(io::StreamEnd /*end*/, const std::string& /*reason*/) override {
     std::exchange(end_, nullptr)(std::exchange(received_, {}));
   }

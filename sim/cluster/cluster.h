@@ -87,7 +87,7 @@ class Cluster : private io::NetworkObserver {
   using StepListener = std::function<void(NodeId id, server::Step step)>;
   void SetStepListener(StepListener listener) { on_step_ = std::move(listener); }
 
-  using JobListener = std::function<Duration(NodeId id, server::Lane lane)>;  // as SimAside::OnJob
+  using JobListener = std::function<Duration(NodeId id, server::Lane lane)>;  // as SimExecutor::OnJob
   void SetJobListener(JobListener listener) { on_job_ = std::move(listener); }
 
   // The next job of the apply thread takes so much longer.

@@ -188,8 +188,9 @@ void Drill::FailOverWithoutDns() {
   world_.Note("DNS is down, and " + Name(leader_) + " dies");
   io::SimNames& names = cluster_.network().names();
   const std::vector<NodeId> others = VotersBeside(leader_, leader_);
-  const bool denies = world_.draws().Chance(kVariant, 0, 500'000);
-  for (const NodeId id : others) denies ? names.DenyAll(id) : names.SetResolver(id, kStepTimeout, true);
+  const bool returns_nxdomain = world_.draws().Chance(kVariant, 0, 500'000);
+  for (const NodeId id : others)
+    returns_nxdomain ? names.ReturnNxdomain(id) : names.SetResolver(id, kStepTimeout, true);
   cluster_.network().ResetConnection(others.front(), others.back());
   cluster_.Kill(leader_);
   await_([&] { return cluster_.Leader().has_value(); }, kStepTimeout, "no node leads while DNS is down");
@@ -233,7 +234,7 @@ void Drill::CorruptDirectory() {
   world_.Note("a file of " + Name(node) + " is corrupt");
   cluster_.storage(node).CorruptLog();
   cluster_.Kill(node);
-  cluster_.machine(node).disk().Mend();  // CorruptLog has also made the next read fail
+  cluster_.machine(node).disk().ClearFaults();  // CorruptLog has also made the next read fail
   cluster_.Start(node);
   // A directory that the operator had to empty would remember no repair.
   if (AwaitReady({node}, Name(node) + " does not repair its directory")) AwaitFinding(node, "repaired", node);

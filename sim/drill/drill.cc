@@ -54,11 +54,11 @@ bool Drill::Serves() const {
 void Drill::Repair() {
   operator_.SetAbsent(false);
   cluster_.HoldStartsUntil(Instant());
-  cluster_.archive().bucket().Mend();
+  cluster_.archive().bucket().ClearFaults();
   if (IsWhole()) cluster_.network().Heal();
   for (const NodeId id : survivors_) {
     io::SimDisk& disk = cluster_.machine(id).disk();
-    disk.Mend();
+    disk.ClearFaults();
     disk.SetExtraLatency(Duration());
     disk.SetStalled(false, io::DiskPart::kLog);
     cluster_.Start(id);
@@ -244,7 +244,7 @@ void Drill::RepairBucket() {
         kRecoveryTimeout);
   };
   if (!shows("Repair the archive at") || !shows("the archive lacks writes")) return;
-  bucket.Mend();
+  bucket.ClearFaults();
   const auto is_sound = [](const AdminReply& reply) {
     return reply.body.contains(R"("lag_seconds":0.0,"error":null)") && !reply.body.contains("lacks writes");
   };

@@ -15,7 +15,7 @@ class BucketOutage final : public Fault {
       for (const NodeId id : machines) bucket().SetFaults(id, std::nullopt);
     });
   }
-  void End() override { bucket().Mend(); }
+  void End() override { bucket().ClearFaults(); }
 
  private:
   io::SimBucket& bucket() { return cluster_.archive().bucket(); }

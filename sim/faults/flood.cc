@@ -95,7 +95,7 @@ class Flooder final : public io::StreamHandler {
     stream_->WantSend();
   }
 
-  void OnRoom(std::string& out) override {
+  void OnWritable(std::string& out) override {
     if (sent_ == 0) out = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + Frame(kSettings, 0, 0, "");
     constexpr std::size_t kAtOnce = 16'384;
     while (out.size() < kAtOnce) out += kind_.next(sent_++);

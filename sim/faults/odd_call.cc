@@ -23,7 +23,7 @@ constexpr Duration kOddCallsEnd = Duration::Seconds(3);
 // The node could not serve the call, whatever it asked for.
 bool IsOverloadOrOutage(const OddCall& odd, const net::CallEnd& end) {
   const std::string& text = end.status.text;
-  if (!end.was_told || end.status.code == Code::kUnavailable) return true;
+  if (!end.is_from_server || end.status.code == Code::kUnavailable) return true;
   if (odd.code != Code::kUnauthenticated && text.starts_with("token verify failed")) return true;
   if (odd.code == Code::kOk && end.status.code != Code::kInvalidArgument) return !end.status.ok();
   return text.starts_with("too many watches");

@@ -129,7 +129,7 @@ class ApiClients::HintReader final : public net::AnswerHandler {
   }
   void OnMessage(std::string_view message) override { answer_->OnMessage(message); }
   void OnEnd(const net::CallEnd& end) override {
-    if (end.was_told) Report(true);
+    if (end.is_from_server) Report(true);
     answer_->OnEnd(end);
   }
 

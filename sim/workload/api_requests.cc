@@ -44,10 +44,11 @@ Message Parsed(const std::string& bytes) {
 }
 
 pb::ForwardError ErrorOf(const net::CallEnd& end) {
-  if (!end.was_taken) return pb::FORWARD_UNREACHABLE;
+  if (!end.may_have_run) return pb::FORWARD_UNREACHABLE;
   const bool gave_up = end.status.code == net::Code::kDeadlineExceeded || end.status.code == net::Code::kCancelled;
   const bool lacks_reply = end.status.code == net::Code::kOutOfRange && end.status.text.contains("took effect");
-  const bool is_unknown = !end.was_told || gave_up || lacks_reply || end.status.text.starts_with("unknown outcome");
+  const bool is_unknown =
+      !end.is_from_server || gave_up || lacks_reply || end.status.text.starts_with("unknown outcome");
   return is_unknown ? pb::FORWARD_UNKNOWN : pb::FORWARD_REFUSED;
 }
 

@@ -110,7 +110,7 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
     if (owner_.forgotten_ == 0 && end.status.text.contains("streams_per_connection_max")) {
       owner_.verdict_.Broken(kPortsKeepBudgets, plan_.who + " is refused: " + end.status.text);
     }
-    if (judge_ && !end.was_told) owner_.probes_.Hit(Probe::k_watch_cut_off);
+    if (judge_ && !end.is_from_server) owner_.probes_.Hit(Probe::k_watch_cut_off);
     owner_.clients_[client_].watch.reset();
     owner_.Pause(client_);
   }

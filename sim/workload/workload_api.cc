@@ -47,7 +47,7 @@ void Workload::Call(const ApiRoute& route, ApiCall call, ApiClients::Answered do
                  done = std::move(done)](const net::CallEnd& end, const std::vector<std::string>& messages) {
     const Instant since = pending_.extract(token).mapped();
     if (ordinary_ != nullptr) ordinary_->OnWaited("operation " + std::to_string(token), since, world_.now());
-    if (!as_tool && end.was_told && !end.status.ok()) CheckError(method, end.status, options_, verdict_);
+    if (!as_tool && end.is_from_server && !end.status.ok()) CheckError(method, end.status, options_, verdict_);
     if (end.status.code == net::Code::kCancelled) probes_.Hit(Probe::k_api_cancelled);
     if (end.status.code == net::Code::kDeadlineExceeded) probes_.Hit(Probe::k_api_deadline_exceeded);
     done(end, messages);
@@ -65,7 +65,7 @@ void Workload::SendWrite(const ApiRoute& route, const pb::Command& command, Orac
            const auto& end, const auto& messages) {
          ApiWriteEnd ended = ToWriteEnd(command, as_tool, end, messages);
          if (const auto entry = cluster_.api_ledger().entries.extract(token)) ended.result.entry = entry.mapped();
-         probes_.Hit(Probe::k_api_not_reached, end.was_taken ? 0 : 1);
+         probes_.Hit(Probe::k_api_not_reached, end.may_have_run ? 0 : 1);
          EndApiWrite(histories_.OfWrite(token, node, epoch), token, command, ended);
          done(end, ended.result.ok());
        });

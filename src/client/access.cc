@@ -36,8 +36,8 @@ std::expected<std::string, std::string> ReadPassword(const std::string& path, co
   const io::Password password = io::ParsePassword(*bytes);
   if (password.value.empty())
     return std::unexpected("gRPC authentication password must not be empty: write it into " + path);
-  if (!password.oddity.empty()) {
-    std::cerr << "Warning: the password file " << path << " " << password.oddity
+  if (!password.format_warning.empty()) {
+    std::cerr << "Warning: the password file " << path << " " << password.format_warning
               << "; if the login fails, save the password alone on one line, as UTF-8 without a byte order mark\n";
   }
   return password.value;

@@ -55,7 +55,7 @@ std::expected<io::HttpResponse, std::string> AdminClient::Fetch(const std::strin
       .method = "GET",
       .url = scheme + ToString(*target) + path,
       .configure_tls = [&](ssl_ctx_st* context) { return ConfigureTls(context, access_, target->host, &tls_problem); },
-      .is_direct = true,
+      .bypasses_proxy = true,
       .answer_bytes_max = kAnswerBytesMax,
       .connect_timeout = std::chrono::milliseconds(connect_timeout.millis()),
       .stall_timeout = std::chrono::milliseconds(answer_timeout.millis()),

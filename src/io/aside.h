@@ -9,21 +9,21 @@
 
 namespace metasrv::io {
 
-// Does work that would hold up the event loop, one piece at a time, in order.
-class Aside {
+// Runs jobs that would block the event loop in the background, one at a time and in order.
+class Executor {
  public:
-  virtual ~Aside() = default;
-  // Runs `work` off the loop, then `then` on it. A loop that is stopping drops `then`. Thread-safe.
+  virtual ~Executor() = default;
+  // Runs `work` in the background, then `then` on the event loop. A loop that is stopping drops `then`. Thread-safe.
   virtual void Run(Task work, Task then) = 0;
 };
 
-// Runs `work()` on `aside`, and then `then(result)` on the loop. `work` must own what it uses. A caller that may end
-// meanwhile wraps `then` in Lifetime::Guard.
+// Runs `work()` on `executor`, and then `then(result)` on the event loop. `work` must own the data that it uses. A
+// caller that may be destroyed meanwhile must wrap `then` in Lifetime::Guard.
 template <class Work, class Then>
-void Offload(Aside& aside, Work work, Then then) {
+void Offload(Executor& executor, Work work, Then then) {
   const auto result = std::make_shared<std::optional<std::invoke_result_t<Work&>>>();
-  aside.Run([result, work = std::move(work)]() mutable { result->emplace(work()); },
-            [result, then = std::move(then)]() mutable { then(*std::move(*result)); });
+  executor.Run([result, work = std::move(work)]() mutable { result->emplace(work()); },
+               [result, then = std::move(then)]() mutable { then(*std::move(*result)); });
 }
 
 }  // namespace metasrv::io

@@ -4,14 +4,14 @@
 
 namespace metasrv::io {
 
-// A cause of a failed connection or call that this program has found itself, and for which the operator gets a hint.
+// Why a connection or call failed, for the causes that this program can diagnose and give the operator a hint about.
 enum class ConnectionFault : std::uint8_t {
-  kOther,  // Only the text tells the cause, and it may come from the system, a library or the other side.
+  kOther,  // Only the error text gives the cause; it may come from the OS, a library or the peer.
   kUnresolvedName,
   kClosedByPeer,
-  kSpeaksTls,    // The port has answered plain text with a TLS alert.
-  kSpeaksHttp1,  // The port has answered HTTP/2 with HTTP/1.1.
-  kUnknownCall,
+  kSpeaksTls,    // The port answered plaintext with a TLS alert.
+  kSpeaksHttp1,  // The port answered HTTP/2 with HTTP/1.1.
+  kUnknownCall,  // The server does not implement the gRPC method.
 };
 
 }  // namespace metasrv::io

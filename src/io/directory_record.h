@@ -8,33 +8,41 @@
 
 namespace metasrv::io {
 
-// What a data directory knows about itself, besides its id (docs/decisions/0035). Never replicated or exported.
+// What a data directory stores about itself besides its directory id. A node uses it to tell a directory that has moved
+// to another address from a copy (docs/decisions/0035). It is never replicated or exported.
+//
+// A moved directory takes a new id, and so loses its vote. If a quorum of the voters has moved, they may *fork*: they
+// continue their log under a new cluster id.
 struct DirectoryRecord {
-  Endpoint home;             // the raft address at which the directory took its id
-  Incarnation former{};      // the id under which it last counted, before it moved; 0: it has not moved
-  Incarnation pledge{};      // the former id of the only directory that may count it for a fork; 0: none
-  ClusterId follows{};       // the fork that it has chosen, whatever its log says so far; 0: none
-  ClusterId bootstrapped{};  // the cluster that it began as an empty directory; 0: none
+  Endpoint home;  // the Raft address at which the directory got its current id
+  // The id under which the directory was last a member, before it moved; 0 if it has not moved.
+  Incarnation former{};
+  // The former id of the only directory that may count this one towards the quorum for a fork; 0 if there is none.
+  Incarnation pledge{};
+  // The cluster id of the fork that the directory has chosen to join, even if its log still has another id; 0 if it has
+  // chosen none.
+  ClusterId follows{};
+  ClusterId bootstrapped{};  // the cluster that this directory bootstrapped when it was empty; 0 if none
 
   friend bool operator==(const DirectoryRecord&, const DirectoryRecord&) = default;
 };
 
-// What a start could not use of a data directory. The corrupt files are still in place (docs/decisions/0045).
+// Which store of a data directory was unusable at startup. The corrupt files are still in place (docs/decisions/0045).
 enum class Corruption : std::uint8_t {
   kNone,
-  kSuspectState,  // the last process met corruption, so the node runs as with kState; the state may still open
-  kState,         // the node runs on its log, and on a quarantined outline of its state
-  kLog,           // the node runs on empty stores
+  kSuspectState,  // the previous process met corruption, so the node runs as with kState; the state may still open
+  kState,         // the node runs quarantined, on its log and on only the metadata of its state
+  kLog,           // the log is corrupt, so the node runs on empty stores
 };
 
-// How far the repair or the replacement of a data directory has come.
+// The progress of repairing or replacing a data directory, as the stores report it to the node's lifecycle.
 struct Repair {
   Corruption corruption{};
-  bool rejoins = false;            // the stores take the place of a member's
-  bool keeps_data = false;         // that member's corrupt data is still on the disk
-  ClusterId cluster{};             // of that member; 0: unknown
-  std::vector<Endpoint> voters{};  // to ask for that member's place, or whether the verdict still holds
-  std::string verdict{};           // a leader has found another history in the directory; empty: none has
+  bool rejoins = false;            // the stores replace those of a member, so the node must rejoin as that member
+  bool keeps_data = false;         // the member's corrupt data is still on the disk
+  ClusterId cluster{};             // the member's cluster; 0 if unknown
+  std::vector<Endpoint> voters{};  // the voters to ask for readmission, or whether `verdict` still holds
+  std::string verdict{};           // a leader's finding that this directory's history has diverged; empty if none
 };
 
 }  // namespace metasrv::io

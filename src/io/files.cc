@@ -24,7 +24,7 @@ std::string ParentOf(std::string_view path) {
 
 namespace {
 
-// Reads until `bytes` are there or the file ends.
+// Reads `bytes` bytes at offset `at`, or fewer if the file ends earlier.
 Result<std::string> ReadUpTo(const File& file, std::uint64_t at, std::size_t bytes) {
   Result<std::size_t> count = 1;
   std::string read;
@@ -63,11 +63,11 @@ Result<std::string> ReadFile(FileSystem& files, const std::string& path, std::si
 }
 
 Result<void> ReplaceFile(FileSystem& files, const std::string& path, std::string_view bytes) {
-  const std::string draft = path + ".tmp";
-  ASSIGN_OR_RETURN(const auto file, files.Open(draft, {.write = true, .create = true, .truncate = true}));
+  const std::string temp_path = path + ".tmp";
+  ASSIGN_OR_RETURN(const auto file, files.Open(temp_path, {.write = true, .create = true, .truncate = true}));
   RETURN_IF_ERROR(WriteAll(*file, 0, bytes));
   RETURN_IF_ERROR(file->Sync());
-  RETURN_IF_ERROR(files.Rename(draft, path));
+  RETURN_IF_ERROR(files.Rename(temp_path, path));
   return SyncPath(files, ParentOf(path));
 }
 
@@ -99,7 +99,7 @@ Result<void> CreateDirectories(FileSystem& files, const std::string& path) {
   if (parent == path) return FailedCall(ENOENT, "create", path);
   RETURN_IF_ERROR(CreateDirectories(files, parent));
   if (auto created = files.CreateDirectory(path); !created) {
-    // Another process may have been faster. A dangling link stays an error.
+    // Another process may have created the directory first, which is fine. A dangling link remains an error.
     const auto now = files.Stat(path, Links::kFollow);
     if (created.error().code != EEXIST || !now || now->kind != FileKind::kDirectory) {
       return std::unexpected(ExplainDanglingLink(files, created.error(), path));

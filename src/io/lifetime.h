@@ -5,8 +5,9 @@
 
 namespace metasrv::io {
 
-// Ties callbacks that other objects hold to the life of their owner: they do nothing after End or the destructor.
-// Any thread may call Guard and Watch. The callbacks, End and the destructor run on the owner's loop.
+// Guards callbacks that may outlive their owner. The owner has a Lifetime as a member, and the callbacks that it wraps
+// with Guard do nothing after End or the destructor.
+// Any thread may call Guard and Watch. The callbacks, End and the destructor run on the owner's event loop.
 class Lifetime {
  public:
   using Token = std::weak_ptr<const void>;
@@ -21,13 +22,13 @@ class Lifetime {
       if (!alive.expired()) function(std::forward<decltype(args)>(args)...);
     };
   }
-  // Expires when this ends.
+  // Returns a token that expires when this lifetime ends.
   [[nodiscard]] const Token& Watch() const { return token_; }
-  void End() { life_.reset(); }
+  void End() { strong_ref_.reset(); }
 
  private:
-  std::shared_ptr<const void> life_ = std::make_shared<char>();
-  const Token token_ = life_;
+  std::shared_ptr<const void> strong_ref_ = std::make_shared<char>();
+  const Token token_ = strong_ref_;
 };
 
 }  // namespace metasrv::io

@@ -5,39 +5,40 @@
 namespace metasrv::io {
 namespace {
 
-// Of names, and of demoted addresses.
-constexpr std::size_t kRememberedMax = 256;
+// Limits the number of cached names, and separately the number of demoted addresses.
+constexpr std::size_t kCacheEntriesMax = 256;
 
 }  // namespace
 
 void NameCache::Resolve(const Endpoint& name, Done done) {
   for (const bool spares_confirmed : {true, false}) {
-    if (names_.size() < kRememberedMax) break;
+    if (names_.size() < kCacheEntriesMax) break;
     std::erase_if(names_, [&](const auto& other) {
       return !other.second.is_resolving && !(spares_confirmed && other.second.confirmed);
     });
   }
-  Name& known = names_[name];
+  CachedName& known = names_[name];
   known.waiting.push_back(std::move(done));
   if (!known.addresses.empty() && known.timer == 0) {
-    known.timer = loop_.RunAt(clock_.Now() + patience_, lifetime_.Guard([this, name] {
+    known.timer = loop_.RunAt(clock_.Now() + lookup_timeout_, lifetime_.Guard([this, name] {
       names_.at(name).timer = 0;
-      Answer(name, names_.at(name).addresses);
+      NotifyWaiters(name, names_.at(name).addresses);
     }));
   }
-  if (std::exchange(known.is_resolving, true)) return;
-  resolver_(name, lifetime_.Guard([this, name](Lookup lookup) { OnResolved(name, std::move(lookup)); }));
+  if (known.is_resolving) return;
+  known.is_resolving = true;
+  resolver_(name, lifetime_.Guard([this, name](LookupResult lookup) { OnResolved(name, std::move(lookup)); }));
 }
 
-void NameCache::OnResolved(const Endpoint& name, Lookup lookup) {
-  Name& known = names_.at(name);
+void NameCache::OnResolved(const Endpoint& name, LookupResult lookup) {
+  CachedName& known = names_.at(name);
   known.is_resolving = false;
   if (known.timer != 0) loop_.Cancel(std::exchange(known.timer, 0));
   if (lookup) known.addresses = *lookup;
-  Answer(name, known.addresses.empty() ? std::move(lookup) : Lookup(known.addresses));
+  NotifyWaiters(name, known.addresses.empty() ? std::move(lookup) : LookupResult(known.addresses));
 }
 
-void NameCache::Answer(const Endpoint& name, Lookup lookup) {
+void NameCache::NotifyWaiters(const Endpoint& name, LookupResult lookup) {
   if (lookup) {
     const std::optional<HostAddress>& confirmed = names_.at(name).confirmed;
     if (confirmed && std::ranges::count(*lookup, confirmed->text, &HostAddress::text) == 0)
@@ -60,7 +61,7 @@ void NameCache::Confirm(const Endpoint& name, const std::string& address) {
 void NameCache::Demote(const std::string& host, const std::string& address) {
   std::erase(demoted_, HostAndAddress(host, address));
   demoted_.emplace_back(host, address);
-  if (demoted_.size() > kRememberedMax) demoted_.pop_front();
+  if (demoted_.size() > kCacheEntriesMax) demoted_.pop_front();
 }
 
 }  // namespace metasrv::io

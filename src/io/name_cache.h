@@ -18,60 +18,64 @@
 namespace metasrv::io {
 
 struct HostAddress {
-  std::string text;    // as Stream::peer gives it
-  std::string native;  // what the dialer connects with
+  std::string text;    // the printable address, as Stream::peer returns it
+  std::string native;  // the address in the form that the dialer connects to
 };
 
 struct LookupError {
-  bool is_unknown = false;  // there is no such name; false: the resolver could not tell
+  bool is_unknown = false;  // true: the name does not exist; false: the resolver itself failed
   std::string reason;
   ConnectionFault fault = ConnectionFault::kUnresolvedName;
 };
 
-using Lookup = std::expected<std::vector<HostAddress>, LookupError>;
+using LookupResult = std::expected<std::vector<HostAddress>, LookupError>;
 
-// What a dialer remembers of names, so that a running cluster does not depend on DNS.
+// A dialer's cache of DNS results, which keeps a running cluster independent of DNS.
 //
-// Every dial looks its name up. If that takes longer than `patience` or fails, the dial gets the last answer. The
-// address that has worked last follows any answer that lacks it. Addresses that have not failed come first, in the
-// resolver's order, then the others, the most recent failure last. So a dial returns to the address that worked, and
-// repeated failures rotate through all addresses even if the resolver shuffles them. Lives on the loop.
+// Every dial resolves its name again. If the lookup fails or takes longer than `lookup_timeout`, the dial gets the
+// previous result. The address that worked last is appended to any result that lacks it.
+//
+// Addresses that have not failed come first, in the resolver's order. The others follow, with the most recent failure
+// last. So a dial returns to the address that worked, and repeated failures rotate through all addresses even if the
+// resolver shuffles them. Used only on the event loop.
 class NameCache {
  public:
-  static constexpr Duration kPatience = Duration::Millis(50);
+  static constexpr Duration kLookupTimeout = Duration::Millis(50);
 
-  using Done = std::move_only_function<void(Lookup)>;
-  // Calls `done` once on the loop, perhaps inside the call.
+  using Done = std::move_only_function<void(LookupResult)>;
+  // Resolves `name`, and calls `done` once on the event loop, possibly before it returns.
   using Resolver = std::function<void(const Endpoint& name, Done done)>;
 
-  // `loop` and `clock` outlive every call.
-  NameCache(EventLoop& loop, const Clock& clock, Resolver resolver, Duration patience = kPatience)
-      : loop_(loop), clock_(clock), resolver_(std::move(resolver)), patience_(patience) {}
+  // `loop` and `clock` must outlive every call.
+  NameCache(EventLoop& loop, const Clock& clock, Resolver resolver, Duration lookup_timeout = kLookupTimeout)
+      : loop_(loop), clock_(clock), resolver_(std::move(resolver)), lookup_timeout_(lookup_timeout) {}
 
-  // `done` may run inside the call, and is dropped with the cache.
+  // `done` may run before Resolve returns. It never runs if the cache is destroyed first.
   void Resolve(const Endpoint& name, Done done);
+  // Records that `address` has failed, which moves it to the end of later results.
   void Demote(const std::string& host, const std::string& address);
+  // Records that `address` has worked, which keeps it in later results whatever DNS returns.
   void Confirm(const Endpoint& name, const std::string& address);
 
  private:
-  struct Name {
-    std::vector<HostAddress> addresses;
-    std::optional<HostAddress> confirmed;
-    std::vector<Done> waiting;
+  struct CachedName {
+    std::vector<HostAddress> addresses;    // the last successful result
+    std::optional<HostAddress> confirmed;  // the address that worked last
+    std::vector<Done> waiting;             // callbacks that wait for the running lookup
     bool is_resolving = false;
-    TimerId timer = 0;
+    TimerId timer = 0;  // fires at the lookup timeout; 0 if not set
   };
   using HostAndAddress = std::pair<std::string, std::string>;
 
-  void OnResolved(const Endpoint& name, Lookup lookup);
-  void Answer(const Endpoint& name, Lookup lookup);
+  void OnResolved(const Endpoint& name, LookupResult lookup);
+  void NotifyWaiters(const Endpoint& name, LookupResult lookup);
 
   EventLoop& loop_;
   const Clock& clock_;
   const Resolver resolver_;
-  const Duration patience_;
-  std::map<Endpoint, Name> names_;
-  std::deque<HostAndAddress> demoted_;  // the most recent last
+  const Duration lookup_timeout_;
+  std::map<Endpoint, CachedName> names_;
+  std::deque<HostAndAddress> demoted_;  // addresses that have failed, the most recent last
   Lifetime lifetime_;
 };
 

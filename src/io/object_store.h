@@ -16,28 +16,31 @@ namespace metasrv::io {
 struct ObjectInfo {
   std::string name;
   std::uint64_t size = 0;
-  std::optional<WallMillis> modified;  // by the clock of the store; a copy may have the time of the copying
+  std::optional<WallMillis> modified;  // by the store's clock; a copied object may show the time of the copy
 };
 
 enum class ObjectAccess : std::uint8_t { kRead, kWrite };
 
-// An object that is written in pieces and stays invisible until it is complete. Used by one thread at a time. After an
-// error only Abort may be called. The destructor never blocks: it leaves the pieces to ObjectStore::AbortUploads.
+// An object that is written in chunks and stays invisible until it is complete. Used by one thread at a time. After an
+// error only Abort may be called. The destructor never blocks: it leaves the uploaded chunks to
+// ObjectStore::AbortUploads.
 class ObjectUpload {
  public:
   virtual ~ObjectUpload() = default;
-  // Pieces may have any size. The upload buffers a bounded amount.
+  // Appends a chunk of any size. The upload buffers only a bounded amount.
   [[nodiscard]] virtual Result<void> Append(std::string_view bytes) = 0;
-  // As ObjectStore::Put of all pieces.
+  // Has the effect of ObjectStore::Put with all the appended chunks.
   [[nodiscard]] virtual Result<void> Complete() = 0;
   [[nodiscard]] virtual Result<void> Abort() = 0;
 };
 
-// Every store refuses a name with a component that is empty or begins with a dot, or with a control character.
+// Rejects a name that has a control character, or a component that is empty or begins with a dot. Every store applies
+// this check.
 [[nodiscard]] Result<void> CheckObjectName(std::string_view name);
 
-// A bucket, or a directory that serves as one. Thread-safe. Every call may block for a bounded time, so none belongs on
-// an event loop. Names are relative to the store's URL; "/" separates their components.
+// The storage of the backup archive: a bucket, or a directory that serves as one. Thread-safe. Every call may block for
+// a bounded time, so none may run on an event loop. Names are relative to the store's URL; "/" separates their
+// components.
 //
 // A write is atomic, and is durable and visible to every read and listing when it returns. A write or a deletion that
 // has failed may still take effect, also later and more than once.
@@ -54,26 +57,29 @@ class ObjectStore {
   // Discards the unfinished uploads whose names begin with `prefix`, those of other processes too.
   [[nodiscard]] virtual Result<void> AbortUploads(const std::string& prefix) = 0;
 
-  // `bytes` from `offset` on; fewer only at the end of the object, and none behind it.
+  // Returns `bytes` bytes from `offset` on. Returns fewer only at the end of the object, and none if `offset` is past
+  // the end.
   [[nodiscard]] virtual Result<std::string> Get(const std::string& name, std::uint64_t offset, std::size_t bytes) = 0;
-  // The first `count` objects whose names begin with `prefix` and are greater than `after`, in byte order; fewer only
-  // if there are no more. A call that continues at the last name of the call before it belongs to the same listing,
-  // which may miss changes made since its first call.
+  // Returns the first `count` objects whose names begin with `prefix` and are greater than `after`, in byte order;
+  // fewer only if there are no more. A call whose `after` is the last name of the previous call continues that listing,
+  // and may miss changes made since the listing began.
   [[nodiscard]] virtual Result<std::vector<ObjectInfo>> List(const std::string& prefix, const std::string& after,
                                                              std::size_t count) = 0;
-  // An absent object is no error.
+  // Deleting an absent object is not an error.
   [[nodiscard]] virtual Result<void> Delete(const std::string& name) = 0;
 
-  // Whether a deletion has left a delete marker, as in a bucket with versioning. Listings then pay for what is deleted.
-  [[nodiscard]] virtual bool leaves_markers() const { return false; }
+  // Whether a deletion has left a delete marker, as in a bucket with versioning. Deleted objects then still slow down
+  // listings.
+  [[nodiscard]] virtual bool leaves_delete_markers() const { return false; }
 
-  // None: the store cannot tell. A bucket never can, because it may check its quota against an old measurement.
+  // Returns the free space, or nullopt if the store cannot measure it. A bucket never can, because it may check its
+  // quota against an old measurement.
   [[nodiscard]] virtual std::optional<std::uint64_t> FreeBytes() { return std::nullopt; }
 
-  // For shutdown: calls that wait for the network fail promptly, now and from now on. Never blocks.
+  // For shutdown: makes running and future calls that wait for the network fail promptly. Never blocks.
   virtual void Cancel() = 0;
 
-  // A hint: the caller will get `names` in this order, or stop early. Replaces the previous one.
+  // Hints that the caller will Get `names` in this order, or stop early. Replaces the previous hint.
   virtual void Prefetch(std::vector<std::string> /*names*/) {}
 };
 

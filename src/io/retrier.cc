@@ -8,11 +8,11 @@ namespace {
 
 constexpr int kBriefRetriesMax = 3;
 constexpr Duration kBriefPeriod = Duration::Millis(1500);
-constexpr Duration kPauseMin = Duration::Millis(200);
-constexpr Duration kPauseMax = Duration::Seconds(4);
+constexpr Duration kBackoffMin = Duration::Millis(200);
+constexpr Duration kBackoffMax = Duration::Seconds(4);
 
-// EAGAIN comes from a bucket. The other codes are those of a network file system.
-bool MayPass(const Error* error) {
+// A bucket reports transient failures as EAGAIN. The other codes come from network file systems.
+bool IsRetryable(const Error* error) {
   return error != nullptr && error->kind == ErrorKind::kIo &&
          (error->code == EAGAIN || error->code == ESTALE || error->code == ETIMEDOUT || error->code == EIO);
 }
@@ -22,18 +22,21 @@ bool MayPass(const Error* error) {
 void Retrier::Run(const std::function<const Error*()>& attempt) {
   const Instant brief_end = options_.now() + kBriefPeriod;
   const Error* error = attempt();
-  Duration pause = kPauseMin;
+  Duration pause = kBackoffMin;
   const auto retry = [&] {
-    options_.sleep(std::exchange(pause, std::min(pause * 2, kPauseMax)));
+    options_.sleep(pause);
+    pause = std::min(pause * 2, kBackoffMax);
     error = attempt();
   };
-  for (int count = 0; MayPass(error) && count < kBriefRetriesMax && (count == 0 || options_.now() < brief_end); ++count)
+  for (int count = 0; IsRetryable(error) && count < kBriefRetriesMax && (count == 0 || options_.now() < brief_end);
+       ++count)
     retry();
-  if (has_answered_ && MayPass(error) && options_.patience > Duration()) {
+  if (was_reachable_ && IsRetryable(error) && options_.outage_timeout > Duration()) {
     options_.on_long_wait(*error);
-    for (const Instant end = options_.now() + options_.patience; MayPass(error) && options_.now() < end;) retry();
+    for (const Instant end = options_.now() + options_.outage_timeout; IsRetryable(error) && options_.now() < end;)
+      retry();
   }
-  has_answered_ = !MayPass(error);
+  was_reachable_ = !IsRetryable(error);
 }
 
 }  // namespace metasrv::io

@@ -16,21 +16,22 @@ namespace {
 
 constexpr std::size_t kSecretBytesMax = std::size_t{1} << 20U;
 
-// Has a mutex of its own, because opening a FIFO blocks until it has a writer.
-struct Pipe {
+// The content of a pipe, which can be read only once. Each pipe has its own mutex, because opening a FIFO blocks until
+// it has a writer.
+struct CachedPipe {
   std::mutex mutex;
   std::optional<std::string> bytes;
 };
 
-Pipe& PipeAt(const std::string& path) {
+CachedPipe& PipeAt(const std::string& path) {
   static std::mutex mutex;
-  static auto* const pipes = new std::map<std::string, Pipe>();  // never destroyed: a reader may block until exit
+  static auto* const pipes = new std::map<std::string, CachedPipe>();  // never destroyed: a reader may block until exit
   const std::lock_guard lock(mutex);
   return (*pipes)[path];
 }
 
 Result<std::string> ReadPipeOnce(FileSystem& files, const std::string& path) {
-  Pipe& pipe = PipeAt(path);
+  CachedPipe& pipe = PipeAt(path);
   const std::lock_guard lock(pipe.mutex);
   if (pipe.bytes) return *pipe.bytes;
   auto bytes = ReadFile(files, path, kSecretBytesMax + 1);
@@ -38,7 +39,7 @@ Result<std::string> ReadPipeOnce(FileSystem& files, const std::string& path) {
   return bytes;
 }
 
-const char* OddityOf(std::string_view bytes, std::string_view exact, std::string_view text) {
+const char* FormatWarningOf(std::string_view bytes, std::string_view exact, std::string_view text) {
   const DetectedEncoding beginning = DetectEncoding(bytes);
   if (beginning.encoding != DetectedEncoding::Encoding::kUtf8) return "is UTF-16";
   if (beginning.mark_bytes > 0) return "begins with a byte order mark";
@@ -67,8 +68,8 @@ Password ParsePassword(std::string_view bytes) {
   std::string exact(bytes);
   if (exact.ends_with('\n')) exact.resize(exact.size() - (exact.ends_with("\r\n") ? 2 : 1));
   const std::string text(TrimSpace(DecodeText(bytes).value_or(exact)));
-  Password password{exact, text == exact ? "" : text, OddityOf(bytes, exact, text)};
-  // The handshake carries only UTF-8, so such bytes never logged a client in.
+  Password password{exact, text == exact ? "" : text, FormatWarningOf(bytes, exact, text)};
+  // The login handshake carries only UTF-8, so a password that is not UTF-8 has never logged a client in.
   if (!IsUtf8(exact) && IsUtf8(text) && !text.empty()) std::swap(password.value, password.alternate);
   return password;
 }

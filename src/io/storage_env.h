@@ -9,13 +9,13 @@
 
 namespace metasrv::io {
 
-// What the stores use of the world. All of it outlives them.
+// The platform services that the stores use. All of them must outlive the stores.
 struct StorageEnv {
   FileSystem& files;
   Workers& workers;
   const Clock& clock;
-  EventLoop& loop;     // runs the completions
-  std::uint64_t seed;  // random for each process
+  EventLoop& loop;     // runs the completion callbacks
+  std::uint64_t seed;  // a random seed, different in each process
 };
 
 }  // namespace metasrv::io

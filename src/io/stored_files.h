@@ -11,20 +11,20 @@
 
 namespace metasrv::io {
 
-// A file that nobody changes while it is read. Thread-safe.
+// A read-only file that does not change while it is read. Thread-safe.
 class StoredFile {
  public:
   virtual ~StoredFile() = default;
   [[nodiscard]] virtual std::uint64_t size() const = 0;
-  // Requires: all of it is in the file. Errors: kIo.
+  // Reads `bytes` bytes at offset `at`. Requires: the range lies within the file. Errors: kIo.
   [[nodiscard]] virtual std::expected<std::string, Error> Read(std::uint64_t at, std::size_t bytes) const = 0;
 };
 
-// The files of one directory.
+// Read-only access to the files of one directory.
 class StoredFolder {
  public:
   virtual ~StoredFolder() = default;
-  // In no order. Errors: kIo.
+  // Returns the file names in no particular order. Errors: kIo.
   [[nodiscard]] virtual std::expected<std::vector<std::string>, Error> List() const = 0;
   // Errors: kIo.
   [[nodiscard]] virtual std::expected<std::shared_ptr<const StoredFile>, Error> Open(const std::string& name) const = 0;

@@ -8,21 +8,23 @@
 namespace metasrv::io {
 
 // One background thread, for calls that may block. Runs its jobs in the order they were added. Thread-safe.
-// A job must not wait for another job or for the loop: the simulator runs each job to its end, on one thread.
+// A job must not wait for another job or for the event loop, because the simulator runs each job to completion on one
+// thread.
 class Worker {
  public:
-  // Runs the jobs that are left, and those that they add.
+  // Runs the remaining jobs, and any jobs that they add.
   virtual ~Worker() = default;
-  // Never blocks.
+  // Queues `job`. Never blocks.
   virtual void Add(Task job) = 0;
   // Blocks until at most `jobs_max` jobs are unfinished. For tools and for shutdown, not for a running loop or a job.
   virtual void WaitForJobs(std::size_t jobs_max) = 0;
 };
 
+// A factory of Worker threads.
 class Workers {
  public:
   virtual ~Workers() = default;
-  // `name`: of the thread, for operators; a literal.
+  // `name` is the thread name that operators see. It must be a string literal.
   [[nodiscard]] virtual std::unique_ptr<Worker> Start(const char* name) = 0;
 };
 

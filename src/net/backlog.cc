@@ -6,12 +6,12 @@
 namespace metasrv::net {
 
 Backlog::Account::Account(Backlog& backlog, std::function<void()> abort)
-    : backlog_(backlog), abort_(std::move(abort)), place_(backlog.accounts_.insert(backlog.accounts_.end(), this)) {}
+    : backlog_(backlog), abort_(std::move(abort)), position_(backlog.accounts_.insert(backlog.accounts_.end(), this)) {}
 
 Backlog::Account::~Account() {
   backlog_.bytes_ -= bytes_;
   backlog_.allowance_ = 0;
-  backlog_.accounts_.erase(place_);
+  backlog_.accounts_.erase(position_);
 }
 
 void Backlog::Account::Resize(std::size_t& counted, std::size_t bytes) {

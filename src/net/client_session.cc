@@ -9,7 +9,7 @@
 namespace metasrv::net {
 namespace {
 
-// What a server means that does not speak gRPC, or something in between (gRPC's http-grpc-status-mapping).
+// Maps the HTTP status of a proxy, or of a server that does not speak gRPC (gRPC's http-grpc-status-mapping).
 Code CodeOfHttp(std::string_view status) {
   if (status == "400") return Code::kInternal;
   if (status == "401") return Code::kUnauthenticated;
@@ -53,7 +53,8 @@ void ClientCall::OnAdded() {
 }
 
 void ClientCall::EndRequest() {
-  if (over_ || std::exchange(ended_, true)) return;
+  if (over_ || ended_) return;
+  ended_ = true;
   OnAdded();
 }
 
@@ -123,7 +124,8 @@ void ClientCall::OnClosed(Http2Error error) {
 }
 
 void ClientCall::End(const CallEnd& end) {
-  if (std::exchange(over_, true)) return;
+  if (over_) return;
+  over_ = true;
   const auto handler = std::exchange(handler_, nullptr);
   handler->OnEnd(end);
 }
@@ -149,19 +151,19 @@ std::shared_ptr<ClientCall> ClientSession::Open(std::string_view path, std::span
   fields.insert(fields.end(), usual.begin(), usual.end());
   fields.insert(fields.end(), headers.begin(), headers.end());
   // After a GOAWAY the request is never sent, and the connection may close before HTTP/2 reports that.
-  call->id_ = http2_.got_goodbye() ? 0 : http2_.Ask(fields, *call);
+  call->id_ = http2_.received_goaway() ? 0 : http2_.SubmitRequest(fields, *call);
   auto& list = call->id_ == 0 ? refused_ : calls_;
-  call->place_ = list.size();
+  call->index_ = list.size();
   list.push_back(call);
   owner_.WantSend();
   return call;
 }
 
 void ClientSession::Forget(ClientCall& call) {
-  const std::size_t place = call.place_;
-  CHECK_LT(place, calls_.size());
-  calls_.back()->place_ = place;
-  std::swap(calls_[place], calls_.back());
+  const std::size_t index = call.index_;
+  CHECK_LT(index, calls_.size());
+  calls_.back()->index_ = index;
+  std::swap(calls_[index], calls_.back());
   calls_.pop_back();
 }
 
@@ -191,11 +193,11 @@ void ClientSession::Produce(std::size_t bytes_max, std::string& out) {
   http2_.Produce(bytes_max, out);
 }
 
-void ClientSession::SayGoodbye(bool is_final) {
-  http2_.SayGoodbye(is_final);
+void ClientSession::AnnounceClose(bool is_final) {
+  http2_.AnnounceClose(is_final);
   owner_.WantSend();
 }
 
-bool ClientSession::over() const { return http2_.over() || (http2_.got_goodbye() && calls_.empty()); }
+bool ClientSession::over() const { return http2_.over() || (http2_.received_goaway() && calls_.empty()); }
 
 }  // namespace metasrv::net

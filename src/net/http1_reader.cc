@@ -18,7 +18,7 @@ constexpr std::size_t kHeadBytesMax = std::size_t{80} << 10U;
 constexpr std::size_t kTargetBytesMax = std::size_t{16} << 10U;
 constexpr std::size_t kFieldsMax = 200;
 
-// A '+' of a query is a blank.
+// Percent-decodes part of a query, in which '+' stands for a space.
 std::string DecodeForm(std::string_view text) {
   std::string spaced(text);
   std::ranges::replace(spaced, '+', ' ');
@@ -36,7 +36,7 @@ void ParseQuery(std::string_view text, HttpRequest& request) {
   }
 }
 
-// Takes the absolute form too, which proxies send.
+// Parses the request target into path and query. Also accepts the absolute form, which proxies send.
 bool ParseTarget(std::string_view target, HttpRequest& request) {
   if (target.size() > kTargetBytesMax) return false;
   target = target.substr(0, target.find('#'));
@@ -95,13 +95,16 @@ std::size_t Http1Reader::Read(std::string_view bytes) {
   return has_body ? taken + Put(bytes.substr(taken)) : taken;
 }
 
-// Beast demands CRLF. Probes that are written in a shell often send a bare LF, which RFC 9112 lets a server accept.
+// Beast requires CRLF, so a bare LF is converted. Health probes written in a shell often send one, and RFC 9112 lets a
+// server accept it.
 std::size_t Http1Reader::ReadHead(std::string_view bytes) {
   for (std::size_t at = 0; at < bytes.size(); ++at) {
     const char byte = bytes[at];
     if (head_.empty() && (byte == '\r' || byte == '\n')) continue;
-    // The first byte shows a client that speaks TLS, and would wait for an answer.
-    if ((head_.empty() && (byte < 'A' || byte > 'Z')) || ++head_bytes_ > kHeadBytesMax) {
+    // A bad first byte is rejected at once, because a client that speaks TLS would wait for a response.
+    const bool is_bad_first_byte = head_.empty() && (byte < 'A' || byte > 'Z');
+    if (!is_bad_first_byte) ++head_bytes_;
+    if (is_bad_first_byte || head_bytes_ > kHeadBytesMax) {
       refusal_ = 400;
       return at;
     }
@@ -122,7 +125,7 @@ std::size_t Http1Reader::Put(std::string_view bytes) {
   return taken;
 }
 
-// Chunks never reach Beast: in Boost 1.74 a malformed last chunk fails an assertion.
+// A chunked body is never passed to Beast, because in Boost 1.74 a malformed last chunk fails an assertion.
 bool Http1Reader::is_done() const {
   return !refusal_ && (parser_->is_done() || (parser_->is_header_done() && parser_->chunked()));
 }

@@ -10,8 +10,8 @@
 namespace metasrv::net {
 namespace {
 
-// A client that says nothing for so long, or not all of a request, has gone.
-constexpr Duration kPatience = Duration::Seconds(20);
+// The connection is closed if the client sends nothing for this long, even in the middle of a request.
+constexpr Duration kIdleTimeout = Duration::Seconds(20);
 constexpr std::string_view kAnswerStart = "HTTP/1.1 ";
 
 }  // namespace
@@ -22,10 +22,10 @@ struct Http1Session::Impl : std::enable_shared_from_this<Impl> {
         owner(who),
         peer(std::move(address)),
         account(backlog, [this] { Abort(); }),
-        give_up(now + kPatience) {}
+        idle_deadline(now + kIdleTimeout) {}
 
   void Parse();
-  void Count();
+  void UpdateBacklog();
   void Abort() {
     std::string().swap(in);
     std::string().swap(out);
@@ -41,24 +41,25 @@ struct Http1Session::Impl : std::enable_shared_from_this<Impl> {
   SessionOwner& owner;
   const std::string peer;
   Backlog::Account account;
-  std::size_t counted = 0;
-  std::size_t request_bytes = 0;      // of the one that is being answered
-  std::size_t unsent = 0;             // of the last Produce: the socket may still hold them
-  std::optional<Http1Reader> reader;  // of the request that has begun
-  std::string in;                     // that was not parsed
-  bool is_answering = false;          // a request waits for its answer
-  bool has_started_answer = false;
-  bool is_head = false;
-  bool closes = false;   // after the answer
-  bool is_last = false;  // the client sends nothing after what is there
+  std::size_t counted = 0;            // the bytes that `account` has recorded for this session
+  std::size_t request_bytes = 0;      // the size of the request that is being answered
+  std::size_t unsent = 0;             // bytes from the last Produce, which the socket may still hold
+  std::optional<Http1Reader> reader;  // parses the request that is arriving, if any
+  std::string in;                     // received bytes that are not parsed yet
+  bool is_answering = false;          // a request waits for its response
+  bool has_started_answer = false;    // kAnswerStart has already been written for the next response
+  bool is_head = false;               // the request's method is HEAD
+  bool closes = false;                // the connection closes after the current response
+  bool received_eof = false;          // the client has half-closed the connection
   bool is_parsing = false;
-  bool is_alive = true;  // there is a session
+  bool is_alive = true;  // false once the Http1Session is destroyed
   std::string out;
-  std::optional<Instant> give_up;  // none: an answer was made since the session was last told the time
+  std::optional<Instant> idle_deadline;  // nullopt after a response, until the session next learns the time
 };
 
 void Http1Session::Impl::Parse() {
-  if (std::exchange(is_parsing, true)) return;
+  if (is_parsing) return;
+  is_parsing = true;
   std::size_t parsed = 0;
   bool needs_more = false;
   while (parsed < in.size() && !needs_more && !is_answering && !closes && out.size() < knobs.http_unsent_bytes_max) {
@@ -74,14 +75,14 @@ void Http1Session::Impl::Parse() {
   }
   is_parsing = false;
   in.erase(0, closes ? in.size() : parsed);
-  closes |= is_last && !is_answering && (in.empty() || needs_more);
-  // A client that has closed its socket looks like one that has only finished sending, until data makes it reset the
-  // connection. Every answer begins with the same bytes, so these can be sent ahead.
-  if (is_last && is_answering && !has_started_answer) StartAnswer();
-  Count();
+  closes |= received_eof && !is_answering && (in.empty() || needs_more);
+  // A client that has closed its socket looks like one that has only half-closed it, until data makes it reset the
+  // connection. Every response begins with the same bytes, so those are sent early to find out.
+  if (received_eof && is_answering && !has_started_answer) StartAnswer();
+  UpdateBacklog();
 }
 
-void Http1Session::Impl::Count() {
+void Http1Session::Impl::UpdateBacklog() {
   if (in.size() < in.capacity() / 2) in.shrink_to_fit();
   if (out.size() < out.capacity() / 2) out.shrink_to_fit();
   if (!is_answering) request_bytes = 0;
@@ -106,7 +107,7 @@ void Http1Session::Impl::Begin() {
 void Http1Session::Impl::Answer(const HttpReply& reply) {
   is_answering = false;
   Write(reply);
-  give_up.reset();
+  idle_deadline.reset();
   Parse();
 }
 
@@ -127,7 +128,10 @@ void Http1Session::Impl::Write(const HttpReply& reply) {
 }
 
 void Http1Session::Impl::StartAnswer() {
-  if (!std::exchange(has_started_answer, true)) out += kAnswerStart;
+  if (!has_started_answer) {
+    has_started_answer = true;
+    out += kAnswerStart;
+  }
   owner.WantSend();
 }
 
@@ -141,13 +145,13 @@ void Http1Session::Receive(std::string_view bytes, Instant now) {
   if (impl_->closes || impl_->account.aborted()) return;
   impl_->in.append(bytes);
   impl_->Parse();
-  impl_->give_up = now + kPatience;
-  // Too many requests wait behind one that is being answered.
+  impl_->idle_deadline = now + kIdleTimeout;
+  // Close the connection if too many pipelined requests wait behind the one that is being answered.
   if (impl_->in.size() > Http1Reader::kBodyBytesMax) impl_->closes = true;
 }
 
 bool Http1Session::ReceiveEnd() {
-  impl_->is_last = true;
+  impl_->received_eof = true;
   impl_->Parse();
   return impl_->is_answering || !impl_->out.empty();
 }
@@ -158,7 +162,7 @@ void Http1Session::Produce(std::size_t bytes_max, std::string& out) {
   impl_->out.erase(0, count);
   if (count > 0) impl_->account.NoteProgress();
   impl_->unsent = count;
-  if (count > 0) impl_->owner.WantSend();  // the next call shows that the socket has sent them
+  if (count > 0) impl_->owner.WantSend();  // the next Produce shows that the socket has sent these bytes
   impl_->Parse();
 }
 
@@ -171,15 +175,15 @@ bool Http1Session::over() const {
 bool Http1Session::idle() const { return !impl_->is_answering && impl_->out.empty(); }
 
 Instant Http1Session::next_timeout() const {
-  return impl_->is_answering ? Instant::Never() : impl_->give_up.value_or(Instant());
+  return impl_->is_answering ? Instant::Never() : impl_->idle_deadline.value_or(Instant());
 }
 
 void Http1Session::OnTime(Instant now) {
-  if (!impl_->give_up) impl_->give_up = now + kPatience;
-  if (idle() && now >= *impl_->give_up) impl_->closes = true;
+  if (!impl_->idle_deadline) impl_->idle_deadline = now + kIdleTimeout;
+  if (idle() && now >= *impl_->idle_deadline) impl_->closes = true;
 }
 
-void Http1Session::SayGoodbye(bool /*is_final*/) {
+void Http1Session::AnnounceClose(bool /*is_final*/) {
   impl_->closes = true;
   impl_->owner.WantSend();
 }

@@ -17,11 +17,11 @@ namespace metasrv::net {
 
 struct HttpRequest {
   std::string method = {};
-  std::string path = {};                                         // decoded
-  std::multimap<std::string, std::string> query = {};            // decoded
-  std::map<std::string, std::string, std::less<>> headers = {};  // by name in lower case; of several, the first
+  std::string path = {};                                         // percent-decoded
+  std::multimap<std::string, std::string> query = {};            // percent-decoded
+  std::map<std::string, std::string, std::less<>> headers = {};  // by lower-case name; the first value wins
   std::string peer = {};                                         // the client's address
-  // Expires when the client has gone; its work should be cancelled then. Any thread may test it.
+  // Expires when the client has disconnected; work for the request should then be cancelled. Any thread may test it.
   std::weak_ptr<const void> connection = {};
   bool has_tls = false;
 
@@ -35,22 +35,22 @@ struct HttpReply {
   int status = 200;
   std::string body = {};
   const char* content_type = "text/plain; charset=utf-8";
-  const char* header = nullptr;  // one more, as "Name: value"
+  const char* header = nullptr;  // an optional extra header, as "Name: value"
 };
 
 [[nodiscard]] inline HttpReply JsonReply(std::string body, int status = 200) {
   return {status, std::move(body), "application/json; charset=utf-8"};
 }
 
-// Answers a request now or later, once; on the session's thread.
+// Sends the reply to a request. The handler calls it once, now or later, on the session's thread.
 using HttpAnswer = std::function<void(HttpReply reply)>;
 using HttpHandler = std::function<void(HttpRequest request, HttpAnswer answer)>;
 
-// The answering side of one HTTP/1.1 connection: one request at a time. Bodies are read and ignored. Pipelined
-// requests wait until the client has read the answers before them; both count against `backlog`.
+// The server side of one HTTP/1.1 connection, which handles one request at a time. Bodies are read and ignored.
+// Pipelined requests wait until the client has read the earlier responses; both count against `backlog`.
 class Http1Session final : public Session {
  public:
-  // Everything borrowed outlives the session.
+  // `handler`, `backlog` and `owner` must outlive the session.
   Http1Session(const HttpHandler& handler, Backlog& backlog, SessionOwner& owner, Instant now, std::string peer = {});
   ~Http1Session() override;
   Http1Session(const Http1Session&) = delete;
@@ -64,7 +64,7 @@ class Http1Session final : public Session {
   [[nodiscard]] bool idle() const override;
   [[nodiscard]] Instant next_timeout() const override;
   void OnTime(Instant now) override;
-  void SayGoodbye(bool is_final) override;
+  void AnnounceClose(bool is_final) override;
 
  private:
   struct Impl;

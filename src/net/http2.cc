@@ -13,14 +13,15 @@
 namespace metasrv::net {
 namespace {
 
-// What a frame may always have, and gets at least when there is so much to send.
+// The frame size that HTTP/2 always allows. A DATA frame gets at least this size if there is enough to send.
 constexpr std::size_t kFrameMin = std::size_t{16} << 10U;
 // nghttp2 buffers the name and the value of one header, each of up to 64 KiB.
 constexpr std::size_t kHeaderBufferBytes = std::size_t{128} << 10U;
 // The opaque data of a keepalive ping. Part of the protocol between peers.
 constexpr std::array<std::uint8_t, 8> kKeepaliveData = {'m', 'e', 't', 'a', 's', 'r', 'v', '1'};
 
-// The identifier of the setting that announces such pings. A receiver ignores an unknown one (RFC 9113, §6.5.2).
+// The id of the private setting that announces keepalive pings. A receiver ignores an unknown setting (RFC 9113,
+// §6.5.2).
 constexpr std::int32_t kKeepaliveSetting = 0xf6d5;
 
 bool ShowsKeepalive(const nghttp2_frame& frame) {
@@ -40,7 +41,7 @@ std::uint8_t* BytesOf(std::string_view text) {
   return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data()));  // nghttp2 only reads
 }
 
-// nghttp2's form of fields; small lists take no memory from the heap.
+// Header fields in nghttp2's format. A short list needs no heap allocation.
 class FieldList {
  public:
   explicit FieldList(std::span<const Field> fields) {
@@ -70,16 +71,16 @@ class FieldList {
 struct Http2::Impl {
   nghttp2_session* session = nullptr;
   Http2Server* server = nullptr;
-  std::string* out = nullptr;  // of the Produce that runs
+  std::string* out = nullptr;  // the output buffer of the running Produce
   std::size_t out_max = 0;
   bool broken = false;
-  bool heard = false;  // a frame that made sense
-  bool said_last_goodbye = false;
-  bool got_goodbye = false;
+  bool has_received_frame = false;  // a valid frame has arrived
+  bool sent_final_goaway = false;
+  bool received_goaway = false;
   bool has_keepalive = false;
   std::uint64_t received_bytes = 0;
   std::size_t incomplete_bytes = 0;
-  // What was last called back for: most calls are for the same stream as the one before.
+  // Caches the stream of the last callback, because most callbacks are for the same stream as the one before.
   std::int32_t last_id = 0;
   Http2Stream* last_stream = nullptr;
 
@@ -113,7 +114,7 @@ struct Http2::Impl {
   static nghttp2_option* Options(bool is_server);
 };
 
-// --- What comes in
+// --- Receiving
 
 int Http2::Impl::OnBeginFrame(nghttp2_session* /*session*/, const nghttp2_frame_hd* head, void* user) {
   const bool is_continued = head->type == NGHTTP2_HEADERS && (head->flags & NGHTTP2_FLAG_END_HEADERS) == 0;
@@ -124,8 +125,9 @@ int Http2::Impl::OnBeginFrame(nghttp2_session* /*session*/, const nghttp2_frame_
 
 int Http2::Impl::OnBeginHeaders(nghttp2_session* session, const nghttp2_frame* frame, void* user) {
   if (frame->hd.type != NGHTTP2_HEADERS || frame->headers.cat != NGHTTP2_HCAT_REQUEST) return 0;
-  // nghttp2 takes calls until the last goodbye has left, which then tells the client that they were not taken.
-  Http2Stream* const stream = Of(user).said_last_goodbye ? nullptr : Of(user).server->OnOpened(frame->hd.stream_id);
+  // nghttp2 accepts streams until the final GOAWAY has been sent. They are refused here, because that GOAWAY tells the
+  // client that they were not processed.
+  Http2Stream* const stream = Of(user).sent_final_goaway ? nullptr : Of(user).server->OnOpened(frame->hd.stream_id);
   if (stream == nullptr) {
     return nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, frame->hd.stream_id, NGHTTP2_REFUSED_STREAM);
   }
@@ -151,15 +153,15 @@ int Http2::Impl::OnData(nghttp2_session* session, std::uint8_t /*flags*/, std::i
 }
 
 int Http2::Impl::OnFrame(nghttp2_session* /*session*/, const nghttp2_frame* frame, void* user) {
-  Of(user).heard = true;
+  Of(user).has_received_frame = true;
   Of(user).incomplete_bytes = 0;
-  if (frame->hd.type == NGHTTP2_GOAWAY) Of(user).got_goodbye = true;
+  if (frame->hd.type == NGHTTP2_GOAWAY) Of(user).received_goaway = true;
   if (ShowsKeepalive(*frame)) Of(user).has_keepalive = true;
   if (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA) return 0;
   Http2Stream* const stream = Of(user).StreamOf(frame->hd.stream_id);
   if (stream == nullptr) return 0;
   if (frame->hd.type == NGHTTP2_HEADERS) stream->OnFieldsEnd();
-  if ((frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0) stream->OnLast();
+  if ((frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0) stream->OnEndStream();
   return 0;
 }
 
@@ -171,9 +173,10 @@ int Http2::Impl::OnStreamClose(nghttp2_session* /*session*/, std::int32_t id, st
   return 0;
 }
 
-// --- What goes out
+// --- Sending
 
-// Who has been answered need not say the rest; without this the stream would stay open until it does.
+// Resets a stream whose response is complete before its request is. Otherwise the stream would stay open until the
+// client has sent the rest.
 int Http2::Impl::OnFrameSent(nghttp2_session* session, const nghttp2_frame* frame, void* user) {
   const bool may_end = frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA;
   if (Of(user).server == nullptr || !may_end || (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) == 0) return 0;
@@ -199,13 +202,13 @@ int Http2::Impl::SendData(nghttp2_session* /*session*/, nghttp2_frame* /*frame*/
   return 0;
 }
 
-// Says how much there is; SendData takes it.
+// Tells nghttp2 how many body bytes to send. SendData then copies them.
 ssize_t Http2::Impl::ReadBody(nghttp2_session* session, std::int32_t id, std::uint8_t* /*buffer*/, std::size_t size,
                               std::uint32_t* flags, nghttp2_data_source* source, void* /*user*/) {
   auto& stream = *static_cast<Http2Stream*>(source->ptr);
   const std::size_t waiting = stream.body_waiting();
   if (waiting == 0 && !stream.body_ends()) {
-    stream.is_awaited_ = true;
+    stream.is_deferred_ = true;
     return NGHTTP2_ERR_DEFERRED;
   }
   const std::size_t count = std::min(size, waiting);
@@ -224,11 +227,11 @@ ssize_t Http2::Impl::FrameLength(nghttp2_session* /*session*/, std::uint8_t /*ty
                                  std::int32_t /*session_window*/, std::int32_t /*stream_window*/,
                                  std::uint32_t frame_max, void* user) {
   const Impl& self = Of(user);
-  const std::size_t room = self.IsFull() ? 0 : self.out_max - self.out->size();
-  return static_cast<ssize_t>(std::min<std::size_t>(frame_max, std::max(room, kFrameMin)));
+  const std::size_t free_bytes = self.IsFull() ? 0 : self.out_max - self.out->size();
+  return static_cast<ssize_t>(std::min<std::size_t>(frame_max, std::max(free_bytes, kFrameMin)));
 }
 
-// --- Life
+// --- Setup and connection state
 
 nghttp2_session_callbacks* Http2::Impl::Callbacks() {
   static nghttp2_session_callbacks* const callbacks = [] {
@@ -255,12 +258,14 @@ nghttp2_option* Http2::Impl::Options(bool is_server) {
     CHECK_EQ(nghttp2_option_new(&made), 0);
     nghttp2_option_set_no_auto_window_update(made, 1);
     nghttp2_option_set_no_closed_streams(made, 1);
-    // nghttp2's own limit goes by the clock of the machine. Who answers limits what a client leaves behind.
+    // Disable nghttp2's limit on resets, which uses the machine's clock. ServerSession applies its own limits.
     constexpr std::uint64_t kAny = std::numeric_limits<std::uint32_t>::max();
     nghttp2_option_set_stream_reset_rate_limit(made, kAny, kAny);
-    // Requests wait for the server's first word. What was sent to nobody can be sent again without a risk.
+    // Hold requests back until the server's SETTINGS arrive. If the server never responds, they were not sent and are
+    // safe to retry.
     if (!for_server) nghttp2_option_set_peer_max_concurrent_streams(made, 0);
-    // The rules for fields protect who passes requests on, which nobody does here. Their owners look at what they use.
+    // nghttp2's checks of header fields protect proxies, and no request is proxied here. Each stream validates the
+    // fields that it uses.
     nghttp2_option_set_no_http_messaging(made, 1);
     return made;
   };
@@ -314,10 +319,10 @@ bool Http2::over() const {
 }
 
 bool Http2::is_broken() const {
-  return impl_->broken || (!impl_->heard && nghttp2_session_want_read(impl_->session) == 0);
+  return impl_->broken || (!impl_->has_received_frame && nghttp2_session_want_read(impl_->session) == 0);
 }
 
-bool Http2::has_received_frame() const { return impl_->heard; }
+bool Http2::has_received_frame() const { return impl_->has_received_frame; }
 
 void Http2::SendKeepalivePing() { nghttp2_submit_ping(impl_->session, NGHTTP2_FLAG_NONE, kKeepaliveData.data()); }
 
@@ -327,9 +332,10 @@ std::uint64_t Http2::received_bytes() const { return impl_->received_bytes; }
 
 // --- Streams
 
-// Errors of the calls below say that the stream or the connection is closing, which its owner is told otherwise.
+// The nghttp2 calls below fail only if the stream or the connection is closing. Their errors are ignored, because the
+// owner learns of that in other ways.
 
-void Http2::Answer(std::int32_t stream, std::span<const Field> fields, Http2Stream* body) {
+void Http2::SubmitResponse(std::int32_t stream, std::span<const Field> fields, Http2Stream* body) {
   const FieldList list(fields);
   nghttp2_data_provider provider{};
   provider.source.ptr = body;
@@ -337,7 +343,7 @@ void Http2::Answer(std::int32_t stream, std::span<const Field> fields, Http2Stre
   nghttp2_submit_response(impl_->session, stream, list.data(), list.size(), body == nullptr ? nullptr : &provider);
 }
 
-std::int32_t Http2::Ask(std::span<const Field> fields, Http2Stream& stream) {
+std::int32_t Http2::SubmitRequest(std::span<const Field> fields, Http2Stream& stream) {
   const FieldList list(fields);
   nghttp2_data_provider provider{};
   provider.source.ptr = &stream;
@@ -347,7 +353,9 @@ std::int32_t Http2::Ask(std::span<const Field> fields, Http2Stream& stream) {
 }
 
 void Http2::Resume(std::int32_t id, Http2Stream& stream) {
-  if (std::exchange(stream.is_awaited_, false)) nghttp2_session_resume_data(impl_->session, id);
+  if (!stream.is_deferred_) return;
+  stream.is_deferred_ = false;
+  nghttp2_session_resume_data(impl_->session, id);
 }
 
 void Http2::Reset(std::int32_t stream, Http2Error error) {
@@ -358,12 +366,12 @@ void Http2::Consume(std::int32_t stream, std::size_t bytes) {
   if (bytes > 0) nghttp2_session_consume(impl_->session, stream, bytes);
 }
 
-void Http2::SayGoodbye(bool is_final) {
+void Http2::AnnounceClose(bool is_final) {
   if (!is_final) {
     nghttp2_submit_shutdown_notice(impl_->session);
     return;
   }
-  impl_->said_last_goodbye = true;
+  impl_->sent_final_goaway = true;
   const std::int32_t last = nghttp2_session_get_last_proc_stream_id(impl_->session);
   nghttp2_submit_goaway(impl_->session, NGHTTP2_FLAG_NONE, last, NGHTTP2_NO_ERROR, nullptr, 0);
 }
@@ -372,6 +380,6 @@ void Http2::Terminate(Http2Error error) {
   nghttp2_session_terminate_session(impl_->session, static_cast<std::uint32_t>(error));
 }
 
-bool Http2::got_goodbye() const { return impl_->got_goodbye; }
+bool Http2::received_goaway() const { return impl_->received_goaway; }
 
 }  // namespace metasrv::net

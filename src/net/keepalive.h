@@ -7,7 +7,7 @@
 
 namespace metasrv::net {
 
-// Detects a silent connection with HTTP/2 pings. Any received byte counts as a sign of life.
+// Detects a silent connection with HTTP/2 pings. Any received byte shows that the peer is alive.
 //
 // Both sides ping at a fixed rate. On a slow link a ping waits behind the data that was sent before it, so its
 // acknowledgement can be arbitrarily late; the pings of the other side still arrive. Silence is counted in ticks, not
@@ -16,15 +16,15 @@ class Keepalive {
  public:
   static constexpr Duration kInterval = Duration::Seconds(1);
   static constexpr int kSilentTicksMax = 5;
-  // For a peer that speaks HTTP/2, but has neither announced nor sent a keepalive ping. Releases 1 and 2 send none, so
-  // they are silent while they receive a large message.
+  // The limit for a peer that speaks HTTP/2, but has neither announced nor sent a keepalive ping. Releases 1 and 2 send
+  // none, so they are silent while they receive a large message.
   static constexpr int kSilentTicksMaxWithoutPings = 60;
 
-  // Sends a ping; called every kInterval. False: the peer has been silent for too long.
+  // Sends a ping; called every kInterval. Returns false instead if the peer has been silent for too long.
   [[nodiscard]] bool Tick(Http2& connection);
 
  private:
-  std::uint64_t received_bytes_ = 0;  // at the previous tick
+  std::uint64_t received_bytes_ = 0;  // the connection's byte count at the previous tick
   int silent_ticks_ = 0;
 };
 

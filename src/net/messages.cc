@@ -12,10 +12,10 @@
 namespace metasrv::net {
 namespace {
 
-// The copy of a smaller message hardly delays the event loop.
+// Smaller messages are not prefaulted, because copying them hardly delays the event loop.
 constexpr std::size_t kPrefaultBytesMin = std::size_t{2} << 20U;
 
-void Empty(std::string& bytes) {
+void ClearAndShrink(std::string& bytes) {
   bytes.clear();
   if (bytes.capacity() > knobs.idle_capacity) std::string().swap(bytes);
 }
@@ -45,13 +45,13 @@ void MessageReader::Add(std::string_view bytes, std::size_t spare_bytes) {
   const std::size_t whole = begin_ + kMessageHead + LengthOfNext();
   if (bytes_.size() < whole && reserved_ < whole) {
     reserved_ = whole;
-    std::string larger;  // reserve() on a used string may double it
+    std::string larger;  // a new string, because reserve() on a used one may double its capacity
     larger.reserve(whole + std::min(whole, knobs.slack_bytes));
     bytes_ = std::move(larger.append(bytes_));
-    copy_bytes_ = whole >= kPrefaultBytesMin && spare_bytes / 4 >= whole ? whole : 0;
-    room_for_copy_.reserve(copy_bytes_);
+    prefault_bytes_ = whole >= kPrefaultBytesMin && spare_bytes / 4 >= whole ? whole : 0;
+    prefault_buffer_.reserve(prefault_bytes_);
   }
-  room_for_copy_.append(std::min(bytes.size(), copy_bytes_ - room_for_copy_.size()), '\0');
+  prefault_buffer_.append(std::min(bytes.size(), prefault_bytes_ - prefault_buffer_.size()), '\0');
 }
 
 // Moves no more bytes than it drops, so the cost is linear in the length of the stream.
@@ -65,9 +65,9 @@ void MessageReader::Compact() {
   begin_ = reserved_ = 0;
 }
 
-void MessageReader::DropRoomForCopy() {
-  Empty(room_for_copy_);
-  copy_bytes_ = 0;
+void MessageReader::FreePrefaultBuffer() {
+  ClearAndShrink(prefault_buffer_);
+  prefault_bytes_ = 0;
 }
 
 std::optional<Status> MessageReader::Error() const {
@@ -88,39 +88,39 @@ std::optional<std::string_view> MessageReader::Next() {
   const std::size_t at = begin_ + kMessageHead;
   const std::size_t length = LengthOfNext();
   begin_ = at + length;
-  DropRoomForCopy();
+  FreePrefaultBuffer();
   return std::string_view(bytes_).substr(at, length);
 }
 
 void MessageReader::Clear() {
-  Empty(bytes_);
-  DropRoomForCopy();
+  ClearAndShrink(bytes_);
+  FreePrefaultBuffer();
   begin_ = reserved_ = 0;
 }
 
 // --- MessageQueue
 
-// Where `more` bytes can be added.
-std::string& MessageQueue::OwnEnd(std::size_t more) {
+// Returns the unshared buffer at the end of the queue to which `more` bytes can be appended.
+std::string& MessageQueue::WritableTail(std::size_t more) {
   Chunk* last = more_.empty() ? &first_ : &more_.back();
   const bool is_used = last->shared != nullptr || !last->own.empty();
-  const bool has_room = last->shared == nullptr && last->own.size() + more <= knobs.chunk_bytes;
-  if (is_used && !has_room) last = &more_.emplace_back();
+  const bool has_capacity = last->shared == nullptr && last->own.size() + more <= knobs.chunk_bytes;
+  if (is_used && !has_capacity) last = &more_.emplace_back();
   return last->own;
 }
 
 char* MessageQueue::Add(std::size_t size) {
-  std::string& own = OwnEnd(kMessageHead + size);
+  std::string& own = WritableTail(kMessageHead + size);
   own.reserve(own.size() + kMessageHead + size);
   AppendMessageHead(size, own);
   const std::size_t at = own.size();
-  own.resize_and_overwrite(at + size, [end = at + size](char*, std::size_t /*room*/) { return end; });
+  own.resize_and_overwrite(at + size, [end = at + size](char*, std::size_t /*capacity*/) { return end; });
   size_ += kMessageHead + size;
   return own.data() + at;
 }
 
 void MessageQueue::Add(std::string_view message) {
-  std::string& own = OwnEnd(kMessageHead + message.size());
+  std::string& own = WritableTail(kMessageHead + message.size());
   AppendMessageHead(message.size(), own);
   own.append(message);
   size_ += kMessageHead + message.size();
@@ -128,11 +128,14 @@ void MessageQueue::Add(std::string_view message) {
 
 void MessageQueue::AddShared(std::string_view head, std::shared_ptr<const std::string> rest) {
   const std::size_t size = head.size() + rest->size();
-  std::string& own = OwnEnd(kMessageHead + head.size());
+  std::string& own = WritableTail(kMessageHead + head.size());
   AppendMessageHead(size, own);
   own.append(head);
   size_ += kMessageHead + size;
-  if (rest->size() <= knobs.copy_bytes_max) return static_cast<void>(own.append(*rest));
+  if (rest->size() <= knobs.copy_bytes_max) {
+    own.append(*rest);
+    return;
+  }
   shared_size_ += rest->size();
   more_.push_back({{}, std::move(rest)});
 }
@@ -141,7 +144,11 @@ void MessageQueue::AddFramed(std::string messages) {
   if (messages.empty()) return;
   const bool is_empty = size_ == 0;
   size_ += messages.size();
-  is_empty ? static_cast<void>(first_.own = std::move(messages)) : more_.push_back({std::move(messages), nullptr});
+  if (is_empty) {
+    first_.own = std::move(messages);
+  } else {
+    more_.push_back({std::move(messages), nullptr});
+  }
 }
 
 void MessageQueue::Take(std::size_t count, std::string& out) {
@@ -156,14 +163,14 @@ void MessageQueue::Take(std::size_t count, std::string& out) {
     count -= part;
     if (taken_ < bytes.size()) return;
     taken_ = 0;
-    Empty(first_.own);
+    ClearAndShrink(first_.own);
     first_ = more_.empty() ? Chunk() : std::move(more_.front());
     if (!more_.empty()) more_.erase(more_.begin());
   }
 }
 
 void MessageQueue::Clear() {
-  Empty(first_.own);
+  ClearAndShrink(first_.own);
   first_ = Chunk();
   more_.clear();
   taken_ = size_ = shared_size_ = 0;

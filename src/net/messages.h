@@ -13,80 +13,85 @@
 
 namespace metasrv::net {
 
-// gRPC puts five bytes before each message: whether it is compressed, and its length.
+// The size of the prefix that gRPC puts before each message: a compression flag and the length.
 inline constexpr std::size_t kMessageHead = 5;
 
-// Appends what comes before a message of `size` bytes.
+// Appends the gRPC prefix of a message of `size` bytes.
 void AppendMessageHead(std::size_t size, std::string& to);
 
-// Cuts a body that arrives in pieces into its messages.
+// Splits a body that arrives in chunks into its gRPC messages.
 class MessageReader {
  public:
   explicit MessageReader(std::size_t message_bytes_max) : message_bytes_max_(message_bytes_max) {}
   void LowerLimit(std::size_t bytes) { message_bytes_max_ = std::min(message_bytes_max_, bytes); }
 
-  // `spare_bytes`: memory that the caller has left. With plenty of it, the copy of a large message is prefaulted.
+  // Appends received bytes. `spare_bytes` is the memory that the caller has left. If it is ample, memory for the copy
+  // of a large message is prefaulted.
   void Add(std::string_view bytes, std::size_t spare_bytes = SIZE_MAX);
-  // Why the rest of the body is no use: the next message is too large or compressed. Told as soon as its head is there.
+  // Returns an error if the next message is too large or compressed, which makes the rest of the body unusable. The
+  // error is reported as soon as the message's prefix has arrived.
   [[nodiscard]] std::optional<Status> Error() const;
-  // The next message, valid until this is changed; none when it is not complete. Requires: there is no error.
+  // Returns the next message, or nullopt if it is incomplete. The view is valid until the reader is changed. Requires:
+  // there is no Error().
   [[nodiscard]] std::optional<std::string_view> Next();
   [[nodiscard]] bool HasNext() const;
-  // Bytes that are kept.
+  // Returns the number of buffered bytes that Next has not returned.
   [[nodiscard]] std::size_t waiting() const { return bytes_.size() - begin_; }
-  // Bytes that are allocated, with the reservation for the rest of a large message.
-  [[nodiscard]] std::size_t memory() const { return std::max(bytes_.size(), reserved_) + copy_bytes_; }
+  // Returns the allocated bytes, including the reservation for the rest of a large message.
+  [[nodiscard]] std::size_t memory() const { return std::max(bytes_.size(), reserved_) + prefault_bytes_; }
   // Frees the messages that Next has returned. Add does so too; a stream that may go idle calls this after reading.
   void Compact();
   void Clear();
 
  private:
   [[nodiscard]] std::size_t LengthOfNext() const;
-  void DropRoomForCopy();
+  void FreePrefaultBuffer();
 
   std::size_t message_bytes_max_;
   std::string bytes_;
-  std::size_t begin_ = 0;     // of the next message
-  std::size_t reserved_ = 0;  // of bytes_, for a large message
-  // As much memory as a large message takes, written to while that arrives: the first write to new memory takes longer
-  // than the copy that somebody is about to make, and now the allocator has some that is not new.
-  std::string room_for_copy_;
-  std::size_t copy_bytes_ = 0;  // the size that room_for_copy_ grows to
+  std::size_t begin_ = 0;     // the offset of the next message in bytes_
+  std::size_t reserved_ = 0;  // the capacity reserved in bytes_ for a large message
+  // A buffer as large as the arriving message, which is filled while the message arrives and freed just before the
+  // caller copies the message. Page faults cost more than the copy itself, and this way the allocator has pages that
+  // are already mapped.
+  std::string prefault_buffer_;
+  std::size_t prefault_bytes_ = 0;  // the size that prefault_buffer_ grows to
 };
 
-// The body that waits to be sent: messages in their order.
+// The outgoing body of a stream: a FIFO queue of gRPC messages.
 class MessageQueue {
  public:
-  // Adds a message of `size` bytes and returns where they belong. Requires: they are written before the next call.
+  // Adds a message of `size` bytes, and returns where to write them. Requires: they are written before the next call.
   [[nodiscard]] char* Add(std::size_t size);
   void Add(std::string_view message);
-  // Adds a message that others have, too; large ones are not copied before they are sent.
+  // Adds a message that is shared with other queues. A large one is not copied before it is sent.
   void AddShared(std::shared_ptr<const std::string> message) { AddShared({}, std::move(message)); }
-  // As above, with `head` as its own beginning.
+  // Adds one message that consists of a copy of `head`, followed by the shared `rest`.
   void AddShared(std::string_view head, std::shared_ptr<const std::string> rest);
-  // Adds messages that have their heads already.
+  // Adds messages that already have their gRPC prefixes.
   void AddFramed(std::string messages);
 
-  // All of it, heads included.
+  // Returns the number of queued bytes, including the prefixes.
   [[nodiscard]] std::size_t size() const { return size_; }
-  // Bytes that this queue alone keeps allocated: shared messages do not count, the taken part of a chunk does.
+  // Returns the bytes that only this queue keeps allocated. Shared messages do not count, but the sent part of the
+  // first chunk does.
   [[nodiscard]] std::size_t memory() const { return size_ - shared_size_ + (first_.shared ? 0 : taken_); }
-  // Appends the next `count` bytes to `out`. Requires: count <= size().
+  // Moves the next `count` bytes to the end of `out`. Requires: count <= size().
   void Take(std::size_t count, std::string& out);
   void Clear();
 
  private:
   struct Chunk {
     std::string own;
-    std::shared_ptr<const std::string> shared;  // set: instead of `own`
+    std::shared_ptr<const std::string> shared;  // if set, it is used instead of `own`
 
     [[nodiscard]] const std::string& bytes() const { return shared ? *shared : own; }
   };
-  std::string& OwnEnd(std::size_t more);
+  std::string& WritableTail(std::size_t more);
 
-  Chunk first_;              // most answers need no other
-  std::vector<Chunk> more_;  // few: who sends waits for room
-  std::size_t taken_ = 0;    // of the first one
+  Chunk first_;              // kept inline, because most responses need only one chunk
+  std::vector<Chunk> more_;  // stays short, because senders wait while the queue is full
+  std::size_t taken_ = 0;    // the bytes of first_ that Take has already returned
   std::size_t size_ = 0;
   std::size_t shared_size_ = 0;
 };

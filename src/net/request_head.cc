@@ -6,17 +6,18 @@
 namespace metasrv::net {
 namespace {
 
-// Of all headers that are kept of one request.
+// Limits on all the kept headers of one request together.
 constexpr std::size_t kHeaderBytesMax = std::size_t{64} << 10U;
 constexpr std::size_t kHeaderCountMax = 1024;
-constexpr std::size_t kPathShown = 200;
+// The longest part of a client's header value that an error quotes.
+constexpr std::size_t kQuotedBytesMax = 200;
 
 }  // namespace
 
 void RequestHead::Add(std::string_view name, std::string_view value) {
   if (name == ":path") {
     method_ = methods_.Find(value);
-    if (method_ == nullptr) unknown_path_ = value.substr(0, kPathShown);
+    if (method_ == nullptr) unknown_path_ = value.substr(0, kQuotedBytesMax);
   } else if (name == ":method") {
     is_post_ = value == "POST";
   } else if (name == "content-type") {
@@ -24,16 +25,17 @@ void RequestHead::Add(std::string_view name, std::string_view value) {
   } else if (name == "grpc-timeout") {
     timeout_ = ParseTimeout(value);
   } else if (name == "grpc-encoding") {
-    if (value != "identity") encoding_ = value.substr(0, kPathShown);
+    if (value != "identity") encoding_ = value.substr(0, kQuotedBytesMax);
   } else {
-    Keep(methods_.Kept(name), value);
+    Keep(methods_.FindKeptHeader(name), value);
   }
 }
 
 void RequestHead::Keep(std::string_view name, std::string_view value) {
   if (name.empty()) return;
   kept_bytes_ += value.size();
-  if (++kept_count_ > kHeaderCountMax || kept_bytes_ > kHeaderBytesMax) return;
+  ++kept_count_;
+  if (kept_count_ > kHeaderCountMax || kept_bytes_ > kHeaderBytesMax) return;
   kept_.emplace_back(name, value);
   memory_ += sizeof(kept_.back()) + value.size();
 }

@@ -13,28 +13,31 @@
 
 namespace metasrv::net {
 
-// The headers of one gRPC request, field by field: what is asked for, and whether it can be served.
+// Collects the headers of one gRPC request, and decides which method is called and whether the request can be served.
 class RequestHead {
  public:
-  // `methods` outlive this.
+  // `methods` must outlive this.
   explicit RequestHead(const Methods& methods) : methods_(methods) {}
 
   void Add(std::string_view name, std::string_view value);
 
-  // Set: this is no gRPC, and HTTP has a status for that.
+  // Returns the HTTP status with which to reject a request that is not gRPC, or null for a gRPC request.
   [[nodiscard]] const char* http_refusal() const;
-  // Why a gRPC request can not be served. Requires: there is no http_refusal().
+  // Returns the status with which to reject a gRPC request, or nullopt if it can be served. Requires: there is no
+  // http_refusal().
   [[nodiscard]] std::optional<Status> Refusal() const;
   [[nodiscard]] bool is_compressed() const { return !encoding_.empty(); }
-  // Null: it is unknown.
+  // Returns null if the path names no known method.
   [[nodiscard]] const Method* method() const { return method_; }
   [[nodiscard]] const std::optional<Duration>& timeout() const { return timeout_; }
 
-  // The first value of a header that the methods keep, as it came; binary headers may hold several in one.
+  // Returns the first value of a header that was passed to Methods::KeepHeader, not decoded. One value of a binary
+  // header may hold several.
   [[nodiscard]] std::optional<std::string_view> Find(std::string_view name) const;
   [[nodiscard]] std::size_t Count(std::string_view name) const;
 
-  // The memory of the kept headers if they are unusually large, otherwise 0: usual ones are part of the cost of a call.
+  // Returns the memory of the kept headers if they are unusually large, and otherwise 0. Ordinary headers are part of a
+  // call's fixed cost.
   [[nodiscard]] std::size_t excess_bytes() const { return memory_ > kUsualBytes ? memory_ : 0; }
   // Forgets the kept headers if they are unusually large.
   void DropExcess();
@@ -47,10 +50,10 @@ class RequestHead {
   const Methods& methods_;
   const Method* method_ = nullptr;
   std::string unknown_path_;
-  std::string encoding_;  // empty: none
+  std::string encoding_;  // the value of grpc-encoding; empty if the request is not compressed
   std::optional<Duration> timeout_;
   std::vector<std::pair<std::string_view, std::string>> kept_;
-  std::size_t kept_bytes_ = 0;  // of the values
+  std::size_t kept_bytes_ = 0;  // the total size of the values, including those dropped over the limit
   std::size_t kept_count_ = 0;
   std::size_t memory_ = 0;
   bool is_post_ = false;

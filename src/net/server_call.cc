@@ -14,11 +14,11 @@ namespace {
 constexpr Field kOk{":status", "200", true};
 constexpr Field kGrpc{"content-type", "application/grpc", true};
 constexpr Field kStatusOk{"grpc-status", "0", true};
-// A status text is for people, and headers have an end.
+// A status text is truncated to this size, because it is meant for people and travels in a header of limited size.
 constexpr std::size_t kStatusTextMax = 4096;
 // gRPC clients accept 8 KiB of headers in all.
 constexpr std::size_t kEncodedStatusTextMax = 6144;
-// A shorter status text is part of the cost of a call.
+// A shorter status text is not counted as backlog; it is part of a call's fixed cost.
 constexpr std::size_t kUsualStatusTextBytes = 256;
 
 std::string_view CutStatusText(std::string_view text, std::size_t bytes_max) {
@@ -56,12 +56,14 @@ void ServerCall::OnField(std::string_view name, std::string_view value) {
 }
 
 void ServerCall::OnFieldsEnd() {
-  if (std::exchange(has_head_, true) || ended_) return;  // trailers, which gRPC has none of
+  if (has_head_) return;  // request trailers, which gRPC does not use
+  has_head_ = true;
+  if (ended_) return;
   if (const char* http_status = head_.http_refusal()) {
     const std::array<Field, 1> fields = {Field{":status", http_status, true}};
     ended_ = true;
     DropRequest();
-    session_->http2_->Answer(id_, fields, nullptr);
+    session_->http2_->SubmitResponse(id_, fields, nullptr);
     return session_->owner_.WantSend();
   }
   if (const auto refusal = is_over_limit_ ? session_->TooManyCalls() : head_.Refusal()) {
@@ -70,8 +72,11 @@ void ServerCall::OnFieldsEnd() {
     return End(*refusal);
   }
   request_.LowerLimit(head_.method()->message_bytes_max);
-  if (head_.timeout()) session_->NoteDeadline(deadline_ = session_->now_ + *head_.timeout());
-  if (!takes_messages()) return;
+  if (head_.timeout()) {
+    deadline_ = session_->now_ + *head_.timeout();
+    session_->NoteDeadline(deadline_);
+  }
+  if (!streams_requests()) return;
   head_.method()->open(shared_from_this());
   head_.DropExcess();
   CountRequest();
@@ -80,21 +85,22 @@ void ServerCall::OnFieldsEnd() {
 void ServerCall::OnBody(std::string_view bytes) {
   if (!listening()) return session_->http2_->Consume(id_, bytes.size());
   request_.Add(bytes, session_->intake_.spare_bytes());
-  unread_ += bytes.size();
+  unconsumed_bytes_ += bytes.size();
   CountRequest();
-  if (takes_messages()) return ReadMessages();
-  // The whole request is wanted before anything is done, and its size has a limit.
-  TakeAnew();
+  if (streams_requests()) return ReadMessages();
+  // A unary method needs the whole request before it starts, so flow control must not hold the client back. The limit
+  // on the message size bounds the memory.
+  ReplenishWindow();
   if (auto error = request_.Error()) {
     DropRequest();
     End(*error);
   }
 }
 
-void ServerCall::OnLast() {
+void ServerCall::OnEndStream() {
   request_ended_ = true;
   if (!listening()) return;
-  if (takes_messages()) return ReadMessages();
+  if (streams_requests()) return ReadMessages();
   if (request_.HasNext()) return session_->Begin(*this);
   End({Code::kInternal, request_.waiting() == 0 ? "the request has no message" : "the message is cut short"});
 }
@@ -103,7 +109,7 @@ bool ServerCall::has_tls() const { return session_ != nullptr && session_->owner
 
 bool ServerCall::has_node_certificate() const { return session_ != nullptr && session_->owner_.has_node_certificate(); }
 
-void ServerCall::AnswerOnly() {
+void ServerCall::DispatchUnary() {
   const auto message = request_.Next();
   expected_bytes_ = session_->ExpectAnswer(head_.method());
   head_.method()->answer(shared_from_this(), *message);
@@ -111,7 +117,7 @@ void ServerCall::AnswerOnly() {
 }
 
 void ServerCall::ReadMessages() {
-  while (handler_ && has_room() && handler_->WantsMessage()) {
+  while (handler_ && has_capacity() && handler_->WantsMessage()) {
     if (const auto error = request_.Error()) {
       End(*error);
       break;
@@ -123,8 +129,9 @@ void ServerCall::ReadMessages() {
   request_.Compact();
   CountRequest();
   if (request_.HasNext()) return;
-  TakeAnew();  // also the rest of a message that is larger than a window
-  if (!listening() || !handler_ || !std::exchange(request_ended_, false)) return;
+  ReplenishWindow();  // also for an incomplete message, which may be larger than the window
+  if (!listening() || !handler_ || !request_ended_) return;
+  request_ended_ = false;
   if (request_.waiting() > 0) return End({Code::kInternal, "the message is cut short"});
   handler_->OnRequestEnd();
 }
@@ -133,25 +140,29 @@ void ServerCall::ResumeMessages() {
   if (listening()) ReadMessages();
 }
 
-void ServerCall::TakeAnew() { session_->http2_->Consume(id_, std::exchange(unread_, 0)); }
+void ServerCall::ReplenishWindow() { session_->http2_->Consume(id_, std::exchange(unconsumed_bytes_, 0)); }
 
 void ServerCall::DropRequest() {
   request_.Clear();
   head_.DropExcess();
-  TakeAnew();
+  ReplenishWindow();
   CountRequest();
 }
 
 void ServerCall::CountRequest() {
   const std::size_t bytes = request_.memory() + kOverheadWeight * head_.excess_bytes();
   const std::size_t before = std::exchange(held_bytes_, bytes);
-  bytes > before ? session_->Hold(bytes - before) : session_->Release(before - bytes);
+  if (bytes > before) {
+    session_->Hold(bytes - before);
+  } else {
+    session_->Release(before - bytes);
+  }
 }
 
 bool ServerCall::Reserve(std::size_t bytes) {
   if (bytes <= knobs.small_request_bytes || session_ == nullptr) return true;
   const Intake& intake = session_->intake_;
-  // The request that crosses the limit is admitted, so that one of any size gets its turn.
+  // The request that crosses the limit is admitted, so that a request of any size is served eventually.
   if (*intake.decoded_bytes_ - reserved_bytes_ >= intake.limits_.decoded_bytes_max) return false;
   reserved_in_ = intake.decoded_bytes_;
   *reserved_in_ += bytes;
@@ -176,28 +187,31 @@ void ServerCall::StartKeepalive() {
 }
 
 void ServerCall::DrainConnection() {
-  if (session_ != nullptr) session_->SayGoodbye(true);
+  if (session_ != nullptr) session_->AnnounceClose(true);
 }
 
-// --- The answer
+// --- The response
 
 void ServerCall::SetHandler(std::shared_ptr<CallHandler> handler) {
   CHECK(handler_ == nullptr);
   if (!listening()) return handler->OnOver(false);
   handler_ = std::move(handler);
-  if (!head_.method()->streams_promptly || answer_.size() > 0) EndWork(answer_.size());
+  if (!head_.method()->streams_promptly || answer_.size() > 0) ReportAnswerSize(answer_.size());
   MoveReservedToBacklog();
-  if (takes_messages()) ReadMessages();
+  if (streams_requests()) ReadMessages();
 }
 
 void ServerCall::SetHandlerBytes(std::size_t bytes) {
-  if (session_ != nullptr && std::exchange(handler_bytes_, bytes) != bytes) CountAnswer();
+  if (session_ == nullptr || handler_bytes_ == bytes) return;
+  handler_bytes_ = bytes;
+  CountAnswer();
 }
 
 void ServerCall::AddHeader(std::string_view name, std::string value) { headers_.emplace_back(name, std::move(value)); }
 
 void ServerCall::SendHead() {
-  if (!listening() || std::exchange(head_sent_, true)) return;
+  if (!listening() || head_sent_) return;
+  head_sent_ = true;
   std::vector<Field> more;
   std::array<Field, 2> usual = {kOk, kGrpc};
   std::span<const Field> fields = usual;
@@ -206,7 +220,7 @@ void ServerCall::SendHead() {
     for (const auto& [name, value] : headers_) more.push_back({name, value});
     fields = more;
   }
-  session_->http2_->Answer(id_, fields, this);
+  session_->http2_->SubmitResponse(id_, fields, this);
   session_->owner_.WantSend();
 }
 
@@ -232,7 +246,7 @@ void ServerCall::SendFramed(std::string messages) {
 
 void ServerCall::OnAdded(std::size_t bytes) {
   session_->answers_bytes_ += bytes;
-  if (handler_) EndWork(bytes);
+  if (handler_) ReportAnswerSize(bytes);
   CountAnswer();
   session_->http2_->Resume(id_, *this);
   session_->owner_.WantSend();
@@ -242,11 +256,11 @@ void ServerCall::CountAnswer() {
   session_->backlog_.Resize(backlog_bytes_, answer_.memory() + retained_bytes_ + handler_bytes_);
 }
 
-// Under memory pressure a stream gets one message at a time.
-bool ServerCall::has_room() const {
+// Under memory pressure, a stream may queue only one message at a time.
+bool ServerCall::has_capacity() const {
   if (!listening() || session_->backlog_.aborted()) return false;
   if (answer_.size() == 0) return true;
-  return answer_.size() < session_->options_.room_bytes && !session_->intake_.backlog().is_under_pressure();
+  return answer_.size() < session_->options_.high_water_bytes && !session_->intake_.backlog().is_under_pressure();
 }
 
 bool ServerCall::may_answer() const { return session_ == nullptr || session_->MayAnswer(); }
@@ -271,7 +285,7 @@ void ServerCall::End(const Status& status) {
 void ServerCall::SendStatus(const Status& status) {
   if (const auto abandoned = std::exchange(abandoned_, nullptr)) --*abandoned;
   if (!listening()) return;
-  EndWork(answer_.size());
+  ReportAnswerSize(answer_.size());
   if (!head_sent_ && status.ok()) SendHead();
   FillTrailers(status);
   ended_ = true;
@@ -288,7 +302,10 @@ void ServerCall::SendStatus(const Status& status) {
 
 void ServerCall::FillTrailers(const Status& status) {
   trailer_count_ = 1;
-  if (status.ok()) return static_cast<void>(trailers_[0] = kStatusOk);
+  if (status.ok()) {
+    trailers_[0] = kStatusOk;
+    return;
+  }
   status_number_ = std::to_string(static_cast<int>(status.code));
   status_text_ = EncodeStatusText(status.text);
   trailers_[0] = {"grpc-status", status_number_};
@@ -300,10 +317,10 @@ void ServerCall::SendStatusOnly() {
   const auto trailers = Trailers();
   fields.insert(fields.end(), trailers.begin(), trailers.end());
   for (const auto& [name, value] : headers_) fields.push_back({name, value});
-  session_->http2_->Answer(id_, fields, nullptr);
+  session_->http2_->SubmitResponse(id_, fields, nullptr);
 }
 
-void ServerCall::EndWork(std::size_t answer_bytes) {
+void ServerCall::ReportAnswerSize(std::size_t answer_bytes) {
   if (!expected_bytes_) return;
   session_->OnAnswered(head_.method(), *std::exchange(expected_bytes_, std::nullopt), answer_bytes);
 }
@@ -313,23 +330,23 @@ void ServerCall::TakeBody(std::size_t count, std::string& out) {
   answer_.Take(count, out);
   session_->answers_bytes_ -= count;
   CountAnswer();
-  if (ended_ || !handler_ || answer_.size() > session_->options_.room_bytes / 2) return;
+  if (ended_ || !handler_ || answer_.size() > session_->options_.high_water_bytes / 2) return;
   const auto self = shared_from_this();
-  handler_->OnRoom();
-  if (takes_messages()) ReadMessages();
+  handler_->OnWritable();
+  if (streams_requests()) ReadMessages();
 }
 
 void ServerCall::OnClosed(Http2Error error) {
   const auto self = shared_from_this();
   const bool was_answered = ended_ && error == Http2Error::kNone;
-  EndWork(0);
+  ReportAnswerSize(0);
   DropRequest();
   session_->answers_bytes_ -= answer_.size();
   answer_.Clear();
   retained_bytes_ = handler_bytes_ = 0;
   CountAnswer();
   session_->Forget(*this, error != Http2Error::kNone);
-  // Nobody but who still works for the call shares it now.
+  // The session has released the call, so any other owner is still working for a client that has gone.
   if (!ended_ && !handler_ && self.use_count() > 1) {
     abandoned_ = session_->abandoned_;
     ++*abandoned_;

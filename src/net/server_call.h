@@ -23,33 +23,34 @@ namespace metasrv::net {
 
 class ServerSession;
 
-// Tells work on another thread that its call is over.
+// A flag that tells work on another thread that its call is over.
 using Cancelled = std::shared_ptr<const std::atomic<bool>>;
 
-// What happens to one call that is more than a question and an answer.
+// Receives the events of one streaming call, on the server side.
 class CallHandler {
  public:
   virtual ~CallHandler() = default;
-  // While false, messages wait under flow control; ServerCall::ResumeMessages asks again.
+  // While this returns false, request messages wait under flow control. ServerCall::ResumeMessages checks it again.
   [[nodiscard]] virtual bool WantsMessage() const { return true; }
-  // The next message of the client, valid during the call. Comes only when there is room for an answer.
+  // Delivers the next request message, which is valid only during the call. Called only while ServerCall::has_capacity.
   virtual void OnMessage(std::string_view /*message*/) {}
   // The client sends no more messages.
   virtual void OnRequestEnd() {}
-  // Enough of what was sent has left: more may follow. Called from inside of sending, so that it must be quick.
-  virtual void OnRoom() {}
-  // The last call: all of the answer has left, the client has gone, or its deadline has passed.
+  // The send queue has drained enough for more messages. Called while the session produces output, so it must be quick.
+  virtual void OnWritable() {}
+  // The call is over: the whole response was sent, the client has gone, or the deadline has passed. No other callback
+  // follows.
   virtual void OnOver(bool /*was_answered*/) {}
 };
 
-// One gRPC call on the answering side. Whoever is to answer shares it and need not know whether the client is still
-// there: what nobody waits for is not sent. Lives on the thread of its session.
+// The server side of one gRPC call. The code that answers it shares ownership, and need not check whether the client is
+// still there: output for a client that has gone is dropped. Used only on the thread of its session.
 //
-// An answer is a head, messages and a status. The head leaves with the first message; a call that fails before that is
-// answered by its status alone (grpc-api.md §1.3).
+// A response consists of headers, messages and a status. The headers are sent with the first message. A call that fails
+// before that gets a Trailers-Only response (grpc-api.md §1.3).
 class ServerCall final : private Http2Stream, public std::enable_shared_from_this<ServerCall> {
  public:
-  // By ServerSession only.
+  // Only ServerSession creates calls.
   ServerCall(ServerSession& session, std::int32_t id);
   ~ServerCall();
   ServerCall(const ServerCall&) = delete;
@@ -58,18 +59,19 @@ class ServerCall final : private Http2Stream, public std::enable_shared_from_thi
   // --- The request
   // Unusually large headers are available only while the method is being called.
   [[nodiscard]] const RequestHead& head() const { return head_; }
-  // "10.0.0.1:5" or "[::1]:5", which also names its connection among those that are open.
+  // Returns the client's address, such as "10.0.0.1:5" or "[::1]:5". It also identifies the connection among the open
+  // ones.
   [[nodiscard]] const std::string& peer() const { return *peer_; }
-  // As in SessionOwner.
+  // See io::Stream::has_tls and io::Stream::has_node_certificate.
   [[nodiscard]] bool has_tls() const;
   [[nodiscard]] bool has_node_certificate() const;
-  // Counts `bytes` for the decoded request until the call ends. False: large requests have used up the port's limit,
-  // and the caller must refuse this one. Small requests always pass.
+  // Counts `bytes` for the decoded request until the call ends. Returns false if large requests have used up the port's
+  // limit; the caller must then reject this request. Small requests always pass.
   [[nodiscard]] bool Reserve(std::size_t bytes);
 
-  // --- The answer
-  // Adds a header to the head, or to the status when that comes alone. Requires: no head was sent; `name` lives for
-  // ever.
+  // --- The response
+  // Adds a response header, which also goes into a Trailers-Only response. Requires: the headers are not sent yet, and
+  // `name` has static lifetime.
   void AddHeader(std::string_view name, std::string value);
   void SendHead();
   // Sends a message of `size` bytes, which `write(char* to)` writes.
@@ -81,29 +83,31 @@ class ServerCall final : private Http2Stream, public std::enable_shared_from_thi
     OnAdded(kMessageHead + size);
   }
   void Send(std::string_view message);
-  // A message that others get, too; its memory is shared with them.
+  // Sends a message whose memory is shared with other calls.
   void SendShared(std::shared_ptr<const std::string> message);
-  // Messages that have their heads already (AppendMessageHead).
+  // Sends messages that already have their gRPC prefixes (AppendMessageHead).
   void SendFramed(std::string messages);
-  // The client has read so much of its other answers that this one may be made.
+  // Whether the client has read enough of its other responses for this one to be built.
   [[nodiscard]] bool may_answer() const;
-  // Runs `answer` once, when that is so or the call is over. Requires: no other one is postponed.
+  // Runs `answer` once, when may_answer() becomes true or the call is over. Requires: this call has no other postponed
+  // function.
   void Postpone(std::move_only_function<void()> answer);
-  // The first status counts.
+  // Ends the call with `status`. Only the first End has an effect.
   void End(const Status& status = {});
 
-  // Gets what happens from now on, and messages that came before. Requires: none was set.
+  // Sets the handler for all further events, and for request messages that arrived earlier. Requires: no handler was
+  // set.
   void SetHandler(std::shared_ptr<CallHandler> handler);
-  // The handler keeps this much memory while it waits for the client. It counts as backlog.
+  // Records how much memory the handler keeps while it waits for the client. That memory counts as backlog.
   void SetHandlerBytes(std::size_t bytes);
-  // The handler may want messages again.
+  // Reports that the handler's WantsMessage may have become true.
   void ResumeMessages();
-  // Somebody waits for an answer, and it has not ended.
+  // Whether the client is still there and the response has not ended.
   [[nodiscard]] bool listening() const { return session_ != nullptr && !ended_; }
-  // Set when the client has gone or its deadline has passed.
+  // Returns a flag that is set when the client has gone or its deadline has passed.
   [[nodiscard]] Cancelled cancelled();
-  // The call is listening, and so little waits to be sent that more may follow.
-  [[nodiscard]] bool has_room() const;
+  // Whether the call is listening() and its send queue is short enough for another message.
+  [[nodiscard]] bool has_capacity() const;
 
   // --- The connection that carries the call
   // From now on the server pings the client, and closes the connection when the client stays silent (keepalive.h).
@@ -118,61 +122,62 @@ class ServerCall final : private Http2Stream, public std::enable_shared_from_thi
   void OnField(std::string_view name, std::string_view value) override;
   void OnFieldsEnd() override;
   void OnBody(std::string_view bytes) override;
-  void OnLast() override;
+  void OnEndStream() override;
   void OnClosed(Http2Error error) override;
   [[nodiscard]] std::size_t body_waiting() const override { return answer_.size(); }
   [[nodiscard]] bool body_ends() const override { return ended_; }
   void TakeBody(std::size_t count, std::string& out) override;
   std::span<const Field> Trailers() override { return {trailers_.data(), trailer_count_}; }
 
-  [[nodiscard]] bool takes_messages() const { return head_.method() != nullptr && head_.method()->open; }
-  void AnswerOnly();    // the one message of the request; requires that it is there
-  void ReadMessages();  // for the handler, as long as there is room
+  [[nodiscard]] bool streams_requests() const { return head_.method() != nullptr && head_.method()->open; }
+  void DispatchUnary();  // passes the request's only message to the method; requires that it has arrived
+  void ReadMessages();   // passes request messages to the handler while has_capacity()
   void DropRequest();
-  // Reports the memory of the request to the intake, which may refuse this call or another one.
+  // Reports the request's memory to the port's Intake, which may then reject this call or another one.
   void CountRequest();
-  // Reports the memory of the answer to the backlog.
+  // Reports the response's memory to the port's Backlog.
   void CountAnswer();
-  // Returns the bytes that were reserved.
+  // Releases what Reserve has counted, and returns the number of bytes.
   std::size_t ReleaseReserved();
-  // From now on the client's pace decides how long the decoded request lives, so it counts as backlog.
+  // Counts the decoded request as backlog, because from now on the client's pace decides how long it lives.
   void MoveReservedToBacklog();
-  // As End, while work for the call may go on.
+  // Like End, but keeps the reservation, because work for the call may continue.
   void SendStatus(const Status& status);
   // Cancels and releases everything that works for the call.
   void StopWork(bool was_answered);
-  // Lets the client send as much again as it has sent.
-  void TakeAnew();
+  // Returns the received bytes to the flow-control window, so that the client may send as many again.
+  void ReplenishWindow();
   void OnAdded(std::size_t bytes);
-  // Its answer does not come all at once any more.
-  void EndWork(std::size_t answer_bytes);
+  // Replaces the session's estimate for this response with its real size, or that of its first streamed part. Only the
+  // first call has an effect.
+  void ReportAnswerSize(std::size_t answer_bytes);
   void FillTrailers(const Status& status);
   void SendStatusOnly();
 
-  ServerSession* session_;  // null: nobody is there
+  ServerSession* session_;  // null once the stream has closed
   const std::shared_ptr<const std::string> peer_;
   const std::int32_t id_;
-  std::size_t place_ = 0;  // in the session's list
+  std::size_t index_ = 0;  // the position in ServerSession::calls_
 
   RequestHead head_;
   bool has_head_ = false;
   Instant deadline_ = Instant::Never();
   MessageReader request_;
-  std::size_t held_bytes_ = 0;  // of the request, as the session counts them
-  std::size_t unread_ = 0;      // of these, what the client may not send anew yet
+  std::size_t held_bytes_ = 0;        // the request's memory, as counted in the session
+  std::size_t unconsumed_bytes_ = 0;  // received bytes not yet returned to the flow-control window
   bool request_ended_ = false;
   bool is_over_limit_ = false;  // the port had too many calls when this one began
   std::size_t reserved_bytes_ = 0;
-  std::shared_ptr<std::size_t> reserved_in_;  // the port's sum of them
-  std::size_t retained_bytes_ = 0;            // of the decoded request and the status, counted as backlog
+  std::shared_ptr<std::size_t> reserved_in_;  // the port's total of reserved bytes
+  std::size_t retained_bytes_ = 0;            // memory of the decoded request and the status text, counted as backlog
   std::size_t handler_bytes_ = 0;
-  std::size_t backlog_bytes_ = 0;
+  std::size_t backlog_bytes_ = 0;  // the total that this call has reported to the Backlog
   std::shared_ptr<CallHandler> handler_;
   std::move_only_function<void()> postponed_;
-  std::shared_ptr<std::atomic<bool>> cancelled_;  // made on demand
-  std::optional<std::size_t> expected_bytes_;     // of its answer, while that is being made
+  std::shared_ptr<std::atomic<bool>> cancelled_;  // created on demand
+  std::optional<std::size_t> expected_bytes_;     // the estimated size of the response, while it is being built
 
-  std::vector<std::pair<std::string_view, std::string>> headers_;  // of the answer
+  std::vector<std::pair<std::string_view, std::string>> headers_;  // response headers
   bool head_sent_ = false;
   bool ended_ = false;
   MessageQueue answer_;
@@ -180,7 +185,9 @@ class ServerCall final : private Http2Stream, public std::enable_shared_from_thi
   std::string status_text_;
   std::array<Field, 2> trailers_;
   std::size_t trailer_count_ = 0;
-  std::shared_ptr<std::size_t> abandoned_;  // counts this call: its client has gone, and somebody still works for it
+  // The session's count of abandoned calls. Set while this call is one of them: its client has gone, but work for it
+  // continues.
+  std::shared_ptr<std::size_t> abandoned_;
 };
 
 }  // namespace metasrv::net

@@ -9,7 +9,7 @@
 namespace metasrv::net {
 namespace {
 
-// So is a shorter frame that is arriving.
+// An incomplete frame up to this size is not counted as backlog; it is part of a connection's fixed cost.
 constexpr std::size_t kUncountedFrameBytes = 4096;
 
 }  // namespace
@@ -23,7 +23,7 @@ ServerSession::ServerSession(const ServerOptions& options, const Methods& method
       peer_(std::make_shared<const std::string>(std::move(peer))),
       backlog_(intake.backlog_, [this] { Abort(); }) {}
 
-// nghttp2 does not tell the streams that are open.
+// nghttp2 does not notify open streams when it is destroyed, so they are closed here.
 ServerSession::~ServerSession() {
   while (!calls_.empty()) calls_.back()->OnClosed(Http2Error::kCancel);
 }
@@ -37,24 +37,25 @@ void ServerSession::Receive(std::string_view bytes, Instant now) {
                              .connection_window = options_.connection_window,
                              .announces_keepalive = options_.announces_keepalive};
     http2_.emplace(http2, static_cast<Http2Server*>(this));
-    if (said_goodbye_) http2_->SayGoodbye(false);
+    if (has_announced_close_) http2_->AnnounceClose(false);
   }
   if (is_cut_off_) {
-    goes_on_ = true;
+    received_after_cut_off_ = true;
     return;
   }
   is_cut_off_ = !http2_->Receive(bytes);
   const std::size_t incomplete = http2_->incomplete_bytes();
   backlog_.Resize(incomplete_bytes_, incomplete > kUncountedFrameBytes ? kOverheadWeight * incomplete : 0);
-  if (!is_cut_off_ && Floods()) {
+  if (!is_cut_off_ && IsFlooding()) {
     is_cut_off_ = true;
     http2_->Terminate(Http2Error::kEnhanceYourCalm);
   }
-  if (!is_cut_off_) BeginWaiting();  // a call that the client has cancelled leaves room
+  if (!is_cut_off_) BeginWaiting();  // a cancelled call may have freed capacity
   if (http2_->wants_to_send()) owner_.WantSend();
 }
 
-// The connection closes in a later turn of the loop, and this turn may abort many more.
+// Frees the responses at once, because the connection closes only in a later turn of the loop, and this turn may abort
+// many more connections.
 void ServerSession::Abort() {
   for (const auto& call : calls_) {
     call->ended_ = true;
@@ -64,8 +65,8 @@ void ServerSession::Abort() {
   owner_.Abort();
 }
 
-bool ServerSession::Floods() const {
-  // Its head, its status, a reset when the rest of the request is not wanted, and room for more of that.
+bool ServerSession::IsFlooding() const {
+  // A call may queue its headers, its trailers, a RST_STREAM for the rest of the request, and a WINDOW_UPDATE.
   constexpr std::size_t kFramesOfOneCall = 4;
   return *abandoned_ > options_.abandoned_max || resets_ > options_.resets_max ||
          http2_->frames_waiting() > options_.frames_max + kFramesOfOneCall * calls_.size();
@@ -79,22 +80,22 @@ void ServerSession::Produce(std::size_t bytes_max, std::string& out) {
   const std::size_t produced = out.size() - before;
   if (produced > 0) backlog_.NoteProgress();
   backlog_.Resize(unsent_bytes_, produced > knobs.uncounted_output_bytes ? produced : 0);
-  if (unsent_bytes_ > 0) owner_.WantSend();  // the next call shows that the socket has sent them
+  if (unsent_bytes_ > 0) owner_.WantSend();  // the next Produce shows that the socket has sent them
   BeginWaiting();
 }
 
 bool ServerSession::wants_to_send() const {
-  return http2_ && !goes_on_ && !is_silent_ && !backlog_.aborted() && http2_->wants_to_send();
+  return http2_ && !received_after_cut_off_ && !is_silent_ && !backlog_.aborted() && http2_->wants_to_send();
 }
 
-// Who was cut off and sends on may never read the reason.
+// A client that keeps sending after it was cut off may never read the GOAWAY, so the session does not wait for that.
 bool ServerSession::over() const {
-  return http2_ ? http2_->over() || goes_on_ || is_silent_ || backlog_.aborted() : said_goodbye_;
+  return http2_ ? http2_->over() || received_after_cut_off_ || is_silent_ || backlog_.aborted() : has_announced_close_;
 }
 
-void ServerSession::SayGoodbye(bool is_final) {
-  said_goodbye_ = true;
-  if (http2_) http2_->SayGoodbye(is_final);
+void ServerSession::AnnounceClose(bool is_final) {
+  has_announced_close_ = true;
+  if (http2_) http2_->AnnounceClose(is_final);
   owner_.WantSend();
 }
 
@@ -120,12 +121,13 @@ void ServerSession::TickKeepalive(Instant now) {
 Http2Stream* ServerSession::OnOpened(std::int32_t stream) {
   const std::size_t calls_max = intake_.limits_.calls_max;
   const bool is_over_limit = intake_.calls_ >= calls_max && calls_.size() >= knobs.guaranteed_calls;
-  // A refusal with a status keeps its call until the client reads it; a reset does not.
+  // Far over the limit, refuse the stream with a reset. A rejection with a status would keep its call open until the
+  // client reads it.
   if (is_over_limit && intake_.calls_ - calls_max > calls_max / 4) return nullptr;
   ++intake_.calls_;
   auto call = std::make_shared<ServerCall>(*this, stream);
   call->is_over_limit_ = is_over_limit;
-  call->place_ = calls_.size();
+  call->index_ = calls_.size();
   calls_.push_back(std::move(call));
   return calls_.back().get();
 }
@@ -140,10 +142,10 @@ void ServerSession::Forget(ServerCall& call, bool was_reset) {
   const auto is_call = [&call](const auto& other) { return other.get() == &call; };
   std::erase_if(waiting_, is_call);
   if (call.postponed_) std::erase_if(postponed_, is_call);
-  const std::size_t place = call.place_;
-  CHECK_LT(place, calls_.size());
-  calls_.back()->place_ = place;
-  std::swap(calls_[place], calls_.back());
+  const std::size_t index = call.index_;
+  CHECK_LT(index, calls_.size());
+  calls_.back()->index_ = index;
+  std::swap(calls_[index], calls_.back());
   calls_.pop_back();
   --intake_.calls_;
 }
@@ -155,7 +157,8 @@ std::optional<Status> ServerSession::TooManyCalls() const {
 
 void ServerSession::NoteDeadline(Instant deadline) { next_deadline_ = std::min(next_deadline_, deadline); }
 
-// Most calls end long before their deadline, so that it costs them nothing but this look now and then.
+// Most calls end long before their deadline, so calls have no timers of their own. This occasional scan is their only
+// cost.
 void ServerSession::EndOverdueCalls(Instant now) {
   next_deadline_ = Instant::Never();
   const auto calls = calls_;
@@ -169,10 +172,12 @@ void ServerSession::EndOverdueCalls(Instant now) {
   }
 }
 
-// --- Requests that are kept
+// --- Buffered requests
 
 void ServerSession::Hold(std::size_t bytes) {
-  if (std::exchange(held_bytes_, held_bytes_ + bytes) == 0) intake_.Join(*this);
+  const bool held_nothing = held_bytes_ == 0;
+  held_bytes_ += bytes;
+  if (held_nothing) intake_.Join(*this);
   intake_.Add(bytes);
 }
 
@@ -184,21 +189,21 @@ void ServerSession::Release(std::size_t bytes) {
   if (held_bytes_ == 0) intake_.Leave(*this);
 }
 
-void ServerSession::GiveUpLargest() {
+void ServerSession::RejectLargestRequest() {
   const auto largest = *std::ranges::max_element(calls_, {}, [](const auto& call) { return call->held_bytes_; });
   largest->DropRequest();
   largest->End(
       {Code::kUnavailable, "more requests are on their way to this node than it has memory for; try again later"});
 }
 
-// --- Answers that wait to be read
+// --- Unread responses
 
 bool ServerSession::MayBegin() const {
   return answers_bytes_ + expected_bytes_ < options_.answers_bytes_max && !backlog_.aborted();
 }
 
 void ServerSession::Begin(ServerCall& call) {
-  if (waiting_.empty() && MayBegin()) return call.AnswerOnly();
+  if (waiting_.empty() && MayBegin()) return call.DispatchUnary();
   waiting_.push_back(call.shared_from_this());
 }
 
@@ -211,13 +216,14 @@ void ServerSession::BeginWaiting() {
   while (!waiting_.empty() && MayBegin()) {
     const auto call = std::move(waiting_.front());
     waiting_.pop_front();
-    if (call->listening()) call->AnswerOnly();
+    if (call->listening()) call->DispatchUnary();
   }
 }
 
-// Each method for itself: a write that waits for a quorum holds nobody up because a read was large.
+// Each method has its own estimate. Otherwise, after a large read, writes that wait for a quorum would hold up other
+// requests.
 std::size_t ServerSession::ExpectAnswer(const Method* method) {
-  const std::size_t bytes = answer_bytes_of_[method];
+  const std::size_t bytes = recent_answer_bytes_[method];
   expected_bytes_ += bytes;
   return bytes;
 }
@@ -225,8 +231,8 @@ std::size_t ServerSession::ExpectAnswer(const Method* method) {
 void ServerSession::OnAnswered(const Method* method, std::size_t expected_bytes, std::size_t bytes) {
   CHECK_LE(expected_bytes, expected_bytes_);
   expected_bytes_ -= expected_bytes;
-  std::size_t& lately = answer_bytes_of_[method];
-  lately = std::max(lately - lately / 8, bytes);
+  std::size_t& recent = recent_answer_bytes_[method];
+  recent = std::max(recent - recent / 8, bytes);
 }
 
 }  // namespace metasrv::net

@@ -8,41 +8,42 @@
 
 namespace metasrv::net {
 
-// One side of one connection, whatever it speaks: bytes in, bytes out, time as an argument. Knows no socket.
+// The protocol state of one side of a connection, for gRPC or HTTP/1.1. A session takes bytes and the time, and returns
+// bytes. It has no socket: its SessionOwner does the I/O.
 class Session {
  public:
   virtual ~Session() = default;
 
-  // Takes in what the other side has sent.
+  // Processes bytes from the peer.
   virtual void Receive(std::string_view bytes, Instant now) = 0;
-  // The other side sends nothing more, but may still want its answers. False: it is gone for all that this session
-  // knows.
+  // Reports that the peer has half-closed the connection. Returns true if the session still has responses to send, and
+  // false if it regards the peer as gone.
   [[nodiscard]] virtual bool ReceiveEnd() { return false; }
-  // Appends what is to be sent to `out`: about `bytes_max` bytes at most, the rest next time.
+  // Appends about `bytes_max` bytes at most of pending output to `out`. The rest waits for the next call.
   virtual void Produce(std::size_t bytes_max, std::string& out) = 0;
   [[nodiscard]] virtual bool wants_to_send() const = 0;
-  // Nothing follows what was produced: the connection is to be closed once that has left.
+  // Whether the session has produced its last byte. The owner closes the connection once that byte is sent.
   [[nodiscard]] virtual bool over() const = 0;
-  // Nothing is under way, so that nobody would miss the connection.
+  // Whether no request is in progress, so that closing the connection would lose nothing.
   [[nodiscard]] virtual bool idle() const = 0;
 
-  // When OnTime wants to be called; Never: not at all.
+  // Returns when OnTime should be called next, or Never.
   [[nodiscard]] virtual Instant next_timeout() const = 0;
   virtual void OnTime(Instant now) = 0;
 
-  // Asks the other side to begin nothing new. With `is_final` nothing new is taken either.
-  virtual void SayGoodbye(bool is_final) = 0;
+  // Asks the peer to start no new requests (GOAWAY in HTTP/2). With `is_final`, new requests are also refused.
+  virtual void AnnounceClose(bool is_final) = 0;
 };
 
-// Who has the connection that a session belongs to.
+// The owner of a Session's connection, which moves bytes between the session and the socket.
 class SessionOwner {
  public:
-  // There is something to produce. Called at any time, also from inside the session.
+  // Reports that the session has output for Produce. May be called at any time, also from inside a call to the session.
   virtual void WantSend() = 0;
-  // Closes the connection soon, without sending what waits. Called at any time, also from inside another session. The
-  // session is over from now on, which suffices for an owner whose sends never block.
+  // Closes the connection soon, and discards unsent output. May be called at any time, also from inside another
+  // session. The session is over() from now on, so the default suffices for an owner whose sends never block.
   virtual void Abort() { WantSend(); }
-  // As in io::Stream.
+  // See the methods of the same names in io::Stream.
   [[nodiscard]] virtual bool has_tls() const { return false; }
   [[nodiscard]] virtual bool has_node_certificate() const { return false; }
 

@@ -5,7 +5,7 @@
 
 namespace metasrv::net {
 
-// How a gRPC call ended, by its numbers on the wire.
+// The gRPC status codes, with their numbers on the wire.
 enum class Code : std::uint8_t {
   kOk = 0,
   kCancelled = 1,
@@ -24,7 +24,7 @@ enum class Code : std::uint8_t {
 
 struct Status {
   Code code = Code::kOk;
-  std::string text = {};  // for people; empty when the call went well
+  std::string text = {};  // human-readable; empty on success
 
   [[nodiscard]] bool ok() const { return code == Code::kOk; }
 };

@@ -72,7 +72,7 @@ std::optional<Duration> ParseTimeout(std::string_view text) {
   const char* const end = text.data() + text.size() - 1;
   const auto [parsed, error] = std::from_chars(text.data(), end, count);
   if (unit == kUnits.end() || error != std::errc() || parsed != end || count < 0) return std::nullopt;
-  // 99,999,999 hours are more than 2^63 ns.
+  // Compute in microseconds, because 99,999,999 hours are more than 2^63 ns.
   if (unit->nanos >= 1000) return Duration::Micros(count * (unit->nanos / 1000));
   return Duration::Micros(count / 1000);
 }

@@ -8,22 +8,22 @@
 
 namespace metasrv::net {
 
-// How gRPC and HTTP write what is no plain text.
+// The encodings of header values in gRPC and HTTP.
 
-// `grpc-message`: every byte that is not printable ASCII, and '%', as %XX. So is a blank at either end, which
-// no field may have (RFC 9113 §8.2.1).
+// Encodes a `grpc-message`: writes '%' and every byte that is not printable ASCII as %XX. A space at either end is
+// encoded too, because no field may have one (RFC 9113 §8.2.1).
 [[nodiscard]] std::string EncodePercent(std::string_view text);
-// A '%' that no two digits follow stays as it is.
+// Leaves a '%' unchanged if two hexadecimal digits do not follow it.
 [[nodiscard]] std::string DecodePercent(std::string_view text);
 
-// Values of headers whose name ends in "-bin". Decoding takes both alphabets, with or without padding; none when the
-// text is not base64.
+// The encoding of headers whose name ends in "-bin". Decoding accepts the standard and the URL-safe alphabet, with or
+// without padding, and returns nullopt if the text is not base64.
 [[nodiscard]] std::string EncodeBase64(std::string_view bytes);
 [[nodiscard]] std::optional<std::string> DecodeBase64(std::string_view text);
 
-// `grpc-timeout`: up to eight digits and a unit. None when it is something else.
+// Parses a `grpc-timeout`: up to eight digits and a unit. Returns nullopt for any other text.
 [[nodiscard]] std::optional<Duration> ParseTimeout(std::string_view text);
-// Rounded up to what eight digits can say.
+// Formats a `grpc-timeout`, rounded up to a value that fits eight digits.
 [[nodiscard]] std::string TimeoutText(Duration timeout);
 
 }  // namespace metasrv::net

@@ -46,9 +46,9 @@ class BackgroundBudget {
 
 // An executor that charges its work to the BackgroundBudget, and delays the continuation `then` until the budget allows
 // the next step. Destroying it drops the continuations that have not run.
-class PacedExecutor final : public io::Aside {
+class PacedExecutor final : public io::Executor {
  public:
-  PacedExecutor(const Context& context, io::Aside& thread, BackgroundBudget::Priority priority)
+  PacedExecutor(const Context& context, io::Executor& thread, BackgroundBudget::Priority priority)
       : clock_(context.env.clock),
         thread_(thread),
         budget_(context.budget),
@@ -62,7 +62,7 @@ class PacedExecutor final : public io::Aside {
   void Resume();
 
   const io::Clock& clock_;
-  io::Aside& thread_;
+  io::Executor& thread_;
   const std::shared_ptr<BackgroundBudget> budget_;
   const BackgroundBudget::Priority priority_;
   // Continuations with their due times, in the order of their work.

@@ -408,7 +408,7 @@ std::expected<ExportSource, StateDefect> Node::Export() const {
   source.state = AsBulkWork(source.state, impl_->context);
   return source;
 }
-std::unique_ptr<io::Aside> Node::Pace(io::Aside& thread) {
+std::unique_ptr<io::Executor> Node::Pace(io::Executor& thread) {
   return std::make_unique<PacedExecutor>(impl_->context, thread, BackgroundBudget::Priority::kBackup);
 }
 void Node::ReadApplied(LogIndex begin, std::size_t count_max, std::size_t bytes_max, EntriesDone done) {

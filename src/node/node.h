@@ -29,9 +29,9 @@ struct Environment {
   io::LogStore& log_store;
   sm::Store& state_store;
   TraceSink& trace;
-  io::Aside& aside;               // applies entries that would hold up the loop
-  io::Aside& background;          // reads many rows: for state transfers, the scrubber and watches
-  io::Aside& short_reads;         // does work for which reads wait
+  io::Executor& aside;            // applies entries that would hold up the loop
+  io::Executor& background;       // reads many rows: for state transfers, the scrubber and watches
+  io::Executor& short_reads;      // does work for which reads wait
   std::uint64_t random_seed = 0;  // for election timeouts and names; different at every start
   // Called once when the node can not go on (disk error): nothing is acknowledged any more. The process should exit.
   std::function<void(const Exit& exit)> on_fatal;
@@ -115,7 +115,7 @@ class Node {
 
   // Returns `thread`, throttled by the budget that this node's exports, full backups, scrubber and snapshot transfers
   // share while it is busy with writes. `thread` and the Environment outlive the result.
-  [[nodiscard]] std::unique_ptr<io::Aside> Pace(io::Aside& thread);
+  [[nodiscard]] std::unique_ptr<io::Executor> Pace(io::Executor& thread);
 
   // Applied entries from `begin` on: at most `count_max`, and no more than `bytes_max` unless one entry alone is
   // larger. None when `begin` is purged or not applied. `done` may run inside the call, and is dropped when the node

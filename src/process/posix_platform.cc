@@ -94,7 +94,7 @@ PosixPlatform::PosixPlatform(const server::Config& config, const server::MemoryP
 }
 
 // The admin routes have no background work before the node runs, so the start borrows their thread.
-io::Aside& PosixPlatform::lane(Lane lane) { return lanes_.at(lane == Lane::kStartup ? Lane::kAdmin : lane); }
+io::Executor& PosixPlatform::lane(Lane lane) { return lanes_.at(lane == Lane::kStartup ? Lane::kAdmin : lane); }
 
 PosixPlatform::Result<std::uint64_t> PosixPlatform::ReadClusterSize() {
   constexpr std::size_t kBytesMax = 64;

@@ -61,7 +61,7 @@ class PosixPlatform final : public server::Platform {
 
   [[nodiscard]] io::Clock& clock() override { return clock_; }
   [[nodiscard]] io::EpollLoop& loop() override { return loop_; }
-  [[nodiscard]] io::Aside& lane(server::Lane lane) override;
+  [[nodiscard]] io::Executor& lane(server::Lane lane) override;
   [[nodiscard]] server::Logger& log() override;
   [[nodiscard]] TraceSink& trace() override { return *trace_; }
   [[nodiscard]] std::uint64_t RandomSeed() override;

@@ -6,14 +6,14 @@
 namespace metasrv::rpc {
 namespace {
 
-// What listens where no HTTP/2 is spoken, by its first byte.
+// Identifies the protocol of a server that does not speak HTTP/2 from the first byte that it has sent.
 io::ConnectionFault FaultOfFirstByte(char first_byte) {
   constexpr char kTlsAlert = 0x15;
   if (first_byte == kTlsAlert) return io::ConnectionFault::kSpeaksTls;
   return first_byte == 'H' ? io::ConnectionFault::kSpeaksHttp1 : io::ConnectionFault::kOther;
 }
 
-std::string WhatElse(io::ConnectionFault fault) {
+std::string DescribeWrongProtocol(io::ConnectionFault fault) {
   if (fault == io::ConnectionFault::kSpeaksTls) return "the port speaks TLS";
   return fault == io::ConnectionFault::kSpeaksHttp1 ? "the port speaks HTTP/1.1, not gRPC"
                                                     : "the port does not speak gRPC";
@@ -34,7 +34,8 @@ ClientConnection::~ClientConnection() {
   if (keepalive_timer_ != 0) keepalive_loop_->Cancel(keepalive_timer_);
 }
 
-// The dialer limits the steps before this one. A limit on the whole would starve a node whose resolver is slow.
+// Keepalive starts only now, because the dialer has its own timeouts for the earlier steps. One timeout for everything
+// would keep a node with a slow resolver from ever connecting.
 void ClientConnection::OnConnected() {
   if (keepalive_loop_ != nullptr) TickKeepalive();
 }
@@ -45,14 +46,15 @@ void ClientConnection::TickKeepalive() {
 }
 
 void ClientConnection::OnReceived(std::string_view bytes) {
-  const bool is_first = !std::exchange(was_heard_, true);
+  const bool is_first = !has_received_bytes_;
+  has_received_bytes_ = true;
   if (is_first) first_byte_ = bytes.front();
   session_.Receive(bytes, clock_.Now());
   if (is_first && !session_.is_broken()) events_.on_connected();
   if (session_.over()) stream_->Finish();
 }
 
-void ClientConnection::OnRoom(std::string& out) {
+void ClientConnection::OnWritable(std::string& out) {
   session_.Produce(knobs.request_bytes_per_turn, out);
   if (session_.wants_to_send()) return stream_->WantSend();
   if (session_.over()) stream_->Finish();
@@ -60,12 +62,12 @@ void ClientConnection::OnRoom(std::string& out) {
 
 void ClientConnection::OnClosed(io::StreamEnd end, const std::string& reason) {
   fault_ = session_.is_broken() ? FaultOfFirstByte(first_byte_) : stream_->fault();
-  const std::string why = session_.is_broken() ? WhatElse(fault_) : reason;
-  if (end != io::StreamEnd::kNobody && !has_stood()) end = io::StreamEnd::kNotReached;
+  const std::string why = session_.is_broken() ? DescribeWrongProtocol(fault_) : reason;
+  if (end != io::StreamEnd::kNobody && !was_established()) end = io::StreamEnd::kNotReached;
   was_refused_ = end == io::StreamEnd::kNobody;
   events_.on_end(end, why);
-  session_.Disconnect({{net::Code::kUnavailable, why}, has_stood()});
-  const auto on_closed = events_.on_closed;  // outlives this
+  session_.Disconnect({{net::Code::kUnavailable, why}, was_established()});
+  const auto on_closed = events_.on_closed;  // a copy, because the callback may destroy this
   on_closed();
 }
 

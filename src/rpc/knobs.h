@@ -6,11 +6,12 @@ namespace metasrv::rpc {
 
 // The internal limits of this layer. Only the simulator changes them (sim/world/knobs.cc).
 struct Knobs {
-  // What a dialled connection sends in one turn.
+  // The bytes that a dialled connection sends in one turn of the event loop.
   std::size_t request_bytes_per_turn = std::size_t{1} << 20U;
-  // What an accepted connection sends in one turn.
+  // The bytes that an accepted connection sends in one turn of the event loop.
   std::size_t reply_bytes_per_turn = std::size_t{256} << 10U;
-  // Idle connections that one search finds. A search goes over all connections, of which there may be thousands.
+  // How many idle connections one scan remembers for eviction. A scan visits all connections, of which there may be
+  // thousands.
   std::size_t idle_found_at_a_time = 256;
 };
 inline constinit Knobs knobs;

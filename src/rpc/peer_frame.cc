@@ -29,9 +29,11 @@ std::string FrameHead(std::size_t size) {
 bool ReadFrame(std::string_view frame, const std::function<void(std::string_view message)>& take) {
   CodedInputStream in(reinterpret_cast<const std::uint8_t*>(frame.data()), static_cast<int>(frame.size()));
   bool has_first = false;
-  // Protobuf leaves out an empty field: without the first message there is one, and it is empty.
+  // Protobuf omits an empty field, so a frame without `data` still has a first message, which is empty.
   const auto take_empty = [&] {
-    if (!std::exchange(has_first, true)) take({});
+    if (has_first) return;
+    has_first = true;
+    take({});
   };
   while (const std::uint32_t tag = in.ReadTag()) {
     if (tag != kDataTag) take_empty();

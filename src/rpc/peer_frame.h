@@ -7,12 +7,13 @@
 
 namespace metasrv::rpc {
 
-// A serialized pb::PeerFrame without the copies that a protobuf object makes: messages may be large.
+// Writes and reads a serialized pb::PeerFrame directly. Messages may be large, and a protobuf object would copy them.
 
-// What comes before a message of `size` bytes that is alone in its frame.
+// Returns the protobuf tag and length that precede a message of `size` bytes which is alone in its frame.
 [[nodiscard]] std::string FrameHead(std::size_t size);
 
-// Hands every message of `frame` to `take`, in order; views into `frame`. False: the rest is not a frame.
+// Passes every message of `frame` to `take`, in order, as a view into `frame`. Returns false if the rest of the frame
+// is malformed.
 [[nodiscard]] bool ReadFrame(std::string_view frame, const std::function<void(std::string_view message)>& take);
 
 }  // namespace metasrv::rpc

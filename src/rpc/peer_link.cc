@@ -12,18 +12,19 @@ namespace {
 
 constexpr const char* kDeliver = "/metasrv.pb.PeerService/Deliver";
 constexpr const char* kCall = "/metasrv.pb.PeerService/Call";
-// What a message takes besides its bytes.
+// The allowance for a message's framing, on top of its payload.
 constexpr std::size_t kFrameOverhead = 64;
-// Who took the stream for so long is tried again at once, and told of again when it is lost.
-constexpr Duration kStable = Duration::Seconds(1);
-// A peer that was only restarted is back by then, and serves nothing until its leader has reached it.
-constexpr Duration kRestart = Duration::Seconds(1);
+// A stream that has lasted this long is stable. Losing a stable stream resets the backoff, and is reported again.
+constexpr Duration kStableAfter = Duration::Seconds(1);
+// The backoff stays minimal for this long after a stable stream is lost. A restarting peer is back by then, and serves
+// nothing until its leader has reached it.
+constexpr Duration kRestartGrace = Duration::Seconds(1);
 // A connection on which the peer refuses the stream is replaced after this time.
 constexpr Duration kRefusedMax = Duration::Seconds(5);
 // A link without a connection may be dropped this long after its last dial.
 constexpr Duration kUnusedAfter = Duration::Seconds(600);
 
-constexpr const char* kUpstream = "it still runs databend-meta from upstream; convert that node too";
+constexpr const char* kUpstreamReason = "it still runs databend-meta from upstream; convert that node too";
 
 void SendFrame(net::ClientCall& call, std::string bytes) {
   pb::PeerFrame frame;
@@ -34,15 +35,15 @@ void SendFrame(net::ClientCall& call, std::string bytes) {
 
 }  // namespace
 
-// What becomes of the stream.
-class PeerLink::Messages final : public net::AnswerHandler {
+// Notifies the link when its message stream ends.
+class PeerLink::StreamObserver final : public net::AnswerHandler {
  public:
-  explicit Messages(PeerLink& link) : link_(link), alive_(link.lifetime_.Watch()) {}
+  explicit StreamObserver(PeerLink& link) : link_(link), alive_(link.lifetime_.Watch()) {}
 
  private:
   void OnMessage(std::string_view /*message*/) override {}
   void OnEnd(const net::CallEnd& end) override {
-    if (!alive_.expired() && link_.messages_ == this) link_.OnStreamEnd(end);
+    if (!alive_.expired() && link_.stream_observer_ == this) link_.OnStreamEnd(end);
   }
 
   PeerLink& link_;
@@ -79,13 +80,14 @@ class PeerLink::PendingCall final : public net::AnswerHandler {
       link_.OnAnswered();
       return done_(io::CallEnd::kAnswered, *std::move(reply_));
     }
-    // Who gave up while the connection was still being made has asked nobody.
-    const bool was_taken = end.was_taken && (end.status.code != net::Code::kCancelled || connection_.has_stood());
-    const io::CallEnd how = was_taken                   ? io::CallEnd::kUnanswered
+    // A call that was cancelled while the connection was still being established has not reached the peer.
+    const bool may_have_run =
+        end.may_have_run && (end.status.code != net::Code::kCancelled || connection_.was_established());
+    const io::CallEnd how = may_have_run                ? io::CallEnd::kUnanswered
                             : connection_.was_refused() ? io::CallEnd::kNobody
                                                         : io::CallEnd::kNotReached;
     if (timed_out_) return done_(how, "the call timed out");
-    done_(how, link_.Explained(end.status.text, connection_.fault()));
+    done_(how, link_.ExplainFailure(end.status.text, connection_.fault()));
   }
 
   PeerLink& link_;
@@ -97,11 +99,11 @@ class PeerLink::PendingCall final : public net::AnswerHandler {
   std::optional<std::string> reply_;
 };
 
-PeerLink::PeerLink(const Endpoint& to, const PeerTransportOptions& options, const std::vector<io::Dialer*>& ways,
+PeerLink::PeerLink(const Endpoint& to, const PeerTransportOptions& options, const std::vector<io::Dialer*>& dialers,
                    io::EventLoop& loop, const io::Clock& clock, const io::Transport::DisconnectHandler& on_disconnect)
     : to_(to),
       options_(options),
-      ways_(ways),
+      dialers_(dialers),
       loop_(loop),
       clock_(clock),
       on_disconnect_(on_disconnect),
@@ -118,7 +120,7 @@ std::vector<net::Field> PeerLink::Headers() const {
 }
 
 void PeerLink::Send(std::string bytes) {
-  if (!HasRoomFor(bytes.size())) {
+  if (!CanQueue(bytes.size())) {
     ++traffic_.dropped_messages;
     return;
   }
@@ -128,7 +130,7 @@ void PeerLink::Send(std::string bytes) {
   queue_.push_back(std::move(bytes));
 }
 
-bool PeerLink::HasRoomFor(std::size_t bytes) const {
+bool PeerLink::CanQueue(std::size_t bytes) const {
   const std::size_t waiting = stream_ != nullptr ? stream_->waiting() : queue_bytes_;
   return bytes + kFrameOverhead <= options_.message_bytes_max && waiting < options_.queue_bytes_max;
 }
@@ -141,7 +143,7 @@ void PeerLink::Write(std::string bytes) {
 
 void PeerLink::SendShared(std::string head, std::shared_ptr<const std::string> rest) {
   const std::size_t size = head.size() + rest->size();
-  if (stream_ == nullptr || !HasRoomFor(size)) return Send(std::move(head += *rest));
+  if (stream_ == nullptr || !CanQueue(size)) return Send(std::move(head += *rest));
   ++traffic_.sent_messages;
   traffic_.sent_bytes += size;
   stream_->SendShared(FrameHead(size) + head, std::move(rest));
@@ -150,12 +152,12 @@ void PeerLink::SendShared(std::string head, std::shared_ptr<const std::string> r
 void PeerLink::Connect() {
   if (retry_ != 0) loop_.Cancel(std::exchange(retry_, 0));
   if (IsRefusedForLong()) Reconnect();
-  if (IsUsedUp()) Retire();
+  if (HasReachedCallLimit()) DrainConnection();
   if (connection_ == nullptr) Dial();
   if (stream_ != nullptr) return;
-  auto messages = std::make_shared<Messages>(*this);
-  messages_ = messages.get();
-  stream_ = Open(kDeliver, std::move(messages));
+  auto observer = std::make_shared<StreamObserver>(*this);
+  stream_observer_ = observer.get();
+  stream_ = Open(kDeliver, std::move(observer));
   if (traffic_.connected) stream_since_ = clock_.Now();
   queue_bytes_ = 0;
   for (std::string& bytes : std::exchange(queue_, {})) Write(std::move(bytes));
@@ -168,46 +170,48 @@ void PeerLink::Dial() {
   refused_since_ = Instant::Never();
   const std::uint64_t number = ++connection_number_;
   connection_ = std::make_unique<ClientConnection>(
-      ToString(to_), ways_[way_]->Dial(to_), clock_,
+      ToString(to_), dialers_[dialer_index_]->Dial(to_), clock_,
       ClientConnection::Events{[this] { OnConnected(); },
                                [this, number](io::StreamEnd end, const std::string& reason) {
-                                 if (!ending_.contains(number)) OnEnd(end, reason);
+                                 if (!draining_.contains(number)) OnEnd(end, reason);
                                },
-                               [this, number] { ending_.erase(number); }});
+                               [this, number] { draining_.erase(number); }});
   connection_->EnableKeepalive(loop_);
 }
 
-bool PeerLink::IsUsedUp() const { return traffic_.connected && calls_ >= options_.calls_max; }
+bool PeerLink::HasReachedCallLimit() const { return traffic_.connected && calls_ >= options_.calls_max; }
 
 bool PeerLink::IsRefusedForLong() const {
   return traffic_.connected && stream_ == nullptr && refused_since_ <= clock_.Now() - kRefusedMax;
 }
 
-bool PeerLink::IsStreamStable() const { return stream_since_ <= clock_.Now() - kStable; }
+bool PeerLink::IsStreamStable() const { return stream_since_ <= clock_.Now() - kStableAfter; }
 
-// A refused dial, or the end of a working connection, is no evidence against the way.
-bool PeerLink::HasWayFailed() const { return connection_ == nullptr && end_ == io::StreamEnd::kNotReached; }
+// A refused dial, or the end of a working connection, is no evidence that the dialer (TLS or plaintext) is the wrong
+// one.
+bool PeerLink::HasDialerFailed() const { return connection_ == nullptr && end_ == io::StreamEnd::kNotReached; }
 
 bool PeerLink::IsUnused() const {
-  return connection_ == nullptr && ending_.empty() && retry_ == 0 && clock_.Now() - dialled_at_ >= kUnusedAfter;
+  return connection_ == nullptr && draining_.empty() && retry_ == 0 && clock_.Now() - dialled_at_ >= kUnusedAfter;
 }
 
-// A connection that is still being made has reached no process yet, so the request is about an earlier one.
+// A connection that is still being established has reached no process yet, so the request to reconnect concerns an
+// earlier connection.
 void PeerLink::Reconnect() {
   if (!traffic_.connected) return;
-  ways_[way_]->Demote(to_, connection_->address());
+  dialers_[dialer_index_]->Demote(to_, connection_->address());
   end_ = io::StreamEnd::kClosed;
   reason_ = "the address led to another process";
-  Retire();
+  DrainConnection();
 }
 
-void PeerLink::Retire() {
+void PeerLink::DrainConnection() {
   traffic_.connected = false;
   stream_since_ = Instant::Never();
-  messages_ = nullptr;
+  stream_observer_ = nullptr;
   if (stream_ != nullptr) std::exchange(stream_, nullptr)->EndRequest();
-  connection_->session().SayGoodbye(true);
-  ending_.emplace(connection_number_, std::move(connection_));
+  connection_->session().AnnounceClose(true);
+  draining_.emplace(connection_number_, std::move(connection_));
 }
 
 std::shared_ptr<net::ClientCall> PeerLink::Open(std::string_view path, std::shared_ptr<net::AnswerHandler> handler) {
@@ -221,43 +225,45 @@ void PeerLink::OnConnected() {
   stream_since_ = connected_at_;
 }
 
-// Whoever is told next may ask again at once, and then needs another connection.
+// Releases the connection first, because a callback that runs next may call again at once, and then needs a new
+// connection.
 void PeerLink::OnEnd(io::StreamEnd end, const std::string& reason) {
   // A peer that closes a long-lived connection is probably restarting at the same address.
-  const bool may_restart = end == io::StreamEnd::kClosed && clock_.Now() - connected_at_ >= kStable;
-  if (!may_restart && end != io::StreamEnd::kNobody) ways_[way_]->Demote(to_, connection_->address());
+  const bool may_restart = end == io::StreamEnd::kClosed && clock_.Now() - connected_at_ >= kStableAfter;
+  if (!may_restart && end != io::StreamEnd::kNobody) dialers_[dialer_index_]->Demote(to_, connection_->address());
   const io::ConnectionFault fault = connection_->fault();
-  ending_.emplace(connection_number_, std::move(connection_));
+  draining_.emplace(connection_number_, std::move(connection_));
   end_ = end;
   reason_ = reason;
-  if (!std::exchange(traffic_.connected, false)) ++traffic_.connect_failures;
+  if (!traffic_.connected) ++traffic_.connect_failures;
+  traffic_.connected = false;
   is_upstream_ = false;
   OnStreamLost(reason, fault);
   if (end == io::StreamEnd::kClosed && on_disconnect_) on_disconnect_(to_);
 }
 
 void PeerLink::OnStreamEnd(const net::CallEnd& end) {
-  is_upstream_ = end.was_told && end.status.code == net::Code::kUnimplemented;
+  is_upstream_ = end.is_from_server && end.status.code == net::Code::kUnimplemented;
   if (IsStreamStable() || refused_since_ == Instant::Never()) refused_since_ = clock_.Now();
-  if (end.was_told && end.status.code == kMisrouted) Reconnect();
-  OnStreamLost(is_upstream_ ? kUpstream : end.status.text, io::ConnectionFault::kOther);
+  if (end.is_from_server && end.status.code == kMisrouted) Reconnect();
+  OnStreamLost(is_upstream_ ? kUpstreamReason : end.status.text, io::ConnectionFault::kOther);
 }
 
 void PeerLink::OnStreamLost(const std::string& reason, io::ConnectionFault fault) {
   const bool was_stable = IsStreamStable();
   stream_since_ = Instant::Never();
   stream_ = nullptr;
-  messages_ = nullptr;
+  stream_observer_ = nullptr;
   ++traffic_.failures;
   if (is_upstream_) {
-    back_off_ = options_.reconnect_max;  // it is not to be disturbed
+    back_off_ = options_.reconnect_max;  // disturb an upstream node as little as possible
   } else if (was_stable) {
     back_off_ = options_.reconnect_min;
-    restarts_until_ = clock_.Now() + kRestart;
-    told_unreachable_ = false;
+    restart_grace_until_ = clock_.Now() + kRestartGrace;
+    has_reported_unreachable_ = false;
     has_worked_ = true;
-  } else if (HasWayFailed()) {
-    way_ = (way_ + 1) % ways_.size();
+  } else if (HasDialerFailed()) {
+    dialer_index_ = (dialer_index_ + 1) % dialers_.size();
   }
   BackOff(reason, fault);
 }
@@ -266,34 +272,39 @@ void PeerLink::BackOff(const std::string& reason, io::ConnectionFault fault) {
   if (retry_ == 0) {
     retry_ = loop_.RunAt(clock_.Now() + back_off_, [this] {
       retry_ = 0;
-      // Calls alone would try one way each, and leave the link without a connection until the last one.
-      const bool has_untried_way = HasWayFailed() && way_ != 0;
-      if (!queue_.empty() || has_untried_way) Connect();
+      // Try the remaining dialers even with an empty queue. Otherwise each call would try only one, and the link would
+      // have no connection until the last.
+      const bool has_untried_dialer = HasDialerFailed() && dialer_index_ != 0;
+      if (!queue_.empty() || has_untried_dialer) Connect();
     });
   }
-  if (clock_.Now() >= restarts_until_) back_off_ = std::min(back_off_ * 3 / 2, options_.reconnect_max);
-  if (std::exchange(told_unreachable_, true) || !options_.on_unreachable) return;
-  options_.on_unreachable(to_, Explained(reason, fault));
+  if (clock_.Now() >= restart_grace_until_) back_off_ = std::min(back_off_ * 3 / 2, options_.reconnect_max);
+  if (has_reported_unreachable_) return;
+  has_reported_unreachable_ = true;
+  if (options_.on_unreachable) options_.on_unreachable(to_, ExplainFailure(reason, fault));
 }
 
-std::string PeerLink::Explained(const std::string& reason, io::ConnectionFault fault) const {
+std::string PeerLink::ExplainFailure(const std::string& reason, io::ConnectionFault fault) const {
   return options_.explain ? options_.explain(reason, fault, has_worked_) : reason;
 }
 
-// The wrong process answers calls too, but its connection is replaced before the stream is stable.
+// Confirms the address only once the stream is stable. A wrong process answers calls too, but its connection is
+// replaced before then.
 void PeerLink::OnAnswered() {
   has_worked_ = true;
-  if (IsStreamStable() && !std::exchange(is_confirmed_, true)) ways_[way_]->Confirm(to_, connection_->address());
+  if (!IsStreamStable() || is_confirmed_) return;
+  is_confirmed_ = true;
+  dialers_[dialer_index_]->Confirm(to_, connection_->address());
 }
 
 void PeerLink::Call(std::string request, Duration timeout, io::Transport::CallDone done) {
-  // Many may ask for a peer that is down, and each would dial.
+  // Fail fast right after a failed dial. Otherwise each of many calls to a peer that is down would dial.
   if (connection_ == nullptr && retry_ != 0 && clock_.Now() - dialled_at_ < options_.reconnect_min) {
     const auto how = end_ == io::StreamEnd::kNobody ? io::CallEnd::kNobody : io::CallEnd::kNotReached;
     return loop_.Post(
         lifetime_.Guard([how, reason = reason_, done = std::move(done)]() mutable { done(how, std::move(reason)); }));
   }
-  if (connection_ == nullptr || IsUsedUp() || IsRefusedForLong()) Connect();
+  if (connection_ == nullptr || HasReachedCallLimit() || IsRefusedForLong()) Connect();
   const auto pending = std::make_shared<PendingCall>(*this, std::move(done));
   const auto call = Open(kCall, pending);
   pending->EndAfter(timeout, call);

@@ -10,7 +10,8 @@
 namespace metasrv::rpc {
 namespace {
 
-// Does not copy `bytes`: the reply to a put holds both the old and the new value.
+// Sends `bytes` as a PeerFrame without copying them. They may be large: the reply to a put holds both the old and the
+// new value.
 void AnswerWithFrame(net::ServerCall& call, std::string bytes) {
   const std::string frame_head = bytes.empty() ? "" : FrameHead(bytes.size());
   std::string message_head;
@@ -19,13 +20,13 @@ void AnswerWithFrame(net::ServerCall& call, std::string bytes) {
   call.SendFramed(std::move(bytes));
 }
 
-const net::Status kNoFrame{net::Code::kInternal, "the request is no valid PeerFrame"};
+const net::Status kInvalidFrame{net::Code::kInternal, "the request is no valid PeerFrame"};
 const net::Status kNotRunning{net::Code::kUnavailable, "the node there is starting or stopping"};
 const net::Status kWrongNode{kMisrouted, "the address leads to another node or another cluster"};
 
 }  // namespace
 
-// The messages of one peer.
+// Handles the incoming message stream of one peer.
 class PeerTransport::Receiver final : public net::CallHandler {
  public:
   Receiver(PeerTransport& transport, CallRef call)
@@ -40,10 +41,10 @@ class PeerTransport::Receiver final : public net::CallHandler {
 
  private:
   void OnMessage(std::string_view frame) override {
-    if (!ReadFrame(frame, [this](std::string_view message) { Take(message); })) call_->End(kNoFrame);
+    if (!ReadFrame(frame, [this](std::string_view message) { DeliverMessage(message); })) call_->End(kInvalidFrame);
   }
-  void Take(std::string_view message) {
-    if (!call_->listening() || transport_.Take(message)) return;
+  void DeliverMessage(std::string_view message) {
+    if (!call_->listening() || transport_.DeliverMessage(message)) return;
     call_->End(kWrongNode);
     call_->DrainConnection();  // earlier releases do not know the status, but dial again after GOAWAY
   }
@@ -56,13 +57,13 @@ class PeerTransport::Receiver final : public net::CallHandler {
   const CallRef call_;
 };
 
-PeerTransport::PeerTransport(PeerTransportOptions options, std::vector<io::Dialer*> ways, io::EventLoop& loop,
+PeerTransport::PeerTransport(PeerTransportOptions options, std::vector<io::Dialer*> dialers, io::EventLoop& loop,
                              const io::Clock& clock)
-    : options_(std::move(options)), ways_(std::move(ways)), loop_(loop), clock_(clock) {}
+    : options_(std::move(options)), dialers_(std::move(dialers)), loop_(loop), clock_(clock) {}
 
 PeerTransport::~PeerTransport() = default;
 
-// --- What peers call
+// --- Incoming streams and calls
 
 void PeerTransport::AddTo(net::Methods& methods) {
   methods.Add("/metasrv.pb.PeerService/Deliver", {.open = [this](const CallRef& call) { Deliver(call); }});
@@ -81,7 +82,7 @@ void PeerTransport::Deliver(const CallRef& call) {
   call->SetHandler(std::make_shared<Receiver>(*this, call));
 }
 
-bool PeerTransport::Take(std::string_view message) {
+bool PeerTransport::DeliverMessage(std::string_view message) {
   ++received_messages_;
   received_bytes_ += message.size();
   is_rejected_ = false;
@@ -94,14 +95,14 @@ void PeerTransport::RejectSender() { is_rejected_ = true; }
 void PeerTransport::Answer(const CallRef& call, std::string_view bytes) {
   pb::PeerFrame frame;
   if (!Admit(*call)) return;
-  if (!frame.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return call->End(kNoFrame);
+  if (!frame.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return call->End(kInvalidFrame);
   on_call_(std::move(*frame.mutable_data()), [call](std::string reply) {
     AnswerWithFrame(*call, std::move(reply));
     call->End();
   });
 }
 
-// --- What this node says
+// --- Outgoing messages and calls
 
 void PeerTransport::Start(MessageHandler on_message, CallHandler on_call) {
   on_message_ = std::move(on_message);
@@ -113,7 +114,7 @@ void PeerTransport::SetDisconnectHandler(DisconnectHandler on_disconnect) { on_d
 PeerLink& PeerTransport::LinkTo(const Endpoint& to) {
   if (const auto link = links_.find(to); link != links_.end()) return *link->second;
   std::erase_if(links_, [](const auto& link) { return link.second->IsUnused(); });
-  auto link = std::make_unique<PeerLink>(to, options_, ways_, loop_, clock_, on_disconnect_);
+  auto link = std::make_unique<PeerLink>(to, options_, dialers_, loop_, clock_, on_disconnect_);
   return *links_.emplace(to, std::move(link)).first->second;
 }
 

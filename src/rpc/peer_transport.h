@@ -21,31 +21,31 @@
 namespace metasrv::rpc {
 
 struct PeerTransportOptions {
-  std::size_t message_bytes_max =
-      net::ServerOptions().message_bytes_max;  // raft_grpc_max_message_size, of what is sent unasked
-  // Of messages that wait for one peer. The one that goes beyond it is the last, so that a message of any size gets
-  // through.
+  // The largest one-way message (raft_grpc_max_message_size).
+  std::size_t message_bytes_max = net::ServerOptions().message_bytes_max;
+  // The limit on the messages that are queued for one peer. The message that crosses the limit is still queued, so that
+  // a message of any size gets through.
   std::size_t queue_bytes_max = std::size_t{64} << 20U;
-  // Calls on one connection. HTTP/2 has numbers for 2^30; the next call goes on a new connection.
+  // After this many calls the link opens a new connection, because HTTP/2 has only 2^30 stream ids for each.
   std::uint64_t calls_max = 1'000'000'000;
   Duration reconnect_min = Duration::Millis(50);  // grows by half after each failure (administration.md §6.2)
   Duration reconnect_max = Duration::Seconds(1);
   std::string secret = {};  // sent with every stream and call unless empty
-  // Adds to the reason for a failure what an operator should know.
-  // `has_worked`: this process has reached that peer before.
+  // Adds hints for the operator to the reason for a failure. `has_worked` says whether this process has reached the
+  // peer before.
   std::function<std::string(std::string reason, io::ConnectionFault fault, bool has_worked)> explain = {};
-  // Called when a peer that was or might have been reachable is not, once until it is reachable again.
+  // Called when a peer is found to be unreachable. It is not called again until the peer has been reachable in between.
   std::function<void(const Endpoint& peer, const std::string& reason)> on_unreachable = {};
 };
 
-// Figures of one peer, counted by this process.
+// Traffic statistics for one peer, counted by this process.
 struct PeerTraffic {
   bool connected = false;
   std::uint64_t sent_messages = 0;
   std::uint64_t sent_bytes = 0;
   std::uint64_t dropped_messages = 0;
   std::uint64_t failures = 0;          // connections that could not be made, or broke
-  std::uint64_t connect_failures = 0;  // of these, those that never stood
+  std::uint64_t connect_failures = 0;  // the failures in which the connection was never established
 };
 
 struct TransportStats {
@@ -56,21 +56,22 @@ struct TransportStats {
 
 class PeerLink;
 
-// Peers talk over one long-lived gRPC stream per direction (proto/peer.proto), and calls beside it on the same
-// connection. Messages for a peer whose stream broke are dropped with it: Raft sends newer ones. Lives on the event
-// loop.
+// The io::Transport between nodes, over gRPC. Messages travel on one long-lived stream per direction
+// (proto/peer.proto), and unary calls share its connection. When a stream breaks, its unsent messages are dropped, and
+// Raft sends newer ones. Used only on the event loop.
 class PeerTransport final : public io::Transport {
  public:
-  // Everything borrowed outlives the transport. `ways`: how a peer can be dialled; when one does not work, the next is
-  // tried.
-  PeerTransport(PeerTransportOptions options, std::vector<io::Dialer*> ways, io::EventLoop& loop,
+  // The dialers, `loop` and `clock` must outlive the transport. `dialers` are the alternatives for reaching a peer,
+  // such as TLS and plaintext. When one fails, the next is tried.
+  PeerTransport(PeerTransportOptions options, std::vector<io::Dialer*> dialers, io::EventLoop& loop,
                 const io::Clock& clock);
-  // Ends all streams and calls that go out. Nothing is called back any more.
+  // Ends all outgoing streams and calls without running their callbacks.
   ~PeerTransport() override;
   PeerTransport(const PeerTransport&) = delete;
   PeerTransport& operator=(const PeerTransport&) = delete;
 
-  // What peers call, for the raft port. It admits every caller: server/access guards it. This outlives `methods`.
+  // Registers the methods that peers call on the Raft port. They admit every caller; server/access adds the access
+  // check. The transport must outlive `methods`.
   void AddTo(net::Methods& methods);
 
   void Start(MessageHandler on_message, CallHandler on_call) override;
@@ -84,30 +85,30 @@ class PeerTransport final : public io::Transport {
 
   [[nodiscard]] TransportStats Stats() const;
 
-  // Ends all streams, also those of peers, so that no peer waits for more. Later calls fail. Requires: no message is
-  // sent any more.
+  // Ends all outgoing and incoming streams, so that no peer waits for more. Later calls fail. Requires: no message is
+  // sent from now on.
   void Stop();
 
  private:
   class Receiver;
   using CallRef = std::shared_ptr<net::ServerCall>;
 
-  // False, and the call is answered, when the caller is not served.
+  // Returns false, and fails the call, if the transport has not started or has stopped.
   [[nodiscard]] bool Admit(net::ServerCall& call) const;
   void Deliver(const CallRef& call);
   void Answer(const CallRef& call, std::string_view bytes);
-  // False: the handler has rejected the sender.
-  [[nodiscard]] bool Take(std::string_view message);
+  // Passes `message` to the message handler. Returns false if the handler has called RejectSender.
+  [[nodiscard]] bool DeliverMessage(std::string_view message);
   PeerLink& LinkTo(const Endpoint& to);
 
   const PeerTransportOptions options_;
-  const std::vector<io::Dialer*> ways_;
+  const std::vector<io::Dialer*> dialers_;
   io::EventLoop& loop_;
   const io::Clock& clock_;
-  MessageHandler on_message_;  // both empty: not started
+  MessageHandler on_message_;  // both handlers are empty until Start
   CallHandler on_call_;
   DisconnectHandler on_disconnect_;
-  bool is_rejected_ = false;                      // the message that is being delivered
+  bool is_rejected_ = false;                      // RejectSender was called for the message that is being delivered
   std::map<std::uint64_t, Receiver*> receivers_;  // in the order of their streams, so that Stop is deterministic
   std::uint64_t last_receiver_ = 0;
   std::map<Endpoint, std::unique_ptr<PeerLink>> links_;

@@ -7,11 +7,12 @@
 namespace metasrv::rpc {
 namespace {
 
-// So long a new connection has to begin its first request before it counts as idle.
-constexpr Duration kFirstWord = Duration::Millis(100);
-// Requests that are on their way when the goodbye is said are still taken.
-constexpr Duration kNoticeTime = Duration::Millis(50);
-// A client has so long to read the last bytes of a session that is over.
+// A connection counts as idle only after this long without input, so that a new one has time to begin its first
+// request.
+constexpr Duration kFirstRequestGrace = Duration::Millis(100);
+// The time between the first and the final GOAWAY. Requests that are in flight at the first one are still served.
+constexpr Duration kCloseNoticeTime = Duration::Millis(50);
+// A client has this long to read the last bytes of a session that is over.
 constexpr Duration kLinger = Duration::Seconds(20);
 
 }  // namespace
@@ -21,30 +22,30 @@ void Connections::Leave(Port& port) {
   idle_.clear();
 }
 
-bool Connections::MakeRoom() {
+bool Connections::EvictIdle() {
   for (int looks = 0; looks < 2; ++looks) {
     while (!idle_.empty()) {
       const Idle next = idle_.back();
       idle_.pop_back();
-      if (next.port->CloseIdle(next.connection, next.last_heard)) return true;
+      if (next.port->CloseIdle(next.connection, next.last_received)) return true;
     }
-    LookForIdle();
+    CollectIdle();
   }
   return false;
 }
 
-void Connections::LookForIdle() {
+void Connections::CollectIdle() {
   for (Port* port : ports_)
-    port->VisitIdle([&](std::uint64_t connection, Instant last_heard) {
-      idle_.push_back({port, connection, last_heard});
+    port->VisitIdle([&](std::uint64_t connection, Instant last_received) {
+      idle_.push_back({port, connection, last_received});
     });
   const std::size_t count = std::min(idle_.size(), knobs.idle_found_at_a_time);
-  std::ranges::partial_sort(idle_, idle_.begin() + static_cast<std::ptrdiff_t>(count), {}, &Idle::last_heard);
+  std::ranges::partial_sort(idle_, idle_.begin() + static_cast<std::ptrdiff_t>(count), {}, &Idle::last_received);
   idle_.resize(count);
   std::ranges::reverse(idle_);
 }
 
-// The session of one connection, and its timer.
+// One accepted connection. It joins a stream to its session, and runs the session's timer.
 class Port::Connection final : public io::StreamHandler, public net::SessionOwner {
  public:
   Connection(Port& port, std::uint64_t id, std::unique_ptr<io::Stream> stream)
@@ -52,7 +53,7 @@ class Port::Connection final : public io::StreamHandler, public net::SessionOwne
         id_(id),
         stream_(std::move(stream)),
         session_(port.make_session_(*this, stream_->peer())),
-        last_heard_(port.clock_.Now()) {
+        last_received_(port.clock_.Now()) {
     stream_->Start(*this);
     ++port_.all_.open_;
     SetTimer();
@@ -67,7 +68,7 @@ class Port::Connection final : public io::StreamHandler, public net::SessionOwne
   Connection& operator=(const Connection&) = delete;
 
   [[nodiscard]] net::Session& session() { return *session_; }
-  [[nodiscard]] Instant last_heard() const { return last_heard_; }
+  [[nodiscard]] Instant last_received() const { return last_received_; }
   [[nodiscard]] bool finished() const { return finished_; }
 
   // net::SessionOwner
@@ -75,27 +76,38 @@ class Port::Connection final : public io::StreamHandler, public net::SessionOwne
   [[nodiscard]] bool has_tls() const override { return stream_->has_tls(); }
   [[nodiscard]] bool has_node_certificate() const override { return stream_->has_node_certificate(); }
   void Abort() override {
-    if (!std::exchange(is_aborted_, true)) CloseAfter(Duration());
+    if (is_aborted_) return;
+    is_aborted_ = true;
+    CloseAfter(Duration());
   }
 
  private:
   // io::StreamHandler
   void OnReceived(std::string_view bytes) override {
-    last_heard_ = port_.clock_.Now();
-    session_->Receive(bytes, last_heard_);
-    Settle();
+    last_received_ = port_.clock_.Now();
+    session_->Receive(bytes, last_received_);
+    ScheduleNextStep();
   }
   [[nodiscard]] bool OnReceivedEnd() override { return session_->ReceiveEnd(); }
-  void OnRoom(std::string& out) override {
+  void OnWritable(std::string& out) override {
     session_->Produce(knobs.reply_bytes_per_turn, out);
-    Settle();
+    ScheduleNextStep();
   }
   void OnClosed(io::StreamEnd /*end*/, const std::string& /*reason*/) override { port_.Forget(id_); }
 
-  void Settle() {
-    if (!session_->wants_to_send()) return session_->over() ? Finish() : SetTimer();
+  // After each event, does what the session needs next: send, finish, or wait for its timeout.
+  void ScheduleNextStep() {
+    if (!session_->wants_to_send()) {
+      if (session_->over()) {
+        Finish();
+      } else {
+        SetTimer();
+      }
+      return;
+    }
     stream_->WantSend();
-    // Deadlines also pass while sending is blocked. A timeout that OnTime has left standing waits for the sending.
+    // Deadlines also pass while sending is blocked, so set the timer here too. A timeout that the last OnTime did not
+    // clear is not set again until the output is sent.
     if (session_->next_timeout() > ticked_at_) SetTimer();
   }
 
@@ -109,12 +121,13 @@ class Port::Connection final : public io::StreamHandler, public net::SessionOwne
       timer_at_ = Instant::Never();
       ticked_at_ = port_.clock_.Now();
       session_->OnTime(ticked_at_);
-      Settle();
+      ScheduleNextStep();
     });
   }
 
   void Finish() {
-    if (std::exchange(finished_, true)) return;
+    if (finished_) return;
+    finished_ = true;
     stream_->Finish();
     if (!is_aborted_) CloseAfter(kLinger);
     if (port_.on_closed_ && port_.AllFinished()) port_.EndClosing();
@@ -134,10 +147,10 @@ class Port::Connection final : public io::StreamHandler, public net::SessionOwne
   bool is_aborted_ = false;
   const std::unique_ptr<io::Stream> stream_;
   const std::unique_ptr<net::Session> session_;
-  Instant last_heard_;
+  Instant last_received_;
   io::TimerId timer_ = 0;
   Instant timer_at_ = Instant::Never();
-  Instant ticked_at_;  // of the last OnTime
+  Instant ticked_at_;  // the time of the last OnTime
   bool finished_ = false;
 };
 
@@ -150,46 +163,46 @@ Port::Port(const PortOptions& options, std::unique_ptr<io::Listener> listener, i
       all_(all),
       make_session_(std::move(make_session)) {
   all_.Join(*this);
-  listener_->Start([this](std::unique_ptr<io::Stream> stream) { Take(std::move(stream)); },
-                   [this] { return all_.MakeRoom(); });
+  listener_->Start([this](std::unique_ptr<io::Stream> stream) { OnAccepted(std::move(stream)); },
+                   [this] { return all_.EvictIdle(); });
 }
 
 Port::~Port() {
   all_.Leave(*this);
-  if (closing_ != 0) loop_.Cancel(closing_);
+  if (closing_timer_ != 0) loop_.Cancel(closing_timer_);
 }
 
-void Port::Take(std::unique_ptr<io::Stream> stream) {
-  if (all_.open() >= options_.connections_max && !all_.MakeRoom()) return;
+void Port::OnAccepted(std::unique_ptr<io::Stream> stream) {
+  if (all_.open() >= options_.connections_max && !all_.EvictIdle()) return;
   const std::uint64_t id = ++last_connection_;
   connections_.emplace(id, std::make_unique<Connection>(*this, id, std::move(stream)));
 }
 
-void Port::VisitIdle(const std::function<void(std::uint64_t connection, Instant last_heard)>& visit) const {
-  // Who has just been accepted may be about to say something, while many others wait behind it.
-  const Instant heard_before = clock_.Now() - kFirstWord;
+void Port::VisitIdle(const std::function<void(std::uint64_t connection, Instant last_received)>& visit) const {
+  // A client that was just accepted may be about to send its request, even while many others wait behind it.
+  const Instant received_before = clock_.Now() - kFirstRequestGrace;
   for (const auto& [id, connection] : connections_) {
-    const bool is_idle = connection->session().idle() && connection->last_heard() <= heard_before;
-    if (is_idle) visit(id, connection->last_heard());
+    const bool is_idle = connection->session().idle() && connection->last_received() <= received_before;
+    if (is_idle) visit(id, connection->last_received());
   }
 }
 
-bool Port::CloseIdle(std::uint64_t connection, Instant last_heard) {
+bool Port::CloseIdle(std::uint64_t connection, Instant last_received) {
   const auto found = connections_.find(connection);
-  if (found == connections_.end() || found->second->last_heard() != last_heard) return false;
+  if (found == connections_.end() || found->second->last_received() != last_received) return false;
   if (!found->second->session().idle()) return false;
   Forget(connection);
   return true;
 }
 
 void Port::Forget(std::uint64_t connection) {
-  // It may ask for others while it goes.
+  // Remove the connection from the map before destroying it, because its destructor may look at the other connections.
   const auto gone = connections_.extract(connection);
   if (on_closed_ && AllFinished()) EndClosing();
 }
 
-void Port::SayGoodbye(bool is_final) {
-  for (const auto& [id, connection] : connections_) connection->session().SayGoodbye(is_final);
+void Port::AnnounceClose(bool is_final) {
+  for (const auto& [id, connection] : connections_) connection->session().AnnounceClose(is_final);
 }
 
 bool Port::AllFinished() const {
@@ -200,17 +213,17 @@ void Port::Close(Duration grace, std::function<void()> done) {
   listener_.reset();
   on_closed_ = std::move(done);
   if (AllFinished()) return EndClosing();
-  SayGoodbye(false);
-  closing_ = loop_.RunAt(clock_.Now() + std::min(kNoticeTime, grace), [this, grace] {
-    SayGoodbye(true);
-    closing_ = loop_.RunAt(clock_.Now() + grace, [this] {
-      closing_ = 0;
+  AnnounceClose(false);
+  closing_timer_ = loop_.RunAt(clock_.Now() + std::min(kCloseNoticeTime, grace), [this, grace] {
+    AnnounceClose(true);
+    closing_timer_ = loop_.RunAt(clock_.Now() + grace, [this] {
+      closing_timer_ = 0;
       EndClosing();
     });
   });
 }
 
-// Not from inside: whoever waits may destroy this.
+// The callback is posted and not called directly, because it may destroy the port.
 void Port::EndClosing() {
   if (on_closed_) loop_.Post(std::exchange(on_closed_, nullptr));
 }

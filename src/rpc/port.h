@@ -18,11 +18,12 @@ namespace metasrv::rpc {
 
 class Port;
 
-// All connections of a process, whatever their port: when there can be no more, one has to go. Lives on the event loop.
+// Tracks the accepted connections of all ports of a process, so that an idle one can be closed when no more fit. Used
+// only on the event loop.
 class Connections {
  public:
-  // Closes the one that has been idle for longest. False: somebody would miss each of them.
-  bool MakeRoom();
+  // Closes the connection that has been idle for longest. Returns false if none is idle.
+  bool EvictIdle();
   [[nodiscard]] std::size_t open() const { return open_; }
 
  private:
@@ -30,28 +31,28 @@ class Connections {
   struct Idle {
     Port* port;
     std::uint64_t connection;
-    Instant last_heard;
+    Instant last_received;
   };
   void Join(Port& port) { ports_.push_back(&port); }
   void Leave(Port& port);
-  void LookForIdle();
+  void CollectIdle();
 
   std::vector<Port*> ports_;
   std::size_t open_ = 0;
-  std::vector<Idle> idle_;  // some that were when somebody looked, those idle for longest last
+  std::vector<Idle> idle_;  // eviction candidates from the last CollectIdle, the longest-idle last
 };
 
 struct PortOptions {
-  // With so many connections in the process, one that nobody would miss has to go for each new one.
+  // When the process has this many connections, each new one evicts an idle one, or is dropped if none is idle.
   std::size_t connections_max = SIZE_MAX;
 };
 
-// One listening port: every connection that comes in gets a session. Lives on the event loop.
+// One listening port, which gives every accepted connection a net::Session. Used only on the event loop.
 class Port {
  public:
   using MakeSession = std::function<std::unique_ptr<net::Session>(net::SessionOwner& owner, const std::string& peer)>;
 
-  // Everything borrowed outlives the port.
+  // `loop`, `clock` and `all` must outlive the port.
   Port(const PortOptions& options, std::unique_ptr<io::Listener> listener, io::EventLoop& loop, const io::Clock& clock,
        Connections& all, MakeSession make_session);
   // Closes every connection at once.
@@ -59,37 +60,37 @@ class Port {
   Port(const Port&) = delete;
   Port& operator=(const Port&) = delete;
 
-  // Takes no more connections and asks the clients to go. `done` runs when all have gone, or after `grace`. Called
-  // once.
+  // Stops accepting connections, and asks the clients to disconnect. `done` runs when all sessions have finished, or
+  // `grace` after the final GOAWAY. Called once.
   void Close(Duration grace, std::function<void()> done);
   [[nodiscard]] std::size_t connections() const { return connections_.size(); }
 
   // --- For Connections
-  // Calls `visit(connection, last_heard)` for each connection that nobody would miss.
-  void VisitIdle(const std::function<void(std::uint64_t connection, Instant last_heard)>& visit) const;
-  // False: it is not idle any more, or has gone.
-  bool CloseIdle(std::uint64_t connection, Instant last_heard);
+  // Calls `visit(connection, last_received)` for each idle connection.
+  void VisitIdle(const std::function<void(std::uint64_t connection, Instant last_received)>& visit) const;
+  // Closes a connection that VisitIdle has reported. Returns false if it has been active since, or is already closed.
+  bool CloseIdle(std::uint64_t connection, Instant last_received);
 
  private:
   class Connection;
 
-  void Take(std::unique_ptr<io::Stream> stream);
+  void OnAccepted(std::unique_ptr<io::Stream> stream);
   void Forget(std::uint64_t connection);
-  // The last words are said on all connections, or there is no more time for them.
+  // Completes Close, because all sessions have finished or the grace period has passed.
   void EndClosing();
-  void SayGoodbye(bool is_final);
+  void AnnounceClose(bool is_final);
   [[nodiscard]] bool AllFinished() const;
 
   const PortOptions options_;
-  std::unique_ptr<io::Listener> listener_;  // null: the port is closing
+  std::unique_ptr<io::Listener> listener_;  // null once the port is closing
   io::EventLoop& loop_;
   const io::Clock& clock_;
   Connections& all_;
   const MakeSession make_session_;
-  std::map<std::uint64_t, std::unique_ptr<Connection>> connections_;  // in the order in which they came
+  std::map<std::uint64_t, std::unique_ptr<Connection>> connections_;  // by id, in accept order
   std::uint64_t last_connection_ = 0;
   std::function<void()> on_closed_;
-  io::TimerId closing_ = 0;
+  io::TimerId closing_timer_ = 0;
 };
 
 }  // namespace metasrv::rpc

@@ -114,7 +114,7 @@ class Platform {
   // --- Thread-safe
   [[nodiscard]] virtual io::Clock& clock() = 0;
   [[nodiscard]] virtual io::EventLoop& loop() = 0;
-  [[nodiscard]] virtual io::Aside& lane(Lane lane) = 0;
+  [[nodiscard]] virtual io::Executor& lane(Lane lane) = 0;
   [[nodiscard]] virtual Logger& log() = 0;
   [[nodiscard]] virtual TraceSink& trace() = 0;
   [[nodiscard]] virtual std::uint64_t RandomSeed() = 0;

@@ -48,7 +48,7 @@ class ArchiveEndsAtBlankEntry : public testing::Test {
     node::Node& node = world_.node(1);
     archive_.history.cluster = node.status().cluster;
     archive_.Put(NameOf(LogObject{archive_.history, LogIndex(1), {blank_.index, blank_.term, archived_time, 1}}));
-    io::Aside& thread = world_[1].on_loop;
+    io::Executor& thread = world_[1].on_loop;
     Archiver archiver({}, {node, world_.loop, world_.loop, world_[1].trace, archive_.bucket, thread, thread, thread});
     archiver.Start();
     for (int i = 0; i < 5; ++i) {
@@ -78,7 +78,7 @@ TEST_F(ArchiveEndsAtBlankEntry, LeaderBeginsANewHistoryIfTheLastCommandHasAnothe
 }
 
 // Does each job a second later.
-class SlowAside final : public io::Aside {
+class SlowAside final : public io::Executor {
  public:
   explicit SlowAside(test::NodeWorld& world) : world_(world) {}
   void Run(io::Task work, io::Task then) override {
@@ -106,7 +106,7 @@ TEST(NewKey, GetsTheEntriesSinceTheOldOneBeforeItsFirstFullBackup) {
   ASSERT_TRUE(world.Put(1, "k", "not archived").ok());
   std::vector<std::string> uploads;
   archive.objects.SetObserver({[&](const std::string& name, std::string_view) { uploads.push_back(name); }, {}});
-  io::Aside& thread = world[1].on_loop;
+  io::Executor& thread = world[1].on_loop;
   SlowAside log_thread(world);
   Archiver archiver({}, {node, world.loop, world.loop, world[1].trace, archive.bucket, log_thread, thread, thread});
   archiver.Start();
@@ -127,7 +127,7 @@ TEST(Auditor, ReadsTheObjectThatTakesThePlaceOfACorruptOneAtOnce) {
   }
   test::NodeWorld world;
   world.GrowTo(1);
-  io::Aside& thread = world[1].on_loop;
+  io::Executor& thread = world[1].on_loop;
   ArchiverContext context{
       {}, {world.node(1), world.loop, world.loop, world[1].trace, archive.bucket, thread, thread, thread}};
   Auditor auditor(context);

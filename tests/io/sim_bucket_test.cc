@@ -75,7 +75,7 @@ TEST(SimulatedBucket, TheFaultsOfANodeReplaceThoseOfTheBucketUntilItIsMended) {
   client.world.RunFor(Duration::Seconds(1));
   EXPECT_EQ(client.answers.size(), 0U);
   client.world.RunFor(Duration::Seconds(1000));
-  client.bucket.Mend();
+  client.bucket.ClearFaults();
   client.PutInJob("b");
   client.world.RunFor(Duration::Seconds(1));
   EXPECT_EQ(client.answers.size(), 2U);

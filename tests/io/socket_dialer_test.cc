@@ -62,7 +62,7 @@ class Outcome final : public io::StreamHandler {
  public:
   void OnConnected() override { connected = true; }
   void OnReceived(std::string_view /*bytes*/) override {}
-  void OnRoom(std::string& /*out*/) override {}
+  void OnWritable(std::string& /*out*/) override {}
   void OnClosed(io::StreamEnd /*end*/, const std::string& reason) override { failure = reason; }
 
   bool connected = false;

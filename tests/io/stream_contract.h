@@ -32,7 +32,7 @@ class StreamUser final : public io::StreamHandler {
     heard_last = true;
     return false;
   }
-  void OnRoom(std::string& out) override {
+  void OnWritable(std::string& out) override {
     constexpr std::size_t kPart = 100'000;
     out.append(to_say_, 0, kPart);
     to_say_.erase(0, kPart);

@@ -22,7 +22,7 @@ TEST(SimNames, AnOutageFailsLookupsUntilItIsMended) {
   names.SetResolver(NodeId(1), Duration::Seconds(5), true);
   EXPECT_TRUE(names.LookUp(kAsker, "n2", NodeId(2)).is_down);
   EXPECT_EQ(names.LookUp(kAsker, "n2", NodeId(2)).delay, Duration::Seconds(5));
-  names.Mend();
+  names.ClearFaults();
   EXPECT_EQ(names.LookUp(kAsker, "n2", NodeId(2)).machines, Machines{NodeId(2)});
 }
 

@@ -124,7 +124,7 @@ TEST(SimDisk, AStalledPartHoldsItsJobsWhileTheOthersGoOn) {
   state->Add([&ran] { ran += "state "; });
   world.RunFor(Duration::Seconds(10));
   EXPECT_EQ(ran, "state ");
-  disk.Mend();
+  disk.ClearFaults();
   world.RunFor(Duration());
   EXPECT_EQ(ran, "state log");
 }

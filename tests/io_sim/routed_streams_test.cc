@@ -22,7 +22,7 @@ class RoutedEnd final : public StreamHandler {
     stream_->WantSend();
   }
   void OnReceived(std::string_view bytes) override { heard += bytes; }
-  void OnRoom(std::string& out) override { out += std::exchange(unsent_, {}); }
+  void OnWritable(std::string& out) override { out += std::exchange(unsent_, {}); }
   void OnClosed(StreamEnd how, const std::string& /*reason*/) override { end = how; }
 
   std::string heard;

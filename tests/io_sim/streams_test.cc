@@ -16,7 +16,7 @@ class Talker final : public StreamHandler {
     if (!text_.empty()) stream->WantSend();
   }
   void OnReceived(std::string_view bytes) override { heard += bytes; }
-  void OnRoom(std::string& out) override { out += std::exchange(text_, {}); }
+  void OnWritable(std::string& out) override { out += std::exchange(text_, {}); }
   void OnClosed(StreamEnd /*end*/, const std::string& /*reason*/) override { closed = true; }
 
   std::unique_ptr<Stream> stream;
@@ -35,7 +35,7 @@ class Endless final : public StreamHandler {
     stream_->WantSend();
   }
   void OnReceived(std::string_view /*bytes*/) override {}
-  void OnRoom(std::string& out) override {
+  void OnWritable(std::string& out) override {
     out += std::string(100, 'x');
     sent += 100;
     stream_->WantSend();

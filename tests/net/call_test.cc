@@ -223,13 +223,13 @@ TEST_P(CallTest, AClientMayCancelAndIsNotToldAnyMore) {
 TEST_P(CallTest, AServerThatSaysGoodbyeEndsWhatItHasTakenAndNothingElse) {
   const MadeCall taken = connection_.Call("/t.T/Keep", "");
   Settle();
-  connection_.server.SayGoodbye(false);
+  connection_.server.AnnounceClose(false);
   Settle();
-  connection_.server.SayGoodbye(true);
+  connection_.server.AnnounceClose(true);
   Settle();
   const MadeCall refused = connection_.Call("/t.T/Keep", "");
   Settle();
-  EXPECT_FALSE(refused.answer->end.value().was_taken);
+  EXPECT_FALSE(refused.answer->end.value().may_have_run);
   EXPECT_EQ(refused.answer->status().code, Code::kUnavailable);
   EXPECT_FALSE(connection_.server.over());
   kept_.front()->Send("done");
@@ -243,20 +243,20 @@ TEST_P(CallTest, AServerThatSaysGoodbyeEndsWhatItHasTakenAndNothingElse) {
 TEST_P(CallTest, AServerTakesNoCallWhileItsLastGoodbyeWaitsToBeSent) {
   const MadeCall taken = connection_.Call("/t.T/Keep", "");
   Settle();
-  connection_.server.SayGoodbye(true);
+  connection_.server.AnnounceClose(true);
   const MadeCall refused = connection_.Call("/t.T/Keep", "");
   Settle();
-  EXPECT_FALSE(refused.answer->end.value().was_taken);
+  EXPECT_FALSE(refused.answer->end.value().may_have_run);
   EXPECT_EQ(kept_.size(), 1U);
 }
 
 TEST_P(CallTest, ACallAfterAGoawayIsNotTakenEvenIfTheConnectionClosesAtOnce) {
   Settle();
-  connection_.server.SayGoodbye(false);
+  connection_.server.AnnounceClose(false);
   Settle();
   const MadeCall late = connection_.Call("/t.T/Keep", "");
   connection_.client.Disconnect({{Code::kUnavailable, "closed"}, true});
-  EXPECT_FALSE(late.answer->end.value().was_taken);
+  EXPECT_FALSE(late.answer->end.value().may_have_run);
 }
 
 TEST_P(CallTest, WhoeverIsCutOffHearsWhetherTheServerMayHaveBegun) {
@@ -264,7 +264,7 @@ TEST_P(CallTest, WhoeverIsCutOffHearsWhetherTheServerMayHaveBegun) {
   Settle();
   connection_.client.Disconnect({{Code::kUnavailable, "cut"}, true});
   EXPECT_EQ(made.answer->status().text, "cut");
-  EXPECT_TRUE(made.answer->end.value().was_taken);
+  EXPECT_TRUE(made.answer->end.value().may_have_run);
 }
 
 TEST_P(CallTest, BytesThatAreNoHttp2EndTheConnection) {

@@ -155,7 +155,7 @@ class SilentClient final : public io::StreamHandler {
  public:
   explicit SilentClient(std::unique_ptr<io::Stream> stream) : stream_(std::move(stream)) { stream_->Start(*this); }
   void OnReceived(std::string_view /*bytes*/) override {}
-  void OnRoom(std::string& /*out*/) override {}
+  void OnWritable(std::string& /*out*/) override {}
   void OnClosed(io::StreamEnd /*end*/, const std::string& /*reason*/) override {}
 
  private:

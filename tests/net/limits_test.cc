@@ -16,8 +16,8 @@ constexpr std::size_t kMiB = std::size_t{1} << 20U;
 class Items final : public net::CallHandler {
  public:
   explicit Items(std::shared_ptr<net::ServerCall> call, std::size_t& sent) : call_(std::move(call)), sent_(sent) {}
-  void OnRoom() override {
-    while (call_->listening() && call_->has_room()) {
+  void OnWritable() override {
+    while (call_->listening() && call_->has_capacity()) {
       call_->Send(std::string(10'000, 'i'));
       ++sent_;
     }
@@ -51,7 +51,7 @@ class LimitsTest : public testing::Test {
     methods_.Add("/t.T/Items", {.answer = [this](const auto& call, std::string_view) {
                    const auto items = std::make_shared<Items>(call, items_);
                    call->SetHandler(items);
-                   items->OnRoom();
+                   items->OnWritable();
                  }});
   }
 
@@ -346,9 +346,9 @@ TEST_F(LimitsTest, WhoCancelsNowAndThenStaysForEver) {
 TEST_F(LimitsTest, AStreamThatHasEndedHasNoRoomForMore) {
   client_.Call("/t.T/Keep", "");
   client_.Settle();
-  EXPECT_TRUE(kept_[0]->has_room());
+  EXPECT_TRUE(kept_[0]->has_capacity());
   kept_[0]->End();
-  EXPECT_FALSE(kept_[0]->has_room());
+  EXPECT_FALSE(kept_[0]->has_capacity());
 }
 
 TEST_F(LimitsTest, APostponedAnswerIsReleasedWhenItsCallIsCancelled) {

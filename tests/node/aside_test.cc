@@ -13,7 +13,7 @@ using test::NodeWorld;
 using test::PutCommand;
 
 // Does its work when it is told to.
-class HeldAside final : public io::Aside {
+class HeldAside final : public io::Executor {
  public:
   explicit HeldAside(io::EventLoop& loop) : loop_(loop) {}
   void Run(io::Task work, io::Task then) override { jobs_.emplace_back(std::move(work), std::move(then)); }

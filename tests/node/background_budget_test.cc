@@ -16,7 +16,7 @@ namespace {
 using Priority = BackgroundBudget::Priority;
 
 // Each job takes a millisecond.
-class SteadyThread final : public io::Aside {
+class SteadyThread final : public io::Executor {
  public:
   explicit SteadyThread(test::ManualLoop& loop) : loop_(loop) {}
   void Run(io::Task work, io::Task then) override {
@@ -30,12 +30,12 @@ class SteadyThread final : public io::Aside {
 
 // Work without an end: each step follows the continuation of the one before.
 struct EndlessJob {
-  explicit EndlessJob(std::unique_ptr<io::Aside> paced) : thread(std::move(paced)) { Step(); }
+  explicit EndlessJob(std::unique_ptr<io::Executor> paced) : thread(std::move(paced)) { Step(); }
   void Step() {
     thread->Run([this] { ++steps; }, [this] { Step(); });
   }
 
-  std::unique_ptr<io::Aside> thread;
+  std::unique_ptr<io::Executor> thread;
   int steps = 0;
 };
 
@@ -43,7 +43,7 @@ class BackgroundBudgetTest : public testing::Test {
  protected:
   BackgroundBudgetTest() { world_.loop.cpu_time_per_job = Duration::Millis(1); }
 
-  std::unique_ptr<io::Aside> Paced(Priority priority) {
+  std::unique_ptr<io::Executor> Paced(Priority priority) {
     return std::make_unique<PacedExecutor>(context_, thread_, priority);
   }
   EndlessJob& Begin(Priority priority) { return jobs_.emplace_back(Paced(priority)); }

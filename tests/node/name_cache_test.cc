@@ -16,10 +16,11 @@ class NameCacheTest : public testing::Test {
   }
   void Dial() {
     dialled_.clear();
-    names_.Resolve({"name", 1},
-                   [this](const Lookup& lookup) { dialled_ = lookup ? lookup->front().text : lookup.error().reason; });
+    names_.Resolve({"name", 1}, [this](const LookupResult& lookup) {
+      dialled_ = lookup ? lookup->front().text : lookup.error().reason;
+    });
   }
-  void Resolve(Lookup lookup) { std::exchange(lookups_, {}).at(0)(std::move(lookup)); }
+  void Resolve(LookupResult lookup) { std::exchange(lookups_, {}).at(0)(std::move(lookup)); }
 
   test::ManualLoop loop_;
   std::vector<NameCache::Done> lookups_;
@@ -32,7 +33,7 @@ TEST_F(NameCacheTest, DialsUseTheAddressThatWorkedWhileOneLookupHangs) {
   names_.Demote("name", "first");
   for (int dial = 0; dial < 3; ++dial) {
     Dial();
-    loop_.RunFor(NameCache::kPatience);
+    loop_.RunFor(NameCache::kLookupTimeout);
     EXPECT_EQ(dialled_, "second");
   }
   EXPECT_EQ(lookups_.size(), 1U);
@@ -40,7 +41,7 @@ TEST_F(NameCacheTest, DialsUseTheAddressThatWorkedWhileOneLookupHangs) {
 
 TEST_F(NameCacheTest, ALateAnswerServesTheNextDial) {
   Dial();
-  loop_.RunFor(NameCache::kPatience);
+  loop_.RunFor(NameCache::kLookupTimeout);
   Resolve(std::vector<HostAddress>{{"moved", ""}});
   Dial();
   Resolve(std::unexpected(LookupError{false, "the resolver is down"}));
@@ -70,7 +71,7 @@ TEST_F(NameCacheTest, AnAddressThatHasWorkedIsKeptUntilAnotherOneWorks) {
 TEST_F(NameCacheTest, ManyOtherNamesEvictANameOnlyIfNoneOfItsAddressesHasWorked) {
   const auto dial_without_dns = [this] {
     for (int other = 0; other < 300; ++other) {
-      names_.Resolve({"other-" + std::to_string(other), 1}, [](const Lookup&) {});
+      names_.Resolve({"other-" + std::to_string(other), 1}, [](const LookupResult&) {});
       Resolve(std::vector<HostAddress>{{"other", ""}});
     }
     Dial();

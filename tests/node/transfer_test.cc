@@ -19,7 +19,7 @@ constexpr std::size_t kPieceBytes = 200;
 constexpr int kKeys = 300;
 
 // Runs work at once, or not at all while it is held.
-class Thread final : public io::Aside {
+class Thread final : public io::Executor {
  public:
   explicit Thread(io::EventLoop& loop) : loop_(loop) {}
   void Run(io::Task work, io::Task then) override {

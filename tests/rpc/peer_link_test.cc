@@ -27,7 +27,7 @@ class Way final : public io::Dialer {
   Way(io::SimStreams& streams, io::Actor owner) : streams_(streams), owner_(owner) {}
   std::unique_ptr<io::Stream> Dial(const Endpoint& to) override {
     ++dialled;
-    if (is_wrong) return streams_.DialInVain(to, owner_);
+    if (is_wrong) return streams_.DialWithFailingHandshake(to, owner_);
     return streams_.Dial(is_open ? to : Endpoint{.host = "nobody", .port = 1}, owner_);
   }
 
@@ -198,7 +198,7 @@ class PingFlooder final : public io::StreamHandler {
     received += bytes;
     stream_->WantSend();
   }
-  void OnRoom(std::string& out) override {
+  void OnWritable(std::string& out) override {
     if (!std::exchange(has_sent_settings_, true)) out.append("\0\0\0\4\0\0\0\0\0", 9);
     if (!received.contains("poison") || std::exchange(has_flooded_, true)) return;
     for (int i = 0; i < 20'000; ++i) out.append("\0\0\x08\6\0\0\0\0\0ppppPPPP", 17);

@@ -278,7 +278,7 @@ TEST_F(PeerReconnectTest, AServerThatAcceptsAndNeverSpeaksIsGivenUp) {
   const auto listener = streams_.Listen(node_.resolves_to, owner);
   class Mute final : public io::StreamHandler {
     void OnReceived(std::string_view /*bytes*/) override {}
-    void OnRoom(std::string& /*out*/) override {}
+    void OnWritable(std::string& /*out*/) override {}
     void OnClosed(io::StreamEnd /*end*/, const std::string& /*reason*/) override {}
   } mute;
   listener->Start([&](auto stream) { accepted.emplace_back(std::move(stream))->Start(mute); }, [] { return false; });

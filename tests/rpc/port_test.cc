@@ -26,7 +26,7 @@ class SocketTest : public testing::Test, public io::StreamHandler {
   }
   void OnReceived(std::string_view /*bytes*/) override {}
   bool OnReceivedEnd() override { return has_input_ended_ = true; }
-  void OnRoom(std::string& /*out*/) override {}
+  void OnWritable(std::string& /*out*/) override {}
   void OnClosed(io::StreamEnd /*end*/, const std::string& /*reason*/) override { is_closed_ = true; }
 
   std::uint64_t TurnsUntilClosed() {
@@ -61,7 +61,7 @@ TEST_F(SocketTest, AWishToSendAfterTheFinishDoesNotSpinTheLoop) {
 class EndlessAnswer final : public net::CallHandler {
  public:
   EndlessAnswer(net::ServerCall& call, bool& is_over) : call_(call), is_over_(is_over) {}
-  void OnRoom() override { call_.Send(std::string(std::size_t{1} << 20U, 'a')); }
+  void OnWritable() override { call_.Send(std::string(std::size_t{1} << 20U, 'a')); }
   void OnOver(bool /*was_answered*/) override { is_over_ = true; }
 
  private:
@@ -75,7 +75,7 @@ TEST(Port, ADeadlineStopsAStreamWhoseClientDoesNotRead) {
   methods.Add("/t.T/Endless", {.answer = [&](const auto& call, std::string_view /*request*/) {
                 const auto answer = std::make_shared<EndlessAnswer>(*call, is_over);
                 call->SetHandler(answer);
-                answer->OnRoom();
+                answer->OnWritable();
               }});
   HeldLoop loop;
   const LoopbackPort port(loop.sockets(), methods);

@@ -40,8 +40,8 @@ class SlowStream final : public io::Stream, private io::StreamHandler {
   }
   void OnConnected() override { handler_->OnConnected(); }
   void OnReceived(std::string_view bytes) override { handler_->OnReceived(bytes); }
-  void OnRoom(std::string& out) override {
-    handler_->OnRoom(buffer_);
+  void OnWritable(std::string& out) override {
+    handler_->OnWritable(buffer_);
     out.append(buffer_, 0, kBytesPerTick);
     buffer_.erase(0, kBytesPerTick);
   }

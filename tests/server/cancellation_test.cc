@@ -17,7 +17,7 @@ namespace {
 enum class Departure { kReset, kClose, kDeadline };
 
 // An open call, and a background thread that runs when the test says so.
-class Cancellation : public testing::TestWithParam<Departure>, public io::Aside {
+class Cancellation : public testing::TestWithParam<Departure>, public io::Executor {
  protected:
   Cancellation() {
     methods_.Add("/t.T/Keep", {.answer = [this](const CallRef& call, std::string_view /*request*/) { call_ = call; }});

@@ -120,7 +120,7 @@ TEST(WireScan, LooksIntoTheCommandThatAPeerForwards) {
   EXPECT_TRUE(RefusalOf(frame).contains("empty predicates"));
 }
 
-class CountingAside final : public io::Aside {
+class CountingAside final : public io::Executor {
  public:
   void Run(io::Task work, io::Task then) override {
     ++runs;

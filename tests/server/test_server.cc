@@ -35,7 +35,7 @@ class TestServer::TestPlatform final : public Platform {
 
   io::Clock& clock() override { return clock_; }
   io::EventLoop& loop() override { return loop_; }
-  io::Aside& lane(Lane lane) override { return lanes_.at(lane); }
+  io::Executor& lane(Lane lane) override { return lanes_.at(lane); }
   Logger& log() override { return log_; }
   TraceSink& trace() override { return trace_; }
   std::uint64_t RandomSeed() override { return 1; }

@@ -51,7 +51,7 @@ class ManualLoop final : public io::EventLoop, public io::Clock {
 };
 
 // Does the work in a later turn of the loop.
-class InlineAside final : public io::Aside {
+class InlineAside final : public io::Executor {
  public:
   explicit InlineAside(io::EventLoop& loop) : loop_(loop) {}
   void Run(io::Task work, io::Task then) override {
@@ -176,9 +176,9 @@ struct Machine {
   FakeTrace trace;
   std::unique_ptr<FakeTransport> transport;
   InlineAside on_loop;
-  io::Aside* aside = &on_loop;       // not owned
-  io::Aside* background = &on_loop;  // not owned
-  sm::Store* store = &state;         // what the node uses; not owned
+  io::Executor* aside = &on_loop;       // not owned
+  io::Executor* background = &on_loop;  // not owned
+  sm::Store* store = &state;            // what the node uses; not owned
   std::unique_ptr<node::Node> node;
   node::NodeOptions options;
   std::vector<std::string> lines;                           // of JoinAndRegister

@@ -76,8 +76,8 @@ class ObservedConnections::Connection final : public io::Stream, private io::Str
     all.receiving_ = nullptr;
   }
   [[nodiscard]] bool OnReceivedEnd() override { return handler_->OnReceivedEnd(); }
-  void OnRoom(std::string& out) override {
-    handler_->OnRoom(out);
+  void OnWritable(std::string& out) override {
+    handler_->OnWritable(out);
     sent_bytes_ += out.size();
   }
   void OnClosed(io::StreamEnd end, const std::string& reason) override {
@@ -107,12 +107,12 @@ class ObservedConnections::Listener final : public io::Listener {
   Listener(ObservedConnections& all, std::unique_ptr<io::Listener> listener)
       : all_(all), listener_(std::move(listener)) {}
 
-  void Start(Take take, MakeRoom make_room) override {
+  void Start(Take take, EvictIdle evict_idle) override {
     listener_->Start(
         [this, take = std::move(take)](std::unique_ptr<io::Stream> stream) {
           take(std::make_unique<Connection>(all_, std::move(stream), std::nullopt));
         },
-        std::move(make_room));
+        std::move(evict_idle));
   }
 
  private:

@@ -29,7 +29,7 @@ class CheckedPort::Session final : public net::Session {
   [[nodiscard]] bool idle() const override { return session_->idle(); }
   [[nodiscard]] Instant next_timeout() const override { return session_->next_timeout(); }
   void OnTime(Instant now) override { session_->OnTime(now); }
-  void SayGoodbye(bool is_final) override { session_->SayGoodbye(is_final); }
+  void AnnounceClose(bool is_final) override { session_->AnnounceClose(is_final); }
 
  private:
   CheckedPort& port_;

@@ -55,7 +55,7 @@ std::unique_ptr<server::PortObserver> ClientPortObserver::Observe(net::Methods& 
 // A stream with room gets a batch, and one more may be in the making. A handshake is not reported as sent.
 std::size_t ClientPortObserver::CallBytesMax() const {
   constexpr std::size_t kHandshakeBytes = 256;
-  return options_.session.room_bytes + 2 * largest_sent_ + kHandshakeBytes;
+  return options_.session.high_water_bytes + 2 * largest_sent_ + kHandshakeBytes;
 }
 
 server::CallId ClientPortObserver::CallStarted(const server::CallStart& start) {

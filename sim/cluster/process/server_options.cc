@@ -48,7 +48,7 @@ server::GrpcPortOptions ClientPortOf(const RunOptions& options) {
   return {WithWindow({.message_bytes_max = ApiMessageBytesMax(options),
                       .streams_max = kApiStreamsMax,
                       .answers_bytes_max = options.api_answers_bytes,
-                      .room_bytes = options.api_room_bytes,
+                      .high_water_bytes = options.api_room_bytes,
                       .resets_max = kApiResetsMax,
                       .frames_max = kApiFramesMax},
                      options.api_window_bytes),

@@ -33,7 +33,9 @@ WorkCosts CostsOf(const RunOptions& options) {
 class FailingDialer final : public io::Dialer {
  public:
   FailingDialer(io::SimStreams& streams, io::Actor owner) : streams_(streams), owner_(owner) {}
-  std::unique_ptr<io::Stream> Dial(const Endpoint& to) override { return streams_.DialInVain(to, owner_); }
+  std::unique_ptr<io::Stream> Dial(const Endpoint& to) override {
+    return streams_.DialWithFailingHandshake(to, owner_);
+  }
 
  private:
   io::SimStreams& streams_;
@@ -70,7 +72,7 @@ SimPlatform::SimPlatform(const Context& context)
   if (context.options.peer_streams != 0) connections_.emplace(context.peers, context.machine);
 }
 
-io::Aside& SimPlatform::lane(server::Lane lane) {
+io::Executor& SimPlatform::lane(server::Lane lane) {
   if (lane == server::Lane::kStartup) return startup_;
   return lanes_.try_emplace(lane, world(), actor(), std::bind_front(context_.on_job, lane)).first->second;
 }

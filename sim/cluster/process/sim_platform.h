@@ -32,7 +32,7 @@ class SimPlatform final : public server::Platform {
     io::SimStreams& admin_streams;
     PeerNetwork& peers;
     ArchiveSite& archive;
-    std::function<Duration(server::Lane lane)> on_job;  // as SimAside::OnJob
+    std::function<Duration(server::Lane lane)> on_job;  // as SimExecutor::OnJob
     NodeId id;                                          // in its configuration
     const std::uint64_t& declared_size;
   };
@@ -48,7 +48,7 @@ class SimPlatform final : public server::Platform {
 
   [[nodiscard]] io::Clock& clock() override { return context_.machine.clock(); }
   [[nodiscard]] io::EventLoop& loop() override { return context_.machine.loop(); }
-  [[nodiscard]] io::Aside& lane(server::Lane lane) override;
+  [[nodiscard]] io::Executor& lane(server::Lane lane) override;
   [[nodiscard]] Result<std::unique_ptr<server::CpuProfile>> BeginProfile(Duration duration, int frequency) override;
   [[nodiscard]] server::Logger& log() override { return log_; }
   [[nodiscard]] TraceSink& trace() override { return context_.trace; }
@@ -68,7 +68,7 @@ class SimPlatform final : public server::Platform {
 
  private:
   // Each job runs after a short wait and in no virtual time, because Storage::Open has its own faults.
-  class StartupLane final : public io::Aside {
+  class StartupLane final : public io::Executor {
    public:
     StartupLane(io::World& world, io::Actor owner) : world_(world), owner_(owner) {}
     void Run(io::Task work, io::Task then) override;
@@ -99,7 +99,7 @@ class SimPlatform final : public server::Platform {
   const Context context_;
   CheckedLog log_;
   StartupLane startup_;
-  std::map<server::Lane, io::SimAside> lanes_;
+  std::map<server::Lane, io::SimExecutor> lanes_;
   std::optional<ChargedStateStore> state_;
   ClientPortObserver client_port_;
   // In runs with `peer_streams`:

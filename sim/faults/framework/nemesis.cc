@@ -62,7 +62,7 @@ void Nemesis::EndAll() {
   cluster_.network().SetFaults(calm);
   cluster_.streams().SetFaults({});
   for (const NodeId id : cluster_.ids()) {
-    cluster_.machine(id).disk().Mend();
+    cluster_.machine(id).disk().ClearFaults();
     if (world_.Paused(id)) world_.Resume(id);
   }
 }

@@ -17,8 +17,8 @@ constexpr Duration kDatabendTimeout = Duration::Seconds(10);
 bool IsRetried(const net::CallEnd& end) {
   using enum net::Code;
   const net::Code code = end.status.code;
-  if (code == kCancelled || !end.was_taken) return true;
-  return end.was_told && (code == kUnavailable || code == kInternal || code == kUnauthenticated);
+  if (code == kCancelled || !end.may_have_run) return true;
+  return end.is_from_server && (code == kUnavailable || code == kInternal || code == kUnauthenticated);
 }
 
 }  // namespace
@@ -147,8 +147,8 @@ void DatabendClient::OpenWatch(const meta::WatchRequest& request, WatchEvents ev
   const NodeId node = current_;
   const bool may_move_on = !established_.contains(node) && dials_left > 1;
   watch_ = std::make_shared<WatchCall>(events, [=, this](const net::CallEnd& end) {
-    if (!end.was_told) Leave(node);
-    if (may_move_on && !end.was_taken) return OpenWatch(request, events, dials_left - 1);
+    if (!end.is_from_server) Leave(node);
+    if (may_move_on && !end.may_have_run) return OpenWatch(request, events, dials_left - 1);
     events.on_refused({end.status.code, Name(node) + ": " + end.status.text});
   });
   context_.world.After(kDatabendTimeout, [open = std::weak_ptr(watch_)] {

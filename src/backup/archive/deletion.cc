@@ -122,7 +122,8 @@ io::Result<void> Delete(io::ObjectStore& store, const Deletion& deletion, const 
     RETURN_IF_ERROR(store.Delete(name));
     if (on_deleted) on_deleted();
   }
-  if (deletion.ended_history && store.leaves_markers()) return store.Put(TombstoneOf(*deletion.ended_history), "");
+  if (deletion.ended_history && store.leaves_delete_markers())
+    return store.Put(TombstoneOf(*deletion.ended_history), "");
   return {};
 }
 

@@ -21,9 +21,9 @@ struct ArchiverEnvironment {
   Bucket bucket;
   // Calls to the bucket block, so they run on three background threads. While the leader is uploading, nothing else
   // runs on its log thread, so that nothing delays an upload.
-  io::Aside& log_thread;
-  io::Aside& full_thread;         // full backups, merges and retention
-  io::Aside& check_thread;        // the leader's listings and read-backs
+  io::Executor& log_thread;
+  io::Executor& full_thread;      // full backups, merges and retention
+  io::Executor& check_thread;     // the leader's listings and read-backs
   std::uint64_t random_seed = 0;  // different at every start
 };
 
@@ -44,7 +44,7 @@ struct ArchiverContext {
 
   // Runs `work(bucket)` on `thread`, and then `then(result)` on the loop, unless the archiver has stopped by then.
   template <class Work, class Then>
-  void Run(io::Aside& thread, Work work, Then then) const {
+  void Run(io::Executor& thread, Work work, Then then) const {
     io::Offload(
         thread, [bucket = env.bucket, work = std::move(work)]() mutable { return work(bucket); },
         lifetime.Guard(std::move(then)));

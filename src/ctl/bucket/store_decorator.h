@@ -30,7 +30,7 @@ class StoreDecorator : public io::ObjectStore {
     return inner_.List(prefix, after, count);
   }
   io::Result<void> Delete(const std::string& name) override { return inner_.Delete(name); }
-  [[nodiscard]] bool leaves_markers() const override { return inner_.leaves_markers(); }
+  [[nodiscard]] bool leaves_delete_markers() const override { return inner_.leaves_delete_markers(); }
   std::optional<std::uint64_t> FreeBytes() override { return inner_.FreeBytes(); }
   void Cancel() override { inner_.Cancel(); }
   void Prefetch(std::vector<std::string> names) override { inner_.Prefetch(std::move(names)); }

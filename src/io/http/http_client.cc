@@ -21,7 +21,7 @@ constexpr milliseconds kCancelCheckInterval(50);
 constexpr std::size_t kHeaderBytesMax = std::size_t{64} << 10U;
 constexpr curl_off_t kBytesPerSecondMin = 32 << 10;
 
-// What libcurl's callbacks read and write.
+// The state of one request, which libcurl's callbacks read and write.
 struct Transfer {
   const HttpRequest& request;
   HttpResponse response;
@@ -77,7 +77,7 @@ std::unexpected<HttpFailure> FailureOf(CURLcode code, const Transfer& transfer) 
 
 using HeaderList = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
 
-// Null: out of memory.
+// Converts `headers` to libcurl's list. Returns null if memory runs out.
 HeaderList ListOf(const Headers& headers) {
   // Without "Expect: 100-continue" a write takes one round trip.
   HeaderList list(curl_slist_append(nullptr, "Expect:"), curl_slist_free_all);
@@ -104,7 +104,7 @@ CURLcode Configure(CURL* easy, Transfer& transfer, const curl_slist* headers) {
   set(CURLOPT_QUICK_EXIT, 1L);  // a timeout or Cancel does not wait for a DNS lookup
   set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(request.connect_timeout.count()));
   set(CURLOPT_MAXAGE_CONN, 15L);   // seconds; a firewall may have dropped a connection that was idle for longer
-  set(CURLOPT_TCP_KEEPALIVE, 1L);  // with the system's nine probes, a dead link shows within 40 s
+  set(CURLOPT_TCP_KEEPALIVE, 1L);  // with the system's nine probes, a dead link is detected within 40 s
   set(CURLOPT_TCP_KEEPIDLE, 20L);
   set(CURLOPT_TCP_KEEPINTVL, 2L);
   set(CURLOPT_WRITEFUNCTION, OnBody);
@@ -122,7 +122,7 @@ CURLcode Configure(CURL* easy, Transfer& transfer, const curl_slist* headers) {
     set(CURLOPT_SSL_VERIFYHOST, 0L);
     set(CURLOPT_SSL_SESSIONID_CACHE, 0L);  // a resumed session would skip the verification
   }
-  if (request.is_direct) {
+  if (request.bypasses_proxy) {
     set(CURLOPT_PROXY, "");
     set(CURLOPT_FORBID_REUSE, 1L);  // libcurl repeats a request whose reused connection breaks
   }
@@ -176,7 +176,10 @@ class HttpClient::Session {
       if (const CURLMcode code = curl_multi_perform(multi_.get(), &count)) return FailureOfMulti(code);
       if (const CURLMsg* done = curl_multi_info_read(multi_.get(), &count)) return done->data.result;
       const auto now = steady_clock::now();
-      if (const curl_off_t bytes = BytesMoved(easy); std::exchange(moved, bytes) != bytes) last_progress = now;
+      if (const curl_off_t bytes = BytesMoved(easy); bytes != moved) {
+        moved = bytes;
+        last_progress = now;
+      }
       if (now - last_progress > request.stall_timeout) {
         return HttpFailed(FailureKind::kTimeout,
                           "timeout: no progress for " + std::to_string(request.stall_timeout.count()) + " ms");

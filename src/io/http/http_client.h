@@ -24,23 +24,24 @@ struct HttpRequest {
   std::string url;
   Headers headers;
   std::string_view body;
-  std::string ca_file;  // empty: libcurl's default
-  // Optional; replaces libcurl's verification of the server. False fails the request.
+  std::string ca_file;  // trusted CA certificates; empty for libcurl's default
+  // If set, configures the TLS context and replaces libcurl's verification of the server. Returning false fails the
+  // request.
   std::function<bool(ssl_ctx_st*)> configure_tls;
-  bool is_direct = false;  // on a connection of its own, whatever proxy the environment names
-  std::size_t answer_bytes_max = 0;
+  bool bypasses_proxy = false;       // ignores any proxy in the environment, and uses a connection of its own
+  std::size_t answer_bytes_max = 0;  // a longer response body fails the request
   std::chrono::milliseconds connect_timeout{};
-  std::chrono::milliseconds stall_timeout{};  // without a byte in either direction
-  std::chrono::milliseconds timeout{};        // of the whole exchange, plus a second for every 32 KiB that it has moved
+  std::chrono::milliseconds stall_timeout{};  // the longest time without a byte in either direction
+  std::chrono::milliseconds timeout{};        // for the whole exchange; grows by a second for every 32 KiB transferred
 };
 
 struct HttpResponse {
   long status = 0;
-  std::string reason;  // of the status line
+  std::string reason;  // the reason phrase of the status line
   Headers headers;
   std::string body;
 
-  // Empty if it is absent.
+  // Returns the value of the header `name`, or "" if it is absent.
   [[nodiscard]] std::string Header(const std::string& name) const;
 };
 
@@ -49,7 +50,7 @@ struct HttpFailure {
     kConnect,
     kConnectTimeout,
     kTlsHandshake,
-    kUntrusted,
+    kUntrusted,  // the server's certificate could not be verified
     kTransfer,
     kTimeout,
     kPermanent
@@ -57,17 +58,18 @@ struct HttpFailure {
   Kind kind{};
   std::string cause;
 
-  [[nodiscard]] bool may_pass() const { return kind != Kind::kUntrusted && kind != Kind::kPermanent; }
+  [[nodiscard]] bool is_retryable() const { return kind != Kind::kUntrusted && kind != Kind::kPermanent; }
 };
 
-// HTTP/1.1 and TLS through libcurl. Keeps connections open between requests, and follows no redirect. Thread-safe.
+// A blocking client for HTTP/1.1 and TLS, on libcurl. Keeps connections open between requests, and follows no redirect.
+// Thread-safe.
 class HttpClient {
  public:
   HttpClient();
   ~HttpClient();
 
   [[nodiscard]] std::expected<HttpResponse, HttpFailure> Send(const HttpRequest& request);
-  // Returns early after Cancel.
+  // Sleeps for `span`, or until Cancel is called.
   void Pause(std::chrono::milliseconds span) const;
   void Cancel() { is_cancelled_ = true; }
   [[nodiscard]] bool is_cancelled() const { return is_cancelled_; }
@@ -80,7 +82,7 @@ class HttpClient {
   std::vector<std::unique_ptr<Session>> idle_;  // at most one for each calling thread
 };
 
-// Seconds since 1970 of a Date header; negative if it is none.
+// Converts a Date header to seconds since 1970. The result is negative if `text` is not a date.
 [[nodiscard]] std::int64_t ParseHttpDate(const std::string& text);
 
 }  // namespace metasrv::io

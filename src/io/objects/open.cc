@@ -10,7 +10,7 @@
 namespace metasrv::io {
 namespace {
 
-std::string ProcessVariable(const char* name) {
+std::string EnvironmentVariable(const char* name) {
   const char* value = std::getenv(name);
   return value == nullptr ? "" : value;
 }
@@ -23,7 +23,7 @@ std::expected<std::unique_ptr<ObjectStore>, std::string> OpenObjectStore(std::st
   if (const auto* directory = std::get_if<DirectoryLocation>(&location)) {
     return OpenDirectoryStore(files, directory->path, access, s3::RandomNumber());
   }
-  return s3::OpenStore(files, std::get<s3::Location>(location), access, ProcessVariable);
+  return s3::OpenStore(files, std::get<s3::Location>(location), access, EnvironmentVariable);
 }
 
 }  // namespace metasrv::io

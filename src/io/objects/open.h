@@ -10,8 +10,8 @@
 
 namespace metasrv::io {
 
-// The store at `url`. Touches neither the network nor a disk: a missing directory, bucket or credential is an error of
-// the first call. `files` must outlive the store, and the store its uploads.
+// Opens the store at `url` without touching the network or a disk, so a missing directory, bucket or credential fails
+// only the first call. `files` must outlive the store, and the store must outlive its uploads.
 // Errors: the cause and the remedy. They do not repeat the URL, which may hold a secret.
 [[nodiscard]] std::expected<std::unique_ptr<ObjectStore>, std::string> OpenObjectStore(std::string_view url,
                                                                                        FileSystem& files,

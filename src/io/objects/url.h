@@ -14,7 +14,8 @@ struct DirectoryLocation {
 };
 using ObjectLocation = std::variant<DirectoryLocation, s3::Location>;
 
-// A URL that passes holds no secret, and may be printed. Errors: the cause and the remedy, without the URL.
+// Parses the URL of an object store. An accepted URL holds no secret, and may be printed.
+// Errors: the cause and the remedy, without the URL.
 [[nodiscard]] std::expected<ObjectLocation, std::string> ParseObjectUrl(std::string_view url);
 
 }  // namespace metasrv::io

@@ -242,9 +242,9 @@ void Socket::CollectOutput(std::string& out) {
   const bool may_send = state_ == State::kOpen && tls_->ready();
   if (may_send && wants_send_) {
     wants_send_ = false;
-    if (tls_->is_plain()) return handler_->OnRoom(out);
+    if (tls_->is_plain()) return handler_->OnWritable(out);
     shared_.plain_output_.clear();
-    handler_->OnRoom(shared_.plain_output_);
+    handler_->OnWritable(shared_.plain_output_);
     if (file_ >= 0) tls_->Send(shared_.plain_output_, out);
   } else {
     tls_->TakeOutput(out);

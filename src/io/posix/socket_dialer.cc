@@ -181,7 +181,7 @@ std::unique_ptr<Stream> SocketDialer::Dial(const Endpoint& to) {
     });
     return MakeStream(socket);
   }
-  names_->Resolve(to, [this, mailbox = mailbox_, socket, host = to.host](Lookup lookup) {
+  names_->Resolve(to, [this, mailbox = mailbox_, socket, host = to.host](LookupResult lookup) {
     // Using `this` is safe, because the mailbox runs no task after the dialer's destruction.
     mailbox->Post([this, socket, host, lookup = std::move(lookup)] {
       if (lookup) return Connect(socket, host, NativeAddresses(*lookup));
@@ -201,13 +201,14 @@ void SocketDialer::Connect(std::shared_ptr<Socket> socket, const std::string& ho
 
 // The thread is detached, because a lookup may take half a minute and must not delay the exit of the process.
 void SocketDialer::LookUpInBackground(const Endpoint& name, NameCache::Done done) {
-  const auto answer = [mailbox = mailbox_, done = std::make_shared<NameCache::Done>(std::move(done))](Lookup lookup) {
+  const auto answer = [mailbox = mailbox_,
+                       done = std::make_shared<NameCache::Done>(std::move(done))](LookupResult lookup) {
     mailbox->Post([done, lookup = std::move(lookup)] { (*done)(lookup); });
   };
   try {
     RunDetached("look-up", [answer, name, look_up = options_.look_up] {
       const auto found = look_up(name.host, name.port);
-      answer(found ? Lookup(HostAddresses(*found)) : std::unexpected(found.error()));
+      answer(found ? LookupResult(HostAddresses(*found)) : std::unexpected(found.error()));
     });
   } catch (const std::system_error& error) {
     const std::string reason = std::string("no thread to look the name up: ") + error.what();

@@ -18,7 +18,7 @@ struct DialerOptions {
   Duration connect_timeout = Duration::Seconds(2);    // for each address
   Duration handshake_timeout = Duration::Seconds(5);  // for the TLS handshake
   // If a DNS lookup takes longer than this, the dial uses the previous answer.
-  Duration lookup_timeout = NameCache::kPatience;
+  Duration lookup_timeout = NameCache::kLookupTimeout;
   // Called on a background thread, which may outlive the dialer.
   std::function<std::expected<Addresses, LookupError>(const std::string& host, std::uint16_t port)> look_up = LookUp;
 };

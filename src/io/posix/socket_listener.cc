@@ -70,9 +70,9 @@ SocketListener::~SocketListener() {
   std::ranges::for_each(bound_, close);
 }
 
-void SocketListener::Start(Take take, MakeRoom make_room) {
+void SocketListener::Start(Take take, EvictIdle evict_idle) {
   take_ = std::move(take);
-  make_room_ = std::move(make_room);
+  evict_idle_ = std::move(evict_idle);
   Resume();
   spare_check_ = shared_.loop().RunAt(shared_.clock().Now() + kSpareCheckInterval, [this] { FreeSpareDescriptors(); });
 }
@@ -80,7 +80,7 @@ void SocketListener::Start(Take take, MakeRoom make_room) {
 void SocketListener::OnReady(std::uint32_t /*events*/) {
   const SocketSecurity::Credentials credentials = security_.credentials ? security_.credentials() : nullptr;
   if (security_.credentials && credentials == nullptr) return StopAcceptingFor(kReloadPause);
-  if (!LeavesSpareDescriptors() && !make_room_()) {
+  if (!LeavesSpareDescriptors() && !evict_idle_()) {
     return Pause("the remaining file descriptors are kept for the stores; raise the limit of open files");
   }
   for (const int listener : bound_) {
@@ -112,7 +112,7 @@ bool SocketListener::Accept(int listener, const SocketSecurity::Credentials& cre
 bool SocketListener::HandleAcceptError(int error) {
   failures_ = std::min(failures_ + 1, kAcceptsPerTurn);
   if (failures_ < kAcceptsPerTurn) {
-    if (IsAmong(error, kConnectionErrors) || (IsAmong(error, kShortageErrors) && make_room_())) return true;
+    if (IsAmong(error, kConnectionErrors) || (IsAmong(error, kShortageErrors) && evict_idle_())) return true;
   }
   Pause(std::strerror(error));
   return false;
@@ -126,7 +126,7 @@ bool SocketListener::LeavesSpareDescriptors() const {
 
 void SocketListener::FreeSpareDescriptors() {
   for (int i = 0; i < kAcceptsPerTurn; ++i) {
-    if (LeavesSpareDescriptors() || !make_room_()) break;
+    if (LeavesSpareDescriptors() || !evict_idle_()) break;
   }
   spare_check_ = shared_.loop().RunAt(shared_.clock().Now() + kSpareCheckInterval, [this] { FreeSpareDescriptors(); });
 }

@@ -23,7 +23,7 @@ class SocketListener final : public Listener, private FileHandler {
   SocketListener(const SocketListener&) = delete;
   SocketListener& operator=(const SocketListener&) = delete;
 
-  void Start(Take take, MakeRoom make_room) override;
+  void Start(Take take, EvictIdle evict_idle) override;
 
  private:
   void OnReady(std::uint32_t events) override;
@@ -44,7 +44,7 @@ class SocketListener final : public Listener, private FileHandler {
   const Log log_;
   const std::shared_ptr<ThrottledLog> error_log_;
   Take take_;
-  MakeRoom make_room_;
+  EvictIdle evict_idle_;
   std::vector<WatchedFile> watched_;
   TimerId pause_ = 0;        // the timer that resumes accepting; 0 unless paused
   TimerId spare_check_ = 0;  // the timer of the periodic check for spare file descriptors

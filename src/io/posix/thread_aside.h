@@ -11,7 +11,7 @@
 namespace metasrv::io {
 
 // Runs work on background threads, and its continuation on the event loop.
-class ThreadExecutor final : public Aside {
+class ThreadExecutor final : public Executor {
  public:
   // `loop` must outlive this object. `undelivered_max` enables backpressure: the threads pause while the results that
   // wait for the loop took more than that time to produce. A result's size grows with that time, so this bounds the

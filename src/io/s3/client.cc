@@ -16,10 +16,12 @@
 namespace metasrv::io::s3 {
 namespace {
 
+// How often one attempt is resent with a corrected region or clock.
 constexpr int kCorrectionsMax = 3;
-constexpr int kTimeoutGrowthMax = 16;
-constexpr Duration kGrowthPeriod = Duration::Seconds(600);
+constexpr int kTimeoutMultiplierMax = 16;
+constexpr Duration kTimeoutResetAfter = Duration::Seconds(600);
 constexpr std::size_t kDocumentBytesMax = std::size_t{8} << 20U;
+// The longest part of a server's message that an error quotes.
 constexpr std::size_t kQuotedBytesMax = 300;
 // S3 tolerates 15 minutes. A refusal with less skew than this has another cause.
 constexpr std::int64_t kSkewSecondsMin = 240;
@@ -38,10 +40,10 @@ Instant SteadyNow() {
 bool IsSuccess(const Request& request, const HttpResponse& response) {
   if (response.status / 100 != 2) return false;
   switch (request.expect) {
-    case Expect::kNothing: return TrimSpace(response.body).empty();
-    case Expect::kETag: return !response.Header("etag").empty() && TrimSpace(response.body).empty();
-    case Expect::kObject: return true;
-    case Expect::kDocument: return IsDocument(response.body, request.root);
+    case ExpectedResponse::kNothing: return TrimSpace(response.body).empty();
+    case ExpectedResponse::kETag: return !response.Header("etag").empty() && TrimSpace(response.body).empty();
+    case ExpectedResponse::kObject: return true;
+    case ExpectedResponse::kDocument: return IsDocument(response.body, request.root);
   }
   return false;
 }
@@ -63,13 +65,13 @@ std::string RemedyFor(HttpFailure::Kind kind) {
   return kind == kConnect || kind == kConnectTimeout ? "; check the endpoint and the network" : "";
 }
 
-bool IsAboutKeys(std::string_view code) {
+bool IsCredentialsError(std::string_view code) {
   return IsOneOf(code, {"InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidToken", "InvalidTokenId"});
 }
 
 bool IsExpiry(std::string_view code) { return IsOneOf(code, {"ExpiredToken", "TokenRefreshRequired"}); }
 
-// `source`: of the credentials.
+// `source` says where the credentials came from.
 std::string RemedyFor(const Request& request, const ErrorDocument& said, long status, const std::string& source) {
   const std::string& code = said.code;
   if (code == "NoSuchBucket") return "create the bucket, or correct its name";
@@ -77,7 +79,7 @@ std::string RemedyFor(const Request& request, const ErrorDocument& said, long st
       Lowercase(said.message).contains("virtual")) {
     return "add addressing=virtual to the URL";
   }
-  if (IsAboutKeys(code)) return "check the credentials in " + source;
+  if (IsCredentialsError(code)) return "check the credentials in " + source;
   if (IsExpiry(code)) return "renew the token in " + source;
   if (code == "AccessDenied") {
     const bool creates = IsOneOf(request.action, {"PutObject", "CreateMultipartUpload"});
@@ -136,7 +138,7 @@ Answer Client::Attempt(const Request& request) {
     auto response = SendOnce(request, found->keys, region, now);
     if (!response) return std::unexpected(FailureOf(request, response.error()));
     if (IsSuccess(request, *response)) return *std::move(response);
-    if (!Learn(*response, region, now) || corrections == kCorrectionsMax)
+    if (!CorrectRegionOrClock(*response, region, now) || corrections == kCorrectionsMax)
       return std::unexpected(FailureOf(request, *response, found->source));
   }
 }
@@ -159,24 +161,24 @@ std::expected<HttpResponse, HttpFailure> Client::SendOnce(const Request& request
   headers["host"] = address.host;
   const std::string_view method = request.method;
   if (method == "PUT" || method == "POST") headers.emplace("content-type", "application/octet-stream");
-  // A bucket with Object Lock requires it, in addition to the signed SHA-256.
+  // A bucket with Object Lock requires Content-MD5 in addition to the signed SHA-256.
   if (const auto md5 = method == "PUT" ? ContentMd5(request.body) : std::nullopt) headers["content-md5"] = *md5;
   auto signed_headers = Sign({method, path, query, request.body, region, unix_seconds}, std::move(headers), keys);
   if (!signed_headers) return std::unexpected(HttpFailure{HttpFailure::Kind::kPermanent, kCannotSign});
 
-  const int growth = TimeoutGrowth();
+  const int multiplier = TimeoutMultiplier();
   return http_.Send({.method = request.method,
                      .url = address.scheme + "://" + address.host + path + (query.empty() ? "" : "?") + query,
                      .headers = *std::move(signed_headers),
                      .body = request.body,
                      .ca_file = address.scheme == "https" ? CaFileOrSystem(files_, location_.ca_file) : "",
                      .answer_bytes_max = std::max(request.object_bytes, kDocumentBytesMax),
-                     .connect_timeout = timeouts_.connect * growth,
-                     .stall_timeout = timeouts_.stall * std::max(growth, request.timeout_factor),
-                     .timeout = timeouts_.request * std::max(growth, request.timeout_factor)});
+                     .connect_timeout = timeouts_.connect * multiplier,
+                     .stall_timeout = timeouts_.stall * std::max(multiplier, request.timeout_factor),
+                     .timeout = timeouts_.request * std::max(multiplier, request.timeout_factor)});
 }
 
-bool Client::Learn(const HttpResponse& refusal, const std::string& region, std::int64_t unix_seconds) {
+bool Client::CorrectRegionOrClock(const HttpResponse& refusal, const std::string& region, std::int64_t unix_seconds) {
   if (refusal.status / 100 != 3 && refusal.status != 400 && refusal.status != 403) return false;
   bool has_learned = false;
   const std::int64_t server_seconds = ParseHttpDate(refusal.Header("date"));
@@ -203,21 +205,21 @@ Failure Client::FailureOf(const Request& request, const HttpResponse& response, 
   const std::string remedy = RemedyFor(request, document, response.status, source);
   if (!remedy.empty()) cause += "; " + remedy;
   Error error = ErrorOf(request, cause).error();
-  if (document.code == "NoSuchKey" && request.expect == Expect::kObject) error.kind = ErrorKind::kNotFound;
+  if (document.code == "NoSuchKey" && request.expect == ExpectedResponse::kObject) error.kind = ErrorKind::kNotFound;
   if (response.status == 507 || document.code.ends_with("QuotaExceeded")) error.kind = ErrorKind::kNoSpace;
   Failure failure{std::move(error), response.status, document.code};
-  if (IsAboutKeys(document.code) || IsExpiry(document.code)) credentials_.OnRefused();
+  if (IsCredentialsError(document.code) || IsExpiry(document.code)) credentials_.OnRefused();
   if (IsTransient(failure) || IsExpiry(document.code)) failure.error.code = EAGAIN;
   return failure;
 }
 
 Failure Client::FailureOf(const Request& request, const HttpFailure& failure) {
   Error error = ErrorOf(request, failure.cause + RemedyFor(failure.kind)).error();
-  if (failure.may_pass()) error.code = EAGAIN;
+  if (failure.is_retryable()) error.code = EAGAIN;
   if (failure.kind == HttpFailure::Kind::kTimeout || failure.kind == HttpFailure::Kind::kConnectTimeout) {
-    const int growth = std::min(2 * TimeoutGrowth(), kTimeoutGrowthMax);
+    const int multiplier = std::min(2 * TimeoutMultiplier(), kTimeoutMultiplierMax);
     const std::scoped_lock lock(mutex_);
-    timeout_growth_ = growth;
+    timeout_multiplier_ = multiplier;
     timed_out_at_ = SteadyNow();
   }
   return {std::move(error)};
@@ -232,9 +234,9 @@ std::unexpected<Error> Client::ErrorOf(const Request& request, const std::string
                                            LineFeeds::kEscaped)});
 }
 
-int Client::TimeoutGrowth() const {
+int Client::TimeoutMultiplier() const {
   const std::scoped_lock lock(mutex_);
-  return SteadyNow() < timed_out_at_ + kGrowthPeriod ? timeout_growth_ : 1;
+  return SteadyNow() < timed_out_at_ + kTimeoutResetAfter ? timeout_multiplier_ : 1;
 }
 
 std::string Client::Region() const {

@@ -17,50 +17,51 @@
 
 namespace metasrv::io::s3 {
 
-// Each timeout doubles all three, up to 16 times, until none has occurred for ten minutes.
+// Each timeout that occurs doubles all three limits, up to a factor of 16. They are reset after ten minutes without a
+// timeout.
 struct Timeouts {
   std::chrono::milliseconds connect{12'000};  // a resolver waits 5 s for each name server that is down
   std::chrono::milliseconds stall{15'000};
   std::chrono::milliseconds request{60'000};
-  int pause_percent = 100;  // of the pauses between retries; tests shorten them
+  int pause_percent = 100;  // scales the backoff between retries; tests shorten it
 };
 
-// What a successful answer looks like. Anything else is an error, even with the status 200.
-enum class Expect : std::uint8_t { kNothing, kETag, kObject, kDocument };
+// What a successful response must contain. Any other response is an error, even with the status 200.
+enum class ExpectedResponse : std::uint8_t { kNothing, kETag, kObject, kDocument };
 
 struct Request {
   const char* action = "";  // S3's name of the operation
   const char* method = "";
-  std::string key;  // with the prefix; empty for the bucket
+  std::string key;  // the object key, including the prefix; empty for a request to the bucket itself
   Query query;
   Headers headers;
   std::string_view body;
-  Expect expect = Expect::kNothing;
-  std::string_view root;         // of kDocument
-  std::size_t object_bytes = 0;  // of kObject: at most so many
-  int timeout_factor = 1;
+  ExpectedResponse expect = ExpectedResponse::kNothing;
+  std::string_view root;         // for kDocument: the name of the root element
+  std::size_t object_bytes = 0;  // for kObject: the maximum size of the body
+  int timeout_factor = 1;        // lengthens the stall and request timeouts of a slow operation
 };
 
 struct Failure {
   Error error;
-  long status = 0;     // 0: no answer
-  std::string code{};  // S3's, such as NoSuchKey
+  long status = 0;     // the HTTP status; 0 if there was no response
+  std::string code{};  // S3's error code, such as NoSuchKey
 };
 using Answer = std::expected<HttpResponse, Failure>;
 
 // Sends the requests for one bucket: signs and retries them, and learns the bucket's region and the server's clock.
-// A failure that may pass has the code EAGAIN. Thread-safe.
+// A transient failure has the code EAGAIN. Thread-safe.
 class Client {
  public:
-  // Without `retries` the caller handles failures that may pass. Requires: `location` comes from WithDefaults.
+  // If `retries` is false, the caller must handle transient failures. Requires: `location` comes from WithDefaults.
   Client(FileSystem& files, Location location, const Environment& environment, const Timeouts& timeouts, bool retries);
 
   [[nodiscard]] Answer Send(const Request& request);
   void Cancel() { http_.Cancel(); }
 
-  // An error that names the request.
+  // Returns an error that names `request` and `cause`.
   [[nodiscard]] std::unexpected<Error> ErrorOf(const Request& request, const std::string& cause) const;
-  // What a request that creates an object must carry.
+  // Returns the server-side encryption headers that a request must carry to create an object.
   [[nodiscard]] Headers EncryptionHeaders() const;
   [[nodiscard]] const std::string& prefix() const { return location_.prefix; }
 
@@ -68,11 +69,12 @@ class Client {
   [[nodiscard]] Answer Attempt(const Request& request);
   [[nodiscard]] std::expected<HttpResponse, HttpFailure> SendOnce(const Request& request, const Credentials& keys,
                                                                   const std::string& region, std::int64_t unix_seconds);
-  // Whether a refusal has shown that the request had the wrong region or time.
-  [[nodiscard]] bool Learn(const HttpResponse& refusal, const std::string& region, std::int64_t unix_seconds);
+  // If `refusal` shows that the request had the wrong region or time, adopts the server's and returns true.
+  [[nodiscard]] bool CorrectRegionOrClock(const HttpResponse& refusal, const std::string& region,
+                                          std::int64_t unix_seconds);
   [[nodiscard]] Failure FailureOf(const Request& request, const HttpResponse& response, const std::string& source);
   [[nodiscard]] Failure FailureOf(const Request& request, const HttpFailure& failure);
-  [[nodiscard]] int TimeoutGrowth() const;
+  [[nodiscard]] int TimeoutMultiplier() const;
   [[nodiscard]] std::string Region() const;
 
   FileSystem& files_;
@@ -82,10 +84,10 @@ class Client {
   HttpClient http_;
   CredentialChain credentials_;
   Retrier retrier_;
-  std::atomic<std::int64_t> clock_offset_seconds_ = 0;
+  std::atomic<std::int64_t> clock_offset_seconds_ = 0;  // the server's clock minus the local clock
   mutable std::mutex mutex_;
   std::string region_;
-  int timeout_growth_ = 1;
+  int timeout_multiplier_ = 1;
   Instant timed_out_at_;
 };
 

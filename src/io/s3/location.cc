@@ -19,6 +19,7 @@ bool ConsistsOf(std::string_view text, std::string_view characters) {
   return !text.empty() && text.find_first_not_of(characters) == std::string_view::npos;
 }
 
+// Whether `text` consists of letters, digits, hyphens and the characters in `more`.
 bool IsName(std::string_view text, const char* more) {
   return ConsistsOf(Lowercase(text), std::string(kLabelCharacters) + more);
 }
@@ -53,7 +54,7 @@ std::string DomainOf(const std::string& region) {
   return region.starts_with("cn-") ? ".amazonaws.com.cn" : ".amazonaws.com";
 }
 
-// Load balancers and instances have names in that domain too.
+// The domain alone is not enough, because load balancers and EC2 instances have names in it too.
 bool IsAmazonS3(const std::string& host, const std::string& domain) {
   const bool names_s3 = host.starts_with("s3.") || host.starts_with("s3-") || host.contains(".s3.");
   return host.ends_with(domain) && names_s3 && !host.contains(".elb.");
@@ -121,7 +122,7 @@ std::expected<Location, std::string> WithDefaults(Location location, const Envir
 Address AddressOf(const Location& location, const std::string& region) {
   const std::string domain = DomainOf(region);
   Address address = ParseEndpoint(location.endpoint).value_or(Address{"https", "s3." + region + domain, ""});
-  // A wildcard certificate covers one label, so a name with dots goes into the path.
+  // A wildcard certificate covers only one DNS label, so a bucket name with dots goes into the path.
   const bool prefers_host = IsAmazonS3(address.host, domain) && ConsistsOf(location.bucket, kLabelCharacters);
   if (location.addressing.empty() ? prefers_host : location.addressing == "virtual") {
     address.host.insert(0, location.bucket + ".");
@@ -143,7 +144,7 @@ std::expected<Address, std::string> StsAddressOf(const Location& location, const
   return address ? address : std::unexpected("endpoint_url of the AWS profile: " + address.error());
 }
 
-// The static programs also run on systems that keep their CA certificates in another place than Debian.
+// The statically linked programs also run on systems that do not keep their CA certificates where Debian does.
 std::string CaFileOrSystem(FileSystem& files, const std::string& ca_file) {
   if (!ca_file.empty()) return ca_file;
   for (const char* path : {"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt",

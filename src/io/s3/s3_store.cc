@@ -16,19 +16,19 @@ namespace metasrv::io::s3 {
 namespace {
 
 constexpr std::size_t kKeysPerPageMax = 1000;  // S3's limit
-// Beyond any object, and such that the end of a range fits a signed 64-bit number.
+// Larger than any object, yet small enough that the end of a range fits a signed 64-bit number.
 constexpr std::uint64_t kOffsetMax = std::uint64_t{1} << 60U;
 constexpr const char* kInvalidListing = "the listing is malformed, out of order, or does not advance";
 
-// Of the whole object. None: the answer does not tell.
-std::optional<std::uint64_t> SizeIn(const HttpResponse& response) {
+// Returns the size of the whole object, or nullopt if the response does not state it.
+std::optional<std::uint64_t> ObjectSizeOf(const HttpResponse& response) {
   if (response.status != 206) return response.body.size();
   return ParseNumber(SplitAt(response.Header("content-range"), '/').second);  // bytes FIRST-LAST/SIZE
 }
 
-// Whether the answer holds what the object has of `bytes` from `offset` on.
+// Whether the response holds exactly the requested range, cut off at the end of the object.
 bool IsWholeRange(const HttpResponse& response, std::uint64_t offset, std::uint64_t bytes) {
-  const auto size = SizeIn(response);
+  const auto size = ObjectSizeOf(response);
   const bool begins_there = response.status == 206
                                 ? response.Header("content-range").starts_with("bytes " + std::to_string(offset) + "-")
                                 : offset == 0;
@@ -61,13 +61,13 @@ class S3Store final : public ObjectStore {
     return std::make_unique<MultipartUpload>(*client_, KeyOf(name));
   }
 
-  // Lists the uploads of the whole bucket: MinIO takes a prefix for the name of one object.
+  // Lists the uploads of the whole bucket, because MinIO treats a prefix as the name of one object.
   Result<void> AbortUploads(const std::string& prefix) override {
     RETURN_IF_ERROR(CheckWritable());
     Request request{.action = "ListMultipartUploads",
                     .method = "GET",
                     .query = {{"uploads", ""}},
-                    .expect = Expect::kDocument,
+                    .expect = ExpectedResponse::kDocument,
                     .root = "ListMultipartUploadsResult"};
     for (UploadName marker;;) {
       const auto answer = client_->Send(request);
@@ -89,11 +89,12 @@ class S3Store final : public ObjectStore {
     RETURN_IF_ERROR(Connect());
     RETURN_IF_ERROR(CheckObjectName(name));
     offset = std::min(offset, kOffsetMax);
-    std::uint64_t asked = std::clamp<std::uint64_t>(bytes, 1, kOffsetMax);  // no range is empty
-    // Some stores answer a range that ends beyond the object with all of it. Only from offset 0 is that the same.
+    std::uint64_t asked = std::clamp<std::uint64_t>(bytes, 1, kOffsetMax);  // HTTP cannot request an empty range
+    // Some stores return the whole object if a range ends past its end. That is correct only for offset 0, so other
+    // ranges are first clipped to the object's size.
     if (offset > 0) {
       ASSIGN_OR_RETURN(const HttpResponse first_byte, GetRange(name, 0, 1));
-      const std::uint64_t size = SizeIn(first_byte).value();
+      const std::uint64_t size = ObjectSizeOf(first_byte).value();
       if (size <= offset) return "";
       asked = std::min(asked, size - offset);
     }
@@ -109,7 +110,7 @@ class S3Store final : public ObjectStore {
     Request request{.action = "ListObjectsV2",
                     .method = "GET",
                     .query = {{"list-type", "2"}, {"encoding-type", "url"}, {"prefix", KeyOf(prefix)}},
-                    .expect = Expect::kDocument,
+                    .expect = ExpectedResponse::kDocument,
                     .root = "ListBucketResult"};
     std::string last_key = after.empty() || after < prefix ? "" : KeyOf(after);
     if (!last_key.empty()) request.query["start-after"] = last_key;
@@ -125,7 +126,7 @@ class S3Store final : public ObjectStore {
         }
         last_key = object.name;
         object.name.erase(0, client_->prefix().size());
-        // Consoles create an empty object "a/" for a folder.
+        // CheckObjectName skips the empty objects, such as "a/", that web consoles create for folders.
         if (listed.size() < count && CheckObjectName(object.name)) listed.push_back(std::move(object));
       }
       token = page->next_token;
@@ -145,11 +146,11 @@ class S3Store final : public ObjectStore {
     RETURN_IF_ERROR(CheckWrite(name));
     const auto answer = client_->Send({.action = "DeleteObject", .method = "DELETE", .key = KeyOf(name)});
     if (!answer && answer.error().code != "NoSuchKey") return std::unexpected(answer.error().error);
-    if (answer && answer->Header("x-amz-delete-marker") == "true") leaves_markers_ = true;
+    if (answer && answer->Header("x-amz-delete-marker") == "true") leaves_delete_markers_ = true;
     return {};
   }
 
-  [[nodiscard]] bool leaves_markers() const override { return leaves_markers_; }
+  [[nodiscard]] bool leaves_delete_markers() const override { return leaves_delete_markers_; }
 
   void Cancel() override {
     const std::scoped_lock lock(mutex_);
@@ -158,7 +159,8 @@ class S3Store final : public ObjectStore {
   }
 
  private:
-  // The first call reads the profile, because a file on a dead mount must not hold up a start.
+  // Creates the client on first use. The AWS profile is read only now, because a file on a hung mount must not block
+  // startup.
   Result<void> Connect() {
     if (const std::scoped_lock lock(mutex_); client_) return {};
     ASSIGN_OR_RETURN(const auto profiles, ProfileFiles::Read(files_, location_, environment_));
@@ -178,7 +180,7 @@ class S3Store final : public ObjectStore {
         .method = "GET",
         .key = KeyOf(name),
         .headers = {{"range", "bytes=" + std::to_string(offset) + "-" + std::to_string(offset + bytes - 1)}},
-        .expect = Expect::kObject,
+        .expect = ExpectedResponse::kObject,
         .object_bytes = bytes};
     auto answer = client_->Send(request);
     if (!answer && answer.error().status == 416) return HttpResponse();
@@ -207,8 +209,8 @@ class S3Store final : public ObjectStore {
   const Timeouts timeouts_;
   std::mutex mutex_;
   bool is_cancelled_ = false;
-  std::unique_ptr<Client> client_;  // constant once it is set
-  std::atomic<bool> leaves_markers_ = false;
+  std::unique_ptr<Client> client_;  // never changes once it is set
+  std::atomic<bool> leaves_delete_markers_ = false;
 };
 
 }  // namespace

@@ -11,9 +11,9 @@
 
 namespace metasrv::io::s3 {
 
-// Reads the environment, and nothing else yet. `files` is for the credentials file. Requires: CheckLocation has passed.
-// A store for reading does not retry: the tools apply io/retrier.h to every kind of store (ctl/bucket).
-// Errors: a variable is invalid.
+// Opens an S3 bucket. This reads only the environment; the credentials file is read later, through `files`. A read-only
+// store does not retry, because the tools apply io/retrier.h to every kind of store (ctl/bucket).
+// Requires: CheckLocation has passed. Errors: an environment variable is invalid.
 [[nodiscard]] std::expected<std::unique_ptr<ObjectStore>, std::string> OpenStore(FileSystem& files,
                                                                                  const Location& location,
                                                                                  ObjectAccess access,

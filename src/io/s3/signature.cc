@@ -17,7 +17,7 @@ using DigestBuffer = std::array<unsigned char, EVP_MAX_MD_SIZE>;
 
 const unsigned char* BytesOf(std::string_view text) { return reinterpret_cast<const unsigned char*>(text.data()); }
 
-// Both return nothing on failure.
+// Digest and Hmac return an empty string on failure.
 std::string Digest(const EVP_MD* kind, std::string_view bytes) {
   DigestBuffer digest{};
   unsigned size = 0;

@@ -19,7 +19,7 @@ Result<void> PutObject(Client& client, const std::string& key, std::string_view 
                                    .key = key,
                                    .headers = client.EncryptionHeaders(),
                                    .body = bytes,
-                                   .expect = Expect::kETag});
+                                   .expect = ExpectedResponse::kETag});
   if (!answer) return std::unexpected(answer.error().error);
   return {};
 }
@@ -51,10 +51,10 @@ Result<void> MultipartUpload::Complete() {
                                     .query = {{"uploadId", name_.id}},
                                     .headers = {{"content-type", "application/xml"}},
                                     .body = parts,
-                                    .expect = Expect::kDocument,
+                                    .expect = ExpectedResponse::kDocument,
                                     .root = "CompleteMultipartUploadResult",
                                     .timeout_factor = kCompleteTimeoutFactor});
-  // The retry of an attempt that has succeeded, and whose answer was lost, finds no upload any more.
+  // If an attempt succeeded but its response was lost, the retry fails with NoSuchUpload.
   if (answer || (answer.error().code == "NoSuchUpload" && HasCompleted())) return {};
   return std::unexpected(answer.error().error);
 }
@@ -69,7 +69,7 @@ Result<void> MultipartUpload::Create() {
                         .key = name_.key,
                         .query = {{"uploads", ""}},
                         .headers = headers,
-                        .expect = Expect::kDocument,
+                        .expect = ExpectedResponse::kDocument,
                         .root = "InitiateMultipartUploadResult"};
   const auto answer = client_.Send(request);
   if (!answer) return std::unexpected(answer.error().error);
@@ -86,7 +86,7 @@ Result<void> MultipartUpload::SendPart() {
                         .key = name_.key,
                         .query = {{"partNumber", std::to_string(etags_.size() + 1)}, {"uploadId", name_.id}},
                         .body = buffer_,
-                        .expect = Expect::kETag};
+                        .expect = ExpectedResponse::kETag};
   if (etags_.size() == kPartsMax) return client_.ErrorOf(request, "the object is larger than the limit of 484 GiB");
   const auto answer = client_.Send(request);
   if (!answer) return std::unexpected(answer.error().error);
@@ -100,7 +100,7 @@ bool MultipartUpload::HasCompleted() {
                                     .method = "GET",
                                     .key = name_.key,
                                     .headers = {{"range", "bytes=0-0"}},
-                                    .expect = Expect::kObject});
+                                    .expect = ExpectedResponse::kObject});
   return answer && answer->Header(kTokenHeader) == token_;
 }
 

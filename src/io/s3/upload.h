@@ -13,16 +13,18 @@
 namespace metasrv::io::s3 {
 
 inline constexpr std::size_t kPartsMax = 10'000;  // S3's limit
-// The size of the part after `parts_before` others: 8 MiB, doubled every 2,000 parts. Together they hold 484 GiB.
+// Returns the size of the part that follows `parts_before` others: 8 MiB, doubled every 2,000 parts. All parts together
+// hold 484 GiB.
 [[nodiscard]] constexpr std::size_t PartBytes(std::size_t parts_before) {
   return (std::size_t{8} << 20U) << (parts_before / 2000);
 }
 
 [[nodiscard]] Result<void> PutObject(Client& client, const std::string& key, std::string_view bytes);
-// An upload that is gone is no error.
+// Aborting an upload that no longer exists is not an error.
 [[nodiscard]] Result<void> AbortUpload(Client& client, const UploadName& upload);
 
-// Buffers one part. An object that fits into the first one is written by PutObject.
+// An S3 multipart upload that buffers one part at a time. An object that fits into the first part is written by
+// PutObject instead.
 class MultipartUpload final : public ObjectUpload {
  public:
   MultipartUpload(Client& client, std::string key) : client_(client), name_{std::move(key), ""} {}
@@ -34,11 +36,12 @@ class MultipartUpload final : public ObjectUpload {
  private:
   [[nodiscard]] Result<void> Create();
   [[nodiscard]] Result<void> SendPart();
+  // Whether the object exists and was written by this upload.
   [[nodiscard]] bool HasCompleted();
 
   Client& client_;
-  UploadName name_;                                           // without an id before the first part
-  const std::string token_ = std::to_string(RandomNumber());  // in the object's metadata
+  UploadName name_;                                           // its id is empty until the first part is sent
+  const std::string token_ = std::to_string(RandomNumber());  // stored as object metadata, for HasCompleted
   std::string buffer_;
   std::vector<std::string> etags_;
 };

@@ -11,7 +11,7 @@
 namespace metasrv::io::s3 {
 namespace {
 
-// An empty node unless the document is well-formed and has that root.
+// Returns the root element, or an empty node if the document is malformed or its root is not named `root`.
 pugi::xml_node LoadRoot(pugi::xml_document& document, std::string_view xml, std::string_view root) {
   xml = TrimSpace(xml);  // a server sends spaces while it completes an upload
   if (!document.load_buffer(xml.data(), xml.size(), pugi::parse_default, pugi::encoding_utf8)) return {};
@@ -20,7 +20,7 @@ pugi::xml_node LoadRoot(pugi::xml_document& document, std::string_view xml, std:
 
 std::string_view TextOf(pugi::xml_node parent, const char* name) { return parent.child_value(name); }
 
-// A server that honors encoding-type=url says so, and writes a space as "+".
+// Decodes a listed key. A server that honors encoding-type=url says so in the response, and writes a space as "+".
 std::optional<std::string> KeyOf(pugi::xml_node root, std::string_view text) {
   std::string key(text);
   if (TextOf(root, "EncodingType") != "url") return key;
@@ -33,7 +33,7 @@ std::optional<std::string> KeyOf(pugi::xml_node root, std::string_view text) {
 std::optional<ErrorDocument> ParseError(std::string_view xml) {
   pugi::xml_document document;
   pugi::xml_node root = LoadRoot(document, xml, "Error");
-  if (!root) root = document.child("ErrorResponse").child("Error");  // of STS
+  if (!root) root = document.child("ErrorResponse").child("Error");  // the error format of STS
   if (!root) return std::nullopt;
   return ErrorDocument{root.child_value("Code"), root.child_value("Message"), root.child_value("Region")};
 }

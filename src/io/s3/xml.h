@@ -14,7 +14,7 @@ namespace metasrv::io::s3 {
 struct ErrorDocument {
   std::string code;
   std::string message;
-  std::string region;  // the right one, after a request that was signed for another
+  std::string region;  // the bucket's region, if the request was signed for another one
 };
 [[nodiscard]] std::optional<ErrorDocument> ParseError(std::string_view xml);
 
@@ -27,6 +27,7 @@ struct ObjectPage {
 };
 [[nodiscard]] std::optional<ObjectPage> ParseObjectPage(std::string_view xml);
 
+// Identifies a multipart upload.
 struct UploadName {
   std::string key;
   std::string id;
@@ -34,12 +35,12 @@ struct UploadName {
 };
 struct UploadPage {
   std::vector<UploadName> uploads;
-  std::optional<UploadName> next;
+  std::optional<UploadName> next;  // the marker at which the next page begins; nullopt on the last page
 };
 [[nodiscard]] std::optional<UploadPage> ParseUploadPage(std::string_view xml);
 
 [[nodiscard]] std::optional<std::string> ParseUploadId(std::string_view xml);
-// The answer of STS to `action`.
+// Parses the response of the Security Token Service to `action`.
 [[nodiscard]] std::optional<Credentials> ParseRoleCredentials(std::string_view xml, const std::string& action);
 // The body of CompleteMultipartUpload for the parts 1, 2, ...
 [[nodiscard]] std::string FormatPartList(const std::vector<std::string>& etags);

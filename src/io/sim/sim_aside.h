@@ -8,14 +8,15 @@
 
 namespace metasrv::io {
 
-// A thread of a simulated node, beside its loop: what it is given takes a while, and the loop goes on meanwhile.
-class SimAside final : public Aside {
+// The simulator's Executor: a background thread of a simulated node. Each job takes a random virtual time, during which
+// the node's event loop keeps running.
+class SimExecutor final : public Executor {
  public:
-  // Called for each job that is handed over. Returns how much longer than usual it takes.
+  // Called for each submitted job. Returns the extra time that the job takes.
   using OnJob = std::function<Duration()>;
 
-  // `world` outlives this. `owner`: the life that the thread belongs to.
-  SimAside(
+  // `world` must outlive this. `owner` is the process instance that the thread belongs to.
+  SimExecutor(
       World& world, Actor owner, OnJob on_job = [] { return Duration(); })
       : world_(world), owner_(owner), on_job_(std::move(on_job)) {}
 
@@ -25,7 +26,7 @@ class SimAside final : public Aside {
   World& world_;
   const Actor owner_;
   const OnJob on_job_;
-  Instant free_at_;
+  Instant busy_until_;
 };
 
 }  // namespace metasrv::io

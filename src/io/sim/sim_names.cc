@@ -13,17 +13,17 @@ typename Map::mapped_type ValueOrEmpty(const Map& map, const typename Map::key_t
 
 }  // namespace
 
-void SimNames::Mend() {
+void SimNames::ClearFaults() {
   resolvers_.clear();
   stale_.clear();
 }
 
-SimNames::Answer SimNames::LookUp(Actor asker, const std::string& host, std::optional<NodeId> owner) const {
-  const Key key = KeyOf(asker, host);
+SimNames::Answer SimNames::LookUp(Actor requester, const std::string& host, std::optional<NodeId> owner) const {
+  const Key key = KeyOf(requester, host);
   if (const auto cached = ValueOrEmpty(stale_, key)) return {.delay = {}, .machines = {*cached}};
-  Answer answer = ValueOrEmpty(resolvers_, NodeId(asker.node));
-  if (answer.is_down || answer.denies || !owner) return answer;
-  answer.machines = ValueOrEmpty(others_, host);
+  Answer answer = ValueOrEmpty(resolvers_, NodeId(requester.node));
+  if (answer.is_down || answer.returns_nxdomain || !owner) return answer;
+  answer.machines = ValueOrEmpty(extra_addresses_, host);
   answer.machines.push_back(*owner);
   return answer;
 }

@@ -13,44 +13,47 @@
 
 namespace metasrv::io {
 
-// DNS as the processes of a world see it. An address is a machine. Without a fault a name has one address: the machine
-// that is registered under it.
+// Simulated DNS. An address stands for a machine. Without a fault a name has one address, that of the machine
+// registered under the name.
 class SimNames {
  public:
   struct Answer {
     Duration delay;
-    bool is_down = false;
-    bool denies = false;
-    std::vector<NodeId> machines = {};  // none: the name is unknown
+    bool is_down = false;               // the resolver fails
+    bool returns_nxdomain = false;      // the resolver reports that the name does not exist
+    std::vector<NodeId> machines = {};  // empty if the name is unknown
   };
 
   // --- Faults ---
-  // Every lookup of `asker` takes `delay`, and with `is_down` it fails then.
-  void SetResolver(NodeId asker, Duration delay, bool is_down) { resolvers_[asker] = {delay, is_down}; }
-  // Every lookup of `asker` yields "no such name".
-  void DenyAll(NodeId asker) { resolvers_[asker] = {.delay = {}, .denies = true}; }
-  // The process `asker` has cached an address of `host` that has passed to `machine`. None: the entry has expired.
-  void SetStale(Actor asker, const std::string& host, std::optional<NodeId> machine) {
-    stale_[KeyOf(asker, host)] = machine;
+  // Makes every lookup by `requester` take `delay`, and then fail if `is_down`.
+  void SetResolver(NodeId requester, Duration delay, bool is_down) { resolvers_[requester] = {delay, is_down}; }
+  // Makes every lookup by `requester` return "no such name".
+  void ReturnNxdomain(NodeId requester) { resolvers_[requester] = {.delay = {}, .returns_nxdomain = true}; }
+  // Gives the process `requester` a stale cache entry that resolves `host` to `machine`. nullopt expires the entry.
+  void SetStale(Actor requester, const std::string& host, std::optional<NodeId> machine) {
+    stale_[KeyOf(requester, host)] = machine;
   }
-  // Every lookup of `host` yields `machine` first.
-  void AddAddress(const std::string& host, NodeId machine) { others_[host].push_back(machine); }
-  // Ends slow, failing and stale lookups. Further addresses stay.
-  void Mend();
+  // Makes every lookup of `host` return `machine` before the registered address.
+  void AddAddress(const std::string& host, NodeId machine) { extra_addresses_[host].push_back(machine); }
+  // Ends slow, failing and stale lookups. The addresses from AddAddress stay.
+  void ClearFaults();
 
   // --- For dialers ---
-  // `owner`: the machine that is registered under `host`.
-  [[nodiscard]] Answer LookUp(Actor asker, const std::string& host, std::optional<NodeId> owner) const;
-  // What a connection to `machine` shows as its peer.
+  // `owner` is the machine that is registered under `host`, if any.
+  [[nodiscard]] Answer LookUp(Actor requester, const std::string& host, std::optional<NodeId> owner) const;
+  // Returns the address of `machine`, as Stream::peer shows it.
   [[nodiscard]] static std::string AddressOf(NodeId machine) { return "ip-" + std::to_string(machine.value()); }
 
  private:
+  // The requester's node and restart count, and the host.
   using Key = std::tuple<std::uint32_t, std::uint32_t, std::string>;
-  [[nodiscard]] static Key KeyOf(Actor asker, const std::string& host) { return {asker.node, asker.incarnation, host}; }
+  [[nodiscard]] static Key KeyOf(Actor requester, const std::string& host) {
+    return {requester.node, requester.incarnation, host};
+  }
 
   std::map<NodeId, Answer> resolvers_;
   std::map<Key, std::optional<NodeId>> stale_;
-  std::map<std::string, std::vector<NodeId>> others_;
+  std::map<std::string, std::vector<NodeId>> extra_addresses_;
 };
 
 }  // namespace metasrv::io

@@ -115,7 +115,7 @@ void SimNetwork::SetClogged(Link& link, NodeId from, NodeId to, bool clogged) {
 }
 
 void SimNetwork::Heal() {
-  names_.Mend();
+  names_.ClearFaults();
   for (std::size_t from = 0; from < links_.size(); ++from) {
     for (std::size_t to = 0; to < stations_.size(); ++to) {
       Link& link = links_[from][to];

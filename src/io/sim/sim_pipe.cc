@@ -9,11 +9,12 @@
 namespace metasrv::io {
 namespace {
 
-constexpr DrawKind kPiece("stream.piece");
+constexpr DrawKind kChunkSize("stream.piece");
+// Whether a connection breaks within a chunk, and at which byte.
 constexpr DrawKind kCut("stream.cut");
 constexpr DrawKind kCutAt("stream.cut_at");
-// Who was told the last word has so long to close.
-constexpr Duration kPatience = Duration::Seconds(2);
+// After sending its FIN, a side waits this long for the other side to close.
+constexpr Duration kFinTimeout = Duration::Seconds(2);
 
 }  // namespace
 
@@ -45,13 +46,13 @@ std::unique_ptr<Stream> SimPipe::MakeStream(Side side) { return std::make_unique
 void SimPipe::Accept(Actor acceptor) {
   ends_[kAcceptor].owner = acceptor;
   ends_[kAcceptor].state = State::kOpen;
-  Tell(kAcceptor, 0, [this] { Connected(); });
+  SendSegment(kAcceptor, 0, [this] { Connected(); });
   if (ends_[kDialler].state == State::kClosed)
-    Tell(kDialler, 0, [this] { Close(kAcceptor, StreamEnd::kClosed, "reset"); });
+    SendSegment(kDialler, 0, [this] { Close(kAcceptor, StreamEnd::kClosed, "reset"); });
 }
 
 void SimPipe::Refuse() {
-  Tell(kAcceptor, 0, [this] { Close(kDialler, StreamEnd::kNobody, "connection refused"); });
+  SendSegment(kAcceptor, 0, [this] { Close(kDialler, StreamEnd::kNobody, "connection refused"); });
 }
 
 void SimPipe::Connected() {
@@ -59,87 +60,93 @@ void SimPipe::Connected() {
   if (end.state != State::kOpening) return;
   end.state = State::kOpen;
   end.handler->OnConnected();
-  if (end.wants_room) AskSoon(kDialler);
+  if (end.wants_to_send) SchedulePull(kDialler);
 }
 
 // --- Sending
 
 void SimPipe::WantSend(Side side) {
-  ends_[side].wants_room = true;
-  AskSoon(side);
+  ends_[side].wants_to_send = true;
+  SchedulePull(side);
 }
 
 void SimPipe::Finish(Side side) {
   End& end = ends_[side];
   if (end.state != State::kOpen) return;
   end.state = State::kFinishing;
-  end.wants_room = false;
-  AskSoon(side);
+  end.wants_to_send = false;
+  SchedulePull(side);
 }
 
-void SimPipe::AskSoon(Side side) {
+void SimPipe::SchedulePull(Side side) {
   End& end = ends_[side];
-  const bool may_speak = end.state == State::kOpen || end.state == State::kFinishing;
-  if (!may_speak || std::exchange(end.asks_soon, true)) return;
-  world_.At(world_.now(), end.owner, EventKind::kTask, number_, [self = shared_from_this(), side] { self->Ask(side); });
+  const bool may_send = end.state == State::kOpen || end.state == State::kFinishing;
+  if (!may_send || end.is_pull_scheduled) return;
+  end.is_pull_scheduled = true;
+  world_.At(world_.now(), end.owner, EventKind::kTask, number_,
+            [self = shared_from_this(), side] { self->PullOutput(side); });
 }
 
-void SimPipe::Ask(Side side) {
+void SimPipe::PullOutput(Side side) {
   End& end = ends_[side];
-  end.asks_soon = false;
-  if (end.state == State::kOpen && end.wants_room && end.on_way < faults_.buffer_bytes) {
-    end.wants_room = false;
+  end.is_pull_scheduled = false;
+  if (end.state == State::kOpen && end.wants_to_send && end.in_flight_bytes < faults_.buffer_bytes) {
+    end.wants_to_send = false;
     std::string bytes;
-    end.handler->OnRoom(bytes);
+    end.handler->OnWritable(bytes);
     Send(side, bytes);
-    if (end.wants_room && end.on_way < faults_.buffer_bytes) AskSoon(side);
+    if (end.wants_to_send && end.in_flight_bytes < faults_.buffer_bytes) SchedulePull(side);
   }
-  if (end.state == State::kFinishing && !std::exchange(end.said_last, true)) SayLast(side);
+  if (end.state == State::kFinishing && !end.sent_fin) {
+    end.sent_fin = true;
+    SendFin(side);
+  }
 }
 
 void SimPipe::Send(Side side, const std::string& bytes) {
   End& end = ends_[side];
   for (std::size_t at = 0; at < bytes.size();) {
-    const std::uint64_t size = world_.draws().BetweenAt(kPiece, ActorOf(side), end.draws, 1, faults_.piece_bytes_max);
-    std::string piece = bytes.substr(at, size);
+    const std::uint64_t size =
+        world_.draws().BetweenAt(kChunkSize, ActorOf(side), end.draws, 1, faults_.piece_bytes_max);
+    std::string chunk = bytes.substr(at, size);
     if (at > 0) world_.CountSplit();
-    at += piece.size();
-    end.on_way += piece.size();
-    world_.Mix(Hash64(piece));
-    const std::uint64_t payload = piece.size();
-    if (is_silent_) end.on_way -= payload;
-    Tell(side, payload, [this, to = Other(side), piece = std::move(piece)] { Arrive(to, piece); });
+    at += chunk.size();
+    end.in_flight_bytes += chunk.size();
+    world_.Mix(Hash64(chunk));
+    const std::uint64_t payload = chunk.size();
+    if (is_silent_) end.in_flight_bytes -= payload;
+    SendSegment(side, payload, [this, to = Other(side), chunk = std::move(chunk)] { OnChunkArrived(to, chunk); });
   }
 }
 
-void SimPipe::SayLast(Side side) {
-  Tell(side, 0, [this, to = Other(side)] { ArriveLast(to); });
-  if (ends_[side].heard_last) return Close(side, StreamEnd::kClosed, "both sides ended the connection");
-  world_.At(world_.now() + kPatience, ends_[side].owner, EventKind::kTimer, number_,
+void SimPipe::SendFin(Side side) {
+  SendSegment(side, 0, [this, to = Other(side)] { OnFinArrived(to); });
+  if (ends_[side].received_fin) return Close(side, StreamEnd::kClosed, "both sides ended the connection");
+  world_.At(world_.now() + kFinTimeout, ends_[side].owner, EventKind::kTimer, number_,
             [self = shared_from_this(), side] { self->Close(side, StreamEnd::kClosed, "the connection was ended"); });
 }
 
 // --- Receiving
 
-void SimPipe::Arrive(Side to, const std::string& piece) {
+void SimPipe::OnChunkArrived(Side to, const std::string& chunk) {
   if (broken_ || !ends_[to].reads) return;
   End& from = ends_[Other(to)];
-  from.on_way -= piece.size();
-  if (from.wants_room) AskSoon(Other(to));
+  from.in_flight_bytes -= chunk.size();
+  if (from.wants_to_send) SchedulePull(Other(to));
   End& end = ends_[to];
   if (end.state != State::kOpen) return;
   const std::uint64_t number = end.draws++;
-  if (!world_.draws().ChanceAt(kCut, ActorOf(to), number, faults_.cut_ppm)) return end.handler->OnReceived(piece);
-  const std::uint64_t kept = world_.draws().BetweenAt(kCutAt, ActorOf(to), number, 0, piece.size() - 1);
-  if (kept > 0) end.handler->OnReceived(std::string_view(piece).substr(0, kept));
+  if (!world_.draws().ChanceAt(kCut, ActorOf(to), number, faults_.cut_ppm)) return end.handler->OnReceived(chunk);
+  const std::uint64_t kept = world_.draws().BetweenAt(kCutAt, ActorOf(to), number, 0, chunk.size() - 1);
+  if (kept > 0) end.handler->OnReceived(std::string_view(chunk).substr(0, kept));
   Break();
 }
 
-void SimPipe::ArriveLast(Side to) {
+void SimPipe::OnFinArrived(Side to) {
   End& end = ends_[to];
   if (broken_) return;
   if (end.state == State::kOpen && end.handler->OnReceivedEnd()) {
-    end.heard_last = true;
+    end.received_fin = true;
     return;
   }
   Close(to, StreamEnd::kClosed, "the other side closed the connection");
@@ -148,13 +155,15 @@ void SimPipe::ArriveLast(Side to) {
 void SimPipe::Break() {
   broken_ = true;
   for (const Side side : {kDialler, kAcceptor}) {
-    Tell(Other(side), 0, [this, side] { Close(side, StreamEnd::kClosed, "the connection was reset"); });
+    SendSegment(Other(side), 0, [this, side] { Close(side, StreamEnd::kClosed, "the connection was reset"); });
   }
 }
 
 void SimPipe::Close(Side side, StreamEnd end, const std::string& reason) {
-  if (std::exchange(ends_[side].state, State::kClosed) == State::kClosed) return;
-  if (!broken_) Tell(side, 0, [this, to = Other(side)] { Close(to, StreamEnd::kClosed, "the other side has gone"); });
+  if (ends_[side].state == State::kClosed) return;
+  ends_[side].state = State::kClosed;
+  if (!broken_)
+    SendSegment(side, 0, [this, to = Other(side)] { Close(to, StreamEnd::kClosed, "the other side has gone"); });
   if (StreamHandler* const handler = std::exchange(ends_[side].handler, nullptr)) handler->OnClosed(end, reason);
 }
 

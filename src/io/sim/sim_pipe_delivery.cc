@@ -1,4 +1,4 @@
-// The way of a segment through a SimPipe: delay, slow readers, clogs, retransmission and resets.
+// How a SimPipe delivers a segment: delay, slow readers, clogged links, retransmission and resets.
 
 #include <algorithm>
 #include <utility>
@@ -18,29 +18,29 @@ constexpr Duration kReadPauseMax = Duration::Millis(200);
 constexpr Duration kSynTimeout = Duration::Seconds(1);
 constexpr Duration kRetransmissionTimeout = Duration::Millis(200);
 constexpr int kCongestionWindow = 10;
-// As io/posix/socket_dialer sets them: the connect timeout and TCP_USER_TIMEOUT.
+// The connect timeout and TCP_USER_TIMEOUT that io/posix/socket_dialer sets.
 constexpr Duration kConnectTimeout = Duration::Seconds(2);
 constexpr Duration kDiallerTimeout = Duration::Seconds(5);
-// Linux retransmits for about so long by default.
+// By default, Linux retransmits for about this long.
 constexpr Duration kAcceptorTimeout = Duration::Seconds(900);
 
 }  // namespace
 
-void SimPipe::Route(SimNetwork& network, NodeId acceptor, Task reach) {
+void SimPipe::Route(SimNetwork& network, NodeId acceptor, Task on_syn_arrived) {
   network_ = &network;
   ends_[kDialler].machine = NodeId(ends_[kDialler].owner.node);
   ends_[kAcceptor].machine = acceptor;
   ends_[kDialler].peer = SimNames::AddressOf(acceptor);
-  Tell(kDialler, 0, std::move(reach));
+  SendSegment(kDialler, 0, std::move(on_syn_arrived));
   world_.At(world_.now() + kConnectTimeout, ends_[kDialler].owner, EventKind::kTimer, number_,
             [weak = weak_from_this()] {
               const auto self = weak.lock();
               if (!self || self->ends_[kDialler].state != State::kOpening) return;
-              self->GiveUp(kDialler, StreamEnd::kNotReached, "connection timed out");
+              self->AbortSilently(kDialler, StreamEnd::kNotReached, "connection timed out");
             });
 }
 
-void SimPipe::Tell(Side from, std::uint64_t payload, Task event) {
+void SimPipe::SendSegment(Side from, std::uint64_t payload, Task event) {
   End& end = ends_[from];
   if (network_ != nullptr && network_->IsOff(end.machine)) end.is_forgotten = true;
   if (is_silent_ || end.is_forgotten) return;
@@ -62,7 +62,7 @@ Duration SimPipe::DrawDelay(Side from, std::uint64_t bytes) {
   return delay + draws.BetweenAt(kStreamStallFor, ActorOf(from), number, Duration(), faults_.stall_max);
 }
 
-// A machine gets segments whether or not its process lives.
+// A machine receives segments whether or not its process is running.
 Actor SimPipe::ReceiverOf(Side from) const {
   const End& to = ends_[Other(from)];
   return network_ != nullptr ? Actor::AnyLife(to.machine) : to.owner;
@@ -76,7 +76,11 @@ void SimPipe::Deliver(Side from) {
   end.sent.pop_front();
   end.is_waiting = --end.due > 0;
   if (end.is_waiting) DeliverAt(from, world_.now());
-  ends_[Other(from)].is_forgotten ? AnswerWithReset(Other(from)) : segment.on_arrival();
+  if (ends_[Other(from)].is_forgotten) {
+    AnswerWithReset(Other(from));
+  } else {
+    segment.on_arrival();
+  }
 }
 
 void SimPipe::DeliverAt(Side from, Instant when) {
@@ -119,29 +123,32 @@ void SimPipe::Retransmit(Side from) {
   const Duration timeout = end.stalled_for + (is_handshake ? kSynTimeout : kRetransmissionTimeout);
   const Duration left = (from == kDialler ? kDiallerTimeout : kAcceptorTimeout) - end.stalled_for;
   if (timeout >= left) {
-    world_.At(world_.now() + left, end.owner, EventKind::kTimer, number_,
-              [self = shared_from_this(), from] { self->GiveUp(from, StreamEnd::kSilent, "connection timed out"); });
+    world_.At(world_.now() + left, end.owner, EventKind::kTimer, number_, [self = shared_from_this(), from] {
+      self->AbortSilently(from, StreamEnd::kSilent, "connection timed out");
+    });
     return;
   }
   end.stalled_for = end.stalled_for + timeout;
-  // Only the dialler's segments carry messages.
+  // Only the dialler's segments carry messages between nodes, so only its retransmissions count for
+  // SimNetwork::LastArrival.
   if (from == kDialler) network_->ExpectArrival(world_.now() + timeout);
   DeliverAt(from, world_.now() + timeout);
 }
 
-void SimPipe::GiveUp(Side side, StreamEnd end, const std::string& reason) {
+void SimPipe::AbortSilently(Side side, StreamEnd end, const std::string& reason) {
   ends_[side].is_forgotten = true;
   Close(side, end, reason);
 }
 
-// A reset is not retransmitted: the next segment gets another one.
+// A lost reset is not retransmitted. The next segment that arrives triggers another reset.
 void SimPipe::AnswerWithReset(Side from) {
   const Side to = Other(from);
   const NodeId here = ends_[from].machine;
   const NodeId there = ends_[to].machine;
   if (ends_[to].state == State::kClosed || network_->IsCut(here, there) || network_->IsClogged(here, there)) return;
-  world_.At(world_.now() + DrawDelay(from), ends_[to].owner, EventKind::kArrival, number_,
-            [self = shared_from_this(), to] { self->GiveUp(to, StreamEnd::kClosed, "the connection was reset"); });
+  world_.At(
+      world_.now() + DrawDelay(from), ends_[to].owner, EventKind::kArrival, number_,
+      [self = shared_from_this(), to] { self->AbortSilently(to, StreamEnd::kClosed, "the connection was reset"); });
 }
 
 }  // namespace metasrv::io

@@ -12,10 +12,10 @@
 namespace metasrv::io {
 namespace {
 
-constexpr DrawKind kNoFiles("stream.no_files");
-constexpr Duration kPause = Duration::Millis(200);
+constexpr DrawKind kOutOfDescriptors("stream.no_files");
+constexpr Duration kAcceptRetryDelay = Duration::Millis(200);
 
-Lookup LookupOf(const SimNames::Answer& answer) {
+LookupResult LookupOf(const SimNames::Answer& answer) {
   if (answer.is_down) return std::unexpected(LookupError{false, "temporary failure in name resolution"});
   if (answer.machines.empty()) return std::unexpected(LookupError{true, "unknown name"});
   std::vector<HostAddress> addresses;
@@ -40,16 +40,16 @@ class SimListener final : public Listener {
   SimListener(const SimListener&) = delete;
   SimListener& operator=(const SimListener&) = delete;
 
-  void Start(Take take, MakeRoom make_room) override {
+  void Start(Take take, EvictIdle evict_idle) override {
     take_ = std::move(take);
-    make_room_ = std::move(make_room);
+    evict_idle_ = std::move(evict_idle);
   }
 
   void Add(std::shared_ptr<SimPipe> pipe) {
     waiting_.push_back(std::move(pipe));
     AcceptAfter(Duration());
   }
-  [[nodiscard]] bool Listens() const { return take_ && streams_.world_.Alive(owner_); }
+  [[nodiscard]] bool IsListening() const { return take_ && streams_.world_.Alive(owner_); }
 
  private:
   void AcceptAfter(Duration pause) {
@@ -60,8 +60,8 @@ class SimListener final : public Listener {
     if (waiting_.empty()) return;
     const auto pipe = waiting_.front();
     Draws& draws = streams_.world_.draws();
-    if (draws.Chance(kNoFiles, pipe->number(), streams_.faults_.no_files_ppm) && !make_room_())
-      return AcceptAfter(kPause);
+    if (draws.Chance(kOutOfDescriptors, pipe->number(), streams_.faults_.no_files_ppm) && !evict_idle_())
+      return AcceptAfter(kAcceptRetryDelay);
     waiting_.pop_front();
     pipe->Accept(owner_);
     take_(pipe->MakeStream(SimPipe::kAcceptor));
@@ -72,7 +72,7 @@ class SimListener final : public Listener {
   const Endpoint at_;
   const Actor owner_;
   Take take_;
-  MakeRoom make_room_;
+  EvictIdle evict_idle_;
   std::deque<std::shared_ptr<SimPipe>> waiting_;
   Lifetime lifetime_;
 };
@@ -84,11 +84,11 @@ std::unique_ptr<Listener> SimStreams::Listen(const Endpoint& at, Actor owner) {
 std::unique_ptr<Stream> SimStreams::Dial(const Endpoint& to, Actor owner, bool reads) {
   const auto pipe = std::make_shared<SimPipe>(world_, faults_, world_.NextConnection(), owner, ToString(to), reads);
   world_.At(world_.now() + faults_.delay_min, Actor::Harness(), EventKind::kArrival, pipe->number(),
-            [this, to, pipe] { Reach(to, pipe); });
+            [this, to, pipe] { OnSynArrived(to, pipe); });
   return pipe->MakeStream(SimPipe::kDialler);
 }
 
-std::unique_ptr<Stream> SimStreams::DialInVain(const Endpoint& to, Actor owner) {
+std::unique_ptr<Stream> SimStreams::DialWithFailingHandshake(const Endpoint& to, Actor owner) {
   const auto pipe = std::make_shared<SimPipe>(world_, faults_, world_.NextConnection(), owner, ToString(to), true);
   world_.At(world_.now() + faults_.delay_min, owner, EventKind::kArrival, pipe->number(),
             [pipe] { pipe->FailDial(StreamEnd::kNotReached, "the handshake has failed"); });
@@ -97,7 +97,7 @@ std::unique_ptr<Stream> SimStreams::DialInVain(const Endpoint& to, Actor owner) 
 
 std::unique_ptr<Stream> SimStreams::DialOver(SimNetwork& network, const Endpoint& to, Actor owner, NameCache& names) {
   const auto pipe = std::make_shared<SimPipe>(world_, faults_, world_.NextConnection(), owner, ToString(to), true);
-  names.Resolve(to, [this, &network, pipe, owner](const Lookup& lookup) {
+  names.Resolve(to, [this, &network, pipe, owner](const LookupResult& lookup) {
     if (!pipe->is_opening()) return;
     if (!lookup)
       return pipe->FailDial(lookup.error().is_unknown ? StreamEnd::kNobody : StreamEnd::kNotReached,
@@ -120,13 +120,14 @@ NameCache::Resolver SimStreams::ResolverOf(SimNetwork& network, Actor owner) {
   };
 }
 
-// As production's dialer, it goes on to the next address when one refuses.
+// Like the production dialer, tries the next address when one refuses the connection.
 void SimStreams::Connect(SimNetwork& network, const std::shared_ptr<SimPipe>& pipe, NodeId from,
                          const std::vector<NodeId>& machines) {
   const auto refuses = [&](NodeId id) { return !network.IsOff(id) && !listeners_.contains(network.EndpointOf(id)); };
   const NodeId machine = *std::find_if_not(machines.begin(), machines.end() - 1, refuses);
-  pipe->Route(network, machine,
-              [this, to = network.EndpointOf(machine), syn = pipe.get()] { Reach(to, syn->shared_from_this()); });
+  pipe->Route(network, machine, [this, to = network.EndpointOf(machine), syn = pipe.get()] {
+    OnSynArrived(to, syn->shared_from_this());
+  });
   auto& pipes = routed_[{from, machine}];
   std::erase_if(pipes, [](const auto& other) { return other.expired(); });
   pipes.push_back(pipe);
@@ -142,9 +143,13 @@ std::vector<std::shared_ptr<SimPipe>> SimStreams::Between(NodeId from, NodeId to
   return open;
 }
 
-void SimStreams::Reach(const Endpoint& to, const std::shared_ptr<SimPipe>& pipe) {
+void SimStreams::OnSynArrived(const Endpoint& to, const std::shared_ptr<SimPipe>& pipe) {
   const auto found = listeners_.find(to);
-  found != listeners_.end() && found->second->Listens() ? found->second->Add(pipe) : pipe->Refuse();
+  if (found != listeners_.end() && found->second->IsListening()) {
+    found->second->Add(pipe);
+  } else {
+    pipe->Refuse();
+  }
 }
 
 }  // namespace metasrv::io

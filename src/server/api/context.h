@@ -23,12 +23,12 @@ struct ApiContext {
   CallObserver& observer;
   const io::Clock& clock;
   // These make answers that may have to wait for the disk. Short ones do not queue behind long ones.
-  io::Aside& short_reads;
-  io::Aside& lists;
-  io::Aside& exports;  // paced
+  io::Executor& short_reads;
+  io::Executor& lists;
+  io::Executor& exports;  // paced
   // Encodes large replies. It is the node's apply thread, so that the node cannot make them faster than they are
   // encoded.
-  io::Aside& replies;
+  io::Executor& replies;
   std::size_t batch_bytes = std::size_t{64} << 10U;           // of a long answer, made at once
   std::uint64_t reply_bytes_max = sm::knobs.reply_bytes_max;  // as in the node's options
   std::string cluster_name = {};

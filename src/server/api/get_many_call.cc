@@ -57,7 +57,7 @@ void GetManyCall::MakeNext() {
     if (end_) call_->End(*end_);
     return;
   }
-  if (!call_->has_room()) return;
+  if (!call_->has_capacity()) return;
   if (!maker_) {
     maker_.emplace(context_.short_reads, *call_, context_.batch_bytes, KeyItems(view_, std::exchange(waiting_, {})));
     making_bytes_ = std::exchange(waiting_bytes_, 0);

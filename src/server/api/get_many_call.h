@@ -23,7 +23,7 @@ class GetManyCall final : public net::CallHandler, public std::enable_shared_fro
   [[nodiscard]] bool WantsMessage() const override { return !end_ && waiting_bytes_ < context_.batch_bytes; }
   void OnMessage(std::string_view message) override;
   void OnRequestEnd() override { EndWith({}); }
-  void OnRoom() override { MakeNext(); }
+  void OnWritable() override { MakeNext(); }
   void OnOver(bool was_answered) override { meter_.EndStream(was_answered); }
   void AwaitFullView();
   void EndWith(net::Status status);

@@ -70,7 +70,7 @@ struct BatchMaker::Work {
   bool is_long = false;
 };
 
-BatchMaker::BatchMaker(io::Aside& aside, net::ServerCall& call, std::size_t batch_bytes, Make make)
+BatchMaker::BatchMaker(io::Executor& aside, net::ServerCall& call, std::size_t batch_bytes, Make make)
     : aside_(&aside),
       batch_bytes_(batch_bytes),
       work_(std::make_shared<Work>(Work{std::move(make), call.cancelled()})) {}
@@ -88,8 +88,8 @@ void BatchMaker::Next(Done done) {
       [work = work_, done = std::move(done)]() mutable { done(std::exchange(work->batch, {}), work->is_last); });
 }
 
-ItemStream::ItemStream(const ApiContext& context, CallRef call, const CallMeter& meter, ItemKind kind, io::Aside& aside,
-                       std::size_t batch_bytes, BatchMaker::Make make)
+ItemStream::ItemStream(const ApiContext& context, CallRef call, const CallMeter& meter, ItemKind kind,
+                       io::Executor& aside, std::size_t batch_bytes, BatchMaker::Make make)
     : context_(context),
       call_(std::move(call)),
       meter_(meter),
@@ -116,7 +116,7 @@ void ItemStream::Take(Batch batch, bool is_last) {
   SendBatch(context_, *call_, meter_.id(), kind_, std::move(batch));
   if (is_last) return call_->End();
   if (kind_ == ItemKind::kList) maker_.MoveTo(context_.lists);
-  if (call_->has_room()) MakeNext();
+  if (call_->has_capacity()) MakeNext();
 }
 
 }  // namespace metasrv::server

@@ -40,16 +40,16 @@ class BatchMaker {
   using Done = std::move_only_function<void(Batch batch, bool is_last)>;
 
   // `aside` outlives this. A batch ends with the message that fills `batch_bytes`, or when `call` is cancelled.
-  BatchMaker(io::Aside& aside, net::ServerCall& call, std::size_t batch_bytes, Make make);
+  BatchMaker(io::Executor& aside, net::ServerCall& call, std::size_t batch_bytes, Make make);
 
   // Makes the next batch; `done` runs on the loop. Requires: none is being made, and the last one was not.
   void Next(Done done);
   // The batches that follow are made in `aside`, which outlives this.
-  void MoveTo(io::Aside& aside) { aside_ = &aside; }
+  void MoveTo(io::Executor& aside) { aside_ = &aside; }
 
  private:
   struct Work;
-  io::Aside* aside_;
+  io::Executor* aside_;
   const std::size_t batch_bytes_;
   const std::shared_ptr<Work> work_;
 };
@@ -58,14 +58,14 @@ class BatchMaker {
 // a slow client costs no memory and no thread.
 class ItemStream final : public net::CallHandler, public std::enable_shared_from_this<ItemStream> {
  public:
-  ItemStream(const ApiContext& context, CallRef call, const CallMeter& meter, ItemKind kind, io::Aside& aside,
+  ItemStream(const ApiContext& context, CallRef call, const CallMeter& meter, ItemKind kind, io::Executor& aside,
              std::size_t batch_bytes, BatchMaker::Make make);
 
   // Sends the head at once (rule R1), then `first`, then the other items.
   void Begin(Batch first = {});
 
  private:
-  void OnRoom() override { MakeNext(); }
+  void OnWritable() override { MakeNext(); }
   void OnOver(bool was_answered) override { meter_.EndStream(was_answered); }
   void MakeNext();
   void Take(Batch batch, bool is_last);

@@ -105,7 +105,7 @@ void Reply::SucceedWithJson(pb::ForwardReply done, std::uint64_t request_bytes_m
                   [done = std::move(done), render = std::move(render)] { return ToRaftReply(render(done)); });
 }
 
-void Reply::SucceedWithWork(io::Aside& aside, bool is_slow,
+void Reply::SucceedWithWork(io::Executor& aside, bool is_slow,
                             std::move_only_function<Decoded<meta::RaftReply>()> work) const {
   RunOrOffload(aside, call_->cancelled(), is_slow, std::move(work), [reply = *this](Decoded<meta::RaftReply> answer) {
     answer ? reply.SucceedWith(*std::move(answer)) : reply.Fail(answer.error());

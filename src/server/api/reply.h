@@ -83,7 +83,8 @@ class Reply {
     SucceedAside(size, std::make_shared<Message>(std::move(message)), std::move(leader_hint));
   }
   // Answers with what `work` returns, which runs as in RunOrOffload.
-  void SucceedWithWork(io::Aside& aside, bool is_slow, std::move_only_function<Decoded<meta::RaftReply>()> work) const;
+  void SucceedWithWork(io::Executor& aside, bool is_slow,
+                       std::move_only_function<Decoded<meta::RaftReply>()> work) const;
   // Answers with the JSON that `render` makes of the reply to a write, off the loop if that is large.
   void SucceedWithJson(pb::ForwardReply done, std::uint64_t request_bytes_max,
                        std::function<std::string(const pb::ForwardReply& done)> render) const;

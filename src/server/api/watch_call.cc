@@ -60,7 +60,7 @@ void WatchCall::OnRefused(node::WatchRefusal refusal) {
 
 // Most watchers read as fast as changes come, and an entry may concern thousands of them: their queues stay unused.
 bool WatchCall::Push(const node::SharedWatchMessage& message) {
-  if (queue_.empty() && !records_ && call_->has_room()) {
+  if (queue_.empty() && !records_ && call_->has_capacity()) {
     if (observer_) observer_->Pushed(*message, true);
     Send(message);
     return true;
@@ -79,11 +79,11 @@ void WatchCall::End(node::WatchEnd reason) {
 
 void WatchCall::SendMore() {
   if (records_) {
-    if (!call_->has_room() || std::exchange(is_making_, true)) return;
+    if (!call_->has_capacity() || std::exchange(is_making_, true)) return;
     return records_->Next(
         [self = shared_from_this()](Batch batch, bool is_last) { self->TakeRecords(std::move(batch), is_last); });
   }
-  while (call_->has_room()) {
+  while (call_->has_capacity()) {
     const auto message = queue_.Pop();
     if (message == nullptr) return;
     Send(message);
@@ -132,10 +132,10 @@ void MetaApi::Watch(const CallRef& call, std::string_view bytes) {
   context_.node.Watch(spec, watch, [this, reply, call, watch, flushed](auto started) {
     if (!started) watch->OnRefused(started.error());
     const auto open = watches_.find(call->peer());
-    const bool has_room = (open == watches_.end() ? 0 : open->second) < limits_.watches_per_connection_max;
-    if (started && !(has_room && call->listening())) context_.node.Unwatch(started->id);
+    const bool has_capacity = (open == watches_.end() ? 0 : open->second) < limits_.watches_per_connection_max;
+    if (started && !(has_capacity && call->listening())) context_.node.Unwatch(started->id);
     if (!call->listening()) return reply.Fail(ErrorOfCancelled());
-    if (!has_room) return reply.Fail(ErrorOfTooManyOnConnection(limits_.watches_per_connection_max));
+    if (!has_capacity) return reply.Fail(ErrorOfTooManyOnConnection(limits_.watches_per_connection_max));
     if (!started) {
       return Refuse(reply, started.error(), flushed.has_value(), OtherNodeHint(context_.node, refused_watches_++));
     }

@@ -31,7 +31,7 @@ class WatchCall final : public net::CallHandler, public node::Watcher, public st
 
  private:
   // net::CallHandler
-  void OnRoom() override { SendMore(); }
+  void OnWritable() override { SendMore(); }
   void OnOver(bool was_answered) override;
 
   void SendMore();

@@ -36,10 +36,10 @@ class ArchiveService {
   const io::Clock& clock_;
   const Duration observe_interval_;
   node::Node& node_;
-  io::Aside& log_lane_;
+  io::Executor& log_lane_;
   const archive::Bucket bucket_;
   io::Lifetime lifetime_;
-  const std::unique_ptr<io::Aside> full_lane_;
+  const std::unique_ptr<io::Executor> full_lane_;
   archive::Archiver archiver_;
   ArchiveMonitor monitor_;
   node::Timer timer_;

@@ -22,8 +22,8 @@ std::expected<io::Password, std::string> ReadSecret(Config& config, const std::s
   ASSIGN_OR_RETURN(const auto bytes, ReadNamedSecretFile(name, path));
   io::Password secret = io::ParsePassword(bytes);
   if (secret.value.empty()) return std::unexpected(name + ": " + Shown(path) + " is empty; write the secret into it");
-  if (secret.oddity.empty()) return secret;
-  config.value_warnings.push_back(name + ": " + Shown(path) + " " + secret.oddity + "; " +
+  if (secret.format_warning.empty()) return secret;
+  config.value_warnings.push_back(name + ": " + Shown(path) + " " + secret.format_warning + "; " +
                                   (secret.alternate.empty() ? "all of it is the secret" : effect) +
                                   ": save the secret alone on one line, as UTF-8 without a byte order mark");
   return secret;
@@ -59,7 +59,7 @@ Result ReadAcceptedSecrets(Config& config, RaftConfig& raft) {
   bool is_ambiguous = lines.view() != bytes;
   for (std::string line; std::getline(lines, line);) {
     const io::Password secret = io::ParsePassword(line + "\n");
-    is_ambiguous |= !secret.oddity.empty() || line.starts_with('#');
+    is_ambiguous |= !secret.format_warning.empty() || line.starts_with('#');
     for (const std::string& each : {secret.value, secret.alternate}) {
       if (!each.empty()) raft.raft_accepted_secrets.push_back(each);
     }

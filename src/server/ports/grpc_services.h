@@ -39,7 +39,7 @@ class GrpcServices {
     std::unique_ptr<PortObserver> observer;  // null in production
   };
 
-  const std::unique_ptr<io::Aside> exports_;
+  const std::unique_ptr<io::Executor> exports_;
   const ApiContext context_;
   MetaApi meta_api_;
   Reflection reflection_;

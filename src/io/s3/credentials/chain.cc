@@ -9,34 +9,37 @@
 namespace metasrv::io::s3 {
 namespace {
 
+// Credentials are renewed this long before they expire, or after half of their validity if that is later.
 constexpr std::uint64_t kRenewBeforeMillis = 5 * std::uint64_t{60'000};
+// The delay before a failed renewal is retried.
 constexpr std::uint64_t kRenewPauseMillis = 10'000;
 constexpr int kRoleDepthMax = 8;
 
 std::string ValueOf(const Profile& profile, const char* key) { return profile.contains(key) ? profile.at(key) : ""; }
 
-bool NamesCredentials(const Profile& profile) {
+bool ConfiguresCredentials(const Profile& profile) {
   const auto keys = {"aws_access_key_id",  "aws_secret_access_key", "role_arn",
                      "credential_process", "sso_session",           "sso_start_url"};
   return std::ranges::any_of(keys, [&](const char* key) { return profile.contains(key); });
 }
 
-bool FitsHeader(std::string_view text) {
+bool IsValidInHeader(std::string_view text) {
   return std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
 }
 
-Result<FoundCredentials> From(std::string source, const Result<Credentials>& keys) {
+Result<FoundCredentials> ValidatedFrom(std::string source, const Result<Credentials>& keys) {
   if (!keys) return std::unexpected(keys.error());
-  if (FitsHeader(keys->access_key) && FitsHeader(keys->session_token))
+  if (IsValidInHeader(keys->access_key) && IsValidInHeader(keys->session_token))
     return FoundCredentials{*keys, std::move(source)};
   return NoCredentials("the access key or the session token in " + source +
                        " has a space or a character that is not printable ASCII: remove it");
 }
 
-// One pass along the chain. A source that is configured and fails ends it: the next one may be another identity.
-class Search {
+// One pass along the credential chain. If a configured source fails, the search stops, because the next source may be
+// another identity.
+class ChainSearch {
  public:
-  explicit Search(const IssuerContext& context) : context_(context) {}
+  explicit ChainSearch(const IssuerContext& context) : context_(context) {}
 
   Result<FoundCredentials> Run() {
     const Location& url = context_.location;
@@ -45,16 +48,18 @@ class Search {
       return FromVariables();
     ASSIGN_OR_RETURN(files_, ProfileFiles::Read(context_.files, url, context_.environment));
     const std::optional<Profile> profile = files_.Find(files_.chosen());
-    if (is_in_url || (profile ? NamesCredentials(*profile) : files_.is_named())) return FromProfile(files_.chosen(), 0);
+    if (is_in_url || (profile ? ConfiguresCredentials(*profile) : files_.is_named()))
+      return FromProfile(files_.chosen(), 0);
     if (const std::string file = context_.Variable("AWS_WEB_IDENTITY_TOKEN_FILE"); !file.empty()) {
       const Role role{context_.Variable("AWS_ROLE_ARN"), context_.Variable("AWS_ROLE_SESSION_NAME")};
       if (role.arn.empty()) return NoCredentials("AWS_WEB_IDENTITY_TOKEN_FILE is set without AWS_ROLE_ARN: set it");
-      return From("the role " + role.arn, AssumeRoleWithToken(context_, role, file));
+      return ValidatedFrom("the role " + role.arn, AssumeRoleWithToken(context_, role, file));
     }
     if (HasContainerEndpoint(context_)) return FromContainer();
     auto found = FromInstance();
     if (found) return found;
-    return NoCredentials("no credentials (" + files_.unread() + found.error().detail + "): " + kCredentialsRemedy);
+    return NoCredentials("no credentials (" + files_.read_error_prefix() + found.error().detail +
+                         "): " + kCredentialsRemedy);
   }
 
  private:
@@ -62,15 +67,15 @@ class Search {
     const std::optional<Profile> profile = files_.Find(name);
     if (!profile) {
       return NoCredentials(
-          files_.unread() + files_.keys_path() + " has no profile [" + name +
+          files_.read_error_prefix() + files_.keys_path() + " has no profile [" + name +
           "]: add it, with aws_access_key_id and aws_secret_access_key, or add profile=NAME to the URL");
     }
     const std::string source = "the profile [" + name + "] of " + files_.keys_path();
-    // The source of a role uses its own keys, even if it names a role too.
+    // A `source_profile` (depth > 0) uses its own keys, even if it names a role too.
     const bool has_keys = profile->contains("aws_access_key_id");
     if (profile->contains("role_arn") && (depth == 0 || !has_keys)) return FromRole(*profile, source, depth);
     if (!has_keys && profile->contains("credential_process"))
-      return From(source, RunCredentialProcess(context_, profile->at("credential_process")));
+      return ValidatedFrom(source, RunCredentialProcess(context_, profile->at("credential_process")));
     if (!has_keys && (profile->contains("sso_session") || profile->contains("sso_start_url"))) {
       return NoCredentials(source + " uses IAM Identity Center: use another one with `credential_process = aws " +
                            "configure export-credentials --profile " + name + "`");
@@ -78,20 +83,20 @@ class Search {
     for (const char* key : {"aws_access_key_id", "aws_secret_access_key"}) {
       if (!profile->contains(key)) return NoCredentials(key + (" is missing in " + source) + ": set it");
     }
-    return From(source, Credentials{profile->at("aws_access_key_id"), profile->at("aws_secret_access_key"),
-                                    ValueOf(*profile, "aws_session_token")});
+    return ValidatedFrom(source, Credentials{profile->at("aws_access_key_id"), profile->at("aws_secret_access_key"),
+                                             ValueOf(*profile, "aws_session_token")});
   }
 
   Result<FoundCredentials> FromRole(const Profile& profile, const std::string& source, int depth) {
     const Role role{profile.at("role_arn"), ValueOf(profile, "role_session_name"), ValueOf(profile, "external_id")};
     const std::string name = "the role " + role.arn;
     if (profile.contains("web_identity_token_file"))
-      return From(name, AssumeRoleWithToken(context_, role, profile.at("web_identity_token_file")));
-    ASSIGN_OR_RETURN(const FoundCredentials caller, CallerOf(profile, source, depth));
-    return From(name, AssumeRole(context_, role, caller.keys));
+      return ValidatedFrom(name, AssumeRoleWithToken(context_, role, profile.at("web_identity_token_file")));
+    ASSIGN_OR_RETURN(const FoundCredentials caller, SourceCredentialsOf(profile, source, depth));
+    return ValidatedFrom(name, AssumeRole(context_, role, caller.keys));
   }
 
-  Result<FoundCredentials> CallerOf(const Profile& profile, const std::string& source, int depth) {
+  Result<FoundCredentials> SourceCredentialsOf(const Profile& profile, const std::string& source, int depth) {
     if (depth == kRoleDepthMax) return NoCredentials("source_profile leads in a circle through " + source);
     if (profile.contains("source_profile")) return FromProfile(profile.at("source_profile"), depth + 1);
     const std::string kind = ValueOf(profile, "credential_source");
@@ -108,13 +113,17 @@ class Search {
       if (context_.Variable(name).empty())
         return NoCredentials(name + std::string(" is missing in the environment: set it"));
     }
-    return From("the environment",
-                Credentials{context_.Variable("AWS_ACCESS_KEY_ID"), context_.Variable("AWS_SECRET_ACCESS_KEY"),
-                            context_.Variable("AWS_SESSION_TOKEN")});
+    return ValidatedFrom("the environment",
+                         Credentials{context_.Variable("AWS_ACCESS_KEY_ID"), context_.Variable("AWS_SECRET_ACCESS_KEY"),
+                                     context_.Variable("AWS_SESSION_TOKEN")});
   }
 
-  Result<FoundCredentials> FromContainer() { return From("the container's role", AskContainerEndpoint(context_)); }
-  Result<FoundCredentials> FromInstance() { return From("the instance's role", AskInstanceMetadata(context_)); }
+  Result<FoundCredentials> FromContainer() {
+    return ValidatedFrom("the container's role", FetchContainerCredentials(context_));
+  }
+  Result<FoundCredentials> FromInstance() {
+    return ValidatedFrom("the instance's role", FetchInstanceCredentials(context_));
+  }
 
   const IssuerContext& context_;
   ProfileFiles files_;
@@ -130,7 +139,7 @@ Result<FoundCredentials> CredentialChain::Load(WallMillis now) {
   is_renewing_ = true;
   lock.unlock();
   const auto began = std::chrono::steady_clock::now();
-  auto found = Search(context_).Run();
+  auto found = ChainSearch(context_).Run();
   const auto took = std::chrono::floor<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began);
   now = WallMillis(now.value() + static_cast<std::uint64_t>(took.count()));
   lock.lock();

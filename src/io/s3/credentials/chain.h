@@ -12,7 +12,7 @@ namespace metasrv::io::s3 {
 
 struct FoundCredentials {
   Credentials keys;
-  std::string source;  // for error messages
+  std::string source;  // where the credentials came from, for error messages
 };
 
 // The AWS credential chain (archive-storage.md §3). Keys in variables and files are read at every call, so that a
@@ -24,7 +24,7 @@ class CredentialChain {
 
   // Errors: as in issuers.h.
   [[nodiscard]] Result<FoundCredentials> Load(WallMillis now = SystemTime());
-  // The server has refused the credentials: the next Load renews them.
+  // Reports that the server has rejected the credentials, so that the next Load renews them.
   void OnRefused();
 
  private:
@@ -32,7 +32,7 @@ class CredentialChain {
   std::mutex mutex_;
   std::condition_variable renewed_;
   bool is_renewing_ = false;
-  std::optional<FoundCredentials> temporary_;
+  std::optional<FoundCredentials> temporary_;  // the cached credentials, if they are temporary
   WallMillis renew_at_;
 };
 

@@ -17,31 +17,31 @@ namespace {
 constexpr std::size_t kAnswerBytesMax = std::size_t{1} << 20U;
 constexpr std::size_t kQuotedBytesMax = 300;
 constexpr std::chrono::seconds kTimeout(20);
-// For credentials that do not expire: a program must not run for each request.
-constexpr std::uint64_t kLifeMillis = 3'600'000;
+// How long credentials without an expiry are cached, so that a credential_process does not run for each request.
+constexpr std::uint64_t kDefaultLifetimeMillis = 3'600'000;
 
 }  // namespace
 
 std::string IssuerContext::Variable(const char* name) const { return std::string(TrimSpace(environment(name))); }
 
-std::unexpected<Error> NoCredentials(std::string cause, bool may_pass) {
-  return std::unexpected(Error{ErrorKind::kIo, std::move(cause), may_pass ? EAGAIN : 0});
+std::unexpected<Error> NoCredentials(std::string cause, bool is_retryable) {
+  return std::unexpected(Error{ErrorKind::kIo, std::move(cause), is_retryable ? EAGAIN : 0});
 }
 
-std::expected<std::string, IssuerError> Ask(const IssuerContext& context, const std::string& issuer,
-                                            HttpRequest request) {
+std::expected<std::string, IssuerError> SendToIssuer(const IssuerContext& context, const std::string& issuer,
+                                                     HttpRequest request) {
   request.answer_bytes_max = kAnswerBytesMax;
   if (request.timeout.count() == 0) request.timeout = kTimeout;
   request.connect_timeout = request.stall_timeout = request.timeout;
   auto response = context.http.Send(request);
-  const auto failed = [&](const std::string& cause, bool may_pass) {
+  const auto failed = [&](const std::string& cause, bool is_retryable) {
     const long http_status = response ? response->status : 0;
-    return std::unexpected(IssuerError{NoCredentials(issuer + ": " + cause, may_pass).error(), http_status});
+    return std::unexpected(IssuerError{NoCredentials(issuer + ": " + cause, is_retryable).error(), http_status});
   };
-  if (!response) return failed(response.error().cause, response.error().may_pass());
+  if (!response) return failed(response.error().cause, response.error().is_retryable());
   if (response->status == 200) return std::move(response->body);
   const auto said = ParseError(response->body);
-  // STS gives these with status 400.
+  // STS returns these transient errors with the status 400.
   const bool is_transient = said && (said->code.starts_with("Throttling") || said->code == "IDPCommunicationError");
   return failed("HTTP " + std::to_string(response->status) +
                     (said ? " " + (said->code + ": " + said->message).substr(0, kQuotedBytesMax) : ""),
@@ -61,7 +61,7 @@ Result<Credentials> ParseJsonCredentials(const std::string& text, const std::str
   };
   const std::string expiry = field("Expiration");
   Credentials keys{field("AccessKeyId"), field("SecretAccessKey"), field("SessionToken") + field("Token"),
-                   expiry.empty() ? WallMillis(SystemTime().value() + kLifeMillis) : ParseTime(expiry)};
+                   expiry.empty() ? WallMillis(SystemTime().value() + kDefaultLifetimeMillis) : ParseTime(expiry)};
   if (!keys.access_key.empty() && !keys.secret_key.empty() && keys.expires_at) return keys;
   return NoCredentials(issuer + " must give JSON with AccessKeyId and SecretAccessKey, and any Expiration in RFC 3339");
 }

@@ -14,11 +14,11 @@ namespace {
 
 constexpr const char* kRelativeUri = "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI";
 constexpr const char* kFullUri = "AWS_CONTAINER_CREDENTIALS_FULL_URI";
-// Outside EC2 the instance's address never answers.
+// The timeout is short because, outside EC2, the instance metadata address never responds.
 constexpr std::chrono::seconds kInstanceTimeout(1);
 
 // The request carries a token, so plain HTTP may go only to this machine or to the container agent.
-bool MayGetToken(std::string_view url) {
+bool IsSafeForToken(std::string_view url) {
   constexpr std::string_view kPlain = "http://";
   constexpr std::array<std::string_view, 5> kHosts = {"localhost", "[::1]", "169.254.170.2", "169.254.170.23",
                                                       "[fd00:ec2::23]"};
@@ -49,10 +49,10 @@ bool HasContainerEndpoint(const IssuerContext& context) {
   return !context.Variable(kRelativeUri).empty() || !context.Variable(kFullUri).empty();
 }
 
-Result<Credentials> AskContainerEndpoint(const IssuerContext& context) {
+Result<Credentials> FetchContainerCredentials(const IssuerContext& context) {
   const std::string relative = context.Variable(kRelativeUri);
   const std::string url = relative.empty() ? context.Variable(kFullUri) : "http://169.254.170.2" + relative;
-  if (!MayGetToken(url)) {
+  if (!IsSafeForToken(url)) {
     return NoCredentials(std::string(relative.empty() ? kFullUri : kRelativeUri) +
                          " must lead to https://, to loopback or to the container agent");
   }
@@ -65,25 +65,26 @@ Result<Credentials> AskContainerEndpoint(const IssuerContext& context) {
   HttpRequest request{.method = "GET",
                       .url = url,
                       .ca_file = CaFileOrSystem(context.files, context.Variable("AWS_CA_BUNDLE")),
-                      .is_direct = true};
+                      .bypasses_proxy = true};
   if (!token.empty()) request.headers["authorization"] = token;
-  ASSIGN_OR_RETURN(const std::string answer, Ask(context, issuer, std::move(request)));
+  ASSIGN_OR_RETURN(const std::string answer, SendToIssuer(context, issuer, std::move(request)));
   return ParseJsonCredentials(answer, issuer);
 }
 
-Result<Credentials> AskInstanceMetadata(const IssuerContext& context) {
+Result<Credentials> FetchInstanceCredentials(const IssuerContext& context) {
   if (IsTrue(context, "AWS_EC2_METADATA_DISABLED")) return NoCredentials("AWS_EC2_METADATA_DISABLED is set");
   const std::string endpoint = InstanceEndpoint(context);
   const std::string issuer = "the instance metadata at " + endpoint;
   const auto ask = [&](const char* method, const std::string& path, Headers headers) {
-    return Ask(context, issuer,
-               {.method = method,
-                .url = endpoint + path,
-                .headers = std::move(headers),
-                .is_direct = true,
-                .timeout = kInstanceTimeout});
+    return SendToIssuer(context, issuer,
+                        {.method = method,
+                         .url = endpoint + path,
+                         .headers = std::move(headers),
+                         .bypasses_proxy = true,
+                         .timeout = kInstanceTimeout});
   };
-  // Version 1 needs no token. A container may get no answer with one, because that has a hop limit.
+  // IMDSv1 needs no token, so a failure here is not fatal. In a container the IMDSv2 token may never arrive, because
+  // the response has a hop limit.
   const auto token = ask("PUT", "/latest/api/token", {{"x-aws-ec2-metadata-token-ttl-seconds", "60"}});
   if (!token && IsTrue(context, "AWS_EC2_METADATA_V1_DISABLED")) return std::unexpected(token.error());
   Headers headers;

@@ -1,4 +1,4 @@
-// A profile's credential_process.
+// Runs the credential_process of an AWS profile.
 #include <fcntl.h>
 #include <poll.h>
 #include <spawn.h>
@@ -24,15 +24,16 @@ constexpr std::chrono::seconds kTimeout(60);
 constexpr int kPollMillis = 50;
 constexpr std::size_t kOutputBytesMax = std::size_t{64} << 10U;
 
-// As a shell splits it: at blanks, but not within quotes or after a backslash.
-std::vector<std::string> WordsOf(const std::string& command) {
+// Splits `command` into words as a shell does: at blanks, but not within quotes or after a backslash.
+std::vector<std::string> SplitCommand(const std::string& command) {
   std::vector<std::string> words;
   char quote = '\0';
   bool is_in_word = false;
   for (std::size_t at = 0; at < command.size(); ++at) {
     const char c = command[at];
     const bool separates = quote == '\0' && (c == ' ' || c == '\t');
-    if (!std::exchange(is_in_word, !separates) && !separates) words.emplace_back();
+    if (!is_in_word && !separates) words.emplace_back();
+    is_in_word = !separates;
     if (c == '\\' && quote != '\'' && at + 1 < command.size()) {
       words.back() += command[++at];
     } else if (quote == '\0' ? c == '"' || c == '\'' : c == quote) {
@@ -44,7 +45,8 @@ std::vector<std::string> WordsOf(const std::string& command) {
   return words;
 }
 
-// Returns 0 or an errno. The child gets none of this process's signal settings.
+// Starts the command with `output` as its stdout, and returns 0 or an errno. The child inherits none of this process's
+// signal settings.
 int Spawn(std::vector<std::string> words, int output, pid_t& child) {
   std::vector<char*> arguments;
   arguments.reserve(words.size() + 1);
@@ -70,7 +72,7 @@ int Spawn(std::vector<std::string> words, int output, pid_t& child) {
   return code;
 }
 
-// Reads `input`, which does not block, until `child` has exited. Errors: why that has failed. The child is reaped.
+// Reads the non-blocking pipe `input` until `child` has exited, and reaps the child. Errors: the cause of the failure.
 std::expected<std::string, std::string> OutputOf(pid_t child, int input, const HttpClient& http) {
   const auto deadline = steady_clock::now() + kTimeout;
   std::string output;
@@ -99,8 +101,8 @@ std::expected<std::string, std::string> OutputOf(pid_t child, int input, const H
 }  // namespace
 
 Result<Credentials> RunCredentialProcess(const IssuerContext& context, const std::string& command) {
-  const std::vector<std::string> words = WordsOf(command);
-  // The arguments may hold a secret.
+  const std::vector<std::string> words = SplitCommand(command);
+  // Errors name only the program, because its arguments may hold a secret.
   const std::string issuer = "the credential_process " + words.front();
   std::array<int, 2> ends{};
   if (pipe2(ends.data(), O_CLOEXEC) != 0) return FailedCall(errno, "pipe for", issuer);

@@ -27,7 +27,7 @@ Result<ProfileFiles> ProfileFiles::Read(FileSystem& files, const Location& locat
   return read;
 }
 
-// A service may have no home, or no right to enter it.
+// An inaccessible ~/.aws counts as absent, because a service may have no home directory, or no right to enter it.
 Result<void> ProfileFiles::ReadOne(FileSystem& files, const std::string& path, bool must_exist, Profiles& profiles) {
   const auto bytes = ReadSecretFile(files, path);
   if (!bytes) {
@@ -35,7 +35,7 @@ Result<void> ProfileFiles::ReadOne(FileSystem& files, const std::string& path, b
     const bool is_absent = code == ENOENT || code == ENOTDIR || (code == EACCES && path.contains("/.aws/"));
     if (!is_absent || must_exist)
       return NoCredentials("no credentials (" + bytes.error().detail + "): " + kCredentialsRemedy);
-    if (path == keys_path_) unread_ = bytes.error().detail + "; ";
+    if (path == keys_path_) read_error_prefix_ = bytes.error().detail + "; ";
     return {};
   }
   const auto text = DecodeText(*bytes);

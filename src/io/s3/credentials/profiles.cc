@@ -9,16 +9,17 @@
 namespace metasrv::io::s3 {
 namespace {
 
-// Without a comment behind it.
-std::string_view FirstWord(std::string_view value) {
+// Returns the first word of `value` if a comment follows that word, and otherwise all of `value`.
+std::string_view StripComment(std::string_view value) {
   const std::size_t end = std::min(value.find_first_of(" \t"), value.size());
   return TrimSpace(value.substr(end)).find_first_of("#;") == 0 ? value.substr(0, end) : value;
 }
 
 void SetKey(Profile& profile, const std::string& key, std::string_view value) {
-  // Other servers allow blanks and `#` in a secret key, so only one of Amazon's length can have a comment.
+  // Servers other than Amazon's allow blanks and `#` in a secret key. So a comment is stripped only from a secret key
+  // of Amazon's length.
   constexpr std::size_t kAmazonSecretChars = 40;
-  const std::string_view word = FirstWord(value);
+  const std::string_view word = StripComment(value);
   const bool keeps_all = key == "aws_secret_access_key" && word.size() != kAmazonSecretChars;
   if (!value.empty()) profile[key] = keeps_all ? value : word;
 }
@@ -28,7 +29,7 @@ void SetKey(Profile& profile, const std::string& key, std::string_view value) {
 Profiles ParseProfiles(std::string_view text) {
   Profiles profiles;
   std::string section;
-  std::string parent;                                  // of the nested lines
+  std::string parent;                                  // the key under which nested lines belong
   std::size_t nested_beyond = std::string_view::npos;  // lines that are indented further belong to a key such as `s3 =`
   while (!text.empty()) {
     const std::string_view untrimmed = TakeUntil(text, text.contains('\n') ? '\n' : '\r');

@@ -10,11 +10,11 @@ namespace metasrv::io::s3 {
 
 using Profiles = std::map<std::string, Profile>;
 
-// The INI dialect of the AWS tools. Keys above the first section, as from `aws configure export-credentials`, form the
-// section "". A key that is nested below `s3 =` becomes "s3.KEY".
+// Parses the INI dialect of the AWS tools. Keys above the first section, as from `aws configure export-credentials`,
+// form the section "". A key that is nested below `s3 =` becomes "s3.KEY".
 [[nodiscard]] Profiles ParseProfiles(std::string_view text);
 
-// The section [NAME] or [profile NAME]; null if there is none.
+// Returns the section [NAME] or [profile NAME], or null if there is none.
 [[nodiscard]] const Profile* FindProfile(const Profiles& profiles, const std::string& name);
 
 }  // namespace metasrv::io::s3

@@ -1,4 +1,4 @@
-// Roles, by the Security Token Service.
+// Assumes IAM roles through the Security Token Service (STS).
 #include <utility>
 
 #include "common/result.h"
@@ -9,7 +9,7 @@
 namespace metasrv::io::s3 {
 namespace {
 
-// `source`: signs the request; null: the request has a token instead.
+// `source` signs the request. It is null if the request carries a web identity token instead.
 Result<Credentials> CallSts(const IssuerContext& context, const Role& role, Query form, const Credentials* source) {
   const auto address = StsAddressOf(context.location, context.environment);
   if (!address) return NoCredentials(address.error());
@@ -23,17 +23,17 @@ Result<Credentials> CallSts(const IssuerContext& context, const Role& role, Quer
     headers = Sign({"POST", "/", "", body, context.location.region, now, "sts"}, *std::move(headers), *source);
     if (!headers) return NoCredentials(kCannotSign);
   }
-  // The CA of a private store does not vouch for Amazon's STS.
+  // `ca_file` is the CA of a private store, which cannot verify Amazon's STS.
   const bool is_amazon = address->host.contains(".amazonaws.com");
   const std::string ca_file = is_amazon ? context.Variable("AWS_CA_BUNDLE") : context.location.ca_file;
   const std::string url = address->scheme + "://" + address->host + "/";
   const std::string issuer = form.at("Action") + " " + role.arn + " at " + url;
-  ASSIGN_OR_RETURN(const std::string answer, Ask(context, issuer,
-                                                 {.method = "POST",
-                                                  .url = url,
-                                                  .headers = *std::move(headers),
-                                                  .body = body,
-                                                  .ca_file = CaFileOrSystem(context.files, ca_file)}));
+  ASSIGN_OR_RETURN(const std::string answer, SendToIssuer(context, issuer,
+                                                          {.method = "POST",
+                                                           .url = url,
+                                                           .headers = *std::move(headers),
+                                                           .body = body,
+                                                           .ca_file = CaFileOrSystem(context.files, ca_file)}));
   const auto credentials = ParseRoleCredentials(answer, form.at("Action"));
   if (!credentials) return NoCredentials(issuer + ": the answer has no credentials; check AWS_ENDPOINT_URL_STS");
   return *credentials;

@@ -20,7 +20,7 @@ std::unique_ptr<ObjectStore> SimBucket::Connect(NodeId node, const SimFileSystem
                                                SimBucketConnection::Process{node, world_->Incarnation(node), &files});
 }
 
-void SimBucket::Mend() {
+void SimBucket::ClearFaults() {
   faults_ = {.latency_min = faults_.latency_min, .latency_max = faults_.latency_max};
   node_faults_.clear();
 }
@@ -51,7 +51,7 @@ std::optional<std::uint64_t> SimBucket::free_bytes() const {
   return space_.capacity - std::min(space_.capacity, used_bytes());
 }
 
-Result<void> SimBucket::CheckRoom(const std::string& name, std::size_t bytes) const {
+Result<void> SimBucket::CheckCapacity(const std::string& name, std::size_t bytes) const {
   if (space_.capacity == UINT64_MAX || used_bytes() + bytes <= space_.capacity) return {};
   return std::unexpected(Error{ErrorKind::kNoSpace, "write " + name + ": the bucket is full"});
 }

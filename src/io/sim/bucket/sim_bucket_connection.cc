@@ -28,10 +28,11 @@ class SimBucketUpload final : public ObjectUpload {
   SimBucketUpload(SimBucketConnection& connection, std::string name, std::uint64_t id)
       : connection_(connection), bucket_(connection.bucket_), name_(std::move(name)), id_(id) {}
 
-  // A part has a number, so that sending it again changes nothing.
+  // S3 numbers the parts, so a repeated part changes nothing. The append is therefore not passed as a repeatable
+  // Effect.
   Result<void> Append(std::string_view bytes) override {
     RETURN_IF_ERROR(CallIfOpen("upload a part of ", {}));
-    RETURN_IF_ERROR(bucket_.CheckRoom(name_, bytes.size()));
+    RETURN_IF_ERROR(bucket_.CheckCapacity(name_, bytes.size()));
     bucket_.uploads_[id_].bytes += bytes;
     return {};
   }
@@ -62,19 +63,19 @@ class SimBucketUpload final : public ObjectUpload {
 
 Result<void> SimBucketConnection::Put(const std::string& name, std::string_view bytes) {
   RETURN_IF_ERROR(CheckObjectName(name));
-  RETURN_IF_ERROR(bucket_.CheckRoom(name, bytes.size()));
+  RETURN_IF_ERROR(bucket_.CheckCapacity(name, bytes.size()));
   return Call("put " + name, [&bucket = bucket_, name, copy = std::string(bytes)] { bucket.Store(name, copy); });
 }
 
 Result<std::unique_ptr<ObjectUpload>> SimBucketConnection::BeginUpload(const std::string& name) {
   RETURN_IF_ERROR(CheckObjectName(name));
-  // A repeated request begins another upload, which no client knows.
+  // A repeated request begins a second upload, whose id no client knows.
   RETURN_IF_ERROR(Call("begin " + name, [&bucket = bucket_, name] { bucket.uploads_[++bucket.last_id_].name = name; }));
   return std::make_unique<SimBucketUpload>(*this, name, bucket_.uploads_.rbegin()->first);
 }
 
 Result<void> SimBucketConnection::AbortUploads(const std::string& prefix) {
-  // A client lists the uploads and aborts them by id, so a late request spares the younger ones.
+  // A real client lists the uploads and aborts them by id, so a late request spares the uploads that began after it.
   return Call("abort the uploads of " + prefix, [&bucket = bucket_, prefix, last_id = bucket_.last_id_] {
     std::erase_if(bucket.uploads_, [&](const auto& upload) {
       return upload.first <= last_id && upload.second.name.starts_with(prefix);
@@ -142,7 +143,7 @@ std::string_view SimBucketConnection::CallWithFaults(const Process& process, con
   };
   world.Block(draws.BetweenAt(kBucketLatency, actor, number, faults.latency_min, faults.latency_max));
   if (happens(kBucketStall, faults.stall_ppm)) world.Block(up_to(kBucketStallTime, faults.stall_max));
-  // A job that a crash interrupts ends in one of its calls.
+  // If the process has crashed, each call of its interrupted job has an even chance of being the last.
   is_closed_ = !world.Alive(process.node) && draws.BetweenAt(kBucketDeath, actor, number, 0, 1) == 0;
 
   if (happens(kBucketFail, faults.fail_ppm)) return "the bucket is unavailable";

@@ -9,16 +9,16 @@
 
 namespace metasrv::io {
 
-// What SimBucket::Connect returns.
+// One client's view of a SimBucket, which adds latency and faults to each call. SimBucket::Connect creates it.
 class SimBucketConnection final : public ObjectStore {
  public:
   struct Process {
     NodeId node;
-    std::uint32_t incarnation = 0;
+    std::uint32_t incarnation = 0;  // the node's restart count
     const SimFileSystem* files = nullptr;
   };
 
-  // Without a process there are no faults.
+  // A connection without a `process` has no faults.
   SimBucketConnection(SimBucket& bucket, std::optional<Process> process) : bucket_(bucket), process_(process) {}
 
   [[nodiscard]] Result<void> Put(const std::string& name, std::string_view bytes) override;
@@ -28,23 +28,23 @@ class SimBucketConnection final : public ObjectStore {
   [[nodiscard]] Result<std::vector<ObjectInfo>> List(const std::string& prefix, const std::string& after,
                                                      std::size_t count) override;
   [[nodiscard]] Result<void> Delete(const std::string& name) override;
-  [[nodiscard]] bool leaves_markers() const override { return bucket_.is_versioned_; }
+  [[nodiscard]] bool leaves_delete_markers() const override { return bucket_.is_versioned_; }
   [[nodiscard]] std::optional<std::uint64_t> FreeBytes() override { return bucket_.free_bytes(); }
   void Cancel() override { is_closed_ = true; }
 
  private:
   friend class SimBucketUpload;
-  // What the call does to the bucket; empty for a read. It may run after the connection is gone.
+  // The change that a call makes to the bucket; empty for a read. It may run after the connection is destroyed.
   using Effect = std::function<void()>;
 
-  // One request, with its latency and its faults.
+  // Simulates one request, with its latency and its faults.
   [[nodiscard]] Result<void> Call(const std::string& what, const Effect& effect = {});
-  // The cause of the failure; empty if the call succeeds.
+  // Returns the cause of the failure, or "" if the call succeeds.
   [[nodiscard]] std::string_view CallWithFaults(const Process& process, const Effect& effect);
 
   SimBucket& bucket_;
   const std::optional<Process> process_;
-  bool is_closed_ = false;  // cancelled, or its process has died
+  bool is_closed_ = false;  // the connection was cancelled, or its process has died
 };
 
 }  // namespace metasrv::io

@@ -8,8 +8,8 @@
 
 namespace metasrv::io {
 
-// Workers for a simulated tool, which takes no virtual time: Add runs the job. A job that a job adds to its own worker
-// runs behind it.
+// Workers for a simulated tool, which takes no virtual time: Add runs the job at once. If a job adds a job to its own
+// worker, the new job runs after the current one.
 class InlineWorkers final : public Workers {
  public:
   [[nodiscard]] std::unique_ptr<Worker> Start(const char* /*name*/) override { return std::make_unique<Inline>(); }
@@ -25,7 +25,7 @@ class InlineWorkers final : public Workers {
     void WaitForJobs(std::size_t /*jobs_max*/) override {}
 
    private:
-    std::deque<Task> jobs_;  // the first one runs
+    std::deque<Task> jobs_;  // the front job is running
   };
 };
 

@@ -19,7 +19,7 @@ constexpr DrawKind kReadDelay("disk.read_delay");
 constexpr DrawKind kStateJobSize("disk.state_job_size");
 constexpr DrawKind kShort("disk.short");
 constexpr DrawKind kCallsBeforeDeath("disk.calls_before_death");
-// The longest job, which makes a file of the log, has about so many calls.
+// The longest job, which creates a log file, makes about this many file system calls.
 constexpr std::uint64_t kJobCallsMax = 12;
 
 DiskPart PartOfThread(std::string_view name) {
@@ -39,13 +39,13 @@ class SimWorker final : public Worker {
   SimWorker& operator=(const SimWorker&) = delete;
 
   void Add(Task job) override;
-  // Runs the jobs at once.
+  // Runs the excess jobs at once, without advancing the time.
   void WaitForJobs(std::size_t jobs_max) override;
 
   [[nodiscard]] bool is_busy() const { return !jobs_.empty(); }
   // Requires: is_busy().
   void RunOne();
-  // A stall may have ended.
+  // Continues with the job that a stall has held, if the stall has ended.
   void Resume();
 
  private:
@@ -57,9 +57,9 @@ class SimWorker final : public Worker {
   const DiskPart part_;
   const Actor actor_;
   std::deque<Task> jobs_;
-  EventId event_ = 0;      // of the first job
-  bool is_due_ = false;    // and stalled
-  Instant blocked_until_;  // by the last job
+  EventId event_ = 0;              // the scheduled run of the first job; 0 if none
+  bool is_held_by_stall_ = false;  // the first job is due, but its DiskPart is stalled
+  Instant blocked_until_;          // the previous job blocks the thread until then
 };
 
 SimWorker::SimWorker(SimDisk& disk, DiskPart part) : disk_(disk), part_(part), actor_(disk.actor_) {
@@ -84,7 +84,7 @@ void SimWorker::WaitForJobs(std::size_t jobs_max) {
 
 void SimWorker::RunOne() {
   disk_.world_.Cancel(std::exchange(event_, 0));
-  is_due_ = false;
+  is_held_by_stall_ = false;
   Task job = std::move(jobs_.front());
   jobs_.pop_front();
   const Duration blocked = disk_.RunJob(part_, std::move(job));
@@ -92,11 +92,13 @@ void SimWorker::RunOne() {
 }
 
 void SimWorker::Resume() {
-  if (!disk_.stalled_[SimDisk::Index(part_)] && std::exchange(is_due_, false)) Schedule(Duration());
+  if (disk_.stalled_[SimDisk::Index(part_)] || !is_held_by_stall_) return;
+  is_held_by_stall_ = false;
+  Schedule(Duration());
 }
 
 void SimWorker::BeginNext() {
-  if (jobs_.empty() || event_ != 0 || is_due_ || !disk_.world_.Alive(actor_)) return;
+  if (jobs_.empty() || event_ != 0 || is_held_by_stall_ || !disk_.world_.Alive(actor_)) return;
   Schedule(disk_.DrawLatency(part_));
   if (disk_.listener_.on_job_begun) disk_.listener_.on_job_begun(part_);
 }
@@ -109,13 +111,13 @@ void SimWorker::Schedule(Duration delay) {
 void SimWorker::OnDue() {
   event_ = 0;
   if (const Instant now = disk_.world_.now(); now < blocked_until_) return Schedule(blocked_until_ - now);
-  is_due_ = disk_.stalled_[SimDisk::Index(part_)];
-  if (is_due_) return;
+  is_held_by_stall_ = disk_.stalled_[SimDisk::Index(part_)];
+  if (is_held_by_stall_) return;
   RunOne();
   BeginNext();
 }
 
-bool SimDisk::OrderedFault::IsDue(FileCall call) {
+bool SimDisk::ScheduledFault::IsDue(FileCall call) {
   if (renames_before == 0) return calls_before-- == 0;
   if (call == FileCall::kRename) --renames_before;
   return false;
@@ -137,7 +139,7 @@ void SimDisk::BeginProcess(Actor actor) {
 }
 
 void SimDisk::KillProcess() {
-  // Half of the deaths come before the disk has begun any of the jobs.
+  // In half of the cases, the process dies before any queued job has begun.
   const std::uint64_t calls = world_.draws().Between(kCallsBeforeDeath, ActorOf(node_), 0, 2 * kJobCallsMax);
   if (calls <= kJobCallsMax) {
     FailCall(calls * calls / kJobCallsMax, {.halts = true});
@@ -156,13 +158,17 @@ void SimDisk::FailCall(std::uint64_t calls, CallFault fault, std::uint64_t renam
 }
 
 bool SimDisk::EndFailCall() {
-  const bool is_pending = std::exchange(call_fault_, std::nullopt).has_value();
-  return std::exchange(has_call_fault_, false) && !is_pending;
+  const bool was_injected = has_call_fault_ && !call_fault_.has_value();
+  call_fault_.reset();
+  has_call_fault_ = false;
+  return was_injected;
 }
 
 void SimDisk::SetSlowdown(std::uint32_t factor) {
   CHECK_GT(factor, 0U);
-  if (std::exchange(slowdown_, factor) != factor) world_.Remark(MarkKind::kDisk, node_, {}, factor);
+  if (slowdown_ == factor) return;
+  slowdown_ = factor;
+  world_.Remark(MarkKind::kDisk, node_, {}, factor);
 }
 
 void SimDisk::SetStalled(bool stalled, DiskPart part) {
@@ -177,7 +183,7 @@ void SimDisk::SetStalled(bool stalled) {
   SetStalled(stalled, DiskPart::kState);
 }
 
-void SimDisk::Mend() {
+void SimDisk::ClearFaults() {
   SetSlowdown(1);
   SetStalled(false);
   SetStalled(false, DiskPart::kLogReads);
@@ -202,7 +208,7 @@ Duration SimDisk::DrawLatency(DiskPart part) {
     return between(kind, faults_.read_min, faults_.read_max) +
            (is_slow ? between(kReadDelay, Duration(), faults_.read_slow_max) : Duration());
   }
-  // A flush or an install consists of several jobs, of which most are short.
+  // A flush or a snapshot install consists of several jobs, most of which are short.
   if (part == DiskPart::kState && draws.BetweenAt(kStateJobSize, actor, number, 0, 2) != 0) {
     return between(kind, faults_.read_min, faults_.read_max) * slowdown_;
   }
@@ -231,7 +237,8 @@ CallFault SimDisk::OnCall(FileCall call, const std::string& path) {
 CallFault SimDisk::FaultOf(FileCall call) {
   if (running_ && job_fault_ && job_fault_->IsDue(call)) return std::exchange(job_fault_, std::nullopt)->fault;
   const bool transfers = call == FileCall::kRead || call == FileCall::kWrite;
-  if ((transfers || call == FileCall::kSync) && running_ && std::exchange(fails_next_[Index(*running_)], false)) {
+  if ((transfers || call == FileCall::kSync) && running_ && fails_next_[Index(*running_)]) {
+    fails_next_[Index(*running_)] = false;
     return {.error = EIO};
   }
   return {.is_short =

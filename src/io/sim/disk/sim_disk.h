@@ -15,18 +15,19 @@
 
 namespace metasrv::io {
 
-// Which threads of the stores a fault strikes. Each kind can hang while the others go on.
+// The groups of storage threads that a fault can target. Each group can hang while the others continue.
 enum class DiskPart : std::uint8_t { kLog, kState, kLogReads, kOther };
 
 class SimWorker;
 
-// The disk of one machine: its file system, and the threads through which a process uses it. A job of such a thread
-// runs in one event, after the time that its I/O takes. A process that dies leaves a drawn part of each job done.
-// All decisions are drawn under the names "disk.*" with the node as the actor.
+// The disk of one simulated machine: its file system, and the worker threads through which a process uses it. A
+// worker's job runs in one event, after the time that its I/O takes. A process that dies leaves a random part of each
+// job done. All decisions are drawn under the names "disk.*" with the node as the actor.
 class SimDisk final : public Workers {
  public:
   struct Listener {
     std::function<void(DiskPart part)> on_job_begun;  // must not kill the node at once, but may schedule events
+    // Reports a blocking file call that the node has made on its event loop.
     std::function<void(FileCall call, const std::string& path)> on_call_from_loop;
   };
 
@@ -36,56 +37,57 @@ class SimDisk final : public Workers {
 
   [[nodiscard]] SimFileSystem& files() { return files_; }
   [[nodiscard]] const SimFileSystem& files() const { return files_; }
-  // For the process that began last. A worker must not outlive the disk.
+  // Starts a worker for the most recently started process. A worker must not outlive the disk.
   [[nodiscard]] std::unique_ptr<Worker> Start(const char* name) override;
   void SetListener(Listener listener) { listener_ = std::move(listener); }
 
   // --- Processes ---
   void BeginProcess(Actor actor);
-  // The process dies, and the page cache lives on. World::Kill comes first.
+  // Kills the process, but keeps the page cache. Requires: World::Kill was called first.
   void KillProcess();
-  // Whether an injected error has struck a job of the process that began last.
+  // Whether an injected error has hit a job of the most recently started process.
   [[nodiscard]] bool has_failed() const { return has_failed_; }
   [[nodiscard]] bool has_run_out_of_space() const { return has_run_out_of_space_; }
 
   // --- Faults that the harness sets ---
   [[nodiscard]] const DiskFaults& faults() const { return faults_; }
-  // Jobs take `factor` times as long from the next one on. Requires: factor > 0.
+  // Makes jobs take `factor` times as long, from the next job on. Requires: factor > 0.
   void SetSlowdown(std::uint32_t factor);
-  // Each write of the log takes this much longer.
+  // Adds `latency` to each write of the log.
   void SetExtraLatency(Duration latency) { extra_latency_ = latency; }
-  // While stalled, no job of that part completes; those that are due complete when the stall ends.
+  // While stalled, no job of `part` completes. Jobs that are due complete when the stall ends.
   void SetStalled(bool stalled, DiskPart part);
-  // The writes of both stores.
+  // Stalls or resumes the writes of both the log store and the state store.
   void SetStalled(bool stalled);
-  // What the file system reports as free. Calls fail for lack of space only when they are told to.
+  // Sets the free space that the file system reports. This fails no call: ENOSPC must be injected separately.
   void SetFreeBytes(std::uint64_t bytes) {
     files_.SetFreeBytes(bytes);
     ++space_change_count_;
   }
   [[nodiscard]] std::uint64_t free_bytes() const { return files_.free_bytes(); }
-  // While this stays the same, a disk that is full has been so all the time.
+  // Counts the calls of SetFreeBytes. If the count has not changed, a disk that is full has been full throughout.
   [[nodiscard]] std::uint64_t space_change_count() const { return space_change_count_; }
-  // The next read, write or fsync in a job of that part fails with EIO.
+  // Makes the next read, write or fsync in a job of `part` fail with EIO.
   void FailNext(DiskPart part) { fails_next_[Index(part)] = true; }
-  // The same for any call of any job, after `calls` more of them.
+  // Lets the jobs make `calls` more file system calls of any kind, and fails the next one with the errno `error`.
   void FailCallOfJob(std::uint64_t calls, int error) { job_fault_ = {calls, {.error = error}}; }
-  // After `renames` more renames, and then `calls` more calls of the file system, the next one gets `fault`.
+  // Lets `renames` renames and then `calls` more file system calls pass, and injects `fault` into the next call.
   void FailCall(std::uint64_t calls, CallFault fault, std::uint64_t renames = 0);
-  // Takes FailCall back. Whether it has struck.
+  // Cancels FailCall. Returns whether its fault was injected.
   bool EndFailCall();
-  // Takes all of this back, and failures that have not struck yet.
-  void Mend();
+  // Ends the slowdown, the stalls of the stores, the lack of space and randomly slow jobs. Cancels a pending FailNext
+  // or FailCallOfJob.
+  void ClearFaults();
 
  private:
   friend class SimWorker;
   static constexpr std::size_t kParts = 4;
-  struct OrderedFault {
+  struct ScheduledFault {
     std::uint64_t calls_before = 0;
     CallFault fault;
     std::uint64_t renames_before = 0;
 
-    // Counts `call`, and tells whether it gets the fault.
+    // Counts `call`, and returns whether it gets the fault.
     bool IsDue(FileCall call);
   };
 
@@ -104,14 +106,14 @@ class SimDisk final : public Workers {
   Listener listener_;
   Actor actor_;
   std::vector<SimWorker*> workers_;
-  std::optional<DiskPart> running_;  // of the job that runs
+  std::optional<DiskPart> running_;  // the part of the job that is running, if any
   std::array<std::uint64_t, kParts> job_counts_{};
-  std::uint64_t transfer_count_ = 0;
+  std::uint64_t transfer_count_ = 0;  // numbers the reads and writes, for the draw of short ones
   std::array<bool, kParts> stalled_{};
   std::array<bool, kParts> fails_next_{};
-  std::optional<OrderedFault> job_fault_;
-  std::optional<OrderedFault> call_fault_;
-  bool has_call_fault_ = false;  // also after it has struck
+  std::optional<ScheduledFault> job_fault_;
+  std::optional<ScheduledFault> call_fault_;
+  bool has_call_fault_ = false;  // set by FailCall, and stays set after the fault was injected
   std::uint64_t space_change_count_ = 0;
   std::uint32_t slowdown_ = 1;
   Duration extra_latency_;

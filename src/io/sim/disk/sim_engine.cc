@@ -41,12 +41,12 @@ class SimFrozenRows final : public FrozenRows {
       CHECK(!blocked_);
       upper_ = upper;
       at_ = owner_.rows_.LowerBound(lower);
-      Settle();
+      UpdateValidity();
     }
     void Next() override {
       CHECK(valid_);
       at_.Next();
-      Settle();
+      UpdateValidity();
     }
     [[nodiscard]] bool Valid() const override { return valid_; }
     [[nodiscard]] std::string_view key() const override { return at_.row().first; }
@@ -54,7 +54,7 @@ class SimFrozenRows final : public FrozenRows {
     [[nodiscard]] bool blocked() const override { return blocked_; }
 
    private:
-    void Settle() {
+    void UpdateValidity() {
       const bool has_row = at_.Valid() && (upper_.empty() || key() < upper_);
       blocked_ = has_row && mode_ == ReadMode::kNonBlocking && owner_.DrawBlock();
       valid_ = has_row && !blocked_;
@@ -100,7 +100,11 @@ class SimEngine::Files final : public SortedFiles {
     SimEngineImage next = engine_.live_;
     for (Row& row : std::exchange(rows_, {})) {
       sm::PersistentMap& rows = next.generations[row.generation];
-      row.value ? rows.Put(std::move(row.key), *std::move(row.value)) : rows.Erase(row.key);
+      if (row.value) {
+        rows.Put(std::move(row.key), *std::move(row.value));
+      } else {
+        rows.Erase(row.key);
+      }
     }
     status_ = engine_.Change(std::move(next), /*is_synced=*/true);
   }
@@ -119,16 +123,16 @@ class SimEngine::Files final : public SortedFiles {
   Result<void> status_;
 };
 
-// Maps need no compaction. The store still hears of rounds, since it flushes for them.
-class SimEngine::Rounds final : public BackgroundCompaction {
+// Maps need no compaction. The store is still notified of compaction rounds, because it flushes before them.
+class SimEngine::FakeCompaction final : public BackgroundCompaction {
  public:
-  explicit Rounds(SimEngine& engine) : engine_(engine) {}
-  ~Rounds() override {
+  explicit FakeCompaction(SimEngine& engine) : engine_(engine) {}
+  ~FakeCompaction() override {
     engine_.hooks_ = {};
     engine_.status_ = std::unexpected(Error{ErrorKind::kIo, "the engine is shut down"});
   }
-  Rounds(const Rounds&) = delete;
-  Rounds& operator=(const Rounds&) = delete;
+  FakeCompaction(const FakeCompaction&) = delete;
+  FakeCompaction& operator=(const FakeCompaction&) = delete;
 
   void OnFlushed() override {}
   void OnSwitched(Generation /*generation*/) override {}
@@ -140,7 +144,8 @@ class SimEngine::Rounds final : public BackgroundCompaction {
   SimEngine& engine_;
 };
 
-// What a start reads may be in the page cache only, also after a failed fsync. So it is written again.
+// Open rewrites and fsyncs CURRENT, because the value that it reads may be only in the page cache, even after a failed
+// fsync.
 Result<std::shared_ptr<SimEngine>> SimEngine::Open(SimEngineOptions options, SimEngineImages& images,
                                                    FileSystem& files) {
   const std::string directory = options.directory;
@@ -182,7 +187,13 @@ std::unique_ptr<SortedFiles> SimEngine::NewFiles(FileUse /*use*/) { return std::
 Result<void> SimEngine::Write(Generation generation, std::span<const RowChange> changes) {
   SimEngineImage next = live_;
   sm::PersistentMap& rows = next.generations[generation];
-  for (const auto& [key, value] : changes) value ? rows.Put(std::string(key), std::string(*value)) : rows.Erase(key);
+  for (const auto& [key, value] : changes) {
+    if (value) {
+      rows.Put(std::string(key), std::string(*value));
+    } else {
+      rows.Erase(key);
+    }
+  }
   return Change(std::move(next), prng_.Chance(options_.faults.early_flush_ppm));
 }
 
@@ -193,7 +204,7 @@ Result<void> SimEngine::Drop(Generation first, Generation end) {
   return Change(std::move(next), prng_.Chance(options_.faults.early_flush_ppm));
 }
 
-// As in RocksDB, some of the rows are gone from the disk before the earlier changes are on it.
+// As in RocksDB, some of the rows vanish from the disk before earlier changes are durable.
 Result<void> SimEngine::DropUnread(Generation generation) {
   SimEngineImage durable = images_.At(durable_);
   if (const auto found = durable.generations.find(generation); status_ && found != durable.generations.end()) {
@@ -209,7 +220,7 @@ Result<void> SimEngine::Flush() { return has_unsynced_ ? Change(live_, /*is_sync
 
 std::unique_ptr<BackgroundCompaction> SimEngine::StartCompaction(Generation /*generation*/, CompactionHooks hooks) {
   hooks_ = std::move(hooks);
-  return std::make_unique<Rounds>(*this);
+  return std::make_unique<FakeCompaction>(*this);
 }
 
 Result<void> SimEngine::Change(SimEngineImage next, bool is_synced) {

@@ -21,15 +21,16 @@ struct SimEngineOptions {
   bool read_only = false;
   std::uint64_t seed = 0;
   EngineFaults faults = {};
-  // Called after each successful fsync of CURRENT, the one of Open included; may be empty.
+  // Called after each successful fsync of the file CURRENT, including the one in Open. May be empty.
   std::function<void(SimEngineImages::Number)> on_synced;
 };
 
-// The simulator's StateEngine: persistent maps in memory. A durable change registers an image, and overwrites and
-// fsyncs the file that names it. After a failed call of the file system every change fails. One thread.
+// The simulator's replacement for RocksDB, which keeps the rows in persistent maps in memory. A durable change
+// registers an image of all rows, then writes the image's number to the file CURRENT and fsyncs it. After one failed
+// file system call, every change fails. Not thread-safe.
 class SimEngine final : public StateEngine {
  public:
-  // `images` and `files` outlive the engine. Errors: as of an EngineOpener.
+  // `images` and `files` must outlive the engine. Errors: those of an EngineOpener.
   [[nodiscard]] static Result<std::shared_ptr<SimEngine>> Open(SimEngineOptions options, SimEngineImages& images,
                                                                FileSystem& files);
 
@@ -50,28 +51,29 @@ class SimEngine final : public StateEngine {
 
  private:
   class Files;
-  class Rounds;
+  class FakeCompaction;
 
   SimEngine(SimEngineOptions options, SimEngineImages& images, SimEngineImages::Number durable);
 
-  // Makes `next` the live image, and with `is_synced` the durable one.
+  // Makes `next` the live image, and also the durable one if `is_synced`.
   [[nodiscard]] Result<void> Change(SimEngineImage next, bool is_synced);
   [[nodiscard]] Result<void> Persist(SimEngineImages::Number number);
+  // Notifies the store that a compaction round begins.
   void StartRound(bool is_hinted);
 
   const SimEngineOptions options_;
   SimEngineImages& images_;
   Prng prng_;
-  std::unique_ptr<File> file_;  // CURRENT; null when read-only
+  std::unique_ptr<File> file_;  // the file CURRENT; null when read-only
   SimEngineImage live_;
   SimEngineImages::Number durable_;
   bool has_unsynced_ = false;
-  bool has_changed_ = false;  // since the last round
+  bool has_changed_ = false;  // the rows have changed since the last compaction round
   Result<void> status_;
-  CompactionHooks hooks_;  // empty unless compaction runs
+  CompactionHooks hooks_;  // empty unless compaction is started
 };
 
-// Opens SimEngines with `options`, but for their directory and `read_only`.
+// Returns an opener that opens SimEngines with `options`, except that its caller supplies `directory` and `read_only`.
 [[nodiscard]] EngineOpener SimEngineOpener(SimEngineOptions options, SimEngineImages& images, FileSystem& files);
 
 }  // namespace metasrv::io

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t kRecordBytes = 16;
 
-// The number and its checksum, each as a be64.
+// Returns the number and its checksum, each as 8 big-endian bytes.
 std::string RecordOf(SimEngineImages::Number number) {
   const std::string bytes = GenerationPrefix(number);
   return bytes + GenerationPrefix(Hash64(bytes));
@@ -43,7 +43,7 @@ const SimEngineImage& SimEngineImages::At(Number number) const {
 
 std::string SimEngineImages::PathIn(const std::string& directory) { return JoinPath(directory, "CURRENT"); }
 
-// Two copies of the record in one sector: a write that ends anywhere leaves one of them whole.
+// The file holds two copies of the record in one sector, so a write that stops anywhere leaves one copy intact.
 std::string SimEngineImages::Encode(Number number) { return RecordOf(number) + RecordOf(number); }
 
 Result<SimEngineImages::Number> SimEngineImages::Read(FileSystem& files, const std::string& directory) const {

@@ -22,20 +22,22 @@ struct SimEngineImage {
   [[nodiscard]] const sm::PersistentMap& CurrentRows() const { return RowsOf(CurrentGeneration()); }
 };
 
-// The images of all engines of one simulated world, by number. A state directory has one file, CURRENT, with such a
-// number. So the file system decides what a power cut leaves, and a renamed or copied directory keeps its state.
+// The images of all engines of one simulated world, by number. A state directory has one file, CURRENT, which holds an
+// image's number. So the file system decides which image survives a power failure, and a renamed or copied directory
+// keeps its state.
 class SimEngineImages {
  public:
   using Number = std::uint64_t;
 
   [[nodiscard]] Number Add(SimEngineImage image);
-  // Valid as long as this. Requires: Add has returned `number`.
+  // The reference is valid as long as this object. Requires: Add has returned `number`.
   [[nodiscard]] const SimEngineImage& At(Number number) const;
 
+  // Returns the path of the file CURRENT in `directory`.
   [[nodiscard]] static std::string PathIn(const std::string& directory);
-  // The content of CURRENT. Overwriting it is atomic, also with short writes.
+  // Returns the content of CURRENT for `number`. Overwriting that content is atomic, even with short writes.
   [[nodiscard]] static std::string Encode(Number number);
-  // The number in the CURRENT of `directory`. Errors: kNotFound, kCorrupt, kIo.
+  // Reads the image number from the file CURRENT in `directory`. Errors: kNotFound, kCorrupt, kIo.
   [[nodiscard]] Result<Number> Read(FileSystem& files, const std::string& directory) const;
 
  private:

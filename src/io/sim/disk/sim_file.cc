@@ -23,7 +23,7 @@ Result<void> SimFile::Begin(FileCall call) const {
   return error == 0 ? Result<void>() : Failed(error, call);
 }
 
-std::size_t SimFile::Shortened(std::size_t bytes) const {
+std::size_t SimFile::DrawShortLength(std::size_t bytes) const {
   const std::size_t unit = is_direct_ ? files_.traits_.direct_alignment : 1;
   return bytes <= unit ? bytes : files_.prng_.Between(1, bytes / unit - 1) * unit;
 }
@@ -33,7 +33,7 @@ Result<std::size_t> SimFile::ReadSome(std::uint64_t at, std::span<char> to) cons
   if (fault.error != 0) return Failed(fault.error, FileCall::kRead);
   if (inode_->kind == FileKind::kDirectory) return Failed(EISDIR, FileCall::kRead);
   if (mode_.write && mode_.sequential) return Failed(EBADF, FileCall::kRead);
-  return inode_->data.Read(at, fault.is_short ? to.first(Shortened(to.size())) : to);
+  return inode_->data.Read(at, fault.is_short ? to.first(DrawShortLength(to.size())) : to);
 }
 
 Result<std::size_t> SimFile::WriteSome(std::uint64_t at, std::string_view bytes) {
@@ -42,8 +42,8 @@ Result<std::size_t> SimFile::WriteSome(std::uint64_t at, std::string_view bytes)
   const std::uint64_t alignment = files_.traits_.direct_alignment;
   if (is_direct_ && (at % alignment != 0 || bytes.size() % alignment != 0)) return Failed(EINVAL, FileCall::kWrite);
   const CallFault fault = Intercept(FileCall::kWrite);
-  // The page cache takes whole pages, so a short write ends where a sector does.
-  const std::size_t part = fault.is_short ? Shortened(bytes.size()) : bytes.size();
+  // The page cache takes whole pages, so a short write ends at a sector boundary.
+  const std::size_t part = fault.is_short ? DrawShortLength(bytes.size()) : bytes.size();
   const std::size_t excess = (at + part) % SimFileData::kSectorBytes;
   if (part < bytes.size() && part > excess) bytes = bytes.substr(0, part - excess);
   SimFileData& data = inode_->data;
@@ -95,9 +95,9 @@ Result<void> SimFile::SetDirect(bool direct) {
 
 Result<bool> SimFile::IsAt(const std::string& path) const {
   RETURN_IF_ERROR(Begin(FileCall::kStat));
-  const auto place = files_.Resolve(path, Links::kFollow);
-  if (!place && place.error() != ENOENT) return FailedCall(place.error(), "stat", path);
-  return place && place->inode == inode_;
+  const auto resolved = files_.Resolve(path, Links::kFollow);
+  if (!resolved && resolved.error() != ENOENT) return FailedCall(resolved.error(), "stat", path);
+  return resolved && resolved->inode == inode_;
 }
 
 // Simulated files have no owners and no permissions.
@@ -106,7 +106,7 @@ Result<void> SimFile::CopyAccessFrom(const std::string& path) {
   return model ? Result<void>() : std::unexpected(model.error());
 }
 
-// No other process lives, so only locks of open files can conflict.
+// Only one process runs at a time, so only kOpenFile locks can conflict.
 Result<bool> SimFile::TryLock(LockKind kind) {
   RETURN_IF_ERROR(Begin(FileCall::kLock));
   if (kind == LockKind::kProcess) return mode_.write ? Result<bool>(true) : Failed(EBADF, FileCall::kLock);

@@ -8,7 +8,7 @@
 
 namespace metasrv::io {
 
-// An open file of a SimFileSystem, which outlives its calls.
+// An open file of a SimFileSystem. The file system must outlive every call.
 class SimFile final : public File {
  public:
   SimFile(SimFileSystem& files, std::shared_ptr<SimInode> inode, std::string path, OpenMode mode);
@@ -31,15 +31,15 @@ class SimFile final : public File {
  private:
   [[nodiscard]] CallFault Intercept(FileCall call) const { return files_.Intercept(call, path_, epoch_); }
   [[nodiscard]] std::unexpected<Error> Failed(int code, FileCall call) const;
-  // The error of a call that has no effect when it fails.
+  // Returns the injected error, if any, for a call that has no effect when it fails.
   [[nodiscard]] Result<void> Begin(FileCall call) const;
-  [[nodiscard]] std::size_t Shortened(std::size_t bytes) const;
+  [[nodiscard]] std::size_t DrawShortLength(std::size_t bytes) const;
 
   SimFileSystem& files_;
   const std::shared_ptr<SimInode> inode_;
   const std::string path_;
   const OpenMode mode_;
-  const std::uint64_t epoch_;
+  const std::uint64_t epoch_;  // the SimFileSystem's process count when the file was opened
   bool is_direct_ = false;
 };
 

@@ -18,7 +18,7 @@ std::shared_ptr<SimInode> NewInode(FileKind kind) {
   return inode;
 }
 
-// Removes the first component from `path`, and returns it; empty at the end.
+// Removes the first component from `path`, and returns it. Returns "" if no component is left.
 std::string_view TakeComponent(std::string_view& path) {
   path.remove_prefix(std::min(path.find_first_not_of('/'), path.size()));
   const std::string_view name = path.substr(0, path.find('/'));
@@ -26,8 +26,8 @@ std::string_view TakeComponent(std::string_view& path) {
   return name;
 }
 
-// The errno for giving up the name of `inode`, or 0.
-int WhyNameStays(const SimInode& inode) {
+// Returns the errno with which removing or replacing `inode` fails, or 0 if that is allowed.
+int UnlinkErrorOf(const SimInode& inode) {
   if (inode.is_mount_point) return EBUSY;
   return inode.entries.empty() ? 0 : ENOTEMPTY;
 }
@@ -77,17 +77,17 @@ void SimFileSystem::Load(const Image& image, bool is_synced) {
 }
 
 void SimFileSystem::CreateLink(const std::string& path, std::string target) {
-  const auto place = Resolve(path, Links::kDoNotFollow);
-  CHECK(place.has_value() && place->inode == nullptr);
+  const auto resolved = Resolve(path, Links::kDoNotFollow);
+  CHECK(resolved.has_value() && resolved->inode == nullptr);
   const auto link = NewInode(FileKind::kLink);
   link->target = std::move(target);
-  place->parent->entries[place->name] = place->parent->durable_entries[place->name] = link;
+  resolved->parent->entries[resolved->name] = resolved->parent->durable_entries[resolved->name] = link;
 }
 
 void SimFileSystem::Mount(const std::string& path) {
-  const auto place = Resolve(path, Links::kFollow);
-  CHECK(place.has_value() && place->inode != nullptr);
-  place->inode->is_mount_point = true;
+  const auto resolved = Resolve(path, Links::kFollow);
+  CHECK(resolved.has_value() && resolved->inode != nullptr);
+  resolved->inode->is_mount_point = true;
 }
 
 CallFault SimFileSystem::Intercept(FileCall call, const std::string& path, std::uint64_t epoch) {
@@ -100,7 +100,7 @@ CallFault SimFileSystem::Intercept(FileCall call, const std::string& path, std::
   return fault;
 }
 
-std::expected<SimFileSystem::Place, int> SimFileSystem::Resolve(std::string_view path, Links links) const {
+std::expected<SimFileSystem::ResolvedPath, int> SimFileSystem::Resolve(std::string_view path, Links links) const {
   if (path.empty()) return std::unexpected(ENOENT);
   std::vector<const std::shared_ptr<SimInode>*> walked = {&root_};
   std::string expanded;  // the rest of the path after a link
@@ -113,7 +113,7 @@ std::expected<SimFileSystem::Place, int> SimFileSystem::Resolve(std::string_view
     if (last == ".." && walked.size() > 1) walked.pop_back();
     if (last == "." || last == "..") continue;
     const auto entry = directory.entries.find(last);
-    if (entry == directory.entries.end() && is_last) return Place{&directory, std::string(last), nullptr};
+    if (entry == directory.entries.end() && is_last) return ResolvedPath{&directory, std::string(last), nullptr};
     if (entry == directory.entries.end()) return std::unexpected(ENOENT);
     if (entry->second->kind != FileKind::kLink || (is_last && links == Links::kDoNotFollow)) {
       walked.push_back(&entry->second);
@@ -125,56 +125,57 @@ std::expected<SimFileSystem::Place, int> SimFileSystem::Resolve(std::string_view
     path = expanded;
     last = {};
   }
-  return Place{walked.size() > 1 ? walked.end()[-2]->get() : nullptr, std::string(last), *walked.back()};
+  return ResolvedPath{walked.size() > 1 ? walked.end()[-2]->get() : nullptr, std::string(last), *walked.back()};
 }
 
-Result<SimFileSystem::Place> SimFileSystem::Find(FileCall call, const std::string& path, Links links) {
+Result<SimFileSystem::ResolvedPath> SimFileSystem::Find(FileCall call, const std::string& path, Links links) {
   if (const int error = Intercept(call, path, epoch_).error; error != 0) return FailedCall(error, ToString(call), path);
-  auto place = Resolve(path, links);
-  if (!place) return FailedCall(place.error(), ToString(call), path);
-  return *std::move(place);
+  auto resolved = Resolve(path, links);
+  if (!resolved) return FailedCall(resolved.error(), ToString(call), path);
+  return *std::move(resolved);
 }
 
-Result<SimFileSystem::Place> SimFileSystem::FindPresent(FileCall call, const std::string& path, Links links) {
-  auto place = Find(call, path, links);
-  if (place && place->inode == nullptr) return FailedCall(ENOENT, ToString(call), path);
-  return place;
+Result<SimFileSystem::ResolvedPath> SimFileSystem::FindPresent(FileCall call, const std::string& path, Links links) {
+  auto resolved = Find(call, path, links);
+  if (resolved && resolved->inode == nullptr) return FailedCall(ENOENT, ToString(call), path);
+  return resolved;
 }
 
 Result<std::unique_ptr<File>> SimFileSystem::Open(const std::string& path, OpenMode mode) {
   const Links links = mode.exclusive ? Links::kDoNotFollow : Links::kFollow;
-  ASSIGN_OR_RETURN(auto place,
+  ASSIGN_OR_RETURN(auto resolved,
                    mode.create ? Find(FileCall::kOpen, path, links) : FindPresent(FileCall::kOpen, path, links));
-  if (mode.exclusive && place.inode != nullptr) return FailedCall(EEXIST, "create", path);
-  if (place.inode == nullptr) {
-    place.inode = NewInode(FileKind::kFile);
-    place.parent->ChangeEntries({.to = place.name, .inode = place.inode});
+  if (mode.exclusive && resolved.inode != nullptr) return FailedCall(EEXIST, "create", path);
+  if (resolved.inode == nullptr) {
+    resolved.inode = NewInode(FileKind::kFile);
+    resolved.parent->ChangeEntries({.to = resolved.name, .inode = resolved.inode});
   }
-  if (place.inode->kind == FileKind::kDirectory && (mode.write || mode.create)) return FailedCall(EISDIR, "open", path);
-  if (mode.truncate) place.inode->data.Truncate();
-  return std::make_unique<SimFile>(*this, place.inode, path, mode);
+  if (resolved.inode->kind == FileKind::kDirectory && (mode.write || mode.create))
+    return FailedCall(EISDIR, "open", path);
+  if (mode.truncate) resolved.inode->data.Truncate();
+  return std::make_unique<SimFile>(*this, resolved.inode, path, mode);
 }
 
 Result<FileInfo> SimFileSystem::Stat(const std::string& path, Links links) {
-  const auto place = FindPresent(FileCall::kStat, path, links);
-  if (!place && place.error().code == ENOENT) return FileInfo();
-  if (!place) return std::unexpected(place.error());
-  return FileInfo{place->inode->kind, place->inode->data.size(), place->inode->is_mount_point};
+  const auto resolved = FindPresent(FileCall::kStat, path, links);
+  if (!resolved && resolved.error().code == ENOENT) return FileInfo();
+  if (!resolved) return std::unexpected(resolved.error());
+  return FileInfo{resolved->inode->kind, resolved->inode->data.size(), resolved->inode->is_mount_point};
 }
 
 Result<std::vector<std::string>> SimFileSystem::List(const std::string& path) {
-  ASSIGN_OR_RETURN(const auto place, FindPresent(FileCall::kList, path, Links::kFollow));
-  if (place.inode->kind != FileKind::kDirectory) return FailedCall(ENOTDIR, "list", path);
+  ASSIGN_OR_RETURN(const auto resolved, FindPresent(FileCall::kList, path, Links::kFollow));
+  if (resolved.inode->kind != FileKind::kDirectory) return FailedCall(ENOTDIR, "list", path);
   std::vector<std::string> names;
-  for (const auto& [name, inode] : place.inode->entries) names.push_back(name);
+  for (const auto& [name, inode] : resolved.inode->entries) names.push_back(name);
   for (std::size_t left = names.size(); left > 1; --left) std::swap(names[left - 1], names[prng_.Below(left)]);
   return names;
 }
 
 Result<std::string> SimFileSystem::ReadLink(const std::string& path) {
-  ASSIGN_OR_RETURN(const auto place, FindPresent(FileCall::kReadLink, path, Links::kDoNotFollow));
-  if (place.inode->kind != FileKind::kLink) return FailedCall(EINVAL, "read the link", path);
-  return place.inode->target;
+  ASSIGN_OR_RETURN(const auto resolved, FindPresent(FileCall::kReadLink, path, Links::kDoNotFollow));
+  if (resolved.inode->kind != FileKind::kLink) return FailedCall(EINVAL, "read the link", path);
+  return resolved.inode->target;
 }
 
 Result<std::uint64_t> SimFileSystem::FreeBytes(const std::string& path) {
@@ -188,9 +189,9 @@ Result<bool> SimFileSystem::MayCreateIn(const std::string& path) {
 }
 
 Result<void> SimFileSystem::CreateDirectory(const std::string& path) {
-  ASSIGN_OR_RETURN(const auto place, Find(FileCall::kCreateDirectory, path, Links::kDoNotFollow));
-  if (place.inode != nullptr) return FailedCall(EEXIST, "create", path);
-  place.parent->ChangeEntries({.to = place.name, .inode = NewInode(FileKind::kDirectory)});
+  ASSIGN_OR_RETURN(const auto resolved, Find(FileCall::kCreateDirectory, path, Links::kDoNotFollow));
+  if (resolved.inode != nullptr) return FailedCall(EEXIST, "create", path);
+  resolved.parent->ChangeEntries({.to = resolved.name, .inode = NewInode(FileKind::kDirectory)});
   return {};
 }
 
@@ -204,7 +205,7 @@ Result<void> SimFileSystem::Rename(const std::string& from, const std::string& t
   if (error == 0 && target->inode != nullptr) {
     const bool is_directory = source.inode->kind == FileKind::kDirectory;
     const int mismatch = is_directory ? ENOTDIR : EISDIR;
-    error = is_directory != (target->inode->kind == FileKind::kDirectory) ? mismatch : WhyNameStays(*target->inode);
+    error = is_directory != (target->inode->kind == FileKind::kDirectory) ? mismatch : UnlinkErrorOf(*target->inode);
   }
   if (error != 0) return FailedCall(error, "rename", from);
   source.parent->ChangeEntries({source.name, target->name, source.inode});
@@ -212,9 +213,9 @@ Result<void> SimFileSystem::Rename(const std::string& from, const std::string& t
 }
 
 Result<void> SimFileSystem::Remove(const std::string& path) {
-  ASSIGN_OR_RETURN(const auto place, FindPresent(FileCall::kRemove, path, Links::kDoNotFollow));
-  if (const int error = WhyNameStays(*place.inode); error != 0) return FailedCall(error, "remove", path);
-  place.parent->ChangeEntries({.from = place.name, .inode = place.inode});
+  ASSIGN_OR_RETURN(const auto resolved, FindPresent(FileCall::kRemove, path, Links::kDoNotFollow));
+  if (const int error = UnlinkErrorOf(*resolved.inode); error != 0) return FailedCall(error, "remove", path);
+  resolved.parent->ChangeEntries({.from = resolved.name, .inode = resolved.inode});
   return {};
 }
 

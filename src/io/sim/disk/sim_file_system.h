@@ -34,52 +34,54 @@ enum class FileCall : std::uint8_t {
 };
 [[nodiscard]] const char* ToString(FileCall call);
 
-// What happens to one call.
+// The fault to inject into one file system call.
 struct CallFault {
-  int error = 0;          // an errno. A failed write or sync leaves drawn sectors behind, other calls do nothing
-  bool is_short = false;  // a read or a write does only a part
-  bool halts = false;     // the process dies in this call; a write has reached the page cache
+  int error = 0;  // an errno, or 0. A failed write or fsync persists random sectors; other failed calls do nothing
+  bool is_short = false;  // a read or a write transfers only part of its bytes
+  bool halts = false;     // the process dies in this call; a write still reaches the page cache
 };
 
-// What differs between file systems.
+// The features that differ between real file systems.
 struct FileSystemTraits {
-  std::uint64_t direct_alignment = 512;  // 0: no direct I/O
-  bool allocates = true;                 // fallocate
+  std::uint64_t direct_alignment = 512;  // 0 if direct I/O is not supported
+  bool allocates = true;                 // whether fallocate is supported
 };
 
-// A file system in memory, for one thread and one process at a time. It loses what FileSystem permits it to lose.
-// Relative paths begin at the root.
+// An in-memory file system for one thread and one process at a time. A power failure loses unsynced changes as far as
+// the FileSystem contract allows. Relative paths begin at the root.
 class SimFileSystem final : public FileSystem {
  public:
-  // Everything on a file system, frozen.
+  // An immutable copy of a whole file system.
   using Image = std::shared_ptr<const SimInode>;
   using Interceptor = std::function<CallFault(FileCall call, const std::string& path)>;
 
   explicit SimFileSystem(std::uint64_t seed, FileSystemTraits traits = {});
 
   // --- Faults ---
-  // Asked before each call of a living process. Returns the one before; both may be empty.
+  // Sets the callback that chooses the fault of each call by a running process. Returns the previous callback. Both may
+  // be empty.
   Interceptor SetInterceptor(Interceptor interceptor) { return std::exchange(interceptor_, std::move(interceptor)); }
-  // What FreeBytes answers.
+  // Sets the value that FreeBytes returns.
   void SetFreeBytes(std::uint64_t bytes) { free_bytes_ = bytes; }
   [[nodiscard]] std::uint64_t free_bytes() const { return free_bytes_; }
-  // The process is dead: every call fails and has no effect, until Restart.
+  // Simulates the death of the process: every call fails and has no effect, until Restart.
   void Halt() { is_halted_ = true; }
   [[nodiscard]] bool is_halted() const { return is_halted_; }
-  // The next process begins. Files of earlier ones stay dead.
+  // Begins the next process. Files that earlier processes have opened stay unusable.
   void Restart();
-  // Halts, and keeps a drawn part of what was not synced.
+  // Halts, and keeps only a random part of the unsynced changes.
   void CutPower();
 
-  // --- For the operator ---
-  // As a process would read it now.
+  // --- For the simulated operator ---
+  // Returns a copy of all files as a process would read them now.
   [[nodiscard]] Image TakeImage() const { return root_->Copy(true); }
-  // Replaces everything, and restarts. Null: an empty file system. Without `is_synced` it is a copy that is still in
-  // the page cache.
+  // Replaces all files with `image`, or with none if it is null, and restarts. If `is_synced` is false, the files are
+  // only in the page cache, as after a fresh copy.
   void Load(const Image& image, bool is_synced = true);
-  // The same with what `other` shows now.
+  // Replaces all files with the current content of `other`, and restarts.
   void Load(const SimFileSystem& other) { Load(other.root_); }
-  // Both are durable at once. Require: the parent exists; for Mount the directory too.
+  // These create a symbolic link and a mount point, both durable at once. Requires: the parent exists, and for Mount
+  // the directory too.
   void CreateLink(const std::string& path, std::string target);
   void Mount(const std::string& path);
 
@@ -96,28 +98,27 @@ class SimFileSystem final : public FileSystem {
  private:
   friend class SimFile;
 
-  // Where a path leads.
-  struct Place {
+  struct ResolvedPath {
     SimInode* parent = nullptr;
     std::string name;
-    std::shared_ptr<SimInode> inode;  // null: `parent` has no such name
+    std::shared_ptr<SimInode> inode;  // null if `parent` has no entry `name`
   };
 
-  // The fault of a call that the process `epoch` makes now.
+  // Returns the fault for a call that the process with the number `epoch` makes now.
   [[nodiscard]] CallFault Intercept(FileCall call, const std::string& path, std::uint64_t epoch);
   // Errors: an errno.
-  [[nodiscard]] std::expected<Place, int> Resolve(std::string_view path, Links links) const;
-  // Intercepts, then resolves.
-  [[nodiscard]] Result<Place> Find(FileCall call, const std::string& path, Links links);
-  // The same, and an absent name is an error.
-  [[nodiscard]] Result<Place> FindPresent(FileCall call, const std::string& path, Links links);
+  [[nodiscard]] std::expected<ResolvedPath, int> Resolve(std::string_view path, Links links) const;
+  // Returns the injected error of `call`, if any, and otherwise resolves `path`.
+  [[nodiscard]] Result<ResolvedPath> Find(FileCall call, const std::string& path, Links links);
+  // Like Find, but an absent name is an error.
+  [[nodiscard]] Result<ResolvedPath> FindPresent(FileCall call, const std::string& path, Links links);
 
   Prng prng_;
   const FileSystemTraits traits_;
   std::shared_ptr<SimInode> root_;
   Interceptor interceptor_;
   std::uint64_t free_bytes_ = UINT64_MAX;
-  std::uint64_t epoch_ = 0;  // counts processes
+  std::uint64_t epoch_ = 0;  // the number of the current process; Restart increments it
   bool is_halted_ = false;
 };
 

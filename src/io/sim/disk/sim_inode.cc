@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::uint32_t kHalfPpm = 500'000;
 
-// How much of what was not synced reaches the disk.
+// How much of the unsynced data reaches the disk.
 enum class Survival : std::uint8_t { kNothing, kEverything, kSome };
 
 Survival DrawSurvival(Prng& prng) { return static_cast<Survival>(std::min<std::uint64_t>(prng.Below(4), 2)); }
@@ -26,7 +26,7 @@ void ApplyChange(const SimInode::Change& change, SimInode::Entries& entries) {
   if (const auto old = entries.find(change.from); old != entries.end() && old->second == change.inode)
     entries.erase(old);
   if (change.to.empty()) return;
-  // An earlier rename of the inode may have been lost. It never has two names.
+  // An earlier rename of the inode may have been lost, so remove any other name: an inode never has two.
   if (!change.from.empty()) std::erase_if(entries, [&](const auto& entry) { return entry.second == change.inode; });
   entries[change.to] = change.inode;
 }
@@ -50,7 +50,11 @@ std::size_t SimFileData::Read(std::uint64_t at, std::span<char> to) const {
     const std::size_t offset = (at + done) % kPageBytes;
     const std::size_t part = std::min(count - done, kPageBytes - offset);
     const SharedPage& page = cached_.At((at + done) / kPageBytes);
-    page ? std::memcpy(&to[done], page->data() + offset, part) : std::memset(&to[done], 0, part);
+    if (page) {
+      std::memcpy(&to[done], page->data() + offset, part);
+    } else {
+      std::memset(&to[done], 0, part);
+    }
     done += part;
   }
   return count;
@@ -82,8 +86,8 @@ void SimFileData::Truncate() {
 }
 
 void SimFileData::MarkDirty(std::uint64_t page) {
-  const auto place = std::ranges::lower_bound(dirty_, page);
-  if (place == dirty_.end() || *place != page) dirty_.insert(place, page);
+  const auto position = std::ranges::lower_bound(dirty_, page);
+  if (position == dirty_.end() || *position != page) dirty_.insert(position, page);
 }
 
 void SimFileData::SyncRange(std::uint64_t begin, std::uint64_t end) {
@@ -95,7 +99,7 @@ void SimFileData::SyncRange(std::uint64_t begin, std::uint64_t end) {
   durable_.size = end >= cached_.size ? cached_.size : std::max(durable_.size, end);
 }
 
-SimFileData::SharedPage SimFileData::Torn(const SharedPage& old_page, const SharedPage& new_page, Prng& prng) {
+SimFileData::SharedPage SimFileData::TornPage(const SharedPage& old_page, const SharedPage& new_page, Prng& prng) {
   Page torn = old_page ? *old_page : Page{};
   const Page written = new_page ? *new_page : Page{};
   for (std::size_t at = 0; at < kPageBytes; at += kSectorBytes) {
@@ -109,7 +113,7 @@ void SimFileData::FailSync(Prng& prng) {
   const Survival survival = DrawSurvival(prng);
   for (const std::uint64_t page : std::exchange(dirty_, {})) {
     if (survival == Survival::kEverything) durable_.Set(page, cached_.At(page));
-    if (survival == Survival::kSome) durable_.Set(page, Torn(durable_.At(page), cached_.At(page), prng));
+    if (survival == Survival::kSome) durable_.Set(page, TornPage(durable_.At(page), cached_.At(page), prng));
   }
   if (Survives(survival, prng)) durable_.size = cached_.size;
 }
@@ -122,7 +126,7 @@ void SimFileData::DropCache() {
 
 void SimFileData::CutPower(Prng& prng) {
   FailSync(prng);
-  // Bytes behind the durable size must not show when the file grows again.
+  // Bytes past the durable size must not reappear when the file grows again.
   durable_.pages.resize(std::min<std::uint64_t>(durable_.pages.size(), (durable_.size + kPageBytes - 1) / kPageBytes));
   if (const SharedPage& last = durable_.At(durable_.size / kPageBytes)) {
     Page page{};

@@ -14,7 +14,8 @@
 
 namespace metasrv::io {
 
-// The bytes of a simulated file, twice: as the page cache has them, and as the disk does. Copies share their pages.
+// The bytes of a simulated file in two versions: that of the page cache, and that of the disk. Copies share their
+// pages.
 class SimFileData {
  public:
   static constexpr std::size_t kPageBytes = 4096;
@@ -27,33 +28,34 @@ class SimFileData {
   void Truncate();
 
   void Sync() { SyncRange(0, UINT64_MAX); }
-  // The pages that overlap [begin, end).
+  // Makes the pages that overlap [begin, end) durable.
   void SyncRange(std::uint64_t begin, std::uint64_t end);
-  // Some of the unsynced sectors reach the disk, and the cache takes all of them for clean, as Linux does.
+  // Simulates a failed fsync as on Linux: only some dirty sectors reach the disk, but the cache marks all of them
+  // clean.
   void FailSync(Prng& prng);
-  // Clean pages are read from the disk again.
+  // Evicts the clean pages, so that reads return the disk's version of them.
   void DropCache();
   void CutPower(Prng& prng);
-  // The file after a copy: nothing of it is durable.
+  // Returns a copy of the file of which nothing is durable yet.
   [[nodiscard]] SimFileData UnsyncedCopy() const;
 
  private:
   using Page = std::array<char, kPageBytes>;
-  using SharedPage = std::shared_ptr<const Page>;  // null: zeros
+  using SharedPage = std::shared_ptr<const Page>;  // null stands for a page of zeros
   struct Content {
     [[nodiscard]] const SharedPage& At(std::uint64_t page) const;
     void Set(std::uint64_t page, SharedPage bytes);
 
-    std::vector<SharedPage> pages;  // zeros behind the last
+    std::vector<SharedPage> pages;  // pages past the end of this vector are zeros
     std::uint64_t size = 0;
   };
 
   void MarkDirty(std::uint64_t page);
-  [[nodiscard]] static SharedPage Torn(const SharedPage& old_page, const SharedPage& new_page, Prng& prng);
+  [[nodiscard]] static SharedPage TornPage(const SharedPage& old_page, const SharedPage& new_page, Prng& prng);
 
   Content cached_;
   Content durable_;
-  std::vector<std::uint64_t> dirty_;  // pages, ascending
+  std::vector<std::uint64_t> dirty_;  // numbers of the dirty pages, ascending
 };
 
 // A file, a directory or a symbolic link of a simulated file system.
@@ -68,16 +70,17 @@ struct SimInode {
 
   void ChangeEntries(Change change);
   void SyncEntries();
-  // Keeps a drawn part of what is not synced, here and in everything below.
+  // Keeps a random part of the unsynced changes, in this inode and all inodes below it.
   void CutPower(Prng& prng);
-  // The tree as a process reads it, all of it durable or none.
+  // Copies the tree as a process would read it. The copy is entirely durable if `is_synced`, and otherwise entirely
+  // unsynced.
   [[nodiscard]] std::shared_ptr<SimInode> Copy(bool is_synced) const;
 
   FileKind kind = FileKind::kFile;
   bool is_mount_point = false;
   const File* flock_holder = nullptr;
   SimFileData data;
-  std::string target;  // of a link
+  std::string target;  // the target of a symbolic link
   Entries entries;
   Entries durable_entries;
   std::vector<Change> unsynced;

@@ -53,7 +53,7 @@ struct DecodeCost {
 // Runs `work()`, on `aside` if it is slow, and then `then(Decoded<T>)` on the event loop. Slow work of a call that is
 // cancelled meanwhile is skipped or discarded, and `then` gets an error.
 template <class Work, class Then>
-void RunOrOffload(io::Aside& aside, const net::Cancelled& cancelled, bool is_slow, Work work, Then then) {
+void RunOrOffload(io::Executor& aside, const net::Cancelled& cancelled, bool is_slow, Work work, Then then) {
   if (!is_slow) return then(work());
   using Result = decltype(work());
   io::Offload(
@@ -69,7 +69,7 @@ void RunOrOffload(io::Aside& aside, const net::Cancelled& cancelled, bool is_slo
 
 // Parses `json` with one of the parsers of json/request_json.h, and calls `then(Decoded<T>)` on the event loop.
 template <class T, class Then>
-void DecodeJson(io::Aside& aside, const net::Cancelled& cancelled, std::string json, const RequestLimits& limits,
+void DecodeJson(io::Executor& aside, const net::Cancelled& cancelled, std::string json, const RequestLimits& limits,
                 std::expected<T, json::ParseError> (*parse)(std::string_view, const json::CountElement&),
                 net::Code malformed, Then then) {
   if (const auto error = ErrorOfLargeRequest(json.size(), limits)) return then(Decoded<T>(std::unexpected(*error)));
