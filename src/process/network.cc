@@ -210,8 +210,8 @@ std::vector<std::string> Network::CertificateProblems() {
   return {problems.begin(), problems.end()};
 }
 
-std::vector<server::access::CertificateEnd> Network::Certificates() {
-  using End = server::access::CertificateEnd;
+std::vector<server::access::CertificateExpiry> Network::Certificates() {
+  using End = server::access::CertificateExpiry;
   std::vector<End> ends;
   const std::lock_guard lock(mutex_);
   for (const auto& watch : watches_) {

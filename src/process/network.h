@@ -32,7 +32,7 @@ class Network {
   [[nodiscard]] Result<server::BoundPort> Bind(server::PortName port);
   [[nodiscard]] Result<server::Dialers> MakeDialers();
   [[nodiscard]] std::vector<std::string> CertificateProblems();
-  [[nodiscard]] std::vector<server::access::CertificateEnd> Certificates();
+  [[nodiscard]] std::vector<server::access::CertificateExpiry> Certificates();
 
  private:
   struct PortPlan;

@@ -37,7 +37,7 @@ constexpr Duration kLaneTimeout = Duration::Millis(500);
 
 class ProcessLogger final : public server::Logger {
  public:
-  [[nodiscard]] bool Takes(server::LogLevel level) const override { return server::LogTakes(level); }
+  [[nodiscard]] bool IsEnabled(server::LogLevel level) const override { return server::LogTakes(level); }
 
  private:
   void Write(server::LogLevel level, std::string_view message, Where where) override {

@@ -71,7 +71,9 @@ class PosixPlatform final : public server::Platform {
   [[nodiscard]] Result<archive::Bucket> OpenBucket() override;
   [[nodiscard]] Result<server::BoundPort> Bind(server::PortName port) override { return network_.Bind(port); }
   [[nodiscard]] std::vector<std::string> CertificateProblems() override { return network_.CertificateProblems(); }
-  [[nodiscard]] std::vector<server::access::CertificateEnd> Certificates() override { return network_.Certificates(); }
+  [[nodiscard]] std::vector<server::access::CertificateExpiry> Certificates() override {
+    return network_.Certificates();
+  }
   [[nodiscard]] server::ProcessUsage MeasureProcess() override { return ReadProcessUsage(); }
   [[nodiscard]] DurationTotals MeasureLoop() override { return loop_.turns().Totals(); }
   [[nodiscard]] std::optional<CommitDelay> RecentFileWork(Duration span) override { return io::FileWork::Within(span); }

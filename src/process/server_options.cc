@@ -130,7 +130,7 @@ server::ServerOptions ToServerOptions(const server::Config& config, const server
           .cluster_name = config.raft.cluster_name,
           .access = server::DescribeAccess(config),
           .config_dump = ShowConfig(config),
-          .orders_refused = server::WhyNoOrdersForOthers(config),
+          .control_refusal = server::WhyMemberControlIsRefused(config),
           .memory_budget = memory.budget};
 }
 

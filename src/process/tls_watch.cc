@@ -66,7 +66,7 @@ struct TlsWatch::Shared {
   std::mutex mutex;
   std::condition_variable changed;
   Credentials credentials;
-  std::vector<server::access::CertificateEnd> ends;     // of `credentials`
+  std::vector<server::access::CertificateExpiry> ends;  // of `credentials`
   std::string problem;                                  // empty: none
   std::optional<SteadyClock::time_point> requested_at;  // of the reload that has not ended yet
   bool has_deferred = false;                            // the last call of Now returned null
@@ -131,7 +131,7 @@ std::optional<std::string> TlsWatch::problem() {
   return shared_->problem.empty() ? std::nullopt : std::optional(shared_->problem);
 }
 
-std::vector<server::access::CertificateEnd> TlsWatch::ends() {
+std::vector<server::access::CertificateExpiry> TlsWatch::ends() {
   const std::lock_guard lock(shared_->mutex);
   return shared_->ends;
 }

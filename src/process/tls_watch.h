@@ -36,7 +36,7 @@ class TlsWatch {
   // Why the present files have not been used for some seconds; none when they are. Thread-safe.
   [[nodiscard]] std::optional<std::string> problem();
   // Of the certificates in use. Thread-safe.
-  [[nodiscard]] std::vector<server::access::CertificateEnd> ends();
+  [[nodiscard]] std::vector<server::access::CertificateExpiry> ends();
 
  private:
   struct Shared;

@@ -19,7 +19,7 @@ namespace metasrv::server {
 
 struct GrpcPortOptions {
   net::ServerOptions session = {};
-  std::size_t intake_bytes = std::size_t{40} << 20U;  // of requests that are arriving
+  std::size_t intake_bytes = std::size_t{40} << 20U;  // memory limit for partly received requests
   net::PortLimits limits = {};
 };
 
@@ -31,29 +31,34 @@ struct ArchiveOptions {
   IfEmpty if_empty = IfEmpty::kStart;
 };
 
-// What a Server does, free of files and sockets. The program derives it from the configuration, and a seed draws it.
+// The settings of a Server, without any files or sockets. The program derives them from its configuration, and the
+// simulator draws them from its seed.
 struct ServerOptions {
   node::NodeOptions node = {};
-  // Why this configuration must not run a member that has peers; empty: it may.
+  // If not empty, the start fails with this error when the node has peers, because the configuration suits only a
+  // single node.
   std::string refusal_with_peers = {};
   rpc::PeerTransportOptions peers = {};
   GrpcPortOptions raft_port = {};
   GrpcPortOptions client_port = {};
   ClientLimits client_limits = {};
-  std::size_t batch_bytes = std::size_t{64} << 10U;  // of a long answer, made at once
-  std::size_t top_bytes = top::Tracker::kBytesMax;
-  access::GateOptions gate = {};               // without the scopes of tokens
-  std::optional<ArchiveOptions> archive = {};  // none: it is off
-  Duration stop_wait = {};                     // at most, for a quorum without this node; 0: a stop does not wait
-  // How long the admin port reports that `backup.if_empty` has refused the start, before the server ends.
+  std::size_t batch_bytes = std::size_t{64} << 10U;  // size of one batch of a streamed response
+  std::size_t top_bytes = top::Tracker::kBytesMax;   // memory for the open calls that `top` tracks
+  access::GateOptions gate = {};                     // the server fills in `cluster` and `process_id`
+  std::optional<ArchiveOptions> archive = {};        // nullopt if continuous backup is off
+  // The longest time that a graceful stop waits for the other voters to have a quorum without this node. 0 disables the
+  // wait.
+  Duration stop_wait = {};
+  // How long the admin port keeps reporting that `backup.if_empty` has refused the start, before the server exits.
   Duration refusal_notice = {};
-  bool has_declared_size = false;  // see Platform::ReadClusterSize
+  bool has_declared_size = false;  // whether the size from Platform::ReadClusterSize is enforced
 
-  // What operators are shown:
+  // The remaining fields are only displayed to operators.
   std::string cluster_name = {};
   access::Report access = {};
   std::string config_dump = {};
-  std::string orders_refused = {};  // why the page takes no requests for other members; empty: it does
+  // Why the admin port refuses control requests that target other members. Empty if it accepts them.
+  std::string control_refusal = {};
   std::uint64_t memory_budget = 0;
 };
 

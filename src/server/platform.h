@@ -31,54 +31,58 @@
 
 namespace metasrv::server {
 
-// The kinds of background work. Each has its own queue, so that none waits for another.
+// The kinds of background work. Each lane has its own executor, so that one kind of work never waits for another.
 enum class Lane : std::uint8_t {
   kStartup,
   kApply,
-  kBackground,  // state transfers, the scrubber, the feeds of watches
-  kLists,       // long answers, and the decoding of large requests
+  kBackground,  // snapshot transfers, the scrubber and watch feeds
+  kLists,       // long responses, and the decoding of large requests
   kExports,
   kAdmin,
   kArchiveLog,
   kArchiveFull,
   kArchiveCheck,
-  kShortReads,  // gets, and the beginning of each list
+  kShortReads,  // gets, and the first batch of each list
 };
 
 enum class PortName : std::uint8_t { kRaft, kRaftTls, kAdmin, kMetrics, kClient };
 
 struct BoundPort {
   std::unique_ptr<io::Listener> listener = nullptr;  // null: the port is not configured
-  std::size_t connections_max = SIZE_MAX;            // as in rpc::PortOptions
+  std::size_t connections_max = SIZE_MAX;            // connection limit; see rpc::PortOptions
 };
 
-// How a node reaches its peers. The dialers resolve the names.
+// The dialers with which a node connects to its peers. They also resolve host names.
 struct Dialers {
-  std::vector<io::Dialer*> raft_port = {};  // tried in turn: with TLS, in plain text
-  io::Dialer* tls_port = nullptr;           // for the TLS addresses that peers publish; null: there is no CA for them
+  std::vector<io::Dialer*> raft_port = {};  // dialers for the raft port, tried in order: TLS, then plaintext
+  // The dialer for the TLS addresses that peers publish. Null if no CA is configured to verify them.
+  io::Dialer* tls_port = nullptr;
 };
 
+// Callbacks through which the stores report to the server.
 struct StoreEvents {
-  std::function<void(Phase phase)> on_phase;  // on the thread that opens the stores
-  std::function<void()> on_durable;           // as in io::StateOptions
+  std::function<void(Phase phase)> on_phase;  // reports progress; called on the thread that opens the stores
+  std::function<void()> on_durable;           // called on the loop when more of the state has become durable
 };
 
+// The open data directory of a node, as Platform::OpenStores returns it.
 struct Stores {
   stores::NodeStores& directory;
-  // The stores of `directory`, which the simulator wraps.
+  // The log store and the state store of `directory`. The simulator returns wrappers around them.
   io::LogStore& log;
   sm::Store& state;
-  // The stores run no task on the loop before this call, because the recovery reads them on another thread.
+  // Attaches the stores to the event loop. They run no task on the loop before this call, because recovery reads them
+  // on another thread.
   std::function<void()> attach;
-  // For other stores in the same file system, which a blocking job fills.
+  // Opens further stores in the same file system, for a blocking job such as a restore to fill.
   stores::Backend offline;
-  // This start has converted upstream's files.
+  // Whether this start has converted upstream's data files.
   bool is_converted = false;
 };
 
 // Why a step of the start has failed.
 struct StartError {
-  // NOLINTNEXTLINE(google-explicit-constructor): most errors of a platform are only texts
+  // NOLINTNEXTLINE(google-explicit-constructor): most errors of a platform are plain strings
   StartError(std::string cause, Remedy advice = {}, io::ErrorKind of_kind = io::ErrorKind::kIo)
       : text(std::move(cause)), remedy(std::move(advice)), kind(of_kind) {}
 
@@ -87,23 +91,25 @@ struct StartError {
   io::ErrorKind kind;
 };
 
-// Samples the stacks of the process until Finish or its destruction.
+// A running CPU profile. It samples the stacks of the process until Finish is called or it is destroyed.
 class CpuProfile {
  public:
   virtual ~CpuProfile() = default;
-  // The profile in pprof's format. Blocks.
+  // Stops sampling and returns the profile in pprof's format. Blocks.
   [[nodiscard]] virtual std::string Finish() = 0;
 };
 
-// Lets the simulator check one gRPC port. It is destroyed after the node, and before the port's intake.
+// Lets the simulator check the sessions of one gRPC port. It is destroyed after the node, and before the port's
+// net::Intake.
 class PortObserver {
  public:
   virtual ~PortObserver() = default;
   [[nodiscard]] virtual std::unique_ptr<net::Session> Wrap(std::unique_ptr<net::ServerSession> session) = 0;
 };
 
-// All that differs between a Server in production, in the simulator and in a test. It serves one Server, and owns what
-// it returns by reference or plain pointer. Errors are texts for the operator.
+// Everything that differs between a Server in production, in the simulator and in a test: time, threads, storage and
+// network. A Platform serves one Server, and owns what it returns by reference or raw pointer. Errors are messages for
+// the operator.
 class Platform {
  public:
   template <class Value>
@@ -120,30 +126,31 @@ class Platform {
   [[nodiscard]] virtual std::uint64_t RandomSeed() = 0;
 
   // --- Blocking: called in Lane::kStartup
-  // `join`: as in stores::NodeStoresOptions.
+  // Opens the data directory. `join` has the peers from which a corrupt directory is refilled if it does not name its
+  // voters.
   [[nodiscard]] virtual std::expected<Stores, StartError> OpenStores(std::vector<Endpoint> join,
                                                                      StoreEvents events) = 0;
   [[nodiscard]] virtual Result<Dialers> MakeDialers() = 0;
-  // Requires: the archive is on. Makes no request, so that an unavailable bucket never stops a start.
+  // Sends no request, so that an unavailable bucket never prevents a start. Requires: the archive is on.
   [[nodiscard]] virtual Result<archive::Bucket> OpenBucket() = 0;
   [[nodiscard]] virtual Result<BoundPort> Bind(PortName port) = 0;
 
   // --- For operators
-  // Why certificate files that have changed are not in use.
+  // Returns an error message for each changed certificate file that could not be put into use.
   [[nodiscard]] virtual std::vector<std::string> CertificateProblems() { return {}; }
-  // The files in use, each once.
-  [[nodiscard]] virtual std::vector<access::CertificateEnd> Certificates() { return {}; }
-  // How long the turns of the loop took.
+  // Returns the expiry of each certificate file in use, without duplicates.
+  [[nodiscard]] virtual std::vector<access::CertificateExpiry> Certificates() { return {}; }
+  // Returns a histogram of the durations of the event loop's iterations.
   [[nodiscard]] virtual DurationTotals MeasureLoop() { return {}; }
-  // As node::Environment::file_work.
+  // Returns the kind of background file work that ran within the last `span`, if any. It may explain a slow commit.
   [[nodiscard]] virtual std::optional<CommitDelay> RecentFileWork(Duration /*span*/) { return std::nullopt; }
-  // Blocking: called in Lane::kAdmin.
+  // Returns the CPU, memory and file usage of the process. Blocks, so it is called in Lane::kAdmin.
   [[nodiscard]] virtual ProcessUsage MeasureProcess() { return {}; }
-  // Blocking: called in Lane::kAdmin.
+  // Starts a CPU profile. Blocks, so it is called in Lane::kAdmin.
   [[nodiscard]] virtual Result<std::unique_ptr<CpuProfile>> BeginProfile(Duration /*duration*/, int /*frequency*/) {
     return std::unexpected("this platform has no profiler");
   }
-  // The number of members that the operator has declared. Blocking: called in Lane::kAdmin.
+  // Returns the number of members that the operator has declared. Blocks, so it is called in Lane::kAdmin.
   [[nodiscard]] virtual Result<std::uint64_t> ReadClusterSize() { return std::unexpected("no size is declared"); }
 
   // --- For the simulator's checkers. Production keeps the defaults.

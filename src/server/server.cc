@@ -36,7 +36,8 @@ bool HasPeers(const node::NodeStatus& status) { return status.raft.membership.no
 class Server::Impl {
  public:
   Impl(ServerOptions options, Platform& platform, Events events);
-  // The node answers its last requests when the archive is already gone.
+  // Health must stop using the archive first, because the node answers its last requests after the archive is
+  // destroyed.
   ~Impl() { health_.DetachArchive(); }
 
   void Stop();
@@ -45,11 +46,11 @@ class Server::Impl {
   [[nodiscard]] std::vector<Finding> findings() const { return health_.PolledFindings(); }
 
  private:
-  // The sequence
+  // Sequencing of the steps
   void Enter(Step step);
   [[nodiscard]] Phase PhaseAt(Step step) const;
   void Run();
-  // Ends the present step, unless a signal or a failure has ended it by then.
+  // Returns a callback that advances to the next step, unless a signal or a failure has ended the current step by then.
   [[nodiscard]] std::function<void()> Next();
   // Runs `work` in the startup lane, then `then` on the loop, then the next step.
   void InBackground(std::function<Status()> work, std::function<void()> then = {});
@@ -80,18 +81,21 @@ class Server::Impl {
   Step step_ = Step::kOpenAdminPort;
   bool is_graceful_ = false;
   node::Exit exit_;
-  Lane replacement_lane_ = Lane::kStartup;  // behind the jobs of a restore, which use the same folder
+  // The lane in which the data directory is replaced. During a restore it is the lane of the restore's jobs, so that
+  // the replacement runs after them: both use the same folder.
+  Lane replacement_lane_ = Lane::kStartup;
 
-  // Destroyed from the bottom: connections end before the node, which then answers its requests to the parts above it.
+  // Members are destroyed from the bottom up. Connections close before the node is destroyed, and the node then
+  // completes its pending requests, whose callbacks use the members above it.
   Telemetry telemetry_{options_, platform_};
   access::Gate gate_{GateOptions(), platform_.clock(), telemetry_.audit()};
   Health health_{options_, platform_, telemetry_.metrics(), gate_};
   AdminService admin_{health_, platform_.clock()};
   std::optional<Stores> stores_;
   std::unique_ptr<PeerConnections> peers_;
-  std::unique_ptr<GrpcServices> grpc_;  // while null, the startup lane may still set its neighbours
+  std::unique_ptr<GrpcServices> grpc_;  // while this is null, the startup lane may still write the adjacent members
   std::unique_ptr<node::Node> node_;
-  std::unique_ptr<ArchiveService> archive_;  // null while it is off
+  std::unique_ptr<ArchiveService> archive_;  // null if the archive is off
   std::unique_ptr<PredecessorSearch> predecessor_;
   std::optional<SizeEnforcer> size_enforcer_;
   std::optional<StopGuard> stop_guard_;
@@ -113,9 +117,9 @@ access::GateOptions Server::Impl::GateOptions() {
   return options;
 }
 
-// --- The sequence
+// --- Sequencing of the steps
 
-// A step runs in a task of its own, because the node may be the caller.
+// Each step runs in a task of its own, because Enter may be called from inside the node.
 void Server::Impl::Enter(Step step) {
   step_ = step;
   health_.SetPhase(PhaseAt(step));
@@ -126,7 +130,7 @@ void Server::Impl::Enter(Step step) {
   });
 }
 
-// While the stores open, they report a conversion themselves.
+// Returns the phase that health probes see during `step`. The stores report the phases of a data conversion themselves.
 Phase Server::Impl::PhaseAt(Step step) const {
   switch (step) {
     case Step::kOpenAdminPort: return Phase::kOpening;
@@ -150,7 +154,7 @@ Phase Server::Impl::PhaseAt(Step step) const {
 }
 
 void Server::Impl::Run() {
-  // A start that has ended early leaves only ports to close.
+  // If the start has ended before the node was created, the stop only closes the ports.
   const bool has_node = node() != nullptr;
   const bool is_graceful = has_node && is_graceful_;
   switch (step_) {
@@ -164,12 +168,18 @@ void Server::Impl::Run() {
                           [this] { ports_.Accept(PortName::kClient, grpc_->ClientSessions()); });
     case Step::kRegister: return Register();
     case Step::kServe: return;
-    // The node serves meanwhile, so that clients see no error.
-    case Step::kTransferLeadership: return is_graceful ? node_->HandOver(Next()) : Next()();
+    // The node keeps serving during the leadership transfer, so that clients see no error.
+    case Step::kTransferLeadership:
+      if (is_graceful) return node_->HandOver(Next());
+      return Next()();
     case Step::kCloseClientPort: return CloseClientPort();
-    // After the last write of a client, which a single node accepts until its port has closed.
-    case Step::kDrainArchive: return is_graceful && archive_ ? archive_->Drain(Next()) : Next()();
-    case Step::kStopNode: return has_node ? StopNode() : Next()();
+    // The archive is drained after the client port has closed, because a single node accepts writes until then.
+    case Step::kDrainArchive:
+      if (is_graceful && archive_) return archive_->Drain(Next());
+      return Next()();
+    case Step::kStopNode:
+      if (has_node) return StopNode();
+      return Next()();
     case Step::kReplaceDirectory: return ReplaceDirectory();
     case Step::kCloseRaftPorts: return ports_.Close({PortName::kRaft, PortName::kRaftTls}, kCallGrace, Next());
     case Step::kCloseAdminPorts: return CloseAdminPorts();
@@ -210,7 +220,7 @@ void Server::Impl::BeginStop() {
 
 void Server::Impl::Fail(node::Exit exit) {
   if (IsStopStep(step_)) return;
-  // The node hears only that a write has failed.
+  // The node learns only that a write has failed, so the cause is taken from the state store.
   if (const auto cause = node() != nullptr ? stores_->directory.state().failure() : std::nullopt) {
     exit.text += ": " + cause->detail;
     exit.error = cause->kind;
@@ -221,7 +231,8 @@ void Server::Impl::Fail(node::Exit exit) {
   if (lacks_voters && action != kFreeSpace && action != kReturnToAddress && action != kBackUpOrCorrectJoin) {
     exit.remedy = stores_->directory.RemedyWithoutVoters().value_or(exit.remedy);
   }
-  if (exit.reason == ExitReason::kRestore) predecessor_.reset();  // the replacement must not change any more
+  // Stops the search, which must no longer change the restored data.
+  if (exit.reason == ExitReason::kRestore) predecessor_.reset();
   if (exit.reason == ExitReason::kArchiveHasData)
     health_.SetRefusal(WithAdvice(exit.text, exit.remedy, options_.node.site));
   exit_ = std::move(exit);
@@ -231,8 +242,9 @@ void Server::Impl::Fail(node::Exit exit) {
 
 // --- The start
 
-// Probes are answered from here on. An error waits for the second attempt in kStartNode, so that a second process with
-// the same configuration is told of the locked data directory first.
+// Opens the admin port early, so that health probes are answered during the start. A bind error is ignored until the
+// second attempt in kStartNode, so that a second process with the same configuration reports the locked data directory
+// instead.
 void Server::Impl::OpenAdminPort() {
   InBackground(
       [this] {
@@ -319,6 +331,7 @@ Status Server::Impl::Recover() {
   return {};
 }
 
+// Creates the gRPC services and connects the health reports to the recovered node.
 void Server::Impl::Assemble() {
   grpc_ = std::make_unique<GrpcServices>(options_, platform_, *node_, gate_, telemetry_, *peers_, health_);
   health_.Attach(*node_, stores_->directory, archive_.get());
@@ -341,7 +354,7 @@ void Server::Impl::StartNode() {
   if (options_.has_declared_size) size_enforcer_.emplace(platform_, *node_, health_);
 }
 
-// The client port stays closed until a bootstrap has ended, because scripts take that port for readiness.
+// The client port stays closed until a bootstrap has ended, because scripts treat the open port as a sign of readiness.
 void Server::Impl::Bootstrap() {
   if (!node_->MayBootstrap()) return Next()();
   node_->AfterBootstrap([this, next = Next()] {
@@ -351,7 +364,8 @@ void Server::Impl::Bootstrap() {
   Register();
 }
 
-// A bootstrap begins the join before the client port opens, and any other start begins it afterwards.
+// Joins the cluster and registers this node. Bootstrap calls this before the client port opens; in any other start the
+// join begins afterwards.
 void Server::Impl::Register() {
   if (node_->has_joined()) return Next()();
   if (node_->is_joining()) return;
@@ -363,8 +377,8 @@ void Server::Impl::Register() {
 
 // --- The stop
 
-// A client opens its next watch as soon as its last one ends, so the port stays open until the clients have moved. The
-// node still runs afterwards, so that the calls which wait for it can end.
+// A client opens its next watch as soon as its last one ends, so the port stays open until the clients have moved to
+// other nodes. The node keeps running after the port has closed, so that pending calls can complete.
 void Server::Impl::CloseClientPort() {
   const auto close = [this] { ports_.Close({PortName::kClient}, kCallGrace, Next()); };
   if (node() == nullptr) return close();
@@ -407,8 +421,8 @@ void Server::Impl::ReplaceDirectory() {
   });
 }
 
-// The archive refuses a start within moments, and no peer learns why. The admin port stays open for a while, so that
-// `wait-ready` can name the cause.
+// If `backup.if_empty` refuses the start, the server exits within moments and no peer learns why. In that case the
+// admin port stays open for a while, so that `wait-ready` can report the cause.
 void Server::Impl::CloseAdminPorts() {
   const auto close = [this] { ports_.Close({PortName::kAdmin, PortName::kMetrics}, Duration(), Next()); };
   if (exit_.reason != ExitReason::kArchiveHasData || options_.refusal_notice == Duration()) return close();

@@ -20,17 +20,19 @@ namespace metasrv::server {
 // simulator and the tests run this class, each on its own Platform. Lives on the platform's loop.
 class Server {
  public:
-  // Called on the loop, possibly from inside the node. They must not call back, except for the accessors.
+  // These callbacks run on the loop, possibly from inside the node. They may call only the accessors of the server.
   struct Events {
-    std::function<void(Step step)> on_step;  // it runs in a later task of the loop
+    std::function<void(Step step)> on_step;  // announces a step, which runs in a later task of the loop
     std::function<void(const std::string& line)> on_progress;
-    // The server stops by itself. Not after the steps of a stop have begun, unless its directory cannot be replaced.
+    // Reports that the server stops because of a failure. Once a stop has begun, this is called only if the data
+    // directory cannot be replaced.
     std::function<void(const node::Exit& exit)> on_failure;
   };
 
-  // Begins the start. `platform` outlives the server.
+  // Begins to start the server. `platform` outlives the server.
   Server(ServerOptions options, Platform& platform, Events events);
-  // Requires: the loop runs no more tasks, and the lanes are idle. Before Step::kEnd that is a crash.
+  // Destroying the server before Step::kEnd amounts to a crash. Requires: the loop runs no more tasks, and the lanes
+  // are idle.
   ~Server();
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
@@ -41,9 +43,9 @@ class Server {
 
   // Null before Step::kStartNode.
   [[nodiscard]] node::Node* node();
-  // None before Step::kStartNode, or while the archive is off.
+  // Returns the status of the archive, or nullopt before Step::kStartNode and while the archive is off.
   [[nodiscard]] std::optional<ArchiveReport> archive();
-  // By the last poll of the members. Requires: node().
+  // Returns the health findings from the last poll of the members. Requires: node() is not null.
   [[nodiscard]] std::vector<Finding> findings() const;
 
  private:

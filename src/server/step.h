@@ -4,7 +4,7 @@
 
 namespace metasrv::server {
 
-// The life of a Server, in order. A signal or a failure skips the rest of the start.
+// The steps of a Server from start to stop, in order. A signal or a failure skips the remaining steps of the start.
 enum class Step : std::uint8_t {
   // The start (config-and-cli.md §5.1)
   kOpenAdminPort,
@@ -20,7 +20,7 @@ enum class Step : std::uint8_t {
   kCloseClientPort,
   kDrainArchive,
   kStopNode,
-  kReplaceDirectory,  // takes effect at the next kOpenStores
+  kReplaceDirectory,  // the replacement takes effect at the next kOpenStores
   kCloseRaftPorts,
   kCloseAdminPorts,
   kEnd,

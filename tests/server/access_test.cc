@@ -38,7 +38,7 @@ Paths KeysOf(const auto&... maps) {
 std::vector<NodeSetup> AllSetups() {
   std::vector<NodeSetup> setups;
   for (const auto& [has_logins, checks] : {std::pair{false, false}, {true, false}, {true, true}}) {
-    for (const AdminLogin admin : {AdminLogin::kNone, AdminLogin::kOrders, AdminLogin::kAll}) {
+    for (const AdminLogin admin : {AdminLogin::kNone, AdminLogin::kControlRequests, AdminLogin::kAll}) {
       for (const int raft : {0, 1, 2, 3}) setups.push_back({has_logins, checks, admin, raft % 2 == 1, raft >= 2, true});
     }
   }
@@ -63,7 +63,7 @@ bool Allows(const NodeSetup& setup, const Rule& rule, const Proof& proof) {
 
 bool GivesKeys(const Rule& rule) {
   return rule.action != Action::kProbe && rule.action != Action::kStatus && rule.action != Action::kProfile &&
-         rule.action != Action::kOrder;
+         rule.action != Action::kControl;
 }
 
 TEST(Policy, HasExactlyOneRowForEveryCallAndRouteThatIsServed) {
@@ -134,12 +134,12 @@ TEST(Policy, NeverTakesALoginForANode) {
 TEST(Policy, RefusesOrdersByHeadOrFromAnotherSiteAndKeepsProbesOpen) {
   ForAll([](const NodeSetup& setup, const Rule& rule) {
     if (rule.port != Port::kAdmin || rule.action == Action::kKeyNames) return;
-    const bool is_order = rule.path.starts_with("/v1/ctrl/") || rule.path == "/v1/features/set";
+    const bool is_control = rule.path.starts_with("/v1/ctrl/") || rule.path == "/v1/features/set";
     const bool is_probe = rule.path == "/v1/health" || rule.path == "/v1/ready";
-    EXPECT_EQ(Allows(setup, rule, {.login = Role::kReadWrite, .is_head = true}), !is_order);
-    EXPECT_EQ(Allows(setup, rule, {.login = Role::kReadWrite, .is_cross_site = true}), !is_order);
+    EXPECT_EQ(Allows(setup, rule, {.login = Role::kReadWrite, .is_head = true}), !is_control);
+    EXPECT_EQ(Allows(setup, rule, {.login = Role::kReadWrite, .is_cross_site = true}), !is_control);
     const bool is_open =
-        setup.admin_login == AdminLogin::kNone || (setup.admin_login == AdminLogin::kOrders && !is_order);
+        setup.admin_login == AdminLogin::kNone || (setup.admin_login == AdminLogin::kControlRequests && !is_control);
     EXPECT_EQ(Allows(setup, rule, {}), is_probe || is_open);
   });
 }

@@ -20,7 +20,7 @@ class FindingLogTest : public testing::Test, private Logger {
   const Finding silent_{codes::kNoAnswer, 2, "Silent.", {.action = Remedy::Action::kQuoted, .quote = "Start it."}};
 
  private:
-  [[nodiscard]] bool Takes(LogLevel /*level*/) const override { return true; }
+  [[nodiscard]] bool IsEnabled(LogLevel /*level*/) const override { return true; }
   void Write(LogLevel level, std::string_view message, Where /*where*/) override {
     lines_.append(level == LogLevel::kError ? "ERROR " : "").append(message);
   }

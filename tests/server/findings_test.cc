@@ -49,7 +49,7 @@ std::string CodesOf(const Members& members) {
 
 void Silence(HealthReport& member, const char* reason) {
   member.contact = Condition::Contact::kSilent;
-  member.silence = reason;
+  member.no_answer_reason = reason;
 }
 
 void RunUpstream(HealthReport& member) {
@@ -78,7 +78,7 @@ struct Fault {
 
 std::vector<Fault> FaultsOfMembers() {
   return {
-      {[](auto& m) { m[2].enrolment = Enrolment::kWaiting, m[2].waiting = "run confirm-move"; },
+      {[](auto& m) { m[2].membership_state = MembershipState::kWaiting, m[2].waiting = "run confirm-move"; },
        "last_quorum not_member:3", "does not count as a member"},
       {[](auto& m) { m[1].space = SpaceLevel::kLow, m[1].shortage = "only deletions"; }, "low_space:2",
        "Node 2 is short of disk space."},
@@ -94,7 +94,8 @@ std::vector<Fault> FaultsOfMembers() {
       {[](auto& m) { m[2].quarantined = true; }, "quarantined:3", "until a snapshot replaces it"},
       {[](auto& m) { m[1].space = SpaceLevel::kCritical, m[1].read = ReadOutcome::kTimedOut; },
        "last_quorum low_space:2", "space"},
-      {[](auto& m) { m[0].voters = {1}, m[2].enrolment = Enrolment::kRemoved; }, "removed:3", "still runs"},
+      {[](auto& m) { m[0].voters = {1}, m[2].membership_state = MembershipState::kRemoved; }, "removed:3",
+       "still runs"},
       {[](auto& m) { m[2].read = ReadOutcome::kUnknown; }, "not_ready:3", "no linearizable read has ended"},
       {[](auto& m) { m[2].stop = StopState::kWaiting; }, "not_ready:3", "the process is stopping"},
       {[](auto& m) { m[2].file_error = "1.wal was deleted"; }, "files_lost:3", "1.wal was deleted"},
@@ -207,7 +208,7 @@ RC_GTEST_PROP(Findings, AMemberThatIsNotReadyFailsAProbeAndTheCheckAndIsNoSucces
                                                               : 0;
   };
   HealthReport& member = members.at(*rc::gen::element(0U, 1U));
-  member.enrolment = static_cast<Enrolment>(draw(2));
+  member.membership_state = static_cast<MembershipState>(draw(2));
   member.stop = static_cast<StopState>(draw(2));
   member.read = static_cast<ReadOutcome>(draw(6));
   member.space = static_cast<SpaceLevel>(draw(2));
@@ -254,7 +255,7 @@ TEST(Findings, AReportGivesTheSameFindingsAfterItsWayToAnotherMember) {
       for (const HealthReport& member : members) {
         node::MemberReport answer{NodeId(member.id), member.address,
                                   member.contact == Condition::Contact::kReported ? ToJson(member).dump() : ""};
-        if (!member.silence.empty()) answer.report = std::unexpected(member.silence);
+        if (!member.no_answer_reason.empty()) answer.report = std::unexpected(member.no_answer_reason);
         answer.runs_upstream = member.runs_upstream;
         received.push_back(ReportOf(answer, ParseAnswer(answer)));
       }

@@ -23,7 +23,7 @@ struct Voters {
       HealthReport& report = reports.emplace_back();
       report.id = ids.back().value();
       if (state == 'd') report.contact = Condition::Contact::kSilent;
-      if (state == 'f') report.enrolment = Enrolment::kWaiting;
+      if (state == 'f') report.membership_state = MembershipState::kWaiting;
       if (state == 'w' || state == 's') report.stop = state == 'w' ? StopState::kWaiting : StopState::kStopping;
       if (state == 'F' || state == 'L') report.space = state == 'F' ? SpaceLevel::kCritical : SpaceLevel::kLow;
       if (state == 'B' || state == 'U') report.read = state == 'B' ? ReadOutcome::kTimedOut : ReadOutcome::kUnknown;
@@ -34,7 +34,7 @@ struct Voters {
   }
 
   // Of the last voter.
-  [[nodiscard]] StopVerdict Verdict() const { return JudgeStop(NodeId(reports.size() - 1), membership, reports); }
+  [[nodiscard]] StopVerdict Verdict() const { return DecideStop(NodeId(reports.size() - 1), membership, reports); }
 
   std::vector<HealthReport> reports;
   Membership membership;
@@ -54,7 +54,7 @@ TEST(StopGuard, ANodeWaitsWhileAStayingVoterNeedsIt) {
 
 TEST(StopGuard, WaitingIsFutileWithoutAQuorumOrIfAllStop) {
   for (const char* states : {"dds", "dws", "sss", "rddds", "dFs"})
-    EXPECT_EQ(Voters(states).Verdict(), StopVerdict::kFutile) << states;
+    EXPECT_EQ(Voters(states).Verdict(), StopVerdict::kWaitingCannotHelp) << states;
 }
 
 TEST(StopGuard, ANodeStopsIfTheLeaderHasRemovedIt) {
@@ -92,7 +92,7 @@ RC_GTEST_PROP(StopGuard, NoInterleavingOfStopsTakesTheQuorum, ()) {
     std::vector<HealthReport>& reports = collected[node];
     reports.push_back(voters.reports[reports.size()]);
     if (reports.size() < size) continue;
-    const StopVerdict verdict = JudgeStop(NodeId(node), voters.membership, std::exchange(reports, {}));
+    const StopVerdict verdict = DecideStop(NodeId(node), voters.membership, std::exchange(reports, {}));
     own.stop = StopState::kWaiting;
     if (verdict != StopVerdict::kNeeded) own.contact = Condition::Contact::kSilent;
   }

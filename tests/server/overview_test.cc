@@ -19,7 +19,7 @@ nlohmann::json OverviewOf(NodeId self, const std::vector<node::MemberReport>& me
   for (const node::MemberReport& member : members) reports.push_back(ReportOf(member, ParseAnswer(member)));
   return nlohmann::json::parse(
       OverviewJson({self, ClusterId(5), members, {{NodeId(3), Duration::Seconds(4)}}, Diagnose(reports)},
-                   {.orders_refused = refusal}));
+                   {.control_refusal = refusal}));
 }
 
 TEST(Overview, KeepsAReportAsItIsAndToleratesOneOfAnotherVersion) {
@@ -55,9 +55,9 @@ TEST(CallHistory, TellsRatesAndTheSlowestOfAHundredCallsOfEachStep) {
   history.Add({210, {{1, 205}, {5, 210}, {HUGE_VAL, 210}}}, {4, {{1, 0}, {5, 0}, {HUGE_VAL, 4}}}, Duration::Seconds(2));
   ASSERT_EQ(history.steps().size(), 1U);
   EXPECT_DOUBLE_EQ(history.steps()[0].reads.per_second, 100);
-  EXPECT_DOUBLE_EQ(history.steps()[0].reads.slow_millis, 5);
+  EXPECT_DOUBLE_EQ(history.steps()[0].reads.p99_millis, 5);
   EXPECT_DOUBLE_EQ(history.steps()[0].writes.per_second, 2);
-  EXPECT_DOUBLE_EQ(history.steps()[0].writes.slow_millis, 5) << "the last end that is known";
+  EXPECT_DOUBLE_EQ(history.steps()[0].writes.p99_millis, 5) << "the last end that is known";
   for (std::size_t i = 0; i < 2 * knobs.history_steps_max; ++i) history.Add({210, {}}, {4, {}}, Duration::Seconds(2));
   EXPECT_EQ(history.steps().size(), knobs.history_steps_max);
   EXPECT_DOUBLE_EQ(history.steps().back().reads.per_second, 0);

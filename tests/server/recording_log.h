@@ -13,7 +13,7 @@ class RecordingLog final : public Logger {
  public:
   explicit RecordingLog(LogLevel level = LogLevel::kInfo) : level_(level) {}
 
-  [[nodiscard]] bool Takes(LogLevel level) const override { return level >= level_; }
+  [[nodiscard]] bool IsEnabled(LogLevel level) const override { return level >= level_; }
   [[nodiscard]] std::vector<std::string> lines() const {
     const std::lock_guard lock(mutex_);
     return lines_;

@@ -97,10 +97,10 @@ TEST(AdminOrders, NeedALoginByDefaultOncePasswordsAreCheckedAndThePortIsOnTheNet
     return GateOptionsOf(ConfigOf(top + "\n" + table + kMeta)).setup.admin_login;
   };
   const std::string network = "admin_api_address = '0.0.0.0:28002'\n";
-  EXPECT_EQ(login_of(network, true), AdminLogin::kOrders);
+  EXPECT_EQ(login_of(network, true), AdminLogin::kControlRequests);
   EXPECT_EQ(login_of(network, false), AdminLogin::kNone);
   EXPECT_EQ(login_of("", true), AdminLogin::kNone);
-  EXPECT_EQ(login_of("admin_api_login = 'orders'", true), AdminLogin::kOrders);
+  EXPECT_EQ(login_of("admin_api_login = 'orders'", true), AdminLogin::kControlRequests);
   EXPECT_EQ(login_of(network + "admin_api_login = 'none'", true), AdminLogin::kNone);
 }
 

@@ -82,7 +82,7 @@ class SimPlatform final : public server::Platform {
    public:
     CheckedLog(bool takes_all, AuditCheck& audit, Verdict& verdict)
         : takes_all_(takes_all), audit_(audit), verdict_(verdict) {}
-    [[nodiscard]] bool Takes(server::LogLevel /*level*/) const override { return takes_all_; }
+    [[nodiscard]] bool IsEnabled(server::LogLevel /*level*/) const override { return takes_all_; }
 
    private:
     void Write(server::LogLevel level, std::string_view message, Where where) override;

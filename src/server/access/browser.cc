@@ -5,7 +5,8 @@
 namespace metasrv::server::access {
 namespace {
 
-// "host:port" of "scheme://host:port/path"; empty for "null" and other texts.
+// Returns the "host:port" part of "scheme://host:port/path". The result is empty for "null" and other text that is no
+// URL.
 std::string_view AuthorityOf(std::string_view url) {
   const std::size_t scheme_end = url.find("://");
   if (scheme_end == std::string_view::npos) return {};
@@ -19,7 +20,7 @@ bool MayBeCrossSite(const net::HttpRequest& request) {
   if (request.Header("sec-purpose") || request.Header("purpose")) return true;
   // Browsers send this header only to HTTPS and to localhost.
   if (const auto site = request.Header("sec-fetch-site")) return site != "same-origin" && site != "none";
-  // A page of another origin can add a header only after a preflight, which no route answers.
+  // A page of another origin can add a header only after a CORS preflight request, which no route answers.
   if (request.Header("x-requested-with") == "databend-meta") return false;
   for (const char* name : {"origin", "referer"}) {
     if (const auto url = request.Header(name)) return AuthorityOf(*url) != request.Header("host");

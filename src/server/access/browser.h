@@ -4,8 +4,8 @@
 
 namespace metasrv::server::access {
 
-// Whether a browser may have sent `request` on behalf of another site, or ahead of a click. Over plain HTTP a page can
-// hide where a request comes from, so a browser's request counts as such unless it proves the opposite.
+// Returns whether a browser may have sent `request` on behalf of another site (CSRF), or as a prefetch. Over plain HTTP
+// a page can hide the origin of a request, so a browser's request counts as cross-site unless it proves otherwise.
 [[nodiscard]] bool MayBeCrossSite(const net::HttpRequest& request);
 
 }  // namespace metasrv::server::access

@@ -5,12 +5,12 @@
 
 namespace metasrv::server::access {
 
-// A certificate file that a node uses.
-struct CertificateEnd {
+// The expiry date of a certificate file that a node uses.
+struct CertificateExpiry {
   std::string file;
-  std::string setting;          // that names the file
+  std::string setting;          // the configuration key that names the file
   std::uint64_t not_after = 0;  // seconds since 1970
-  std::string date;             // the same for the operator
+  std::string date;             // `not_after` as text for the operator
 };
 
 }  // namespace metasrv::server::access

@@ -49,7 +49,7 @@ Signer Signer::FromPassword(std::string_view password, std::string_view salt) {
 Digest Signer::Sign(std::string_view text) const {
   Digest signature;
   std::size_t size = 0;
-  CHECK_EQ(EVP_MAC_init(context_.get(), nullptr, 0, nullptr), 1);  // keeps the key
+  CHECK_EQ(EVP_MAC_init(context_.get(), nullptr, 0, nullptr), 1);  // resets the context and keeps the key
   CHECK_EQ(EVP_MAC_update(context_.get(), BytesOf(text), text.size()), 1);
   CHECK_EQ(EVP_MAC_final(context_.get(), signature.bytes_.data(), &size, signature.bytes_.size()), 1);
   return signature;

@@ -8,15 +8,15 @@ struct evp_mac_ctx_st;
 
 namespace metasrv::server::access {
 
-// SHA-256. Secrets are compared as digests, so the time of a comparison depends on neither their bytes nor their
-// length.
+// A SHA-256 digest. Secrets are compared as digests, so that the duration of a comparison depends on neither their
+// bytes nor their length.
 class Digest {
  public:
   Digest() = default;
   explicit Digest(std::string_view text);
 
   [[nodiscard]] std::string_view bytes() const { return {reinterpret_cast<const char*>(bytes_.data()), bytes_.size()}; }
-  // Takes constant time.
+  // Compares in constant time.
   friend bool operator==(const Digest& a, const Digest& b);
 
  private:
@@ -29,7 +29,8 @@ class Digest {
 class Signer {
  public:
   explicit Signer(const Digest& key);
-  // Derives the key with PBKDF2, which takes a tenth of a second: a signature lets its holder try passwords.
+  // Derives the key with PBKDF2, which takes about 0.1 s. The derivation must be slow, because the holder of a
+  // signature can guess passwords offline.
   [[nodiscard]] static Signer FromPassword(std::string_view password, std::string_view salt);
 
   [[nodiscard]] Digest Sign(std::string_view text) const;
@@ -38,7 +39,7 @@ class Signer {
   std::unique_ptr<evp_mac_ctx_st, void (*)(evp_mac_ctx_st*)> context_;
 };
 
-// For texts whose length is no secret.
+// Compares in a time that depends only on the lengths, which therefore must not be secret.
 [[nodiscard]] bool EqualInConstantTime(std::string_view a, std::string_view b);
 
 }  // namespace metasrv::server::access

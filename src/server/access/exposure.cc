@@ -9,44 +9,45 @@ namespace {
 struct Ability {
   Action action;
   const char* label;
-  const char* words;
+  const char* description;
 };
 
 constexpr std::array kAbilities{Ability{Action::kRead, "read", "read keys"},
                                 Ability{Action::kWrite, "write", "write keys"},
-                                Ability{Action::kOrder, "order", "send control requests"}};
+                                Ability{Action::kControl, "order", "send control requests"}};
 
 bool Grants(const Rule& rule, Action action) {
   return rule.action == action || rule.action == Action::kForward || rule.action == Action::kReplicate;
 }
 
-bool Can(const Setup& setup, Port port, Action action, const Proof& proof) {
+bool IsAllowed(const Setup& setup, Port port, Action action, const Proof& proof) {
   return std::ranges::any_of(Rules(), [&](const Rule& rule) {
     return rule.port == port && Grants(rule, action) && Decide(setup, rule, proof) == Verdict::kAllowed;
   });
 }
 
-// Unless passwords are checked, any caller gets a token.
-bool CanWithoutProof(const Setup& setup, Port port, Action action) {
+// Returns whether a caller without credentials may do `action`. On the client port any caller gets a token, unless
+// passwords are checked.
+bool IsAllowedAnonymously(const Setup& setup, Port port, Action action) {
   const bool gets_token = port == Port::kClient && !setup.checks_passwords;
-  return Can(setup, port, action, {.login = gets_token ? Role::kReadWrite : Role::kNone});
+  return IsAllowed(setup, port, action, {.login = gets_token ? Role::kReadWrite : Role::kNone});
 }
 
 void Append(std::string& list, const std::string& item, const char* separator) {
   if (!item.empty()) list.append(list.empty() ? "" : separator).append(item);
 }
 
-// Empty when the port does not offer `action`.
+// Returns a description of the callers that may do `action` on `port`. It is empty if the port does not offer `action`.
 std::string Callers(const Setup& setup, Port port, const Reach& reach, Action action) {
-  if (CanWithoutProof(setup, port, action)) {
+  if (IsAllowedAnonymously(setup, port, action)) {
     if (reach.needs_certificate) return "any holder of a certificate";
     return reach.is_loopback ? "any caller on this machine" : "any caller";
   }
   std::string callers;
-  if (Can(setup, port, action, {.has_secret = true, .has_node_certificate = true})) callers = "nodes";
-  if (Can(setup, port, action, {.login = Role::kReadOnly})) {
+  if (IsAllowed(setup, port, action, {.has_secret = true, .has_node_certificate = true})) callers = "nodes";
+  if (IsAllowed(setup, port, action, {.login = Role::kReadOnly})) {
     Append(callers, "logins", " and ");
-  } else if (Can(setup, port, action, {.login = Role::kReadWrite})) {
+  } else if (IsAllowed(setup, port, action, {.login = Role::kReadWrite})) {
     Append(callers, "read-write logins", " and ");
   }
   return callers;
@@ -74,10 +75,10 @@ void AddPort(const Setup& setup, Port port, const Reach& reach, Report& report) 
   for (const Ability& ability : kAbilities) {
     const std::string callers = Callers(setup, port, reach, ability.action);
     if (callers.empty()) continue;
-    Append(abilities, callers + " can " + ability.words, ", ");
-    const bool is_open = !reach.needs_certificate && CanWithoutProof(setup, port, ability.action);
+    Append(abilities, callers + " can " + ability.description, ", ");
+    const bool is_open = !reach.needs_certificate && IsAllowedAnonymously(setup, port, ability.action);
     report.exposures.push_back({name, ability.label, is_open});
-    if (is_open) Append(open, ability.words, " and ");
+    if (is_open) Append(open, ability.description, " and ");
   }
   report.lines.push_back(std::string(name) + " port: " + abilities);
   const bool defeats_login = setup.has_logins && port != Port::kAdmin;

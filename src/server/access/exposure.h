@@ -8,7 +8,8 @@
 #include "server/access/policy.h"
 #include "server/access/settings.h"
 
-// States what the policy leaves open. It asks the policy itself, so that the report cannot differ from the behaviour.
+// Describes to the operator what the access policy leaves open. The description is computed from the policy itself, so
+// it cannot differ from the behaviour.
 namespace metasrv::server::access {
 
 enum class Tls : std::uint8_t { kOff, kOptional, kRequired };
@@ -16,35 +17,39 @@ enum class Tls : std::uint8_t { kOff, kOptional, kRequired };
 // Which callers can connect to a port, before the policy is asked.
 struct Reach {
   bool is_loopback = false;
-  bool needs_certificate = false;  // its TLS handshake refuses callers without one
+  bool needs_certificate = false;  // the TLS handshake requires a client certificate
   Tls tls = Tls::kOff;
 };
 
+// A warning for the operator, with advice on what to do.
 struct Warning {
   std::string text;
   std::string remedy;
-  bool is_fault = false;  // not a setting that the operator may have chosen
+  bool is_fault = false;  // a malfunction, as opposed to a setting that the operator may have chosen
 };
 
-// On one line.
+// Returns the warning and its remedy on one line.
 [[nodiscard]] inline std::string ToString(const Warning& warning) { return warning.text + ". " + warning.remedy; }
 
+// Says whether one kind of access through one port is open to unauthenticated callers.
 struct Exposure {
   const char* port;     // "client", "raft" or "admin"
   const char* ability;  // "read", "write" or "order"
-  bool is_open;         // to a caller without credentials
+  bool is_open;         // a caller without credentials has this ability
 };
 
+// A node's access control, as the log, the status and the cluster page show it.
 struct Report {
-  // For each port, the callers that can read keys, write keys and send control requests. Then the TLS of all ports.
+  // One line for each port says who can read keys, write keys and send control requests. A last line describes the TLS
+  // mode of all ports.
   std::vector<std::string> lines;
   std::vector<Exposure> exposures;
-  // Of ports that are open to the network, or that give away keys although a login is configured.
+  // Warnings about ports that are open to the network, or that expose keys although a login is configured.
   std::vector<Warning> warnings;
-  Settings settings = {};  // for the comparison between members
+  Settings settings = {};  // the settings that are compared between members
 };
 
-// `reach`: in the order of Port.
+// Builds the report. `reach` is indexed by Port.
 [[nodiscard]] Report Describe(const Setup& setup, const std::array<Reach, 3>& reach);
 
 }  // namespace metasrv::server::access

@@ -16,14 +16,15 @@ namespace metasrv::server::access {
 namespace {
 
 constexpr const char* kNoToken = "Error auth-token-bin is empty";
-// So many characters of a token header come before its signature, on which no timing may depend.
-constexpr std::size_t kPublicChars = 40;
+// This many leading characters of a token header precede its signature. Only they select the cache slot, because no
+// timing may depend on the signature.
+constexpr std::size_t kTokenPrefixChars = 40;
 
 const char* SecretProblem(const net::ServerCall& call) {
   return call.head().Find(kSecretHeader) ? "unaccepted" : "missing";
 }
 
-bool IsAboutRole(Verdict verdict) { return verdict == Verdict::kStatusOnly || verdict == Verdict::kReadOnly; }
+bool IsRefusedForRole(Verdict verdict) { return verdict == Verdict::kStatusOnly || verdict == Verdict::kReadOnly; }
 
 std::string RoleText(Verdict verdict, const std::string& user) {
   if (verdict == Verdict::kStatusOnly)
@@ -31,9 +32,9 @@ std::string RoleText(Verdict verdict, const std::string& user) {
   return "the login " + user + " is read-only: use one without `read_only`";
 }
 
-// `why_no_login`: empty when the caller tried none.
+// Returns the gRPC status for a refused call. `why_no_login` is empty if the caller attempted no login.
 net::Status StatusOf(Verdict verdict, const net::ServerCall& call, const std::string& user, std::string why_no_login) {
-  if (IsAboutRole(verdict)) return {net::Code::kPermissionDenied, RoleText(verdict, user)};
+  if (IsRefusedForRole(verdict)) return {net::Code::kPermissionDenied, RoleText(verdict, user)};
   if (verdict == Verdict::kNeedsSecret) {
     why_no_login = std::string(kRaftSecretErrorPrefix) + SecretProblem(call) + ": from:" + call.peer();
   } else if (verdict == Verdict::kNeedsNodeCertificate) {
@@ -46,7 +47,7 @@ net::Status StatusOf(Verdict verdict, const net::ServerCall& call, const std::st
 }
 
 net::HttpReply ReplyOf(Verdict verdict, const std::string& user, const std::string& why_no_login) {
-  if (IsAboutRole(verdict)) return {403, RoleText(verdict, user)};
+  if (IsRefusedForRole(verdict)) return {403, RoleText(verdict, user)};
   if (verdict == Verdict::kNeedsClientPort) return {403, kNeedsClientPortText};
   if (verdict == Verdict::kHead) return {.status = 405, .body = "a control request needs GET", .header = "Allow: GET"};
   if (verdict == Verdict::kCrossSite) {
@@ -100,7 +101,7 @@ std::map<std::string, std::string> Gate::PasswordDigestsForPeers() const {
   return logins_.PasswordDigests();
 }
 
-// --- What a caller has proved
+// --- Authentication
 
 std::expected<Identity, const char*> Gate::VerifyHeader(std::string_view header, std::uint64_t cluster) const {
   const std::string token = net::DecodeBase64(header).value_or("");
@@ -109,14 +110,15 @@ std::expected<Identity, const char*> Gate::VerifyHeader(std::string_view header,
   return identity || cluster == 0 ? identity : logins_.VerifyToken(token, options_.process_id);
 }
 
-Gate::Evidence Gate::OfToken(const net::ServerCall& call) {
-  // A binary header may hold several values; the first one counts. Without its padding, the cache entry is small.
+Gate::Authentication Gate::AuthenticateToken(const net::ServerCall& call) {
+  // A binary header may hold several values, of which the first counts. The base64 padding is removed to keep the cache
+  // entry small.
   std::string_view header = call.head().Find(kTokenHeader).value_or("");
   header = header.substr(0, header.find(','));
   header = header.substr(0, header.find_last_not_of('=') + 1);
   const std::uint64_t cluster = options_.cluster();
   KnownToken& known =
-      known_tokens_[std::hash<std::string_view>()(header.substr(0, kPublicChars)) % known_tokens_.size()];
+      known_tokens_[std::hash<std::string_view>()(header.substr(0, kTokenPrefixChars)) % known_tokens_.size()];
   if (header.empty() || known.cluster != cluster || !EqualInConstantTime(known.header, header)) {
     const auto identity = VerifyHeader(header, cluster);
     if (!identity) return {.why_no_login = identity.error()};
@@ -128,7 +130,7 @@ Gate::Evidence Gate::OfToken(const net::ServerCall& call) {
   return {.proof = {.login = known.identity.role}, .user = std::string(known.identity.user)};
 }
 
-Gate::Evidence Gate::OfPassword(std::optional<std::string_view> authorization) const {
+Gate::Authentication Gate::AuthenticatePassword(std::optional<std::string_view> authorization) const {
   constexpr std::string_view kScheme = "Basic ";
   if (!authorization) return {};
   const bool is_basic =
@@ -136,25 +138,25 @@ Gate::Evidence Gate::OfPassword(std::optional<std::string_view> authorization) c
   const std::string pair = is_basic ? net::DecodeBase64(authorization->substr(kScheme.size())).value_or("") : "";
   const std::size_t colon = pair.find(':');
   if (colon == std::string::npos) return {.why_no_login = "the authorization header is no HTTP Basic login"};
-  Evidence evidence{.user = pair.substr(0, colon)};
-  const auto identity = logins_.Check(evidence.user, std::string_view(pair).substr(colon + 1));
+  Authentication auth{.user = pair.substr(0, colon)};
+  const auto identity = logins_.Check(auth.user, std::string_view(pair).substr(colon + 1));
   if (identity && identity->is_verified) {
-    evidence.proof.login = identity->role;
+    auth.proof.login = identity->role;
   } else {
-    evidence.why_no_login = identity ? "Invalid password" : identity.error();
+    auth.why_no_login = identity ? "Invalid password" : identity.error();
   }
-  return evidence;
+  return auth;
 }
 
-Gate::Evidence Gate::OfPeer(const net::ServerCall& call) const {
-  Evidence evidence = OfPassword(call.head().Find(kAuthorizationHeader));
-  evidence.proof.has_node_certificate = call.has_node_certificate();
+Gate::Authentication Gate::AuthenticatePeer(const net::ServerCall& call) const {
+  Authentication auth = AuthenticatePassword(call.head().Find(kAuthorizationHeader));
+  auth.proof.has_node_certificate = call.has_node_certificate();
   if (const auto secret = call.head().Find(kSecretHeader)) {
     const Digest given(*secret);
-    // Compares with every secret, so that the time does not tell which one fits.
-    for (const Digest& accepted : secrets_) evidence.proof.has_secret |= given == accepted;
+    // The loop compares with every secret, so that the timing does not reveal which one matches.
+    for (const Digest& accepted : secrets_) auth.proof.has_secret |= given == accepted;
   }
-  return evidence;
+  return auth;
 }
 
 // --- gRPC
@@ -184,17 +186,17 @@ void Gate::Guard(Port port, net::Methods& methods) {
 bool Gate::Admit(const Rule& rule, net::ServerCall& call, std::size_t request_bytes) {
   if (!call.has_tls()) observer_.PlainTextRequest(rule.port);
   const bool is_raft = rule.port == Port::kRaft;
-  Evidence evidence = is_raft ? OfPeer(call) : OfToken(call);
-  const Caller caller{evidence.user, call.peer()};
-  const Verdict verdict = Decide(options_.setup, rule, evidence.proof);
+  Authentication auth = is_raft ? AuthenticatePeer(call) : AuthenticateToken(call);
+  const Caller caller{auth.user, call.peer()};
+  const Verdict verdict = Decide(options_.setup, rule, auth.proof);
   if (verdict == Verdict::kAllowed) {
-    const bool lacks_secret = is_raft && !evidence.proof.has_secret && !options_.accepted_secrets.empty();
+    const bool lacks_secret = is_raft && !auth.proof.has_secret && !options_.accepted_secrets.empty();
     if (lacks_secret) observer_.SecretWaived(caller, SecretProblem(call));
     if (rule.is_audited) observer_.Audit(caller, rule.path);
-    admitted_user_ = evidence.proof.login == Role::kNone ? std::string() : std::move(evidence.user);
+    admitted_user_ = auth.proof.login == Role::kNone ? std::string() : std::move(auth.user);
     return true;
   }
-  const net::Status status = StatusOf(verdict, call, evidence.user, std::move(evidence.why_no_login));
+  const net::Status status = StatusOf(verdict, call, auth.user, std::move(auth.why_no_login));
   if (is_raft && status.code == net::Code::kUnauthenticated) observer_.SecretRefused(SecretProblem(call));
   observer_.Refused(caller, rule.path, status.text);
   observer_.CallRefused(request_bytes);
@@ -222,20 +224,20 @@ net::HttpHandler Gate::CountPlainText(net::HttpHandler handler) {
 }
 
 std::optional<net::HttpReply> Gate::Refusal(const Rule& rule, const net::HttpRequest& request) {
-  Evidence evidence = OfPassword(request.Header(kAuthorizationHeader));
-  evidence.proof.is_head = request.method == "HEAD";
-  evidence.proof.is_cross_site = MayBeCrossSite(request);
-  const Verdict verdict = Decide(options_.setup, rule, evidence.proof);
+  Authentication auth = AuthenticatePassword(request.Header(kAuthorizationHeader));
+  auth.proof.is_head = request.method == "HEAD";
+  auth.proof.is_cross_site = MayBeCrossSite(request);
+  const Verdict verdict = Decide(options_.setup, rule, auth.proof);
   if (verdict == Verdict::kAllowed) {
-    if (evidence.proof.login == Role::kNone) evidence.user.clear();  // only claimed
-    if (rule.is_audited) observer_.Audit({evidence.user, request.peer}, TargetOf(request));
-    admitted_role_ = evidence.proof.login;
+    if (auth.proof.login == Role::kNone) auth.user.clear();  // the name is not authenticated
+    if (rule.is_audited) observer_.Audit({auth.user, request.peer}, TargetOf(request));
+    admitted_role_ = auth.proof.login;
     return std::nullopt;
   }
-  net::HttpReply reply = ReplyOf(verdict, evidence.user, evidence.why_no_login);
-  // HTTP clients send their login only after a challenge.
-  const bool is_challenge = verdict == Verdict::kNeedsLogin && evidence.why_no_login.empty();
-  if (!is_challenge) observer_.Refused({evidence.user, request.peer}, rule.path, reply.body);
+  net::HttpReply reply = ReplyOf(verdict, auth.user, auth.why_no_login);
+  // HTTP clients send their login only after a 401 challenge, so the challenge is not reported as a refusal.
+  const bool is_challenge = verdict == Verdict::kNeedsLogin && auth.why_no_login.empty();
+  if (!is_challenge) observer_.Refused({auth.user, request.peer}, rule.path, reply.body);
   return reply;
 }
 

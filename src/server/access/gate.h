@@ -23,25 +23,26 @@ inline constexpr const char* kTokenHeader = "auth-token-bin";
 inline constexpr const char* kSecretHeader = "x-databend-meta-raft-secret";
 inline constexpr const char* kAuthorizationHeader = "authorization";
 
-// For the audit trail. The views are valid during the call that gets them.
+// Identifies a caller in the audit trail. The views are valid only during the function call that receives them.
 struct Caller {
-  std::string_view user;  // as claimed; empty: none
+  std::string_view user;  // the name that the caller claims; empty if it gave none
   std::string_view address;
 };
 
-// Hears what the gate decides, for metrics and the audit trail. Called on the node's loop.
+// Receives the gate's decisions, for metrics and the audit trail. Called on the node's loop.
 class GateObserver {
  public:
   virtual ~GateObserver() = default;
   virtual void LoggedIn(const Caller& /*caller*/) {}
-  // A lenient login was admitted. `reason`: the password is "missing" or "incorrect".
+  // A login was admitted without the right password, because `grpc_auth.strict` is off. `reason` is "missing" or
+  // "incorrect".
   virtual void PasswordWaived(const Caller& /*caller*/, const char* /*reason*/) {}
-  // `reason`: the raft secret is "missing" or "unaccepted".
+  // A call to the raft port was admitted without a valid raft secret. `reason` is "missing" or "unaccepted".
   virtual void SecretWaived(const Caller& /*caller*/, const char* /*reason*/) {}
   virtual void SecretRefused(const char* /*reason*/) {}
-  // `what`: "login", or the path of a call or a route.
+  // A request was refused. `what` is "login", or the path of a gRPC call or an HTTP route.
   virtual void Refused(const Caller& /*caller*/, std::string_view /*what*/, std::string_view /*why*/) {}
-  // A gRPC call ended at the gate.
+  // A gRPC call was refused before it reached its handler.
   virtual void CallRefused(std::size_t /*request_bytes*/) {}
   virtual void Audit(const Caller& /*caller*/, std::string_view /*what*/) {}
   // A request without TLS has arrived, whether or not it is admitted.
@@ -53,14 +54,14 @@ struct GateOptions {
   std::vector<Login> logins = {};
   std::optional<std::uint64_t> token_ttl_ms = {};
   std::vector<std::string> accepted_secrets = {};
-  std::optional<std::string> own_secret = {};  // proves a node, too, unless secrets to accept are listed
-  // The id of the node's cluster, which is the scope of its tokens; 0: the node has none yet.
+  std::optional<std::string> own_secret = {};  // also authenticates a peer if `accepted_secrets` is empty
+  // Returns the id of the node's cluster, or 0 if it has none yet. Tokens are valid only within this cluster.
   std::function<std::uint64_t()> cluster = [] { return 0; };
-  std::uint64_t process_id = 0;  // a random number: the scope of tokens that are issued without a cluster
+  std::uint64_t process_id = 0;  // a random number that replaces the cluster id in tokens while there is none
 };
 
-// Stands in front of every handler: finds what a caller has proved, and asks the policy. A stream is checked once, when
-// it opens. Lives on the node's loop.
+// Authenticates the caller and applies the access policy before every gRPC and HTTP handler. A stream is checked once,
+// when it opens. Lives on the node's loop.
 class Gate {
  public:
   // `clock` and `observer` outlive the gate, and the gate outlives what it guards.
@@ -68,50 +69,54 @@ class Gate {
   Gate(const Gate&) = delete;
   Gate& operator=(const Gate&) = delete;
 
-  // Puts the gate in front of all of `methods`. Requires: each has a rule, and none is added later.
+  // Wraps every method of `methods` in the access check. Requires: each method has a rule, and no method is added
+  // later.
   void Guard(Port port, net::Methods& methods);
-  // The same for the admin port. A path without a rule is not found.
+  // Wraps a handler of the admin port in the access check. A path without a rule is answered with 404.
   [[nodiscard]] net::HttpHandler Guard(net::HttpHandler handler);
-  // Reports each request without TLS as one to the admin port, probes included, and passes it on to `handler`.
+  // Wraps `handler` so that each request without TLS, including health probes, is counted for the admin port.
   [[nodiscard]] net::HttpHandler CountPlainText(net::HttpHandler handler);
 
-  // The token for a handshake from `address`.
+  // Checks the credentials of a handshake from `address`, and returns a token.
   [[nodiscard]] std::expected<std::string, net::Status> LogIn(std::string_view user, std::string_view password,
                                                               std::string_view address);
 
-  // As in Logins. Empty unless only nodes can make the members' calls to the raft port, which return the digests.
+  // Returns Logins::PasswordDigests for this node's health report. The result is empty if callers other than nodes may
+  // make the peer calls that fetch that report.
   [[nodiscard]] std::map<std::string, std::string> PasswordDigestsForPeers() const;
 
-  // The login that the call whose method is running has proved; empty: none.
+  // Returns the authenticated user of the gRPC call whose handler is running. It is empty if there is none.
   [[nodiscard]] const std::string& admitted_user() const { return admitted_user_; }
-  // The role that the HTTP request whose handler is running has proved.
+  // Returns the authenticated role of the HTTP request whose handler is running.
   [[nodiscard]] Role admitted_role() const { return admitted_role_; }
-  // For what only a handler can recognise, such as a change of the membership.
+  // Adds to the audit trail an action that only a handler can recognise, such as a membership change.
   void Audit(const net::ServerCall& call, std::string_view user, std::string_view what) {
     observer_.Audit({user, call.peer()}, what);
   }
 
  private:
-  // What a request brings.
-  struct Evidence {
+  // The result of authenticating one request.
+  struct Authentication {
     Proof proof = {};
     std::string user = {};
-    std::string why_no_login = {};  // empty: none was tried
+    std::string why_no_login = {};  // why the login failed; empty if it succeeded or was not attempted
   };
 
-  // A token header whose signature was right. Checking it again would cost a tenth of a read.
+  // A cached token header whose signature has been verified. Verifying it again would add a tenth to the cost of a
+  // read.
   struct KnownToken {
     std::string header;
     std::uint64_t cluster = 0;
     Identity identity;
   };
 
-  // False: the call was refused and has ended.
+  // Returns false if the call is refused, in which case it has been ended.
   [[nodiscard]] bool Admit(const Rule& rule, net::ServerCall& call, std::size_t request_bytes);
-  [[nodiscard]] Evidence OfToken(const net::ServerCall& call);
+  [[nodiscard]] Authentication AuthenticateToken(const net::ServerCall& call);
   [[nodiscard]] std::expected<Identity, const char*> VerifyHeader(std::string_view header, std::uint64_t cluster) const;
-  [[nodiscard]] Evidence OfPeer(const net::ServerCall& call) const;
-  [[nodiscard]] Evidence OfPassword(std::optional<std::string_view> authorization) const;
+  [[nodiscard]] Authentication AuthenticatePeer(const net::ServerCall& call) const;
+  [[nodiscard]] Authentication AuthenticatePassword(std::optional<std::string_view> authorization) const;
+  // Returns the error reply if the policy refuses `request`, and nullopt if the request is admitted.
   [[nodiscard]] std::optional<net::HttpReply> Refusal(const Rule& rule, const net::HttpRequest& request);
 
   const GateOptions options_;

@@ -12,15 +12,17 @@ struct Login {
   enum class Source : std::uint8_t {
     kApiUser,       // `grpc_api_user`
     kStrictTable,   // [grpc_auth] with `strict = true`
-    kLenientTable,  // ... and without: the handshake admits any password
+    kLenientTable,  // [grpc_auth] without `strict`: the handshake admits any password
   };
 
   std::string user;
   std::string password;
   bool is_read_only = false;
   Source source = Source::kApiUser;
-  std::string alternate_password = {};  // the other meaning of an ambiguous password file; empty: none
-  bool is_status_only = false;          // implies `is_read_only`
+  // A second accepted password, for a password file that can be read in two ways (see io::Password). Empty if there is
+  // none.
+  std::string alternate_password = {};
+  bool is_status_only = false;  // implies `is_read_only`
 
   [[nodiscard]] Role role() const {
     if (is_status_only) return Role::kStatusOnly;

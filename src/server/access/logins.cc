@@ -10,22 +10,22 @@ namespace metasrv::server::access {
 namespace {
 
 constexpr const char* kDefaultUser = "root";
-// Without logins there is nothing to prove, and every node of every release issues this token.
+// Without logins there is nothing to authenticate, and every node of every release issues this fixed token.
 constexpr std::string_view kOpenToken = "no-login-is-configured";
 constexpr const char* kForeignToken = "token verify failed: it was not issued for a login of this node in this cluster";
 
-// A token is text: the account's id, 'v' or 'u' for a verified or an unverified password, the time of issue in decimal,
-// and the signature of these and of the scope.
+// A token is text with four parts: the account's id, 'v' or 'u' for a verified or an unverified password, the time of
+// issue in decimal, and a signature over these three parts and the scope.
 constexpr std::size_t kIdChars = 16;
 constexpr std::size_t kSignatureChars = 32;
-constexpr std::size_t kTimeAt = kIdChars + 1;
+constexpr std::size_t kTimeOffset = kIdChars + 1;
 
 std::string Hex(const Digest& digest, std::size_t chars) { return HexOf(digest.bytes().substr(0, chars / 2)); }
 
 }  // namespace
 
 Logins::Logins(const std::vector<Login>& logins) {
-  // The salt differs from that of release 0ca4326, whose token is the derived key itself.
+  // The salt must differ from that of release 0ca4326, which hands out the derived key itself as its token.
   for (const Login& login : logins) {
     accounts_.push_back({login.user, Hex(Digest(login.user), kIdChars), Digest(login.password),
                          Digest(login.alternate_password.empty() ? login.password : login.alternate_password),
@@ -68,7 +68,7 @@ std::string Logins::IssueToken(const Identity& identity, std::uint64_t scope, st
 
 std::expected<Identity, const char*> Logins::VerifyToken(std::string_view token, std::uint64_t scope) const {
   if (accounts_.empty() && token == kOpenToken) return Identity{kDefaultUser, Role::kReadWrite};
-  if (token.size() <= kTimeAt + kSignatureChars) return std::unexpected(kForeignToken);
+  if (token.size() <= kTimeOffset + kSignatureChars) return std::unexpected(kForeignToken);
   const std::string_view claims = token.substr(0, token.size() - kSignatureChars);
   const Account* const account = Find(&Account::id, claims.substr(0, kIdChars));
   const bool is_verified = claims[kIdChars] == 'v';
@@ -77,7 +77,7 @@ std::expected<Identity, const char*> Logins::VerifyToken(std::string_view token,
     return std::unexpected(kForeignToken);
   }
   std::uint64_t issued_ms = 0;
-  std::from_chars(claims.data() + kTimeAt, claims.data() + claims.size(), issued_ms);
+  std::from_chars(claims.data() + kTimeOffset, claims.data() + claims.size(), issued_ms);
   return Identity{account->user, account->role, is_verified, issued_ms};
 }
 

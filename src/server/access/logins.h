@@ -13,14 +13,15 @@
 
 namespace metasrv::server::access {
 
-// A user that a password or a token has named.
+// The user that a password or a token identifies.
 struct Identity {
-  std::string_view user;  // lives as long as the Logins
+  std::string_view user;  // points into the Logins object
   Role role = Role::kNone;
-  bool is_verified = false;     // the password was checked and right
-  std::uint64_t issued_ms = 0;  // of its token
+  bool is_verified = false;     // the caller gave the correct password
+  std::uint64_t issued_ms = 0;  // when the token was issued, in wall-clock time
 
-  // The clock of the node that has issued the token may be ahead.
+  // Returns whether the token has expired. `issued_ms` may be in the future, because the issuing node's clock may be
+  // ahead.
   [[nodiscard]] bool IsOlderThan(std::uint64_t ttl_ms, std::uint64_t now_ms) const {
     return now_ms > issued_ms && now_ms - issued_ms > ttl_ms;
   }
@@ -29,26 +30,28 @@ struct Identity {
 // Checks passwords, and issues and verifies tokens (docs/SECURITY.md, "Tokens"). Not thread-safe.
 class Logins {
  public:
-  // Without logins, "root" is admitted with any password. Takes a tenth of a second for each login.
+  // If `logins` is empty, "root" is admitted with any password. Key derivation takes about 0.1 s for each login.
   explicit Logins(const std::vector<Login>& logins = {});
 
-  // Errors: the text for the caller.
+  // Checks a user name and a password. Errors: the message for the caller.
   [[nodiscard]] std::expected<Identity, std::string> Check(std::string_view user, std::string_view password) const;
 
-  // A token holds on every node that has the same login and the same `scope`. Requires: `identity` is from Check.
+  // Returns a token that is valid on every node with the same login and the same `scope`, which is normally the cluster
+  // id. Requires: `identity` is from Check.
   [[nodiscard]] std::string IssueToken(const Identity& identity, std::uint64_t scope, std::uint64_t now_ms) const;
-  // Errors: the text for the caller.
+  // Returns the identity in a token that was issued for `scope`. Errors: the message for the caller.
   [[nodiscard]] std::expected<Identity, const char*> VerifyToken(std::string_view token, std::uint64_t scope) const;
 
-  // By user. Nodes with the same login and password have the same digest. It cannot sign a token.
+  // Returns a digest of each user's password, by user name. Nodes with the same login and password have the same
+  // digest. A digest cannot be used to sign a token.
   [[nodiscard]] std::map<std::string, std::string> PasswordDigests() const;
 
  private:
   struct Account {
     std::string user;
-    std::string id;  // names the account in its tokens
+    std::string id;  // identifies the account in its tokens
     Digest password;
-    Digest alternate_password;  // the same, unless the login has one
+    Digest alternate_password;  // equals `password` if the login has no alternate password
     Role role;
     Login::Source source;
     Signer signer;
@@ -59,7 +62,8 @@ class Logins {
                                       std::uint64_t scope) const;
 
   std::vector<Account> accounts_;
-  // Signs the tokens of callers that gave no right password: theirs must not let them try passwords.
+  // Signs the tokens of callers that did not give the correct password. Its key is public, so that such a token does
+  // not help to guess passwords offline.
   const Signer public_signer_{Digest()};
 };
 

@@ -53,14 +53,14 @@ constexpr std::array kRules{
     Admin("/metrics", Action::kStatus),
     Admin("/debug/home", Action::kStatus),
     Admin("/debug/pprof/profile", Action::kProfile),
-    Admin("/v1/ctrl/trigger_snapshot", Action::kOrder),
-    Audited(Admin("/v1/ctrl/trigger_backup", Action::kOrder)),
-    Audited(Admin("/v1/ctrl/trigger_transfer_leader", Action::kOrder)),
-    Audited(Admin("/v1/ctrl/member", Action::kOrder)),
-    Audited(Admin("/v1/ctrl/remove_member", Action::kOrder)),
-    Audited(Admin("/v1/ctrl/force_single_voter", Action::kOrder)),
-    Audited(Admin("/v1/ctrl/confirm_move", Action::kOrder)),
-    Audited(Admin("/v1/features/set", Action::kOrder)),
+    Admin("/v1/ctrl/trigger_snapshot", Action::kControl),
+    Audited(Admin("/v1/ctrl/trigger_backup", Action::kControl)),
+    Audited(Admin("/v1/ctrl/trigger_transfer_leader", Action::kControl)),
+    Audited(Admin("/v1/ctrl/member", Action::kControl)),
+    Audited(Admin("/v1/ctrl/remove_member", Action::kControl)),
+    Audited(Admin("/v1/ctrl/force_single_voter", Action::kControl)),
+    Audited(Admin("/v1/ctrl/confirm_move", Action::kControl)),
+    Audited(Admin("/v1/features/set", Action::kControl)),
 };
 
 Verdict ByLogin(Action action, Role role) {
@@ -75,7 +75,8 @@ Verdict OnClientPort(const Setup& setup, const Rule& rule, const Proof& proof) {
   return setup.has_logins || rule.always_needs_token ? ByLogin(rule.action, proof.login) : Verdict::kAllowed;
 }
 
-// Members without a secret or a certificate cannot be told from other callers, so their calls stay open.
+// Members that have neither a secret nor a certificate cannot be distinguished from other callers, so the peer calls
+// stay open unless the configuration requires one of the two.
 Verdict OnRaftPort(const Setup& setup, const Rule& rule, const Proof& proof) {
   if (setup.demands_secret && !proof.has_secret) return Verdict::kNeedsSecret;
   if (proof.has_secret || proof.has_node_certificate) return Verdict::kAllowed;
@@ -85,10 +86,10 @@ Verdict OnRaftPort(const Setup& setup, const Rule& rule, const Proof& proof) {
   return setup.checks_passwords ? ByLogin(rule.action, proof.login) : Verdict::kAllowed;
 }
 
-bool NeedsLogin(AdminLogin setting, bool is_order) {
+bool NeedsLogin(AdminLogin setting, bool is_control) {
   switch (setting) {
     case AdminLogin::kNone: return false;
-    case AdminLogin::kOrders: return is_order;
+    case AdminLogin::kControlRequests: return is_control;
     case AdminLogin::kAll: return true;
   }
   return true;
@@ -100,10 +101,10 @@ Verdict OnAdminPort(const Setup& setup, const Rule& rule, const Proof& proof) {
     if (!setup.admin_callers_reach_clients) return Verdict::kNeedsClientPort;
     if (setup.has_logins) return ByLogin(rule.action, proof.login);
   }
-  const bool is_order = rule.action == Action::kOrder;
-  if (is_order && proof.is_head) return Verdict::kHead;
-  if (is_order && proof.is_cross_site) return Verdict::kCrossSite;
-  return NeedsLogin(setup.admin_login, is_order) ? ByLogin(rule.action, proof.login) : Verdict::kAllowed;
+  const bool is_control = rule.action == Action::kControl;
+  if (is_control && proof.is_head) return Verdict::kHead;
+  if (is_control && proof.is_cross_site) return Verdict::kCrossSite;
+  return NeedsLogin(setup.admin_login, is_control) ? ByLogin(rule.action, proof.login) : Verdict::kAllowed;
 }
 
 }  // namespace

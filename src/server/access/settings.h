@@ -12,15 +12,15 @@ namespace metasrv::server::access {
 
 struct Reach;
 
-// The access settings that all members must share. Names and values are part of the peer protocol.
+// The access settings that must be the same on all members. Their names and values are part of the peer protocol.
 struct Settings {
-  std::map<std::string, std::string> options = {};  // by name; empty: the member reports no settings
-  std::map<std::string, std::string> roles = {};    // by user
-  // By user. A digest lets its holder try passwords offline, so only nodes may get one.
+  std::map<std::string, std::string> options = {};  // setting name to value; empty if the member reports none
+  std::map<std::string, std::string> roles = {};    // user name to role
+  // User name to password digest. The holder of a digest can guess passwords offline, so only nodes may receive one.
   std::map<std::string, std::string> password_digests = {};
 };
 
-// Leaves the digests empty. `reach`: in the order of Port.
+// Returns this node's settings, without password digests. `reach` is indexed by Port.
 [[nodiscard]] Settings SettingsOf(const Setup& setup, const std::array<Reach, 3>& reach,
                                   const std::vector<Login>& logins);
 

@@ -4,7 +4,7 @@
 
 namespace metasrv::server {
 
-// The page at `/` of the admin port: cluster.html, which shows server/health/overview.h.
+// The content of cluster.html, which the admin port serves at `/`. It displays the data of server/health/overview.h.
 extern const std::string_view kClusterPage;
 
 }  // namespace metasrv::server

@@ -1,4 +1,4 @@
-// The admin routes that act on the cluster. Their log lines are those that runbooks look for (administration.md §5.2).
+// The admin routes that act on the cluster. Runbooks search for their log lines (administration.md §5.2).
 #include <algorithm>
 #include <expected>
 #include <iterator>
@@ -31,6 +31,7 @@ bool Has(const auto& names, const std::string& name) {
   return std::find(names.begin(), names.end(), name) != names.end();
 }
 
+// Formats `ids` as Rust's debug output does, to match upstream's messages.
 std::string RustList(const NodeSet& ids) { return "[" + JoinIds(ids, ", ") + "]"; }
 
 std::string RustOption(const std::optional<NodeId>& id) {
@@ -39,8 +40,9 @@ std::string RustOption(const std::optional<NodeId>& id) {
 
 std::string IdField(const AdminCall& call) { return "id=" + std::to_string(call.server.node.id().value()); }
 
-// Which member may not have the operation `name`, with the remedy; none when all have it.
-std::optional<std::string> WhyNotEverywhere(const std::vector<node::MemberReport>& members, const std::string& name) {
+// Returns an error message, with the remedy, if some member may lack the operation `name`. Returns nullopt if all
+// members support it.
+std::optional<std::string> WhyUnsupported(const std::vector<node::MemberReport>& members, const std::string& name) {
   for (const node::MemberReport& member : members) {
     const Json report = Json::parse(member.report.value_or(""), nullptr, false);
     if (report.is_object() && report.contains("operations") && Has(report["operations"], name)) continue;
@@ -88,14 +90,15 @@ void TriggerSnapshot(const AdminCall& call) {
   call.answer(JsonReply("null"));
 }
 
-// Answers when the leader has accepted the request. Its `is_full_backup_ordered` shows when the backup is done.
+// Answers when the leader has accepted the request. The leader's `is_full_backup_ordered` shows when the backup is
+// done.
 void TriggerBackup(const AdminCall& call) {
   if (call.server.archive == nullptr) return call.answer({409, "this node has no archive: set `backup.url`"});
   const std::optional<NodeId> leader = call.server.node.leader();
   if (!leader) return call.answer({409, "the cluster has no leader, and only a leader takes backups"});
-  pb::OrderRequest order;
-  order.set_take_full_backup(true);
-  call.server.node.Order(*leader, order, [answer = call.answer, leader](const Accepted& accepted) {
+  pb::OrderRequest request;
+  request.set_take_full_backup(true);
+  call.server.node.Order(*leader, request, [answer = call.answer, leader](const Accepted& accepted) {
     if (accepted) return answer(JsonReply(Json{{"leader", leader->value()}}.dump()));
     answer({409, "node " + std::to_string(leader->value()) + " has not accepted the request: " + accepted.error()});
   });
@@ -122,33 +125,38 @@ void TransferLeader(const AdminCall& call) {
   call.answer(http);
 }
 
-// What the buttons of the page do: member `id` takes a snapshot, or becomes the leader.
+// Serves the buttons of the cluster page: member `id` takes a snapshot, or becomes the leader.
 void ControlMember(const AdminCall& call) {
-  if (!call.server.options.orders_refused.empty()) return call.answer({403, call.server.options.orders_refused});
+  if (!call.server.options.control_refusal.empty()) return call.answer({403, call.server.options.control_refusal});
   const auto id = call.Number("id");
   const auto what = call.Text("order");
   if (!id || (what != "snapshot" && what != "lead")) {
     return call.answer({400, "the query needs id=<node id> and order=snapshot or order=lead"});
   }
-  pb::OrderRequest order;
-  what == "lead" ? order.set_hand_over_to(*id) : order.set_take_snapshot(true);
+  pb::OrderRequest request;
+  if (what == "lead") {
+    request.set_hand_over_to(*id);
+  } else {
+    request.set_take_snapshot(true);
+  }
   const std::optional<NodeId> at = what == "lead" ? call.server.node.leader() : NodeId(*id);
   if (!at) return call.answer({409, "there is no leader that could transfer leadership"});
   const std::string line = "Received order for node " + std::to_string(*id) + " through the page: " + *what;
-  call.server.node.Order(*at, order, [call, line](const Accepted& accepted) {
+  call.server.node.Order(*at, request, [call, line](const Accepted& accepted) {
     if (!accepted) return call.answer({409, accepted.error()});
     call.server.platform.log().Info(line);
     call.answer(JsonReply("null"));
   });
 }
 
-// Answers when the removal is committed. An open admin port must not bypass the protection of the raft port.
+// Answers when the removal is committed. An unprotected admin port refuses the request unless the raft port would
+// accept it from any caller too, because it must not bypass the raft port's protection.
 void RemoveMember(const AdminCall& call) {
   const ServerOptions& options = call.server.options;
   const access::Rule& by_raft_port = *access::FindRule(access::Port::kRaft, "/meta.RaftService/Forward");
   const bool is_open_anyway = Decide(options.gate.setup, by_raft_port, {}) == access::Verdict::kAllowed &&
                               !options.gate.setup.demands_node_certificates;
-  if (!options.orders_refused.empty() && !is_open_anyway) return call.answer({403, options.orders_refused});
+  if (!options.control_refusal.empty() && !is_open_anyway) return call.answer({403, options.control_refusal});
   const auto id = call.Number("id");
   if (!id) return call.answer({400, "the query needs id=<node id>"});
   pb::ForwardRequest request;
@@ -163,7 +171,8 @@ void RemoveMember(const AdminCall& call) {
   });
 }
 
-// The last resort (lost-quorum.md): the node's own id is the confirmation.
+// Makes this node the only voter, as the last resort after a lost quorum (lost-quorum.md). The caller confirms by
+// passing the node's own id.
 void ForceSingleVoter(const AdminCall& call) {
   const std::string id = std::to_string(call.server.node.id().value());
   if (call.Text("id") != id) {
@@ -180,10 +189,14 @@ void ForceSingleVoter(const AdminCall& call) {
       answer(forced ? JsonReply(R"({"single_voter":)" + id + "}") : HttpReply{409, "refused: " + forced.error()});
     });
   };
-  // A node that has a leader refuses for that reason.
+  // A node that has a leader skips the check against the archive, because it refuses the request anyway.
   const bool checks = call.server.archive != nullptr && call.Text("discard_archived") != "true" &&
                       !call.server.node.raft().LeaderIsFresh();
-  checks ? call.server.archive->CheckLogCoversArchive(force) : force({});
+  if (checks) {
+    call.server.archive->CheckLogCoversArchive(force);
+  } else {
+    force({});
+  }
 }
 
 void ConfirmMove(const AdminCall& call) {
@@ -192,7 +205,7 @@ void ConfirmMove(const AdminCall& call) {
   });
 }
 
-// The rows may be on disk.
+// Reads the enabled features in the background, because their rows may be on disk.
 void ListFeatures(const AdminCall& call) {
   const auto local = call.server.node.LocalState();
   if (!local) return call.answer({503, ErrorOfState(local.error()).text});
@@ -213,7 +226,7 @@ void SetFeature(const AdminCall& call) {
   if (node.leader() == node.id()) log.Info(IdField(call) + " Begin to set feature: " + feature + " to " + enable);
   if (enable == "false" || !Has(sm::LaterOperations(), feature)) return WriteFeature(call, feature, enable == "true");
   node.AskMembers(node::ReportDetail::kFull, [call, feature](const std::vector<node::MemberReport>& members) {
-    if (auto reason = WhyNotEverywhere(members, feature)) return call.answer({409, *std::move(reason)});
+    if (auto reason = WhyUnsupported(members, feature)) return call.answer({409, *std::move(reason)});
     WriteFeature(call, feature, true);
   });
 }

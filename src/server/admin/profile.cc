@@ -8,10 +8,10 @@
 namespace metasrv::server {
 namespace {
 
-// How soon the profile of a client that has gone ends.
+// How often a running profile checks whether its client has disconnected, which ends the profile.
 constexpr Duration kClientCheckInterval = Duration::Millis(100);
 
-// Between 1 and `max`; anything else is the default.
+// Returns the query parameter if it is between 1 and `max`, and `otherwise` in any other case.
 std::int64_t NumberOr(const AdminCall& call, const char* parameter, std::uint64_t otherwise, std::uint64_t max) {
   const std::uint64_t value = call.Number(parameter).value_or(0);
   return static_cast<std::int64_t>(value >= 1 && value <= max ? value : otherwise);

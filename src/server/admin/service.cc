@@ -15,7 +15,8 @@ AdminService::AdminService(const Health& health, const io::Clock& clock) : clock
 void AdminService::Serve(const AdminContext& context, access::Gate& gate) {
   context_.emplace(context);
   admin_.handler = gate.CountPlainText(gate.Guard(Dispatch(AdminRoutes(), gate)));
-  // The metrics port never has TLS, so demanding TLS locks out none of its clients.
+  // Plaintext requests to the metrics port are not counted. That port never has TLS, so requiring TLS would not lock
+  // out its clients.
   metrics_.handler = gate.Guard(Dispatch(MetricRoutes(), gate));
 }
 
@@ -24,7 +25,7 @@ net::HttpHandler AdminService::Dispatch(const Routes& routes, const access::Gate
     const auto route = routes.find(request.path);
     if (route == routes.end()) return answer({404, "not found"});
     const bool accepts_open_metrics = request.Header("accept").value_or("").contains("application/openmetrics-text");
-    request.headers.clear();  // a call that waits must not keep what no port counts
+    request.headers.clear();  // a waiting call must not hold memory that no limit of the port accounts for
     route->second({*context_, std::move(request), std::move(answer), accepts_open_metrics, gate.admitted_role()});
   };
 }

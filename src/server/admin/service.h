@@ -12,17 +12,17 @@ namespace metasrv::server {
 // The HTTP side of a server: the admin port and the metrics port. Lives on the loop, and outlives the sessions.
 class AdminService {
  public:
-  // Answers only probes until Serve. Both outlive this.
+  // Answers only health probes until Serve is called. `health` and `clock` outlive this object.
   AdminService(const Health& health, const io::Clock& clock);
 
-  // Serves all routes from now on, also on the open connections. `gate` outlives this.
+  // Serves all routes from now on, also on connections that are already open. `gate` outlives this object.
   void Serve(const AdminContext& context, access::Gate& gate);
 
   [[nodiscard]] rpc::Port::MakeSession AdminSessions() { return Sessions(admin_); }
   [[nodiscard]] rpc::Port::MakeSession MetricSessions() { return Sessions(metrics_); }
 
  private:
-  // What the connections of one port share.
+  // The state that all connections of one port share.
   struct Shared {
     net::HttpHandler handler;
     net::Backlog backlog{std::size_t{8} << 20U};

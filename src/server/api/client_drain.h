@@ -8,9 +8,9 @@
 
 namespace metasrv::server {
 
-// The last second of a stopping node's client port, in which its answers move the clients to other nodes. Databend's
-// client opens a watch where its last read was served, and does not retry it, so it must have moved before the port
-// closes. `Server` begins the drain, and `MetaApi` consults it for every read.
+// Moves clients to other nodes during the last second before a stopping node closes its client port. Databend's client
+// opens a watch on the node that served its last read, and does not retry the watch, so it must have moved before the
+// port closes. `Server` begins the drain, and `MetaApi` consults it for every read.
 class ClientDrain {
  public:
   static constexpr Duration kDuration = Duration::Seconds(1);
@@ -18,9 +18,9 @@ class ClientDrain {
   void Begin(Instant now) { refuse_from_ = now + kDuration / 2; }
   [[nodiscard]] bool has_begun() const { return refuse_from_.has_value(); }
 
-  // A client that still reads here after half of the drain ignores the hints, for example because it does not list the
-  // leader. An error moves it to its next endpoint. Each connection gets only one, because a client behind a load
-  // balancer has no other endpoint, and would use up its retries.
+  // A client that still reads here after half of the drain is ignoring the leader hints, for example because the leader
+  // is not among its endpoints. An error makes it try its next endpoint. Each connection gets only one error, because a
+  // client behind a load balancer has no other endpoint and would use up its retries.
   [[nodiscard]] bool ShouldRefuseRead(const std::string& connection, Instant now) {
     return has_begun() && now >= *refuse_from_ && refused_.insert(connection).second;
   }

@@ -22,7 +22,7 @@ std::optional<std::string> ChangeIn(const pb::Command& command) {
          " feature=" + command.set_feature().feature();
 }
 
-// Whether `is_match(field, bytes)` holds for a length-delimited field of `message`.
+// Returns whether `is_match(field, bytes)` holds for any length-delimited field of `message`.
 template <class IsMatch>
 bool AnyField(std::string_view message, IsMatch is_match) {
   bool is_found = false;
@@ -33,7 +33,7 @@ bool AnyField(std::string_view message, IsMatch is_match) {
   return is_found;
 }
 
-// Nearly all calls are writes of keys, which must not be parsed twice.
+// A cheap filter on the wire format. Nearly all calls are writes of keys, and parsing those twice would be too costly.
 bool MayChangeCluster(std::string_view request) {
   return AnyField(request, [](int field, std::string_view body) {
     if (field == pb::ForwardRequest::kJoinFieldNumber || field == pb::ForwardRequest::kLeaveFieldNumber) return true;
@@ -54,10 +54,10 @@ std::optional<std::string> ClusterChangeIn(const json::ForwardRequest& request) 
 }
 
 std::optional<std::string> ClusterChangeIn(std::string_view peer_frame) {
-  const auto is_suspect = [](int field, std::string_view data) {
+  const auto may_change_cluster = [](int field, std::string_view data) {
     return field == pb::PeerFrame::kDataFieldNumber && MayChangeCluster(data);
   };
-  if (!AnyField(peer_frame, is_suspect)) return std::nullopt;
+  if (!AnyField(peer_frame, may_change_cluster)) return std::nullopt;
   pb::PeerFrame frame;
   pb::ForwardRequest request;
   const bool is_parsed = frame.ParseFromArray(peer_frame.data(), static_cast<int>(peer_frame.size())) &&

@@ -8,10 +8,10 @@
 
 namespace metasrv::server {
 
-// What a request to the raft port asks to change of the members or the features, for the audit trail. None for reads
-// and for writes of keys.
+// Describes, for the audit trail, the change of membership or features that a request to the raft port asks for.
+// Returns nullopt for reads and for writes of keys.
 [[nodiscard]] std::optional<std::string> ClusterChangeIn(const json::ForwardRequest& request);
-// `peer_frame`: the request of a member's call, not yet parsed.
+// Describes the change in another member's call. `peer_frame` is the serialized pb::PeerFrame.
 [[nodiscard]] std::optional<std::string> ClusterChangeIn(std::string_view peer_frame);
 
 }  // namespace metasrv::server

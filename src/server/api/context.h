@@ -16,27 +16,28 @@
 
 namespace metasrv::server {
 
-// What the calls of every port use. Everything outlives the ports.
+// The dependencies and settings that the gRPC handlers of all ports share. All referenced objects outlive the ports.
 struct ApiContext {
   node::Node& node;
   access::Gate& gate;
   CallObserver& observer;
   const io::Clock& clock;
-  // These make answers that may have to wait for the disk. Short ones do not queue behind long ones.
+  // These three executors build responses that may wait for the disk. They are separate, so that short reads do not
+  // queue behind long ones.
   io::Executor& short_reads;
   io::Executor& lists;
-  io::Executor& exports;  // paced
-  // Encodes large replies. It is the node's apply thread, so that the node cannot make them faster than they are
-  // encoded.
+  io::Executor& exports;  // throttled by Node::Pace
+  // Encodes large replies. This is the node's apply thread, so that the node cannot produce replies faster than they
+  // are encoded.
   io::Executor& replies;
-  std::size_t batch_bytes = std::size_t{64} << 10U;           // of a long answer, made at once
-  std::uint64_t reply_bytes_max = sm::knobs.reply_bytes_max;  // as in the node's options
+  std::size_t batch_bytes = std::size_t{64} << 10U;           // size of one batch of a streamed response
+  std::uint64_t reply_bytes_max = sm::knobs.reply_bytes_max;  // copied from node::NodeOptions
   std::string cluster_name = {};
   std::string admin_address = {};
   std::size_t command_bytes_max = 0;
-  bool archives = false;
+  bool archives = false;  // whether continuous backup is on
   std::function<access::Report()> access = [] { return access::Report(); };
-  // For the answers of Node::AskMembers.
+  // Derives the cluster's health findings from the answers to Node::AskMembers.
   std::function<meta::Diagnosis(const std::vector<node::MemberReport>& answers)> diagnose = {};
 };
 

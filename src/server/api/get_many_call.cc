@@ -7,6 +7,7 @@
 namespace metasrv::server {
 namespace {
 
+// The bytes that each queued key is charged in addition to its length.
 constexpr std::size_t kWaitingKeyCharge = 256;
 
 }  // namespace
@@ -19,7 +20,7 @@ void GetManyCall::OnMessage(std::string_view message) {
   if (auto parsed = Parse(message, request); !parsed) return EndWith(parsed.error());
   context_.observer.KeysRead(meter_.id(), CallName::kMGet, {&request.key(), 1});
   if (view_.lag && !awaits_view_ && view_.lag->MayWrite(request.key())) AwaitFullView();
-  // Also for a key that has to wait, since it prefetches the row.
+  // The read is attempted even for a key that has to wait, because the attempt prefetches the row.
   Batch batch;
   const bool is_read = KeyItems(view_, {request.key()}).TryFirst(context_.batch_bytes, batch);
   if (is_read && !awaits_view_ && !maker_ && waiting_.empty())
@@ -29,7 +30,8 @@ void GetManyCall::OnMessage(std::string_view message) {
   MakeNext();
 }
 
-// Only the view right after the lag agrees with the answers so far, and hides the writes since the call began.
+// Waits until the entries that `view_` lacks are applied. The new view must end exactly with those entries: only then
+// does it agree with the answers so far and hide the writes since the call began.
 void GetManyCall::AwaitFullView() {
   awaits_view_ = true;
   context_.node.AwaitFullView(view_, [self = shared_from_this()](node::ReadResult full) {
@@ -63,10 +65,10 @@ void GetManyCall::MakeNext() {
     making_bytes_ = std::exchange(waiting_bytes_, 0);
   }
   is_making_ = true;
-  maker_->Next([self = shared_from_this()](Batch batch, bool is_last) { self->Take(std::move(batch), is_last); });
+  maker_->Next([self = shared_from_this()](Batch batch, bool is_last) { self->OnBatch(std::move(batch), is_last); });
 }
 
-void GetManyCall::Take(Batch batch, bool is_last) {
+void GetManyCall::OnBatch(Batch batch, bool is_last) {
   is_making_ = false;
   if (is_last) {
     maker_.reset();

@@ -12,9 +12,9 @@
 
 namespace metasrv::server {
 
-// Answers keys as they arrive, all from the view taken when the call began (grpc-api.md §3.4). A key whose row needs
-// the disk is read off the loop, and one that a pending entry may write waits for that entry. The keys behind it wait
-// for their turn.
+// Serves one KvGetMany stream. It answers keys as they arrive, all from the view taken when the call began (grpc-api.md
+// §3.4). A key whose row is on disk is read in the background, and a key that a committed but unapplied entry may write
+// waits for that entry. Later keys queue behind it, so that the answers keep their order.
 class GetManyCall final : public net::CallHandler, public std::enable_shared_from_this<GetManyCall> {
  public:
   GetManyCall(const ApiContext& context, CallRef call, const CallMeter& meter, node::ReadResult view);
@@ -28,19 +28,19 @@ class GetManyCall final : public net::CallHandler, public std::enable_shared_fro
   void AwaitFullView();
   void EndWith(net::Status status);
   void MakeNext();
-  void Take(Batch batch, bool is_last);
+  void OnBatch(Batch batch, bool is_last);
 
   const ApiContext& context_;
   const CallRef call_;
   const CallMeter meter_;
   node::ReadResult view_;
-  std::optional<BatchMaker> maker_;   // answers earlier keys than ...
-  std::vector<std::string> waiting_;  // ... these
-  std::size_t making_bytes_ = 0;
-  std::size_t waiting_bytes_ = 0;
-  bool is_making_ = false;
+  std::optional<BatchMaker> maker_;   // answers the keys that precede `waiting_`
+  std::vector<std::string> waiting_;  // received keys that are not yet passed to `maker_`
+  std::size_t making_bytes_ = 0;      // memory charged for the keys in `maker_`
+  std::size_t waiting_bytes_ = 0;     // memory charged for the keys in `waiting_`
+  bool is_making_ = false;            // a batch is being built in the background
   bool awaits_view_ = false;
-  std::optional<net::Status> end_;  // follows the answers
+  std::optional<net::Status> end_;  // the final status, which is sent after all answers
 };
 
 }  // namespace metasrv::server

@@ -10,7 +10,7 @@
 namespace metasrv::server {
 namespace {
 
-// "1.2.676" for 1002676.
+// Formats a version number: 1002676 becomes "1.2.676".
 std::string VersionText(std::uint64_t digits) {
   return std::to_string(digits / 1'000'000) + "." + std::to_string(digits / 1'000 % 1'000) + "." +
          std::to_string(digits % 1'000);

@@ -24,7 +24,7 @@ void Batch::Add(const google::protobuf::MessageLite& message) {
   const std::size_t size = message.ByteSizeLong();
   net::AppendMessageHead(size, bytes);
   const std::size_t at = bytes.size();
-  bytes.resize_and_overwrite(at + size, [&](char* to, std::size_t /*room*/) {
+  bytes.resize_and_overwrite(at + size, [&](char* to, std::size_t /*capacity*/) {
     message.SerializeWithCachedSizesToArray(reinterpret_cast<std::uint8_t*>(to + at));
     return at + size;
   });
@@ -67,20 +67,21 @@ struct BatchMaker::Work {
   net::Cancelled cancelled;
   Batch batch = {};
   bool is_last = false;
-  bool is_long = false;
+  bool has_built_batch = false;  // at least one batch has been built before
 };
 
-BatchMaker::BatchMaker(io::Executor& aside, net::ServerCall& call, std::size_t batch_bytes, Make make)
-    : aside_(&aside),
+BatchMaker::BatchMaker(io::Executor& executor, net::ServerCall& call, std::size_t batch_bytes, Make make)
+    : executor_(&executor),
       batch_bytes_(batch_bytes),
       work_(std::make_shared<Work>(Work{std::move(make), call.cancelled()})) {}
 
 void BatchMaker::Next(Done done) {
-  aside_->Run(
+  executor_->Run(
       [work = work_, batch_bytes = batch_bytes_] {
-        // After one full batch the next ones are likely full too. The last message overshoots.
-        if (work->is_long) work->batch.bytes.reserve(batch_bytes + batch_bytes / 8);
-        work->is_long = true;
+        // After one full batch, the next ones are probably full too. The extra eighth is for the last message, which
+        // overshoots `batch_bytes`.
+        if (work->has_built_batch) work->batch.bytes.reserve(batch_bytes + batch_bytes / 8);
+        work->has_built_batch = true;
         while (!work->is_last && work->batch.bytes.size() < batch_bytes && !*work->cancelled) {
           work->is_last = !work->make(work->batch);
         }
@@ -89,13 +90,13 @@ void BatchMaker::Next(Done done) {
 }
 
 ItemStream::ItemStream(const ApiContext& context, CallRef call, const CallMeter& meter, ItemKind kind,
-                       io::Executor& aside, std::size_t batch_bytes, BatchMaker::Make make)
+                       io::Executor& executor, std::size_t batch_bytes, BatchMaker::Make make)
     : context_(context),
       call_(std::move(call)),
       meter_(meter),
       kind_(kind),
       quarantine_count_(context.node.quarantine_count()),
-      maker_(aside, *call_, batch_bytes, std::move(make)) {}
+      maker_(executor, *call_, batch_bytes, std::move(make)) {}
 
 void ItemStream::Begin(Batch first) {
   call_->SendHead();
@@ -105,11 +106,12 @@ void ItemStream::Begin(Batch first) {
 }
 
 void ItemStream::MakeNext() {
-  if (!call_->listening() || std::exchange(is_making_, true)) return;
-  maker_.Next([self = shared_from_this()](Batch batch, bool is_last) { self->Take(std::move(batch), is_last); });
+  if (!call_->listening() || is_making_) return;
+  is_making_ = true;
+  maker_.Next([self = shared_from_this()](Batch batch, bool is_last) { self->OnBatch(std::move(batch), is_last); });
 }
 
-void ItemStream::Take(Batch batch, bool is_last) {
+void ItemStream::OnBatch(Batch batch, bool is_last) {
   is_making_ = false;
   if (context_.node.quarantine_count() != quarantine_count_)
     return call_->End(ErrorOfState(node::StateDefect::kCorrupt));

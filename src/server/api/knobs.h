@@ -6,23 +6,27 @@ namespace metasrv::server {
 
 // The internal limits of this layer. Only the simulator changes them (sim/world/knobs.cc).
 struct ApiKnobs {
-  // So many elements take about 5 ms to decode.
+  // A request with more elements is decoded in the background. This many take about 5 ms.
   std::size_t slow_elements = 20'000;
-  // Longer JSON may take more than 10 ms to parse.
+  // Longer JSON is parsed in the background, because it may take more than 10 ms.
   std::size_t slow_json_bytes = std::size_t{512} << 10U;
-  // A shorter read has fewer keys than the lowest `read_keys_max` that can be configured.
+  // The keys of a read request up to this size are not counted, because it cannot exceed the lowest configurable
+  // `read_keys_max`.
   std::size_t uncounted_read_bytes = std::size_t{16} << 10U;
-  // A read of more keys waits for all pending entries: comparing them would block the loop.
+  // A read of more keys waits until all committed entries are applied, because comparing its keys with theirs would
+  // block the loop.
   std::size_t compared_keys_max = 4096;
-  // A multi-get looks up this many keys together, off the loop ...
+  // A multi-get looks up this many keys in one group, off the loop.
   std::size_t group_keys = 128;
-  // ... until the records of one group exceed this.
+  // A multi-get falls back to single lookups once the records of one group exceed this size.
   std::size_t group_bytes_max = std::size_t{512} << 10U;
-  // What a peer takes as one message. A longer list can only be streamed.
+  // The size limit of a list that is returned as one JSON message, which is the most that a peer accepts. A longer list
+  // must be streamed.
   std::size_t json_list_bytes_max = std::size_t{32} << 20U;
-  // A chunk ends early rather than come near the message limit; one longer line still goes alone.
+  // A chunk of an export ends at this size, to stay well below the message limit. A single longer line is still sent
+  // whole.
   std::size_t export_chunk_bytes_max = std::size_t{4} * 1024 * 1024;
-  // From this size on an answer is encoded in the background.
+  // A response of at least this size is encoded in the background.
   std::size_t large_answer_bytes = std::size_t{1} << 20U;
 };
 inline constinit ApiKnobs api_knobs;

@@ -8,8 +8,8 @@
 namespace metasrv::server {
 namespace {
 
-// Whether it is an address that a client can use: "host:port". Clients split it at its first ':', so that an IPv6
-// address is none; anything but visible text could not even travel in the header.
+// Returns whether `address` is a "host:port" that a client can use. Clients split it at the first ':', which rules out
+// IPv6 addresses, and a header can carry only visible ASCII.
 bool IsUsableHint(std::string_view address) {
   const std::size_t colon = address.find(':');
   if (colon == 0 || colon == std::string_view::npos) return false;

@@ -8,14 +8,14 @@
 
 namespace metasrv::server {
 
-// The address to give to clients as the leader's (grpc-api.md §1.4): none when it is unknown or can not be sent.
-// Without `leader`, for a client whose call failed here: none either when this node leads, or has not noticed yet that
-// another one does.
+// Returns the leader's client address, to be sent as a hint (grpc-api.md §1.4), or nullopt if it is unknown or cannot
+// be sent. The overload without `leader` is for a client whose call has failed here. It also returns nullopt if this
+// node is the leader, or still believes so.
 [[nodiscard]] std::optional<std::string> LeaderHint(const node::Node& node);
 [[nodiscard]] std::optional<std::string> LeaderHint(const node::Node& node, NodeId leader);
 
-// The hint for a watch that this node refuses. Databend's client asks the same node again unless it gets one, so
-// without another leader it names one of the other voters, a different one with each `turn`.
+// Returns the hint for a watch that this node refuses. Without a hint, Databend's client asks the same node again. So
+// if no other node is known to lead, the hint names one of the other voters, and `turn` rotates through them.
 [[nodiscard]] std::optional<std::string> OtherNodeHint(const node::Node& node, std::size_t turn);
 
 }  // namespace metasrv::server

@@ -8,24 +8,24 @@ void MetaApi::AddTo(net::Methods& methods) {
   methods.KeepHeader(kRequestIdHeader);
   methods.KeepHeader(kQueryIdHeader);
   methods.KeepHeader(kDiagnoseHeader);
-  const auto one = [&](const char* name, Answer answer, bool streams_promptly = false) {
+  const auto add_method = [&](const char* name, Answer answer, bool streams_promptly = false) {
     methods.Add(
         std::string("/meta.MetaService/") + name,
         {.answer = [this, answer](const CallRef& call, std::string_view bytes) { (this->*answer)(call, bytes); },
          .streams_promptly = streams_promptly});
   };
-  one("KvApi", &MetaApi::KvApi);
-  one("KvReadV1", &MetaApi::KvReadV1, true);
-  one("KvList", &MetaApi::KvList, true);
-  one("Transaction", &MetaApi::Transaction);
-  one("KvTransaction", &MetaApi::KvTransaction);
-  one("MemberList", &MetaApi::MemberList);
-  one("GetClusterStatus", &MetaApi::GetClusterStatus);
-  one("GetClientInfo", &MetaApi::GetClientInfo);
-  one("Export", &MetaApi::Export);
-  one("ExportV1", &MetaApi::ExportV1);
-  one("SnapshotKeysLayout", &MetaApi::SnapshotKeysLayout);
-  one("Watch", &MetaApi::Watch);
+  add_method("KvApi", &MetaApi::KvApi);
+  add_method("KvReadV1", &MetaApi::KvReadV1, true);
+  add_method("KvList", &MetaApi::KvList, true);
+  add_method("Transaction", &MetaApi::Transaction);
+  add_method("KvTransaction", &MetaApi::KvTransaction);
+  add_method("MemberList", &MetaApi::MemberList);
+  add_method("GetClusterStatus", &MetaApi::GetClusterStatus);
+  add_method("GetClientInfo", &MetaApi::GetClientInfo);
+  add_method("Export", &MetaApi::Export);
+  add_method("ExportV1", &MetaApi::ExportV1);
+  add_method("SnapshotKeysLayout", &MetaApi::SnapshotKeysLayout);
+  add_method("Watch", &MetaApi::Watch);
   methods.Add("/meta.MetaService/Handshake",
               {.open = [this](const CallRef& call) { Handshake(call); }, .message_bytes_max = kEchoedBytesMax});
   methods.Add("/meta.MetaService/KvGetMany", {.open = [this](const CallRef& call) { KvGetMany(call); }});

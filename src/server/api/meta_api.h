@@ -16,22 +16,23 @@
 
 namespace metasrv::server {
 
-// What one client may take of the client port.
+// Limits on the resources that one client may use on the client port.
 struct ClientLimits {
   RequestLimits requests = {};
   std::size_t watches_per_connection_max = 16384;
 };
 
-// `meta.MetaService`, one .cc per topic (grpc-api.md §3). Lives on the node's loop. It admits every caller: the gate
-// of the context guards it. Order of checks after that: payload, leadership, execution (§3.1).
+// Implements `meta.MetaService`, with one .cc file for each topic (grpc-api.md §3). It does not authenticate callers,
+// because the context's gate does that first. It then checks the payload, checks leadership, and executes the call, in
+// this order (§3.1). Lives on the node's loop.
 class MetaApi {
  public:
-  // `context` outlives this.
+  // `context` outlives this object.
   explicit MetaApi(const ApiContext& context, const ClientLimits& limits = {}) : context_(context), limits_(limits) {}
   MetaApi(const MetaApi&) = delete;
   MetaApi& operator=(const MetaApi&) = delete;
 
-  // This outlives `methods`.
+  // Registers the handlers in `methods`, which must not outlive this object.
   void AddTo(net::Methods& methods);
   void BeginDrain() { drain_.Begin(context_.clock.Now()); }
 
@@ -42,7 +43,7 @@ class MetaApi {
   void KvReadV1(const CallRef& call, std::string_view bytes);
   void KvList(const CallRef& call, std::string_view bytes);
   void KvGetMany(const CallRef& call);
-  // Returns whether it has failed `reply`, to move the client away from this stopping node.
+  // Fails `reply` if the client should move away from this stopping node. Returns whether it did.
   [[nodiscard]] bool RefuseForDrain(const Reply& reply);
 
   // meta_api_writes.cc
@@ -65,24 +66,25 @@ class MetaApi {
   // watch_call.cc
   void Watch(const CallRef& call, std::string_view bytes);
 
-  // Admits a transaction of `type`, turns it into a command with `decode`, and calls `write(command)` or fails `reply`.
+  // Checks a serialized transaction of `type` against the limits, and turns it into a command with `decode`. Then calls
+  // `write(reply, command)`, or fails `reply`.
   template <class Write>
   void AdmitTransaction(const Reply& reply, net::ServerCall& call, std::string_view bytes,
                         const google::protobuf::Descriptor* type, Decoded<pb::Command> (*decode)(std::string_view),
                         Write write) const;
-  // Completes `command`. Errors: its request id is invalid, or it is too large.
+  // Adds the request id and the origin to `command`. Errors: the request id is invalid, or the command is too large.
   [[nodiscard]] std::expected<void, net::Status> AdmitWrite(CallId id, Decoded<std::string> request_id,
                                                             pb::Origin origin, pb::Command& command) const;
 
   const ApiContext& context_;
   const ClientLimits limits_;
-  std::map<std::string, std::size_t> watches_;  // open ones, by the client's address
+  std::map<std::string, std::size_t> watches_;  // the number of open watches, by client address
   std::size_t refused_watches_ = 0;
   ClientDrain drain_;
-  meta::RaftRequest read_request_;  // of a short KvReadV1; keeps its memory from call to call
+  meta::RaftRequest read_request_;  // reused by short KvReadV1 requests to avoid allocations
 };
 
-// Answers one of the three reads of KvReadV1 once the view is ready.
+// Answers a KvReadV1 request (get, multi-get or list) from `view`, which must be ready.
 void AnswerRead(const ApiContext& context, const CallRef& call, const CallMeter& meter, const node::ReadResult& view,
                 json::ReadRequest request);
 

@@ -9,7 +9,8 @@
 namespace metasrv::server {
 namespace {
 
-// One message each way; the first request decides, others are ignored (grpc-api.md §4.2).
+// Serves a Handshake stream. It answers the first request with one message, and ignores further requests (grpc-api.md
+// §4.2).
 class HandshakeCall final : public net::CallHandler {
  public:
   HandshakeCall(const ApiContext& context, CallRef call)
@@ -63,7 +64,7 @@ void MetaApi::GetClusterStatus(const CallRef& call, std::string_view bytes) {
   for (const std::string& line : report.lines) status.add_access(line);
   for (const access::Warning& warning : report.warnings)
     status.add_access_warnings(EscapeControls(ToString(warning), LineFeeds::kEscaped));
-  // A diagnosis waits for every member, which other callers should not have to.
+  // A diagnosis waits for the reports of all members, so it is made only for callers that ask for it.
   if (!call->head().Find(kDiagnoseHeader)) return reply.Succeed(status);
   context_.node.AskMembers(node::ReportDetail::kBrief, [this, reply, status](const auto& answers) mutable {
     *status.mutable_diagnosis() = context_.diagnose(answers);

@@ -14,7 +14,8 @@ namespace metasrv::server {
 namespace {
 
 constexpr std::uint64_t kDefaultChunkLines = 32;
-// An export's thread sleeps after each batch, and on a busy machine waits as long for a core as a usual batch takes.
+// Exports use batches that are this many times larger than usual. The export thread sleeps after each batch, and on a
+// busy machine it then waits for a core as long as a usual batch takes.
 constexpr std::size_t kBatchFactor = 4;
 
 backup::Source ToSource(node::ExportSource source) {
@@ -23,15 +24,16 @@ backup::Source ToSource(node::ExportSource source) {
 }
 
 // Collects the lines of the export into chunks.
-class Chunks {
+class ExportChunker {
  public:
-  Chunks(node::ExportSource source, std::uint64_t chunk_lines)
+  ExportChunker(node::ExportSource source, std::uint64_t chunk_lines)
       : source_(std::move(source)), chunk_lines_(chunk_lines) {}
 
   bool operator()(Batch& batch) {
-    // Not in the constructor, which runs on the loop: an Exporter reads from the disk when it is made.
+    // The Exporter is created here because it reads from the disk, and the constructor of ExportChunker runs on the
+    // loop.
     if (!exporter_) exporter_ = std::make_unique<backup::Exporter>(ToSource(std::move(source_)));
-    std::string line;  // not a member: a stalled export would keep the capacity of its longest line
+    std::string line;  // a member would keep the capacity of the longest line while the export is stalled
     std::uint64_t lines = 0;
     std::size_t bytes = 0;
     return batch.AddRepeated(meta::ExportedChunk::kDataFieldNumber, [&]() -> std::optional<std::string_view> {
@@ -44,11 +46,12 @@ class Chunks {
   }
 
  private:
-  node::ExportSource source_;  // until `exporter_` has it
+  node::ExportSource source_;  // moved into `exporter_` by the first call
   std::unique_ptr<backup::Exporter> exporter_;
   std::uint64_t chunk_lines_;
 };
 
+// Returns the value of the coverage header, which tells the client whether the export has every acknowledged write.
 std::string_view CoverageOf(const node::Node& node, node::ReadStatus read) {
   if (read == node::ReadStatus::kReady) return backup::kCoverageConfirmed;
   const bool is_member = node.raft().membership().Contains(node.id());
@@ -63,10 +66,10 @@ void SendExport(const ApiContext& context, const CallRef& call, const Reply& rep
   const std::string_view coverage = CoverageOf(context.node, read);
   context.observer.ExportBegan(*call, coverage == backup::kCoverageConfirmed);
   call->AddHeader(backup::kCoverageHeader, std::string(coverage));
-  // The log's cursor has a list of the cached entries, and a read buffer of about four batches.
+  // The export's log cursor holds a list of the cached entries, and a read buffer of about four batches.
   call->SetHandlerBytes(context.node.status().log_cached_items * sizeof(Entry) + 4 * context.batch_bytes);
   std::make_shared<ItemStream>(context, call, reply.meter(), ItemKind::kNone, context.exports,
-                               kBatchFactor * context.batch_bytes, Chunks(*std::move(source), chunk_lines))
+                               kBatchFactor * context.batch_bytes, ExportChunker(*std::move(source), chunk_lines))
       ->Begin();
 }
 
@@ -94,11 +97,13 @@ void MetaApi::ExportV1(const CallRef& call, std::string_view bytes) {
   StartExport(call, reply, request.chunk_size() == 0 ? kDefaultChunkLines : request.chunk_size());
 }
 
-// After a confirmed read the state has every acknowledged write. A node whose read fails still exports what it has.
+// The export begins with a linearizable read, after which the state has every acknowledged write. If the read fails,
+// the node still exports what it has.
 void MetaApi::StartExport(const CallRef& call, const Reply& reply, std::uint64_t chunk_lines) {
   context_.node.Read([&context = context_, call, reply, chunk_lines](const node::ReadResult& view) {
     if (view.status == node::ReadStatus::kStopped) return reply.Fail(ErrorOfRead(view.status));
-    // In a turn of its own: a read ends in the middle of the node's work, when log and state need not agree.
+    // The empty job defers the export to a task of its own. A read completes in the middle of the node's work, when the
+    // log and the state need not agree.
     context.lists.Run([] {}, [&context, call, reply, chunk_lines,
                               read = view.status] { SendExport(context, call, reply, chunk_lines, read); });
   });

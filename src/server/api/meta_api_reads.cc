@@ -14,7 +14,8 @@
 namespace metasrv::server {
 namespace {
 
-// A short answer from rows in memory needs no other thread.
+// Sends `items`. A short response whose rows are in memory is built on the loop, and any other is streamed from a
+// background thread.
 void AnswerWith(const ApiContext& context, const CallRef& call, const CallMeter& meter, ItemKind kind, auto items) {
   if (!call->listening()) return meter.EndStream(false);
   Batch first;
@@ -29,7 +30,7 @@ void AnswerWith(const ApiContext& context, const CallRef& call, const CallMeter&
   meter.EndStream(is_answered);
 }
 
-// Calls `answer(meter, view)` if the read is confirmed, or fails `reply`.
+// Returns a callback for a read. It calls `answer(meter, view)` if the read is confirmed, and otherwise fails `reply`.
 auto IfReady(const ApiContext& context, const Reply& reply, auto answer) {
   return [&context, reply, answer = std::move(answer)](const node::ReadResult& view) mutable {
     if (view.status == node::ReadStatus::kReady) return answer(reply.meter(), view);
@@ -38,11 +39,13 @@ auto IfReady(const ApiContext& context, const Reply& reply, auto answer) {
   };
 }
 
-// Databend's client follows the hint of any answer, and its caches find the leader that way.
+// Databend's client follows the leader hint of any response, even a successful one. That is how its caches find the
+// leader.
 void AddLeaderHint(const ApiContext& context, net::ServerCall& call) {
   if (auto hint = LeaderHint(context.node)) call.AddHeader(kLeaderHintHeader, *std::move(hint));
 }
 
+// A visitor that returns whether a read may depend on the committed entries that are not yet applied (`lag`).
 struct DependsOn {
   const node::Lag& lag;
 
@@ -93,7 +96,8 @@ void AnswerRead(const ApiContext& context, const CallRef& call, const CallMeter&
                 json::ReadRequest request) {
   context.observer.ReadServed(*call, view);
   if (call->may_answer()) return AnswerWithItems(context, call, meter, view, std::move(request));
-  // Values may be large, and many may be asked for at once.
+  // The response is postponed until the client has read its earlier ones, because values may be large and a client may
+  // send many reads at once.
   call->Postpone([&context, call, meter, view, request = std::move(request)]() mutable {
     AnswerWithItems(context, call, meter, view, std::move(request));
   });
@@ -156,7 +160,7 @@ void MetaApi::KvGetMany(const CallRef& call) {
   context_.node.ReadEarly(IfReady(context_, reply, [this, call](const CallMeter& meter, const auto& view) {
     context_.observer.ReadServed(*call, view);
     if (drain_.has_begun()) AddLeaderHint(context_, *call);
-    // The client sends no key before it has the head (rule R1).
+    // The client sends no key before it has the response headers (grpc-api.md, rule R1).
     call->SendHead();
     call->SetHandler(std::make_shared<GetManyCall>(context_, call, meter, view));
   }));

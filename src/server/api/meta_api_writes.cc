@@ -11,8 +11,8 @@
 namespace metasrv::server {
 namespace {
 
-// How the client names its write; empty: not at all. A name that is not understood is refused, since its client counts
-// on it.
+// Returns the request id that the client has given its write, or an empty string if there is none. A malformed id is
+// refused rather than ignored, because the client relies on it to make retries idempotent.
 std::expected<std::string, net::Status> RequestIdOf(const net::ServerCall& call) {
   const std::size_t headers = call.head().Count(kRequestIdHeader);
   if (headers == 0) return std::string();
@@ -24,8 +24,8 @@ std::expected<std::string, net::Status> RequestIdOf(const net::ServerCall& call)
                                          " visible ASCII characters; use a new one, such as a UUID, for each write"});
 }
 
-// The answer was that of a write of another kind.
-net::Status IdOfAnotherWrite() {
+// Returns the error for a request id that was already used for a write of another kind.
+net::Status ErrorOfReusedRequestId() {
   return {net::Code::kInvalidArgument,
           std::string(kRequestIdHeader) +
               " named another kind of write before, so that nothing was written; use a new "
@@ -53,7 +53,7 @@ std::expected<void, net::Status> MetaApi::AdmitWrite(CallId id, Decoded<std::str
   if (!request_id) return std::unexpected(request_id.error());
   command.set_request_id(*std::move(request_id));
   *command.mutable_origin() = std::move(origin);
-  // Not retryable: it would fail the same way for ever.
+  // The status is not retryable, because a retry would always fail in the same way.
   if (auto reason = WhyTooLarge(command, limits_.requests)) {
     return std::unexpected(net::Status{net::Code::kInvalidArgument, *std::move(reason)});
   }
@@ -95,12 +95,12 @@ void MetaApi::KvApi(const CallRef& call, std::string_view bytes) {
     context_.node.Write(std::move(command), [this, reply](node::Outcome result) {
       context_.observer.WriteEnded(reply.id(), result);
       if (!result.ok()) return reply.Fail(ErrorOfWrite(result, Routing::kForward));
-      if (!result.reply.applied().has_kv()) return reply.Fail(IdOfAnotherWrite());
+      if (!result.reply.applied().has_kv()) return reply.Fail(ErrorOfReusedRequestId());
       reply.SucceedWithJson(std::move(result.reply), limits_.requests.request_bytes_max,
                             [](const pb::ForwardReply& done) { return json::UpsertReplyJson(done.applied().kv()); });
     });
   };
-  // INTERNAL, unlike KvReadV1: clients depend on the difference (grpc-api.md §3.4).
+  // Malformed JSON is reported as INTERNAL, unlike in KvReadV1. Clients depend on the difference (grpc-api.md §3.4).
   DecodeJson(context_.lists, call->cancelled(), std::move(*request.mutable_data()), limits_.requests,
              json::ParseKvApiRequest, net::Code::kInternal, std::move(write));
 }
@@ -110,7 +110,7 @@ void MetaApi::Transaction(const CallRef& call, std::string_view bytes) {
     context_.node.Write(std::move(command), [this, reply](node::Outcome result) {
       context_.observer.WriteEnded(reply.id(), result);
       if (!result.ok()) return reply.Fail(ErrorOfWrite(result, Routing::kForward));
-      if (!result.reply.applied().has_transaction()) return reply.Fail(IdOfAnotherWrite());
+      if (!result.reply.applied().has_transaction()) return reply.Fail(ErrorOfReusedRequestId());
       if (sm::AreResponsesOmitted(result.reply.applied())) return reply.Fail(ErrorOfLeftOut(context_.reply_bytes_max));
       reply.SucceedWith(std::move(*result.reply.mutable_applied()->mutable_transaction()),
                         result.forwarded_to ? LeaderHint(context_.node, *result.forwarded_to) : std::nullopt);
@@ -125,7 +125,7 @@ void MetaApi::KvTransaction(const CallRef& call, std::string_view bytes) {
     context_.node.WriteHere(std::move(command), [this, reply](node::Outcome result) {
       context_.observer.WriteEnded(reply.id(), result);
       if (!result.ok()) return reply.Fail(ErrorOfWrite(result, Routing::kRedirect), LeaderHint(context_.node));
-      if (!result.reply.applied().has_kv_transaction()) return reply.Fail(IdOfAnotherWrite());
+      if (!result.reply.applied().has_kv_transaction()) return reply.Fail(ErrorOfReusedRequestId());
       if (sm::AreResponsesOmitted(result.reply.applied())) return reply.Fail(ErrorOfLeftOut(context_.reply_bytes_max));
       reply.SucceedWith(std::move(*result.reply.mutable_applied()->mutable_kv_transaction()));
     });

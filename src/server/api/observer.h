@@ -28,7 +28,7 @@ enum class CallName : std::uint8_t { kGet, kMGet, kList, kUpsert, kTransaction, 
   return name == CallName::kUpsert || name == CallName::kTransaction ? CallKind::kWrite : CallKind::kOther;
 }
 
-// Valid while the call's method is running.
+// Describes a call that has just started. The references are valid only while the call's handler is running.
 struct CallStart {
   CallName name;
   const net::ServerCall& call;
@@ -36,19 +36,19 @@ struct CallStart {
   std::size_t request_bytes;
 };
 
-// Ties the events of one call together. The observer chooses the numbers.
+// Identifies a call in the events of a CallObserver, which chooses `slot` and `generation`.
 struct CallId {
-  CallName name = CallName::kOther;  // as the call started
+  CallName name = CallName::kOther;  // the name with which the call started
   std::uint16_t slot = 0;
-  std::uint32_t generation = 0;  // 0: the observer keeps nothing for this call
+  std::uint32_t generation = 0;  // 0 if the observer keeps no state for this call
 };
 
 struct CallOutcome {
   CallKind kind{};
   bool ok = false;
-  bool is_stream = false;  // it took as long as its client liked
+  bool is_stream = false;  // the duration of a stream depends on its client
   Duration took;
-  Instant at = {};
+  Instant at = {};  // when the call ended
   CallId id = {};
 };
 
@@ -59,24 +59,24 @@ class WatchObserver {
   virtual void Refused(node::WatchRefusal refusal) = 0;
   // The watch delivers the changes of the entries from `start` on.
   virtual void Began(LogIndex start) = 0;
-  // The connection has taken the whole initial flush.
+  // The whole initial flush has been passed to the connection.
   virtual void Flushed() = 0;
-  // The node delivers a change. `is_kept` is false if the watch is too slow.
+  // The node delivers a change. `is_kept` is false if the change was dropped because the client is too slow.
   virtual void Pushed(const node::WatchMessage& message, bool is_kept) = 0;
-  // The connection has taken the oldest change.
+  // The oldest queued change has been passed to the connection.
   virtual void Sent(const node::WatchMessage& message) = 0;
   virtual void Ended(node::WatchEnd reason) = 0;
 };
 
-// Hears what becomes of calls, for metrics, logs and judges. Called on the node's loop.
+// Receives the events of gRPC calls, for metrics, logs and the simulator's checkers. Called on the node's loop.
 class CallObserver {
  public:
   virtual ~CallObserver() = default;
   virtual CallId CallStarted(const CallStart& start) = 0;
-  // The call reads or watches these keys or prefixes. `name` replaces the one that it started with.
+  // The call reads or watches these keys or prefixes. `name` replaces the name with which the call started.
   virtual void KeysRead(CallId /*id*/, CallName /*name*/, std::span<const std::string> /*keys*/) {}
   virtual void CallEnded(const CallOutcome& outcome) = 0;
-  // May follow CallEnded.
+  // The call has sent `reply_bytes` bytes. This event may follow CallEnded.
   virtual void Sent(CallId id, std::size_t reply_bytes) = 0;
   virtual void ItemsSent(ItemKind kind, std::size_t count) = 0;
   virtual void ReadFailed() = 0;
@@ -84,9 +84,10 @@ class CallObserver {
   virtual void WriteEnded(CallId id, const node::Outcome& result) = 0;
   // `call` is answered from `view`.
   virtual void ReadServed(const net::ServerCall& /*call*/, const node::ReadResult& /*view*/) {}
-  // `call` gets the node's log and state as they are now. `is_confirmed`: it is told that they lack no write.
+  // `call` exports the node's current log and state. `is_confirmed` says whether the client is told that they contain
+  // every acknowledged write.
   virtual void ExportBegan(const net::ServerCall& /*call*/, bool /*is_confirmed*/) {}
-  // `call` asks for a watch. The result may be null.
+  // Returns an observer for the watch that `call` requests, or null.
   [[nodiscard]] virtual std::unique_ptr<WatchObserver> ObserveWatch(const net::ServerCall& /*call*/,
                                                                     const node::WatchSpec& /*spec*/,
                                                                     bool /*has_initial_flush*/) {

@@ -12,7 +12,7 @@ inline constexpr const char* kQueryIdHeader = "queryid";
 // A longer query id is truncated. Databend's are UUIDs.
 inline constexpr std::size_t kQueryIdBytesMax = 128;
 
-// The login, address and query id of `call`. Requires: the method of `call` is running.
+// Returns the login, address and query id of `call`. Requires: the handler of `call` is running.
 [[nodiscard]] pb::Origin OriginOf(const access::Gate& gate, const net::ServerCall& call);
 
 }  // namespace metasrv::server

@@ -19,7 +19,8 @@ namespace metasrv::server {
 namespace {
 
 constexpr const char* kPeerCallPath = "/metasrv.pb.PeerService/Call";
-// Above what the node parses: a predicate of a pb::KvTxn takes two levels where the client's request has one.
+// Peer calls may nest deeper than client requests, because a predicate of a pb::KvTxn takes two levels for each level
+// of the client's request. This limit is above the depth that the node parses.
 constexpr int kPeerCallDepthMax = 3 * kMessageDepthMax;
 
 pb::ForwardRequest ToNodeRequest(const json::Join& join) {
@@ -34,15 +35,15 @@ pb::ForwardRequest ToNodeRequest(const json::Join& join) {
   return request;
 }
 
-// At least what a record takes as JSON: each byte of its value is a number and a comma.
+// Returns a lower bound on the size of a record as JSON, in which each byte of the value becomes a number and a comma.
 std::size_t JsonBytes(const std::string& key, const meta::SeqV& record) {
   return key.size() + 2 * record.data().size() + 50;
 }
 
-// The answers of the three reads, as one JSON text each; an error is the JSON of one, too.
+// A visitor that answers a get, a multi-get or a list with one JSON text. Errors are JSON texts too.
 class ReadAnswer {
  public:
-  // `bytes_max`: of the JSON that the node has memory for; 0: no limit.
+  // `bytes_max` is the size of the largest JSON text that the node has memory for; 0 means no limit.
   ReadAnswer(const node::ReadResult& view, std::uint64_t bytes_max)
       : view_(view), bytes_max_(bytes_max == 0 ? UINT64_MAX : bytes_max) {}
 
@@ -92,7 +93,8 @@ std::string RefusalJson(const std::string& action, const std::string& message) {
   return json::ReadErrorJson(action, message, {std::nullopt, "refused"});
 }
 
-// A leader has no other reason to refuse its own removal, and in every release its reply names the leader.
+// Returns whether the leader has refused its own removal. A leader has only one reason for that refusal, and in every
+// release its reply names the leader.
 bool IsLeaveViaSelf(const pb::ForwardReply& reply, std::optional<NodeId> leaving) {
   return reply.error() == pb::FORWARD_REFUSED && reply.has_leader() && leaving == NodeId(reply.leader());
 }
@@ -102,9 +104,9 @@ std::string LeaveViaSelfJson(std::uint64_t id) {
   return json::ReadErrorJson("leave", message, {std::nullopt, kLeaveViaSelf});
 }
 
-// Peers are answered with the branch that ran, whichever kind the transaction was of (grpc-api.md §5.4, kv-semantics.md
-// §6.3).
-pb::AppliedState ByBranch(const pb::AppliedState& applied, std::uint32_t branches, bool has_else) {
+// Converts the reply to a Transaction into that of a KvTransaction, which names the branch that ran. Peers get this
+// form for both kinds of transaction (grpc-api.md §5.4, kv-semantics.md §6.3).
+pb::AppliedState AsKvTransactionReply(const pb::AppliedState& applied, std::uint32_t branches, bool has_else) {
   if (!applied.has_transaction()) return applied;
   const pb::EncodedTxnReply& txn = applied.transaction();
   pb::AppliedState answer;
@@ -137,7 +139,7 @@ void RaftApi::AddTo(net::Methods& methods) {
               }});
 }
 
-// A follower of an earlier release forwards commands that it has not counted.
+// The leader checks the limits again, because a follower of an earlier release forwards commands without checking them.
 bool RaftApi::AdmitPeerCall(net::ServerCall& call, std::string_view bytes) const {
   const auto cost = Measure(bytes, pb::PeerFrame::descriptor(), limits_, kPeerCallDepthMax);
   if (cost && call.Reserve(cost->bytes)) return true;
@@ -162,7 +164,8 @@ void RaftApi::Admit(const Reply& reply, net::ServerCall& call, std::string_view 
   if (auto allowed = server::Admit(call, bytes, request); !allowed) return reply.Fail(allowed.error());
   DecodeJson(context_.lists, call.cancelled(), std::move(*request.mutable_data()), limits_, json::ParseForwardRequest,
              net::Code::kInvalidArgument, [reply, serve = std::move(serve)](Decoded<json::ForwardRequest> decoded) {
-               decoded ? serve(*std::move(decoded)) : reply.Fail(decoded.error());
+               if (!decoded) return reply.Fail(decoded.error());
+               serve(*std::move(decoded));
              });
 }
 
@@ -201,7 +204,7 @@ void RaftApi::Serve(const Reply& reply, std::uint32_t /*hops*/, json::ReadReques
     }
     context_.observer.ReadServed(reply.call(), view);
     view.state = UntilCancelled(std::move(view.state), reply.call());
-    // A list may take a while: not on the loop.
+    // The read runs in the background, because a list may take long.
     reply.SucceedWithWork(context_.lists, true, [view, read = std::move(read), bytes_max = limits_.request_bytes_max] {
       return ToRaftReply(std::visit(ReadAnswer(view, bytes_max), read));
     });
@@ -209,13 +212,13 @@ void RaftApi::Serve(const Reply& reply, std::uint32_t /*hops*/, json::ReadReques
 }
 
 void RaftApi::Serve(const Reply& reply, std::uint32_t hops, const json::Join& join) {
-  Pass(reply, hops, ToNodeRequest(join), "join", [](const auto&) { return json::JoinReplyJson(); });
+  ForwardToLeader(reply, hops, ToNodeRequest(join), "join", [](const auto&) { return json::JoinReplyJson(); });
 }
 
 void RaftApi::Serve(const Reply& reply, std::uint32_t hops, const json::Leave& leave) {
   pb::ForwardRequest request;
   request.mutable_leave()->set_node_id(leave.node_id.value());
-  Pass(reply, hops, std::move(request), "leave", [](const auto&) { return json::LeaveReplyJson(); });
+  ForwardToLeader(reply, hops, std::move(request), "leave", [](const auto&) { return json::LeaveReplyJson(); });
 }
 
 void RaftApi::Serve(const Reply& reply, std::uint32_t hops, pb::Command command) {
@@ -223,13 +226,13 @@ void RaftApi::Serve(const Reply& reply, std::uint32_t hops, pb::Command command)
   const bool has_else = command.transaction().else_then_size() > 0;
   pb::ForwardRequest request;
   *request.mutable_write() = std::move(command);
-  Pass(reply, hops, std::move(request), "write", [branches, has_else](const pb::ForwardReply& done) {
-    return json::AppliedStateJson(ByBranch(done.applied(), branches, has_else));
+  ForwardToLeader(reply, hops, std::move(request), "write", [branches, has_else](const pb::ForwardReply& done) {
+    return json::AppliedStateJson(AsKvTransactionReply(done.applied(), branches, has_else));
   });
 }
 
-void RaftApi::Pass(const Reply& reply, std::uint32_t hops, pb::ForwardRequest request, const char* action,
-                   Render render) {
+void RaftApi::ForwardToLeader(const Reply& reply, std::uint32_t hops, pb::ForwardRequest request, const char* action,
+                              Render render) {
   request.set_hops(hops);
   const auto leaving = request.has_leave() ? std::optional(NodeId(request.leave().node_id())) : std::nullopt;
   context_.node.Forward(

@@ -15,17 +15,17 @@
 
 namespace metasrv::server {
 
-// The part of `meta.RaftService` that tools and older scripts use: Forward with its JSON bodies (grpc-api.md §5.4, §9).
-// Lives on the raft port beside the private service of the peers, and on the node's loop.
+// Implements the part of `meta.RaftService` that tools and older scripts use: Forward and KvReadV1 with their JSON
+// bodies (grpc-api.md §5.4, §9). It shares the raft port with the private peer service. Lives on the node's loop.
 class RaftApi {
  public:
-  // `context` outlives this.
+  // `context` outlives this object.
   explicit RaftApi(const ApiContext& context, const RequestLimits& limits = {}) : context_(context), limits_(limits) {}
   RaftApi(const RaftApi&) = delete;
   RaftApi& operator=(const RaftApi&) = delete;
 
-  // Also puts the limits in front of the peers' forwarded commands, if `methods` have that call already. This outlives
-  // `methods`.
+  // Registers the handlers in `methods`, which must not outlive this object. If `methods` already has PeerService.Call,
+  // that call is wrapped so that the request limits also apply to forwarded commands.
   void AddTo(net::Methods& methods);
 
  private:
@@ -34,7 +34,7 @@ class RaftApi {
   // Checks the message and the JSON in it, and calls `serve(request)` or fails `reply`.
   void Admit(const Reply& reply, net::ServerCall& call, std::string_view bytes,
              std::function<void(json::ForwardRequest request)> serve) const;
-  // False: the call of a peer is beyond a limit and was answered.
+  // Returns false if a peer's call exceeds a limit, in which case it has been answered.
   [[nodiscard]] bool AdmitPeerCall(net::ServerCall& call, std::string_view bytes) const;
 
   void Serve(const Reply& reply, std::uint32_t hops, const json::Ping& ping);
@@ -43,13 +43,16 @@ class RaftApi {
   void Serve(const Reply& reply, std::uint32_t hops, const json::Leave& leave);
   void Serve(const Reply& reply, std::uint32_t hops, pb::Command command);
   using Render = std::function<std::string(const pb::ForwardReply& done)>;
-  void Pass(const Reply& reply, std::uint32_t hops, pb::ForwardRequest request, const char* action, Render render);
+  // Forwards `request` to the leader, and answers with the JSON that `render` makes of a successful reply.
+  void ForwardToLeader(const Reply& reply, std::uint32_t hops, pb::ForwardRequest request, const char* action,
+                       Render render);
 
   const ApiContext& context_;
   const RequestLimits limits_;
 };
 
-// What RaftReply.error says about a Forward that failed (grpc-api.md §5.6). `action` is "join", "leave" or "write".
+// Returns the JSON for RaftReply.error after a failed Forward (grpc-api.md §5.6). `action` is "join", "leave" or
+// "write".
 [[nodiscard]] std::string ForwardErrorJson(const pb::ForwardReply& reply, const std::string& action);
 
 }  // namespace metasrv::server

@@ -10,12 +10,12 @@
 namespace metasrv::server {
 namespace {
 
-// Finding a row costs about as much as copying so many bytes.
+// Finding a row costs about as much as copying this many bytes.
 constexpr std::size_t kBytesPerRow = 256;
 
 sm::WorkMeter MeterFor(std::size_t batch_bytes) { return sm::WorkMeter({batch_bytes / kBytesPerRow + 1, batch_bytes}); }
 
-// An upper bound of what the items of `keys` take beside their records.
+// Returns an upper bound on the bytes that the items for `keys` need in addition to their records.
 std::size_t ItemsOverhead(std::span<const std::string> keys) {
   constexpr std::size_t kFieldHeadBytesMax = 6;
   std::size_t bytes = 0;
@@ -40,7 +40,7 @@ bool KeyItems::TryFirst(std::size_t batch_bytes, Batch& batch) {
   if (is_grouped_) return false;
   sm::WorkMeter meter = MeterFor(batch_bytes);
   const sm::MeteredReader rows(*state_, meter, sm::MeteredReader::Mode::kNonBlocking);
-  // The reads behind one that would block only prefetch their rows.
+  // Once a read would block, the remaining reads only prefetch their rows.
   for (std::size_t i = 0; i < keys_.size() && !meter.is_exhausted(); ++i) {
     const std::optional<std::string> record = sm::GetStored(rows, keys_[i], now_);
     if (meter.is_blocked()) continue;

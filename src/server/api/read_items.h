@@ -14,14 +14,16 @@
 
 namespace metasrv::server {
 
-// `state` for a background thread. Once `call` is cancelled its scans end, also one that yields no item for long.
+// Wraps `state` for use on a background thread. Once `call` is cancelled, scans of the result end, even a scan that is
+// skipping rows without yielding items.
 [[nodiscard]] std::shared_ptr<const sm::Reader> UntilCancelled(std::shared_ptr<const sm::Reader> state,
                                                                net::ServerCall& call);
 
-// The items of a read. TryFirst makes those that the loop can read without blocking, about `batch_bytes` at most, and
-// returns whether that was all. Rest makes the others.
+// KeyItems and ListItems produce the items of a read. TryFirst adds the items that the loop can read without blocking,
+// up to about `batch_bytes`, and returns whether those were all. Rest returns a function that adds the remaining items
+// in the background.
 
-// One item for each key.
+// The items of a get or a multi-get: one for each key.
 class KeyItems {
  public:
   KeyItems(const node::ReadResult& view, std::vector<std::string> keys)
@@ -29,7 +31,7 @@ class KeyItems {
 
   [[nodiscard]] bool TryFirst(std::size_t batch_bytes, Batch& batch);
   [[nodiscard]] BatchMaker::Make Rest(net::ServerCall& /*call*/) && { return std::move(*this); }
-  // Requires: a key is left.
+  // Adds the next item or group of items, and returns whether keys remain. Requires: at least one key remains.
   bool operator()(Batch& batch);
 
  private:
@@ -39,10 +41,10 @@ class KeyItems {
   WallMillis now_;
   std::vector<std::string> keys_;
   std::size_t next_ = 0;
-  bool is_grouped_ = keys_.size() > api_knobs.group_keys / 2;
+  bool is_grouped_ = keys_.size() > api_knobs.group_keys / 2;  // whether keys are looked up in groups
 };
 
-// The records with a prefix.
+// The items of a list: the records whose keys have a prefix.
 class ListItems {
  public:
   ListItems(const node::ReadResult& view, std::string prefix, std::optional<std::uint64_t> limit)
@@ -53,11 +55,11 @@ class ListItems {
   bool operator()(Batch& batch);
 
  private:
-  std::shared_ptr<const sm::Snapshot> state_;  // outlives the scan of it
+  std::shared_ptr<const sm::Snapshot> state_;  // must outlive `scan_`
   WallMillis now_;
   std::string prefix_;
-  std::uint64_t left_;
-  std::optional<std::string> last_key_;  // that TryFirst has made
+  std::uint64_t left_;                   // the number of items that the limit still allows
+  std::optional<std::string> last_key_;  // the last key that TryFirst has added
   std::unique_ptr<sm::PrefixScan> scan_;
 };
 

@@ -13,7 +13,8 @@
 namespace metasrv::server {
 namespace {
 
-// By default protobuf orders the entries of a map differently in each process. Requires: the sizes are cached.
+// Serializes deterministically, because by default protobuf orders the entries of a map differently in each process.
+// Requires: `message` has cached its sizes.
 void Encode(const google::protobuf::MessageLite& message, std::size_t size, char* to) {
   google::protobuf::io::ArrayOutputStream array(to, static_cast<int>(size));
   google::protobuf::io::CodedOutputStream out(&array);
@@ -25,7 +26,7 @@ std::string Framed(const google::protobuf::MessageLite& message, std::size_t siz
   std::string framed;
   net::AppendMessageHead(size, framed);
   const std::size_t head = framed.size();
-  framed.resize_and_overwrite(head + size, [&](char* to, std::size_t /*room*/) {
+  framed.resize_and_overwrite(head + size, [&](char* to, std::size_t /*capacity*/) {
     Encode(message, size, to + head);
     return head + size;
   });
@@ -35,7 +36,8 @@ std::string Framed(const google::protobuf::MessageLite& message, std::size_t siz
 }  // namespace
 
 std::expected<void, net::Status> Parse(std::string_view bytes, google::protobuf::Message& request) {
-  // A shorter message has no room for more unknown fields than are allowed, so it is measured only to explain an error.
+  // A message up to this size cannot exceed the limit on unknown fields, so it is measured only to explain a parse
+  // error.
   constexpr std::size_t kUncountedBytes = std::size_t{16} << 10U;
   if (bytes.size() <= kUncountedBytes && ParseMeasured(bytes, request)) return {};
   RETURN_IF_ERROR(Measure(bytes, request.GetDescriptor(), {}));
@@ -44,7 +46,7 @@ std::expected<void, net::Status> Parse(std::string_view bytes, google::protobuf:
 
 std::expected<void, net::Status> Admit(net::ServerCall& call, std::string_view bytes,
                                        google::protobuf::Message& request) {
-  // Each pair of quotes in JSON may become a string.
+  // Each pair of quotes in JSON may become a std::string, whose memory is reserved too.
   const bool is_json = dynamic_cast<meta::RaftRequest*>(&request) != nullptr;
   const std::size_t strings = is_json ? static_cast<std::size_t>(std::ranges::count(bytes, '"')) / 2 : 0;
   if (auto reserved = Reserve(call, bytes.size() + strings * sizeof(std::string)); !reserved) return reserved;
@@ -63,7 +65,11 @@ void SendMessage(net::ServerCall& call, const google::protobuf::MessageLite& mes
 
 meta::RaftReply ToRaftReply(std::expected<std::string, std::string> json) {
   meta::RaftReply reply;
-  json ? reply.set_data(*std::move(json)) : reply.set_error(std::move(json).error());
+  if (json) {
+    reply.set_data(*std::move(json));
+  } else {
+    reply.set_error(std::move(json).error());
+  }
   return reply;
 }
 
@@ -75,11 +81,11 @@ void Reply::SucceedNow(std::size_t size, const google::protobuf::MessageLite& me
                        std::optional<std::string> leader_hint) const {
   if (leader_hint) call_->AddHeader(kLeaderHintHeader, *std::move(leader_hint));
   call_->Send(size, [&message, size](char* to) { Encode(message, size, to); });
-  EndWell(size);
+  EndWithOk(size);
 }
 
-void Reply::SucceedAside(std::size_t size, std::shared_ptr<google::protobuf::MessageLite> message,
-                         std::optional<std::string> leader_hint) const {
+void Reply::SucceedInBackground(std::size_t size, std::shared_ptr<google::protobuf::MessageLite> message,
+                                std::optional<std::string> leader_hint) const {
   constexpr std::size_t kEncodableBytes = std::numeric_limits<int>::max();
   if (size > kEncodableBytes) {
     return Fail(ErrorOfLargeAnswer(size, kEncodableBytes));
@@ -91,9 +97,9 @@ void Reply::SucceedAside(std::size_t size, std::shared_ptr<google::protobuf::Mes
       [size, reply = *this](Decoded<std::string> framed) {
         if (!framed) return reply.Fail(framed.error());
         reply.call_->SendFramed(*std::move(framed));
-        reply.EndWell(size);
+        reply.EndWithOk(size);
       });
-  // Freeing the message takes as long as encoding it, so it follows the reply.
+  // Freeing the message takes as long as encoding it, so a separate job frees it without delaying the reply.
   context_->replies.Run([message = std::move(message)]() mutable { message.reset(); }, [] {});
 }
 
@@ -105,14 +111,16 @@ void Reply::SucceedWithJson(pb::ForwardReply done, std::uint64_t request_bytes_m
                   [done = std::move(done), render = std::move(render)] { return ToRaftReply(render(done)); });
 }
 
-void Reply::SucceedWithWork(io::Executor& aside, bool is_slow,
+void Reply::SucceedWithWork(io::Executor& executor, bool is_slow,
                             std::move_only_function<Decoded<meta::RaftReply>()> work) const {
-  RunOrOffload(aside, call_->cancelled(), is_slow, std::move(work), [reply = *this](Decoded<meta::RaftReply> answer) {
-    answer ? reply.SucceedWith(*std::move(answer)) : reply.Fail(answer.error());
-  });
+  RunOrOffload(executor, call_->cancelled(), is_slow, std::move(work),
+               [reply = *this](Decoded<meta::RaftReply> answer) {
+                 if (!answer) return reply.Fail(answer.error());
+                 reply.SucceedWith(*std::move(answer));
+               });
 }
 
-void Reply::EndWell(std::size_t sent_bytes) const {
+void Reply::EndWithOk(std::size_t sent_bytes) const {
   context_->observer.Sent(id(), sent_bytes);
   call_->End();
   meter_.End(true);

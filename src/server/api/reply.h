@@ -23,40 +23,42 @@ namespace metasrv::server {
 inline constexpr const char* kLeaderHintHeader = "x-databend-meta-leader-grpc-endpoint";
 inline constexpr const char* kDiagnoseHeader = "x-databend-meta-diagnose";
 inline constexpr const char* kRequestIdHeader = "x-databend-meta-request-id";
-// The limit on a request of the handshake and of reflection, which copy their input several times and echo it.
+// The size limit for Handshake and reflection requests. It is low because these calls copy their input several times
+// and echo it.
 inline constexpr std::size_t kEchoedBytesMax = std::size_t{1} << 20U;
 
 using CallRef = std::shared_ptr<net::ServerCall>;
 
-// For a message without lists. Errors: `bytes` are no such message, or have too many unknown fields.
+// Parses a message type that has no repeated fields. Errors: `bytes` are malformed, or have too many unknown fields.
 [[nodiscard]] std::expected<void, net::Status> Parse(std::string_view bytes, google::protobuf::Message& request);
-// What every call of one message begins with: memory for the request, then Parse.
+// Reserves memory for the request, and then calls Parse. Handlers of calls with a single request message begin with
+// this.
 [[nodiscard]] std::expected<void, net::Status> Admit(net::ServerCall& call, std::string_view bytes,
                                                      google::protobuf::Message& request);
-// For a message that has passed Measure (input/decode.h). Errors: `bytes` are no such message.
+// Parses a message that has passed Measure (input/decode.h). Errors: `bytes` are malformed.
 [[nodiscard]] std::expected<void, net::Status> ParseMeasured(std::string_view bytes,
                                                              google::protobuf::Message& request);
 
 void SendMessage(net::ServerCall& call, const google::protobuf::MessageLite& message);
 
-// JSON as the data or the error of a reply.
+// Returns a reply with the JSON text in its `data` field, or in its `error` field if `json` is an error.
 [[nodiscard]] meta::RaftReply ToRaftReply(std::expected<std::string, std::string> json);
 
-// Measures one call for the observer.
+// Reports the start, the end and the duration of one call to the CallObserver.
 class CallMeter {
  public:
-  // Requires: the method of `call` is running.
+  // Requires: the handler of `call` is running.
   CallMeter(const ApiContext& context, const net::ServerCall& call, CallName name, std::size_t request_bytes)
       : context_(&context),
         id_(context.observer.CallStarted({name, call, context.gate.admitted_user(), request_bytes})),
         start_(context.clock.Now()) {}
 
   [[nodiscard]] CallId id() const { return id_; }
-  void End(bool ok) const { Tell(ok, false); }
-  void EndStream(bool ok) const { Tell(ok, true); }
+  void End(bool ok) const { ReportEnd(ok, false); }
+  void EndStream(bool ok) const { ReportEnd(ok, true); }
 
  private:
-  void Tell(bool ok, bool is_stream) const {
+  void ReportEnd(bool ok, bool is_stream) const {
     const Instant now = context_->clock.Now();
     context_->observer.CallEnded({KindOf(id_.name), ok, is_stream, now - start_, now, id_});
   }
@@ -66,42 +68,43 @@ class CallMeter {
   Instant start_;
 };
 
-// The answer to a call of one question and one answer; copies name the same call. Exactly one of Succeed and Fail must
-// be used, once.
+// Sends the response to a unary call. Copies refer to the same call. The call must be ended exactly once, by one of the
+// Succeed methods or by Fail.
 class Reply {
  public:
   Reply(const ApiContext& context, CallRef call, CallName name, std::size_t request_bytes)
       : context_(&context), call_(std::move(call)), meter_(context, *call_, name, request_bytes) {}
 
-  // A hint goes into the head (rule R3).
+  // Sends `message`. The leader hint goes into the response headers (grpc-api.md, rule R3).
   void Succeed(const google::protobuf::MessageLite& message, std::optional<std::string> leader_hint = {}) const;
-  // As above; a message that would hold up the loop is encoded beside it.
+  // Like Succeed, but a message that is large enough to stall the loop is encoded in the background.
   template <class Message>
   void SucceedWith(Message message, std::optional<std::string> leader_hint = {}) const {
     const std::size_t size = message.ByteSizeLong();
     if (size < api_knobs.large_answer_bytes) return SucceedNow(size, message, std::move(leader_hint));
-    SucceedAside(size, std::make_shared<Message>(std::move(message)), std::move(leader_hint));
+    SucceedInBackground(size, std::make_shared<Message>(std::move(message)), std::move(leader_hint));
   }
-  // Answers with what `work` returns, which runs as in RunOrOffload.
-  void SucceedWithWork(io::Executor& aside, bool is_slow,
+  // Sends the result of `work`, which runs on `executor` if `is_slow` is set (see RunOrOffload).
+  void SucceedWithWork(io::Executor& executor, bool is_slow,
                        std::move_only_function<Decoded<meta::RaftReply>()> work) const;
-  // Answers with the JSON that `render` makes of the reply to a write, off the loop if that is large.
+  // Sends the JSON that `render` makes of the reply to a write. A large reply is rendered in the background.
   void SucceedWithJson(pb::ForwardReply done, std::uint64_t request_bytes_max,
                        std::function<std::string(const pb::ForwardReply& done)> render) const;
-  // Nothing was sent, so the status comes alone and carries the hint (rules R2, R3).
+  // Ends the call with `error`. If nothing was sent before, the response is Trailers-Only and carries the leader hint
+  // (grpc-api.md, rules R2 and R3).
   void Fail(const net::Status& error, std::optional<std::string> leader_hint = {}) const;
-  // For an answer that is more than one message: it ends the measuring instead.
+  // A streamed response uses neither Succeed nor Fail, and reports its end through this meter instead.
   [[nodiscard]] const CallMeter& meter() const { return meter_; }
   [[nodiscard]] CallId id() const { return meter_.id(); }
   [[nodiscard]] net::ServerCall& call() const { return *call_; }
 
  private:
-  // Both require that `message` has cached the sizes of its parts.
+  // The next two methods require that `message` has cached the sizes of its parts, as ByteSizeLong does.
   void SucceedNow(std::size_t size, const google::protobuf::MessageLite& message,
                   std::optional<std::string> leader_hint) const;
-  void SucceedAside(std::size_t size, std::shared_ptr<google::protobuf::MessageLite> message,
-                    std::optional<std::string> leader_hint) const;
-  void EndWell(std::size_t sent_bytes) const;
+  void SucceedInBackground(std::size_t size, std::shared_ptr<google::protobuf::MessageLite> message,
+                           std::optional<std::string> leader_hint) const;
+  void EndWithOk(std::size_t sent_bytes) const;
 
   const ApiContext* context_;
   CallRef call_;

@@ -10,8 +10,9 @@
 namespace metasrv::server {
 namespace {
 
-// The records, then the marker that ends them (grpc-api.md §7.3).
-BatchMaker::Make MakeRecords(std::shared_ptr<const sm::Snapshot> state, const node::KeyRange& range) {
+// Produces the initial flush: the records of `range`, and then the empty message that marks their end (grpc-api.md
+// §7.3).
+BatchMaker::Make MakeInitialFlush(std::shared_ptr<const sm::Snapshot> state, const node::KeyRange& range) {
   return [flush = std::make_unique<node::WatchFlush>(std::move(state), range)](Batch& batch) mutable {
     if (flush == nullptr) return false;
     if (const auto record = flush->Next()) {
@@ -24,9 +25,9 @@ BatchMaker::Make MakeRecords(std::shared_ptr<const sm::Snapshot> state, const no
   };
 }
 
-// A statement that waits for a table lock fails if its watch gets no headers, but survives a watch that begins and
-// ends. So a passing obstacle ends the watch behind its headers. A watch with an initial flush is refused before them,
-// because Databend's caches empty themselves on the headers.
+// Refuses a watch. A Databend statement that waits for a table lock fails if its watch gets no response headers, but
+// survives a watch that begins and then ends. So a transient refusal sends the headers before the error. A watch with
+// an initial flush is refused without headers, because Databend's caches clear themselves when the headers arrive.
 void Refuse(const Reply& reply, node::WatchRefusal refusal, bool has_initial_flush, std::optional<std::string> hint) {
   const bool is_configured = refusal == node::WatchRefusal::kOff || refusal == node::WatchRefusal::kTooMany;
   if (has_initial_flush || is_configured) return reply.Fail(ErrorOfWatch(refusal), std::move(hint));
@@ -45,10 +46,12 @@ void WatchCall::Begin(node::WatchStart start, const std::optional<node::KeyRange
   if (observer_) observer_->Began(start.applied_end);
   id_ = start.id;
   buffer_bytes_ = start.buffer_bytes;
-  // What waits until the first state is told may be more than a buffer holds.
+  // The queue has no limit during the initial flush, because the changes that arrive meanwhile may exceed the buffer
+  // size.
   queue_.SetLimit(range ? std::numeric_limits<std::size_t>::max() : buffer_bytes_);
   if (range)
-    records_.emplace(context_.lists, *call_, context_.batch_bytes, MakeRecords(std::move(start.state), *range));
+    initial_flush_.emplace(context_.lists, *call_, context_.batch_bytes,
+                           MakeInitialFlush(std::move(start.state), *range));
   call_->SendHead();
   call_->SetHandler(shared_from_this());
   SendMore();
@@ -58,9 +61,10 @@ void WatchCall::OnRefused(node::WatchRefusal refusal) {
   if (observer_) observer_->Refused(refusal);
 }
 
-// Most watchers read as fast as changes come, and an entry may concern thousands of them: their queues stay unused.
+// A change bypasses the queue whenever possible, because most watchers keep up, and one entry may concern thousands of
+// them.
 bool WatchCall::Push(const node::SharedWatchMessage& message) {
-  if (queue_.empty() && !records_ && call_->has_capacity()) {
+  if (queue_.empty() && !initial_flush_ && call_->has_capacity()) {
     if (observer_) observer_->Pushed(*message, true);
     Send(message);
     return true;
@@ -78,10 +82,11 @@ void WatchCall::End(node::WatchEnd reason) {
 }
 
 void WatchCall::SendMore() {
-  if (records_) {
-    if (!call_->has_capacity() || std::exchange(is_making_, true)) return;
-    return records_->Next(
-        [self = shared_from_this()](Batch batch, bool is_last) { self->TakeRecords(std::move(batch), is_last); });
+  if (initial_flush_) {
+    if (!call_->has_capacity() || is_making_) return;
+    is_making_ = true;
+    return initial_flush_->Next(
+        [self = shared_from_this()](Batch batch, bool is_last) { self->OnFlushBatch(std::move(batch), is_last); });
   }
   while (call_->has_capacity()) {
     const auto message = queue_.Pop();
@@ -97,15 +102,15 @@ void WatchCall::Send(const node::SharedWatchMessage& message) {
   call_->SendShared({message, &message->bytes()});
 }
 
-void WatchCall::TakeRecords(Batch batch, bool is_last) {
+void WatchCall::OnFlushBatch(Batch batch, bool is_last) {
   is_making_ = false;
   context_.observer.ItemsSent(ItemKind::kWatchInitial, batch.count - (is_last ? 1 : 0));
   context_.observer.Sent({CallName::kWatch}, batch.bytes.size());
   call_->SendFramed(std::move(batch.bytes));
   if (is_last) {
-    records_.reset();
+    initial_flush_.reset();
     if (observer_) observer_->Flushed();
-    // What waits by now must not grow.
+    // The limit applies again. A backlog that already exceeds the buffer size is kept, but must not grow.
     queue_.SetLimit(std::max(buffer_bytes_, queue_.bytes()));
   }
   SendMore();

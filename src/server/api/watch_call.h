@@ -10,16 +10,17 @@
 
 namespace metasrv::server {
 
-// One watch between the node, which fills its buffer, and its client, which takes messages at its own pace (grpc-api.md
-// §7).
+// Serves one Watch stream (grpc-api.md §7). The node pushes changes into its queue, and the client consumes them at its
+// own pace.
 class WatchCall final : public net::CallHandler, public node::Watcher, public std::enable_shared_from_this<WatchCall> {
  public:
-  // `on_over` runs when the client has gone or the watch has ended. `observer` may be null.
+  // `on_over` runs when the client has disconnected or the watch has ended. `observer` may be null.
   WatchCall(const ApiContext& context, CallRef call, std::unique_ptr<WatchObserver> observer,
             std::function<void()> on_over);
 
-  // The watch has begun; the client gets the records of `range` first, if there is one. Only now does the head leave:
-  // whoever has it misses nothing (§1.3).
+  // Starts streaming once the node has registered the watch. If `range` is set, its records are sent first, as the
+  // initial flush. The response headers are sent only now, so that a client that has received them misses no change
+  // (§1.3).
   void Begin(node::WatchStart start, const std::optional<node::KeyRange>& range);
 
   void OnRefused(node::WatchRefusal refusal);
@@ -36,7 +37,7 @@ class WatchCall final : public net::CallHandler, public node::Watcher, public st
 
   void SendMore();
   void Send(const node::SharedWatchMessage& message);
-  void TakeRecords(Batch batch, bool is_last);
+  void OnFlushBatch(Batch batch, bool is_last);
 
   const ApiContext& context_;
   const CallRef call_;
@@ -45,8 +46,8 @@ class WatchCall final : public net::CallHandler, public node::Watcher, public st
   node::WatchId id_;
   std::size_t buffer_bytes_ = 0;
   node::WatchQueue queue_;
-  std::optional<BatchMaker> records_;  // of the first state, until the client has all of them
-  bool is_making_ = false;
+  std::optional<BatchMaker> initial_flush_;  // builds the initial flush; empty once all of it is sent
+  bool is_making_ = false;                   // a batch is being built in the background
 };
 
 }  // namespace metasrv::server

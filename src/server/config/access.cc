@@ -24,23 +24,25 @@ access::Reach ReachOf(const Config& config, const std::string& address, const Tl
           TlsOf(tls.enabled(), config.api_tls_optional)};
 }
 
-// The second raft port of `raft_tls_port` leaves the first one open to plain text.
+// The TLS listener of `raft_tls_port` counts only as optional TLS, because the main raft port still accepts plaintext.
 access::Reach RaftReachOf(const RaftConfig& raft) {
   const bool is_demanded = DemandsNodeCertificates(raft);
   const bool has_tls = RaftTlsFiles(raft).enabled() || RaftTlsAdvertiseAddress(raft).has_value();
   return {IsLoopback(raft.raft_listen_host), is_demanded, TlsOf(has_tls, !is_demanded)};
 }
 
-// By default orders need a login once passwords are checked, unless the port has a protection of its own.
+// By default, control requests need a login if passwords are checked, unless the admin port listens on loopback or
+// requires client certificates.
 access::AdminLogin AdminLoginOf(const Config& config, bool checks_passwords) {
   if (config.admin_api_login == "all") return access::AdminLogin::kAll;
   const access::Reach reach = ReachOf(config, config.admin_api_address, AdminTlsFiles(config));
   const bool by_default = checks_passwords && !reach.is_loopback && !reach.needs_certificate;
-  const bool for_orders = config.admin_api_login ? config.admin_api_login == "orders" : by_default;
-  return for_orders ? access::AdminLogin::kOrders : access::AdminLogin::kNone;
+  const bool for_control = config.admin_api_login ? config.admin_api_login == "orders" : by_default;
+  return for_control ? access::AdminLogin::kControlRequests : access::AdminLogin::kNone;
 }
 
-// False in case of doubt. Firewalls are unknown here.
+// Returns whether every caller of the admin port can also connect to the client port, and false in case of doubt.
+// Firewalls are not considered.
 bool AdminCallersReachClients(const Config& config) {
   const auto admin = SplitHostPort(config.admin_api_address);
   const auto client = SplitHostPort(config.grpc_api_address);
@@ -127,7 +129,7 @@ std::vector<access::Warning> ConfigWarnings(const Config& config) {
   return warnings;
 }
 
-std::string WhyNoOrdersForOthers(const Config& config) {
+std::string WhyMemberControlIsRefused(const Config& config) {
   const access::Reach reach = ReachOf(config, config.admin_api_address, AdminTlsFiles(config));
   if (reach.is_loopback || reach.needs_certificate || SetupOf(config).admin_login != access::AdminLogin::kNone)
     return "";

@@ -8,22 +8,23 @@
 #include "server/access/gate.h"
 #include "server/config/config.h"
 
-// From the configuration to the access policy.
+// Derives the options of the access policy from the configuration.
 namespace metasrv::server {
 
-// `grpc_api_user` first, then those of [grpc_auth].
+// Returns the configured logins: `grpc_api_user` first, then those of [grpc_auth].
 [[nodiscard]] std::vector<access::Login> LoginsOf(const Config& config);
 
-// Requires: the configuration is valid. The scopes of tokens are left to the caller.
+// The caller must fill in `cluster` and `process_id` of the result. Requires: the configuration is valid.
 [[nodiscard]] access::GateOptions GateOptionsOf(const Config& config);
 
-// The permissions of each kind of caller on each port, with the warnings of ConfigWarnings.
+// Describes the permissions of each kind of caller on each port, and includes the warnings of ConfigWarnings.
 [[nodiscard]] access::Report DescribeAccess(const Config& config);
 
-// Keys that look like protection and give none: misplaced or unknown ones, and half a TLS pair.
+// Returns warnings about settings that look like protection but give none: misplaced or unknown security keys, and
+// incomplete pairs of TLS settings.
 [[nodiscard]] std::vector<access::Warning> ConfigWarnings(const Config& config);
 
-// Why the page takes no orders for other members; empty: it does.
-[[nodiscard]] std::string WhyNoOrdersForOthers(const Config& config);
+// Returns why the admin port refuses control requests that target other members, or an empty string if it accepts them.
+[[nodiscard]] std::string WhyMemberControlIsRefused(const Config& config);
 
 }  // namespace metasrv::server

@@ -13,14 +13,14 @@ namespace {
 
 using TextOrError = std::expected<std::string, std::string>;
 
-constexpr std::size_t kDomainNameMax = 253;  // of a domain name
+constexpr std::size_t kDomainNameMax = 253;  // the length limit of DNS names
 
 bool IsIpv4(const std::string& host) {
   in_addr parsed{};
   return inet_pton(AF_INET, host.c_str(), &parsed) == 1;
 }
 
-// "[::1]" for every way to write that address; a zone ("%eth0") stays as it is.
+// Returns the shortest form of an IPv6 address in brackets, such as "[::1]". A zone ("%eth0") is kept unchanged.
 std::optional<std::string> NormalIpv6(const std::string& host) {
   return client::NormalIpv6(host).transform([](const std::string& normal) { return "[" + normal + "]"; });
 }

@@ -9,17 +9,17 @@
 
 namespace metasrv::server {
 
-// Addresses as the configuration writes them. Each has one normal form, in which it is compared, dialled, advertised
-// and shown: an IPv6 address is as short as it can be and has brackets.
+// Normalises the addresses in the configuration. An address is compared, dialled, advertised and shown only in its
+// normal form, in which an IPv6 address is as short as possible and has brackets.
 
-// `text`, a name or an IP address with or without brackets, in its normal form. Errors: what is wrong with it and what
-// to write instead.
+// Normalises a host name or an IP address, with or without brackets. Errors: what is wrong with `text`, and what to
+// write instead.
 [[nodiscard]] std::expected<std::string, std::string> NormalHost(const std::string& text);
 
-// "host:port" that others can dial, in its normal form. Errors: as above.
+// Normalises a "host:port" that other processes dial. Errors: what is wrong with `text`, and what to write instead.
 [[nodiscard]] std::expected<std::string, std::string> NormalTarget(const std::string& text);
 
-// "ip:port" to listen on, in its normal form. Errors: as above.
+// Normalises an "ip:port" to listen on. Errors: what is wrong with `text`, and what to write instead.
 [[nodiscard]] std::expected<std::string, std::string> NormalListenAddress(const std::string& text);
 
 }  // namespace metasrv::server

@@ -20,9 +20,9 @@ bool IsWithin(const std::filesystem::path& inner, const std::filesystem::path& o
   return !relative.empty() && *relative.begin() != "..";
 }
 
-// Resolves links in `raft_dir` only: the archive's path may be on a mount that hangs.
+// Symbolic links are resolved only in `raft_dir`, because the archive's path may be on a mount that hangs.
 bool IsInRaftDir(const std::string& path, const std::string& raft_dir) {
-  std::error_code error;  // leaves an empty path, which contains nothing
+  std::error_code error;  // a failed call returns an empty path, for which IsWithin is false
   const std::filesystem::path absolute = std::filesystem::absolute(raft_dir, error);
   return IsWithin(path, absolute) || IsWithin(path, std::filesystem::weakly_canonical(absolute, error));
 }

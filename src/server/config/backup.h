@@ -11,20 +11,21 @@
 
 namespace metasrv::server {
 
-// What the table [backup] means. Requires of each function: NormaliseValues has accepted `backup`.
+// Interprets the table [backup] of the configuration. Each function requires that NormaliseValues has accepted the
+// table.
 
 inline constexpr const char* kDefaultLogKeep = "1GiB";
 
-// Without the sizes of buffers, which the memory plan sets.
+// Returns the archiver's options, except for the buffer sizes, which the memory plan sets.
 [[nodiscard]] archive::ArchiverOptions ArchiverOptionsOf(const BackupConfig& backup);
-// 0 while the archive is off.
+// Returns `backup.log_keep` in bytes, or 0 if the archive is off.
 [[nodiscard]] std::uint64_t LogKeepBytes(const BackupConfig& backup);
 
 // Checks the keys against each other, and shortens the default `full_interval` to `retention`. An empty `url` turns the
-// archive off, with a warning. A URL that passes holds no secret.
+// archive off, with a warning. A URL that passes this check contains no secret.
 [[nodiscard]] std::expected<void, std::string> CheckBackupKeys(Config& config);
 
-// None: the archive is off or not encrypted. Errors: text for the operator.
+// Reads `backup.key_file`. Returns nullopt if the archive is off or not encrypted. Errors: a message for the operator.
 [[nodiscard]] std::expected<std::optional<archive::Key>, std::string> ReadArchiveKey(const Config& config);
 
 }  // namespace metasrv::server

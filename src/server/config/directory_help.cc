@@ -17,8 +17,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// From the file itself: a static program can not ask the system's name services.
-std::optional<std::string> FindLogin(uid_t id) {
+// Reads /etc/passwd directly, because a statically linked program cannot use the system's name services.
+std::optional<std::string> FindUserName(uid_t id) {
   const std::unique_ptr<std::FILE, int (*)(std::FILE*)> users(std::fopen("/etc/passwd", "re"), &std::fclose);
   while (const passwd* user = users == nullptr ? nullptr : fgetpwent(users.get())) {
     if (user->pw_uid == id) return user->pw_name;
@@ -26,20 +26,20 @@ std::optional<std::string> FindLogin(uid_t id) {
   return std::nullopt;
 }
 
-std::string UserName(uid_t id) { return FindLogin(id).value_or("user " + std::to_string(id)); }
+std::string UserName(uid_t id) { return FindUserName(id).value_or("user " + std::to_string(id)); }
 
 std::string OwnerOf(const fs::path& path) {
   struct stat info {};
   return stat(path.c_str(), &info) == 0 ? UserName(info.st_uid) : "another user";
 }
 
-bool MayChange(const fs::path& path) {
+bool MayReadAndWrite(const fs::path& path) {
   std::error_code error;
   const int access = R_OK | W_OK | (fs::is_directory(path, error) ? X_OK : 0);
   return faccessat(AT_FDCWD, path.c_str(), access, AT_EACCESS) == 0;
 }
 
-// The directory itself, or the one in which it would have to be made.
+// Returns `dir` if it exists, and otherwise its nearest existing ancestor.
 fs::path NearestExisting(const std::string& dir) {
   std::error_code error;
   fs::path path = fs::absolute(dir, error);
@@ -47,27 +47,28 @@ fs::path NearestExisting(const std::string& dir) {
   return path;
 }
 
-// What below `top` this process may not read and change.
-std::optional<fs::path> FindForeign(const fs::path& top) {
-  if (!MayChange(top)) return top;
+// Returns the first path at or below `top` that this process may not both read and write.
+std::optional<fs::path> FindInaccessible(const fs::path& top) {
+  if (!MayReadAndWrite(top)) return top;
   std::error_code error;
   const auto options = fs::directory_options::skip_permission_denied;
   for (fs::recursive_directory_iterator it(top, options, error), end; !error && it != end; it.increment(error)) {
-    if (!MayChange(it->path())) return it->path();
+    if (!MayReadAndWrite(it->path())) return it->path();
   }
   return std::nullopt;
 }
 
-// Whom the files belong to, when that can be the reason.
+// Returns advice about file ownership if missing permissions can explain the failure, and otherwise an empty string.
 std::string RemedyOfOwner(const std::string& dir, const fs::path& nearest) {
   std::error_code error;
   const bool exists = fs::exists(dir, error);
-  const auto foreign = exists ? FindForeign(nearest) : (MayChange(nearest) ? std::nullopt : std::optional(nearest));
-  if (!foreign) return "";
+  const auto inaccessible =
+      exists ? FindInaccessible(nearest) : (MayReadAndWrite(nearest) ? std::nullopt : std::optional(nearest));
+  if (!inaccessible) return "";
   const std::string self = UserName(geteuid());
   const std::string problem =
-      foreign->string() + " belongs to " + OwnerOf(*foreign) + ", and this process runs as " + self;
-  const std::string login = FindLogin(geteuid()).value_or(std::to_string(geteuid()));
+      inaccessible->string() + " belongs to " + OwnerOf(*inaccessible) + ", and this process runs as " + self;
+  const std::string login = FindUserName(geteuid()).value_or(std::to_string(geteuid()));
   if (exists) return problem + ": run it as that user, or `chown -R " + login + " " + dir + "`";
   return problem + ", who may not make a directory there: make " + dir + " and give it to " + self;
 }

@@ -10,8 +10,8 @@ namespace metasrv::server {
 // result is empty.
 [[nodiscard]] std::string DirectoryRemedy(const std::string& dir, int code = 0);
 
-// Why a directory that the configuration names could not be used: the setting, `error`, and what to do when the kind of
-// the file, its owner or its file system is the cause. Looks at the disk.
+// Explains why a configured directory could not be used. The message names the setting and `error`, and adds a remedy
+// if the cause is the file type, the owner or the file system. Accesses the disk.
 [[nodiscard]] std::string ExplainDirectory(const std::string& setting, const std::string& dir, const io::Error& error);
 
 }  // namespace metasrv::server

@@ -22,12 +22,12 @@ constexpr std::string_view kNotInLines("\r\n\0", 3);
 
 std::string Shown(const std::string& value) { return "`" + Printable(value) + "`"; }
 
-JudgedText GrpcListenText(const std::string& text) {
+CheckedText GrpcListenText(const std::string& text) {
   if (text.empty()) return std::unexpected("an address is missing; write <ip>:<port>, or remove the setting");
   return LineText(NormalListenAddress(text).value_or(text));
 }
 
-JudgedText HeaderText(const std::string& text) {
+CheckedText HeaderText(const std::string& text) {
   if (!std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; })) {
     return std::unexpected(
         "it travels in a header, which holds ASCII letters, digits, punctuation and blanks only; is there a line end "
@@ -40,12 +40,12 @@ JudgedText HeaderText(const std::string& text) {
   return text;
 }
 
-JudgedText Utf8Text(const std::string& text) {
+CheckedText Utf8Text(const std::string& text) {
   if (!IsUtf8(text)) return std::unexpected("this is not UTF-8; is the terminal set to another encoding?");
   return text;
 }
 
-JudgedText LineText(const std::string& text) {
+CheckedText LineText(const std::string& text) {
   if (text.find_first_of(kNotInLines) != std::string::npos) {
     return std::unexpected(
         "there is a line end or a zero byte in it; write it without, and save the file that it comes from with the "
@@ -54,23 +54,23 @@ JudgedText LineText(const std::string& text) {
   return text;
 }
 
-JudgedText DataDirectoryText(const std::string& text) {
+CheckedText DataDirectoryText(const std::string& text) {
   std::error_code error;
   if (!text.contains('\0') && std::filesystem::is_directory(text, error)) return text;
   return LineText(text);
 }
 
-JudgedText DurationText(const std::string& text) {
+CheckedText DurationText(const std::string& text) {
   RETURN_IF_ERROR(ParseDuration(text));
   return text;
 }
 
-JudgedText IfEmptyText(const std::string& text) {
+CheckedText IfEmptyText(const std::string& text) {
   if (text == "start" || text == "refuse" || text == "restore") return text;
   return std::unexpected(Shown(text) + " is none of `start`, `refuse` and `restore`");
 }
 
-JudgedText SizeText(const std::string& text) {
+CheckedText SizeText(const std::string& text) {
   RETURN_IF_ERROR(ParseSize(text));
   return text;
 }

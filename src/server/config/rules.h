@@ -9,28 +9,31 @@
 
 namespace metasrv::server {
 
-// What the values of the settings must be like, beside the addresses of address.h. An empty text that means "not set",
-// or that validate.cc refuses in published words, passes.
+// The rules for the values of settings, in addition to those for addresses in address.h. A rule accepts an empty text
+// if that means "not set", or if validate.cc refuses it with a released error message.
 
-// The normal form of a text. Errors: the cause and the remedy.
-using JudgedText = std::expected<std::string, std::string>;
+// The result of checking a value: its normal form. Errors: the cause and the remedy.
+using CheckedText = std::expected<std::string, std::string>;
 
+// How the value of a text setting is checked, and what happens if the check fails.
 struct TextRule {
   enum class Unusable : std::uint8_t {
-    kRefused,  // every node needs the value
-    kIgnored,  // the default applies
-    kKept,     // the check of the code that needs the value refuses it
+    kRefused,  // the configuration is refused, because every node needs the value
+    kIgnored,  // the default applies, with a warning
+    kKept,     // the value stays, with a warning; the code that needs it refuses it later
   };
-  JudgedText (*check)(const std::string& text);
-  // For a key that earlier releases accepted in more forms: the harmless meaning of an odd text, used with a warning.
+  CheckedText (*check)(const std::string& text);
+  // Set for a key that earlier releases accepted in more forms. It converts a text that fails `check` into its harmless
+  // meaning, which is used with a warning.
   std::string (*repair)(const std::string& text) = nullptr;
-  Unusable otherwise = Unusable::kRefused;
+  Unusable otherwise = Unusable::kRefused;  // applies if neither `check` nor `repair` succeeds
 };
 
+// The valid range of a numeric setting, and what happens to a value outside it.
 struct Bounds {
   enum class Outside : std::uint8_t {
-    kNearest,       // the nearer bound applies, and for 0 the default; both with a warning
-    kMeansTheSame,  // as the bound, and would overflow where it is used
+    kNearest,          // the nearer bound applies, or the default for 0; both with a warning
+    kClampedSilently,  // clamped silently: the value means the same as the bound, but would overflow
     kRefused,
   };
   std::uint64_t min;
@@ -41,36 +44,40 @@ struct Bounds {
 // Returns Printable(value) in backticks.
 [[nodiscard]] std::string Shown(const std::string& value);
 
-// The client port's address: one that is wrong is refused in published words.
-[[nodiscard]] JudgedText GrpcListenText(const std::string& text);
+// Normalises the client port's address. A malformed address passes, because validate.cc refuses it with a released
+// error message.
+[[nodiscard]] CheckedText GrpcListenText(const std::string& text);
 
-// What travels in a header of HTTP/2: visible ASCII and blanks, and not more than headers may hold.
-[[nodiscard]] JudgedText HeaderText(const std::string& text);
+// Accepts text that fits into an HTTP/2 header: visible ASCII and spaces, up to a size limit.
+[[nodiscard]] CheckedText HeaderText(const std::string& text);
 
-// What travels as a string of Protobuf or JSON.
-[[nodiscard]] JudgedText Utf8Text(const std::string& text);
+// Accepts valid UTF-8, which strings in Protobuf and JSON require.
+[[nodiscard]] CheckedText Utf8Text(const std::string& text);
 
-// What stands on one line: files that were saved on Windows leave a carriage return behind a value.
-[[nodiscard]] JudgedText LineText(const std::string& text);
+// Accepts text without line ends and zero bytes. Files that were saved on Windows leave a carriage return after a
+// value.
+[[nodiscard]] CheckedText LineText(const std::string& text);
 
-// A line, or the name of a directory that exists: a release may have created it with the line end in its name.
-[[nodiscard]] JudgedText DataDirectoryText(const std::string& text);
+// Like LineText, but also accepts the name of any existing directory, because an earlier release may have created one
+// with a line end in its name.
+[[nodiscard]] CheckedText DataDirectoryText(const std::string& text);
 
-// As units.h reads them.
-[[nodiscard]] JudgedText DurationText(const std::string& text);
-[[nodiscard]] JudgedText SizeText(const std::string& text);
+// These accept a duration and a size in the syntax of units.h.
+[[nodiscard]] CheckedText DurationText(const std::string& text);
+[[nodiscard]] CheckedText SizeText(const std::string& text);
 
-[[nodiscard]] JudgedText IfEmptyText(const std::string& text);
+// Accepts the values of `backup.if_empty`.
+[[nodiscard]] CheckedText IfEmptyText(const std::string& text);
 
-// The text up to its first line end.
+// Returns the text up to its first line end.
 [[nodiscard]] std::string FirstLine(const std::string& text);
-// Without leading and trailing white space.
+// Returns the text without leading and trailing white space.
 [[nodiscard]] std::string Trimmed(const std::string& text);
-// The items between commas, trimmed, and without empty ones.
+// Splits the text at commas, trims the items, and drops empty ones.
 [[nodiscard]] std::vector<std::string> SplitList(const std::string& text);
-// Trimmed; an empty host means the machine's host name, as an unset one does.
+// Trims the host. An empty host becomes the machine's host name, which is also the default.
 [[nodiscard]] std::string RepairAdvertisedHost(const std::string& text);
-// A trimmed "host:port" with brackets around an IPv6 address, and around nothing else.
+// Trims a "host:port", adds brackets around an IPv6 address, and removes them around any other host.
 [[nodiscard]] std::string RepairAddress(const std::string& text);
 
 inline constexpr TextRule kLine{LineText, FirstLine};

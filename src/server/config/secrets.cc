@@ -14,7 +14,8 @@ namespace {
 
 using Result = std::expected<void, std::string>;
 
-// `key`: of the secret itself. Warns if the file is ambiguous, and says there what `effect` that has.
+// Reads the secret for the setting `key` from the file that `<key>_file` names. If the file can be read in two ways, a
+// warning is added, in which `effect` states the consequence.
 std::expected<io::Password, std::string> ReadSecret(Config& config, const std::string& key, const std::string& path,
                                                     bool is_also_set, const std::string& effect) {
   const std::string name = "`" + key + "_file`";
@@ -48,7 +49,7 @@ Result ReadRaftSecret(Config& config, RaftConfig& raft) {
   return {};
 }
 
-// One on each line.
+// Reads `raft_accepted_secrets_file`, which has one secret on each line.
 Result ReadAcceptedSecrets(Config& config, RaftConfig& raft) {
   if (!raft.raft_accepted_secrets_file) return {};
   const std::string name = "`raft_accepted_secrets_file`";

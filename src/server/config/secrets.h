@@ -5,10 +5,10 @@
 
 #include "server/config/config.h"
 
-// The settings that name a file with a secret (config-and-cli.md §2.11). Errors: the text for the operator.
+// Reads the files that secret settings name (config-and-cli.md §2.11). Errors are messages for the operator.
 namespace metasrv::server {
 
-// The bytes of the file or pipe that the setting `name` names.
+// Returns the content of the file or pipe at `path`. `name` is the setting, for the error message.
 [[nodiscard]] std::expected<std::string, std::string> ReadNamedSecretFile(const std::string& name,
                                                                           const std::string& path);
 

@@ -32,7 +32,7 @@ constexpr const char* kNoEffect = "Accepted, no effect";
 
 // Protobuf's and gRPC's sizes are `int`; below the minimum not even the messages of an idle cluster fit.
 constexpr Bounds kMessageBytes{4096, INT32_MAX};
-constexpr Bounds kSignedMax{0, INT64_MAX, Bounds::Outside::kMeansTheSame};
+constexpr Bounds kSignedMax{0, INT64_MAX, Bounds::Outside::kClampedSilently};
 
 Rows ProcessRows(Config& c) {
   return {{"cmd", &c.cmd, "", kPlain, Flag(), Always(), "Run a command and exit: ver, show-config, kvapi::OP"},

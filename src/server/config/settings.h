@@ -13,26 +13,28 @@
 
 namespace metasrv::server {
 
+// A pointer to the member of Config that holds a setting's value.
 using Field = std::variant<std::string*, bool*, std::uint64_t*, std::uint16_t*, std::vector<std::string>*,
                            std::optional<std::string>*, std::optional<std::uint64_t>*, std::optional<bool>*>;
 
 struct ValueKind {
   std::string_view unit = {};
-  bool is_secret = false;  // no output and no message has the value
+  bool is_secret = false;  // the value never appears in output or messages
   friend bool operator==(const ValueKind&, const ValueKind&) = default;
 };
-// Texts that name their own unit (units.h). The file may have an integer instead.
+// These kinds are texts that include their unit (units.h). The configuration file may have an integer instead.
 inline constexpr ValueKind kDurationText{"duration"};
 inline constexpr ValueKind kSizeText{"size"};
 
+// The syntax of a setting's command-line flag.
 enum class FlagShape : std::uint8_t {
   kNone,
-  kValue,          // --x v, --x=v; lists also repeat and take several values
-  kSwitch,         // bare
-  kOptionalValue,  // bare = true, or --x=bool
+  kValue,          // --x v or --x=v; the flag of a list may repeat and take several values
+  kSwitch,         // --x, without a value
+  kOptionalValue,  // --x, which means true, or --x=bool
 };
 
-// What can set a setting besides the file.
+// The flag and the environment variable that can set a setting, in addition to the configuration file.
 struct Sources {
   FlagShape flag = FlagShape::kNone;
   const char* variable = nullptr;
@@ -43,17 +45,20 @@ struct Display {
   enum class When : std::uint8_t {
     kAlways,
     kIfSet,       // for keys that upstream lacks, so that the released output stays as it is
-    kIndirectly,  // the value at `path` follows from it
+    kIndirectly,  // not printed itself; the value at `path` is derived from it
   };
   When when;
-  const char* path = nullptr;  // dotted; null: the key, and `raft_config` lies in `service`
+  // The dotted path in the output. If it is null, the path is the key, with `raft_config` nested in `service`.
+  const char* path = nullptr;
 };
 
-// The one declaration of a setting.
+// One row of the table in settings.cc. The parsers of the file, the flags and the environment, and `show-config`, all
+// work from these rows.
 struct Setting {
-  std::string key;  // dotted path in the file; ".x" is the argument --x of a command, and in no file
+  std::string key;  // dotted path in the file; ".x" is the command argument --x, which no file can set
   Field field;
-  // As a flag would spell it; empty: none, 0 or false. An optional field stays unset, and its user applies the default.
+  // The default, spelled as the value of a flag. Empty stands for no value, 0 or false. An optional field stays unset,
+  // and the code that reads it applies the default.
   std::string default_text;
   ValueKind kind;
   Sources sources;
@@ -62,7 +67,7 @@ struct Setting {
   std::variant<std::monostate, TextRule, Bounds> rule = {};
 
   [[nodiscard]] bool is_argument() const { return key.starts_with('.'); }
-  // For "raft_config.raft_dir": "--raft-dir" and "service.raft_config.raft_dir".
+  // For the key "raft_config.raft_dir", these return "--raft-dir" and "service.raft_config.raft_dir".
   [[nodiscard]] std::string FlagName() const;
   [[nodiscard]] std::string JsonPath() const;
 
@@ -72,9 +77,9 @@ struct Setting {
   void Reset() const;
 };
 
-// The rows in the order of `show-config`. They point into the argument.
+// Returns all settings in the order of `show-config`. Their fields point into `config`.
 [[nodiscard]] std::vector<Setting> SettingsOf(Config& config);
-// Those of one [[grpc_auth.credentials]]. Their JSON paths are relative to its item.
+// Returns the settings of one [[grpc_auth.credentials]] table. Their JSON paths are relative to that table.
 [[nodiscard]] std::vector<Setting> SettingsOf(Credential& credential);
 
 // Returns the paths of the certificates, keys and secret files that the settings name.

@@ -11,7 +11,7 @@
 namespace metasrv::server {
 namespace {
 
-// The operator's shell has another working directory than the service.
+// Advice uses absolute paths, because the operator's shell has a different working directory from the service.
 std::string Absolute(const std::string& path) {
   std::error_code error;
   const std::filesystem::path absolute = std::filesystem::absolute(path, error);
@@ -20,7 +20,7 @@ std::string Absolute(const std::string& path) {
 
 std::string PathWord(const std::string& path) { return ShellWord(Absolute(path)); }
 
-// A login that may write, and preferably one whose password is in a file.
+// Adds the flags for a login that may write, preferring one whose password is in a file.
 void AddLogin(const Config& config, Site::Port& port) {
   std::optional<std::string> user = config.grpc_api_user;
   std::optional<std::string> file = config.grpc_api_password_file;
@@ -88,7 +88,8 @@ client::Access AccessOf(const Config& config, const std::string& listen, const T
   return access;
 }
 
-// The operator's shell has neither the flags, nor the variables, nor the working directory of the service.
+// Returns whether the configuration file alone describes how to reach the ports. The operator's shell does not have the
+// service's flags, environment variables or working directory.
 bool IsDescribedByFile(const Config& config) {
   for (const auto& [key, source] : config.sources) {
     const bool locates_port = key.contains("api_address") || key.contains("raft_advertise") || key.contains("tls");

@@ -6,11 +6,11 @@
 
 namespace metasrv::server {
 
-// What the commands in this node's advice need to pass its TLS and its login. It names files, never a secret. Reads the
-// certificates. Requires: the configuration is valid.
+// Returns the addresses, TLS flags and login that the commands suggested in this node's advice need to reach it. The
+// result names files, but never contains a secret. Reads the certificates. Requires: the configuration is valid.
 [[nodiscard]] Site SiteOf(const Config& config);
 
-// For `databend-metactl -c` with a node's configuration. Reads the certificates.
+// Returns the client context for `databend-metactl -c` with a node's configuration file. Reads the certificates.
 [[nodiscard]] client::Context ContextOf(const Config& config);
 
 }  // namespace metasrv::server

@@ -20,14 +20,15 @@ using Checked = std::expected<void, std::string>;
 Checked CheckPort(const TlsFiles& files, const std::string& failure) {
   if (!files.enabled()) return {};
   if (auto checked = CheckTlsFiles(files); !checked) return std::unexpected(failure + ": TLS: " + checked.error());
-  // OpenSSL has demands of its own, such as the length of a key.
+  // OpenSSL has further requirements, such as a minimum key length.
   const auto pem = [](const std::string& path) { return client::ReadFile(path).value_or(""); };
   const auto usable = io::TlsCredentials::ForServer({pem(files.cert), pem(files.key), pem(files.ca)}, "h2");
   if (!usable) return std::unexpected(failure + ": TLS: " + usable.error());
   return {};
 }
 
-// Creates nothing. Permissions depend on the caller, and the default directory on the working directory.
+// Checks the log directory without creating anything. Permissions are not checked, because they depend on the calling
+// user. The default directory is not checked, because it depends on the working directory.
 Checked CheckLogFiles(const Config& config) {
   if (!config.log_file.on) return {};
   RETURN_IF_ERROR(LogFileName(config));
@@ -37,7 +38,8 @@ Checked CheckLogFiles(const Config& config) {
   return {};
 }
 
-// Opening a store reads the environment, and touches neither storage nor credentials.
+// This check is safe offline: opening an object store only reads the environment, and accesses neither storage nor
+// credentials.
 Checked CheckArchive(const Config& config) {
   if (!config.backup.is_on()) return {};
   RETURN_IF_ERROR(ReadArchiveKey(config));
@@ -64,7 +66,8 @@ TlsFiles AdminTlsFiles(const Config& config) {
 }
 
 std::expected<std::string, std::string> LogFileName(const Config& config) {
-  constexpr std::size_t kBytesMax = 225;  // file systems take 255; hour, number and ending need the rest
+  // File names may have 255 bytes; the hour, number and extension need the rest.
+  constexpr std::size_t kBytesMax = 225;
   std::string name = "databend-meta-" + std::to_string(config.raft.id) + "@" + config.raft.cluster_name;
   if (name.size() <= kBytesMax && !name.contains('/') && !name.contains('\0')) return name;
   return std::unexpected(NameOf(config, "raft_config.cluster_name") +
@@ -77,7 +80,8 @@ std::string NameOfLogDirectory(const Config& config) {
 
 Checked CheckStart(const Config& config, bool has_data) {
   if (auto valid = ValidateRaft(config, has_data); !valid) return valid;
-  if (!config.raft.leave_via.empty()) return CheckRaftTls(config.raft, PeerRole::kCaller);  // no port, no log file
+  // A leave opens no port and no log file.
+  if (!config.raft.leave_via.empty()) return CheckRaftTls(config.raft, PeerRole::kCaller);
   if (auto valid = CheckLogFiles(config); !valid) return valid;
   if (auto valid = CheckArchive(config); !valid) return valid;
   if (auto valid = CheckRaftDialling(config.raft); !valid) return valid;

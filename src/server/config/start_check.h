@@ -8,21 +8,22 @@
 
 namespace metasrv::server {
 
-// What a start judges before it touches data, so that `--cmd show-config` can judge the same.
+// The checks that a start makes before it touches any data. `--cmd show-config` makes the same checks.
 
-// The files of the port for clients, and of the admin port.
+// These return the TLS files of the client port and of the admin port.
 [[nodiscard]] TlsFiles ClientTlsFiles(const Config& config);
 [[nodiscard]] TlsFiles AdminTlsFiles(const Config& config);
 
-// How the names of the log files begin. Errors: `cluster_name` does not fit into one.
+// Returns the prefix of the log files' names. Errors: `cluster_name` cannot be part of a file name.
 [[nodiscard]] std::expected<std::string, std::string> LogFileName(const Config& config);
-// NameOf the setting that has decided on the log directory.
+// Returns NameOf for whichever of `log_dir` and `log.file.dir` has set the log directory.
 [[nodiscard]] std::string NameOfLogDirectory(const Config& config);
 
-// Whether a node could start with these values and with the files that they name. `has_data`: `raft_dir` holds a node,
-// which needs neither `single` nor `join`. Errors: the text after "Error: ".
+// Checks that a node could start with these values and with the files that they name. `has_data` says that `raft_dir`
+// already holds a node, which needs neither `single` nor `join`. Errors: the text after "Error: ".
 [[nodiscard]] std::expected<void, std::string> CheckStart(const Config& config, bool has_data);
-// Known exactly only once the directory is open. Who may not look there gets the benefit of the doubt.
+// Returns whether `raft_dir` appears to hold a node's data, which is certain only once the directory is open. Also
+// returns true if this process may not look into the directory.
 [[nodiscard]] bool MayHoldNode(const std::string& raft_dir);
 
 }  // namespace metasrv::server

@@ -110,7 +110,7 @@ std::uint64_t NotAfter(const Certificate& certificate) {
   return static_cast<std::uint64_t>(std::max<std::time_t>(timegm(&utc), 0));
 }
 
-access::CertificateEnd ExpiryOf(const Named& file, const Certificate& certificate) {
+access::CertificateExpiry ExpiryOf(const Named& file, const Certificate& certificate) {
   std::tm utc{};
   ASN1_TIME_to_tm(X509_get0_notAfter(certificate.get()), &utc);
   std::array<char, 32> date{};
@@ -168,14 +168,14 @@ std::optional<std::string> NameInCertificate(const std::string& cert_file) {
   return std::nullopt;
 }
 
-std::vector<access::CertificateEnd> CertificateEnds(const TlsFiles& files, const std::string& cert_pem,
-                                                    const std::string& ca_pem) {
+std::vector<access::CertificateExpiry> CertificateEnds(const TlsFiles& files, const std::string& cert_pem,
+                                                       const std::string& ca_pem) {
   const std::vector<Certificate> chain = ParseCertificates(cert_pem);
   const std::vector<Certificate> authorities = ParseCertificates(ca_pem);
   const auto rank = [&](const Certificate& ca) {
     return std::pair(!chain.empty() && X509_check_issued(ca.get(), chain.back().get()) == X509_V_OK, NotAfter(ca));
   };
-  std::vector<access::CertificateEnd> ends;
+  std::vector<access::CertificateExpiry> ends;
   if (!chain.empty())
     ends.push_back(ExpiryOf({files.cert, files.cert_setting}, *std::ranges::min_element(chain, {}, NotAfter)));
   if (!authorities.empty())

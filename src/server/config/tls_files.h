@@ -46,7 +46,7 @@ enum class PeerRole : unsigned char {
 
 // When `cert` and `ca` stop working, given their texts. A chain ends with its earliest certificate. A file of CAs may
 // hold retired ones, so it ends with the last issuer of that chain, or with its last CA if it has no such issuer.
-[[nodiscard]] std::vector<access::CertificateEnd> CertificateEnds(const TlsFiles& files, const std::string& cert_pem,
-                                                                  const std::string& ca_pem);
+[[nodiscard]] std::vector<access::CertificateExpiry> CertificateEnds(const TlsFiles& files, const std::string& cert_pem,
+                                                                     const std::string& ca_pem);
 
 }  // namespace metasrv::server

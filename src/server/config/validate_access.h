@@ -5,7 +5,7 @@
 
 #include "server/config/config.h"
 
-// Checks the keys of logins and of the second raft port. Errors: the text for the operator.
+// Validates the settings of logins and of the raft TLS port. Errors are messages for the operator.
 namespace metasrv::server {
 
 [[nodiscard]] std::expected<void, std::string> ValidateLogins(const Config& config);

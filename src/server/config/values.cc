@@ -1,4 +1,4 @@
-// What a row does with its value: parses it, restores the default, and applies the rule.
+// Handles the value of a Setting: parses it, restores its default, and applies its rule.
 #include <algorithm>
 #include <charconv>
 #include <concepts>
@@ -72,7 +72,7 @@ struct ValueCheck {
     const auto* bounds = std::get_if<Bounds>(&setting.rule);
     if (bounds == nullptr || (*number >= bounds->min && *number <= bounds->max)) return {};
     const std::uint64_t given = std::exchange(*number, std::clamp(*number, bounds->min, bounds->max));
-    if (bounds->outside == Bounds::Outside::kMeansTheSame) return {};
+    if (bounds->outside == Bounds::Outside::kClampedSilently) return {};
     const std::string problem = NameOf(config, setting.key) + " is " + std::to_string(given);
     if (bounds->outside == Bounds::Outside::kRefused) return std::unexpected(problem + ": " + Advice(*bounds));
     Warn(problem + " and is taken as " + (given == 0 ? "the default" : std::to_string(*number)) + ": " +
@@ -105,7 +105,7 @@ struct ValueCheck {
   const Setting& setting;
 };
 
-// One item may hold several addresses: "a:1,b:2", or "[a:1,b:2]".
+// Splits list items that hold several addresses, such as "a:1,b:2" or "[a:1,b:2]", and warns about each.
 void SplitAddresses(Config& config, const char* key, std::vector<std::string>& list) {
   std::vector<std::string> addresses;
   for (const std::string& item : list) {
@@ -122,7 +122,8 @@ void SplitAddresses(Config& config, const char* key, std::vector<std::string>& l
   list = std::move(addresses);
 }
 
-// A wildcard leads other machines to themselves, and a port that the system chooses is not advertised.
+// Warns if other machines cannot use the advertised address. A wildcard host would connect them to themselves, and for
+// port 0 the port that the system chooses is not advertised.
 void WarnOfUnreachable(Config& config, const char* host_key, const char* port_key, const Endpoint& advertised) {
   if (advertised.host == "0.0.0.0" || advertised.host == "[::]") {
     config.warnings.push_back(

@@ -13,8 +13,8 @@ namespace {
 
 using MemberIds = std::vector<std::uint64_t>;
 
-// The members that have each value of one setting, in the order of the members. Sorting by value would reveal the
-// order of password digests.
+// Groups the members by their value of one setting. The groups keep the order of the members, because sorting by value
+// would reveal the order of password digests.
 class ValueGroups {
  public:
   void Add(const std::string& value, std::uint64_t id) {
@@ -23,14 +23,14 @@ class ValueGroups {
   }
   [[nodiscard]] bool differ() const { return groups_.size() > 1; }
 
-  // "off on node 1 and required on nodes 2, 3"
+  // Returns a text such as "off on node 1 and required on nodes 2, 3".
   [[nodiscard]] std::string WithValues() const {
     std::string text;
     for (const Group& group : groups_)
       text += (text.empty() ? "" : " and ") + group.value + " on " + NodesText(group.ids);
     return text;
   }
-  // "node 1 and nodes 2, 3"
+  // Returns a text such as "node 1 and nodes 2, 3".
   [[nodiscard]] std::string WithoutValues() const {
     std::string text;
     for (const Group& group : groups_) text += (text.empty() ? "" : " and ") + NodesText(group.ids);

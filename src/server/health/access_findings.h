@@ -8,10 +8,12 @@
 // Compares the members' access settings (docs/SECURITY.md).
 namespace metasrv::server {
 
-// One finding for all differences. A member is compared only in what it reports.
+// Returns one finding that lists all differences, or nullopt if there are none. Only the settings that a member reports
+// are compared.
 [[nodiscard]] std::optional<Finding> CompareAccess(const std::vector<HealthReport>& members);
 
-// Completes full reports, which have no password digests, from the last poll of the same processes.
+// Copies the password digests from the last poll into `reports`, because full reports do not carry them. Members that
+// have restarted since the poll are skipped.
 void AddPasswordDigests(const std::vector<HealthReport>& polled, std::vector<HealthReport>& reports);
 
 }  // namespace metasrv::server

@@ -6,11 +6,11 @@
 
 namespace metasrv::server {
 
-// The severities are a scale, and may be compared: a later one is worse.
+// The severities are ordered and may be compared: a later one is worse.
 enum class Severity : std::uint8_t {
-  kNotice,   // a choice of the operator, or a state that passes
-  kWarning,  // needs the operator
-  kUrgent,   // clients notice it, or soon will
+  kNotice,   // a deliberate choice of the operator, or a transient state
+  kWarning,  // the operator has to act
+  kUrgent,   // clients are affected, or soon will be
 };
 
 [[nodiscard]] constexpr const char* ToString(Severity severity) {
@@ -18,6 +18,7 @@ enum class Severity : std::uint8_t {
   return severity == Severity::kWarning ? "warning" : "urgent";
 }
 
+// The kind of a health finding: its released name and its severity.
 struct FindingCode {
   std::string_view name;
   Severity severity;
@@ -25,7 +26,7 @@ struct FindingCode {
   friend bool operator==(const FindingCode&, const FindingCode&) = default;
 };
 
-// Each has a row in docs/reference/findings.md, which tests/e2e/findings_test.py checks.
+// Each code has a row in docs/reference/findings.md, which tests/e2e/findings_test.py checks.
 namespace codes {
 inline constexpr FindingCode kNoQuorum{"no_quorum", Severity::kUrgent};
 inline constexpr FindingCode kNoLeader{"no_leader", Severity::kUrgent};

@@ -6,8 +6,8 @@
 namespace metasrv::server {
 namespace {
 
-// A worse finding leaves it unknown whether `absent` still holds.
-bool IsHidden(const Finding& absent, const std::vector<Finding>& findings) {
+// Returns whether a worse finding in `findings` masks `absent`, so that it is unknown whether `absent` still holds.
+bool IsMasked(const Finding& absent, const std::vector<Finding>& findings) {
   return std::ranges::any_of(findings, [&](const Finding& other) {
     const bool is_outage = other.code == codes::kNoQuorum || other.code == codes::kNoLeader;
     return (is_outage && (!absent.node || absent.code == codes::kNoReads)) ||
@@ -18,18 +18,18 @@ bool IsHidden(const Finding& absent, const std::vector<Finding>& findings) {
 }  // namespace
 
 void FindingLog::OnPoll(const std::vector<Finding>& findings, Instant now) {
-  std::map<Key, Open> before = std::exchange(open_, {});
+  std::map<Key, OpenFinding> before = std::exchange(open_, {});
   for (const Finding& finding : findings) {
     const Key key{finding.code.name, finding.node, finding.topic};
     const auto known = before.extract(key);
     if (known && !known.mapped().is_logged)
       Write(finding.code,
             "began: " + WithAdvice(finding.text.substr(0, finding.text.rfind('.')), finding.remedy, site_));
-    open_.emplace(key, Open{finding, known ? known.mapped().since : now, !known.empty()});
+    open_.emplace(key, OpenFinding{finding, known ? known.mapped().since : now, !known.empty()});
   }
   for (const auto& [key, open] : before) {
     if (!open.is_logged) continue;
-    if (IsHidden(open.finding, findings)) {
+    if (IsMasked(open.finding, findings)) {
       open_.emplace(key, open);
     } else {
       Write(open.finding.code, "ended after " + std::to_string(((now - open.since).millis() + 500) / 1000) +

@@ -9,18 +9,19 @@
 
 namespace metasrv::server {
 
-// Logs the beginning and the end of each finding, at its severity. A finding begins when two polls in a row have it, so
-// that an election or a quick restart logs no error.
+// Logs when each health finding begins and ends, at the level of its severity. A finding is logged only after two
+// consecutive polls have it, so that an election or a quick restart logs no error.
 class FindingLog {
  public:
-  // Both outlive this.
+  // `log` and `site` outlive this object.
   FindingLog(Logger& log, const Site& site) : log_(log), site_(site) {}
 
   void OnPoll(const std::vector<Finding>& findings, Instant now);
 
  private:
+  // Code, node and topic of a finding.
   using Key = std::tuple<std::string_view, std::optional<std::uint64_t>, std::string>;
-  struct Open {
+  struct OpenFinding {
     Finding finding;
     Instant since;
     bool is_logged = false;
@@ -30,7 +31,7 @@ class FindingLog {
 
   Logger& log_;
   const Site& site_;
-  std::map<Key, Open> open_;
+  std::map<Key, OpenFinding> open_;
 };
 
 }  // namespace metasrv::server

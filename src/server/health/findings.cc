@@ -14,12 +14,13 @@
 namespace metasrv::server {
 namespace {
 
-// All members are asked at once, and wait a second at most.
+// Clocks that differ by this much are reported. The reported times are comparable, because all members are asked at
+// once, with a timeout of one second.
 constexpr std::uint64_t kClocksApartMs = 3000;
-// A member that has started since may still be on the others' lists of unreachable ones.
+// A member with a shorter uptime may still be listed as unreachable by the others, whose polls have not caught up.
 constexpr std::uint64_t kPollsCatchUpMs = 10'000;
 
-// "1, 2, 3"
+// Returns a text such as "1, 2, 3".
 std::string IdList(const std::vector<std::uint64_t>& ids) {
   std::string list;
   for (const std::uint64_t id : ids) list += (list.empty() ? "" : ", ") + std::to_string(id);
@@ -28,11 +29,11 @@ std::string IdList(const std::vector<std::uint64_t>& ids) {
 
 std::string MemberName(const HealthReport& member) { return "Node " + std::to_string(member.id); }
 
-bool IsWellKnown(const HealthReport& member) { return member.contact == Condition::Contact::kReported; }
+bool HasReported(const HealthReport& member) { return member.contact == Condition::Contact::kReported; }
 bool IsSilent(const HealthReport& member) { return member.contact == Condition::Contact::kSilent; }
 
-// The cluster in which most members vote; between equals, the one that lists more of them as voters. A learner does not
-// count, because an empty one joins any cluster. 0: no member tells.
+// Returns the cluster in which most of `members` are voters. A tie goes to the cluster that lists more of them as
+// voters. Learners do not count, because an empty node joins any cluster. Returns 0 if no member reports a cluster id.
 ClusterId ClusterOf(const std::vector<HealthReport>& members) {
   std::map<ClusterId, std::pair<std::size_t, std::ptrdiff_t>> sizes;
   for (const HealthReport& member : members) {
@@ -46,39 +47,42 @@ ClusterId ClusterOf(const std::vector<HealthReport>& members) {
   return largest == sizes.end() ? ClusterId() : largest->first;
 }
 
-// An import that has elected itself as the only voter needs no cluster id.
+// Returns whether `member` belongs to a cluster other than `cluster`. That includes an imported node that has no
+// cluster id, but has elected itself as its only voter.
 bool IsForeign(const HealthReport& member, ClusterId cluster) {
   const bool leads_alone = member.leads() && member.voters.size() == 1;
   return member.cluster != cluster && (member.cluster != ClusterId() || leads_alone);
 }
 
-// The member that knows the newest membership of `cluster`, or null: the leader if there is one.
+// Returns the member that knows the newest membership of `cluster`: the leader, or else the member with the highest
+// term. Returns null if no member of `cluster` has reported.
 const HealthReport* BestInformed(const std::vector<HealthReport>& members, ClusterId cluster) {
   const HealthReport* best = nullptr;
   for (const HealthReport& member : members) {
-    if (!IsWellKnown(member) || IsForeign(member, cluster)) continue;
+    if (!HasReported(member) || IsForeign(member, cluster)) continue;
     const bool is_better = best == nullptr || member.leads() || (!best->leads() && member.term > best->term);
     if (is_better) best = &member;
   }
   return best;
 }
 
-class Judge {
+// Collects the findings for one set of member reports. It implements Diagnose.
+class ClusterChecker {
  public:
-  explicit Judge(const std::vector<HealthReport>& members) : members_(members), cluster_(ClusterOf(members)) {}
+  explicit ClusterChecker(const std::vector<HealthReport>& members) : members_(members), cluster_(ClusterOf(members)) {}
 
   std::vector<Finding> Run() {
-    const bool has_outage = informed_ != nullptr && !informed_->voters.empty() && !JudgeQuorum();
+    const bool has_outage = informed_ != nullptr && !informed_->voters.empty() && !CheckQuorum();
     for (const HealthReport& member : members_) {
-      if (JudgePresence(member, has_outage)) JudgeMember(member, has_outage);
+      if (CheckPresence(member, has_outage)) CheckMember(member, has_outage);
     }
-    JudgeWarnings(&HealthReport::access_warnings, codes::kConfiguration, codes::kCertificate);
-    JudgeWarnings(&HealthReport::archive_warnings, codes::kArchive, codes::kArchive);
+    AddWarnings(&HealthReport::access_warnings, codes::kConfiguration, codes::kCertificate);
+    AddWarnings(&HealthReport::archive_warnings, codes::kArchive, codes::kArchive);
     if (auto differences = CompareAccess(members_)) findings_.push_back(*std::move(differences));
-    JudgeLineage();
-    JudgeArchiveSettings();
-    JudgeVersions();
-    JudgeClocks();
+    CheckArchiveHistory();
+    CheckArchiveSettings();
+    CheckVersions();
+    CheckClocks();
     std::ranges::stable_sort(findings_, std::greater(), [](const Finding& finding) { return finding.code.severity; });
     return std::move(findings_);
   }
@@ -91,30 +95,31 @@ class Judge {
     findings_.push_back({code, node, std::move(text), std::move(remedy), std::move(topic)});
   }
 
-  // Whether the member tells how it is, as one of this cluster.
-  bool JudgePresence(const HealthReport& member, bool has_outage) {
+  // Adds a finding if `member` is unreachable, too old to send a report, or in another cluster. Returns whether it has
+  // reported as a member of this cluster.
+  bool CheckPresence(const HealthReport& member, bool has_outage) {
     const std::string located = MemberName(member) + " at " + member.address;
     if (IsSilent(member)) {
       const bool can_remove = !has_outage && informed_ != nullptr;
-      Add(codes::kNoAnswer, located + " does not answer: " + member.silence + ".",
+      Add(codes::kNoAnswer, located + " does not answer: " + member.no_answer_reason + ".",
           can_remove ? Remedy{.action = Action::kStartOrRemoveMember, .node = NodeId(member.id)}
                      : Remedy{Action::kStartMember},
           member.id);
-    } else if (!IsWellKnown(member)) {
+    } else if (!HasReported(member)) {
       Add(codes::kVersionsDiffer, MemberName(member) + " runs an earlier version, which does not tell how it is.",
           {Action::kFinishUpgrade}, member.id);
-    } else if (IsForeign(member, cluster_) && member.enrolment != Enrolment::kMember) {
+    } else if (IsForeign(member, cluster_) && member.membership_state != MembershipState::kMember) {
       findings_.push_back(DiagnoseMember(member).front());
     } else if (IsForeign(member, cluster_)) {
       Add(codes::kOtherCluster,
           located + " runs as another cluster: it does not have this one's data, and has no vote here.",
           {Action::kBackUpAndJoin}, member.id);
     }
-    return IsWellKnown(member) && !IsForeign(member, cluster_);
+    return HasReported(member) && !IsForeign(member, cluster_);
   }
 
-  // Whether the cluster has a quorum and a leader.
-  bool JudgeQuorum() {
+  // Adds the findings about the quorum. Returns whether the cluster has a quorum and a leader.
+  bool CheckQuorum() {
     const std::size_t voters = informed_->voters.size();
     const std::size_t majority = voters / 2 + 1;
     std::size_t present = 0;
@@ -141,7 +146,7 @@ class Judge {
     return working >= majority && informed_->leads();
   }
 
-  void JudgeMember(const HealthReport& member, bool has_outage) {
+  void CheckMember(const HealthReport& member, bool has_outage) {
     const std::string name = MemberName(member);
     if (member.foreign_leader && !HasForeignMembers()) {
       Add(codes::kOtherCluster,
@@ -149,13 +154,14 @@ class Judge {
           {Action::kBackUpAndJoin}, member.id);
     }
     for (Finding& finding : DiagnoseMember(member)) {
-      // The finding about the outage has the cause of these.
+      // During an outage, failed reads and unapplied entries are omitted, because the finding about the outage explains
+      // them.
       if (!has_outage || (finding.code != codes::kNoReads && finding.code != codes::kUnapplied))
         findings_.push_back(std::move(finding));
     }
-    if (member.enrolment != Enrolment::kMember) return;
-    JudgeLatency(member);
-    JudgeLinks(member);
+    if (member.membership_state != MembershipState::kMember) return;
+    CheckDiskLatency(member);
+    CheckLinks(member);
     const std::uint64_t behind = informed_->entries - std::min(informed_->entries, member.applied);
     if (behind > knobs.far_behind_entries && !member.installing) {
       Add(codes::kFarBehind, name + " is " + std::to_string(behind) + " entries behind.", {Action::kAwaitCatchUp},
@@ -163,8 +169,8 @@ class Judge {
     }
   }
 
-  // By the rule that also moves leadership.
-  void JudgeLatency(const HealthReport& member) {
+  // Reports a slow disk. It compares fsync latencies with IsFaster, the rule that also triggers a leadership transfer.
+  void CheckDiskLatency(const HealthReport& member) {
     const auto fitness = [](const HealthReport& report) {
       return Fitness{.sync_latency = Duration::Millis(
                          static_cast<std::int64_t>(std::min<std::uint64_t>(report.sync_ms, INT32_MAX)))};
@@ -178,8 +184,9 @@ class Judge {
     Add(codes::kDiskSlow, MemberName(member) + "'s disk is slow" + latency + ".", {Action::kRelieveDisk}, member.id);
   }
 
-  // The other member must have shown that it runs: to the node that asks, or to this member.
-  void JudgeLinks(const HealthReport& member) {
+  // Reports the members that `member` cannot reach although they are known to be running: they have answered this node,
+  // or have recently polled `member`.
+  void CheckLinks(const HealthReport& member) {
     for (const HealthReport& other : members_) {
       const bool runs = !IsSilent(other) ? other.uptime_ms >= kPollsCatchUpMs : member.asked_by.contains(other.id);
       if (!runs || !member.unreachable.contains(other.id)) continue;
@@ -190,14 +197,14 @@ class Judge {
     }
   }
 
-  // The list itself shows which member is in another cluster.
+  // Returns whether the reports already show a member of another cluster, which then has a finding of its own.
   [[nodiscard]] bool HasForeignMembers() const {
     return std::ranges::any_of(members_, [&](const HealthReport& member) { return IsForeign(member, cluster_); });
   }
 
   // Members with the same warning share one finding.
-  void JudgeWarnings(std::vector<access::Warning> HealthReport::*warnings, const FindingCode& code,
-                     const FindingCode& fault_code) {
+  void AddWarnings(std::vector<access::Warning> HealthReport::*warnings, const FindingCode& code,
+                   const FindingCode& fault_code) {
     std::map<std::tuple<std::string, std::string, bool>, std::vector<std::uint64_t>> ids;
     for (const HealthReport& member : members_) {
       for (const access::Warning& warning : member.*warnings) {
@@ -212,7 +219,8 @@ class Judge {
     }
   }
 
-  void JudgeLineage() {
+  // Reports writes that the archive has and this cluster lacks.
+  void CheckArchiveHistory() {
     const auto writer =
         std::ranges::find_if(members_, [](const HealthReport& one) { return one.left_behind.has_value(); });
     if (writer == members_.end()) return;
@@ -228,10 +236,10 @@ class Judge {
         remedy);
   }
 
-  void JudgeArchiveSettings() {
+  void CheckArchiveSettings() {
     std::map<std::string, std::vector<std::uint64_t>> ids;
     for (const HealthReport& member : members_) {
-      if (!IsWellKnown(member)) continue;
+      if (!HasReported(member)) continue;
       const std::string key = member.archive_key_id.empty() ? " without a key" : " with key " + member.archive_key_id;
       ids[member.archive_url.empty() ? "off" : member.archive_url + key].push_back(member.id);
     }
@@ -244,10 +252,10 @@ class Judge {
     Add(codes::kArchivesDiffer, "The members' archives differ: " + text + ".", {Action::kAlignArchives});
   }
 
-  void JudgeVersions() {
+  void CheckVersions() {
     std::set<std::string> versions;
     for (const HealthReport& member : members_) {
-      if (IsWellKnown(member)) versions.insert(member.version + (member.revision.empty() ? "" : "-" + member.revision));
+      if (HasReported(member)) versions.insert(member.version + (member.revision.empty() ? "" : "-" + member.revision));
     }
     if (versions.size() < 2) return;
     std::string list;
@@ -255,16 +263,16 @@ class Judge {
     Add(codes::kVersionsDiffer, "The nodes run different versions: " + list + ".", {Action::kFinishUpgrade});
   }
 
-  void JudgeClocks() {
-    std::vector<const HealthReport*> told;
+  void CheckClocks() {
+    std::vector<const HealthReport*> with_clock;
     for (const HealthReport& member : members_) {
-      if (member.clock_ms != 0) told.push_back(&member);
+      if (member.clock_ms != 0) with_clock.push_back(&member);
     }
-    if (told.empty()) return;
-    std::ranges::stable_sort(told, {}, &HealthReport::clock_ms);
-    // Of two clocks the later one is named.
-    const HealthReport& median = *told[(told.size() - 1) / 2];
-    for (const HealthReport* member : told) {
+    if (with_clock.empty()) return;
+    std::ranges::stable_sort(with_clock, {}, &HealthReport::clock_ms);
+    // The lower median is the reference, so if there are only two clocks, the finding names the one that is ahead.
+    const HealthReport& median = *with_clock[(with_clock.size() - 1) / 2];
+    for (const HealthReport* member : with_clock) {
       const auto [earlier, later] = std::minmax(member->clock_ms, median.clock_ms);
       if (later - earlier < kClocksApartMs) continue;
       Add(codes::kClocksDiffer,
@@ -273,24 +281,24 @@ class Judge {
               ".",
           {Action::kSynchroniseClocks}, member->id);
     }
-    const HealthReport& ahead = *std::ranges::max(told, {}, &HealthReport::log_time_ms);
-    if (ahead.log_time_ms < told.back()->clock_ms + kClocksApartMs) return;
+    const HealthReport& ahead = *std::ranges::max(with_clock, {}, &HealthReport::log_time_ms);
+    if (ahead.log_time_ms < with_clock.back()->clock_ms + kClocksApartMs) return;
     Add(codes::kLogTimeAhead,
-        "The log's time is " + std::to_string((ahead.log_time_ms - told.back()->clock_ms) / 1000) +
+        "The log's time is " + std::to_string((ahead.log_time_ms - with_clock.back()->clock_ms) / 1000) +
             " s ahead of every wall clock.",
         {Action::kAwaitLogTime});
   }
 
   const std::vector<HealthReport>& members_;
   const ClusterId cluster_;
-  const HealthReport* const informed_ = BestInformed(members_, cluster_);
+  const HealthReport* const informed_ = BestInformed(members_, cluster_);  // the member whose membership is used
   std::vector<Finding> findings_;
 };
 
 }  // namespace
 
 std::vector<Finding> Diagnose(const std::vector<HealthReport>& members) {
-  return FoldMigration(members, Judge(members).Run());
+  return FoldMigration(members, ClusterChecker(members).Run());
 }
 
 }  // namespace metasrv::server

@@ -36,22 +36,22 @@ Json LagJson(const node::NodeStatus& status) {
   return lag;
 }
 
-Enrolment EnrolmentOf(lifecycle::Wait::Reason wait) {
-  if (wait == lifecycle::Wait::Reason::kNone) return Enrolment::kMember;
-  return wait == lifecycle::Wait::Reason::kRemoved ? Enrolment::kRemoved : Enrolment::kWaiting;
+MembershipState MembershipStateOf(lifecycle::Wait::Reason wait) {
+  if (wait == lifecycle::Wait::Reason::kNone) return MembershipState::kMember;
+  return wait == lifecycle::Wait::Reason::kRemoved ? MembershipState::kRemoved : MembershipState::kWaiting;
 }
 
-// Small enough to be sent every second: a number keeps one digit behind the point at most.
-double Short(double number) { return std::round(number * 10) / 10; }
+// Rounds to one decimal place, to keep the report small enough to be sent every second.
+double RoundToTenth(double number) { return std::round(number * 10) / 10; }
 
 Json HistoryJson(const CallHistory& history) {
   Json json = {
       {"reads", Json::array()}, {"writes", Json::array()}, {"read_ms", Json::array()}, {"write_ms", Json::array()}};
   for (const CallHistory::Step& step : history.steps()) {
-    json["reads"].push_back(Short(step.reads.per_second));
-    json["writes"].push_back(Short(step.writes.per_second));
-    json["read_ms"].push_back(step.reads.slow_millis);
-    json["write_ms"].push_back(step.writes.slow_millis);
+    json["reads"].push_back(RoundToTenth(step.reads.per_second));
+    json["writes"].push_back(RoundToTenth(step.writes.per_second));
+    json["read_ms"].push_back(step.reads.p99_millis);
+    json["write_ms"].push_back(step.writes.p99_millis);
   }
   return json;
 }
@@ -66,7 +66,7 @@ Health::Health(const ServerOptions& options, Platform& platform, const Metrics& 
       metrics_(metrics),
       timer_(platform.loop()),
       readiness_timer_(platform.loop()),
-      read_probe_(platform.loop(), platform.clock(), [this] { TellReadiness(); }),
+      read_probe_(platform.loop(), platform.clock(), [this] { PublishReadiness(); }),
       join_probe_(options.node.join),
       finding_log_(platform.log(), options_.site),
       poller_(platform.loop(), platform.clock(), [this] { OnPolled(); }) {}
@@ -85,13 +85,14 @@ void Health::Start() {
 
 void Health::SetPhase(Phase phase) {
   if (phase == phase_) return;
-  const bool was_serving = std::exchange(phase_, phase) == Phase::kServing;
-  if (was_serving || phase == Phase::kJoining || phase == Phase::kServing) TellReadiness();
+  const bool was_serving = phase_ == Phase::kServing;
+  phase_ = phase;
+  if (was_serving || phase == Phase::kJoining || phase == Phase::kServing) PublishReadiness();
   if (phase == Phase::kServing) read_probe_.Start(*node_);
 }
 
-// In a task of its own, because the node may be the caller.
-void Health::TellReadiness() {
+// Tells the node whether it is ready. This runs in a task of its own, because it may be called from inside the node.
+void Health::PublishReadiness() {
   readiness_timer_.Set(platform_.clock().Now(),
                        [this] { node_->SetReady(OwnReport(node_->status()).abilities().IsReady()); });
 }
@@ -99,7 +100,8 @@ void Health::TellReadiness() {
 void Health::OnPolled() {
   file_probe_.Check(*stores_, platform_.loop());
   join_probe_.Check(*node_, poller_.reports());
-  // A start logs its own waits, and the members of a cluster do not start at the same moment.
+  // Findings are not logged during the start, which logs its own waits. Also, the members of a cluster do not all start
+  // at the same moment.
   if (!IsStartPhase(phase_)) finding_log_.OnPoll(PolledFindings(), platform_.clock().Now());
 }
 
@@ -112,7 +114,11 @@ void Health::CountCalls() {
 
 void Health::CheckReadiness(std::function<void(const FailedChecks& failed)> done) {
   auto answer = [this, done = std::move(done)] { done(ChecksOf(OwnReport(node_->status()))); };
-  node_->leader() ? read_probe_.Read(*node_, std::move(answer)) : answer();
+  if (node_->leader()) {
+    read_probe_.Read(*node_, std::move(answer));
+  } else {
+    answer();
+  }
 }
 
 std::optional<ArchiveReport> Health::Archive() const {
@@ -146,7 +152,7 @@ HealthReport Health::OwnReport(const node::NodeStatus& status) const {
                       .cluster = status.cluster,
                       .foreign_leader = status.foreign_leader,
                       .foreign_join = join_probe_.foreign(),
-                      .enrolment = refusal_ ? Enrolment::kWaiting : EnrolmentOf(status.wait.reason),
+                      .membership_state = refusal_ ? MembershipState::kWaiting : MembershipStateOf(status.wait.reason),
                       .waiting = refusal_.value_or(status.waiting),
                       .starting = IsStartPhase(phase_),
                       .stop = stop_,
@@ -154,7 +160,7 @@ HealthReport Health::OwnReport(const node::NodeStatus& status) const {
                       .entries = EndOf(status.raft.last).value(),
                       .committed = status.raft.commit_end.value(),
                       .applied = EndOf(status.last_applied).value(),
-                      // A quarantined node acknowledges entries while its snapshot arrives.
+                      // A quarantined node does not count as installing: it acknowledges entries meanwhile.
                       .installing = status.installing || (status.is_refilling && !status.quarantined),
                       .unreachable = poller_.Unreachable(),
                       .asked_by = Ids(node_->AskedWithin(Poller::kInterval * 3 / 2)),
@@ -176,7 +182,8 @@ HealthReport Health::OwnReport(const node::NodeStatus& status) const {
                       .archive_url = archive ? archive->url : "",
                       .archive_key_id = archive ? archive->key_id : "",
                       .archive_warnings = archive ? archive->warnings : std::vector<access::Warning>()};
-  // The remedy for writes that are left behind would delete the history of a cluster that runs.
+  // Writes that only the archive has are not reported if another running cluster shares the archive, because the remedy
+  // would delete that cluster's history.
   const archive::Shortfalls shortfalls = archive ? archive->status.shortfalls : archive::Shortfalls();
   if (const auto& left = shortfalls.left_behind; left && left->is_proven && !shortfalls.is_shared) {
     const std::string history = ShortName(left->history);
@@ -189,7 +196,7 @@ HealthReport Health::OwnReport(const node::NodeStatus& status) const {
   return report;
 }
 
-void Health::AddForPage(const node::NodeStatus& status, const HealthReport& report, Json& json) {
+void Health::AddPageFields(const node::NodeStatus& status, const HealthReport& report, Json& json) {
   json.update(
       {{"leader", IdOrNull(status.raft.leader)},
        {"admin_address", options_.site.admin.address},
@@ -218,17 +225,18 @@ void Health::AddForPage(const node::NodeStatus& status, const HealthReport& repo
 std::string Health::Report(node::ReportDetail detail) {
   const node::NodeStatus status = node_->status();
   HealthReport report = OwnReport(status);
-  // The overview of every release shows full reports as they are, so only brief ones carry the digests.
+  // Only brief reports carry the password digests, because in every release the overview route shows full reports
+  // verbatim.
   if (detail == node::ReportDetail::kBrief) report.access_settings.password_digests = password_digests_;
   Json json = ToJson(report);
-  if (detail == node::ReportDetail::kFull) AddForPage(status, report, json);
+  if (detail == node::ReportDetail::kFull) AddPageFields(status, report, json);
   return json.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
 std::vector<Finding> Health::FindingsOf(std::vector<HealthReport> reports) const {
   if (std::ranges::count(reports, node_->id().value(), &HealthReport::id) == 0) {
     reports.push_back(OwnReport(node_->status()));
-    if (reports.size() == 1) reports.front().voters.clear();  // no quorum can be counted
+    if (reports.size() == 1) reports.front().voters.clear();  // a node that knows only itself cannot count a quorum
   }
   AddPasswordDigests(poller_.reports(), reports);
   return Diagnose(reports);

@@ -20,45 +20,46 @@
 
 namespace metasrv::server {
 
-// What a server says about itself: to probes, to `databend-metactl status`, and to the page of any member. Lives on the
-// loop, and outlives the node.
+// Reports a server's health to readiness probes, to `databend-metactl status` and to the cluster page of any member. It
+// also polls the other members. Lives on the loop, and outlives the node.
 class Health {
  public:
-  // Everything borrowed outlives this.
+  // All arguments outlive this object.
   Health(const ServerOptions& options, Platform& platform, const Metrics& metrics, const access::Gate& gate);
 
   [[nodiscard]] Phase phase() const { return phase_; }
   void SetPhase(Phase phase);
   void SetStop(StopState stop) { stop_ = stop; }
-  // The start has failed. `text` says why the node is no member, with the advice.
+  // Records that the start has failed. `text` says why the node is not a member, and what to do.
   void SetRefusal(std::string text) { refusal_ = std::move(text); }
   [[nodiscard]] const Poller& poller() const { return poller_; }
-  // `archive`: null while it is off.
+  // Connects this object to the recovered node. `archive` is null if the archive is off.
   void Attach(node::Node& node, stores::NodeStores& stores, ArchiveService* archive);
   void DetachArchive() { archive_ = nullptr; }
-  // Counts calls and polls the members from now on.
+  // Starts to record the call history and to poll the members.
   void Start();
 
-  // None before Attach, or while the archive is off.
+  // Returns the status of the archive, or nullopt before Attach and while the archive is off.
   [[nodiscard]] std::optional<ArchiveReport> Archive() const;
-  // The access report with every other lasting warning, for the `databend-metactl status` of earlier releases.
+  // Returns the access report with the certificate and archive warnings added. `databend-metactl status` of earlier
+  // releases shows these.
   [[nodiscard]] access::Report Warnings() const;
 
-  // --- These require Attach
+  // --- The following methods require that Attach has been called
   void CheckReadiness(std::function<void(const FailedChecks& failed)> done);
-  // JSON for Node::AskMembers (report.h).
+  // Returns this node's health report as JSON (report.h), to answer a member's Node::AskMembers.
   [[nodiscard]] std::string Report(node::ReportDetail detail);
-  // Diagnose for the reports of all members, and for this node if it is not among them.
+  // Runs Diagnose on `reports`, after adding this node's report if it is missing.
   [[nodiscard]] std::vector<Finding> FindingsOf(std::vector<HealthReport> reports) const;
   [[nodiscard]] std::vector<Finding> PolledFindings() const { return FindingsOf(poller_.reports()); }
 
  private:
   [[nodiscard]] access::Report Access() const;
   [[nodiscard]] HealthReport OwnReport(const node::NodeStatus& status) const;
-  void AddForPage(const node::NodeStatus& status, const HealthReport& report, nlohmann::ordered_json& json);
+  void AddPageFields(const node::NodeStatus& status, const HealthReport& report, nlohmann::ordered_json& json);
   void CountCalls();
   void OnPolled();
-  void TellReadiness();
+  void PublishReadiness();
 
   const node::NodeOptions& options_;
   const access::Report& configured_access_;

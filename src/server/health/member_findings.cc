@@ -1,4 +1,4 @@
-// What one member's report says about that member.
+// Derives the findings about one member from that member's own report.
 #include <algorithm>
 
 #include "common/remedy_action.h"
@@ -12,14 +12,14 @@ constexpr std::uint64_t kDaySeconds = std::uint64_t{24} * 3600;
 constexpr std::uint64_t kExpiryWarningDays = 30;
 constexpr std::uint64_t kExpiryUrgentDays = 7;
 
-class MemberJudge {
+class MemberChecker {
  public:
-  explicit MemberJudge(const HealthReport& member) : member_(member) {}
+  explicit MemberChecker(const HealthReport& member) : member_(member) {}
 
   std::vector<Finding> Run() {
-    JudgeLimitations();
-    JudgeHistory();
-    JudgeCertificates();
+    CheckLimitations();
+    CheckPastCorruption();
+    CheckCertificates();
     if (member_.foreign_join) {
       Add(codes::kForeignJoin, " ignores its `join`: it runs as another cluster than " + *member_.foreign_join,
           {Action::kBackUpOrCorrectJoin, SplitHostPort(*member_.foreign_join).value_or(Endpoint())});
@@ -35,10 +35,10 @@ class MemberJudge {
                          std::move(topic)});
   }
 
-  void JudgeLimitations() {
+  void CheckLimitations() {
     using enum Limitation;
     const Abilities abilities = member_.abilities();
-    if (member_.enrolment == Enrolment::kRemoved) {
+    if (member_.membership_state == MembershipState::kRemoved) {
       Add(codes::kRemoved, " was removed from its cluster, and still runs", {Action::kRejoin});
     } else if (abilities.Has(kNotMember)) {
       Add(codes::kNotMember, " does not count as a member yet", {.action = Action::kQuoted, .quote = member_.waiting});
@@ -53,7 +53,8 @@ class MemberJudge {
       Add(codes::kQuarantined, "'s state is corrupt and quarantined until a snapshot replaces it",
           {Action::kAwaitSnapshot});
     if (abilities.Has(kInstalling)) Add(codes::kInstalling, " is installing a snapshot", {Action::kWait});
-    // With a worse limitation, advice about the link would mislead.
+    // Failed reads are reported only if they are the member's worst limitation. Otherwise the advice to check the link
+    // to the leader would mislead.
     if (abilities.leads.cause == kReadFailed) {
       Add(codes::kNoReads, std::string(" serves no reads: ") + ReadErrorText(member_.read), {Action::kCheckLeaderLink});
       if (member_.applied < member_.committed)
@@ -64,7 +65,8 @@ class MemberJudge {
     Add(codes::kNotReady, " is not ready: " + ChecksOf(member_).front().second, {Action::kWait});
   }
 
-  void JudgeHistory() {
+  // Reports past corruption, and past disagreements between the voters' states.
+  void CheckPastCorruption() {
     if (member_.repairs == 1) {
       Add(codes::kRepaired, " has met corrupt data within 24 hours",
           {.action = Action::kCheckDisk, .path = member_.directory});
@@ -78,7 +80,7 @@ class MemberJudge {
     }
   }
 
-  void JudgeCertificates() {
+  void CheckCertificates() {
     const std::uint64_t now = member_.clock_ms / 1000;
     for (const auto& [file, setting, not_after, date] : member_.certificates) {
       if (not_after > now + kExpiryWarningDays * kDaySeconds) continue;
@@ -95,6 +97,6 @@ class MemberJudge {
 
 }  // namespace
 
-std::vector<Finding> DiagnoseMember(const HealthReport& member) { return MemberJudge(member).Run(); }
+std::vector<Finding> DiagnoseMember(const HealthReport& member) { return MemberChecker(member).Run(); }
 
 }  // namespace metasrv::server

@@ -6,8 +6,9 @@
 
 namespace metasrv::server {
 
-// While members run upstream, one finding says so. It replaces the findings that follow from the migration, whose
-// remedies would do harm, and the notices, which can wait. Other faults stay. Both lists have the worst finding first.
+// If some members still run upstream, adds the finding `half_migrated`. It replaces the findings that the migration
+// causes, whose remedies would do harm, and the notices, which can wait. Other findings stay. Both `findings` and the
+// result have the most severe finding first.
 [[nodiscard]] std::vector<Finding> FoldMigration(const std::vector<HealthReport>& members,
                                                  std::vector<Finding> findings);
 

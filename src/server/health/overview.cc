@@ -8,7 +8,7 @@ std::string OverviewJson(const Overview& overview, const ServerOptions& options)
   const auto& [self, cluster, members, silences, findings] = overview;
   using Json = nlohmann::ordered_json;
   Json json = {{"self", self.value()},
-               {"orders_refused", options.orders_refused},
+               {"orders_refused", options.control_refusal},
                {"members", Json::array()},
                {"findings", Json::array()},
                {"cluster", cluster == ClusterId() ? "" : std::to_string(cluster.value())},

@@ -9,12 +9,12 @@
 
 namespace metasrv::server {
 
-// The whole cluster, for the page at `/` of the admin port.
+// The state of the whole cluster, for the page at `/` of the admin port.
 struct Overview {
   NodeId self;  // the node that was asked
   ClusterId cluster;
   std::vector<node::MemberReport> members;
-  std::map<NodeId, Duration> silences;  // as in Poller
+  std::map<NodeId, Duration> silences;  // how long each unresponsive member has not answered polls
   std::vector<Finding> findings;
 };
 

@@ -4,7 +4,7 @@
 
 namespace metasrv::server {
 
-// What the process is doing, as probes are told. Only kServing is ready.
+// What the process is doing, as reported to health probes. The process is ready only in kServing.
 enum class Phase : std::uint8_t {
   kOpening,
   kConvertingUpstreamData,
@@ -12,7 +12,7 @@ enum class Phase : std::uint8_t {
   kRecovering,
   kJoining,
   kServing,
-  kDiscarding,
+  kDiscarding,  // discarding an empty cluster, to join the cluster that lists this node
   kStopping,
 };
 

@@ -26,7 +26,7 @@ void Poller::OnAnswers(const std::vector<node::MemberReport>& answers) {
   auto earlier = std::exchange(silent_, {});
   for (const node::MemberReport& answer : answers) {
     if (answer.report) continue;
-    const Silence& before = earlier.try_emplace(answer.id, Silence{clock_.Now()}).first->second;
+    const MissedPolls& before = earlier.try_emplace(answer.id, MissedPolls{clock_.Now()}).first->second;
     silent_[answer.id] = {before.since, std::min(before.rounds + 1, kMissedRounds)};
   }
   on_round_();
@@ -34,15 +34,15 @@ void Poller::OnAnswers(const std::vector<node::MemberReport>& answers) {
 
 std::set<std::uint64_t> Poller::Unreachable() const {
   std::set<std::uint64_t> members;
-  for (const auto& [id, silence] : silent_) {
-    if (silence.rounds == kMissedRounds) members.insert(id.value());
+  for (const auto& [id, missed] : silent_) {
+    if (missed.rounds == kMissedRounds) members.insert(id.value());
   }
   return members;
 }
 
 std::map<NodeId, Duration> Poller::Silences() const {
   std::map<NodeId, Duration> silences;
-  for (const auto& [id, silence] : silent_) silences[id] = clock_.Now() - silence.since;
+  for (const auto& [id, missed] : silent_) silences[id] = clock_.Now() - missed.since;
   return silences;
 }
 

@@ -12,28 +12,29 @@
 
 namespace metasrv::server {
 
-// Asks every member for its report, again and again. That also keeps a connection to each, which an election then
-// finds open. Lives on the loop.
+// Periodically asks every member for its health report. The polls also keep a connection to each member open, so that
+// an election does not have to wait for one. Lives on the loop.
 class Poller {
  public:
   static constexpr Duration kInterval = Duration::Seconds(2);
 
-  // The references outlive this.
+  // `loop` and `clock` outlive this object. `on_round` is called after each round of polls.
   Poller(io::EventLoop& loop, const io::Clock& clock, std::function<void()> on_round)
       : clock_(clock), on_round_(std::move(on_round)), timer_(loop) {}
 
-  // `node` outlives the loop's run.
+  // Schedules the next round. `node` must exist for as long as the loop runs.
   void Start(node::Node& node);
 
-  // Of the last round; empty before the first, and while the node is no member.
+  // Returns the reports of the last round. There are none before the first round, and while this node is not a member.
   [[nodiscard]] const std::vector<HealthReport>& reports() const { return reports_; }
-  // The members that have missed several rounds in a row.
+  // Returns the members that have missed several rounds in a row.
   [[nodiscard]] std::set<std::uint64_t> Unreachable() const;
-  // For each member that has missed the last round, the time since the first round that it missed.
+  // Returns, for each member that has missed the last round, the time since the first round that it missed.
   [[nodiscard]] std::map<NodeId, Duration> Silences() const;
 
  private:
-  struct Silence {
+  // A run of consecutive rounds that one member has not answered.
+  struct MissedPolls {
     Instant since;
     int rounds = 0;
   };
@@ -45,7 +46,7 @@ class Poller {
   const std::function<void()> on_round_;
   node::Timer timer_;
   std::vector<HealthReport> reports_;
-  std::map<NodeId, Silence> silent_;
+  std::map<NodeId, MissedPolls> silent_;
 };
 
 }  // namespace metasrv::server

@@ -6,11 +6,11 @@
 namespace metasrv::server {
 namespace {
 
-constexpr Duration kReadTimeout = Duration::Millis(750);  // ReadErrorText names it
+constexpr Duration kReadTimeout = Duration::Millis(750);  // the message in ReadErrorText quotes this value
 constexpr Duration kReadInterval = Duration::Seconds(2);
 constexpr Duration kReadRetry = Duration::Millis(100);
 constexpr Duration kReadValidity = Duration::Seconds(5);
-// A minute of polls.
+// A file check counts as hanging after this many polls, which is one minute.
 constexpr int kFileChecksOverdueMax = 30;
 
 ReadOutcome OutcomeOf(node::ReadStatus status) {
@@ -47,7 +47,8 @@ void ReadProbe::Read(node::Node& node, std::function<void()> done) {
   const io::TimerId timeout = loop_.RunAt(clock_.Now() + kReadTimeout, [end] { end(ReadOutcome::kTimedOut); });
   node.Read([this, &node, end, timeout](const node::ReadResult& result) {
     loop_.Cancel(timeout);
-    // After a recovery the next read follows at once, because its heartbeat round tells the leader.
+    // After a failed read, the first successful one is followed by another at once, whose heartbeat round tells the
+    // leader that this node has recovered.
     const Duration pause = outcome_ == ReadOutcome::kServed ? kReadInterval : Duration();
     end(OutcomeOf(result.status));
     Schedule(node, result.status == node::ReadStatus::kReady ? pause : kReadRetry);
@@ -75,19 +76,19 @@ void JoinProbe::Check(node::Node& node, const std::vector<HealthReport>& members
   if (own == members.end() || own->starting) return;
   for (const Endpoint& address : join_) {
     const auto member = std::ranges::find(members, ToString(address), &HealthReport::address);
-    is_heeded_ |= member != members.end() && member != own;
+    has_found_own_cluster_ |= member != members.end() && member != own;
   }
-  if (is_heeded_) return;
+  if (has_found_own_cluster_) return;
   for (const Endpoint& address : join_) {
     node.AskAt(address,
                [this, id = own->id, cluster = own->cluster, voters = own->voters](const node::MemberReport& answer) {
                  const HealthReport other = ReportsOf({answer}).front();
-                 if (other.voters.empty() || other.enrolment != Enrolment::kMember) return;
-                 // An imported cluster may have no id yet.
+                 if (other.voters.empty() || other.membership_state != MembershipState::kMember) return;
+                 // An imported cluster may have no id yet, in which case the voters are compared instead.
                  const bool is_same = cluster != ClusterId() && other.cluster != ClusterId() ? other.cluster == cluster
                                                                                              : other.voters == voters;
                  if (!is_same) foreign_ = other.address;
-                 is_heeded_ |= is_same && other.id != id;
+                 has_found_own_cluster_ |= is_same && other.id != id;
                });
   }
 }

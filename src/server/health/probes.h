@@ -10,20 +10,22 @@
 #include "server/health/report.h"
 #include "stores/node_stores.h"
 
-// What a node measures about itself, so that its health does not depend on the traffic of clients. All live on the
-// loop.
+// Probes with which a node tests itself, so that its reported health does not depend on client traffic. All of them
+// live on the loop.
 namespace metasrv::server {
 
-// Makes linearizable reads. Outlives the node.
+// Periodically makes a linearizable read, to test whether this node can serve reads. Outlives the node.
 class ReadProbe {
  public:
-  // `on_outcome` may be called from inside the node. The references outlive this.
+  // `on_outcome` may be called from inside the node. `loop` and `clock` outlive this object.
   ReadProbe(io::EventLoop& loop, const io::Clock& clock, std::function<void()> on_outcome)
       : loop_(loop), clock_(clock), on_outcome_(std::move(on_outcome)), timer_(loop) {}
 
-  // Reads again and again from now on. Requires: the node has just registered, which a quorum has confirmed.
+  // Starts the periodic reads, and assumes success until the first one ends. Requires: the node has just registered,
+  // which a quorum has confirmed.
   void Start(node::Node& node);
-  // Reads now. Calls `done` within Kubernetes' default probe timeout of one second; outcome() has the result then.
+  // Reads immediately. Calls `done` within Kubernetes' default probe timeout of one second, after which outcome() has
+  // the result.
   void Read(node::Node& node, std::function<void()> done);
   [[nodiscard]] ReadOutcome outcome() const;
 
@@ -41,7 +43,7 @@ class ReadProbe {
 // Checks that the files of the stores are still at their paths.
 class FileProbe {
  public:
-  // Does nothing while the last check runs. `loop` outlives `stores`.
+  // Starts a check, unless the previous one is still running. `loop` outlives `stores`.
   void Check(stores::NodeStores& stores, io::EventLoop& loop);
   [[nodiscard]] const std::optional<std::string>& error() const { return error_; }
 
@@ -51,19 +53,20 @@ class FileProbe {
   io::Lifetime lifetime_;
 };
 
-// Asks the nodes in `join` for their cluster, until one of them belongs to this node's. Outlives the node.
+// Detects a node that belongs to a different cluster from the nodes in its `join` setting. It asks those nodes for
+// their cluster until one of them is in this node's cluster. Outlives the node.
 class JoinProbe {
  public:
   explicit JoinProbe(std::vector<Endpoint> join) : join_(std::move(join)) {}
 
-  // `members`: of the last poll.
+  // `members` are the reports of the last poll.
   void Check(node::Node& node, const std::vector<HealthReport>& members);
-  // An address that has led to another cluster, while none has led to this one.
-  [[nodiscard]] std::optional<std::string> foreign() const { return is_heeded_ ? std::nullopt : foreign_; }
+  // Returns an address in `join` that leads to another cluster, as long as none has led to this node's cluster.
+  [[nodiscard]] std::optional<std::string> foreign() const { return has_found_own_cluster_ ? std::nullopt : foreign_; }
 
  private:
   const std::vector<Endpoint> join_;
-  bool is_heeded_ = false;
+  bool has_found_own_cluster_ = false;  // an address in `join` has led to another member of this cluster
   std::optional<std::string> foreign_;
 };
 

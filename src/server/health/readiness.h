@@ -9,17 +9,19 @@
 
 namespace metasrv::server {
 
-// The name and the reason of each check that fails (administration.md §3.2). Empty: the node is ready.
+// The name and the reason of each readiness check that fails (administration.md §3.2). It is empty if the node is
+// ready.
 using FailedChecks = std::vector<std::pair<std::string, std::string>>;
 
-// "the process is ..."
+// Returns a text such as "the process is stopping".
 [[nodiscard]] std::string Describe(Phase phase);
-// The checks that need no node.
+// Returns the failed checks that follow from the phase alone, for use before the node exists.
 [[nodiscard]] FailedChecks CheckPhase(Phase phase);
 
-// Empty if and only if Abilities::IsReady. Requires: the member has reported.
+// Returns the failed checks of `member`. The result is empty if and only if Abilities::IsReady holds. Requires: the
+// member has sent a report.
 [[nodiscard]] FailedChecks ChecksOf(const HealthReport& member);
-// "7 committed entries are not applied yet"
+// Returns a text such as "7 committed entries are not applied yet".
 [[nodiscard]] std::string DescribeLag(const HealthReport& member);
 
 }  // namespace metasrv::server

@@ -23,7 +23,7 @@ void ForEachField(auto& report, const auto& visit) {
   visit("cluster", report.cluster);
   visit("rival", report.foreign_leader);
   visit("waiting", report.waiting);
-  visit("enrolment", report.enrolment);
+  visit("enrolment", report.membership_state);
   visit("foreign_join", report.foreign_join);
   visit("starting", report.starting);
   visit("read", report.read);
@@ -76,7 +76,7 @@ void ForEachItemField(Item& item, const auto& visit) {
   }
 }
 
-// The released names, by value.
+// The JSON names of the enumerators, indexed by value. They are released and must not change.
 constexpr std::array kRoleNames = {"Learner", "Follower", "Candidate", "Leader"};
 constexpr std::array kStopNames = {"", "waiting", "stopping"};
 constexpr std::array kDiskNames = {"ok", "slow", "stalled"};
@@ -88,7 +88,7 @@ Json FieldJson(const std::optional<RoleName>& role) {
 }
 Json FieldJson(const StopState& stop) { return kStopNames.at(std::to_underlying(stop)); }
 Json FieldJson(const DiskLevel& disk) { return kDiskNames.at(std::to_underlying(disk)); }
-// Text, since scripts in browsers round large numbers.
+// The cluster id is sent as a string, because JavaScript rounds large numbers.
 Json FieldJson(const ClusterId& cluster) { return cluster == ClusterId() ? "" : std::to_string(cluster.value()); }
 template <class Item>
 Json FieldJson(const std::vector<Item>& items) {
@@ -111,7 +111,8 @@ std::optional<Enum> ValueNamed(const Json& json, const auto& names) {
   return found == names.end() ? std::nullopt : std::optional(static_cast<Enum>(found - names.begin()));
 }
 
-// A value of a later version counts as `last`, which is not a healthy one.
+// Reads an enumerator from its number. An unknown value from a later version becomes `last`, which stands for an
+// unhealthy state.
 template <class Enum>
 Enum ValueUpTo(const Json& json, Enum last) {
   return json.is_number_unsigned() && json.get<std::uint64_t>() < std::to_underlying(last) ? json.get<Enum>() : last;
@@ -134,7 +135,9 @@ void ReadField(const Json& json, DiskLevel& disk) {
   disk = ValueNamed<DiskLevel>(json, kDiskNames).value_or(DiskLevel::kOk);
 }
 void ReadField(const Json& json, SpaceLevel& space) { space = ValueUpTo(json, SpaceLevel::kCritical); }
-void ReadField(const Json& json, Enrolment& enrolment) { enrolment = ValueUpTo(json, Enrolment::kRemoved); }
+void ReadField(const Json& json, MembershipState& membership_state) {
+  membership_state = ValueUpTo(json, MembershipState::kRemoved);
+}
 void ReadField(const Json& json, ReadOutcome& read) { read = ValueUpTo(json, ReadOutcome::kTimedOut); }
 void ReadField(const Json& json, std::set<std::uint64_t>& ids) {
   for (const Json& id : json) {
@@ -159,10 +162,11 @@ void ReadField(const Json& json, std::vector<Item>& items) {
   for (const Json& item : json) ForEachItemField(items.emplace_back(), FieldReader(item));
 }
 
-// Releases 2 to 4 send only a text for each of these, which counts as the worse case.
-void ReadReleasedFields(const Json& json, HealthReport& report) {
+// Releases 2 to 4 send only a text for these three conditions. A non-empty text is mapped to the worse of the states
+// that it can mean.
+void ReadLegacyFields(const Json& json, HealthReport& report) {
   const auto has = [&json](const char* name) { return json.contains(name) && !TextIn(json.at(name)).empty(); };
-  if (has("waiting")) report.enrolment = Enrolment::kWaiting;
+  if (has("waiting")) report.membership_state = MembershipState::kWaiting;
   if (has("shortage")) report.space = SpaceLevel::kCritical;
   if (has("read_error")) report.read = ReadOutcome::kUnconfirmed;
 }
@@ -173,7 +177,7 @@ Abilities HealthReport::abilities() const {
   using Read = Condition::Read;
   const Read failure = read == ReadOutcome::kUnknown ? Read::kUnknown : Read::kFailed;
   return Assess({.contact = contact,
-                 .is_member = enrolment == Enrolment::kMember,
+                 .is_member = membership_state == MembershipState::kMember,
                  .is_starting = starting,
                  .is_stopping = stop != StopState::kNone,
                  .is_installing = installing,
@@ -203,8 +207,8 @@ Json ToJson(const HealthReport& report) {
   Json json;
   ForEachField(report, FieldWriter(json));
   json["read_error"] = ReadErrorText(report.read);
-  // The page and scripts test for the presence of these.
-  if (report.enrolment == Enrolment::kMember) json.erase("waiting");
+  // These fields are omitted when they do not apply, because the cluster page and scripts test for their presence.
+  if (report.membership_state == MembershipState::kMember) json.erase("waiting");
   if (report.stop == StopState::kNone) json.erase("stop");
   if (report.access_warnings.empty()) json.erase("access_warnings");
   if (report.access_settings.password_digests.empty()) json.erase("password_digests");
@@ -215,8 +219,8 @@ Json ToJson(const HealthReport& report) {
 HealthReport ReportOf(const node::MemberReport& member, const Json& json) {
   HealthReport report{.id = member.id.value(), .address = member.address, .runs_upstream = member.runs_upstream};
   if (!json.is_object()) report.contact = member.report ? Condition::Contact::kUnreported : Condition::Contact::kSilent;
-  if (!member.report) report.silence = member.report.error();
-  ReadReleasedFields(json, report);
+  if (!member.report) report.no_answer_reason = member.report.error();
+  ReadLegacyFields(json, report);
   ForEachField(report, FieldReader(json));
   if (json.contains("archive")) ForEachArchiveField(report, FieldReader(json.at("archive")));
   return report;

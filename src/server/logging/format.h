@@ -8,10 +8,11 @@
 
 namespace metasrv::server {
 
-// For "json", "text" or "identical" (administration.md §5.1), without a line end.
+// Returns the formatter for "json", "text" or "identical" (administration.md §5.1). Its output has no line end.
 [[nodiscard]] std::unique_ptr<spdlog::formatter> MakeLogFormatter(std::string_view format);
 
-// Messages quote callers, so each record becomes one line of visible characters.
+// Formats `record` as one line of visible characters. Other characters are escaped, because messages may quote text
+// from callers.
 [[nodiscard]] std::string FormatRecord(spdlog::formatter& formatter, const spdlog::details::log_msg& record);
 
 }  // namespace metasrv::server

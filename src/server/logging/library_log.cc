@@ -15,7 +15,8 @@ void LogFromGrpc(gpr_log_func_args* args) {
   Log(is_error ? LogLevel::kWarn : LogLevel::kDebug, std::string("grpc: ") + args->message);
 }
 
-// Who reads a message that is broken says so, to the client or in the log.
+// Only fatal errors are logged above debug level. The code that parses a malformed message reports that itself, to the
+// client or in the log.
 void LogFromProtobuf(google::protobuf::LogLevel level, const char* /*file*/, int /*line*/, const std::string& message) {
   Log(level == google::protobuf::LOGLEVEL_FATAL ? LogLevel::kError : LogLevel::kDebug, "protobuf: " + message);
 }

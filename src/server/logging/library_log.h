@@ -2,7 +2,7 @@
 
 namespace metasrv::server {
 
-// Sends what gRPC and Protobuf themselves have to say to the log instead of stderr.
+// Redirects the log messages of the gRPC and Protobuf libraries from stderr to the server's log.
 void RouteLibraryLogs();
 
 }  // namespace metasrv::server

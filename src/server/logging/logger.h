@@ -7,19 +7,19 @@
 
 namespace metasrv::server {
 
-// The log as a Server sees it. Thread-safe, and never waits for a sink.
+// The interface through which a Server writes its log. Thread-safe, and never waits for a sink.
 class Logger {
  public:
   using Where = std::source_location;
 
   virtual ~Logger() = default;
-  // Whether any sink takes such records. Cheap.
-  [[nodiscard]] virtual bool Takes(LogLevel level) const = 0;
+  // Returns whether any sink accepts records of `level`. This is cheap.
+  [[nodiscard]] virtual bool IsEnabled(LogLevel level) const = 0;
   void Debug(std::string_view message, Where where = Where::current()) { Write(LogLevel::kDebug, message, where); }
   void Info(std::string_view message, Where where = Where::current()) { Write(LogLevel::kInfo, message, where); }
   void Warn(std::string_view message, Where where = Where::current()) { Write(LogLevel::kWarn, message, where); }
   void Error(std::string_view message, Where where = Where::current()) { Write(LogLevel::kError, message, where); }
-  // For the audit trail, which names users and their addresses.
+  // Writes to the audit trail, whose records name users and their addresses.
   void Audit(LogLevel level, std::string_view message, Where where = Where::current()) {
     WriteAudit(level, message, where);
   }

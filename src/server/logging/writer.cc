@@ -13,10 +13,11 @@
 namespace metasrv::server {
 namespace {
 
-// Lines of all writers that are not written yet.
-std::atomic<std::size_t> waiting{0};
+// The number of queued lines in all writers of the process.
+std::atomic<std::size_t> queued_lines{0};
 
-// After it has written: to wake the thread for each of many lines would cost those who log.
+// The writer thread pauses this long after each batch, because waking it for every line would slow down the threads
+// that log.
 constexpr std::chrono::milliseconds kWriterPause{1};
 
 struct QueuedLine {
@@ -30,18 +31,18 @@ struct LogWriter::Work {
   std::optional<std::time_t> reopen;
   std::vector<QueuedLine> lines;
   std::size_t bytes = 0;
-  std::uint64_t lost = 0;  // after these lines
+  std::uint64_t lost = 0;  // the number of lines that were dropped after `lines`
 
   [[nodiscard]] bool empty() const { return !reopen && lines.empty() && lost == 0; }
 };
 
 struct LogWriter::Shared {
   void Run();
-  // Returns how many lines were lost and are not told yet.
+  // Writes `todo`. Returns the number of lost lines that could not yet be reported to the target.
   std::uint64_t WriteOut(Work todo, std::uint64_t lost) const;
 
-  std::unique_ptr<LogTarget> target;  // the thread's
-  std::function<std::string(std::uint64_t)> tell_lost;
+  std::unique_ptr<LogTarget> target;  // used only by the writer thread
+  std::function<std::string(std::uint64_t)> format_lost;
   std::mutex mutex;
   std::condition_variable changed;
   Work work;
@@ -72,16 +73,16 @@ std::uint64_t LogWriter::Shared::WriteOut(Work todo, std::uint64_t lost) const {
   if (todo.reopen) target->Reopen(*todo.reopen);
   for (const QueuedLine& line : todo.lines) {
     if (!target->Write(line.text, line.time)) ++lost;
-    --waiting;
+    --queued_lines;
   }
   lost += todo.lost;
-  return lost > 0 && target->Write(tell_lost(lost), std::time(nullptr)) ? 0 : lost;
+  return lost > 0 && target->Write(format_lost(lost), std::time(nullptr)) ? 0 : lost;
 }
 
-LogWriter::LogWriter(std::unique_ptr<LogTarget> target, std::function<std::string(std::uint64_t)> tell_lost)
+LogWriter::LogWriter(std::unique_ptr<LogTarget> target, std::function<std::string(std::uint64_t)> format_lost)
     : shared_(std::make_shared<Shared>()) {
   shared_->target = std::move(target);
-  shared_->tell_lost = std::move(tell_lost);
+  shared_->format_lost = std::move(format_lost);
   io::RunDetached("log", [shared = shared_] { shared->Run(); });
 }
 
@@ -97,7 +98,7 @@ void LogWriter::Add(std::string line, std::time_t now) {
   }
   work.bytes += sizeof(QueuedLine) + line.size();
   work.lines.push_back({std::move(line), now});
-  ++waiting;
+  ++queued_lines;
   if (work.lines.size() == 1) shared_->changed.notify_all();
 }
 
@@ -114,8 +115,8 @@ void LogWriter::Close(std::chrono::steady_clock::time_point deadline) {
   shared_->changed.wait_until(lock, deadline, [this] { return shared_->ended; });
 }
 
-void LogWriter::WaitForAll(std::chrono::milliseconds patience) {
-  for (; waiting > 0 && patience.count() > 0; --patience) std::this_thread::sleep_for(std::chrono::milliseconds(1));
+void LogWriter::WaitForAll(std::chrono::milliseconds timeout) {
+  for (; queued_lines > 0 && timeout.count() > 0; --timeout) std::this_thread::sleep_for(std::chrono::milliseconds(1));
 }
 
 }  // namespace metasrv::server

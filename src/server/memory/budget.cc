@@ -10,11 +10,12 @@ namespace {
 
 constexpr std::uint64_t kKiB = 1024;
 constexpr std::uint64_t kMiB = 1024 * kKiB;
-// The program with its stacks and fixed tables (96 MiB), a large entry's apply (64 MiB) and a state transfer (32 MiB).
+// Memory that is not divided: the program with its stacks and fixed tables (96 MiB), applying a large entry (64 MiB),
+// and a snapshot transfer (32 MiB).
 constexpr std::uint64_t kReserved = 192 * kMiB;
-// A small machine gives more than a quarter of its RAM.
+// The default budget is at least this much, RAM permitting, even if that is more than a quarter of the RAM.
 constexpr std::uint64_t kSmallestDefault = 512 * kMiB;
-// With nghttp2's state and a handler.
+// The memory of one open call, including nghttp2's state and a handler.
 constexpr std::uint64_t kCallBytes = 2 * kKiB;
 constexpr std::uint64_t kConnectionBytes = 32 * kKiB;
 
@@ -25,9 +26,10 @@ client::MemoryLimit BudgetOf(const Config& config, const client::SystemMemory& s
   return {share, "the default share of " + std::to_string(system.ram_bytes / kMiB) + " MiB of RAM"};
 }
 
-// A log object is in memory four times: as entries, encoded, compressed and encrypted. So is a merged one, and one that
-// is read back is there once. A full backup holds one part of a multipart upload (8 MiB) and two copies of a step,
-// which is no larger than a log object; its read-back holds one more. The rest is for the compressors.
+// Takes the archiver's share from the block cache. A log object is in memory four times: as entries, encoded,
+// compressed and encrypted. A merged object also takes four copies, and an object that is read back takes one. A full
+// backup holds one part of a multipart upload (8 MiB) and two copies of the data of one step, which is no larger than a
+// log object; reading it back takes a third copy. The rest is for the compressors.
 void PlanArchive(MemoryPlan& plan) {
   plan.archive_object = std::clamp((plan.budget - std::min(plan.budget, 96 * kMiB)) / 512, 64 * kKiB, 8 * kMiB);
   plan.archive = 9 * plan.archive_object + 3 * std::min(plan.archive_object, kMiB) + 10 * kMiB;
@@ -36,15 +38,16 @@ void PlanArchive(MemoryPlan& plan) {
 
 std::uint64_t Unreserved(std::uint64_t budget) { return budget - std::min(kReserved, budget / 8 * 3); }
 
-// A forwarded put that replaces a value takes up to 18 times its size of the leader's address space, beside the caches.
-// The JSON parser takes less.
+// Returns the size of the largest request that can be served within `address_space`. On the leader, a forwarded put
+// that replaces a value takes up to 18 times its size, in addition to the caches. The JSON parser takes less.
 std::uint64_t RequestBytesIn(std::uint64_t address_space) {
   const std::uint64_t rest = Unreserved(address_space);
   return (rest - std::min(rest / 3, 100 * kMiB)) / 18;
 }
 
-// One request up to the message limit may exceed the budget. It must not exceed a limit of the system, because a client
-// that retries it would crash one leader after the other. Up to 14 times its size is resident, beside the program.
+// Returns the size of the largest single request. A request up to the message limit may exceed the budget, but must not
+// exceed the system's memory limit, because a client that retries it would crash one leader after another. A request
+// takes up to 14 times its size in resident memory, in addition to the program.
 std::uint64_t LargestRequest(const Config& config, const std::optional<client::MemoryLimit>& limit) {
   const std::uint64_t usual = net::ServerOptions().message_bytes_max;
   const std::uint64_t message = std::max(config.grpc_api_max_message_size.value_or(usual),
@@ -72,7 +75,7 @@ MemoryPlan DivideMemory(std::uint64_t budget) {
   plan.calls = port / kCallBytes;
   plan.connections = rest / 8 / kConnectionBytes;
   plan.large_request = RequestBytesIn(budget);
-  // Both ports may receive at their limit; only the client port's answers and calls reach theirs.
+  // Both gRPC ports may fill their `intake`, but only the client port can reach the limits on responses and calls.
   const std::uint64_t ports = 2 * plan.intake + plan.decoded + plan.answers + plan.calls * kCallBytes;
   const std::uint64_t node = 2 * plan.row_table + plan.log_cache + plan.watches + plan.pending_writes;
   plan.block_cache = rest - ports - node - 2 * plan.peer_queue - plan.top;

@@ -8,9 +8,9 @@
 namespace metasrv::server {
 namespace {
 
-constexpr Duration kQuiet = Duration::Seconds(10);
+constexpr Duration kLineInterval = Duration::Seconds(10);
 
-// A caller's text: in quotes, so that it cannot pass for another field, and short.
+// Truncates and quotes text from a caller, so that it cannot pose as another field of the log line.
 std::string Quoted(std::string_view text) {
   constexpr std::size_t kBytesMax = 200;
   std::ostringstream out;
@@ -27,19 +27,23 @@ std::string Fields(const access::Caller& caller) {
 std::optional<std::uint64_t> LineLimiter::Admit(std::string_view address, Instant now) {
   const std::string_view host = address.substr(0, address.rfind(':'));
   std::erase_if(quiet_until_, [now](const auto& entry) { return entry.second <= now; });
-  if (quiet_until_.size() < knobs.audited_hosts_max && quiet_until_.emplace(host, now + kQuiet).second) {
+  if (quiet_until_.size() < knobs.audited_hosts_max && quiet_until_.emplace(host, now + kLineInterval).second) {
     return std::exchange(suppressed_, 0);
   }
   ++suppressed_;
   return std::nullopt;
 }
 
-void AuditTrail::WarnRarely(LineLimiter& limiter, const access::Caller& caller, const std::string& line) {
+void AuditTrail::WarnRateLimited(LineLimiter& limiter, const access::Caller& caller, const std::string& line) {
   const auto suppressed = limiter.Admit(caller.address, clock_.Now());
   if (!suppressed) return;
   const std::string text = *suppressed == 0 ? line : line + " suppressed=" + std::to_string(*suppressed);
-  // A waived secret names no user, so it is not for the audit file.
-  &limiter == &waived_secrets_ ? log_.Warn(text) : log_.Audit(LogLevel::kWarn, text);
+  // The line about a waived raft secret names no user, so it does not belong in the audit file.
+  if (&limiter == &waived_secrets_) {
+    log_.Warn(text);
+  } else {
+    log_.Audit(LogLevel::kWarn, text);
+  }
 }
 
 void AuditTrail::LoggedIn(const access::Caller& caller) {
@@ -48,15 +52,16 @@ void AuditTrail::LoggedIn(const access::Caller& caller) {
 
 void AuditTrail::PasswordWaived(const access::Caller& caller, const char* reason) {
   metrics_.Count(AccessCounter::kPasswordWaived, reason);
-  WarnRarely(waived_passwords_, caller,
-             "AUDIT: admitted " + Fields(caller) + ": the password is " + reason + ", but `grpc_auth.strict` is off");
+  WarnRateLimited(
+      waived_passwords_, caller,
+      "AUDIT: admitted " + Fields(caller) + ": the password is " + reason + ", but `grpc_auth.strict` is off");
 }
 
 void AuditTrail::SecretWaived(const access::Caller& caller, const char* reason) {
   metrics_.Count(AccessCounter::kSecretWaived, reason);
-  WarnRarely(waived_secrets_, caller,
-             std::string("raft secret is ") + reason + ": from:" + std::string(caller.address) +
-                 ": accepted because `raft_secret_strict` is off; set `raft_secret` on that node");
+  WarnRateLimited(waived_secrets_, caller,
+                  std::string("raft secret is ") + reason + ": from:" + std::string(caller.address) +
+                      ": accepted because `raft_secret_strict` is off; set `raft_secret` on that node");
 }
 
 void AuditTrail::SecretRefused(const char* reason) { metrics_.Count(AccessCounter::kSecretRefused, reason); }
@@ -64,8 +69,8 @@ void AuditTrail::SecretRefused(const char* reason) { metrics_.Count(AccessCounte
 void AuditTrail::Refused(const access::Caller& caller, std::string_view what, std::string_view why) {
   const bool is_login = what == "login";
   metrics_.Count(AccessCounter::kRefused, is_login ? "login" : "call");
-  WarnRarely(is_login ? refused_logins_ : refused_calls_, caller,
-             "AUDIT: refused " + Fields(caller) + " action=" + Quoted(what) + " reason=" + Quoted(why));
+  WarnRateLimited(is_login ? refused_logins_ : refused_calls_, caller,
+                  "AUDIT: refused " + Fields(caller) + " action=" + Quoted(what) + " reason=" + Quoted(why));
 }
 
 void AuditTrail::CallRefused(std::size_t request_bytes) {

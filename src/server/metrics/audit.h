@@ -13,21 +13,23 @@
 
 namespace metasrv::server {
 
-// Limits the log lines that callers without credentials can cause: one for each host in 10 s, and 100 for all hosts.
+// Rate-limits the log lines that unauthenticated callers can cause: in 10 s, one line for each host and 100 lines in
+// total.
 class LineLimiter {
  public:
-  // None: the line is suppressed. Otherwise the number of lines that were suppressed since the last one.
+  // Returns nullopt if the line must be suppressed, and otherwise the number of lines that were suppressed since the
+  // last one.
   [[nodiscard]] std::optional<std::uint64_t> Admit(std::string_view address, Instant now);
 
  private:
-  std::map<std::string, Instant, std::less<>> quiet_until_;  // by host
+  std::map<std::string, Instant, std::less<>> quiet_until_;  // for each host, when its next line may be logged
   std::uint64_t suppressed_ = 0;
 };
 
 // Writes the gate's decisions to the log and counts them (docs/SECURITY.md, "Audit trail"). Lives on the node's loop.
 class AuditTrail final : public access::GateObserver {
  public:
-  // All arguments outlive this.
+  // All arguments outlive this object.
   AuditTrail(Metrics& metrics, Logger& log, const io::Clock& clock) : metrics_(metrics), log_(log), clock_(clock) {}
 
   void LoggedIn(const access::Caller& caller) override;
@@ -40,7 +42,7 @@ class AuditTrail final : public access::GateObserver {
   void PlainTextRequest(access::Port port) override { metrics_.CountPlainText(port); }
 
  private:
-  void WarnRarely(LineLimiter& limiter, const access::Caller& caller, const std::string& line);
+  void WarnRateLimited(LineLimiter& limiter, const access::Caller& caller, const std::string& line);
 
   Metrics& metrics_;
   Logger& log_;

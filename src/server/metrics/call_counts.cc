@@ -11,7 +11,7 @@ namespace {
 using prometheus::MetricFamily;
 using prometheus::MetricType;
 
-// Requires: the same bounds.
+// Adds two histograms. Requires: they have the same bucket bounds.
 DurationTotals Sum(DurationTotals sum, const DurationTotals& other) {
   sum.count += other.count;
   sum.sum_millis += other.sum_millis;
@@ -44,7 +44,8 @@ void CallCounts::Collect(std::vector<MetricFamily>& out) const {
   const DurationTotals reads = Totals(CallKind::kRead);
   const DurationTotals writes = Totals(CallKind::kWrite);
   const DurationTotals all = Sum(Sum(reads, writes), Totals(CallKind::kOther));
-  // Calls go on while they are counted here, so that one number may be ahead of another.
+  // The counters keep changing while they are read, so one may be ahead of another. The clamping keeps the differences
+  // from becoming negative.
   const std::uint64_t ended = all.count;
   const std::uint64_t failed = std::min(failed_.value(), ended);
   add(MetricType::Gauge, "meta_network_req_inflights", "Calls being served", std::max(started_.value(), ended) - ended);

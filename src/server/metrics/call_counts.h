@@ -11,8 +11,8 @@
 
 namespace metasrv::server {
 
-// The calls of clients since the process began (administration.md §4.5). Counted on the node's loop, read by any
-// thread.
+// Counters and latency histograms of the client calls since the process started (administration.md §4.5). They are
+// updated on the node's loop, and may be read from any thread.
 class CallCounts {
  public:
   void CallStarted(std::size_t request_bytes);
@@ -25,6 +25,7 @@ class CallCounts {
   void Collect(std::vector<prometheus::MetricFamily>& out) const;
 
  private:
+  // The upper bounds of the histogram buckets, in milliseconds.
   static constexpr std::array kMillis = {1,    2,    3,    4,    5,     7,     10,    20,    30,    40,
                                          50,   70,   100,  200,  300,   400,   500,   700,   1000,  2000,
                                          3000, 4000, 5000, 7000, 10000, 20000, 30000, 40000, 50000, 70000};
@@ -34,8 +35,8 @@ class CallCounts {
   Tally received_bytes_;
   Tally sent_bytes_;
   Tally reads_failed_;
-  std::array<Tally, 6> items_;  // by ItemKind
-  // By CallKind:
+  std::array<Tally, 6> items_;  // indexed by ItemKind
+  // The latency histograms, indexed by CallKind.
   std::array<DurationTally, 3> delays_{DurationTally(kMillis), DurationTally(kMillis), DurationTally(kMillis)};
 };
 

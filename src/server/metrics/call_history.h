@@ -7,21 +7,23 @@
 
 namespace metasrv::server {
 
-// What clients of this node did over the last minutes, a step of a few seconds at a time.
+// The rate and latency of this node's client calls over the last minutes, in steps of a few seconds. The cluster page
+// charts them.
 class CallHistory {
  public:
-  struct Kind {
+  struct CallStats {
     double per_second = 0;
-    double slow_millis = 0;  // 99 of 100 calls took at most so long; 0: there were none
+    double p99_millis = 0;  // the 99th percentile of the latency; 0 if there were no calls
   };
   struct Step {
-    Kind reads;
-    Kind writes;
+    CallStats reads;
+    CallStats writes;
   };
 
-  // `passed` since the last call. The first call only begins.
+  // Adds a step from the cumulative totals. `passed` is the time since the previous call. The first call only records
+  // the baseline.
   void Add(DurationTotals reads, DurationTotals writes, Duration passed);
-  // The oldest one first.
+  // Returns the steps, the oldest first.
   [[nodiscard]] const std::deque<Step>& steps() const { return steps_; }
 
  private:

@@ -16,7 +16,7 @@ void CallRecorder::KeysRead(CallId id, CallName name, std::span<const std::strin
 
 void CallRecorder::CallEnded(const CallOutcome& outcome) {
   calls_.CallEnded(outcome);
-  // Every read is a stream. Other streams, such as exports, are expected to take long.
+  // Slow reads are logged although every read is a stream. Other streams, such as exports, are expected to take long.
   const bool is_logged = !outcome.is_stream || outcome.kind == CallKind::kRead;
   if (is_logged && outcome.took >= kSlowCall) log_.SlowCall(outcome.kind, outcome.at, tracker_.Describe(outcome));
   tracker_.End(outcome);
@@ -34,7 +34,7 @@ void CallRecorder::WriteBegan(CallId id, const pb::Command& command) {
 
 void CallRecorder::WriteEnded(CallId id, const node::Outcome& result) {
   if (result.ok()) tracker_.Applied(id, result.reply.applied());
-  // The leader's reply does not carry its cause.
+  // The delay of a forwarded write is attributed to the peer, because the leader's reply does not state the cause.
   if (const auto delay = result.forwarded_to ? CommitDelay::kPeer : result.delay) tracker_.Delayed(id, *delay);
   log_.WriteResult(result);
 }

@@ -10,7 +10,7 @@ namespace metasrv::server {
 // Records calls in the metrics, in the tables of `top`, and in the log (administration.md §5.2).
 class CallRecorder final : public CallObserver {
  public:
-  // `metrics` and `log` outlive this.
+  // `metrics` and `log` outlive this object.
   CallRecorder(Metrics& metrics, Logger& log, std::size_t top_bytes)
       : calls_(metrics.calls()), log_(log), tracker_(top_bytes) {}
 

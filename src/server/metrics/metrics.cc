@@ -183,12 +183,12 @@ MetricFamily FindingsFamily(const std::vector<Finding>& findings) {
   return family;
 }
 
-MetricFamily CertificatesFamily(const std::vector<access::CertificateEnd>& certificates) {
+MetricFamily CertificatesFamily(const std::vector<access::CertificateExpiry>& certificates) {
   MetricFamily family{"metasrv_server_certificate_expiry_timestamp_seconds",
                       "End of the validity of a certificate in use, since 1970",
                       MetricType::Gauge,
                       {}};
-  for (const access::CertificateEnd& certificate : certificates) {
+  for (const access::CertificateExpiry& certificate : certificates) {
     auto& metric = family.metric.emplace_back();
     metric.label = {{"file", certificate.file}};
     metric.gauge.value = static_cast<double>(certificate.not_after);

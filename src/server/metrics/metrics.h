@@ -34,7 +34,7 @@ struct NodeFigures {
   DurationTotals loop = {};
   std::optional<ArchiveReport> archive = {};  // none: it is off
   std::vector<Finding> findings = {};
-  std::vector<access::CertificateEnd> certificates = {};
+  std::vector<access::CertificateExpiry> certificates = {};
   ProcessUsage process = {};
 };
 

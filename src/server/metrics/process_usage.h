@@ -4,7 +4,7 @@
 
 namespace metasrv::server {
 
-// The usual `process_*` metrics. A figure that the system does not tell is absent.
+// The standard `process_*` metrics of Prometheus. A value that the system does not report is nullopt.
 struct ProcessUsage {
   std::optional<double> cpu_seconds;
   std::optional<double> start_time_seconds;

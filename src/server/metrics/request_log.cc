@@ -53,11 +53,11 @@ const char* NameOf(CallKind kind) {
 }  // namespace
 
 void RequestLog::Write(const pb::Command& command) {
-  if (log_.Takes(LogLevel::kDebug)) log_.Debug("write LogEntry: " + Describe(command));
+  if (log_.IsEnabled(LogLevel::kDebug)) log_.Debug("write LogEntry: " + Describe(command));
 }
 
 void RequestLog::WriteResult(const node::Outcome& result) {
-  if (log_.Takes(LogLevel::kDebug)) log_.Debug(Describe(result));
+  if (log_.IsEnabled(LogLevel::kDebug)) log_.Debug(Describe(result));
 }
 
 void RequestLog::SlowCall(CallKind kind, Instant now, const top::SlowCall& call) {

@@ -11,10 +11,10 @@
 
 namespace metasrv::server {
 
-// Everything that a server counts and logs about its calls, its callers and its node.
+// Owns a server's metrics, call recorder and audit trail.
 class Telemetry {
  public:
-  // `platform` outlives this.
+  // `platform` outlives this object.
   Telemetry(const ServerOptions& options, Platform& platform)
       : calls_(metrics_, platform.log(), options.top_bytes),
         trace_(platform.trace(), platform.clock()),
@@ -27,7 +27,7 @@ class Telemetry {
   [[nodiscard]] CallRecorder& calls() { return calls_; }
   [[nodiscard]] TraceSink& trace() { return trace_; }
   [[nodiscard]] access::GateObserver& audit() { return audit_; }
-  // OpenMetrics text. Thread-safe.
+  // Returns all metrics as text in `format`. Thread-safe.
   [[nodiscard]] std::string Render(const NodeFigures& figures, MetricsFormat format) const {
     return metrics_.Render(figures, trace_, format);
   }

@@ -8,14 +8,15 @@
 namespace metasrv::server {
 namespace {
 
-// A member that only waits to stop counts, because it stays for as long as the quorum needs it.
+// A member that is only waiting to stop counts as serving, because it stays for as long as the quorum needs it.
 bool KeepsServing(const HealthReport& member) {
   return member.abilities().Serves() && member.stop != StopState::kStopping;
 }
 
 bool MayAcknowledge(const HealthReport& member) { return member.abilities().MayAcknowledge(); }
 
-// The process at a member's address may belong to another cluster.
+// Returns `members` without the reports from other clusters. The process at a member's address may belong to another
+// cluster.
 std::vector<HealthReport> InCluster(const Membership& membership, std::span<const HealthReport> members) {
   std::vector<HealthReport> own(members.begin(), members.end());
   std::erase_if(own, [cluster = membership.identity.cluster](const HealthReport& member) {
@@ -31,13 +32,15 @@ bool IsQuorum(const Membership& membership, std::span<const HealthReport> member
   });
 }
 
-// A member that has decided to stop still answers for a moment, so the leader's own check of a removal counts it.
+// Returns whether the voters without `removed` still have a serving quorum. The leader's own check of a removal is not
+// enough, because it also counts a member that has decided to stop and still answers for a moment.
 bool LeavesQuorum(NodeId removed, const Membership& membership, std::span<const HealthReport> members) {
   const NodeSet rest = Without(membership.Voters(), removed);
   return !rest.empty() && IsQuorum(UniformMembership(rest), InCluster(membership, members), KeepsServing);
 }
 
-// A quorum is not enough if each of its members would refuse writes as the leader.
+// Returns whether the stopping leader accepts writes while no other voter would as the leader. A quorum alone is not
+// enough in that case.
 bool LosesWritingLeader(const Membership& membership, std::span<const HealthReport> members) {
   return !NextLeader(membership, members) && std::ranges::any_of(members, [](const HealthReport& member) {
     return member.leads() && member.stop == StopState::kStopping && !member.abilities().Has(Limitation::kLowSpace);
@@ -46,9 +49,10 @@ bool LosesWritingLeader(const Membership& membership, std::span<const HealthRepo
 
 }  // namespace
 
-StopVerdict JudgeStop(NodeId self, const Membership& membership, std::span<const HealthReport> members) {
+StopVerdict DecideStop(NodeId self, const Membership& membership, std::span<const HealthReport> members) {
   const std::vector<HealthReport> own = InCluster(membership, members);
-  // A leader sends a removed node nothing more, so the node may not know of its removal.
+  // The leader's report is checked too, because a leader sends nothing to a removed node, which therefore may not know
+  // of its removal.
   const bool is_removed = std::ranges::any_of(own, [&](const HealthReport& member) {
     return member.leads() && !member.voters.empty() && !member.voters.contains(self.value());
   });
@@ -60,7 +64,7 @@ StopVerdict JudgeStop(NodeId self, const Membership& membership, std::span<const
            member.stop == StopState::kNone;
   };
   const bool is_needed = IsQuorum(membership, own, MayAcknowledge) && std::ranges::any_of(own, stays);
-  return is_needed ? StopVerdict::kNeeded : StopVerdict::kFutile;
+  return is_needed ? StopVerdict::kNeeded : StopVerdict::kWaitingCannotHelp;
 }
 
 std::optional<NodeId> NextLeader(const Membership& membership, std::span<const HealthReport> members) {

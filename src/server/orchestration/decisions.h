@@ -10,22 +10,24 @@
 
 namespace metasrv::server {
 
+// Whether a node that was asked to stop can do so without costing the cluster its quorum.
 enum class StopVerdict : std::uint8_t {
-  kSafe,    // the others accept writes without this node
-  kNeeded,  // that is not shown, and they may have a quorum with it
-  kFutile,  // they have none in any case, or all of them are stopping too
+  kSafe,               // the other voters can accept writes without this node
+  kNeeded,             // stopping is not known to be safe, and the voters may have a quorum with this node
+  kWaitingCannotHelp,  // waiting cannot help: there is no quorum even with this node, or all voters are stopping
 };
 
-// Requires: `self` reported kStopping before it asked for `members`. Of two nodes that decide at once, one then sees
-// the other.
-[[nodiscard]] StopVerdict JudgeStop(NodeId self, const Membership& membership, std::span<const HealthReport> members);
+// Decides whether `self` may stop now. Requires: `self` reported kStopping before it asked for `members`. That ensures
+// that if two nodes decide at the same time, at least one of them sees that the other is stopping.
+[[nodiscard]] StopVerdict DecideStop(NodeId self, const Membership& membership, std::span<const HealthReport> members);
 
-// A voter that would accept writes as the leader, and is not asked to stop.
+// Returns a voter that would accept writes as the leader and has not been asked to stop, if there is one.
 [[nodiscard]] std::optional<NodeId> NextLeader(const Membership& membership, std::span<const HealthReport> members);
 
-// A member whose id is `size` or higher, and that is stopping or is an `unreachable` voter. One that runs on stays,
-// because `size` may be stale after a growth. Unreachable ones come first: the quorum may need the others until then.
-// A quorum of the remaining voters must serve, and not be about to stop.
+// Returns the next member to remove from a cluster whose declared size is `size`. A candidate has an id of `size` or
+// higher, and is either stopping or an `unreachable` voter. A member that keeps running is never removed, because
+// `size` may be stale after a scale-up. Unreachable members go first, because until then the quorum may need the
+// stopping ones. A quorum of the remaining voters must be serving, and not be about to stop.
 [[nodiscard]] std::optional<NodeId> NextToRemove(std::uint64_t size, const Membership& membership,
                                                  std::span<const HealthReport> members,
                                                  const std::set<std::uint64_t>& unreachable);

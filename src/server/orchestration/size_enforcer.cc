@@ -57,7 +57,9 @@ void SizeEnforcer::Remove(NodeId member, std::uint64_t size) {
 }
 
 void SizeEnforcer::Warn(std::string text) {
-  if (text != warning_) platform_.log().Warn(warning_ = std::move(text));
+  if (text == warning_) return;
+  warning_ = std::move(text);
+  platform_.log().Warn(warning_);
 }
 
 }  // namespace metasrv::server

@@ -9,17 +9,18 @@
 
 namespace metasrv::server {
 
-// Reads the declared size of the cluster again and again. On the leader it removes the members beyond that size.
+// Periodically reads the declared size of the cluster. On the leader, it removes the members beyond that size (see
+// NextToRemove).
 class SizeEnforcer {
  public:
-  // The references outlive this.
+  // All arguments outlive this object.
   SizeEnforcer(Platform& platform, node::Node& node, const Health& health);
 
  private:
   void ReadLater();
   void Enforce(std::uint64_t size);
   void Remove(NodeId member, std::uint64_t size);
-  // Logs `text` unless it is the last warning.
+  // Logs `text` as a warning, unless it repeats the previous warning.
   void Warn(std::string text);
 
   Platform& platform_;

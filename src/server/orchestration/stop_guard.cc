@@ -8,9 +8,10 @@
 namespace metasrv::server {
 namespace {
 
-// One late report must not cost the quorum.
-constexpr int kFutileRoundsMax = 3;
-// Nodes that have seen each other try again at different times.
+// The node gives up waiting only after this many consecutive rounds in which waiting could not help, so that one late
+// report does not cost the quorum.
+constexpr int kUselessRoundsMax = 3;
+// The pause between rounds is random, so that nodes that have seen each other stopping retry at different times.
 constexpr std::uint64_t kPauseMinMillis = 100;
 constexpr std::uint64_t kPauseMaxMillis = 900;
 
@@ -26,10 +27,10 @@ StopGuard::StopGuard(Platform& platform, node::Node& node, Health& health, Durat
       random_(platform.RandomSeed()),
       timer_(platform.loop()) {
   health_.SetStop(StopState::kWaiting);
-  timer_.Set(platform_.clock().Now(), [this] { Try(); });
+  timer_.Set(platform_.clock().Now(), [this] { PollMembers(); });
 }
 
-void StopGuard::Try() {
+void StopGuard::PollMembers() {
   if (platform_.clock().Now() >= deadline_) {
     platform_.log().Warn("`raft_config.stop_wait` has passed: stopping, although the cluster may lose its quorum");
     return stop_();
@@ -41,22 +42,23 @@ void StopGuard::Try() {
 
 void StopGuard::OnReports(const std::vector<HealthReport>& members) {
   const Membership& membership = node_.raft().membership();
-  const StopVerdict verdict = JudgeStop(node_.id(), membership, members);
-  futile_rounds_ = verdict == StopVerdict::kFutile ? futile_rounds_ + 1 : 0;
-  if (verdict == StopVerdict::kSafe || futile_rounds_ == kFutileRoundsMax) return stop_();
+  const StopVerdict verdict = DecideStop(node_.id(), membership, members);
+  useless_rounds_ = verdict == StopVerdict::kWaitingCannotHelp ? useless_rounds_ + 1 : 0;
+  if (verdict == StopVerdict::kSafe || useless_rounds_ == kUselessRoundsMax) return stop_();
   health_.SetStop(StopState::kWaiting);
   const Instant now = platform_.clock().Now();
-  if (verdict == StopVerdict::kNeeded && !std::exchange(has_warned_, true)) {
+  if (verdict == StopVerdict::kNeeded && !has_warned_) {
+    has_warned_ = true;
     platform_.log().Warn(
         "The other voters need this node for their quorum. It stops when they have one without it, or when it is "
         "removed from the cluster; a second signal stops it now");
   }
-  // A leader cannot remove itself.
+  // A leader that waits to stop transfers its leadership, because a leader cannot remove itself from the cluster.
   if (const auto next = NextLeader(membership, members); next && node_.raft().leads()) {
     static_cast<void>(node_.TransferLeadership(next));
   }
   const auto pause = Duration::Millis(static_cast<std::int64_t>(random_.Between(kPauseMinMillis, kPauseMaxMillis)));
-  timer_.Set(std::min(now + pause, deadline_), [this] { Try(); });
+  timer_.Set(std::min(now + pause, deadline_), [this] { PollMembers(); });
 }
 
 }  // namespace metasrv::server

@@ -13,11 +13,11 @@ namespace metasrv::server {
 // Delays a graceful stop while the other voters need this node for their quorum. The node serves meanwhile.
 class StopGuard {
  public:
-  // Calls `stop` once, after `wait_max` at the latest. The references outlive this.
+  // Calls `stop` once, after `wait_max` at the latest. The referenced objects outlive this object.
   StopGuard(Platform& platform, node::Node& node, Health& health, Duration wait_max, std::function<void()> stop);
 
  private:
-  void Try();
+  void PollMembers();
   void OnReports(const std::vector<HealthReport>& members);
 
   Platform& platform_;
@@ -26,7 +26,7 @@ class StopGuard {
   const Instant deadline_;
   const std::function<void()> stop_;
   Prng random_;
-  int futile_rounds_ = 0;  // in a row
+  int useless_rounds_ = 0;  // consecutive rounds with StopVerdict::kWaitingCannotHelp
   bool has_warned_ = false;
   node::Timer timer_;
   io::Lifetime lifetime_;

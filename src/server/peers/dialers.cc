@@ -7,7 +7,8 @@
 namespace metasrv::server {
 namespace {
 
-// An address that cannot be read is dialled with TLS at the raft address: never in plain text.
+// Returns the TLS address that `node` has published. If that is malformed, the raft address is returned, so that the
+// peer is still dialled with TLS and never in plaintext.
 std::optional<Endpoint> TlsAddressOf(const meta::Node& node) {
   if (!node.has_raft_tls_advertise_address()) return std::nullopt;
   return SplitHostPort(node.raft_tls_advertise_address()).value_or(node::EndpointOf(node));
@@ -15,16 +16,19 @@ std::optional<Endpoint> TlsAddressOf(const meta::Node& node) {
 
 }  // namespace
 
-class PeerDialers::Way final : public io::Dialer {
+// Dials a peer at its published TLS address if it has one, and otherwise through `raft_port`.
+class PeerDialers::RoutingDialer final : public io::Dialer {
  public:
-  Way(PeerDialers& owner, io::Dialer* raft_port) : owner_(owner), raft_port_(raft_port) {}
+  RoutingDialer(PeerDialers& owner, io::Dialer* raft_port) : owner_(owner), raft_port_(raft_port) {}
 
   [[nodiscard]] std::unique_ptr<io::Stream> Dial(const Endpoint& to) override {
     if (!owner_.dials_tls_ports()) return raft_port_->Dial(to);
     owner_.tls_addresses_.erase(to);
     for (const auto& [id, node] : owner_.read_table_()) {
       const auto address = node::EndpointOf(node) == to ? TlsAddressOf(node) : std::nullopt;
-      if (address) return owner_.tls_port_->Dial(owner_.tls_addresses_[to] = *address);
+      if (!address) continue;
+      const Endpoint& tls_address = owner_.tls_addresses_[to] = *address;
+      return owner_.tls_port_->Dial(tls_address);
     }
     return raft_port_->Dial(to);
   }
@@ -47,13 +51,14 @@ class PeerDialers::Way final : public io::Dialer {
 
 PeerDialers::PeerDialers(const Dialers& dialers, ReadTable read_table)
     : read_table_(std::move(read_table)), tls_port_(dialers.tls_port) {
-  for (io::Dialer* raft_port : dialers.raft_port) ways_.push_back(std::make_unique<Way>(*this, raft_port));
+  for (io::Dialer* raft_port : dialers.raft_port)
+    routing_dialers_.push_back(std::make_unique<RoutingDialer>(*this, raft_port));
 }
 
-std::vector<io::Dialer*> PeerDialers::ways() const {
-  std::vector<io::Dialer*> ways;
-  for (const auto& way : ways_) ways.push_back(way.get());
-  return ways;
+std::vector<io::Dialer*> PeerDialers::routing_dialers() const {
+  std::vector<io::Dialer*> routing_dialers;
+  for (const auto& dialer : routing_dialers_) routing_dialers.push_back(dialer.get());
+  return routing_dialers;
 }
 
 std::vector<Endpoint> PeerDialers::Misdialled() const {

@@ -7,10 +7,10 @@
 
 namespace metasrv::server {
 
-// The connections of a server with its peers. Lives on the loop.
+// Owns the transport and the dialers through which a server talks to its peers. Lives on the loop.
 class PeerConnections {
  public:
-  // May be called off the loop. `platform` outlives this.
+  // The constructor may run off the loop. `platform` outlives this object.
   PeerConnections(rpc::PeerTransportOptions options, Platform& platform, const Dialers& dialers,
                   PeerDialers::ReadTable read_table);
 
@@ -18,7 +18,7 @@ class PeerConnections {
   // Requires: the node has stopped.
   void Stop();
 
-  // What the node sends with.
+  // Returns the transport that the node uses, which the simulator wraps to observe it.
   [[nodiscard]] io::Transport& transport() { return observed_; }
   void AddTo(net::Methods& methods) { transport_.AddTo(methods); }
   [[nodiscard]] rpc::TransportStats Stats() const { return transport_.Stats(); }

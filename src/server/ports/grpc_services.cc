@@ -8,7 +8,7 @@
 namespace metasrv::server {
 namespace {
 
-// A text may quote a path or a peer, and protobuf takes only UTF-8.
+// The texts are escaped, because they may quote a path or a peer, and protobuf strings must be valid UTF-8.
 meta::Diagnosis DiagnosisOf(const std::vector<Finding>& findings, const Site& site) {
   meta::Diagnosis diagnosis;
   for (const Finding& finding : findings) {

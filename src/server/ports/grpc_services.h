@@ -14,11 +14,11 @@
 
 namespace metasrv::server {
 
-// The calls of the client port and of the raft ports, behind the gate. Lives on the loop, and outlives the node and
-// the sessions.
+// Assembles the gRPC services of the client port and of the raft ports, and puts the access gate in front of them.
+// Lives on the loop, and outlives the node and the sessions.
 class GrpcServices {
  public:
-  // Everything else that is borrowed outlives this.
+  // All arguments except `node` outlive this object.
   GrpcServices(const ServerOptions& options, Platform& platform, node::Node& node, access::Gate& gate,
                Telemetry& telemetry, PeerConnections& peers, const Health& health);
 
@@ -28,7 +28,7 @@ class GrpcServices {
   void BeginClientDrain() { meta_api_.BeginDrain(); }
 
  private:
-  // What the connections of one port share.
+  // The state that all connections of one port share.
   struct Shared {
     explicit Shared(const GrpcPortOptions& port) : options(port.session), intake(port.intake_bytes, port.limits) {}
     [[nodiscard]] rpc::Port::MakeSession Sessions();

@@ -16,14 +16,14 @@ namespace metasrv::server {
 // The listening ports of a server, with their connections. Lives on the loop, except for Bind.
 class Ports {
  public:
-  // `platform` outlives this.
+  // `platform` outlives this object.
   explicit Ports(Platform& platform) : platform_(platform) {}
 
-  // Binds those of `names` that are not open. Blocks. Errors: those of the first port that fails.
+  // Binds the ports in `names` that were not bound before. Blocks. Errors: the error of the first port that fails.
   [[nodiscard]] std::expected<void, std::string> Bind(std::span<const PortName> names);
-  // Opens a port that Bind has just bound. Does nothing for any other.
+  // Starts accepting connections on a bound port. Does nothing if the port is not bound, or is already accepting.
   void Accept(PortName name, rpc::Port::MakeSession make_session);
-  // Lets running calls end within `grace`, closes the connections that are left, and calls `done`.
+  // Gives running calls up to `grace` to end, closes the remaining connections, and calls `done`.
   void Close(const std::vector<PortName>& names, Duration grace, const std::function<void()>& done);
   [[nodiscard]] bool HasConnections(PortName name) { return At(name).port && At(name).port->connections() > 0; }
 

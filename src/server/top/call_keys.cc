@@ -32,7 +32,7 @@ bool CallKeys::Add(std::string_view key) {
   for (std::size_t i = 0; i < size_; ++i) {
     if ((*this)[i] == key) return true;
   }
-  if (bytes_.size() > 3 * kKeyBytesMax) bytes_.reserve(kKeysMax * kKeyBytesMax);  // doubling could overshoot
+  if (bytes_.size() > 3 * kKeyBytesMax) bytes_.reserve(kKeysMax * kKeyBytesMax);  // doubling could exceed this size
   bytes_ += key;
   offsets_[++size_] = static_cast<std::uint16_t>(bytes_.size());
   return size_ < keys_max_;

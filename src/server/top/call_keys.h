@@ -11,16 +11,17 @@
 
 namespace metasrv::server::top {
 
-// The first distinct keys or prefixes of one call, and whether its conditions held. Reused from call to call.
+// Holds the first few distinct keys or prefixes of one call, and whether the call's conditions held. Tracker reuses the
+// object from call to call.
 class CallKeys {
  public:
   static constexpr std::size_t kKeysMax = 16;
   // A longer key is truncated.
   static constexpr std::size_t kKeyBytesMax = 256;
 
-  // Starts a call, of which `keys_max` keys are kept. Requires: keys_max <= kKeysMax.
+  // Prepares for a new call, of which at most `keys_max` keys are kept. Requires: keys_max <= kKeysMax.
   void Reset(std::size_t keys_max);
-  // Frees a buffer that is larger than most calls need, and forgets the keys.
+  // Forgets the keys, and frees the buffer if it is larger than most calls need.
   void Shrink();
 
   void AddRead(std::span<const std::string> keys);
@@ -30,11 +31,11 @@ class CallKeys {
 
   [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] std::string_view operator[](std::size_t index) const;
-  // This many of the first keys are named by conditions that did not hold together.
+  // Returns the number of leading keys that belong to the call's conditions if those failed, and 0 if they held.
   [[nodiscard]] std::size_t failed_conditions() const { return has_failed_ ? conditions_ : 0; }
 
  private:
-  // Each returns whether more keys are wanted.
+  // Each overload adds the keys of its argument, and returns whether more keys are wanted.
   bool Add(std::string_view key);
   bool Add(const meta::TxnCondition& condition) { return Add(condition.key()); }
   bool Add(const meta::BooleanExpression& expression);
@@ -53,15 +54,16 @@ class CallKeys {
   std::size_t size_ = 0;
   std::size_t keys_max_ = 0;
   std::size_t tries_left_ = 0;  // bounds the work for a call that repeats its keys
-  std::size_t conditions_ = 0;
-  bool has_branches_ = false;  // a Transaction with `operations`
+  std::size_t conditions_ = 0;  // the number of leading keys that come from conditions
+  bool has_branches_ = false;   // the call is a Transaction with `operations`
   bool has_failed_ = false;
-  // The seqs that an upsert accepts.
+  // The range of sequence numbers that the condition of an upsert accepts.
   std::uint64_t seq_min_ = 0;
   std::uint64_t seq_max_ = 0;
 };
 
-// Up to and including the first '/', which in Databend's keys names the kind of record; without one, the whole key.
+// Returns `key` up to and including the first '/', or the whole key if it has none. In Databend's keys, this prefix
+// names the kind of record.
 [[nodiscard]] std::string_view PrefixOf(std::string_view key);
 
 }  // namespace metasrv::server::top

@@ -79,7 +79,7 @@ Json SlowestJson(const Summaries& summaries, KeyNames names) {
   return calls;
 }
 
-// What the route with key names would answer to a caller with `role`.
+// Adds `key_access` to `json`, which says whether /v1/cluster/top/keys would admit a caller with `role`.
 void AddKeyAccess(const access::Setup& setup, access::Role role, Json& json) {
   const access::Verdict verdict = Decide(setup, {access::Port::kAdmin, "", access::Action::kKeyNames}, {.login = role});
   if (verdict == access::Verdict::kAllowed) {
@@ -100,7 +100,7 @@ std::string ClusterJson(const std::vector<MemberSummary>& members, KeyNames name
                         access::Role role) {
   Summaries summaries;
   Json missing = Json::array();
-  Duration span = Duration::Seconds(1);  // a shorter one would inflate the rates
+  Duration span = Duration::Seconds(1);  // a shorter span would inflate the rates
   bool is_sampled = false;
   for (const auto& [id, summary] : members) {
     if (!summary) {

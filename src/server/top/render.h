@@ -11,8 +11,9 @@ namespace metasrv::server::top {
 
 enum class KeyNames : std::uint8_t { kHidden, kShown };
 
-// The body of /v1/cluster/top and /v1/cluster/top/keys (docs/reference/top.md): the sum of `members`. The gate has
-// admitted the caller; `setup` and its `role` only serve to tell it how to get the key names.
+// Returns the body of /v1/cluster/top and /v1/cluster/top/keys (docs/reference/top.md), which adds up the summaries of
+// `members`. The gate has already admitted the caller. `setup` and `role` only serve to tell the caller how to get the
+// key names.
 [[nodiscard]] std::string ClusterJson(const std::vector<MemberSummary>& members, KeyNames names,
                                       const access::Setup& setup, access::Role role = access::Role::kNone);
 

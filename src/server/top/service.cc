@@ -20,7 +20,7 @@ pb::PeerFrame FrameOf(std::string data) {
   return frame;
 }
 
-// Collects the summaries of one AskMembers.
+// Collects the summaries for one call of AskMembers.
 struct Round {
   SummariesDone done;
   std::size_t expected = 0;

@@ -10,18 +10,19 @@
 
 namespace metasrv::server::top {
 
-// Drives the tracker's clock, and exchanges summaries with the other members. Lives on the node's loop.
+// Ticks the Tracker once a second, and exchanges its summaries with the other members. Lives on the node's loop.
 class Service {
  public:
-  // The arguments outlive the running loop.
+  // The arguments must exist for as long as the loop runs.
   Service(Tracker& tracker, const node::Node& node, io::Transport& transport, io::EventLoop& loop,
           const io::Clock& clock)
       : tracker_(tracker), node_(node), transport_(transport), clock_(clock), timer_(loop) {}
 
-  // Answers other members. Requires: `methods` have PeerService.Call, and are guarded afterwards.
+  // Wraps PeerService.Call so that it answers other members' summary requests. Requires: `methods` has that call, and
+  // Gate::Guard is applied afterwards.
   void AddTo(net::Methods& methods);
   void Start();
-  // Calls `done` within a second, with this node and every other member.
+  // Calls `done` within a second, with a summary or an error for this node and for every other member.
   void AskMembers(SummariesDone done) const;
 
  private:

@@ -24,7 +24,7 @@ struct NoPayload {
 template <std::size_t kCapacity, class Payload = NoPayload>
 class SpaceSaving {
  public:
-  // `count` and `payload` cover the time since the name got its entry.
+  // `count` and `payload` cover only the time since the name entered the table.
   struct Entry {
     std::string name;
     std::uint64_t count = 0;
@@ -33,31 +33,32 @@ class SpaceSaving {
 
   Payload& Add(std::string_view name, std::uint64_t weight) {
     const std::size_t hash = std::hash<std::string_view>()(name);
-    std::size_t place = 0;
-    while (place < size_ && (hashes_[place] != hash || entries_[place].name != name)) ++place;
-    if (place == size_) place = Admit(name, hash);
-    upper_bounds_[place] += weight;
-    entries_[place].count += weight;
-    return entries_[place].payload;
+    std::size_t index = 0;
+    while (index < size_ && (hashes_[index] != hash || entries_[index].name != name)) ++index;
+    if (index == size_) index = Admit(name, hash);
+    upper_bounds_[index] += weight;
+    entries_[index].count += weight;
+    return entries_[index].payload;
   }
 
   void Clear() { size_ = 0; }
   [[nodiscard]] std::span<const Entry> entries() const { return {entries_.data(), size_}; }
 
  private:
-  // In a full table the name replaces the lightest entry, and inherits its upper bound.
+  // Creates an entry for `name`, and returns its index. In a full table, the name replaces the entry with the lowest
+  // upper bound, and inherits that bound.
   std::size_t Admit(std::string_view name, std::size_t hash) {
-    std::size_t place = size_;
+    std::size_t index = size_;
     if (size_ < kCapacity) {
       upper_bounds_[size_++] = 0;
     } else {
-      place = static_cast<std::size_t>(std::ranges::min_element(upper_bounds_) - upper_bounds_.begin());
+      index = static_cast<std::size_t>(std::ranges::min_element(upper_bounds_) - upper_bounds_.begin());
     }
-    hashes_[place] = hash;
-    entries_[place].name = name;
-    entries_[place].count = 0;
-    entries_[place].payload.Clear();
-    return place;
+    hashes_[index] = hash;
+    entries_[index].name = name;
+    entries_[index].count = 0;
+    entries_[index].payload.Clear();
+    return index;
   }
 
   std::size_t size_ = 0;

@@ -9,7 +9,8 @@ namespace {
 
 constexpr std::int64_t kUnitMicros = 16;
 
-// A floating-point number of units with two bits behind the leading one.
+// The bucket index encodes the duration in units of 16 µs like a floating-point number: an exponent and two mantissa
+// bits.
 std::size_t BucketOf(Duration took) {
   const auto units = static_cast<std::size_t>(std::max<std::int64_t>(took.micros(), 0) / kUnitMicros);
   if (units < 4) return units;

@@ -10,7 +10,8 @@ namespace metasrv::server::top {
 
 // Errors, bytes and latencies of a set of calls. Sets of different windows and nodes can be merged.
 struct Stats {
-  // Four for each doubling, from 16 µs to two minutes. The last one has no upper bound.
+  // The latency histogram has four buckets for each doubling, from 16 µs to two minutes. The last bucket has no upper
+  // bound.
   static constexpr std::size_t kBuckets = 88;
 
   std::uint64_t errors = 0;
@@ -24,7 +25,8 @@ struct Stats {
   void Merge(const Stats& other);
   void Clear() { *this = {}; }
 
-  // At most a quarter or 16 µs above the true value, if that is below two minutes. Zero without calls.
+  // Returns the 99th percentile of the latency, or zero if there are no calls. Below two minutes, the result exceeds
+  // the true value by at most 25 % or 16 µs.
   [[nodiscard]] Duration P99() const;
 };
 

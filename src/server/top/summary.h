@@ -14,31 +14,33 @@
 
 namespace metasrv::server::top {
 
+// The calls for one call name, client, key or prefix.
 struct Row {
   std::uint64_t count = 0;
   Stats stats;
-  std::map<std::string, std::uint64_t> clients;  // the heaviest ones; each made at least this many of the calls
+  std::map<std::string, std::uint64_t> clients;  // the busiest clients, with lower bounds of their call counts
 };
 using Table = std::map<std::string, Row, std::less<>>;
 
 struct SlowCall {
   std::string name = {};
-  std::string key = {};  // the call's first
+  std::string key = {};  // the first key of the call
   std::string login = {};
   std::string address = {};
   std::string query_id = {};
   bool ok = false;
   Duration took = {};
   WallMillis ended = {};
-  std::string cause = {};  // of a slow write, as in kCommitDelayNames
+  std::string cause = {};  // why a write was slow: one of kCommitDelayNames
 };
 
-// The last minute of one node.
+// The call statistics of one node for the last minute.
 struct Summary {
-  // Rows of a table. A node reports more rows than the cluster's view shows, which adds up those of all nodes.
+  // The most rows in each table. A node reports more rows than the cluster's view shows, because that view adds up the
+  // rows of all nodes before it ranks them.
   static constexpr std::size_t kRowsMax = 40;
 
-  Duration span;  // the time that it covers
+  Duration span;  // the period that the summary covers
   bool is_sampled = false;
   Table calls;
   Table clients;
@@ -50,7 +52,7 @@ struct Summary {
 
 struct MemberSummary {
   NodeId id;
-  std::expected<Summary, std::string> summary;  // errors: why the member gave none
+  std::expected<Summary, std::string> summary;  // the error says why the member sent no summary
 };
 using SummariesDone = std::function<void(std::vector<MemberSummary>)>;
 

@@ -7,11 +7,12 @@ namespace metasrv::server::top {
 
 void Tracker::Tick(Instant now) {
   sampler_.StartSecond();
-  if (std::exchange(has_ticked_, true)) {
+  if (has_ticked_) {
     if (now - window().begin < kWindowSpan) return;
     if (windows_.size() < kWindows) windows_.emplace_back();
     current_ = (current_ + 1) % kWindows;
   }
+  has_ticked_ = true;
   window().Reset(now);
 }
 
@@ -69,7 +70,7 @@ void Tracker::Delayed(CallId id, CommitDelay delay) {
   if (IsOpen(id)) open_[id.slot].delay = delay;
 }
 
-// The total counts bytes at once, so that it shows a stream that has not ended.
+// Sent bytes are added to the total immediately, so that the total includes streams that have not ended.
 void Tracker::Sent(CallId id, std::size_t bytes) {
   TotalOf(id).stats.sent_bytes += bytes;
   if (IsOpen(id)) open_[id.slot].sent_bytes += bytes;
@@ -109,7 +110,7 @@ SlowCall Tracker::Describe(const CallOutcome& outcome) const {
 }
 
 void Tracker::AddSample(const OpenCall& call, const CallOutcome& outcome) {
-  // Without the port, which changes whenever the client reconnects.
+  // The client's name omits the port, which changes whenever the client reconnects.
   client_ = call.login;
   client_.append(client_.empty() ? "" : "@").append(call.address, 0, call.address.rfind(':'));
   const auto add_to = [&](Stats& stats) {

@@ -24,23 +24,24 @@ struct Caller {
   std::string_view query_id;
 };
 
-// Follows the calls of one node from start to end, and keeps those of the last minute in windows. Every call costs a
-// copy of its caller and first key into a reused slot; only sampled calls reach the tables. Lives on the node's loop.
+// Tracks the calls of one node from start to end, and keeps the statistics of the last minute in a ring of windows. For
+// every call, it copies the caller and the first key into a reused slot. Only sampled calls update the tables of
+// clients and keys. Lives on the node's loop.
 class Tracker {
  public:
-  static constexpr std::size_t kSlotBytes = 4864;  // at most, with its keys
+  static constexpr std::size_t kSlotBytes = 4864;  // the most memory of one slot, including its keys
   static constexpr std::size_t kBytesMax = 4096 * kSlotBytes;
   static constexpr std::size_t kWindows = 6;
   static constexpr Duration kWindowSpan = Duration::Seconds(10);
 
-  // Has as many slots as fit into `bytes`. Further concurrent calls are counted by their name only.
+  // The tracker has as many slots as fit into `bytes`. Further concurrent calls are counted only by their name.
   explicit Tracker(std::size_t bytes = kBytesMax) : slots_max_(std::min(bytes, kBytesMax) / kSlotBytes) {}
 
-  // Call it once a second, and before the first call.
+  // Advances the windows and the sampler. It must be called before the first call is tracked, and then once a second.
   void Tick(Instant now);
   [[nodiscard]] Summary Summarize(Instant now, WallMillis wall_now) const;
 
-  // The events of CallObserver.
+  // These methods receive the events of CallObserver.
   [[nodiscard]] CallId Start(CallName name, const Caller& caller, std::size_t request_bytes);
   void Read(CallId id, CallName name, std::span<const std::string> keys);
   void Write(CallId id, const pb::Command& command);
@@ -49,13 +50,13 @@ class Tracker {
   void Sent(CallId id, std::size_t bytes);
   void End(const CallOutcome& outcome);
 
-  // Without the time of its end. Call it before End.
+  // Describes a call for the list of slow calls, leaving `ended` unset. It must be called before End.
   [[nodiscard]] SlowCall Describe(const CallOutcome& outcome) const;
 
  private:
   struct OpenCall {
-    std::uint32_t generation = 0;  // 0: the slot is free
-    std::uint32_t weight = 0;      // as Sampler::Draw
+    std::uint32_t generation = 0;  // 0 if the slot is free
+    std::uint32_t weight = 0;      // the result of Sampler::Draw; 0 if the call is not sampled
     CallName name{};
     std::uint64_t received_bytes = 0;
     std::uint64_t sent_bytes = 0;
@@ -79,7 +80,7 @@ class Tracker {
   std::uint32_t generation_ = 0;
   Sampler sampler_;
   std::string client_;                                  // a buffer for AddSample
-  std::deque<Window> windows_ = std::deque<Window>(1);  // a ring that grows to kWindows, and up to 5 MiB
+  std::deque<Window> windows_ = std::deque<Window>(1);  // a ring of up to kWindows, or 5 MiB
   std::size_t current_ = 0;
   bool has_ticked_ = false;
 };

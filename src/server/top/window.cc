@@ -16,7 +16,8 @@ void AddPayload(const Window::KeyStats& key, Row& row) {
   for (const auto& client : key.clients.entries()) row.clients[client.name] += client.count;
 }
 
-// Ranks by the counts first, because merging the rest of a row is the larger work.
+// Returns the rows with the highest counts over all windows. It ranks by count first and merges only the chosen rows,
+// because merging is the costly part.
 template <class Sketch>
 Table HeaviestRows(std::span<const Window* const> windows, Sketch Window::*sketch) {
   std::unordered_map<std::string_view, std::uint64_t> counts;
@@ -38,7 +39,7 @@ Table HeaviestRows(std::span<const Window* const> windows, Sketch Window::*sketc
   return table;
 }
 
-void AddDurationTotals(const Window& window, Table& table) {
+void AddCallTotals(const Window& window, Table& table) {
   for (std::size_t name = 0; name < window.calls.size(); ++name) {
     const Window::CallTotal& total = window.calls[name];
     if (total.count == 0 && total.stats.sent_bytes == 0) continue;
@@ -80,7 +81,7 @@ Summary Summarize(std::span<const Window* const> windows, Instant now, WallMilli
   for (const Window* window : windows) {
     summary.span = std::max(summary.span, now - window->begin);
     summary.is_sampled |= window->is_sampled;
-    AddDurationTotals(*window, summary.calls);
+    AddCallTotals(*window, summary.calls);
     for (const auto& [ended, call] : window->slowest) {
       const auto age = static_cast<std::uint64_t>((now - ended).millis());
       summary.slowest.emplace_back(call).ended = WallMillis(wall_now.value() - age);

@@ -16,7 +16,7 @@ namespace metasrv::server::top {
 
 [[nodiscard]] const char* CallText(CallName name);
 
-// The calls that ended within a few seconds, in fixed memory.
+// The statistics of the calls that ended within one period of a few seconds, in a fixed amount of memory.
 struct Window {
   struct CallTotal {
     std::uint64_t count = 0;
@@ -38,7 +38,7 @@ struct Window {
 
   Instant begin;
   bool is_sampled = false;
-  std::array<CallTotal, std::to_underlying(CallName::kOther) + 1> calls{};  // by CallName; never sampled
+  std::array<CallTotal, std::to_underlying(CallName::kOther) + 1> calls{};  // indexed by CallName; not sampled
   SpaceSaving<256, Stats> clients;
   SpaceSaving<128, KeyStats> prefixes;
   SpaceSaving<256, KeyStats> keys;
@@ -49,11 +49,11 @@ struct Window {
   [[nodiscard]] bool IsAmongSlowest(Duration took) const {
     return slowest.size() < knobs.top_slowest_max || took > slowest.back().call.took;
   }
-  // Requires: IsAmongSlowest.
+  // Adds a call to `slowest`. Requires: IsAmongSlowest holds for its duration.
   void AddSlow(TimedCall slow);
 };
 
-// Adds up `windows`, which end `now`.
+// Adds up `windows`, the latest of which ends at `now`.
 [[nodiscard]] Summary Summarize(std::span<const Window* const> windows, Instant now, WallMillis wall_now);
 
 }  // namespace metasrv::server::top

@@ -40,7 +40,7 @@ WireJson Encode(const SlowCall& call) {
       {"cause", call.cause}};
 }
 
-// The decoders throw if a field is missing or has another type.
+// The following decoders throw if a field is missing or has the wrong type.
 
 Row DecodeRow(const WireJson& json) {
   Row row;
@@ -65,7 +65,7 @@ SlowCall DecodeSlowCall(const WireJson& json) {
           .ok = json.at("ok").get<bool>(),
           .took = Duration::Micros(json.at("took_us").get<std::int64_t>()),
           .ended = WallMillis(json.at("ended_ms").get<std::uint64_t>()),
-          .cause = json.value("cause", "")};  // release 4 sends none
+          .cause = json.value("cause", "")};  // release 4 does not send this field
 }
 
 Summary DecodeSummary(const WireJson& json) {

@@ -6,17 +6,17 @@
 #include "common/ids.h"
 #include "server/top/summary.h"
 
-// How a member asks another one for its summary, through PeerService.Call.
+// The messages with which a member fetches another member's summary through PeerService.Call.
 namespace metasrv::server::top {
 
-// A serialized ForwardRequest: a ReportRequest with `top` set. A released node ignores the field, and answers with
-// its ordinary report. The summary must never be part of that one: a released node shows the reports of all members to
-// callers without a login.
+// Returns a serialized ForwardRequest that holds a ReportRequest with `top` set. A node of an older release ignores
+// that field, and answers with its health report. The summary must never be part of the health report, because older
+// releases show the reports of all members to callers without a login.
 [[nodiscard]] std::string SummaryRequest();
 
-// A serialized ForwardReply.
+// Returns a serialized ForwardReply that carries `summary`.
 [[nodiscard]] std::string SummaryReply(ClusterId cluster, NodeId node, const Summary& summary);
-// Errors: the reply has no summary, or is not that of `node` in `cluster`.
+// Errors: the reply has no summary, or does not come from `node` in `cluster`.
 [[nodiscard]] std::expected<Summary, std::string> ParseSummaryReply(ClusterId cluster, NodeId node,
                                                                     const std::string& bytes);
 

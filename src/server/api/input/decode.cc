@@ -8,7 +8,8 @@
 namespace metasrv::server {
 namespace {
 
-// An operation is two objects with a string each; the other elements take less.
+// The estimated memory of one decoded element. The largest element is an operation, which is two objects with a string
+// each.
 constexpr std::size_t kElementBytes = 192;
 
 }  // namespace

@@ -28,36 +28,38 @@ namespace metasrv::server {
 template <class T>
 using Decoded = std::expected<T, net::Status>;
 
-// Protobuf's own limit.
+// Protobuf's own limit on the nesting of messages.
 inline constexpr int kMessageDepthMax = 100;
 
-// What decoding a message will cost.
+// The estimated cost of decoding a message.
 struct DecodeCost {
-  std::size_t bytes = 0;  // of the objects, roughly
+  std::size_t bytes = 0;  // approximate memory of the decoded objects
   bool is_slow = false;   // too slow for the event loop
 };
 
-// Errors: `bytes` are no message of `type`, or it is beyond a limit.
+// Scans a serialized message without decoding it, and returns its cost. Errors: `bytes` are not a valid message of
+// `type`, or the message exceeds a limit.
 [[nodiscard]] Decoded<DecodeCost> Measure(std::string_view bytes, const google::protobuf::Descriptor* type,
                                           const RequestLimits& limits, int depth_max = kMessageDepthMax);
 
-// `malformed` is the status code of a syntax error. Clients may retry that one, so a limit never has it.
+// Returns the status for a JSON error. A syntax error gets the code `malformed`. An exceeded limit always gets
+// INVALID_ARGUMENT, because clients may retry after `malformed`.
 [[nodiscard]] net::Status ErrorOfJson(const json::ParseError& error, net::Code malformed);
 
-// Errors: the port has no memory for another large request now.
+// Reserves memory for serving `call`. Errors: the port currently has no memory for another large request.
 [[nodiscard]] Decoded<void> Reserve(net::ServerCall& call, std::size_t bytes);
 
-// Set when serving a request of this size takes more memory than the system allows.
+// Returns an error if serving a request of this size would need more memory than the system allows.
 [[nodiscard]] std::optional<net::Status> ErrorOfLargeRequest(std::size_t bytes, const RequestLimits& limits);
 
-// Runs `work()`, on `aside` if it is slow, and then `then(Decoded<T>)` on the event loop. Slow work of a call that is
-// cancelled meanwhile is skipped or discarded, and `then` gets an error.
+// Runs `work()`, on `executor` if `is_slow` is set, and then calls `then` with its result on the event loop. If the
+// call is cancelled meanwhile, slow work is skipped or its result is discarded, and `then` gets an error.
 template <class Work, class Then>
-void RunOrOffload(io::Executor& aside, const net::Cancelled& cancelled, bool is_slow, Work work, Then then) {
+void RunOrOffload(io::Executor& executor, const net::Cancelled& cancelled, bool is_slow, Work work, Then then) {
   if (!is_slow) return then(work());
   using Result = decltype(work());
   io::Offload(
-      aside,
+      executor,
       [cancelled, work = std::move(work)]() mutable -> Result {
         if (*cancelled) return std::unexpected(ErrorOfCancelled());
         return work();
@@ -69,7 +71,7 @@ void RunOrOffload(io::Executor& aside, const net::Cancelled& cancelled, bool is_
 
 // Parses `json` with one of the parsers of json/request_json.h, and calls `then(Decoded<T>)` on the event loop.
 template <class T, class Then>
-void DecodeJson(io::Executor& aside, const net::Cancelled& cancelled, std::string json, const RequestLimits& limits,
+void DecodeJson(io::Executor& executor, const net::Cancelled& cancelled, std::string json, const RequestLimits& limits,
                 std::expected<T, json::ParseError> (*parse)(std::string_view, const json::CountElement&),
                 net::Code malformed, Then then) {
   if (const auto error = ErrorOfLargeRequest(json.size(), limits)) return then(Decoded<T>(std::unexpected(*error)));
@@ -81,7 +83,7 @@ void DecodeJson(io::Executor& aside, const net::Cancelled& cancelled, std::strin
     if (auto refusal = count.Refusal(false)) return std::unexpected(net::Status{net::Code::kInvalidArgument, *refusal});
     return std::unexpected(ErrorOfJson(parsed.error(), malformed));
   };
-  RunOrOffload(aside, cancelled, is_slow, std::move(work), std::move(then));
+  RunOrOffload(executor, cancelled, is_slow, std::move(work), std::move(then));
 }
 
 }  // namespace metasrv::server

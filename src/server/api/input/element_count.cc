@@ -5,7 +5,8 @@
 namespace metasrv::server {
 namespace {
 
-// A newer client may add fields to a request, and to each of its operations and conditions.
+// Some unknown fields are tolerated, because a newer client may add fields to a request, and to each of its operations
+// and conditions.
 constexpr std::uint64_t kIgnoredPerRequest = 10'000;
 constexpr std::uint64_t kIgnoredPerElement = 4;
 
@@ -28,7 +29,7 @@ std::uint64_t ElementCount::LimitOf(Element element) const {
     case Element::kCondition: return limits_.txn_conditions_max;
     case Element::kExpression: return limits_.txn_expressions_max;
     case Element::kKey: return limits_.read_keys_max;
-    // A well-formed node holds a condition or an expression, which is counted next.
+    // A well-formed predicate node holds a condition or an expression, which is counted right after the node.
     case Element::kPredicateNode: return count(Element::kCondition) + count(Element::kExpression) + kIgnoredPerRequest;
     case Element::kIgnored:
       return kIgnoredPerRequest + kIgnoredPerElement * (count(Element::kOperation) + count(Element::kCondition));

@@ -13,23 +13,24 @@ namespace metasrv::server {
 
 using json::Element;
 
-// Counts the elements of one request against the limits.
+// Counts the elements of one request (operations, conditions, keys and so on) against the request limits.
 class ElementCount {
  public:
-  // `limits` outlive this.
+  // `limits` outlives this object.
   explicit ElementCount(const RequestLimits& limits) : limits_(limits) {}
 
-  // False: the element is beyond its limit.
+  // Counts one element. Returns false if that exceeds the limit for its kind.
   [[nodiscard]] bool Add(Element element);
-  // All elements so far.
+  // Returns the number of elements of all kinds counted so far.
   [[nodiscard]] std::uint64_t total() const { return total_; }
 
-  // The first limit that was exceeded, with the remedy. `is_complete`: the whole request was counted.
+  // Returns an error message, with the remedy, for the first limit that was exceeded. `is_complete` says whether the
+  // whole request was counted.
   [[nodiscard]] std::optional<std::string> Refusal(bool is_complete) const;
 
  private:
   [[nodiscard]] std::uint64_t count(Element element) const { return counts_[static_cast<std::size_t>(element)]; }
-  // 0: no limit.
+  // Returns 0 if there is no limit.
   [[nodiscard]] std::uint64_t LimitOf(Element element) const;
 
   const RequestLimits& limits_;

@@ -19,18 +19,19 @@ using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
 using google::protobuf::io::CodedInputStream;
 
-// The refusal of too many operations names their number. Counting so many takes about 40 ms.
+// Excess operations are counted up to this number, so that the error message can state how many there are. That takes
+// about 40 ms.
 constexpr std::uint64_t kCountedOperationsMax = 5'000'000;
 
 struct FieldLayout;
-// What the scan needs of a message type; a descriptor is too slow to ask for each field.
+// The fields of one message type. The scan caches them, because querying the descriptor for each field is too slow.
 using Layout = std::vector<FieldLayout>;
 
 struct FieldLayout {
   std::uint32_t tag = 0;
-  std::uint64_t slot = 0;  // one bit for each singular field or oneof; 0: repeated
+  std::uint64_t slot = 0;  // a distinct bit for each singular field or oneof, to detect duplicates; 0 if repeated
   std::optional<Element> element;
-  const Layout* child = nullptr;  // null: not a message
+  const Layout* child = nullptr;  // the field's message type; null if the field is not a message
 };
 
 const Descriptor* ChildOf(const FieldDescriptor* field) {
@@ -65,7 +66,7 @@ proto::WireType UnpackedWireType(const FieldDescriptor* field) {
 
 const Layout& LayoutOf(const Descriptor* type) {
   static thread_local std::map<const Descriptor*, Layout> layouts;
-  const auto [place, is_new] = layouts.try_emplace(type);
+  const auto [cached, is_new] = layouts.try_emplace(type);
   for (int i = 0; is_new && i < type->field_count(); ++i) {
     const FieldDescriptor* const field = type->field(i);
     FieldLayout layout{proto::TagOf(field->number(), UnpackedWireType(field)), SlotOf(field), std::nullopt, nullptr};
@@ -73,11 +74,12 @@ const Layout& LayoutOf(const Descriptor* type) {
       layout.element = json::ElementOf(child);
       layout.child = &LayoutOf(child);
     }
-    // No client's request has another list; those of peers are as long as the membership.
+    // Other repeated fields count as ignored elements. Client requests have none, and those in peer requests are no
+    // longer than the membership.
     if (field->is_repeated() && !layout.element) layout.element = Element::kIgnored;
-    place->second.push_back(layout);
+    cached->second.push_back(layout);
   }
-  return place->second;
+  return cached->second;
 }
 
 class Scanner {
@@ -87,43 +89,45 @@ class Scanner {
     in_.PushLimit(static_cast<int>(bytes.size()));
   }
 
-  // Scans up to the limit of the stream or, in a group, up to `end_tag`. `room`: the levels that may still nest.
-  ScanEnd Fields(const Layout& layout, int room, std::uint32_t end_tag = 0) {
-    if (room < 0) return ScanEnd::kTooDeep;
+  // Scans up to the limit of the stream or, in a group, up to `end_tag`. `depth_left` is the number of levels that may
+  // still nest.
+  ScanEnd ScanFields(const Layout& layout, int depth_left, std::uint32_t end_tag = 0) {
+    if (depth_left < 0) return ScanEnd::kTooDeep;
     std::uint64_t seen = 0;
     while (in_.BytesUntilLimit() > 0) {
       const std::uint32_t tag = in_.ReadTagNoLastTag();
       if (tag == 0) return ScanEnd::kMalformed;
       if (tag == end_tag) return ScanEnd::kComplete;
       const auto field = std::ranges::find(layout, tag, &FieldLayout::tag);
-      const ScanEnd end = field == layout.end() ? Unknown(tag, room) : Known(*field, seen, room);
+      const ScanEnd end =
+          field == layout.end() ? ScanUnknownField(tag, depth_left) : ScanKnownField(*field, seen, depth_left);
       if (end != ScanEnd::kComplete) return end;
     }
     return end_tag == 0 ? ScanEnd::kComplete : ScanEnd::kMalformed;
   }
 
  private:
-  ScanEnd Known(const FieldLayout& field, std::uint64_t& seen, int room) {
+  ScanEnd ScanKnownField(const FieldLayout& field, std::uint64_t& seen, int depth_left) {
     if ((seen & field.slot) != 0 && !count_.Add(Element::kIgnored)) return ScanEnd::kStopped;
     seen |= field.slot;
     if (field.element && !count_.Add(*field.element)) {
-      const bool counts_on = field.element == Element::kOperation && count_.total() < kCountedOperationsMax;
-      return counts_on ? Skip(field.tag) : ScanEnd::kStopped;
+      const bool keeps_counting = field.element == Element::kOperation && count_.total() < kCountedOperationsMax;
+      return keeps_counting ? Skip(field.tag) : ScanEnd::kStopped;
     }
     if (field.child == nullptr) return Skip(field.tag);
     int size = 0;
     if (!in_.ReadVarintSizeAsInt(&size) || size > in_.BytesUntilLimit()) return ScanEnd::kMalformed;
     const auto outer = in_.PushLimit(size);
-    const ScanEnd end = Fields(*field.child, room - 1);
+    const ScanEnd end = ScanFields(*field.child, depth_left - 1);
     in_.PopLimit(outer);
     return end;
   }
 
-  ScanEnd Unknown(std::uint32_t tag, int room) {
+  ScanEnd ScanUnknownField(std::uint32_t tag, int depth_left) {
     if (!count_.Add(Element::kIgnored)) return ScanEnd::kStopped;
     if (proto::WireTypeOf(tag) != proto::WireType::kStartGroup) return Skip(tag);
     const int number = proto::FieldNumberOf(tag);
-    return Fields({}, room - 1, proto::TagOf(number, proto::WireType::kEndGroup));
+    return ScanFields({}, depth_left - 1, proto::TagOf(number, proto::WireType::kEndGroup));
   }
 
   ScanEnd Skip(std::uint32_t tag) {
@@ -140,7 +144,7 @@ class Scanner {
 }  // namespace
 
 ScanEnd ScanWire(std::string_view bytes, const Descriptor* type, int depth_max, ElementCount& count) {
-  return Scanner(bytes, count).Fields(LayoutOf(type), depth_max);
+  return Scanner(bytes, count).ScanFields(LayoutOf(type), depth_max);
 }
 
 }  // namespace metasrv::server

@@ -12,10 +12,12 @@ class Descriptor;
 namespace metasrv::server {
 
 enum class ScanEnd : std::uint8_t {
-  kComplete,   // `count` may still have a refusal: too many operations are counted to the end, for the error text
-  kStopped,    // by `count`
+  // The whole message was scanned. `count` may still have a refusal, because excess operations are counted to the end
+  // for the error message.
+  kComplete,
+  kStopped,    // `count` has exceeded a limit
   kTooDeep,    // messages or groups nest deeper than `depth_max`
-  kMalformed,  // protobuf would not parse it either
+  kMalformed,  // the bytes are not valid protobuf
 };
 
 // Counts the elements of a serialized message of `type` in one pass, without allocating. The `data` of a pb::PeerFrame
