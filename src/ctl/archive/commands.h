@@ -7,7 +7,7 @@
 #include "ctl/sources/options.h"
 #include "ctl/terminal/terminal.h"
 
-// The commands about an archive as a whole (metactl.md §4.19).
+// The commands `backup status`, `backup verify` and `backup prune`, which work on a whole archive (metactl.md §4.19).
 namespace metasrv::ctl {
 
 struct BackupStatusCommand {
@@ -17,13 +17,13 @@ struct BackupStatusCommand {
 
 struct BackupVerifyCommand {
   SourceOptions from;
-  std::optional<std::string> max_age = {};  // a duration
+  std::optional<std::string> max_age = {};  // --max-age: the newest restorable point must not be older
   bool json = false;
 };
 
 struct BackupPruneCommand {
-  SourceOptions from;                    // its `history` is deleted whole
-  std::optional<std::string> keep = {};  // a duration
+  SourceOptions from;                    // if `from.history` is set, that whole history is deleted
+  std::optional<std::string> keep = {};  // --keep: the period that stays restorable, such as "7d"
   bool apply = false;
   bool json = false;
 };

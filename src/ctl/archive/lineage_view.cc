@@ -10,73 +10,75 @@ namespace metasrv::ctl {
 
 namespace {
 
-struct Descent {
+// How one history began, and which history it descends from.
+struct Ancestry {
   const archive::History* history = nullptr;
   const archive::History* parent = nullptr;
-  std::string how;                     // "empty", "restored", "unknown", or an archive::Reason
-  std::optional<LogIndex> index = {};  // the last entry that a restore has taken over
+  std::string how;                     // "empty", "restored", "unknown", or the name of an archive::Reason
+  std::optional<LogIndex> index = {};  // the parent's last entry that the restore included
 };
 
-Descent DescentOf(const archive::Catalog& catalog, const archive::History& history) {
-  Descent descent{&history, ParentOf(catalog, history), std::string(ToString(history.id.reason))};
-  const bool has_sibling = descent.parent != nullptr && descent.parent->id.cluster == history.id.cluster;
-  if (has_sibling || history.id.reason != archive::Reason::kFirst) return descent;
+Ancestry AncestryOf(const archive::Catalog& catalog, const archive::History& history) {
+  Ancestry ancestry{&history, ParentOf(catalog, history), std::string(ToString(history.id.reason))};
+  const bool has_sibling = ancestry.parent != nullptr && ancestry.parent->id.cluster == history.id.cluster;
+  if (has_sibling || history.id.reason != archive::Reason::kFirst) return ancestry;
   const auto origin = catalog.origins.find(history.id.cluster);
   if (origin == catalog.origins.end()) {
-    descent.how = "unknown";
+    ancestry.how = "unknown";
   } else if (const auto& parent = origin->second.parent) {
-    descent.how = "restored";
-    descent.index = parent->index;
+    ancestry.how = "restored";
+    ancestry.index = parent->index;
   } else {
-    descent.how = "empty";
+    ancestry.how = "empty";
   }
-  return descent;
+  return ancestry;
 }
 
-std::vector<Descent> DescentsOf(const archive::Catalog& catalog) {
-  std::vector<Descent> descents;
-  descents.reserve(catalog.histories.size());
-  for (const archive::History& history : catalog.histories) descents.push_back(DescentOf(catalog, history));
-  std::ranges::stable_sort(descents, {}, [](const Descent& one) {
+std::vector<Ancestry> AncestriesOf(const archive::Catalog& catalog) {
+  std::vector<Ancestry> ancestries;
+  ancestries.reserve(catalog.histories.size());
+  for (const archive::History& history : catalog.histories) ancestries.push_back(AncestryOf(catalog, history));
+  std::ranges::stable_sort(ancestries, {}, [](const Ancestry& one) {
     return one.history->intervals.empty() ? WallMillis(UINT64_MAX) : one.history->intervals.front().from().time;
   });
-  return descents;
+  return ancestries;
 }
 
-// How many archived entries of the parent a restore has not taken over.
-std::uint64_t EntriesLeft(const Descent& descent) {
-  if (!descent.index || descent.parent == nullptr || descent.parent->intervals.empty()) return 0;
-  const LogIndex end = descent.parent->intervals.back().to.index;
-  return end.value() - std::min(end, *descent.index).value();
+// Returns how many archived entries of the parent come after the point that was restored.
+std::uint64_t CountUnrestoredEntries(const Ancestry& ancestry) {
+  if (!ancestry.index || ancestry.parent == nullptr || ancestry.parent->intervals.empty()) return 0;
+  const LogIndex end = ancestry.parent->intervals.back().to.index;
+  return end.value() - std::min(end, *ancestry.index).value();
 }
 
-std::string Phrase(const Descent& descent) {
-  if (descent.how == "empty") return "began empty";
-  if (descent.how == "unknown") return "its origin is not recorded";
-  if (descent.how == "diverged") return "began with older data, and lacks the last entries of its parent";
-  if (descent.how == "gap") return "continues after a gap";
-  if (!descent.index) return descent.how == "rekey" ? "continues with another key" : "continues";
-  const std::string entry = "entry " + std::to_string(descent.index->value());
-  if (descent.parent == nullptr) return "began at " + entry + " of a backup or a cluster that is not in this archive";
-  const std::uint64_t left = EntriesLeft(descent);
+std::string DescribeAncestry(const Ancestry& ancestry) {
+  if (ancestry.how == "empty") return "began empty";
+  if (ancestry.how == "unknown") return "its origin is not recorded";
+  if (ancestry.how == "diverged") return "began with older data, and lacks the last entries of its parent";
+  if (ancestry.how == "gap") return "continues after a gap";
+  if (!ancestry.index) return ancestry.how == "rekey" ? "continues with another key" : "continues";
+  const std::string entry = "entry " + std::to_string(ancestry.index->value());
+  if (ancestry.parent == nullptr) return "began at " + entry + " of a backup or a cluster that is not in this archive";
+  const std::uint64_t left = CountUnrestoredEntries(ancestry);
   return "began at " + entry +
          (left == 0 ? ", the end of its parent" : ", and lacks " + std::to_string(left) + " later ones of its parent");
 }
 
-void Draw(const std::vector<Descent>& descents, const Descent& own, const std::string& indent, std::string& text) {
-  text += indent + ShortName(own.history->id) + ": " + Phrase(own) + "\n";
-  for (const Descent& child : descents) {
-    if (child.parent == own.history) Draw(descents, child, std::string(indent.size(), ' ') + "`- ", text);
+void AppendSubtree(const std::vector<Ancestry>& ancestries, const Ancestry& own, const std::string& indent,
+                   std::string& text) {
+  text += indent + ShortName(own.history->id) + ": " + DescribeAncestry(own) + "\n";
+  for (const Ancestry& child : ancestries) {
+    if (child.parent == own.history) AppendSubtree(ancestries, child, std::string(indent.size(), ' ') + "`- ", text);
   }
 }
 
 }  // namespace
 
 std::string LineageText(const archive::Catalog& catalog) {
-  const std::vector<Descent> descents = DescentsOf(catalog);
+  const std::vector<Ancestry> ancestries = AncestriesOf(catalog);
   std::string text = "Lineage:\n";
-  for (const Descent& root : descents) {
-    if (root.parent == nullptr) Draw(descents, root, "  ", text);
+  for (const Ancestry& root : ancestries) {
+    if (root.parent == nullptr) AppendSubtree(ancestries, root, "  ", text);
   }
   return text;
 }
@@ -84,11 +86,11 @@ std::string LineageText(const archive::Catalog& catalog) {
 nlohmann::ordered_json LineageJson(const archive::Catalog& catalog) {
   using Value = nlohmann::ordered_json;
   Value list = Value::array();
-  for (const Descent& descent : DescentsOf(catalog)) {
-    list.push_back({{"history", ShortName(descent.history->id)},
-                    {"began", descent.how},
-                    {"parent", descent.parent != nullptr ? Value(ShortName(descent.parent->id)) : Value(nullptr)},
-                    {"parent_index", descent.index ? Value(descent.index->value()) : Value(nullptr)}});
+  for (const Ancestry& ancestry : AncestriesOf(catalog)) {
+    list.push_back({{"history", ShortName(ancestry.history->id)},
+                    {"began", ancestry.how},
+                    {"parent", ancestry.parent != nullptr ? Value(ShortName(ancestry.parent->id)) : Value(nullptr)},
+                    {"parent_index", ancestry.index ? Value(ancestry.index->value()) : Value(nullptr)}});
   }
   return list;
 }

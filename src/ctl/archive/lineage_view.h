@@ -5,10 +5,10 @@
 
 #include "backup/archive/catalog.h"
 
-// Where each history of an archive came from, for `backup status`.
+// Shows for `backup status` how the histories of an archive descend from each other.
 namespace metasrv::ctl {
 
-// A tree, with each history below its parent.
+// Returns the lineage as an indented tree, with each history below its parent.
 [[nodiscard]] std::string LineageText(const archive::Catalog& catalog);
 [[nodiscard]] nlohmann::ordered_json LineageJson(const archive::Catalog& catalog);
 

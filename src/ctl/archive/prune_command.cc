@@ -19,10 +19,12 @@
 namespace metasrv::ctl {
 namespace {
 
-// A history that was written this lately may have a running cluster, which shows by an upload within the pause.
+// If a history was written within kRecentMillis, its cluster may still be running. Before deleting such a history, the
+// command waits for kUploadPause and checks that no new log object has arrived.
 constexpr std::uint64_t kRecentMillis = 600'000;
 constexpr Duration kUploadPause = Duration::Seconds(5);
 
+// The objects to delete from one history.
 struct Cut {
   const archive::History* history;
   archive::Deletion objects;
@@ -36,28 +38,30 @@ std::vector<archive::FullBackup> FullsOf(const Intervals& intervals) {
   return fulls;
 }
 
-bool RestoresWrites(const archive::History& history) {
+bool HasRestorableWrites(const archive::History& history) {
   return !history.intervals.empty() && history.intervals.back().to.seq > 0;
 }
 
-// Chooses what goes. backup/archive/deletion.h proves that it may.
+// Chooses the objects that `backup prune` deletes. backup/archive/deletion.h checks that each deletion is safe.
 class Pruner {
  public:
   explicit Pruner(const OpenArchive& opened) : archive_(opened), catalog_(opened.catalog()) {}
 
+  // Plans the deletion of the whole history with this tag.
   std::expected<Cuts, std::string> CutHistory(std::uint32_t tag) && {
     Intervals others = IntervalsOf(catalog_, std::nullopt);
     std::erase_if(others, [tag](const archive::Interval* one) { return one->history().tag == tag; });
     for (const archive::History& history : catalog_.histories) {
       if (history.id.tag != tag) continue;
-      if (RestoresWrites(history) && others.empty())
+      if (HasRestorableWrites(history) && others.empty())
         return std::unexpected("no other history can be restored, so this one stays. Use --keep to shorten it");
       RETURN_IF_ERROR(Remove(history, others));
     }
     return std::move(cuts_);
   }
 
-  // A history keeps its last full backup, however old that is, until a cluster with writes has taken its place.
+  // Plans the deletion of all that is not needed to restore the points after `cutoff`. A history keeps its last full
+  // backup, however old, until another cluster has replaced it and has writes of its own.
   std::expected<Cuts, std::string> CutBefore(WallMillis cutoff) && {
     const Intervals ends = FindIntervals(catalog_, {});
     for (const archive::History& history : catalog_.histories) {
@@ -85,6 +89,8 @@ class Pruner {
  private:
   [[nodiscard]] io::ObjectStore& store() const { return archive_.bucket().store; }
 
+  // Returns whether none of `ends`, the intervals that a restore to the end could choose, still depends on `history`. A
+  // restored cluster without writes may be a mere restore drill, so it does not replace its parent.
   [[nodiscard]] bool IsReplaced(const archive::History& history, const Intervals& ends) const {
     const auto needs_it = [&](const archive::Interval* end) {
       const archive::History& own = *std::ranges::find(catalog_.histories, end->history(), &archive::History::id);
@@ -95,7 +101,7 @@ class Pruner {
     return !ends.empty() && std::ranges::none_of(ends, needs_it);
   }
 
-  // All of `ends` if the successor is not known.
+  // Returns those of `ends` that supersede `history`, or all of `ends` if none is known to do so.
   [[nodiscard]] Intervals SuccessorsOf(const archive::History& history, const Intervals& ends) const {
     Intervals successors = ends;
     std::erase_if(successors, [&](const archive::Interval* end) {
@@ -115,8 +121,8 @@ class Pruner {
                                " still grows, so its cluster runs. Stop that cluster, or give it another backup.url");
       }
     }
-    return Add(history,
-               PlanCut(store(), {history.id, std::nullopt, FullsOf(others), RestoresWrites(history)}, read_back()));
+    return Add(history, PlanCut(store(), {history.id, std::nullopt, FullsOf(others), HasRestorableWrites(history)},
+                                read_back()));
   }
 
   CommandResult Add(const archive::History& history, io::Result<archive::Deletion> planned) {
@@ -129,9 +135,10 @@ class Pruner {
     return {};
   }
 
+  // Returns a function that verifies the checksums of a full backup, and reads each backup only once.
   archive::ReadBack read_back() {
     return [this](const archive::FullBackup& full) {
-      const auto [known, is_new] = read_.try_emplace(NameOf(full));
+      const auto [known, is_new] = checksum_results_.try_emplace(NameOf(full));
       if (!is_new) return known->second;
       std::ostream& err = archive_.terminal().err;
       err << "    Reading the full backup at " << PointText(full.at) << std::endl;
@@ -144,7 +151,8 @@ class Pruner {
 
   const OpenArchive& archive_;
   const archive::Catalog& catalog_;
-  std::map<std::string, io::Result<void>> read_;  // by name
+  std::map<std::string, io::Result<void>>
+      checksum_results_;  // the result of each checksum verification, by object name
   Cuts cuts_;
 };
 
@@ -182,7 +190,7 @@ nlohmann::ordered_json JsonOf(const Cuts& cuts, bool is_applied) {
   return {{"histories", std::move(histories)}, {"applied", is_applied}};
 }
 
-// A cluster's origin goes with its last history.
+// Deletes the objects of `cuts`. A cluster's origin object is deleted together with the cluster's last history.
 io::Result<void> Apply(const Cuts& cuts, const OpenArchive& opened) {
   Progress progress(opened.terminal(), "Deleting: ", "objects");
   for (const Cut& cut : cuts) {

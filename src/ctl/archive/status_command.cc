@@ -16,7 +16,7 @@ namespace {
 
 using StatusValue = nlohmann::ordered_json;
 
-// No point between the two can be restored.
+// A range of the log in which no point can be restored. Both bounds are exclusive.
 struct Gap {
   archive::Mark after;
   archive::Mark before;
@@ -25,11 +25,11 @@ struct Gap {
 
 struct HistoryStatus {
   const archive::History* history;
-  std::vector<Gap> gaps;  // before it and in it
+  std::vector<Gap> gaps;  // the gaps before this history and within it
 };
 using ClusterStatus = std::vector<HistoryStatus>;
 
-const char* WhyBegun(archive::Reason reason) {
+const char* DescribeStartReason(archive::Reason reason) {
   switch (reason) {
     case archive::Reason::kFirst: return "the cluster was new, restored, or had no archive";
     case archive::Reason::kGap: return "the leader had purged entries that were not archived";
@@ -39,12 +39,12 @@ const char* WhyBegun(archive::Reason reason) {
   return "";
 }
 
-// `previous`: the end of the cluster's last interval so far.
+// `previous` is the end of the cluster's last interval so far. The function advances it to the end of `history`.
 std::vector<Gap> GapsOf(const archive::History& history, std::optional<archive::Mark>& previous) {
   constexpr const char* kMissing = "log objects are missing";
   std::vector<Gap> gaps;
   for (const archive::Interval& interval : history.intervals) {
-    const char* cause = &interval == &history.intervals.front() ? WhyBegun(history.id.reason) : kMissing;
+    const char* cause = &interval == &history.intervals.front() ? DescribeStartReason(history.id.reason) : kMissing;
     if (previous && previous->index < interval.from().index) gaps.push_back({*previous, interval.from(), cause});
     previous = interval.to;
   }
@@ -61,7 +61,7 @@ WallMillis EndTime(const ClusterStatus& cluster) {
   return end;
 }
 
-// The one that has written last comes last.
+// Groups the histories by cluster. The cluster with the newest write comes last.
 std::vector<ClusterStatus> ClustersOf(const archive::Catalog& catalog) {
   std::vector<ClusterStatus> clusters;
   std::optional<archive::Mark> previous;
@@ -76,13 +76,13 @@ std::vector<ClusterStatus> ClustersOf(const archive::Catalog& catalog) {
   return clusters;
 }
 
-// 0 if the cluster's clock is ahead.
+// Returns 0 if `time` is in the future, which happens when the cluster's clock is ahead.
 std::uint64_t AgeMillis(WallMillis time, WallMillis now) { return now.value() - std::min(now, time).value(); }
 
 void PrintHistory(const HistoryStatus& status, WallMillis now, std::ostream& out) {
   const archive::History& history = *status.history;
   const auto& key_id = history.id.key_id;
-  out << "  History " << ShortName(history.id) << "\n    Began: " << WhyBegun(history.id.reason)
+  out << "  History " << ShortName(history.id) << "\n    Began: " << DescribeStartReason(history.id.reason)
       << "\n    Encryption: " << (key_id ? "key " + archive::KeyIdText(*key_id) : "none")
       << "\n    Size: " << SizeText(history.bytes) << " in " << history.objects << " objects\n";
   if (history.intervals.empty()) out << "    Restorable: nothing, because no full backup is complete\n";
@@ -136,7 +136,7 @@ std::uint64_t BytesOf(const archive::Catalog& catalog) {
   return bytes;
 }
 
-// `end`: what a restore without a target takes; null if it would refuse.
+// `end` is the interval that a restore without a target would choose, or null if such a restore would be refused.
 void PrintArchive(const archive::Catalog& catalog, const archive::Interval* end, WallMillis now, std::ostream& out) {
   for (const ClusterStatus& cluster : ClustersOf(catalog)) {
     out << "Cluster " << ClusterText(cluster.front().history->id.cluster) << "\n";

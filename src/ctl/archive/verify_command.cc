@@ -17,20 +17,20 @@
 namespace metasrv::ctl {
 namespace {
 
-// What a replay has shown to be restorable.
+// A range of log entries that a replay has shown to be restorable.
 struct VerifiedRange {
   archive::FullBackup base;
   LogIndex to_index;
   WallMillis to_time;
 };
 
-// Why some points cannot be restored.
+// A finding of `backup verify`: the reason why some points cannot be restored.
 struct RestoreObstacle {
   std::string text;
-  // It is void if these have expired meanwhile.
+  // The fields below identify the affected objects. The finding is dropped if retention has deleted them meanwhile.
   std::optional<archive::HistoryId> history{};
-  std::optional<LogIndex> after{};  // the entries after this one
-  std::optional<std::uint64_t> full_tag{};
+  std::optional<LogIndex> after{};          // set if the log entries after this index are affected
+  std::optional<std::uint64_t> full_tag{};  // set if the full backup with this tag is affected
 };
 
 bool HasExpired(const RestoreObstacle& finding, const archive::Catalog& catalog) {
@@ -43,7 +43,8 @@ bool HasExpired(const RestoreObstacle& finding, const archive::Catalog& catalog)
   });
 }
 
-// A full backup can arrive before the log objects that lead to it. They are missing only if they do not follow.
+// A full backup can be uploaded before the log objects that lead up to it, which looks like a gap. This function waits
+// for those objects, so that they are reported as missing only if they do not arrive.
 CommandResult AwaitLogs(OpenArchive& opened, const std::string& url) {
   bool has_waited = false;
   for (const archive::History& history : opened.catalog().histories) {
@@ -57,7 +58,8 @@ CommandResult AwaitLogs(OpenArchive& opened, const std::string& url) {
   return has_waited ? opened.List(url) : CommandResult();
 }
 
-// Reads every object that a restore may need. Errors: only those of the temporary state; all else is a finding.
+// Implements `backup verify`: reads every object that a restore may need.
+// Errors: only failures of the temporary state. A problem of the archive is recorded as a finding instead.
 class ArchiveVerifier {
  public:
   ArchiveVerifier(OpenArchive& opened, std::string temp_dir)
@@ -90,7 +92,7 @@ class ArchiveVerifier {
     return {};
   }
 
-  // Retention may have deleted objects while they were read. Lists the archive again.
+  // Lists the archive again, and drops the findings about objects that retention has deleted during the verification.
   CommandResult DropExpiredFindings(const std::string& url) {
     if (std::ranges::none_of(findings_, [](const RestoreObstacle& finding) { return finding.history.has_value(); }))
       return {};
@@ -100,7 +102,7 @@ class ArchiveVerifier {
     return {};
   }
 
-  // `now`: when the archive was listed.
+  // Adds a finding if the newest restorable point is older than `age_max`. `now` is when the archive was listed.
   void CheckAge(Duration age_max, WallMillis now) {
     if (ranges_.empty()) return;
     const std::uint64_t end = std::ranges::max(ranges_, {}, &VerifiedRange::to_time).to_time.value();
@@ -119,7 +121,7 @@ class ArchiveVerifier {
       out << "Restorable: history " << ShortName(base.history) << ": " << PointText(base.at) << " to "
           << PointText(index, time) << "\n";
     }
-    out << "FullBackups: " << good_fulls_ << "\nEntries: " << entries_ << "\nStateHashes: " << hashes_
+    out << "FullBackups: " << valid_full_backups_ << "\nEntries: " << entries_ << "\nStateHashes: " << hashes_
         << "\nFindings: " << findings_.size() << "\n";
   }
 
@@ -133,7 +135,7 @@ class ArchiveVerifier {
     auto findings = nlohmann::ordered_json::array();
     for (const RestoreObstacle& finding : findings_) findings.push_back(finding.text);
     return {{"restorable", std::move(ranges)},
-            {"full_backups", good_fulls_},
+            {"full_backups", valid_full_backups_},
             {"entries", entries_},
             {"state_hashes", hashes_},
             {"findings", std::move(findings)}};
@@ -147,6 +149,7 @@ class ArchiveVerifier {
   }
 
  private:
+  // Returns whether `history` has the newest writes of its cluster, so that no other history can restore them.
   [[nodiscard]] bool HoldsCurrentState(const archive::History& history) const {
     return history.log_end && std::ranges::none_of(archive_.catalog().histories, [&](const archive::History& other) {
              if (other.id.cluster != history.id.cluster || other.intervals.empty()) return false;
@@ -158,13 +161,14 @@ class ArchiveVerifier {
     err_ << "    Replaying " << IntervalText(interval) << std::endl;
     for (std::span<const archive::FullBackup> fulls = interval.fulls; !fulls.empty();) {
       ASSIGN_OR_RETURN(const auto covered, ReplayFrom(interval, fulls));
-      for (const archive::FullBackup& full : fulls.subspan(1, covered - 1)) Read(full);
+      for (const archive::FullBackup& full : fulls.subspan(1, covered - 1)) CheckReadable(full);
       fulls = fulls.subspan(covered);
     }
     return {};
   }
 
-  // Replays from the first of `fulls`. Returns how many of them need no replay of their own, at least 1.
+  // Replays from the first of `fulls`. Returns how many of `fulls` this replay covers (at least 1); the others need a
+  // replay of their own.
   std::expected<std::size_t, std::string> ReplayFrom(const archive::Interval& interval,
                                                      std::span<const archive::FullBackup> fulls) {
     const archive::FullBackup& base = fulls.front();
@@ -172,12 +176,12 @@ class ArchiveVerifier {
                                   [this](const archive::TimedEntry&, const sm::Applied&) { ++entries_; });
     if (state) {
       const restore::Replayed& replayed = (*state)->replayed();
-      ++good_fulls_;
+      ++valid_full_backups_;
       hashes_ += replayed.hashes_compared;
       for (const std::string& name : replayed.mismatches) {
         AddFinding({"'" + name + "' records another state hash than the replay has there"});
       }
-      // The newest full backup may lead to the recorded hash where this one does not.
+      // The replay has missed the last recorded hash. A replay from the newest full backup may still match it.
       if (!replayed.has_last_hash_matched) return std::max<std::size_t>(fulls.size() - 1, 1);
       ranges_.push_back({base, interval.to.index, interval.to.time});
       return fulls.size();
@@ -189,24 +193,25 @@ class ArchiveVerifier {
       return 1;
     }
     AddFinding({failure.error.detail, base.history, failure.last_good_index});
-    ++good_fulls_;
+    ++valid_full_backups_;
     ranges_.push_back({base, failure.last_good_index, std::max(base.at.time, failure.last_good_time)});
     return std::ranges::count_if(fulls, [&](const auto& full) { return full.at.index <= failure.last_good_index; });
   }
 
-  // A replay from an older full backup has passed this one, so no point depends on it.
-  void Read(const archive::FullBackup& full) {
+  // Checks that `full` is readable. A failure is only a warning, because a replay from an older full backup has already
+  // covered every point after `full`.
+  void CheckReadable(const archive::FullBackup& full) {
     io::Result<void> read;
     {
       Progress progress(archive_.terminal(), "Full backup: ", "lines");
       read = restore::ReadFull(archive_.bucket(), full, nullptr, *archive_.terminal().workers.Start("archive-read"),
                                [&] { progress.Advance([] { return std::nullopt; }); });
     }
-    if (read) ++good_fulls_;
+    if (read) ++valid_full_backups_;
     if (!read) PrintOneLine(err_, "WARN: " + read.error().detail + "; a restore takes the full backup before it");
   }
 
-  // Two replays may fail at the same object.
+  // Ignores a duplicate, because two replays may fail at the same object.
   void AddFinding(RestoreObstacle finding) {
     if (std::ranges::count(findings_, finding.text, &RestoreObstacle::text) == 0)
       findings_.push_back(std::move(finding));
@@ -217,7 +222,7 @@ class ArchiveVerifier {
   const std::string temp_dir_;
   std::vector<VerifiedRange> ranges_;
   std::vector<RestoreObstacle> findings_;
-  std::uint64_t good_fulls_ = 0;
+  std::uint64_t valid_full_backups_ = 0;
   std::uint64_t entries_ = 0;
   std::uint64_t hashes_ = 0;
 };
@@ -233,7 +238,7 @@ CommandResult Execute(const BackupVerifyCommand& command, const Backends& backen
   ASSIGN_OR_RETURN(const auto tag, HistoryOf(source, opened->catalog()));
   const std::string temp_dir = source.temp_dir.value_or(terminal.temp_dir);
   terminal.err << "\nVerify:\n    From: " << source.url << "\n";
-  SayTempDir(temp_dir, terminal);
+  PrintTempDir(temp_dir, terminal);
   RETURN_IF_ERROR(AwaitLogs(*opened, source.url));
   ArchiveVerifier verifier(*opened, temp_dir);
   for (const archive::History& history : opened->catalog().histories) {

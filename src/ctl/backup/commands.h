@@ -21,7 +21,7 @@ namespace metasrv::ctl {
 
 struct ExportCommand {
   std::string grpc_address;
-  std::optional<std::string> raft_dir;  // set: from this directory instead of a running node
+  std::optional<std::string> raft_dir;  // if set, export this directory instead of a running node
   std::optional<std::uint64_t> chunk_size;
   std::string db;  // file to write; empty: standard output
   std::uint64_t id = 0;
@@ -29,7 +29,7 @@ struct ExportCommand {
   bool allow_stale = false;
   SourceOptions from = {};
   bool json = false;
-  bool salvage = false;  // of `raft_dir`: all that is readable, even if that is not everything
+  bool salvage = false;  // export what is readable in `raft_dir`, even if it is incomplete
 };
 struct ImportCommand {
   std::string raft_dir;
@@ -40,21 +40,23 @@ struct ImportCommand {
 struct RestoreCommand {
   std::string db;  // file to read; empty: standard input
   std::vector<std::string> initial_cluster;
-  std::vector<std::string> raft_dirs;        // "<id>=<directory>" of each node to prepare, or ...
-  std::optional<std::string> raft_dir_root;  // ... below which every member gets "meta<id>"
+  std::vector<std::string> raft_dirs;  // "<id>=<directory>" for each node to prepare
+  // An alternative to `raft_dirs`: each member gets a folder below this directory, named "meta<id>" or as in `members`.
+  std::optional<std::string> raft_dir_root;
   bool overwrite = false;
   bool allow_incomplete = false;
   std::optional<std::uint64_t> bump_seq;
   SourceOptions from = {};
   bool json = false;
-  // These files replace `initial_cluster`. Their parser is the server's, so the caller reads them into `members`.
+  // The members' configuration files, an alternative to `initial_cluster`. This library cannot use the server's
+  // configuration parser, so the caller parses the files into `members`.
   std::vector<std::string> member_files = {};
   std::vector<ConfiguredMember> members = {};
 };
 
 struct VerifyCommand {
   std::string db;                         // file to read; empty: standard input
-  std::optional<std::string> state_hash;  // what it must have
+  std::optional<std::string> state_hash;  // if set, the state hash that the backup must have
   bool json = false;
   SourceOptions from = {};
 };
@@ -64,6 +66,7 @@ using OpenedRestoreSource = std::expected<std::unique_ptr<RestoreSource>, std::s
 // The directories to prepare, by node.
 using Directories = std::map<NodeId, std::string>;
 
+// The outcome of a successful `restore`, for ReportRestore.
 struct Restored {
   backup::ImportReport report;
   backup::NewCluster cluster;
@@ -71,14 +74,14 @@ struct Restored {
   std::unique_ptr<RestoreSource> source;
 };
 
-// For `restore --db` and `restore --from`. The arguments outlive the results.
+// Open the source of `restore --db` and of `restore --from`, respectively. The arguments must outlive the result.
 [[nodiscard]] OpenedRestoreSource OpenFileSource(const RestoreCommand& command, const Terminal& terminal);
 [[nodiscard]] OpenedRestoreSource OpenPointSource(const RestoreCommand& command, const std::string& temp_dir,
                                                   const Backends& backends, const Terminal& terminal);
 // `restore --members` records the new cluster's id in its --raft-dir-root, for `wait-ready --restored`.
 [[nodiscard]] CommandResult WriteRestoredCluster(io::FileSystem& files, const std::string& root, ClusterId cluster);
 [[nodiscard]] std::expected<ClusterId, std::string> ReadRestoredCluster(io::FileSystem& files, const std::string& root);
-// What was restored, and what the operator does next.
+// Prints what was restored, and the operator's next steps.
 void ReportRestore(const RestoreCommand& command, const Restored& restored, const Terminal& terminal);
 
 [[nodiscard]] CommandResult Execute(const RestoreCommand& command, const Backends& backends, const Terminal& terminal);

@@ -10,7 +10,7 @@ namespace metasrv::ctl {
 struct ConfiguredMember {
   NodeId id;
   Endpoint raft_address;
-  std::string name;  // of its folder, below `nodes` of `init` and below --raft-dir-root of `restore`
+  std::string name;  // the member's folder name below `nodes` (`init`) or --raft-dir-root (`restore`)
 };
 
 }  // namespace metasrv::ctl

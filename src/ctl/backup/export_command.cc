@@ -13,7 +13,7 @@
 namespace metasrv::ctl {
 namespace {
 
-// Passes the entries on and says which of them a backup can not show.
+// Passes log entries through, and warns of each entry whose command cannot be parsed and so cannot be exported.
 class CheckedEntries final : public io::EntryCursor {
  public:
   CheckedEntries(std::unique_ptr<io::EntryCursor> entries, const Terminal& terminal)
@@ -34,7 +34,7 @@ class CheckedEntries final : public io::EntryCursor {
  private:
   std::unique_ptr<io::EntryCursor> entries_;
   const Terminal& terminal_;
-  pb::Command command_;  // keeps its memory between entries
+  pb::Command command_;  // a member, so that its memory is reused between entries
 };
 
 struct DirectorySource {
@@ -44,11 +44,11 @@ struct DirectorySource {
 
 DirectorySource EmptySource() { return {{NodeId(0), {}, {}, {}, nullptr, std::make_shared<sm::MemStore>()}}; }
 
-std::unexpected<std::string> Corrupt(const std::string& damage, const ExportCommand& command) {
-  return std::unexpected(damage + "; save what is readable with `" + SalvageCommand(*command.raft_dir) + "`");
+std::unexpected<std::string> Corrupt(const std::string& corruption, const ExportCommand& command) {
+  return std::unexpected(corruption + "; save what is readable with `" + SalvageCommand(*command.raft_dir) + "`");
 }
 
-// Adds to `losses` what a salvage lacks.
+// Loads `directory` for an export. With --salvage, a description of each unreadable part is appended to `losses`.
 std::expected<DirectorySource, std::string> SourceOf(OfflineDirectory& directory, const ExportCommand& command,
                                                      const Terminal& terminal, std::vector<std::string>& losses) {
   const OfflineDirectory::OnLoss on_loss = [&losses](const std::string& loss) { losses.push_back(loss); };
@@ -62,7 +62,7 @@ std::expected<DirectorySource, std::string> SourceOf(OfflineDirectory& directory
   if (!content->defect.empty() && !command.salvage) return Corrupt(content->defect, command);
   if (!content->defect.empty()) on_loss(content->defect);
   if (!content->warning.empty()) terminal.err << "WARN: " << content->warning << std::endl;
-  // As upstream does: later exports and starts find the id (export-format.md §10.6).
+  // Store the node id, as upstream does, so that later exports and starts find it (export-format.md §10.6).
   if (!content->log.node_id && !command.salvage) {
     if (auto done = directory.SetNodeId(NodeId(command.id)); !done) return std::unexpected(done.error().detail);
   }
@@ -74,7 +74,7 @@ std::expected<DirectorySource, std::string> SourceOf(OfflineDirectory& directory
       content->rows_estimate};
 }
 
-// Null for a directory without data, which stays as it is unless `--id` asks for an id to be stored in it.
+// Returns null for a directory without data, and leaves it untouched, unless `--id` asks to store a node id in it.
 std::expected<std::unique_ptr<OfflineDirectory>, std::string> OpenSource(const ExportCommand& command,
                                                                          const OpenDirectory& open_directory,
                                                                          const Terminal& terminal) {

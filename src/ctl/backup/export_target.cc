@@ -10,7 +10,8 @@
 namespace metasrv::ctl {
 namespace {
 
-// Reads the backup `db` up to its first record, after which its position is known.
+// Reads the backup file `db` into `summary`. Stops at the first key-value record, because the backup's log position is
+// known by then.
 CommandResult ReadSummary(const Terminal& terminal, const std::string& db, backup::Summary& summary) {
   ASSIGN_OR_RETURN(const auto lines, BackupReader::Open(terminal.files, db, terminal.in, terminal.memory));
   backup::LineParser parser;
@@ -33,7 +34,7 @@ CommandResult ExportTarget::Open() {
 CommandResult ExportTarget::OpenWriter() {
   ASSIGN_OR_RETURN(writer_, BackupWriter::Open(terminal_.files, command_.db, terminal_.out));
   if (held_.empty()) return {};
-  held_.pop_back();  // the writer adds the last "\n"
+  held_.pop_back();  // the writer appends the last "\n" itself
   return writer_->Write(std::exchange(held_, {}));
 }
 

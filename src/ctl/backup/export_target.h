@@ -16,25 +16,26 @@ namespace metasrv::ctl {
 // records never replaces a file that has some, and one that may be stale does not replace a newer file.
 class ExportTarget {
  public:
-  // Both outlive the target.
+  // Both arguments must outlive this object.
   ExportTarget(const ExportCommand& command, const Terminal& terminal) : command_(command), terminal_(terminal) {}
 
-  // Called once, first.
+  // Must be called once, before any line is written.
   [[nodiscard]] CommandResult Open();
-  // The source may lack acknowledged writes. Called before the first line.
+  // Records that the source may lack acknowledged writes. Must be called before the first line is written.
   void MarkUnconfirmed() { is_unconfirmed_ = true; }
-  // `line` is the text of `record`.
+  // Writes one line. `line` is the serialized form of `record`.
   [[nodiscard]] CommandResult Write(const backup::Record& record, std::string_view line);
-  // Writes every line of `source`, and shows progress. Returns their number.
+  // Writes every line of `source`, and shows progress. Returns the number of lines.
   [[nodiscard]] std::expected<std::uint64_t, std::string> WriteAll(backup::Source source, std::uint64_t lines_estimate);
-  // Called once, last.
+  // Must be called once, after the last line.
   [[nodiscard]] CommandResult Finish();
 
-  // `error`, and where the lines so far are.
+  // Returns `error`, extended by the name of the partial file that holds the lines written so far.
   [[nodiscard]] std::unexpected<std::string> Failed(std::string error) const;
 
  private:
-  // Decides whether the export may replace the file, as soon as the lines so far tell.
+  // Decides whether the export may replace the existing file. Called at the first key-value record, when the position
+  // of the export is known, or at the end if there is no such record.
   CommandResult Decide();
   [[nodiscard]] CommandResult CompareWithOldFile(bool may_be_stale) const;
   CommandResult OpenWriter();
@@ -42,8 +43,10 @@ class ExportTarget {
   const ExportCommand& command_;
   const Terminal& terminal_;
   backup::Summary summary_;
-  std::unique_ptr<BackupWriter> writer_;  // null while lines are held back
-  std::string held_;                      // lines for a file that opening would empty, until the decision
+  std::unique_ptr<BackupWriter> writer_;  // null while lines are buffered in `held_`
+  // If opening the output would truncate the existing file, the lines are buffered here until Decide() has allowed
+  // that.
+  std::string held_;
   bool is_unconfirmed_ = false;
   bool is_decided_ = false;
 };

@@ -10,7 +10,7 @@
 namespace metasrv::ctl {
 namespace {
 
-// Empty when the backup shows no sign of being incomplete.
+// Returns why the backup looks incomplete, or an empty string if it does not.
 std::string WhyIncomplete(const backup::Summary& summary) {
   const std::string why = summary.TruncationEvidence();
   if (!why.empty()) return why + ": the backup may be cut short";
@@ -40,7 +40,8 @@ class FileRestoreSource final : public RestoreSource {
       if (!command_.allow_incomplete) return refused(why + ". To restore it as it is, add --allow-incomplete");
       terminal_.err << "WARN: " << why << std::endl;
     }
-    // Editors and a shell's $(...) drop it. A cut within a line does not parse, so the import has refused that.
+    // A missing final line feed is only a warning, because editors and a shell's $(...) drop it. A file that is
+    // truncated within a line does not parse, so the import has already refused it.
     if (lines_->ends_within_a_line()) {
       terminal_.err << "WARN: the last line of the backup is complete but has no line feed: check that no lines are "
                        "missing after it"

@@ -34,7 +34,7 @@ class PointRestoreSource final : public RestoreSource {
     return refused(written ? ToString(report.error()) : written.error());
   }
 
-  // By index, because a time may be relative, and the end of an archive moves.
+  // Names the point by its log index, because a time may be relative and the end of an archive keeps moving.
   std::vector<std::string> SourceArguments() const override {
     std::vector<std::string> arguments = {"--from", command_.from.url};
     arguments.insert(arguments.end(), provenance_.arguments.begin(), provenance_.arguments.end());
@@ -63,6 +63,7 @@ class PointRestoreSource final : public RestoreSource {
   }
 
  private:
+  // Sets `bump_` to --bump-seq, or by default so that the restored cluster continues above all seqs of the source.
   CommandResult ChooseBump() {
     if (command_.bump_seq) {
       bump_ = *command_.bump_seq;
@@ -99,7 +100,7 @@ class PointRestoreSource final : public RestoreSource {
   const Terminal& terminal_;
   restore::Replayed replayed_;
   Provenance provenance_;
-  std::uint64_t bump_ = 0;
+  std::uint64_t bump_ = 0;  // the amount that is added to the restored state's last seq
 };
 
 }  // namespace

@@ -17,7 +17,7 @@ namespace {
 
 constexpr const char* kClusterIdFile = "cluster-id";
 
-// The commands that restore the members which have no directory here.
+// Returns the command lines that restore the other members, for which this run has prepared no directory.
 std::vector<std::string> CommandsElsewhere(const backup::NewCluster& cluster, const Directories& directories,
                                            const RestoreCommand& command, const RestoreSource& source) {
   std::string common = "databend-metactl restore";
@@ -49,8 +49,8 @@ nlohmann::ordered_json RestoreJson(const backup::ImportReport& report, const Dir
   return result;
 }
 
-void SayResult(const backup::ImportReport& report, const Directories& directories, const RestoreSource& source,
-               std::ostream& out) {
+void PrintResult(const backup::ImportReport& report, const Directories& directories, const RestoreSource& source,
+                 std::ostream& out) {
   for (const auto& [id, path] : directories) out << "Restored: id=" << id.value() << " raft-dir=" << path << "\n";
   out << "Records: " << report.record_count
       << "\nLastApplied: " << (report.last_applied ? ToString(*report.last_applied) : "None")
@@ -58,14 +58,14 @@ void SayResult(const backup::ImportReport& report, const Directories& directorie
   out << source.ResultText(report);
 }
 
-void SayStepsWithConfigurations(const std::string& root, std::ostream& out) {
+void PrintStepsWithConfigurations(const std::string& root, std::ostream& out) {
   out << "\nThe cluster is unchanged so far. Stop all nodes, give each its df_meta as \"Restore\" in the manual shows, "
          "and start them. This then proves that they serve the restored state:\n"
       << "  databend-metactl wait-ready --restored " << ShellWord(root) << "\n";
 }
 
-void SayStepsWithFlags(const backup::NewCluster& cluster, const Directories& directories,
-                       const std::vector<std::string>& elsewhere, std::ostream& out) {
+void PrintStepsWithFlags(const backup::NewCluster& cluster, const Directories& directories,
+                         const std::vector<std::string>& elsewhere, std::ostream& out) {
   if (!elsewhere.empty()) {
     out << "\nRestore the other members from the same backup, where they are:\n";
     for (const std::string& line : elsewhere) out << "  " << line << "\n";
@@ -103,11 +103,11 @@ void ReportRestore(const RestoreCommand& command, const Restored& restored, cons
   if (command.json) {
     terminal.out << JsonLine(RestoreJson(report, directories, elsewhere, *source));
   } else {
-    SayResult(report, directories, *source, terminal.out);
+    PrintResult(report, directories, *source, terminal.out);
     if (command.members.empty()) {
-      SayStepsWithFlags(cluster, directories, elsewhere, terminal.out);
+      PrintStepsWithFlags(cluster, directories, elsewhere, terminal.out);
     } else {
-      SayStepsWithConfigurations(*command.raft_dir_root, terminal.out);
+      PrintStepsWithConfigurations(*command.raft_dir_root, terminal.out);
     }
   }
   if (const std::string note = source->Note(); !note.empty()) terminal.err << "NOTE: " << note << std::endl;

@@ -11,25 +11,25 @@ namespace metasrv::ctl {
 
 class ThreadedSink;
 
-// What `restore` makes a cluster of: a backup file, or a point of any source.
+// The data from which `restore` builds a new cluster: a backup file (--db), or a point in time of any source (--from).
 class RestoreSource {
  public:
   virtual ~RestoreSource() = default;
 
-  // The lines that name it in the command's preamble.
+  // Returns the lines that describe this source at the start of the command's output.
   [[nodiscard]] virtual std::string Preamble() const = 0;
-  // Writes the content of a member of `cluster` to `sink`. Called once, before those below.
+  // Writes the data of one member of `cluster` to `sink`. Must be called once, before any of the methods below.
   [[nodiscard]] virtual std::expected<backup::ImportReport, std::string> Import(ThreadedSink& sink,
                                                                                 const backup::NewCluster& cluster) = 0;
 
-  // The arguments with which another machine restores a member of the same cluster: those that name the source, and
-  // those that follow the members.
+  // These return the arguments with which another machine restores a member of the same cluster. SourceArguments() name
+  // the source and precede --initial-cluster; OtherArguments() follow it.
   [[nodiscard]] virtual std::vector<std::string> SourceArguments() const = 0;
   [[nodiscard]] virtual std::vector<std::string> OtherArguments() const = 0;
-  // What it adds to the result: lines, and members of the JSON object.
+  // These return what this source adds to the command's result, as lines of text or as members of the JSON object.
   [[nodiscard]] virtual std::string ResultText(const backup::ImportReport& report) const = 0;
   virtual void AddResult(nlohmann::ordered_json& result) const = 0;
-  // For standard error; may be empty.
+  // Returns a note for the operator, which is printed on standard error. It may be empty.
   [[nodiscard]] virtual std::string Note() const = 0;
 };
 

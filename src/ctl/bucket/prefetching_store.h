@@ -12,11 +12,12 @@
 
 namespace metasrv::ctl {
 
-// Fetches the objects that a reader is about to ask for, several at a time: a replay reads thousands of small ones, and
-// each takes a round trip. A failed prefetch is dropped, and the reader's own call goes to the store. For one reader.
+// Fetches the objects that a reader is about to ask for, several at a time, because a replay reads thousands of small
+// objects and each takes a round trip. If a prefetch fails, the reader's own Get() goes to the inner store. Only one
+// reader may use this store.
 class PrefetchingStore final : public StoreDecorator {
  public:
-  // It holds the first kObjectBytes of at most kWindow objects.
+  // At most kWindow objects are prefetched at a time, and only the first kObjectBytes of each.
   static constexpr std::size_t kWindow = 32;
   static constexpr std::size_t kObjectBytes = std::size_t{512} << 10U;
 
@@ -28,12 +29,12 @@ class PrefetchingStore final : public StoreDecorator {
 
  private:
   void FillWindow();
-  // None unless `name` is the next object and its prefetch has succeeded.
+  // Returns the prefetched bytes, or nullopt unless `name` is the next object and its prefetch has succeeded.
   [[nodiscard]] std::optional<std::string> Take(const std::string& name);
 
   std::vector<std::string> names_;
-  std::size_t taken_ = 0;
-  std::deque<std::future<io::Result<std::string>>> window_;  // of the names from `taken_` on
+  std::size_t taken_ = 0;                                    // how many of `names_` the reader has consumed
+  std::deque<std::future<io::Result<std::string>>> window_;  // the prefetches of `names_`, from index `taken_`
   io::ThreadWorker worker_{{.name = "prefetch", .threads_max = 16}};
 };
 

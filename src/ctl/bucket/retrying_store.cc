@@ -7,7 +7,7 @@
 namespace metasrv::ctl {
 namespace {
 
-constexpr std::int64_t kPatienceSeconds = 60;
+constexpr std::int64_t kRetrySeconds = 60;
 
 }  // namespace
 
@@ -23,9 +23,9 @@ RetryingStore::Timer RetryingStore::SystemTimer() {
 RetryingStore::RetryingStore(io::ObjectStore& inner, std::ostream& warnings, Timer timer)
     : StoreDecorator(inner),
       warnings_(warnings.rdbuf()),
-      retrier_({std::move(timer.now), std::move(timer.sleep), Duration::Seconds(kPatienceSeconds),
+      retrier_({std::move(timer.now), std::move(timer.sleep), Duration::Seconds(kRetrySeconds),
                 [this](const io::Error& error) {
-                  warnings_ << "WARN: " << error.detail << "; retrying for " << kPatienceSeconds << " s" << std::endl;
+                  warnings_ << "WARN: " << error.detail << "; retrying for " << kRetrySeconds << " s" << std::endl;
                 }}) {}
 
 template <class T>

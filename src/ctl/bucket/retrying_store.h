@@ -10,10 +10,11 @@
 
 namespace metasrv::ctl {
 
-// Retries the reads of a tool for a minute, so that a short outage does not end a long replay. One call at a time.
+// Retries failed reads for a minute, so that a short outage of the object store does not abort a long replay. Calls
+// must not overlap.
 class RetryingStore final : public StoreDecorator {
  public:
-  // Tests replace it.
+  // The source of time for the backoff. Tests pass a fake.
   struct Timer {
     std::function<Instant()> now;
     std::function<void(Duration)> sleep;
@@ -30,7 +31,9 @@ class RetryingStore final : public StoreDecorator {
   template <class T>
   io::Result<T> Retry(const std::function<io::Result<T>()>& call);
 
-  std::ostream warnings_;  // not tied to standard output, which another thread may be writing
+  // A separate stream on the caller's buffer. Unlike std::cerr it is not tied to standard output, which another thread
+  // may be writing.
+  std::ostream warnings_;
   io::Retrier retrier_;
 };
 

@@ -9,11 +9,11 @@
 
 namespace metasrv::ctl {
 
-// Passes every call on to another store.
+// An object store that forwards every call to an inner store. Subclasses override the calls that they change.
 class StoreDecorator : public io::ObjectStore {
  public:
   explicit StoreDecorator(io::ObjectStore& inner) : inner_(inner) {}
-  // A copy of a decorator would skip that decorator.
+  // Copying is deleted because `StoreDecorator(other_decorator)` would copy `other_decorator` instead of wrapping it.
   StoreDecorator(const StoreDecorator&) = delete;
   StoreDecorator& operator=(const StoreDecorator&) = delete;
 

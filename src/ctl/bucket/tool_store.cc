@@ -12,7 +12,7 @@ namespace {
 struct StoreStack {
   StoreStack(std::unique_ptr<io::ObjectStore> inner, std::ostream& warnings)
       : store(std::move(inner)), prefetching(*store), retrying(prefetching, warnings) {}
-  // Prefetches may still wait for the network.
+  // Cancels the prefetches that may still be waiting for the network.
   ~StoreStack() { store->Cancel(); }
   StoreStack(const StoreStack&) = delete;
   StoreStack& operator=(const StoreStack&) = delete;
@@ -22,6 +22,7 @@ struct StoreStack {
   RetryingStore retrying;
 };
 
+// Owns a StoreStack, and forwards every call to its top layer.
 class ToolStore final : public StoreDecorator {
  public:
   explicit ToolStore(std::unique_ptr<StoreStack> stack)

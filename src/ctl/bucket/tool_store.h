@@ -7,7 +7,7 @@
 
 namespace metasrv::ctl {
 
-// `store` as the tool reads it: with prefetching and retries. `warnings` outlives the result.
+// Wraps `store` with the prefetching and retries that the tool uses for archives. `warnings` must outlive the result.
 [[nodiscard]] std::unique_ptr<io::ObjectStore> WithPrefetchAndRetries(std::unique_ptr<io::ObjectStore> store,
                                                                       std::ostream& warnings);
 

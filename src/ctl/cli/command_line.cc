@@ -83,7 +83,7 @@ class Parser {
       return std::unexpected(Refusal(error));
     }
     if (help_as_.is_asked()) return std::unexpected(Message{0, help_as_.Text()});
-    if (auto command = table_.Chosen()) {
+    if (auto command = table_.ParsedCommand()) {
       if (const auto problem = WhyTargetIsUnclear(*command)) return std::unexpected(UsageError(*problem));
       return Invocation{*std::move(command), table_.access(), table_.names_address(), Unused(env_address)};
     }
@@ -310,7 +310,7 @@ class Parser {
     subcommand->app
         ->add_option("--grpc-api-address,--endpoints", subcommand->command.source.cluster_address,
                      "gRPC address of a node; of several histories, its cluster's is read")
-        ->check(NamesAnAddress);
+        ->check(ValidateAddressList);
     CommandTable::AddOutput(subcommand);
   }
 

@@ -6,7 +6,7 @@
 
 namespace metasrv::ctl {
 
-std::string NamesAnAddress(const std::string& list) {
+std::string ValidateAddressList(const std::string& list) {
   return SplitAddresses(list).empty() ? "the value is empty; name a node as <host>:<port>" : "";
 }
 
@@ -15,7 +15,7 @@ CommandTable::CommandTable(CLI::App& app, const client::Context& context) : app_
   access_.DeclareOn(app);
   address_options_.push_back(app.add_option("--grpc-api-address,--endpoints", global_address_,
                                             "gRPC addresses of nodes, with commas [env: METACTL_ENDPOINTS]")
-                                 ->check(NamesAnAddress));
+                                 ->check(ValidateAddressList));
 }
 
 void CommandTable::AddContextOption(CLI::App& app) {
@@ -29,7 +29,8 @@ CLI::Option* CommandTable::AddEndpoints(CLI::App& app, std::string& address) {
   CLI::Option* const option = app.add_option("--grpc-api-address,--endpoints", address,
                                              "gRPC addresses of nodes, with commas [env: METACTL_ENDPOINTS]");
   address_options_.push_back(option);
-  return option->check(NamesAnAddress)->default_str(context_.endpoints.empty() ? kGrpcDefault : context_.endpoints);
+  return option->check(ValidateAddressList)
+      ->default_str(context_.endpoints.empty() ? kGrpcDefault : context_.endpoints);
 }
 
 void CommandTable::AddViaOptions(CLI::App& app, const char* default_admin_address) {
@@ -37,7 +38,7 @@ void CommandTable::AddViaOptions(CLI::App& app, const char* default_admin_addres
   CLI::Option* const admin =
       app.add_option("--admin-api-address", admin_addresses_,
                      "HTTP addresses of nodes instead, with commas; each begins with https:// when the port has TLS");
-  address_options_.push_back(admin->check(NamesAnAddress)->excludes(endpoints));
+  address_options_.push_back(admin->check(ValidateAddressList)->excludes(endpoints));
   if (default_admin_address == nullptr) return;
   if (context_.endpoints.empty()) {
     endpoints->default_str("");
@@ -56,8 +57,8 @@ void CommandTable::AddFormat(CLI::App& app, bool& json) {
       ->excludes("--json");
 }
 
-std::optional<Command> CommandTable::Chosen() {
-  for (const auto& [subcommand, make] : makers_) {
+std::optional<Command> CommandTable::ParsedCommand() {
+  for (const auto& [subcommand, make] : command_builders_) {
     if (subcommand->parsed()) return make();
   }
   return std::nullopt;
@@ -87,7 +88,7 @@ void CommandTable::FillAddress(std::string& address) {
   address = global_address_.value_or(context_.endpoints.empty() ? kGrpcDefault : context_.endpoints);
 }
 
-// A CA in the context stands for https://.
+// Prepends "https://" to an address without a scheme if the context has a CA certificate.
 std::string CommandTable::WithScheme(const std::string& admin_address) const {
   const bool has_tls = !context_.admin_access.value_or(context_.access).tls_ca.empty();
   return (has_tls && !admin_address.contains("://") ? "https://" : "") + admin_address;
@@ -105,7 +106,8 @@ Via CommandTable::ChosenVia() {
   for (const std::string& address : SplitAddresses(admin_addresses_))
     via.endpoints.push_back({.admin = WithScheme(address)});
   if (!via.endpoints.empty()) return via;
-  // Releases up to 5 took the --endpoints of the commands with a default admin address for admin ports.
+  // In releases up to 5, the commands that have a default admin address read --endpoints as admin ports. For
+  // compatibility, each address of such a command is tried as both kinds of port.
   const bool may_be_admin = default_admin_address_ != nullptr && !endpoints_.empty();
   FillAddress(endpoints_);
   for (const std::string& address : SplitAddresses(endpoints_)) {

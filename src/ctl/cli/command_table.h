@@ -14,10 +14,12 @@ namespace metasrv::ctl {
 
 inline constexpr const char* kGrpcDefault = "127.0.0.1:9191";
 
-// A validator that refuses a list without an address: an empty shell variable must not select the context's cluster.
-[[nodiscard]] std::string NamesAnAddress(const std::string& list);
+// A CLI11 validator that refuses a list without any address, so that an empty shell variable does not silently select
+// the context's cluster.
+[[nodiscard]] std::string ValidateAddressList(const std::string& list);
 
-// The declared subcommands, and the options that many of them share. CLI11 fills the commands while it parses.
+// Holds the declared subcommands, and adds the options that many of them share. CLI11 fills in each command's struct
+// while it parses the arguments.
 class CommandTable {
  public:
   template <class T>
@@ -26,10 +28,10 @@ class CommandTable {
     T command;
   };
 
-  // Both outlive this.
+  // Both arguments must outlive the table.
   CommandTable(CLI::App& app, const client::Context& context);
 
-  // The result lives as long as the table.
+  // Declares a subcommand, below `group` if that is given. The result lives as long as the table.
   template <class T>
   Declared<T>* Add(const std::string& name, const std::string& description, T defaults, CLI::App* group = nullptr) {
     CLI::App& parent = group != nullptr ? *group : app_;
@@ -39,7 +41,7 @@ class CommandTable {
     || requires { &T::via; };
     if (kCallsNodes) access_.DeclareOn(*declared->app);
     if (kCallsNodes || requires { &T::from; }) AddContextOption(*declared->app);
-    makers_.emplace_back(declared->app, [this, declared]() -> Command {
+    command_builders_.emplace_back(declared->app, [this, declared]() -> Command {
       FillDefaults(declared->command);
       return declared->command;
     });
@@ -54,24 +56,25 @@ class CommandTable {
     AddEndpoints(*subcommand->app, subcommand->command.grpc_address);
     AddOutput(subcommand);
   }
-  // For commands that call an admin port. Without an address or a context they call `default_admin_address`, or if
-  // that is null the default gRPC address.
+  // Adds the address options of a command that calls an admin port. Without an address or a context, the command calls
+  // `default_admin_address`, or the default gRPC address if `default_admin_address` is null.
   template <class T>
   void AddVia(Declared<T>* subcommand, const char* default_admin_address = nullptr) {
     AddViaOptions(*subcommand->app, default_admin_address);
     AddOutput(subcommand);
   }
-  // For commands that print a result.
+  // Adds --output and --json if the command has a `json` field.
   template <class T>
   static void AddOutput(Declared<T>* subcommand) {
     if constexpr (requires { subcommand->command.json; }) AddFormat(*subcommand->app, subcommand->command.json);
   }
 
-  // After parsing. None: the arguments name no command.
-  [[nodiscard]] std::optional<Command> Chosen();
+  // Returns the command that the parsed arguments name, with its defaults filled in, or nullopt if they name none.
+  [[nodiscard]] std::optional<Command> ParsedCommand();
   [[nodiscard]] std::optional<std::string> ContextFile() const;
   [[nodiscard]] const client::AccessFlags& access() const { return access_; }
   [[nodiscard]] const std::optional<std::string>& global_address() const { return global_address_; }
+  // Returns whether the command line has an option with a node's address.
   [[nodiscard]] bool names_address() const;
   [[nodiscard]] bool has_used_default_address() const { return has_used_default_address_; }
 
@@ -81,13 +84,14 @@ class CommandTable {
   void AddViaOptions(CLI::App& app, const char* default_admin_address);
   static void AddFormat(CLI::App& app, bool& json);
 
-  // A global address serves every subcommand that was given none (metactl.md §3). The context comes after it.
+  // A subcommand without an address of its own uses the global option (metactl.md §3), and then the context's
+  // endpoints.
   template <class T>
   void FillDefaults(T& command) {
     if constexpr (requires { command.source; }) {
       std::string& named = command.source.cluster_address;
       if constexpr (requires { command.grpc_address; }) named = command.grpc_address;
-      // The context's cluster need not have written another source.
+      // The context's endpoints apply only to the context's archive: another source may belong to another cluster.
       SourceOptions& from = command.source.from;
       if (from.url.empty()) from.url = context_.archive;
       if (named.empty()) named = global_address_.value_or(from.url == context_.archive ? context_.endpoints : "");
@@ -106,12 +110,13 @@ class CommandTable {
   const client::Context& context_;
   client::AccessFlags access_;
   std::optional<std::string> global_address_;
-  std::string endpoints_;  // of a subcommand with a Via, as is the next
-  std::string admin_addresses_;
+  std::string endpoints_;        // --endpoints of a subcommand that has a `via` field
+  std::string admin_addresses_;  // --admin-api-address of such a subcommand
   const char* default_admin_address_ = nullptr;
   std::vector<const CLI::Option*> address_options_;
   std::vector<const CLI::Option*> context_options_;
-  std::vector<std::pair<CLI::App*, std::function<Command()>>> makers_;
+  // For each subcommand, the function that returns its Command after parsing.
+  std::vector<std::pair<CLI::App*, std::function<Command()>>> command_builders_;
   bool has_used_default_address_ = false;
 };
 

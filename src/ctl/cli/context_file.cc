@@ -25,24 +25,28 @@ std::string DidYouMean(const std::string& name, const Texts& names) {
   return meant ? "; did you mean " + *meant + "?" : "";
 }
 
-// A string counts as a list of one.
+// Returns the non-empty strings of a TOML value. Where a list is expected, a single string counts as a list of one.
 std::expected<Texts, std::string> TextsOf(const std::string& key, const toml::node& node, bool is_list) {
   Texts texts;
   const auto add = [&texts](const toml::node& item) {
     if (item.is_string() && !item.as_string()->get().empty()) texts.push_back(item.as_string()->get());
   };
   const toml::array* const list = is_list ? node.as_array() : nullptr;
-  list != nullptr ? void(std::ranges::for_each(*list, add)) : add(node);
+  if (list != nullptr) {
+    std::ranges::for_each(*list, add);
+  } else {
+    add(node);
+  }
   if (!texts.empty() && texts.size() == (list != nullptr ? list->size() : 1)) return texts;
   return std::unexpected("`" + key + "` must be " + (is_list ? "a list of strings" : "a string") + ", and not empty");
 }
 
-// Resolves the relative paths of a context file. They begin beside the file itself, so that the files can move
-// together.
+// Resolves the relative paths in a context file against that file's directory, after following symbolic links, so that
+// the files can be moved together.
 class RelativePaths {
  public:
   RelativePaths(io::FileSystem& files, const std::string& context_file)
-      : files_(files), beside_link_(io::ParentOf(context_file)) {
+      : files_(files), link_directory_(io::ParentOf(context_file)) {
     constexpr int kLinksMax = 40;
     std::string path = context_file;
     for (int i = 0; i < kLinksMax; ++i) {
@@ -50,26 +54,27 @@ class RelativePaths {
       if (!target) break;
       path = target->starts_with('/') ? *target : io::JoinPath(io::ParentOf(path), *target);
     }
-    beside_file_ = io::ParentOf(path);
+    file_directory_ = io::ParentOf(path);
   }
 
-  [[nodiscard]] const std::string& directory() const { return beside_file_; }
+  [[nodiscard]] const std::string& directory() const { return file_directory_; }
 
-  // Releases up to 5 looked beside the link, so a file that is only there still counts.
+  // Releases up to 5 resolved against the directory of the symbolic link, so a file that exists only there is still
+  // used.
   [[nodiscard]] std::string Resolve(const std::string& name) const {
     if (name.empty() || name.starts_with('/')) return name;
-    const std::string path = io::JoinPath(beside_file_, name);
-    const std::string by_link = io::JoinPath(beside_link_, name);
+    const std::string path = io::JoinPath(file_directory_, name);
+    const std::string by_link = io::JoinPath(link_directory_, name);
     return !io::Exists(files_, path).value_or(true) && io::Exists(files_, by_link).value_or(false) ? by_link : path;
   }
 
  private:
   io::FileSystem& files_;
-  const std::string beside_link_;
-  std::string beside_file_;
+  const std::string link_directory_;
+  std::string file_directory_;
 };
 
-// Returns `url` with the relative paths of its parameters below `directory`.
+// Returns `url` with `directory` prepended to each relative path in its `credentials_file` and `ca_file` parameters.
 std::string WithFilesBelow(const std::string& directory, std::string url) {
   for (const std::string parameter : {"?credentials_file=", "&credentials_file=", "?ca_file=", "&ca_file="}) {
     const std::size_t found = url.find(parameter);
@@ -131,11 +136,11 @@ std::optional<std::string> DefaultContextFile(const Environment& environment, io
   const auto home = environment.Find("HOME");
   const std::string directory = environment.Find("XDG_CONFIG_HOME").value_or(home ? *home + "/.config" : "");
   const std::string path = directory + "/databend-metactl/context.toml";
-  // A service's user may have a home that it cannot search.
+  // An error counts as "no file", because a service account may lack permission to search its home directory.
   return !directory.empty() && io::Exists(files, path).value_or(false) ? std::optional(path) : std::nullopt;
 }
 
-bool IsAmong(const std::string& some, const std::string& all) {
+bool IsAddressSubset(const std::string& some, const std::string& all) {
   const Texts known = SplitAddresses(all);
   return std::ranges::all_of(SplitAddresses(some),
                              [&](const std::string& one) { return std::ranges::count(known, one) > 0; });
@@ -157,9 +162,10 @@ std::expected<client::Context, std::string> LoadContext(const std::optional<std:
     context = *std::move(read);
     context.file = *path;
   }
-  // A file on the command line names a cluster, and no variable may lead away from it.
+  // A context file on the command line selects a cluster, so environment variables must not redirect to another
+  // cluster.
   const auto endpoints = environment.Find("METACTL_ENDPOINTS");
-  if (endpoints && (!file || context.endpoints.empty() || IsAmong(*endpoints, context.endpoints))) {
+  if (endpoints && (!file || context.endpoints.empty() || IsAddressSubset(*endpoints, context.endpoints))) {
     context.endpoints = *endpoints;
     context.admin_address.clear();
     context.admin_access.reset();

@@ -12,22 +12,24 @@
 
 namespace metasrv::ctl {
 
-// What the tool gets from its process, besides the arguments.
+// What the tool gets from its process besides the arguments.
 struct Environment {
   std::map<std::string, std::string> variables = {};
-  // The context of a node's configuration file. This layer does not know the server's settings.
+  // Builds a context from a node's configuration file. It is injected because this layer does not know the server's
+  // settings.
   std::function<std::expected<client::Context, std::string>(const std::string& path)> read_node = {};
 
   [[nodiscard]] std::optional<std::string> Find(const std::string& name) const;
 };
 
-// The context of metactl.md §1.4: `file`, or else the variables over the file that the environment names. Empty if
-// there is none. Errors: name the file and the key.
+// Loads the context (metactl.md §1.4): the addresses and credentials of a cluster. Without `file`, it reads the file
+// that the environment selects, and METACTL_ variables override that file. Returns an empty context if there is none.
+// Errors: the text names the file and the key.
 [[nodiscard]] std::expected<client::Context, std::string> LoadContext(const std::optional<std::string>& file,
                                                                       const Environment& environment,
                                                                       io::FileSystem& files);
 
-// A warning for each METACTL_ variable that the tool does not know.
+// Returns a warning for each METACTL_ variable that the tool does not know.
 [[nodiscard]] std::vector<std::string> UnknownVariables(const Environment& environment);
 
 }  // namespace metasrv::ctl

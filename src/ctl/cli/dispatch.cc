@@ -53,8 +53,8 @@ class Dispatcher {
   CommandResult operator()(DumpLogCommand& command) const {
     return DumpLog(command, backends_.open_directory, terminal_);
   }
-  // This command waits for every endpoint, so it chooses none.
-  CommandResult operator()(WaitReadyCommand& command) const { return NameContext(Call(command)); }
+  // `wait-ready` waits for every endpoint, so no single node is chosen.
+  CommandResult operator()(WaitReadyCommand& command) const { return WithContextHint(Call(command)); }
 
   template <class T>
   CommandResult operator()(T& command) const {
@@ -84,9 +84,10 @@ class Dispatcher {
     }
   }
 
-  // The context's TLS settings and login also apply to an address on the command line, which its user may not expect.
+  // Appends the name of the context file to an error. The context's TLS settings and login also apply to an address on
+  // the command line, which the user may not expect.
   template <class T>
-  [[nodiscard]] std::expected<T, std::string> NameContext(std::expected<T, std::string> result) const {
+  [[nodiscard]] std::expected<T, std::string> WithContextHint(std::expected<T, std::string> result) const {
     if (result || context_.file.empty() || context_.file == "/dev/null") return result;
     return std::unexpected(result.error() + "\nThe context " + context_.file +
                            " is in effect, with its addresses, TLS settings and login; `-c /dev/null` turns it off.");
@@ -94,10 +95,11 @@ class Dispatcher {
 
   template <class T>
   [[nodiscard]] std::expected<Probe, std::string> Choose(const Via& via) const {
-    return NameContext(ChooseNode(via, kPurposeOf<T>, terminal_));
+    return WithContextHint(ChooseNode(via, kPurposeOf<T>, terminal_));
   }
 
-  // Upstream's commands call a single address at once if there is no context, so that scripts get upstream's errors.
+  // Without a context, the commands that upstream also has call a single address directly, without a probe, so that
+  // scripts get upstream's error messages.
   [[nodiscard]] bool has_context() const { return !context_.file.empty() || !context_.endpoints.empty(); }
 
   template <class T>
@@ -106,7 +108,7 @@ class Dispatcher {
     if (!command.grpc_address.contains(',') && context_.file.empty() && !names_cluster) return {};
     ASSIGN_OR_RETURN(const Probe node, Choose<T>({GrpcAddresses(command.grpc_address)}));
     command.grpc_address = node.address.grpc;
-    if (names_cluster) NameCluster(node, node.address.grpc, terminal_);
+    if (names_cluster) PrintTargetCluster(node, node.address.grpc, terminal_);
     return {};
   }
 
@@ -115,8 +117,8 @@ class Dispatcher {
     const bool is_single = via.endpoints.size() == 1 && !has_context();
     if (is_single && via.endpoints.front().grpc.empty()) return via.endpoints.front().admin;
     ASSIGN_OR_RETURN(const Probe node, Choose<T>(via));
-    ASSIGN_OR_RETURN(std::string address, NameContext(AdminAddressOf(node)));
-    if (kPurposeOf<T>.changes && has_context()) NameCluster(node, address, terminal_);
+    ASSIGN_OR_RETURN(std::string address, WithContextHint(AdminAddressOf(node)));
+    if (kPurposeOf<T>.changes && has_context()) PrintTargetCluster(node, address, terminal_);
     if (!kPurposeOf<T>.needs_leader || node.leads) return address;
     ASSIGN_OR_RETURN(const Overview overview, ReadOverview(address));
     return AdminAddressOfLeader(overview);

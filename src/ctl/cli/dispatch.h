@@ -5,14 +5,14 @@
 #include "ctl/sources/backends.h"
 #include "ctl/terminal/terminal.h"
 
-// From a parsed command to the node that serves it, and to the function that carries it out.
+// Chooses the node that serves a parsed command, and calls the function that executes the command.
 namespace metasrv::ctl {
 
 [[nodiscard]] bool CallsNodes(const Command& command);
-// Whether a command that was parsed without a context would have used one.
+// Returns whether `command`, which was parsed without a context, would have used a context.
 [[nodiscard]] bool NeedsContext(const Command& command);
 
-// Sets `exit_status` for a command that has one besides success and failure.
+// Executes `command`. Sets `exit_status` if the command has more exit statuses than success and failure.
 [[nodiscard]] CommandResult Dispatch(Command command, const client::Context& context, const Backends& backends,
                                      const Terminal& terminal, int& exit_status);
 

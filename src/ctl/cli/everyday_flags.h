@@ -4,7 +4,7 @@
 
 namespace metasrv::ctl {
 
-// `init`, `member`, `wait-ready` and `kv`.
+// Declares the commands `init`, `raft-dir`, `member`, `wait-ready` and `kv`.
 void DeclareEverydayCommands(CommandTable& table);
 
 }  // namespace metasrv::ctl

@@ -13,8 +13,8 @@ namespace metasrv::ctl {
 namespace {
 
 struct CommandHelp {
-  const char* group;    // empty below the top level
-  std::string example;  // begins with the words of the command
+  const char* group;    // the heading in the help; empty for a further example of a listed command
+  std::string example;  // a command line without the program's name
 };
 
 constexpr const char* kCluster = "Cluster";
@@ -74,7 +74,7 @@ const std::vector<CommandHelp>& CommandHelps() {
   return kHelps;
 }
 
-// `words`: of `command`, each followed by a space.
+// Adds the examples to all subcommands of `command`, recursively. `words` is the path to `command`, such as "kv ".
 void AddHelp(CLI::App& command, const std::string& words) {
   for (CLI::App* below : command.get_subcommands([](CLI::App* app) { return !app->get_name().empty(); })) {
     const std::string path = words + below->get_name() + " ";
@@ -87,7 +87,7 @@ void AddHelp(CLI::App& command, const std::string& words) {
   }
 }
 
-// Lists the commands as the table has them, and before the program's own options, which few users need.
+// Lists the commands in the order and groups of CommandHelps(), and before the global options, which few users need.
 class GroupFormatter final : public CLI::Formatter {
  public:
   std::string make_help(const CLI::App* app, std::string name, CLI::AppFormatMode mode) const override {
@@ -102,7 +102,8 @@ class GroupFormatter final : public CLI::Formatter {
     std::string_view last_group;
     for (const auto& [group, example] : CommandHelps()) {
       if (*group == '\0') continue;
-      if (std::exchange(last_group, group) != group) text += std::string("\n") + group + ":\n";
+      if (last_group != group) text += std::string("\n") + group + ":\n";
+      last_group = group;
       text += make_subcommand(app->get_subcommand(example.substr(0, example.find(' '))));
     }
     return text;

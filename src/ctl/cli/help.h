@@ -9,17 +9,17 @@ class App;
 
 namespace metasrv::ctl {
 
-// Puts the declared commands of `program` into groups, and gives each its example.
+// Groups the declared commands of `program` in the help text, and adds an example to each command.
 void AddGroupsAndExamples(CLI::App& program);
 
-// After parsing: the innermost command that the arguments name.
+// Returns the innermost subcommand that the arguments name. Requires: `program` has parsed the arguments.
 [[nodiscard]] const CLI::App& NamedCommand(const CLI::App& program);
-// The subcommand or the option of `command` that `word` may be a misspelling of.
+// Returns the subcommand or option of `command` that `word` is probably a misspelling of.
 [[nodiscard]] std::optional<std::string> LikelyMeant(const CLI::App& command, const std::string& word);
 
-// The end of a usage error: the synopsis of the command that was named, and where its help is.
+// Returns the last lines of a usage error: the synopsis of the named command, and how to get its help.
 [[nodiscard]] std::string ShortUsage(const CLI::App& program);
-// A line with the commands of a group such as `kv`, after a line feed; empty for any other command.
+// For a command group such as `kv`, returns a line feed and the list of its subcommands. Otherwise returns "".
 [[nodiscard]] std::string CommandChoices(const CLI::App& command);
 
 }  // namespace metasrv::ctl

@@ -7,25 +7,27 @@
 #include "ctl/history/commands.h"
 #include "ctl/sources/options.h"
 
-// The flags that name a source. Each function fills its argument while `app` parses.
+// The options that select a source: an archive, a backup file or a data directory. Each Add function declares options
+// on `app`, which store their values in `source` during parsing.
 namespace metasrv::ctl {
 
 inline constexpr const char* kArchiveUrl =
     "URL of the archive, as in backup.url: s3://bucket/prefix or file:///directory";
 
-// An unset shell variable must not select another source.
+// A CLI11 validator that refuses an empty value, so that an unset shell variable does not select another source.
 [[nodiscard]] std::string NotEmpty(const std::string& text);
-// For what ends up in a field that holds text only. Values and names of files may be any bytes.
+// A CLI11 validator for arguments that must be UTF-8, such as keys. Stored values and file names may be any bytes.
 [[nodiscard]] std::string TextOnly(const std::string& text);
 
-// --key-file and --allow-unencrypted.
+// Adds --key-file and --allow-unencrypted.
 std::vector<CLI::Option*> AddKeyOptions(CLI::App* app, SourceOptions& source);
-// Those, with --history and --temp-dir. `temp_dir`: its default, for the help.
+// Adds the key options, --history and --temp-dir. `temp_dir` is the default that the help text shows.
 std::vector<CLI::Option*> AddReplayOptions(CLI::App* app, SourceOptions& source, const std::string& temp_dir);
-// Those, with --from and its point. Returns --from, which without a value means `archive`, unless that is empty.
+// Adds the replay options, --from, --to-time and --to-index, and returns --from. If `archive` is not empty, --from
+// without a value means `archive`.
 CLI::Option* AddSourcePoint(CLI::App* app, SourceOptions& source, const std::string& archive,
                             const std::string& temp_dir);
-// Those of the commands over a cluster's past.
+// Adds the source options of the commands that read a cluster's past: `history`, `get --at`, `diff` and `undo`.
 std::vector<CLI::Option*> AddTimeline(CLI::App* app, TimelineSource& source);
 
 }  // namespace metasrv::ctl

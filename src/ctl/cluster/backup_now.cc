@@ -1,4 +1,4 @@
-// `backup now`: the leader takes a full backup, and any node tells how far it is.
+// `backup now` asks the leader for a full backup, and polls any node until that backup is restorable.
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
@@ -20,10 +20,10 @@ Json FieldOf(const Json& object, const char* name) { return object.contains(name
 
 struct Leader {
   Json term;
-  Json archive;  // as in /v1/cluster/status
+  Json archive;  // the `archive` object of the leader's /v1/cluster/status
 };
 
-// None: no leader answers.
+// Returns the leader with the highest term in the overview of the node at `address`, or nullopt if no leader answers.
 std::expected<std::optional<Leader>, std::string> AskLeader(const std::string& address) {
   ASSIGN_OR_RETURN(const std::string body, client::AdminClient().Get(address, "/v1/cluster/overview"));
   std::optional<Leader> leader;
@@ -36,25 +36,26 @@ std::expected<std::optional<Leader>, std::string> AskLeader(const std::string& a
   return leader;
 }
 
-// Follows one backup. A new leader knows nothing of the order, and gets another one.
+// Requests one full backup and follows its progress. A new leader does not know of the request, so the request is
+// repeated in each new term.
 class BackupWatch {
  public:
   BackupWatch(const std::string& address, const Terminal& terminal) : address_(address), err_(terminal.err) {}
 
-  // The leader's archive, once the backup is restorable.
+  // Returns the leader's archive status once the backup is restorable, and nullopt until then.
   std::expected<std::optional<Json>, std::string> Poll() {
     ASSIGN_OR_RETURN(const auto leader, AskLeader(address_));
     if (!leader) return Wait("the cluster has no leader");
     if (!leader->archive.is_object()) return std::unexpected("the leader has no archive: set `backup.url`");
-    const Json is_ordered = FieldOf(leader->archive, "is_full_backup_ordered");
-    if (!is_ordered.is_boolean())
+    const Json is_requested = FieldOf(leader->archive, "is_full_backup_ordered");
+    if (!is_requested.is_boolean())
       return std::unexpected("the leader runs an older version without this command: upgrade it");
-    if (leader->term != ordered_in_) {
+    if (leader->term != requested_in_term_) {
       RETURN_IF_ERROR(client::AdminClient().Get(address_, "/v1/ctrl/trigger_backup"));
-      ordered_in_ = leader->term;
+      requested_in_term_ = leader->term;
       return std::nullopt;
     }
-    if (is_ordered == false && FieldOf(leader->archive, "is_writer") == true)
+    if (is_requested == false && FieldOf(leader->archive, "is_writer") == true)
       return std::optional<Json>(leader->archive);
     const Json error = FieldOf(leader->archive, "error");
     return Wait(error.is_string() ? error.get<std::string>() : "the leader is writing and reading back the backup");
@@ -64,13 +65,15 @@ class BackupWatch {
 
  private:
   std::optional<Json> Wait(const std::string& state) {
-    if (std::exchange(state_, state) != state) PrintOneLine(err_, "waiting: " + state);
+    const bool has_changed = state_ != state;
+    state_ = state;
+    if (has_changed) PrintOneLine(err_, "waiting: " + state);
     return std::nullopt;
   }
 
   const std::string& address_;
   std::ostream& err_;
-  Json ordered_in_;
+  Json requested_in_term_;  // the term in which the backup was last requested
   std::string state_ = "the leader has accepted the request";
 };
 

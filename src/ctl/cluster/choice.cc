@@ -6,7 +6,7 @@
 namespace metasrv::ctl {
 namespace {
 
-std::string DescribeSilence(std::span<const Probe> probes) {
+std::string DescribeProbeFailures(std::span<const Probe> probes) {
   if (probes.size() == 1) return probes.front().error;
   const auto has_first_error = [&](const Probe& probe) { return probe.error == probes.front().error; };
   if (probes.front().state == Probe::State::kRejected && std::ranges::all_of(probes, has_first_error))
@@ -55,7 +55,7 @@ std::expected<Choice, std::string> Choose(std::span<const Probe> probes, Purpose
                       purpose.needs_leader && probe.leads, !probe.lacks_state, probe.is_member);
   };
   const auto best = std::ranges::max_element(probes, {}, rank);
-  if (!best->has_answered()) return std::unexpected(DescribeSilence(probes));
+  if (!best->has_answered()) return std::unexpected(DescribeProbeFailures(probes));
   const bool has_majority = 2 * CountMembersOf(best->cluster_id, probes) > probes.size();
   if (!conflict.empty() && purpose.changes && !has_majority)
     return std::unexpected(conflict + ". Nothing was changed; name the nodes of one cluster with --endpoints");

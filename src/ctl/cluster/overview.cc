@@ -29,7 +29,7 @@ Member MemberIn(const nlohmann::json& json, const nlohmann::json& report) {
   return member;
 }
 
-// The leader of the highest term knows the voters best; without one, the node that was asked.
+// Takes the set of voters from the leader with the highest term, or without a leader from the node that was asked.
 void AddMembers(const nlohmann::json& members, Overview& overview) {
   for (const nlohmann::json& json : members) {
     const nlohmann::json& report = json.at("report");

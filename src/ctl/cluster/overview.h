@@ -10,48 +10,48 @@
 #include "common/time.h"
 #include "ctl/cluster/choice.h"
 
-// From one node to its cluster: the members, and their admin ports.
+// Reads one node's overview of its cluster, and finds the admin ports of the other members.
 namespace metasrv::ctl {
 
 struct Member {
   std::uint64_t id = 0;
   std::string raft_address = {};
-  bool answers = false;  // the fields below are empty without an answer
+  bool answers = false;  // if false, the fields from the member's own report are empty
   std::string admin_address = {};
   std::string version = {};
   std::uint64_t term = 0;
   std::uint64_t entries = 0;
   std::uint64_t applied = 0;
-  Duration quorum_lost_in = {};    // until it accepts `force-quorum`
-  std::string why_not_ready = {};  // empty: it is ready
-  bool runs_upstream = false;      // which is why it does not answer
+  Duration quorum_lost_in = {};    // the time until the member accepts `force-quorum`
+  std::string why_not_ready = {};  // empty if the member is ready
+  bool runs_upstream = false;      // an upstream node never answers the overview request
 };
 
 struct ClusterFinding {
   std::string code;
   std::string severity;
   std::optional<std::uint64_t> node;
-  std::string text;  // with the remedy
+  std::string text;  // the description, followed by the remedy
 };
 
-// /v1/cluster/overview of one node.
+// One node's response to /v1/cluster/overview.
 struct Overview {
   std::string admin_address = {};
   std::uint64_t self = 0;
-  std::string cluster_id = {};               // empty: not known
-  std::optional<std::uint64_t> leader = {};  // one that answers
+  std::string cluster_id = {};               // empty if unknown
+  std::optional<std::uint64_t> leader = {};  // set only if the leader has answered
   std::set<std::uint64_t> voters = {};
   std::vector<Member> members = {};
   std::vector<ClusterFinding> findings = {};
 
-  // Null: it is no member.
+  // Returns null if `id` is not a member.
   [[nodiscard]] const Member* Find(std::uint64_t id) const;
 };
 
 [[nodiscard]] std::expected<Overview, std::string> ReadOverview(const std::string& admin_address);
 // Requires: `node` has answered.
 [[nodiscard]] std::expected<Overview, std::string> ReadOverview(const Probe& node);
-// Dials the member at its advertised host, and checks that the address leads to it.
+// Returns the member's admin address, after dialing its advertised host and checking that this member answers there.
 [[nodiscard]] std::expected<std::string, std::string> AdminAddressOf(const Member& member, const Overview& overview);
 [[nodiscard]] std::expected<std::string, std::string> AdminAddressOfLeader(const Overview& overview);
 

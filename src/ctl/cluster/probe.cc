@@ -21,10 +21,12 @@ namespace {
 using State = Probe::State;
 
 constexpr Duration kProbeTimeout = Duration::Seconds(3);
-// A call may take longer than a node holds it for a leader, so that the node's own reason arrives.
+// This timeout is longer than the time for which a node holds a call while it waits for a leader, so that the client
+// receives the node's own error.
 constexpr Duration kAnswerTimeout = Duration::Seconds(30);
-// The other endpoints get this long after one has a leader, so that a healthy list always gives the same choice.
-constexpr std::chrono::milliseconds kGrace(300);
+// After one endpoint has reported a leader, the others get this long to answer, so that a healthy cluster always gives
+// the same choice.
+constexpr std::chrono::milliseconds kGracePeriod(300);
 constexpr std::uint16_t kDefaultClientPort = 9191;
 constexpr std::uint16_t kDefaultAdminPort = 28002;
 
@@ -39,7 +41,7 @@ State StateAfter(const client::Failure& failure) {
   return failure.is_port_closed() ? State::kPortClosed : State::kUnreachable;
 }
 
-// Asks one address for its status. Run blocks, and any other thread may cancel it.
+// Asks one address for its status. Run() blocks, and any other thread may call Cancel().
 class Prober {
  public:
   Probe Run(const Address& address) {
@@ -57,7 +59,7 @@ class Prober {
 
  private:
   Probe AskClientPort(const std::string& address) {
-    // An invalid address or TLS file ends the call before it has a status.
+    // An invalid address or TLS file fails the call before `describe` runs, so the initial state is kRejected.
     Probe probe{.address = {.grpc = address}, .state = State::kRejected};
     const auto describe = [&](const client::Failure& failure) {
       const net::Code code = failure.status.code;
@@ -89,9 +91,9 @@ class Prober {
   bool may_be_admin_port_ = true;
 };
 
-enum class Patience : std::uint8_t { kUntilOneServes, kUntilAllAnswer };
+enum class WaitMode : std::uint8_t { kUntilOneServes, kUntilAllAnswer };
 
-std::vector<Probe> RunProbes(const std::vector<Address>& addresses, Patience patience) {
+std::vector<Probe> RunProbes(const std::vector<Address>& addresses, WaitMode wait_mode) {
   std::vector<Prober> probers(addresses.size());
   std::vector<Probe> probes(addresses.size());
   std::mutex mutex;
@@ -111,17 +113,18 @@ std::vector<Probe> RunProbes(const std::vector<Address>& addresses, Patience pat
   {
     std::unique_lock lock(mutex);
     has_ended.wait(lock, [&] {
-      return running == 0 || (patience == Patience::kUntilOneServes && std::ranges::any_of(probes, &Probe::serves));
+      return running == 0 || (wait_mode == WaitMode::kUntilOneServes && std::ranges::any_of(probes, &Probe::serves));
     });
-    has_ended.wait_for(lock, kGrace, [&] { return running == 0; });
+    has_ended.wait_for(lock, kGracePeriod, [&] { return running == 0; });
   }
   for (Prober& prober : probers) prober.Cancel();
   threads.clear();
   return probes;
 }
 
-// A node keeps its client port closed until its cluster exists, and only its admin port says why. That port is unknown
-// here, so it is tried only beside the default client port.
+// Adds the reason for a closed client port to the probe's error. A node keeps that port closed until its cluster
+// exists, and only its admin port says why. The admin port is unknown here, so the default one is tried, and only if
+// the client port is the default too.
 void ExplainClosedPort(Probe& probe) {
   const auto client_port = client::ParseAddress(probe.address.grpc);
   if (probe.state != State::kPortClosed || !client_port || client_port->port != kDefaultClientPort) return;
@@ -139,7 +142,7 @@ void ExplainClosedPort(Probe& probe) {
   if (cause.is_string()) probe.error = "the node serves no clients yet: " + cause.get<std::string>();
 }
 
-// The addresses that the context and the answers add to the endpoints.
+// Returns the addresses that are not probed yet: those of the context, and the members that the answers list.
 std::vector<Address> FurtherAddresses(const Via& via, const std::vector<Probe>& probes) {
   std::vector<Address> further;
   const auto add = [&](const Address& address) {
@@ -154,13 +157,13 @@ std::vector<Address> FurtherAddresses(const Via& via, const std::vector<Probe>& 
 }  // namespace
 
 std::vector<Probe> ProbeAll(const std::vector<Address>& addresses) {
-  std::vector<Probe> probes = RunProbes(addresses, Patience::kUntilAllAnswer);
+  std::vector<Probe> probes = RunProbes(addresses, WaitMode::kUntilAllAnswer);
   std::ranges::for_each(probes, ExplainClosedPort);
   return probes;
 }
 
 std::expected<Probe, std::string> ChooseNode(const Via& via, Purpose purpose, const Terminal& terminal) {
-  std::vector<Probe> probes = RunProbes(via.endpoints, Patience::kUntilOneServes);
+  std::vector<Probe> probes = RunProbes(via.endpoints, WaitMode::kUntilOneServes);
   if (purpose.needs_overview && std::ranges::none_of(probes, &Probe::has_answered))
     std::ranges::for_each(probes, ExplainClosedPort);
   ASSIGN_OR_RETURN(const Choice choice, Choose(probes, purpose));
@@ -168,8 +171,8 @@ std::expected<Probe, std::string> ChooseNode(const Via& via, Purpose purpose, co
   Probe chosen = probes[choice.index];
   if (chosen.serves() || !chosen.id || !(purpose.needs_leader || purpose.needs_overview)) return chosen;
 
-  // A node without a leader may be on the minority's side of a partition, so its word is no verdict on the cluster.
-  std::vector<Probe> further = RunProbes(FurtherAddresses(via, probes), Patience::kUntilOneServes);
+  // A node without a leader may be on the minority side of a partition, so other members may still have a leader.
+  std::vector<Probe> further = RunProbes(FurtherAddresses(via, probes), WaitMode::kUntilOneServes);
   chosen.unknown_members = FindUnknownMembers(chosen, probes);
   chosen.unknown_members.merge(FindUnknownMembers(chosen, further));
   std::erase_if(further, [&](const Probe& probe) { return !probe.serves() || !IsOfSameCluster(chosen, probe); });
@@ -193,20 +196,22 @@ std::expected<std::string, std::string> FindAdminPort(std::uint64_t id, const st
 }
 
 std::vector<std::string> AdminCandidates(const std::string& host, const std::string& configured) {
-  // Upstream and release 4 do not tell their admin port.
+  // Upstream and release 4 do not report their admin port.
   if (configured.empty()) return {DefaultAdminAddress(host)};
   // A node omits the scheme if its admin port has no TLS.
-  const std::string told = (configured.contains("://") ? "" : "http://") + configured;
-  const std::string scheme = told.substr(0, told.find("://") + 3);
-  const std::string at_host = ToString(Endpoint{host, client::ParseAddress(told).value_or(Endpoint()).port});
+  const std::string reported = (configured.contains("://") ? "" : "http://") + configured;
+  const std::string scheme = reported.substr(0, reported.find("://") + 3);
+  const std::string at_host = ToString(Endpoint{host, client::ParseAddress(reported).value_or(Endpoint()).port});
   std::vector<std::string> candidates{scheme + at_host};
-  if (candidates.front() != told) candidates.push_back(told);
-  // A tool without a CA uses no TLS on the client port either. With `api_tls_optional`, the admin port accepts that too.
+  if (candidates.front() != reported) candidates.push_back(reported);
+  // A tool without a CA uses no TLS on the client port either. With `api_tls_optional`, the admin port accepts that
+  // too.
   if (scheme == "https://" && client::Access::OfProcess().tls_ca.empty()) candidates.push_back("http://" + at_host);
   return candidates;
 }
 
-// The host that has led to the client port leads to the admin port too, also through a tunnel.
+// Tries the host at which the client port has answered, because that host also reaches the admin port, even through a
+// tunnel.
 std::expected<std::string, std::string> AdminAddressOf(const Probe& node) {
   if (!node.address.admin.empty()) return node.address.admin;
   if (!node.id) return std::unexpected(node.error);
@@ -221,7 +226,7 @@ std::expected<std::unique_ptr<client::MetaClient>, std::string> Connect(const Pr
   return client;
 }
 
-void NameCluster(const Probe& node, const std::string& address, const Terminal& terminal) {
+void PrintTargetCluster(const Probe& node, const std::string& address, const Terminal& terminal) {
   const std::string title = ClusterTitle(node);
   PrintOneLine(terminal.err, "Cluster " + title + (title.empty() ? "" : " ") + "at " + address);
 }

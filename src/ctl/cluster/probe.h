@@ -13,21 +13,22 @@ namespace metasrv::client {
 class MetaClient;
 }  // namespace metasrv::client
 
-// From the endpoints of a command to the node that serves it, and to that node's ports.
+// Probes the endpoints of a command to find the node that serves it, and finds that node's ports.
 namespace metasrv::ctl {
 
-// Asks all addresses at once, and waits for each of them. The results have the order of `addresses`.
+// Probes all addresses in parallel, and waits for every result. The results have the order of `addresses`.
 [[nodiscard]] std::vector<Probe> ProbeAll(const std::vector<Address>& addresses);
 
-// Returns the node that serves a command; every command that calls a cluster begins here. If the endpoints have no
-// leader and `purpose` needs one or an overview, the other known addresses of their cluster are asked too.
+// Returns the node that serves a command; every command that calls a cluster begins here. If no endpoint has a leader,
+// and `purpose` needs a leader or an overview, the other known addresses of the cluster are probed too.
 [[nodiscard]] std::expected<Probe, std::string> ChooseNode(const Via& via, Purpose purpose, const Terminal& terminal);
 
-// Returns the first of `candidates` that leads to the node `id` of that cluster. A loopback address or a tunnel can
-// lead to another node from here.
+// Returns the first of `candidates` at which node `id` of the cluster `cluster_id` answers. The check is needed
+// because, from this machine, a loopback address or a tunnel can lead to another node.
 [[nodiscard]] std::expected<std::string, std::string> FindAdminPort(std::uint64_t id, const std::string& cluster_id,
                                                                     const std::vector<std::string>& candidates);
-// The addresses at which a node may have its admin port: at `host`, and as the node has it in its configuration.
+// Returns the addresses at which a node's admin port may be reachable: the configured port at `host`, and the
+// configured address itself.
 [[nodiscard]] std::vector<std::string> AdminCandidates(const std::string& host, const std::string& configured);
 // Requires: `node` has answered.
 [[nodiscard]] std::expected<std::string, std::string> AdminAddressOf(const Probe& node);
@@ -36,6 +37,6 @@ namespace metasrv::ctl {
 [[nodiscard]] std::expected<std::unique_ptr<client::MetaClient>, std::string> Connect(const Probe& node);
 
 // Prints which cluster a command is about to change.
-void NameCluster(const Probe& node, const std::string& address, const Terminal& terminal);
+void PrintTargetCluster(const Probe& node, const std::string& address, const Terminal& terminal);
 
 }  // namespace metasrv::ctl

@@ -11,8 +11,8 @@
 namespace metasrv::ctl {
 namespace {
 
-// A member is looked for at the client port that it advertises, and at its raft host on the port that has answered
-// here: the operator may have the credentials, or the route, for only one kind of port.
+// Records the addresses at which a member can be probed: its advertised client port, and its raft host with the port
+// number that has answered `probe`. The operator may have the credentials, or a route, for only one kind of port.
 void AddMember(const std::string& name, const std::string& advertised, const std::string& raft_host, Probe& probe) {
   const auto id = ParseNumber(name);
   if (!id) return;

@@ -14,14 +14,15 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-// Records stay text and are spliced in, because a parsed array takes 16 bytes for each byte of a value.
+// Records are serialized directly and spliced in as text, because a parsed JSON array takes 16 bytes per byte of a
+// value.
 std::string RecordOrNull(bool present, const meta::SeqV& record) { return present ? backup::ToJson(record) : "null"; }
 
 std::string StringJson(const std::string& text) {
   return Json(text).dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
-// Returns the line of the object that begins with `members`, which lack the closing brace.
+// Completes `members`, a JSON object without its closing brace, with an optional "text" member and a line feed.
 std::string WithText(std::string members, const std::optional<std::string>& text) {
   if (text) members += R"(,"text":)" + StringJson(*text);
   return std::move(members) + "}\n";
@@ -40,7 +41,8 @@ Json RaftLogJson(const meta::RaftLogStatus& log) {
           {"wal_closed_chunk_sizes", chunks}};
 }
 
-// `{a="x",b="y"}` with the escapes of the format; `text` begins behind the brace and is moved behind the other one.
+// Parses OpenMetrics labels such as `{a="x",b="y"}`. `text` starts after the opening brace, and is advanced past the
+// closing brace.
 Json TakeLabels(std::string_view& text) {
   Json labels = Json::object();
   while (!text.empty() && text.front() != '}') {

@@ -9,12 +9,12 @@
 
 namespace metasrv::ctl {
 
-// What `--output json` prints: one JSON value on one line, with its end. Times and ids are written as in backups; a
-// value is the list of its bytes.
+// These functions return what `--output json` prints: one JSON value on one line, including the line feed. Times and
+// ids have the same form as in backups, and a stored value is an array of its bytes.
 
 [[nodiscard]] std::string StatusJson(const meta::ClusterStatus& status, const std::vector<std::string>& findings);
 [[nodiscard]] std::string UpsertJson(const meta::TxnPutResponse& reply);
-// `text`: the record's value for people, if it was asked for.
+// `text` is the human-readable form of the record's value, if the user asked for it.
 [[nodiscard]] std::string RecordJson(const std::optional<meta::SeqV>& record, const std::optional<std::string>& text);
 [[nodiscard]] std::string KeyJson(const std::string& key);
 [[nodiscard]] std::string ListItemJson(const meta::StreamItem& item, const std::optional<std::string>& text);
@@ -22,7 +22,7 @@ namespace metasrv::ctl {
 [[nodiscard]] std::string WatchJson(const meta::WatchResponse& event, const std::optional<std::string>& text);
 [[nodiscard]] std::string ListJson(const std::vector<std::string>& texts);
 [[nodiscard]] std::string KeysCountJson(const meta::KeysCount& item);
-// Each sample of an OpenMetrics text with its name, labels and value.
+// Converts an OpenMetrics text into an array with the name, labels and value of each sample.
 [[nodiscard]] std::string MetricsJson(const std::string& text);
 
 }  // namespace metasrv::ctl

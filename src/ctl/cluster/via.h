@@ -14,13 +14,13 @@ struct Address {
   friend bool operator==(const Address&, const Address&) = default;
 };
 
-// How a command reaches its cluster.
+// The addresses through which a command reaches its cluster.
 struct Via {
   std::vector<Address> endpoints = {};
   std::vector<Address> others = {};  // the context's endpoints, if the command line has replaced them
 };
 
-// Splits a list with commas, and drops blanks and empty items.
+// Splits a comma-separated list, and drops spaces and empty items.
 [[nodiscard]] std::vector<std::string> SplitAddresses(const std::string& list);
 [[nodiscard]] std::vector<Address> GrpcAddresses(const std::string& list);
 

@@ -17,17 +17,17 @@ class Utf16Source final : public ByteSource {
       : decoder_(encoding), rest_(std::move(rest)), block_(knobs.decode_block_bytes) {}
 
   std::expected<std::size_t, std::string> Read(std::span<char> to) override {
-    while (given_ == text_.size()) {
+    while (read_offset_ == text_.size()) {
       if (!decoded_) return std::unexpected(decoded_.error());
       if (ended_) return 0;
       ASSIGN_OR_RETURN(const auto read, rest_->Read(block_));
       text_.clear();
-      given_ = 0;
+      read_offset_ = 0;
       ended_ = read == 0;
       decoded_ = ended_ ? decoder_.Finish() : decoder_.Add({block_.data(), read}, &text_);
     }
-    const std::size_t count = text_.copy(to.data(), to.size(), given_);
-    given_ += count;
+    const std::size_t count = text_.copy(to.data(), to.size(), read_offset_);
+    read_offset_ += count;
     return count;
   }
 
@@ -36,18 +36,19 @@ class Utf16Source final : public ByteSource {
   std::unique_ptr<ByteSource> rest_;
   std::vector<char> block_;
   std::string text_;
-  std::size_t given_ = 0;                     // of text_
-  std::expected<void, std::string> decoded_;  // an error comes behind text_
+  std::size_t read_offset_ = 0;               // the bytes of `text_` that Read() has returned
+  std::expected<void, std::string> decoded_;  // an error is returned once `text_` is consumed
   bool ended_ = false;
 };
 
-// Looks at the beginning with the first Read.
+// Detects the encoding from the first bytes, during the first Read().
 class DecodingSource final : public ByteSource {
  public:
   explicit DecodingSource(std::unique_ptr<ByteSource> bytes) : bytes_(std::move(bytes)) {}
 
   std::expected<std::size_t, std::string> Read(std::span<char> to) override {
-    if (!std::exchange(begun_, true)) {
+    if (!is_encoding_detected_) {
+      is_encoding_detected_ = true;
       ASSIGN_OR_RETURN(const std::string first, ReadFirst(*bytes_, kEncodingPrefixBytes));
       const auto [encoding, mark_bytes] = DetectEncoding(first);
       bytes_ = Prepend(first.substr(mark_bytes), std::move(bytes_));
@@ -59,7 +60,7 @@ class DecodingSource final : public ByteSource {
 
  private:
   std::unique_ptr<ByteSource> bytes_;
-  bool begun_ = false;
+  bool is_encoding_detected_ = false;
 };
 
 }  // namespace

@@ -6,8 +6,8 @@
 
 namespace metasrv::ctl {
 
-// What DecodeText (common/text_encoding.h) does, for a text that comes in pieces. What is before an error was given
-// out.
+// The streaming form of DecodeText (common/text_encoding.h): drops a byte order mark, and converts UTF-16 to UTF-8. All
+// text before a decoding error is returned before the error.
 [[nodiscard]] std::unique_ptr<ByteSource> DecodeSource(std::unique_ptr<ByteSource> bytes);
 
 }  // namespace metasrv::ctl

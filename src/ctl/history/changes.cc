@@ -11,7 +11,7 @@
 namespace metasrv::ctl {
 namespace {
 
-constexpr sm::WorkLimit kChangeSlice{.rows = 4096, .bytes = std::size_t{4} << 20U};
+constexpr sm::WorkLimit kChangeBatchLimit{.rows = 4096, .bytes = std::size_t{4} << 20U};
 
 DecodedRecord Decode(const sm::SharedRecord& record) {
   return record == nullptr ? nullptr : std::make_shared<const meta::SeqV>(record->Decode());
@@ -41,7 +41,7 @@ void VisitChanges(const sm::Applied& applied, const KeyFilter& keys,
   sm::ChangeCursor cursor(applied.bulk_changes, keys.text,
                           end.empty() ? std::nullopt : std::optional<std::string_view>(end));
   while (!cursor.at_end()) {
-    for (const sm::Change& change : cursor.Next(kChangeSlice)) visit(Decode(change));
+    for (const sm::Change& change : cursor.Next(kChangeBatchLimit)) visit(Decode(change));
   }
 }
 

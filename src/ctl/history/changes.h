@@ -18,11 +18,11 @@ struct KeyFilter {
   bool is_prefix = true;
 
   [[nodiscard]] bool Matches(std::string_view key) const { return is_prefix ? key.starts_with(text) : key == text; }
-  // Whether a key can match both.
+  // Returns whether some key matches both filters.
   [[nodiscard]] bool Overlaps(const KeyFilter& other) const { return Matches(other.text) || other.Matches(text); }
 };
 
-// Null: no record.
+// Null means that the key has no record.
 using DecodedRecord = std::shared_ptr<const meta::SeqV>;
 
 // An sm::Change with its records decoded.
@@ -32,20 +32,20 @@ struct KeyChange {
   DecodedRecord after;
 };
 
-// Visits what an entry has changed, in order. A key may come more than once.
+// Visits the changes that an entry has made to `keys`, in order. A key may be visited more than once.
 void VisitChanges(const sm::Applied& applied, const KeyFilter& keys,
                   const std::function<void(const KeyChange&)>& visit);
 
-// Visits the writes that `command` asks for in any of its branches. `value`: null for a deletion, or if the command
-// does not hold the value.
+// Visits the writes that `command` requests in any of its branches. `value` is null for a deletion, or if the command
+// does not contain the value.
 using WriteVisitor = std::function<void(const KeyFilter& target, bool is_delete, const std::string* value)>;
 void VisitRequestedWrites(const pb::Command& command, const KeyFilter& keys, const WriteVisitor& visit);
 
 [[nodiscard]] bool HasExpired(const meta::SeqV& record, WallMillis now);
-// The record had expired before the entry at `time`, which has only removed it.
+// Returns whether the change only removes a record that had expired before `time`, the time of its entry.
 [[nodiscard]] bool IsExpiry(const KeyChange& change, WallMillis time);
 
-// Empty for an entry without one.
+// Returns the entry's command, or an empty command if the entry has none that can be parsed.
 [[nodiscard]] pb::Command CommandIn(const Entry& entry);
 
 }  // namespace metasrv::ctl

@@ -8,19 +8,19 @@
 #include "ctl/sources/options.h"
 #include "ctl/terminal/terminal.h"
 
-// The commands over a cluster's past (history.md).
+// The commands that read a cluster's past: `history`, `diff`, `get --at` and `undo` (history.md).
 namespace metasrv::ctl {
 
-// Where they read it, and what they show.
+// The options that these commands share: where they read the past, and whether they show secrets.
 struct TimelineSource {
-  SourceOptions from = {};  // without a point
+  SourceOptions from = {};  // its target point is unused
   bool show_secrets = false;
-  std::string cluster_address = {};  // of a node of the cluster whose past is meant; empty: none
+  std::string cluster_address = {};  // a node of the cluster whose past is meant; may be empty
 };
 
 struct HistoryCommand {
   TimelineSource source;
-  std::optional<std::string> key;  // none: all keys with `prefix`
+  std::optional<std::string> key;  // if unset, all keys with `prefix` are shown
   std::string prefix;
   std::optional<std::string> since;
   std::optional<std::string> until;
@@ -42,7 +42,7 @@ struct GetAtCommand {
   bool json = false;
 };
 
-// Which writes of some entries to revert. An empty member matches all.
+// Selects which writes `undo` reverts within the chosen entries. An empty field matches everything.
 struct UndoFilter {
   std::string query = {};
   std::string client = {};  // "host" or "host:port"
@@ -53,7 +53,7 @@ struct UndoFilter {
 struct UndoCommand {
   std::string grpc_address = {};
   TimelineSource source = {};
-  std::string entries = {};  // "INDEX" or "FROM..TO"; empty: all
+  std::string entries = {};  // "INDEX" or "FROM..TO"; empty means all entries
   UndoFilter filter = {};
   bool apply = false;
   bool in_steps = false;

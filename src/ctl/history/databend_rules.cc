@@ -29,11 +29,12 @@ constexpr auto kNeverReverted = std::to_array<std::string_view>({
     "_txn_id/",
     "_result_cache/",
 });
-// These counters come and go with their sequence or table, but never count backwards.
+// These counters are created and deleted with their sequence or table, but must never count backwards.
 constexpr auto kObjectCounters =
     std::to_array<std::string_view>({"__fd_sequence_storage/", "__fd_autoincrement_storage/"});
 
-// The keys of one kind belong to the object whose key is `owner` and `count` of their segments from `first` on.
+// Maps a key with the first segment `kind` to the object that contains it. That object's key is `owner`, followed by
+// `count` segments of the key, starting at segment `first`.
 struct Containment {
   std::string_view kind;
   std::string_view owner;
@@ -53,8 +54,10 @@ constexpr auto kContainments = std::to_array<Containment>({
     {"__fd_mask_policy_apply_table_id", "__fd_datamask_by_id", 2, 1},
     {"__fd_row_access_policy_apply_table_id", "__fd_row_access_policy_by_id", 1, 2},
 });
+// For each kind of grant that names its object, the key prefix of such objects.
 constexpr auto kGrantedByName = std::to_array<std::pair<std::string_view, std::string_view>>(
     {{"UDF", "__fd_udfs"}, {"Stage", "__fd_stages"}, {"Connection", "__fd_connection"}, {"Sequence", "__fd_sequence"}});
+// For each protobuf field of a user's options that names an object, the key prefix of such objects.
 constexpr auto kUserOptions = std::to_array<std::pair<int, std::string_view>>(
     {{2, "__fd_roles"}, {3, "__fd_network_policies"}, {4, "__fd_password_policies"}});
 
@@ -75,7 +78,7 @@ constexpr int kUserOptionsField = 6;
 constexpr int kIndexTableField = 1;
 constexpr int kOwnerRoleField = 1;
 
-// Without fields if the record is absent or unreadable.
+// Returns no fields if the record is absent or unreadable.
 WireFields FieldsOf(const meta::SeqV* record) {
   return record == nullptr ? WireFields() : ReadStoredValue(record->data()).value_or(WireFields());
 }
@@ -85,20 +88,20 @@ WireFields FieldsAt(const sm::Reader& state, const std::string& key) {
   return FieldsOf(record ? &*record : nullptr);
 }
 
-// As text, which sorts by time. Empty: the record is of no dropped table or database.
+// Returns the drop time as text, which sorts by time, or "" unless the record is a dropped table or database.
 std::string DropTimeOf(std::string_view key, const meta::SeqV* record) {
   if (key.starts_with(kTableKeys)) return FieldsOf(record).Text(kTableDropTimeField);
   return key.starts_with(kDatabaseKeys) ? FieldsOf(record).Text(kDatabaseDropTimeField) : "";
 }
 
-// Of a table or a database, as it stands in keys; empty: not known.
+// Returns the tenant of a table or a database, escaped as in keys, or "" if it is unknown.
 std::string TenantOf(std::string_view key, const sm::Reader& state) {
   std::string id(key.substr(key.find('/') + 1));
   if (key.starts_with(kTableKeys)) id = std::to_string(FieldsAt(state, "__fd_table_id_to_name/" + id).Number(1));
   return EscapeSegment(FieldsAt(state, "__fd_database_id_to_name/" + id).Text(1));
 }
 
-// The objects that a user, a role or an ownership names.
+// Returns the keys of the objects that a user, a role or an ownership record refers to.
 std::vector<std::string> NamedKeys(std::string_view kind, std::string_view tenant, const meta::SeqV& record) {
   std::vector<std::string> keys;
   const auto add = [&](std::string_view owner, const std::string& name) {

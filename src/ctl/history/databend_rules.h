@@ -10,7 +10,7 @@
 #include "meta.pb.h"
 #include "sm/read.h"
 
-// What `undo` knows about Databend's keys (history.md). A null record is an absent one.
+// What `undo` knows about Databend's keys (history.md). A null record means that the key is absent.
 namespace metasrv::ctl {
 
 // What the operations that wrote a key reveal about its record.
@@ -36,21 +36,23 @@ class EntryOperations {
 [[nodiscard]] bool IsRevertible(std::string_view key, const meta::SeqV* before, const meta::SeqV* after,
                                 WriteTraits traits = {});
 
-// Databend writes this record again, unchanged, with each change of what the object contains.
+// Returns whether the record acts as a fence: Databend rewrites it unchanged with each change of the object's content,
+// so that its seq changes. Database records are such fences.
 [[nodiscard]] bool IsFence(std::string_view key);
 
-// The change creates or undrops the object of `key`, so reverting it orphans whatever needs that object.
+// Returns whether the change creates or undrops the object of `key`. Reverting it orphans all that depends on the
+// object.
 [[nodiscard]] bool BeginsObject(std::string_view key, const meta::SeqV* before, const meta::SeqV* after);
-// The keys of the objects that `record` belongs to or names.
+// Returns the keys of the objects that `record` belongs to or refers to.
 [[nodiscard]] std::vector<std::string> NeededKeys(std::string_view key, const meta::SeqV* record);
 
-// The files that Databend deletes together with this change, as a sentence; empty: none.
+// Returns a sentence about the data files that Databend deletes together with this change, or "" if there are none.
 [[nodiscard]] std::string DeletedFilesText(std::string_view key, const meta::SeqV* before, const meta::SeqV* after);
 
-// If a write of `key` means that a vacuum has run over a table, the key of that table.
+// If a write of `key` means that a vacuum has run over a table, returns the key of that table.
 [[nodiscard]] std::optional<std::string> VacuumedTable(std::string_view key);
-// If the change drops a table or a database, and its tenant's vacuum watermark in `state` has passed that moment, a
-// sentence that says so; otherwise empty.
+// Returns a warning if the change drops a table or a database, and the tenant's vacuum watermark in `state` has passed
+// the time of the drop. Otherwise returns "".
 [[nodiscard]] std::string WatermarkText(std::string_view key, const meta::SeqV* before, const meta::SeqV* after,
                                         const sm::Reader& state);
 

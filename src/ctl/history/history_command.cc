@@ -30,6 +30,7 @@ class HistoryPrinter {
     });
   }
 
+  // Prints the writes that an entry requests. Their outcome is unknown, because the entry precedes the backup's state.
   void OnUnreplayable(const archive::TimedEntry& entry) {
     if (since_.IsAfter(entry)) return;
     has_unreplayable_ = true;
@@ -51,7 +52,7 @@ class HistoryPrinter {
   }
 
  private:
-  // Parses the command once, however many keys it has changed.
+  // Caches the stamp, so that an entry's command is parsed only once, however many keys it has changed.
   const EntryStamp& StampOf(const archive::TimedEntry& entry) {
     if (!stamp_ || stamp_->index != entry.entry.id.index) stamp_ = EntryStamp::Of(entry);
     return *stamp_;

@@ -18,7 +18,7 @@ class LiveCluster {
   virtual ~LiveCluster() = default;
 
   [[nodiscard]] virtual std::expected<meta::ClusterStatus, std::string> Status() = 0;
-  // One item for each key, in their order.
+  // Calls `on_item` once for each key, in the order of `keys`.
   [[nodiscard]] virtual CommandResult Read(std::vector<std::string> keys, const OnItem& on_item) = 0;
   [[nodiscard]] virtual std::expected<meta::TxnReply, std::string> Transact(const meta::TxnRequest& request,
                                                                             const std::string& query_id) = 0;

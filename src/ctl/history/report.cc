@@ -67,14 +67,14 @@ std::string_view ChangeKind(const meta::SeqV* before, const meta::SeqV* after) {
 }
 
 void ChangeReport::Add(const ChangeRow& row) {
-  std::ostream* const watched = terminal_.out_is_terminal ? terminal_.watched() : nullptr;
-  WipeProgress(watched);
+  std::ostream* const progress_stream = terminal_.out_is_terminal ? terminal_.progress_stream() : nullptr;
+  WipeProgress(progress_stream);
   if (json_) {
     terminal_.out << JsonLine(RowJson(row));
   } else {
     AddText(row);
   }
-  if (watched != nullptr) terminal_.out.flush();
+  if (progress_stream != nullptr) terminal_.out.flush();
   ++rows_;
 }
 

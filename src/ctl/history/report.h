@@ -18,24 +18,24 @@ struct EntryStamp {
   std::optional<pb::Origin> origin;
 
   [[nodiscard]] static EntryStamp Of(const archive::TimedEntry& entry);
-  // "2026-12-24T13:05:07.123Z (entry 17), by root at 10.0.0.1:5, query q".
+  // Returns a text such as "2026-12-24T13:05:07.123Z (entry 17), by root at 10.0.0.1:5, query q".
   [[nodiscard]] std::string Text() const;
 };
 
-// One key's change. A null record is an absent one.
+// The change of one key. A null record means that the key is absent.
 struct ChangeRow {
   std::string_view kind;
   std::string_view key;
   const meta::SeqV* before = nullptr;
   const meta::SeqV* after = nullptr;
-  const EntryStamp* entry = nullptr;  // in all rows of a report, or in none
-  bool is_prefix = false;             // of `key`
+  const EntryStamp* entry = nullptr;  // must be set in all rows of a report, or in none
+  bool is_prefix = false;             // `key` is a prefix, not a whole key
 };
 
-// "create", "update" or "delete".
+// Returns "create", "update" or "delete".
 [[nodiscard]] std::string_view ChangeKind(const meta::SeqV* before, const meta::SeqV* after);
 
-// Writes records and changes to standard output as they come: a table, or a line of JSON for each (history.md).
+// Streams records and changes to standard output, as a table or as one JSON line each (history.md).
 class ChangeReport {
  public:
   ChangeReport(bool json, bool show_secrets, const Terminal& terminal)

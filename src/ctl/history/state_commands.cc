@@ -11,7 +11,7 @@
 namespace metasrv::ctl {
 namespace {
 
-// Two histories may have used one seq for different records.
+// Equal seqs are not enough, because two histories may have used the same seq for different records.
 bool IsSameRecord(const meta::SeqV& a, const meta::SeqV& b) {
   return a.seq() == b.seq() && a.data() == b.data() && a.meta().expire_at() == b.meta().expire_at();
 }

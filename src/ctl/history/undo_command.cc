@@ -20,26 +20,27 @@ struct TransactionLimit {
   std::size_t bytes;
 };
 
-// Well within the default limits of a node.
-constexpr TransactionLimit kWholeUndo{20'000, std::size_t{8} << 20U};
-constexpr TransactionLimit kUndoStep{2'000, std::size_t{1} << 20U};
+// These limits of one transaction are well within the default limits of a node.
+constexpr TransactionLimit kSingleTransactionLimit{20'000, std::size_t{8} << 20U};
+constexpr TransactionLimit kStepLimit{2'000, std::size_t{1} << 20U};
 constexpr std::size_t kKeysPerRead = 1'000;
 constexpr std::size_t kPlanRowsMax = 100;
 constexpr std::size_t kConflictsNamedMax = 10;
 
+// A key of the undo plan, with its current seq in the running cluster.
 struct LiveKey {
   const std::string* key;
   const KeyUndo* undo;
-  std::uint64_t seq;  // 0: absent
+  std::uint64_t seq;  // 0 if the key is absent
 
-  // Of the request, and of the reply, which returns both values.
+  // Estimates the key's share of the request and of the reply, which returns both values.
   [[nodiscard]] std::size_t bytes() const {
     const auto size = [](const DecodedRecord& record) { return record == nullptr ? 0 : record->data().size(); };
     return 2 * key->size() + size(undo->old) + size(undo->written);
   }
 };
 
-// How many of the first `keys` fit into one transaction; at least one.
+// Returns how many of the first `keys` fit into one transaction, but at least 1.
 std::size_t CountWithin(std::span<const LiveKey> keys, TransactionLimit limit) {
   std::size_t count = 1;
   for (std::size_t bytes = keys.front().bytes(); count < std::min(keys.size(), limit.keys); ++count) {
@@ -49,12 +50,12 @@ std::size_t CountWithin(std::span<const LiveKey> keys, TransactionLimit limit) {
   return count;
 }
 
-// Whether both are the result of one write. Two clusters may use a seq for different ones.
+// Returns whether both records come from the same write. Two clusters may use the same seq for different writes.
 bool IsSameWrite(const meta::SeqV& a, const meta::SeqV& b) {
   return a.seq() == b.seq() && a.meta().proposed_at_ms() == b.meta().proposed_at_ms() && a.data() == b.data();
 }
 
-// Compares a plan with the live cluster, and carries it out.
+// Compares an undo plan with the running cluster, and executes it.
 class Undoer {
  public:
   Undoer(const UndoCommand& command, const UndoSelection& selection, const UndoPlan& plan, LiveCluster& cluster,
@@ -69,7 +70,7 @@ class Undoer {
     if (!plan_.dependents.empty()) return std::unexpected(DependentsText());
     if (pending_.empty()) return Summarize("Nothing to do: all keys have their old values.");
     PrintPlan();
-    if (!command_.in_steps && CountWithin(pending_, kWholeUndo) < pending_.size()) {
+    if (!command_.in_steps && CountWithin(pending_, kSingleTransactionLimit) < pending_.size()) {
       return std::unexpected("this undo of " + KeyCount(pending_.size()) +
                              " is too large for one transaction (20,000 " +
                              "keys or 8 MiB). Add --in-steps for several; clients then see the states between them");
@@ -93,7 +94,8 @@ class Undoer {
     err << plan_.siblings << std::flush;
   }
 
-  // A deleted key is absent in every cluster, so its condition does not protect against a wrong address.
+  // Checks that the running cluster is the one that wrote this history. The transaction's conditions cannot do so,
+  // because a deleted key is absent in every cluster.
   CommandResult CheckCluster(const meta::ClusterStatus& status) const {
     if (command_.any_cluster) return {};
     ASSIGN_OR_RETURN(const bool has_sample, HasSample());
@@ -147,7 +149,8 @@ class Undoer {
     if (undo.IsRewrite()) {
       if (status == KeyUndo::Status::kReverted && item.has_value()) rewritten_.push_back(live);
     } else if (status != KeyUndo::Status::kReverted) {
-      (status == KeyUndo::Status::kPending ? pending_ : conflicts_).push_back(live);
+      std::vector<LiveKey>& keys = status == KeyUndo::Status::kPending ? pending_ : conflicts_;
+      keys.push_back(live);
     }
   }
 
@@ -201,7 +204,7 @@ class Undoer {
     };
     while (reverted_ < pending_.size()) {
       auto step = std::span<const LiveKey>(pending_).subspan(reverted_);
-      if (command_.in_steps) step = step.first(CountWithin(step, kUndoStep));
+      if (command_.in_steps) step = step.first(CountWithin(step, kStepLimit));
       meta::TxnRequest transaction;
       for (const LiveKey& key : step) {
         key.undo->AddTo(transaction, *key.key, key.seq);
@@ -217,10 +220,11 @@ class Undoer {
     return {};
   }
 
-  // Databend rewrites a database's record with each change of its table list, so that concurrent statements retry.
+  // Databend rewrites a database's record with each change of its table list, so that concurrent statements retry. The
+  // undo repeats those rewrites for the same reason.
   void AddRewrites(meta::TxnRequest& transaction) const {
     if (rewritten_.empty()) return;
-    for (const LiveKey& key : std::span(rewritten_).first(CountWithin(rewritten_, kUndoStep))) {
+    for (const LiveKey& key : std::span(rewritten_).first(CountWithin(rewritten_, kStepLimit))) {
       key.undo->AddTo(transaction, *key.key, key.seq);
     }
   }
@@ -248,12 +252,12 @@ class Undoer {
   const Terminal& terminal_;
   std::vector<LiveKey> pending_;
   std::vector<LiveKey> conflicts_;
-  std::vector<LiveKey> rewritten_;  // with the value that they still have
+  std::vector<LiveKey> rewritten_;  // keys that the entries rewrote with an unchanged value
   std::size_t reverted_ = 0;
   std::size_t transactions_ = 0;
 };
 
-// Half of the memory, if that is known.
+// Returns half of the available memory, or no limit if the memory is unknown.
 std::uint64_t PlanBytesMax(const client::SystemMemory& memory) {
   const std::uint64_t bytes = memory.limit ? memory.limit->bytes : memory.ram_bytes;
   return bytes == 0 ? UINT64_MAX : bytes / 2;
@@ -268,7 +272,7 @@ CommandResult Undo(const UndoCommand& command, LiveCluster& cluster, const Backe
   SourceOptions source = command.source.from;
   if (!command.any_cluster && status.cluster_id() != 0) source.cluster = ClusterId(status.cluster_id());
   ASSIGN_OR_RETURN(const auto timeline, Timeline::Open({source, backends, terminal}));
-  // The last entries of a statement may not be uploaded yet.
+  // Wait for the archive to catch up, because the last entries of a statement may not be uploaded yet.
   ASSIGN_OR_RETURN(const bool is_current, timeline->Await(LogIndex(status.last_log_index())));
   if (!is_current)
     terminal.err << "WARN: the archive lacks the cluster's newest entries; this undo does not see them\n";

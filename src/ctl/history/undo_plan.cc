@@ -15,20 +15,21 @@ namespace {
 
 constexpr std::size_t kEntriesNamedMax = 20;
 constexpr std::size_t kSamplesMax = 100;
-constexpr std::size_t kBytesPerKey = 512;  // beside its text and values
+constexpr std::size_t kBytesPerKey = 512;  // the estimated overhead, in addition to the key and its values
 
 const meta::SeqV* Visible(const DecodedRecord& record, WallMillis now) {
   return record == nullptr || HasExpired(*record, now) ? nullptr : record.get();
 }
 
-// The seq does not count.
+// Compares the data and the expiry, and ignores the seq.
 bool IsSameValue(const meta::SeqV* a, const meta::SeqV* b) {
   if (a == nullptr || b == nullptr) return a == b;
   return a->data() == b->data() && a->meta().has_expire_at() == b->meta().has_expire_at() &&
          sm::ExpireMillis(a->meta().expire_at()) == sm::ExpireMillis(b->meta().expire_at());
 }
 
-// Collects a plan during a replay. An expiry is no entry's doing, so it is neither undone nor a conflict.
+// Builds an UndoPlan during a replay. The removal of an expired record is not a client's write, so it is neither undone
+// nor a conflict.
 class Planner {
  public:
   Planner(const UndoSelection& selection, const UndoPlan::Limits& limits) : selection_(selection), limits_(limits) {
@@ -38,7 +39,11 @@ class Planner {
   void OnApplied(const archive::TimedEntry& entry, const sm::Applied& applied) {
     if (!oldest_) oldest_ = applied.id.index;
     if (bytes_ > limits_.bytes_max) return;
-    selection_.Matches(entry) ? TakeSelected(entry, applied) : TakeOther(entry, applied);
+    if (selection_.Matches(entry)) {
+      TakeSelected(entry, applied);
+    } else {
+      TakeOther(entry, applied);
+    }
   }
 
   std::expected<UndoPlan, std::string> Finish(const sm::Reader& state) && {
@@ -75,12 +80,12 @@ class Planner {
   }
 
   void TakeChange(const KeyChange& change, WriteTraits traits, WallMillis time) {
-    const auto [place, is_new] = plan_.keys.try_emplace(change.key);
-    KeyUndo& undo = place->second;
+    const auto [slot, is_new] = plan_.keys.try_emplace(change.key);
+    KeyUndo& undo = slot->second;
     const auto size = [](const DecodedRecord& record) { return record == nullptr ? 0 : record->data().size(); };
     bytes_ -= size(undo.old) + size(undo.written);
-    // The undo goes back only to the last change that it must keep. So a counter that was dropped or reset comes back
-    // with the last value that it has issued.
+    // The undo goes back only to the last change that is not revertible. So a counter that was dropped or reset is
+    // restored with the last value that it has issued.
     if (!undo.is_revertible) undo.old = Visible(change.before, limits_.now) == nullptr ? nullptr : change.before;
     undo.is_interleaved |= undo.later && !IsSameValue(Visible(undo.written, time), Visible(change.before, time));
     undo.written = change.after;
@@ -114,6 +119,7 @@ class Planner {
       plan_.later_entries.push_back(EntryStamp::Of(entry));
   }
 
+  // Updates `needs_` with the dependencies that `change` adds or removes on objects that the undo would remove.
   void NoteNeeds(const KeyChange& change, const archive::TimedEntry& entry) {
     if (plan_.keys.empty()) return;
     const std::vector<std::string> before = NeededKeys(change.key, change.before.get());
@@ -129,7 +135,7 @@ class Planner {
     }
   }
 
-  // A record that the undo itself takes back needs only what its old value needs.
+  // A record that the undo also reverts counts as a dependent only if its old value needs the object too.
   void TakeDependents() {
     for (const auto& [need, entry] : needs_) {
       const auto& [key, needed] = need;
@@ -156,6 +162,7 @@ class Planner {
                                            ", and may have deleted the files of its old snapshot");
   }
 
+  // Fails if the plan is incomplete: it has exceeded the memory limit, or the replay began too late.
   [[nodiscard]] CommandResult CheckIsWhole() const {
     if (bytes_ > limits_.bytes_max) {
       return std::unexpected("the values of " + selection_.name + " need more than " + SizeText(limits_.bytes_max) +
@@ -167,6 +174,7 @@ class Planner {
                            " is part of the oldest full backup, so its old values are not known");
   }
 
+  // Returns whether the plan can drop the key. Also counts the keys that are not revertible.
   bool IsWithoutEffect(const KeyUndo& undo) {
     if (undo.is_revertible) return undo.old == nullptr && Visible(undo.written, limits_.now) == nullptr;
     ++plan_.kept_writes;
@@ -187,8 +195,9 @@ class Planner {
   const UndoPlan::Limits limits_;
   UndoPlan plan_;
   std::optional<Siblings> siblings_;
-  std::map<std::pair<std::string, std::string>, EntryStamp> needs_;  // by a key and the key that it needs
-  std::optional<LogIndex> oldest_;                                   // that was replayed
+  // The entry that added each dependency, by the pair of the dependent key and the key that it needs.
+  std::map<std::pair<std::string, std::string>, EntryStamp> needs_;
+  std::optional<LogIndex> oldest_;  // the first entry that was replayed
   std::uint64_t bytes_ = 0;
 };
 
@@ -222,7 +231,7 @@ std::expected<UndoPlan, std::string> UndoPlan::Make(Timeline& timeline, const Un
   Point base = selection.first.JustBefore();
   if (!selection.first.is_end()) RETURN_IF_ERROR(timeline.CheckHasState(base));
   if (const auto index = selection.single) {
-    base.target.index = LogIndex(index->value() - std::min(index->value(), Siblings::kReach + 1));
+    base.target.index = LogIndex(index->value() - std::min(index->value(), Siblings::kSearchDistance + 1));
   }
   Planner planner(selection, limits);
   ASSIGN_OR_RETURN(const auto state,

@@ -14,59 +14,62 @@
 
 namespace metasrv::ctl {
 
-// The net effect of the selected entries on one key, and what other entries did to it.
+// The net effect of the selected entries on one key, and what the other entries have done to that key since.
 struct KeyUndo {
   enum class Status : std::uint8_t {
-    kPending,   // has the value that the entries left
-    kReverted,  // has its old value
-    kConflict,  // has a value that another write has contributed to
+    kPending,   // the key has the value that the selected entries left
+    kReverted,  // the key already has its old value
+    kConflict,  // another write has contributed to the key's value
   };
 
-  DecodedRecord old;
-  DecodedRecord written;
-  std::optional<LogIndex> later = {};     // the first other entry that changed the value
-  std::optional<LogIndex> repeated = {};  // the first other entry that wrote the key, also with the same value
-  // The key's seq at the end of the timeline, if a later seq means that the object has got more content.
+  DecodedRecord old;                      // the record before the selected entries
+  DecodedRecord written;                  // the record after the selected entries
+  std::optional<LogIndex> later = {};     // the first unselected entry that changed the value
+  std::optional<LogIndex> repeated = {};  // the first unselected entry that wrote the key, even unchanged
+  // For a fence record (see IsFence) of an object that the undo removes: its seq at the end of the timeline. Another
+  // seq in the running cluster means that the object's content has changed since.
   std::optional<std::uint64_t> fence_seq = {};
-  bool is_interleaved = false;  // a selected entry has built on that change
+  bool is_interleaved = false;  // A selected entry has built on the change by entry `later`.
   bool is_counter = false;      // A selected entry has incremented the key.
   bool is_revertible = false;   // A finished plan has only revertible keys.
 
-  // The entries have written the old value again.
+  // Returns whether the selected entries have left the old value, so that only the seq has changed.
   [[nodiscard]] bool IsRewrite() const;
-  // `live`: the key's record in the cluster at `now`, or null.
+  // `live` is the key's record in the running cluster at `now`, or null if the key is absent.
   [[nodiscard]] Status StatusIn(const meta::SeqV* live, WallMillis now) const;
-  // Adds what gives `key` its old value and expiry, on the condition that its seq is still `live_seq`.
+  // Adds the operation that restores the key's old value and expiry, on the condition that its seq is still `live_seq`.
   void AddTo(meta::TxnRequest& transaction, const std::string& key, std::uint64_t live_seq) const;
 };
 
-// All that the timeline says about undoing some entries. Holds the old and new values of their keys.
+// Everything that a replay of the timeline reveals about undoing the selected entries. The plan holds the old and new
+// values of their keys in memory.
 struct UndoPlan {
   struct Limits {
-    WallMillis now;                        // an old record that has expired by then counts as absent
-    std::uint64_t bytes_max = UINT64_MAX;  // of the keys and values
+    WallMillis now;                        // an old record that has expired by this time counts as absent
+    std::uint64_t bytes_max = UINT64_MAX;  // the memory limit for the plan's keys and values
   };
 
-  // Replays from before the entries to the end of the timeline. Requires: Select(selection.last).
+  // Replays from before the selected entries to the end of the timeline.
+  // Requires: timeline.Select(selection.last) has been called.
   [[nodiscard]] static std::expected<UndoPlan, std::string> Make(Timeline& timeline, const UndoSelection& selection,
                                                                  const Limits& limits);
 
-  std::vector<EntryStamp> entries = {};  // the first few that changed a key
+  std::vector<EntryStamp> entries = {};  // the first few selected entries that changed a key
   std::uint64_t entry_count = 0;
   std::map<std::string, KeyUndo> keys = {};
-  std::uint64_t kept_writes = 0;                     // that are not revertible
+  std::uint64_t kept_writes = 0;                     // the number of written keys that are not revertible
   std::map<std::string, std::string> warnings = {};  // by key
-  std::string siblings = {};                         // as Siblings::Text
-  std::vector<EntryStamp> later_entries = {};        // the first few that changed one of the keys
+  std::string siblings = {};                         // the result of Siblings::Text
+  std::vector<EntryStamp> later_entries = {};        // the first few unselected entries that changed one of `keys`
   std::uint64_t later_count = 0;
-  // Records that other entries have written since, and that need an object which the undo would remove.
+  // A record that an unselected entry has written since, and that depends on an object which the undo would remove.
   struct Dependent {
     std::string key;
     std::string needs;
     EntryStamp entry;
   };
   std::vector<Dependent> dependents = {};  // oldest first
-  // Some records at the end of the timeline, by which the cluster can be recognized.
+  // A sample of the records at the end of the timeline, which is used to recognize the running cluster.
   std::map<std::string, meta::SeqV> samples = {};
   std::map<NodeId, meta::Node> nodes = {};
 };

@@ -12,7 +12,7 @@ namespace metasrv::ctl {
 namespace {
 
 constexpr std::size_t kSiblingsNamedMax = 20;
-// Without a query id, the writes of one connection within this time may be one statement.
+// Without a query id, the writes of one connection within this time are assumed to belong to one statement.
 constexpr std::uint64_t kStatementMillis = 1'000;
 
 bool IsFrom(const std::string& address, const std::string& client) {
@@ -61,12 +61,12 @@ bool UndoSelection::Matches(const archive::TimedEntry& entry) const {
 
 void Siblings::Add(const archive::TimedEntry& entry, const std::string& key) {
   const auto [low, high] = std::minmax({entry.entry.id.index.value(), index_.value()});
-  if (low != high && high - low <= kReach) near_.push_back({EntryStamp::Of(entry), key});
+  if (low != high && high - low <= kSearchDistance) candidates_.push_back({EntryStamp::Of(entry), key});
 }
 
 std::string Siblings::Text(const EntryStamp& entry) const {
   std::vector<const Sibling*> found;
-  for (const Sibling& other : near_) {
+  for (const Sibling& other : candidates_) {
     if (IsSameStatement(entry, other.stamp)) found.push_back(&other);
   }
   if (found.empty() || !entry.origin) return "";

@@ -18,34 +18,34 @@ struct UndoSelection {
 
   [[nodiscard]] bool Matches(const archive::TimedEntry& entry) const;
 
-  Point first = {};  // the end: from the oldest entry
+  Point first = {};  // if unset (Point::is_end), the range starts at the oldest entry
   Point last = {};
   UndoFilter filter = {};
-  std::optional<LogIndex> single = {};  // of `undo INDEX`
-  std::string name = {};                // "entry 17", "query q", "the range 17..20"
+  std::optional<LogIndex> single = {};  // set only for `undo INDEX`
+  std::string name = {};                // for messages: "entry 17", "query q", "the range 17..20"
 };
 
-// Finds the other entries of the statement that wrote one entry.
+// Finds the siblings of a log entry: the other entries that the same SQL statement has written.
 class Siblings {
  public:
-  // How far from that entry they are looked for.
-  static constexpr std::uint64_t kReach = 10'000;
+  // Siblings are searched for within this many entries on either side.
+  static constexpr std::uint64_t kSearchDistance = 10'000;
 
   struct Sibling {
     EntryStamp stamp;
-    std::string key;  // the first one that it changed
+    std::string key;  // the first key that the sibling changed
   };
 
   explicit Siblings(LogIndex index) : index_(index) {}
 
-  // Takes each entry that has changed a revertible key, in order.
+  // Must be called, in log order, for each entry that has changed a revertible key.
   void Add(const archive::TimedEntry& entry, const std::string& key);
-  // Lines that name them, and the command that reverts all; empty: there are none.
+  // Returns lines that list the siblings of `entry` and the command that reverts them all, or "" if there are none.
   [[nodiscard]] std::string Text(const EntryStamp& entry) const;
 
  private:
   const LogIndex index_;
-  std::deque<Sibling> near_;
+  std::deque<Sibling> candidates_;
 };
 
 }  // namespace metasrv::ctl

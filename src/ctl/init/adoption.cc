@@ -16,7 +16,7 @@ namespace metasrv::ctl {
 namespace {
 
 // The contents of files, by their names in the cluster folder.
-using Copies = std::map<std::string, std::string>;
+using FileContents = std::map<std::string, std::string>;
 
 // Gives each adopted member the name that it has in the folder, and returns all members in the order of their ids.
 std::expected<std::vector<NodeConfig>, std::string> Merge(std::vector<NodeConfig>& adopted,
@@ -38,9 +38,9 @@ std::expected<std::vector<NodeConfig>, std::string> Merge(std::vector<NodeConfig
                            ": choose another --dir");
   }
   for (const NodeConfig& kept : members) {
-    const auto namesake = std::ranges::find(adopted, kept.id(), &NodeConfig::id);
-    if (namesake == adopted.end()) continue;
-    return std::unexpected(namesake->settings.config_file + " has the id of " + kept.name + " in " + folder.root() +
+    const auto same_id = std::ranges::find(adopted, kept.id(), &NodeConfig::id);
+    if (same_id == adopted.end()) continue;
+    return std::unexpected(same_id->settings.config_file + " has the id of " + kept.name + " in " + folder.root() +
                            ": name that member's file too, or take it out with `init --remove " + kept.name + "`");
   }
   members.insert(members.end(), adopted.begin(), adopted.end());
@@ -61,13 +61,14 @@ std::expected<std::string, std::string> ArchiveOf(const std::vector<NodeConfig>&
 }
 
 // Adds the files beside `node`'s configuration that it names, or that `init` would otherwise overwrite on its machine.
-CommandResult CollectFiles(const NodeConfig& node, const ClusterFolder& folder, io::FileSystem& files, Copies& copies) {
+CommandResult CollectFiles(const NodeConfig& node, const ClusterFolder& folder, io::FileSystem& files,
+                           FileContents& copies) {
   const std::vector<std::string> named = node.Files();
   std::vector<std::string> paths = named;
   for (const char* name : kSecretFiles) paths.push_back(SecurityPath(name));
   for (const char* name : {"ca.crt", "node.crt", "node.key", kS3CredentialsFile}) paths.push_back(SecurityPath(name));
   for (const std::string& path : paths) {
-    const auto relative = BelowEtc(path);
+    const auto relative = RelativeToEtc(path);
     if (!relative) continue;
     const std::string beside = io::JoinPath(io::ParentOf(node.settings.config_file), *relative);
     const std::string name = ClusterFolder::NameIn(node, *relative);
@@ -85,7 +86,8 @@ CommandResult CollectFiles(const NodeConfig& node, const ClusterFolder& folder, 
   return {};
 }
 
-// A key is never replaced, because the backups that it has encrypted are unreadable without it.
+// Stores an archive key under the next free name, unless the folder has that key already. A key is never replaced,
+// because the backups that it has encrypted are unreadable without it.
 CommandResult KeepArchiveKey(const ClusterFolder& folder, const std::string& key) {
   for (int number = 1;; ++number) {
     RETURN_IF_ERROR(folder.WriteIfAbsent(ArchiveKeyFile(number), [&key] { return key; }));
@@ -94,10 +96,11 @@ CommandResult KeepArchiveKey(const ClusterFolder& folder, const std::string& key
   }
 }
 
-// Brings the top level up to date with what `node` has. The folder's CA stays, because its key is only here.
-CommandResult ShareCredentials(const NodeConfig& node, const Copies& copies, const ClusterFolder& folder) {
+// Copies the secrets of `node` to the top level of the folder. An existing CA certificate is kept, because its private
+// key exists only in this folder.
+CommandResult ShareCredentials(const NodeConfig& node, const FileContents& copies, const ClusterFolder& folder) {
   const auto copy_of = [&](const std::string& path) -> std::optional<std::string> {
-    const auto found = copies.find(ClusterFolder::NameIn(node, BelowEtc(path).value_or("")));
+    const auto found = copies.find(ClusterFolder::NameIn(node, RelativeToEtc(path).value_or("")));
     return found == copies.end() ? std::nullopt : std::optional(found->second);
   };
   if (const auto authority = copy_of(SecurityPath("ca.crt")))
@@ -117,11 +120,11 @@ CommandResult ShareCredentials(const NodeConfig& node, const Copies& copies, con
 CommandResult WriteRounds(const SecuringStages& stages, const ClusterFolder& folder) {
   RETURN_IF_ERROR(folder.RemoveTree(kRoundsFolder));
   for (std::size_t round = 0; round < stages.size(); ++round) {
-    const std::string place = std::string(kRoundsFolder) + "/" + std::to_string(round) + "/";
+    const std::string round_folder = std::string(kRoundsFolder) + "/" + std::to_string(round) + "/";
     for (const NodeConfig& node : stages[round])
-      RETURN_IF_ERROR(folder.Write(place + ClusterFolder::NameIn(node, kConfigFile), node.bytes));
+      RETURN_IF_ERROR(folder.Write(round_folder + ClusterFolder::NameIn(node, kConfigFile), node.bytes));
     ASSIGN_OR_RETURN(const ContextFile context, ContextFor(folder, stages[round]));
-    RETURN_IF_ERROR(folder.Write(place + kContextFile, context.text));
+    RETURN_IF_ERROR(folder.Write(round_folder + kContextFile, context.text));
   }
   return {};
 }
@@ -133,7 +136,7 @@ std::expected<Adoption, std::string> Summarize(const SecuringStages& stages, con
                     stages.back().front().settings.backup.is_on()};
   for (const NodeConfig& member : members) {
     for (const std::string& path : member.Files()) {
-      if (!BelowEtc(path)) adoption.files_left_behind.insert(path);
+      if (!RelativeToEtc(path)) adoption.files_outside_etc.insert(path);
     }
   }
   for (const std::string& name : context.needs) {
@@ -150,7 +153,7 @@ std::expected<Adoption, std::string> Adopt(const AdoptionRequest& request, const
   ASSIGN_OR_RETURN(auto adopted, ReadMemberConfigs(terminal.files, request.config_files));
   ASSIGN_OR_RETURN(const auto members, Merge(adopted, folder));
   ASSIGN_OR_RETURN(const std::string backup_url, ArchiveOf(members, request.backup_url));
-  Copies copies;
+  FileContents copies;
   for (const NodeConfig& node : adopted) RETURN_IF_ERROR(CollectFiles(node, folder, terminal.files, copies));
 
   for (const auto& [name, content] : copies) RETURN_IF_ERROR(folder.Write(name, content));

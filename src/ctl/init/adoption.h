@@ -9,26 +9,29 @@
 
 namespace metasrv::ctl {
 
-// The folder with the files of each round of securing. They are derived from the members as they were adopted.
+// The subfolder with the configuration files for each round of securing a running cluster (see securing.h). They are
+// derived from the members' configurations at the time of the adoption.
 inline constexpr const char* kRoundsFolder = "rounds";
 
+// The input of `init --adopt`, which brings a running cluster under the management of `init`.
 struct AdoptionRequest {
   std::vector<std::string> config_files;
-  std::string backup_url = {};                     // as the nodes use it; empty: add no archive
-  std::optional<std::string> s3_credentials = {};  // the content of their file
+  std::string backup_url = {};                     // in the form that the nodes use; empty adds no archive
+  std::optional<std::string> s3_credentials = {};  // the content of the --s3-credentials file
 };
 
+// The result of `init --adopt`, for the report to the operator.
 struct Adoption {
   std::vector<NodeConfig> members;
-  bool is_secured = false;                       // no round changes a member
-  bool has_archive = false;                      // at the latest after round 1
-  std::set<std::string> files_left_behind = {};  // on the machines, outside /etc/databend
-  std::set<std::string> missing_for_context = {};
+  bool is_secured = false;                         // the members are fully secured, so no round changes them
+  bool has_archive = false;                        // the cluster has an archive, or gets one in round 1
+  std::set<std::string> files_outside_etc = {};    // files that the members use outside /etc/databend; not copied
+  std::set<std::string> missing_for_context = {};  // files that the context names and the folder lacks
 };
 
-// Makes the folder mirror the members whose files are given, and writes the rounds that secure them. A file that a
-// configuration names below /etc/databend is expected beside that configuration. A repeated adoption keeps the CA, the
-// secrets that the members do not have yet, and the members that are not named.
+// Copies the members whose configuration files are given into `folder`, and writes the rounds that secure them. A file
+// that a configuration names below /etc/databend is expected beside that configuration. A repeated adoption keeps the
+// CA, the secrets that the members do not have yet, and the members that are not named.
 [[nodiscard]] std::expected<Adoption, std::string> Adopt(const AdoptionRequest& request, const ClusterFolder& folder,
                                                          const Terminal& terminal);
 

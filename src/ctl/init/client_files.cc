@@ -35,7 +35,7 @@ rpc_tls_meta_server_root_ca_cert = "/etc/databend/meta-ca.crt"
 rpc_tls_meta_service_domain_name = "$1"
 )";
 
-// Returns the text of a file that the operator may have edited, or none if it is absent.
+// Returns the text of a TOML file that the operator may have edited, or nullopt if the file is absent.
 std::expected<std::optional<std::string>, std::string> ReadToml(const ClusterFolder& folder, const char* name) {
   ASSIGN_OR_RETURN(const bool exists, folder.Has(name));
   if (!exists) return std::nullopt;
@@ -52,7 +52,7 @@ std::expected<std::optional<std::string>, std::string> ReadToml(const ClusterFol
   }
 }
 
-// Returns the read-write login that all members have: `preferred` if it is one, or else the first.
+// Returns a read-write login that all members have: the user `preferred` if possible, or else the first such login.
 std::optional<ConfiguredLogin> CommonLogin(const std::vector<NodeConfig>& members, const std::string& preferred) {
   std::vector<ConfiguredLogin> logins = LoginsIn(members.front());
   std::erase_if(logins, [&members](const ConfiguredLogin& login) {
@@ -72,7 +72,7 @@ bool HasIssuedCertificate(const NodeConfig& node) {
   return node.settings.grpc_tls_server_cert == SecurityPath("node.crt");
 }
 
-// Returns the keys that the context lists, and those at the top level.
+// Returns the archive key files that the context lists, and those at the top level of the folder.
 std::expected<std::vector<std::string>, std::string> KeyFiles(const ClusterFolder& folder, const toml::table& context) {
   std::vector<std::string> names;
   if (const auto name = context["key_files"].value<std::string>()) names.push_back(*name);
@@ -136,7 +136,8 @@ std::expected<ContextFile, std::string> ContextFor(const ClusterFolder& folder,
   }
   ASSIGN_OR_RETURN(const auto key_files, KeyFiles(folder, before));
   file.Set("key_files", TomlList(key_files));
-  // The URL's files are at the top level too, and a context's relative paths begin there.
+  // Make the URL's file parameters relative. The top level of the folder has copies of those files, and a context
+  // resolves relative paths from there.
   if (first.backup.is_on())
     file.Set("archive", TomlString(absl::StrReplaceAll(first.backup.url, {{"=" + SecurityPath(""), "="}})));
   return ContextFile{file.text(), needs};

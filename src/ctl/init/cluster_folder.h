@@ -14,9 +14,9 @@ namespace metasrv::ctl {
 
 inline constexpr const char* kConfigFile = "databend-meta.toml";
 
-// The directory of `init --dir`. `nodes/NAME` mirrors each member's /etc/databend, and is the only record of the
-// members and their settings. The top level has what the operator's tools need. Names are relative to the directory,
-// and every write is atomic.
+// The directory that `init --dir` manages. `nodes/NAME` mirrors each member's /etc/databend, and is the only record of
+// the members and their settings. The top level has the files that the operator's tools need. File names are relative
+// to the directory, and every write is atomic.
 class ClusterFolder {
  public:
   ClusterFolder(io::FileSystem& files, std::string root) : files_(files), root_(std::move(root)) {}
@@ -29,21 +29,21 @@ class ClusterFolder {
 
   [[nodiscard]] std::expected<bool, std::string> Has(const std::string& name) const;
   [[nodiscard]] pki::Text Read(const std::string& name) const;
-  // Every user may read a file named ca.crt, because its copies go to other programs' users.
+  // Only the owner can read the file, unless it is a ca.crt, which is copied to programs that run as other users.
   [[nodiscard]] CommandResult Write(const std::string& name, const std::string& content) const;
   [[nodiscard]] CommandResult WriteIfAbsent(const std::string& name, const std::function<pki::Text()>& make) const;
   [[nodiscard]] CommandResult RemoveTree(const std::string& name) const;
 
   // Returns the members in the order of their ids.
   [[nodiscard]] std::expected<std::vector<NodeConfig>, std::string> ReadMembers() const;
-  // A node is a member from the moment its configuration exists, so write its other files first.
+  // A node counts as a member as soon as its configuration exists, so the caller must write its other files first.
   [[nodiscard]] CommandResult WriteMember(const NodeConfig& node) const;
   [[nodiscard]] CommandResult RemoveMember(const NodeConfig& node) const;
-  // Returns an id above that of every member, past or present.
+  // Returns an id above that of every past or present member.
   [[nodiscard]] std::expected<std::uint64_t, std::string> NextId() const;
 
  private:
-  // Every id below the result has been used.
+  // Returns the number in the `next-id` file. Ids below it must not be given out again.
   [[nodiscard]] std::expected<std::uint64_t, std::string> ReservedIds() const;
   [[nodiscard]] CommandResult ReserveId(std::uint64_t id) const;
 

@@ -11,7 +11,7 @@
 // The commands that work on the configuration files of nodes (metactl.md §4.21 and §4.24).
 namespace metasrv::ctl {
 
-// The package's unit starts the node with this file.
+// The systemd unit of the package starts the node with this file.
 inline constexpr const char* kPackagedConfig = "/etc/databend/databend-meta.toml";
 
 // `hosts`, `adopt`, `remove`, `renew` and `new_ca` exclude each other.
@@ -20,9 +20,9 @@ struct InitCommand {
   std::string directory = "meta-cluster";
   std::optional<std::string> name = {};
   std::optional<std::string> backup_url = {};
-  std::optional<std::string> s3_credentials = {};  // a file on this machine
+  std::optional<std::string> s3_credentials = {};  // the path of a credentials file on this machine
   std::vector<std::string> adopt = {};             // the members' configuration files
-  std::optional<std::string> remove = {};          // a host
+  std::optional<std::string> remove = {};          // the host to take out of the folder
   bool renew = false;
   bool new_ca = false;
 };

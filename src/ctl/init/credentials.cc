@@ -8,7 +8,7 @@
 namespace metasrv::ctl {
 namespace {
 
-std::string OwnFile(const NodeConfig& node, const std::string& name) {
+std::string MemberFilePath(const NodeConfig& node, const std::string& name) {
   return ClusterFolder::NameIn(node, "security/" + name);
 }
 
@@ -16,7 +16,7 @@ bool Uses(const NodeConfig& node, const std::string& name) {
   return std::ranges::count(node.Files(), SecurityPath(name)) > 0;
 }
 
-// An editor or a copy through Windows may have changed the encoding.
+// Decodes the file, because an editor or a copy through Windows may have changed its encoding.
 pki::Text ReadPem(const ClusterFolder& folder, const std::string& name) {
   ASSIGN_OR_RETURN(const std::string bytes, folder.Read(name));
   auto text = DecodeText(bytes);
@@ -33,11 +33,11 @@ pki::Text Issue(const ClusterFolder& folder, const NodeConfig& node, WallMillis 
   pki::Authority authority;
   ASSIGN_OR_RETURN(authority.certificate, ReadPem(folder, "ca.crt"));
   ASSIGN_OR_RETURN(authority.key, ReadPem(folder, "ca.key"));
-  ASSIGN_OR_RETURN(const std::string key, ReadPem(folder, OwnFile(node, "node.key")));
+  ASSIGN_OR_RETURN(const std::string key, ReadPem(folder, MemberFilePath(node, "node.key")));
   return pki::IssueCertificate(authority, node.Hosts(), key, now);
 }
 
-// The other members have certificates of the operator's own CA, or none.
+// Returns the members that use a certificate from `init`. The others have one from the operator's own CA, or none.
 std::expected<std::vector<NodeConfig>, std::string> WithIssuedCertificates(const ClusterFolder& folder,
                                                                            std::vector<NodeConfig> members) {
   std::erase_if(members, [](const NodeConfig& node) { return !Uses(node, "node.crt"); });
@@ -62,13 +62,13 @@ CommandResult ProvideCredentials(const ClusterFolder& folder, const NodeConfig& 
   shared.insert(shared.end(), {"ca.crt", kS3CredentialsFile});
   for (const std::string& name : shared) {
     ASSIGN_OR_RETURN(const bool exists, folder.Has(name));
-    // The archive's key is ready for a [backup] table that the operator completes later.
+    // backup.key is always copied, so that it is there if the operator completes the [backup] table later.
     if (exists && (Uses(node, name) || name == "backup.key"))
-      RETURN_IF_ERROR(folder.WriteIfAbsent(OwnFile(node, name), [&] { return folder.Read(name); }));
+      RETURN_IF_ERROR(folder.WriteIfAbsent(MemberFilePath(node, name), [&] { return folder.Read(name); }));
   }
   if (!Uses(node, "node.crt")) return {};
-  RETURN_IF_ERROR(folder.WriteIfAbsent(OwnFile(node, "node.key"), pki::NewKey));
-  return folder.WriteIfAbsent(OwnFile(node, "node.crt"), [&] { return Issue(folder, node, now); });
+  RETURN_IF_ERROR(folder.WriteIfAbsent(MemberFilePath(node, "node.key"), pki::NewKey));
+  return folder.WriteIfAbsent(MemberFilePath(node, "node.crt"), [&] { return Issue(folder, node, now); });
 }
 
 CommandResult RenewCertificates(const ClusterFolder& folder, const std::vector<NodeConfig>& members, WallMillis now) {
@@ -76,13 +76,13 @@ CommandResult RenewCertificates(const ClusterFolder& folder, const std::vector<N
   for (const NodeConfig& node : nodes) {
     ASSIGN_OR_RETURN(const std::string certificate, Issue(folder, node, now));
     ASSIGN_OR_RETURN(const std::string trusted, ReadPem(folder, "ca.crt"));
-    RETURN_IF_ERROR(folder.Write(OwnFile(node, "ca.crt"), trusted));
-    RETURN_IF_ERROR(folder.Write(OwnFile(node, "node.crt"), certificate));
+    RETURN_IF_ERROR(folder.Write(MemberFilePath(node, "ca.crt"), trusted));
+    RETURN_IF_ERROR(folder.Write(MemberFilePath(node, "node.crt"), certificate));
   }
   return {};
 }
 
-// An interrupted run can be repeated, because ca.crt never loses a CA here.
+// An interrupted run can be repeated, because this function never removes a CA from ca.crt.
 CommandResult ReplaceAuthority(const ClusterFolder& folder, const std::vector<NodeConfig>& members, WallMillis now) {
   ASSIGN_OR_RETURN(const auto nodes, WithIssuedCertificates(folder, members));
   ASSIGN_OR_RETURN(const std::string old_authorities, ReadPem(folder, "ca.crt"));
@@ -92,7 +92,7 @@ CommandResult ReplaceAuthority(const ClusterFolder& folder, const std::vector<No
   RETURN_IF_ERROR(folder.Write("ca.crt", authority + old_authorities));
   RETURN_IF_ERROR(folder.Write("ca.key", key));
   for (const NodeConfig& node : nodes)
-    RETURN_IF_ERROR(folder.Write(OwnFile(node, "ca.crt"), authority + old_authorities));
+    RETURN_IF_ERROR(folder.Write(MemberFilePath(node, "ca.crt"), authority + old_authorities));
   return {};
 }
 

@@ -7,20 +7,20 @@
 #include "common/time.h"
 #include "ctl/init/cluster_folder.h"
 
-// The secrets and certificates in a cluster folder. A member's copies are in its folder `security`.
+// Creates the secrets and certificates in a cluster folder. Each member has its copies in its subfolder `security`.
 namespace metasrv::ctl {
 
 inline constexpr const char* kS3CredentialsFile = "s3-credentials";
-// `init` draws these at random, and all members have the same ones.
+// `init` fills these files with random secrets, which all members share.
 inline constexpr std::array kSecretFiles = {"raft.secret", "admin.secret", "query.secret", "monitor.secret",
                                             "backup.key"};
 
-// Creates the secrets and the CA at the top level, as far as they are absent.
+// Creates those of the secrets and the CA that are absent at the top level of the folder.
 [[nodiscard]] CommandResult CreateSharedCredentials(const ClusterFolder& folder, const std::string& cluster_name,
                                                     WallMillis now);
 
-// Gives `node` each file of `init` that its configuration names and its folder lacks: a copy of a shared one, or a key
-// and a certificate of its own.
+// Adds the files of `init` that the configuration of `node` names and its folder lacks: copies of the shared files, and
+// the node's own key and certificate.
 [[nodiscard]] CommandResult ProvideCredentials(const ClusterFolder& folder, const NodeConfig& node, WallMillis now);
 
 // Gives each member the current ca.crt and a new certificate. The member's key stays, so that a running node never

@@ -19,7 +19,7 @@
 namespace metasrv::ctl {
 namespace {
 
-// Each action returns what the command prints.
+// The result of each action of `init`: the text to print, or an error.
 using Report = std::expected<std::string, std::string>;
 using Members = std::vector<NodeConfig>;
 
@@ -28,7 +28,7 @@ bool IsClusterName(const std::string& name) {
   return !name.empty() && name.size() <= 60 && name[0] != '.' && name[0] != '-' && std::ranges::all_of(name, is_plain);
 }
 
-// Host names ignore case, and an IPv6 address has several spellings.
+// Normalizes a host for comparison: host names ignore case, and an IPv6 address has several spellings.
 std::string ComparableHost(const std::string& host) { return Lowercase(server::NormalHost(host).value_or(host)); }
 
 CommandResult CheckArguments(const InitCommand& command) {
@@ -42,7 +42,7 @@ CommandResult CheckArguments(const InitCommand& command) {
   return {};
 }
 
-// Returns the archive as the nodes will name it, with the content of --s3-credentials.
+// Returns the request with the archive's URL in the form that the nodes use, and the content of --s3-credentials.
 std::expected<AdoptionRequest, std::string> RequestOf(const InitCommand& command, io::FileSystem& files) {
   AdoptionRequest request{command.adopt, command.backup_url.value_or("")};
   if (!command.backup_url) return request;
@@ -74,7 +74,7 @@ Report Create(const InitCommand& command, const AdoptionRequest& request, const 
   return CreationText(members, folder.root());
 }
 
-// A certificate and its key belong to one machine. All other files are the same on every member.
+// Returns whether `path` is the node's own certificate or private key. All other files are the same on every member.
 bool IsIdentityFile(const std::string& path, const server::Config& config) {
   const server::RaftConfig& raft = config.raft;
   const std::array paths = {config.grpc_tls_server_cert,
@@ -92,7 +92,7 @@ std::expected<std::vector<ConfiguredLogin>, std::string> LoginsWithPasswords(con
                                                                              const ClusterFolder& folder) {
   std::vector<ConfiguredLogin> logins = LoginsIn(node);
   for (ConfiguredLogin& login : logins) {
-    const auto file = BelowEtc(login.password_file.value_or(""));
+    const auto file = RelativeToEtc(login.password_file.value_or(""));
     if (!file) continue;
     ASSIGN_OR_RETURN(const std::string bytes, folder.Read(ClusterFolder::NameIn(node, *file)));
     login.password = io::ParsePassword(bytes).value;
@@ -102,7 +102,7 @@ std::expected<std::vector<ConfiguredLogin>, std::string> LoginsWithPasswords(con
   return logins;
 }
 
-// A new node must not bring back a login that only some members still have.
+// Fails unless all members have the same logins. A new node must not revive a login that only some members still have.
 CommandResult CheckLoginsAgree(const Members& members, const ClusterFolder& folder) {
   ASSIGN_OR_RETURN(const auto first, LoginsWithPasswords(members.front(), folder));
   for (const NodeConfig& member : members) {
@@ -114,13 +114,13 @@ CommandResult CheckLoginsAgree(const Members& members, const ClusterFolder& fold
   return {};
 }
 
-// Returns the files that `node` needs and `init` cannot supply.
+// Copies the shared files from `model` to `node`. Returns the files that `node` needs and `init` cannot supply.
 std::expected<std::set<std::string>, std::string> CopyFiles(const NodeConfig& model, const NodeConfig& node,
                                                             const ClusterFolder& folder) {
   std::set<std::string> missing;
   for (const std::string& path : node.Files()) {
     if (path == SecurityPath("node.crt") || path == SecurityPath("node.key")) continue;
-    const auto file = BelowEtc(path);
+    const auto file = RelativeToEtc(path);
     if (!file || IsIdentityFile(path, node.settings)) {
       missing.insert(path);
       continue;
@@ -131,7 +131,7 @@ std::expected<std::set<std::string>, std::string> CopyFiles(const NodeConfig& mo
   return missing;
 }
 
-// The rounds name the members of their adoption, so they end with any change of the members.
+// Deletes the rounds of securing, because they list the members at the time of the adoption, and updates the endpoints.
 CommandResult FinishChangeOfMembers(const Members& members, const ClusterFolder& folder) {
   RETURN_IF_ERROR(folder.RemoveTree(kRoundsFolder));
   return UpdateEndpoints(folder, members);
@@ -154,14 +154,14 @@ Report Extend(const InitCommand& command, const AdoptionRequest& request, Member
   std::vector<std::string> hosts = command.hosts;
   std::erase_if(hosts, [&members](const std::string& host) { return FindHost(members, host) != members.end(); });
   if (hosts.empty()) {
-    // The context is written last, so only an interrupted run lacks it.
+    // The context is written last, so it is missing only after an interrupted run.
     ASSIGN_OR_RETURN(const bool has_context, folder.Has(kContextFile));
     if (!has_context) RETURN_IF_ERROR(UpdateEndpoints(folder, members));
     return ExtensionText(members, {}, {}, folder.root());
   }
   RETURN_IF_ERROR(CheckLoginsAgree(members, folder));
   ASSIGN_OR_RETURN(const std::uint64_t first_id, folder.NextId());
-  const Members added = FurtherMembers(hosts, first_id, model, members);
+  const Members added = AdditionalMembers(hosts, first_id, model, members);
   std::set<std::string> files_to_supply;
   for (const NodeConfig& node : added) {
     ASSIGN_OR_RETURN(files_to_supply, CopyFiles(model, node, folder));
@@ -173,7 +173,7 @@ Report Extend(const InitCommand& command, const AdoptionRequest& request, Member
   return ExtensionText(members, added, files_to_supply, folder.root());
 }
 
-// The member's own folder goes last, so that an interrupted run can be repeated.
+// The member's own folder is deleted last, so that an interrupted run can be repeated.
 Report Remove(const std::string& host, Members members, const ClusterFolder& folder) {
   const auto found = FindHost(members, host);
   if (found == members.end())

@@ -74,8 +74,8 @@ bool IsAddress(const std::string& host) { return pki::IsIpAddress(std::string(Wi
 
 std::string AllInterfacesFor(const std::string& host) { return host.contains(':') ? "[::]" : "0.0.0.0"; }
 
-// Returns where a node at `host` listens, given that `model` listens on `listen`. A port that the model keeps on
-// loopback stays there, and an address of the model's machine does not exist on the new one.
+// Returns the address on which a new node at `host` listens, given that `model` listens on `listen`. A port that the
+// model keeps on loopback stays there. An address of the model's machine is replaced, because the new machine lacks it.
 std::string ListenHostFor(const std::string& host, const std::string& listen, const NodeConfig& model) {
   const bool is_advertised = listen == model.raft_address().host || listen == model.client_address().host;
   const bool is_loopback = listen.starts_with("127.") || listen == "[::1]" || listen == "localhost";
@@ -83,7 +83,8 @@ std::string ListenHostFor(const std::string& host, const std::string& listen, co
   return listen != "0.0.0.0" && IsAddress(host) ? host : AllInterfacesFor(host);
 }
 
-NodeConfig MovedTo(const std::string& host, std::uint64_t id, const NodeConfig& model) {
+// Returns the configuration of `model`, adapted for a new node with this `id` at `host`.
+NodeConfig CloneForHost(const std::string& host, std::uint64_t id, const NodeConfig& model) {
   const server::Config& config = model.settings;
   TomlEditor file(model.text);
   file.Set("raft_config.id", std::to_string(id));
@@ -99,12 +100,12 @@ NodeConfig MovedTo(const std::string& host, std::uint64_t id, const NodeConfig& 
   file.Erase("raft_config.single");
   file.Erase("raft_config.learner");
   file.Set("raft_config.bootstrap_if_empty", "true");
-  return model.With(file.text());
+  return model.WithEditedText(file.text());
 }
 
 }  // namespace
 
-// A certificate cannot carry every name that the node's parser accepts.
+// This check is stricter than the node's parser, because a certificate cannot carry every name that the parser accepts.
 std::expected<std::string, std::string> CheckedHost(const std::string& host) {
   const auto refusal = [&host](const std::string& why) {
     return std::unexpected(server::Shown(host) + " is no host: " + why);
@@ -138,11 +139,11 @@ std::vector<NodeConfig> FirstMembers(const std::vector<std::string>& hosts, cons
   return members;
 }
 
-std::vector<NodeConfig> FurtherMembers(const std::vector<std::string>& hosts, std::uint64_t first_id,
-                                       const NodeConfig& model, const std::vector<NodeConfig>& members) {
+std::vector<NodeConfig> AdditionalMembers(const std::vector<std::string>& hosts, std::uint64_t first_id,
+                                          const NodeConfig& model, const std::vector<NodeConfig>& members) {
   std::vector<NodeConfig> added;
   for (const std::string& host : hosts) {
-    added.push_back(MovedTo(CheckedHost(host).value(), first_id + added.size(), model));
+    added.push_back(CloneForHost(CheckedHost(host).value(), first_id + added.size(), model));
     added.back().name = host;
   }
   std::vector<NodeConfig> all = members;
@@ -150,7 +151,7 @@ std::vector<NodeConfig> FurtherMembers(const std::vector<std::string>& hosts, st
   for (NodeConfig& node : added) {
     TomlEditor file(node.text);
     file.Set("raft_config.join", JoinList(all));
-    node = node.With(file.text());
+    node = node.WithEditedText(file.text());
   }
   return added;
 }
@@ -167,7 +168,7 @@ NodeConfig WithoutPeer(const NodeConfig& node, const Endpoint& removed, const st
   } else {
     file.Set("raft_config.join", JoinList(remaining));
   }
-  return node.With(file.text());
+  return node.WithEditedText(file.text());
 }
 
 }  // namespace metasrv::ctl

@@ -7,10 +7,10 @@
 
 #include "ctl/init/node_config.h"
 
-// The configurations of nodes that do not run yet.
+// Generates the configurations of nodes that are not running yet.
 namespace metasrv::ctl {
 
-// Returns `host` in the normal form of the node's parser. Errors: the cause and the remedy.
+// Validates `host`, and returns it as the node's parser normalizes it. Errors: the text has the cause and the remedy.
 [[nodiscard]] std::expected<std::string, std::string> CheckedHost(const std::string& host);
 
 // Returns the members of a new, secured cluster, with ids from 1. An empty `backup_url` means no archive.
@@ -18,12 +18,14 @@ namespace metasrv::ctl {
 [[nodiscard]] std::vector<NodeConfig> FirstMembers(const std::vector<std::string>& hosts, const std::string& name,
                                                    const std::string& backup_url);
 
-// Returns one new voter for each host, with ids from `first_id`. Each has the settings of `model`, and joins `members`
-// and the other new ones. Requires: as above.
-[[nodiscard]] std::vector<NodeConfig> FurtherMembers(const std::vector<std::string>& hosts, std::uint64_t first_id,
-                                                     const NodeConfig& model, const std::vector<NodeConfig>& members);
+// Returns one new voter for each host, with ids from `first_id`. Each has the settings of `model`, and its `join` lists
+// `members` and the new nodes.
+// Requires: CheckedHost accepts the hosts.
+[[nodiscard]] std::vector<NodeConfig> AdditionalMembers(const std::vector<std::string>& hosts, std::uint64_t first_id,
+                                                        const NodeConfig& model,
+                                                        const std::vector<NodeConfig>& members);
 
-// Returns `node` with a `join` of `remaining`, if its own names `removed`.
+// If the `join` of `node` lists `removed`, returns `node` with a `join` of `remaining`. Otherwise returns it unchanged.
 [[nodiscard]] NodeConfig WithoutPeer(const NodeConfig& node, const Endpoint& removed,
                                      const std::vector<NodeConfig>& remaining);
 

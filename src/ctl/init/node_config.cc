@@ -16,7 +16,7 @@
 namespace metasrv::ctl {
 namespace {
 
-// Without the key a node advertises the host name of its machine, which the file does not reveal.
+// Without `raft_advertise_host`, a node advertises its machine's host name, which cannot be known from the file.
 CommandResult CheckAdvertisedHost(const NodeConfig& node, const std::string& path) {
   const std::string& host = node.settings.raft.raft_advertise_host;
   if (host.empty()) {
@@ -38,7 +38,7 @@ std::string AddressList(const std::vector<NodeConfig>& members, Endpoint (NodeCo
 
 std::string SecurityPath(const std::string& name) { return std::string(kEtcDirectory) + "security/" + name; }
 
-std::optional<std::string> BelowEtc(const std::string& path) {
+std::optional<std::string> RelativeToEtc(const std::string& path) {
   if (!path.starts_with(kEtcDirectory) || path.contains("/../")) return std::nullopt;
   return path.substr(kEtcDirectory.size());
 }
@@ -67,7 +67,7 @@ std::vector<std::string> NodeConfig::Files() const {
   return paths;
 }
 
-NodeConfig NodeConfig::With(const std::string& edited) const {
+NodeConfig NodeConfig::WithEditedText(const std::string& edited) const {
   if (edited == text) return *this;
   auto node = ParseNodeConfig(edited, name);
   CHECK(node.has_value());
@@ -132,7 +132,8 @@ std::expected<std::vector<ConfiguredMember>, std::string> ReadConfiguredMembers(
   return members;
 }
 
-// The service resolves a relative path against its own working directory, which the file does not reveal.
+// A relative `raft_dir` is refused, because it depends on the service's working directory, which the file does not
+// state.
 CommandResult Execute(const RaftDirCommand& command, const Terminal& terminal) {
   ASSIGN_OR_RETURN(const NodeConfig node, ReadNodeConfig(terminal.files, command.config_file));
   const std::string& directory = node.settings.raft.raft_dir;

@@ -23,7 +23,7 @@ using Extensions = std::vector<std::pair<int, std::string>>;
 
 constexpr int kAuthorityDays = 3650;
 constexpr int kNodeDays = 365;
-constexpr int kBackdatedDays = 1;  // the clock of a node may be behind
+constexpr int kBackdatedDays = 1;  // allows for a node whose clock is behind
 constexpr std::size_t kCommonNameBytesMax = 64;
 
 std::unexpected<std::string> Failure(const std::string& what) {
@@ -40,7 +40,7 @@ Text PemOf(const auto& write) {
 }
 
 Key KeyIn(const std::string& pem) {
-  std::string passphrase;  // without one, OpenSSL would ask on the terminal
+  std::string passphrase;  // without a passphrase argument, OpenSSL would prompt on the terminal
   return Key(PEM_read_bio_PrivateKey(client::SourceOf(pem).get(), nullptr, nullptr, passphrase.data()));
 }
 
@@ -51,7 +51,7 @@ struct Subject {
   Extensions extensions;
 };
 
-// `issuer`: null for a self-signed certificate.
+// `issuer` is null for a self-signed certificate.
 Text Sign(const Subject& subject, X509* issuer, EVP_PKEY* issuer_key, WallMillis now) {
   const Certificate certificate(X509_new());
   X509* const made = certificate.get();

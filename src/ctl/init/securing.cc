@@ -19,14 +19,15 @@ bool HasAdminTls(const server::Config& config) {
   return !config.admin_tls_server_cert.empty() && !config.admin_tls_server_key.empty();
 }
 
-// The admin port shares the client port's certificate, so that a context needs one CA.
+// The admin port shares the client port's certificate, so that a context needs only one CA.
 void AddAdminTls(const server::Config& config, TomlEditor& file) {
   const bool has_own = HasClientTls(config);
   file.Set("admin_tls_server_cert", TomlString(has_own ? config.grpc_tls_server_cert : SecurityPath("node.crt")));
   file.Set("admin_tls_server_key", TomlString(has_own ? config.grpc_tls_server_key : SecurityPath("node.key")));
 }
 
-// `api_tls_optional` covers both ports. If the client port demands TLS already, the admin port waits for round 3.
+// `api_tls_optional` applies to both the client and the admin port. So if the client port already requires TLS, the
+// admin port gets TLS only in round 3.
 void AcceptClientTls(const server::Config& config, TomlEditor& file) {
   if (HasClientTls(config)) return;
   const bool has_own = HasAdminTls(config);
@@ -56,7 +57,7 @@ TomlEditor::Fields LoginFields(const std::string& user, const std::string& passw
   return {{"username", TomlString(user)}, {"password_file", QuotedSecurityPath(password_file)}};
 }
 
-// Clients of an open cluster log in as `root` with any password. This login admits them until round 3.
+// Clients of an unsecured cluster log in as `root` with any password. This login admits them until round 3.
 bool IsTransitionalLogin(const server::Credential& login) {
   return login.username == "root" && login.password_file == SecurityPath("query.secret");
 }
@@ -79,13 +80,14 @@ void AcceptLogins(const server::Config& config, TomlEditor& file) {
   file.AppendTable(kLogins, monitor);
 }
 
-NodeConfig Accept(const NodeConfig& node, const std::vector<NodeConfig>& members, const std::string& backup_url) {
+NodeConfig ApplyAcceptRound(const NodeConfig& node, const std::vector<NodeConfig>& members,
+                            const std::string& backup_url) {
   const server::Config& config = node.settings;
   TomlEditor file(node.text);
   AcceptClientTls(config, file);
   AcceptPeerCredentials(config.raft, file);
   AcceptLogins(config, file);
-  // A `single` node that loses its volume can serve an empty store. With these keys it asks the members first.
+  // A `single` node that loses its volume could serve an empty store. With `join` it asks the other members first.
   if (config.raft.single && members.size() > 1) {
     file.Erase("raft_config.single");
     file.Set("raft_config.join", JoinList(members));
@@ -96,19 +98,19 @@ NodeConfig Accept(const NodeConfig& node, const std::vector<NodeConfig>& members
     file.Set("backup.key_file", QuotedSecurityPath("backup.key"));
     file.Set("backup.if_empty", TomlString("refuse"));
   }
-  return node.With(file.text());
+  return node.WithEditedText(file.text());
 }
 
-NodeConfig UseAmongPeers(const NodeConfig& node) {
+NodeConfig ApplyPeerRound(const NodeConfig& node) {
   const server::RaftConfig& raft = node.settings.raft;
   TomlEditor file(node.text);
   file.Erase("raft_config.raft_tls_optional");
   if (!raft.raft_secret && !raft.raft_secret_file && raft.raft_accepted_secrets_file == SecurityPath("raft.secret"))
     file.Set("raft_config.raft_secret_file", QuotedSecurityPath("raft.secret"));
-  return node.With(file.text());
+  return node.WithEditedText(file.text());
 }
 
-NodeConfig Demand(const NodeConfig& node) {
+NodeConfig ApplyEnforceRound(const NodeConfig& node) {
   const server::Config& config = node.settings;
   TomlEditor file(node.text);
   if (!HasAdminTls(config)) AddAdminTls(config, file);
@@ -116,11 +118,11 @@ NodeConfig Demand(const NodeConfig& node) {
   if (!config.admin_api_login) file.Set("admin_api_login", TomlString("all"));
   if (config.raft.raft_secret || config.raft.raft_secret_file) file.Set("raft_config.raft_secret_strict", "true");
   const auto& logins = config.grpc_auth.credentials;
-  if (logins.empty() || config.grpc_auth.strict) return node.With(file.text());
+  if (logins.empty() || config.grpc_auth.strict) return node.WithEditedText(file.text());
   file.Set("grpc_auth.strict", "true");
   if (const auto login = std::ranges::find_if(logins, IsTransitionalLogin); login != logins.end())
     file.EraseTable(kLogins, static_cast<std::size_t>(login - logins.begin()));
-  return node.With(file.text());
+  return node.WithEditedText(file.text());
 }
 
 }  // namespace
@@ -128,9 +130,9 @@ NodeConfig Demand(const NodeConfig& node) {
 SecuringStages PlanSecuring(const std::vector<NodeConfig>& members, const std::string& backup_url) {
   SecuringStages stages = {members};
   for (const NodeConfig& member : members) {
-    stages[1].push_back(Accept(member, members, backup_url));
-    stages[2].push_back(UseAmongPeers(stages[1].back()));
-    stages[3].push_back(Demand(stages[2].back()));
+    stages[1].push_back(ApplyAcceptRound(member, members, backup_url));
+    stages[2].push_back(ApplyPeerRound(stages[1].back()));
+    stages[3].push_back(ApplyEnforceRound(stages[2].back()));
   }
   return stages;
 }

@@ -28,7 +28,7 @@ std::string MemberList(const std::vector<NodeConfig>& members, const std::vector
   return text;
 }
 
-// tar gives the files to the service's user, and replaces each one whole.
+// The commands use tar, because it sets the service's user as the owner and replaces each file as a whole.
 std::string CopyCommands(const std::vector<NodeConfig>& nodes, const std::string& directory, const char* files,
                          const char* remote_command) {
   std::string text;
@@ -95,7 +95,7 @@ std::string AdoptionText(const Adoption& adoption, const std::string& directory)
   return "Adopted the cluster " + ClusterName(adoption.members) + " into " + directory +
          ". Nothing has changed on its machines. Its members are:\n" + MemberList(adoption.members) +
          FileNote("These files are outside /etc/databend, so a replacement machine needs them from you",
-                  adoption.files_left_behind) +
+                  adoption.files_outside_etc) +
          FileNote("The context needs the client ports' CA or a password in", adoption.missing_for_context) +
          "Check that these are all members:\n" + ContextCommand(directory) + "     databend-metactl member list\n" +
          (adoption.is_secured

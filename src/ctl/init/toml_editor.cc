@@ -13,7 +13,7 @@ namespace metasrv::ctl {
 namespace {
 
 struct KeyPath {
-  std::string table;  // empty for the root
+  std::string table;  // empty for the root table
   std::string key;
 };
 
@@ -22,7 +22,7 @@ KeyPath SplitKeyPath(const std::string& path) {
   return dot == std::string::npos ? KeyPath{"", path} : KeyPath{path.substr(0, dot), path.substr(dot + 1)};
 }
 
-// Creates the table if it is absent.
+// Returns the table at the dotted `path`, and creates it if it is absent.
 toml::table& TableAt(toml::table& root, const std::string& path) {
   toml::table* table = &root;
   for (const std::string& name : std::vector<std::string>(absl::StrSplit(path, '.', absl::SkipEmpty()))) {
@@ -32,7 +32,7 @@ toml::table& TableAt(toml::table& root, const std::string& path) {
   return *table;
 }
 
-// toml++ counts lines from 1, and columns in code points from 1.
+// Converts a toml++ position to a byte offset. toml++ counts lines from 1, and columns in code points from 1.
 std::size_t OffsetOf(const std::string& text, toml::source_position position) {
   std::size_t offset = 0;
   for (std::size_t line = 1; line < position.line && offset < text.size(); ++line)
@@ -53,9 +53,11 @@ std::string WithoutLines(const std::string& text, toml::source_index first, toml
   return Spliced(text, {first, 1}, {last + 1, 1}, "");
 }
 
-std::string Terminated(const std::string& text) { return text.empty() || text.ends_with('\n') ? text : text + "\n"; }
+std::string WithFinalNewline(const std::string& text) {
+  return text.empty() || text.ends_with('\n') ? text : text + "\n";
+}
 
-// Returns the line on which the table's last own value ends, or else `header_line`.
+// Returns the line on which the table's last value ends, ignoring subtables, or `header_line` if it has no value.
 toml::source_index LastLineOf(const toml::table& table, toml::source_index header_line) {
   toml::source_index last = header_line;
   for (const auto& [key, node] : table) {
@@ -64,8 +66,8 @@ toml::source_index LastLineOf(const toml::table& table, toml::source_index heade
   return last;
 }
 
-// Returns the first of `edits` that parses to `wanted`, or else `wanted` as toml++ writes it.
-std::string FirstThatMeans(const toml::table& wanted, const std::vector<std::string>& edits) {
+// Returns the first of `edits` that parses to `wanted`, or else `wanted` as toml++ formats it.
+std::string PickEquivalentEdit(const toml::table& wanted, const std::vector<std::string>& edits) {
   const auto means_wanted = [&wanted](const std::string& edit) {
     try {
       return toml::parse(edit) == wanted;
@@ -91,11 +93,11 @@ void TomlEditor::Set(const std::string& path, const std::string& value) {
     edits = {Spliced(text_, old->source().begin, old->source().end, value)};
   } else {
     const toml::source_index next = LastLineOf(table, table_path.empty() ? 0 : table.source().begin.line) + 1;
-    edits = {Spliced(Terminated(text_), {next, 1}, {next, 1}, line),
-             Terminated(text_) + "\n[" + table_path + "]\n" + line};
+    edits = {Spliced(WithFinalNewline(text_), {next, 1}, {next, 1}, line),
+             WithFinalNewline(text_) + "\n[" + table_path + "]\n" + line};
   }
   toml::parse(line).at(key).visit([&table, &name = key](const auto& node) { table.insert_or_assign(name, node); });
-  text_ = FirstThatMeans(root, edits);
+  text_ = PickEquivalentEdit(root, edits);
 }
 
 void TomlEditor::Erase(const std::string& path) {
@@ -105,7 +107,7 @@ void TomlEditor::Erase(const std::string& path) {
   const std::string edit = WithoutLines(text_, old->source().begin.line, old->source().end.line);
   const auto [table_path, key] = SplitKeyPath(path);
   TableAt(root, table_path).erase(key);
-  text_ = FirstThatMeans(root, {edit});
+  text_ = PickEquivalentEdit(root, {edit});
 }
 
 void TomlEditor::AppendTable(const std::string& path, const Fields& fields) {
@@ -115,7 +117,7 @@ void TomlEditor::AppendTable(const std::string& path, const Fields& fields) {
   toml::array* const array = TableAt(root, table_path).emplace<toml::array>(key).first->second.as_array();
   CHECK(array != nullptr);
   array->push_back(toml::parse(lines));
-  text_ = FirstThatMeans(root, {Terminated(text_) + "\n[[" + path + "]]\n" + lines});
+  text_ = PickEquivalentEdit(root, {WithFinalNewline(text_) + "\n[[" + path + "]]\n" + lines});
 }
 
 void TomlEditor::EraseTable(const std::string& path, std::size_t index) {
@@ -126,7 +128,7 @@ void TomlEditor::EraseTable(const std::string& path, std::size_t index) {
   const toml::source_index header = table.source().begin.line;
   const std::string edit = WithoutLines(text_, header, LastLineOf(table, header));
   array->erase(array->begin() + static_cast<std::ptrdiff_t>(index));
-  text_ = FirstThatMeans(root, {edit});
+  text_ = PickEquivalentEdit(root, {edit});
 }
 
 std::string TomlString(const std::string& text) {

@@ -7,9 +7,9 @@
 
 namespace metasrv::ctl {
 
-// Changes single keys of a TOML document, and keeps the operator's comments and layout. toml++ drops both, so an edit
-// changes the text, and then parses it to check the result. A layout that defeats the edit, such as an inline table,
-// is rewritten by toml++ with the same meaning.
+// Changes single keys of a TOML document, and keeps the operator's comments and layout. toml++ would drop both, so each
+// edit changes the text and then parses it to check the result. If the text edit fails that check, as it does in an
+// inline table, toml++ rewrites the whole document with the intended meaning.
 //
 // A path is a dotted key. A value is TOML text; see TomlString and TomlList.
 class TomlEditor {
@@ -21,7 +21,7 @@ class TomlEditor {
 
   void Set(const std::string& path, const std::string& value);
   void Erase(const std::string& path);
-  // These two edit an array of tables.
+  // AppendTable and EraseTable edit an array of tables.
   void AppendTable(const std::string& path, const Fields& fields);
   void EraseTable(const std::string& path, std::size_t index);
 

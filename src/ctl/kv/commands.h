@@ -7,7 +7,8 @@
 #include "ctl/cluster/choice.h"
 #include "ctl/terminal/terminal.h"
 
-// `kv`: keys for people (metactl.md §4.22). A `node` is the one that ChooseNode has chosen for `grpc_address`.
+// The `kv` commands, for interactive work with keys (metactl.md §4.22). In each Execute function, `node` is the node
+// that ChooseNode has selected from `grpc_address`.
 namespace metasrv::ctl {
 
 struct KvGetCommand {
@@ -19,8 +20,8 @@ struct KvGetCommand {
 struct KvPutCommand {
   std::string grpc_address;
   std::string key;
-  std::optional<std::string> value;  // none: standard input
-  std::optional<std::string> ttl;    // a duration
+  std::optional<std::string> value;  // if unset, the value is read from standard input
+  std::optional<std::string> ttl;    // a duration such as "30s"
   std::optional<std::uint64_t> if_seq;
   bool json = false;
 };

@@ -20,9 +20,10 @@
 namespace metasrv::ctl {
 namespace {
 
-// The limit for a node that does not tell its own.
+// The size limit of a value if the node does not report its own limit.
 constexpr std::size_t kValueBytesMax = std::size_t{256} << 20U;
-// Above every key with that prefix, but for those that continue with this noncharacter. The field takes only UTF-8.
+// Appended to a prefix to form the end of a watched range, because `key_end` must be UTF-8. The range misses only the
+// keys in which this noncharacter follows the prefix.
 constexpr const char* kLastCharacter = "\U0010FFFF";
 
 bool IsText(const std::string& key, const std::string& value) {
@@ -32,25 +33,27 @@ bool IsText(const std::string& key, const std::string& value) {
   return FindStoredType(key) == nullptr && IsUtf8(value) && std::ranges::all_of(value, is_visible);
 }
 
-// Text stays text, also with several lines, and Databend's records are decoded. Other bytes have no text.
+// Returns plain text unchanged, even with several lines, and decodes Databend's records. Returns nullopt for other
+// bytes.
 std::optional<std::string> TextOf(const std::string& key, const std::string& value) {
   return IsText(key, value) ? value : DecodedValueText(key, value);
 }
 
-// A value without a text shows its size, or why it cannot be decoded.
+// Like TextOf, but describes any other value by its size, or by why it cannot be decoded.
 std::string TextForTerminal(const std::string& key, const std::string& value) {
   return IsText(key, value) ? value : StoredValueText(key, value);
 }
 
-// One line for each record, also in a pipe. A backslash is escaped too, so that each line has only one meaning.
-std::string OneLine(const std::string& text) {
+// Escapes control characters, so that each record takes one line, even in a pipe. Backslashes are escaped too, so that
+// the result is unambiguous.
+std::string EscapeLine(const std::string& text) {
   return EscapeControls(absl::StrReplaceAll(text, {{"\\", "\\\\"}}), LineFeeds::kEscaped);
 }
 
-// A file or a pipe gets the bytes of a value that has no text, with escapes.
+// A binary value is described on a terminal, and written as escaped bytes to a file or a pipe.
 std::string ValueOnOneLine(const std::string& key, const std::string& value, const Terminal& terminal) {
   if (const auto decoded = DecodedValueText(key, value)) return EscapeControls(*decoded, LineFeeds::kEscaped);
-  return OneLine(terminal.out_is_terminal ? TextForTerminal(key, value) : value);
+  return EscapeLine(terminal.out_is_terminal ? TextForTerminal(key, value) : value);
 }
 
 CommandResult Print(const std::string& text, const Terminal& terminal) {
@@ -73,7 +76,7 @@ std::expected<std::string, std::string> ReadValue(std::size_t bytes_max, const T
   return value;
 }
 
-// The response to `operation`, which runs only if the command's key has the sequence number `if_seq`.
+// Runs `operation` and returns its response. With --if-seq, fails unless the command's key has that seq.
 std::expected<meta::TxnOpResponse, std::string> RunIf(client::MetaClient& client, const meta::TxnOp& operation,
                                                       const auto& command, const Terminal& terminal,
                                                       const std::string& query_id = {}) {
@@ -105,7 +108,7 @@ CommandResult DeletePrefix(const KvDeleteCommand& command, const Probe& node, cl
   std::uint64_t count = 0;
   std::string shown;
   RETURN_IF_ERROR(client.List(command.key, [&](const meta::StreamItem& item) -> CommandResult {
-    if (++count <= kKeysShown) shown += "\n  " + OneLine(item.key());
+    if (++count <= kKeysShown) shown += "\n  " + EscapeLine(item.key());
     return {};
   }));
   if (count > 0) {
@@ -126,8 +129,9 @@ CommandResult DeletePrefix(const KvDeleteCommand& command, const Probe& node, cl
 }
 
 std::string EventLine(const meta::Event& event, const Terminal& terminal) {
-  if (!event.has_current()) return "DELETE\t" + OneLine(event.key()) + "\n";
-  return "PUT\t" + OneLine(event.key()) + "\t" + ValueOnOneLine(event.key(), event.current().data(), terminal) + "\n";
+  if (!event.has_current()) return "DELETE\t" + EscapeLine(event.key()) + "\n";
+  return "PUT\t" + EscapeLine(event.key()) + "\t" + ValueOnOneLine(event.key(), event.current().data(), terminal) +
+         "\n";
 }
 
 }  // namespace
@@ -157,7 +161,7 @@ CommandResult Execute(const KvPutCommand& command, const Probe& node, const Term
                                              ? *command.value
                                              : ReadValue(node.command_bytes_max.value_or(kValueBytesMax), terminal));
   ASSIGN_OR_RETURN(const auto client, Connect(node));
-  NameCluster(node, node.address.grpc, terminal);
+  PrintTargetCluster(node, node.address.grpc, terminal);
   ASSIGN_OR_RETURN(const auto response, RunIf(*client, operation, command, terminal));
   if (command.json) return Print(UpsertJson(response.put()), terminal);
   return Print("wrote " + QuotedText(command.key) + " (seq " + std::to_string(response.put().current().seq()) + ")\n",
@@ -167,9 +171,9 @@ CommandResult Execute(const KvPutCommand& command, const Probe& node, const Term
 CommandResult Execute(const KvListCommand& command, const Probe& node, const Terminal& terminal) {
   const auto print = [&](const meta::StreamItem& item) {
     const std::string& key = item.key();
-    if (command.keys_only) return Print(command.json ? KeyJson(key) : OneLine(key) + "\n", terminal);
+    if (command.keys_only) return Print(command.json ? KeyJson(key) : EscapeLine(key) + "\n", terminal);
     if (command.json) return Print(ListItemJson(item, TextOf(key, item.value().data())), terminal);
-    return Print(OneLine(key) + "\t" + ValueOnOneLine(key, item.value().data(), terminal) + "\n", terminal);
+    return Print(EscapeLine(key) + "\t" + ValueOnOneLine(key, item.value().data(), terminal) + "\n", terminal);
   };
   ASSIGN_OR_RETURN(const auto client, Connect(node));
   return client->List(command.prefix, print, command.limit);
@@ -177,7 +181,7 @@ CommandResult Execute(const KvListCommand& command, const Probe& node, const Ter
 
 CommandResult Execute(const KvDeleteCommand& command, const Probe& node, const Terminal& terminal) {
   ASSIGN_OR_RETURN(const auto client, Connect(node));
-  NameCluster(node, node.address.grpc, terminal);
+  PrintTargetCluster(node, node.address.grpc, terminal);
   if (command.is_prefix) return DeletePrefix(command, node, *client, terminal);
   meta::TxnOp operation;
   operation.mutable_delete_()->set_key(command.key);

@@ -1,6 +1,7 @@
 #pragma once
 
-// Not <lua.hpp>, which forces C linkage: Lua compiled as C++ has C++ linkage, unless its luaconf.h says otherwise.
+// This header avoids <lua.hpp>, which forces C linkage. Lua compiled as C++ has C++ linkage, unless its luaconf.h says
+// otherwise.
 #include <lauxlib.h>
 #include <lua.h>
 #include <lualib.h>

@@ -6,7 +6,8 @@
 #include "ctl/cluster/overview.h"
 #include "ctl/sources/backends.h"
 
-// `member` and `wait-ready` (metactl.md §4.23). A `node` is the one that ChooseNode has chosen for `via`.
+// The commands `member` and `wait-ready` (metactl.md §4.23). In each Execute function, `node` is the node that
+// ChooseNode has selected from `via`.
 namespace metasrv::ctl {
 
 struct ListMembersCommand {
@@ -15,19 +16,19 @@ struct ListMembersCommand {
 };
 struct RemoveMemberCommand {
   Via via;
-  std::string member = {};  // an id or a host
+  std::string member = {};  // the member's id or host
   bool yes = false;
 };
 struct ForceQuorumCommand {
   Via via;
-  std::string member = {};  // an id or a host
+  std::string member = {};  // the surviving member's id or host
   bool discard_archived = false;
   bool yes = false;
 };
 struct WaitReadyCommand {
   Via via;
   std::string timeout = "5m";
-  std::optional<std::string> restored = {};  // the --raft-dir-root of `restore --members`
+  std::optional<std::string> restored = {};  // the --raft-dir-root of an earlier `restore --members`
 };
 
 [[nodiscard]] CommandResult Execute(const ListMembersCommand& command, const Probe& node, const Terminal& terminal);

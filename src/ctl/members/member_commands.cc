@@ -20,14 +20,14 @@
 namespace metasrv::ctl {
 namespace {
 
-constexpr Duration kLookInterval = Duration::Millis(200);
+constexpr Duration kMemberPollInterval = Duration::Millis(200);
 constexpr Duration kTransferTimeout = Duration::Seconds(30);
 
 const char* RoleOf(const Member& member, const Overview& overview) {
   return overview.leader == member.id ? "leader" : overview.voters.contains(member.id) ? "follower" : "learner";
 }
 
-// "ok", "upstream", or the codes of the member's findings.
+// Returns the HEALTH column: "ok", "upstream", "no_answer", "not_ready", or the codes of the member's findings.
 std::string HealthOf(const Member& member, const Overview& overview) {
   if (member.runs_upstream) return "upstream";
   std::vector<std::string> codes;
@@ -38,7 +38,7 @@ std::string HealthOf(const Member& member, const Overview& overview) {
   return !member.answers ? "no_answer" : member.why_not_ready.empty() ? "ok" : "not_ready";
 }
 
-// The entries of the longest log that the member has not applied.
+// Returns how many entries of the cluster's longest log the member has not applied.
 std::optional<std::uint64_t> LagOf(const Member& member, const Overview& overview) {
   if (!member.answers) return std::nullopt;
   const std::uint64_t end = std::ranges::max(overview.members, {}, &Member::entries).entries;
@@ -78,7 +78,7 @@ CommandResult TransferLeadership(const Overview& before, std::uint64_t to, const
   ASSIGN_OR_RETURN(const std::string leader, AdminAddressOfLeader(before));
   RETURN_IF_ERROR(client::AdminClient().Get(leader, "/v1/ctrl/trigger_transfer_leader?to=" + std::to_string(to)));
   for (const Instant end = terminal.clock.Now() + kTransferTimeout; terminal.clock.Now() < end;
-       backends.sleep(kLookInterval)) {
+       backends.sleep(kMemberPollInterval)) {
     ASSIGN_OR_RETURN(const Overview now, ReadOverview(leader));
     if (now.leader && now.leader != before.leader) return {};
   }
@@ -86,13 +86,14 @@ CommandResult TransferLeadership(const Overview& before, std::uint64_t to, const
                          " has not become the leader, and no member was removed; try again");
 }
 
-// A member may learn of its removal before the answer, and then cannot pass that on.
-std::expected<std::string, std::string> WhereToRemove(const Overview& overview, std::uint64_t id,
-                                                      std::uint64_t leader) {
+// Returns the admin address that gets the removal request. It is never that of the removed member, which may learn of
+// its removal first and then cannot relay the answer.
+std::expected<std::string, std::string> AdminAddressForRemoval(const Overview& overview, std::uint64_t id,
+                                                               std::uint64_t leader) {
   return id == overview.self ? AdminAddressOf(*overview.Find(leader), overview) : overview.admin_address;
 }
 
-// Returns the overview of the ready cluster of which every probed node is a member. Errors: what to wait for.
+// Returns the cluster's overview if all probed nodes are members of one ready cluster. Errors: what is not ready yet.
 std::expected<Overview, std::string> ReadyCluster(const std::vector<Probe>& probes) {
   std::expected<Overview, std::string> overview = std::unexpected("there is no endpoint");
   std::set<std::string> clusters;
@@ -111,9 +112,10 @@ std::expected<Overview, std::string> WaitForReadyCluster(const WaitReadyCommand&
   const auto timeout = ParseDuration(command.timeout);
   if (!timeout) return std::unexpected("--timeout: " + timeout.error());
   std::string last_reason;
-  for (const Instant end = terminal.clock.Now() + *timeout;; backends.sleep(kLookInterval)) {
+  for (const Instant end = terminal.clock.Now() + *timeout;; backends.sleep(kMemberPollInterval)) {
     const std::vector<Probe> probes = ProbeAll(command.via.endpoints);
-    // While some nodes accept the login, the others may be about to restart with the same settings.
+    // A rejected login is final only if no node accepts it. Otherwise the rejecting nodes may be about to restart with
+    // the same settings as the others.
     const auto rejected = std::ranges::find(probes, Probe::State::kRejected, &Probe::state);
     if (rejected != probes.end() && std::ranges::none_of(probes, &Probe::has_answered))
       return std::unexpected(rejected->address.text() + ": " + rejected->error);
@@ -130,7 +132,11 @@ std::expected<Overview, std::string> WaitForReadyCluster(const WaitReadyCommand&
 
 CommandResult Execute(const ListMembersCommand& command, const Probe& node, const Terminal& terminal) {
   ASSIGN_OR_RETURN(const Overview overview, ReadOverview(node));
-  command.json ? void(terminal.out << MembersJson(overview) << '\n') : PrintMembers(overview, terminal.out);
+  if (command.json) {
+    terminal.out << MembersJson(overview) << '\n';
+  } else {
+    PrintMembers(overview, terminal.out);
+  }
   terminal.out.flush();
   for (const ClusterFinding& finding : overview.findings)
     PrintOneLine(terminal.err, finding.severity + ": " + finding.text);
@@ -140,12 +146,12 @@ CommandResult Execute(const ListMembersCommand& command, const Probe& node, cons
 CommandResult Execute(const RemoveMemberCommand& command, const Probe& node, const Backends& backends,
                       const Terminal& terminal) {
   ASSIGN_OR_RETURN(const Overview overview, ReadOverview(node));
-  NameCluster(node, overview.admin_address, terminal);
+  PrintTargetCluster(node, overview.admin_address, terminal);
   ASSIGN_OR_RETURN(const std::uint64_t member, IdOfMember(overview, command.member));
   ASSIGN_OR_RETURN(const RemovalPlan plan, PlanRemoval(overview, member));
   RETURN_IF_ERROR(Confirm(plan.text, command.yes, terminal));
   ASSIGN_OR_RETURN(const std::string address,
-                   WhereToRemove(overview, member, plan.next_leader.value_or(*overview.leader)));
+                   AdminAddressForRemoval(overview, member, plan.next_leader.value_or(*overview.leader)));
   if (plan.next_leader) RETURN_IF_ERROR(TransferLeadership(overview, *plan.next_leader, backends, terminal));
   const std::string id = std::to_string(member);
   ASSIGN_OR_RETURN(const auto answer, client::AdminClient().Fetch(address, "/v1/ctrl/remove_member?id=" + id));
@@ -164,7 +170,7 @@ CommandResult Execute(const ForceQuorumCommand& command, const Probe& node, cons
                            "`databend-metactl member remove` instead");
   }
   ASSIGN_OR_RETURN(const Overview overview, ReadOverview(node));
-  NameCluster(node, overview.admin_address, terminal);
+  PrintTargetCluster(node, overview.admin_address, terminal);
   PrintMembers(overview, terminal.err);
   for (const auto& [id, error] : node.unknown_members) {
     const Member* const member = overview.Find(id);
@@ -189,8 +195,8 @@ CommandResult Execute(const ForceQuorumCommand& command, const Probe& node, cons
   return {};
 }
 
-// The cluster id is part of the replicated state, so it proves where that state came from. The state hash cannot,
-// because it changes with the first write or expiry.
+// --restored compares the cluster id, which is part of the replicated state and so proves where that state came from.
+// The state hash cannot prove that, because it changes with the first write or expiry.
 CommandResult Execute(const WaitReadyCommand& command, const Backends& backends, const Terminal& terminal) {
   std::optional<ClusterId> restored;
   if (command.restored) {

@@ -25,7 +25,8 @@ std::expected<const Member*, std::string> FindMember(const Overview& overview, s
   return std::unexpected(NodeName(id) + " is not a member; the members are " + IdList(ids));
 }
 
-// A converted node never hears upstream's leader, so the quorum only seems to be lost.
+// Refuses while some members still run upstream. A converted node never receives messages from an upstream leader, so
+// the quorum only seems to be lost.
 std::expected<void, std::string> RefuseHalfMigrated(const Overview& overview) {
   std::vector<std::uint64_t> ids;
   for (const Member& member : overview.members) {

@@ -7,21 +7,22 @@
 
 #include "ctl/cluster/overview.h"
 
-// What the `member` commands decide on an overview, without a call. Errors: the refusal, with its remedy.
+// The decisions of the `member` commands, as pure functions of a cluster overview. An error is a refusal with its
+// remedy.
 namespace metasrv::ctl {
 
-// Returns the id that `name` spells, or else that of the only member with this host or raft address.
+// Returns `name` as a node id if it is a number, or else the id of the only member with this host or raft address.
 [[nodiscard]] std::expected<std::uint64_t, std::string> IdOfMember(const Overview& overview, const std::string& name);
 
 struct RemovalPlan {
-  std::optional<std::uint64_t> next_leader;  // set if the member leads
-  std::string text;
+  std::optional<std::uint64_t> next_leader;  // set if the member to remove is the leader
+  std::string text;                          // the plan as it is shown to the operator
 };
 [[nodiscard]] std::expected<RemovalPlan, std::string> PlanRemoval(const Overview& overview, std::uint64_t id);
 
 [[nodiscard]] std::expected<std::string, std::string> PlanForcedQuorum(const Overview& overview, std::uint64_t id);
 
-// Why the node of `overview` is no member of a cluster whose members are all ready; none: it is.
+// Returns nullopt if the overview's own node is a member and all members are ready. Otherwise returns the reason.
 [[nodiscard]] std::optional<std::string> WhyNotReady(const Overview& overview);
 
 }  // namespace metasrv::ctl

@@ -39,22 +39,23 @@ class ArchiveTimeline final : public Timeline {
     if (is_after_end) point_.target.time.reset();
     ASSIGN_OR_RETURN(interval_, SelectInterval(archive_->catalog(), point_));
     RETURN_IF_ERROR(archive_->CheckKey(interval_->history()));
-    // A question about the past may span a change of the key.
+    // `history`, `diff`, `get --at` and `undo` may read across a change of the encryption key, which starts a new
+    // history.
     auto span =
         point.flag.empty() || tag_ ? *interval_ : JoinAcrossKeys(archive_->bucket(), archive_->catalog(), *interval_);
     if (!span) return std::unexpected("cannot list the archive: " + span.error().detail);
-    span_ = *std::move(span);
+    joined_interval_ = *std::move(span);
     return (point.flag.empty() ? RestoreLines() : InquiryLines(point, is_after_end)) +
            (source().ignore_store_clock ? "" : ClockWarning(history(), point));
   }
 
   TempStateOrError Replay(const Point& base, const Point& until, const Observer& observer) override {
-    std::vector<archive::FullBackup> bases = BasesFor(span_, base.target);
-    if (bases.empty()) bases = {span_.fulls.front()};
+    std::vector<archive::FullBackup> bases = BasesFor(joined_interval_, base.target);
+    if (bases.empty()) bases = {joined_interval_.fulls.front()};
     const Terminal& terminal = context().terminal;
-    SayTempDir(context().TempDir(), terminal);
+    PrintTempDir(context().TempDir(), terminal);
     const auto replay = [&](const archive::FullBackup& full) {
-      const archive::Plan plan = PlanFrom(span_, full, until.target);
+      const archive::Plan plan = PlanFrom(joined_interval_, full, until.target);
       terminal.err << "    Full backup: " << PointText(full.at) << "; log objects: " << plan.logs.size() << std::endl;
       return ReplayPlan(*archive_, plan, context().TempDir(), observer.on_applied);
     };
@@ -64,12 +65,13 @@ class ArchiveTimeline final : public Timeline {
     return *std::move(state);
   }
 
-  // Only the restored history counts for `seq_used`: the archive may already hold that of the new cluster.
+  // `seq_used` covers only the restored history, because the archive may already hold a history of the new cluster.
   Provenance ProvenanceOf(const restore::Replayed& replayed) const override {
     Provenance provenance{{}, history().seq_max, SeqAfterRestore(archive_->catalog()), {"--history", name()}};
     provenance.parent.set_cluster_id(history().id.cluster.value());
     provenance.parent.set_history(history().id.tag);
-    // The flags do not tell, because the printed command for the other machines names the same point explicitly.
+    // Whether this is the archive's end cannot be read from the flags, because the command that is printed for the
+    // other machines names the same point explicitly.
     const auto is_later = [this](const archive::Interval* other) { return other->to.time > interval_->to.time; };
     const bool is_newest = std::ranges::none_of(IntervalsOf(archive_->catalog(), std::nullopt), is_later);
     provenance.parent.set_is_end(is_newest && replayed.index == interval_->to.index);
@@ -115,11 +117,11 @@ class ArchiveTimeline final : public Timeline {
   }
 
   [[nodiscard]] std::string InquiryLines(const Point& point, bool is_after_end) const {
-    std::string lines = "    From: " + source().url + ", " + IntervalText(span_) + "\n";
+    std::string lines = "    From: " + source().url + ", " + IntervalText(joined_interval_) + "\n";
     if (point.target.time) lines += "    " + point.flag + ": " + point.Text() + "\n";
     if (is_after_end) lines += "NOTE: the archive ends before " + point.flag + "; later writes, if any, are missing\n";
     const auto is_outside = [this](const archive::Interval* other) {
-      return std::ranges::count(span_.fulls, other->fulls.front().tag, &archive::FullBackup::tag) == 0;
+      return std::ranges::count(joined_interval_.fulls, other->fulls.front().tag, &archive::FullBackup::tag) == 0;
     };
     if (std::ranges::none_of(Intervals(), is_outside)) return lines;
     return lines + "NOTE: this is one of " + std::to_string(Intervals().size()) +
@@ -149,11 +151,11 @@ class ArchiveTimeline final : public Timeline {
         "had. Choose a point before the first object named above, or accept this state with --ignore-state-hash");
   }
 
-  const std::optional<std::uint32_t> tag_;  // of --history
+  const std::optional<std::uint32_t> tag_;  // the history that --history selects
   const std::unique_ptr<OpenArchive> archive_;
-  Point point_;                                  // as selected
-  const archive::Interval* interval_ = nullptr;  // of the archive's catalog
-  archive::Interval span_;                       // that interval, with those that a replay can join to it
+  Point point_;                                  // the point that Select() has chosen
+  const archive::Interval* interval_ = nullptr;  // holds `point_`; points into the archive's catalog
+  archive::Interval joined_interval_;            // `interval_`, extended across changes of the encryption key
 };
 
 }  // namespace

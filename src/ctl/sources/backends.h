@@ -11,14 +11,15 @@
 
 namespace metasrv::ctl {
 
-// What the offline commands need from the program or the simulator: this layer knows neither S3 nor RocksDB.
+// The dependencies that the program or the simulator injects into the offline commands, which know neither S3 nor
+// RocksDB.
 struct Backends {
   OpenDirectory open_directory;
-  // For temporary states.
+  // The storage for the temporary states of a replay.
   stores::Backend scratch;
-  // The same with small buffers, for a command whose memory must not grow with its input.
+  // Like `scratch`, but with small buffers, for a command whose memory must not grow with its input.
   stores::Backend small_scratch;
-  // Errors do not repeat the URL, which may hold a secret; one that opens holds none.
+  // Errors do not repeat the URL, which may contain a secret. A URL that opens successfully contains none.
   std::function<std::expected<std::unique_ptr<io::ObjectStore>, std::string>(const std::string& url, io::ObjectAccess)>
       open_store;
   std::function<void(Duration span)> sleep;

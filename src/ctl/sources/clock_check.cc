@@ -13,12 +13,13 @@ using archive::EntryTiming;
 
 EntryTiming TimingOf(const archive::Upload& upload) { return archive::TimingOf(upload.last.time, upload.stored_at); }
 
-// The upload at which the entries of `upload` begin.
+// Returns the upload that bounds the start of the entries in `upload`: the previous upload if `upload` is a merged
+// object.
 const archive::Upload& StartOf(const archive::Upload& upload, const archive::History& history) {
   return upload.is_merged && &upload != history.uploads.data() ? *std::prev(&upload) : upload;
 }
 
-// Between which entries `time` lies, whichever clock is right.
+// Describes the range of entries in which `time` lies, whichever of the two clocks is right.
 std::string BoundsText(const archive::History& history, WallMillis time) {
   const auto& uploads = history.uploads;
   const auto may_be_later = [time](const auto& one) { return one.last.time > time || one.stored_at > time; };
@@ -38,7 +39,8 @@ CommandResult CheckClock(const archive::Catalog& catalog, const Point& point) {
   const WallMillis time = *point.target.time;
   for (const archive::History& history : catalog.histories) {
     if (point.target.history && *point.target.history != history.id.tag) continue;
-    // The times of a copy are later than those of the uploads, so they clear no entry.
+    // In a copied archive, the store's times are those of the copy, so a late one does not prove that an entry was
+    // late.
     const bool may_be_copy = std::ranges::count(history.uploads, EntryTiming::kPlausible, TimingOf) == 0;
     const auto is_misdated = [&](const archive::Upload& upload) {
       return TimingOf(upload) == EntryTiming::kAhead && time < upload.last.time &&
@@ -63,7 +65,7 @@ std::string ClockWarning(const archive::History& history, const Point& point) {
   const auto late = std::ranges::find_if(history.uploads, [&](const archive::Upload& upload) {
     return is_late(upload) && StartOf(upload, history).last.time <= time && time < upload.stored_at;
   });
-  // All objects of a copied archive are late.
+  // If all uploads are late, the archive is probably a copy, and a warning would be wrong.
   if (late == history.uploads.end() || std::ranges::all_of(history.uploads, is_late)) return {};
   return "WARN: " + PointText(late->last) + " was stored only at " + TimeText(late->stored_at) +
          ". If the cluster's clock was behind, the result has writes from after the time that you gave, which " +

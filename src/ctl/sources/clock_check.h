@@ -6,14 +6,14 @@
 #include "backup/archive/catalog.h"
 #include "ctl/sources/point.h"
 
-// A point in time means the wall clock, and entries carry the log time. The store's times of the uploads show where
-// the two differ, but not which of the clocks was wrong.
+// Detects clock skew that makes a restore to a time unreliable. The operator means wall-clock time, but entries carry
+// the log time. The object store's upload times show where the two differ, but not which clock was wrong.
 namespace metasrv::ctl {
 
-// Errors: entries that were written around `point` or before it carry later times.
+// Fails if entries that were uploaded before or around `point` carry later times, so that the replay would omit them.
 [[nodiscard]] CommandResult CheckClock(const archive::Catalog& catalog, const Point& point);
 
-// A warning if entries of `history` that carry earlier times may have been written after `point`; otherwise empty.
+// Returns a warning if entries of `history` may have been written after `point` but carry earlier times. Otherwise "".
 [[nodiscard]] std::string ClockWarning(const archive::History& history, const Point& point);
 
 }  // namespace metasrv::ctl

@@ -5,10 +5,10 @@
 
 namespace metasrv::ctl {
 
-// Whether a node ever stored something in `path`. Opening the directory to find out would create it.
+// Returns whether a node has ever stored data in `path`. Unlike opening the directory, this check does not create it.
 [[nodiscard]] std::expected<bool, std::string> IsDataDirectory(io::FileSystem& files, const std::string& path);
 
-// Opens the data directories of stopped nodes with the stores of `backend`.
+// Returns a function that opens the data directory of a stopped node with the stores of `backend`.
 [[nodiscard]] OpenDirectory DirectoryOpener(stores::Backend backend);
 
 }  // namespace metasrv::ctl

@@ -11,7 +11,7 @@
 namespace metasrv::ctl {
 namespace {
 
-// More than two uploads at the default interval.
+// The total wait of 5 s covers more than two uploads at the default upload interval.
 constexpr int kAwaitListings = 25;
 constexpr Duration kAwaitPause = Duration::Millis(200);
 
@@ -39,7 +39,11 @@ std::expected<std::unique_ptr<OpenArchive>, std::string> OpenArchive::Open(const
   for (const std::string& path : source.key_files) {
     const auto key = ReadKey(terminal.files, path);
     if (!key) return failure(key.error());
-    bucket.key ? bucket.more_keys.push_back(*key) : void(bucket.key = *key);
+    if (bucket.key) {
+      bucket.more_keys.push_back(*key);
+    } else {
+      bucket.key = *key;
+    }
   }
   std::unique_ptr<OpenArchive> opened(new OpenArchive(*std::move(store), std::move(bucket), backends, terminal));
   if (const auto listed = opened->List(source.url); !listed) return failure(listed.error());

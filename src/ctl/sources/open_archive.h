@@ -12,11 +12,11 @@
 
 namespace metasrv::ctl {
 
-// An open archive, and what it held at that moment.
+// An open backup archive, with the catalog from its last listing.
 class OpenArchive {
  public:
-  // Reads the key files and lists the archive. `backends` and `terminal` outlive the result.
-  // Errors: also for an archive without a history.
+  // Reads the key files and lists the archive. `backends` and `terminal` must outlive the result.
+  // Errors: also if the archive has no history.
   [[nodiscard]] static std::expected<std::unique_ptr<OpenArchive>, std::string> Open(
       const SourceOptions& source, const Backends& backends, const Terminal& terminal,
       io::ObjectAccess access = io::ObjectAccess::kRead);
@@ -29,11 +29,12 @@ class OpenArchive {
   [[nodiscard]] const Backends& backends() const { return backends_; }
   [[nodiscard]] const Terminal& terminal() const { return terminal_; }
 
-  // Errors: no key is that of `history`.
+  // Fails if none of the given keys is the encryption key of `history`.
   [[nodiscard]] std::expected<void, std::string> CheckKey(const archive::HistoryId& history) const;
   // Lists the archive again. Pointers into catalog() become invalid.
   [[nodiscard]] CommandResult List(const std::string& url);
-  // Waits a few seconds until the log of `history` reaches `index`. False: it does not. Does not update catalog().
+  // Waits a few seconds for the log of `history` to reach `index`, and returns whether it has. Does not update
+  // catalog().
   [[nodiscard]] std::expected<bool, std::string> AwaitEntry(const archive::HistoryId& history, LogIndex index) const;
 
  private:

@@ -9,11 +9,11 @@
 
 namespace metasrv::ctl {
 
-// An archive, a backup file or a data directory, and the point of it to read (metactl.md §4.20).
+// Names an archive, a backup file or a data directory, and the point in it to read (metactl.md §4.20).
 struct SourceOptions {
   enum class Kind : std::uint8_t { kAny, kFile, kDirectory };
 
-  std::string url = {};  // or path; empty: none
+  std::string url = {};  // a URL or a path; empty if no source is given
   Kind kind = Kind::kAny;
   std::optional<std::string> to_time = {};
   std::optional<std::uint64_t> to_index = {};
@@ -23,9 +23,9 @@ struct SourceOptions {
   std::optional<std::string> temp_dir = {};
   bool ignore_state_hash = false;
   bool ignore_store_clock = false;
-  std::optional<ClusterId> cluster = {};  // a running one, whose past is meant
-  bool skips_blank_lines = false;         // of a file
-  std::string context_file = {};          // that names `url`; empty: the command line or a variable does
+  std::optional<ClusterId> cluster = {};  // the id of the running cluster whose past is meant
+  bool skips_blank_lines = false;         // ignore blank lines in a backup file
+  std::string context_file = {};          // the context file that supplied `url`, if any
 };
 
 }  // namespace metasrv::ctl

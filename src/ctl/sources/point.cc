@@ -16,7 +16,7 @@ std::expected<Point, std::string> ParseTime(const std::string& text, const std::
   const WallMillis now = terminal.clock.WallNow();
   const auto time = ParseTimeInput(text, now, zone.value_or(absl::UTCTimeZone()));
   if (!time) return std::unexpected(flag + ": " + time.error());
-  // A time is local if another zone gives another instant.
+  // An unknown TZ matters only for a local time, which is recognized by its parsing differently in another zone.
   if (!zone && ParseTimeInput(text, now, absl::FixedTimeZone(1)) != time) {
     return std::unexpected(flag + ": `" + text + "` is a local time, and TZ='" + terminal.time_zone.value_or("") +
                            "' names no time zone of this machine. Correct TZ, or add `UTC` or an offset like `+02:00`");

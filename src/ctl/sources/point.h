@@ -11,27 +11,30 @@
 
 namespace metasrv::ctl {
 
-// A time or an entry, as the operator has given it; with neither, the end of the source.
+// A position in a cluster's past, as the operator gave it: a time or a log index. With neither, it is the source's end.
 struct Point {
   archive::Target target = {};
-  std::string flag = {};       // for errors; empty: --to-time or --to-index
-  std::string time_text = {};  // the instant with its zone
+  // The option that gave this point, for messages. It is empty for --to-time and --to-index, which name the target of a
+  // restore or an export.
+  std::string flag = {};
+  std::string time_text = {};  // the time as text, with its zone
 
-  // A number is a log index, and all else a time (time_input.h). Without `text`: the end.
+  // Parses a number as a log index, and anything else as a time (time_input.h). Without `text`, returns the end.
   [[nodiscard]] static std::expected<Point, std::string> Parse(const std::optional<std::string>& text, std::string flag,
                                                                const Terminal& terminal);
-  // Of --to-time and --to-index.
+  // Returns the point that --to-time or --to-index names.
   [[nodiscard]] static std::expected<Point, std::string> Of(const SourceOptions& source, const Terminal& terminal);
 
   [[nodiscard]] bool is_end() const { return !target.time && !target.index; }
-  // "entry 17", "the end of the archive", or the instant with its zone.
+  // Returns "entry 17", "the end of the archive", or the time with its zone.
   [[nodiscard]] std::string Text() const;
-  // The last point before the entries from this one on; the first point of all if this is the end.
+  // Returns the point one entry or one millisecond earlier. For a point with neither an index nor a time, returns entry
+  // 0, because a range without a start begins there.
   [[nodiscard]] Point JustBefore() const;
 
   [[nodiscard]] bool IsBefore(const archive::TimedEntry& entry) const;
   [[nodiscard]] bool IsAfter(const archive::TimedEntry& entry) const;
-  // False if one is a time and the other an index.
+  // Returns false if one point is a time and the other an index.
   [[nodiscard]] bool IsBefore(const Point& other) const;
 };
 

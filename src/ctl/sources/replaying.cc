@@ -13,7 +13,7 @@ namespace metasrv::ctl {
 
 namespace {
 
-// About: a target in time may lie within the last object.
+// Estimates the number of entries to replay. It is too high if a target time lies within the last log object.
 std::uint64_t EntriesOf(const archive::Plan& plan) {
   if (plan.logs.empty()) return 0;
   return plan.target.index.value_or(plan.logs.back().last.index).value() - plan.base.at.index.value();
@@ -29,7 +29,7 @@ std::string TempDirBeside(const std::string& path, const Terminal& terminal) {
                                                                                    : terminal.temp_dir;
 }
 
-void SayTempDir(const std::string& parent, const Terminal& terminal) {
+void PrintTempDir(const std::string& parent, const Terminal& terminal) {
   const auto free = terminal.files.FreeBytes(parent);
   terminal.err << "    Temporary state: in '" << parent << "'" << (free ? ", " + SizeText(*free) + " free" : "")
                << std::endl;
@@ -40,8 +40,8 @@ restore::Warn WarningsTo(const Terminal& terminal) {
 }
 
 std::string Explain(const restore::Failure& failure) {
-  const bool is_own = failure.part == restore::Failure::Part::kTempState;
-  return failure.error.detail + (is_own ? ". Choose another directory with --temp-dir" : "");
+  const bool is_temp_state_failure = failure.part == restore::Failure::Part::kTempState;
+  return failure.error.detail + (is_temp_state_failure ? ". Choose another directory with --temp-dir" : "");
 }
 
 std::expected<void, restore::Failure> ReplayWithProgress(restore::TempState& state, restore::Source& source,

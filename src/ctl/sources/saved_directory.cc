@@ -42,11 +42,11 @@ class SavedDirectory final : public SavedLog {
     content_.reset();
     auto content = directory_->Load(nullptr);
     if (!content && content.error().kind != io::ErrorKind::kCorrupt) return std::unexpected(content.error().detail);
-    const std::string damage = !content                ? content.error().detail
-                               : !content->gap.empty() ? content->gap
-                                                       : content->defect;
-    if (!damage.empty()) {
-      return std::unexpected(damage + "; save what is readable with `" + SalvageCommand(path_) + "`");
+    const std::string corruption = !content                ? content.error().detail
+                                   : !content->gap.empty() ? content->gap
+                                                           : content->defect;
+    if (!corruption.empty()) {
+      return std::unexpected(corruption + "; save what is readable with `" + SalvageCommand(path_) + "`");
     }
     content_ = *std::move(content);
     return {};

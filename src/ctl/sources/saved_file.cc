@@ -13,7 +13,7 @@ namespace metasrv::ctl {
 
 namespace {
 
-// Loads the state, and finds the log's range.
+// Loads the state of a backup file, and records the index range of its log without storing the entries.
 class LogRangeSink final : public restore::StateSink {
  public:
   using StateSink::StateSink;
@@ -61,7 +61,7 @@ class SavedFile final : public SavedLog {
     return Extent{sink.begin(), sink.end(), state_end, report->state_hash, ClusterId(), summary.TruncationEvidence()};
   }
 
-  // An export has the entries before the state.
+  // Reads the file again from its start, because an export has the log entries before the state.
   std::expected<restore::EntryReader, std::string> Entries(const Extent& extent) override {
     RETURN_IF_ERROR(Rewind());
     return [this, next = extent.log_begin, end = extent.log_end]() mutable -> io::Result<std::optional<Entry>> {

@@ -10,26 +10,26 @@
 
 namespace metasrv::ctl {
 
-// One state, and a log that ends at or after it: a backup file or a data directory. It can be read many times.
+// A backup file or a data directory: one state, and a log that ends at or after that state. It can be read repeatedly.
 class SavedLog {
  public:
   struct Extent {
     LogIndex log_begin;
     LogIndex log_end;
-    LogIndex state_end;  // the first entry that the state lacks
+    LogIndex state_end;  // the index of the first entry that the state has not applied
     std::uint64_t state_hash = 0;
-    ClusterId cluster;               // 0: not known
-    std::string why_cut_short = {};  // as backup::Summary tells it
+    ClusterId cluster;               // 0 if unknown
+    std::string why_cut_short = {};  // from backup::Summary; empty unless the file looks truncated
   };
 
   virtual ~SavedLog() = default;
-  // Gives the empty `state` the saved one.
+  // Loads the saved state into `state`, which must be empty.
   [[nodiscard]] virtual std::expected<Extent, std::string> Load(restore::TempState& state) = 0;
-  // Reads the log of `extent`. Earlier readers become invalid.
+  // Returns a reader of the log entries in `extent`. Earlier readers become invalid.
   [[nodiscard]] virtual std::expected<restore::EntryReader, std::string> Entries(const Extent& extent) = 0;
 };
 
-// The references of `context` outlive the results.
+// The objects that `context` refers to must outlive the results.
 [[nodiscard]] std::expected<std::unique_ptr<SavedLog>, std::string> OpenSavedFile(const Timeline::Context& context);
 [[nodiscard]] std::expected<std::unique_ptr<SavedLog>, std::string> OpenSavedDirectory(
     const Timeline::Context& context);

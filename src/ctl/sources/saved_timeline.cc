@@ -19,15 +19,16 @@ archive::TimedEntry Timed(Entry entry) {
   return {std::move(entry), WallMillis(has_command ? command.time_ms() : 0)};
 }
 
-// Entries after the saved state can always be replayed. Earlier ones can if the log is the cluster's whole past: then a
-// replay from an empty state arrives at the saved state's hash.
+// The timeline of a backup file or a data directory. Entries after the saved state can always be replayed. Earlier
+// entries can be replayed only if the log has the cluster's whole past, which is the case if a replay from an empty
+// state arrives at the saved state's hash.
 class SavedTimeline final : public Timeline {
  public:
   SavedTimeline(const Context& context, std::unique_ptr<SavedLog> saved)
       : Timeline(context), saved_(std::move(saved)) {}
 
   CommandResult Open() {
-    SayTempDir(context().TempDir(), context().terminal);
+    PrintTempDir(context().TempDir(), context().terminal);
     ASSIGN_OR_RETURN(loaded_, Load());
     return {};
   }
@@ -111,7 +112,7 @@ class SavedTimeline final : public Timeline {
     return state_time == WallMillis() || *point.target.time < state_time;
   }
 
-  // From when on the saved state held; 0: the log has no times.
+  // Returns the log time from which the saved state was valid, or 0 if the log has no times.
   [[nodiscard]] std::expected<WallMillis, std::string> StateTime() {
     if (state_time_) return *state_time_;
     ASSIGN_OR_RETURN(const restore::EntryReader entries, saved_->Entries(extent_));
@@ -150,8 +151,8 @@ class SavedTimeline final : public Timeline {
 
   const std::unique_ptr<SavedLog> saved_;
   SavedLog::Extent extent_;
-  std::unique_ptr<restore::TempState> loaded_;  // for the first replay from the saved state
-  // Each takes a pass over the log, so it is found when it is needed.
+  std::unique_ptr<restore::TempState> loaded_;  // the saved state, kept for the first replay from it
+  // These two results are computed on demand and cached, because each takes a pass over the log.
   std::optional<WallMillis> state_time_;
   std::optional<bool> is_whole_past_;
 };
@@ -162,7 +163,7 @@ std::expected<std::unique_ptr<Timeline>, std::string> OpenSavedTimeline(const Ti
                                                                         SourceOptions::Kind kind) {
   ASSIGN_OR_RETURN(auto saved,
                    kind == SourceOptions::Kind::kFile ? OpenSavedFile(context) : OpenSavedDirectory(context));
-  // The state is loaded at once, when the target of a restore may not exist yet.
+  // The state is loaded now, when the target directory of a restore may not exist yet. Then use the default location.
   Timeline::Context own = context;
   if (!context.terminal.files.MayCreateIn(own.temp_dir).value_or(false)) own.temp_dir = context.terminal.temp_dir;
   auto timeline = std::make_unique<SavedTimeline>(own, std::move(saved));

@@ -9,19 +9,20 @@
 #include "backup/archive/catalog.h"
 #include "ctl/sources/point.h"
 
-// Which point of an archive the operator means. Errors list what the archive has, and name the remedy.
+// Finds the part of an archive that the operator means. Errors list what the archive has, and name the remedy.
 namespace metasrv::ctl {
 
-// The tag of --history, if it is given. Errors: it is malformed, or no history has it.
+// Returns the tag that --history names, if it is given. Errors: the tag is malformed, or no history has it.
 [[nodiscard]] std::expected<std::optional<std::uint32_t>, std::string> HistoryOf(const SourceOptions& source,
                                                                                  const archive::Catalog& catalog);
 
-// Those of the history with `tag`, or of all. Oldest first.
+// Returns the intervals of the history with `tag`, or without a tag those of all histories, oldest first.
 [[nodiscard]] std::vector<const archive::Interval*> IntervalsOf(const archive::Catalog& catalog,
                                                                 const std::optional<std::uint32_t>& tag);
 
-// The interval of `catalog` that holds `point`. Errors: none does, or several do and disagree; the point is the end,
-// and a missing log object hides it.
+// Returns the interval of `catalog` that holds `point`.
+// Errors: no interval holds it, several histories with different data hold it, or `point` is the end and a missing log
+// object makes the end unreachable.
 [[nodiscard]] std::expected<const archive::Interval*, std::string> SelectInterval(const archive::Catalog& catalog,
                                                                                   const Point& point);
 

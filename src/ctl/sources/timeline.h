@@ -19,37 +19,37 @@ namespace metasrv::ctl {
 
 using TempStateOrError = std::expected<std::unique_ptr<restore::TempState>, std::string>;
 
-// The state at a point.
+// The state of the key-value store at a point in the past.
 struct PastState {
   std::unique_ptr<restore::TempState> state;
-  WallMillis now;  // a record that expires before this is absent
+  WallMillis now;  // a record that expires before this time counts as absent
 };
 
-// What a source says about a replay's result, for a restore or an export of it.
+// Where the result of a replay comes from. A restore or an export of that result needs this information.
 struct Provenance {
   pb::ClusterParent parent;
-  std::uint64_t seq_used = 0;             // the greatest one of the selected part
-  std::optional<std::uint64_t> next_seq;  // archive::SeqAfterRestore
-  std::vector<std::string> arguments;     // that select the same part on another machine
+  std::uint64_t seq_used = 0;             // the highest seq that the selected part has used
+  std::optional<std::uint64_t> next_seq;  // where a restored cluster's seqs continue (archive::SeqAfterRestore)
+  std::vector<std::string> arguments;     // the options that select the same part on another machine
 };
 
-// The past of a cluster: an archive, or a backup file or a data directory as far as its log reaches. Every command
+// The past of a cluster, as far as an archive or the log of a backup file or a data directory records it. Every command
 // reads its source through this class. Errors are texts for the operator.
 class Timeline {
  public:
-  // Each member may be empty.
+  // The callbacks of a replay. Each may be empty.
   struct Observer {
     restore::ScratchState::OnApplied on_applied = {};
-    // An entry that is older than every state of the timeline, so that its effects are unknown.
+    // Called for an entry that is older than every state of the timeline, so that its effects are unknown.
     std::function<void(const archive::TimedEntry&)> on_unreplayable = {};
   };
 
-  // All of them outlive the timeline.
+  // The referenced objects must outlive the timeline.
   struct Context {
     const SourceOptions& source;
     const Backends& backends;
     const Terminal& terminal;
-    std::string temp_dir = terminal.temp_dir;  // unless --temp-dir names one; it need not exist before Replay
+    std::string temp_dir = terminal.temp_dir;  // the default of --temp-dir; need not exist before Replay()
 
     [[nodiscard]] std::string TempDir() const { return source.temp_dir.value_or(temp_dir); }
   };
@@ -57,25 +57,26 @@ class Timeline {
   [[nodiscard]] static std::expected<std::unique_ptr<Timeline>, std::string> Open(const Context& context);
   virtual ~Timeline() = default;
 
-  // Waits a few seconds until the source has the entry `index` of SourceOptions::cluster. False: it lacks it. Before
-  // Select.
+  // Waits a few seconds for the source to receive the entry `index` of SourceOptions::cluster. Returns false if the
+  // entry has not arrived. Must be called before Select().
   [[nodiscard]] virtual std::expected<bool, std::string> Await(LogIndex /*index*/) { return true; }
-  // Chooses the contiguous part that holds `point`, and returns the lines that name it. A time after the end means the
-  // end, except for --to-time of an archive.
+  // Selects the contiguous part of the timeline that holds `point`, and returns lines that describe that part. A time
+  // after the end means the end, except for --to-time on an archive.
   [[nodiscard]] virtual std::expected<std::string, std::string> Select(const Point& point) = 0;
-  // Errors: the selected part has no state at `point`. Requires: Select(point).
+  // Fails if the selected part has no state at `point`. Requires: Select(point) has been called.
   [[nodiscard]] virtual CommandResult CheckHasState(const Point& /*point*/) { return {}; }
-  // Replays the selected part up to `until`, from the newest state at or before `base`, or else from the oldest one.
+  // Replays the selected part up to `until`. It starts from the newest stored state at or before `base`, or from the
+  // oldest state if there is none that early.
   [[nodiscard]] virtual TempStateOrError Replay(const Point& base, const Point& until, const Observer& observer) = 0;
 
-  // What a replay of the selected part has reached: as data, as lines, and for --output json.
+  // These describe the point that a replay has reached: as data, as lines of text, and for --output json.
   [[nodiscard]] virtual Provenance ProvenanceOf(const restore::Replayed& replayed) const = 0;
   [[nodiscard]] virtual std::string Text(const restore::Replayed& replayed) const = 0;
   [[nodiscard]] virtual nlohmann::ordered_json Json(const restore::Replayed& replayed) const = 0;
 
-  // Select, with its lines on standard error.
+  // Calls Select(), and prints its lines on standard error.
   [[nodiscard]] CommandResult Announce(const Point& point);
-  // Requires: Select(point).
+  // Replays up to `point`. Requires: Select(point) has been called.
   [[nodiscard]] std::expected<PastState, std::string> StateAt(const Point& point);
 
  protected:
@@ -86,18 +87,18 @@ class Timeline {
   const Context context_;
 };
 
-// A timeline at the point that --to-time and --to-index name.
+// An open timeline, together with the point that --to-time or --to-index selects.
 struct SelectedPoint {
   [[nodiscard]] static std::expected<SelectedPoint, std::string> Open(const Timeline::Context& context);
-  // Errors: also for a source without any applied entry.
+  // Returns the state at `point`. Errors: also if the source has no entry up to that point.
   [[nodiscard]] TempStateOrError Replay() const;
 
   std::unique_ptr<Timeline> timeline;
   Point point;
-  std::string preamble;  // the lines that name it
+  std::string preamble;  // the lines that describe the source and the point
 };
 
-// The implementations, for Timeline::Open.
+// Timeline::Open calls one of these two, depending on the kind of source.
 [[nodiscard]] std::expected<std::unique_ptr<Timeline>, std::string> OpenArchiveTimeline(
     const Timeline::Context& context);
 [[nodiscard]] std::expected<std::unique_ptr<Timeline>, std::string> OpenSavedTimeline(const Timeline::Context& context,

@@ -17,7 +17,7 @@
 namespace metasrv::ctl {
 namespace {
 
-std::unexpected<std::string> NotKept(const std::string& name, const io::Error& error) {
+std::unexpected<std::string> SpoolError(const std::string& name, const io::Error& error) {
   return std::unexpected("can not keep standard input in " + name + ": " +
                          (error.kind == io::ErrorKind::kNoSpace ? "is its disk full?" : std::strerror(error.code)));
 }
@@ -25,22 +25,23 @@ std::unexpected<std::string> NotKept(const std::string& name, const io::Error& e
 // The filter's table stays in memory up to this size.
 constexpr std::size_t kTableMemoryBytes = std::size_t{4} << 20U;
 
-// Hands every line of a backup to `take`, without its end. Can be called again.
+// A ReadLines function passes every line of a backup to `take`, without the line ending. It can be called repeatedly.
 using TakeLine = std::function<CommandResult(std::uint64_t number, std::string_view line)>;
 using ReadLines = std::function<CommandResult(const TakeLine& take)>;
 
 // Copies everything from standard input to `file`.
-CommandResult Keep(std::istream& in, io::File& file, const std::string& name) {
-  std::array<char, 65536> piece{};
+CommandResult SpoolInput(std::istream& in, io::File& file, const std::string& name) {
+  std::array<char, 65536> chunk{};
   for (std::uint64_t size = 0;;) {
-    ASSIGN_OR_RETURN(const auto count, ReadSome(in, piece, "<stdin>"));
+    ASSIGN_OR_RETURN(const auto count, ReadSome(in, chunk, "<stdin>"));
     if (count == 0) break;
-    if (auto written = io::WriteAll(file, size, {piece.data(), count}); !written) return NotKept(name, written.error());
+    if (auto written = io::WriteAll(file, size, {chunk.data(), count}); !written)
+      return SpoolError(name, written.error());
     size += count;
   }
-  // A network file system may report a failed write only now.
+  // A network file system may report a failed write only at the fsync.
   const auto synced = file.Sync();
-  return synced ? CommandResult() : NotKept(name, synced.error());
+  return synced ? CommandResult() : SpoolError(name, synced.error());
 }
 
 CommandResult ReadFileLines(const std::string& path, const Terminal& terminal, const TakeLine& take) {
@@ -67,10 +68,11 @@ CommandResult ReadStateLines(const restore::TempState& state, const Terminal& te
   return {};
 }
 
-// One run of the filter over a backup, which it reads twice.
-class Cut {
+// One run of `filter-tenant` over a backup. It reads the backup twice: to mark the records, and to write the kept
+// lines.
+class FilterRun {
  public:
-  Cut(const FilterTenantCommand& command, const Timeline::Context& context, ReadLines read)
+  FilterRun(const FilterTenantCommand& command, const Timeline::Context& context, ReadLines read)
       : command_(command),
         terminal_(context.terminal),
         read_(std::move(read)),
@@ -91,7 +93,7 @@ class Cut {
 
   [[nodiscard]] const TenantFilter& filter() const { return filter_; }
 
-  // Requires: Read.
+  // Reports the result and writes the kept lines. Requires: Read() has succeeded.
   CommandResult Finish(std::uint64_t log_lines) {
     std::ostream& err = terminal_.err;
     filter_.Finish();
@@ -132,21 +134,22 @@ class Cut {
   TenantFilter filter_;
 };
 
-CommandResult CutState(const FilterTenantCommand& command, const Timeline::Context& context,
-                       const restore::TempState& state, std::uint64_t log_lines) {
-  Cut cut(command, context, [&](const TakeLine& take) { return ReadStateLines(state, context.terminal, take); });
-  RETURN_IF_ERROR(cut.Read());
-  return cut.Finish(log_lines);
+CommandResult FilterState(const FilterTenantCommand& command, const Timeline::Context& context,
+                          const restore::TempState& state, std::uint64_t log_lines) {
+  FilterRun run(command, context, [&](const TakeLine& take) { return ReadStateLines(state, context.terminal, take); });
+  RETURN_IF_ERROR(run.Read());
+  return run.Finish(log_lines);
 }
 
-CommandResult CutFile(const FilterTenantCommand& command, const Timeline::Context& context, const std::string& path) {
+CommandResult FilterFile(const FilterTenantCommand& command, const Timeline::Context& context,
+                         const std::string& path) {
   const Terminal& terminal = context.terminal;
   std::uint64_t log_lines = 0;
   {
-    Cut cut(command, context, [&](const TakeLine& take) { return ReadFileLines(path, terminal, take); });
-    RETURN_IF_ERROR(cut.Read());
-    log_lines = cut.filter().log_lines();
-    if (!cut.filter().IsStateBehind()) return cut.Finish(log_lines);
+    FilterRun run(command, context, [&](const TakeLine& take) { return ReadFileLines(path, terminal, take); });
+    RETURN_IF_ERROR(run.Read());
+    log_lines = run.filter().log_lines();
+    if (!run.filter().IsStateBehind()) return run.Finish(log_lines);
   }
   terminal.err << "filter-tenant: the log goes on behind the state; it is applied first, and line numbers are those of "
                   "the new state"
@@ -156,19 +159,19 @@ CommandResult CutFile(const FilterTenantCommand& command, const Timeline::Contex
   const Point end{.flag = "--input"};
   RETURN_IF_ERROR(timeline->Select(end));
   ASSIGN_OR_RETURN(const auto past, timeline->StateAt(end));
-  return CutState(command, context, *past.state, log_lines);
+  return FilterState(command, context, *past.state, log_lines);
 }
 
-CommandResult CutStandardInput(const FilterTenantCommand& command, const Timeline::Context& context) {
+CommandResult FilterStandardInput(const FilterTenantCommand& command, const Timeline::Context& context) {
   const Terminal& terminal = context.terminal;
   const auto directory =
       restore::TempDirectory::Create(context.backends.scratch, context.TempDir(), WarningsTo(terminal));
-  if (!directory) return NotKept(context.TempDir(), directory.error());
+  if (!directory) return SpoolError(context.TempDir(), directory.error());
   const std::string path = (*directory)->path() + "/input";
   const auto file = terminal.files.Open(path, {.write = true, .create = true, .exclusive = true, .permissions = 0600});
-  if (!file) return NotKept(path, file.error());
-  RETURN_IF_ERROR(Keep(terminal.in, **file, path));
-  return CutFile(command, context, path);
+  if (!file) return SpoolError(path, file.error());
+  RETURN_IF_ERROR(SpoolInput(terminal.in, **file, path));
+  return FilterFile(command, context, path);
 }
 
 }  // namespace
@@ -178,12 +181,12 @@ CommandResult Execute(const FilterTenantCommand& command, const Backends& backen
                        backends.sleep};
   const Timeline::Context context{command.from, small, terminal, TempDirBeside(command.output, terminal)};
   if (command.from.url.empty()) {
-    return command.input.empty() ? CutStandardInput(command, context) : CutFile(command, context, command.input);
+    return command.input.empty() ? FilterStandardInput(command, context) : FilterFile(command, context, command.input);
   }
   ASSIGN_OR_RETURN(const auto selected, SelectedPoint::Open(context));
   terminal.err << selected.preamble;
   ASSIGN_OR_RETURN(const auto state, selected.Replay());
-  return CutState(command, context, *state, 0);
+  return FilterState(command, context, *state, 0);
 }
 
 }  // namespace metasrv::ctl

@@ -16,7 +16,7 @@ struct FilterTenantCommand {
   bool dry_run = false;
   Unmarked unmarked = Unmarked::kFail;
   Missing missing = Missing::kFail;
-  SourceOptions from = {};  // instead of `input`
+  SourceOptions from = {};  // a source to replay instead of reading `input`
 };
 
 [[nodiscard]] CommandResult Execute(const FilterTenantCommand& command, const Backends& backends,

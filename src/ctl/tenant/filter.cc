@@ -10,7 +10,7 @@
 namespace metasrv::ctl {
 namespace {
 
-constexpr std::size_t kNamedMax = 20;
+constexpr std::size_t kKeysListedMax = 20;
 
 std::string At(std::uint64_t line, std::string_view key) {
   return "line " + std::to_string(line) + ": " + std::string(key);
@@ -18,7 +18,7 @@ std::string At(std::uint64_t line, std::string_view key) {
 
 std::string_view MarkText(Mark mark) { return mark == Mark::kKeep ? "kept" : "dropped"; }
 
-std::string Because(std::string_view cause) {
+std::string DescribeCause(std::string_view cause) {
   return cause.empty() ? "by its own key" : "because of " + std::string(cause);
 }
 
@@ -32,7 +32,7 @@ Mark MarkOf(Unmarked choice) {
   return choice == Unmarked::kKeep ? Mark::kKeep : Mark::kDrop;
 }
 
-using Counts = std::array<std::uint64_t, 3>;  // by Mark
+using Counts = std::array<std::uint64_t, 3>;  // the number of keys, indexed by Mark
 
 Counts DecodeCounts(std::string_view row) {
   Counts counts{};
@@ -92,25 +92,26 @@ void TenantFilter::Finish() {
   if (total_ == 0) problems_.Append("no data found");
   if (!duplicate_.empty()) problems_.Append(duplicate_);
   MarkByKeys();
-  Spread();
+  PropagateMarks();
   DropOrphans();
-  Spread();
+  PropagateMarks();
   if (options_.unmarked == Unmarked::kFail) MarkByDefaults();
   CountLines();
-  JudgeRest();
+  ReportUnmarked();
 }
 
 void TenantFilter::Set(std::string_view key, TenantRecord record, Mark mark, std::string_view cause) {
   if (record.mark == mark) return;
   if (record.mark != Mark::kNone) {
     problems_.Append(At(record.line, key) + " belongs to two tenants: it is " + std::string(MarkText(record.mark)) +
-                     " " + Because(record.cause) + ", and " + std::string(MarkText(mark)) + " " + Because(cause));
+                     " " + DescribeCause(record.cause) + ", and " + std::string(MarkText(mark)) + " " +
+                     DescribeCause(cause));
     return;
   }
   record.mark = mark;
   record.cause = cause;
   records_.Update(key, record);
-  if (TenantRecords::MayNameOthers(key)) marked_.Append(std::string(key));
+  if (TenantRecords::MayReferToOthers(key)) marked_.Append(std::string(key));
 }
 
 void TenantFilter::MarkByKeys() {
@@ -123,14 +124,15 @@ void TenantFilter::MarkByKeys() {
   if (!is_known) notes_.Append("filter-tenant: tenant \"" + tenant_.name() + "\" has no key in the input");
 }
 
-void TenantFilter::Spread() {
+// Passes the mark of each queued record on to the records that it refers to, until the queue is empty.
+void TenantFilter::PropagateMarks() {
   for (; followed_ < marked_.size() && !table_.failure(); ++followed_) {
     const std::string key = marked_.At(followed_);
-    if (const auto record = records_.Find(key)) Follow(key, *record);
+    if (const auto record = records_.Find(key)) MarkReferencedRecords(key, *record);
   }
 }
 
-void TenantFilter::Follow(const std::string& key, const TenantRecord& record) {
+void TenantFilter::MarkReferencedRecords(const std::string& key, const TenantRecord& record) {
   const TenantValue value = ReadTenantValue(key, record.value);
   if (!value.error.empty()) {
     const std::string what = At(record.line, key) + ": its value can not be read: " + value.error;
@@ -142,12 +144,16 @@ void TenantFilter::Follow(const std::string& key, const TenantRecord& record) {
       Set(named, *std::move(target), record.mark, key);
     } else if (record.mark == Mark::kKeep && is_required) {
       const std::string what = "required key not found: " + named + " (named by " + At(record.line, key) + ")";
-      options_.missing == Missing::kFail ? problems_.Append(what) : notes_.Append("filter-tenant: " + what);
+      if (options_.missing == Missing::kFail) {
+        problems_.Append(what);
+      } else {
+        notes_.Append("filter-tenant: " + what);
+      }
     }
   });
 }
 
-// All are found before the first one spreads, so that two that name each other are both told.
+// All orphans are found before their marks propagate, so that two orphans that refer to each other are both reported.
 void TenantFilter::DropOrphans() {
   records_.ForEach([this](std::string_view key, TenantRecord record) {
     const std::string why = record.mark == Mark::kNone ? records_.WhyOrphan(key, record) : "";
@@ -167,10 +173,11 @@ void TenantFilter::MarkByDefaults() {
 }
 
 void TenantFilter::CountLines() {
-  const Mark of_rest = MarkOf(options_.unmarked);
+  const Mark unclaimed_mark = MarkOf(options_.unmarked);
   const auto count = [&](std::uint64_t line, Mark mark, std::string_view kind, std::string_view key) {
     if (mark == Mark::kNone) unmarked_.Put(line, std::string(kind).append(key));
-    if (mark != Mark::kNone || of_rest != Mark::kNone) CountLine(line, mark == Mark::kNone ? of_rest : mark);
+    if (mark != Mark::kNone || unclaimed_mark != Mark::kNone)
+      CountLine(line, mark == Mark::kNone ? unclaimed_mark : mark);
   };
   records_.ForEach([&](std::string_view key, const TenantRecord& record) { count(record.line, record.mark, "", key); });
   expiries_.ForEach([&](std::uint64_t line, std::string_view key) {
@@ -178,7 +185,7 @@ void TenantFilter::CountLines() {
   });
 }
 
-void TenantFilter::JudgeRest() {
+void TenantFilter::ReportUnmarked() {
   if (unmarked_.size() == 0) return;
   if (options_.unmarked != Unmarked::kFail) {
     return unmarked_.ForEach([&](std::uint64_t line, std::string_view key) {
@@ -188,17 +195,17 @@ void TenantFilter::JudgeRest() {
   std::string problem = "did not mark all state machine entries: ";
   std::size_t named = 0;
   unmarked_.ForEach([&](std::uint64_t line, std::string_view key) {
-    if (named < kNamedMax) problem += (named++ == 0 ? "" : "; ") + At(line, key);
+    if (named < kKeysListedMax) problem += (named++ == 0 ? "" : "; ") + At(line, key);
   });
   if (unmarked_.size() > named) problem += "; and " + std::to_string(unmarked_.size() - named) + " more";
   problems_.Append(problem);
 }
 
 std::string TenantFilter::Summary(std::uint64_t log_lines) const {
-  const std::uint64_t of_state = total_ - headers_.size() - log_lines_;
-  return "filter-tenant: total=" + std::to_string(headers_.size() + log_lines + of_state) +
+  const std::uint64_t state_lines = total_ - headers_.size() - log_lines_;
+  return "filter-tenant: total=" + std::to_string(headers_.size() + log_lines + state_lines) +
          ", header=" + std::to_string(headers_.size()) + ", raft_log_skipped=" + std::to_string(log_lines) +
-         ", state_machine=" + std::to_string(of_state) + ", kept=" + std::to_string(kept_) +
+         ", state_machine=" + std::to_string(state_lines) + ", kept=" + std::to_string(kept_) +
          ", dropped=" + std::to_string(dropped_);
 }
 
@@ -211,17 +218,17 @@ void TenantFilter::PrintOverview(std::ostream& out) {
     table_.Put(row, std::move(value));
   };
   records_.ForEach([&](std::string_view key, const TenantRecord& record) {
-    count(RowOf(Shelf::kSegments, key.substr(0, key.find('/'))),
+    count(RowOf(SpillKeySpace::kSegments, key.substr(0, key.find('/'))),
           record.mark == Mark::kNone ? MarkOf(options_.unmarked) : record.mark);
     if (const std::string_view tenant = TenantSegmentOf(key); !tenant.empty())
-      count(RowOf(Shelf::kTenants, tenant), Mark::kNone);
+      count(RowOf(SpillKeySpace::kTenants, tenant), Mark::kNone);
   });
-  table_.ForEach(RowOf(Shelf::kSegments), [&](std::string_view segment, std::string_view row) {
+  table_.ForEach(RowOf(SpillKeySpace::kSegments), [&](std::string_view segment, std::string_view row) {
     const Counts counts = DecodeCounts(row);
     out << OnOneLine(out, segment) << " kept=" << counts[1] << " dropped=" << counts[2] << " unmarked=" << counts[0]
         << "\n";
   });
-  table_.ForEach(RowOf(Shelf::kTenants), [&](std::string_view tenant, std::string_view row) {
+  table_.ForEach(RowOf(SpillKeySpace::kTenants), [&](std::string_view tenant, std::string_view row) {
     out << "tenant " << OnOneLine(out, tenant) << ": " << DecodeCounts(row)[0] << " keys\n";
   });
 }

@@ -14,8 +14,9 @@
 
 namespace metasrv::ctl {
 
-// What becomes of records that no tenant claims, and of a kept record that names one which is not there.
+// What `filter-tenant` does with the records that no tenant claims.
 enum class Unmarked : std::uint8_t { kFail, kDrop, kKeep };
+// What `filter-tenant` does if a kept record refers to a record that the backup lacks.
 enum class Missing : std::uint8_t { kFail, kWarn };
 
 struct TenantFilterOptions {
@@ -24,48 +25,49 @@ struct TenantFilterOptions {
   Missing missing = Missing::kFail;
 };
 
-// Decides which lines of a backup belong to one tenant (metactl.md §4.15). Keeps keys and what values say about
-// other records in a SpillTable, and one bit for each line in memory.
+// Decides which lines of a backup belong to one tenant (metactl.md §4.15). It stores the keys, and the values that
+// refer to other records, in a SpillTable. Only one bit per line must stay in memory.
 class TenantFilter {
  public:
-  // `table` is empty, and outlives this. After its failure the results mean nothing.
+  // `table` must be empty, and must outlive the filter. If the table fails, the filter's results are invalid.
   TenantFilter(TenantFilterOptions options, SpillTable& table)
       : options_(std::move(options)), tenant_(options_.tenant), table_(table) {}
 
-  // Takes the next line; numbers begin with 1. Errors: the line is wrong.
+  // Adds the next line. Line numbers start at 1. Errors: the line is malformed.
   [[nodiscard]] std::expected<void, std::string> Add(std::uint64_t number, std::string_view line);
 
-  // Whether the log has commands that the state lines lack. Requires: the last line was taken.
+  // Returns whether the log has commands that the state has not applied. Requires: all lines have been added.
   [[nodiscard]] bool IsStateBehind() const { return last_command_ > last_applied_; }
 
-  // Marks everything. Called once, after the last line.
+  // Decides for every line whether it is kept. Must be called once, after the last line.
   void Finish();
 
-  // What is wrong, the first problem first; empty: nothing.
+  // The errors that prevent the output, in the order in which they were found.
   [[nodiscard]] const SpillList& problems() const { return problems_; }
-  // For people, whatever the outcome.
+  // Messages for the operator, which are printed whether or not there are problems.
   [[nodiscard]] const SpillList& notes() const { return notes_; }
 
   [[nodiscard]] const std::vector<std::string>& headers() const { return headers_; }
-  // Requires: Finish, and that there is no problem. A header is not among them.
+  // Returns false for header lines, which headers() provides. Requires: Finish() has found no problem.
   [[nodiscard]] bool Keeps(std::uint64_t line) const { return line < keeps_.size() && keeps_[line]; }
 
   [[nodiscard]] std::uint64_t log_lines() const { return log_lines_; }
-  // `log_lines`: of the operator's input.
+  // Returns the final line with the counts. `log_lines` is the number of log lines in the operator's original input.
   [[nodiscard]] std::string Summary(std::uint64_t log_lines) const;
-  // How many keys of each first segment were kept, dropped and left over, and how many each tenant has.
+  // Prints the numbers of kept, dropped and unmarked keys for each first key segment, and the number of keys per
+  // tenant.
   void PrintOverview(std::ostream& out);
 
  private:
   std::expected<void, std::string> AddState(std::uint64_t number, backup::Line line);
   void Set(std::string_view key, TenantRecord record, Mark mark, std::string_view cause);
   void MarkByKeys();
-  void Spread();
-  void Follow(const std::string& key, const TenantRecord& record);
+  void PropagateMarks();
+  void MarkReferencedRecords(const std::string& key, const TenantRecord& record);
   void DropOrphans();
   void MarkByDefaults();
   void CountLines();
-  void JudgeRest();
+  void ReportUnmarked();
   void CountLine(std::uint64_t line, Mark mark);
 
   const TenantFilterOptions options_;
@@ -73,13 +75,13 @@ class TenantFilter {
   backup::LineParser parser_;
   SpillTable& table_;
   TenantRecords records_{table_};
-  SpillList expiries_{table_, Shelf::kExpiries};  // their keys, by line
-  SpillList marked_{table_, Shelf::kQueue};       // keys that may name others
-  std::uint64_t followed_ = 0;                    // of `marked_`
-  SpillList unmarked_{table_, Shelf::kUnmarked};  // by line
-  SpillList problems_{table_, Shelf::kProblems};
-  SpillList notes_{table_, Shelf::kNotes};
-  std::vector<bool> keeps_;  // by line
+  SpillList expiries_{table_, SpillKeySpace::kExpiries};  // the key of each expiry record, by line number
+  SpillList marked_{table_, SpillKeySpace::kQueue};       // a queue of marked keys that may refer to others
+  std::uint64_t followed_ = 0;                            // how many keys of `marked_` have been processed
+  SpillList unmarked_{table_, SpillKeySpace::kUnmarked};  // the keys that no tenant claims, by line number
+  SpillList problems_{table_, SpillKeySpace::kProblems};
+  SpillList notes_{table_, SpillKeySpace::kNotes};
+  std::vector<bool> keeps_;  // whether each line is kept, by line number
   std::vector<std::string> headers_;
   std::string duplicate_;
   std::optional<LogId> last_command_;

@@ -10,8 +10,8 @@
 namespace metasrv::ctl {
 namespace {
 
-// First segments after which the tenant comes.
-constexpr auto kOfTenant = std::to_array<std::string_view>({
+// The first key segments, without "__fd_", that are followed by the tenant's name.
+constexpr auto kTenantKeyKinds = std::to_array<std::string_view>({
     "autoincrement_storage",
     "background_job",
     "catalog",
@@ -66,18 +66,19 @@ constexpr auto kOfTenant = std::to_array<std::string_view>({
 
 constexpr std::string_view kPrefix = "__fd_";
 
-// Where a key names its tenant; none: it does not.
-std::optional<std::size_t> TenantPlace(const std::vector<std::string_view>& segments) {
+// Returns the index of the segment that names the tenant, or nullopt if the key names none.
+std::optional<std::size_t> TenantSegmentIndex(const std::vector<std::string_view>& segments) {
   const std::string_view first = segments.front();
-  const bool is_ours = first.starts_with(kPrefix);
-  if (!is_ours && segments.size() > 1) {
+  const bool has_databend_prefix = first.starts_with(kPrefix);
+  if (!has_databend_prefix && segments.size() > 1) {
     if (segments[1].starts_with("history_log_") || segments[1] == "task_run_prepare") return 0;
     if (first == "_result_cache") return 1;
   }
   if (first == "__fd_warehouses")
     return segments.size() > 2 && segments[1] == "v1" ? std::optional<std::size_t>(2) : std::nullopt;
   if (first.starts_with("__fd_clusters")) return 1;
-  if (is_ours && std::ranges::find(kOfTenant, first.substr(kPrefix.size())) != kOfTenant.end()) return 1;
+  if (has_databend_prefix && std::ranges::find(kTenantKeyKinds, first.substr(kPrefix.size())) != kTenantKeyKinds.end())
+    return 1;
   return std::nullopt;
 }
 
@@ -108,8 +109,8 @@ bool HasLabelValue(const meta::SeqV& record) { return record.data() == "\x01"; }
 
 std::string_view TenantSegmentOf(std::string_view key) {
   const std::vector<std::string_view> segments = SegmentsOf(key);
-  const auto place = TenantPlace(segments);
-  return place && *place < segments.size() ? segments[*place] : std::string_view();
+  const auto index = TenantSegmentIndex(segments);
+  return index && *index < segments.size() ? segments[*index] : std::string_view();
 }
 
 Mark Tenant::Classify(std::string_view key) const {
@@ -119,17 +120,17 @@ Mark Tenant::Classify(std::string_view key) const {
   if (first == "_txn_id" && has_more) return Mark::kDrop;
   if ((first == "__fd_queries_queue" || first == "__fd_workload_queries_queue") && has_more) return Mark::kDrop;
   if (first == "__fd_explain_perf" || IsGeneratorKey(key)) return Mark::kKeep;
-  const auto place = TenantPlace(segments);
-  if (!place || *place >= segments.size()) return Mark::kNone;
-  return Is(segments[*place]) ? Mark::kKeep : Mark::kDrop;
+  const auto index = TenantSegmentIndex(segments);
+  if (!index || *index >= segments.size()) return Mark::kNone;
+  return Is(segments[*index]) ? Mark::kKeep : Mark::kDrop;
 }
 
 Mark Tenant::DefaultMark(std::string_view key, const meta::SeqV& record) const {
-  // A global number stays, because a generator that began again would issue its ids twice.
+  // A global number is kept, because it may be an id generator, which would issue its ids twice if it restarted.
   if (!record.meta().has_expire_at()) return IsGlobalKey(key) && ParseNumber(record.data()) ? Mark::kKeep : Mark::kNone;
   if (key.starts_with(kPrefix)) return !IsGlobalKey(key) && Is(SegmentsOf(key)[1]) ? Mark::kKeep : Mark::kDrop;
-  // A label applies to all tenants, and without it a repeated load would be stored twice. Any other record that expires
-  // counts as a lease of a client of the old cluster.
+  // A load's deduplication label is kept: it applies to all tenants, and without it a repeated load would be stored
+  // twice. Any other record that expires counts as a lease of a client of the old cluster.
   return HasNoPrefix(key) || HasLabelValue(record) ? Mark::kKeep : Mark::kDrop;
 }
 

@@ -12,8 +12,8 @@
 namespace metasrv::ctl {
 namespace {
 
-constexpr std::uint64_t kBuiltIn = std::uint64_t{1}
-                                   << 62U;  // ids from here on are of databases and tables in the program
+// Ids from this one on belong to Databend's built-in databases and tables, which have no records.
+constexpr std::uint64_t kFirstBuiltInId = std::uint64_t{1} << 62U;
 constexpr std::string_view kDefaultCatalog = "default";
 
 std::string Key(std::initializer_list<std::string_view> segments) {
@@ -25,10 +25,10 @@ std::string Key(std::initializer_list<std::string_view> segments) {
 bool IsBuiltIn(std::string_view id) {
   std::uint64_t number = 0;
   std::from_chars(id.data(), id.data() + id.size(), number);
-  return number >= kBuiltIn;
+  return number >= kFirstBuiltInId;
 }
 
-// The line, the size of the cause, the mark, the default mark, the cause and the value.
+// A row holds, in order: the line number, the size of the cause, the mark, the default mark, the cause and the value.
 TenantRecord DecodeRecord(std::string_view row) {
   constexpr std::size_t kMarkAt = 16;
   constexpr std::size_t kCauseAt = kMarkAt + 2;
@@ -39,7 +39,7 @@ TenantRecord DecodeRecord(std::string_view row) {
 
 }  // namespace
 
-// The records that one record names.
+// Collects the keys that one record refers to.
 class TenantRecords::Collector {
  public:
   explicit Collector(const TenantRecords& records) : records_(records) {}
@@ -50,7 +50,7 @@ class TenantRecords::Collector {
         visit(key, need == Need::kRequired);
         continue;
       }
-      records_.table_.ForEach(RowOf(Shelf::kRecords, key),
+      records_.table_.ForEach(RowOf(SpillKeySpace::kRecords, key),
                               [&](std::string_view rest, std::string_view) { visit(key + std::string(rest), false); });
     }
   }
@@ -63,14 +63,20 @@ class TenantRecords::Collector {
       const std::string id = std::to_string(number);
       if (kind == "database" || kind == "db_id_list") AddDatabase(id);
       if (kind == "table" || kind == "table_id_list" || kind == "datamask_id_list") AddTable(id);
-      if (kind == "index_by_id") AddIndex(segments[1]), AddTable(id);
+      if (kind == "index_by_id") {
+        AddIndex(segments[1]);
+        AddTable(id);
+      }
       if (kind == "index") AddIndex(id);
       if (kind == "datamask") AddMask(tenant, id);
       if (kind == "row_access_policy") AddRowPolicy(tenant, id);
       if (kind == "catalog") AddByIdAndName("catalog", id);
       if (kind == "procedure") AddByIdAndName("procedure", id);
       if (kind == "background_job") Require(Key({"background_job_by_id", id}));
-      if (kind == "share") Require(Key({"share_id", id})), Require(Key({"share_id_to_name", id}));
+      if (kind == "share") {
+        Require(Key({"share_id", id}));
+        Require(Key({"share_id_to_name", id}));
+      }
       if (kind == "dictionaries") Require(Key({"dictionary_by_id", id}));
     }
     if (value.grants) AddGrants(tenant, *value.grants);
@@ -85,7 +91,7 @@ class TenantRecords::Collector {
     if (is_required) known = Need::kRequired;
   }
   void Require(std::string key) { Add(std::move(key), true); }
-  // Every key that begins like that.
+  // Refers to every key that begins with `prefix`.
   void AddBelow(const std::string& prefix) { found_[prefix] = Need::kAllBelow; }
 
   void AddByIdAndName(const std::string& kind, std::string_view id) {
@@ -109,12 +115,12 @@ class TenantRecords::Collector {
          {"table_copied_files", "table_tag", "marked_deleted_table_index", "marked_deleted_index"}) {
       AddBelow(Key({kind, id, ""}));
     }
-    records_.table_.ForEach(RowOf(Shelf::kIndexesOfTables, id) + "/",
+    records_.table_.ForEach(RowOf(SpillKeySpace::kIndexesOfTables, id) + "/",
                             [this](std::string_view index, std::string_view) { AddIndex(index); });
   }
   void AddIndex(std::string_view id) {
     AddByIdAndName("index", id);
-    records_.table_.ForEach(RowOf(Shelf::kDeletedIndexes, id) + "/",
+    records_.table_.ForEach(RowOf(SpillKeySpace::kDeletedIndexes, id) + "/",
                             [this](std::string_view key, std::string_view) { Add(std::string(key), false); });
   }
   void AddMask(std::string_view tenant, std::string_view id) {
@@ -142,11 +148,15 @@ class TenantRecords::Collector {
   void AddGranted(std::string_view tenant, const Grant& grant) {
     const std::vector<std::string>& names = grant.names;
     const bool has_catalog = grant.object.starts_with("Database") || grant.object.starts_with("Table");
-    if (has_catalog && names.front() != kDefaultCatalog) return;  // its ids are of another system
+    if (has_catalog && names.front() != kDefaultCatalog) return;  // an external catalog has its own ids
     const auto id = [&grant](std::size_t at) { return std::to_string(grant.ids[at]); };
     if (grant.object == "Database" || grant.object == "Table") return AddByName(tenant, names);
     if (grant.object == "DatabaseById") return AddDatabase(id(0));
-    if (grant.object == "TableById") return AddDatabase(id(0)), AddTable(id(1));
+    if (grant.object == "TableById") {
+      AddDatabase(id(0));
+      AddTable(id(1));
+      return;
+    }
     if (grant.object == "UDF") return Require(Key({"udfs", tenant, EscapeSegment(names[0])}));
     if (grant.object == "Stage") {
       Require(Key({"stages", tenant, EscapeSegment(names[0])}));
@@ -160,7 +170,8 @@ class TenantRecords::Collector {
     if (grant.object == "RowAccessPolicy") return AddRowPolicy(tenant, id(0));
   }
 
-  // `names`: catalog, database and perhaps table, as old records have them.
+  // Adds an object that an old grant identifies by name. `names` holds the catalog, the database, and possibly the
+  // table.
   void AddByName(std::string_view tenant, const std::vector<std::string>& names) {
     if (names[1] == "system" || names[1] == "information_schema") return;
     const std::string database = Key({"database", tenant, EscapeSegment(names[1])});
@@ -174,7 +185,7 @@ class TenantRecords::Collector {
     Require(Key({"table_id_list", id, EscapeSegment(names[2])}));
   }
 
-  // __fd_object_owners/<tenant>/<kind>/<what>
+  // Adds the object of an ownership key, which has the form __fd_object_owners/<tenant>/<kind>/<what>.
   void AddOwned(std::string_view tenant, const std::vector<std::string_view>& segments) {
     const std::string_view kind = segments[2];
     const std::string_view what = segments[3];
@@ -198,11 +209,11 @@ void TenantRecords::Add(std::string_view key, std::uint64_t line, std::string_vi
   const std::vector<std::string_view> segments = SegmentsOf(key);
   if (segments.front() == "__fd_index_by_id" && segments.size() == 2) {
     for (const std::uint64_t table : ReadTenantValue(key, value).ids) {
-      table_.Put(RowOf(Shelf::kIndexesOfTables, std::to_string(table) + "/").append(segments[1]), "");
+      table_.Put(RowOf(SpillKeySpace::kIndexesOfTables, std::to_string(table) + "/").append(segments[1]), "");
     }
   }
   if (segments.front() == "__fd_marked_deleted_index" && segments.size() == 3) {
-    table_.Put(RowOf(Shelf::kDeletedIndexes, segments[2]).append("/").append(key), "");
+    table_.Put(RowOf(SpillKeySpace::kDeletedIndexes, segments[2]).append("/").append(key), "");
   }
   Update(key, {line, std::string(HasTenantValue(key) ? value : ""), Mark::kNone, default_mark});
 }
@@ -213,19 +224,19 @@ void TenantRecords::Update(std::string_view key, const TenantRecord& record) {
   AppendBigEndian(row, record.cause.size());
   row.append(1, static_cast<char>(record.mark)).append(1, static_cast<char>(record.default_mark));
   row.append(record.cause).append(record.value);
-  table_.Put(RowOf(Shelf::kRecords, key), std::move(row));
+  table_.Put(RowOf(SpillKeySpace::kRecords, key), std::move(row));
 }
 
 std::optional<TenantRecord> TenantRecords::Find(std::string_view key) const {
-  return table_.Get(RowOf(Shelf::kRecords, key)).transform(DecodeRecord);
+  return table_.Get(RowOf(SpillKeySpace::kRecords, key)).transform(DecodeRecord);
 }
 
 void TenantRecords::ForEach(const Visitor& visit) const {
-  table_.ForEach(RowOf(Shelf::kRecords),
+  table_.ForEach(RowOf(SpillKeySpace::kRecords),
                  [&](std::string_view key, std::string_view row) { visit(key, DecodeRecord(row)); });
 }
 
-bool TenantRecords::MayNameOthers(std::string_view key) {
+bool TenantRecords::MayReferToOthers(std::string_view key) {
   return HasTenantValue(key) || key.starts_with("__fd_object_owners/");
 }
 
@@ -242,8 +253,8 @@ bool TenantRecords::HasObject(std::string_view kind, std::string_view id) const 
 }
 
 std::string TenantRecords::WhyOrphan(std::string_view key, const TenantRecord& record) const {
-  constexpr std::array<std::string_view, 4> kOfTable = {"__fd_marked_deleted_table_index", "__fd_table_copied_files",
-                                                        "__fd_table_tag", "__fd_marked_deleted_index"};
+  constexpr std::array<std::string_view, 4> kTableKeyKinds = {
+      "__fd_marked_deleted_table_index", "__fd_table_copied_files", "__fd_table_tag", "__fd_marked_deleted_index"};
   const std::vector<std::string_view> segments = SegmentsOf(key);
   const std::string_view first = segments.front();
   const auto gone = [this](std::string_view kind, std::string_view id) {
@@ -258,7 +269,7 @@ std::string TenantRecords::WhyOrphan(std::string_view key, const TenantRecord& r
   if (segments.size() == 2 && (first == "__fd_table_copied_file_lock" || first == "__fd_table_lvt")) {
     return gone("table", segments[1]);
   }
-  if (segments.size() < 3 || std::ranges::find(kOfTable, first) == kOfTable.end()) return "";
+  if (segments.size() < 3 || std::ranges::find(kTableKeyKinds, first) == kTableKeyKinds.end()) return "";
   const bool keeps_index = first == "__fd_marked_deleted_index" && HasObject("index", segments[2]);
   return keeps_index ? "" : gone("table", segments[1]);
 }

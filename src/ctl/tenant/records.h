@@ -15,32 +15,32 @@ namespace metasrv::ctl {
 // One record of a backup.
 struct TenantRecord {
   std::uint64_t line = 0;
-  std::string value = {};  // empty unless HasTenantValue
+  std::string value = {};  // stored only if HasTenantValue(key)
   Mark mark = Mark::kNone;
-  Mark default_mark = Mark::kNone;  // Tenant::DefaultMark
-  std::string cause = {};           // the key that led to the mark; empty: its own
+  Mark default_mark = Mark::kNone;  // the mark if no tenant claims the record (Tenant::DefaultMark)
+  std::string cause = {};           // the key that passed its mark on; empty if the own key decided
 };
 
-// The records of a backup, and which of them each names (metactl.md §4.15).
+// The records of a backup, and the references between them (metactl.md §4.15).
 class TenantRecords {
  public:
   using Visitor = std::function<void(std::string_view key, TenantRecord record)>;
   using ReferenceVisitor = std::function<void(const std::string& key, bool is_required)>;
 
-  // `table` outlives this.
+  // `table` must outlive this object.
   explicit TenantRecords(SpillTable& table) : table_(table) {}
 
   // Requires: the key is new.
   void Add(std::string_view key, std::uint64_t line, std::string_view value, Mark default_mark);
   void Update(std::string_view key, const TenantRecord& record);
   [[nodiscard]] std::optional<TenantRecord> Find(std::string_view key) const;
-  // In ascending order. `visit` may update the record that it gets.
+  // Visits the records in ascending key order. `visit` may update the record that it gets.
   void ForEach(const Visitor& visit) const;
 
-  [[nodiscard]] static bool MayNameOthers(std::string_view key);
-  // In ascending order.
+  [[nodiscard]] static bool MayReferToOthers(std::string_view key);
+  // Visits the keys that the record refers to, in ascending order.
   void ForEachReference(std::string_view key, const TenantValue& value, const ReferenceVisitor& visit) const;
-  // Why a record is a leftover of an object that is gone; empty: it is none.
+  // Returns why the record is a leftover of a deleted object, or "" if it is not.
   [[nodiscard]] std::string WhyOrphan(std::string_view key, const TenantRecord& record) const;
 
  private:

@@ -11,8 +11,8 @@
 
 namespace metasrv::ctl {
 
-// The first byte of the keys of a SpillTable: what the tenant filter keeps there.
-enum class Shelf : char {
+// The tenant filter keeps several collections in one SpillTable. The first byte of each key identifies the collection.
+enum class SpillKeySpace : char {
   kRecords = 'r',
   kIndexesOfTables = 'i',
   kDeletedIndexes = 'd',
@@ -25,16 +25,16 @@ enum class Shelf : char {
   kTenants = 't',
 };
 
-[[nodiscard]] inline std::string RowOf(Shelf shelf, std::string_view key = {}) {
-  return std::string(1, static_cast<char>(shelf)).append(key);
+[[nodiscard]] inline std::string RowOf(SpillKeySpace key_space, std::string_view key = {}) {
+  return std::string(1, static_cast<char>(key_space)).append(key);
 }
 
-// Texts in the order of their numbers, on one shelf of a table that outlives the list.
+// A list of texts, ordered by their numbers, in one key space of a SpillTable. The table must outlive the list.
 class SpillList {
  public:
-  SpillList(SpillTable& table, Shelf shelf) : table_(table), shelf_(shelf) {}
+  SpillList(SpillTable& table, SpillKeySpace key_space) : table_(table), key_space_(key_space) {}
 
-  // Requires: each number comes once.
+  // Requires: `number` is not in the list yet.
   void Put(std::uint64_t number, std::string text) {
     table_.Put(Row(number), std::move(text));
     ++size_;
@@ -42,22 +42,22 @@ class SpillList {
   void Append(std::string text) { Put(size_, std::move(text)); }
 
   [[nodiscard]] std::uint64_t size() const { return size_; }
-  // Empty after a failure of the table.
+  // Returns "" if the table has failed.
   [[nodiscard]] std::string At(std::uint64_t number) const { return table_.Get(Row(number)).value_or(""); }
   void ForEach(const std::function<void(std::uint64_t number, std::string_view text)>& visit) const {
-    table_.ForEach(RowOf(shelf_),
+    table_.ForEach(RowOf(key_space_),
                    [&visit](std::string_view key, std::string_view text) { visit(BigEndianAt(key, 0), text); });
   }
 
  private:
   [[nodiscard]] std::string Row(std::uint64_t number) const {
-    std::string row = RowOf(shelf_);
+    std::string row = RowOf(key_space_);
     AppendBigEndian(row, number);
     return row;
   }
 
   SpillTable& table_;
-  const Shelf shelf_;
+  const SpillKeySpace key_space_;
   std::uint64_t size_ = 0;
 };
 

@@ -14,7 +14,7 @@
 
 namespace metasrv::ctl {
 
-// An ordered map that begins in memory, and moves to a temporary state when it outgrows `memory_bytes`.
+// An ordered map that starts in memory, and spills to a temporary store on disk when it outgrows `memory_bytes`.
 class SpillTable {
  public:
   using Open = std::function<std::expected<std::unique_ptr<restore::TempState>, restore::Failure>()>;
@@ -24,7 +24,7 @@ class SpillTable {
 
   void Put(std::string key, std::string value);
   [[nodiscard]] std::optional<std::string> Get(std::string_view key) const { return rows().Get(key); }
-  // In ascending order. `visit` may write; whether it then sees its own writes is not defined.
+  // Visits the keys with `prefix` in ascending order. `visit` may write, but may or may not see its own writes.
   void ForEach(const std::string& prefix, const Visitor& visit) const;
 
   // After a failure, writes have no effect.

@@ -10,32 +10,33 @@
 namespace metasrv::ctl {
 namespace {
 
-enum class Holds : std::uint8_t { kNumber, kIds, kIndex, kUser, kRole };
+enum class KeyValueKind : std::uint8_t { kNumber, kIds, kIndex, kUser, kRole };
 
-struct Shape {
+// A form of key whose value refers to other records: its first segment, its number of segments, and the kind of value.
+struct KeyPattern {
   std::string_view first;
   std::size_t segments;
-  Holds holds;
+  KeyValueKind value_kind;
   bool has_more = false;  // further segments may follow
 };
 
-constexpr auto kShapes = std::to_array<Shape>({
-    {"__fd_database", 3, Holds::kNumber},
-    {"__fd_db_id_list", 3, Holds::kIds},
-    {"__fd_table", 3, Holds::kNumber},
-    {"__fd_table_id_list", 3, Holds::kIds},
-    {"__fd_index_by_id", 2, Holds::kIndex},
-    {"__fd_index", 3, Holds::kNumber},
-    {"__fd_datamask", 3, Holds::kNumber},
-    {"__fd_datamask_id_list", 3, Holds::kIds},
-    {"__fd_row_access_policy", 3, Holds::kNumber},
-    {"__fd_catalog", 3, Holds::kNumber},
-    {"__fd_procedure", 3, Holds::kNumber, true},
-    {"__fd_background_job", 3, Holds::kNumber},
-    {"__fd_share", 3, Holds::kNumber},
-    {"__fd_dictionaries", 4, Holds::kNumber},
-    {"__fd_users", 3, Holds::kUser},
-    {"__fd_roles", 3, Holds::kRole},
+constexpr auto kKeyPatterns = std::to_array<KeyPattern>({
+    {"__fd_database", 3, KeyValueKind::kNumber},
+    {"__fd_db_id_list", 3, KeyValueKind::kIds},
+    {"__fd_table", 3, KeyValueKind::kNumber},
+    {"__fd_table_id_list", 3, KeyValueKind::kIds},
+    {"__fd_index_by_id", 2, KeyValueKind::kIndex},
+    {"__fd_index", 3, KeyValueKind::kNumber},
+    {"__fd_datamask", 3, KeyValueKind::kNumber},
+    {"__fd_datamask_id_list", 3, KeyValueKind::kIds},
+    {"__fd_row_access_policy", 3, KeyValueKind::kNumber},
+    {"__fd_catalog", 3, KeyValueKind::kNumber},
+    {"__fd_procedure", 3, KeyValueKind::kNumber, true},
+    {"__fd_background_job", 3, KeyValueKind::kNumber},
+    {"__fd_share", 3, KeyValueKind::kNumber},
+    {"__fd_dictionaries", 4, KeyValueKind::kNumber},
+    {"__fd_users", 3, KeyValueKind::kUser},
+    {"__fd_roles", 3, KeyValueKind::kRole},
 });
 
 TenantValue NumberOf(std::string_view value) {
@@ -56,28 +57,28 @@ TenantValue IdsIn(std::string_view value, bool is_list) {
   return {.ids = is_list ? message->Numbers(1) : std::vector<std::uint64_t>{message->Number(1)}};
 }
 
-const Shape* ShapeOf(std::string_view key) {
+const KeyPattern* FindKeyPattern(std::string_view key) {
   const std::vector<std::string_view> segments = SegmentsOf(key);
-  const auto shape = std::ranges::find_if(kShapes, [&](const Shape& known) {
+  const auto pattern = std::ranges::find_if(kKeyPatterns, [&](const KeyPattern& known) {
     const bool fits = segments.size() == known.segments || (known.has_more && segments.size() > known.segments);
     return known.first == segments.front() && fits;
   });
-  return shape == kShapes.end() ? nullptr : &*shape;
+  return pattern == kKeyPatterns.end() ? nullptr : &*pattern;
 }
 
 }  // namespace
 
-bool HasTenantValue(std::string_view key) { return ShapeOf(key) != nullptr; }
+bool HasTenantValue(std::string_view key) { return FindKeyPattern(key) != nullptr; }
 
 TenantValue ReadTenantValue(std::string_view key, std::string_view value) {
-  const Shape* const shape = ShapeOf(key);
-  if (shape == nullptr) return {};
-  switch (shape->holds) {
-    case Holds::kNumber: return NumberOf(value);
-    case Holds::kIds: return IdsIn(value, true);
-    case Holds::kIndex: return IdsIn(value, false);
-    case Holds::kUser: return GrantsIn(value, kGrantsOfUser);
-    case Holds::kRole: return GrantsIn(value, kGrantsOfRole);
+  const KeyPattern* const pattern = FindKeyPattern(key);
+  if (pattern == nullptr) return {};
+  switch (pattern->value_kind) {
+    case KeyValueKind::kNumber: return NumberOf(value);
+    case KeyValueKind::kIds: return IdsIn(value, true);
+    case KeyValueKind::kIndex: return IdsIn(value, false);
+    case KeyValueKind::kUser: return GrantsIn(value, kGrantsOfUser);
+    case KeyValueKind::kRole: return GrantsIn(value, kGrantsOfRole);
   }
   return {};
 }

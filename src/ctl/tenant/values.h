@@ -10,14 +10,14 @@
 
 namespace metasrv::ctl {
 
-// What a record's value says about other records (metactl.md §4.15): little, however large the value is.
+// The references to other records in a record's value (metactl.md §4.15). They are small, however large the value is.
 struct TenantValue {
   std::vector<std::uint64_t> ids;
-  std::shared_ptr<const Grants> grants;  // of users and roles
-  std::string error;                     // why it can not be read; empty: it can
+  std::shared_ptr<const Grants> grants;  // set only for users and roles
+  std::string error;                     // why the value is unreadable; empty if it was read
 };
 
-// False: the value says nothing, whatever it is.
+// Returns whether the value of such a key can refer to other records.
 [[nodiscard]] bool HasTenantValue(std::string_view key);
 [[nodiscard]] TenantValue ReadTenantValue(std::string_view key, std::string_view value);
 

@@ -22,7 +22,7 @@ class Progress {
  public:
   // `terminal` must outlive the object. `stage` begins the line.
   explicit Progress(const Terminal& terminal, const char* stage = "", const char* unit = "lines")
-      : terminal_(terminal.watched()), clock_(terminal.clock), stage_(stage), unit_(unit) {}
+      : terminal_(terminal.progress_stream()), clock_(terminal.clock), stage_(stage), unit_(unit) {}
   ~Progress();
   Progress(const Progress&) = delete;
   Progress& operator=(const Progress&) = delete;

@@ -13,10 +13,11 @@
 
 namespace metasrv::ctl {
 
-// An error is the text after "Error: ".
+// The result of a command. An error is the text that the tool prints after "Error: ".
 using CommandResult = std::expected<void, std::string>;
 
-// What the tool may touch. Results go to `out`, everything said to people to `err` (json-output.md).
+// A command's access to its process: files, threads, clock and standard streams. Results go to `out`, and messages for
+// the operator go to `err` (json-output.md).
 struct Terminal {
   io::FileSystem& files;
   io::Workers& workers;
@@ -26,15 +27,16 @@ struct Terminal {
   std::ostream& out;
   std::ostream& err;
   bool err_is_terminal = false;
-  std::ostream* unescaped_err = &err;  // the same terminal, but takes control sequences
+  std::ostream* unescaped_err = &err;  // like `err`, but passes control sequences through
   bool out_is_terminal = false;
   std::optional<std::string> time_zone = {};  // $TZ
-  // For a command whose result is on no disk: $TMPDIR, or /var/tmp, because /tmp is often in memory.
+  // The temporary directory for a command without an output file: $TMPDIR, or /var/tmp, because /tmp is often in
+  // memory.
   std::string temp_dir = "/var/tmp";
   bool in_is_terminal = false;
 
-  // Where to show progress; null when nobody watches.
-  [[nodiscard]] std::ostream* watched() const { return err_is_terminal ? unescaped_err : nullptr; }
+  // Returns the stream for progress output, or null if standard error is not a terminal.
+  [[nodiscard]] std::ostream* progress_stream() const { return err_is_terminal ? unescaped_err : nullptr; }
 };
 
 }  // namespace metasrv::ctl

@@ -16,9 +16,9 @@ namespace {
 
 using ParsedTime = std::expected<absl::Time, std::string>;
 
-// std::regex recurses once per character.
+// Limits the input, because std::regex recurses once per character and could overflow the stack.
 constexpr std::size_t kTimeBytesMax = 100;
-// Larger Unix times are milliseconds, not dates after the year 5000.
+// A larger Unix time would be after the year 5000, so it was probably meant as milliseconds.
 constexpr std::int64_t kUnixSecondsMax = 100'000'000'000;
 
 std::unexpected<std::string> UnknownTimeForm() {
@@ -27,7 +27,7 @@ std::unexpected<std::string> UnknownTimeForm() {
       "`yesterday 12:00`, `1h30m ago`, `now` or `@1766581500`");
 }
 
-// The value of a group of at most 18 digits; 0 if it did not match.
+// Returns the value of a regex group of at most 18 digits, or 0 if the group did not match.
 std::int64_t DigitsOf(const std::string& digits) {
   std::int64_t value = 0;
   std::from_chars(digits.data(), digits.data() + digits.size(), value);
@@ -64,7 +64,7 @@ std::expected<absl::Duration, std::string> UnitOf(const std::string& name) {
   return std::unexpected("`" + name + "` is not a unit; use seconds, minutes, hours, days or weeks, or a date");
 }
 
-// `text` lacks its "ago".
+// Parses a relative time such as "1h30m". The caller has removed the final " ago".
 ParsedTime ParseTimeAgo(std::string text, absl::Time now) {
   static const std::regex kFirstTerm(R"((\d{1,18})(?:\.(\d{1,3}))? ?([a-z]+) ?(.*))");
   do {
@@ -77,7 +77,7 @@ ParsedTime ParseTimeAgo(std::string text, absl::Time now) {
   return now;
 }
 
-// `text`: empty, "z", "utc", "+02", "+0200" or "+02:00", also after "utc".
+// `text` is empty (local time), "z", "utc", "gmt", or an offset such as "+02", "+0200", "+02:00" or "utc+02".
 std::expected<absl::TimeZone, std::string> ParseZone(const std::string& text, const absl::TimeZone& local) {
   static const std::regex kOffset(R"((?:utc|gmt)?([+-])([01]\d|2[0-3])(?::?([0-5]\d))?)");
   if (text.empty()) return local;
@@ -102,7 +102,7 @@ std::expected<absl::CivilDay, std::string> ParseDay(const std::string& text, abs
 
 ParsedTime UniqueTimeOf(absl::CivilSecond civil, const absl::TimeZone& zone) {
   const absl::TimeZone::TimeInfo info = zone.At(civil);
-  // For a POSIX rule the C library offers two instants at any date.
+  // For a POSIX rule, the C library offers two instants at any date, so check which of them maps back to `civil`.
   const bool is_pre = zone.At(info.pre).cs == civil;
   const bool is_post = zone.At(info.post).cs == civil;
   if (is_pre != is_post || (is_pre && info.pre == info.post)) return is_pre ? info.pre : info.post;
@@ -128,7 +128,7 @@ ParsedTime ParseCalendarTime(const std::string& text, absl::Time now, const absl
   const std::int64_t hour = parts[kWord] == "noon" ? 12 : DigitsOf(parts[kHour]);
   const std::int64_t minute = DigitsOf(parts[kMinute]);
   const std::int64_t second = DigitsOf(parts[kSecond]);
-  // Unix time has no leap second: the last instant before the next minute stands for it.
+  // Unix time has no leap seconds, so second 60 maps to the last millisecond of the minute.
   const bool is_leap = second == 60;
   if (hour > 23 || minute > 59 || second > 60) return std::unexpected("the time of day must be 00:00:00 to 23:59:59");
   const absl::CivilSecond civil(day.year(), day.month(), day.day(), hour, minute, is_leap ? 59 : second);

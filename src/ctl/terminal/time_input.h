@@ -11,8 +11,8 @@
 
 namespace metasrv::ctl {
 
-// The zone that `date` uses with this value of TZ; none: the value names no zone. A POSIX rule needs the same value in
-// the environment.
+// Returns the zone that `date` uses with this value of TZ, or nullopt if the value names no zone. If `tz` is a POSIX
+// rule, the environment's TZ must have the same value, because the C library evaluates it.
 [[nodiscard]] std::optional<absl::TimeZone> LocalZone(const std::optional<std::string>& tz);
 
 // Parses a time as operators write it, in upper or lower case:
@@ -25,12 +25,13 @@ namespace metasrv::ctl {
 //   @1766581500[.123]           seconds since 1970
 //
 // Digits below a millisecond are dropped. A time in the future is valid.
-// Errors, with input and remedy: another form, an impossible date, a local time that daylight saving skips or repeats,
-// a time before 1970.
+// Errors: an unknown form, an impossible date, a local time that daylight saving skips or repeats, or a time before
+// 1970. The text quotes the input and names the remedy.
 [[nodiscard]] std::expected<WallMillis, std::string> ParseTimeInput(std::string_view text, WallMillis now,
                                                                     const absl::TimeZone& local);
 
-// "2026-12-24 13:05:07.123 CET (+01:00), 2026-12-24 12:05:07.123 UTC"; only the latter if `local` is UTC.
+// Returns a text such as "2026-12-24 13:05:07.123 CET (+01:00), 2026-12-24 12:05:07.123 UTC". If `local` is UTC,
+// returns only the second part.
 [[nodiscard]] std::string DescribeTime(WallMillis time, const absl::TimeZone& local);
 
 }  // namespace metasrv::ctl

@@ -11,9 +11,9 @@
 namespace metasrv::ctl {
 namespace {
 
-constexpr std::array kEndingSignals = {SIGINT, SIGTERM, SIGHUP, SIGQUIT};
+constexpr std::array kTerminationSignals = {SIGINT, SIGTERM, SIGHUP, SIGQUIT};
 
-termios normal_modes;  // is global for the signal handler
+termios normal_modes;  // global, so that the signal handler can restore them
 
 // SA_RESETHAND has restored the default action, so the repeated signal ends the program.
 void RestoreModesAndEnd(int signal) {
@@ -36,7 +36,7 @@ bool ReadKeysUntil(std::chrono::steady_clock::time_point end) {
 }  // namespace
 
 bool AwaitQuitKey(std::chrono::milliseconds pause) {
-  // A background job would be stopped if it changed the modes.
+  // A background job only sleeps, because changing the terminal's modes would stop it.
   if (tcgetpgrp(STDIN_FILENO) != getpgrp() || tcgetattr(STDIN_FILENO, &normal_modes) != 0) {
     std::this_thread::sleep_for(pause);
     return false;
@@ -44,14 +44,14 @@ bool AwaitQuitKey(std::chrono::milliseconds pause) {
   struct sigaction restoring = {};
   restoring.sa_handler = RestoreModesAndEnd;
   restoring.sa_flags = static_cast<int>(SA_RESETHAND);
-  std::array<struct sigaction, kEndingSignals.size()> actions{};
-  for (std::size_t i = 0; i < actions.size(); ++i) sigaction(kEndingSignals[i], &restoring, &actions[i]);
+  std::array<struct sigaction, kTerminationSignals.size()> actions{};
+  for (std::size_t i = 0; i < actions.size(); ++i) sigaction(kTerminationSignals[i], &restoring, &actions[i]);
   termios single_keys = normal_modes;
   single_keys.c_lflag &= ~static_cast<tcflag_t>(ICANON | ECHO);
   tcsetattr(STDIN_FILENO, TCSANOW, &single_keys);
   const bool quits = ReadKeysUntil(std::chrono::steady_clock::now() + pause);
   tcsetattr(STDIN_FILENO, TCSANOW, &normal_modes);
-  for (std::size_t i = 0; i < actions.size(); ++i) sigaction(kEndingSignals[i], &actions[i], nullptr);
+  for (std::size_t i = 0; i < actions.size(); ++i) sigaction(kTerminationSignals[i], &actions[i], nullptr);
   return quits;
 }
 

@@ -20,14 +20,14 @@ std::size_t WidthOf(std::string_view text) {
   return static_cast<std::size_t>(std::ranges::count_if(text, BeginsCharacter));
 }
 
-// The offset of character number `index`.
+// Returns the byte offset of the UTF-8 character with this `index`.
 std::size_t OffsetOf(std::string_view text, std::size_t index) {
   std::size_t offset = 0;
   while (offset < text.size() && (!BeginsCharacter(text[offset]) || index-- > 0)) ++offset;
   return offset;
 }
 
-// Keeps both ends: a key begins with its kind and ends with its name.
+// Cuts out the middle and keeps both ends, because a key begins with its kind and ends with its name.
 std::string Shortened(const std::string& text, std::size_t width) {
   if (WidthOf(text) <= width) return text;
   const std::size_t kept = width - kEllipsis.size();
@@ -79,7 +79,7 @@ void AppendWrapped(std::string_view text, std::size_t width, std::vector<std::st
   lines.emplace_back(text);
 }
 
-// Deals out `lines` to the tables, a row each in turn. An empty line precedes each table.
+// Distributes `lines` among the tables, one row at a time in turn. Each table also needs a blank line before it.
 std::vector<std::size_t> RowCounts(const std::vector<Table>& tables, std::size_t lines) {
   std::vector<std::size_t> counts(tables.size(), 1);
   lines -= std::min(lines, 2 * tables.size());

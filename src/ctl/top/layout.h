@@ -10,7 +10,7 @@ namespace metasrv::ctl::top {
 struct Table {
   // Cells are printable UTF-8. The first row has the titles.
   std::vector<std::vector<std::string>> rows;
-  std::vector<bool> is_number;  // by column: aligned right, and never shortened
+  std::vector<bool> is_number;  // for each column; numbers are right-aligned and never shortened
 };
 
 struct Report {
@@ -23,7 +23,7 @@ struct ScreenSize {
   std::size_t lines = 0;
 };
 
-// The lines of `report`. To fit into `screen`, tables lose their last rows, and long texts their middle.
+// Returns the lines of `report`. To fit into `screen`, it drops the last rows of tables and the middle of long texts.
 [[nodiscard]] std::vector<std::string> LayOut(const Report& report, std::optional<ScreenSize> screen);
 
 }  // namespace metasrv::ctl::top

@@ -20,7 +20,7 @@ struct Column {
   bool is_number = false;
 };
 
-// Clients choose keys and query ids.
+// Escapes control characters, because keys and query ids come from clients.
 std::string PrintableName(const std::string& text) {
   return text.empty() ? "-" : absl::StrReplaceAll(EscapeControls(text, LineFeeds::kEscaped), {{"\t", "\\t"}});
 }

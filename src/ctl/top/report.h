@@ -8,7 +8,8 @@
 
 namespace metasrv::ctl::top {
 
-// The tables of an answer of /v1/cluster/top, without the empty ones. Errors: a field is missing or has another type.
+// Converts a response of /v1/cluster/top into tables, and omits the empty ones.
+// Errors: a field is missing or has the wrong type.
 [[nodiscard]] std::expected<Report, std::string> ReportOf(const nlohmann::ordered_json& top);
 
 }  // namespace metasrv::ctl::top

@@ -18,7 +18,8 @@ using Json = nlohmann::ordered_json;
 
 constexpr std::chrono::seconds kRefreshPause{1};
 
-// Gets the report with key names where the node allows that. It asks first, because a refusal would be audited.
+// Fetches the report of `top`, with key names if the node allows that. It first checks `key_access` in the plain
+// report, because a refused request for the keys would be written to the audit log.
 class TopSource {
  public:
   explicit TopSource(std::string address) : address_(std::move(address)) {}
@@ -33,7 +34,8 @@ class TopSource {
     }
     const auto answer = client::AdminClient().Fetch(address_, "/v1/cluster/top/keys");
     wants_keys_ = answer && answer->status == 200;
-    // A port that shows the status to anyone learns only now that the login has `status_only`.
+    // If the port serves the status without a login, this request is the first to reveal that the login is
+    // `status_only`.
     is_login_refused_ = answer && answer->status == 403;
     return is_login_refused_ ? Get("/v1/cluster/top") : Parse(answer);
   }
@@ -59,15 +61,15 @@ class TopSource {
   bool is_login_refused_ = false;
 };
 
-// None: standard output is no terminal.
+// Returns nullopt if standard output is not a terminal.
 std::optional<top::ScreenSize> OutputScreen() {
   winsize size{};
   if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_col == 0 || size.ws_row == 0) return std::nullopt;
   return top::ScreenSize{size.ws_col, size.ws_row};
 }
 
-// Every frame leaves the terminal in its normal modes, with the cursor below it, so that any signal may end the
-// program. Line wrap is off meanwhile, for characters that are two columns wide.
+// Every frame leaves the terminal in its normal modes, with the cursor below the frame, so that a signal may end the
+// program at any time. Line wrap is off while drawing, because some characters are two columns wide.
 void DrawFrame(const top::Report& report, top::ScreenSize size, std::ostream& screen) {
   --size.lines;
   std::string frame = "\x1b[H\x1b[?7l";
@@ -79,7 +81,7 @@ void DrawFrame(const top::Report& report, top::ScreenSize size, std::ostream& sc
   screen << frame + "\x1b[?7h\x1b[JCtrl-C quits, and so does q " << std::flush;
 }
 
-// Outlasts a restart of the node.
+// Redraws the report until the user quits. A failed fetch is shown and retried, so the display survives a node restart.
 CommandResult ShowLive(TopSource& source, top::Report report, std::ostream& screen) {
   screen << "\x1b[2J";
   for (auto size = OutputScreen(); size && screen; size = OutputScreen()) {
@@ -106,8 +108,8 @@ CommandResult Execute(const TopCommand& command, const std::string& admin_addres
   }
   ASSIGN_OR_RETURN(const auto report, top::ReportOf(json));
   // Standard output escapes control sequences, so the frames reach the terminal through standard error.
-  if (!command.once && terminal.watched() != nullptr && OutputScreen()) {
-    return ShowLive(source, report, *terminal.watched());
+  if (!command.once && terminal.progress_stream() != nullptr && OutputScreen()) {
+    return ShowLive(source, report, *terminal.progress_stream());
   }
   for (const std::string& line : top::LayOut(report, std::nullopt)) terminal.out << line << '\n';
   return {};

@@ -11,7 +11,7 @@
 namespace metasrv::ctl {
 namespace {
 
-// A type is a message with one of these fields.
+// Databend encodes a data type as a protobuf message in which one of these fields, or one in kPlainTypes, is set.
 enum TypeField : std::uint8_t { kNumber = 35, kNullable = 38, kArray = 39, kMap = 40, kTuple = 41, kDecimal = 43 };
 constexpr auto kPlainTypes = std::to_array<std::pair<int, std::string_view>>({
     {31, "NULL"},
@@ -28,7 +28,7 @@ constexpr auto kPlainTypes = std::to_array<std::pair<int, std::string_view>>({
     {48, "Geography"},
     {49, "Interval"},
 });
-// By field, from 1.
+// The names of the numeric types, in the order of their protobuf field numbers, which start at 1.
 constexpr auto kNumberTypes = std::to_array<std::string_view>(
     {"UInt8", "UInt16", "UInt32", "UInt64", "Int8", "Int16", "Int32", "Int64", "Float32", "Float64"});
 constexpr int kDecimalWidths = 3;

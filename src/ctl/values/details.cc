@@ -18,8 +18,8 @@ namespace {
 struct Field {
   std::string name;
   std::string text;
-  std::vector<std::string> bytes = {};  // to notice that a masked secret has changed
-  std::vector<Field> parts = {};        // of a map or a schema
+  std::vector<std::string> bytes = {};  // the raw values, which reveal the change of a masked secret
+  std::vector<Field> parts = {};        // the entries of a map, or the columns of a schema
 };
 
 struct Decoded {
@@ -39,7 +39,7 @@ std::vector<Field> PartsOf(const WireFields& message, int field, char type) {
   return parts;
 }
 
-// `member`: as in StoredType::members.
+// `member` is one item in the syntax of StoredType::members.
 std::optional<Field> ReadField(const WireFields& message, std::string_view member) {
   const auto text = MemberText(message, member);
   if (!text) return std::nullopt;
@@ -62,7 +62,7 @@ std::optional<Decoded> Decode(std::string_view key, std::string_view value) {
     if (!field) return std::nullopt;
     fields.push_back(*std::move(field));
   }
-  // A detail of an unknown form leaves the size in its place.
+  // If a detailed member cannot be decoded, the field keeps its brief form, which shows only the size.
   for (std::string_view members = detailed != nullptr ? detailed->members : ""; !members.empty();) {
     auto field = ReadField(*message, TakeUntil(members, ' '));
     if (!field) continue;
@@ -72,7 +72,7 @@ std::optional<Decoded> Decode(std::string_view key, std::string_view value) {
   return Decoded{type.name, std::move(fields)};
 }
 
-// A query node's record is JSON, with the secret of its Flight service.
+// Masks the secret of the Flight service in a query node's JSON record.
 std::string WithoutNodeSecret(std::string text) {
   constexpr std::string_view kMember = R"("secret":")";
   const std::size_t found = text.find(kMember);

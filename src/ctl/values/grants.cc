@@ -16,7 +16,8 @@ namespace {
 
 using SortedJson = nlohmann::json;
 
-// The kinds of objects, by the field of GrantObject that is set. Their names come first, then their ids.
+// One kind of object in a grant. `field` is the field of Databend's GrantObject that is set for this kind. Its message
+// has `names` string fields, followed by `ids` numeric fields.
 struct Kind {
   int field;
   std::string_view object;
@@ -38,7 +39,7 @@ constexpr std::array<Kind, 13> kKinds = {{{1, "Global", 0, 0},
                                           {12, "MaskingPolicy", 0, 1},
                                           {13, "RowAccessPolicy", 0, 1}}};
 
-// A message of which this reader may read the fields.
+// Parses a nested message. Returns nullopt if it is malformed, or if its version is unsupported.
 std::optional<WireFields> ReadPart(std::string_view bytes) {
   auto part = WireFields::Parse(bytes);
   return part && CheckVersion(*part) ? std::optional(*std::move(part)) : std::nullopt;
@@ -59,7 +60,7 @@ std::optional<Grant> ReadEntry(std::string_view bytes) {
   return grant;
 }
 
-std::optional<Grant> OfJson(const SortedJson& entry) {
+std::optional<Grant> ParseLegacyJson(const SortedJson& entry) {
   const SortedJson& object = entry.at("object");
   const std::string name = object.is_string() ? object.get<std::string>() : object.items().begin().key();
   const auto kind = std::ranges::find(kKinds, name, &Kind::object);
@@ -68,19 +69,23 @@ std::optional<Grant> OfJson(const SortedJson& entry) {
   if (object.is_string()) return grant;
   const SortedJson& content = object.items().begin().value();
   for (const SortedJson& value : content.is_array() ? content : SortedJson::array({content})) {
-    value.is_string() ? grant.names.push_back(value) : grant.ids.push_back(value);
+    if (value.is_string()) {
+      grant.names.push_back(value);
+    } else {
+      grant.ids.push_back(value);
+    }
   }
   const bool is_whole = std::cmp_equal(grant.names.size(), kind->names) && std::cmp_equal(grant.ids.size(), kind->ids);
   return is_whole ? std::optional(std::move(grant)) : std::nullopt;
 }
 
-std::optional<Grants> OfJson(std::string_view value) {
+std::optional<Grants> ParseLegacyJson(std::string_view value) {
   try {
     const SortedJson json = SortedJson::parse(value);
     Grants grants;
     const SortedJson found = json.value("grants", SortedJson::object());
     for (const SortedJson& entry : found.value("entries", SortedJson::array())) {
-      if (auto grant = OfJson(entry)) grants.entries.push_back(*std::move(grant));
+      if (auto grant = ParseLegacyJson(entry)) grants.entries.push_back(*std::move(grant));
     }
     for (const SortedJson& role : found.value("roles", SortedJson::array()))
       grants.roles.insert(role.get<std::string>());
@@ -96,7 +101,7 @@ std::expected<Grants, std::string> ReadGrants(std::string_view value, int field)
   const auto message = ReadStoredValue(value);
   const auto version = message ? CheckVersion(*message) : std::unexpected(message.error());
   if (version) return GrantsOf(message->Text(field));
-  if (auto grants = OfJson(value)) return *std::move(grants);
+  if (auto grants = ParseLegacyJson(value)) return *std::move(grants);
   return std::unexpected(version.error());
 }
 

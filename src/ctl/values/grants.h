@@ -9,10 +9,10 @@
 
 namespace metasrv::ctl {
 
-// What Databend's users and roles may do (metactl.md §4.15).
+// The privileges that a Databend user or role has on one object (metactl.md §4.15).
 struct Grant {
-  std::string_view object;         // "DatabaseById" and so on
-  std::vector<std::string> names;  // of catalog, database, table, or of the object itself
+  std::string_view object;         // the kind of object, such as "DatabaseById"
+  std::vector<std::string> names;  // the catalog, database and table, or the object's own name
   std::vector<std::uint64_t> ids;
   std::uint64_t privileges = 0;
 };
@@ -22,12 +22,13 @@ struct Grants {
   std::set<std::string> roles;
 };
 
-// Of a stored user or role; `field` is where its message has them. Very old ones are JSON. Errors: it is neither.
+// Reads the grants from a stored user or role. `field` is their protobuf field: kGrantsOfUser or kGrantsOfRole. Very
+// old records are JSON instead. Errors: the value is neither protobuf nor JSON.
 [[nodiscard]] std::expected<Grants, std::string> ReadGrants(std::string_view value, int field);
 inline constexpr int kGrantsOfUser = 4;
 inline constexpr int kGrantsOfRole = 2;
 
-// Of the message that those have in that field; what can not be read grants nothing.
+// Parses a serialized UserGrantSet message. Entries that cannot be read are skipped.
 [[nodiscard]] Grants GrantsOf(std::string_view message);
 [[nodiscard]] std::string GrantsText(const Grants& grants);
 

@@ -8,12 +8,12 @@
 
 namespace metasrv::ctl {
 
-// Values as Databend stores them (metactl.md §4.14): protobuf messages, bare or behind a head that says
-// whether they are compressed. Each says which reader it needs.
+// Databend stores its values as protobuf messages (metactl.md §4.14), either bare or after a header that says whether
+// the message is compressed. Each message states the minimum version that its reader must have.
 
-// Errors: what is wrong with the bytes.
+// Removes the header, decompresses and parses a stored value. Errors: what is wrong with the bytes.
 [[nodiscard]] std::expected<WireFields, std::string> ReadStoredValue(std::string_view bytes);
-// Whether a reader of the newest version that this program knows may read it. Errors: why not.
+// Fails if the message has no version, or needs a newer reader than the newest version that this program knows.
 [[nodiscard]] std::expected<void, std::string> CheckVersion(const WireFields& message);
 
 }  // namespace metasrv::ctl

@@ -30,7 +30,7 @@ std::string Joined(const std::vector<std::string>& parts, std::string_view open,
 
 // --- Times
 
-// "+08:00" as minutes.
+// Returns a zone offset such as "+08:00" in minutes.
 std::optional<int> ZoneOffsetOf(std::string_view text) {
   if (text == "Z" || text == "z" || text == " UTC") return 0;
   if (text.size() != 6 || (text[0] != '+' && text[0] != '-') || text[3] != ':') return std::nullopt;
@@ -40,7 +40,8 @@ std::optional<int> ZoneOffsetOf(std::string_view text) {
   return (text[0] == '-' ? -1 : 1) * (60 * *hours + *minutes);
 }
 
-// "2024-01-01 00:00:00 UTC", with or without a fraction, or RFC 3339.
+// Converts a stored time to RFC 3339 in UTC. The input is RFC 3339, or "2024-01-01 00:00:00 UTC" with an optional
+// fraction.
 Text StoredTimeText(std::string_view stored) {
   constexpr std::size_t kSecondsEnd = 19;
   const auto bad = std::unexpected("`" + std::string(stored) + "` is no time");
@@ -69,17 +70,18 @@ Text StoredTimeText(std::string_view stored) {
 
 // --- Members
 
+// One parsed item of StoredType::members, whose syntax value_types.h describes.
 struct MemberSpec {
   std::string_view name;
   int field = 0;
   char type = 's';
-  std::string_view of;  // in brackets behind the type
+  std::string_view argument;  // the argument in parentheses after the type letter
   bool is_optional = false;
   bool is_list = false;
   bool is_set = false;
 };
 
-// "name:20t?", "type:2e(1=A)".
+// Parses an item such as "name:20t?" or "type:2e(1=A)".
 MemberSpec ParseMember(std::string_view text) {
   MemberSpec member;
   member.name = TakeUntil(text, ':');
@@ -89,7 +91,7 @@ MemberSpec ParseMember(std::string_view text) {
   text.remove_prefix(digits + 1);
   if (text.starts_with('(')) {
     text.remove_prefix(1);
-    member.of = TakeUntil(text, ')');
+    member.argument = TakeUntil(text, ')');
   }
   member.is_optional = text == "?";
   member.is_list = text == "[]";
@@ -138,12 +140,12 @@ std::string PairsText(const WireFields& message, const MemberSpec& member) {
     if (const auto pair = WireFields::Parse(bytes)) add(pair->Text(1), pair->Text(2));
   }
   if (parts.empty()) {
-    for (const auto& [a, b] : MapOf(message, ParseNumber<int>(member.of).value_or(0))) add(a, b);
+    for (const auto& [a, b] : MapOf(message, ParseNumber<int>(member.argument).value_or(0))) add(a, b);
   }
   return Joined(parts, "[", "]");
 }
 
-// Tasks that are sent to whom runs them: the task, or only the name of one that was deleted.
+// Formats a message to the node that runs a task. It holds the whole task, or only the name of a deleted task.
 Text TaskMessageText(int field, std::string_view name, const std::string& bytes) {
   constexpr int kOnlyName = 3;
   constexpr int kMessageWithName = 5;
@@ -160,24 +162,24 @@ Text TaskMessageText(int field, std::string_view name, const std::string& bytes)
 }
 
 Text OneOfText(const WireFields& message, const MemberSpec& member) {
-  std::string_view alternatives = FindNamedType(member.of);
+  std::string_view alternatives = FindNamedType(member.argument);
   while (!alternatives.empty()) {
     std::string_view name = TakeUntil(alternatives, ' ');
     const int field = ParseNumber<int>(TakeUntil(name, '=')).value_or(0);
     if (!message.Has(field)) continue;
-    return member.of == "TaskMessage" ? TaskMessageText(field, name, message.Text(field))
-                                      : NamedText(name, message.Text(field));
+    return member.argument == "TaskMessage" ? TaskMessageText(field, name, message.Text(field))
+                                            : NamedText(name, message.Text(field));
   }
   return std::unexpected(std::string(member.name) + " is missing");
 }
 
-// One value of a type that may come several times.
+// Formats one boolean or integer.
 std::string PlainText(char type, std::uint64_t number) {
   if (type == 'b') return number != 0 ? "true" : "false";
   return type == 'i' ? std::to_string(static_cast<std::int64_t>(number)) : std::to_string(number);
 }
 
-std::string ManyText(const WireFields& message, const MemberSpec& member) {
+std::string RepeatedFieldText(const WireFields& message, const MemberSpec& member) {
   std::vector<std::string> parts;
   if (member.type == 's') {
     for (const std::string& text : message.Texts(member.field)) parts.push_back(QuotedText(text));
@@ -192,8 +194,8 @@ std::string ManyText(const WireFields& message, const MemberSpec& member) {
   return member.is_set ? Joined(parts, "{", "}") : Joined(parts, "[", "]");
 }
 
-// Requires: not a list, and there if it is optional.
-Text OneText(const WireFields& message, const MemberSpec& member) {
+// Requires: the member is not a list, and is present if it is optional.
+Text SingleFieldText(const WireFields& message, const MemberSpec& member) {
   switch (member.type) {
     case 's': return QuotedText(message.Text(member.field));
     case 't': {
@@ -202,8 +204,8 @@ Text OneText(const WireFields& message, const MemberSpec& member) {
     }
     case 'm':
     case 'x': return MapText(message, member);
-    case 'e': return EnumText(message.Number(member.field), member.of);
-    case 'M': return NamedText(member.of, message.Text(member.field));
+    case 'e': return EnumText(message.Number(member.field), member.argument);
+    case 'M': return NamedText(member.argument, message.Text(member.field));
     case 'O': {
       if (member.field == 0) return OneOfText(message, member);
       const auto object = WireFields::Parse(message.Text(member.field));
@@ -218,19 +220,19 @@ Text OneText(const WireFields& message, const MemberSpec& member) {
 }
 
 Text SpecifiedText(const WireFields& message, const MemberSpec& member) {
-  if (member.is_list || member.is_set) return ManyText(message, member);
-  const bool is_there = message.Has(member.field);
+  if (member.is_list || member.is_set) return RepeatedFieldText(message, member);
+  const bool is_present = message.Has(member.field);
   if (member.type == 'N') {
-    return is_there ? "<" + std::to_string(message.Text(member.field).size()) + " bytes>" : std::string("None");
+    return is_present ? "<" + std::to_string(message.Text(member.field).size()) + " bytes>" : std::string("None");
   }
   if (member.type == 'l') {
     const auto list = WireFields::Parse(message.Text(member.field));
-    if (!is_there || !list) return std::string("None");
-    return "Some(" + ManyText(*list, {.name = {}, .field = 1}) + ")";
+    if (!is_present || !list) return std::string("None");
+    return "Some(" + RepeatedFieldText(*list, {.name = {}, .field = 1}) + ")";
   }
-  if (!member.is_optional) return OneText(message, member);
-  if (!is_there) return std::string("None");
-  const auto text = OneText(message, member);
+  if (!member.is_optional) return SingleFieldText(message, member);
+  if (!is_present) return std::string("None");
+  const auto text = SingleFieldText(message, member);
   return text ? Text("Some(" + *text + ")") : text;
 }
 
@@ -272,7 +274,11 @@ std::string QuotedText(std::string_view text) {
       case '\t': quoted += "\\t"; break;
       case '\0': quoted += "\\0"; break;
       default:
-        static_cast<unsigned char>(c) < 0x20 || c == 0x7f ? quoted += absl::StrFormat("\\u{%x}", c) : quoted += c;
+        if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) {
+          quoted += absl::StrFormat("\\u{%x}", c);
+        } else {
+          quoted += c;
+        }
     }
   }
   return quoted + "\"";

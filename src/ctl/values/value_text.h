@@ -9,21 +9,21 @@
 
 namespace metasrv::ctl {
 
-// A value that Databend stores under `key`, in one line (metactl.md §4.14). The key alone says what it is; of one
-// that is not known there is only the size. Secrets are not shown.
+// Formats a value that Databend stores under `key` on one line (metactl.md §4.14). The key determines the value's type;
+// for an unknown key, only the size is shown. Secrets are masked.
 [[nodiscard]] std::string StoredValueText(std::string_view key, std::string_view value);
-// As that, but none unless the value is a record of Databend that can be decoded.
+// Like StoredValueText, but returns nullopt unless the value is a Databend record that can be decoded.
 [[nodiscard]] std::optional<std::string> DecodedValueText(std::string_view key, std::string_view value);
-// As StoredValueText, but numbers and JSON, which need no decoding, are shown as they are.
+// Like StoredValueText, but shows the value of an unknown key unchanged if it is printable, such as a number or JSON.
 [[nodiscard]] std::string ReadableValueText(std::string_view key, std::string_view value);
 
-// One member of `message`, as StoredType::members describes it. Errors: why it cannot be decoded.
+// Formats one field of `message`. `member` has the syntax of StoredType::members. Errors: why it cannot be decoded.
 [[nodiscard]] std::expected<std::string, std::string> MemberText(const WireFields& message, std::string_view member);
 
-// In quotes, with escapes for what would not be seen or would end the text.
+// Returns `text` in double quotes, with escapes for quotes, backslashes and control characters.
 [[nodiscard]] std::string QuotedText(std::string_view text);
 
-// "[1, 2, 255]".
+// Returns a text such as "[1, 2, 255]".
 [[nodiscard]] std::string ByteListText(std::string_view bytes);
 
 }  // namespace metasrv::ctl

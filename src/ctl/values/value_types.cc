@@ -57,7 +57,7 @@ constexpr auto kStoredTypes = std::to_array<StoredType>({
     {"mask_policy_apply_table_id", "MaskPolicyTableId", "", false},
     {"row_access_policy_by_id", "RowAccessPolicyMeta", "args:6p(1) body:2s comment:3s? create_on:4t update_on:5t?"},
     {"row_access_policy_apply_table_id", "RowAccessPolicyTableId", ""},
-    // Of these only a part is shown.
+    // For the following types, only some of the fields are shown.
     {"table_by_id", "TableMeta",
      "schema:1N engine:6s engine_options:7m options:5m cluster_key:9s? created_on:20t updated_on:21t comment:22s "
      "drop_on:24t? statistics:23N"},

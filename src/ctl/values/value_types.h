@@ -4,15 +4,20 @@
 
 namespace metasrv::ctl {
 
-// What Databend stores under keys that begin with "__fd_<segment>/": the name of a message, and the members that are
-// shown, as "name:field" and a type:
+// Describes the protobuf message that Databend stores under keys that begin with "__fd_<segment>/". `members` lists the
+// fields to show, separated by spaces. Each item is "<name>:<field number><type>", with one of these types:
 //
-//   s text   u unsigned   i signed   b bool   t time   m map of texts   x the same, with hidden values
-//   e(1=A,2=B) enumeration   M(Name) message of kNamedTypes   O(Name) one of several   G grants
-//   N message that is not shown but for its size   p(f) pairs of texts; none: field f, a map   l a message with texts
-//   C the columns of a schema   h a secret
+//   s  string      u  unsigned integer      i  signed integer      b  bool      t  time
+//   m  map of strings                       x  map of strings whose values are masked
+//   h  secret, which is masked              G  grants
+//   C  schema, shown as its columns         N  message of which only the size is shown
+//   l  message that wraps a list of strings in field 1
+//   e(1=A,2=B)  enumeration
+//   M(Name)     message that kNamedTypes describes
+//   O(Name)     oneof whose alternatives kNamedTypes lists
+//   p(f)        list of string pairs; if it is empty, the map in field f is shown instead
 //
-// Behind it: ? optional   [] list   {} set.
+// A suffix may follow the type: "?" for optional, "[]" for a list, "{}" for a set.
 struct StoredType {
   std::string_view segment;
   std::string_view name;
@@ -20,12 +25,13 @@ struct StoredType {
   bool has_version = true;
 };
 
-// Null when nothing is known about such keys.
+// Returns null if the type of this key is unknown.
 [[nodiscard]] const StoredType* FindStoredType(std::string_view key);
-// Members that replace or follow those of FindStoredType in `history`. Null: there are none.
+// Returns the members that replace or extend those of FindStoredType in `history`, or null if there are none.
 [[nodiscard]] const StoredType* FindDetailedType(std::string_view key);
 
-// The members of a type that others name; of O: "field=Name" of each alternative.
+// Returns the members of a type that M(Name) refers to. For O(Name), returns "<field number>=<Name>" for each
+// alternative.
 [[nodiscard]] std::string_view FindNamedType(std::string_view name);
 
 }  // namespace metasrv::ctl

@@ -9,7 +9,7 @@ namespace {
 using google::protobuf::UnknownField;
 using google::protobuf::io::CodedInputStream;
 
-// All numbers that follow each other in `bytes`.
+// Decodes consecutive varints, as in a packed repeated field.
 std::vector<std::uint64_t> VarintsOf(std::string_view bytes) {
   CodedInputStream stream(reinterpret_cast<const std::uint8_t*>(bytes.data()), static_cast<int>(bytes.size()));
   std::vector<std::uint64_t> numbers;

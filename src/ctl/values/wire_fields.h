@@ -9,17 +9,17 @@
 
 namespace metasrv::ctl {
 
-// The fields of a protobuf message that this program has no definition of.
+// The fields of a protobuf message, parsed from the wire format without a schema.
 class WireFields {
  public:
-  // Errors: why the bytes are no message.
+  // Errors: why the bytes are not a valid message.
   [[nodiscard]] static std::expected<WireFields, std::string> Parse(std::string_view bytes);
 
   [[nodiscard]] bool Has(int field) const { return fields_.contains(field); }
-  // The last value of a field; 0 or empty when there is none.
+  // These return the last value of a field, or 0 or "" if the field is absent.
   [[nodiscard]] std::uint64_t Number(int field) const;
   [[nodiscard]] std::string Text(int field) const;
-  // All of them, packed or not.
+  // These return all values of a repeated field. Numbers may be packed or not.
   [[nodiscard]] std::vector<std::uint64_t> Numbers(int field) const;
   [[nodiscard]] std::vector<std::string> Texts(int field) const;
 
