@@ -30,7 +30,7 @@ inline constexpr Property kArchiveRestores = {
     "the archive restores the history",
     "A restore to any time or index that the catalog offers gives the records that the cluster had there.",
     "docs/decisions/0043"};
-inline constexpr Property kDamageIsRefused = {
+inline constexpr Property kCorruptArchiveIsRefused = {
     "a damaged archive restores nothing wrong",
     "With a changed, cut or missing object, or with a wrong key, a restore fails or gives the right records.",
     "docs/decisions/0043"};
@@ -46,7 +46,7 @@ inline constexpr Property kLostWritesAreReported = {
 inline constexpr Property kNoFalseLoss = {
     "a cluster reports no writes that it has",
     "`archive_ahead` names only a history that a rollback or another cluster has written.", "docs/decisions/0047"};
-inline constexpr Property kSoundCopyStays = {
+inline constexpr Property kLastIntactCopyStays = {
     "the last sound copy stays",
     "No deletion loses a point that sound objects restored, unless it has expired or a directory is full.",
     "docs/decisions/0048"};
@@ -69,67 +69,74 @@ inline constexpr Property kClaimIsRestorable = {
 inline constexpr Property kStaysEncrypted = {
     "encryption fails closed", "A node without the key adds nothing to an encrypted archive.", "docs/decisions/0048"};
 
-// Checks every change of the bucket as it happens, and restores from it on request.
+// The checker of continuous backup. It checks every upload to and deletion from the simulated bucket as it happens.
+// When the run asks for it, it also restores from the bucket and compares the result with the cluster's history.
 class ArchiveCheck {
  public:
-  // Everything borrowed outlives this.
+  // All reference arguments must outlive this object.
   ArchiveCheck(io::World& world, const RunOptions& options, io::SimBucket& bucket,
                const std::vector<archive::Key>& keys, Histories& histories, Verdict& verdict, Probes& probes);
   ArchiveCheck(const ArchiveCheck&) = delete;
   ArchiveCheck& operator=(const ArchiveCheck&) = delete;
 
-  // The bucket has got the content that it has in a future which all volumes have left.
+  // Called after all volumes were rolled back to earlier snapshots. The bucket was not rolled back, so it now holds
+  // objects that the cluster wrote after those snapshots.
   void OnRollback();
-  // From now on objects may be lost. No protocol can then keep the past restorable, so only the end is checked.
-  void ExpectDamage();
-  // `spoils` tells of each new object whether the store corrupts it. Empty: none.
-  void SetSpoiler(std::function<bool()> spoils) { spoils_ = std::move(spoils); }
-  [[nodiscard]] bool expects_damage() const { return expects_damage_; }
-  [[nodiscard]] BucketDamage& damage() { return damage_; }
-  // Restores the entry `index` from any full backup that serves.
-  void RestoreDespiteDamage(const archive::HistoryId& history, LogIndex index);
-  // Restores a drawn point of some intervals, and the end of the last one.
+  // Announces that objects may be lost or corrupted from now on. No protocol can then keep every past point restorable,
+  // so only the restore of the last write is checked.
+  void ExpectCorruption();
+  // `corrupts_upload` is called for each new object, and returns whether the bucket stores it corrupt. An empty
+  // function corrupts nothing.
+  void SetUploadCorruption(std::function<bool()> corrupts_upload) { corrupts_upload_ = std::move(corrupts_upload); }
+  [[nodiscard]] bool expects_corruption() const { return expects_corruption_; }
+  [[nodiscard]] BucketCorrupter& corrupter() { return corrupter_; }
+  // Restores `history` up to the entry `index`, and tries each full backup until one works. Fails the run if none does.
+  void RestoreDespiteCorruption(const archive::HistoryId& history, LogIndex index);
+  // Restores the end of the newest interval, and random points of random intervals.
   void RestoreDrawnPoints();
-  // Why the last command of `cluster` cannot be restored; empty if it can.
+  // Explains why the last command of `cluster` cannot be restored. Returns an empty string if it can.
   [[nodiscard]] std::string WhatIsMissing(ClusterId cluster);
-  // What the leader with `status` fails to say about writes that a rollback has left behind; empty: nothing.
-  [[nodiscard]] std::string WhatIsUntold(const archive::ArchiveStatus& status);
-  // The writer of `history` must not advise a restore of writes that its cluster has.
-  void CheckLeftBehind(const archive::HistoryId& history);
-  // The name of the oldest full backup with the cluster and the key of `current`, if no restore within the retention
-  // period needs it, neither by the true time nor by `leader_time`.
+  // After a rollback, the leader's `status` must name the history that holds the lost writes. Returns a description of
+  // the omission, or an empty string if there is none.
+  [[nodiscard]] std::string WhatIsUnreported(const archive::ArchiveStatus& status);
+  // Fails the run if the leader that writes `history` would report archived writes as lost although its cluster has
+  // them.
+  void CheckNoFalseLossReport(const archive::HistoryId& history);
+  // Returns the name of the oldest full backup with the cluster and the key of `current`, if it has expired: no restore
+  // within the retention period needs it, by either the true time or `leader_time`.
   [[nodiscard]] std::optional<std::string> FindExpiredFull(const archive::HistoryId& current, WallMillis leader_time);
-  // The index of the last command of `cluster`; 0 if there is none.
+  // Returns the index of the last command of `cluster`, or 0 if there is none.
   [[nodiscard]] LogIndex LastWrite(ClusterId cluster) const;
-  // The last process of each machine that has deleted a point within the retention period.
+  // For each machine, the last process that has deleted a restore point within the retention period.
   [[nodiscard]] const std::map<NodeId, io::Actor>& early_deleters() const { return early_deleters_; }
-  // The number of entries that `history` has reached in the bucket.
+  // Returns the exclusive end index of the entries that `history` has uploaded.
   [[nodiscard]] LogIndex ArchivedEnd(const archive::HistoryId& history) const;
 
  private:
   void OnPut(const std::string& name, std::string_view bytes);
   void CheckUpload(const std::string& name);
-  void NoteEnd(const std::string& name);
+  void RecordArchivedEnd(const std::string& name);
   void NoteAbandonedEntries(const archive::LogObject& log);
   void CheckOrigin(const archive::Origin& origin);
   void CheckParents(const archive::Catalog& catalog);
   void CheckLogObject(const archive::LogObject& log);
   [[nodiscard]] bool MayLackEntries() const;
   void CheckRekey(const archive::LogObject& first);
-  void CheckReason(const archive::HistoryId& history);
+  void CheckHistoryReason(const archive::HistoryId& history);
   void CheckFullBackup(const archive::FullBackup& full);
   void OnDelete(const std::string& name);
-  void CheckSoundCopies(const archive::HistoryId& history, const std::string& deleted);
+  void CheckIntactCopies(const archive::HistoryId& history, const std::string& deleted);
   void NoteEarlyDeletion();
   [[nodiscard]] WallMillis RetentionCutoff() const;
   void CheckDeletions();
-  void RestoreAsListed(const archive::Catalog& present);
+  void RestoreFromStaleListing(const archive::Catalog& present);
   void ListDuringMerge(const archive::Interval& listed);
   [[nodiscard]] archive::Target DrawTarget(const archive::Interval& interval);
-  void CheckChoice(const archive::Catalog& catalog, const archive::Interval& interval, const archive::Target& target);
+  void CheckIntervalChoice(const archive::Catalog& catalog, const archive::Interval& interval,
+                           const archive::Target& target);
   void Restore(io::ObjectStore& objects, const archive::Interval& interval, const archive::Target& target);
   void RunTools(const archive::Interval& interval);
-  void RestoreDamaged(const archive::Interval& interval);
+  void RestoreFromCorruptCopy(const archive::Interval& interval);
   [[nodiscard]] archive::Bucket BucketOf(io::ObjectStore& store, const archive::HistoryId& history) const;
 
   io::World& world_;
@@ -140,29 +147,32 @@ class ArchiveCheck {
   Probes& probes_;
   io::SimBucket& bucket_;
   const std::unique_ptr<io::ObjectStore> store_;
-  std::optional<DirectoryMirror> mirror_;                // in some runs; restores then read from it
-  std::map<std::string, std::uint64_t> content_hashes_;  // of all objects that ever existed
-  std::map<archive::HistoryId, LogIndex> log_ends_;      // of the histories that ever had a log object
-  std::map<archive::HistoryId, LogIndex> full_ends_;
-  BucketDamage damage_;
-  std::function<bool()> spoils_;
-  bool expects_damage_ = false;
-  bool was_measurably_full_ = false;  // at a deletion, so retention may have kept only the end
+  std::optional<DirectoryMirror> mirror_;                // Exists in some runs, which then restore from it.
+  std::map<std::string, std::uint64_t> content_hashes_;  // By name, for every object that has ever existed.
+  std::map<archive::HistoryId, LogIndex> log_ends_;      // The exclusive end index of each history's log objects.
+  std::map<archive::HistoryId, LogIndex> full_ends_;     // The exclusive end index of each history's full backups.
+  BucketCorrupter corrupter_;
+  std::function<bool()> corrupts_upload_;
+  bool expects_corruption_ = false;
+  // Whether the bucket reported limited free space at any deletion. Retention may then have deleted all but the newest
+  // point.
+  bool was_measurably_full_ = false;
   bool is_rolled_back_ = false;
-  // Histories that the rollback has left with entries of which the checkers know nothing, with their ends. A leader
-  // that continues one vouches for it.
-  std::map<archive::HistoryId, LogIndex> abandoned_;
-  // Their entries that a leader cannot tell from its own log: blank ones, and those of objects that listings omit. A
-  // merge copies them.
+  // The histories that hold entries which the rollback has undone, with their end indexes. The checkers do not know
+  // those entries. A history is removed from this map when a leader continues it.
+  std::map<archive::HistoryId, LogIndex> abandoned_histories_;
+  // The undone entries that a leader cannot distinguish from its own log: blank entries, and entries of objects that
+  // listings omit. A merge of log objects may copy them, which is not an error.
   std::set<LogId> abandoned_entries_;
-  // The names in the bucket, but for the deletions that are not checked yet.
+  // The names in the bucket, without content. A deleted name stays here until CheckDeletions has checked the deletion.
   io::SimBucket names_;
   const std::unique_ptr<io::ObjectStore> names_store_ = names_.Connect();
-  std::vector<std::string> deleted_;
-  std::optional<io::Actor> deleter_;  // of the last object
+  std::vector<std::string> unchecked_deletions_;
+  std::optional<io::Actor> deleter_;  // The process that has deleted the last object.
   std::map<NodeId, io::Actor> early_deleters_;
-  std::optional<archive::Interval> listed_;  // by a restore that has yet to read it
-  io::SimBucket::Objects listed_names_;
+  // An interval that a simulated restore has listed and will read after a later merge.
+  std::optional<archive::Interval> stale_listing_;
+  io::SimBucket::Objects stale_names_;  // The names in the bucket at the time of that listing.
 };
 
 }  // namespace metasrv::sim

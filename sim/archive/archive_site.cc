@@ -44,7 +44,7 @@ ArchiveSite::ArchiveSite(io::World& world, const RunOptions& options, Histories&
 archive::Bucket ArchiveSite::Connect(io::SimMachine& machine) {
   archive::Bucket bucket{*connections_.emplace_back(bucket_.Connect(machine.node(), machine.disk().files())),
                          std::nullopt};
-  if (!keys_.empty() && machine.node() != keyless_) bucket.key = keys_[machine.node().value() % keys_.size()];
+  if (!keys_.empty() && machine.node() != keyless_machine_) bucket.key = keys_[machine.node().value() % keys_.size()];
   return bucket;
 }
 

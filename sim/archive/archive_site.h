@@ -14,29 +14,32 @@ namespace metasrv::sim {
 
 [[nodiscard]] archive::ArchiverOptions ArchiverOptionsOf(const RunOptions& options);
 
-// Of the key with this number.
+// Returns the text of the simulated encryption key `number`, as a key file holds it.
 [[nodiscard]] std::string KeyText(std::size_t number);
 
-// The bucket that all machines of a run share, those of other clusters too, and its checker.
+// Owns the simulated bucket, its encryption keys and its checker. All machines of a run share the bucket, including
+// those of other clusters.
 class ArchiveSite {
  public:
-  // Everything borrowed outlives this.
+  // All reference arguments must outlive this object.
   ArchiveSite(io::World& world, const RunOptions& options, Histories& histories, Verdict& verdict, Probes& probes);
 
-  // For the process that is starting on `machine`.
+  // Returns a connection to the bucket, with the configured key, for the process that is starting on `machine`.
   [[nodiscard]] archive::Bucket Connect(io::SimMachine& machine);
 
-  // From its next start on, the configuration of this machine lacks the key.
-  void SetKeyless(std::optional<NodeId> machine) { keyless_ = machine; }
+  // Removes the encryption key from the configuration of `machine`, from its next start on. With nullopt, every machine
+  // has a key.
+  void SetKeyless(std::optional<NodeId> machine) { keyless_machine_ = machine; }
 
   [[nodiscard]] io::SimBucket& bucket() { return bucket_; }
   [[nodiscard]] ArchiveCheck& check() { return check_; }
 
  private:
   const std::vector<archive::Key> keys_;
-  std::optional<NodeId> keyless_;
+  std::optional<NodeId> keyless_machine_;
   io::SimBucket bucket_;
-  std::vector<std::unique_ptr<io::ObjectStore>> connections_;  // they outlive the jobs that a crash leaves behind
+  // Kept until the run ends, because background jobs of a crashed process may still use their connection.
+  std::vector<std::unique_ptr<io::ObjectStore>> connections_;
   ArchiveCheck check_;
 };
 

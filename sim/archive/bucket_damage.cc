@@ -8,11 +8,12 @@
 namespace metasrv::sim {
 namespace {
 
-// Every bit of these last bytes counts; some in the header of a zstd frame do not.
+// Bits are flipped only in this many last bytes of an object, where every change is detected. Some bits of a zstd frame
+// header have no effect.
 constexpr std::size_t kChecksumBytes = 4;
 
-// The history and last entry of an object with content.
-std::optional<std::pair<archive::HistoryId, LogIndex>> PlaceOf(const std::string& name) {
+// Returns the history and the last entry of a log object or a part of a full backup, and nullopt for any other name.
+std::optional<std::pair<archive::HistoryId, LogIndex>> HistoryAndLastIndexOf(const std::string& name) {
   if (const auto log = archive::ParseLogName(name)) return std::pair(log->history, log->last.index);
   for (const auto& full : {archive::ParseFullName(name), archive::ParseRequestsName(name)}) {
     if (full) return std::pair(full->history, full->at.index);
@@ -22,7 +23,7 @@ std::optional<std::pair<archive::HistoryId, LogIndex>> PlaceOf(const std::string
 
 }  // namespace
 
-std::string BucketDamage::Strike(const std::optional<archive::HistoryId>& history) {
+std::string BucketCorrupter::Strike(const std::optional<archive::HistoryId>& history) {
   io::SimBucket::Objects objects = bucket_.objects();
   LogIndex base;
   for (const std::string& name : std::views::keys(objects)) {
@@ -30,8 +31,8 @@ std::string BucketDamage::Strike(const std::optional<archive::HistoryId>& histor
   }
   std::vector<std::string> names;
   for (const std::string& name : std::views::keys(objects)) {
-    const auto place = PlaceOf(name);
-    if (place && !corrupt_.contains(name) && (!history || (place->first == *history && place->second >= base)))
+    const auto position = HistoryAndLastIndexOf(name);
+    if (position && !corrupt_.contains(name) && (!history || (position->first == *history && position->second >= base)))
       names.push_back(name);
   }
   if (names.empty()) return "";
@@ -47,7 +48,7 @@ std::string BucketDamage::Strike(const std::optional<archive::HistoryId>& histor
   return name + (kind == 0 ? " is deleted" : kind == 1 ? " is hidden" : " is corrupted");
 }
 
-std::string BucketDamage::LoseOldest(bool with_log) {
+std::string BucketCorrupter::DeleteOldestBackup(bool with_log) {
   io::SimBucket::Objects objects = bucket_.objects();
   std::optional<archive::FullBackup> oldest;
   for (const std::string& name : std::views::keys(objects)) {
@@ -64,20 +65,20 @@ std::string BucketDamage::LoseOldest(bool with_log) {
   return "the oldest full backup is deleted: " + NameOf(*oldest);
 }
 
-void BucketDamage::Spoil(const std::string& name) {
+void BucketCorrupter::CorruptUpload(const std::string& name) {
   io::SimBucket::Objects objects = bucket_.objects();
   objects.at(name).bytes.back() ^= 1;
   corrupt_.insert(name);
   bucket_.Load(std::move(objects));
 }
 
-void BucketDamage::Unhide() {
+void BucketCorrupter::Unhide() {
   io::SimBucket::Objects objects = bucket_.objects();
   objects.merge(std::exchange(hidden_, {}));
   bucket_.Load(std::move(objects));
 }
 
-std::string BucketDamage::HideHalf() {
+std::string BucketCorrupter::HideUncopiedObjects() {
   io::SimBucket::Objects objects = bucket_.objects();
   if (objects.empty()) return "";
   const bool lacks_large = random_.Below(2) == 0;
@@ -90,14 +91,14 @@ std::string BucketDamage::HideHalf() {
   return lacks_large ? "the full backups are hidden" : "all objects from " + first + " on are hidden";
 }
 
-io::SimBucket::Objects BucketDamage::SoundObjects() const {
+io::SimBucket::Objects BucketCorrupter::IntactObjects() const {
   io::SimBucket::Objects objects = bucket_.objects();
   for (const std::string& name : corrupt_) objects.erase(name);
   return objects;
 }
 
-std::vector<BucketDamage::Range> BucketDamage::Restorable(const archive::HistoryId& history,
-                                                          const std::string& deleted) const {
+std::vector<BucketCorrupter::Range> BucketCorrupter::Restorable(const archive::HistoryId& history,
+                                                                const std::string& deleted) const {
   std::set<std::string> names = {deleted};
   for (const std::string& name : std::views::keys(bucket_.objects())) {
     if (name.starts_with(PrefixOf(history))) names.insert(name);
@@ -120,7 +121,7 @@ std::vector<BucketDamage::Range> BucketDamage::Restorable(const archive::History
   return ranges;
 }
 
-std::optional<LogIndex> BucketDamage::RestorableEnd(const archive::HistoryId& history) const {
+std::optional<LogIndex> BucketCorrupter::RestorableEnd(const archive::HistoryId& history) const {
   const std::vector<Range> ranges = Restorable(history);
   return ranges.empty() ? std::nullopt : std::optional(std::ranges::max(ranges, {}, &Range::to).to);
 }

@@ -11,35 +11,40 @@
 
 namespace metasrv::sim {
 
-// Deletes, corrupts and hides the objects of a bucket, and is the model of what can still be restored.
-class BucketDamage {
+// Deletes, corrupts and hides objects of the simulated bucket on behalf of faults. It also computes what the remaining
+// intact objects can restore, which the archive's checker compares with the leader's claims.
+class BucketCorrupter {
  public:
-  // `bucket` outlives this.
-  BucketDamage(io::SimBucket& bucket, Prng random) : bucket_(bucket), random_(random) {}
+  // `bucket` must outlive this object.
+  BucketCorrupter(io::SimBucket& bucket, Prng random) : bucket_(bucket), random_(random) {}
 
-  // Damages any log object or part of a full backup. With `history`, one that a restore of its end may need. Returns
-  // what it has done; empty if there is no such object.
+  // Deletes, hides or corrupts a random log object or part of a full backup. With `history`, it chooses an object that
+  // a restore of that history's end may need. Returns a description for the trace, or an empty string if there is no
+  // such object.
   std::string Strike(const std::optional<archive::HistoryId>& history = std::nullopt);
-  // Corrupts an object that the store has just acknowledged, so that no reader has ever found it sound.
-  void Spoil(const std::string& name);
-  // Hides what an unfinished copy lacks: the large objects, or all from some name on. Returns as Strike does.
-  std::string HideHalf();
-  // Deletes the oldest full backup, as a lifecycle rule does, and perhaps the log up to it. Returns as Strike does.
-  std::string LoseOldest(bool with_log);
-  // The hidden objects return, as when a share is mounted again.
+  // Corrupts an object right after its upload was acknowledged, so that no reader has ever seen it intact.
+  void CorruptUpload(const std::string& name);
+  // Hides the objects that an unfinished copy of the bucket would lack: the full backups, or all objects from a random
+  // name on. Returns a description for the trace, or an empty string if the bucket is empty.
+  std::string HideUncopiedObjects();
+  // Deletes the oldest full backup, as a bucket's lifecycle rule would. `with_log` also deletes the log objects up to
+  // that backup. Returns a description for the trace, or an empty string if there is no full backup.
+  std::string DeleteOldestBackup(bool with_log);
+  // Brings the hidden objects back, as when a network share is mounted again.
   void Unhide();
   void OnPut(const std::string& name) { corrupt_.erase(name); }
 
-  [[nodiscard]] io::SimBucket::Objects SoundObjects() const;
-  // The entries from `from` to `to`.
+  [[nodiscard]] io::SimBucket::Objects IntactObjects() const;
+  // A restorable range of entries. Both ends are inclusive.
   struct Range {
     LogIndex from;
     LogIndex to;
-    std::vector<archive::Mark> log_ends{};  // within it
+    std::vector<archive::Mark> log_ends{};  // The last entry of each log object in the range.
   };
-  // What sound objects of `history` can restore, from each full backup. `deleted` counts as present.
+  // Returns, for each intact full backup of `history`, the range that intact objects can restore from it. The object
+  // named `deleted` counts as present.
   [[nodiscard]] std::vector<Range> Restorable(const archive::HistoryId& history, const std::string& deleted = "") const;
-  // The last entry of `history` that sound objects can restore.
+  // Returns the last entry of `history` that intact objects can restore.
   [[nodiscard]] std::optional<LogIndex> RestorableEnd(const archive::HistoryId& history) const;
 
  private:

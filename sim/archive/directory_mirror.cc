@@ -9,7 +9,7 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr std::uint64_t kPutCallsMax = 30;
+constexpr std::uint64_t kPutCallsMax = 30;  // A fault hits one of this many first file system calls.
 constexpr int kAbandonedListings = 4;
 constexpr const char* kMirrorDir = "/mnt/archive";
 
@@ -27,50 +27,50 @@ std::unique_ptr<io::ObjectStore> DirectoryMirror::Open() {
 }
 
 void DirectoryMirror::Put(const std::string& name, std::string_view bytes) {
-  Change([&](io::ObjectStore& store) { return store.Put(name, bytes); });
+  ApplyUnderFaults([&](io::ObjectStore& store) { return store.Put(name, bytes); });
 }
 
 void DirectoryMirror::Delete(const std::string& name) {
-  Change([&](io::ObjectStore& store) { return store.Delete(name); });
+  ApplyUnderFaults([&](io::ObjectStore& store) { return store.Delete(name); });
 }
 
-void DirectoryMirror::Change(const std::function<io::Result<void>(io::ObjectStore&)>& change) {
+void DirectoryMirror::ApplyUnderFaults(const std::function<io::Result<void>(io::ObjectStore&)>& change) {
   const auto attempt = [&] {
     const auto changed = change(*Open());
     return changed ? ctl::CommandResult() : std::unexpected(changed.error().detail);
   };
   if (const auto done = machine_.Run({kPutCallsMax}, attempt, [] {}); !done) {
-    verdict_.Broken(kDirectoryIsABucket, done.error());
+    verdict_.Broken(kDirectoryMatchesBucket, done.error());
   }
 }
 
 void DirectoryMirror::CompareWith(const io::SimBucket& bucket) {
   const auto store = Open();
   if (!store->AbortUploads("") || HasHiddenFile(machine_.files(), kMirrorDir)) {
-    verdict_.Broken(kDirectoryIsABucket, "it keeps a draft");
+    verdict_.Broken(kDirectoryMatchesBucket, "it keeps a draft");
   }
   std::vector<std::string> names;
   const auto listed = archive::VisitObjects(*store, "", "", [&](const io::ObjectInfo& object) {
     names.push_back(object.name);
     return true;
   });
-  if (!listed) return verdict_.Broken(kDirectoryIsABucket, listed.error().detail);
+  if (!listed) return verdict_.Broken(kDirectoryMatchesBucket, listed.error().detail);
   if (!std::ranges::equal(names, std::views::keys(bucket.objects()))) {
-    return verdict_.Broken(kDirectoryIsABucket, "it lists other names than the bucket");
+    return verdict_.Broken(kDirectoryMatchesBucket, "it lists other names than the bucket");
   }
-  ListFromAnywhere(*store, names);
+  CheckPartialListings(*store, names);
   for (const auto& [name, object] : bucket.objects()) {
-    if (store->Get(name, 0, object.bytes.size() + 1) != object.bytes) verdict_.Broken(kDirectoryIsABucket, name);
+    if (store->Get(name, 0, object.bytes.size() + 1) != object.bytes) verdict_.Broken(kDirectoryMatchesBucket, name);
   }
 }
 
-// Each of these listings is abandoned after its first page.
-void DirectoryMirror::ListFromAnywhere(io::ObjectStore& store, std::span<const std::string> names) {
+// Begins listings after random names, checks the first page of each, and abandons the rest.
+void DirectoryMirror::CheckPartialListings(io::ObjectStore& store, std::span<const std::string> names) {
   for (int listing = 0; listing < kAbandonedListings && !names.empty(); ++listing) {
     const auto rest = names.subspan(machine_.random().Below(names.size()));
     const auto page = store.List("", rest.front(), 1);
     if (!page || !std::ranges::equal(*page, rest.subspan(1) | std::views::take(1), {}, &io::ObjectInfo::name)) {
-      verdict_.Broken(kDirectoryIsABucket, "it lists a wrong name after " + rest.front());
+      verdict_.Broken(kDirectoryMatchesBucket, "it lists a wrong name after " + rest.front());
     }
   }
 }

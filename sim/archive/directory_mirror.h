@@ -15,27 +15,28 @@
 
 namespace metasrv::sim {
 
-inline constexpr Property kDirectoryIsABucket = {
+inline constexpr Property kDirectoryMatchesBucket = {
     "a directory keeps an archive",
     "After failed calls and power cuts, a file:// archive has exactly the objects that were written and not deleted.",
     "docs/reference/archive-storage.md"};
 
-// Repeats every change of the bucket in production's directory store, on a file system with faults.
+// Tests production's file:// object store. It repeats every change of the simulated bucket in a directory, on a file
+// system with failing calls and power cuts, and compares the two.
 class DirectoryMirror {
  public:
-  // Everything borrowed outlives this.
+  // All reference arguments must outlive this object.
   DirectoryMirror(const io::World& world, const RunOptions& options, std::uint64_t seed, Verdict& verdict)
       : clock_(world), machine_(options, clock_, seed), verdict_(verdict) {}
 
   void Put(const std::string& name, std::string_view bytes);
   void Delete(const std::string& name);
   void CompareWith(const io::SimBucket& bucket);
-  // Valid until the next change.
+  // Opens the directory as an object store, which is valid until the next Put or Delete.
   [[nodiscard]] std::unique_ptr<io::ObjectStore> Open();
 
  private:
-  void ListFromAnywhere(io::ObjectStore& store, std::span<const std::string> names);
-  void Change(const std::function<io::Result<void>(io::ObjectStore&)>& change);
+  void CheckPartialListings(io::ObjectStore& store, std::span<const std::string> names);
+  void ApplyUnderFaults(const std::function<io::Result<void>(io::ObjectStore&)>& change);
 
   const io::SimClock clock_;
   ToolMachine machine_;

@@ -15,16 +15,17 @@ inline constexpr Property kAuditIsComplete = {
     "A node logs each export and each order that changes the cluster before it answers, and its first refusal.",
     "docs/SECURITY.md, Audit trail"};
 
-// The audit lines of one process.
+// Collects the audit lines that one process logs, and checks that the expected ones are among them.
 class AuditCheck {
  public:
-  // `verdict` outlives this.
+  // `verdict` must outlive this object.
   AuditCheck(NodeId node, Verdict& verdict) : node_(node), verdict_(verdict) {}
 
   void OnLine(std::string_view line);
-  // Takes one line whose action begins with `action`, since each request needs its own.
+  // Requires an "allowed" line whose action begins with `action`. The line is consumed, because each request must have
+  // its own.
   void ExpectAllowed(std::string_view action);
-  // Refusals are rate limited, so any one counts.
+  // Requires that the process has logged any refusal. Refusal lines are rate limited, so not every request has one.
   void ExpectRefused() const;
 
  private:

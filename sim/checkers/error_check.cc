@@ -9,13 +9,13 @@ namespace {
 
 using net::Code;
 
-struct Documented {
+struct DocumentedError {
   Code code;
-  std::string_view beginning;
-  bool is_possible = true;
+  std::string_view text_prefix;
+  bool is_possible = true;  // Whether this method can return the error under the run's options.
 };
 
-std::vector<Documented> ErrorsOf(std::string_view method, const RunOptions& run) {
+std::vector<DocumentedError> ErrorsOf(std::string_view method, const RunOptions& run) {
   static const RunOptions kProduction;
   const bool forwards = method == "KvApi" || method == "Transaction";
   const bool writes = forwards || method == "KvTransaction";
@@ -52,25 +52,25 @@ std::vector<Documented> ErrorsOf(std::string_view method, const RunOptions& run)
 }  // namespace
 
 void CheckError(std::string_view method, const net::Status& error, const RunOptions& options, Verdict& verdict) {
-  const auto explains = [&error](const Documented& documented) {
-    return documented.is_possible && documented.code == error.code && error.text.starts_with(documented.beginning);
+  const auto explains = [&error](const DocumentedError& documented) {
+    return documented.is_possible && documented.code == error.code && error.text.starts_with(documented.text_prefix);
   };
   if (std::ranges::any_of(ErrorsOf(method, options), explains)) return;
   verdict.Broken(kErrorsAreDocumented, std::string(method) + " fails with " +
                                            std::to_string(static_cast<int>(error.code)) + ": " + error.text);
 }
 
-void CheckPatience(NodeId node, const node::Outcome& outcome, Duration waited, const RunOptions& options,
-                   Verdict& verdict) {
+void CheckWriteWait(NodeId node, const node::Outcome& outcome, Duration waited, const RunOptions& options,
+                    Verdict& verdict) {
   const bool has_timed_out = !outcome.forwarded_to && outcome.reply.detail().contains("no quorum confirmed the write");
   if (has_timed_out && waited < Duration::Millis(static_cast<std::int64_t>(options.write_timeout_ms))) {
     verdict.Broken(kUnknownOnlyAtDeadline, "node " + std::to_string(node.value()) + " gives a write up after " +
                                                std::to_string(waited.millis()) + " ms");
   }
-  const auto patience = static_cast<std::int64_t>(std::min(options.leader_wait_ms, options.write_timeout_ms));
+  const auto wait_min_ms = static_cast<std::int64_t>(std::min(options.leader_wait_ms, options.write_timeout_ms));
   const bool found_none =
       outcome.reply.error() == pb::FORWARD_TOO_MANY_HOPS || outcome.reply.detail().contains("no known leader");
-  if (!found_none || waited >= Duration::Millis(patience)) return;
+  if (!found_none || waited >= Duration::Millis(wait_min_ms)) return;
   verdict.Broken(kErrorsAreDocumented, "node " + std::to_string(node.value()) + " waits only " +
                                            std::to_string(waited.millis()) +
                                            " ms for a leader: " + outcome.reply.detail());

@@ -21,12 +21,13 @@ inline constexpr Property kUnknownOnlyAtDeadline = {
     "lost its leadership.",
     "docs/decisions/0030"};
 
-// A node has ended a valid call of the client port with `error`.
+// Checks that `error`, which a node has returned for a valid call of `method` on the client port, is documented and
+// possible under `options`.
 void CheckError(std::string_view method, const net::Status& error, const RunOptions& options, Verdict& verdict);
 
-// A write at `node` has ended after `waited`, by the node's clock. It may find no leader only after `leader_wait`, and
-// time out only after `write_timeout`.
-void CheckPatience(NodeId node, const node::Outcome& outcome, Duration waited, const RunOptions& options,
-                   Verdict& verdict);
+// Checks that `node` has not given up a write too early. The write ended with `outcome` after `waited`, by the node's
+// clock. It may fail for lack of a leader only after `leader_wait`, and time out only after `write_timeout`.
+void CheckWriteWait(NodeId node, const node::Outcome& outcome, Duration waited, const RunOptions& options,
+                    Verdict& verdict);
 
 }  // namespace metasrv::sim

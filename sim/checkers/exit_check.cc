@@ -14,18 +14,20 @@ bool RejectsDirectory(ExitReason reason) {
 void CheckExit(const node::Exit& exit, const ExitFacts& facts, Verdict& verdict) {
   const std::string detail = Name(facts.directory.machine) + ": " + exit.text;
   if (exit.reason == ExitReason::kLogFailed) {
-    if (exit.error == io::ErrorKind::kNoSpace && !facts.has_no_space) verdict.Broken(kFullDiskEndsNobody, detail);
+    if (exit.error == io::ErrorKind::kNoSpace && !facts.has_no_space) verdict.Broken(kFullDiskStopsNoNode, detail);
     if (!facts.has_disk_error) verdict.Broken(kStopsHaveCause, detail);
   }
   if (exit.reason == ExitReason::kStateFailed && !facts.has_disk_error) verdict.Broken(kStopsHaveCause, detail);
   if (exit.reason == ExitReason::kDiscard && facts.has_client_data) verdict.Broken(kDiscardLosesNothing, detail);
-  if (exit.restarts() && exit.reason != ExitReason::kReopen && facts.votes_beside_two)
+  if (exit.restarts() && exit.reason != ExitReason::kReopen && facts.is_voter_of_three_or_more)
     verdict.Broken(kQuorumStays, detail);
   const auto holds_vote = [&](const Membership& membership) { return HoldsVote(facts.directory, membership); };
   const bool is_voter = !facts.memberships.empty() && std::ranges::all_of(facts.memberships, holds_vote);
-  // A leader cannot tell a delayed message of the old process from a live one.
-  const bool may_hear_old_process = facts.directory.is_moved && exit.reason == ExitReason::kCopy;
-  if (is_voter && RejectsDirectory(exit.reason) && !may_hear_old_process) verdict.Broken(kVoterIsNotRejected, detail);
+  // A moved directory may be rejected as a copy, because the leader cannot distinguish a delayed message of the old
+  // process from a message of a running original.
+  const bool may_be_mistaken_for_copy = facts.directory.is_moved && exit.reason == ExitReason::kCopy;
+  if (is_voter && RejectsDirectory(exit.reason) && !may_be_mistaken_for_copy)
+    verdict.Broken(kVoterIsNotRejected, detail);
 }
 
 }  // namespace metasrv::sim

@@ -8,9 +8,9 @@
 
 namespace metasrv::sim {
 
-inline constexpr Property kFullDiskEndsNobody = {"a full disk ends no node",
-                                                 "A node gives its log no entry for which there is no room.",
-                                                 "docs/internals/storage.md, K12"};
+inline constexpr Property kFullDiskStopsNoNode = {"a full disk ends no node",
+                                                  "A node gives its log no entry for which there is no room.",
+                                                  "docs/internals/storage.md, K12"};
 
 inline constexpr Property kStopsHaveCause = {
     "a healthy log ends no node", "A node blames its log or its state only when the disk has reported an error.",
@@ -32,19 +32,21 @@ inline constexpr Property kQuorumStays = {
     "restore.",
     "docs/decisions/0045"};
 
-// What is true of a process when it exits.
+// What the simulator knows about a process when it exits. CheckExit compares the reported reason with these facts.
 struct ExitFacts {
   Directory directory;
-  std::vector<Membership> memberships;  // of the main history
+  std::vector<Membership> memberships;  // The committed and pending memberships of the main history.
   bool has_disk_error = false;
-  bool has_no_space = false;      // a call has failed with ENOSPC or EDQUOT
-  bool has_client_data = false;   // a write has changed a record in the history of the directory
-  bool votes_beside_two = false;  // or more voters, by its own log
+  bool has_no_space = false;     // A file system call has failed with ENOSPC or EDQUOT.
+  bool has_client_data = false;  // A client's write has changed a record in the directory's history.
+  // By its own log, the node is a voter of a non-joint membership with at least three voters.
+  bool is_voter_of_three_or_more = false;
 };
 
-// The exit says that the cluster has no place for the directory.
+// Returns whether `reason` says that the node's directory must not be a member of the cluster.
 [[nodiscard]] bool RejectsDirectory(ExitReason reason);
 
+// Checks that `facts` justify the reason for which a process has exited.
 void CheckExit(const node::Exit& exit, const ExitFacts& facts, Verdict& verdict);
 
 }  // namespace metasrv::sim

@@ -13,9 +13,10 @@
 namespace metasrv::sim {
 namespace {
 
+// The lines that every backup has: header, node id, vote, committed, purged.
 constexpr std::size_t kScalarLines = 5;
 
-// --- What a backup does not tell of a command (export-format.md §7, §8)
+// --- Removing the details of a command that a backup does not preserve (export-format.md §7, §8)
 
 void Normalize(google::protobuf::RepeatedPtrField<meta::TxnOp>& operations) {
   for (meta::TxnOp& operation : operations) {

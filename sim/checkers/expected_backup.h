@@ -16,18 +16,22 @@ inline constexpr Property kBackupIsComplete = {
     "each in a line of its own, in order, and nothing else.",
     "export-format.md §4, §10.2"};
 
-// The lines that a backup must have. Built without the exporter; only commands go through production's parser.
+// Computes the lines that an export must produce, and compares a real export with them. It does not use production's
+// exporter. Only the commands in log entries are compared through production's parser.
 class ExpectedBackup {
  public:
-  // Reads `source` to its end. Requires: `history` has reached its state.
+  // Reads the log of `source` to its end. Requires: `history` includes the last entry that the state of `source` has
+  // applied.
   ExpectedBackup(const node::ExportSource& source, const History& history);
 
   void Check(const std::vector<std::string>& lines, Verdict& verdict) const;
 
  private:
   struct Line {
-    std::string text;                         // of an entry with a command: how it begins
-    std::optional<pb::Command> command = {};  // as a backup can tell it
+    // The whole line, or only its prefix if the line is an entry with a command.
+    std::string text;
+    // That entry's command, without the details that the backup format drops.
+    std::optional<pb::Command> command = {};
   };
 
   void AddLog(const node::ExportSource& source);

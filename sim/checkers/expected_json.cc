@@ -22,7 +22,7 @@ std::string BytesJson(const std::string& bytes) {
   return "[" + JoinTexts(bytes, ",", [](char byte) { return std::to_string(static_cast<unsigned char>(byte)); }) + "]";
 }
 
-// In the reply to a transaction a record has the shape of its protobuf message.
+// Encodes `record` with the fields of its protobuf message, which is the form that the reply to a transaction uses.
 std::string MessageOrNull(bool is_set, const meta::SeqV& record) {
   if (!is_set) return "null";
   const meta::KVMeta& meta = record.meta();

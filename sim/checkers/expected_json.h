@@ -10,7 +10,8 @@
 
 namespace metasrv::sim {
 
-// JSON as export-format.md §4 and grpc-api.md §5.2 describe it. Shares no code with src/backup.
+// These functions encode values as the JSON that export-format.md §4 and grpc-api.md §5.2 describe. They share no code
+// with src/backup, so that checkers can compare the two.
 
 [[nodiscard]] std::string ExpectedJson(std::string_view text);
 [[nodiscard]] std::string ExpectedJson(const std::optional<LogId>& id);

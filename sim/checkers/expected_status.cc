@@ -16,22 +16,24 @@ std::vector<std::string> ExpectedMemberList(const sm::Reader& state) {
 }
 
 std::vector<std::string> ExpectedKeysLayout(const sm::Reader& state, const meta::KeysLayoutRequest& request) {
-  // No key has this byte, so a directory that ends with it sorts behind everything in it.
-  constexpr char kBehindAll = '\xff';
+  // No key contains this byte, so a directory name that ends with it sorts after all keys in that directory.
+  constexpr char kSortsLast = '\xff';
   std::map<std::string, meta::KeysCount> directories;
   const auto count = [&](std::string_view path, std::string_view order) {
-    meta::KeysCount& directory = directories[std::string(order) + kBehindAll];
+    meta::KeysCount& directory = directories[std::string(order) + kSortsLast];
     directory.set_prefix(std::string(path));
     directory.set_count(directory.count() + 1);
   };
-  directories[{kBehindAll}];
+  directories[{kSortsLast}];
   const std::string table = sm::RecordRow("");
   for (auto row = state.Scan(table, sm::PrefixEnd(table)); row->Valid(); row->Next()) {
     const std::string_view key = sm::KeyOfRecordRow(row->key());
     count("", "");
     std::uint32_t depth = 0;
     for (std::size_t end = 0; end < key.size(); ++end) {
-      if (key[end] != '/' || (request.has_depth() && ++depth > request.depth())) continue;
+      if (key[end] != '/') continue;
+      ++depth;
+      if (request.has_depth() && depth > request.depth()) continue;
       count(key.substr(0, end), key.substr(0, end + 1));
     }
   }

@@ -8,7 +8,7 @@
 
 namespace metasrv::sim {
 
-// The serialized messages with which a node with this state answers (grpc-api.md §8).
+// These functions return the serialized replies that a node with `state` must give (grpc-api.md §8).
 
 [[nodiscard]] std::vector<std::string> ExpectedMemberList(const sm::Reader& state);
 [[nodiscard]] std::vector<std::string> ExpectedKeysLayout(const sm::Reader& state,

@@ -9,14 +9,16 @@ namespace metasrv::sim {
 
 class Cluster;
 
-// Whether a warning or an urgent finding describes the present state of the members, and so ends with its cause. The
-// others record a past event, or belong to the archive, which has checkers of its own.
+// Returns whether the health finding `code` is a warning or an urgent finding about the members' present state, which
+// must disappear with its cause. The other findings record a past event, or concern the archive, which has its own
+// checkers.
 [[nodiscard]] bool DescribesPresent(std::string_view code, std::string_view severity);
 
-// A node leads a quorum, or a running node has an urgent finding. Requires: every node has only one machine.
-// `cluster` outlives the goal.
+// Returns the goal that a node leads a quorum, or else a running node shows an urgent health finding. Requires: every
+// node has only one machine, and `cluster` outlives the goal.
 [[nodiscard]] Goal OutageIsUrgent(Cluster& cluster);
-// No machine has a finding about the present. Requires: every fault is repaired, and all machines are members.
+// Returns the goal that no machine shows a health finding about its present state. Requires: every fault is repaired,
+// and all machines are members.
 [[nodiscard]] Goal FindingsEnd(Cluster& cluster);
 
 }  // namespace metasrv::sim

@@ -11,7 +11,8 @@ namespace {
 
 const Branch& RootOf(const Branch& branch) { return branch.parent != nullptr ? RootOf(*branch.parent) : branch; }
 
-// A backup does not keep request ids, so its log may apply a repeated write again.
+// Returns whether `step` comes from the log of an imported backup. A backup keeps no request ids, so its log may apply
+// a retried write twice.
 bool IsFromBackup(const Branch& branch, const History::Step& step) {
   return branch.is_import && step.id.index < branch.own_begin;
 }
@@ -26,8 +27,8 @@ Histories::Histories(const io::World& world, History::TokenOf token_of, Verdict&
 Branch& Histories::Add() {
   Branch& branch = branches_.emplace_back(world_, token_of_, verdict_, probes_);
   if (&branch != &main()) branch.oracle.StartBeside(main().oracle);
-  branch.judges.history().SetListener([this, &branch](const History::Step& step) { OnStep(branch, step); });
-  branch.judges.history().SetRequests([this, &branch](const History::Step& step) {
+  branch.checkers.history().SetListener([this, &branch](const History::Step& step) { OnStep(branch, step); });
+  branch.checkers.history().SetRequests([this, &branch](const History::Step& step) {
     const auto request = requests_.find(step.token);
     return request == requests_.end() || IsFromBackup(branch, step) ? nullptr : &request->second.command;
   });
@@ -35,17 +36,18 @@ Branch& Histories::Add() {
 }
 
 void Histories::OnStep(Branch& branch, const History::Step& step) {
-  TtlDuration& ttls = branch.judges.ttl_duration();
+  TtlDuration& ttls = branch.checkers.ttl_duration();
   ttls.OnLogTime(step.log_time);
   if (const auto request = requests_.find(step.token); request != requests_.end() && &branch == &main()) {
     const std::vector<std::uint64_t> sent = step.ttls.empty() ? step.ttls : TtlsOf(request->second.command);
-    if (sent.size() == step.ttls.size()) ttls.OnEntry(request->second.asked, sent, step.ttls, step.log_time);
+    if (sent.size() == step.ttls.size()) ttls.OnEntry(request->second.requested_at, sent, step.ttls, step.log_time);
   }
   if (step.token == 0 || IsFromBackup(branch, step)) return;
   branch.oracle.OnEntry(step.token, step.id.index);
   if (step.id.index < branch.own_begin) return;
   if (&branch != &main()) probes_.Hit(Probe::k_write_in_other_cluster);
-  if (owners_.emplace(step.token, &branch).first->second == &branch) return;
+  const Branch* const owner = owners_.emplace(step.token, &branch).first->second;
+  if (owner == &branch) return;
   verdict_.Broken(kClustersNeverMix, "operation " + std::to_string(step.token) + " is applied by two clusters");
 }
 
@@ -76,14 +78,14 @@ void Histories::Bootstrap(NodeId machine) {
 void Histories::Clone(NodeId machine, const Entry& fork, LogIndex copied_end) {
   probes_.Hit(Probe::k_fork_of_copies);
   const Branch& parent = Of(machine);
-  if (const LogIndex shared = parent.judges.SharedEnd(machine); shared < copied_end) {
+  if (const LogIndex shared = parent.checkers.SharedEnd(machine); shared < copied_end) {
     verdict_.Broken(kForkHasAllData, sim::Name(machine) + " forks with " + std::to_string(shared.value()) + " of " +
                                          std::to_string(copied_end.value()) + " committed entries");
   }
   Branch& clone = Add();
   clone.parent = &parent;
   clone.own_begin = fork.id.index;
-  clone.judges.StartAsFork(parent.judges, machine, fork);
+  clone.checkers.StartAsFork(parent.checkers, machine, fork);
   Assign(machine, clone);
 }
 
@@ -91,14 +93,14 @@ Branch& Histories::Import(const Restored& restored) {
   Branch& branch = Add();
   branch.is_import = true;
   branch.own_begin = restored.disks.begin()->second.log.end();
-  branch.judges.OnRestored(restored);
+  branch.checkers.OnRestored(restored);
   Register(restored.membership.identity.cluster, branch);
   return branch;
 }
 
 void Histories::Assign(NodeId machine, Branch& branch) {
   if (&Of(machine) == &branch) return;
-  Of(machine).judges.HandOver(machine, branch.judges);
+  Of(machine).checkers.HandOver(machine, branch.checkers);
   trails_.try_emplace(machine, 1, &main()).first->second.push_back(&branch);
 }
 
@@ -111,7 +113,7 @@ void Histories::Follow(NodeId machine, Branch& branch, bool is_moved) {
 }
 
 Oracle::Token Histories::Begin(bool write) {
-  for (Branch& branch : branches_) branch.oracle.Begin(write, branch.judges.visible_end());
+  for (Branch& branch : branches_) branch.oracle.Begin(write, branch.checkers.visible_end());
   return main().oracle.begun();
 }
 
@@ -120,7 +122,8 @@ void Histories::Name(Oracle::Token attempt, Oracle::Token first) {
 }
 
 Branch& Histories::OfWrite(Oracle::Token token, NodeId machine, std::size_t epoch) {
-  // A node forwards to its leader before it has that leader's snapshot.
+  // A node forwards writes to its leader even before it has that leader's snapshot, so the write may be applied in
+  // another history than the machine's.
   const auto owner = owners_.find(token);
   if (owner != owners_.end() && owner->second->is_import != Of(machine).is_import) return *owner->second;
   if (epoch == Epoch(machine)) return Of(machine);
@@ -138,7 +141,7 @@ Oracle& Histories::End(Oracle::Token token, Branch& branch) {
 }
 
 void Histories::AfterEvent() {
-  for (Branch& branch : branches_) branch.judges.AfterEvent();
+  for (Branch& branch : branches_) branch.checkers.AfterEvent();
 }
 
 }  // namespace metasrv::sim

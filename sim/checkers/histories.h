@@ -20,64 +20,70 @@ inline constexpr Property kForkHasAllData = {
     "a fork has all data", "A fork begins with every entry that was committed before its directories were copied.",
     "docs/decisions/0035"};
 
-// One history of writes, with its own checkers.
+// One history of writes, with its own checkers and client oracle. Each cluster of a run has one.
 struct Branch {
   Branch(const io::World& world, History::TokenOf token_of, Verdict& verdict, Probes& probes)
-      : judges(world, std::move(token_of), verdict, probes), oracle(judges.history(), verdict) {}
+      : checkers(world, std::move(token_of), verdict, probes), oracle(checkers.history(), verdict) {}
 
-  // A leader with a corrupt state answers from it; what is committed is right all the same.
+  // Returns false if the leader answered `write` from a corrupt state. Such a reply may be wrong, although the
+  // committed entry is right.
   [[nodiscard]] bool TrustsReply(Oracle::Token write) const {
     const std::optional<LogIndex> entry = oracle.EntryOf(write);
-    return !entry || !judges.HasRottenReply(*entry);
+    return !entry || !checkers.HasRottenReply(*entry);
   }
 
-  Judges judges;
+  Judges checkers;
   Oracle oracle;
-  const Branch* parent = nullptr;  // of a clone
-  bool is_import = false;          // it began with a backup of another history
-  LogIndex own_begin;              // the entries before it are the parent's
+  const Branch* parent = nullptr;  // For a clone, the history that it has forked from.
+  bool is_import = false;          // The history began with a backup of another history.
+  LogIndex own_begin;              // Earlier entries are inherited from the parent or the backup.
 };
 
-// The histories of one run. The main one belongs to the cluster under test, and continues across its moves. A fork of
-// copies starts another one, and so does an empty node that bootstraps beside the cluster. Each machine belongs to one
-// history at a time, whose checkers see what it does.
+// Holds all histories of one run. The main history belongs to the cluster under test, and continues when that cluster
+// moves. A new history begins when copied directories fork (a clone), or when an empty node bootstraps a second
+// cluster. Each machine belongs to one history at a time, whose checkers observe it.
 class Histories {
  public:
-  // Everything borrowed outlives the histories.
+  // All reference arguments must outlive this object.
   Histories(const io::World& world, History::TokenOf token_of, Verdict& verdict, Probes& probes);
 
   [[nodiscard]] Branch& main() { return branches_.front(); }
   [[nodiscard]] std::list<Branch>& all() { return branches_; }
   [[nodiscard]] Branch& Of(NodeId machine);
   [[nodiscard]] bool InMain(NodeId machine) { return &Of(machine) == &main(); }
-  // How often `machine` has changed its history.
+  // Returns how many times `machine` has moved to another history.
   [[nodiscard]] std::size_t Epoch(NodeId machine) const;
 
   // --- Clusters and their machines ---
-  // The cluster id `cluster` belongs to `branch`.
+  // Records that the cluster id `cluster` belongs to `branch`.
   void Register(ClusterId cluster, Branch& branch);
-  // Null when no log has that cluster id.
+  // Returns the history of `cluster`, or null if no log has that cluster id.
   [[nodiscard]] Branch* Find(ClusterId cluster) const;
-  // `machine` bootstraps a second cluster.
+  // Begins an empty history for `machine`, which bootstraps a second cluster.
   void Bootstrap(NodeId machine);
-  // `machine` begins a clone with the entry `fork`. Its directories were copied after `copied_end` commits.
+  // Begins the history of a clone, which `machine` starts with the entry `fork`. The clone's directories were copied
+  // when `copied_end` entries were committed.
   void Clone(NodeId machine, const Entry& fork, LogIndex copied_end);
-  // A history that begins with a backup of another one. `restored` outlives this.
+  // Begins a history from a backup of another history. `restored` must outlive this object.
   Branch& Import(const Restored& restored);
-  // The empty directory of `machine` belongs to `branch`.
+  // Moves `machine`, whose directory is empty, to `branch`.
   void Assign(NodeId machine, Branch& branch);
-  // The directory of `machine`, which holds data, binds itself to `branch`.
+  // Moves `machine`, whose directory holds data, to `branch`. Fails the run unless the directory has moved and both
+  // histories have the same root.
   void Follow(NodeId machine, Branch& branch, bool is_moved);
 
-  // --- Clients. Any cluster may serve an operation, so all oracles hear of its begin. ---
+  // --- Client operations. Any cluster may serve an operation, so its beginning is reported to all oracles. ---
   Oracle::Token Begin(bool write);
+  // Records that the write `attempt` has the request id of the attempt `first`.
   void Name(Oracle::Token attempt, Oracle::Token first);
   void OnSent(Oracle::Token write, const pb::Command& command) {
-    requests_.emplace(write, Request{command, main().judges.ttl_duration().now()});
+    requests_.emplace(write, Request{command, main().checkers.ttl_duration().now()});
   }
-  // The history that must explain the answer to a write that `machine` was given in `epoch`.
+  // Returns the history that must explain the reply to the write `token`. `machine` received that write when its
+  // Epoch() was `epoch`.
   [[nodiscard]] Branch& OfWrite(Oracle::Token token, NodeId machine, std::size_t epoch);
-  // Ends the operation for all oracles but that of `branch`, which the caller tells how it ended.
+  // Ends the operation in all oracles except that of `branch`. Returns that oracle, to which the caller must report the
+  // outcome.
   Oracle& End(Oracle::Token token, Branch& branch);
 
   void AfterEvent();
@@ -85,7 +91,7 @@ class Histories {
  private:
   struct Request {
     pb::Command command;
-    TtlDuration::Asked asked;
+    TtlDuration::RequestTime requested_at;
   };
 
   Branch& Add();
@@ -97,9 +103,10 @@ class Histories {
   Probes& probes_;
   std::list<Branch> branches_;
   std::map<ClusterId, Branch*> by_cluster_;
-  std::map<NodeId, std::vector<Branch*>> trails_;  // of the machines that have left the main history, oldest first
-  std::map<Oracle::Token, Branch*> owners_;        // of the writes
-  std::map<Oracle::Token, Request> requests_;
+  // For each machine that has ever left the main history, the histories that it has belonged to, oldest first.
+  std::map<NodeId, std::vector<Branch*>> trails_;
+  std::map<Oracle::Token, Branch*> owners_;    // The history that has applied each write.
+  std::map<Oracle::Token, Request> requests_;  // What the client sent for each write.
 };
 
 }  // namespace metasrv::sim

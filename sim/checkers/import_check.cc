@@ -16,28 +16,30 @@ namespace {
 using BackupLines = std::vector<std::string>;
 using Json = nlohmann::json;
 
-constexpr std::size_t kLineHeadBytes = 70;  // that tell its kind
+constexpr std::size_t kLineHeadBytes = 70;  // The kind of a line shows within this many first bytes.
 constexpr std::size_t kShortLineBytes = 4096;
-constexpr int kDamagesOfShortLines = 4;
+// The number of corruptions to try if all lines are shorter than kShortLineBytes. Other backups get one.
+constexpr int kCorruptionsPerSmallBackup = 4;
 constexpr std::string_view kEntryBegin = R"(["raft_log",{"LogEntry")";
 constexpr std::string_view kExpiryBegin = R"(["state_machine/0",{"Expire")";
 constexpr std::string_view kRecordBegin = R"(["state_machine/0",{"GenericKV")";
 
-// The lines of one kind, which follow each other.
+// Returns the first run of consecutive lines that start with `begin`.
 std::ranges::subrange<BackupLines::iterator> LinesOf(BackupLines& lines, std::string_view begin) {
   const auto is_of_kind = [begin](const std::string& line) { return line.starts_with(begin); };
   const auto first = std::ranges::find_if(lines, is_of_kind);
   return {first, std::find_if_not(first, lines.end(), is_of_kind)};
 }
 
-// Where the damage must show, and with which words.
-enum class NoticedBy : std::uint8_t { kImport, kVerify };
+// The command that must detect a corruption.
+enum class DetectedBy : std::uint8_t { kImport, kVerify };
 using Edit = std::function<void(BackupLines& lines, BackupLines::iterator line)>;
-struct Damage {
-  std::string_view part;  // of the line that it hits
+// One way to corrupt a backup, and the error that it must cause.
+struct BackupCorruption {
+  std::string_view line_marker;  // Selects the lines that `edit` may be applied to.
   Edit edit;
-  NoticedBy noticed_by;
-  std::string_view words;
+  DetectedBy detected_by;
+  std::string_view error_text;  // Must be part of the reported error.
 };
 
 Edit SetValue(const char* pointer, const Json& value) {
@@ -54,7 +56,7 @@ Edit ReplaceText(std::string_view text, std::string_view replacement) {
   };
 }
 
-// Edits a copy of the line, at the end of the backup.
+// Returns an edit that appends a copy of the line to the backup, and applies `edit`, if any, to the copy.
 Edit InCopy(const Edit& edit) {
   return [=](BackupLines& lines, BackupLines::iterator line) {
     lines.push_back(std::string(*line));
@@ -84,8 +86,8 @@ void SwapRecords(BackupLines& lines, BackupLines::iterator /*line*/) {
   std::iter_swap(LinesOf(lines, kRecordBegin).begin(), lines.end() - 1);
 }
 
-const std::vector<Damage>& Damages() {
-  using enum NoticedBy;
+const std::vector<BackupCorruption>& BackupCorruptions() {
+  using enum DetectedBy;
   constexpr std::string_view kHeader = "DataHeader";
   constexpr std::string_view kVote = R"({"Vote":{)";
   constexpr std::string_view kCommitted = R"({"Committed":{)";
@@ -93,7 +95,7 @@ const std::vector<Damage>& Damages() {
   constexpr std::string_view kMembers = R"("key":"LastMembership")";
   constexpr const char* kFirstConfig = "/1/StateMachineMeta/value/Membership/membership/configs/0";
   constexpr std::uint64_t kFar = std::uint64_t{1} << 40U;
-  static const std::vector<Damage> kDamages = {
+  static const std::vector<BackupCorruption> kCorruptions = {
       {kHeader, SetValue("/1/DataHeader/value/version", "V001"), kImport, "invalid data version"},
       {kHeader, SetValue("/1/DataHeader/key", "other"), kImport, "has the key `other`"},
       {kHeader, SetValue("/1", {{"NodeId", 1}}), kImport, "instead of DataHeader"},
@@ -142,12 +144,12 @@ const std::vector<Damage>& Damages() {
       {kRecordBegin, ReplaceText(R"("key":")", "\"key\":\"\x1F"), kImport, ", column 41)"},
       {kRecordBegin, ReplaceText("[\"state", "[] [\"state"), kImport, "(line "},
   };
-  return kDamages;
+  return kCorruptions;
 }
 
-// The error of an import, or the findings of `verify`.
-std::string Complaints(const BackupLines& lines, NoticedBy noticed_by) {
-  if (noticed_by == NoticedBy::kImport) {
+// Imports or verifies `lines`, and returns the import's error or the findings of `verify` as text.
+std::string ReportedErrors(const BackupLines& lines, DetectedBy detected_by) {
+  if (detected_by == DetectedBy::kImport) {
     const auto image = ImportLines(lines);
     return image ? "" : image.error();
   }
@@ -162,25 +164,25 @@ std::string Complaints(const BackupLines& lines, NoticedBy noticed_by) {
   return findings + std::to_string(report->findings.size()) + " findings are shown";
 }
 
-void CheckDamage(BackupLines lines, const Damage& damage, Prng& prng, Verdict& verdict) {
+void CheckCorruption(BackupLines lines, const BackupCorruption& corruption, Prng& prng, Verdict& verdict) {
   std::vector<BackupLines::iterator> candidates;
   for (auto line = lines.begin(); line != lines.end(); ++line) {
-    if (std::string_view(*line).substr(0, kLineHeadBytes).contains(damage.part)) candidates.push_back(line);
+    if (std::string_view(*line).substr(0, kLineHeadBytes).contains(corruption.line_marker)) candidates.push_back(line);
   }
   if (candidates.empty()) return;
-  damage.edit(lines, candidates[prng.Below(candidates.size())]);
-  const std::string complaints = Complaints(lines, damage.noticed_by);
-  if (complaints.contains(damage.words)) return;
-  verdict.Broken(kDamagedBackupsAreNoticed, "\"" + std::string(damage.words) + "\" is missing in: " + complaints);
+  corruption.edit(lines, candidates[prng.Below(candidates.size())]);
+  const std::string errors = ReportedErrors(lines, corruption.detected_by);
+  if (errors.contains(corruption.error_text)) return;
+  verdict.Broken(kCorruptBackupsAreDetected, "\"" + std::string(corruption.error_text) + "\" is missing in: " + errors);
 }
 
 }  // namespace
 
-void CheckDamageIsNoticed(std::vector<std::string> lines, Prng& prng, Verdict& verdict) {
+void CheckCorruptionIsDetected(std::vector<std::string> lines, Prng& prng, Verdict& verdict) {
   if (LinesOf(lines, kEntryBegin).size() < 3 || LinesOf(lines, kRecordBegin).size() < 2) return;
   const auto is_short = [](const std::string& line) { return line.size() < kShortLineBytes; };
-  for (int left = std::ranges::all_of(lines, is_short) ? kDamagesOfShortLines : 1; left > 0; --left) {
-    CheckDamage(lines, Damages()[prng.Below(Damages().size())], prng, verdict);
+  for (int left = std::ranges::all_of(lines, is_short) ? kCorruptionsPerSmallBackup : 1; left > 0; --left) {
+    CheckCorruption(lines, BackupCorruptions()[prng.Below(BackupCorruptions().size())], prng, verdict);
   }
 }
 

@@ -8,12 +8,12 @@
 
 namespace metasrv::sim {
 
-inline constexpr Property kDamagedBackupsAreNoticed = {
+inline constexpr Property kCorruptBackupsAreDetected = {
     "a damaged backup is noticed",
     "An import refuses a malformed backup, and `verify` finds a contradiction in one; both name the cause.",
     "export-format.md §11"};
 
-// Damages copies of a sound backup in drawn ways, and gives them to import or `verify`.
-void CheckDamageIsNoticed(std::vector<std::string> lines, Prng& prng, Verdict& verdict);
+// Corrupts copies of the valid backup `lines` in random ways, and checks that import or `verify` names each error.
+void CheckCorruptionIsDetected(std::vector<std::string> lines, Prng& prng, Verdict& verdict);
 
 }  // namespace metasrv::sim

@@ -262,7 +262,7 @@ void Judges::OnTrace(NodeId id, const TraceEvent& event) {
       loyalty_.OnVote(id, Term(event.a), world_.now(), LoyaltySpan(found->second.raft->core().options()));
       break;
     case TraceKind::kLeaderRemoved:
-      JudgeRetirement(ViewOf(found->second), found->second.raft->core().membership().current_id(), verdict_);
+      CheckRetirement(ViewOf(found->second), found->second.raft->core().membership().current_id(), verdict_);
       break;
     case TraceKind::kSnapshotReceiveResumed: OnReceiveResumed(id, NodeId(event.a)); break;
     case TraceKind::kQuarantined: OnQuarantined(id, event.b != 0); break;
@@ -284,7 +284,7 @@ void Judges::OnLeaderTrace(Watched& node, const TraceEvent& event) {
   if (event.kind == TraceKind::kHandOver) {
     node.chooses_successor = static_cast<node::HandOverReason>(event.a) != node::HandOverReason::kOperator;
   } else if (event.kind == TraceKind::kTransferStarted && node.chooses_successor) {
-    JudgeSuccessor(core, NodeId(event.b), node.clock->Now(), verdict_);
+    CheckSuccessor(core, NodeId(event.b), node.clock->Now(), verdict_);
   }
 }
 
@@ -398,11 +398,11 @@ void Judges::Judge(Watched& node) {
   if (node.leads && node.leads != led) JudgeElection(node, view);
   if (led && node.leads != led) probes_.Hit(Probe::k_leader_stepped_down);
   if (node.leads) membership_rule_.OnLeader(view);
-  if (node.leads) JudgeRetirement(view, known.current_id(), verdict_);
+  if (node.leads) CheckRetirement(view, known.current_id(), verdict_);
   const bool skips_steps =
       node.leads != led && (HasForked(view) || membership_rule_.IsForced({view.hard_state.term, view.id}));
   if (node.leads && changed && !skips_steps) {
-    JudgeChange(view, before, verdict_);
+    CheckMembershipChange(view, before, verdict_);
     removal_quorum_.OnChanged(view, before, node.clock->Now(), node.raft->core().options().election_timeout_max * 2);
   }
   if (changed || node.leads != led) {
@@ -432,13 +432,13 @@ void Judges::JudgeFollower(Watched& node) {
   if (!std::holds_alternative<Follower>(core.role())) return;
   const Condition situation = {node.incarnation, core.installing(), core.quarantined(), core.disk(), core.space()};
   if (std::exchange(node.rehearsed, situation) == situation) return;
-  JudgeRehearsal(core, Rehearse(core, node.clock->Now()), verdict_);
+  CheckElectionDryRun(core, DryRunElection(core, node.clock->Now()), verdict_);
 }
 
 void Judges::JudgeDisk(Watched& node, const NodeView& view) {
   if (node.must_stop) return verdict_.Broken(kErrorsStop, Name(node.id) + " goes on");
   disk_truth_.OnSpace(view, node.raft->core().space() == SpaceLevel::kCritical, node.device->state().staged_rows());
-  JudgeDurableEnd(view, node.raft->core().durable_end(), node.device->DurableLog(), verdict_);
+  CheckDurableEnd(view, node.raft->core().durable_end(), node.device->DurableLog(), verdict_);
   disk_truth_.OnView(view, node.device->IssuedLog());
   if (std::exchange(node.membership_written, false) || node.membership_id != node.raft->membership_id()) {
     disk_truth_.OnMemberships(view, node.raft->core().membership(), node.device->IssuedLog(),

@@ -238,8 +238,8 @@ class Judges final : public NodeObserver {
   CommitRule commit_rule_;
   CommittedImmutable committed_immutable_;
   DiskTruth disk_truth_;
-  Loyalty loyalty_;
-  MakingWay making_way_;
+  LeaderStickiness loyalty_;
+  StepDownCheck making_way_;
   MatchTruth match_truth_;
   MembershipRule membership_rule_;
   Monotonic monotonic_;

@@ -1,4 +1,4 @@
-// Which directories the checkers of a cluster know, and how they come and go.
+// The part of `Judges` that tracks data directories as they are copied, replaced, imported and forked.
 #include <algorithm>
 #include <ranges>
 #include <utility>
@@ -22,7 +22,7 @@ const DiskLedger* Judges::DiskOf(NodeId node) const {
 }
 
 const DiskLedger* Judges::DiskOf(NodeId id, Incarnation recorded) const {
-  // An import has had several names if a crash has taken the first ones back.
+  // An imported directory has had several ids if crashes undid the first ones. The one with the longest log counts.
   const DiskLedger* longest = nullptr;
   for (const Watched& node : nodes_ | std::views::values) {
     if (node.id != id) continue;
@@ -102,7 +102,7 @@ LogIndex Judges::SharedEnd(NodeId node) const {
   return end;
 }
 
-void Judges::StartAsFork(const Judges& parent, NodeId founder, const Entry& fork) {
+void Judges::StartAsFork(const Judges& parent, NodeId forking_node, const Entry& fork) {
   parent_ = &parent;
   restored_ = parent.restored_;
   if (restored_ != nullptr)
@@ -110,21 +110,24 @@ void Judges::StartAsFork(const Judges& parent, NodeId founder, const Entry& fork
   log_matching_.StartWith(parent.log_matching_, fork.id.index);
   membership_rule_.StartWith(fork.id, *fork.membership);
   std::vector<LeaderId> committed;
-  const LogIndex end = std::min(parent.SharedEnd(founder), fork.id.index);
+  const LogIndex end = std::min(parent.SharedEnd(forking_node), fork.id.index);
   for (LogIndex index; index < end; index = index.Next()) committed.push_back(parent.committed_.LeaderAt(index));
   committed_.StartWith(std::move(committed));
 }
 
-// The founder sends its first entries before they are durable, so no other directory may store them until then.
+// Checks that no other directory stores the entry `fork` until it is durable on the node that began the fork. This
+// needs its own check, because that node sends its first entries before they are durable.
 void Judges::OnForkStored(Watched& node, const LogId& fork) {
-  if (fork.index < committed_.end()) return;  // of an ancestor, in the log of a node that catches up
+  // A committed fork entry belongs to an ancestor cluster, and `node` is only catching up.
+  if (fork.index < committed_.end()) return;
   if (!election_safety_.LeaderOf(fork.term)) node.own_fork = fork;
-  for (const Watched& founder : nodes_ | std::views::values) {
-    if (&founder == &node || founder.own_fork != fork || founder.disk.SurvivesCrash(fork)) continue;
+  for (const Watched& forking_node : nodes_ | std::views::values) {
+    if (&forking_node == &node || forking_node.own_fork != fork || forking_node.disk.SurvivesCrash(fork)) continue;
     verdict_.Broken(kLeadDurable, Name(node.machine) + " follows a fork that a crash can take back");
   }
 }
 
+// Forgets the fork that `node` began if a crash has lost its entry.
 void Judges::RetractLostFork(Watched& node) {
   if (!node.own_fork || node.disk.SurvivesCrash(*node.own_fork)) return;
   const auto fork = std::exchange(node.own_fork, std::nullopt);

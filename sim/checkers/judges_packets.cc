@@ -1,4 +1,4 @@
-// What the judges learn from the packets that leave nodes and reach them.
+// The part of `Judges` that inspects the packets which nodes send and receive.
 #include "common/check.h"
 #include "consensus/core.h"
 #include "sim/checkers/invariants/leader_steps.h"
@@ -8,7 +8,8 @@
 namespace metasrv::sim {
 namespace {
 
-// The answer that confirms a read may also commit what ends the leadership, before the confirmation leaves.
+// Returns whether the node may send the confirmation of a read. Besides a leader, that is a node which has just stepped
+// down: the response that confirmed the read may also have ended the leadership before the confirmation is sent.
 bool MayConfirmReads(const RaftCore& core) {
   return std::holds_alternative<Leader>(core.role()) || !core.membership().current().IsVoter(core.options().id) ||
          core.quarantined() || core.space() == SpaceLevel::kCritical;
@@ -29,7 +30,8 @@ void Judges::OnLeave(const io::Packet& packet) {
   if (packet.kind == io::PacketKind::kReply) OnReplySent(sender, packet.bytes);
   if (packet.kind != io::PacketKind::kMessage) return;
   CHECK(message_.ParseFromArray(packet.bytes.data(), static_cast<int>(packet.bytes.size())));
-  const bool is_forged = message_.cluster_id() == kForeignClusterId;  // what becomes of it is what is judged
+  // A fault has forged this message. Only the receiver's reaction to it is checked.
+  const bool is_forged = message_.cluster_id() == kForeignClusterId;
   if (is_forged) return;
   one_voter_.OnSend(packet.from, sender.id, Incarnation(message_.incarnation()), sender.membership);
   read_rounds_.OnSend({packet.from, packet.to}, message_, world_.now());
@@ -40,7 +42,7 @@ void Judges::OnLeave(const io::Packet& packet) {
       const Term term(message_.append_request().term());
       election_safety_.OnActsAsLeader(packet.from, term);
       if (LeaderLog(packet.from, term) != nullptr) OnAppendSent(sender, message_);
-      if (sender.own_fork && sender.own_fork->term == term) return;  // see OnForkStored
+      if (sender.own_fork && sender.own_fork->term == term) return;  // OnForkStored checks these entries.
       return promises_.OnSend(sender.id, message_, sender.disk, nullptr);
     }
     case pb::PeerMessage::kReadIndexResponse:
@@ -48,7 +50,8 @@ void Judges::OnLeave(const io::Packet& packet) {
       return verdict_.Broken(kReadsWaitForTheirRound, Name(packet.from) + " confirms a read, and does not lead");
     case pb::PeerMessage::kTimeoutNow: return OnHandOver(sender, NodeId(message_.to()));
     case pb::PeerMessage::kVoteRequest:
-      // A request for a true vote has waited for the disk, and the membership may have changed since.
+      // Only pre-votes are checked. A real vote request has waited for an fsync, and the membership may have changed
+      // meanwhile.
       if (message_.vote_request().pre_vote()) recorded_disks_.OnRequest(message_, sender.raft->membership());
       return;
     case pb::PeerMessage::kVoteResponse:
@@ -81,7 +84,7 @@ void Judges::OnReplySent(Watched& sender, std::string_view bytes) {
   if (sender.own_fork && !sender.disk.SurvivesCrash(*sender.own_fork) && reply.process().has_fork()) {
     verdict_.Broken(kLeadDurable, Name(sender.machine) + " announces a fork that a crash can take back");
   }
-  if (sender.raft != nullptr && reply.has_survey()) JudgeProfile(ViewOf(sender), reply.process(), verdict_);
+  if (sender.raft != nullptr && reply.has_survey()) CheckProfile(ViewOf(sender), reply.process(), verdict_);
 }
 
 void Judges::OnAppendSent(Watched& leader, const pb::PeerMessage& message) {
@@ -89,43 +92,46 @@ void Judges::OnAppendSent(Watched& leader, const pb::PeerMessage& message) {
     const LogIndex begin(request.has_prev() ? request.prev().index() + 1 : 0);
     const LogIndex end(begin.value() + request.entries_size());
     leader.windows.OnSent(leader.raft->core(), NodeId(message.to()), begin, end, verdict_);
-    JudgeEntriesSent(ViewOf(leader), NodeId(message.to()), verdict_);
-    JudgeHeldBack(leader.raft->core(), NodeId(message.to()), end, verdict_);
+    CheckEntriesSent(ViewOf(leader), NodeId(message.to()), verdict_);
+    CheckRemovalHeldBack(leader.raft->core(), NodeId(message.to()), end, verdict_);
   }
   const Instant now = leader.clock->Now();
   const RaftOptions& options = leader.raft->core().options();
   if (!making_way_.IsDue(leader.machine, now, options)) return;
   const Instant lately = now - options.election_timeout_min;
   const auto* role = std::get_if<Leader>(&leader.raft->core().role());
-  making_way_.OnLeads(leader.machine, now, options,
-                      {.hears_quorum = removal_quorum_.HasHeard(ViewOf(leader), leader.membership, lately),
-                       .has_committed = role == nullptr || leader.raft->commit_end() > role->term_start,
-                       .free_bytes = leader.device->disk().free_bytes(),
-                       .space_change_count = leader.device->disk().space_change_count()});
+  making_way_.OnSample(
+      leader.machine, now, options,
+      {.quorum_has_answered = removal_quorum_.QuorumAnsweredSince(ViewOf(leader), leader.membership, lately),
+       .has_committed = role == nullptr || leader.raft->commit_end() > role->term_start,
+       .free_bytes = leader.device->disk().free_bytes(),
+       .space_change_count = leader.device->disk().space_change_count()});
 }
 
 void Judges::OnHandOver(const Watched& node, NodeId successor) {
   const auto* leader = std::get_if<Leader>(&node.raft->core().role());
   const Progress* progress = leader != nullptr ? leader->tracker.Find(successor) : nullptr;
-  if (progress != nullptr) JudgeHandOver(ViewOf(node), successor, progress->match_end(), verdict_);
+  if (progress != nullptr) CheckLeadershipTransfer(ViewOf(node), successor, progress->match_end(), verdict_);
 }
 
-// An answer may change what a leader believes of a member without any other sign: that its disk is another one now.
+// Schedules a check of a leader whenever a packet reaches it. A response can tell the leader that a member has a new
+// directory id, and no write or trace event would show that change.
 void Judges::OnArrive(const io::Packet& packet) {
   Watched& receiver = At(packet.to);
   if (packet.kind == io::PacketKind::kRequest) ++receiver.open_calls;
   const auto sender = nodes_.find(packet.from);
   if (!receiver.leads || sender == nodes_.end()) return;
   Hear(receiver);
-  removal_quorum_.OnHeard(packet.to, sender->second.id, receiver.clock->Now());
+  removal_quorum_.OnMessageReceived(packet.to, sender->second.id, receiver.clock->Now());
 }
 
-// A lease rests on the stickiness, so with leases the hint frees no voter.
+// A closed connection to the leader releases a voter from leader stickiness. That does not hold with leases, which
+// depend on the stickiness.
 void Judges::OnDisconnect(NodeId node, NodeId peer) {
   probes_.Hit(Probe::k_disconnect_seen);
   const Raft* raft = At(node).raft;
   if (raft == nullptr || raft->core().options().lease) return;
-  // A node acts on the hint after a moment, in which it may answer another heartbeat.
+  // The node reacts to the closed connection after a short delay, during which it may answer another heartbeat.
   loyalty_.OnDisconnect(node, peer, world_.now() + raft->core().options().heartbeat_interval / 10);
 }
 

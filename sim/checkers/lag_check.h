@@ -11,7 +11,8 @@ inline constexpr Property kLagHasAllWrites = {
     "Every key that the entries after an early view write is barred in that view, whichever keys its readers want.",
     "docs/decisions/0049"};
 
-// `node` serves a view of the entries before `applied_end`. Requires: `history` has the last entry of `lag`.
+// Checks an early view: a read that `node` serves from the entries before `applied_end`, although later entries are
+// committed. `lag` must list every key that those later entries write. Requires: `history` includes `lag.last`.
 void CheckLag(NodeId node, LogIndex applied_end, const node::Lag& lag, const History& history, Verdict& verdict);
 
 }  // namespace metasrv::sim

@@ -16,7 +16,7 @@ using Json = nlohmann::json;
 constexpr int kChangedLines = 12;
 constexpr std::size_t kChangedLineBytesMax = 4096;
 
-// Each pair lies on both sides of a boundary of JSON strings or of UTF-8.
+// Fragments of a key. Most are pairs of a valid and an invalid one, on both sides of a limit of JSON strings or UTF-8.
 constexpr std::array<std::string_view, 20> kSpellings = {"\x1f",
                                                          " ",
                                                          "\xc1\xbf",
@@ -44,7 +44,7 @@ void AddPointers(const Json& json, const Json::json_pointer& at, std::vector<Jso
   for (const auto& item : json.items()) AddPointers(item.value(), at / item.key(), pointers);
 }
 
-// No field takes a fraction.
+// Replaces a random value in `line` by a negative fraction, which no field accepts.
 std::string WithWrongType(const std::string& line, Prng& prng) {
   Json json = Json::parse(line);
   std::vector<Json::json_pointer> pointers;
@@ -94,7 +94,7 @@ Json SummaryOf(const backup::VerifyReport& report) {
           {"records", report.records}};
 }
 
-// The contents of the lines, by their kind.
+// The JSON contents of a backup's lines, grouped by the kind of line.
 using Contents = std::map<std::string, Json::array_t>;
 
 Json LastApplied(Contents& contents) {
@@ -120,12 +120,13 @@ Json SummaryOf(Contents& contents) {
           {"records", contents["GenericKV"].size()}};
 }
 
-// Data version V003 has the purge after the entries that it removes. The first and the last entry are drawn often.
+// Appends a purge of a random prefix of the log. As in data version V003, the purge follows the entries that it
+// removes. The purge ends at the first or the last entry more often than at others.
 void AddPurge(Contents& contents, std::vector<std::string>& lines, Prng& prng) {
   Json::array_t& entries = contents["LogEntry"];
   if (entries.empty()) return;
-  const std::array<std::size_t, 3> places = {0, entries.size() - 1, prng.Below(entries.size())};
-  const auto last = entries.begin() + static_cast<std::ptrdiff_t>(places[prng.Below(places.size())]);
+  const std::array<std::size_t, 3> positions = {0, entries.size() - 1, prng.Below(entries.size())};
+  const auto last = entries.begin() + static_cast<std::ptrdiff_t>(positions[prng.Below(positions.size())]);
   const Json id = (*last)["log_id"];
   if (id["index"] > LastApplied(contents)["index"]) return;
   entries.erase(entries.begin(), last + 1);

@@ -6,7 +6,7 @@
 #include "common/prng.h"
 #include "sim/checkers/verdict.h"
 
-// Production's readers of a backup, compared with an independent JSON library.
+// Checks production's parser and verifier of backup lines against an independent JSON library.
 namespace metasrv::sim {
 
 inline constexpr Property kLinesAreStrictJson = {
@@ -17,10 +17,12 @@ inline constexpr Property kVerifyCounts = {"`verify` describes its backup",
                                            "The report of `verify` has the ids and the counts that the lines give.",
                                            "docs/reference/metactl.md"};
 
-// Changes drawn lines of a sound backup, and parses each one.
+// Mutates random lines of the valid backup `lines`. The parser must reject invalid JSON and wrong types, and must read
+// valid keys as the JSON library does.
 void CheckChangedLines(const std::vector<std::string>& lines, Prng& prng, Verdict& verdict);
 
-// Verifies a sound backup, in half of the cases after a drawn purge of its log.
+// Runs `verify` on the valid backup `lines`, and checks the ids and counts in its report. In half of the cases it first
+// purges a random prefix of the log.
 void CheckVerifyReport(std::vector<std::string> lines, Prng& prng, Verdict& verdict);
 
 }  // namespace metasrv::sim

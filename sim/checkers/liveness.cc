@@ -34,7 +34,7 @@ Liveness::Liveness(io::World& world, const RunOptions& options, Cluster& cluster
       options_(options),
       cluster_(cluster),
       operator_(operator_in_charge),
-      judges_(cluster.histories().main().judges),
+      judges_(cluster.histories().main().checkers),
       workload_(workload),
       verdict_(verdict),
       probes_(probes) {}
@@ -234,10 +234,10 @@ std::string Liveness::MissingAgreement(NodeId leader, NodeId id) const {
 
 // Clients find their nodes in the node table.
 bool Liveness::LeadsToParent(const NodeSet& clone) const {
-  const Judges& judges = cluster_.histories().Of(clone.front()).judges;
-  const Membership members = judges.Memberships().front();
+  const Judges& checkers = cluster_.histories().Of(clone.front()).checkers;
+  const Membership members = checkers.Memberships().front();
   const auto is_stranger = [&](const auto& record) { return !members.Contains(record.first); };
-  return members.identity.fork && std::ranges::any_of(judges.history().Nodes(), is_stranger);
+  return members.identity.fork && std::ranges::any_of(checkers.history().Nodes(), is_stranger);
 }
 
 std::string Liveness::Missing() const {

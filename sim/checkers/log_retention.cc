@@ -13,7 +13,8 @@ void LogRetention::OnTrace(const TraceEvent& event, Instant now) {
     delivered_at_.reset();
   }
   if (event.kind == TraceKind::kSnapshotSendEnded && event.b != 0) delivered_at_ = now;
-  if (event.kind == TraceKind::kSnapshotInstalled) delivered_at_.reset();  // which has replaced the log
+  // A snapshot that this node installs replaces its log, so the earlier entries need not stay.
+  if (event.kind == TraceKind::kSnapshotInstalled) delivered_at_.reset();
 }
 
 void LogRetention::OnPurge(LogIndex begin, const Needs& needs, Instant now) const {
@@ -22,7 +23,7 @@ void LogRetention::OnPurge(LogIndex begin, const Needs& needs, Instant now) cons
   };
   demand(begin.value() + needs.applied_to_keep.value_or(0) <= needs.applied_end.value(), ", and keeps too few entries");
   demand(begin <= needs.first_missing.value_or(begin), ", although a follower lacks earlier entries");
-  // A node remembers only a few transfers, so another receiver may displace this one.
+  // A node remembers only a few snapshot transfers, so the grace period is checked only if there was a single receiver.
   const bool is_fresh = receivers_.size() == 1 && delivered_at_ && now < *delivered_at_ + grace_;
   demand(!is_fresh || begin <= snapshot_end_, ", beyond the snapshot that it has just delivered");
 }

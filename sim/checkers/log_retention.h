@@ -17,31 +17,32 @@ inline constexpr Property kLogIsKept = {
     "answering follower lacks, and those behind a snapshot that it has just delivered.",
     "docs/decisions/0021"};
 
-// The purges of one process.
+// Checks that the log purges of one process keep the entries that peers may still need.
 class LogRetention {
  public:
-  // What a node has and knows when it purges. None: a byte limit may cut that part.
+  // What a purge must keep. A field is nullopt if a byte limit of the run allows the node to purge those entries
+  // anyway.
   struct Needs {
     LogIndex applied_end;
-    std::optional<std::uint64_t> applied_to_keep = {};
-    std::optional<LogIndex> first_missing = {};  // of the followers that answer
+    std::optional<std::uint64_t> applied_to_keep = {};  // The number of applied entries that must stay.
+    std::optional<LogIndex> first_missing = {};         // The first entry that a responsive follower lacks.
   };
 
-  // The log behind a delivered snapshot must stay for `grace`. `verdict` outlives this.
+  // The entries after a delivered snapshot must stay for `grace`. `verdict` must outlive this object.
   LogRetention(NodeId node, Duration grace, Verdict& verdict) : node_(node), grace_(grace), verdict_(verdict) {}
 
-  // Times are by the node's clock.
+  // `now` is by the node's clock, here and in OnPurge.
   void OnTrace(const TraceEvent& event, Instant now);
-  // The log begins at `begin` from now on. Requires: the disk has always had room.
+  // Checks a purge of the entries before `begin`. Requires: the disk has never been short of free space.
   void OnPurge(LogIndex begin, const Needs& needs, Instant now) const;
 
  private:
   const NodeId node_;
   const Duration grace_;
   Verdict& verdict_;
-  std::set<NodeId> receivers_;
-  LogIndex snapshot_end_;  // of the last transfer
-  std::optional<Instant> delivered_at_;
+  std::set<NodeId> receivers_;           // All peers to which this process has begun to send a snapshot.
+  LogIndex snapshot_end_;                // The exclusive end index of the last snapshot sent.
+  std::optional<Instant> delivered_at_;  // When the peer confirmed that snapshot.
 };
 
 }  // namespace metasrv::sim

@@ -14,50 +14,56 @@
 
 namespace metasrv::sim {
 
-// What a cluster tells its checkers, at the moment it happens. A `NodeId node` names a machine.
+// The interface through which the simulated cluster reports each event to its checkers, at the moment it happens. A
+// `NodeId node` identifies a machine. `incarnation` is the machine's restart count.
 class NodeObserver {
  public:
-  // What a state store stands for.
+  // A summary of the content of a state store.
   struct StateSeen {
-    LogId last;
-    std::uint64_t row_sum = 0;
-    bool is_marked = false;  // as wrong
+    LogId last;                 // The last applied entry.
+    std::uint64_t row_sum = 0;  // A checksum over all rows.
+    bool is_marked = false;     // The state is marked as corrupt (quarantined).
   };
 
   virtual ~NodeObserver() = default;
 
-  // --- Lives ---
-  // A node opens its disk, which holds this.
+  // --- Starts and ends of processes ---
+  // A starting node has opened its disk, which holds `log` and `state`.
   virtual void OnOpened(NodeId node, std::uint32_t incarnation, const io::LogContents& log,
                         const std::optional<StateSeen>& state) = 0;
-  // Instead of OnOpened: the node runs on `outline`, in the place of the corrupt state `lost`.
+  // Replaces OnOpened if the node's state `lost` is corrupt. The node then runs on `outline`, which holds only the last
+  // applied entry, the membership and the node table.
   virtual void OnOpenedOutline(NodeId node, std::uint32_t incarnation, const io::LogContents& log,
                                const std::optional<StateSeen>& outline, const sm::Reader& lost) = 0;
-  // `raft` lives until OnDied, and the machine's `clock` and `device` as long as the world.
+  // The node has started. `raft` is valid until OnDied, and the machine's `clock` and `device` as long as the world.
   virtual void OnRunning(NodeId /*node*/, const Raft& /*raft*/, const io::Clock& /*clock*/, const Storage& /*device*/) {
   }
-  // Another disk, or an empty one, is put into a machine that is off. What the old one held counts under its name
-  // still.
+  // A machine that is off gets another disk, or an empty one. What the old disk held still counts under the old
+  // directory id.
   virtual void OnDiskReplaced(NodeId /*node*/) {}
-  // The disk has forgotten something that it held, and goes on under its name.
+  // The disk was rolled back to earlier content, and keeps its directory id.
   virtual void OnDiskWentBack(NodeId /*node*/) {}
-  // The node will do nothing more. Its disk may still end what it had begun, beyond what the node believes.
+  // The node has failed and will do nothing more. Its disk may still complete pending writes, so it may hold more than
+  // the node knows.
   virtual void OnFailed(NodeId /*node*/) {}
   // The node is about to be destroyed; `log` is what its disk keeps.
   virtual void OnDied(NodeId /*node*/, const io::LogContents& /*log*/) {}
 
-  // --- What a node does ---
+  // --- Actions of a running node ---
   virtual void OnLogIssued(NodeId node, const io::LogBatch& batch) = 0;
   virtual void OnLogDurable(NodeId /*node*/) {}
-  // The node is about to hear that a read or a write of its log has failed.
+  // The node is about to be notified that a read or a write of its log has failed.
   virtual void OnLogFailed(NodeId /*node*/) {}
+  // The node's state now ends with the entry `last`, after applying entries or, if `installed`, after a snapshot.
   virtual void OnState(NodeId node, LogId last, std::uint64_t row_sum, bool installed) = 0;
   virtual void OnApplied(NodeId /*node*/, const sm::Applied& /*applied*/) {}
   virtual void OnTrace(NodeId /*node*/, const TraceEvent& /*event*/) {}
-  // The node led, and wrote the entry at `index` itself. The moments are by its own clock.
+  // The node has served, as the leader, a client's write that became the entry `index`. The times are by the node's
+  // clock.
   virtual void OnWritten(NodeId /*node*/, Instant /*begun*/, Instant /*ended*/, LogIndex /*index*/) {}
-  // A read gets `view`. An early one has passed entries that may be committed and applied nowhere yet.
+  // A read is served from `view`. An early view skips entries that may be committed but not yet applied on any node.
   virtual void OnView(NodeId node, const node::ReadResult& view) = 0;
+  // A packet leaves its sender.
   virtual void OnLeave(const io::Packet& packet) = 0;
   virtual void OnArrive(const io::Packet& /*packet*/) {}
   virtual void OnDisconnect(NodeId /*node*/, NodeId /*peer*/) {}

@@ -28,7 +28,8 @@ inline constexpr Property kStallDelaysNothing = {
     "No write, read or watch event waits for more than a second while the disk of one node stalls.",
     "Ongaro's thesis, §10.2.1"};
 
-// Checks what clients notice in a run that has only ordinary events. All moments are the world's.
+// Checks that Databend's clients notice no failure or long delay in a run that has only ordinary events: graceful
+// restarts, leadership transfers, membership changes and disk stalls. All times are by the simulated world's clock.
 class OrdinaryCheck {
  public:
   static constexpr Duration kStallDelayMax = Duration::Seconds(1);
@@ -36,18 +37,19 @@ class OrdinaryCheck {
 
   explicit OrdinaryCheck(Verdict& verdict) : verdict_(verdict) {}
 
-  // Databend's client has given `call` up with `status`.
+  // Databend's client has used up its retries, and `call` fails with `status`.
   void OnCallFailed(const std::string& call, const net::Status& status);
-  // The log has `entries` entries of the tries of `write`.
+  // The client has resent `write`, and its attempts have produced `entries` log entries.
   void OnResent(const std::string& write, std::size_t entries);
   void OnCacheNotReady(const std::string& cache, Instant since, Instant now);
 
   void OnStall(NodeId node, Instant begin, Instant end) { stalls_[begin] = {node, end}; }
-  // A client has waited for `what` from `since` until `now`.
+  // A client has waited for `what` from `since` until `now`. Fails the run if too much of that time fell into a disk
+  // stall.
   void OnWaited(const std::string& what, Instant since, Instant now);
-  // Some node has applied `end` entries by `now`.
+  // Records that some node has applied the entries before `end` by `now`.
   void OnApplied(LogIndex end, Instant now) { applied_at_.emplace(end, now); }
-  // The client of `watch` receives a change of the entry `index`.
+  // The client of `watch` has received a change that the entry `index` made.
   void OnWatchEvent(const std::string& watch, LogIndex index, Instant now);
 
  private:
@@ -57,8 +59,8 @@ class OrdinaryCheck {
   };
 
   Verdict& verdict_;
-  std::map<Instant, Stall> stalls_;  // by their beginning
-  std::map<LogIndex, Instant> applied_at_;
+  std::map<Instant, Stall> stalls_;         // By the time at which each stall begins.
+  std::map<LogIndex, Instant> applied_at_;  // When each end index was first applied on any node.
 };
 
 }  // namespace metasrv::sim

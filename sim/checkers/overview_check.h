@@ -12,7 +12,8 @@ inline constexpr Property kReportsHaveOwners = {
     "No overview has two leaders of one term, even when the address of a member leads to another node.",
     "administration.md §3"};
 
-// `text`: the answer of `machine` for /v1/cluster/overview, also under faults.
+// Checks that `text`, the response of `machine` to /v1/cluster/overview, shows at most one leader per term and cluster.
+// This must also hold under faults.
 void CheckOverview(NodeId machine, const std::string& text, Verdict& verdict);
 
 }  // namespace metasrv::sim

@@ -13,11 +13,13 @@ inline constexpr Property kPortsKeepBudgets = {
     "A port holds no more than its limits allow, and counts nothing once its connections and calls are gone.",
     "src/net/README.md"};
 
-// Backpressure keeps each open call within `call_bytes_max` of unread answers. `intake` is that of the session's port.
+// Checks that backpressure limits the unread responses of `session` to `call_bytes_max` for each open call. `intake`
+// belongs to the session's port.
 void CheckUnreadAnswers(const net::ServerSession& session, const net::Intake& intake, std::size_t call_bytes_max,
                         Verdict& verdict);
 
-// Requires: the port is closed, and its node is destroyed.
+// Checks that a port's counters of connections, calls and bytes are back at zero. Requires: the port is closed, and its
+// node is destroyed.
 void CheckPortReleased(const std::string& port, const net::Intake& intake, std::size_t connections, Verdict& verdict);
 
 }  // namespace metasrv::sim

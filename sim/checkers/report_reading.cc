@@ -11,7 +11,7 @@ using Json = nlohmann::json;
 
 class MetricsReader {
  public:
-  // False: the line is malformed, or out of place.
+  // Adds one line of the metrics page. Returns false if the line is malformed or out of order.
   bool Add(const std::string& line) {
     if (line.starts_with("# HELP ")) {
       std::istringstream(line.substr(7)) >> described_;
@@ -33,7 +33,7 @@ class MetricsReader {
   Json samples = Json::object();
 
  private:
-  // The sum and the count come first, then cumulative buckets up to +Inf.
+  // A histogram must list its sum and its count first, and then cumulative buckets up to +Inf.
   bool AddToHistogram(const std::string& suffix, const std::string& series, double value) {
     if (suffix == "_sum") return std::exchange(is_complete_, false);
     if (suffix == "_count") {
@@ -43,15 +43,17 @@ class MetricsReader {
     }
     if (suffix != "_bucket") return suffix == "_count";
     is_complete_ = series.contains("le=\"+Inf\"");
-    return std::exchange(below_, value) <= value && (!is_complete_ || value == count_);
+    const bool is_cumulative = below_ <= value;
+    below_ = value;
+    return is_cumulative && (!is_complete_ || value == count_);
   }
 
-  std::string described_;
-  std::string family_;
+  std::string described_;  // The metric family of the last HELP line.
+  std::string family_;     // The metric family of the last TYPE line.
   std::string type_;
   double count_ = 0;
-  double below_ = 0;
-  bool is_complete_ = true;
+  double below_ = 0;         // The value of the previous bucket.
+  bool is_complete_ = true;  // The last histogram is empty or has reached its +Inf bucket.
 };
 
 }  // namespace
@@ -64,7 +66,7 @@ Json ReadMetrics(const std::string& text) {
   }
   if (line != "# EOF") reader.samples["malformed"] = line;
   if (!text.contains("metasrv_server_access_refused_total")) return reader.samples;
-  // The gate counts the calls that it refuses, and the simulator does not see them.
+  // These metrics include calls that access control has refused, which the simulator does not see.
   for (const std::string name : {"req_failed_total", "rpc_delay_ms_count", "recv_bytes_total"}) {
     reader.samples["unpredictable"]["/metasrv_meta_network_" + name] = true;
   }
@@ -93,7 +95,8 @@ Json ReadTop(const std::string& text) {
     for (const Json& row : top.at(table)) {
       count += row.at("count").get<std::uint64_t>();
       errors += row.at("errors").get<std::uint64_t>();
-      if (std::exchange(previous, row.at("count")) < row.at("count")) top["unsorted"] = table;
+      if (previous < row.at("count")) top["unsorted"] = table;
+      previous = row.at("count");
     }
     top["sums"][table] = {count, errors};
   }
@@ -101,7 +104,8 @@ Json ReadTop(const std::string& text) {
     top["unpredictable"]["/sums/clients"] = true;
   double previous = 1e300;
   for (const Json& call : top.at("slowest")) {
-    if (std::exchange(previous, call.at("duration_ms")) < call.at("duration_ms")) top["unsorted"] = "slowest";
+    if (previous < call.at("duration_ms")) top["unsorted"] = "slowest";
+    previous = call.at("duration_ms");
   }
   top["has_slowest"] = !top.at("slowest").empty();
   return top;

@@ -14,12 +14,13 @@ namespace metasrv::sim {
 namespace {
 
 using Json = nlohmann::json;
-using Values = std::map<std::string, Json>;  // by JSON pointer; null also stands for a missing value
+using Values = std::map<std::string, Json>;  // Keyed by JSON pointer. Null also matches a missing value.
 
 constexpr std::size_t kAnswerShownBytes = 2000;
-// `top` forgets older calls.
-constexpr Duration kTopMemory = Duration::Seconds(45);
-// Their values are the engine's. Upstream's dashboards need the names (administration.md §4).
+// `top` forgets old calls, so its sums are checked only for processes younger than this.
+constexpr Duration kTopWindow = Duration::Seconds(45);
+// Only the presence of these gauges is checked, because the storage engine decides their values. Upstream's dashboards
+// need the names (administration.md §4).
 constexpr std::array kStoreGauges = {"block_count",           "data_size",           "index_size",
                                      "avg_block_size",        "avg_keys_per_block",  "read_block",
                                      "read_block_from_cache", "read_block_from_disk"};
@@ -44,13 +45,13 @@ Json LineOf(const meta::Node& node) {
   return "id=" + node.name() + " raft=" + AddressOf(node) + " grpc=" + node.grpc_api_advertise_address();
 }
 
-// The expected values of each page. Consensus has its own checkers, so its core is taken at its word.
+// Computes the expected values of each page. It trusts the node's Raft status, because consensus has its own checkers.
 class Reporter {
  public:
   Reporter(Cluster& cluster, const RunOptions& options, const std::vector<NodeId>& survivors, NodeId machine)
       : cluster_(cluster), options_(options), survivors_(survivors), machine_(machine) {}
 
-  // The node has applied all entries of the history, and knows its leader.
+  // Returns whether the node has applied all entries of the history, and knows its leader.
   [[nodiscard]] bool IsAtRest() const {
     return raft_.leader && cluster_.ReadableEnd(machine_) == history_.end() && EndOf(raft_.last) == history_.end();
   }
@@ -103,7 +104,7 @@ class Reporter {
 
   [[nodiscard]] Values Features() const { return {{"/enabled", state_.features}}; }
 
-  // Protobuf's JSON has 64-bit numbers as strings.
+  // Protobuf's JSON mapping encodes 64-bit numbers as strings.
   [[nodiscard]] Values StatusCall() const {
     const auto text_of = [](const std::optional<LogId>& id) {
       return id ? Json("T" + Text(id->term.value()) + "-N" + Text(id->leader.value()) + "." + Text(id->index.value()))
@@ -147,7 +148,7 @@ class Reporter {
       add(std::string("raft_events_total{kind=\"") + ToString(kind) + "\"}", count);
     }
     AddCalls(cluster_.CallsOf(machine_), add);
-    AddFigures(cluster_.Find(machine_)->status(), add);
+    AddNodeCounters(cluster_.Find(machine_)->status(), add);
     for (const std::string name : kStoreGauges) values["/# metasrv_server_snapshot_" + name] = "gauge";
     return values;
   }
@@ -175,11 +176,12 @@ class Reporter {
 
   [[nodiscard]] Values Top() const {
     Values values = {{"/unsorted", {}}};
-    if (options_.peer_streams == 0 && raft_.membership.nodes.size() > 1) return values;  // no raft port answers
+    // Without `peer_streams` no raft port answers, so the page lacks the calls of the other members.
+    if (options_.peer_streams == 0 && raft_.membership.nodes.size() > 1) return values;
     std::uint64_t ended = 0;
     std::uint64_t failed = 0;
     for (const NodeId id : raft_.membership.nodes) {
-      if (!Serves(id) || cluster_.machine(id).clock().Now() - cluster_.StartOf(id) > kTopMemory) return values;
+      if (!Serves(id) || cluster_.machine(id).clock().Now() - cluster_.StartOf(id) > kTopWindow) return values;
       ended += cluster_.CallsOf(id).succeeded + cluster_.CallsOf(id).failed;
       failed += cluster_.CallsOf(id).failed;
     }
@@ -223,8 +225,8 @@ class Reporter {
     for (const auto& [name, value] : series) add(std::string("meta_network_") + name, value);
   }
 
-  // Only the node can count these, so the check covers their way to the page.
-  static void AddFigures(const node::NodeStatus& status, const auto& add) {
+  // Only the node can count these values, so this checks just that the metrics page shows them unchanged.
+  static void AddNodeCounters(const node::NodeStatus& status, const auto& add) {
     add("server_proposals_pending", status.proposals_pending);
     add("server_proposals_failed_total", status.proposals_failed);
     add("server_leader_changes_total", status.leader_changes);
@@ -251,7 +253,7 @@ class Reporter {
     add("committed", raft.commit_end.value());
     add("applied", cluster_.ReadableEnd(id).value());
     add("quarantined", false);
-    const ClusterId cluster = cluster_.Find(id)->raft().cluster();  // an imported single node has none
+    const ClusterId cluster = cluster_.Find(id)->raft().cluster();  // A single imported node has no cluster id.
     add("cluster", cluster == ClusterId() ? "" : Text(cluster.value()));
     if (options_.logins == 1 || options_.logins == 2) add("open/client", {});
     Json voters = Json::array();
@@ -275,12 +277,13 @@ class Reporter {
   const NodeId machine_;
   const RaftStatus raft_ = cluster_.Find(machine_)->raft().status();
   const bool leads_ = raft_.role == RoleName::kLeader;
-  const History& history_ = cluster_.histories().main().judges.history();
+  const History& history_ = cluster_.histories().main().checkers.history();
   const ModelState& state_ = history_.model().state();
   const std::map<NodeId, meta::Node> nodes_ = history_.Nodes();
   const LogId last_ = history_.At(history_.end().Prev()).id;
 };
 
+// How to compute the expected values of a page, and how to parse its response.
 struct Page {
   Values (Reporter::*expect)() const;
   Json (*read)(const std::string& answer) = [](const std::string& answer) { return Json::parse(answer); };

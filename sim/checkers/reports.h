@@ -18,22 +18,25 @@ inline constexpr Property kReportsAreTrue = {"reports tell the truth",
                                              "administration.md §3, §4"};
 
 inline constexpr const char* kStatusCall = "GetClusterStatus";
+// Returns the paths of the admin pages that ExpectedReport can predict.
 [[nodiscard]] std::vector<std::string> ReportedPages();
 
-// What a page of the admin port, or kStatusCall as JSON, must show at one moment.
+// The values that one page of the admin port, or the reply to kStatusCall as JSON, must show at one moment. A caller
+// builds one before its request and one after the response, and checks the response against both.
 class ExpectedReport {
  public:
-  // `survivors`: the machines that serve, among them `machine`.
+  // `survivors` lists the machines that serve, and includes `machine`.
   ExpectedReport(Cluster& cluster, const RunOptions& options, const std::vector<NodeId>& survivors, NodeId machine,
                  std::string page);
 
-  // Checks the values that have not changed since `earlier`, which is from before the request for `answer`.
+  // Checks `answer` against the expected values that have not changed since `earlier`, which was built before the
+  // request was sent.
   void Check(const ExpectedReport& earlier, const std::string& answer, Verdict& verdict) const;
 
  private:
   const NodeId machine_;
   const std::string page_;
-  std::map<std::string, std::string> values_;  // JSON texts, by JSON pointer
+  std::map<std::string, std::string> values_;  // The expected JSON text for each JSON pointer.
 };
 
 }  // namespace metasrv::sim

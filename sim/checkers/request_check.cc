@@ -8,7 +8,8 @@
 namespace metasrv::sim {
 namespace {
 
-// The raft port logs a Transaction as a KvTransaction, whose reply names the branch differently.
+// Serializes only the responses of a transaction's reply. The raft port logs a Transaction as a KvTransaction, whose
+// reply identifies the executed branch differently.
 std::string ResponsesOf(const pb::AppliedState& reply) {
   pb::EncodedTxnReply responses;
   *responses.mutable_responses() =
@@ -37,7 +38,7 @@ bool HasDeleteFirst(const pb::Command& command) {
          std::ranges::any_of(command.kv_transaction().branches(), branch_has);
 }
 
-// Replaces every field `ttl_ms` by what `change` makes of it.
+// Replaces the value of every field `ttl_ms` in `message`, at any depth, by `change(value)`.
 void ChangeTtls(google::protobuf::Message& message, const std::function<std::uint64_t(std::uint64_t)>& change) {
   const google::protobuf::Reflection& reflection = *message.GetReflection();
   std::vector<const google::protobuf::FieldDescriptor*> fields;
@@ -54,8 +55,9 @@ void ChangeTtls(google::protobuf::Message& message, const std::function<std::uin
   }
 }
 
-// A leader adds a twentieth while log time may lag (decision 0006). TtlDuration checks when it must.
-std::uint64_t Extended(std::uint64_t ttl) {
+// Adds 5 % to `ttl`, as a leader does while log time may lag (decision 0006). TtlDuration checks when the leader must
+// do so.
+std::uint64_t ExtendedTtl(std::uint64_t ttl) {
   return static_cast<std::uint64_t>(std::min<__uint128_t>((__uint128_t{ttl} * 21 + 19) / 20, UINT64_MAX));
 }
 
@@ -81,7 +83,7 @@ void CheckRequest(const pb::Command& sent, const pb::Command& logged, const Mode
   stamped.set_time_ms(logged.time_ms());
   if (logged.has_origin()) *stamped.mutable_origin() = logged.origin();
   if (IsEquivalent(stamped, logged, before)) return;
-  ChangeTtls(stamped, Extended);
+  ChangeTtls(stamped, ExtendedTtl);
   if (IsEquivalent(stamped, logged, before)) return;
   verdict.Broken(kEntryIsRequest, "sent: " + sent.ShortDebugString() + "; logged: " + logged.ShortDebugString());
 }

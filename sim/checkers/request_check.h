@@ -18,10 +18,11 @@ inline constexpr Property kLaterOperationsWait = {
     "The log has an operation that earlier versions lack only after the operator has enabled it.",
     "kv-semantics.md §9"};
 
-// Every time to live in `command`, sorted.
+// Returns every time to live in `command`, sorted.
 [[nodiscard]] std::vector<std::uint64_t> TtlsOf(pb::Command command);
 
-// Decoding and forwarding may change the form of a command, so both are run on `before`, the state that precedes it.
+// Checks that the `logged` command is equivalent to the one that the client has `sent`. Decoding and forwarding may
+// change a command's form, so both are applied to `before`, the preceding state, and their outcomes are compared.
 void CheckRequest(const pb::Command& sent, const pb::Command& logged, const ModelState& before, Verdict& verdict);
 
 }  // namespace metasrv::sim

@@ -10,7 +10,7 @@ namespace metasrv::sim {
 namespace {
 
 constexpr std::size_t kNumberBytes = 8;
-constexpr std::uint64_t kRequestCharge = 256;
+constexpr std::uint64_t kRequestOverheadBytes = 256;  // Each known request counts its reply's size plus this.
 
 std::uint64_t BigEndian(std::string_view bytes) {
   std::uint64_t number = 0;
@@ -31,7 +31,7 @@ void AddRow(char table, std::string_view name, std::string_view value, DecodedRo
   if (table == 'n') rows.state.nodes[BigEndian(name)] = Decoded<meta::Node>(value);
   if (table == 'f') rows.state.features.insert(text);
   if (table == 'r') rows.requests[text] = Decoded<pb::KnownRequest>(value);
-  if (table == 'q') rows.places[BigEndian(name)] = Decoded<pb::RequestPlace>(value);
+  if (table == 'q') rows.request_queue[BigEndian(name)] = Decoded<pb::RequestPlace>(value);
   if (table == 's') rows.scalars[text] = value;
   if (table == 's' && name == "seq") rows.state.last_seq = std::stoull(std::string(value));
   if (table != 'e') return;
@@ -46,29 +46,31 @@ bool HasRightExpiries(const DecodedRows& rows) {
   return rows.expiries == expected;
 }
 
-// A request id may have an older place too, from before it was forgotten and used again.
+// Checks the queue of request ids against its stored bounds and the table of requests. An id may also occupy an older
+// slot of the queue, if it was forgotten and then used again.
 bool HasRightQueue(const DecodedRows& rows) {
   const auto stored = rows.scalars.find("requests");
   const auto ends = Decoded<pb::RequestPlaces>(stored == rows.scalars.end() ? "" : stored->second);
   std::uint64_t next = ends.first();
   std::uint64_t bytes = 0;
-  for (const auto& [number, place] : rows.places) {
-    if (number != next++) return false;
-    bytes += place.bytes();
+  for (const auto& [number, slot] : rows.request_queue) {
+    if (number != next) return false;
+    ++next;
+    bytes += slot.bytes();
   }
   const auto is_queued = [&](const auto& item) {
     const auto& [id, request] = item;
-    const auto place = rows.places.find(request.number());
-    return place != rows.places.end() && place->second.id() == id && place->second.time_ms() == request.time_ms() &&
-           place->second.bytes() == request.reply().ByteSizeLong() + kRequestCharge;
+    const auto slot = rows.request_queue.find(request.number());
+    return slot != rows.request_queue.end() && slot->second.id() == id && slot->second.time_ms() == request.time_ms() &&
+           slot->second.bytes() == request.reply().ByteSizeLong() + kRequestOverheadBytes;
   };
-  const bool fits = rows.places.size() <= model_limits.requests_max &&
-                    (rows.places.size() <= 1 || bytes <= model_limits.request_bytes_max);
+  const bool fits = rows.request_queue.size() <= model_limits.requests_max &&
+                    (rows.request_queue.size() <= 1 || bytes <= model_limits.request_bytes_max);
   return next == ends.next() && bytes == ends.bytes() && fits && std::ranges::all_of(rows.requests, is_queued);
 }
 
-// An import stores no counters, so a missing one is right.
-bool IsScalar(const DecodedRows& rows, const std::string& name, const std::string& expected) {
+// A missing scalar is accepted, because an import stores no counters.
+bool IsScalarAbsentOrEqual(const DecodedRows& rows, const std::string& name, const std::string& expected) {
   return !rows.scalars.contains(name) || rows.scalars.at(name) == expected;
 }
 
@@ -92,8 +94,8 @@ void CheckRowsAgree(const sm::Reader& rows, const std::string& where, Verdict& v
   };
   const std::string hash = std::to_string(found.hash);
   const std::string counts = std::to_string(found.state.records.size()) + " " + std::to_string(found.expiries.size());
-  demand(IsScalar(found, "hash", hash), "the state hash");
-  demand(IsScalar(found, "counts", hash + " " + counts), "the row counts");
+  demand(IsScalarAbsentOrEqual(found, "hash", hash), "the state hash");
+  demand(IsScalarAbsentOrEqual(found, "counts", hash + " " + counts), "the row counts");
   demand(HasRightExpiries(found), "the expiry index");
   demand(HasRightQueue(found), "the queue of request ids");
 }

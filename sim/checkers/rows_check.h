@@ -20,19 +20,22 @@ inline constexpr Property kRowsHoldModel = {
     "the rows hold the model's state",
     "The rows hold the records, seq, nodes, features and request ids of the reference model.", "kv-semantics.md"};
 
-// The rows of a state, decoded by the description in sm/layout.h and without production's readers.
+// The rows of a state store, decoded as sm/layout.h describes them and without production's readers.
 struct DecodedRows {
   ModelState state;
-  std::map<std::pair<std::uint64_t, std::uint64_t>, std::string> expiries;  // the key, by time and seq
-  std::map<std::string, pb::KnownRequest> requests;
-  std::map<std::uint64_t, pb::RequestPlace> places;
-  std::map<std::string, std::string> scalars;  // by name, without the table's letter
-  std::uint64_t hash = 0;                      // computed from the rows
+  // The key that expires, by expiry time and seq.
+  std::map<std::pair<std::uint64_t, std::uint64_t>, std::string> expiries;
+  std::map<std::string, pb::KnownRequest> requests;         // By request id.
+  std::map<std::uint64_t, pb::RequestPlace> request_queue;  // The request ids in the order of their use.
+  std::map<std::string, std::string> scalars;               // By name, without the table prefix.
+  std::uint64_t hash = 0;                                   // The state hash, recomputed from the rows.
 };
 [[nodiscard]] DecodedRows DecodeRows(const sm::Reader& rows);
 
-// `where` names the state in a failure.
+// Checks that the stored hash, counts, expiry index and queue of request ids agree with the rows. `where` names the
+// state in the failure message.
 void CheckRowsAgree(const sm::Reader& rows, const std::string& where, Verdict& verdict);
+// Checks that the rows hold the same state as the reference `model`.
 void CheckRowsHold(const sm::Reader& rows, const Model& model, const std::string& where, Verdict& verdict);
 
 }  // namespace metasrv::sim

@@ -11,7 +11,8 @@ inline constexpr Property kStatusOfState = {
     "The applied entry, the sequence number and the node table that a node reports are those in its rows.",
     "administration.md §3.2"};
 
-// Judges the copies that `node` keeps of what `state` holds. They go stale when a snapshot replaces the state.
+// Checks that the values which `node` caches for its `status` match the rows of `state`. They could go stale when a
+// snapshot replaces the state.
 void CheckStatus(NodeId node, const node::NodeStatus& status, const sm::Reader& state, Verdict& verdict);
 
 }  // namespace metasrv::sim

@@ -8,7 +8,8 @@
 
 namespace metasrv::sim {
 
-// Tools may still write through the raft port after the client port has closed.
+// Only writes that are acknowledged while clients are connected must be archived. Tools may still write through the
+// raft port after the client port has closed.
 void StopCheck::OnAcknowledged(LogIndex index) {
   if (client_connections_ > 0) acknowledged_end_ = std::max(acknowledged_end_, index.Next());
 }
@@ -17,7 +18,8 @@ void StopCheck::OnStep(server::Step step, const std::optional<server::ArchiveRep
   if (!archive) return;
   if (!first_report_) first_report_ = archive;
   const archive::ArchiveStatus& status = archive->status;
-  const bool has_timed_out = now - std::exchange(step_began_, now).value_or(now) >= archive->options.upload_interval;
+  const bool has_timed_out = now - step_began_.value_or(now) >= archive->options.upload_interval;
+  step_began_ = now;
   could_archive_ &= status.is_writer && status.full_time && status.error.empty() && !has_timed_out &&
                     status.failures == first_report_->status.failures &&
                     status.history == first_report_->status.history;

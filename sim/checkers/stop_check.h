@@ -24,18 +24,18 @@ inline constexpr Property kStopEnds = {
 // Checks what clients and the bucket see of one server's graceful stop.
 class StopCheck {
  public:
-  // The number of entries that a history has reached in the bucket.
+  // Returns the exclusive end index of the entries that `history` has uploaded to the bucket.
   using ArchivedEnd = std::function<LogIndex(const archive::HistoryId& history)>;
 
-  // `verdict` outlives this.
+  // `verdict` must outlive this object.
   StopCheck(NodeId machine, ArchivedEnd archived_end, Verdict& verdict)
       : machine_(machine), archived_end_(std::move(archived_end)), verdict_(verdict) {}
 
   void OnClientConnections(std::size_t open) { client_connections_ = open; }
   void OnAcknowledged(LogIndex index);
-  // A step of a graceful stop begins, at `now` of the machine's clock.
+  // Called when a step of the graceful stop begins. `now` is by the machine's clock.
   void OnStep(server::Step step, const std::optional<server::ArchiveReport>& archive, Instant now);
-  // The server has stopped its node, which had not failed.
+  // Called when the server has stopped its node, unless the node had failed.
   void OnNodeStopped();
 
  private:
@@ -46,7 +46,8 @@ class StopCheck {
   LogIndex acknowledged_end_;
   std::optional<Instant> step_began_;
   std::optional<server::ArchiveReport> first_report_;
-  bool could_archive_ = true;  // during the whole stop
+  // Throughout the stop, this node was the archive's writer, and no upload failed or timed out.
+  bool could_archive_ = true;
 };
 
 }  // namespace metasrv::sim

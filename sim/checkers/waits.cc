@@ -9,29 +9,30 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr std::array kEndsOfSteps = {"its admin port to open",
-                                     "its stores to open",
-                                     "its recovery",
-                                     "its node to start",
-                                     "its bootstrap or join",
-                                     "its client port to open",
-                                     "its registration",
-                                     "",
-                                     "its leadership transfer",
-                                     "its client port to close",
-                                     "its last upload to the archive",
-                                     "its node to stop",
-                                     "its directory to be replaced",
-                                     "its raft ports to close",
-                                     "its admin ports to close",
-                                     "its process to exit"};
-static_assert(kEndsOfSteps.size() == std::to_underlying(server::Step::kEnd) + 1);
+// What a server waits for in each server::Step.
+constexpr std::array kAwaitedInStep = {"its admin port to open",
+                                       "its stores to open",
+                                       "its recovery",
+                                       "its node to start",
+                                       "its bootstrap or join",
+                                       "its client port to open",
+                                       "its registration",
+                                       "",
+                                       "its leadership transfer",
+                                       "its client port to close",
+                                       "its last upload to the archive",
+                                       "its node to stop",
+                                       "its directory to be replaced",
+                                       "its raft ports to close",
+                                       "its admin ports to close",
+                                       "its process to exit"};
+static_assert(kAwaitedInStep.size() == std::to_underlying(server::Step::kEnd) + 1);
 
 std::string EntryText(LogIndex index) { return "entry " + std::to_string(index.value()); }
 
-// The functions below return what the machine waits for, or nothing.
+// Each AwaitedBy function describes what the machine waits for, or returns an empty string.
 
-std::string OfLeader(const RaftStatus& status) {
+std::string AwaitedByLeader(const RaftStatus& status) {
   if (status.commit_end == EndOf(status.last)) return "";
   std::string silent;
   for (const NodeId voter : status.membership.Voters()) {
@@ -42,7 +43,7 @@ std::string OfLeader(const RaftStatus& status) {
   return "a quorum for " + EntryText(status.commit_end) + ", which these voters have not acknowledged: " + silent;
 }
 
-std::string OfFollower(Cluster& cluster, const RaftStatus& status) {
+std::string AwaitedByFollower(Cluster& cluster, const RaftStatus& status) {
   const std::string term = "term " + std::to_string(status.hard_state.term.value());
   if (status.role == RoleName::kCandidate) return "votes in " + term;
   if (!status.leader)
@@ -56,7 +57,7 @@ std::string OfFollower(Cluster& cluster, const RaftStatus& status) {
   return status.commit_end < EndOf(status.last) ? "the commit of " + EntryText(status.commit_end) : "";
 }
 
-std::string OfNode(Cluster& cluster, NodeId machine) {
+std::string AwaitedByNode(Cluster& cluster, NodeId machine) {
   const node::NodeStatus status = cluster.Find(machine)->status();
   const RaftStatus& raft = status.raft;
   if (!status.waiting.empty()) return "a place in a cluster: " + status.waiting;
@@ -65,14 +66,14 @@ std::string OfNode(Cluster& cluster, NodeId machine) {
   if (raft.durable_end < EndOf(raft.last)) return "the fsync of " + EntryText(raft.durable_end);
   const LogIndex applied_end = cluster.ReadableEnd(machine);
   if (applied_end < raft.commit_end) return "its state machine to apply " + EntryText(applied_end);
-  return raft.role == RoleName::kLeader ? OfLeader(raft) : OfFollower(cluster, raft);
+  return raft.role == RoleName::kLeader ? AwaitedByLeader(raft) : AwaitedByFollower(cluster, raft);
 }
 
 Wait WaitOf(Cluster& cluster, NodeId machine) {
   const auto step = cluster.StepOf(machine);
   if (!step) return {machine, Name(machine) + " is down"};
-  std::string awaited = kEndsOfSteps.at(std::to_underlying(*step));
-  if (const std::string of_node = cluster.Running(machine) ? OfNode(cluster, machine) : ""; !of_node.empty()) {
+  std::string awaited = kAwaitedInStep.at(std::to_underlying(*step));
+  if (const std::string of_node = cluster.Running(machine) ? AwaitedByNode(cluster, machine) : ""; !of_node.empty()) {
     awaited += (awaited.empty() ? "" : ", and for ") + of_node;
   }
   return {machine, Name(machine) + " waits for " + (awaited.empty() ? "nothing" : awaited), !awaited.empty()};

@@ -12,11 +12,11 @@ class Cluster;
 // What keeps one machine from making progress.
 struct Wait {
   NodeId machine;
-  std::string text;  // a sentence
-  bool is_stalled = false;
+  std::string text;         // A sentence for the failure report.
+  bool is_stalled = false;  // The machine runs and is waiting for something.
 };
 
-// One for each machine, to explain a liveness failure.
+// Describes what each machine is waiting for, to explain a liveness failure.
 [[nodiscard]] std::vector<Wait> WaitsIn(Cluster& cluster);
 
 }  // namespace metasrv::sim

@@ -41,7 +41,7 @@ Cluster::Cluster(io::World& world, const RunOptions& options, Histories& histori
   for (std::uint64_t i = 0; i < options.nodes; ++i) nodes_.emplace_back(options.first_id + i);
   for (const NodeId id : nodes_) AddMachine(id, id).volume.directory.is_imported = is_imported_;
   if (restored != nullptr) {
-    histories_.main().judges.OnRestored(*restored);
+    histories_.main().checkers.OnRestored(*restored);
     histories_.Register(restored->membership.identity.cluster, histories_.main());
   }
   for (auto& [id, machine] : machines_) {

@@ -56,7 +56,7 @@ void Cluster::Import(Machine& machine) {
     const LogId entry{Term(0), NodeId(1), LogIndex(batch.append.size())};
     batch.append.push_back(Entry::Normal(entry, AddressOf(id).SerializeAsString()));
   }
-  histories_.main().judges.OnImported(machine.id, batch.append);
+  histories_.main().checkers.OnImported(machine.id, batch.append);
   disk.log.Apply(batch);
   machine.storage->Import(disk);
 }
@@ -72,7 +72,7 @@ void Cluster::LeaveTerm(NodeId id, Term term) {
 }
 
 void Cluster::Freeze(Volume& volume) {
-  if (!volume.frozen_end) volume.frozen_end = histories_.main().judges.committed_end();
+  if (!volume.frozen_end) volume.frozen_end = histories_.main().checkers.committed_end();
 }
 
 void Cluster::WipeDisk(NodeId id) {
@@ -89,7 +89,7 @@ void Cluster::NoteEmptied(Machine& machine) {
   machine.set_aside.reset();
   if (HealthOf(machine) == DirectoryHealth::kSound && histories_.InMain(id)) {
     auto& partner = machine.volume.directory.partner;
-    if (!partner) partner = PartnerOf(NodeOf(id), histories_.main().judges.Memberships());
+    if (!partner) partner = PartnerOf(NodeOf(id), histories_.main().checkers.Memberships());
     machine.old_disk = {machine.storage->TakeVolume(), machine.volume, EndpointOf(id)};
   }
   machine.volume = {.directory = {.machine = id, .node = NodeOf(id)}};
@@ -177,9 +177,9 @@ NodeId Cluster::Copy(NodeId id) {
   copy.volume.inherited = copy.storage->IssuedLog().incarnation;
   copy.volume.frozen_end = At(id).volume.frozen_end;
   Freeze(copy.volume);
-  Judges& judges = JudgesOf(copy.id);
-  judges.OnCopied(copy.id, NodeOf(id), copy.volume.inherited.value_or(metasrv::Incarnation()));
-  if (JudgesOf(id).Rotten(id)) judges.OnRotted(copy.id);
+  Judges& checkers = JudgesOf(copy.id);
+  checkers.OnCopied(copy.id, NodeOf(id), copy.volume.inherited.value_or(metasrv::Incarnation()));
+  if (JudgesOf(id).Rotten(id)) checkers.OnRotted(copy.id);
   return copy.id;
 }
 
@@ -212,7 +212,7 @@ bool Cluster::Rot(NodeId id, std::uint64_t which) {
   CHECK(record.ParseFromString(value));
   // Two nodes with the same corruption would outvote a healthy one.
   record.set_data(record.data() + static_cast<char>('A' + (NodeOf(id).value() % 26)));
-  if (!storage(id).RotState(key, record.SerializeAsString())) return false;
+  if (!storage(id).CorruptRow(key, record.SerializeAsString())) return false;
   world_.Narrate("a record of " + Name(id) + " is corrupt");
   JudgesOf(id).OnRotted(id);
   return true;
@@ -225,7 +225,7 @@ bool Cluster::IsEmpty(const Machine& machine) const {
 
 DirectoryHealth Cluster::HealthOf(const Machine& machine) const {
   const Storage& disk = *machine.storage;
-  if (histories_.Of(machine.id).judges.Rotten(machine.id)) return DirectoryHealth::kCorruptState;
+  if (histories_.Of(machine.id).checkers.Rotten(machine.id)) return DirectoryHealth::kCorruptState;
   if (disk.is_corrupt()) return DirectoryHealth::kCorruptLog;
   if (disk.lost_state()) return DirectoryHealth::kCorruptState;
   if (!Contains(ids_, machine.id) || disk.DurableLog().end() < machine.volume.forgotten_end)
@@ -241,7 +241,7 @@ Directory Cluster::DirectoryOf(NodeId id) const {
 }
 
 Situation Cluster::SituationOf(const Branch& branch) const {
-  Situation situation{.memberships = branch.judges.Memberships(), .directories = {}, .candidates = nodes_};
+  Situation situation{.memberships = branch.checkers.Memberships(), .directories = {}, .candidates = nodes_};
   std::erase_if(situation.candidates, [this](NodeId id) { return LearnsOnly(id); });
   for (const auto& [id, machine] : machines_) {
     if (!Contains(ids_, id) && world_.now() - machine.down_since > kRequestLifeMax) continue;

@@ -45,7 +45,7 @@ Judges& Cluster::JudgesOf(NodeId id) {
                        : histories_.Follow(id, *bound, machine.volume.directory.is_moved);
     }
   }
-  return histories_.Of(id).judges;
+  return histories_.Of(id).checkers;
 }
 
 NodeObserver& Cluster::ObserverOf(NodeId id) { return observer_ != nullptr ? *observer_ : JudgesOf(id); }
@@ -83,7 +83,7 @@ void Cluster::NoteMembership(const Entry& entry) {
 
 void Cluster::OnBootstrap(const Machine& machine) {
   if (archived_records_) verdict_.Broken(kArchiveIsNotIgnored, Name(machine.id) + " bootstraps a cluster");
-  Judges& main = histories_.main().judges;
+  Judges& main = histories_.main().checkers;
   const bool is_first = !is_imported_ && main.committed_end() == LogIndex(0) && Contains(nodes_, machine.id);
   if (!is_first && machine.process.asks_peers_first) verdict_.Broken(kAsksPeersFirst, Name(machine.id) + " does");
   is_first ? main.OnBootstrapped() : histories_.Bootstrap(machine.id);
@@ -96,7 +96,7 @@ void Cluster::OnFork(const Machine& founder, const Entry& entry) {
     return probes_.Hit(Probe::k_fork_after_move);
   }
   world_.Note(Name(founder.id) + " begins a clone");
-  LogIndex copied_end = parent.judges.committed_end();
+  LogIndex copied_end = parent.checkers.committed_end();
   for (const Machine& machine : machines_ | std::views::values) {
     if (!HoldsVote(machine.volume.directory, *entry.membership)) continue;
     copied_end = std::min(copied_end, machine.volume.frozen_end.value_or(copied_end));

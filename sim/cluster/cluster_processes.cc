@@ -218,11 +218,11 @@ void Cluster::CheckExitOf(const Machine& machine) {
   CheckExit(
       *machine.process.failure,
       {.directory = DirectoryOf(machine.id),
-       .memberships = histories_.main().judges.Memberships(),
+       .memberships = histories_.main().checkers.Memberships(),
        .has_disk_error = disk.has_failed(),
        .has_no_space = disk.has_run_out_of_space(),
-       .has_client_data = !is_old_import && std::ranges::any_of(branch.judges.history().versions(), has_own_write),
-       .votes_beside_two =
+       .has_client_data = !is_old_import && std::ranges::any_of(branch.checkers.history().versions(), has_own_write),
+       .is_voter_of_three_or_more =
            !own.IsJoint() && own.Voters().size() > 2 && RecordOf(own, NodeOf(machine.id)) == raft.incarnation()},
       verdict_);
 }

@@ -74,13 +74,13 @@ void Cluster::OnRestoredItself(Machine& machine) {
   is_imported_ = true;
   machine.volume = {.directory = {.machine = machine.id, .node = NodeOf(machine.id), .is_imported = true}};
   Branch& main = histories_.main();
-  main.judges.OnDiskReplaced(machine.id);
-  main.judges.OnRestored(restored);
+  main.checkers.OnDiskReplaced(machine.id);
+  main.checkers.OnRestored(restored);
   histories_.Register(restored.membership.identity.cluster, main);
   const auto is_same = [](const auto& a, const auto& b) {
     return a.first == b.first && SameRecord(a.second, b.second);
   };
-  if (!std::ranges::equal(main.judges.history().model().state().records, *expected, is_same)) {
+  if (!std::ranges::equal(main.checkers.history().model().state().records, *expected, is_same)) {
     verdict_.Broken(kSelfRestoreHasArchive, "the records differ");
   }
 }

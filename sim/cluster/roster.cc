@@ -43,7 +43,7 @@ Roster::Roster(io::World& world, Cluster& cluster, Verdict& verdict, Probes& pro
   for (const NodeId node : cluster.nodes()) members_[node] = {node};
 }
 
-Judges& Roster::judges() const { return cluster_.histories().main().judges; }
+Judges& Roster::checkers() const { return cluster_.histories().main().checkers; }
 
 std::vector<NodeId> Roster::Members() const {
   std::vector<NodeId> machines;
@@ -72,7 +72,7 @@ bool Roster::Tolerates(Hazard hazard, const NodeSet& machines) const {
 }
 
 bool Roster::HasUnclaimedBootstrap() const {
-  const auto table = judges().history().Nodes();
+  const auto table = checkers().history().Nodes();
   return std::ranges::any_of(Members(), [&](NodeId machine) {
     const Branch& branch = cluster_.histories().Of(machine);
     const NodeId node = cluster_.NodeOf(machine);
@@ -83,7 +83,8 @@ bool Roster::HasUnclaimedBootstrap() const {
 }
 
 bool Roster::IsListed(NodeId node) const {
-  return std::ranges::all_of(judges().Memberships(), [&](const Membership& members) { return members.Contains(node); });
+  return std::ranges::all_of(checkers().Memberships(),
+                             [&](const Membership& members) { return members.Contains(node); });
 }
 
 bool Roster::IsOurs(NodeId machine) const { return cluster_.histories().InMain(machine); }
@@ -91,7 +92,7 @@ bool Roster::IsOurs(NodeId machine) const { return cluster_.histories().InMain(m
 bool Roster::IsInProduction(NodeId machine) const {
   if (!cluster_.Running(machine) || !IsOurs(machine)) return false;
   const ClusterId bound = cluster_.Find(machine)->cluster();
-  const std::vector<Membership> memberships = judges().Memberships();
+  const std::vector<Membership> memberships = checkers().Memberships();
   const auto has_id = [&](const Membership& one) { return one.identity.cluster == bound; };
   // A fork succeeds its parent before it is committed, because the directories that have chosen it never return.
   const auto succeeds = [&](const Membership& one) { return one.identity.fork && one.identity.fork->parent == bound; };
@@ -102,7 +103,7 @@ bool Roster::MayHoldVote(NodeId machine) const {
   const Directory directory = cluster_.DirectoryOf(machine);
   if (directory.health == DirectoryHealth::kEmpty) return false;
   const auto holds = [&](const Membership& membership) { return HoldsVote(directory, membership); };
-  const std::vector<Membership> memberships = judges().Memberships();
+  const std::vector<Membership> memberships = checkers().Memberships();
   return IsOurs(machine) && std::ranges::any_of(memberships, holds) &&
          !IsReplacedInPair(cluster_, directory, memberships);
 }
@@ -110,9 +111,9 @@ bool Roster::MayHoldVote(NodeId machine) const {
 // A node's member is the machine that holds its vote; without one, the machine at its recorded address.
 void Roster::FollowExchanges() {
   if (cluster_.copy_count() == 0) return;
-  const std::vector<Membership> memberships = judges().Memberships();
+  const std::vector<Membership> memberships = checkers().Memberships();
   if (memberships.empty()) return;
-  const auto table = judges().history().Nodes();
+  const auto table = checkers().history().Nodes();
   const auto holds_vote = [&](NodeId machine) {
     return IsOurs(machine) && HoldsVote(cluster_.DirectoryOf(machine), memberships.front());
   };

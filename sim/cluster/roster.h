@@ -58,7 +58,7 @@ class Roster {
     Removal removal = Removal::kNone;
   };
 
-  [[nodiscard]] Judges& judges() const;
+  [[nodiscard]] Judges& checkers() const;
   // The directory holds a vote in some possible membership.
   [[nodiscard]] bool MayHoldVote(NodeId machine) const;
 

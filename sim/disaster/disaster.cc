@@ -12,18 +12,18 @@ namespace {
 constexpr io::DrawKind kClient("disaster.client");
 constexpr io::DrawKind kSnapshot("disaster.snapshot");
 constexpr io::DrawKind kFate("disaster.fate");
-constexpr io::DrawKind kDown("disaster.down");
-constexpr io::DrawKind kAim("disaster.aim");
+constexpr io::DrawKind kDowntime("disaster.down");
+constexpr io::DrawKind kRollbackScenario("disaster.aim");
 constexpr std::size_t kSnapshotsMax = 4;
-constexpr std::uint64_t kFollowedShare = 4;  // one write in so many has a key of its own
-constexpr std::uint64_t kResentShare = 4;    // one of the others in so many follows Databend's rules
+constexpr std::uint64_t kTrackedOneIn = 4;  // One write in this many has its own key, and WriteCopies tracks it.
+constexpr std::uint64_t kResentOneIn = 4;   // One untracked write in this many is resent by Databend's retry rules.
 
 Duration Millis(std::uint64_t count) { return Duration::Millis(static_cast<std::int64_t>(count)); }
 
 }  // namespace
 
 void Disaster::Start() {
-  Ask(0);
+  SendRequest(0);
   for (const NodeId machine : cluster_.ids()) TakeSnapshot(machine);
 }
 
@@ -32,26 +32,27 @@ void Disaster::Stop() {
   databend_.Stop();
 }
 
-// Each write has a value of its own, so that no two histories are equal.
-void Disaster::Ask(std::uint64_t number) {
+// Sends a random read or write, and schedules the next one. Each write has a unique value, so that two different
+// histories never have equal content.
+void Disaster::SendRequest(std::uint64_t number) {
   if (is_over_) return;
   Prng prng(world_.draws().RawAt(kClient, 0, number));
-  world_.After(Millis(prng.Between(1, 30)), [this, number] { Ask(number + 1); });
+  world_.After(Millis(prng.Between(1, 30)), [this, number] { SendRequest(number + 1); });
   const NodeId machine = cluster_.ids()[prng.Below(cluster_.ids().size())];
   if (!cluster_.Running(machine)) return;
-  // The checker sees every view.
+  // The result of a read is ignored here, because DisasterCheck sees the view that serves it.
   if (prng.Below(2) == 0 || !cluster_.Ready(machine))
     return client_.Get(machine, "k/0", [](std::optional<bool> /*exists*/) {});
   pb::Command command;
-  const bool is_followed = prng.Below(kFollowedShare) == 0;
-  command.mutable_upsert_kv()->set_key(is_followed ? WriteCopies::KeyOf(number)
-                                                   : "k/" + std::to_string(prng.Below(options_.keys)));
+  const bool is_tracked = prng.Below(kTrackedOneIn) == 0;
+  command.mutable_upsert_kv()->set_key(is_tracked ? WriteCopies::KeyOf(number)
+                                                  : "k/" + std::to_string(prng.Below(options_.keys)));
   command.mutable_upsert_kv()->mutable_seq()->mutable_any();
   command.mutable_upsert_kv()->mutable_value()->set_update(std::to_string(number));
-  if (!is_followed && options_.databend_clients != 0 && prng.Below(kResentShare) == 0)
+  if (!is_tracked && options_.databend_clients != 0 && prng.Below(kResentOneIn) == 0)
     return databend_.Ask(ToCall(0, command), [](const auto& /*messages*/) {});
-  client_.Write(machine, command, [this, is_followed, number](bool is_acknowledged) {
-    if (is_followed && is_acknowledged) copies_.OnAcknowledged(number);
+  client_.Write(machine, command, [this, is_tracked, number](bool is_acknowledged) {
+    if (is_tracked && is_acknowledged) copies_.OnAcknowledged(number);
   });
 }
 
@@ -76,8 +77,8 @@ void Disaster::RollBack(const NodeSet& machines, const Volumes& before) {
   copies_.OnStrike(true);
 }
 
-// The successor of `leader` and its voters return to before its election, so it can win the same term again. Only the
-// former leader remembers what was written in that term.
+// Scenario: a successor of `leader` is elected. Then all other nodes are rolled back to before that election, so the
+// successor can win the same term again. Only the former leader remembers what was first written in that term.
 void Disaster::RepeatTerm(NodeId leader, const Volumes& before, const RunFor& run_for) {
   const Duration election = Millis(options_.election_max_ms);
   cluster_.Crash(leader);
@@ -94,7 +95,8 @@ void Disaster::RepeatTerm(NodeId leader, const Volumes& before, const RunFor& ru
   run_for(election * 3);
 }
 
-// Only the corrupt log of `holder` keeps the latest writes, and its node sets that log aside.
+// Scenario: all other nodes are rolled back, so only the corrupt log of `holder` has the latest writes. Its node then
+// sets that log aside.
 void Disaster::CorruptLastCopy(NodeId holder, const Volumes& before, const RunFor& run_for) {
   run_for(Millis(options_.election_max_ms));
   if (!cluster_.Running(holder)) return;
@@ -108,11 +110,11 @@ void Disaster::CorruptLastCopy(NodeId holder, const Volumes& before, const RunFo
   for (int look = 0; look < 15; ++look) {
     for (const NodeId machine : cluster_.ids()) cluster_.Start(machine);
     run_for(Millis(200));
-    copies_.FollowSetAside(holder);
+    copies_.TrackSetAside(holder);
   }
 }
 
-bool Disaster::Serve(const NodeSet& machines) const {
+bool Disaster::IsServingQuorum(const NodeSet& machines) const {
   const std::optional<NodeId> leader = cluster_.Leader();
   if (!leader || !Contains(machines, *leader)) return false;
   const Raft& lead = cluster_.Find(*leader)->raft();
@@ -124,7 +126,8 @@ bool Disaster::Serve(const NodeSet& machines) const {
   return lead.membership().Voters().size() > 2 && std::ranges::all_of(machines, follows);
 }
 
-// Only `late` remembers two more elections, so its term and its log outrank those of the majority that serves.
+// Scenario: after two more elections, all nodes but `late` are rolled back and resume serving. Then `late` starts with
+// a higher term and a newer log than that majority, which must go on serving.
 void Disaster::StartMinorityLate(NodeId late, const Volumes& before, const RunFor& run_for) {
   const Duration election = Millis(options_.election_max_ms) * options_.TimingSpread();
   for (int round = 0; round < 2; ++round) {
@@ -139,40 +142,41 @@ void Disaster::StartMinorityLate(NodeId late, const Volumes& before, const RunFo
   RollBack(majority, before);
   for (const NodeId machine : majority) cluster_.Start(machine);
   run_for(election * 4);
-  if (!Serve(majority)) return;
+  if (!IsServingQuorum(majority)) return;
   probes_.Hit(Probe::k_minority_started_late);
-  check_.ExpectToServeOn(majority);
+  check_.ExpectMajorityToServe(majority);
   cluster_.Start(late);
   run_for(election * 4);
-  check_.ExpectToServeOn({});
+  check_.ExpectMajorityToServe({});
 }
 
-void Disaster::RollBackAimed(const RunFor& run_for) {
-  const std::uint64_t aim = world_.draws().Between(kAim, 0, 0, 7);
+void Disaster::RunRollbackScenario(const RunFor& run_for) {
+  const std::uint64_t scenario = world_.draws().Between(kRollbackScenario, 0, 0, 7);
   const std::optional<NodeId> leader = cluster_.Leader();
-  if (aim > 3 || !leader || cluster_.ids().size() < 2) return;
+  if (scenario > 3 || !leader || cluster_.ids().size() < 2) return;
   Volumes before;
   for (const NodeId machine : cluster_.ids()) before.emplace(machine, cluster_.storage(machine).TakeVolume());
-  if (aim == 0) RepeatTerm(*leader, before, run_for);
-  if (aim == 1) CorruptLastCopy(Without(cluster_.ids(), *leader).front(), before, run_for);
-  if (aim == 2) {
-    // The leader returns within its term, and lacks entries that it has written in it.
+  if (scenario == 0) RepeatTerm(*leader, before, run_for);
+  if (scenario == 1) CorruptLastCopy(Without(cluster_.ids(), *leader).front(), before, run_for);
+  if (scenario == 2) {
+    // Scenario: the leader is rolled back within its own term, so it lacks entries that it has written in that term.
     run_for(Millis(options_.election_max_ms));
     RollBack({*leader}, before);
   }
-  if (aim == 3) StartMinorityLate(Without(cluster_.ids(), *leader).front(), before, run_for);
+  if (scenario == 3) StartMinorityLate(Without(cluster_.ids(), *leader).front(), before, run_for);
   for (const NodeId machine : cluster_.ids()) cluster_.Start(machine);
   run_for(Millis(3 * options_.election_max_ms));
 }
 
 void Disaster::Strike(const RunFor& run_for) {
-  if (options_.disaster_rollbacks != 0) RollBackAimed(run_for);
+  if (options_.disaster_rollbacks != 0) RunRollbackScenario(run_for);
   probes_.Hit(Probe::k_disaster);
   copies_.Audit();
   bool has_rollback = false;
   const auto has_joined = [this](NodeId id) { return cluster_.EverJoined(id); };
   if (touched_.empty() && !std::ranges::all_of(cluster_.ids(), has_joined)) touched_ = cluster_.ids();
   for (const NodeId machine : cluster_.ids()) {
+    // Fates: 0 and 1 spare the machine, 2 corrupts it, 3 wipes it, 4 only crashes it, and higher ones roll it back.
     const std::uint64_t fate =
         world_.draws().Between(kFate, io::ActorOf(machine), 0, options_.disaster_rollbacks != 0 ? 11 : 4);
     if (fate < 2) continue;
@@ -191,7 +195,7 @@ void Disaster::Strike(const RunFor& run_for) {
       const std::vector<Storage::Volume>& kept = snapshots_.at(machine);
       cluster_.PutBack(machine, kept[world_.draws().Between(kFate, io::ActorOf(machine), 0, kept.size() - 1)]);
     }
-    world_.After(Millis(world_.draws().Between(kDown, io::ActorOf(machine), 100, 2000)),
+    world_.After(Millis(world_.draws().Between(kDowntime, io::ActorOf(machine), 100, 2000)),
                  [this, machine] { cluster_.Start(machine); });
   }
   copies_.OnStrike(has_rollback);

@@ -18,17 +18,18 @@ bool HasCommittedInTerm(const Raft& raft) {
 
 }  // namespace
 
-// A log that lacks the state's last entry is about to be reset.
+// Rebuilds the hash chain of `node` from `state` and the later entries of its log. A log that does not continue the
+// state is ignored, because the node is about to reset it.
 void DisasterCheck::Reset(NodeId node, const std::optional<LogChains::State>& state) {
   const LogImage& log = cluster_.storage(node).IssuedLog();
   const Entry* last = state ? log.Find(state->first.index) : nullptr;
   const bool continues =
       !state || (last != nullptr ? last->id == state->first : log.Find(state->first.index.Next()) != nullptr);
-  std::vector<Entry> behind;
+  std::vector<Entry> later_entries;
   for (const Entry& entry : log.entries) {
-    if (continues && (!state || entry.id.index > state->first.index)) behind.push_back(entry);
+    if (continues && (!state || entry.id.index > state->first.index)) later_entries.push_back(entry);
   }
-  chains_.Reset(node, state, behind);
+  chains_.Reset(node, state, later_entries);
 }
 
 void DisasterCheck::OnExit(NodeId machine, const node::Exit& exit) {
@@ -52,7 +53,8 @@ void DisasterCheck::OnOpenedOutline(NodeId node, std::uint32_t /*incarnation*/, 
                                     const std::optional<StateSeen>& /*outline*/, const sm::Reader& lost) {
   served_ends_.erase(node);
   auto last = sm::ReadLastApplied(lost);
-  // The node has purged its log up to a fetched state, and crashed before that replaced the lost one.
+  // The node may have purged its log up to a fetched snapshot, and crashed before that snapshot replaced the corrupt
+  // state.
   if (EndOf(log.purged) > EndOf(last)) last = log.purged;
   if (last) chains_.OnFound({*last, SumOfRows(lost)});
   Reset(node, last ? std::optional(LogChains::State(*last, SumOfRows(lost))) : std::nullopt);
@@ -64,7 +66,11 @@ void DisasterCheck::OnLogIssued(NodeId node, const io::LogBatch& batch) {
 
 void DisasterCheck::OnState(NodeId node, LogId last, std::uint64_t row_sum, bool installed) {
   const LogChains::State state(last, row_sum);
-  installed ? Reset(node, state) : chains_.OnApplied(node, state);
+  if (installed) {
+    Reset(node, state);
+  } else {
+    chains_.OnApplied(node, state);
+  }
 }
 
 void DisasterCheck::OnTrace(NodeId node, const TraceEvent& event) {
@@ -87,7 +93,8 @@ void DisasterCheck::OnView(NodeId node, const node::ReadResult& view) {
   if (!expects_one_history_) return;
   served_ends_[node] = view.applied_end;
   for (const auto& [other, end] : served_ends_) {
-    // An empty node with `single` begins a cluster of its own (docs/recover/lost-node.md).
+    // Nodes of different clusters are not compared: an empty node with `single` bootstraps its own cluster
+    // (docs/recover/lost-node.md).
     if (!cluster_.Running(other) || cluster_.Find(other)->cluster() != cluster_.Find(node)->cluster()) continue;
     probes_.Hit(Probe::k_disaster_survived, other != node ? 1 : 0);
     chains_.ExpectPrefix(kOneHistoryIsServed, node, std::min(view.applied_end, end), other);

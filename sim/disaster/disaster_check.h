@@ -19,18 +19,20 @@ inline constexpr Property kMajorityServesOn = {
 // The checker of disaster runs. It verifies only what holds after any loss, corruption or rollback of directories.
 class DisasterCheck final : public NodeObserver {
  public:
-  // Everything borrowed outlives it.
+  // All reference arguments must outlive this object.
   DisasterCheck(Cluster& cluster, Verdict& verdict, Probes& probes)
       : cluster_(cluster), verdict_(verdict), probes_(probes), chains_(verdict) {}
 
-  // All nodes have reached each other for long enough to notice any divergence.
+  // From now on, all nodes of a cluster must serve one history. Requires: they have been connected for long enough to
+  // notice any divergence.
   void ExpectOneHistory() { expects_one_history_ = true; }
 
-  // These machines are a majority that serves, and each has stored that. No disaster strikes until the next call.
-  void ExpectToServeOn(NodeSet majority) { majority_ = std::move(majority); }
+  // From now on, no node of `majority` may exit as diverged. Requires: these machines are a serving majority, each has
+  // stored a commit of the leader's term, and no disaster strikes until the next call.
+  void ExpectMajorityToServe(NodeSet majority) { majority_ = std::move(majority); }
   void OnExit(NodeId machine, const node::Exit& exit);
 
-  // A restore has made `image`, whose state no log gives.
+  // Registers the state of `image`, which a restore has produced and which therefore follows from no known log.
   void OnImported(const DiskImage& image);
 
   void OnOpened(NodeId node, std::uint32_t incarnation, const io::LogContents& log,
@@ -45,17 +47,17 @@ class DisasterCheck final : public NodeObserver {
 
  private:
   void Reset(NodeId node, const std::optional<LogChains::State>& state);
-  // `node` is in the term of `leader`, which leads.
+  // Returns whether `leader` leads in `term`, and `node` is running in that term too.
   [[nodiscard]] bool Follows(NodeId node, NodeId leader, Term term) const;
 
   Cluster& cluster_;
   Verdict& verdict_;
   Probes& probes_;
   LogChains chains_;
-  std::set<std::pair<NodeId, Term>> leaderships_;
+  std::set<std::pair<NodeId, Term>> leaderships_;  // Each node with the terms that it has led.
   NodeSet majority_;
   bool expects_one_history_ = false;
-  std::map<NodeId, LogIndex> served_ends_;  // since then
+  std::map<NodeId, LogIndex> served_ends_;  // The applied end of each node's last read since ExpectOneHistory.
 };
 
 }  // namespace metasrv::sim

@@ -19,7 +19,7 @@ std::uint64_t HashOf(const Entry& entry, std::uint64_t previous) {
 
 }  // namespace
 
-void LogChains::Reset(NodeId machine, const std::optional<State>& state, std::span<const Entry> behind) {
+void LogChains::Reset(NodeId machine, const std::optional<State>& state, std::span<const Entry> later_entries) {
   std::vector<Hash>& chain = chains_[machine];
   chain.clear();
   if (state && !states_.contains(*state)) {
@@ -28,14 +28,15 @@ void LogChains::Reset(NodeId machine, const std::optional<State>& state, std::sp
   }
   for (Hash hash = state ? states_.at(*state) : 0; hash != 0; hash = previous_.at(hash)) chain.push_back(hash);
   std::ranges::reverse(chain);
-  for (const Entry& entry : behind) OnAppended(machine, entry);
+  for (const Entry& entry : later_entries) OnAppended(machine, entry);
 }
 
 void LogChains::BeginWith(const State& state) {
   Hash hash = 0;
   for (std::uint64_t index = 0; index <= state.first.index.value(); ++index) {
     const Hash next = MixHash(hash, state.second);
-    previous_[next] = std::exchange(hash, next);
+    previous_[next] = hash;
+    hash = next;
   }
   states_[state] = hash;
 }

@@ -21,26 +21,30 @@ inline constexpr Property kOneHistoryIsServed = {"connected nodes serve one hist
                                                  "history, and nodes that reach each other share one.",
                                                  "docs/decisions/0051"};
 
-// The content of every machine's log from index 0 on, purged entries included, as a chain of hashes. It assumes nothing
-// about ids, which two histories may share.
+// Represents the content of every machine's log, from index 0 on and including purged entries, as a chain of hashes.
+// DisasterCheck compares these chains and not log ids, because after a rollback two different entries may have the same
+// id.
 class LogChains {
  public:
-  // Names the applied entries.
-  using State = std::pair<LogId, std::uint64_t>;  // the last one, and the sum of the rows
+  // Identifies a state by its last applied entry and the checksum of its rows.
+  using State = std::pair<LogId, std::uint64_t>;
 
   explicit LogChains(Verdict& verdict) : verdict_(verdict) {}
 
-  // The machine starts from, or has installed, `state`. `behind`: the entries of its log that follow.
-  void Reset(NodeId machine, const std::optional<State>& state, std::span<const Entry> behind);
-  // A history begins with `state`, and shares no entry with any other.
+  // Rebuilds the chain of `machine`, which starts from `state` or has installed it. `later_entries` are the entries of
+  // its log after that state.
+  void Reset(NodeId machine, const std::optional<State>& state, std::span<const Entry> later_entries);
+  // Registers `state` as the beginning of a new history, which shares no entry with any other.
   void BeginWith(const State& state);
-  // A crash may come between a durable bulk write and its announcement. Then the id must tell the history.
+  // Registers a state that a starting node has found on its disk. It may be unknown, if a crash came between a durable
+  // bulk write and its report. It is then assigned to the newest entry with its log id.
   void OnFound(const State& state);
-  // The entry replaces all from its index on.
+  // Appends `entry` to the chain of `machine`, replacing all entries from its index on.
   void OnAppended(NodeId machine, const Entry& entry);
   void OnApplied(NodeId machine, const State& state);
 
-  // `machine` has acknowledged, or has served a read from, its first `end` entries. `other` must have the same.
+  // Checks that `other` has the same first `end` entries as `machine`, which has acknowledged them or served a read
+  // from them.
   void ExpectPrefix(const Property& property, NodeId machine, LogIndex end, NodeId other);
 
  private:
@@ -48,8 +52,8 @@ class LogChains {
 
   Verdict& verdict_;
   std::map<NodeId, std::vector<Hash>> chains_;
-  std::map<Hash, Hash> previous_;  // 0 before the first entry
-  std::map<State, Hash> states_;
+  std::map<Hash, Hash> previous_;  // The predecessor of each hash; 0 for the first entry.
+  std::map<State, Hash> states_;   // The hash of each state's last applied entry.
   std::map<LogId, Hash> newest_with_id_;
 };
 

@@ -19,18 +19,21 @@ using enum Remedy::Action;
 
 constexpr io::DrawKind kRestart("rescue.restart");
 constexpr Duration kVisitInterval = Duration::Seconds(3);
-// Longer than the start, the repair and the election that may follow each other.
+// The operator restores the quorum after this long without a leader. It exceeds a start, a repair and an election in a
+// row.
 constexpr Duration kLeaderlessMax = Duration::Seconds(12);
 constexpr std::uint64_t kToolMemoryBytes = std::uint64_t{4} << 30U;
 
-// Both kinds end with an empty directory that joins.
-bool SavesAndJoins(const Remedy& remedy) {
+// This kind of advice and the next one both end with an empty directory that joins the cluster.
+bool AdvisesBackupAndJoin(const Remedy& remedy) {
   return std::ranges::count(
              std::array{kExportDirectory, kBackUpAndJoin, kBackUpOrCorrectJoin, kRestoreLikeOthers, kSalvage},
              remedy.action) > 0;
 }
-bool OnlyJoins(const Remedy& remedy) { return remedy.action == kEmptyAndJoin || remedy.action == kReplaceDiskAndJoin; }
-bool IsForForeign(const Remedy& remedy) { return remedy.action == kBackUpAndJoin; }
+bool AdvisesJoinWithoutBackup(const Remedy& remedy) {
+  return remedy.action == kEmptyAndJoin || remedy.action == kReplaceDiskAndJoin;
+}
+bool IsForForeignCluster(const Remedy& remedy) { return remedy.action == kBackUpAndJoin; }
 
 bool IsForLostQuorum(const Remedy& remedy) {
   return std::ranges::count(std::array{kStartVoters, kStartSilentVoters, kStartOrNameMembers, kSalvage,
@@ -38,7 +41,7 @@ bool IsForLostQuorum(const Remedy& remedy) {
                             remedy.action) > 0;
 }
 
-// `databend-metactl export`. The flag: it has reported missing data.
+// Runs `databend-metactl export` on `directory`. Returns the lines, and whether the command has reported missing data.
 std::pair<std::vector<std::string>, bool> Export(Storage& storage, const std::string& directory, bool salvages) {
   io::SimFileSystem files(0);
   files.Load(storage.TakeVolume().files, true);
@@ -51,7 +54,7 @@ std::pair<std::vector<std::string>, bool> Export(Storage& storage, const std::st
       ctl::ExportFromDirectory({.raft_dir = directory, .salvage = salvages}, ctl::DirectoryOpener(backend), terminal));
   std::vector<std::string> lines;
   for (std::string line; std::getline(out, line);) lines.push_back(line);
-  // What the tool advises for a gap between the state and the log.
+  // For a gap between the state and the log, the command advises to drop the log's lines.
   if (err.str().contains("To restore the state alone")) {
     std::erase_if(lines, [](const std::string& line) {
       return line.contains("{\"LogEntry\"") || line.contains("{\"Committed\"") || line.contains("{\"Purged\"");
@@ -78,14 +81,14 @@ node::NodeOptions Rescue::Configure(NodeId machine) {
 void Rescue::OnExit(NodeId machine, const node::Exit& exit) {
   probes_.Hit(Probe::k_divergence_detected, exit.reason == ExitReason::kContradicted ? 1 : 0);
   check_.OnExit(machine, exit);
-  of_exits_[machine] = {exit.remedy};
+  exit_remedies_[machine] = {exit.remedy};
   const auto pause = static_cast<std::int64_t>(world_.draws().Between(kRestart, io::ActorOf(machine), 100, 2000));
   world_.After(Duration::Millis(pause), [this, machine] { cluster_.Start(machine); });
 }
 
 void Rescue::Begin() {
-  of_exits_.clear();
-  led_at_ = world_.now();
+  exit_remedies_.clear();
+  leader_seen_at_ = world_.now();
   world_.After(kVisitInterval, [this] { Visit(); });
 }
 
@@ -114,43 +117,43 @@ bool Rescue::IsOver() const {
 void Rescue::Visit() {
   world_.After(kVisitInterval, [this] { Visit(); });
   copies_.Audit();
-  Remedies remedies = std::exchange(of_exits_, {});
+  Remedies remedies = std::exchange(exit_remedies_, {});
   for (const NodeId machine : cluster_.ids()) {
     if (!cluster_.Running(machine)) continue;
     for (Advice& advice : cluster_.AdviceOf(machine)) remedies[advice.node].push_back(std::move(advice.remedy));
   }
   if (const auto leader = Leader()) {
-    led_at_ = world_.now();
+    leader_seen_at_ = world_.now();
     JoinCluster(*leader, remedies);
-  } else if (world_.now() >= led_at_ + kLeaderlessMax) {
+  } else if (world_.now() >= leader_seen_at_ + kLeaderlessMax) {
     RestoreQuorum(remedies);
   }
   copies_.Audit();
 }
 
 void Rescue::JoinCluster(NodeId leader, const Remedies& remedies) {
-  // Two clusters may each report the other as the foreign one; the operator then keeps the leader's. If only the
-  // leader's side is reported, that advice holds.
+  // If two clusters report each other as foreign, the operator keeps the leader's cluster. If only nodes of the
+  // leader's cluster are reported as foreign, the operator follows that advice and wipes them.
   const auto serves = [&](NodeId machine) {
     const node::Node* node = cluster_.Find(machine);
     return node != nullptr && node->raft().leader() == leader && node->cluster() == cluster_.Find(leader)->cluster() &&
            cluster_.Ready(machine);
   };
-  const auto is_reported = [](const auto& about) { return std::ranges::any_of(about.second, IsForForeign); };
+  const auto is_reported = [](const auto& about) { return std::ranges::any_of(about.second, IsForForeignCluster); };
   const bool reports_others =
       std::ranges::any_of(remedies, [&](const auto& about) { return !serves(about.first) && is_reported(about); });
-  if (!reports_others && std::ranges::any_of(remedies, is_reported)) return EmptyClusterOf(leader);
+  if (!reports_others && std::ranges::any_of(remedies, is_reported)) return WipeClusterOf(leader);
   NodeSet kept;
   for (const NodeId machine : std::views::keys(remedies)) {
     if (serves(machine)) kept = With(kept, machine);
   }
   for (const auto& [machine, advice] : remedies) {
     if (Contains(kept, machine)) continue;
-    if (std::ranges::any_of(advice, SavesAndJoins)) {
-      copies_.OnSaved(machine);
-      Empty(machine);
-    } else if (std::ranges::any_of(advice, OnlyJoins)) {
-      Empty(machine);
+    if (std::ranges::any_of(advice, AdvisesBackupAndJoin)) {
+      copies_.OnSavedByOperator(machine);
+      WipeAndJoin(machine);
+    } else if (std::ranges::any_of(advice, AdvisesJoinWithoutBackup)) {
+      WipeAndJoin(machine);
     } else if (std::ranges::count(advice, kRejoin, &Remedy::action) > 0 ||
                (!Contains(joining_, machine) && std::ranges::count(advice, kStartOrNameMembers, &Remedy::action) > 0)) {
       world_.Note("the operator starts " + Name(machine) + " with `join`");
@@ -161,12 +164,13 @@ void Rescue::JoinCluster(NodeId leader, const Remedies& remedies) {
   }
 }
 
-// The other directories stay. Their nodes find the new cluster, and say what to do.
+// Restores a cluster from the directory with the newest usable log. The other directories are left as they are: their
+// nodes will find the new cluster, and give advice of their own.
 void Rescue::RestoreQuorum(const Remedies& remedies) {
   const auto advises_it = [](const auto& about) { return std::ranges::any_of(about.second, IsForLostQuorum); };
   if (std::ranges::none_of(remedies, advises_it)) return;
   has_restored_ = true;
-  led_at_ = world_.now();
+  leader_seen_at_ = world_.now();
   NodeSet survivors = cluster_.ids();
   std::ranges::stable_sort(survivors, std::greater(),
                            [this](NodeId id) { return cluster_.storage(id).IssuedLog().last(); });
@@ -186,7 +190,7 @@ void Rescue::RestoreQuorum(const Remedies& remedies) {
   if (std::ranges::none_of(survivors, exports) && std::ranges::none_of(survivors, salvages)) {
     world_.Note("no directory has data, so the operator begins a new cluster");
     for (const NodeId id : survivors) {
-      copies_.OnSaved(id);
+      copies_.OnSavedByOperator(id);
       cluster_.WipeDisk(id);
     }
     joining_.clear();
@@ -203,24 +207,25 @@ bool Rescue::RestoreFrom(NodeId machine, const std::string& directory, bool salv
   if (!image || std::ranges::none_of(lines, has_data)) return false;
   world_.Note("the operator restores a cluster from " + directory + " of " + Name(machine));
   probes_.Hit(salvages ? Probe::k_rescue_salvaged : Probe::k_rescue_restored);
-  if (lacks_data) copies_.OnSaved(machine);
+  if (lacks_data) copies_.OnSavedByOperator(machine);
   cluster_.WipeDisk(machine);
   check_.OnImported(*image);
   storage.Import(*image);
   return true;
 }
 
-// The advice for a foreign node extends to every node that has joined it.
-void Rescue::EmptyClusterOf(NodeId leader) {
+// Wipes every node of the leader's cluster, because the advice for a foreign node also applies to all nodes that have
+// joined it.
+void Rescue::WipeClusterOf(NodeId leader) {
   const ClusterId foreign = cluster_.Find(leader)->cluster();
   for (const NodeId machine : cluster_.ids()) {
     if (!cluster_.Running(machine) || cluster_.Find(machine)->cluster() != foreign) continue;
-    copies_.OnSaved(machine);
-    Empty(machine);
+    copies_.OnSavedByOperator(machine);
+    WipeAndJoin(machine);
   }
 }
 
-void Rescue::Empty(NodeId machine) {
+void Rescue::WipeAndJoin(NodeId machine) {
   world_.Note("the operator empties the directory of " + Name(machine));
   probes_.Hit(Probe::k_emptied_on_advice);
   cluster_.Crash(machine);

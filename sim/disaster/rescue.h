@@ -10,17 +10,18 @@
 
 namespace metasrv::sim {
 
-// The supervisor and the operator of a disaster run. While the disaster lasts, it only restarts what exits. Afterwards
-// every machine runs, so what is still missing is lost for good, and it follows the advice for that case.
+// The process supervisor and the operator of a disaster run. During the disaster it only restarts processes that exit.
+// After Begin() it also follows the nodes' advice. All machines run by then, so it treats whatever is still missing as
+// lost for good.
 class Rescue final : public Supervisor {
  public:
-  // Everything borrowed outlives it.
+  // All reference arguments must outlive this object.
   Rescue(io::World& world, const RunOptions& options, Cluster& cluster, DisasterCheck& check, WriteCopies& copies,
          Probes& probes)
       : world_(world), options_(options), cluster_(cluster), check_(check), copies_(copies), probes_(probes) {}
 
   void Begin();
-  // Every machine serves, in one cluster, and has applied all that is committed.
+  // Returns whether all machines serve in one cluster, and have applied the leader's whole log.
   [[nodiscard]] bool IsOver() const;
   [[nodiscard]] bool has_restored() const { return has_restored_; }
 
@@ -28,18 +29,20 @@ class Rescue final : public Supervisor {
   void OnExit(NodeId machine, const node::Exit& exit) override;
 
  private:
-  using Remedies = std::map<NodeId, std::vector<Remedy>>;  // by the machine that they are about
+  using Remedies = std::map<NodeId, std::vector<Remedy>>;  // Keyed by the machine that they concern.
 
+  // Collects the advice of all nodes and acts on it. Repeats periodically.
   void Visit();
-  // The leader with the most voters.
+  // Returns the leader whose membership has the most voters, or nullopt if no node leads.
   [[nodiscard]] std::optional<NodeId> Leader() const;
   void JoinCluster(NodeId leader, const Remedies& remedies);
-  // docs/recover/lost-quorum.md.
+  // Follows the procedure of docs/recover/lost-quorum.md.
   void RestoreQuorum(const Remedies& remedies);
-  // False if nothing in `directory` can be restored.
+  // Exports `directory`, and imports it on `machine` as a cluster of one. Returns false if it holds nothing that can be
+  // restored.
   bool RestoreFrom(NodeId machine, const std::string& directory, bool salvages);
-  void EmptyClusterOf(NodeId leader);
-  void Empty(NodeId machine);
+  void WipeClusterOf(NodeId leader);
+  void WipeAndJoin(NodeId machine);
 
   io::World& world_;
   const RunOptions& options_;
@@ -47,9 +50,9 @@ class Rescue final : public Supervisor {
   DisasterCheck& check_;
   WriteCopies& copies_;
   Probes& probes_;
-  Remedies of_exits_;  // since the last visit
-  NodeSet joining_;    // these have `join` alone
-  Instant led_at_;
+  Remedies exit_remedies_;  // The advice of the processes that have exited since the last Visit.
+  NodeSet joining_;         // The machines that are configured with `join` and without `single`.
+  Instant leader_seen_at_;
   bool has_restored_ = false;
 };
 

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::string_view kPrefix = "followed/";
 
-// `bytes`: a row's key, or an encoded command.
+// Adds the number of the tracked write, if any, whose key occurs in `bytes`: a row's key or an encoded command.
 void AddNumber(std::string_view bytes, std::set<std::uint64_t>& numbers) {
   const std::size_t at = bytes.find(kPrefix);
   if (at == std::string_view::npos) return;
@@ -76,20 +76,20 @@ WriteCopies::Copies WriteCopies::FindCopies(bool reads_all) const {
 void WriteCopies::Audit() {
   Copies copies = FindCopies(false);
   for (const std::uint64_t number : Numbers(acknowledged_)) {
-    if (!has_rollback_ || copies.in_states.contains(number)) followed_.insert(acknowledged_.extract(number));
+    if (!has_rollback_ || copies.in_states.contains(number)) tracked_.insert(acknowledged_.extract(number));
   }
-  if (std::ranges::includes(copies.anywhere, followed_)) return;
+  if (std::ranges::includes(copies.anywhere, tracked_)) return;
   copies = FindCopies(true);
-  for (const std::uint64_t number : followed_) {
+  for (const std::uint64_t number : tracked_) {
     if (!copies.anywhere.contains(number)) return verdict_.Broken(kLastCopyStays, KeyOf(number) + " is gone");
   }
 }
 
-void WriteCopies::FollowSetAside(NodeId machine) {
+void WriteCopies::TrackSetAside(NodeId machine) {
   Copies copies;
   AddCopies(machine, true, copies);
   for (const std::uint64_t number : copies.set_aside) {
-    if (followed_.insert(acknowledged_.extract(number)).inserted) probes_.Hit(Probe::k_last_copy_set_aside);
+    if (tracked_.insert(acknowledged_.extract(number)).inserted) probes_.Hit(Probe::k_last_copy_set_aside);
   }
 }
 
@@ -97,22 +97,22 @@ void WriteCopies::OnStrike(bool has_rollback) {
   has_rollback_ |= has_rollback;
   const Copies copies = FindCopies(true);
   const Numbers& kept = has_rollback_ ? copies.in_states : copies.anywhere;
-  for (const std::uint64_t number : Numbers(followed_)) {
+  for (const std::uint64_t number : Numbers(tracked_)) {
     if (kept.contains(number)) continue;
     if (copies.anywhere.contains(number)) probes_.Hit(Limit::kWriteOnlyInLog);
-    // A later rollback may bring it back.
-    auto write = followed_.extract(number);
+    // The write becomes untracked but stays acknowledged, because a later rollback may bring it back.
+    auto write = tracked_.extract(number);
     if (has_rollback_) acknowledged_.insert(std::move(write));
   }
 }
 
-void WriteCopies::OnSaved(NodeId machine) {
+void WriteCopies::OnSavedByOperator(NodeId machine) {
   Copies copies;
   AddCopies(machine, true, copies);
   const auto is_saved = [&](std::uint64_t number) {
     return copies.anywhere.contains(number) || copies.in_states.contains(number);
   };
-  std::erase_if(followed_, is_saved);
+  std::erase_if(tracked_, is_saved);
   std::erase_if(acknowledged_, is_saved);
 }
 
@@ -120,7 +120,7 @@ void WriteCopies::ExpectServed(NodeId machine) {
   Audit();
   Numbers known = FindCopies(true).set_aside;
   AddNumbers(cluster_.storage(machine).IssuedState(), known);
-  for (const std::uint64_t number : followed_) {
+  for (const std::uint64_t number : tracked_) {
     if (!known.contains(number))
       return verdict_.Broken(kAdviceLeadsToService, Name(machine) + " lacks " + KeyOf(number));
   }

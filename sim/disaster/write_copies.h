@@ -19,45 +19,51 @@ inline constexpr Property kAdviceLeadsToService = {
     "existed, except those in data that the operator was told to save.",
     "docs/OPERATIONS.md"};
 
-// Follows where the copies of acknowledged writes are. Each such write has a number, and a key of its own.
+// Tracks on which disks acknowledged writes still exist in a disaster run, and checks that no node and no advice
+// destroys the last copy. Each tracked write has a number, and a key of its own.
 class WriteCopies {
  public:
-  // Everything borrowed outlives it.
+  // All reference arguments must outlive this object.
   WriteCopies(Cluster& cluster, Verdict& verdict, Probes& probes)
       : cluster_(cluster), verdict_(verdict), probes_(probes) {}
 
   [[nodiscard]] static std::string KeyOf(std::uint64_t number);
 
   void OnAcknowledged(std::uint64_t number);
-  // Each followed write must have a durable copy.
+  // Checks that each tracked write still has a durable copy, and begins to track newly acknowledged writes.
   void Audit();
-  // No leader overwrites data that `machine` has set aside, so its writes are followed after a rollback too.
-  void FollowSetAside(NodeId machine);
-  // A disaster has struck since the last audit, at this instant.
+  // Tracks the writes in data that `machine` has set aside. No leader overwrites such data, so these writes must
+  // survive even after a rollback.
+  void TrackSetAside(NodeId machine);
+  // Stops tracking the writes that a disaster has destroyed. Requires: the disaster has struck at this instant, after
+  // the last Audit.
   void OnStrike(bool has_rollback);
-  // The operator was told that this machine may have writes that the cluster lacks.
-  void OnSaved(NodeId machine);
-  // The state of `machine` must have every followed write that is not set aside.
+  // Stops tracking the writes on `machine`, because the operator was advised that it may have writes which the cluster
+  // lacks.
+  void OnSavedByOperator(NodeId machine);
+  // Checks that the state of `machine` has every tracked write, except those in data that is set aside.
   void ExpectServed(NodeId machine);
 
  private:
   using Numbers = std::set<std::uint64_t>;
+  // The numbers of the writes that were found, by where they were found.
   struct Copies {
     Numbers in_states;
     Numbers anywhere;
     Numbers set_aside;
   };
 
-  // Reads the files only of a corrupt directory, or with `reads_all`.
+  // Adds the writes that `machine` holds to `copies`. It opens the files only if the directory is corrupt or
+  // `reads_all` is set.
   void AddCopies(NodeId machine, bool reads_all, Copies& copies) const;
   [[nodiscard]] Copies FindCopies(bool reads_all) const;
 
   Cluster& cluster_;
   Verdict& verdict_;
   Probes& probes_;
-  Numbers acknowledged_;
-  Numbers followed_;
-  bool has_rollback_ = false;  // Limit::kWriteOnlyInLog applies
+  Numbers acknowledged_;       // Acknowledged writes that are not tracked at present.
+  Numbers tracked_;            // The writes that must keep a copy.
+  bool has_rollback_ = false;  // If set, a write that exists only in logs may be lost (Limit::kWriteOnlyInLog).
 };
 
 }  // namespace metasrv::sim

@@ -75,7 +75,7 @@ void Drill::JudgeAutomation() {
   Repair();
   const auto has_ended = [&] {
     return !cluster_.Stopping(subject) &&
-           !(shrinks && cluster_.histories().main().judges.history().Nodes().contains(subject));
+           !(shrinks && cluster_.histories().main().checkers.history().Nodes().contains(subject));
   };
   await_(has_ended, kRecoveryTimeout, Name(subject) + " stays although it is not needed");
   shrinks ? operator_.GrowBy(subject) : cluster_.Start(subject);

@@ -102,8 +102,8 @@ void Drill::Diverge() {
   for (std::uint64_t count = 0; count < options_.checkpoint_interval; ++count) {
     if (!Write(leader_)) return;
   }
-  const Judges& judges = cluster_.histories().main().judges;
-  await_([&] { return !judges.Rotten(node); }, kRecoveryTimeout, Name(node) + " keeps its wrong state");
+  const Judges& checkers = cluster_.histories().main().checkers;
+  await_([&] { return !checkers.Rotten(node); }, kRecoveryTimeout, Name(node) + " keeps its wrong state");
 }
 
 // The transfer takes seconds, and the other followers are down for as long as the quorum allows.

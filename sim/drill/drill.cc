@@ -217,7 +217,7 @@ void Drill::MakeRoom() {
 
 void Drill::SetFeature() {
   world_.Note("the operator sets features at " + Name(leader_));
-  const auto& enabled = cluster_.histories().main().judges.history().model().state().features;
+  const auto& enabled = cluster_.histories().main().checkers.history().model().state().features;
   const std::string dummy = "/v1/features/set?feature=dummy&enable=";
   if (const auto follower = DrawFrom(VotersBeside(leader_, leader_)); follower && !Get(*follower, dummy + "true", 404))
     return;
@@ -256,8 +256,8 @@ void Drill::LoseOldestBackup() {
   if (!Pause(kStepTimeout)) return;
   TakeBackup();
   ArchiveCheck& check = cluster_.archive().check();
-  check.ExpectDamage();
-  world_.Note("in the bucket, " + check.damage().LoseOldest(false));
+  check.ExpectCorruption();
+  world_.Note("in the bucket, " + check.corrupter().DeleteOldestBackup(false));
   const auto shows_loss = [](const AdminReply& reply) { return reply.body.contains("have vanished"); };
   Poll(leader_, "/v1/cluster/overview", shows_loss, kRecoveryTimeout);
 }

@@ -62,7 +62,7 @@ void Drill::ForceSingleVoter() {
   const auto is_forced = [](const AdminReply& reply) { return reply.status == 200; };
   Get(survivor, target, 409);
   if (!Poll(survivor, target, is_forced, kRecoveryTimeout)) return;
-  const History& history = cluster_.histories().main().judges.history();
+  const History& history = cluster_.histories().main().checkers.history();
   const auto is_alone = [&] { return history.Nodes().size() == 1 && cluster_.Leader() == survivor; };
   if (!await_(is_alone, kStepTimeout, Name(survivor) + " does not give the others up")) return;
   cluster_.HoldStartsUntil(Instant());
@@ -74,7 +74,7 @@ void Drill::ForceSingleVoter() {
 void Drill::ForceLaggingVoter() {
   const std::vector<NodeId> followers = VotersBeside(leader_, leader_);
   ArchiveCheck& archive = cluster_.archive().check();
-  if (archive.expects_damage()) return Skip();
+  if (archive.expects_corruption()) return Skip();
   const NodeId survivor = followers.front();
   const NodeSet others = Without(survivors_, survivor);
   const ClusterId cluster = cluster_.Find(leader_)->cluster();
@@ -148,7 +148,7 @@ bool Drill::Remove(NodeId leader, NodeId node) {
   operator_.Leave(node, via);
   const auto is_gone = [&] {
     return roster_.Left(node) && cluster_.Running(leader) && !MembershipAt(leader).Contains(node) &&
-           !cluster_.histories().main().judges.history().Nodes().contains(node);
+           !cluster_.histories().main().checkers.history().Nodes().contains(node);
   };
   return await_(is_gone, kStepTimeout, Name(node) + " is not removed");
 }

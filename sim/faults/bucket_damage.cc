@@ -11,26 +11,27 @@ class DamageInBucket final : public Fault {
 
   void Start() override {
     if (options_.archive == 0 || tools_.Meets(Limit::kCorruptArchive, options_.if_empty != 0)) return;
-    cluster_.archive().check().ExpectDamage();
+    cluster_.archive().check().ExpectCorruption();
     Fault::Start();
     if (tools_.Draw("lifecycle_rule", 0, 2) != 0) return;
     tools_.Every(tools_.Rate() * 2, [this] {
-      const std::string what = damage().LoseOldest(tools_.Draw("with_log", 0, 1) == 0);
+      const std::string what = corrupter().DeleteOldestBackup(tools_.Draw("with_log", 0, 1) == 0);
       if (what.empty()) return;
       tools_.Hit("oldest_backup_lost");
       world_.Note("in the bucket, " + what);
     });
   }
   void Strike() override {
-    const std::string what = tools_.Draw("half_copied", 0, 5) == 0 ? damage().HideHalf() : damage().Strike();
+    const std::string what =
+        tools_.Draw("half_copied", 0, 5) == 0 ? corrupter().HideUncopiedObjects() : corrupter().Strike();
     if (what.empty()) return;
     tools_.Hit();
     world_.Note("in the bucket, " + what);
-    tools_.Later(tools_.DrawCut(), [this] { damage().Unhide(); });
+    tools_.Later(tools_.DrawCut(), [this] { corrupter().Unhide(); });
   }
 
  private:
-  BucketDamage& damage() { return cluster_.archive().check().damage(); }
+  BucketCorrupter& corrupter() { return cluster_.archive().check().corrupter(); }
 };
 
 // A scheduled full backup would hide a repair that is missing.

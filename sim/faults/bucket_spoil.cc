@@ -10,14 +10,14 @@ class BucketSpoil final : public Fault {
   void Start() override {
     // That run begins with the archive alone, and nothing can repair it.
     if (options_.if_empty != 0 || options_.archive == 0) return;
-    cluster_.archive().check().ExpectDamage();
-    cluster_.archive().check().SetSpoiler([this] {
+    cluster_.archive().check().ExpectCorruption();
+    cluster_.archive().check().SetUploadCorruption([this] {
       const bool spoils = tools_.Chance("chance", NodeId(), tools_.Rate());
       if (spoils) tools_.Hit();
       return spoils;
     });
   }
-  void End() override { cluster_.archive().check().SetSpoiler({}); }
+  void End() override { cluster_.archive().check().SetUploadCorruption({}); }
 };
 
 // Merges and a full bucket delete objects on the strength of newer ones.

@@ -28,40 +28,46 @@ bool IsCorrupt(const Directory& directory) {
   return directory.health == DirectoryHealth::kCorruptLog || directory.health == DirectoryHealth::kCorruptState;
 }
 
+// The assumptions under which QuorumExplorer works.
 struct Rules {
-  bool has_operator = true;    // confirms moves and replaces lost directories
-  bool exchanges_race = true;  // a leader may begin an exchange before it misses a directory
-  bool has_changes = true;     // a leader may change the membership at all
+  bool has_operator = true;  // An operator confirms moves and replaces lost directories.
+  // A leader may begin to exchange a moved voter (remove it and add it again) before it notices a lost directory.
+  bool exchanges_race = true;
+  bool has_changes = true;  // A leader may change the membership at all.
 };
 
-// Follows the changes that a leader may begin from one membership. Each must keep a quorum of usable directories.
-class Outlook {
+// Explores every sequence of membership changes that a leader may begin from one membership. Each result must keep a
+// quorum of usable directories.
+class QuorumExplorer {
  public:
-  Outlook(const Situation& situation, const Membership& membership, Rules rules)
+  QuorumExplorer(const Situation& situation, const Membership& membership, Rules rules)
       : situation_(situation), rules_(rules), removable_(situation.leaving) {
     // A fork cannot tell a copy from a moved original, so a clone may recruit a moved directory.
     const bool has_copy = situation.has_clone || std::ranges::any_of(situation.directories, &Directory::is_copy);
     for (const Directory& directory : situation.directories) {
-      const bool is_placed = !directory.is_moved || (rules.has_operator && !has_copy);
+      const bool is_move_harmless = !directory.is_moved || (rules.has_operator && !has_copy);
       const bool counts = HoldsVote(directory, membership) || !Votes(membership, directory.node);
-      if (directory.health == DirectoryHealth::kSound && is_placed && counts) usable_ = With(usable_, directory.node);
+      if (directory.health == DirectoryHealth::kSound && is_move_harmless && counts)
+        usable_ = With(usable_, directory.node);
       if (directory.is_moved && rules.exchanges_race) removable_ = With(removable_, directory.node);
       if (directory.health == DirectoryHealth::kCorruptState) unrepairable_ = With(unrepairable_, directory.node);
       if (IsCorrupt(directory)) acknowledging_ = With(acknowledging_, directory.node);
     }
-    // While a corrupt directory acknowledges entries, nodes go on joining.
+    // Nodes that are not yet members may join and be promoted as long as a corrupt directory acknowledges entries.
     for (const NodeId node : situation.candidates) {
       if (Has(membership.nodes, node) || !acknowledging_.empty()) promotable_.push_back(node);
     }
     acknowledging_ = Union(acknowledging_, usable_);
   }
 
-  // `is_stored`: an acknowledgement that is still in flight may commit `configs`.
-  bool Holds(const Configs& configs, bool is_stored) {
+  // Returns whether `configs` and all its possible successors keep a quorum. `is_stored` means that `configs` is
+  // already in a log, so an acknowledgement in flight may commit it.
+  bool QuorumSurvives(const Configs& configs, bool is_stored) {
     if (!HasQuorum(usable_, configs) && !IsRepairablePair(configs)) return false;
     if (!rules_.has_changes || (!is_stored && !HasQuorum(acknowledging_, configs))) return true;
-    if (!followed_.insert(configs).second) return true;
-    return std::ranges::all_of(Successors(configs), [this](const Configs& next) { return Holds(next, false); });
+    if (!visited_.insert(configs).second) return true;
+    return std::ranges::all_of(Successors(configs),
+                               [this](const Configs& next) { return QuorumSurvives(next, false); });
   }
 
  private:
@@ -69,7 +75,8 @@ class Outlook {
     return std::ranges::all_of(configs, [&](const NodeSet& voters) { return IsMajority(nodes, voters); });
   }
 
-  // One of two voters is in every quorum, so it can record a new directory for the other (docs/decisions/0013).
+  // In a cluster of two, each voter is in every quorum and has every committed entry. So the survivor may record a new
+  // directory for the other voter (docs/decisions/0013).
   [[nodiscard]] bool IsRepairablePair(const Configs& configs) const {
     const auto can_return = [this](NodeId node) {
       return Has(usable_, node) || !(Has(situation_.leaving, node) || Has(unrepairable_, node));
@@ -97,21 +104,22 @@ class Outlook {
 
   const Situation& situation_;
   const Rules rules_;
-  NodeSet usable_;
-  NodeSet acknowledging_;
-  NodeSet unrepairable_;  // only a quorum of the others can give them a state
+  NodeSet usable_;         // The nodes whose directories are intact and count.
+  NodeSet acknowledging_;  // The usable nodes, and those with a corrupt directory.
+  NodeSet unrepairable_;   // The nodes with a corrupt state, which only a quorum of the others can replace.
   NodeSet removable_;
   NodeSet promotable_;
-  std::set<Configs> followed_;
+  std::set<Configs> visited_;
 };
 
 bool KeepsQuorum(const Situation& situation, Rules rules) {
   return std::ranges::all_of(situation.memberships, [&](const Membership& membership) {
-    return Outlook(situation, membership, rules).Holds(membership.configs, true);
+    return QuorumExplorer(situation, membership, rules).QuorumSurvives(membership.configs, true);
   });
 }
 
-// The old disk of a pair cannot tell that it was replaced. Only its partner's newer log keeps it from being elected.
+// Returns whether an old disk of a former cluster of two could be elected. That disk cannot know that it was replaced,
+// and only the newer log of its partner prevents the election.
 bool RevivesPair(const Situation& situation) {
   const auto has_forgotten = [&](const Directory& directory) {
     const auto lacks_vote = [&](const Membership& membership) {
@@ -169,10 +177,11 @@ bool HoldsVote(const Directory& directory, const Membership& membership) {
 std::optional<Limit> LimitOf(Situation situation, Hazard hazard, const NodeSet& machines) {
   for (const NodeId machine : machines) Apply(hazard, machine, situation);
   const bool has_corruption = std::ranges::any_of(situation.directories, IsCorrupt);
-  // A corrupt directory may become the only voter by a bootstrap.
+  // Before the bootstrap there is no membership, and a corrupt directory may become the only voter.
   if (situation.memberships.empty()) return has_corruption ? std::optional(Limit::kNoMajority) : std::nullopt;
   if (RevivesPair(situation)) return Limit::kRevivedPair;
-  // An exchange begins after a grace period, by which time the leader misses every directory that is lost now.
+  // The exchange of a moved voter begins after a grace period. By then the leader has noticed every directory that is
+  // lost now.
   const bool is_slow = hazard == Hazard::kMove || hazard == Hazard::kCopy;
   if (KeepsQuorum(situation, {.exchanges_race = !is_slow || has_corruption})) return std::nullopt;
   if (KeepsQuorum(situation, {.has_changes = false})) return Limit::kChangeAfterLoss;

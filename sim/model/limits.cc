@@ -8,8 +8,8 @@
 namespace metasrv::sim {
 namespace {
 
-bool IsOfAnyKind(const Failure& /*failure*/) { return true; }
-bool IsOfLiveness(const Failure& failure) { return failure.failure_class == FailureClass::kLiveness; }
+bool IsAnyFailure(const Failure& /*failure*/) { return true; }
+bool IsLivenessFailure(const Failure& failure) { return failure.failure_class == FailureClass::kLiveness; }
 bool IsEarlyExpiry(const Failure& failure) { return std::string_view(failure.property.name) == kTtlIsDuration.name; }
 
 constexpr auto kLimitRows = std::to_array<LimitRow>({
@@ -65,15 +65,15 @@ constexpr auto kLimitRows = std::to_array<LimitRow>({
      "while a fork has left it behind.",
      "No member lists it at its address, so none claims it. The simulated operator replaces `single` by `join`, as the "
      "manual says, but may come too late.",
-     "No: it begins a second cluster.", IsOfLiveness},
+     "No: it begins a second cluster.", IsLivenessFailure},
     {Limit::kUnrecordedImport, "unrecorded_import",
      "A member is imported before every voter has stored the record of the directory that it had, and is elected.",
      "Such a voter cannot tell the two directories apart (decision 0013).", "As for a disk that is rolled back.",
-     IsOfAnyKind},
+     IsAnyFailure},
     {Limit::kUnarchivedPeers, "unarchived_peers",
      "A node with `single` and `backup.if_empty = \"restore\"` loses its volume before the archive shows its peers.",
      "The node knows the voters only from the archive (decision 0047).",
-     "No: it restores a second cluster. `bootstrap_if_empty` prevents it.", IsOfAnyKind},
+     "No: it restores a second cluster. `bootstrap_if_empty` prevents it.", IsAnyFailure},
     {Limit::kRestartWhileLagging, "restart_while_lagging",
      "A majority restarts while log time catches up with the wall clocks.",
      "A node remembers only in memory that log time lags, so log time may then leap (decision 0006).",

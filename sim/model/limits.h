@@ -1,5 +1,6 @@
-// The situations that a cluster need not survive. This is their only list: the fault model, the faults and the checkers
-// name its rows, a sweep counts them, and the manual's table is printed from it.
+// The limits of fault tolerance: the situations that a cluster need not survive. This is their only list. The fault
+// model, the faults and the checkers refer to it, a sweep counts how often each is reached, and the manual's table is
+// generated from it.
 #pragma once
 
 #include <cstdint>
@@ -11,41 +12,42 @@
 
 namespace metasrv::sim {
 
+// limits.cc describes each situation in full.
 enum class Limit : std::uint8_t {
-  kNoMajority,
-  kChangeAfterLoss,
-  kCorruptPair,
-  kMovedQuorum,
-  kRevivedPair,
-  kRollback,
-  kForgottenEpochs,
-  kWriteOnlyInLog,
-  kStaleJoinAddress,
-  kUnsyncedCopy,
-  kCopiedImport,
-  kUnmarkedKey,
-  kCorruptArchive,
-  kUnclaimedBootstrap,
-  kUnrecordedImport,
-  kUnarchivedPeers,
-  kRestartWhileLagging,
+  kNoMajority,           // Lost or corrupt directories leave no majority.
+  kChangeAfterLoss,      // A directory is lost just before a membership change that needs it.
+  kCorruptPair,          // A voter in a cluster of two has a corrupt state.
+  kMovedQuorum,          // The quorum needs moved directories while a copy runs.
+  kRevivedPair,          // An old directory of a cluster of two returns while the other one is empty.
+  kRollback,             // A disk is rolled back past a vote, a membership or an entry.
+  kForgottenEpochs,      // After a rollback, too many leaders pass before two histories meet.
+  kWriteOnlyInLog,       // After a rollback, the last copy of a write is in a log and in no state.
+  kStaleJoinAddress,     // A stale DNS name leads a joining node to another cluster.
+  kUnsyncedCopy,         // The power or an fsync fails before a copied directory is durable.
+  kCopiedImport,         // A single node's import is copied before its first start.
+  kUnmarkedKey,          // A node lacks the key before the archive has an encrypted object.
+  kCorruptArchive,       // The archive is corrupt, and then all volumes are lost.
+  kUnclaimedBootstrap,   // A node with `single` loses its directory while no member lists its address.
+  kUnrecordedImport,     // A member is imported and elected before all voters have recorded its old directory.
+  kUnarchivedPeers,      // A self-restoring node loses its volume before the archive shows its peers.
+  kRestartWhileLagging,  // A majority restarts while log time catches up with the wall clocks.
 };
 
 struct LimitRow {
   Limit limit;
   std::string_view name;
   std::string_view situation;
-  std::string_view cause;
-  std::string_view outcome;  // whether the nodes still give no wrong answer
-  // Tells whether a run that has met the situation may fail in this way. Null: it excuses no failure, because the
-  // simulator withholds the fault, or checks only what still holds.
+  std::string_view cause;    // Why the cluster cannot survive the situation.
+  std::string_view outcome;  // Whether the nodes still avoid wrong answers.
+  // Returns whether a run that has reached the situation is allowed to end with `failure`. If null, the limit excuses
+  // no failure, because the simulator withholds the fault or checks only what still holds.
   bool (*excuses)(const Failure& failure) = nullptr;
 };
 
-// The rows have the order of the enum.
+// Returns one row for each Limit, in the order of the enum.
 [[nodiscard]] std::span<const LimitRow> Limits();
 
-// The table of docs/internals/simulation.md.
+// Returns the Markdown table of limits for docs/internals/simulation.md.
 [[nodiscard]] std::string LimitsTable();
 
 }  // namespace metasrv::sim

@@ -3,7 +3,8 @@
 
 namespace metasrv::sim {
 
-// A release skips an operation that it does not know, so only a LaterCommand may hold one.
+// Decodes the payload of an entry. An older version skips operations that it does not know, so a newer operation is
+// valid only inside a LaterCommand. In a plain Command the model skips it too.
 pb::Command ModelCommandOf(const std::string& payload) {
   if (pb::LaterCommand later; later.ParseFromString(payload) && later.has_command()) return later.command();
   pb::Command command;

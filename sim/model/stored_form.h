@@ -8,7 +8,8 @@
 
 namespace metasrv::sim {
 
-// Whether the state machine has encoded a record exactly as protobuf encodes that of the model.
+// Returns whether the state machine has stored `actual` with exactly the bytes that protobuf gives the model's record
+// `expected`.
 [[nodiscard]] inline bool IsStoredAs(const std::optional<meta::SeqV>& expected, const sm::SharedRecord& actual) {
   return expected.transform(&meta::SeqV::SerializeAsString) == sm::StoredFormOf(actual);
 }

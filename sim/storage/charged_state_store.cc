@@ -8,7 +8,8 @@
 namespace metasrv::sim {
 namespace {
 
-// The other tables are small, whatever clients do. The empty row begins a scan of all tables.
+// Returns whether `row` is in a table whose size depends on the clients. The other tables are always small. An empty
+// `row` begins a scan of all tables.
 bool GrowsWithClients(std::string_view row) {
   return row.empty() || row[0] == sm::kRecordTable || row[0] == sm::kExpireTable || row[0] == sm::kRequestTable ||
          row[0] == sm::kRequestPlaceTable;
@@ -16,6 +17,7 @@ bool GrowsWithClients(std::string_view row) {
 
 }  // namespace
 
+// Counts the rows that one node's event loop touches. The store shares it with its snapshots and iterators.
 class ChargedStateStore::Account {
  public:
   Account(NodeId node, const WorkCosts& costs, io::World& world, Verdict& verdict)
@@ -24,7 +26,8 @@ class ChargedStateStore::Account {
   void Charge(std::uint64_t rows) {
     if (!world_.IsTurnOf(node_)) return;
     world_.Spend(costs_.per_row * static_cast<std::int64_t>(rows));
-    if (std::exchange(turn_, world_.event_count()) != turn_) rows_ = 0;
+    if (turn_ != world_.event_count()) rows_ = 0;
+    turn_ = world_.event_count();
     rows_ += rows;
     if (rows_ <= costs_.turn_rows_max) return;
     verdict_.NotLive(kTurnBounded, Name() + " touches more than " + std::to_string(costs_.turn_rows_max) + " rows");
@@ -46,8 +49,8 @@ class ChargedStateStore::Account {
   const WorkCosts costs_;
   io::World& world_;
   Verdict& verdict_;
-  std::uint64_t turn_ = 0;
-  std::uint64_t rows_ = 0;  // in that turn
+  std::uint64_t turn_ = 0;  // The event number of the last turn that was charged.
+  std::uint64_t rows_ = 0;  // The rows touched in `turn_`.
 };
 
 class ChargedStateStore::ChargedIterator final : public sm::Iterator {
@@ -57,7 +60,11 @@ class ChargedStateStore::ChargedIterator final : public sm::Iterator {
 
   [[nodiscard]] bool Valid() const override { return rows_->Valid(); }
   void Next() override {
-    may_block_ ? account_->ChargeBlocking(rows_->key()) : account_->Charge(1);
+    if (may_block_) {
+      account_->ChargeBlocking(rows_->key());
+    } else {
+      account_->Charge(1);
+    }
     rows_->Next();
   }
   [[nodiscard]] std::string_view key() const override { return rows_->key(); }

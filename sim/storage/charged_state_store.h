@@ -24,17 +24,17 @@ inline constexpr Property kBacklogStopsApplying = {
     "unflushed rows are bounded", "A node applies no entry while its state store reports a backlog of unflushed rows.",
     "src/sm/store.h"};
 
-// What work with the state costs one node.
+// The simulated cost of a node's accesses to its state store.
 struct WorkCosts {
-  Duration per_row;                 // on the loop
-  std::uint64_t turn_rows_max = 0;  // that the checker allows
+  Duration per_row;                 // The virtual time that the event loop spends on each row.
+  std::uint64_t turn_rows_max = 0;  // The most rows that one turn of the event loop may touch.
 };
 
-// A node's view of its state store. It charges the node's loop virtual time for each row, and checks that turns are
-// bounded.
+// Wraps a node's state store. It delays the node's event loop by virtual time for each row that the loop touches, and
+// checks that each turn of the loop is bounded and never blocks on the disk.
 class ChargedStateStore final : public sm::Store {
  public:
-  // `inner`, `world` and `verdict` outlive this, and the last two its snapshots.
+  // `inner`, `world` and `verdict` must outlive this object. `world` and `verdict` must also outlive its snapshots.
   ChargedStateStore(sm::Store& inner, NodeId node, const WorkCosts& costs, io::World& world, Verdict& verdict);
 
   [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override { return rows_->Get(key); }

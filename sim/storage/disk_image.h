@@ -11,7 +11,7 @@
 
 namespace metasrv::sim {
 
-// What a data directory holds, as plain values.
+// The log and the state of a data directory, as plain values that checkers can copy and compare.
 struct DiskImage {
   LogImage log;
   sm::PersistentMap state;
@@ -19,9 +19,9 @@ struct DiskImage {
 
 [[nodiscard]] bool HasSameContent(const DiskImage& one, const DiskImage& other);
 
-// The backup of `image`.
+// Returns the lines that an export of `image` produces.
 [[nodiscard]] std::vector<std::string> ExportLines(const DiskImage& image);
-// What an import makes of a backup. Errors: those of the importer.
+// Returns the directory content that an import of the backup `lines` produces. Errors: those of the importer.
 [[nodiscard]] std::expected<DiskImage, std::string> ImportLines(const std::vector<std::string>& lines,
                                                                 const std::optional<backup::NewCluster>& cluster = {});
 

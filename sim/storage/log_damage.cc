@@ -42,7 +42,7 @@ void Overwrite(io::FileSystem& files, const WrittenSector& where, const io::Sect
 
 }  // namespace
 
-void DamageLogSomewhere(io::FileSystem& files, Prng& random) {
+void CorruptLogSomewhere(io::FileSystem& files, Prng& random) {
   const std::vector<WrittenSector> sectors = WrittenSectors(files);
   if (sectors.empty()) return;
   const WrittenSector& newest =
@@ -54,14 +54,14 @@ void DamageLogSomewhere(io::FileSystem& files, Prng& random) {
   if (how == 3)
     return CHECK(io::ReplaceFile(files, cut.path, io::ReadFile(files, cut.path, cut.at).value()).has_value());
   if (how == 1 && victim.sector.write < newest.sector.write) return Overwrite(files, victim, {});
-  // A misdirected write.
+  // Simulate a misdirected write: the newest sector also lands at another offset.
   if (how == 2 && victim.at != newest.at) return Overwrite(files, victim, newest.sector);
   io::Sector flipped = victim.sector;
   flipped.content[random.Below(io::kSectorPayloadBytes)] ^= 1;
   Overwrite(files, victim, flipped);
 }
 
-void DamageState(io::FileSystem& files) {
+void CorruptStateFile(io::FileSystem& files) {
   const io::DataPaths paths(io::JoinPath(kRaftDir, io::kMetaDirName));
   CHECK(io::ReplaceFile(files, io::SimEngineImages::PathIn(paths.state), "?").has_value());
 }

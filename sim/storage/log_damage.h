@@ -5,11 +5,12 @@
 
 namespace metasrv::sim {
 
-// Corrupts a drawn sector of the log in kRaftDir, or truncates or deletes one of its files. The newest write is never
-// zeroed, which no store can tell from a torn write. The damage may be in space that the log does not need.
-void DamageLogSomewhere(io::FileSystem& files, Prng& random);
+// Corrupts a random sector of the log in kRaftDir, or truncates or deletes one of its files. It never zeroes the newest
+// write, because no store can distinguish that from a torn write. The corruption may hit space that the log does not
+// need.
+void CorruptLogSomewhere(io::FileSystem& files, Prng& random);
 
-// Corrupts the state, which every start must notice.
-void DamageState(io::FileSystem& files);
+// Corrupts the file of the state store in kRaftDir, in a way that every start must detect.
+void CorruptStateFile(io::FileSystem& files);
 
 }  // namespace metasrv::sim

@@ -7,16 +7,18 @@
 
 namespace metasrv::sim {
 
-// What a log was asked to write and what it has acknowledged, and so what its files may hold after a crash.
+// Records which batches a log store was given and which it has acknowledged. Storage uses it to decide what the log's
+// files may hold after a crash.
 class LogLedger {
  public:
-  // A log holds `content`, all of it durable.
+  // Starts over with a log that holds `content`, all of it durable.
   void Reset(const LogImage& content);
   void Issue(const io::LogBatch& batch);
-  // The oldest issued batch was acknowledged.
+  // Marks the oldest pending batch as acknowledged.
   void Complete();
 
-  // `found` is what was acknowledged, and a prefix of the later batches (K3, K4).
+  // Returns whether `found` consists of all acknowledged batches and a prefix of the pending ones
+  // (docs/internals/storage.md, K3 and K4).
   [[nodiscard]] bool Permits(const LogImage& found) const;
 
   [[nodiscard]] const LogImage& issued() const { return issued_; }

@@ -32,7 +32,7 @@ io::Result<sm::PersistentMap> ReadState(io::FileSystem& files, const io::SimEngi
   return std::unexpected(number.error());
 }
 
-// A batch for every few entries and rows, so that an import has several writes under way.
+// Writes `image` in small batches, so that the import has several writes in flight. Returns false if a write fails.
 bool WriteImage(const DiskImage& image, backup::ImportSink& sink) {
   constexpr std::size_t kPerBatch = 8;
   io::LogBatch batch = io::BatchOf(image.log.ToContents());

@@ -4,7 +4,7 @@
 
 namespace metasrv::sim {
 
-// For stores whose completions are of no interest.
+// An event loop that drops all tasks and timers. It is used to open stores whose completion callbacks are not needed.
 class StoppedLoop final : public io::EventLoop {
  public:
   void Post(io::Task /*task*/) override {}

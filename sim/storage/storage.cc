@@ -1,4 +1,4 @@
-// The stores of a machine's processes, and the check of what each process leaves.
+// The part of Storage that opens and closes the stores, and checks the files that each process leaves behind.
 #include "sim/storage/storage.h"
 #include "io/files.h"
 
@@ -15,7 +15,7 @@ namespace metasrv::sim {
 namespace {
 
 constexpr io::DrawKind kStorageSeed("storage.seed");
-constexpr std::uint64_t kStartCallsMax = 120;
+constexpr std::uint64_t kStartCallsMax = 120;  // A fault hits one of this many first file system calls.
 constexpr std::uint32_t kCutAfterStartPpm = 500'000;
 
 std::string Summary(const std::optional<LogId>& id) { return id ? ToString(*id) : "no entry"; }
@@ -33,7 +33,7 @@ Storage::Storage(const StorageContext& context, io::SimMachine& machine, Listene
       disk_(machine.disk()),
       listener_(std::move(listener)),
       random_(context.world.draws().RawAt(kStorageSeed, io::ActorOf(machine.node()), 0)) {
-  Found({});
+  SetFound({});
   disk_.SetListener({[this](io::DiskPart part) {
                        if (part == io::DiskPart::kLog || part == io::DiskPart::kState) {
                          listener_.on_step(DiskStep::kJobBegun);
@@ -55,24 +55,26 @@ bool Storage::Open(std::function<void()> on_durable, NodeId id, std::vector<Endp
   options_ = {.raft_dir = kRaftDir, .id = id, .join = std::move(join), .messages = {ignore, ignore}};
   options_.on_durable = std::move(on_durable);
   if (!Start()) return false;
-  // After a failed write the page cache may show more than the disk holds, and only a power cut tells them apart.
-  if (std::exchange(follows_failed_call_, false) && random_.Chance(kCutAfterStartPpm)) {
+  // After a failed write the page cache may show data that the disk does not hold. Only a power cut reveals that.
+  const bool follows_failed_call = follows_failed_call_;
+  follows_failed_call_ = false;
+  if (follows_failed_call && random_.Chance(kCutAfterStartPpm)) {
     context_.probes.Hit(Probe::k_power_cut_after_start);
     disk_.files().CutPower();
     stores_.reset();
-    Recover();
+    ReadBackAndCheck();
     if (!Start()) return false;
   }
-  Observe();
+  AttachObservers();
   return true;
 }
 
 bool Storage::Start() {
-  const auto opened = UnderFaults(
+  const auto opened = RetryUnderFaults(
       kStartCallsMax, [this] { return OpenStores(); },
       [this] {
         stores_.reset();
-        Recover();
+        ReadBackAndCheck();
       });
   if (opened) CheckRepair();
   if (!opened && lost_state_) is_corrupt_ = true;
@@ -82,7 +84,7 @@ bool Storage::Start() {
     return false;
   }
   unsynced_copy_ = nullptr;
-  // What a start has read counts as durable: the node acts on it.
+  // Whatever a start has read counts as acknowledged from now on, because the node acts on it.
   if (!ledger_.Permits(found_.log)) Broken(kLogKeepsAcknowledged, "a start finds " + Summary(found_.log));
   ledger_.Reset(found_.log);
   return true;
@@ -92,7 +94,7 @@ io::Result<void> Storage::OpenStores() {
   durable_generation_.reset();
   const io::SimEngineOptions engine{.faults = disk_.faults().engine,
                                     .on_synced = [this](auto number) { OnEngineSynced(number); }};
-  is_noted_ = lost_state_ && HasNote();
+  has_corruption_note_ = lost_state_ && HasCorruptionNote();
   auto opened = stores::NodeStores::Open(
       MakeBackend(context_.shape, disk_.files(), disk_, machine_.clock(), random_, engine), options_, machine_.loop());
   refusal_ = opened ? Remedy() : opened.error().remedy;
@@ -104,17 +106,19 @@ io::Result<void> Storage::OpenStores() {
   return {};
 }
 
-bool Storage::HasNote() {
+bool Storage::HasCorruptionNote() {
   io::SimFileSystem copy(0);
   copy.Load(disk_.files());
   return !IsSealed() && stores::ReadCorruption(copy, io::JoinPath(kRaftDir, io::kMetaDirName)).value_or(std::nullopt);
 }
 
+// Checks that the start has repaired exactly what is corrupt, and updates the record of corruption.
 void Storage::CheckRepair() {
   const io::Corruption corruption = stores_->repair().corruption;
-  if (is_noted_ && corruption == io::Corruption::kNone && !stores_->record().voters.empty())
-    return Broken(kNoteIsHeeded, "it is");
-  context_.probes.Hit(Probe::k_noted_corruption_heeded, is_noted_ && corruption != io::Corruption::kNone ? 1 : 0);
+  if (has_corruption_note_ && corruption == io::Corruption::kNone && !stores_->record().voters.empty())
+    return Broken(kNotedCorruptionIsNotServed, "it is");
+  context_.probes.Hit(Probe::k_noted_corruption_heeded,
+                      has_corruption_note_ && corruption != io::Corruption::kNone ? 1 : 0);
   if (corruption != io::Corruption::kNone && !is_corrupt_ && !lost_state_)
     return Broken(kRepairIsSmallest, "nothing is");
   if (corruption == io::Corruption::kState || corruption == io::Corruption::kSuspectState) {
@@ -129,25 +133,25 @@ void Storage::CheckRepair() {
     is_corrupt_ = corruption == io::Corruption::kLog;
     ledger_.Reset(found_.log);
     promised_state_.reset();
-    Found({found_.log, {}});
+    SetFound({found_.log, {}});
   }
   if (!is_corrupt_) lost_state_.reset();
 }
 
 void Storage::CheckSetAside() {
   const stores::RepairRecord& record = stores_->record();
-  if (record.corrupt_copy.empty() || found_.log.last()) return Broken(kDamageStops, "it starts");
+  if (record.corrupt_copy.empty() || found_.log.last()) return Broken(kCorruptLogIsNotUsed, "it starts");
   io::SimFileSystem files(0);
   files.Load(disk_.files());
   files.CutPower();
   files.Restart();
   const io::DataPaths kept(
       io::DataSwap::Of(files, io::JoinPath(kRaftDir, io::kMetaDirName))->corrupt_copy(record.corrupt_copy.back()));
-  if (!io::DataListing::Of(files, kept)->HasState()) Broken(kDamageStops, "its corrupt data is gone");
+  if (!io::DataListing::Of(files, kept)->HasState()) Broken(kCorruptLogIsNotUsed, "its corrupt data is gone");
   context_.probes.Hit(Probe::k_corrupt_data_set_aside);
 }
 
-void Storage::Observe() {
+void Storage::AttachObservers() {
   const auto issued = [this](const io::LogBatch& batch) {
     context_.world.Mix(DigestOf(batch));
     listener_.log.issued(batch);
@@ -166,7 +170,7 @@ void Storage::Observe() {
                                             ObservedLogStore::Listener{issued, durable, listener_.log.failed});
   const auto install_begun = [this] {
     context_.probes.Hit(Probe::k_install_begun);
-    promised_state_.reset();  // the repair of a corrupt state may go back
+    promised_state_.reset();  // The repair of a corrupt state may install an older snapshot.
     listener_.on_step(DiskStep::kInstallBegun);
   };
   state_ = std::make_unique<ObservedStateStore>(
@@ -177,7 +181,8 @@ void Storage::Observe() {
                                    .staged = [this] { listener_.on_step(DiskStep::kStaged); },
                                    .install_begun = install_begun});
   OnStatePromised(state_->last_applied());
-  if (lost_state_) promised_state_.reset();  // an outline does not outlive its process
+  // The outline that stands in for a corrupt state is not kept across a restart, so it promises nothing.
+  if (lost_state_) promised_state_.reset();
 }
 
 void Storage::OnEngineSynced(io::SimEngineImages::Number number) {
@@ -185,7 +190,8 @@ void Storage::OnEngineSynced(io::SimEngineImages::Number number) {
   const std::optional<LogId> before = sm::ReadLastApplied(DurableState());
   durable_state_.emplace(image.CurrentRows());
   const io::Generation generation = image.CurrentGeneration();
-  const bool is_install = std::exchange(durable_generation_, generation).value_or(generation) != generation;
+  const bool is_install = durable_generation_.value_or(generation) != generation;
+  durable_generation_ = generation;
   if (state_ == nullptr || !machine_.running()) return;
   context_.world.Note(io::MarkKind::kFlushed, machine_.node(), {}, image.CurrentRows().size(), is_install ? 1 : 0);
   if (is_install) return listener_.on_step(DiskStep::kInstalled);
@@ -214,20 +220,21 @@ bool Storage::Close() {
   stores_.reset();
   disk_.files().Halt();
   follows_failed_call_ = disk_.has_failed();
-  // The checkers must know now whether the seal lasts.
+  // The checkers must know now whether a sealed replacement of the directory is durable, and a power cut decides that.
   if (IsSealed()) disk_.files().CutPower();
   const bool is_sealed = IsSealed();
-  if (std::exchange(awaits_damage_, false)) {
+  if (is_corruption_pending_) {
+    is_corruption_pending_ = false;
     is_corrupt_ = !is_sealed;
-    if (is_corrupt_) Damage();
+    if (is_corrupt_) CorruptFiles();
   }
-  Recover();
+  ReadBackAndCheck();
   return is_sealed && !is_corrupt_;
 }
 
 // --- What the files hold
 
-// On a copy, so that the next start still has to finish an interrupted import.
+// Reads a copy of the files, so that the next start still has to complete an interrupted import itself.
 io::Result<DiskImage> Storage::ReadBack() {
   io::SimFileSystem copy(0);
   copy.Load(disk_.files());
@@ -240,7 +247,7 @@ bool Storage::IsSealed() {
   return io::DataSwap::Of(copy, io::JoinPath(kRaftDir, io::kMetaDirName))->IsSealed().value();
 }
 
-void Storage::Recover() {
+void Storage::ReadBackAndCheck() {
   if (is_corrupt_) return;
   auto image = ReadBack();
   if (!image) return Broken(kRestartable, image.error().detail);
@@ -252,23 +259,23 @@ void Storage::Recover() {
     Broken(kLogKeepsAcknowledged,
            "it has acknowledged " + Summary(ledger_.acknowledged()) + ", and its files hold " + Summary(image->log));
   }
-  Found(*std::move(image));
+  SetFound(*std::move(image));
   const std::optional<LogId> applied = sm::ReadLastApplied(DurableState());
   if (EndOf(applied) < EndOf(promised_state_)) {
     Broken(kStateKeepsFlushed, Summary(promised_state_) + " was promised, and its files hold " + Summary(applied));
   }
 }
 
-void Storage::Found(DiskImage image) {
+void Storage::SetFound(DiskImage image) {
   found_ = std::move(image);
   durable_state_.emplace(found_.state);
 }
 
 const sm::Reader& Storage::IssuedState() const { return stores_ ? stores_->state() : DurableState(); }
 
-// While the process runs, its files are not corrupt yet.
+// A pending corruption does not count, because the files stay intact until the process ends.
 Storage::Volume Storage::TakeVolume() const {
-  return {disk_.files().TakeImage(), ledger_, is_corrupt_ && !awaits_damage_, lost_state_};
+  return {disk_.files().TakeImage(), ledger_, is_corrupt_ && !is_corruption_pending_, lost_state_};
 }
 
 void Storage::Load(const Volume& volume, bool is_synced) {
@@ -280,70 +287,72 @@ void Storage::Load(const Volume& volume, bool is_synced) {
   lost_state_ = volume.lost_state;
   ledger_ = volume.ledger;
   promised_state_.reset();
-  Found({ledger_.acknowledged(), {}});
-  Recover();
+  SetFound({ledger_.acknowledged(), {}});
+  ReadBackAndCheck();
 }
 
 // --- Faults
 
 void Storage::CorruptLog() {
   if (is_corrupt_ || lost_state_) return;
-  is_corrupt_ = awaits_damage_ = true;
+  is_corrupt_ = is_corruption_pending_ = true;
   disk_.FailNext(io::DiskPart::kLogReads);
 }
 
-void Storage::Damage() {
+void Storage::CorruptFiles() {
   const auto whole = ReadBack();
   if (!whole) return Broken(kRestartable, whole.error().detail);
-  Found(*whole);
-  io::SimFileSystem corrupt_copy(0);
-  corrupt_copy.Load(disk_.files());
+  SetFound(*whole);
+  io::SimFileSystem corrupted(0);
+  corrupted.Load(disk_.files());
   lost_state_ = whole->state;
-  const bool has_outline = stores::ReadOutline(corrupt_copy, io::JoinPath(kRaftDir, io::kMetaDirName))->has_value();
-  // A block of the state that no start reads, a file of the state, or one of the log.
+  const bool has_outline = stores::ReadOutline(corrupted, io::JoinPath(kRaftDir, io::kMetaDirName))->has_value();
+  // Choose what is corrupt: 0 is a block of the state that no start reads, 1 the state's file, and more a file of the
+  // log.
   const std::uint64_t where = has_outline && whole->log.incarnation ? random_.Below(4) : 2;
-  if (where == 1) DamageState(corrupt_copy);
+  if (where == 1) CorruptStateFile(corrupted);
   if (where > 1) {
-    DamageLogSomewhere(corrupt_copy, random_);
-    const auto read = ReadDirectory(ToolBackend(corrupt_copy), context_.shape.images);
-    if (read) CheckHarmless(corrupt_copy, *whole, *read);
-    if (read) DamageState(corrupt_copy);
+    CorruptLogSomewhere(corrupted, random_);
+    const auto read = ReadDirectory(ToolBackend(corrupted), context_.shape.images);
+    if (read) CheckHarmless(corrupted, *whole, *read);
+    if (read) CorruptStateFile(corrupted);
     if (read) ledger_.Reset(read->log);
   }
   is_corrupt_ = where > 1;
   if (where == 0 || random_.Below(4) == 0)
-    static_cast<void>(stores::NoteCorruption(corrupt_copy, kRaftDir, "as a running node has found"));
-  disk_.files().Load(corrupt_copy);
+    static_cast<void>(stores::NoteCorruption(corrupted, kRaftDir, "as a running node has found"));
+  disk_.files().Load(corrupted);
 }
 
-// The log may have lost entries that the state contains, or a write that was never acknowledged.
-void Storage::CheckHarmless(io::SimFileSystem& corrupt_copy, const DiskImage& whole, const DiskImage& read) {
+// Checks a corrupted log that still opens. `whole` is the content before the corruption, and `read` the content after
+// it. The log may have lost only entries that the state contains, or writes that were never acknowledged.
+void Storage::CheckHarmless(io::SimFileSystem& corrupted, const DiskImage& whole, const DiskImage& read) {
   LogImage purged = whole.log;
   io::LogBatch purge;
   purge.purge_to = sm::ReadLastApplied(sm::MapReader(whole.state));
   purged.Apply(purge);
   if (read.log != purged && !ledger_.Permits(read.log)) {
-    return Broken(kDamageStops, "its log had " + Summary(whole.log) + ", and opens with " + Summary(read.log));
+    return Broken(kCorruptLogIsNotUsed, "its log had " + Summary(whole.log) + ", and opens with " + Summary(read.log));
   }
   if (read.log == purged && read.log != whole.log) context_.probes.Hit(Probe::k_corrupt_entries_purged);
-  const auto started = StartAndStop(ToolBackend(corrupt_copy));
-  const auto again = ReadDirectory(ToolBackend(corrupt_copy), context_.shape.images);
+  const auto started = StartAndStop(ToolBackend(corrupted));
+  const auto again = ReadDirectory(ToolBackend(corrupted), context_.shape.images);
   if (!started || !again || !HasSameContent(*again, read)) Broken(kRestartable, "harmless damage changes a start");
 }
 
-bool Storage::RotState(const std::string& key, std::string value) {
+bool Storage::CorruptRow(const std::string& key, std::string value) {
   sm::WriteBatch batch;
   batch.Put(key, std::move(value));
   if (stores_) return !lost_state_ && !state_->is_installing() && stores_->state().Write(std::move(batch));
   if (is_corrupt_ || lost_state_ || IsSealed()) return false;
-  io::SimFileSystem rotten(0);
-  rotten.Load(disk_.files());
-  if (const auto written = StartAndStop(ToolBackend(rotten), std::move(batch)); !written) {
+  io::SimFileSystem copy(0);
+  copy.Load(disk_.files());
+  if (const auto written = StartAndStop(ToolBackend(copy), std::move(batch)); !written) {
     Broken(kRestartable, written.error().detail);
   }
-  disk_.files().Load(rotten);
+  disk_.files().Load(copy);
   unsynced_copy_ = nullptr;
-  Recover();
+  ReadBackAndCheck();
   return true;
 }
 

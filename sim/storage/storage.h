@@ -21,13 +21,13 @@ namespace metasrv::sim {
 
 inline constexpr Property kRestartable = {
     "every disk opens", "A node can be started from whatever a crash left on its disk.", "docs/internals/storage.md"};
-inline constexpr Property kDamageStops = {
+inline constexpr Property kCorruptLogIsNotUsed = {
     "a damaged log is not used", "Damage to one file is harmless, or the node keeps its data aside or does not start.",
     "docs/internals/storage.md, K7"};
 inline constexpr Property kRepairIsSmallest = {"a repair takes the smallest step",
                                                "A node repairs only what is corrupt, and keeps a log that is intact.",
                                                "docs/decisions/0045"};
-inline constexpr Property kNoteIsHeeded = {
+inline constexpr Property kNotedCorruptionIsNotServed = {
     "noted corruption is not served",
     "The start after a failed read does not use that state, if other voters can help.", "docs/decisions/0045"};
 inline constexpr Property kLogKeepsAcknowledged = {
@@ -51,20 +51,20 @@ inline constexpr Property kLoopAvoidsFiles = {"the loop makes no file system cal
                                               "Only threads beside a node's loop call the file system.",
                                               "docs/internals/storage.md, Threads"};
 
-// What just happened on a disk, for faults that follow the protocol's durable steps.
+// What has just happened on a disk. Faults use these events to strike at the protocol's durable steps.
 enum class DiskStep : std::uint8_t {
   kLogIssued,
-  kFirstWrite,  // issued: the disk gets its name
-  kPurge,       // issued
+  kFirstWrite,  // The write that stores the directory id was issued.
+  kPurge,       // A purge of the log was issued.
   kLogDurable,
-  kStaged,  // issued: a piece of the next state
+  kStaged,  // The write of a chunk of an incoming snapshot was issued.
   kFlushBegun,
   kInstallBegun,
-  kInstalled,  // durably; the node may not know it yet
-  kJobBegun,   // by a thread of the log or the state that writes
+  kInstalled,  // A snapshot is durably installed. The node may not know that yet.
+  kJobBegun,   // A writing thread of the log or the state has begun a job.
 };
 
-// All of it outlives the storage.
+// What a Storage borrows from its run. Everything here must outlive the Storage.
 struct StorageContext {
   io::World& world;
   StorageShape shape;
@@ -72,11 +72,11 @@ struct StorageContext {
   Probes& probes;
 };
 
-// The data directory of one machine: production's stores on its simulated disk, and what they have promised. After
-// every crash it reads the files back and checks these promises.
+// The data directory of one machine: production's stores on a simulated disk, and a record of what they have
+// acknowledged as durable. After every crash it reads the files back, and checks that they hold all of that.
 class Storage {
  public:
-  // Everything on a disk, to be put into this machine or another one.
+  // A snapshot of everything on a disk, which can be loaded into this machine or another one.
   struct Volume {
     io::SimFileSystem::Image files;
     LogLedger ledger;
@@ -84,55 +84,61 @@ class Storage {
     std::optional<sm::PersistentMap> lost_state = {};
   };
   struct Listener {
-    std::function<void(DiskStep step)> on_step;  // must not kill the node at once, but may schedule events
+    std::function<void(DiskStep step)> on_step;  // Must not kill the node at once, but may schedule events.
     ObservedLogStore::Listener log;
     ObservedStateStore::Changed on_state;
-    std::function<void()> on_set_aside = [] {};  // a start has opened empty stores in the place of corrupt ones
+    std::function<void()> on_set_aside = [] {};  // A start has replaced corrupt stores by empty ones.
   };
 
   Storage(const StorageContext& context, io::SimMachine& machine, Listener listener);
 
   // --- While no process runs ---
-  // Fills an empty directory by an import, or by a takeover of files that databend-meta could have left.
+  // Fills an empty directory with `image`, by an import or by a takeover of files in upstream's format.
   void Import(const DiskImage& image);
-  // An empty disk.
+  // Replaces the disk by an empty one.
   void Wipe() { Load({}, true); }
-  // Without `is_synced` the volume is a copy that is still in the page cache.
+  // Replaces the disk's content by `volume`. Unless `is_synced` is set, the content is only in the page cache, like a
+  // fresh copy.
   void Load(const Volume& volume, bool is_synced);
 
-  // --- Processes. Starts that fail under a fault are repeated at once. ---
-  // False when the node refuses its corrupt stores, or the verdict has failed. Requires: the machine was just powered
-  // on.
+  // --- Starting and ending a process ---
+  // Opens the stores, and retries at once if an injected fault makes that fail. Returns false if the node refuses its
+  // corrupt stores, or a checker has failed. Requires: the machine was just powered on.
   [[nodiscard]] bool Open(std::function<void()> on_durable, NodeId id = {}, std::vector<Endpoint> join = {});
-  // The advice of the last start that has failed.
+  // The remedy that the last failed start has advised.
   [[nodiscard]] const Remedy& refusal() const { return refusal_; }
   [[nodiscard]] stores::NodeStores& directory() { return *stores_; }
-  // True once, for the first start after a takeover. Production converts within that start, the simulator before it.
+  // Returns true once, for the first start after a takeover. Production converts upstream's files within that start,
+  // but the simulator has done so before it.
   [[nodiscard]] bool TakeIsConverted() { return std::exchange(is_converted_, false); }
-  // Requires: the machine has ended its process, and the node is destroyed. True: the node has sealed a replacement of
-  // a directory whose log is intact.
+  // Closes the stores and checks their files. Returns true if the node has sealed a replacement for a directory whose
+  // log is intact, so that the next start finds new content. Requires: the machine has ended its process, and the node
+  // is destroyed.
   bool Close();
-  // For stores that take no virtual time.
+  // Returns a backend on `files` for offline work, which takes no virtual time.
   [[nodiscard]] stores::Backend ToolBackend(io::FileSystem& files);
   [[nodiscard]] io::LogStore& log() { return *log_; }
   [[nodiscard]] ObservedStateStore& state() { return *state_; }
   [[nodiscard]] const ObservedStateStore& state() const { return *state_; }
 
   // --- Faults ---
-  // Reads of the log fail from now on, and a file is damaged when the process has ended. Requires: it runs.
+  // Makes reads of the log fail from now on. When the process has ended, a file of the log or the state is corrupted.
+  // Requires: a process is running.
   void CorruptLog();
   [[nodiscard]] bool is_corrupt() const { return is_corrupt_; }
-  // What the state held when it became corrupt, or suspect. None once a start has a state again.
+  // What the state held when it became corrupt or suspect. It is nullopt again once a start has a usable state.
   [[nodiscard]] const std::optional<sm::PersistentMap>& lost_state() const { return lost_state_; }
-  // Changes a row behind the node's back. False while a state is being installed.
-  bool RotState(const std::string& key, std::string value);
+  // Overwrites a row of the state without the node's knowledge. Returns false if it cannot, such as during a snapshot
+  // install or in a corrupt directory.
+  bool CorruptRow(const std::string& key, std::string value);
 
-  // --- What there is ---
+  // --- Inspection ---
   [[nodiscard]] const io::SimDisk& disk() const { return disk_; }
   [[nodiscard]] Volume TakeVolume() const;
-  // What a start would find. Requires: no process runs.
+  // Returns what a start would find. Requires: no process is running.
   [[nodiscard]] const DiskImage& found() const { return found_; }
-  // While no process runs, these four tell what a start would find.
+  // "Issued" includes writes that are not yet durable. While no process is running, the next four functions return what
+  // a start would find.
   [[nodiscard]] const LogImage& IssuedLog() const { return stores_ ? ledger_.issued() : found_.log; }
   [[nodiscard]] const LogImage& DurableLog() const { return stores_ ? ledger_.acknowledged() : found_.log; }
   [[nodiscard]] const sm::Reader& IssuedState() const;
@@ -142,30 +148,31 @@ class Storage {
  private:
   using Attempt = std::function<io::Result<void>()>;
 
-  // storage.cc
+  // Defined in storage.cc.
   [[nodiscard]] bool Start();
   [[nodiscard]] io::Result<void> OpenStores();
-  [[nodiscard]] bool HasNote();
+  [[nodiscard]] bool HasCorruptionNote();
   void CheckRepair();
   void CheckSetAside();
-  void Observe();
+  void AttachObservers();
   void OnEngineSynced(io::SimEngineImages::Number number);
   void OnStatePromised(const std::optional<LogId>& last);
   [[nodiscard]] io::Result<DiskImage> ReadBack();
   [[nodiscard]] bool IsSealed();
-  // Reads the files back, and checks them against the promises.
-  void Recover();
-  void Found(DiskImage image);
-  void Damage();
-  void CheckHarmless(io::SimFileSystem& damaged, const DiskImage& whole, const DiskImage& read);
+  // Reads the files back, and checks that they hold everything that the stores have acknowledged.
+  void ReadBackAndCheck();
+  void SetFound(DiskImage image);
+  void CorruptFiles();
+  void CheckHarmless(io::SimFileSystem& corrupted, const DiskImage& whole, const DiskImage& read);
 
-  // storage_attempts.cc
-  // Repeats `attempt` until no fault has struck it; `after_failure` checks what a failed one has left. The fault
-  // strikes one of the first `calls_max` calls.
-  io::Result<void> UnderFaults(std::uint64_t calls_max, const Attempt& attempt,
-                               const std::function<void()>& after_failure);
+  // Defined in storage_attempts.cc.
+  //
+  // Repeats `attempt` until no injected fault makes it fail. A fault hits one of the first `calls_max` file system
+  // calls. `after_failure` checks what each failed attempt has left.
+  io::Result<void> RetryUnderFaults(std::uint64_t calls_max, const Attempt& attempt,
+                                    const std::function<void()>& after_failure);
   void RepeatUnsyncedCopy();
-  void Replace(const DiskImage& next, const Attempt& attempt);
+  void ReplaceContent(const DiskImage& next, const Attempt& attempt);
   [[nodiscard]] bool TakeOver(const DiskImage& image);
 
   void Broken(const Property& property, const std::string& detail);
@@ -178,20 +185,20 @@ class Storage {
   io::InlineWorkers tool_workers_;
 
   LogLedger ledger_;
-  std::optional<LogId> promised_state_;  // the last applied entry that no crash may lose
-  DiskImage found_;                      // by the last look at the files
+  std::optional<LogId> promised_state_;  // The last applied entry that no crash may lose.
+  DiskImage found_;                      // The content of the files when they were last read.
   std::optional<sm::MapReader> durable_state_;
   std::optional<io::Generation> durable_generation_;
-  bool is_corrupt_ = false;  // the log is, or no start has shown yet that it is not
-  bool awaits_damage_ = false;
-  bool is_converted_ = false;
+  bool is_corrupt_ = false;             // The log is corrupt, or no start has shown yet that it is intact.
+  bool is_corruption_pending_ = false;  // CorruptLog was called, and Close has yet to corrupt a file.
+  bool is_converted_ = false;           // A takeover has filled the directory, and no start has followed.
   std::optional<sm::PersistentMap> lost_state_;
-  bool follows_failed_call_ = false;        // the last process met an injected error
-  io::SimFileSystem::Image unsynced_copy_;  // until a start has synced it
+  bool follows_failed_call_ = false;        // The last process got an injected I/O error.
+  io::SimFileSystem::Image unsynced_copy_;  // A copied volume that no start has fsynced yet.
 
   Remedy refusal_;
-  bool is_noted_ = false;              // the present start has found a note of corruption
-  stores::NodeStoresOptions options_;  // of the present process
+  bool has_corruption_note_ = false;   // The current start has found a corruption marker on the disk.
+  stores::NodeStoresOptions options_;  // The options of the current process.
   std::unique_ptr<stores::NodeStores> stores_;
   std::unique_ptr<ObservedLogStore> log_;
   std::unique_ptr<ObservedStateStore> state_;

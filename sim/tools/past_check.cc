@@ -19,9 +19,9 @@ namespace metasrv::sim {
 namespace {
 
 constexpr const char* kRestoredDir = "/data/restored";
-constexpr std::uint64_t kRestoredCallsMax = 150;
+constexpr std::uint64_t kRestoredCallsMax = 150;  // A fault hits one of this many first file system calls.
 
-// Data and expiry; none: absent.
+// The data and the expiry time of a record, or nullopt if the record is absent or expired.
 using LiveValue = std::optional<std::pair<std::string, std::uint64_t>>;
 using LiveValues = std::map<std::string, LiveValue>;
 
@@ -30,7 +30,8 @@ LiveValue ValueAt(const std::optional<meta::SeqV>& record, std::uint64_t now_ms)
   return std::pair(record->data(), ModelExpiryMillis(*record));
 }
 
-// The reference model in the place of the cluster, while the clock stands still.
+// Stands in for the live cluster that `undo` writes to. It is a copy of the reference model, with a clock that does not
+// advance.
 class ModelCluster final : public ctl::LiveCluster {
  public:
   ModelCluster(Model model, std::uint64_t now_ms) : model_(std::move(model)), now_ms_(now_ms) {}
@@ -67,13 +68,15 @@ class ModelCluster final : public ctl::LiveCluster {
   const std::uint64_t now_ms_;
 };
 
+// The values of the revertible keys before and after a range of entries.
 struct NetEffect {
   LiveValues old;
   LiveValues written;
 };
 
-// An undo keeps a lease, and a counter that has advanced. The clients write plain numbers only by incrementing.
-bool IsKept(const std::optional<meta::SeqV>& old, const std::optional<meta::SeqV>& written) {
+// Returns whether `undo` leaves a key unchanged: it keeps leases, and counters that have advanced. The simulated
+// clients write plain numbers only by incrementing, so every number is a counter.
+bool IsKeptByUndo(const std::optional<meta::SeqV>& old, const std::optional<meta::SeqV>& written) {
   const auto number = [](const auto& record) { return record ? ParseNumber(record->data()).value_or(0) : 0; };
   const auto& record = old ? old : written;
   return (record && record->meta().has_expire_at()) || number(old) < number(written);
@@ -87,7 +90,7 @@ NetEffect NetEffectOf(const History& history, LogIndex from, LogIndex to, std::u
       const auto old = ValueAt(before, now_ms) ? before : std::nullopt;
       ModelChange& net = revertible.try_emplace(key, ModelChange{key, old, {}}).first->second;
       net.after = after;
-      if (IsKept(net.before, net.after)) revertible.erase(key);
+      if (IsKeptByUndo(net.before, net.after)) revertible.erase(key);
     }
   }
   NetEffect effect;
@@ -118,7 +121,7 @@ void PastCheck::Run(std::vector<std::string> backup) {
   const auto last = image.log.last();
   if (!applied || !last || last->index < applied->index || applied->index < history_.begin()) return;
   if (last->index >= history_.end() || history_.At(last->index).id != *last) return;
-  // A log that is the cluster's whole past also has the states before the saved one.
+  // If the log reaches back to the cluster's first entry, the backup can also give the states before the saved one.
   const bool is_whole_past = !image.log.purged && !history_.IsImported(LogIndex());
   const LogIndex first = is_whole_past ? LogIndex() : applied->index;
   if (machine_.random().Below(2) == 0) {
@@ -135,7 +138,7 @@ void PastCheck::Run(std::vector<std::string> backup) {
   Run({"/var/backup"}, first, last->index);
 }
 
-// The node still runs.
+// Checks that a command refuses a directory whose node is still running and holds the lock.
 void PastCheck::RefuseLockedDirectory() {
   machine_.files().SetInterceptor([](io::FileCall call, const std::string& path) {
     return io::CallFault{.error = call == io::FileCall::kLock && path.starts_with(kRaftDir) ? EWOULDBLOCK : 0};

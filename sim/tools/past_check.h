@@ -22,17 +22,19 @@ inline constexpr Property kUndoRevertsNetEffect = {
     "advanced, and touches no other. It changes nothing if one has a third value.",
     "history.md"};
 
-// Runs the commands over a cluster's past, and compares their results with its history.
+// Runs the databend-metactl commands that read a cluster's past (`restore --from`, `undo`, `history`, `diff` and `get
+// --at`), and compares their results with the reference history.
 class PastCheck {
  public:
-  // Everything borrowed outlives this.
+  // All reference arguments must outlive this object.
   PastCheck(const History& history, ToolMachine& machine, Verdict& verdict, Probes& probes)
       : history_(history), machine_(machine), verdict_(verdict), probes_(probes) {}
 
-  // `source` has the states after the entries `first` to `last`, which the history has too.
+  // Runs random commands on `source`. Requires: both `source` and the history have the states after the entries `first`
+  // to `last`.
   void Run(const ctl::SourceOptions& source, LogIndex first, LogIndex last);
-  // The source is a backup, as a file with its records in any order or as a directory. Requires: no write was repeated
-  // under a request id, which a backup does not keep.
+  // Runs random commands on `backup`, saved as a data directory or as a file with reordered records. Requires: no write
+  // was retried under a request id, because a backup does not keep request ids.
   void Run(std::vector<std::string> backup);
 
  private:

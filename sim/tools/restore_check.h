@@ -14,10 +14,11 @@ inline constexpr Property kRestoreKeepsState = {
     "Its seq is higher by --bump-seq.",
     "export-format.md §12"};
 
-// Its log has commands that its state lacks.
+// Returns whether the log of `backup` has commands that its state has not applied.
 [[nodiscard]] bool IsStateBehind(const DiskImage& backup);
 
-// Compares `restored` with what the model makes of `backup`, which is a plain import of the same file.
+// Checks that `restored` has the state that the model gets by applying the whole log of `backup`, and exactly the given
+// `members`. `backup` is a plain import of the file that was restored.
 void CheckRestored(const DiskImage& restored, const DiskImage& backup, const std::map<NodeId, Endpoint>& members,
                    std::uint64_t seq_bump, Verdict& verdict);
 

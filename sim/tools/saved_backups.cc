@@ -10,13 +10,13 @@
 namespace metasrv::sim {
 namespace {
 
-using Json = nlohmann::json;  // it sorts the members of an object
+using Json = nlohmann::json;  // Sorts the members of an object, which changes their order.
 
 Json LineOf(const char* tree, const char* variant, Json key, Json value) {
   return Json::array({tree, {{variant, {{"key", std::move(key)}, {"value", std::move(value)}}}}});
 }
 
-// export-format.md §5. The purged entry comes after the log.
+// Converts the lines to data version V003 (export-format.md §5), in which the purged id comes after the log entries.
 std::vector<Json> AsV003(const std::vector<Json>& lines) {
   std::vector<Json> older;
   std::vector<Json> last;
@@ -56,6 +56,7 @@ std::string AsUtf16(const std::string& text, bool is_big_endian) {
   return bytes;
 }
 
+// Joins the lines that do not contain `without`.
 std::string Joined(const std::vector<std::string>& lines, std::string_view without = "\n") {
   std::string text;
   for (const std::string& line : lines) {
@@ -64,7 +65,7 @@ std::string Joined(const std::vector<std::string>& lines, std::string_view witho
   return text;
 }
 
-// metactl.md §4.3
+// Pairs `text` with a malformed value of --initial-cluster (metactl.md §4.3).
 BadInput WithBadMember(const std::string& text, Prng& prng) {
   constexpr std::array<std::pair<const char*, const char*>, 11> kMembers = {{
       {"new1:28004", "invalid peer str"},
@@ -79,8 +80,8 @@ BadInput WithBadMember(const std::string& text, Prng& prng) {
       {"1=[: :]:28004", "invalid peer raft addr"},
       {"1=new\x7f:28004", "invalid peer raft addr"},
   }};
-  const auto& [member, words] = kMembers[prng.Below(kMembers.size())];
-  return {text, words, member};
+  const auto& [member, error_text] = kMembers[prng.Below(kMembers.size())];
+  return {text, error_text, member};
 }
 
 }  // namespace
@@ -101,18 +102,20 @@ BadInput DrawBadInput(const std::vector<std::string>& lines, Prng& prng) {
       {utf16 + "[", "it was cut short (line 2, column 1)"},
       {utf16 + "[\0\0\xD8"s, "stands alone"},
       {utf16 + "[\0\0\xDC[\0"s, "again as UTF-8 (line 2, column 2)"},
-      {.text = header, .words = "holds nothing", .is_importable = true},
+      {.text = header, .error_text = "holds nothing", .is_importable = true},
       {.text = header + R"(["raft_log",{"Committed":)" + id + "}]\n",
-       .words = "the log ends before",
+       .error_text = "the log ends before",
        .is_importable = true},
   };
   if (text.contains(R"({"GenericKV":)")) {
-    inputs.push_back({.text = Joined(lines, R"({"Sequences":)"), .words = "no `Sequences`", .is_importable = true});
+    inputs.push_back(
+        {.text = Joined(lines, R"({"Sequences":)"), .error_text = "no `Sequences`", .is_importable = true});
     for (const char* first_lost : {R"("key":"LastMembership")", R"({"Nodes":)"}) {
       const std::size_t at = text.find(first_lost);
       if (at == std::string::npos) continue;
-      inputs.push_back(
-          {.text = text.substr(0, text.rfind('\n', at) + 1), .words = "the state ends before", .is_importable = true});
+      inputs.push_back({.text = text.substr(0, text.rfind('\n', at) + 1),
+                        .error_text = "the state ends before",
+                        .is_importable = true});
     }
   }
   return inputs[prng.Below(inputs.size())];

@@ -5,26 +5,28 @@
 
 #include "common/prng.h"
 
-// A backup as other programs write and save it.
+// Variants of a backup as other programs would write or save it, to test the import.
 namespace metasrv::sim {
 
-// The same content with other JSON spelling, with repeated lines, or in the lines of data version V003.
+// Returns a backup with the same content as `lines`, but with other JSON formatting, repeated lines, or the line format
+// of data version V003.
 [[nodiscard]] std::vector<std::string> Respelled(const std::vector<std::string>& lines, Prng& prng);
 
-// The same lines with a drawn line ending, end of file and encoding.
+// Joins `lines` into the text of a file, with a random line ending, end of file and encoding.
 [[nodiscard]] std::string SavedText(const std::vector<std::string>& lines, Prng& prng);
 
 // Input that `import` and `restore` must refuse.
 struct BadInput {
   std::string text;
-  std::string words;  // of the error
-  std::string member = "1=new1:28004";
-  bool is_importable = false;  // only `restore` refuses it
+  std::string error_text;               // Must be part of the error message.
+  std::string member = "1=new1:28004";  // The value of --initial-cluster.
+  bool is_importable = false;           // Only `restore` must refuse this input.
 };
 
 [[nodiscard]] BadInput DrawBadInput(const std::vector<std::string>& lines, Prng& prng);
 
-// The oldest expiry entries, perhaps none, have the seq 1 in their values, as earlier releases of upstream wrote them.
+// Sets the seq in the values of a random number of the oldest expiry entries to 1, as earlier releases of upstream
+// wrote them.
 [[nodiscard]] std::vector<std::string> WithOldExpiries(std::vector<std::string> lines, Prng& prng);
 
 }  // namespace metasrv::sim

@@ -9,11 +9,11 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr std::uint64_t kTakeoverCallsMax = 150;
+constexpr std::uint64_t kTakeoverCallsMax = 150;  // A fault hits one of this many first file system calls.
 constexpr std::size_t kUpstreamFileBytesMax = std::size_t{1} << 30U;
 
-// Flips a bit of a log file or of the snapshot, or cuts the end of the file off.
-void DamageUpstreamFile(io::FileSystem& files, Prng& random) {
+// Flips a bit of a log file or of the snapshot, or truncates the file.
+void CorruptUpstreamFile(io::FileSystem& files, Prng& random) {
   const io::DataPaths paths(io::JoinPath(kRaftDir, io::kMetaDirName));
   const std::string& directory = random.Below(2) == 0 ? paths.log : paths.snapshot;
   const auto names = files.List(directory).value();
@@ -26,8 +26,9 @@ void DamageUpstreamFile(io::FileSystem& files, Prng& random) {
   CHECK(io::ReplaceFile(files, path, bytes).has_value());
 }
 
-// A cut log cannot be told from a shorter one, but the state must be whole, and no entry may differ. The cut may also
-// remove the truncation of the blank entries that the writer adds.
+// Returns whether `found` has the state of `whole` and a prefix of its log. A shorter log is accepted, because a
+// truncated file looks like one. Trailing blank entries are ignored: the writer adds such entries, and the record that
+// removes them may have been cut off.
 bool IsPrefixOf(const DiskImage& found, const DiskImage& whole) {
   auto entries = found.log.entries;
   while (!entries.empty() && entries.back().kind == EntryKind::kBlank) entries.pop_back();
@@ -41,9 +42,9 @@ void CheckTakeover(const std::vector<std::string>& lines, ToolMachine& machine, 
   Prng& random = machine.random();
   CHECK(WriteUpstreamDirectory(machine.files(), lines, random).has_value());
   const DiskImage whole = ImportLines(lines).value();
-  const bool is_damaged = random.Below(2) == 0;
-  if (is_damaged) DamageUpstreamFile(machine.files(), random);
-  if (!is_damaged) {
+  const bool is_corrupt = random.Below(2) == 0;
+  if (is_corrupt) CorruptUpstreamFile(machine.files(), random);
+  if (!is_corrupt) {
     ctl::ExportCommand command;
     command.raft_dir = kRaftDir;
     const auto exported = ctl::ExportFromDirectory(command, machine.open_directory(), machine.terminal());
@@ -54,13 +55,13 @@ void CheckTakeover(const std::vector<std::string>& lines, ToolMachine& machine, 
     const auto started = StartAndStop(machine.backend());
     return started ? ctl::CommandResult() : std::unexpected(started.error().detail);
   };
-  const auto started = machine.Run({is_damaged ? 0 : kTakeoverCallsMax}, start, [] {});
-  if (!started && is_damaged) return;
+  const auto started = machine.Run({is_corrupt ? 0 : kTakeoverCallsMax}, start, [] {});
+  if (!started && is_corrupt) return;
   if (!started) return verdict.Broken(kTakeoverKeepsData, started.error());
   const auto found = machine.Read(kRaftDir);
   if (!found) return verdict.Broken(kTakeoverKeepsData, found.error().detail);
-  if (!(is_damaged ? IsPrefixOf(*found, whole) : HasSameContent(*found, whole))) {
-    verdict.Broken(kTakeoverKeepsData, is_damaged ? "damage has changed the content" : "the content differs");
+  if (!(is_corrupt ? IsPrefixOf(*found, whole) : HasSameContent(*found, whole))) {
+    verdict.Broken(kTakeoverKeepsData, is_corrupt ? "damage has changed the content" : "the content differs");
   }
   probes.Hit(Probe::k_tool_took_over);
 }

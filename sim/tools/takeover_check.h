@@ -15,7 +15,8 @@ inline constexpr Property kTakeoverKeepsData = {
     "loses only a last record that may have been torn.",
     "docs/internals/storage.md"};
 
-// Writes a sound backup as the directory of databend-meta, and reads that. Requires: the machine has no data directory.
+// Writes the valid backup `lines` as upstream's data directory, corrupts a file in half of the cases, and checks what
+// an export and a start read from it. Requires: the machine has no data directory.
 void CheckTakeover(const std::vector<std::string>& lines, ToolMachine& machine, Verdict& verdict, Probes& probes);
 
 }  // namespace metasrv::sim

@@ -31,7 +31,7 @@ Json JsonOfChange(const std::string& key, const MaybeRecord& before, const Maybe
       {"change", after ? kind : "delete"}, {"key", key}, {"old", JsonOfRecord(before)}, {"new", JsonOfRecord(after)}};
 }
 
-// Whether `found` has all members of `expected`, at any depth.
+// Returns whether `found` has all members of `expected` with the same values, at any depth.
 bool HasMembers(const Json& found, const Json& expected) {
   if (!expected.is_object()) return found == expected;
   for (const auto& [name, value] : expected.items()) {
@@ -47,7 +47,7 @@ class TimelineCheck {
 
   void GetAt(const std::string& key, LogIndex at) { GetAt(key, at, Text(at)); }
 
-  // Asks for a key at the time of the entry before its last change.
+  // Finds a late entry that changes a key, and runs `get --at` for that key with the time of the preceding entry.
   void GetAtTime(LogIndex first, LogIndex last) {
     for (LogIndex next = last; next > first; next = next.Prev()) {
       const std::uint64_t time = history_.At(next.Prev()).log_time;
@@ -128,7 +128,8 @@ void CheckTimeline(const History& history, const ctl::SourceOptions& source, Log
   const std::string key = changes.empty() ? "k/0" : changes[random.Below(changes.size())].key;
   const std::string prefix = random.Below(2) == 0 ? "" : key;
   TimelineCheck check(history, source, machine, verdict);
-  // ArchiveCheck covers the times of an archive, which refuses those of a wrong clock.
+  // Times are tested only for backups. An archive refuses times that come from a wrong clock, and ArchiveCheck covers
+  // its times.
   if (!source.url.contains("://")) check.GetAtTime(first, last);
   switch (random.Below(4)) {
     case 0: return check.GetAt(key, to);

@@ -12,7 +12,8 @@ inline constexpr Property kPastIsShown = {
     "`history`, `diff` and `get --at` print the changes and the records that the history has at those entries.",
     "history.md"};
 
-// Runs one of these commands. `source` has the states after the entries `first` to `last`, which `history` has too.
+// Runs one of `history`, `diff` and `get --at` on `source`, and compares its output with the reference history.
+// Requires: both have the states after the entries `first` to `last`.
 void CheckTimeline(const History& history, const ctl::SourceOptions& source, LogIndex first, LogIndex last,
                    ToolMachine& machine, Verdict& verdict);
 

@@ -22,20 +22,22 @@ namespace metasrv::sim {
 namespace {
 
 using BackupLines = std::vector<std::string>;
-// By path.
+// The content of each data directory, by its path.
 using DirectoryImages = std::map<std::string, DiskImage>;
 
 constexpr const char* kBackupsDir = "/backups";
+// A fault hits one of this many first file system calls of an export, or of the import into one directory.
 constexpr std::uint64_t kExportCallsMax = 16;
 constexpr std::uint64_t kDirectoryCallsMax = 150;
 constexpr std::size_t kBackupFileBytesMax = std::size_t{1} << 30U;
 constexpr std::uint64_t kSeqBumpMax = 1'000'000;
 
-// The first member takes the place of the machine's earlier node.
+// Returns the data directory of a restored member. Member 1 reuses the directory of the machine's earlier node.
 std::string DirectoryOf(NodeId member) {
   return member == NodeId(1) ? kRaftDir : "/data/new" + std::to_string(member.value());
 }
 
+// A random sequence of export, import and restore commands on one backup, each with a check of its result.
 class ToolSession {
  public:
   ToolSession(const BackupLines& lines, ToolMachine& machine, Verdict& verdict, Probes& probes)
@@ -56,9 +58,18 @@ class ToolSession {
     if (!verdict_.failed()) RefuseBadInput();
     if (verdict_.failed()) return;
     if (OneIn(2)) return Restore();
-    OneIn(2) ? Import() : ImportSaved();
+    if (OneIn(2)) {
+      Import();
+    } else {
+      ImportSaved();
+    }
     if (!verdict_.failed()) ExportDirectory();
-    if (!verdict_.failed()) OneIn(2) ? ExportRemovedMember() : ExportWithGap();
+    if (verdict_.failed()) return;
+    if (OneIn(2)) {
+      ExportRemovedMember();
+    } else {
+      ExportWithGap();
+    }
   }
 
  private:
@@ -70,7 +81,8 @@ class ToolSession {
 
   // --- Backup files
 
-  // None if it cannot be read, or its progress does not reach the end.
+  // Returns the lines of `db_`. Returns nullopt if the file cannot be read, or the reader's progress does not reach 100
+  // %.
   [[nodiscard]] std::optional<BackupLines> ReadBackupFile() const {
     const auto reader = ctl::BackupReader::Open(files_, db_, terminal_.in, terminal_.memory);
     if (!reader) return std::nullopt;
@@ -82,7 +94,8 @@ class ToolSession {
     }
   }
 
-  // `command` writes `expected` to a new `db_`, which may hold an older backup.
+  // Chooses a new path for `db_`, which may already hold an older backup. Then checks that `command` atomically writes
+  // `expected` there.
   void Export(const BackupLines& expected, const ToolMachine::Faults& faults, const ToolMachine::Command& command) {
     constexpr std::array kEndings = {"", "", ".zst", ".gz"};
     db_ = io::JoinPath(kBackupsDir, std::to_string(++exports_) + ".jsonl") + kEndings[machine_.random().Below(4)];
@@ -103,7 +116,7 @@ class ToolSession {
     probes_.Hit(Probe::k_tool_exported);
   }
 
-  // As `export` does with the lines of a node.
+  // Writes `lines` to `db_` as `export` writes the lines that it receives from a node.
   [[nodiscard]] ctl::CommandResult WriteLines(const BackupLines& lines) const {
     ctl::ExportCommand command;
     command.db = db_;
@@ -133,7 +146,8 @@ class ToolSession {
     CheckDirectories(directories_, false);
   }
 
-  // A nightly job still exports the directory of a node that was removed, over the backup of a member.
+  // Simulates a nightly job that still exports the directory of a removed node. It must not overwrite the newer backup
+  // of a member.
   void ExportRemovedMember() {
     DiskImage removed = directories_.at(kRaftDir);
     const auto last = removed.log.last();
@@ -148,7 +162,7 @@ class ToolSession {
     }
   }
 
-  // The state has gone back behind the beginning of the log.
+  // Exports a directory whose log begins after the end of its state. The export must fail, and keep the old backup.
   void ExportWithGap() {
     DiskImage image = directories_.at(kRaftDir);
     const auto last = image.log.last();
@@ -162,7 +176,7 @@ class ToolSession {
     }
   }
 
-  // A file that is mounted into a container cannot be renamed over.
+  // Exports to a file that is mounted into a container, which a rename cannot replace.
   void ExportOverMount() {
     CHECK(io::ReplaceFile(files_, db_, std::string(1000, 'x')).has_value());
     machine_.files().SetInterceptor([](io::FileCall call, const std::string& /*path*/) {
@@ -176,7 +190,7 @@ class ToolSession {
       verdict_.Broken(kBackupFileIsAtomic, "the mounted " + db_ + " is incomplete");
   }
 
-  // The operator has mistyped the directory.
+  // Exports a mistyped directory, which holds no records. The export must fail, and keep the old backup.
   void ExportNothing() {
     if (!HasLineWith(R"({"GenericKV":)")) return;
     if (ExportFrom(kBackupsDir) || ReadBackupFile() != lines_) {
@@ -202,7 +216,7 @@ class ToolSession {
     directories_ = std::move(next);
   }
 
-  void Refuse(const std::string& what, const ctl::CommandResult& result) {
+  void ExpectRefusal(const std::string& what, const ctl::CommandResult& result) {
     if (result) verdict_.Broken(kToolImportIsAtomic, what + " has succeeded");
     CheckDirectories(directories_, false);
   }
@@ -216,17 +230,17 @@ class ToolSession {
     machine_.SetInput(input.text);
     const auto result =
         input.is_importable || OneIn(2)
-            ? RestoreBy({.db = "",
-                         .initial_cluster = {input.member},
-                         .raft_dirs = {std::string("1=") + kRaftDir},
-                         .raft_dir_root = {},
-                         .overwrite = true,
-                         .bump_seq = {}})
+            ? RunRestore({.db = "",
+                          .initial_cluster = {input.member},
+                          .raft_dirs = {std::string("1=") + kRaftDir},
+                          .raft_dir_root = {},
+                          .overwrite = true,
+                          .bump_seq = {}})
             : ctl::ImportIntoDirectory({kRaftDir, "", {input.member}, 1}, machine_.open_directory(), terminal_);
-    if (!result && !result.error().contains(input.words)) {
-      verdict_.Broken(kDamagedBackupsAreNoticed, "\"" + input.words + "\" is missing in: " + result.error());
+    if (!result && !result.error().contains(input.error_text)) {
+      verdict_.Broken(kCorruptBackupsAreDetected, "\"" + input.error_text + "\" is missing in: " + result.error());
     }
-    Refuse("a command that should say \"" + input.words + "\"", result);
+    ExpectRefusal("a command that should say \"" + input.error_text + "\"", result);
   }
 
   void Import() {
@@ -234,7 +248,7 @@ class ToolSession {
     probes_.Hit(Probe::k_tool_imported);
   }
 
-  // From standard input, and in half of the cases as a member of a new cluster.
+  // Imports a reformatted backup from standard input, in half of the cases as a member of a new cluster.
   void ImportSaved() {
     const std::string text = SavedText(OneIn(2) ? lines_ : Respelled(lines_, machine_.random()), machine_.random());
     ctl::ImportCommand command{kRaftDir, "", {}, 0};
@@ -249,16 +263,17 @@ class ToolSession {
     });
   }
 
-  // Half of the cuts leave all lines, and lose only the end of the checksum.
+  // Checks that the import of a truncated compressed file is refused. Half of the truncations keep all lines, and
+  // remove only bytes of the trailer.
   void ImportTruncated() {
     const std::string bytes = io::ReadFile(files_, db_, kBackupFileBytesMax).value();
     const std::size_t lost = machine_.random().Between(1, OneIn(2) ? 4 : bytes.size());
     const std::string truncated = io::JoinPath(kBackupsDir, "truncated");
     CHECK(io::ReplaceFile(files_, truncated, bytes.substr(0, bytes.size() - lost)).has_value());
-    Refuse("the import of a truncated file", ImportFrom(truncated));
+    ExpectRefusal("the import of a truncated file", ImportFrom(truncated));
   }
 
-  // Draws the members of a new cluster, and gives each a directory.
+  // Returns a restore command for one to three members, each with its own directory.
   [[nodiscard]] ctl::RestoreCommand DrawRestore() {
     ctl::RestoreCommand command;
     command.db = db_;
@@ -270,18 +285,22 @@ class ToolSession {
     return command;
   }
 
-  [[nodiscard]] ctl::CommandResult RestoreBy(const ctl::RestoreCommand& command) const {
+  [[nodiscard]] ctl::CommandResult RunRestore(const ctl::RestoreCommand& command) const {
     return ctl::Execute(command, machine_.backends(), terminal_);
   }
 
   void Restore() {
     ctl::RestoreCommand command = DrawRestore();
     const auto members = backup::ParsePeers(command.initial_cluster).value();
-    if (!directories_.empty()) Refuse("a restore without --overwrite", RestoreBy(command));
+    if (!directories_.empty()) ExpectRefusal("a restore without --overwrite", RunRestore(command));
     command.overwrite = true;
     if (OneIn(2)) command.bump_seq = machine_.random().Between(1, kSeqBumpMax);
     const DiskImage backup = ImportLines(lines_).value();
-    command.bump_seq || IsStateBehind(backup) ? RestoreWithReplay(command) : RestoreUnderFaults(command, members);
+    if (command.bump_seq || IsStateBehind(backup)) {
+      RestoreWithReplay(command);
+    } else {
+      RestoreUnderFaults(command, members);
+    }
     if (verdict_.failed()) return;
     for (const auto& [id, endpoint] : members) {
       const auto restored = machine_.Read(DirectoryOf(id));
@@ -294,12 +313,13 @@ class ToolSession {
   void RestoreUnderFaults(const ctl::RestoreCommand& command, const std::map<NodeId, Endpoint>& members) {
     DirectoryImages next;
     for (const auto& [id, endpoint] : members) next[DirectoryOf(id)] = ImportLines(lines_, {{id, members}}).value();
-    Replace(std::move(next), [&] { return RestoreBy(command); });
+    Replace(std::move(next), [&] { return RunRestore(command); });
   }
 
-  // No call fails, because this restore reads its log back, and a failed read ends the real process.
+  // Runs without faults, because this restore reads its log back, and a failed read would abort the simulator's own
+  // process.
   void RestoreWithReplay(const ctl::RestoreCommand& command) {
-    const auto done = machine_.Run({}, [&] { return RestoreBy(command); }, {});
+    const auto done = machine_.Run({}, [&] { return RunRestore(command); }, {});
     if (!done) verdict_.Broken(kRestoreKeepsState, done.error());
   }
 
@@ -310,8 +330,8 @@ class ToolSession {
   const ctl::Terminal& terminal_ = machine_.terminal();
   io::FileSystem& files_ = terminal_.files;
   std::uint64_t exports_ = 0;
-  std::string db_;               // the newest backup file
-  DirectoryImages directories_;  // what they hold
+  std::string db_;               // The path of the newest backup file.
+  DirectoryImages directories_;  // What each data directory must hold.
 };
 
 }  // namespace

@@ -20,8 +20,8 @@ inline constexpr Property kToolImportIsAtomic = {
     "file is refused, and so is a restore over data without --overwrite.",
     "docs/internals/storage.md, K13"};
 
-// Saves a sound backup to a file, and imports or restores that, with databend-metactl's commands under faults. Or
-// takes it over from the files of databend-meta.
+// Tests databend-metactl's commands under faults: it saves the valid backup `lines` to a file, and imports or restores
+// that file. In one case in four it tests the takeover of upstream's files instead.
 void CheckTools(const std::vector<std::string>& lines, ToolMachine& machine, Verdict& verdict, Probes& probes);
 
 }  // namespace metasrv::sim

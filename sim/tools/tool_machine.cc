@@ -29,7 +29,11 @@ io::SimFileSystem::Interceptor ToolMachine::DrawFault(const Faults& faults, bool
   const io::CallFault fault{.error = halts ? 0 : kToolErrors[random_.Below(kToolErrors.size())], .halts = halts};
   return [&has_struck, fault, below = faults.below, calls = random_.Below(faults.calls_max)](
              io::FileCall /*call*/, const std::string& path) mutable {
-    if (has_struck || !path.starts_with(below) || calls-- > 0) return io::CallFault();
+    if (has_struck || !path.starts_with(below)) return io::CallFault();
+    if (calls > 0) {
+      --calls;
+      return io::CallFault();
+    }
     has_struck = true;
     return fault;
   };

@@ -13,33 +13,34 @@
 
 namespace metasrv::sim {
 
-// The machine on which an operator runs databend-metactl's offline commands. They take no virtual time.
+// A simulated machine on which checkers run databend-metactl's offline commands, with file system faults and power
+// cuts. The commands take no virtual time.
 class ToolMachine {
  public:
-  // Which calls of a command may fail.
+  // Selects the file system calls of a command that may fail.
   struct Faults {
-    std::uint64_t calls_max = 0;  // one of the first
-    // Only calls below this directory, and the process survives. For a command that reads a data directory, because a
-    // failed read there ends the real process.
+    std::uint64_t calls_max = 0;  // A fault hits one of this many first calls. 0 disables faults.
+    // If set, only calls below this directory fail, and the command is never killed. A command that reads a data
+    // directory needs this, because a failed read there would abort the simulator's own process.
     std::string below = {};
   };
   using Command = std::function<ctl::CommandResult()>;
 
-  // `clock` outlives this.
+  // `clock` must outlive this object.
   ToolMachine(const RunOptions& options, const io::Clock& clock, std::uint64_t seed);
   ToolMachine(const ToolMachine&) = delete;
   ToolMachine& operator=(const ToolMachine&) = delete;
 
-  // Runs `command` until no fault has made it fail, and cuts the power afterwards. Calls `after_failure` between the
-  // attempts, some of which a power cut follows.
+  // Repeats `command` until no injected fault makes it fail, and then cuts the power. Calls `after_failure` after each
+  // failed attempt, half of which also end in a power cut.
   [[nodiscard]] ctl::CommandResult Run(const Faults& faults, const Command& command,
                                        const std::function<void()>& after_failure);
 
   [[nodiscard]] io::Result<DiskImage> Read(const std::string& raft_dir) const;
 
-  // The next command's standard input.
+  // Sets the standard input of the next command.
   void SetInput(const std::string& text);
-  // The lines of standard output since the last call.
+  // Returns the lines that were written to standard output since the last call.
   [[nodiscard]] std::vector<std::string> TakeOutput();
 
   [[nodiscard]] io::SimFileSystem& files() { return files_; }
@@ -50,7 +51,7 @@ class ToolMachine {
   [[nodiscard]] ctl::Backends& backends() { return backends_; }
 
  private:
-  // Sets `has_struck` when its call comes.
+  // Returns an interceptor that fails one random call, and sets `has_struck` when it does.
   [[nodiscard]] io::SimFileSystem::Interceptor DrawFault(const Faults& faults, bool& has_struck);
 
   Prng random_;

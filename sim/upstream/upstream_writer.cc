@@ -14,30 +14,36 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
+// The record types of upstream's log.
 enum : std::uint32_t { kVote, kAppend, kCommit, kTruncate, kPurge, kCheckpoint };
 
-std::string Number(std::uint64_t number, int bytes) {
+std::string BigEndian(std::uint64_t number, int bytes) {
   std::string text;
   while (bytes-- > 0) text += static_cast<char>(number >> static_cast<unsigned>(8 * bytes));
   return text;
 }
 
-std::string Marked(char mark, const std::string& rest) { return std::string(1, mark).append(rest); }
+std::string WithTag(char tag, const std::string& rest) { return std::string(1, tag).append(rest); }
 
-// A checksum takes eight bytes.
-std::string SumOf(std::string_view bytes) {
-  return Number(crc32_z(0, reinterpret_cast<const Bytef*>(bytes.data()), bytes.size()), 8);
+// Returns the CRC-32 of `bytes`, which upstream stores in eight bytes.
+std::string ChecksumOf(std::string_view bytes) {
+  return BigEndian(crc32_z(0, reinterpret_cast<const Bytef*>(bytes.data()), bytes.size()), 8);
 }
-std::string Summed(std::string bytes) { return bytes + SumOf(bytes); }
+std::string WithChecksum(std::string bytes) { return bytes + ChecksumOf(bytes); }
 
 // --- The log
 
-// The names of the members of `nodes` are numbers.
+// Encodes `value` as MessagePack. `has_number_names` encodes the keys of an object as integers, as the map `nodes`
+// requires.
 void Pack(const Json& value, bool has_number_names, msgpack::packer<msgpack::sbuffer>& out) {
   if (value.is_object()) {
     out.pack_map(static_cast<std::uint32_t>(value.size()));
     for (const auto& [name, member] : value.items()) {
-      has_number_names ? out.pack(std::stoull(name)) : out.pack(name);
+      if (has_number_names) {
+        out.pack(std::stoull(name));
+      } else {
+        out.pack(name);
+      }
       Pack(member, name == "nodes", out);
     }
   } else if (value.is_array()) {
@@ -64,11 +70,11 @@ std::string Packed(const Json& value) {
 }
 
 std::string PackedOptional(const Json& value) {
-  return value.is_null() ? std::string(1, '\0') : Marked(1, Packed(value));
+  return value.is_null() ? std::string(1, '\0') : WithTag(1, Packed(value));
 }
 
-// What a log says at the begin of each file.
-struct Facts {
+// The state of the log, which a checkpoint record repeats at the beginning of each file.
+struct LogState {
   Json vote, last, committed, purged, user_data;
 
   [[nodiscard]] std::string Checkpoint() const {
@@ -82,22 +88,22 @@ class LogWriter {
  public:
   explicit LogWriter(const UpstreamShape& shape) : shape_(shape) {}
 
-  void Take(const Json& entry) {
+  void AddLine(const Json& entry) {
     const std::string kind = entry.begin().key();
     const Json& value = entry.front();
     if (kind == "LogEntry") return Append(value);
     if (value.is_null()) return;
     if (kind == "NodeId") {
-      facts_.user_data = {{"node_id", value}};
-      Add(facts_.Checkpoint());
+      state_.user_data = {{"node_id", value}};
+      Add(state_.Checkpoint());
     } else if (kind == "Vote") {
-      facts_.vote = value;
+      state_.vote = value;
       Add(UpstreamRecord(kVote, Packed(value)));
     } else if (kind == "Committed") {
-      facts_.committed = value;
+      state_.committed = value;
       Add(UpstreamRecord(kCommit, Packed(value)));
     } else if (kind == "Purged") {
-      facts_.purged = facts_.last = value;
+      state_.purged = state_.last = value;
       Add(UpstreamRecord(kPurge, Packed(value)));
     }
   }
@@ -108,39 +114,39 @@ class LogWriter {
 
  private:
   void Append(const Json& entry) {
-    const Json before = facts_.last;
+    const Json before = state_.last;
     const Json& id = entry.at("log_id");
     for (std::size_t i = 0; i < shape_.removed_entries && !before.is_null(); ++i) {
       Json other = before;
       other["index"] = id.at("index").get<std::uint64_t>() + i;
       Add(UpstreamRecord(kAppend, Packed(other) + Packed("Blank")));
-      facts_.last = other;
+      state_.last = other;
     }
-    if (facts_.last != before) {
-      // Two leaders in a row: the second removes more than the first.
-      facts_.last["index"] = id.at("index");
-      if (shape_.removed_entries > 1) Add(UpstreamRecord(kTruncate, PackedOptional(facts_.last)));
+    if (state_.last != before) {
+      // Truncate in two steps, as two successive leaders would: the second one removes more than the first.
+      state_.last["index"] = id.at("index");
+      if (shape_.removed_entries > 1) Add(UpstreamRecord(kTruncate, PackedOptional(state_.last)));
       Add(UpstreamRecord(kTruncate, PackedOptional(before)));
-      facts_.last = before;
+      state_.last = before;
     }
     Add(UpstreamRecord(kAppend, Packed(id) + Packed(entry.at("payload"))));
-    facts_.last = id;
+    state_.last = id;
   }
 
   void Add(const std::string& record) {
-    if (file_.empty()) file_ = facts_.Checkpoint();
+    if (file_.empty()) file_ = state_.Checkpoint();
     file_ += record;
     if (++records_ % shape_.records_per_file == 0) EndFile();
   }
   void EndFile() {
-    if (file_.empty()) file_ = facts_.Checkpoint();
+    if (file_.empty()) file_ = state_.Checkpoint();
     files_[UpstreamLogName(begin_)] = file_;
     begin_ += file_.size();
     file_.clear();
   }
 
   const UpstreamShape shape_;
-  Facts facts_;
+  LogState state_;
   std::map<std::string, std::string> files_;
   std::string file_;
   std::uint64_t begin_ = 0;
@@ -149,19 +155,19 @@ class LogWriter {
 
 // --- The snapshot
 
-std::string PackedNumber(std::uint64_t number) {
-  if (number <= 250) return Number(number, 1);
-  if (number <= UINT16_MAX) return Marked('\xfb', Number(number, 2));
-  return number <= UINT32_MAX ? Marked('\xfc', Number(number, 4)) : Marked('\xfd', Number(number, 8));
+std::string VarintOf(std::uint64_t number) {
+  if (number <= 250) return BigEndian(number, 1);
+  if (number <= UINT16_MAX) return WithTag('\xfb', BigEndian(number, 2));
+  return number <= UINT32_MAX ? WithTag('\xfc', BigEndian(number, 4)) : WithTag('\xfd', BigEndian(number, 8));
 }
-std::string PackedText(std::string_view text) { return PackedNumber(text.size()) + std::string(text); }
+std::string WithLengthPrefix(std::string_view text) { return VarintOf(text.size()) + std::string(text); }
 
 std::string SectionHead(std::string name) {
   name.resize(8);
-  return Summed(name + Number(1, 8));
+  return WithChecksum(name + BigEndian(1, 8));
 }
 
-std::string Digits(std::uint64_t number) {
+std::string PaddedDigits(std::uint64_t number) {
   const std::string digits = std::to_string(number);
   return std::string(20 - digits.size(), '0') + digits;
 }
@@ -170,7 +176,7 @@ class SnapshotWriter {
  public:
   explicit SnapshotWriter(const UpstreamShape& shape) : shape_(shape) {}
 
-  void Take(const Json& entry) {
+  void AddLine(const Json& entry) {
     const std::string kind = entry.begin().key();
     const Json& content = entry.front();
     const Json& key = content.at("key");
@@ -180,7 +186,7 @@ class SnapshotWriter {
     if (kind == "StateMachineMeta" && key == "LastMembership") system_["last_membership"] = value.at("Membership");
     if (kind == "Nodes") system_["nodes"][std::to_string(key.get<std::uint64_t>())] = value;
     if (kind == "Expire") {
-      const std::string name = Digits(key.at("time_ms")) + "/" + Digits(key.at("seq"));
+      const std::string name = PaddedDigits(key.at("time_ms")) + "/" + PaddedDigits(key.at("seq"));
       AddRow(std::string("exp-/").append(name), value.value("seq", std::uint64_t{1}), "null",
              value.at("key").get<std::string>());
     }
@@ -203,14 +209,13 @@ class SnapshotWriter {
 
  private:
   void AddRow(const std::string& key, std::uint64_t seq, const std::string& meta, const std::string& data) {
-    block_ += PackedText(key) + PackedNumber(seq) + PackedNumber(0);
-    block_ += PackedText(Marked(1, PackedText(meta) + PackedText(data)));
+    block_ += WithLengthPrefix(key) + VarintOf(seq) + VarintOf(0);
+    block_ += WithLengthPrefix(WithTag(1, WithLengthPrefix(meta) + WithLengthPrefix(data)));
     ++rows_;
     if (++rows_in_block_ == shape_.rows_per_block) EndBlock();
   }
   void EndBlock() {
-    if (rows_in_block_ > 0)
-      blocks_.push_back(PackedNumber(std::exchange(rows_in_block_, 0)) + std::exchange(block_, {}));
+    if (rows_in_block_ > 0) blocks_.push_back(VarintOf(std::exchange(rows_in_block_, 0)) + std::exchange(block_, {}));
   }
 
   const UpstreamShape shape_;
@@ -237,33 +242,34 @@ class MemFile final : public io::StoredFile {
 }  // namespace
 
 std::string UpstreamRecord(std::uint32_t type, std::string_view values) {
-  return Summed(Number(type, 4) + std::string(values));
+  return WithChecksum(BigEndian(type, 4) + std::string(values));
 }
 
 std::string UpstreamLogName(std::uint64_t begin) {
-  std::string digits = Digits(begin);
+  std::string digits = PaddedDigits(begin);
   for (const std::size_t at : {17, 14, 11, 8, 5, 2}) digits.insert(at, 1, '_');
   return std::string("r-").append(digits).append(".wal");
 }
 
 std::string UpstreamSnapshotFile(const std::vector<std::string>& blocks, std::uint64_t row_count,
                                  std::string_view user_data) {
-  std::string file = SectionHead("rotbl") + Summed(Number(0, 4));
+  std::string file = SectionHead("rotbl") + WithChecksum(BigEndian(0, 4));
   for (std::size_t i = 0; i < blocks.size(); ++i) {
-    file += Summed(SectionHead("blk") + Summed(Number(i, 8) + Number(blocks[i].size(), 8)) + blocks[i]);
+    file +=
+        WithChecksum(SectionHead("blk") + WithChecksum(BigEndian(i, 8) + BigEndian(blocks[i].size(), 8)) + blocks[i]);
   }
   std::string footer;
   const auto add = [&](const std::string& section) {
-    footer += Summed(Number(file.size(), 8) + Number(section.size(), 8));
+    footer += WithChecksum(BigEndian(file.size(), 8) + BigEndian(section.size(), 8));
     file += section;
   };
-  const auto with_length = [](const std::string& text) { return Summed(Number(text.size(), 8)) + text; };
+  const auto with_length = [](const std::string& text) { return WithChecksum(BigEndian(text.size(), 8)) + text; };
   const std::string system =
       Json{{"seq", 0}, {"user_data", user_data}}.dump(-1, ' ', false, Json::error_handler_t::replace);
-  add(Summed(SectionHead("blk_idx") + with_length("[]")));
-  add(Summed(SectionHead("rotbl_m") + with_length(system)));
+  add(WithChecksum(SectionHead("blk_idx") + with_length("[]")));
+  add(WithChecksum(SectionHead("rotbl_m") + with_length(system)));
   const std::string statistics = Json{{"block_num", blocks.size()}, {"key_num", row_count}}.dump();
-  add(with_length(statistics) + SumOf(statistics));
+  add(with_length(statistics) + ChecksumOf(statistics));
   return file + footer;
 }
 
@@ -273,8 +279,8 @@ UpstreamFiles UpstreamDirectoryOf(const std::vector<std::string>& backup, const 
   for (const std::string& line : backup) {
     const Json parsed = Json::parse(line);
     const std::string& tree = parsed.at(0).get_ref<const std::string&>();
-    if (tree == "raft_log") log.Take(parsed.at(1));
-    if (tree.starts_with("state_machine/")) snapshot.Take(parsed.at(1));
+    if (tree == "raft_log") log.AddLine(parsed.at(1));
+    if (tree.starts_with("state_machine/")) snapshot.AddLine(parsed.at(1));
   }
   return {log.Finish(), snapshot.Finish()};
 }

@@ -134,12 +134,12 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
   bool is_declined_ = false;
 };
 
-ApiWatchers::ApiWatchers(io::World& world, const RunOptions& options, Cluster& cluster, Judges& judges,
+ApiWatchers::ApiWatchers(io::World& world, const RunOptions& options, Cluster& cluster, Judges& checkers,
                          Verdict& verdict, Probes& probes, OrdinaryCheck* ordinary)
     : world_(world),
       options_(options),
       cluster_(cluster),
-      judges_(judges),
+      judges_(checkers),
       verdict_(verdict),
       probes_(probes),
       ordinary_(ordinary),

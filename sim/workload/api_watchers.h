@@ -20,7 +20,7 @@ namespace metasrv::sim {
 class ApiWatchers {
  public:
   // Everything borrowed outlives this. `ordinary` is null unless the run has only ordinary events.
-  ApiWatchers(io::World& world, const RunOptions& options, Cluster& cluster, Judges& judges, Verdict& verdict,
+  ApiWatchers(io::World& world, const RunOptions& options, Cluster& cluster, Judges& checkers, Verdict& verdict,
               Probes& probes, OrdinaryCheck* ordinary);
   ~ApiWatchers();
   ApiWatchers(const ApiWatchers&) = delete;

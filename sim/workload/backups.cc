@@ -73,11 +73,11 @@ std::vector<std::string> BackupClient::Check(const std::vector<std::string>& chu
   probes_.Hit(Probe::k_backup_compared);
   began.expected.Check(lines, verdict_);
   if (checks_ == Checks::kLines) return lines;
-  History& history = began.branch->judges.history();
+  History& history = began.branch->checkers.history();
   if (!verdict_.failed()) JudgeBackup(lines, history, verdict_);
   if (verdict_.failed()) return lines;
   const bool replays = options_.named_ppm == 0 && prng.Below(2) == 0;
-  if (!replays) CheckDamageIsNoticed(lines, prng, verdict_);
+  if (!replays) CheckCorruptionIsDetected(lines, prng, verdict_);
   replays ? CheckChangedLines(lines, prng, verdict_) : CheckVerifyReport(lines, prng, verdict_);
   const bool is_large = std::ranges::any_of(lines, [](const auto& line) { return line.size() > kLargeLineBytes; });
   if (verdict_.failed() || (is_large && prng.Below(kLargeSampleRate) != 0)) return lines;

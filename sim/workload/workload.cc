@@ -160,10 +160,10 @@ void Workload::SendRead(NodeId node, const ReadPlan& plan, std::function<void(bo
 
 void Workload::FinishRead(Branch& branch, Oracle::Token token, const ReadPlan& plan, const ReadSeen& seen) {
   probes_.Hit(Probe::k_read_served);
-  if (plan.pause_max_ms > 0 && seen.applied_end < branch.judges.history().end()) probes_.Hit(Probe::k_read_streamed);
+  if (plan.pause_max_ms > 0 && seen.applied_end < branch.checkers.history().end()) probes_.Hit(Probe::k_read_streamed);
   for (const auto& [key, record] : seen.gets) {
     maker_.Learn(key, record);
-    if (!record && branch.judges.history().RecordAt(key, seen.applied_end)) probes_.Hit(Probe::k_read_hid_expired);
+    if (!record && branch.checkers.history().RecordAt(key, seen.applied_end)) probes_.Hit(Probe::k_read_hid_expired);
   }
   for (const ReadSeen::List& list : seen.lists) {
     if (list.limit > 0 && list.items.size() == list.limit) probes_.Hit(Probe::k_list_cut_short);

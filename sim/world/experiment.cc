@@ -59,7 +59,7 @@ Experiment::Experiment(const RunOptions& options, const RunExtras& extras, const
       world_(options.seed),
       histories_(
           world_, [](const pb::Command& command) { return TokenOf(command); }, verdict_, probes_),
-      judges_(histories_.main().judges),
+      judges_(histories_.main().checkers),
       oracle_(histories_.main().oracle),
       restored_(FirstDisks(options_, backup)),
       ordinary_check_(options.ordinary_events != 0 ? std::make_unique<OrdinaryCheck>(verdict_) : nullptr),
@@ -122,7 +122,7 @@ io::SimBucket::Objects Experiment::GoUntilRollback() {
   Form();
   BeginFaults();
   RunFor(Millis(options_.restore_after_ms + options_.restore_lag_ms));
-  return cluster_.archive().check().damage().SoundObjects();
+  return cluster_.archive().check().corrupter().IntactObjects();
 }
 
 LostCluster Experiment::GoUntilLoss() {

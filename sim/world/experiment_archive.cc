@@ -17,22 +17,22 @@ void Experiment::AwaitRestorable() {
     const archive::ArchiveStatus status = leader ? cluster_.ArchiveStatusOf(*leader) : archive::ArchiveStatus();
     if (!status.is_writer || !status.restorable) return "no leader vouches for any entry";
     const LogIndex claim = status.restorable->index;
-    const std::optional<LogIndex> end = check.damage().RestorableEnd(status.history.value());
+    const std::optional<LogIndex> end = check.corrupter().RestorableEnd(status.history.value());
     if (end < claim) {
       const std::string text = Name(*leader) + " vouches for entry " + std::to_string(claim.value());
-      if (!check.expects_damage()) verdict_.Broken(kClaimIsRestorable, text);
+      if (!check.expects_corruption()) verdict_.Broken(kClaimIsRestorable, text);
       return text + ", which cannot be restored";
     }
     if (claim < check.LastWrite(status.history->cluster) || status.lag != Duration() || !status.error.empty())
       return "no leader vouches for the last write: " + status.error;
-    check.RestoreDespiteDamage(*status.history, *end);
-    check.CheckLeftBehind(*status.history);
+    check.RestoreDespiteCorruption(*status.history, *end);
+    check.CheckNoFalseLossReport(*status.history);
     return "";
   };
   // The leader finds damage by reading the archive again, in steps that are up to a survey interval apart.
   const auto reads = [&] {
     const auto leader = cluster_.Leader();
-    return leader && check.expects_damage() ? cluster_.archive().bucket().call_count(*leader) : 0;
+    return leader && check.expects_corruption() ? cluster_.archive().bucket().call_count(*leader) : 0;
   };
   Pursue({kArchiveCatchesUp, missing, UploadInterval(options_), reads});
 }
@@ -43,8 +43,9 @@ void Experiment::CheckArchive() {
   AwaitEarlyDeletionFindings();
   AwaitRestorable();
   if (Over()) return;
-  if (check.expects_damage()) {
-    world_.Note("in the bucket, " + check.damage().Strike(cluster_.ArchiveStatusOf(cluster_.Leader().value()).history));
+  if (check.expects_corruption()) {
+    world_.Note("in the bucket, " +
+                check.corrupter().Strike(cluster_.ArchiveStatusOf(cluster_.Leader().value()).history));
     AwaitRestorable();
     return probes_.Hit(Probe::k_archive_repaired);
   }
@@ -53,7 +54,7 @@ void Experiment::CheckArchive() {
   probes_.Hit(Probe::k_archive_caught_up);
   check.RestoreDrawnPoints();
   AwaitArchive(kLostWritesAreReported,
-               [&](NodeId leader) { return check.WhatIsUntold(cluster_.ArchiveStatusOf(leader)); });
+               [&](NodeId leader) { return check.WhatIsUnreported(cluster_.ArchiveStatusOf(leader)); });
   AwaitExpiry();
   if (options_.if_empty != 0 && !Over()) DeliverLateWrite();
 }

@@ -103,9 +103,9 @@ TEST(DurableEnd, DoesNotCoverAnEntryThatReplacesASyncedOne) {
   const Log log = LogOf({1, 2});
   const NodeView view = ViewOf(1, RoleName::kFollower, 2, 0, log);
   Verdict verdict;
-  JudgeDurableEnd(view, LogIndex(1), ImageOf({AppendOf({1, 1})}), verdict);
+  CheckDurableEnd(view, LogIndex(1), ImageOf({AppendOf({1, 1})}), verdict);
   EXPECT_EQ(Broken(verdict), "");
-  JudgeDurableEnd(view, LogIndex(2), ImageOf({AppendOf({1, 1})}), verdict);
+  CheckDurableEnd(view, LogIndex(2), ImageOf({AppendOf({1, 1})}), verdict);
   EXPECT_EQ(Broken(verdict), kDurableIsSynced.name);
 }
 

@@ -42,9 +42,9 @@ TEST(AProposedWrite, HasAnUnknownOutcomeOnlyAtItsDeadline) {
   outcome.reply.set_error(pb::FORWARD_UNKNOWN);
   outcome.reply.set_detail("no quorum confirmed the write in time");
   Verdict verdict;
-  CheckPatience(NodeId(1), outcome, Duration::Millis(3000), options, verdict);
+  CheckWriteWait(NodeId(1), outcome, Duration::Millis(3000), options, verdict);
   EXPECT_EQ(Broken(verdict), "");
-  CheckPatience(NodeId(1), outcome, Duration::Millis(2000), options, verdict);
+  CheckWriteWait(NodeId(1), outcome, Duration::Millis(2000), options, verdict);
   EXPECT_EQ(Broken(verdict), kUnknownOnlyAtDeadline.name);
 }
 

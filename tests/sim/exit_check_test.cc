@@ -23,7 +23,7 @@ TEST_F(AnExit, BlamesTheLogOnlyAfterADiskError) {
   EXPECT_EQ(Check(ExitReason::kLogFailed, io::ErrorKind::kCorrupt), kStopsHaveCause.name);
   facts_.has_disk_error = true;
   EXPECT_EQ(Check(ExitReason::kLogFailed, io::ErrorKind::kCorrupt), "");
-  EXPECT_EQ(Check(ExitReason::kLogFailed, io::ErrorKind::kNoSpace), kFullDiskEndsNobody.name);
+  EXPECT_EQ(Check(ExitReason::kLogFailed, io::ErrorKind::kNoSpace), kFullDiskStopsNoNode.name);
 }
 
 TEST_F(AnExit, BlamesTheStateOnlyAfterADiskError) {
@@ -55,7 +55,7 @@ TEST_F(AnExit, DiscardsOnlyAClusterWithoutClientData) {
 
 TEST_F(AnExit, GivesUpAnIntactVoteOnlyInAPair) {
   EXPECT_EQ(Check(ExitReason::kSetAside), "");
-  facts_.votes_beside_two = true;
+  facts_.is_voter_of_three_or_more = true;
   EXPECT_EQ(Check(ExitReason::kReopen), "");
   EXPECT_EQ(Check(ExitReason::kSetAside), kQuorumStays.name);
 }

@@ -12,19 +12,19 @@ TEST(Judges, AnEmptyDiskDoesNotStandInForTheOneThatWasTakenOut) {
   Verdict verdict;
   Probes probes;
   const io::World world(1);
-  Judges judges(
+  Judges checkers(
       world, [](const pb::Command&) { return std::uint64_t{0}; }, verdict, probes);
   io::LogContents contents;
   contents.incarnation = kImported;
   contents.entries = Blanks({1, 1});
-  judges.OnOpened(NodeId(4), 1, contents, std::nullopt);
-  judges.OnDiskReplaced(NodeId(4));
+  checkers.OnOpened(NodeId(4), 1, contents, std::nullopt);
+  checkers.OnDiskReplaced(NodeId(4));
   for (const Incarnation recorded : {Incarnation(), kImported}) {
-    const DiskLedger* disk = judges.DiskOf(NodeId(4), recorded);
+    const DiskLedger* disk = checkers.DiskOf(NodeId(4), recorded);
     ASSERT_NE(disk, nullptr);
     EXPECT_TRUE(disk->SurvivesCrash(Id(1, 1)));
   }
-  EXPECT_EQ(judges.DiskOf(NodeId(4), Incarnation(3)), nullptr);
+  EXPECT_EQ(checkers.DiskOf(NodeId(4), Incarnation(3)), nullptr);
 }
 
 }  // namespace

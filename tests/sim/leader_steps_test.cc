@@ -16,7 +16,7 @@ std::string Change(std::uint64_t commit_end, const Membership& next) {
   NodeView leader = ViewOf(1, RoleName::kLeader, 2, commit_end, log);
   leader.membership = &next;
   Verdict verdict;
-  JudgeChange(leader, kAlone, verdict);
+  CheckMembershipChange(leader, kAlone, verdict);
   return Broken(verdict);
 }
 
@@ -32,7 +32,7 @@ std::string Send(std::uint64_t commit_end, std::uint64_t peer) {
   NodeView leader = ViewOf(1, RoleName::kLeader, 2, commit_end, log);
   leader.membership = &members;
   Verdict verdict;
-  JudgeEntriesSent(leader, NodeId(peer), verdict);
+  CheckEntriesSent(leader, NodeId(peer), verdict);
   return Broken(verdict);
 }
 
@@ -45,9 +45,9 @@ TEST(ALeader, SendsALearnerEntriesOnlyAfterACommitOfItsOwn) {
 TEST(ALeader, HandsOverOnlyToANodeWithAllEntries) {
   const Log log = LogOf({1, 1});
   Verdict verdict;
-  JudgeHandOver(ViewOf(1, RoleName::kLeader, 1, 1, log), NodeId(2), LogIndex(2), verdict);
+  CheckLeadershipTransfer(ViewOf(1, RoleName::kLeader, 1, 1, log), NodeId(2), LogIndex(2), verdict);
   EXPECT_EQ(Broken(verdict), "");
-  JudgeHandOver(ViewOf(1, RoleName::kLeader, 1, 1, log), NodeId(2), LogIndex(1), verdict);
+  CheckLeadershipTransfer(ViewOf(1, RoleName::kLeader, 1, 1, log), NodeId(2), LogIndex(1), verdict);
   EXPECT_EQ(Broken(verdict), kSuccessorHasLog.name);
 }
 

@@ -53,7 +53,7 @@ TEST(Leases, ClocksThatDriftFarBeyondTheBoundAreCaughtServingAReadAfterTheLease)
     const RunResult result = sim::Run(Options(seed, 400'000), {});
     if (!IsWrong(result)) continue;
     const std::string property = result.failure->property.name;
-    if (property == kLoyalty.name) continue;  // the run ended before a read could go wrong
+    if (property == kLeaderStickiness.name) continue;  // the run ended before a read could go wrong
     const std::set<std::string_view> expected = {kRealTimeOrder.name, kReadFresh.name, kLeasesEndFirst.name,
                                                  kReadsWaitForTheirRound.name};
     EXPECT_TRUE(expected.contains(property)) << property;

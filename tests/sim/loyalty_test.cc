@@ -45,13 +45,13 @@ class AVoter : public testing::Test {
   }
 
   Verdict verdict_;
-  Loyalty judge_{verdict_};
+  LeaderStickiness judge_{verdict_};
 };
 
 TEST_F(AVoter, IsBoundFromWhenTheLeaderAsked) {
   Answer(7);
   EXPECT_EQ(VoteAt(1200), "");
-  EXPECT_EQ(VoteAt(1199), kLoyalty.name);
+  EXPECT_EQ(VoteAt(1199), kLeaderStickiness.name);
 }
 
 TEST_F(AVoter, IsNotBoundByARoundThatItHasNotAnswered) {
@@ -69,7 +69,7 @@ TEST_F(AVoter, IsFreeWhenTheLeaderHandsOver) {
 TEST_F(AVoter, IsNotFreedByACandidateThatNobodyHasHandedOverTo) {
   HandOver(3);
   CampaignAsSuccessor(4);
-  EXPECT_EQ(Broken(verdict_), kLoyalty.name);
+  EXPECT_EQ(Broken(verdict_), kLeaderStickiness.name);
 }
 
 TEST_F(AVoter, IsFreeWhenItsLeaderClosesTheConnection) {
@@ -82,7 +82,7 @@ TEST_F(AVoter, IsNotFreedByAnEarlierDisconnectOrThatOfAnotherPeer) {
   Answer(7);
   judge_.OnDisconnect(NodeId(2), NodeId(1), At(999));
   judge_.OnDisconnect(NodeId(2), NodeId(3), At(1060));
-  EXPECT_EQ(VoteAt(1100), kLoyalty.name);
+  EXPECT_EQ(VoteAt(1100), kLeaderStickiness.name);
 }
 
 TEST_F(AVoter, IsFreeWithAnotherDisk) {

@@ -8,9 +8,9 @@ namespace metasrv::sim {
 namespace {
 
 constexpr NodeId kLeader(1);
-constexpr MakingWay::Condition kWell;
-constexpr MakingWay::Condition kUnheard = {.hears_quorum = false};
-constexpr MakingWay::Condition kFull = {.free_bytes = 1000};
+constexpr StepDownCheck::Condition kWell;
+constexpr StepDownCheck::Condition kUnheard = {.quorum_has_answered = false};
+constexpr StepDownCheck::Condition kFull = {.free_bytes = 1000};
 
 class ALeaderInTrouble : public testing::Test {
  protected:
@@ -19,10 +19,10 @@ class ALeaderInTrouble : public testing::Test {
     options_.election_timeout_min = Duration::Millis(1000);
   }
   // It sends something every `step_ms` for `span_ms`. Returns what is broken then.
-  std::string Lead(const MakingWay::Condition& condition, std::int64_t span_ms, std::int64_t step_ms = 10) {
+  std::string Lead(const StepDownCheck::Condition& condition, std::int64_t span_ms, std::int64_t step_ms = 10) {
     for (std::int64_t passed = 0; passed < span_ms; passed += step_ms) {
       now_ = now_ + Duration::Millis(step_ms);
-      if (judge_.IsDue(kLeader, now_, options_)) judge_.OnLeads(kLeader, now_, options_, condition);
+      if (judge_.IsDue(kLeader, now_, options_)) judge_.OnSample(kLeader, now_, options_, condition);
     }
     return Broken(verdict_);
   }
@@ -30,17 +30,17 @@ class ALeaderInTrouble : public testing::Test {
   RaftOptions options_;
   Instant now_;
   Verdict verdict_;
-  MakingWay judge_{verdict_};
+  StepDownCheck judge_{verdict_};
 };
 
 TEST_F(ALeaderInTrouble, ThatNoMajorityAnswersMustStepDown) {
   EXPECT_EQ(Lead(kUnheard, 1500), "");
-  EXPECT_EQ(Lead(kUnheard, 500), kLeadersMakeWay.name);
+  EXPECT_EQ(Lead(kUnheard, 500), kUnfitLeaderStepsDown.name);
 }
 
 TEST_F(ALeaderInTrouble, WithAFullDiskMustStepDown) {
   EXPECT_EQ(Lead(kFull, 1500), "");
-  EXPECT_EQ(Lead(kFull, 500), kLeadersMakeWay.name);
+  EXPECT_EQ(Lead(kFull, 500), kUnfitLeaderStepsDown.name);
 }
 
 TEST_F(ALeaderInTrouble, HasItsWholeTimeAgainAfterAnAnswerOrAChangeOfMembers) {

@@ -20,7 +20,7 @@ std::string JudgeLeaderAfter(void (*edit)(pb::ProcessIdentity&)) {
   *profile.mutable_last() = *profile.mutable_committed() = sm::ToProto(Id(2, 0));
   edit(profile);
   Verdict verdict;
-  JudgeProfile(ViewOf(1, RoleName::kLeader, 2, 1, log), profile, verdict);
+  CheckProfile(ViewOf(1, RoleName::kLeader, 2, 1, log), profile, verdict);
   return Broken(verdict);
 }
 

@@ -24,32 +24,32 @@ RaftCore FollowerOf(NodeId id, std::uint64_t commit_end) {
   return {options, std::move(disk), Instant(), Prng(1)};
 }
 
-std::string Judge(const RaftCore& follower, Rehearsal rehearsal) {
+std::string Judge(const RaftCore& follower, ElectionDryRun rehearsal) {
   Verdict verdict;
-  JudgeRehearsal(follower, rehearsal, verdict);
+  CheckElectionDryRun(follower, rehearsal, verdict);
   return Broken(verdict);
 }
 
-TEST(Rehearsal, TellsWhatAFollowerWouldDo) {
-  EXPECT_TRUE(Rehearse(FollowerOf(kLeaves, 1), Instant()).campaigns);
-  EXPECT_FALSE(Rehearse(FollowerOf(kLeaves, 2), Instant()).campaigns);
-  EXPECT_TRUE(Rehearse(FollowerOf(kLeaves, 2), Instant()).votes);
-  EXPECT_EQ(Rehearse(FollowerOf(kLeaves, 1), Instant()).wrong_vote, "");
+TEST(ElectionDryRun, TellsWhatAFollowerWouldDo) {
+  EXPECT_TRUE(DryRunElection(FollowerOf(kLeaves, 1), Instant()).campaigns);
+  EXPECT_FALSE(DryRunElection(FollowerOf(kLeaves, 2), Instant()).campaigns);
+  EXPECT_TRUE(DryRunElection(FollowerOf(kLeaves, 2), Instant()).votes);
+  EXPECT_EQ(DryRunElection(FollowerOf(kLeaves, 1), Instant()).wrong_vote, "");
 }
 
-TEST(Rehearsal, WantsARemovedVoterToCampaignUntilItsRemovalIsCommitted) {
+TEST(ElectionDryRun, WantsARemovedVoterToCampaignUntilItsRemovalIsCommitted) {
   EXPECT_EQ(Judge(FollowerOf(kLeaves, 1), {.campaigns = true, .votes = true}), "");
   EXPECT_EQ(Judge(FollowerOf(kLeaves, 1), {.campaigns = false, .votes = true}), kReadyForElections.name);
   EXPECT_EQ(Judge(FollowerOf(kLeaves, 2), {.campaigns = false, .votes = true}), "");
   EXPECT_EQ(Judge(FollowerOf(kLeaves, 2), {.campaigns = true, .votes = true}), kReadyForElections.name);
 }
 
-TEST(Rehearsal, WantsNoVoteThatMustNotBeGiven) {
+TEST(ElectionDryRun, WantsNoVoteThatMustNotBeGiven) {
   EXPECT_EQ(Judge(FollowerOf(kStays, 2), {.campaigns = true, .votes = true, .wrong_vote = "twice"}),
             kGuardsItsVote.name);
 }
 
-TEST(Rehearsal, WantsAVoteOfEveryNode) {
+TEST(ElectionDryRun, WantsAVoteOfEveryNode) {
   EXPECT_EQ(Judge(FollowerOf(kStays, 2), {.campaigns = true, .votes = false}), kReadyForElections.name);
   EXPECT_EQ(Judge(FollowerOf(kLeaves, 2), {.campaigns = false, .votes = false}), kReadyForElections.name);
 }

@@ -17,8 +17,8 @@ Instant At(std::int64_t millis) { return Instant::FromMicros(millis * 1000); }
 std::string Judge(std::int64_t two_ms, std::int64_t three_ms, bool is_elected_since = false) {
   Verdict verdict;
   RemovalQuorum judge(verdict);
-  judge.OnHeard(kOne, kTwo, At(two_ms));
-  judge.OnHeard(kOne, kThree, At(three_ms));
+  judge.OnMessageReceived(kOne, kTwo, At(two_ms));
+  judge.OnMessageReceived(kOne, kThree, At(three_ms));
   if (is_elected_since) judge.OnElected(kOne);
   const Membership before = UniformMembership({kOne, kTwo, kThree});
   const Membership joint = {.configs = {{kOne, kTwo, kThree}, {kOne, kTwo}}, .nodes = before.nodes};
@@ -43,7 +43,7 @@ TEST(RemovalQuorum, WantsALeaderToHearTheLearnerThatItPromotes) {
   for (const auto& [heard_ms, broken] : {std::pair(4500, ""), {1000, "changes leave a quorum"}}) {
     Verdict verdict;
     RemovalQuorum judge(verdict);
-    judge.OnHeard(kOne, kTwo, At(heard_ms));
+    judge.OnMessageReceived(kOne, kTwo, At(heard_ms));
     const Membership joint = {.configs = {{kOne}, {kOne, kTwo}}, .nodes = {kOne, kTwo}};
     const Log log = LogOf({1});
     NodeView leader = ViewOf(1, RoleName::kLeader, 1, 1, log);

@@ -170,7 +170,7 @@ TEST_F(BackupOfANode, IsReplayedToTheHistorysRecordsOnlyWithTheHistorysCommands)
 }
 
 TEST_F(BackupOfANode, IsRefusedWhenItIsDamaged) {
-  for (int i = 0; i < 20; ++i) CheckDamageIsNoticed(lines_, prng_, verdict_);
+  for (int i = 0; i < 20; ++i) CheckCorruptionIsDetected(lines_, prng_, verdict_);
   EXPECT_FALSE(verdict_.failed());
 }
 

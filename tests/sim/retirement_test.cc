@@ -15,7 +15,7 @@ std::string Judge(std::uint64_t node, RoleName role, std::uint64_t commit_end,
   NodeView view = ViewOf(node, role, 1, commit_end, log);
   view.membership = &membership;
   Verdict verdict;
-  JudgeRetirement(view, Id(1, 1), verdict);
+  CheckRetirement(view, Id(1, 1), verdict);
   return Broken(verdict);
 }
 

@@ -10,7 +10,7 @@ void AppendWindows::OnSent(const RaftCore& leader, NodeId peer, LogIndex begin, 
   const Progress* const progress = std::get<Leader>(leader.role()).tracker.Find(peer);
   if (progress == nullptr) return;
   std::deque<LogIndex>& ends = ends_[peer];
-  // A probe, or the repetition of earlier entries, begins a new window.
+  // An append outside of replicate mode, or one that does not continue the previous append, begins a new window.
   if (progress->mode() != Progress::Mode::kReplicate || (!ends.empty() && ends.back() != begin)) ends.clear();
   ends.push_back(end);
   std::erase_if(ends, [&](LogIndex sent) { return sent <= std::max(progress->match_end(), received_[peer]); });

@@ -9,7 +9,7 @@
 namespace metasrv::sim {
 
 void DiskLevels::OnDurable(Instant now) {
-  if (pending_.empty()) return;  // issued before the node ran
+  if (pending_.empty()) return;  // The write was issued before the node started running.
   longest_ = std::max(longest_, now - pending_.front());
   pending_.pop_front();
 }

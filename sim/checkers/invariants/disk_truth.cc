@@ -34,7 +34,7 @@ std::string Text(const std::vector<Membership>& memberships, bool with_disks) {
   return text;
 }
 
-// From the newest one back to the one that is committed.
+// Returns the memberships on the disk, from the newest one back to the last committed one.
 std::vector<Membership> StoredMemberships(const LogImage& log, const sm::Reader& state, LogIndex commit_end,
                                           LogIndex import_point) {
   std::vector<Membership> stored;
@@ -52,14 +52,14 @@ std::vector<Membership> StoredMemberships(const LogImage& log, const sm::Reader&
 }  // namespace
 
 void DiskTruth::OnView(const NodeView& view, const LogImage& log) {
-  // An imported log stays empty, behind its state, until it gets its first entry.
+  // After an import the log on disk is empty and ends before the state, until the node appends its first entry.
   const bool is_untouched = !log.last() && view.log->begin() == view.log->end();
   if (!is_untouched && view.log->last() != log.last()) {
     verdict_.Broken(kActsOnItsDisk, "the log of " + Name(view.id) + " ends with " + Text(view.log->last()) +
                                         ", and on its disk with " + Text(log.last()));
   }
   HardState stored = log.hard_state.value_or(HardState());
-  // A crash can keep an installed state and lose the term that came with it.
+  // A crash can keep an installed snapshot but lose the term that came with it. The node then uses the snapshot's term.
   if (view.log->last_term() > stored.term) stored = {*view.log->last_term(), std::nullopt, false};
   if (view.hard_state.term == stored.term && view.hard_state.voted_for == stored.voted_for) return;
   verdict_.Broken(kActsOnItsDisk,

@@ -30,31 +30,32 @@ inline constexpr Property kFullDiskTakesNoState = {
     "a full disk takes no snapshot", "A node that knows its disk to be full stores no piece of a snapshot.",
     "docs/internals/storage.md, Full disks"};
 
-// Compares what a node believes with what its disk holds. `log` and `state` include the writes that are under way.
+// Checks that a node's Raft state in memory matches what the node has written to its disk. The `log` and `state`
+// arguments include writes that are not yet durable.
 class DiskTruth {
  public:
   explicit DiskTruth(Verdict& verdict) : verdict_(verdict) {}
 
-  // Judges term, vote and last entry, in constant time.
+  // Checks the term, the vote and the last entry. Takes constant time.
   void OnView(const NodeView& view, const LogImage& log);
-  // Judges the membership in effect, and those that a truncation can bring back. Reads all entries that are not
-  // applied.
-  // The memberships before `import_point` are another cluster's.
+  // Checks the membership in effect, and the earlier ones that a truncation could bring back. Reads all unapplied
+  // entries. Memberships before `import_point` belong to another cluster, and are ignored.
   void OnMemberships(const NodeView& view, const MembershipHistory& known, const LogImage& log, const sm::Reader& state,
                      LogIndex import_point = {});
-  // `node` drops the entries up to and including `last`.
+  // Checks that `durable_state` has applied the entries up to and including `last`, which `node` purges.
   void OnPurge(NodeId node, const LogId& last, const sm::Reader& durable_state);
-  // The node has `staged_rows` of a snapshot. Requires: a call whenever `is_full` changes.
+  // Checks that `staged_rows`, the number of rows received of a snapshot, does not grow while the disk is full.
+  // Requires: a call whenever `is_full` changes.
   void OnSpace(const NodeView& view, bool is_full, std::size_t staged_rows);
 
  private:
-  struct Full {
+  struct FullDisk {
     std::uint32_t incarnation = 0;
     std::size_t staged_rows = 0;
   };
 
   Verdict& verdict_;
-  std::map<NodeId, Full> full_;  // as of the last look
+  std::map<NodeId, FullDisk> full_;  // The machines whose disk was full at the last OnSpace.
 };
 
 }  // namespace metasrv::sim

@@ -10,7 +10,8 @@ inline constexpr Property kDurableIsSynced = {"durable means synced",
                                               "An entry that a node takes for durable is one that its disk has synced.",
                                               "docs/internals/storage.md, K2"};
 
-// The node takes the entries before `durable_end` for durable, and its disk has synced `synced`.
-void JudgeDurableEnd(const NodeView& view, LogIndex durable_end, const LogImage& synced, Verdict& verdict);
+// Checks that the entries before `durable_end`, which the node treats as durable, are in `synced`, the fsynced part of
+// its log.
+void CheckDurableEnd(const NodeView& view, LogIndex durable_end, const LogImage& synced, Verdict& verdict);
 
 }  // namespace metasrv::sim

@@ -15,16 +15,19 @@ inline constexpr Property kIdsAreFresh = {
     "No read request or snapshot transfer has the id of one from an earlier process, whose answer may still arrive.",
     "src/proto/peer.proto"};
 
+// Checks that a restarted node does not reuse the id of a read request or a snapshot transfer, because a response to
+// the earlier process may still arrive.
 class FreshIds {
  public:
   explicit FreshIds(Verdict& verdict) : verdict_(verdict) {}
 
-  // `life` counts the processes of `machine`.
-  void OnSend(NodeId machine, std::uint32_t life, const pb::PeerMessage& message);
+  // `restart_count` identifies the process on `machine` that sends `message`.
+  void OnSend(NodeId machine, std::uint32_t restart_count, const pb::PeerMessage& message);
 
  private:
   Verdict& verdict_;
-  std::map<std::pair<NodeId, std::uint64_t>, std::uint32_t> lives_;  // by machine and id
+  // For each machine and id, the restart count of the process that first used the id.
+  std::map<std::pair<NodeId, std::uint64_t>, std::uint32_t> first_users_;
 };
 
 }  // namespace metasrv::sim

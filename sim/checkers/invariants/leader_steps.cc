@@ -12,25 +12,26 @@ bool HasCommittedOwnEntry(const NodeView& leader) {
 
 }  // namespace
 
-void JudgeChange(const NodeView& leader, const Membership& before, Verdict& verdict) {
-  // One of a pair must record the other's new disk before it can commit anything.
+void CheckMembershipChange(const NodeView& leader, const Membership& before, Verdict& verdict) {
+  // A change of directory ids alone is allowed, and compares equal here. In a cluster of two, the leader must record
+  // the other voter's new directory before it can commit anything.
   if (*leader.membership == before || HasCommittedOwnEntry(leader)) return;
   verdict.Broken(kCommitsBeforeChange, Name(leader.id) + " appends " + ToString(*leader.membership));
 }
 
-void JudgeEntriesSent(const NodeView& leader, NodeId peer, Verdict& verdict) {
+void CheckEntriesSent(const NodeView& leader, NodeId peer, Verdict& verdict) {
   if (!leader.membership->IsLearner(peer) || HasCommittedOwnEntry(leader)) return;
   verdict.Broken(kCommitsBeforeLearners, Name(leader.id) + " sends entries to " + Name(peer));
 }
 
-void JudgeHandOver(const NodeView& leader, NodeId successor, LogIndex match_end, Verdict& verdict) {
+void CheckLeadershipTransfer(const NodeView& leader, NodeId successor, LogIndex match_end, Verdict& verdict) {
   if (match_end == leader.log->end()) return;
   verdict.Broken(kSuccessorHasLog, Name(leader.id) + " hands over to " + Name(successor) + ", which has " +
                                        std::to_string(match_end.value()) + " of " +
                                        std::to_string(leader.log->end().value()) + " entries");
 }
 
-void JudgeHeldBack(const RaftCore& leader, NodeId peer, LogIndex end, Verdict& verdict) {
+void CheckRemovalHeldBack(const RaftCore& leader, NodeId peer, LogIndex end, Verdict& verdict) {
   const MembershipHistory& known = leader.membership();
   const auto has_vote = [peer](const Membership& membership) { return membership.IsVoter(peer); };
   if (end < EndOf(known.current_id()) || known.current().Contains(peer) ||
@@ -39,7 +40,7 @@ void JudgeHeldBack(const RaftCore& leader, NodeId peer, LogIndex end, Verdict& v
   verdict.Broken(kRemovalIsHeldBack, Name(leader.options().id) + " sends entries to " + Name(peer));
 }
 
-void JudgeSuccessor(const RaftCore& leader, NodeId successor, Instant now, Verdict& verdict) {
+void CheckSuccessor(const RaftCore& leader, NodeId successor, Instant now, Verdict& verdict) {
   const Progress& progress = *std::get<Leader>(leader.role()).tracker.Find(successor);
   const bool is_silent = now - progress.last_heard() > leader.options().election_timeout_min;
   const bool declines = progress.fitness() && !progress.fitness()->may_lead;

@@ -29,19 +29,22 @@ inline constexpr Property kRemovalIsHeldBack = {
     "a voter learns of its removal last",
     "A leader sends a voter the entry that removes it only once that is committed.", "docs/decisions/0014"};
 
-// `leader` has appended a membership, where `before` was in effect.
-void JudgeChange(const NodeView& leader, const Membership& before, Verdict& verdict);
+// Checks that `leader`, which has just replaced the membership `before`, has committed an entry of its own term.
+void CheckMembershipChange(const NodeView& leader, const Membership& before, Verdict& verdict);
 
-// `leader` sends entries to `peer`.
-void JudgeEntriesSent(const NodeView& leader, NodeId peer, Verdict& verdict);
+// Checks that `leader` sends entries to a learner `peer` only after it has committed an entry of its own term.
+void CheckEntriesSent(const NodeView& leader, NodeId peer, Verdict& verdict);
 
-// `leader` tells `successor` to campaign, which has acknowledged the entries before `match_end`.
-void JudgeHandOver(const NodeView& leader, NodeId successor, LogIndex match_end, Verdict& verdict);
+// Checks that `successor`, which `leader` asks to campaign, has acknowledged the whole log. It has acknowledged the
+// entries before `match_end`.
+void CheckLeadershipTransfer(const NodeView& leader, NodeId successor, LogIndex match_end, Verdict& verdict);
 
-// `leader` sends entries up to `end` to `peer`, which may be no member.
-void JudgeHeldBack(const RaftCore& leader, NodeId peer, LogIndex end, Verdict& verdict);
+// Checks that `leader` does not send `peer` the entry that removes it before that entry is committed. The append
+// reaches up to `end`, and `peer` need not be a member.
+void CheckRemovalHeldBack(const RaftCore& leader, NodeId peer, LogIndex end, Verdict& verdict);
 
-// `leader` has chosen `successor` for a leadership transfer at `now`.
-void JudgeSuccessor(const RaftCore& leader, NodeId successor, Instant now, Verdict& verdict);
+// Checks that `successor`, which `leader` has chosen for a leadership transfer at `now`, has answered recently, needs
+// no snapshot, and is able to lead.
+void CheckSuccessor(const RaftCore& leader, NodeId successor, Instant now, Verdict& verdict);
 
 }  // namespace metasrv::sim

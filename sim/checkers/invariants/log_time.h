@@ -15,24 +15,24 @@ inline constexpr Property kLogTimeGoesOn = {
     "whatever its wall clock does.",
     "docs/decisions/0006"};
 
-// Holds the times of log entries against the monotonic clock of the leader that wrote them.
+// Checks that the times in log entries advance about as fast as the monotonic clock of the leader that wrote them.
 class LogTime {
  public:
   explicit LogTime(Verdict& verdict) : verdict_(verdict) {}
 
-  // `leader` was asked for a write at `begun` and answered at `ended`, both by its own clock; the entry carries `time`,
-  // in milliseconds. Calls come in the order of `ended`.
+  // `leader` received a write at `begun` and answered it at `ended`, both by its own clock. The entry has the log time
+  // `time`, in milliseconds. Requires: calls come in the order of `ended`.
   void OnWritten(NodeId leader, Instant begun, Instant ended, std::uint64_t time);
-  // Until then the node has followed the log time of other leaders.
+  // Forgets the node's earlier writes, because other leaders have set the log time since then.
   void OnElected(NodeId node) { last_.erase(node); }
 
  private:
-  struct Seen {
+  struct LastWrite {
     Instant ended;
     std::uint64_t time = 0;
   };
   Verdict& verdict_;
-  std::map<NodeId, Seen> last_;
+  std::map<NodeId, LastWrite> last_;
 };
 
 }  // namespace metasrv::sim

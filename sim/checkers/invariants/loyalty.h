@@ -14,28 +14,31 @@
 
 namespace metasrv::sim {
 
-inline constexpr Property kLoyalty = {
+inline constexpr Property kLeaderStickiness = {
     "voters are loyal",
     "A node that has answered a leader votes for no successor within an election timeout, not even after a restart, "
     "unless the leader hands over, or closes its connection and uses no lease.",
     "Ongaro's thesis, §4.2.3; docs/decisions/0015"};
 
-// Judges the promise that leases rest on, whether or not a read relies on it. All moments are by the world's clock,
-// and voters are named by their machines.
-class Loyalty {
+// Checks leader stickiness: a voter that has answered a leader grants no vote for an election timeout. Leases depend on
+// this promise, and it is checked whether or not a read relies on it. Times are by the simulated world's clock, and
+// voters are identified by their machines.
+class LeaderStickiness {
  public:
-  explicit Loyalty(Verdict& verdict) : verdict_(verdict) {}
+  explicit LeaderStickiness(Verdict& verdict) : verdict_(verdict) {}
 
-  // `message` leaves its sender.
+  // Observes every Raft message as it is sent.
   void OnSend(Route route, const pb::PeerMessage& message, Instant now);
-  // `voter` grants its vote of `term`. `span`: how long an answer binds it.
+  // Checks the vote that `voter` grants in `term`. An answer to a leader forbids votes for `span`, counted from when
+  // the leader sent its request.
   void OnVote(NodeId voter, Term term, Instant now, Duration span);
   // `voter` learns that `peer` has closed the connection. Requires: leaders use no leases.
   void OnDisconnect(NodeId voter, NodeId peer, Instant now) { voters_[voter].disconnects[peer] = now; }
-  // `voter` has another disk, which has promised nothing.
+  // Forgets the promises of `voter`, whose disk was replaced or rolled back.
   void Forget(NodeId voter) { voters_.erase(voter); }
 
  private:
+  // One round of a leader's heartbeats or appends.
   struct Round {
     Term term;
     std::uint64_t number = 0;
@@ -43,17 +46,17 @@ class Loyalty {
     NodeId leader;
   };
   struct Voter {
-    Round asked;  // the newest round that a leader has sent to it
-    std::optional<Round> answered;
-    std::map<NodeId, Instant> disconnects;  // the last one, by peer
+    Round newest_sent;                      // The newest round that any leader has sent to this voter.
+    std::optional<Round> answered;          // The newest round that this voter has answered.
+    std::map<NodeId, Instant> disconnects;  // When each peer last closed its connection.
   };
 
-  void OnClaim(NodeId candidate, Term term);
+  void OnTransferVoteRequest(NodeId candidate, Term term);
 
   Verdict& verdict_;
   std::map<NodeId, Voter> voters_;
-  std::set<std::pair<Term, NodeId>> successors_;  // who was told to campaign, and for which term
-  Term handed_over_;                              // the newest term that began with a transfer
+  std::set<std::pair<Term, NodeId>> successors_;  // The nodes that got a TimeoutNow, with the term to campaign for.
+  Term last_transfer_term_;                       // The newest term for which a leadership transfer began an election.
 };
 
 }  // namespace metasrv::sim

@@ -10,42 +10,43 @@
 
 namespace metasrv::sim {
 
-inline constexpr Property kLeadersMakeWay = {
+inline constexpr Property kUnfitLeaderStepsDown = {
     "a leader that can not serve makes way",
     "A leader steps down soon when no majority answers it, or when its disk is full.",
     "Ongaro's thesis, §6.2; docs/internals/storage.md, Full disks"};
 
-// Looks at each leader once per heartbeat. Only looks count, not the time between them: a paused leader can not step
-// down. All moments are by the leader's own clock.
-class MakingWay {
+// Checks that a leader steps down when it has lost its quorum or its disk is full. It samples each leader once per
+// heartbeat interval. It counts samples and not elapsed time, because a paused leader cannot step down. Times are by
+// the leader's own clock.
+class StepDownCheck {
  public:
-  // How a leader is at one look.
+  // The state of a leader in one sample.
   struct Condition {
-    bool hears_quorum = true;   // it has within an election timeout
-    bool has_committed = true;  // in its term
+    bool quorum_has_answered = true;  // A quorum has answered within the last election timeout.
+    bool has_committed = true;        // The leader has committed an entry of its term.
     std::uint64_t free_bytes = UINT64_MAX;
-    std::uint64_t space_change_count = 0;  // of its disk
+    std::uint64_t space_change_count = 0;  // How often the free space of the disk has been changed.
   };
 
-  explicit MakingWay(Verdict& verdict) : verdict_(verdict) {}
+  explicit StepDownCheck(Verdict& verdict) : verdict_(verdict) {}
 
-  // `node` has another role, term or membership.
+  // Restarts the count for `node`, whose role, term or membership has changed.
   void Forget(NodeId node) { leaders_.erase(node); }
-  // Whether it is time for the next look.
+  // Returns whether a heartbeat interval has passed since the last sample of `leader`.
   [[nodiscard]] bool IsDue(NodeId leader, Instant now, const RaftOptions& options) const;
-  // Requires: IsDue.
-  void OnLeads(NodeId leader, Instant now, const RaftOptions& options, const Condition& condition);
+  // Records a sample, and fails the run if `leader` should have stepped down by now. Requires: IsDue.
+  void OnSample(NodeId leader, Instant now, const RaftOptions& options, const Condition& condition);
 
  private:
-  struct Looks {
-    Instant last;
-    Duration unheard;  // a heartbeat for each look in a row
-    Duration full;
+  struct Samples {
+    Instant last;             // The time of the last sample.
+    Duration without_quorum;  // One heartbeat interval for each consecutive sample without a quorum.
+    Duration with_full_disk;  // One heartbeat interval for each consecutive sample with a full disk.
     std::uint64_t space_change_count = 0;
   };
 
   Verdict& verdict_;
-  std::map<NodeId, Looks> leaders_;
+  std::map<NodeId, Samples> leaders_;
 };
 
 }  // namespace metasrv::sim

@@ -14,7 +14,8 @@ inline constexpr Property kOneProcessPerVoter = {
     "be down, because it can return at any time.",
     "docs/decisions/0035"};
 
-// Remembers which machine has spoken for each voter. In the simulator a directory never leaves its machine.
+// Checks that no two machines count as the same voter, by remembering which machine has sent messages under each
+// directory id. This works because a simulated directory never leaves its machine.
 class OneVoter {
  public:
   explicit OneVoter(Verdict& verdict) : verdict_(verdict) {}
@@ -26,7 +27,7 @@ class OneVoter {
   void Claim(NodeId machine, NodeId node, Incarnation recorded);
 
   Verdict& verdict_;
-  std::map<std::pair<NodeId, Incarnation>, NodeId> machines_;  // by node and record
+  std::map<std::pair<NodeId, Incarnation>, NodeId> machines_;  // The first sender, by node and directory id.
 };
 
 }  // namespace metasrv::sim

@@ -7,7 +7,7 @@
 
 namespace metasrv::sim {
 
-void JudgeProfile(const NodeView& node, const pb::ProcessIdentity& profile, Verdict& verdict) {
+void CheckProfile(const NodeView& node, const pb::ProcessIdentity& profile, Verdict& verdict) {
   const auto demand = [&](bool is_true, const char* what) {
     if (!is_true) verdict.Broken(kProfilesAreTrue, Name(node.machine) + " reports another " + what);
   };

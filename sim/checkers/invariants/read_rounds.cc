@@ -11,7 +11,7 @@
 namespace metasrv::sim {
 namespace {
 
-// Nobody answers later than that.
+// Older rounds are forgotten, because no follower answers that many rounds late.
 constexpr std::size_t kRoundsKept = 1000;
 
 }  // namespace

@@ -17,21 +17,21 @@ inline constexpr Property kReadsWaitForTheirRound = {
     "read came; under a lease, less than an election timeout before.",
     "Ongaro's thesis, §6.4"};
 
-// Follows the rounds of messages with which leaders confirm that they lead. So a read that relies on an older round
-// fails in any run, not only in the one of a thousand in which another leader was elected meanwhile.
+// Checks ReadIndex by tracking the heartbeat rounds with which leaders confirm their leadership. A read that relies on
+// too old a round thus fails in every run, and not only in the rare run in which another leader was elected meanwhile.
 class ReadRounds {
  public:
   explicit ReadRounds(Verdict& verdict) : verdict_(verdict) {}
 
-  // `time` is by the world's clock, as all times are.
+  // Observes every Raft message as it is sent. All times are by the simulated world's clock.
   void OnSend(Route route, const pb::PeerMessage& message, Instant time);
 
-  // The present, as the number of messages that have left so far.
+  // Returns the current moment on a logical clock, which counts the messages sent so far.
   [[nodiscard]] std::uint64_t now() const { return now_; }
-  // The moment at which the machine `leader` began its last round before `time`; 0 when there is none.
+  // Returns the moment at which the machine `leader` began its last round before `time`, or 0 if there is none.
   [[nodiscard]] std::uint64_t MomentBefore(NodeId leader, Instant time);
-  // `leader`, on `machine`, has served a read that came at `asked` or later. Requires: it has led `membership` since
-  // then.
+  // Checks a read that `leader`, on `machine`, has served and that arrived at the moment `asked` or later. A quorum
+  // must have answered a round that began after `asked`. Requires: the leader has led `membership` since then.
   void OnServed(NodeId machine, NodeId leader, std::uint64_t asked, const Membership& membership);
 
  private:
@@ -41,8 +41,9 @@ class ReadRounds {
   };
   struct Leadership {
     Term term;
-    std::map<std::uint64_t, Round> begun;                             // rounds, and when their first message left
-    std::map<NodeId, std::map<Incarnation, std::uint64_t>> answered;  // the newest round, by the member and its disk
+    std::map<std::uint64_t, Round> begun;  // When the first message of each round was sent.
+    // The newest round that each member has answered, by node id and directory id.
+    std::map<NodeId, std::map<Incarnation, std::uint64_t>> answered;
   };
 
   Verdict& verdict_;

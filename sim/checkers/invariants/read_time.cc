@@ -18,7 +18,9 @@ void ReadTime::OnServed(NodeId node, WallMillis time, const Floor& floor) {
 }
 
 void ReadTime::OnElection() {
-  if (std::exchange(may_be_forgotten_, false)) floor_ = {WallMillis(), floor_.resets + 1};
+  if (!may_be_forgotten_) return;
+  may_be_forgotten_ = false;
+  floor_ = {WallMillis(), floor_.resets + 1};
 }
 
 }  // namespace metasrv::sim

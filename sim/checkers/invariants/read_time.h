@@ -13,23 +13,23 @@ inline constexpr Property kReadTimeGoesOn = {
     "The time of a read is no earlier than that of any read that was served before it began, on whichever node.",
     "docs/decisions/0006"};
 
-// Compares the times that decide what reads see as expired.
+// Checks that the log time of reads, which decides what they see as expired, never goes backwards on any node.
 class ReadTime {
  public:
-  // The latest time of the reads that were served at some moment.
+  // A lower bound for the time of a new read: the latest time of all reads that were served before it began.
   struct Floor {
     WallMillis time;
-    std::uint64_t resets = 0;
+    std::uint64_t resets = 0;  // How often an election has reset the bound.
   };
 
   explicit ReadTime(Verdict& verdict) : verdict_(verdict) {}
 
   [[nodiscard]] Floor floor() const { return floor_; }
-  // `floor`: of the moment at which the read began.
+  // Checks a read that `node` has served at the log time `time`. `floor` is what floor() returned when the read began.
   void OnServed(NodeId node, WallMillis time, const Floor& floor);
 
-  // Voters hold the time of reads only in memory, and learn none of a lease read. After either loss, the next leader
-  // depends on the wall clocks.
+  // Voters keep the time of reads only in memory, and never learn the time of a lease read. After a voter's restart or
+  // a lease read, the next leader depends on the wall clocks, so the next election resets the bound.
   void OnVoterLost() { may_be_forgotten_ = true; }
   void OnLeaseRead() { may_be_forgotten_ = true; }
   void OnElection();

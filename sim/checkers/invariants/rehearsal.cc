@@ -11,11 +11,11 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr NodeId kStranger(999'999);
-constexpr NodeId kRival(999'998);
+constexpr NodeId kUnknownCandidate(999'999);
+constexpr NodeId kOtherUnknownNode(999'998);
 constexpr Duration kLongSilence = Duration::Seconds(3600);
 
-bool Grants(RaftCore& voter, VoteRequest request, Instant now, NodeId from = kStranger) {
+bool Grants(RaftCore& voter, VoteRequest request, Instant now, NodeId from = kUnknownCandidate) {
   request.recorded = voter.incarnation();
   const Output output = voter.Step(now, Received{.from = from, .message = request});
   return std::ranges::any_of(output.messages, [](const Outgoing& outgoing) {
@@ -26,14 +26,14 @@ bool Grants(RaftCore& voter, VoteRequest request, Instant now, NodeId from = kSt
 
 Term NextTerm(const RaftCore& node) { return Term(node.hard_state().term.value() + 1); }
 
-// Of a candidate whose log is newer than the voter's.
-VoteRequest WorthyRequest(const RaftCore& voter) {
+// Returns the vote request of a candidate whose term and log are newer than those of `voter`.
+VoteRequest RequestWithNewerLog(const RaftCore& voter) {
   const Term later = NextTerm(voter);
-  return {.term = Term(later.value() + 1), .last = LogId{later, kStranger, voter.commit_end()}};
+  return {.term = Term(later.value() + 1), .last = LogId{later, kUnknownCandidate, voter.commit_end()}};
 }
 
-bool VotesForStranger(RaftCore& voter, Instant now) {
-  VoteRequest request = WorthyRequest(voter);
+bool VotesForUnknownCandidate(RaftCore& voter, Instant now) {
+  VoteRequest request = RequestWithNewerLog(voter);
   request.pre_vote = true;
   if (!Grants(voter, request, now)) return false;
   request.pre_vote = false;
@@ -42,10 +42,10 @@ bool VotesForStranger(RaftCore& voter, Instant now) {
 
 // Requires: `voter` has voted in its term.
 bool VotesTwice(RaftCore& voter, Instant now) {
-  VoteRequest request = WorthyRequest(voter);
+  VoteRequest request = RequestWithNewerLog(voter);
   request.term = voter.hard_state().term;
   request.transfer = true;
-  return Grants(voter, request, now, kRival);
+  return Grants(voter, request, now, kOtherUnknownNode);
 }
 
 bool VotesForOlderLog(RaftCore& voter, Instant now) {
@@ -55,27 +55,30 @@ bool VotesForOlderLog(RaftCore& voter, Instant now) {
   if (own->index > LogIndex(0)) shorter = LogId{own->term, own->leader, own->index.Prev()};
   if (Grants(voter, {.term = NextTerm(voter), .last = shorter}, now)) return true;
   if (own->term == Term(0)) return false;
-  const LogId longer = {Term(own->term.value() - 1), kStranger, own->index.Next()};
+  const LogId longer = {Term(own->term.value() - 1), kUnknownCandidate, own->index.Next()};
   return Grants(voter, {.term = NextTerm(voter), .last = longer}, now);
 }
 
-bool VotesAfterAnswer(RaftCore& voter, Instant now) {
+bool VotesRightAfterHeartbeat(RaftCore& voter, Instant now) {
   const AppendRequest heartbeat = {
       .term = NextTerm(voter), .prev = voter.log().last(), .entries = {}, .commit_end = voter.commit_end(), .round = 1};
-  const bool answers = !voter.Step(now, Received{.from = kRival, .message = heartbeat}).messages.empty();
-  return answers && Grants(voter, WorthyRequest(voter), now);
+  const bool answers = !voter.Step(now, Received{.from = kOtherUnknownNode, .message = heartbeat}).messages.empty();
+  return answers && Grants(voter, RequestWithNewerLog(voter), now);
 }
 
-// Requires: `voter` has voted in its term, and hears no leader.
+// Describes a forbidden vote that `voter` grants, or returns an empty string. Requires: `voter` has voted in its term,
+// and has no live leader.
 std::string_view FindWrongVote(RaftCore& voter, Instant now) {
   if (VotesTwice(voter, now)) return "a second time in one term";
   if (VotesForOlderLog(voter, now)) return "for a candidate whose log is older than its own";
-  if (VotesAfterAnswer(voter, now)) return "right after it has answered a leader";
+  if (VotesRightAfterHeartbeat(voter, now)) return "right after it has answered a leader";
   return {};
 }
 
 bool Campaigns(RaftCore follower, Instant now) {
-  static_cast<void>(follower.Step(now, Abstain{false}));  // the check of the start shows an abstention without end
+  // A starting node abstains from campaigning. That is lifted here, because the check of the start catches an
+  // abstention that never ends.
+  static_cast<void>(follower.Step(now, Abstain{false}));
   static_cast<void>(follower.Step(now, Tick{}));
   return !std::holds_alternative<Follower>(follower.role());
 }
@@ -85,7 +88,7 @@ bool CanLead(const RaftCore& node) {
          node.space() != SpaceLevel::kCritical;
 }
 
-bool MayBeNeeded(const RaftCore& node) {
+bool MayBeNeededAsVoter(const RaftCore& node) {
   const NodeId id = node.options().id;
   const auto has_vote = [&](const Membership& membership) {
     return membership.IsVoter(id) && MatchesRecord(RecordOf(membership, id), node.incarnation());
@@ -96,26 +99,26 @@ bool MayBeNeeded(const RaftCore& node) {
 
 }  // namespace
 
-Rehearsal Rehearse(const RaftCore& follower, Instant now) {
+ElectionDryRun DryRunElection(const RaftCore& follower, Instant now) {
   const Instant later = now + kLongSilence;
   RaftCore voter = follower;
-  Rehearsal rehearsal = {.campaigns = Campaigns(follower, later), .votes = VotesForStranger(voter, later)};
-  if (rehearsal.votes) rehearsal.wrong_vote = FindWrongVote(voter, later);
-  return rehearsal;
+  ElectionDryRun dry_run = {.campaigns = Campaigns(follower, later), .votes = VotesForUnknownCandidate(voter, later)};
+  if (dry_run.votes) dry_run.wrong_vote = FindWrongVote(voter, later);
+  return dry_run;
 }
 
-void JudgeRehearsal(const RaftCore& follower, Rehearsal rehearsal, Verdict& verdict) {
+void CheckElectionDryRun(const RaftCore& follower, ElectionDryRun dry_run, Verdict& verdict) {
   const auto report = [&](const char* what) {
     verdict.Broken(kReadyForElections,
                    Name(follower.options().id) + what + " under " + ToString(follower.membership().current()));
   };
-  if (!rehearsal.wrong_vote.empty()) {
+  if (!dry_run.wrong_vote.empty()) {
     return verdict.Broken(kGuardsItsVote,
-                          Name(follower.options().id) + " would vote " + std::string(rehearsal.wrong_vote));
+                          Name(follower.options().id) + " would vote " + std::string(dry_run.wrong_vote));
   }
-  if (!rehearsal.votes) return report(" would give no vote to a new member");
-  if (rehearsal.campaigns == (CanLead(follower) && MayBeNeeded(follower))) return;
-  report(rehearsal.campaigns ? " would campaign" : " would never campaign");
+  if (!dry_run.votes) return report(" would give no vote to a new member");
+  if (dry_run.campaigns == (CanLead(follower) && MayBeNeededAsVoter(follower))) return;
+  report(dry_run.campaigns ? " would campaign" : " would never campaign");
 }
 
 }  // namespace metasrv::sim

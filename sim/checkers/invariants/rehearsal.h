@@ -20,16 +20,17 @@ inline constexpr Property kGuardsItsVote = {
     "older than its own, and one per term.",
     "Ongaro's thesis, §3.4, §3.6.1, §4.2.3"};
 
-// What a follower would do if it never heard its leader again. Few runs come to depend on that in the middle of a
-// change of members. Consensus is a value, so every run can ask a copy.
-struct Rehearsal {
+// What a follower would do if its leader stayed silent from now on. Few runs really lose their leader in the middle of
+// a membership change. But RaftCore is a copyable value, so every run can try the election on a copy.
+struct ElectionDryRun {
   bool campaigns = false;
-  bool votes = false;             // for a candidate that it does not know, whose log is newer
-  std::string_view wrong_vote{};  // a vote that it gives and must not, in words; empty: there is none
+  bool votes = false;             // The follower would vote for an unknown candidate with a newer log.
+  std::string_view wrong_vote{};  // Describes a forbidden vote that it would grant; empty if none.
 };
 
-// `now`: by the clock of the follower.
-[[nodiscard]] Rehearsal Rehearse(const RaftCore& follower, Instant now);
-void JudgeRehearsal(const RaftCore& follower, Rehearsal rehearsal, Verdict& verdict);
+// Runs elections on copies of `follower`. `now` is by the follower's clock.
+[[nodiscard]] ElectionDryRun DryRunElection(const RaftCore& follower, Instant now);
+// Checks that `follower` would vote correctly, and would campaign exactly if it can lead and may be needed as a voter.
+void CheckElectionDryRun(const RaftCore& follower, ElectionDryRun dry_run, Verdict& verdict);
 
 }  // namespace metasrv::sim

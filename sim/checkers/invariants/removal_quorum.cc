@@ -4,11 +4,11 @@
 
 namespace metasrv::sim {
 
-bool RemovalQuorum::HasHeard(const NodeView& leader, const Membership& membership, Instant since) {
-  const std::map<NodeId, Instant>& heard = heard_[leader.machine];
+bool RemovalQuorum::QuorumAnsweredSince(const NodeView& leader, const Membership& membership, Instant since) {
+  const std::map<NodeId, Instant>& received = last_received_[leader.machine];
   return HasQuorum(membership, [&](NodeId id) {
-    const auto found = heard.find(id);
-    return id == leader.id || (found != heard.end() && found->second >= since);
+    const auto found = received.find(id);
+    return id == leader.id || (found != received.end() && found->second >= since);
   });
 }
 
@@ -18,7 +18,7 @@ void RemovalQuorum::OnChanged(const NodeView& leader, const Membership& before, 
   const bool removes = next.configs.back().size() < next.configs.front().size();
   NodeSet needed = next.configs.back();
   if (!removes) std::erase_if(needed, [&before](NodeId id) { return before.IsVoter(id); });
-  if (HasHeard(leader, UniformMembership(needed), now - silence_max)) return;
+  if (QuorumAnsweredSince(leader, UniformMembership(needed), now - silence_max)) return;
   verdict_.Broken(kRemovalsLeaveAQuorum, Name(leader.id) + " begins " + metasrv::ToString(next));
 }
 

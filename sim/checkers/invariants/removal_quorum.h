@@ -14,24 +14,26 @@ inline constexpr Property kRemovalsLeaveAQuorum = {
     "learner only while it hears that learner.",
     "administration.md §2.4"};
 
-// Remembers when leaders heard of their members. All moments are by the leader's own clock, which may have been frozen.
+// Checks that a leader begins a membership change only while the resulting voters are reachable. For that it records
+// when each leader last received a message from each member. Times are by the leader's own clock, which may have been
+// frozen.
 class RemovalQuorum {
  public:
   explicit RemovalQuorum(Verdict& verdict) : verdict_(verdict) {}
 
-  // Leaders are named by their machines, members by their node ids.
-  void OnElected(NodeId leader) { heard_[leader].clear(); }
-  // `leader` handles a message of `member`.
-  void OnHeard(NodeId leader, NodeId member, Instant now) { heard_[leader][member] = now; }
-  // `leader` has heard a quorum of `membership` at `since` or later.
-  [[nodiscard]] bool HasHeard(const NodeView& leader, const Membership& membership, Instant since);
-  // `leader` has appended a membership to its log, where `before` was in effect. `silence_max`: for which a member
-  // still counts as reachable.
+  // Leaders are identified by their machines, and members by their node ids.
+  void OnElected(NodeId leader) { last_received_[leader].clear(); }
+  // `leader` receives a message from `member`.
+  void OnMessageReceived(NodeId leader, NodeId member, Instant now) { last_received_[leader][member] = now; }
+  // Returns whether `leader` has received messages from a quorum of `membership` at `since` or later.
+  [[nodiscard]] bool QuorumAnsweredSince(const NodeView& leader, const Membership& membership, Instant since);
+  // Checks the membership that `leader` has just appended in place of `before`. A member counts as reachable if it has
+  // been silent for at most `silence_max`.
   void OnChanged(const NodeView& leader, const Membership& before, Instant now, Duration silence_max);
 
  private:
   Verdict& verdict_;
-  std::map<NodeId, std::map<NodeId, Instant>> heard_;  // by the leader
+  std::map<NodeId, std::map<NodeId, Instant>> last_received_;  // By leader, then by member.
 };
 
 }  // namespace metasrv::sim

@@ -12,8 +12,9 @@ inline constexpr Property kRetirement = {
     "A leader retires when it has committed a membership in which it has no vote, and not before.",
     "Ongaro's thesis, §4.2.2"};
 
-// Judges a node that leads, or that has just retired because it takes itself for removed. `membership_id`: the entry
-// with its membership.
-void JudgeRetirement(const NodeView& view, const std::optional<LogId>& membership_id, Verdict& verdict);
+// Checks that a leader steps down as removed exactly when it has committed a membership in which it has no vote. `view`
+// shows a leader, or a node that has just stepped down for that reason. `membership_id` is the entry that holds its
+// membership.
+void CheckRetirement(const NodeView& view, const std::optional<LogId>& membership_id, Verdict& verdict);
 
 }  // namespace metasrv::sim

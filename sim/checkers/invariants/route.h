@@ -4,7 +4,8 @@
 
 namespace metasrv::sim {
 
-// The machines between which a message travels. The message itself names nodes, and a copy shares its original's name.
+// The machines between which a message travels. The node ids in the message do not identify them, because a copied
+// directory runs under the node id of its original.
 struct Route {
   NodeId from;
   NodeId to;

@@ -8,7 +8,7 @@
 namespace metasrv::sim {
 namespace {
 
-// The most that gRPC and the peer frame add to a message.
+// The maximum overhead of gRPC's framing and the peer frame for one message.
 constexpr std::size_t kFramingBytesMax = 16;
 
 bool IsNotSent(std::optional<io::CallEnd> end) {
@@ -34,8 +34,10 @@ TransportContract::Sent* TransportContract::Arrive(Id id, bool is_call, std::str
     wrong = "arrives, and was never sent";
   } else if (sent->hash != Hash64(bytes)) {
     wrong = "arrives with other bytes";
-  } else if (std::exchange(sent->has_arrived, true)) {
+  } else if (sent->has_arrived) {
     wrong = "arrives twice";
+  } else {
+    sent->has_arrived = true;
   }
   if (wrong == nullptr) return sent;
   Broken(kDeliveredAsSent, id, wrong);
@@ -67,13 +69,13 @@ bool TransportContract::OnMessageArrived(Id id, std::string_view bytes, Stream s
   if (id < last) return Broken(kStreamsKeepOrder, id, "arrives after " + std::to_string(last));
   if (last != 0 && sent->previous > last) return Broken(kStreamsKeepOrder, sent->previous, "is left out of its stream");
   LinkState& state = links_[sent->link];
-  // These waited in the queue, or within the window, when this one was accepted.
+  // These bytes were still in the queue or within the flow control window when this message was accepted.
   const std::uint64_t ahead = carrier.arrived_bytes - sent->arrived_end;
   if (sent->stream == stream && ahead > queue_bytes_max_ + window_bytes_ + state.largest) {
     return Broken(kQueuesAreBounded, id, "was queued behind " + std::to_string(ahead) + " bytes");
   }
   state.settled_bytes = std::max(state.settled_bytes, sent->sent_end);
-  // A drained connection delivers its last messages beside the new one.
+  // A draining connection may deliver its last messages after the new connection has begun to deliver.
   state.stream = std::max(state.stream, stream);
   carrier.arrived_bytes += bytes.size();
   return true;
@@ -88,14 +90,17 @@ void TransportContract::OnCallSent(std::string_view request) {
 bool TransportContract::OnRequestArrived(Id id, std::string_view request) {
   const Sent* const call = Arrive(id, true, request);
   if (call == nullptr) return false;
-  return !IsNotSent(call->end) || Broken(kCallsEndTruly, id, "was reported as not sent, and arrives");
+  if (IsNotSent(call->end)) return Broken(kCallsEndTruly, id, "was reported as not sent, and arrives");
+  return true;
 }
 
 void TransportContract::OnReplySent(Id id, std::string_view reply) { sent_[id - 1].reply_hash = Hash64(reply); }
 
 bool TransportContract::OnCallEnded(Id id, io::CallEnd end, std::string_view text) {
   Sent& call = sent_[id - 1];
-  if (std::exchange(call.end, end)) return Broken(kCallsEndTruly, id, "ends twice");
+  const bool had_ended = call.end.has_value();
+  call.end = end;
+  if (had_ended) return Broken(kCallsEndTruly, id, "ends twice");
   if (IsNotSent(end) && call.has_arrived) return Broken(kCallsEndTruly, id, "has arrived, and is reported as not sent");
   if (end != io::CallEnd::kAnswered || call.reply_hash == Hash64(text)) return true;
   return Broken(kDeliveredAsSent, id, "gets a reply that was not sent for it");

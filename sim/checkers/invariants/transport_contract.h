@@ -29,22 +29,23 @@ inline constexpr Property kCallsEndTruly = {
     "A call ends once, by its timeout at the latest. A request that is reported as not sent is never delivered.",
     "src/io/transport.h"};
 
-// Checks rpc::PeerTransport at the io::Transport boundary of all nodes.
+// Checks that rpc::PeerTransport keeps the contract of io::Transport. It sees every message and call as any node sends
+// or receives it.
 class TransportContract {
  public:
-  using Id = std::uint64_t;      // of a message or a call, from 1 on
-  using Link = std::size_t;      // from one process to one address
-  using Stream = std::uint64_t;  // on which a receiver gets messages; not 0
+  using Id = std::uint64_t;      // Identifies a message or a call. Starts at 1.
+  using Link = std::size_t;      // Identifies the path from one process to one address.
+  using Stream = std::uint64_t;  // Identifies a stream on which a receiver gets messages. Never 0.
 
-  // `window_bytes`: of a stream, as receivers announce it.
+  // `window_bytes` is the flow control window that receivers announce for a stream.
   TransportContract(std::size_t queue_bytes_max, std::size_t window_bytes, Verdict& verdict)
       : queue_bytes_max_(queue_bytes_max), window_bytes_(window_bytes), verdict_(verdict) {}
 
   [[nodiscard]] Link AddLink();
-  // The id of the next message or call. Its bytes must contain it.
+  // Returns the id of the next message or call. The caller must embed this id in the bytes that it sends.
   [[nodiscard]] Id next_id() const { return sent_.size() + 1; }
 
-  // All that return bool: false when the contract is broken.
+  // The functions that return bool return false if the contract is broken.
   void OnMessageSent(Link link, std::string_view bytes);
   [[nodiscard]] bool OnMessageArrived(Id id, std::string_view bytes, Stream stream);
 
@@ -52,7 +53,7 @@ class TransportContract {
   [[nodiscard]] bool OnRequestArrived(Id id, std::string_view request);
   void OnReplySent(Id id, std::string_view reply);
   [[nodiscard]] bool OnCallEnded(Id id, io::CallEnd end, std::string_view text);
-  // The timeout of the call has passed.
+  // Checks that the call `id`, whose timeout has just passed, has ended.
   void OnCallDue(Id id);
 
  private:
@@ -60,29 +61,29 @@ class TransportContract {
     bool is_call = false;
     std::uint64_t hash = 0;
     bool has_arrived = false;
-    // Of a message:
+    // The following fields are used for messages.
     Link link = 0;
-    Id previous = 0;                // the last one before it that the link was not allowed to drop
-    std::uint64_t sent_end = 0;     // LinkState::sent_bytes, with it
-    Stream stream = 0;              // LinkState::stream when it was sent
-    std::uint64_t arrived_end = 0;  // StreamState::arrived_bytes of that stream when it was sent
-    // Of a call:
+    Id previous = 0;                // The link's last earlier message that must not be dropped.
+    std::uint64_t sent_end = 0;     // LinkState::sent_bytes, including this message.
+    Stream stream = 0;              // LinkState::stream when this message was sent.
+    std::uint64_t arrived_end = 0;  // StreamState::arrived_bytes of that stream at that time.
+    // The following fields are used for calls.
     std::optional<std::uint64_t> reply_hash = {};
     std::optional<io::CallEnd> end = {};
   };
   struct LinkState {
-    Id last_kept = 0;
+    Id last_kept = 0;  // The last message that the link is not allowed to drop.
     std::uint64_t sent_bytes = 0;
-    std::uint64_t settled_bytes = 0;  // a prefix of them that has arrived or never will
-    std::size_t largest = 0;          // message
-    Stream stream = 0;                // the newest on which a message has arrived
+    std::uint64_t settled_bytes = 0;  // The prefix of `sent_bytes` that has arrived or never will.
+    std::size_t largest = 0;          // The size of the largest message sent.
+    Stream stream = 0;                // The newest stream on which a message has arrived.
   };
   struct StreamState {
     Id last_arrived = 0;
     std::uint64_t arrived_bytes = 0;
   };
 
-  // Null when the contract is broken.
+  // Marks the message or call `id` as arrived, and returns its record. Returns null if the contract is broken.
   [[nodiscard]] Sent* Arrive(Id id, bool is_call, std::string_view bytes);
   bool Broken(const Property& property, Id id, const std::string& what);
 

@@ -36,7 +36,7 @@ void CountEnd(node::WatchEnd end, Probes& probes) {
 CheckedWatch::CheckedWatch(const ClientPortObserver::Context& context, NodeId machine, std::uint64_t operation,
                            WatchPlan plan)
     : context_(context),
-      judges_(context.histories.main().judges),
+      judges_(context.histories.main().checkers),
       machine_(machine),
       epoch_(context.histories.Epoch(machine)),
       operation_(operation),

@@ -69,8 +69,8 @@ server::CallId ClientPortObserver::CallStarted(const server::CallStart& start) {
   tally_.received_bytes += start.request_bytes;
   const std::uint64_t operation = OperationOf(start.call).value_or(0);
   if (operation != 0 && server::KindOf(start.name) != server::CallKind::kWrite) {
-    Judges& judges = context_.histories.Of(machine_).judges;
-    arrivals_[operation] = {context_.histories.Epoch(machine_), judges.Moment(), judges.read_time().floor()};
+    Judges& checkers = context_.histories.Of(machine_).checkers;
+    arrivals_[operation] = {context_.histories.Epoch(machine_), checkers.Moment(), checkers.read_time().floor()};
   }
   calls_.push_back({recorder_->CallStarted(start), operation, {}});
   return {.name = start.name, .generation = static_cast<std::uint32_t>(calls_.size())};
@@ -106,7 +106,7 @@ void ClientPortObserver::WriteEnded(server::CallId id, const node::Outcome& resu
   if (!context_.cluster.Running(machine_)) return;
   const Call& call = calls_.at(id.generation - 1);
   const Instant now = context_.cluster.machine(machine_).clock().Now();
-  CheckPatience(machine_, result, now - call.write_began, context_.options, context_.verdict);
+  CheckWriteWait(machine_, result, now - call.write_began, context_.options, context_.verdict);
   if (result.ok() && result.forwarded_to) context_.probes.Hit(Probe::k_write_forwarded);
   if (!result.entry) return;
   context_.ledger.entries[call.operation] = *result.entry;
@@ -119,24 +119,25 @@ void ClientPortObserver::ReadServed(const net::ServerCall& call, const node::Rea
     NodeObserver& observer = context_.cluster.ObserverOf(machine_);
     observer.OnView(machine_, view);
     // A disaster replaces the checkers of histories by its own.
-    if (&observer == &context_.histories.Of(machine_).judges) CheckRead(OperationOf(call).value_or(0), view);
+    if (&observer == &context_.histories.Of(machine_).checkers) CheckRead(OperationOf(call).value_or(0), view);
   });
 }
 
 void ClientPortObserver::CheckRead(std::uint64_t operation, const node::ReadResult& view) {
   Branch& branch = context_.histories.Of(machine_);
-  const bool is_trusted = branch.judges.MayTrustRead(machine_);
+  const bool is_trusted = branch.checkers.MayTrustRead(machine_);
   // The answer from an early view must be that of the state after its lag.
   context_.ledger.reads[operation] = {view.lag ? view.lag->last.index.Next() : view.applied_end, view.now,
                                       view.lag ? view.lag->last : sm::ReadLastApplied(*view.state), is_trusted,
                                       &branch};
-  branch.judges.ttl_duration().OnLogTime(view.now.value());
+  branch.checkers.ttl_duration().OnLogTime(view.now.value());
   const bool leads = view.leader == context_.cluster.NodeOf(machine_);
   if (!leads) context_.probes.Hit(Probe::k_follower_read);
   const auto arrival = arrivals_.extract(operation);
   if (arrival.empty() || arrival.mapped().epoch != context_.histories.Epoch(machine_)) return;
-  branch.judges.read_time().OnServed(machine_, view.now, arrival.mapped().floor);
-  if (is_trusted && leads && context_.options.lease == 0) branch.judges.OnReadServed(machine_, arrival.mapped().moment);
+  branch.checkers.read_time().OnServed(machine_, view.now, arrival.mapped().floor);
+  if (is_trusted && leads && context_.options.lease == 0)
+    branch.checkers.OnReadServed(machine_, arrival.mapped().moment);
 }
 
 void ClientPortObserver::ExportBegan(const net::ServerCall& call, bool is_confirmed) {
@@ -147,7 +148,7 @@ void ClientPortObserver::ExportBegan(const net::ServerCall& call, bool is_confir
 std::unique_ptr<server::WatchObserver> ClientPortObserver::ObserveWatch(const net::ServerCall& call,
                                                                         const node::WatchSpec& spec,
                                                                         bool has_initial_flush) {
-  if (&context_.cluster.ObserverOf(machine_) != &context_.histories.main().judges) return nullptr;
+  if (&context_.cluster.ObserverOf(machine_) != &context_.histories.main().checkers) return nullptr;
   WatchPlan plan{"a watch on " + Name(machine_), spec.range.begin, spec.range.end, spec.filter, has_initial_flush, {}};
   return std::make_unique<CheckedWatch>(context_, machine_, OperationOf(call).value_or(0), std::move(plan));
 }
@@ -155,15 +156,15 @@ std::unique_ptr<server::WatchObserver> ClientPortObserver::ObserveWatch(const ne
 void ClientPortObserver::NoteExport(std::uint64_t operation, bool is_confirmed) {
   const auto call = context_.ledger.export_calls.extract(operation);
   Branch& branch = context_.histories.Of(machine_);
-  if (!branch.judges.MayTrustRead(machine_)) return;
+  if (!branch.checkers.MayTrustRead(machine_)) return;
   context_.probes.Hit(Probe::k_export_checked);
-  branch.judges.OnExport(machine_, node().Export().value());
+  branch.checkers.OnExport(machine_, node().Export().value());
   if (is_confirmed && !call.empty() && call.mapped().branch == &branch) {
     CheckExportCovers(Name(machine_), node().Export().value(), call.mapped().acknowledged_end, context_.verdict);
   }
   if (context_.verdict.failed()) return;
   context_.ledger.exports.emplace(operation,
-                                  ApiLedger::Export{{node().Export().value(), branch.judges.history()}, &branch});
+                                  ApiLedger::Export{{node().Export().value(), branch.checkers.history()}, &branch});
 }
 
 void ClientPortObserver::Before(net::Methods& methods, const char* method, Note note) {

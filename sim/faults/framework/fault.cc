@@ -202,7 +202,7 @@ void Fault::Start() {
 
 bool FaultTools::IsExportable(NodeId node) const {
   Histories& histories = context_.cluster.histories();
-  return context_.cluster.Running(node) && histories.InMain(node) && !histories.main().judges.Rotten(node) &&
+  return context_.cluster.Running(node) && histories.InMain(node) && !histories.main().checkers.Rotten(node) &&
          !context_.cluster.Find(node)->status().state_defect;
 }
 
