@@ -1,1 +1,1 @@
-"""The scripts that measure the simulator import its folders `coverage` and `mutants`."""
+"""Makes `sim` a package, so that the scripts that measure the simulator can import `sim.coverage` and `sim.mutants`."""

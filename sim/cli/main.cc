@@ -123,7 +123,7 @@ bool TakeValue(std::string_view name, const std::string& value, Flags& flags) {
 
 // The file may say which run its decisions are for.
 std::expected<void, std::string> TakeSchedule(Flags& flags) {
-  ASSIGN_OR_RETURN(auto situation, ReadSituation(flags.plan.schedule));
+  ASSIGN_OR_RETURN(auto situation, ReadSavedRun(flags.plan.schedule));
   flags.schedule = std::move(situation.schedule);
   if (flags.seed || situation.seed == 0) return {};
   flags.seed = situation.seed;
@@ -234,7 +234,7 @@ int ShrinkOne(const Flags& flags) {
     return 0;
   }
   const std::string path = flags.record.empty() ? "seed-" + std::to_string(*flags.seed) + ".schedule" : flags.record;
-  std::ofstream(path) << FormatSituation(smallest, result.property);
+  std::ofstream(path) << FormatSavedRun(smallest, result.property);
   std::printf("after %llu runs, still \"%s\", with %zu options changed and %zu chances that come true\n",
               static_cast<unsigned long long>(result.runs), result.property.c_str(), smallest.overrides.size(),
               smallest.schedule.decisions.size());
@@ -288,10 +288,11 @@ int RunSweep(const Flags& flags) {
   }
   // The bounds hold only for the options that the seeds draw.
   const RecoveryTimes times(result.recoveries);
-  if (!flags.plan.overrides.empty() || !flags.plan.schedule.empty() || times.Excess().empty())
+  if (!flags.plan.overrides.empty() || !flags.plan.schedule.empty() || times.FindExceededBound().empty())
     return WorstOf(result.failures);
   std::printf("failed: recovery is too slow, because %s; the next line replays the slowest seed\nreplay: %s\n",
-              times.Excess().c_str(), ReplayCommand(DeriveOptions(times.slowest().seed), MutantFlag(flags)).c_str());
+              times.FindExceededBound().c_str(),
+              ReplayCommand(DeriveOptions(times.slowest().seed), MutantFlag(flags)).c_str());
   return result.failures.empty() ? static_cast<int>(FailureClass::kLiveness) : WorstOf(result.failures);
 }
 

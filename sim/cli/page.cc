@@ -17,6 +17,7 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
+// JavaScript represents integers exactly only below this value, so larger ones are sent as strings.
 constexpr std::uint64_t kExactInJavaScript = std::uint64_t{1} << 53U;
 
 const char* NameOf(io::MarkKind kind) {
@@ -54,7 +55,7 @@ Json MarkJson(const io::Mark& mark) {
 
 Json NodeJson(const std::optional<NodeId>& node) { return node ? Json(node->value()) : Json("–"); }
 
-// Time, event and node; then, unless the node is down, the page's COLUMNS.
+// Encodes time, event and node. Unless the node is down, an array with the page's COLUMNS follows.
 Json StateJson(const StateChange& change) {
   Json json = Json::array({change.when.micros(), change.event, change.node.value()});
   if (!change.state) return json;
@@ -67,7 +68,7 @@ Json StateJson(const StateChange& change) {
 }
 
 struct Page {
-  const SavedRun& situation;
+  const SavedRun& saved_run;
   const RunOptions& options;
   std::string mutant;
   bool is_live;
@@ -75,7 +76,7 @@ struct Page {
 
 std::string RunJson(const Page& page, const Picture& picture, const Json& failure) {
   const auto& [marks, states] = picture;
-  const auto& [seed, overrides, schedule] = page.situation;
+  const auto& [seed, overrides, schedule] = page.saved_run;
   Json json = {{"seed", std::to_string(seed)}, {"clients", page.options.clients}, {"sets", overrides}};
   json["line"] = RegressionLine(seed, overrides);
   json["command"] = ReplayCommand(page.options, page.mutant);
@@ -89,8 +90,8 @@ std::string RunJson(const Page& page, const Picture& picture, const Json& failur
   return json.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
-// When a waiting node last applied an entry, in microseconds. A node that did so within the last second only waits for
-// a write in flight. Null if no other node waits.
+// Returns when a stalled node last applied an entry, in microseconds, or null if no node is stalled. A node that
+// applied an entry within the last second is ignored, because it only waits for a write in flight.
 Json StallJson(const RunResult& result) {
   std::optional<Instant> stall;
   for (const Wait& wait : result.waits) {
@@ -115,22 +116,22 @@ void WriteAll(int file, const std::string& text) {
   }
 }
 
-// Of the process that runs.
-const Page* page_under_way = nullptr;
-int output = -1;
+// The child process keeps its page and its pipe here, so that OnCheckFailed can report a crash.
+const Page* current_page = nullptr;
+int output_fd = -1;
 
 void OnCheckFailed(std::string_view message) {
   const Json failure = {{"property", kNoCrash.name}, {"sentence", kNoCrash.sentence}, {"detail", message}};
-  WriteAll(output, RunJson(*page_under_way, PictureOfRunUnderWay(), failure));
+  WriteAll(output_fd, RunJson(*current_page, PictureOfRunUnderWay(), failure));
   std::_Exit(0);
 }
 
 [[noreturn]] void RunAndWrite(const Page& page, int file) {
-  page_under_way = &page;
-  output = file;
+  current_page = &page;
+  output_fd = file;
   SetCheckFailureHook(OnCheckFailed);
   RunExtras extras;
-  extras.schedule = page.situation.schedule;
+  extras.schedule = page.saved_run.schedule;
   extras.picture = true;
   const RunResult result = Run(page.options, extras);
   Json failure;
@@ -147,9 +148,9 @@ void OnCheckFailed(std::string_view message) {
 
 }  // namespace
 
-std::expected<std::string, std::string> RunForPage(const SavedRun& situation, const std::string& mutant, bool is_live) {
-  ASSIGN_OR_RETURN(const RunOptions options, OptionsOf(situation));
-  const Page page{situation, options, mutant.empty() ? "" : " --mutant " + mutant, is_live};
+std::expected<std::string, std::string> RunForPage(const SavedRun& saved_run, const std::string& mutant, bool is_live) {
+  ASSIGN_OR_RETURN(const RunOptions options, OptionsOf(saved_run));
+  const Page page{saved_run, options, mutant.empty() ? "" : " --mutant " + mutant, is_live};
   int ends[2];
   if (pipe(ends) != 0) return std::unexpected("no pipe can be had");
   const pid_t child = fork();
@@ -167,12 +168,18 @@ std::expected<std::string, std::string> RunForPage(const SavedRun& situation, co
 }
 
 std::string PageWith(const std::string& run) {
-  std::string safe;  // no text of the run can end the script that holds it
+  std::string safe;  // With '<' escaped, no text of the run can close the <script> element.
   safe.reserve(run.size());
-  for (const char c : run) c == '<' ? safe += "\\u003c" : safe += c;
+  for (const char c : run) {
+    if (c == '<') {
+      safe += "\\u003c";
+    } else {
+      safe += c;
+    }
+  }
   std::string page(kPage);
-  constexpr std::string_view kPlace = "@RUN@";
-  return page.replace(page.find(kPlace), kPlace.size(), safe);
+  constexpr std::string_view kPlaceholder = "@RUN@";
+  return page.replace(page.find(kPlaceholder), kPlaceholder.size(), safe);
 }
 
 }  // namespace metasrv::sim

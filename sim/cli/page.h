@@ -10,15 +10,16 @@
 
 namespace metasrv::sim {
 
-// page.html, in which "@RUN@" stands for the run.
+// The text of page.html, in which "@RUN@" is the placeholder for the JSON of a run.
 extern const std::string_view kPage;
 
-// A run with everything that the page shows, as JSON. It happens in a process of its own, so that one that dies is
-// shown, too. `is_live`: the page can ask for other runs. Errors: an option is wrong.
-[[nodiscard]] std::expected<std::string, std::string> RunForPage(const SavedRun& situation, const std::string& mutant,
+// Executes a run and returns everything that the HTML page shows, as JSON. The run happens in a child process, so that
+// a run that crashes can be shown too. `is_live` means that a server lets the page request further runs.
+// Errors: an option is invalid.
+[[nodiscard]] std::expected<std::string, std::string> RunForPage(const SavedRun& saved_run, const std::string& mutant,
                                                                  bool is_live);
 
-// The page with that run in it.
+// Returns the HTML page with the JSON `run` embedded.
 [[nodiscard]] std::string PageWith(const std::string& run);
 
 }  // namespace metasrv::sim

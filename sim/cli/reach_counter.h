@@ -10,8 +10,8 @@ namespace metasrv::sim {
 class ReachCounter {
  public:
   ReachCounter();
-  // Writes the ordinary profile. The profile that the process writes at its exit, to the file that
-  // METASIM_REACH_FILE names, has numbers of seeds in place of numbers of executions.
+  // Writes the ordinary profile, and then overwrites each counter with its number of seeds. At exit, the process writes
+  // these numbers as a second profile, to the file that METASIM_REACH_FILE names.
   ~ReachCounter();
   ReachCounter(const ReachCounter&) = delete;
   ReachCounter& operator=(const ReachCounter&) = delete;
@@ -19,8 +19,8 @@ class ReachCounter {
   void OnSeedEnded();
 
  private:
-  std::vector<std::uint64_t> executions_;  // when the last seed ended
-  std::vector<std::uint64_t> seeds_;
+  std::vector<std::uint64_t> executions_;  // the value of each counter when the last seed ended
+  std::vector<std::uint64_t> seeds_;       // for each counter, the number of seeds that have increased it
 };
 
 }  // namespace metasrv::sim

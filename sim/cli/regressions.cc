@@ -28,7 +28,7 @@ void Report(const Regression& regression, const std::string& verdict) {
   std::fflush(stdout);
 }
 
-// The first failure with the plant among `count` seeds, which begin with that of the regression.
+// Runs `count` seeds with the planted bug enabled, starting at the regression's seed. Returns the first failure.
 std::optional<SeedOutcome> FailureWithPlant(const Regression& regression, std::uint64_t count, std::uint64_t jobs) {
   SweepPlan plan = PlanOf(regression);
   plan.mutant = regression.plant;
@@ -44,15 +44,18 @@ bool NamesKnownPlant(const Regression& regression) {
 }
 
 bool Prove(const Regression& regression) {
-  if (!NamesKnownPlant(regression)) return Report(regression, "UNPROVEN: it names no plant of sim/mutants"), false;
+  if (!NamesKnownPlant(regression)) {
+    Report(regression, "UNPROVEN: it names no plant of sim/mutants");
+    return false;
+  }
   const std::optional<SeedOutcome> failure = FailureWithPlant(regression, 1, 1);
   Report(regression, failure ? "breaks \"" + failure->property + "\""
                              : "UNPROVEN: it passes with its plant; run `scripts/renew-seeds`");
   return failure.has_value();
 }
 
-// A seed that fails with the plant and passes without it: that of the regression if it still does. Errors: why there is
-// none.
+// Returns a seed that fails with the planted bug and passes without it. The regression's own seed is preferred.
+// Errors: the reason why no such seed was found.
 std::expected<std::uint64_t, std::string> ProvingSeed(Regression regression, std::uint64_t jobs) {
   if (!NamesKnownPlant(regression)) return std::unexpected("it names no plant of sim/mutants");
   std::optional<SeedOutcome> failure = FailureWithPlant(regression, 1, 1);
@@ -126,7 +129,10 @@ bool RenewRegressions(const std::string& path, const std::vector<Regression>& re
       const std::string old_word = "seed=" + std::to_string(regression.run.seed);
       const std::string new_word = "seed=" + std::to_string(*seed);
       text.replace(text.find(old_word, text.find(regression.line)), old_word.size(), new_word);
-      if (!(std::ofstream(path) << text << std::flush)) return Report(regression, "cannot write " + path), false;
+      if (!(std::ofstream(path) << text << std::flush)) {
+        Report(regression, "cannot write " + path);
+        return false;
+      }
       Report(regression, "now has " + new_word);
     }
   }

@@ -10,24 +10,24 @@
 
 namespace metasrv::sim {
 
-// A line "seed=N [name=value ...] [plant=NAME] # what it once broke".
+// One line of a regression file: "seed=N [name=value ...] [plant=NAME] # what it once broke".
 struct Regression {
   std::string line;
   SavedRun run = {};
-  std::string plant = {};  // of sim/mutants, which brings the bug back
+  std::string plant = {};  // the planted bug in sim/mutants that reintroduces the original bug
 };
 
-// Errors: the file, or the word that is wrong.
+// Errors: the file cannot be read, or a seed is malformed.
 [[nodiscard]] std::expected<std::vector<Regression>, std::string> ReadRegressions(const std::string& path);
 
-// Prints and returns those that fail.
+// Runs each regression without its planted bug. Prints and returns the failures.
 [[nodiscard]] std::vector<SeedOutcome> RunRegressions(const std::vector<Regression>& regressions);
 
-// Whether each one fails with its plant.
+// Returns whether every regression fails when its planted bug is enabled.
 [[nodiscard]] bool ProveRegressions(const std::vector<Regression>& regressions);
 
-// Rewrites the file at `path`, which `regressions` were read from: each one that passes with its plant gets a later
-// seed that fails with it. Whether all are proven afterwards.
+// Rewrites the file at `path`, which `regressions` were read from. A regression that passes despite its planted bug
+// gets a later seed that fails with that bug. Returns whether every regression detects its bug afterwards.
 [[nodiscard]] bool RenewRegressions(const std::string& path, const std::vector<Regression>& regressions,
                                     std::uint64_t jobs);
 

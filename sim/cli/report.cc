@@ -31,7 +31,7 @@ std::string InColumns(const std::vector<std::string>& cells, std::size_t width, 
   return text;
 }
 
-std::string RangeText(const Drawn& drawn) {
+std::string RangeText(const Distribution& drawn) {
   if (drawn.choice_count == 0) return std::to_string(drawn.low) + " to " + std::to_string(drawn.high);
   std::string text;
   for (std::size_t i = 0; i < drawn.choice_count; ++i) {

@@ -6,8 +6,8 @@
 
 namespace metasrv::sim {
 
-// A mark in words, for somebody who knows Raft and not this code. Of a message or a client's call it is only the text
-// that the mark has: the page knows both ends, and puts them around it.
+// Describes a trace record (`mark`) for a reader who knows Raft but not this code. For a message or a client's call,
+// returns only the text of the record, because the HTML page adds the sender and the receiver.
 [[nodiscard]] std::string SentenceOf(const io::Mark& mark);
 
 }  // namespace metasrv::sim

@@ -11,7 +11,7 @@
 namespace metasrv::sim {
 namespace {
 
-std::vector<std::string> All(const httplib::Request& request, const char* name) {
+std::vector<std::string> ParamValues(const httplib::Request& request, const char* name) {
   std::vector<std::string> values;
   for (std::size_t i = 0; i < request.get_param_value_count(name); ++i) {
     values.push_back(request.get_param_value(name, i));
@@ -29,28 +29,31 @@ void AnswerRun(const ServePlan& plan, const httplib::Request& request, httplib::
   std::uint64_t seed = 0;
   const auto parsed = std::from_chars(text.data(), text.data() + text.size(), seed);
   if (text.empty() || parsed.ptr != text.data() + text.size()) return Refuse(response, "not a seed: " + text);
-  const auto run = RunForPage({seed, All(request, "set")}, plan.mutant, true);
-  run ? response.set_content(*run, "application/json") : Refuse(response, run.error());
+  const auto run = RunForPage({seed, ParamValues(request, "set")}, plan.mutant, true);
+  if (!run) return Refuse(response, run.error());
+  response.set_content(*run, "application/json");
 }
 
-void Keep(const ServePlan& plan, const httplib::Request& request, httplib::Response& response) {
+void AppendRegressionLine(const ServePlan& plan, const httplib::Request& request, httplib::Response& response) {
   const std::string line = request.get_param_value("line");
   if (!line.starts_with("seed=") || line.find('\n') != std::string::npos) return Refuse(response, "not a situation");
-  std::ofstream(plan.keep_in, std::ios::app) << line << " # kept from the page\n";
-  response.set_content("in " + plan.keep_in + ": " + line, "text/plain; charset=utf-8");
+  std::ofstream(plan.regressions_path, std::ios::app) << line << " # kept from the page\n";
+  response.set_content("in " + plan.regressions_path + ": " + line, "text/plain; charset=utf-8");
 }
 
 }  // namespace
 
 int Serve(const ServePlan& plan) {
   httplib::Server server;
-  server.new_task_queue = [] { return new httplib::ThreadPool(1); };  // a run forks, and takes a processor for itself
+  // One thread suffices, because each run forks and occupies a processor.
+  server.new_task_queue = [] { return new httplib::ThreadPool(1); };
   server.Get("/", [&plan](const httplib::Request&, httplib::Response& response) {
     const auto run = RunForPage({plan.seed, plan.overrides}, plan.mutant, true);
-    run ? response.set_content(PageWith(*run), "text/html; charset=utf-8") : Refuse(response, run.error());
+    if (!run) return Refuse(response, run.error());
+    response.set_content(PageWith(*run), "text/html; charset=utf-8");
   });
   server.Get("/run", [&plan](const auto& request, auto& response) { AnswerRun(plan, request, response); });
-  server.Get("/keep", [&plan](const auto& request, auto& response) { Keep(plan, request, response); });
+  server.Get("/keep", [&plan](const auto& request, auto& response) { AppendRegressionLine(plan, request, response); });
   const int port = plan.port == 0 ? server.bind_to_any_port("127.0.0.1")
                                   : (server.bind_to_port("127.0.0.1", plan.port) ? plan.port : -1);
   if (port <= 0) {

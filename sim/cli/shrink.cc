@@ -48,7 +48,7 @@ std::vector<io::Decision> ChancesThatCameTrue(const SavedRun& situation) {
     std::_Exit(0);
   }
   waitpid(child, nullptr, 0);
-  return ReadSituation(file.path()).value().schedule.decisions;
+  return ReadSavedRun(file.path()).value().schedule.decisions;
 }
 
 class Shrinker {
@@ -88,7 +88,7 @@ class Shrinker {
   }
   [[nodiscard]] std::string PropertyBroken(const std::vector<std::string>& overrides, const Schedule& schedule) {
     const TemporaryFile file;
-    std::ofstream(file.path()) << FormatSituation({seed_, {}, schedule}, "an attempt");
+    std::ofstream(file.path()) << FormatSavedRun({seed_, {}, schedule}, "an attempt");
     return PropertyBroken(overrides, file.path());
   }
   [[nodiscard]] std::string PropertyBroken(const std::vector<std::string>& overrides, const std::string& schedule) {

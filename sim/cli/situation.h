@@ -9,22 +9,25 @@
 
 namespace metasrv::sim {
 
-// One run as a file that replays alone: the seed, the options that differ from what it gives, and the decisions.
+// Everything that is needed to replay a run: the seed, the options that override what the seed draws, and the pinned
+// random decisions.
 struct SavedRun {
   std::uint64_t seed = 1;
   std::vector<std::string> overrides = {};  // "name=value"
   Schedule schedule = {};
 };
 
-// Errors: an override is wrong.
-[[nodiscard]] std::expected<RunOptions, std::string> OptionsOf(const SavedRun& situation);
+// Derives the options from the seed and applies the overrides. Errors: an override is invalid.
+[[nodiscard]] std::expected<RunOptions, std::string> OptionsOf(const SavedRun& saved_run);
 
-// The line of a file of regressions that runs the same again, but for a schedule.
+// Returns the line of a regression file that repeats this run. Such a line cannot hold pinned decisions.
 [[nodiscard]] std::string RegressionLine(std::uint64_t seed, const std::vector<std::string>& overrides);
 
-// "run seed=1 name=value ...", "only" when nothing happens by chance but what is listed, then one decision per line.
-[[nodiscard]] std::string FormatSituation(const SavedRun& situation, const std::string& comment);
-// Also takes a file of decisions alone; then the seed is 0. Errors: the file or what is wrong in it.
-[[nodiscard]] std::expected<SavedRun, std::string> ReadSituation(const std::string& path);
+// Returns the text of the file. It has the line "run seed=1 name=value ...", then the line "only" if no random event
+// but the listed ones may happen, and then one decision per line.
+[[nodiscard]] std::string FormatSavedRun(const SavedRun& saved_run, const std::string& comment);
+// Also accepts a file that has only decisions, in which case the seed is 0.
+// Errors: the file cannot be read, or is malformed.
+[[nodiscard]] std::expected<SavedRun, std::string> ReadSavedRun(const std::string& path);
 
 }  // namespace metasrv::sim

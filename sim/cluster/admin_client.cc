@@ -10,10 +10,10 @@
 namespace metasrv::sim {
 namespace {
 
-// The operator acts on what it has just seen, so its requests take microseconds.
+// Admin requests take only microseconds, so that the operator acts on a state that is still current.
 constexpr io::StreamFaults kAdminNetwork{.delay_min = Duration::Micros(1), .delay_max = Duration::Micros(10)};
 
-// The number after `marker`; 0 if there is none.
+// Returns the number that follows `marker` in `text`, or 0 if there is none.
 std::size_t NumberAfter(std::string_view text, std::string_view marker) {
   std::size_t number = 0;
   const std::size_t at = text.find(marker);
@@ -43,7 +43,7 @@ std::string LoginHeader(const std::string& user, const std::string& password) {
 class AdminClient::Request final : private io::StreamHandler {
  public:
   Request(std::unique_ptr<io::Stream> stream, std::string bytes, std::function<void(const std::string&)> end)
-      : stream_(std::move(stream)), unsent_(std::move(bytes)), end_(std::move(end)) {
+      : stream_(std::move(stream)), unsent_(std::move(bytes)), on_closed_(std::move(end)) {
     stream_->Start(*this);
     stream_->WantSend();
   }
@@ -52,13 +52,13 @@ class AdminClient::Request final : private io::StreamHandler {
   void OnReceived(std::string_view bytes) override { received_ += bytes; }
   void OnWritable(std::string& out) override { out += std::exchange(unsent_, {}); }
   void OnClosed(io::StreamEnd /*end*/, const std::string& /*reason*/) override {
-    std::exchange(end_, nullptr)(std::exchange(received_, {}));
+    std::exchange(on_closed_, nullptr)(std::exchange(received_, {}));
   }
 
   const std::unique_ptr<io::Stream> stream_;
   std::string unsent_;
   std::string received_;
-  std::function<void(const std::string&)> end_;  // destroys this
+  std::function<void(const std::string&)> on_closed_;  // Calling it destroys this request.
 };
 
 AdminClient::AdminClient(io::World& world) : world_(world), streams_(world, kAdminNetwork) {}

@@ -11,18 +11,18 @@
 
 namespace metasrv::sim {
 
-// Where operators reach the machine `id`.
+// Returns the address of the admin port of the machine `id`.
 [[nodiscard]] Endpoint AdminEndpointOf(NodeId id);
 
 struct AdminReply {
-  int status = 0;  // 0: the connection ended without a complete answer
+  int status = 0;  // the HTTP status, or 0 if the connection ended without a complete response
   std::string body = {};
 };
 
 // The header line of an HTTP Basic login.
 [[nodiscard]] std::string LoginHeader(const std::string& user, const std::string& password);
 
-// The operator's HTTP client, and the connections with the admin ports.
+// The HTTP client of the simulated operator. It also owns the simulated connections to the admin ports.
 class AdminClient {
  public:
   using Done = std::function<void(const AdminReply& reply)>;
@@ -38,7 +38,8 @@ class AdminClient {
   void Get(
       NodeId machine, const std::string& target, Done done = [](const AdminReply&) {},
       Duration timeout = Duration::Seconds(10));
-  // The same for any bytes. `done` gets all that has arrived when the connection ends; nothing after the timeout.
+  // Like Get, but sends raw `bytes`. When the connection ends, `done` gets everything that was received. After a
+  // timeout it gets an empty string.
   void Send(NodeId machine, std::string bytes, std::function<void(const std::string& received)> done, Duration timeout);
 
   [[nodiscard]] io::SimStreams& streams() { return streams_; }

@@ -19,18 +19,20 @@ class Histories;
 // The header in which a simulated client names its operation.
 inline constexpr const char* kOperationHeader = "x-operation";
 
-// The logins of runs that have some. Without logins the writer is admitted with any password.
+// The logins of runs that configure authentication. Other runs admit the writer with any password.
 inline constexpr const char* kWriter = "root";
 inline constexpr const char* kReader = "reader";
 inline constexpr const char* kPassword = "pass:word";
 
-// What nodes answered calls from, by the operation. Clients are not told; judges need it.
+// Records, by operation number, the state from which a node answered each call. The API does not reveal that state to
+// clients, but the checkers need it to verify the answers.
 struct ApiLedger {
+  // The state from which a read was served.
   struct View {
     LogIndex applied_end;
     WallMillis now;
     std::optional<LogId> last_applied;
-    bool is_trusted = false;
+    bool is_trusted = false;  // false if the node's state is known to be corrupt
     Branch* branch = nullptr;
   };
   struct Export {
@@ -38,33 +40,34 @@ struct ApiLedger {
     Branch* branch = nullptr;
   };
   struct ExportCall {
-    LogIndex acknowledged_end;  // when the call arrived
+    LogIndex acknowledged_end;  // the end of the acknowledged log entries when the call arrived
     const Branch* branch = nullptr;
   };
-  // An operation number for a call that the oracle does not follow. It is unique in the cluster.
+  // Returns a cluster-wide unique operation number for a call that the oracle does not track.
   [[nodiscard]] std::uint64_t NewOperation() { return ++last_operation; }
 
   std::uint64_t last_operation = std::uint64_t{1} << 32U;  // above the oracle's tokens
-  std::map<std::uint64_t, LogId> entries;                  // of the writes, as their nodes name them
+  std::map<std::uint64_t, LogId> entries;                  // the log entry of each write, as its node reported it
   std::map<std::uint64_t, View> reads;
   std::map<std::uint64_t, ExportCall> export_calls;
-  std::map<std::uint64_t, Export> exports;  // not of states that are known to be corrupt
-  std::map<std::uint64_t, std::vector<std::string>> status_answers;
-  std::map<std::uint64_t, LogIndex> watches;  // where they began
+  std::map<std::uint64_t, Export> exports;  // omits exports of a state that is known to be corrupt
+  std::map<std::uint64_t, std::vector<std::string>> status_answers;  // the expected messages of status calls
+  std::map<std::uint64_t, LogIndex> watches;                         // the log index at which each watch began
 };
 
-// What one client may do, in small: calls at a time, and calls that it cancels one after the other.
+// Scaled-down limits for one client connection: concurrent calls, and calls that are cancelled in a row.
 inline constexpr std::uint32_t kApiStreamsMax = 100;
 inline constexpr std::size_t kApiResetsMax = 1000;
-inline constexpr std::size_t kApiFramesMax = 1000;  // that it does not read
+inline constexpr std::size_t kApiFramesMax = 1000;  // frames that the client leaves unread
 
-inline constexpr std::size_t kApiWatchesMax = 8;  // on one connection; no client has more at a time
+inline constexpr std::size_t kApiWatchesMax = 8;  // per connection; no regular client opens more at a time
 
-// Limits of a request, just above what the workload asks for.
+// Returns request limits that are just above what the workload needs.
 [[nodiscard]] server::RequestLimits ApiRequestLimits(const RunOptions& options);
 [[nodiscard]] std::size_t ApiMessageBytesMax(const RunOptions& options);
 
-// `options` with a stream window of `bytes`, and a connection window to match; unchanged with 0.
+// Returns `options` with a stream window of `bytes` and a matching connection window. If `bytes` is 0, returns them
+// unchanged.
 template <class Options = net::ServerOptions>
 [[nodiscard]] Options WithWindow(Options options, std::uint64_t bytes) {
   constexpr std::uint32_t kInitialWindow = 65535;
@@ -74,7 +77,7 @@ template <class Options = net::ServerOptions>
   return options;
 }
 
-// Where clients reach the node.
+// Returns the address of the client port of the machine `id`.
 [[nodiscard]] Endpoint ApiEndpointOf(NodeId id);
 
 }  // namespace metasrv::sim

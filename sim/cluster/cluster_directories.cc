@@ -1,4 +1,4 @@
-// Directories that are imported, lost, exchanged, moved, copied or corrupted, and what the fault model is told of them.
+// Imports, wipes, replaces, moves, copies and corrupts data directories, and describes them to the fault model.
 #include <algorithm>
 #include <ranges>
 #include <utility>
@@ -17,14 +17,14 @@ constexpr Property kExchangePrecedesDiscard = {
     "corrupt data outlives its vote",
     "A node removes its corrupt data only when a committed membership has replaced it by the refilled directory.",
     "docs/decisions/0045"};
-constexpr std::uint64_t kFirstCopy = 100;  // above every node id
+constexpr std::uint64_t kFirstCopyId = 100;  // the machine id of the first copy, above every node id
 constexpr io::DrawKind kCopyIsSynced("copy.is_synced");
 constexpr std::uint32_t kCopyIsSyncedPpm = 300'000;
-// A leader may still act on the last request of a deleted copy.
-constexpr Duration kRequestLifeMax = Duration::Seconds(5);
+// For this long after a copy is deleted, a leader may still act on the copy's last request.
+constexpr Duration kLateRequestDelayMax = Duration::Seconds(5);
 
-// The entry that tells where `id` is reached, as a backup has it.
-pb::Command AddressOf(NodeId id) {
+// Returns the command that records the address of node `id`, as it appears in a backup.
+pb::Command AddNodeCommandOf(NodeId id) {
   pb::Command command;
   auto* add = command.mutable_add_node();
   add->set_node_id(id.value());
@@ -34,6 +34,7 @@ pb::Command AddressOf(NodeId id) {
   return command;
 }
 
+// If `node` is one of exactly two voters in one of the `memberships`, returns the other voter.
 std::optional<NodeId> PartnerOf(NodeId node, const std::vector<Membership>& memberships) {
   for (const Membership& membership : memberships) {
     const NodeSet voters = membership.Voters();
@@ -54,7 +55,7 @@ void Cluster::Import(Machine& machine) {
   batch.append = {Entry::OfMembership({Term(0), NodeId(1), LogIndex(0)}, UniformMembership(voters, learners))};
   for (const NodeId id : nodes_) {
     const LogId entry{Term(0), NodeId(1), LogIndex(batch.append.size())};
-    batch.append.push_back(Entry::Normal(entry, AddressOf(id).SerializeAsString()));
+    batch.append.push_back(Entry::Normal(entry, AddNodeCommandOf(id).SerializeAsString()));
   }
   histories_.main().checkers.OnImported(machine.id, batch.append);
   disk.log.Apply(batch);
@@ -170,7 +171,7 @@ void Cluster::MoveTo(NodeId id, const Endpoint& address) {
 
 NodeId Cluster::Copy(NodeId id) {
   probes_.Hit(Probe::k_copy_made);
-  Machine& copy = AddMachine(NodeId(kFirstCopy + copy_count()), NodeOf(id));
+  Machine& copy = AddMachine(NodeId(kFirstCopyId + copy_count()), NodeOf(id));
   world_.Note(Name(id) + " is copied to " + EndpointOf(copy.id).host);
   copy.storage->Load(storage(id).TakeVolume(), world_.draws().Chance(kCopyIsSynced, io::ActorOf(id), kCopyIsSyncedPpm));
   copy.volume.directory.is_moved = copy.volume.directory.is_copy = true;
@@ -184,7 +185,7 @@ NodeId Cluster::Copy(NodeId id) {
 }
 
 NodeId Cluster::AddNeighbour(NodeId node, std::optional<NodeId> beside) {
-  Machine& machine = AddMachine(NodeId(kFirstCopy + copy_count()), node);
+  Machine& machine = AddMachine(NodeId(kFirstCopyId + copy_count()), node);
   machine.is_neighbour = true;
   JudgesOf(machine.id).OnCopied(machine.id, node, metasrv::Incarnation());
   if (beside) histories_.Assign(machine.id, histories_.Of(*beside));
@@ -199,7 +200,7 @@ void Cluster::Delete(NodeId id) {
 }
 
 bool Cluster::Rot(NodeId id, std::uint64_t which) {
-  // What is being applied beside the loop would write the record as it was before.
+  // Entries that the apply thread is working on could overwrite the corrupt record with its earlier value.
   if (Running(id) && Find(id)->raft().emitted_end() > ReadableEnd(id)) return false;
   std::vector<sm::Row> rows;
   const std::string table = sm::RecordRow("");
@@ -210,7 +211,7 @@ bool Cluster::Rot(NodeId id, std::uint64_t which) {
   const auto& [key, value] = rows[which % rows.size()];
   meta::SeqV record;
   CHECK(record.ParseFromString(value));
-  // Two nodes with the same corruption would outvote a healthy one.
+  // The corruption differs by node, because two nodes with the same corruption would outvote a healthy one.
   record.set_data(record.data() + static_cast<char>('A' + (NodeOf(id).value() % 26)));
   if (!storage(id).CorruptRow(key, record.SerializeAsString())) return false;
   world_.Narrate("a record of " + Name(id) + " is corrupt");
@@ -244,7 +245,7 @@ Situation Cluster::SituationOf(const Branch& branch) const {
   Situation situation{.memberships = branch.checkers.Memberships(), .directories = {}, .candidates = nodes_};
   std::erase_if(situation.candidates, [this](NodeId id) { return LearnsOnly(id); });
   for (const auto& [id, machine] : machines_) {
-    if (!Contains(ids_, id) && world_.now() - machine.down_since > kRequestLifeMax) continue;
+    if (!Contains(ids_, id) && world_.now() - machine.down_since > kLateRequestDelayMax) continue;
     const Branch& own = histories_.Of(id);
     if (&own == &branch) situation.directories.push_back(DirectoryOf(id));
     if (own.parent == &branch) situation.has_clone = true;

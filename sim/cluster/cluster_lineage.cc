@@ -1,4 +1,4 @@
-// Which history a directory belongs to: bootstraps, forks, and the directories that follow them.
+// Tracks which history each directory belongs to, across bootstraps and forks.
 #include <algorithm>
 #include <ranges>
 
@@ -20,7 +20,8 @@ constexpr Property kAsksPeersFirst = {"a first node asks its peers",
                                       "With `bootstrap_if_empty`, no node bootstraps a second cluster.",
                                       "docs/reference/config-and-cli.md, §6.2"};
 
-// Followers store this entry too, but it records the directory that wrote it first.
+// Returns whether `directory` bootstraps a cluster by writing `entry`. Followers store the first entry too, but it
+// records only the directory that created it.
 bool Bootstraps(const Entry& entry, const Directory& directory) {
   const bool is_own = std::ranges::count(directory.ids, RecordOf(*entry.membership, directory.node)) > 0;
   return entry.id.index == LogIndex(0) && is_own;
@@ -37,12 +38,16 @@ bool CanReplaceLeader(const node::Decoded& message) {
 Judges& Cluster::JudgesOf(NodeId id) {
   const Machine& machine = At(id);
   if (histories_.all().size() > 1 && machine.process.node) {
-    // Node::cluster follows a fork only after the step in which the founder writes it.
+    // On the node that starts a fork, Node::cluster changes only after the step that writes the fork's entry. So a
+    // leader's cluster id is taken from Raft.
     const node::Node& node = *machine.process.node;
     Branch* bound = histories_.Find(node.raft().leads() ? node.raft().cluster() : node.cluster());
     if (bound != nullptr && bound != &histories_.Of(id)) {
-      IsEmpty(machine) ? histories_.Assign(id, *bound)
-                       : histories_.Follow(id, *bound, machine.volume.directory.is_moved);
+      if (IsEmpty(machine)) {
+        histories_.Assign(id, *bound);
+      } else {
+        histories_.Follow(id, *bound, machine.volume.directory.is_moved);
+      }
     }
   }
   return histories_.Of(id).checkers;
@@ -86,22 +91,26 @@ void Cluster::OnBootstrap(const Machine& machine) {
   Judges& main = histories_.main().checkers;
   const bool is_first = !is_imported_ && main.committed_end() == LogIndex(0) && Contains(nodes_, machine.id);
   if (!is_first && machine.process.asks_peers_first) verdict_.Broken(kAsksPeersFirst, Name(machine.id) + " does");
-  is_first ? main.OnBootstrapped() : histories_.Bootstrap(machine.id);
+  if (is_first) {
+    main.OnBootstrapped();
+  } else {
+    histories_.Bootstrap(machine.id);
+  }
 }
 
-void Cluster::OnFork(const Machine& founder, const Entry& entry) {
-  const Branch& parent = histories_.Of(founder.id);
+void Cluster::OnFork(const Machine& initiator, const Entry& entry) {
+  const Branch& parent = histories_.Of(initiator.id);
   if (IsContinuedBy(SituationOf(parent), *entry.membership)) {
-    world_.Note(Name(founder.id) + " continues the cluster as a fork");
+    world_.Note(Name(initiator.id) + " continues the cluster as a fork");
     return probes_.Hit(Probe::k_fork_after_move);
   }
-  world_.Note(Name(founder.id) + " begins a clone");
+  world_.Note(Name(initiator.id) + " begins a clone");
   LogIndex copied_end = parent.checkers.committed_end();
   for (const Machine& machine : machines_ | std::views::values) {
     if (!HoldsVote(machine.volume.directory, *entry.membership)) continue;
     copied_end = std::min(copied_end, machine.volume.frozen_end.value_or(copied_end));
   }
-  histories_.Clone(founder.id, entry, copied_end);
+  histories_.Clone(initiator.id, entry, copied_end);
 }
 
 void Cluster::OnLeave(const io::Packet& packet) {

@@ -1,4 +1,4 @@
-// The processes of a cluster: how they start, exit and go down.
+// Starts, stops and crashes the server processes of a simulated cluster, and handles their exits.
 #include <algorithm>
 #include <functional>
 #include <utility>
@@ -24,7 +24,8 @@ bool BlamesDisk(ExitReason reason) {
   return reason == ExitReason::kLogFailed || reason == ExitReason::kStateFailed || reason == ExitReason::kDiskStalled;
 }
 
-// The first entry that a follower lacks, of those that the leader streams to and has heard within an election timeout.
+// Returns the first entry that some follower lacks, or nullopt if this node does not lead. A follower counts only if it
+// is in replicate mode and has responded within an election timeout.
 std::optional<LogIndex> FirstMissing(const RaftCore& core, Instant now) {
   const auto* leader = std::get_if<Leader>(&core.role());
   if (leader == nullptr) return std::nullopt;
@@ -43,8 +44,10 @@ std::optional<LogIndex> FirstMissing(const RaftCore& core, Instant now) {
 void Cluster::Start(NodeId id) {
   Machine& machine = At(id);
   if (StepOf(id) || machine.keep_down || verdict_.failed()) return;
-  if (world_.now() < starts_held_until_)
-    return static_cast<void>(world_.At(starts_held_until_, [this, id] { Start(id); }));
+  if (world_.now() < starts_held_until_) {
+    world_.At(starts_held_until_, [this, id] { Start(id); });
+    return;
+  }
   node::NodeOptions options = supervisor_->Configure(id);
   const auto spread = static_cast<std::uint64_t>(options_.TimingSpread());
   const auto factor = static_cast<std::int64_t>(world_.draws().Between(kTiming, io::ActorOf(id), 1, spread));
@@ -59,7 +62,7 @@ void Cluster::Launch(Machine& machine, node::NodeOptions options) {
   machine.hardware->PowerOn();
   Process& process = machine.process;
   process.step = Step::kOpenAdminPort;
-  // The `join` of a copy may name only other copies.
+  // Only the original machines count, because the `join` of a copy may name nothing but other copies.
   process.asks_peers_first = options.bootstrap_if_empty && Contains(nodes_, machine.id);
   process.started_at = machine.hardware->clock().Now();
   process.trace = std::make_unique<Trace>(trace_, machine.id);
@@ -84,7 +87,7 @@ void Cluster::Launch(Machine& machine, node::NodeOptions options) {
       on_job,
       NodeOf(machine.id),
       declared_size_});
-  // A server that is destroyed after a crash reports nothing.
+  // Drops the events that a server emits while it is destroyed after a crash.
   const auto while_alive = [this, &machine](auto handle) {
     return [this, &machine, handle](const auto& event) {
       if (machine.hardware->running()) world_.OffLoop([&] { (this->*handle)(machine, event); });
@@ -130,7 +133,11 @@ void Cluster::OnTrace(Machine& machine, const TraceEvent& event) {
   ObserverOf(machine.id).OnTrace(machine.id, event);
   if (event.kind == TraceKind::kStopped && machine.hardware->running()) {
     const bool is_fatal = event.a != 0;
-    is_fatal ? probes_.Hit(Probe::k_node_fatal) : machine.process.stop_check->OnNodeStopped();
+    if (is_fatal) {
+      probes_.Hit(Probe::k_node_fatal);
+    } else {
+      machine.process.stop_check->OnNodeStopped();
+    }
     ObserverOf(machine.id).OnFailed(machine.id);
   }
   if (event.kind == TraceKind::kPromoted && LearnsOnly(NodeId(event.a))) {
@@ -144,8 +151,8 @@ void Cluster::OnTrace(Machine& machine, const TraceEvent& event) {
 void Cluster::CheckRetention(Machine& machine, const TraceEvent& event) {
   const Instant now = machine.hardware->clock().Now();
   machine.process.retention->OnTrace(event, now);
-  const bool had_room = machine.hardware->disk().space_change_count() == 0;
-  if (event.kind != TraceKind::kLogPurged || !had_room || machine.process.node == nullptr) return;
+  const bool had_free_space = machine.hardware->disk().space_change_count() == 0;
+  if (event.kind != TraceKind::kLogPurged || !had_free_space || machine.process.node == nullptr) return;
   const RaftCore& core = machine.process.node->raft().core();
   LogRetention::Needs needs{.applied_end = EndOf(machine.storage->state().last_applied())};
   if (options_.keep_log_bytes >= kAmpleLogBytes) needs.applied_to_keep = options_.keep_logs;
@@ -209,7 +216,7 @@ void Cluster::OnFailure(Machine& machine, const node::Exit& exit) {
 void Cluster::CheckExitOf(const Machine& machine) {
   const io::SimDisk& disk = machine.hardware->disk();
   const Branch& branch = histories_.Of(machine.id);
-  // The cluster has replaced this import, so it has all of its writes.
+  // An import in the main history has been superseded by the cluster, which therefore has all of the import's writes.
   const bool is_old_import = machine.volume.directory.is_imported && histories_.InMain(machine.id);
   const LogIndex own_begin = branch.is_import ? branch.own_begin : LogIndex();
   const auto has_own_write = [own_begin](const auto& key) { return key.second.back().end > own_begin; };
@@ -227,25 +234,30 @@ void Cluster::CheckExitOf(const Machine& machine) {
       verdict_);
 }
 
-// Counts on the process's own loop, so that a pause does not count.
+// Fails the run if the stop takes too long. The timer runs on the process's own loop, so that time in which the process
+// is paused does not count.
 void Cluster::AwaitEnd(Machine& machine, int seconds_left) {
   if (seconds_left == 0) return verdict_.NotLive(kStopEnds, Name(machine.id) + " hangs");
   machine.hardware->loop().RunAt(machine.hardware->clock().Now() + Duration::Seconds(1),
                                  [this, &machine, seconds_left] { AwaitEnd(machine, seconds_left - 1); });
 }
 
-// What the program does once the server has reached its last step.
+// Does what the real program does once the server has reached its last step.
 void Cluster::EndProcess(Machine& machine) {
   const NodeId id = machine.id;
   const std::optional<node::Exit> failure = machine.process.failure;
   const std::function<void()> after_stop = machine.process.after_stop;
   const bool has_run = Running(id);
-  if (failure && failure->reason == ExitReason::kDiscard)
-    CheckExitOf(machine);  // the client port was open after the decision
+  // Check again, because the client port stayed open after the node decided to discard its directory.
+  if (failure && failure->reason == ExitReason::kDiscard) CheckExitOf(machine);
   // After a disk error the operator may cut the power, or only start the process again.
   const bool cuts_power =
       failure && BlamesDisk(failure->reason) && world_.draws().Chance(kPowerCycle, io::ActorOf(id), kPowerCyclePpm);
-  cuts_power ? machine.hardware->Crash() : machine.hardware->Shutdown();
+  if (cuts_power) {
+    machine.hardware->Crash();
+  } else {
+    machine.hardware->Shutdown();
+  }
   TakeDown(machine);
   if (!failure) {
     probes_.Hit(Probe::k_graceful_stop);
@@ -254,9 +266,13 @@ void Cluster::EndProcess(Machine& machine) {
   if (!has_run) probes_.Hit(Probe::k_damaged_log_refused);
   if (failure->reason == ExitReason::kArchiveHasData) {
     probes_.Hit(Probe::k_restore_demanded);
-    if_empty_ = server::IfEmpty::kRestore;  // the operator's answer
+    if_empty_ = server::IfEmpty::kRestore;  // The operator responds by allowing the restore.
   }
-  failure->restarts() ? Start(id) : supervisor_->OnExit(id, *failure);
+  if (failure->restarts()) {
+    Start(id);
+  } else {
+    supervisor_->OnExit(id, *failure);
+  }
 }
 
 // --- Going down
@@ -281,7 +297,8 @@ void Cluster::Kill(NodeId id) {
 
 void Cluster::StopGracefully(NodeId id, std::function<void()> then) {
   Process& process = At(id).process;
-  if (!process.step || std::exchange(process.is_stopping, true)) return;
+  if (!process.step || process.is_stopping) return;
+  process.is_stopping = true;
   world_.Narrate(Name(id) + " gets SIGTERM");
   const bool led = Leader() == id;
   if (led) probes_.Hit(Probe::k_stop_hand_over);

@@ -1,4 +1,4 @@
-// Directories that are made of backups while the cluster runs, or of the archive by a node itself.
+// Restores of directories: from a backup while the cluster runs, or from the archive by a node itself.
 
 #include <algorithm>
 #include <ranges>
@@ -85,14 +85,16 @@ void Cluster::OnRestoredItself(Machine& machine) {
   }
 }
 
-// A cluster may look for a node that has called it. Only for packets: on connections a stale address leads anywhere.
+// Checks that a restored cluster does not contact the original, unless the original has contacted it first. Runs with
+// connections are exempt, because there a stale address can lead to any machine.
 void Cluster::CheckContact(const io::Packet& packet) {
   if (options_.peer_streams != 0 || !machines_.contains(packet.to)) return;
   const Machine& from = At(packet.from);
   if (!from.is_neighbour) called_.insert(&histories_.Of(packet.to));
   const Branch& branch = histories_.Of(from.id);
   if (!from.is_neighbour || At(packet.to).is_neighbour || !branch.is_import || called_.contains(&branch)) return;
-  // A node surveys every address that it knows and does not hear. Faults send other packets from any machine.
+  // A node sends `identify` to every known address that is silent. Other packets prove nothing, because faults send
+  // them from any machine.
   pb::ForwardRequest request;
   if (packet.kind != io::PacketKind::kRequest || !request.ParseFromString(std::string(packet.bytes))) return;
   if (request.has_identify()) verdict_.Broken(kNoFormerMember, Name(packet.from) + " calls " + Name(packet.to));

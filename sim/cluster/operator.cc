@@ -9,16 +9,18 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr Duration kLookInterval = Duration::Millis(250);
+constexpr Duration kMemberPollInterval = Duration::Millis(250);
 constexpr Duration kRestartPause = Duration::Millis(200);
 constexpr Duration kVisitIntervalMax = Duration::Millis(2500);
-constexpr Duration kSearchTimeout = Duration::Seconds(8);  // with a node that finds no other one
-constexpr std::uint32_t kRetirePpm = 200'000;              // of the exits of machines that are no members
+// The operator waits for this long before it helps a node that finds no peer.
+constexpr Duration kPeerSearchTimeout = Duration::Seconds(8);
+// The probability that the operator deletes a non-member machine that exits with an unusable directory.
+constexpr std::uint32_t kRetirePpm = 200'000;
 constexpr io::DrawKind kVisit("operator.visit");
 constexpr io::DrawKind kRetire("operator.retire");
 
-// The operator looks into a start, and helps it, before it times out.
-Duration WithinStart(const RunOptions& options, Duration span) {
+// Caps `span`, so that the operator inspects and helps a starting node before the start times out.
+Duration CapByStartTimeout(const RunOptions& options, Duration span) {
   return std::min(span, Duration::Millis(static_cast<std::int64_t>(options.start_timeout_ms / 4)));
 }
 
@@ -27,31 +29,31 @@ Duration WithinStart(const RunOptions& options, Duration span) {
 Operator::Operator(io::World& world, const RunOptions& options, Cluster& cluster, Roster& roster, Probes& probes)
     : world_(world), options_(options), cluster_(cluster), roster_(roster), probes_(probes) {
   for (const NodeId node : cluster.nodes()) members_[node] = {.has_single = node == NodeId(1)};
-  if (options.disaster != 0) return;  // no roster holds beyond the fault model
+  if (options.disaster != 0) return;  // Disaster runs leave the fault model, so the roster is not valid in them.
   cluster_.SetSupervisor(*this);
-  world_.After(kLookInterval, [this] { Look(); });
+  world_.After(kMemberPollInterval, [this] { PollMembers(); });
 }
 
 // --- Configurations
 
 void Operator::NameAllInJoin(NodeId machine) {
   if (options_.bootstrap_if_empty == 0) Of(machine).has_single = false;
-  Of(machine).names_all = true;
+  Of(machine).join_names_all = true;
 }
 
-void Operator::Introduce(const NodeSet& copies) {
-  for (const NodeId copy : copies) groups_[copy] = copies;
+void Operator::SetJoinGroup(const NodeSet& copies) {
+  for (const NodeId copy : copies) join_groups_[copy] = copies;
 }
 
-bool Operator::StaysOutside(NodeId machine) const {
+bool Operator::IsRemovalRequestedOrDone(NodeId machine) const {
   return roster_.removal(machine) == Removal::kRequested || roster_.Left(machine);
 }
 
 std::vector<Endpoint> Operator::JoinOf(NodeId machine) {
-  const bool is_in_group = !roster_.IsMember(machine) && groups_.contains(machine);
-  std::vector<NodeId> peers = is_in_group ? groups_.at(machine) : roster_.Members();
-  // The configuration that a node has joined with stays as it is, whatever becomes of the first node.
-  const bool is_as_joined = is_in_group || (cluster_.EverJoined(machine) && !Of(machine).names_all);
+  const bool is_in_group = !roster_.IsMember(machine) && join_groups_.contains(machine);
+  std::vector<NodeId> peers = is_in_group ? join_groups_.at(machine) : roster_.Members();
+  // A node keeps the `join` with which it has joined, even if the first node moves or leaves.
+  const bool is_as_joined = is_in_group || (cluster_.EverJoined(machine) && !Of(machine).join_names_all);
   if (options_.join_first != 0 && is_as_joined && peers.front() != machine) peers.resize(1);
   std::vector<Endpoint> join;
   for (const NodeId peer : peers) {
@@ -75,15 +77,16 @@ node::NodeOptions Operator::Configure(NodeId machine) {
   options.grpc_advertise = ToString(ApiEndpointOf(machine));
   options.learner = cluster_.LearnsOnly(machine);
   const bool is_neighbour = cluster_.IsNeighbour(machine) && !is_member;
-  options.single = is_neighbour ? groups_.at(machine).front() == machine : member.has_single;
-  if (!options.single && (is_neighbour || !StaysOutside(machine))) options.join = JoinOf(machine);
-  // With `bootstrap_if_empty` a removed node keeps its `join`, and stays out for as long as it keeps its data.
+  options.single = is_neighbour ? join_groups_.at(machine).front() == machine : member.has_single;
+  if (!options.single && (is_neighbour || !IsRemovalRequestedOrDone(machine))) options.join = JoinOf(machine);
+  // With `bootstrap_if_empty` a removed node keeps its `join`, and stays out of the cluster while it keeps its data.
   const bool has_data = cluster_.DirectoryOf(machine).health != DirectoryHealth::kEmpty;
-  if (options_.bootstrap_if_empty != 0 && !is_neighbour && (StaysOutside(machine) ? has_data : options.single)) {
+  if (options_.bootstrap_if_empty != 0 && !is_neighbour &&
+      (IsRemovalRequestedOrDone(machine) ? has_data : options.single)) {
     options.join = JoinOf(machine);
     options.bootstrap_if_empty =
         !options.join.empty() && !options.learner && roster_.removal(machine) != Removal::kRejoining;
-    if (options.learner && StaysOutside(machine)) options.join.clear();
+    if (options.learner && IsRemovalRequestedOrDone(machine)) options.join.clear();
     options.single = options.single && options.join.empty();
   }
   if (is_member) {
@@ -97,53 +100,53 @@ node::NodeOptions Operator::Configure(NodeId machine) {
 // --- Reading advice
 
 void Operator::OnExit(NodeId machine, const node::Exit& exit) {
-  roster_.FollowExchanges();
+  roster_.TrackReplacements();
   if (exit.reason == ExitReason::kJoinFailed) probes_.Hit(Probe::k_join_retried);
   if (exit.reason == ExitReason::kCopy) probes_.Hit(Probe::k_copy_refused);
   if (exit.reason == ExitReason::kDirectoryRefused) probes_.Hit(Probe::k_old_disk_refused);
   world_.After(kRestartPause, [this, machine] { cluster_.Start(machine); });
-  if (roster_.IsMember(machine)) return Follow(machine, {cluster_.NodeOf(machine), exit.remedy});
+  if (roster_.IsMember(machine)) return FollowAdvice(machine, {cluster_.NodeOf(machine), exit.remedy});
   const bool is_useless = RejectsDirectory(exit.reason) || exit.reason == ExitReason::kStartFailed;
   if (is_useless && world_.draws().Chance(kRetire, io::ActorOf(machine), kRetirePpm)) roster_.Retire(machine);
 }
 
-void Operator::Look() {
-  roster_.FollowExchanges();
+void Operator::PollMembers() {
+  roster_.TrackReplacements();
   for (const NodeId machine : roster_.Members()) {
     has_formed_ |= cluster_.EverJoined(machine);
     FinishRejoin(machine);
     if (!is_absent_ && cluster_.Running(machine) && world_.now() >= Of(machine).visit_at) Visit(machine);
   }
-  world_.After(kLookInterval, [this] { Look(); });
+  world_.After(kMemberPollInterval, [this] { PollMembers(); });
 }
 
-// Most findings pass by themselves, so the operator acts on advice that two visits in a row have seen.
+// Most findings resolve themselves, so the operator acts only on advice that it sees on two visits in a row.
 void Operator::Visit(NodeId machine) {
   const auto pause =
-      world_.draws().Between(kVisit, io::ActorOf(machine), 0, WithinStart(options_, kVisitIntervalMax).millis());
+      world_.draws().Between(kVisit, io::ActorOf(machine), 0, CapByStartTimeout(options_, kVisitIntervalMax).millis());
   Of(machine).visit_at = world_.now() + Duration::Millis(static_cast<std::int64_t>(pause));
   for (const Advice& advice : std::exchange(Of(machine).advice, cluster_.AdviceOf(machine))) {
     const bool stands = cluster_.Running(machine) && std::ranges::count(Of(machine).advice, advice) > 0;
-    if (stands && members_.contains(advice.node)) Follow(machine, advice);
+    if (stands && members_.contains(advice.node)) FollowAdvice(machine, advice);
   }
 }
 
-// --- Following it
+// --- Following advice
 
-void Operator::Follow(NodeId machine, const Advice& advice) {
+// Applies the remedy that `machine` advises. Only the operator knows which of two clusters is the real one.
+void Operator::FollowAdvice(NodeId machine, const Advice& advice) {
   using enum Remedy::Action;
   const NodeId subject = roster_.MemberOf(advice.node);
   const std::optional<NodeId> other = MachineAt(advice.remedy.address);
-  // Only the operator knows which of two clusters is the real one.
   const bool other_is_real = other && roster_.IsInProduction(*other) && !roster_.IsInProduction(subject);
   const bool is_all_up = repaired_at_ && world_.now() >= std::max(*repaired_at_, Of(machine).started_at) +
-                                                             WithinStart(options_, kSearchTimeout);
+                                                             CapByStartTimeout(options_, kPeerSearchTimeout);
   switch (advice.remedy.action) {
     case kStartFormerVoter:
       for (const NodeId voter : roster_.Members()) {
         const bool is_meant = FirstEndpointOf(cluster_.NodeOf(voter)) == advice.remedy.address;
         if (is_meant && !other && cluster_.DirectoryOf(voter).health == DirectoryHealth::kEmpty)
-          Empty(voter, advice.remedy.address);
+          WipeAndRestart(voter, advice.remedy.address);
       }
       [[fallthrough]];
     case kStartMember:
@@ -159,15 +162,15 @@ void Operator::Follow(NodeId machine, const Advice& advice) {
       return;
     case kConfirmMove:
       if (!UpdateJoin(machine) && (is_all_up || !cluster_.HasOtherDirectory(machine)))
-        Confirm(machine, Probe::k_move_confirmed);
+        ConfirmMove(machine, Probe::k_move_confirmed);
       return;
     case kConfirmPledge: {
-      // A node that waits for a confirmation may be the one that was to lead.
+      // Confirm moves first, because a node that waits for that may be the intended leader.
       const auto asks = [](const auto& member) {
         return !member.second.advice.empty() && member.second.advice.front().remedy.action == kConfirmMove;
       };
       if (!UpdateJoin(machine) && is_all_up && std::ranges::none_of(members_, asks))
-        Confirm(machine, Probe::k_move_confirmed);
+        ConfirmMove(machine, Probe::k_move_confirmed);
       return;
     }
     case kConfirmFork:
@@ -175,21 +178,23 @@ void Operator::Follow(NodeId machine, const Advice& advice) {
     case kStartOwnOrEmpty:
     case kBackUpOrCorrectJoin:
     case kRestoreLikeOthers:
-      if (other_is_real)
-        return advice.remedy.action == kConfirmFork ? Confirm(machine, Probe::k_fork_confirmed) : Empty(subject);
-      if (!other || UpdateJoin(subject) || roster_.IsOurs(*other)) return;
-      if (roster_.IsMember(*other)) return EmptyClusterOf(*other);
+      if (other_is_real && advice.remedy.action == kConfirmFork) return ConfirmMove(machine, Probe::k_fork_confirmed);
+      if (other_is_real) return WipeAndRestart(subject);
+      if (!other || UpdateJoin(subject) || roster_.IsInMainHistory(*other)) return;
+      if (roster_.IsMember(*other)) return WipeClusterOf(*other);
       if (!cluster_.IsNeighbour(*other)) roster_.Retire(*other);
       return;
     case kBackUpAndJoin:
-      if (cluster_.Running(subject) && IsDispensable(subject)) EmptyClusterOf(subject);
+      if (cluster_.Running(subject) && IsDispensable(subject)) WipeClusterOf(subject);
       return;
-    case kExportDirectory: return IsDispensable(machine) ? Empty(machine) : void();
+    case kExportDirectory:
+      if (IsDispensable(machine)) WipeAndRestart(machine);
+      return;
     case kEmptyAndJoin:
     case kSalvage:
-    case kReplaceDiskAndJoin: return Empty(machine);
+    case kReplaceDiskAndJoin: return WipeAndRestart(machine);
     case kReturnToAddress:
-      if (!other) Empty(machine, advice.remedy.address);
+      if (!other) WipeAndRestart(machine, advice.remedy.address);
       return;
     case kRejoin: return OnReportedRemoved(subject);
     case kStopOriginal:
@@ -199,10 +204,10 @@ void Operator::Follow(NodeId machine, const Advice& advice) {
   }
 }
 
-// Of two histories, the operator gives up that of a foreign cluster, or of an old export.
+// Given two histories, the operator discards that of a foreign cluster, or that of an old export.
 bool Operator::IsDispensable(NodeId machine) const {
   const bool is_unbound = !cluster_.Running(machine) || cluster_.Find(machine)->cluster() == ClusterId();
-  return !roster_.IsOurs(machine) || (is_unbound && cluster_.DirectoryOf(machine).is_imported);
+  return !roster_.IsInMainHistory(machine) || (is_unbound && cluster_.DirectoryOf(machine).is_imported);
 }
 
 std::optional<NodeId> Operator::MachineAt(const Endpoint& address) const {
@@ -210,7 +215,8 @@ std::optional<NodeId> Operator::MachineAt(const Endpoint& address) const {
   return found == cluster_.ids().end() ? std::nullopt : std::optional(*found);
 }
 
-// The supervisor starts what is down. What is left of such advice is to name the members where they are now.
+// The supervisor restarts nodes anyway. So advice to start members leaves the operator one task: to put the members'
+// current addresses into `join`.
 bool Operator::UpdateJoin(NodeId machine) {
   Member& member = Of(machine);
   const auto is_unnamed = [&](NodeId peer) {
@@ -218,17 +224,21 @@ bool Operator::UpdateJoin(NodeId machine) {
     return peer != machine && std::ranges::count(member.join, address) == 0 &&
            address != FirstEndpointOf(cluster_.NodeOf(peer));
   };
-  const bool is_well = cluster_.Ready(machine) && roster_.IsOurs(machine);
+  const bool is_well = cluster_.Ready(machine) && roster_.IsInMainHistory(machine);
   const bool must_bootstrap = member.has_single && member.join.empty() && !has_formed_;
-  if (is_well || must_bootstrap || (StaysOutside(machine) && cluster_.Leader())) return false;
-  if (!cluster_.Running(machine) || world_.now() < member.started_at + WithinStart(options_, kSearchTimeout))
+  if (is_well || must_bootstrap || (IsRemovalRequestedOrDone(machine) && cluster_.Leader())) return false;
+  if (!cluster_.Running(machine) || world_.now() < member.started_at + CapByStartTimeout(options_, kPeerSearchTimeout))
     return false;
-  const bool is_foreign = cluster_.Ready(machine) && !member.names_all;
+  const bool is_foreign = cluster_.Ready(machine) && !member.join_names_all;
   if (!is_foreign && std::ranges::none_of(roster_.Members(), is_unnamed)) return false;
   world_.Note("the operator gives " + Name(machine) + " the new addresses");
   NameAllInJoin(machine);
-  // The cluster may need a node that is to leave, so the operator gives its removal up.
-  StaysOutside(machine) ? Rejoin(machine) : Restart(machine);
+  // The cluster may need a node that is being removed, so the operator abandons the removal.
+  if (IsRemovalRequestedOrDone(machine)) {
+    Rejoin(machine);
+  } else {
+    Restart(machine);
+  }
   return true;
 }
 
@@ -237,23 +247,24 @@ void Operator::Restart(NodeId machine) {
   cluster_.Start(machine);
 }
 
-void Operator::Confirm(NodeId machine, Probe probe) {
+void Operator::ConfirmMove(NodeId machine, Probe probe) {
   world_.Note("the operator confirms a move to " + Name(machine));
   probes_.Hit(probe);
-  if (repaired_at_) repaired_at_ = world_.now();  // this may end the waits of the others
+  // The confirmation may unblock the other nodes, so wait for them again.
+  if (repaired_at_) repaired_at_ = world_.now();
   cluster_.admin().Get(machine, "/v1/ctrl/confirm_move");
 }
 
-void Operator::EmptyClusterOf(NodeId machine) {
+void Operator::WipeClusterOf(NodeId machine) {
   const ClusterId foreign = cluster_.Running(machine) ? cluster_.Find(machine)->cluster() : ClusterId();
   for (const NodeId other : roster_.Members()) {
     const bool has_joined =
         foreign != ClusterId() && cluster_.Running(other) && cluster_.Find(other)->cluster() == foreign;
-    if (other == machine || has_joined) Empty(other);
+    if (other == machine || has_joined) WipeAndRestart(other);
   }
 }
 
-void Operator::Empty(NodeId machine, const std::optional<Endpoint>& address) {
+void Operator::WipeAndRestart(NodeId machine, const std::optional<Endpoint>& address) {
   world_.Note("the operator empties the directory of " + Name(machine) +
               (address ? ", and starts it at " + ToString(*address) : ""));
   probes_.Hit(address ? Probe::k_returned_to_address : Probe::k_emptied_on_advice);

@@ -1,4 +1,4 @@
-// The operator's changes of the membership.
+// The membership changes that the simulated operator requests.
 #include <utility>
 
 #include "common/check.h"
@@ -7,7 +7,7 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr NodeId kPhantom(99);
+constexpr NodeId kPhantomNodeId(99);  // a node that never runs
 
 pb::ForwardRequest RemovalOf(NodeId node) {
   pb::ForwardRequest request;
@@ -17,18 +17,19 @@ pb::ForwardRequest RemovalOf(NodeId node) {
 
 }  // namespace
 
-// As over the raft port. The operator gives no order to a machine of another cluster.
-void Operator::Ask(NodeId via, pb::ForwardRequest request, std::function<void(const pb::ForwardReply&)> done) {
+// Delivers `request` as if it had arrived at the raft port. Does nothing if `via` belongs to another cluster.
+void Operator::SendMembershipRequest(NodeId via, pb::ForwardRequest request,
+                                     std::function<void(const pb::ForwardReply&)> done) {
   CHECK(cluster_.Running(via));
-  if (!roster_.IsOurs(via)) return;
+  if (!roster_.IsInMainHistory(via)) return;
   request.set_hops(1);
   cluster_.machine(via).loop().Post([this, via, request = std::move(request), done = std::move(done)] {
     cluster_.Find(via)->Forward(request, done);
   });
 }
 
-// A start with a plain `join` is an order to return, so the operator takes it back from the node's copies that are
-// still starting.
+// Starting with a plain `join` asks the cluster to add the node again. So the operator restarts the node's copies that
+// are still starting, which removes their `join`.
 void Operator::BeginRemoval(NodeId machine) {
   if (!roster_.Left(machine)) roster_.removal(machine) = Removal::kRequested;
   for (const NodeId copy : NodeSet(cluster_.ids())) {
@@ -38,8 +39,8 @@ void Operator::BeginRemoval(NodeId machine) {
 }
 
 void Operator::Leave(NodeId machine, NodeId via) {
-  // An empty node may bootstrap, and answer for its own cluster.
-  if (!roster_.IsOurs(via) || cluster_.DirectoryOf(via).health == DirectoryHealth::kEmpty) return;
+  // An empty node is not asked, because it may bootstrap and answer for a cluster of its own.
+  if (!roster_.IsInMainHistory(via) || cluster_.DirectoryOf(via).health == DirectoryHealth::kEmpty) return;
   world_.Note("the operator asks " + Name(via) + " to remove " + Name(machine));
   Member& member = Of(machine);
   ++member.open_removals;
@@ -48,14 +49,14 @@ void Operator::Leave(NodeId machine, NodeId via) {
     --member.open_removals;
     if (reply.error() == pb::FORWARD_REFUSED) return OnRemovalRefused(roster_.MemberOf(cluster_.NodeOf(machine)));
     probes_.Hit(Probe::k_node_left);
-    // The node may have come back before this answer did.
+    // Ignore the reply if the node has rejoined since the request.
     if (member.rejoin_count == rejoin_count) roster_.removal(machine) = Removal::kDone;
   };
-  Ask(via, RemovalOf(cluster_.NodeOf(machine)), on_reply);
+  SendMembershipRequest(via, RemovalOf(cluster_.NodeOf(machine)), on_reply);
   BeginRemoval(machine);
 }
 
-// The leader removes the node whenever it stops, so this removal stays open.
+// The leader removes the node whenever that node stops, so the removal stays open until GrowBy.
 void Operator::ShrinkBy(NodeId node) {
   BeginRemoval(node);
   ++Of(node).open_removals;
@@ -72,14 +73,14 @@ void Operator::GrowBy(NodeId node) {
 void Operator::OnRemovalRefused(NodeId machine) {
   if (Of(machine).open_removals > 0 || roster_.removal(machine) != Removal::kRequested) return;
   roster_.removal(machine) = Removal::kNone;
-  // It may have started without `join`.
+  // The node may have started without `join` during the removal, and needs a restart to get it back.
   if (cluster_.Running(machine) && !cluster_.Ready(machine))
     world_.After(Duration(), [this, machine] { Restart(machine); });
 }
 
 void Operator::OnReportedRemoved(NodeId machine) {
-  if (options_.bootstrap_if_empty == 0 || StaysOutside(machine)) Of(machine).has_single = false;
-  // A deposed leader can tell a returning node an outdated fencing token, and the next start asks again.
+  if (options_.bootstrap_if_empty == 0 || IsRemovalRequestedOrDone(machine)) Of(machine).has_single = false;
+  // A deposed leader may have given the rejoining node an outdated fencing token. After a restart the node asks again.
   if (roster_.removal(machine) == Removal::kRejoining && cluster_.Running(machine)) Restart(machine);
 }
 
@@ -93,21 +94,22 @@ void Operator::Rejoin(NodeId machine) {
 
 void Operator::FinishRejoin(NodeId machine) {
   if (roster_.removal(machine) != Removal::kRejoining || Of(machine).open_removals > 0) return;
-  if (!cluster_.Ready(machine) || !roster_.IsListed(cluster_.NodeOf(machine))) return;
+  if (!cluster_.Ready(machine) || !roster_.IsInAllMemberships(cluster_.NodeOf(machine))) return;
   probes_.Hit(Probe::k_node_rejoined);
   roster_.removal(machine) = Removal::kNone;
 }
 
 void Operator::JoinPhantom(NodeId via) {
   pb::ForwardRequest request;
-  request.mutable_join()->set_node_id(kPhantom.value());
+  request.mutable_join()->set_node_id(kPhantomNodeId.value());
   request.mutable_join()->set_host("nowhere");
   request.mutable_join()->set_port(1);
-  Ask(via, std::move(request), [](const pb::ForwardReply&) {});
+  SendMembershipRequest(via, std::move(request), [](const pb::ForwardReply&) {});
 }
 
 void Operator::RemovePhantom(NodeId via) {
-  if (roster_.IsListed(kPhantom)) Ask(via, RemovalOf(kPhantom), [](const pb::ForwardReply&) {});
+  if (roster_.IsInAllMemberships(kPhantomNodeId))
+    SendMembershipRequest(via, RemovalOf(kPhantomNodeId), [](const pb::ForwardReply&) {});
 }
 
 }  // namespace metasrv::sim

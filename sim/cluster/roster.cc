@@ -10,7 +10,8 @@
 namespace metasrv::sim {
 namespace {
 
-// The other voter of a pair is in every quorum, so a replacement in its log stands before it is committed.
+// Returns whether the other voter of a two-voter cluster has replaced `directory` in its log. That voter is in every
+// quorum, so the replacement is final even before it is committed.
 bool IsReplacedInPair(Cluster& cluster, const Directory& directory, const std::vector<Membership>& memberships) {
   return std::ranges::any_of(cluster.ids(), [&](NodeId other) {
     if (cluster.NodeOf(other) == directory.node || !cluster.Running(other)) return false;
@@ -25,7 +26,8 @@ bool IsReplacedInPair(Cluster& cluster, const Directory& directory, const std::v
   });
 }
 
-// The voters whose removal a leader is confirming. It counts the answers of directories that are lost afterwards.
+// Returns the voters whose removal a leader is confirming with a quorum. The leader counts an answer even if the
+// directory that gave it is lost afterwards.
 NodeSet RemovalsInConfirmation(const Raft& raft) {
   NodeSet nodes;
   const auto* leader = std::get_if<Leader>(&raft.core().role());
@@ -57,14 +59,14 @@ Situation Roster::situation() const {
     if (member.removal != Removal::kNone) situation.leaving.push_back(node);
   }
   for (const NodeId machine : Members()) {
-    if (!cluster_.Running(machine) || !IsOurs(machine)) continue;
+    if (!cluster_.Running(machine) || !IsInMainHistory(machine)) continue;
     situation.leaving = Union(situation.leaving, RemovalsInConfirmation(cluster_.Find(machine)->raft()));
   }
   return situation;
 }
 
 bool Roster::Tolerates(Hazard hazard, const NodeSet& machines) const {
-  const auto is_ours = [this](NodeId machine) { return IsMember(machine) && IsOurs(machine); };
+  const auto is_ours = [this](NodeId machine) { return IsMember(machine) && IsInMainHistory(machine); };
   if (!std::ranges::all_of(machines, is_ours)) return false;
   const std::optional<Limit> limit = LimitOf(situation(), hazard, machines);
   if (limit) probes_.Hit(*limit);
@@ -76,25 +78,25 @@ bool Roster::HasUnclaimedBootstrap() const {
   return std::ranges::any_of(Members(), [&](NodeId machine) {
     const Branch& branch = cluster_.histories().Of(machine);
     const NodeId node = cluster_.NodeOf(machine);
-    const bool is_claimed =
-        IsListed(node) && table.contains(node) && node::EndpointOf(table.at(node)) == cluster_.EndpointOf(machine);
-    return !IsOurs(machine) && branch.parent == nullptr && !branch.is_import && !is_claimed;
+    const bool is_claimed = IsInAllMemberships(node) && table.contains(node) &&
+                            node::EndpointOf(table.at(node)) == cluster_.EndpointOf(machine);
+    return !IsInMainHistory(machine) && branch.parent == nullptr && !branch.is_import && !is_claimed;
   });
 }
 
-bool Roster::IsListed(NodeId node) const {
+bool Roster::IsInAllMemberships(NodeId node) const {
   return std::ranges::all_of(checkers().Memberships(),
                              [&](const Membership& members) { return members.Contains(node); });
 }
 
-bool Roster::IsOurs(NodeId machine) const { return cluster_.histories().InMain(machine); }
+bool Roster::IsInMainHistory(NodeId machine) const { return cluster_.histories().InMain(machine); }
 
 bool Roster::IsInProduction(NodeId machine) const {
-  if (!cluster_.Running(machine) || !IsOurs(machine)) return false;
+  if (!cluster_.Running(machine) || !IsInMainHistory(machine)) return false;
   const ClusterId bound = cluster_.Find(machine)->cluster();
   const std::vector<Membership> memberships = checkers().Memberships();
   const auto has_id = [&](const Membership& one) { return one.identity.cluster == bound; };
-  // A fork succeeds its parent before it is committed, because the directories that have chosen it never return.
+  // A fork supersedes its parent even before it is committed, because directories that have chosen it never go back.
   const auto succeeds = [&](const Membership& one) { return one.identity.fork && one.identity.fork->parent == bound; };
   return std::ranges::any_of(memberships, has_id) && std::ranges::none_of(memberships, succeeds);
 }
@@ -104,18 +106,18 @@ bool Roster::MayHoldVote(NodeId machine) const {
   if (directory.health == DirectoryHealth::kEmpty) return false;
   const auto holds = [&](const Membership& membership) { return HoldsVote(directory, membership); };
   const std::vector<Membership> memberships = checkers().Memberships();
-  return IsOurs(machine) && std::ranges::any_of(memberships, holds) &&
+  return IsInMainHistory(machine) && std::ranges::any_of(memberships, holds) &&
          !IsReplacedInPair(cluster_, directory, memberships);
 }
 
-// A node's member is the machine that holds its vote; without one, the machine at its recorded address.
-void Roster::FollowExchanges() {
+// A node's member is the machine that holds its vote. If none does, it is the machine at the node's recorded address.
+void Roster::TrackReplacements() {
   if (cluster_.copy_count() == 0) return;
   const std::vector<Membership> memberships = checkers().Memberships();
   if (memberships.empty()) return;
   const auto table = checkers().history().Nodes();
   const auto holds_vote = [&](NodeId machine) {
-    return IsOurs(machine) && HoldsVote(cluster_.DirectoryOf(machine), memberships.front());
+    return IsInMainHistory(machine) && HoldsVote(cluster_.DirectoryOf(machine), memberships.front());
   };
   for (const NodeId machine : cluster_.ids()) {
     const NodeId node = cluster_.NodeOf(machine);
@@ -128,7 +130,7 @@ void Roster::FollowExchanges() {
 }
 
 void Roster::Retire(NodeId machine) {
-  FollowExchanges();
+  TrackReplacements();
   if (Contains(cluster_.ids(), machine) && !IsMember(machine) && !MayHoldVote(machine)) cluster_.Delete(machine);
 }
 

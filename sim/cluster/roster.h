@@ -12,8 +12,9 @@ namespace metasrv::sim {
 inline constexpr Property kAdviceIsSafe = {
     "advice is safe", "No advice gives up a directory that the cluster cannot do without.", "docs/decisions/0046"};
 
-// The inventory of the cluster under test: which machine is each node, and which nodes are to leave. That machine is
-// the node's member; copies and displaced originals run beside it. The roster also puts the fault model's questions.
+// The operator's inventory of the cluster under test: which machine acts as each node, and which nodes are being
+// removed. That machine is called the node's member; copies and displaced originals run beside it. Faults also use the
+// roster to ask the fault model whether they may strike.
 class Roster {
  public:
   enum class Removal : std::uint8_t { kNone, kRequested, kDone, kRejoining };
@@ -22,34 +23,36 @@ class Roster {
   Roster(io::World& world, Cluster& cluster, Verdict& verdict, Probes& probes);
 
   [[nodiscard]] NodeId MemberOf(NodeId node) const { return members_.at(node).machine; }
-  // In the order of their nodes.
+  // Returns the member machine of each node, ordered by node id.
   [[nodiscard]] std::vector<NodeId> Members() const;
   [[nodiscard]] bool IsMember(NodeId machine) const { return MemberOf(cluster_.NodeOf(machine)) == machine; }
-  // Every possible membership has `node`.
-  [[nodiscard]] bool IsListed(NodeId node) const;
-  // Its directory is empty, or of the cluster that the clients use or of one that this continues.
-  [[nodiscard]] bool IsOurs(NodeId machine) const;
-  // It runs, bound to the present id of that cluster.
+  // Returns whether `node` is in the committed membership and in every one that may still be committed.
+  [[nodiscard]] bool IsInAllMemberships(NodeId node) const;
+  // Returns whether the machine's directory is empty, or belongs to the cluster that the clients use or to one of its
+  // predecessors.
+  [[nodiscard]] bool IsInMainHistory(NodeId machine) const;
+  // Returns whether the machine runs with the current id of the cluster that the clients use.
   [[nodiscard]] bool IsInProduction(NodeId machine) const;
-  // Takes note of copies that the cluster has taken in.
-  void FollowExchanges();
+  // Makes a copy the member of its node once the cluster has accepted the copy in place of the original.
+  void TrackReplacements();
 
-  // Of the node that runs on `machine`.
+  // Returns the removal state of the node that runs on `machine`.
   [[nodiscard]] Removal& removal(NodeId machine) { return members_.at(cluster_.NodeOf(machine)).removal; }
-  // Its removal was requested, and it is not known to be back.
+  // Returns whether the node's removal was requested, and the node is not known to have rejoined.
   [[nodiscard]] bool Leaving(NodeId machine) { return removal(machine) != Removal::kNone; }
   [[nodiscard]] bool Left(NodeId machine) { return removal(machine) == Removal::kDone; }
 
   // --- The fault model, for the main history ---
   [[nodiscard]] Situation situation() const;
-  // All `machines` are members in the main history, and it must survive `hazard` for them. Counts the limit that
-  // would be reached otherwise.
+  // Returns whether all `machines` are members in the main history, and the cluster must survive it if `hazard` hits
+  // them. If a limit of the fault model forbids the hazard, counts that limit.
   [[nodiscard]] bool Tolerates(Hazard hazard, const NodeSet& machines) const;
-  // A member has bootstrapped a cluster of its own, and the main history does not list it at its address.
+  // Returns whether a member has bootstrapped a cluster of its own, and the main history does not list that member at
+  // its address.
   [[nodiscard]] bool HasUnclaimedBootstrap() const;
-  // Deletes a machine that is no member, unless the cluster may still need it.
+  // Deletes a machine that is not a member, unless the cluster may still need it.
   void Retire(NodeId machine);
-  // The operator is about to empty the directory, on advice.
+  // Called before the operator empties the directory on advice. Fails the run if the cluster needs that directory.
   void CheckEmptying(NodeId machine);
 
  private:
@@ -59,7 +62,7 @@ class Roster {
   };
 
   [[nodiscard]] Judges& checkers() const;
-  // The directory holds a vote in some possible membership.
+  // Returns whether the directory holds a vote in a membership that is committed or may still be.
   [[nodiscard]] bool MayHoldVote(NodeId machine) const;
 
   io::World& world_;

@@ -14,40 +14,42 @@ namespace metasrv::sim {
 namespace {
 
 constexpr std::uint64_t kCampaigns = 10;
-constexpr int kAttempts = 200;           // most clusters end in one log
-constexpr std::uint64_t kWritesMax = 4;  // of one leader
+constexpr int kAttempts = 200;           // Most attempts end with logs that agree.
+constexpr std::uint64_t kWritesMax = 4;  // per leader
 
-// An earlier version has passed on an operation that it did not know, and has skipped it.
-void AddLaterOperation(std::uint64_t place, pb::Command& command) {
+// Adds an operation that an earlier version did not know, and so replicated but skipped. `position` selects the branch
+// of the transaction that gets it.
+void AddNewerOperation(std::uint64_t position, pb::Command& command) {
   meta::TxnOp operation;
   operation.mutable_delete_first()->set_prefix("old/");
   operation.mutable_delete_first()->set_limit(1);
-  if (place == 0)
+  if (position == 0)
     return command.mutable_kv_transaction()->add_branches()->mutable_operations()->Add(std::move(operation));
   meta::TxnRequest& txn = *command.mutable_transaction();
-  if (place == 1) txn.add_condition()->set_seq(1);
-  *(place == 1   ? txn.add_else_then()
-    : place == 2 ? txn.add_if_then()
-                 : txn.add_operations()->add_operations()) = operation;
+  if (position == 1) txn.add_condition()->set_seq(1);
+  *(position == 1   ? txn.add_else_then()
+    : position == 2 ? txn.add_if_then()
+                    : txn.add_operations()->add_operations()) = operation;
 }
 
-// The members of a databend-meta cluster, as far as their logs go: who campaigns asks and reaches some of the others.
-class OldCluster {
+// Models the votes and logs of an upstream cluster. Each candidate and each leader reaches a random subset of the other
+// members.
+class UpstreamLogModel {
  public:
-  OldCluster(Prng& draws, const std::vector<Entry>& first_entries, const NodeSet& ids)
+  UpstreamLogModel(Prng& draws, const std::vector<Entry>& first_entries, const NodeSet& ids)
       : draws_(draws), committed_(LeadersOf(first_entries)) {
     for (const NodeId id : ids) members_[id] = {{Term(0), ids.front(), true}, first_entries};
   }
 
   void Campaign() {
-    const NodeId self = Someone();
+    const NodeId self = DrawMember();
     const backup::Vote vote{Term(members_[self].vote.term.value() + 1), self, false};
     const LogId last = members_[self].log.back().id;
     NodeSet voters = {self};
     members_[self].vote = vote;
     for (auto& [id, member] : members_) {
       const bool grants = Rank(member.vote) < Rank(vote) && member.log.back().id <= last;
-      if (id == self || !grants || !Reached()) continue;
+      if (id == self || !grants || !DrawIsReachable()) continue;
       member.vote = vote;
       voters.push_back(id);
     }
@@ -64,7 +66,7 @@ class OldCluster {
     disk.log.Apply(batch);
     return disk;
   }
-  // Of the entries that clients were told of.
+  // Returns the leader id of each committed entry.
   [[nodiscard]] const std::vector<LeaderId>& committed() const { return committed_; }
 
  private:
@@ -79,10 +81,10 @@ class OldCluster {
     for (const Entry& entry : log) leaders.push_back(entry.id.leader_id());
     return leaders;
   }
-  NodeId Someone() {
+  NodeId DrawMember() {
     return std::next(members_.begin(), static_cast<std::ptrdiff_t>(draws_.Below(members_.size())))->first;
   }
-  bool Reached() { return draws_.Chance(600'000); }
+  bool DrawIsReachable() { return draws_.Chance(600'000); }
 
   void Lead(NodeId self) {
     Member& leader = members_[self];
@@ -91,7 +93,7 @@ class OldCluster {
     for (std::uint64_t i = 0; i < writes; ++i) leader.log.push_back(NextEntry(leader, i == 0));
     std::size_t holders = 1;
     for (auto& [id, member] : members_) {
-      if (id == self || Rank(member.vote) > Rank(leader.vote) || !Reached()) continue;
+      if (id == self || Rank(member.vote) > Rank(leader.vote) || !DrawIsReachable()) continue;
       member.vote = leader.vote;
       member.log = leader.log;
       ++holders;
@@ -105,7 +107,7 @@ class OldCluster {
     pb::Command command;
     command.set_time_ms(id.index.value());
     if (id.index.value() % 5 == 0) {
-      AddLaterOperation(id.term.value() % 4, command);
+      AddNewerOperation(id.term.value() % 4, command);
       return Entry::Normal(id, command.SerializeAsString());
     }
     pb::UpsertKv& put = *command.mutable_upsert_kv();
@@ -132,7 +134,7 @@ Restored DisksWithSharedTerms(const RunOptions& options) {
   restored.membership = members.MembershipOf();
   Prng draws = Prng(options.seed).Fork("shared_terms");
   for (int attempt = 0; attempt < kAttempts && !SharesTerm(restored); ++attempt) {
-    OldCluster old(draws, members.EntriesAfter(std::nullopt), restored.membership.nodes);
+    UpstreamLogModel old(draws, members.EntriesAfter(std::nullopt), restored.membership.nodes);
     for (std::uint64_t i = 0; i < kCampaigns; ++i) old.Campaign();
     for (const NodeId id : restored.membership.nodes) restored.disks[id] = old.DiskOf(id);
     restored.committed = old.committed();

@@ -5,12 +5,12 @@
 
 namespace metasrv::sim {
 
-// Disks as a cluster of databend-meta leaves them. There a node votes for several candidates of one term, the one with
-// the higher id last, so that the ends of two logs may hold different entries of one term at one index
-// (docs/decisions/0038). All nodes are members. A pure function of its argument.
+// Generates disks as an upstream cluster leaves them. An upstream node may vote for several candidates in one term, in
+// ascending order of their ids. So two logs may end with different entries that have the same term and index
+// (docs/decisions/0038). All nodes are members. The result depends only on `options`.
 [[nodiscard]] Restored DisksWithSharedTerms(const RunOptions& options);
 
-// Whether two of the logs differ in that way.
+// Returns whether two of the logs have different entries with the same term and index.
 [[nodiscard]] bool SharesTerm(const Restored& restored);
 
 }  // namespace metasrv::sim

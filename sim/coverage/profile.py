@@ -1,4 +1,4 @@
-"""Reads what `llvm-cov export` says of a sweep into functions with their lines, branches and seeds."""
+"""Parses the `llvm-cov export` output of a sweep into functions, each with its lines, branches and number of seeds."""
 
 import dataclasses
 import re
@@ -13,13 +13,13 @@ FAILED_ASSERTION = re.compile(r"\bCheckFailed\(|\bCHECK\(false\)|std::unreachabl
 
 @dataclasses.dataclass
 class Function:
-    """A function as it is written: with its lambdas, and with all instances of a template."""
+    """One function of the source. It includes its lambdas and, for a template, all instantiations."""
 
     file: str
     name: str
     first: int
     last: int
-    seeds: int = 0
+    seeds: int = 0  # the number of seeds that call the function
     lines: dict[int, bool] = dataclasses.field(default_factory=dict)  # whether a seed executes the line
     branches: dict[tuple[int, ...], bool] = dataclasses.field(default_factory=dict)
 
@@ -29,7 +29,7 @@ class Function:
 
 
 def short_name(demangled: str) -> str:
-    """`Sender::Pump` for `void metasrv::node::Sender::Pump<int>(long) const`."""
+    """Shortens `void metasrv::node::Sender::Send<int>(long) const` to `Sender::Send`."""
     name = re.sub(r"\(anonymous namespace\)::|\[abi:\w+\]", "", demangled)
     if operator := re.match(r"([^(]*?)(operator(?:\(\)|[^\w\s(]+| \w+))", name):
         return short_name(operator[1] + "@").replace("@", operator[2])
@@ -39,7 +39,7 @@ def short_name(demangled: str) -> str:
 
 
 def outermost_functions(exported: list[dict[str, Any]]) -> dict[str, list[Function]]:
-    """By file. `exported` is from the profile that counts seeds; a template has the count of its commonest instance."""
+    """Returns the functions of each file. `exported` is from the profile that counts seeds; a template gets its highest count."""
     symbols = "\n".join(record["name"].rpartition(":")[2] for record in exported)
     names = subprocess.run(["llvm-cxxfilt-19"], input=symbols, capture_output=True, text=True, check=True).stdout.splitlines()
     spans = sorted((record["filenames"][0], record["regions"][0][0], -record["regions"][0][2], -record["count"], len(name), name)
@@ -67,7 +67,7 @@ def executed_lines(lcov: str) -> Iterator[tuple[str, int, bool]]:
 
 
 def read(seeds_export: dict[str, Any], executions_export: dict[str, Any], lcov: str) -> list[Function]:
-    """The functions in scope, without printing code and failed assertions."""
+    """Returns the functions in scope. Functions that only print, and lines that report a failed assertion, are left out."""
     files = {file: functions for file, functions in outermost_functions(seeds_export["data"][0]["functions"]).items() if scope.folder_of(file)}
     owners = {(file, line): function for file, functions in files.items() for function in functions
               for line in range(function.first, function.last + 1)}

@@ -1,4 +1,4 @@
-"""The coverage of a sweep by folder, as text and as a page."""
+"""Formats the coverage of a sweep by folder, as text and as an HTML page."""
 
 import dataclasses
 import html
@@ -15,7 +15,7 @@ OTHER_PERCENT_MIN = 90
 class Row:
     name: str
     functions: list[Function]
-    percent_min: int = 0  # of the lines
+    percent_min: int = 0  # the required line coverage
 
     @property
     def lines(self) -> list[bool]:
@@ -61,7 +61,7 @@ def ranges_of(lines: list[int]) -> str:
 
 
 def table_of(headings: list[str], rows: list[list[str]]) -> str:
-    """The cells are HTML."""
+    """The cells must already be escaped HTML."""
     body = "".join("<tr>" + "".join(f"<td>{cell}</td>" for cell in cells) + "</tr>\n" for cells in rows)
     return "<table><tr>" + "".join(f"<th>{heading}</th>" for heading in headings) + f"</tr>\n{body}</table>"
 
@@ -73,7 +73,7 @@ def function_cells(function: Function, reason: str) -> list[str]:
 
 
 def page_of(rows: list[Row], seeds: int, reasons: dict[tuple[str, str], str]) -> str:
-    """`reasons`, by file and function, say why code is unreached."""
+    """Returns the HTML report. `reasons` maps a file and a function to the reason why that code is unreached."""
     sections = ""
     for row in (row for row in rows if row.name != "other folders"):
         functions = sorted(row.functions, key=lambda function: (function.seeds, function.file, function.first))

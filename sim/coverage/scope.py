@@ -1,4 +1,4 @@
-"""Which production code the simulator answers for. The coverage report and the random mutations share this definition."""
+"""Defines the production code that the simulator must cover. The coverage report and the random mutations share this definition."""
 
 import pathlib
 import re
@@ -17,7 +17,7 @@ PRINTING = re.compile(r"\b(ToString|CheckFailed|CheckText|Print|Printer)\b|opera
 
 
 def folder_of(path: str) -> str | None:
-    """The row of the report for a file such as `src/sm/bulk/spool.cc`; None if the file is out of scope."""
+    """Returns the report's folder for a file such as `src/sm/bulk/spool.cc`, or None if the file is out of scope."""
     directory = str(pathlib.PurePath(path).parent).removeprefix("src/")
     for pattern in CORE + OTHER:
         folder = pattern.removesuffix("/**")

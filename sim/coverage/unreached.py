@@ -10,28 +10,31 @@ from sim.coverage.profile import Function
 from sim.coverage.report import ranges_of
 
 LIST = pathlib.Path(__file__).with_name("unreached.toml")
-Place = tuple[str, str]  # file and function
+FunctionKey = tuple[str, str]  # file and function
 
 
 @dataclasses.dataclass(frozen=True)
-class Excuse:
-    lines: int  # that may be unreached
+class Exemption:
+    lines: int  # how many lines of the function may be unreached
     reason: str
     test: str
 
 
-def load(text: str) -> dict[Place, Excuse]:
-    return {("src/" + file, name): Excuse(lines, group["reason"], group["test"])
+def load(text: str) -> dict[FunctionKey, Exemption]:
+    return {("src/" + file, name): Exemption(lines, group["reason"], group["test"])
             for group in tomllib.loads(text).values() for file, functions in group["code"].items() for name, lines in functions.items()}
 
 
-def problems(functions: list[Function], excuses: dict[Place, Excuse]) -> list[str]:
-    """Overloads share an entry. An entry whose lines a rare seed reaches is no problem, because seeds shift with every commit."""
-    unreached: dict[Place, list[int]] = collections.defaultdict(list)
+def problems(functions: list[Function], exemptions: dict[FunctionKey, Exemption]) -> list[str]:
+    """Returns one message for each mismatch between the sweep and the list. Overloads share an entry.
+
+    An entry whose lines a rare seed does reach is not reported, because the runs of seeds change with every commit.
+    """
+    unreached: dict[FunctionKey, list[int]] = collections.defaultdict(list)
     for function in functions:
         unreached[function.file, function.name] += function.unreached
     new = [f"{file}:{ranges_of(lines)}: no seed reaches {len(lines)} lines of {name}" for (file, name), lines in unreached.items()
-           if len(lines) > (excuses[file, name].lines if (file, name) in excuses else 0)]
-    gone = [f"{LIST.name} lists {name}, which {file} does not define" for file, name in excuses if (file, name) not in unreached]
-    tests = sorted({excuse.test for excuse in excuses.values()})
+           if len(lines) > (exemptions[file, name].lines if (file, name) in exemptions else 0)]
+    gone = [f"{LIST.name} lists {name}, which {file} does not define" for file, name in exemptions if (file, name) not in unreached]
+    tests = sorted({exemption.test for exemption in exemptions.values()})
     return new + gone + [f"{LIST.name} names the test {test}, which does not exist" for test in tests if not (scope.ROOT / test).exists()]

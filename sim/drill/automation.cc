@@ -1,5 +1,5 @@
-// Checks the automation of the nodes by its outcome alone: a cluster that accepts writes beside impaired members
-// must go on accepting them.
+// Checks what the nodes do automatically (waiting with a stop, removing a member, transferring leadership) by one
+// outcome: a cluster that accepts writes despite impaired members must keep accepting them.
 #include <algorithm>
 #include <array>
 #include <memory>
@@ -31,8 +31,8 @@ void Impair(Cluster& cluster, NodeId id, Impairment impairment) {
 }  // namespace
 
 // Impairs a minority, and causes a stop, a removal by size or a leadership transfer.
-void Drill::JudgeAutomation() {
-  const NodeSet voters = VotersBeside(leader_, NodeId());
+void Drill::CheckAutomation() {
+  const NodeSet voters = VotersExcept(leader_, NodeId());
   cluster_.Orchestrate();
   if (!RollingRestart([](NodeId) {}) ||
       !await_([&] { return cluster_.Leader().has_value(); }, kStepTimeout, "no node leads"))
@@ -49,7 +49,7 @@ void Drill::JudgeAutomation() {
   for (std::size_t count = 0; count < (voters.size() - 1) / 2; ++count) {
     const NodeId id = *DrawFrom(others);
     std::erase(others, id);
-    // With a majority that is short of space, refusing writes is the specified outcome.
+    // Impairment::kLow is excluded for kLowLeader, because a majority that is short of space must refuse writes.
     const std::uint64_t kind = world_.draws().Between(kImpairment, 0, 0, trigger == Trigger::kLowLeader ? 3 : 4);
     world_.Note(Name(id) + " is " + std::array{"well", "down", "full", "behind", "short of space"}.at(kind));
     Impair(cluster_, id, static_cast<Impairment>(kind));
@@ -78,10 +78,14 @@ void Drill::JudgeAutomation() {
            !(shrinks && cluster_.histories().main().checkers.history().Nodes().contains(subject));
   };
   await_(has_ended, kRecoveryTimeout, Name(subject) + " stays although it is not needed");
-  shrinks ? operator_.GrowBy(subject) : cluster_.Start(subject);
+  if (shrinks) {
+    operator_.GrowBy(subject);
+  } else {
+    cluster_.Start(subject);
+  }
 }
 
-// The file of the size may lag behind a cluster that has grown.
+// `cluster_size_file` may be stale after a scale-up. The leader must not remove a running member because of that.
 bool Drill::KeepsRunningMember(NodeId member) {
   if (world_.draws().Between(kIsSizeStale, 0, 0, 2) != 0) return true;
   const std::uint64_t size = cluster_.declared_size();
@@ -91,7 +95,7 @@ bool Drill::KeepsRunningMember(NodeId member) {
   cluster_.DeclareSize(member.value());
   Pause(kPollRound);
   cluster_.DeclareSize(size);
-  const auto stays = [&] { return roster_.IsListed(member) && cluster_.Leader(); };
+  const auto stays = [&] { return roster_.IsInAllMemberships(member) && cluster_.Leader(); };
   return Pause(kPollInterval) && await_(stays, kStepTimeout, Name(member) + " is removed although it runs");
 }
 

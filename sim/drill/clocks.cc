@@ -1,4 +1,5 @@
-// A minority of the wall clocks is wrong, and a time to live must remain a duration (decision 0006).
+// Procedures in which a minority of the wall clocks is wrong. Records must still live for their full time to live
+// (decision 0006).
 #include <algorithm>
 #include <memory>
 
@@ -27,9 +28,9 @@ bool Drill::ExpectRecord(NodeId machine, const std::string& key, const std::stri
   return await_([&] { return *is_gone == false; }, kStepTimeout, "the record `" + key + "` is gone " + when);
 }
 
-// The clocks of the leader and of as many other voters as are no majority.
+// Sets the clocks of the leader and of other voters ahead, as many as possible without forming a majority.
 void Drill::SetClockAhead() {
-  NodeSet ahead = VotersBeside(leader_, leader_);
+  NodeSet ahead = VotersExcept(leader_, leader_);
   const std::size_t voters = ahead.size() + 1;
   ahead.resize(voters / 2 - 1);
   ahead = With(ahead, leader_);
@@ -46,7 +47,7 @@ void Drill::SetClockAhead() {
   for (const NodeId id : ahead) cluster_.machine(id).clock().JumpWall(-kLeapMillis);
 }
 
-// Each step is within the tolerance for one reading.
+// Moves the leader's clock ahead in steps, each of which is within the tolerance for a single clock reading.
 void Drill::LetClockCreep() {
   constexpr std::int64_t kStepMillis = 500;
   constexpr std::int64_t kSteps = 40;
@@ -63,7 +64,7 @@ void Drill::LetClockCreep() {
 
 // All nodes are down for a while. A bare majority returns first, with one slow clock, and grants a lock.
 void Drill::RestartWithSlowClock() {
-  const NodeSet voters = VotersBeside(leader_, NodeId());
+  const NodeSet voters = VotersExcept(leader_, NodeId());
   const NodeSet first(voters.begin(), voters.begin() + static_cast<std::ptrdiff_t>(voters.size() / 2 + 1));
   world_.Note("all nodes restart, " + Name(first.back()) + " with a slow clock");
   for (const NodeId id : survivors_) cluster_.Kill(id);

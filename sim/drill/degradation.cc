@@ -1,5 +1,5 @@
-// One member of a healed cluster degrades. The cluster must cope without the operator, and its findings name the
-// member.
+// Procedures in which a member of a healed cluster degrades. The cluster must cope without the operator, and its
+// findings must name that member.
 #include <algorithm>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -15,10 +15,10 @@ constexpr io::DrawKind kVariant("drill.sickness.variant");
 
 nlohmann::json FindingsIn(const AdminReply& reply) { return nlohmann::json::parse(reply.body).at("findings"); }
 
-// With each, whether it needs free space.
+// Returns one write of each kind, paired with whether it needs free disk space.
 std::vector<std::pair<pb::Command, bool>> WritesOfEachKind() {
   std::vector<std::pair<pb::Command, bool>> writes;
-  const auto command = [&](bool needs_room) { return &writes.emplace_back(pb::Command(), needs_room).first; };
+  const auto command = [&](bool needs_space) { return &writes.emplace_back(pb::Command(), needs_space).first; };
   command(true)->mutable_transaction()->add_if_then()->mutable_put()->set_key("room");
   command(true)->mutable_transaction()->add_else_then()->mutable_fetch_increase_u64()->set_key("room");
   command(true)->mutable_kv_transaction()->add_branches()->add_operations()->mutable_put_sequential();
@@ -31,7 +31,7 @@ std::vector<std::pair<pb::Command, bool>> WritesOfEachKind() {
 
 }  // namespace
 
-Drill::Served Drill::BeginWrite(NodeId machine, pb::Command command) {
+Drill::RequestOutcome Drill::BeginWrite(NodeId machine, pb::Command command) {
   if (command.cmd_case() == pb::Command::CMD_NOT_SET) command.mutable_transaction();
   const auto is_ok = std::make_shared<std::optional<bool>>();
   client_.Write(machine, command, [is_ok](bool is_acknowledged) { *is_ok = is_acknowledged; });
@@ -39,7 +39,7 @@ Drill::Served Drill::BeginWrite(NodeId machine, pb::Command command) {
 }
 
 bool Drill::Write(NodeId machine, pb::Command command) {
-  const Served is_ok = BeginWrite(machine, std::move(command));
+  const RequestOutcome is_ok = BeginWrite(machine, std::move(command));
   return await_([&] { return is_ok->has_value(); }, kStepTimeout * 2, Name(machine) + " does not answer a write") &&
          **is_ok;
 }
@@ -64,19 +64,19 @@ bool Drill::AwaitFinding(NodeId machine, const char* code, NodeId subject, Durat
   return Poll(machine, "/v1/cluster/overview", has_it, timeout);
 }
 
-void Drill::SlowDown() {
+void Drill::SlowLeaderDisk() {
   world_.Note("the disk of " + Name(leader_) + " becomes slow");
   io::SimDisk& disk = cluster_.machine(leader_).disk();
   disk.SetExtraLatency(disk.faults().sync_max * 4 + Duration::Millis(40));
-  const NodeId client = VotersBeside(leader_, leader_).front();
+  const NodeId client = VotersExcept(leader_, leader_).front();
   const Instant end = world_.now() + kStepTimeout * 2;
   const auto has_yielded = [&] { return cluster_.Leader().value_or(leader_) != leader_; };
   while (!has_yielded() && world_.now() < end && Pause(Duration::Millis(50))) Write(client);
   await_(has_yielded, Duration(), Name(leader_) + " leads on with a slow disk");
 }
 
-// The leader transfers leadership long before it would step down. It exits after a minute by its own clock.
-void Drill::HangDisk() {
+// The leader must transfer leadership long before it would step down, and exit after a minute by its own clock.
+void Drill::HangLeaderDisk() {
   world_.Note("the disk of " + Name(leader_) + " hangs");
   io::SimDisk& disk = cluster_.machine(leader_).disk();
   disk.SetStalled(true, io::DiskPart::kLog);
@@ -84,16 +84,17 @@ void Drill::HangDisk() {
   const auto has_yielded = [&] { return cluster_.Leader().value_or(leader_) != leader_; };
   if (!await_(has_yielded, kStepTimeout, Name(leader_) + " leads on with a disk that hangs")) return;
   if (!world_.draws().Chance(kVariant, 0, 250'000)) return;
-  const auto has_exited = [&, life = cluster_.Incarnation(leader_)] {
-    return !cluster_.Running(leader_) || cluster_.Stopping(leader_) || cluster_.Incarnation(leader_) != life;
+  const auto has_exited = [&, restart_count = cluster_.Incarnation(leader_)] {
+    return !cluster_.Running(leader_) || cluster_.Stopping(leader_) || cluster_.Incarnation(leader_) != restart_count;
   };
   if (Pause(Duration::Seconds(45)) && await_(std::not_fn(has_exited), Duration(), Name(leader_) + " exits early"))
     await_(has_exited, kRecoveryTimeout, Name(leader_) + " runs on with a disk that hangs");
 }
 
-// Deleting the corrupt record changes the state hash of one node. Without scrubs only the comparison reveals that.
-void Drill::Diverge() {
-  const NodeId node = VotersBeside(leader_, leader_).front();
+// Corrupts a follower's record and then deletes it, which changes that node's state hash. Without scrubs, only the
+// comparison of the hashes can reveal the divergence.
+void Drill::DivergeFollowerState() {
+  const NodeId node = VotersExcept(leader_, leader_).front();
   if (!roster_.Tolerates(Hazard::kCorruptState, {node}) ||
       !cluster_.Rot(node, world_.draws().Between(kVariant, 0, 0, 999)))
     return Skip();
@@ -106,9 +107,10 @@ void Drill::Diverge() {
   await_([&] { return !checkers.Rotten(node); }, kRecoveryTimeout, Name(node) + " keeps its wrong state");
 }
 
-// The transfer takes seconds, and the other followers are down for as long as the quorum allows.
+// A follower with a corrupt state fetches a snapshot over a slow link, which takes seconds. Meanwhile as many other
+// followers are down as the quorum allows, and writes must not wait for the snapshot.
 void Drill::FetchOverNarrowLink() {
-  const NodeSet followers = VotersBeside(leader_, leader_);
+  const NodeSet followers = VotersExcept(leader_, leader_);
   const NodeId node = followers.front();
   for (int count = 0; count < 20; ++count) {
     if (!Write(leader_, PutWithTtl(std::to_string(count) + std::string(500, 'k'), Duration::Seconds(3600)))) return;
@@ -127,7 +129,7 @@ void Drill::FetchOverNarrowLink() {
   await_(has_sent_once, Duration(), Name(leader_) + " has retransmitted over a link that loses nothing");
 }
 
-void Drill::FillAlmost() {
+void Drill::AlmostFillLeaderDisk() {
   world_.Note("the disk of " + Name(leader_) + " is almost full");
   io::SimDisk& disk = cluster_.machine(leader_).disk();
   disk.SetFreeBytes(node::NodeOptions().disk_free_low - 1);
@@ -138,9 +140,10 @@ void Drill::FillAlmost() {
   AwaitHealth(leader_);
 }
 
-// The follower must send its clients elsewhere. The pause lets the checkers of open watches see them end.
-void Drill::FillFollower() {
-  const NodeId node = VotersBeside(leader_, leader_).front();
+// A follower with a full disk must refuse reads at once, so that its clients go elsewhere. The final pause gives its
+// open watches time to end.
+void Drill::FillFollowerDisk() {
+  const NodeId node = VotersExcept(leader_, leader_).front();
   world_.Note("the disk of the follower " + Name(node) + " is full");
   io::SimDisk& disk = cluster_.machine(node).disk();
   disk.SetFreeBytes(node::NodeOptions().disk_free_critical - 1);
@@ -149,14 +152,14 @@ void Drill::FillFollower() {
   };
   if (!await_(knows, kStepTimeout, Name(node) + " misses its full disk")) return;
   if (!Write(leader_)) return;
-  const Served read = BeginRead(node);
+  const RequestOutcome read = BeginRead(node);
   const Duration at_once = options_.ToNodeOptions(node).leader_wait / 2 + Duration::Millis(20);
   if (await_([&] { return *read == false; }, at_once, Name(node) + " holds a read that it cannot serve"))
     Pause(kStepTimeout * 4);
 }
 
-// No node is fitter than the leader, so it leads on, and must accept only writes that free space.
-void Drill::FillAll() {
+// No node has more space than the leader, so the leader stays. It must accept only writes that free space.
+void Drill::AlmostFillAllDisks() {
   world_.Note("all disks are almost full");
   for (const NodeId id : survivors_) cluster_.machine(id).disk().SetFreeBytes(node::NodeOptions().disk_free_low - 1);
   const auto knows = [this](NodeId id) {
@@ -166,10 +169,10 @@ void Drill::FillAll() {
       !Pause(kPollRound)) {
     return;
   }
-  for (const auto& [command, needs_room] : WritesOfEachKind()) {
+  for (const auto& [command, needs_space] : WritesOfEachKind()) {
     const bool is_taken = Write(cluster_.Leader().value_or(leader_), command);
     const std::string complaint = (is_taken ? "the leader takes " : "the leader refuses ") + command.ShortDebugString();
-    if (!await_([is_right = is_taken != needs_room] { return is_right; }, Duration(), complaint)) return;
+    if (!await_([is_right = is_taken != needs_space] { return is_right; }, Duration(), complaint)) return;
   }
 }
 
@@ -187,17 +190,22 @@ void Drill::FailOverWithoutDns() {
   if (!Pause(kPollRound) || cluster_.Leader() != leader_) return Skip();
   world_.Note("DNS is down, and " + Name(leader_) + " dies");
   io::SimNames& names = cluster_.network().names();
-  const std::vector<NodeId> others = VotersBeside(leader_, leader_);
+  const std::vector<NodeId> others = VotersExcept(leader_, leader_);
   const bool returns_nxdomain = world_.draws().Chance(kVariant, 0, 500'000);
-  for (const NodeId id : others)
-    returns_nxdomain ? names.ReturnNxdomain(id) : names.SetResolver(id, kStepTimeout, true);
+  for (const NodeId id : others) {
+    if (returns_nxdomain) {
+      names.ReturnNxdomain(id);
+    } else {
+      names.SetResolver(id, kStepTimeout, true);
+    }
+  }
   cluster_.network().ResetConnection(others.front(), others.back());
   cluster_.Kill(leader_);
   await_([&] { return cluster_.Leader().has_value(); }, kStepTimeout, "no node leads while DNS is down");
 }
 
 void Drill::CutLink() {
-  const std::vector<NodeId> followers = VotersBeside(leader_, leader_);
+  const std::vector<NodeId> followers = VotersExcept(leader_, leader_);
   world_.Note("the link between " + Name(followers.front()) + " and " + Name(followers.back()) + " fails");
   cluster_.network().CutBothWays(followers.front(), followers.back());
   if (!AwaitFinding(leader_, "link_down", followers.front(), kRecoveryTimeout)) return;
@@ -207,10 +215,10 @@ void Drill::CutLink() {
 
 // A voter that is cut off from the leader, or whose connection is reset, must not win the others' votes.
 void Drill::CutFromLeader() {
-  const NodeId follower = DrawFrom(VotersBeside(leader_, leader_)).value();
+  const NodeId follower = DrawFrom(VotersExcept(leader_, leader_)).value();
   const Term term = cluster_.Find(leader_)->raft().term();
-  const bool resets = VotersBeside(leader_, leader_).size() == 1 || world_.draws().Chance(kVariant, 0, 400'000);
-  // A link takes the end of a connection in its first second for a failed attempt, and backs off.
+  const bool resets = VotersExcept(leader_, leader_).size() == 1 || world_.draws().Chance(kVariant, 0, 400'000);
+  // Wait first, because a link treats a connection that closes in its first second as a failed attempt, and backs off.
   if (resets && options_.peer_streams != 0 && !Pause(kPollRound / 2)) return;
   world_.Note(Name(follower) + (resets ? " loses its connection to " : " is cut off from ") + Name(leader_));
   if (resets) {
@@ -224,7 +232,7 @@ void Drill::CutFromLeader() {
     await_([&] { return std::ranges::all_of(survivors_, is_in_term); }, Duration(), Name(follower) + " begins a term");
 }
 
-// The restart makes sure that no failed call has left the node's record for repairs out of date.
+// The node restarts first, because a failed file system call may have left its repair record out of date.
 void Drill::CorruptDirectory() {
   const NodeId node = DrawFrom(survivors_).value();
   if (!cluster_.storage(node).directory().record().repaired_at.empty() || !Restart(node) ||
@@ -236,7 +244,7 @@ void Drill::CorruptDirectory() {
   cluster_.Kill(node);
   cluster_.machine(node).disk().ClearFaults();  // CorruptLog has also made the next read fail
   cluster_.Start(node);
-  // A directory that the operator had to empty would remember no repair.
+  // The finding proves that the node repaired itself. A directory that the operator had emptied would record no repair.
   if (AwaitReady({node}, Name(node) + " does not repair its directory")) AwaitFinding(node, "repaired", node);
 }
 

@@ -15,7 +15,7 @@ namespace metasrv::sim {
 namespace {
 
 constexpr io::DrawKind kNode("drill.node");
-constexpr io::DrawKind kByPage("drill.by_page");
+constexpr io::DrawKind kUsesPageButton("drill.by_page");
 
 void CheckAudit(const std::string& target, AuditCheck& audit) {
   constexpr std::array kAudited = {"/v1/ctrl/trigger_backup", "/v1/ctrl/trigger_transfer_leader", "/v1/ctrl/member",
@@ -27,27 +27,27 @@ void CheckAudit(const std::string& target, AuditCheck& audit) {
 }  // namespace
 
 Drill::Drill(io::World& world, const RunOptions& options, Cluster& cluster, Operator& operator_in_charge,
-             Probes& probes, Await await, Pursue pursue)
+             Probes& probes, Await await, RunUntilGoal run_until_goal)
     : world_(world),
       options_(options),
       cluster_(cluster),
       operator_(operator_in_charge),
       probes_(probes),
       await_(std::move(await)),
-      pursue_(std::move(pursue)) {}
+      run_until_goal_(std::move(run_until_goal)) {}
 
 void Drill::RunProcedure(std::vector<NodeId> survivors) {
   survivors_ = std::move(survivors);
-  // A probe that a fault has failed is repeated with the next poll.
+  // Poll for readiness, because a probe between members that a fault has disrupted is repeated only in the next round.
   const auto is_ready = [](const AdminReply& reply) { return reply.status == 200; };
   if (!Poll(DrawFrom(survivors_).value(), "/v1/ready", is_ready, kPollRound)) return;
-  if (!await_([this] { return Serves(); }, Duration(), "the cluster does not stay ready")) return;
+  if (!await_([this] { return IsServing(); }, Duration(), "the cluster does not stay ready")) return;
   leader_ = *cluster_.Leader();
   DrawProcedure();
   Repair();
 }
 
-bool Drill::Serves() const {
+bool Drill::IsServing() const {
   return cluster_.Leader() && std::ranges::all_of(survivors_, std::bind_front(&Cluster::Ready, &cluster_));
 }
 
@@ -55,7 +55,7 @@ void Drill::Repair() {
   operator_.SetAbsent(false);
   cluster_.HoldStartsUntil(Instant());
   cluster_.archive().bucket().ClearFaults();
-  if (IsWhole()) cluster_.network().Heal();
+  if (HasAllNodes()) cluster_.network().Heal();
   for (const NodeId id : survivors_) {
     io::SimDisk& disk = cluster_.machine(id).disk();
     disk.ClearFaults();
@@ -69,12 +69,12 @@ std::string Drill::IdOf(NodeId machine) const { return std::to_string(cluster_.N
 
 std::optional<AdminReply> Drill::Ask(NodeId machine, const std::string& target) {
   const auto reply = std::make_shared<AdminReply>();
-  const std::uint32_t life = cluster_.Incarnation(machine);
+  const std::uint32_t restart_count = cluster_.Incarnation(machine);
   cluster_.admin().Get(machine, target, [reply](const AdminReply& answer) { *reply = answer; });
   const bool is_answered =
       await_([&] { return reply->status != 0; }, kStepTimeout, Name(machine) + " does not answer " + target);
   if (!is_answered) return std::nullopt;
-  const bool is_same_process = cluster_.Running(machine) && cluster_.Incarnation(machine) == life;
+  const bool is_same_process = cluster_.Running(machine) && cluster_.Incarnation(machine) == restart_count;
   if (reply->status == 200 && is_same_process) CheckAudit(target, cluster_.AuditOf(machine));
   return *reply;
 }
@@ -112,13 +112,13 @@ bool Drill::AwaitReady(const std::vector<NodeId>& machines, const std::string& c
   return await_(is_done, kRecoveryTimeout, complaint);
 }
 
-bool Drill::Control(NodeId machine, NodeId subject, const std::string& target, const std::string& button) {
-  if (world_.draws().Between(kByPage, 0, 0, 1) == 0) return Get(machine, target).has_value();
+bool Drill::SendControlRequest(NodeId machine, NodeId subject, const std::string& target, const std::string& button) {
+  if (world_.draws().Between(kUsesPageButton, 0, 0, 1) == 0) return Get(machine, target).has_value();
   return Get(DrawFrom(survivors_).value(), "/v1/ctrl/member?id=" + IdOf(subject) + "&order=" + button).has_value();
 }
 
 void Drill::Transfer() {
-  const NodeId target = DrawFrom(VotersBeside(leader_, leader_)).value();
+  const NodeId target = DrawFrom(VotersExcept(leader_, leader_)).value();
   if (Get(target, "/v1/ctrl/trigger_transfer_leader", 404) &&
       Get(leader_, "/v1/ctrl/trigger_transfer_leader?to=77", 400) &&
       Get(target, "/v1/ctrl/member?id=77&order=lead", 409)) {
@@ -130,16 +130,17 @@ void Drill::TransferTo(NodeId target) {
   world_.Note("the operator asks " + Name(leader_) + " to let " + Name(target) + " lead");
   if (!cluster_.Running(leader_)) return Skip();
   const Term term = cluster_.Find(leader_)->raft().term();
-  if (!Control(leader_, target, "/v1/ctrl/trigger_transfer_leader?to=" + IdOf(target), "lead")) return;
+  if (!SendControlRequest(leader_, target, "/v1/ctrl/trigger_transfer_leader?to=" + IdOf(target), "lead")) return;
   const auto is_elected = [&] {
     return cluster_.Leader() == target && cluster_.Find(target)->raft().term().value() == term.value() + 1;
   };
   await_(is_elected, kStepTimeout, Name(target) + " does not lead in the next term");
 }
 
-// A node detects a wrong address only by losing a message to it, which is then a vote or the request for one.
+// A node detects a wrong address only by losing a message to it. During a leadership transfer, that message is a vote
+// request or a vote.
 void Drill::TransferBesideWrongAddress() {
-  const std::vector<NodeId> followers = VotersBeside(leader_, leader_);
+  const std::vector<NodeId> followers = VotersExcept(leader_, leader_);
   const NodeId target = followers.front();
   world_.Note("the other followers reach " + Name(leader_) + " first when they dial " + Name(target));
   if (!Pause(kPollRound)) return;
@@ -175,12 +176,13 @@ void Drill::TakeSnapshot() {
   world_.Note("the operator asks " + Name(*node) + " for a snapshot");
   const LogIndex applied = cluster_.ReadableEnd(*node);
   const Storage& disk = cluster_.storage(*node);
-  if (!Get(*node, "/v1/ctrl/confirm_move", 409) || !Control(*node, *node, "/v1/ctrl/trigger_snapshot", "snapshot"))
+  if (!Get(*node, "/v1/ctrl/confirm_move", 409) ||
+      !SendControlRequest(*node, *node, "/v1/ctrl/trigger_snapshot", "snapshot"))
     return;
   const auto is_durable = [&] { return EndOf(sm::ReadLastApplied(disk.DurableState())) >= applied; };
   if (!await_(is_durable, kStepTimeout, Name(*node) + " does not make its state durable")) return;
   if (options_.keep_for_peers_bytes != 0 || !cluster_.Running(*node)) return;
-  // The last archived entry stays, and a follower learns of it only from its next listing.
+  // The log keeps the last archived entry, and a follower learns of that entry only when it next lists the bucket.
   const LogIndex held =
       options_.archive != 0 ? cluster_.archive().check().LastWrite(cluster_.Find(*node)->cluster()) : applied;
   const auto is_purged = [&] {
@@ -191,7 +193,7 @@ void Drill::TakeSnapshot() {
   await_(is_purged, kRecoveryTimeout, Name(*node) + " does not purge its log behind the snapshot");
 }
 
-void Drill::MakeRoom() {
+void Drill::FreeDiskSpace() {
   const auto node = DrawFrom(survivors_);
   world_.Note("the disk of " + Name(*node) + " is full, and the operator makes room in two steps");
   const std::array<std::pair<std::uint64_t, SpaceLevel>, 3> steps = {
@@ -219,18 +221,18 @@ void Drill::SetFeature() {
   world_.Note("the operator sets features at " + Name(leader_));
   const auto& enabled = cluster_.histories().main().checkers.history().model().state().features;
   const std::string dummy = "/v1/features/set?feature=dummy&enable=";
-  if (const auto follower = DrawFrom(VotersBeside(leader_, leader_)); follower && !Get(*follower, dummy + "true", 404))
+  if (const auto follower = DrawFrom(VotersExcept(leader_, leader_)); follower && !Get(*follower, dummy + "true", 404))
     return;
   for (const bool enables : {true, false}) {
     const auto is_set = [&] { return enabled.contains("dummy") == enables; };
     if (!Get(leader_, dummy + (enables ? "true" : "false")) || !await_(is_set, Duration(), "the feature is as before"))
       return;
   }
-  // An operation that earlier versions lack needs the word of every member.
+  // Enabling an operation that earlier versions lack needs the consent of every member, so it fails while one is down.
   const std::string later = "/v1/features/set?feature=delete_first&enable=true";
   const auto is_down = [this](NodeId id) { return !cluster_.StepOf(roster_.MemberOf(id)); };
   if (cluster_.copy_count() == 0 && std::ranges::any_of(MembershipAt(leader_).nodes, is_down)) Get(leader_, later, 409);
-  if (IsWhole()) Get(leader_, later);
+  if (HasAllNodes()) Get(leader_, later);
 }
 
 void Drill::RepairBucket() {
@@ -262,11 +264,11 @@ void Drill::LoseOldestBackup() {
   Poll(leader_, "/v1/cluster/overview", shows_loss, kRecoveryTimeout);
 }
 
-bool Drill::IsWhole() const { return survivors_ == cluster_.nodes() && cluster_.copy_count() == 0; }
+bool Drill::HasAllNodes() const { return survivors_ == cluster_.nodes() && cluster_.copy_count() == 0; }
 
 const Membership& Drill::MembershipAt(NodeId node) const { return cluster_.Find(node)->raft().membership(); }
 
-std::vector<NodeId> Drill::VotersBeside(NodeId leader, NodeId other) const {
+std::vector<NodeId> Drill::VotersExcept(NodeId leader, NodeId other) const {
   std::vector<NodeId> voters = survivors_;
   std::erase_if(voters, [&](NodeId id) { return id == other || !MembershipAt(leader).IsVoter(cluster_.NodeOf(id)); });
   return voters;

@@ -24,39 +24,42 @@ inline constexpr Property kProceduresSucceed = {
     "On a cluster that has had no fault, each procedure of the manual succeeds at the first try.",
     "docs/OPERATIONS.md"};
 
-inline constexpr Duration kStepTimeout = Duration::Seconds(5);       // for an answer or an election
-inline constexpr Duration kRecoveryTimeout = Duration::Seconds(30);  // for a start, a repair or a lasting finding
-inline constexpr Duration kPollRound = Duration::Seconds(3);         // in which the members poll each other
-inline constexpr Duration kPollInterval = Duration::Millis(200);     // of the operator
+inline constexpr Duration kStepTimeout = Duration::Seconds(5);  // for a response or an election
+// For a start, a repair or a persistent finding.
+inline constexpr Duration kRecoveryTimeout = Duration::Seconds(30);
+inline constexpr Duration kPollRound = Duration::Seconds(3);      // long enough for all members to poll each other
+inline constexpr Duration kPollInterval = Duration::Millis(200);  // between the operator's repeated requests
 
 // Adds a put to the transaction `command`.
 [[nodiscard]] pb::Command PutWithTtl(const std::string& key, Duration ttl, pb::Command command = {});
 
-// Runs the procedures of the manual, and waits for their effects. The experiment decides what a missed expectation
-// means: it fails a scenario, and ends only the procedure after faults.
+// Performs the procedures of the operations manual on the simulated cluster, and waits for their effects. Experiment
+// decides what a missed expectation means. In a scenario (a run on a fresh cluster without faults) it fails the run.
+// After faults it only ends the procedure.
 class Drill {
  public:
-  // Runs the world until `is_done` holds. False: `timeout` has ended first, which `complaint` describes, or the run is
-  // over.
+  // Runs the world until `is_done` holds. Returns false if the run is over, or if `timeout` passes first; `complaint`
+  // describes that failure.
   using Await =
       std::function<bool(const std::function<bool()>& is_done, Duration timeout, const std::string& complaint)>;
-  // Runs the world until `goal` is reached, which it must be in every run. False: the run is over.
-  using Pursue = std::function<bool(const Goal& goal)>;
+  // Runs the world until `goal` is reached, which is mandatory even after faults. Returns false if the run is over.
+  using RunUntilGoal = std::function<bool(const Goal& goal)>;
 
-  // Everything borrowed outlives it.
+  // Everything borrowed outlives the drill.
   Drill(io::World& world, const RunOptions& options, Cluster& cluster, Operator& operator_in_charge, Probes& probes,
-        Await await, Pursue pursue);
+        Await await, RunUntilGoal run_until_goal);
 
-  // Draws one procedure, performs it, and repairs the machines that it has impaired. `survivors`: the machines that
-  // have to serve. Requires: they have a leader and agree.
+  // Draws one procedure, performs it, and repairs the machines that it has impaired. `survivors` are the machines that
+  // must serve after the faults. Requires: they have a leader and agree on the log.
   void RunProcedure(std::vector<NodeId> survivors);
 
-  // A scenario draws these two like any procedure. After faults each has a chance of its own, on a whole cluster.
-  void PerhapsDisturbFollower(std::vector<NodeId> survivors);
-  void PerhapsJudgeAutomation(std::vector<NodeId> survivors);
+  // A scenario draws these two procedures like any other. After faults, each runs with its own probability, provided
+  // that all nodes have survived.
+  void MaybeDisturbFollower(std::vector<NodeId> survivors);
+  void MaybeCheckAutomation(std::vector<NodeId> survivors);
 
-  // Both compare what the survivors report with what the simulator knows. They require a scenario, and the same as
-  // RunProcedure.
+  // These two compare what the survivors report with what the simulator knows.
+  // Requires: the run is a scenario, and the precondition of RunProcedure holds.
   void InspectLogSizes(const std::vector<NodeId>& survivors, Verdict& verdict);
   void Inspect(std::vector<NodeId> survivors, Verdict& verdict);
 
@@ -64,27 +67,29 @@ class Drill {
   void RunOrdinaryEvent(OrdinaryCheck& check);
 
  private:
-  // Whether a request has succeeded; none until it is answered.
-  using Served = std::shared_ptr<const std::optional<bool>>;
+  // Holds nullopt until a request is answered, and then whether it has succeeded.
+  using RequestOutcome = std::shared_ptr<const std::optional<bool>>;
 
   // procedures.cc
   void DrawProcedure();
-  void Perhaps(std::uint32_t ppm, std::size_t followers, void (Drill::*perform)());
-  // For a procedure whose own precondition fails.
+  // Runs `perform` with the probability `ppm`, if all nodes serve and at least `followers` of them vote.
+  void MaybePerform(std::uint32_t ppm, std::size_t followers, void (Drill::*perform)());
+  // A procedure calls this if its own precondition does not hold.
   void Skip() { is_skipped_ = true; }
 
   // drill.cc
-  [[nodiscard]] bool Serves() const;
+  [[nodiscard]] bool IsServing() const;
   void Repair();
-  // Each of these is false or none when the procedure is to end.
+  // The functions below return false or nullopt if the procedure must end.
   std::optional<AdminReply> Ask(NodeId machine, const std::string& target);
   std::optional<std::string> Get(NodeId machine, const std::string& target, int status = 200);
-  // Requests `target` of `machine`, or presses `button` for `subject` on the page of any survivor.
-  bool Control(NodeId machine, NodeId subject, const std::string& target, const std::string& button);
-  // Repeats the request until its answer passes.
+  // Either requests `target` from `machine`, or presses `button` for `subject` on the cluster page of a random
+  // survivor.
+  bool SendControlRequest(NodeId machine, NodeId subject, const std::string& target, const std::string& button);
+  // Repeats the request until `passes` accepts its reply.
   bool Poll(NodeId machine, const std::string& target, const std::function<bool(const AdminReply&)>& passes,
             Duration timeout);
-  // Also fails if `is_wrong` holds at any time until then.
+  // Waits until all `machines` are ready. Also fails if `is_wrong` holds at any time until then.
   bool AwaitReady(const std::vector<NodeId>& machines, const std::string& complaint,
                   const std::function<bool()>& is_wrong = {});
   void Transfer();
@@ -92,7 +97,7 @@ class Drill {
   void TransferBesideWrongAddress();
   void TakeSnapshot();
   void TakeBackup();
-  void MakeRoom();
+  void FreeDiskSpace();
   void SetFeature();
   void RepairBucket();
   void LoseOldestBackup();
@@ -105,7 +110,7 @@ class Drill {
   void StallDisk(NodeId machine, OrdinaryCheck& check);
 
   // automation.cc
-  void JudgeAutomation();
+  void CheckAutomation();
   bool KeepsRunningMember(NodeId member);
   bool ExpectWrites(Duration span, const std::string& when);
 
@@ -114,7 +119,7 @@ class Drill {
   void InspectLogFiles(NodeId machine, Verdict& verdict);
   void InspectTop(NodeId machine, Verdict& verdict);
   std::pair<net::CallEnd, std::vector<std::string>> CallUntilEnd(NodeId machine, const ApiCall& call);
-  // The messages of the answer; none if the call has failed.
+  // Returns the messages of the response, or none if the call has failed.
   std::vector<std::string> Call(NodeId machine, const ApiCall& call);
   void InspectDiagnosis(NodeId machine, Verdict& verdict);
   void InspectStatusCall(NodeId machine, Verdict& verdict);
@@ -128,40 +133,40 @@ class Drill {
   void ReadDuringApply(NodeId leader, NodeId machine);
   void ExpireDuringApply(NodeId leader);
   [[nodiscard]] Duration TimeWriteAfterBursts(NodeId leader);
-  [[nodiscard]] Served BeginRead(NodeId machine);
+  [[nodiscard]] RequestOutcome BeginRead(NodeId machine);
   [[nodiscard]] Duration TimeUntil(const std::function<bool()>& is_done);
-  [[nodiscard]] Duration TimeOf(const Served& request);
-  // The best of a few tries counts.
+  [[nodiscard]] Duration TimeOf(const RequestOutcome& request);
+  // Expects that the shortest of a few measurements by `time` is within `limit`.
   bool ExpectWithin(Duration limit, const std::function<Duration()>& time, const std::string& what);
 
   // clocks.cc
   void SetClockAhead();
   void LetClockCreep();
   void RestartWithSlowClock();
-  // A read at `machine` must not miss `key`.
+  // Expects that a read at `machine` finds `key`.
   bool ExpectRecord(NodeId machine, const std::string& key, const std::string& when);
 
   // degradation.cc
-  void SlowDown();
-  void HangDisk();
-  void Diverge();
+  void SlowLeaderDisk();
+  void HangLeaderDisk();
+  void DivergeFollowerState();
   void FetchOverNarrowLink();
-  void FillAlmost();
-  void FillAll();
-  void FillFollower();
+  void AlmostFillLeaderDisk();
+  void AlmostFillAllDisks();
+  void FillFollowerDisk();
   void FailOverOnSlowDisks();
   void FailOverWithoutDns();
   void CutLink();
   void CutFromLeader();
   void CorruptDirectory();
-  // By default an empty transaction.
-  [[nodiscard]] Served BeginWrite(NodeId machine, pb::Command command = {});
-  // Whether the node has acknowledged it.
+  // Sends `command`, by default an empty transaction, and does not wait for the response.
+  [[nodiscard]] RequestOutcome BeginWrite(NodeId machine, pb::Command command = {});
+  // Sends `command` and waits. Returns whether the node has acknowledged the write.
   bool Write(NodeId machine, pb::Command command = {});
   bool DeleteAllRecords(NodeId machine);
   bool Pause(Duration span);
   bool AwaitFinding(NodeId machine, const char* code, NodeId subject, Duration timeout = kStepTimeout);
-  // Waits until no finding describes the present.
+  // Waits until the cluster overview has no finding about a current problem.
   void AwaitHealth(NodeId machine);
 
   // restarts.cc
@@ -185,18 +190,18 @@ class Drill {
   void RemoveAndJoin();
   void ForceSingleVoter();
   void ForceLaggingVoter();
-  void MakeMistakes();
+  void SendInvalidRequests();
   bool OverfillQueue(NodeId machine, const pb::ForwardRequest& request, std::uint64_t limit);
   bool AwaitRefusal(NodeId leader, const pb::ForwardRequest& request, const std::string& reason);
   bool Remove(NodeId leader, NodeId node);
-  bool AwaitFarewell(NodeId leader, NodeId node);
+  bool AwaitRemovalNoticed(NodeId leader, NodeId node);
 
   [[nodiscard]] std::string IdOf(NodeId machine) const;
-  // Every node survives, and has no other machine.
-  [[nodiscard]] bool IsWhole() const;
+  // Returns whether every node is a survivor, and no copy of a directory has been made.
+  [[nodiscard]] bool HasAllNodes() const;
   [[nodiscard]] const Membership& MembershipAt(NodeId node) const;
-  // The survivors that vote, without `other`.
-  [[nodiscard]] std::vector<NodeId> VotersBeside(NodeId leader, NodeId other) const;
+  // Returns the survivors that are voters in the membership of `leader`, except `other`.
+  [[nodiscard]] std::vector<NodeId> VotersExcept(NodeId leader, NodeId other) const;
   [[nodiscard]] std::optional<NodeId> DrawFrom(const std::vector<NodeId>& nodes);
 
   io::World& world_;
@@ -204,12 +209,12 @@ class Drill {
   Cluster& cluster_;
   Operator& operator_;
   Roster& roster_ = operator_.roster();
-  std::vector<NodeId> survivors_;  // during a procedure
-  NodeId leader_;                  // at its beginning
+  std::vector<NodeId> survivors_;  // the machines that must serve during the current procedure
+  NodeId leader_;                  // the leader when the current procedure began
   bool is_skipped_ = false;
   Probes& probes_;
   const Await await_;
-  const Pursue pursue_;
+  const RunUntilGoal run_until_goal_;
   SimpleClient client_{world_, options_, cluster_};
 };
 

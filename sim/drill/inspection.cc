@@ -1,4 +1,4 @@
-// The operator reads all pages of a node.
+// Reads all status pages and reports of a node, and compares them with what the simulator knows.
 #include <google/protobuf/util/json_util.h>
 
 #include <algorithm>
@@ -26,7 +26,7 @@ constexpr std::uint32_t kEmptiedPpm = 150'000;
 
 }  // namespace
 
-// A node purges after a flush. The archive, and a snapshot that the node has sent, hold its log for a while.
+// A node purges its log after a flush. The archive, or a snapshot that the node has sent, delays the purge for a while.
 void Drill::InspectLogSizes(const std::vector<NodeId>& survivors, Verdict& verdict) {
   for (const NodeId id : survivors) {
     const node::NodeStatus status = cluster_.Find(id)->status();
@@ -44,8 +44,8 @@ void Drill::Inspect(std::vector<NodeId> survivors, Verdict& verdict) {
   survivors_ = std::move(survivors);
   const NodeId machine = *DrawFrom(survivors_);
   probes_.Hit(Probe::k_inspected);
-  if (IsWhole() && world_.draws().Chance(kIsEmptied, 0, kEmptiedPpm)) DeleteAllRecords(machine);
-  if (IsWhole()) std::ranges::for_each(survivors_, [this](NodeId id) { AwaitHealth(id); });
+  if (HasAllNodes() && world_.draws().Chance(kIsEmptied, 0, kEmptiedPpm)) DeleteAllRecords(machine);
+  if (HasAllNodes()) std::ranges::for_each(survivors_, [this](NodeId id) { AwaitHealth(id); });
   for (const std::string& target : ReportedPages()) {
     if (!verdict.failed()) InspectPage(machine, target, verdict);
   }
@@ -56,7 +56,7 @@ void Drill::Inspect(std::vector<NodeId> survivors, Verdict& verdict) {
   if (options_.scrub_ms != 0 && !verdict.failed()) AwaitScrubs();
   if (options_.token_ttl_ms != 0 && !verdict.failed()) AwaitTokenExpiry(machine);
   const auto leader = cluster_.Leader();
-  if (leader && IsWhole() && !verdict.failed()) TimeRequests(*leader);
+  if (leader && HasAllNodes() && !verdict.failed()) TimeRequests(*leader);
 }
 
 // A gauge may change and change back during one request, so a page gets a second try.
@@ -72,7 +72,8 @@ void Drill::InspectPage(NodeId machine, const std::string& target, Verdict& verd
   if (first.failed()) compare(verdict);
 }
 
-// Beside the reported files, some are kept for reuse, and one may be made ahead. Those of a purge go one by one.
+// Besides the log files that a node reports, it keeps some for reuse and may have created one in advance. A purge
+// deletes files one by one, so a mismatch counts only if it persists.
 void Drill::InspectLogFiles(NodeId machine, Verdict& verdict) {
   const auto mismatch = [&] {
     io::SimFileSystem files(0);
@@ -88,9 +89,9 @@ void Drill::InspectLogFiles(NodeId machine, Verdict& verdict) {
   if (const std::string lasting = mismatch(); !lasting.empty()) verdict.Broken(kReportsAreTrue, lasting);
 }
 
-// A transaction whose condition fails shows in all tables, unless they are sampled or full.
+// A transaction whose condition fails must appear in all tables of `top`, unless they are sampled or full.
 void Drill::InspectTop(NodeId machine, Verdict& verdict) {
-  const NodeId asked = options_.peer_streams != 0 && IsWhole() ? *DrawFrom(survivors_) : machine;
+  const NodeId asked = options_.peer_streams != 0 && HasAllNodes() ? *DrawFrom(survivors_) : machine;
   meta::TxnRequest txn;
   txn.add_condition()->set_key("seen/condition");
   txn.mutable_condition(0)->set_seq(1);
@@ -128,9 +129,9 @@ std::pair<net::CallEnd, std::vector<std::string>> Drill::CallUntilEnd(NodeId mac
 
 std::vector<std::string> Drill::Call(NodeId machine, const ApiCall& call) { return CallUntilEnd(machine, call).second; }
 
-// The status call must give the findings of the cluster page.
+// The status call must return the same findings as the cluster overview.
 void Drill::InspectDiagnosis(NodeId machine, Verdict& verdict) {
-  if (!IsWhole()) return;
+  if (!HasAllNodes()) return;
   const auto findings = [&] {
     const auto page = Get(machine, "/v1/cluster/overview");
     return page ? nlohmann::json::parse(*page).at("findings") : nlohmann::json();

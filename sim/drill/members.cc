@@ -29,9 +29,9 @@ void Drill::RemoveAndJoin() {
   std::erase_if(others, [&](NodeId id) { return id == leader_ || cluster_.WasCopied(cluster_.NodeOf(id)); });
   const auto node = DrawFrom(others);
   if (!node) return Skip();
-  // Nodes whose removal ended without an answer may be down, and voters all the same.
-  if (2 * VotersBeside(leader_, *node).size() <= Without(MembershipAt(leader_).Voters(), *node).size()) return Skip();
-  const bool is_removed = Remove(leader_, *node) && AwaitFarewell(leader_, *node);
+  // A node whose removal request got no answer may be down and still be a voter. Skip if no quorum would remain.
+  if (2 * VotersExcept(leader_, *node).size() <= Without(MembershipAt(leader_).Voters(), *node).size()) return Skip();
+  const bool is_removed = Remove(leader_, *node) && AwaitRemovalNoticed(leader_, *node);
   if (is_removed && world_.draws().Between(kIsReplaced, 0, 0, 1) == 0 && roster_.Tolerates(Hazard::kLoss, {*node})) {
     probes_.Hit(Probe::k_drill_replace);
     cluster_.Kill(*node);
@@ -42,10 +42,10 @@ void Drill::RemoveAndJoin() {
   AwaitReady({*node}, Name(*node) + " does not join again");
 }
 
-// The survivor has the whole log, so the history continues. With a shorter one it would lose writes, as the manual
-// says.
+// Runs only if the survivor has the whole log, so that the history continues. With a shorter log, forcing a single
+// voter would lose writes, as the manual says.
 void Drill::ForceSingleVoter() {
-  const NodeId survivor = DrawFrom(VotersBeside(leader_, NodeId())).value();
+  const NodeId survivor = DrawFrom(VotersExcept(leader_, NodeId())).value();
   const auto has_same_log = [&](NodeId id) {
     return cluster_.storage(id).IssuedLog().last() == cluster_.storage(survivor).DurableLog().last();
   };
@@ -70,9 +70,10 @@ void Drill::ForceSingleVoter() {
   AwaitReady(lost, "the wiped nodes do not join " + Name(survivor));
 }
 
-// The archive has a write of the same term that the survivor lacks, so it must refuse.
+// The archive has a write of the current term that the survivor lacks, so the survivor must refuse to become the only
+// voter.
 void Drill::ForceLaggingVoter() {
-  const std::vector<NodeId> followers = VotersBeside(leader_, leader_);
+  const std::vector<NodeId> followers = VotersExcept(leader_, leader_);
   ArchiveCheck& archive = cluster_.archive().check();
   if (archive.expects_corruption()) return Skip();
   const NodeId survivor = followers.front();
@@ -89,8 +90,9 @@ void Drill::ForceLaggingVoter() {
   if (lags && Poll(survivor, target, is_decided, kStepTimeout * 2)) Get(survivor, target, 409);
 }
 
-// Joins with the address or the id of a live voter, the removal of the last voter, and too many removals at once.
-void Drill::MakeMistakes() {
+// The cluster must refuse joins with the address or the id of a live voter, the removal of the last voter, and too many
+// removals at once.
+void Drill::SendInvalidRequests() {
   world_.Note("the operator gives " + Name(leader_) + " orders that it must refuse");
   const auto join_of = [](NodeId node, const Endpoint& address) {
     pb::ForwardRequest request;
@@ -99,7 +101,7 @@ void Drill::MakeMistakes() {
     request.mutable_join()->set_port(address.port);
     return request;
   };
-  const NodeId voter = DrawFrom(VotersBeside(leader_, leader_)).value_or(leader_);
+  const NodeId voter = DrawFrom(VotersExcept(leader_, leader_)).value_or(leader_);
   const std::string id = std::to_string(voter.value());
   const bool are_refused =
       AwaitRefusal(leader_, join_of(NodeId(77), cluster_.EndpointOf(voter)), "is already used by node " + id) &&
@@ -111,11 +113,15 @@ void Drill::MakeMistakes() {
   pb::ForwardRequest leave;
   leave.set_hops(1);
   leave.mutable_leave()->set_node_id(voter == leader_ ? leader_.value() : 77);
-  voter == leader_ ? AwaitRefusal(leader_, leave, "via itself")
-                   : OverfillQueue(voter, leave, options_.ToNodeOptions(voter).pending_changes_max);
+  if (voter == leader_) {
+    AwaitRefusal(leader_, leave, "via itself");
+  } else {
+    OverfillQueue(voter, leave, options_.ToNodeOptions(voter).pending_changes_max);
+  }
 }
 
-// All requests come in one turn, so a follower can have answered only those that it refuses.
+// Sends `limit` + 1 requests in one turn of the loop, and expects exactly one refusal. Within that turn a follower can
+// answer only the requests that it refuses.
 bool Drill::OverfillQueue(NodeId machine, const pb::ForwardRequest& request, std::uint64_t limit) {
   const auto answered = std::make_shared<std::uint64_t>(0);
   const auto refused = std::make_shared<std::optional<std::uint64_t>>();
@@ -144,7 +150,7 @@ bool Drill::AwaitRefusal(NodeId leader, const pb::ForwardRequest& request, const
 }
 
 bool Drill::Remove(NodeId leader, NodeId node) {
-  const NodeId via = DrawFrom(VotersBeside(leader, node)).value_or(leader);
+  const NodeId via = DrawFrom(VotersExcept(leader, node)).value_or(leader);
   operator_.Leave(node, via);
   const auto is_gone = [&] {
     return roster_.Left(node) && cluster_.Running(leader) && !MembershipAt(leader).Contains(node) &&
@@ -153,10 +159,10 @@ bool Drill::Remove(NodeId leader, NodeId node) {
   return await_(is_gone, kStepTimeout, Name(node) + " is not removed");
 }
 
-bool Drill::AwaitFarewell(NodeId leader, NodeId node) {
+bool Drill::AwaitRemovalNoticed(NodeId leader, NodeId node) {
   const auto is_over = [&] {
     if (!cluster_.Running(leader) || !cluster_.Running(node)) return false;
-    // A removed node gets no snapshot in place of the entries that the leader has purged.
+    // The leader sends no snapshot to a removed node, so a node that lacks purged entries never learns of its removal.
     if (cluster_.Find(node)->raft().log().end() < cluster_.Find(leader)->raft().log().begin()) return true;
     return !MembershipAt(node).Contains(node) && cluster_.Find(node)->status().watches.open == 0;
   };

@@ -1,4 +1,4 @@
-// The events that Databend must not notice.
+// Ordinary events: restarts, leadership transfers, removals and disk stalls, which Databend's clients must not notice.
 #include <algorithm>
 
 #include "sim/checkers/invariants/node_view.h"
@@ -25,7 +25,7 @@ void Drill::RunOrdinaryEvent(OrdinaryCheck& check) {
   if (!PauseUpTo(kOrdinaryPauseMax) || !AwaitAllVoters()) return;
   leader_ = *cluster_.Leader();
   const bool hits_leader = world_.draws().Chance(kOrdinarySubject, 0, 500'000);
-  const NodeId subject = hits_leader ? leader_ : DrawFrom(VotersBeside(leader_, leader_)).value();
+  const NodeId subject = hits_leader ? leader_ : DrawFrom(VotersExcept(leader_, leader_)).value();
   switch (static_cast<OrdinaryEvent>(world_.draws().Between(kOrdinaryEvent, 0, 0, 3))) {
     case OrdinaryEvent::kRestart:
       probes_.Hit(Probe::k_ordinary_restart);
@@ -65,7 +65,7 @@ bool Drill::StopAndWait(NodeId machine) {
          PauseUpTo(kOrdinaryPauseMax);
 }
 
-// The removed node runs on for a while, and then joins again with its directory or an empty one.
+// The removed node keeps running for a while, and then joins again with its directory or an empty one.
 void Drill::RemoveAndAdd(NodeId machine) {
   probes_.Hit(Probe::k_ordinary_removal);
   // A leader refuses its own removal, so the operator transfers leadership first (docs/operate/remove-node.md).

@@ -11,16 +11,16 @@ namespace {
 constexpr io::DrawKind kProcedure("drill.order");
 constexpr io::DrawKind kExtraProcedure("drill.extra");
 
-// What a procedure needs of the cluster.
+// The preconditions of a procedure.
 struct Needs {
-  bool is_whole = false;
-  std::size_t followers = 0;  // that vote and survive
+  bool all_nodes = false;     // Every node has survived, and none has been copied.
+  std::size_t followers = 0;  // the minimum number of surviving followers that vote
 };
-constexpr Needs kNothing;
-constexpr Needs kFollower{.followers = 1};
-constexpr Needs kWhole{.is_whole = true};
-constexpr Needs kWholePair{.is_whole = true, .followers = 1};
-constexpr Needs kWholeTrio{.is_whole = true, .followers = 2};
+constexpr Needs kAnyCluster;
+constexpr Needs kOneFollower{.followers = 1};
+constexpr Needs kAllNodes{.all_nodes = true};
+constexpr Needs kAllNodesTwoVoters{.all_nodes = true, .followers = 1};
+constexpr Needs kAllNodesThreeVoters{.all_nodes = true, .followers = 2};
 
 bool InAnyRun(const RunOptions& /*o*/) { return true; }
 bool HasArchive(const RunOptions& o) { return o.archive != 0; }
@@ -32,87 +32,90 @@ template <auto Fits>
 bool InScenario(const RunOptions& o) {
   return IsScenario(o) && Fits(o);
 }
-// A deaf or mute node may undo its removal at any time, and a leader may take it for a good successor.
+// Some procedures need every node healed. A node that cannot receive or cannot send may undo its removal at any time,
+// and a leader may mistake it for a good successor.
 bool HealsAll(const RunOptions& o) { return o.healing_mode() == Healing::kAll; }
 bool LeavesDead(const RunOptions& o) { return o.healing_mode() == Healing::kCoreDead; }
-bool OnlyCompares(const RunOptions& o) { return o.scrub_ms == 0 && o.checkpoint_interval <= 100; }
+bool ComparesWithoutScrubs(const RunOptions& o) { return o.scrub_ms == 0 && o.checkpoint_interval <= 100; }
 
 struct Procedure {
   Probe name;
   std::uint64_t weight;
-  bool (*fits)(const RunOptions& options);
+  bool (*fits)(const RunOptions& options);  // whether the procedure applies to a run with these options
   Needs needs;
   void (Drill::*perform)();
 };
 
 }  // namespace
 
-void Drill::Perhaps(std::uint32_t ppm, std::size_t followers, void (Drill::*perform)()) {
-  if (!IsWhole() || !Serves() || !world_.draws().Chance(kExtraProcedure, 0, ppm)) return;
+void Drill::MaybePerform(std::uint32_t ppm, std::size_t followers, void (Drill::*perform)()) {
+  if (!HasAllNodes() || !IsServing() || !world_.draws().Chance(kExtraProcedure, 0, ppm)) return;
   leader_ = *cluster_.Leader();
-  if (VotersBeside(leader_, leader_).size() >= followers) (this->*perform)();
+  if (VotersExcept(leader_, leader_).size() >= followers) (this->*perform)();
   Repair();
 }
 
-void Drill::PerhapsDisturbFollower(std::vector<NodeId> survivors) {
+void Drill::MaybeDisturbFollower(std::vector<NodeId> survivors) {
   survivors_ = std::move(survivors);
-  Perhaps(700'000, 1, &Drill::CutFromLeader);
+  MaybePerform(700'000, 1, &Drill::CutFromLeader);
 }
 
-void Drill::PerhapsJudgeAutomation(std::vector<NodeId> survivors) {
+void Drill::MaybeCheckAutomation(std::vector<NodeId> survivors) {
   survivors_ = std::move(survivors);
-  Perhaps(250'000, 2, &Drill::JudgeAutomation);
+  MaybePerform(250'000, 2, &Drill::CheckAutomation);
 }
 
 void Drill::DrawProcedure() {
   using enum Probe;
   static constexpr std::array kProcedures = std::to_array<Procedure>({
-      {k_drill_transfer, 4, InAnyRun, kFollower, &Drill::Transfer},
-      {k_drill_stop, 4, HealsAll, kFollower, &Drill::StopLeader},
-      {k_drill_snapshot, 4, InAnyRun, kNothing, &Drill::TakeSnapshot},
-      {k_drill_room, 4, HealsAll, kNothing, &Drill::MakeRoom},
-      {k_drill_move_all, 4, InAnyRun, kWhole, &Drill::MoveAll},
-      {k_drill_wipe, 4, InAnyRun, kWhole, &Drill::Wipe},
-      {k_drill_swap, 4, InAnyRun, kWholePair, &Drill::SwapAddresses},
-      {k_drill_promote, 4, HasLearner, kWhole, &Drill::PromoteLearner},
-      {k_drill_rolling, 4, InAnyRun, kWhole, &Drill::ChangeConfiguration},
-      {k_drill_feature, 4, InAnyRun, kNothing, &Drill::SetFeature},
-      {k_drill_force, 4, InAnyRun, kWholePair, &Drill::ForceSingleVoter},
-      {k_drill_force_lagging, 4, HasArchive, kWholeTrio, &Drill::ForceLaggingVoter},
-      {k_drill_quorum, 8, InAnyRun, kWholePair, &Drill::LoseQuorum},
-      {k_drill_backup, 4, HasArchive, kNothing, &Drill::TakeBackup},
-      {k_drill_outage, 4, HasArchive, kWhole, &Drill::RepairBucket},
-      {k_drill_mistakes, 6, InAnyRun, kWhole, &Drill::MakeMistakes},
-      {k_drill_rejoin, 8, HealsAll, kNothing, &Drill::RemoveAndJoin},
-      {k_drill_remove_dead, 8, LeavesDead, kNothing, &Drill::RemoveDead},
+      {k_drill_transfer, 4, InAnyRun, kOneFollower, &Drill::Transfer},
+      {k_drill_stop, 4, HealsAll, kOneFollower, &Drill::StopLeader},
+      {k_drill_snapshot, 4, InAnyRun, kAnyCluster, &Drill::TakeSnapshot},
+      {k_drill_room, 4, HealsAll, kAnyCluster, &Drill::FreeDiskSpace},
+      {k_drill_move_all, 4, InAnyRun, kAllNodes, &Drill::MoveAll},
+      {k_drill_wipe, 4, InAnyRun, kAllNodes, &Drill::Wipe},
+      {k_drill_swap, 4, InAnyRun, kAllNodesTwoVoters, &Drill::SwapAddresses},
+      {k_drill_promote, 4, HasLearner, kAllNodes, &Drill::PromoteLearner},
+      {k_drill_rolling, 4, InAnyRun, kAllNodes, &Drill::ChangeConfiguration},
+      {k_drill_feature, 4, InAnyRun, kAnyCluster, &Drill::SetFeature},
+      {k_drill_force, 4, InAnyRun, kAllNodesTwoVoters, &Drill::ForceSingleVoter},
+      {k_drill_force_lagging, 4, HasArchive, kAllNodesThreeVoters, &Drill::ForceLaggingVoter},
+      {k_drill_quorum, 8, InAnyRun, kAllNodesTwoVoters, &Drill::LoseQuorum},
+      {k_drill_backup, 4, HasArchive, kAnyCluster, &Drill::TakeBackup},
+      {k_drill_outage, 4, HasArchive, kAllNodes, &Drill::RepairBucket},
+      {k_drill_mistakes, 6, InAnyRun, kAllNodes, &Drill::SendInvalidRequests},
+      {k_drill_rejoin, 8, HealsAll, kAnyCluster, &Drill::RemoveAndJoin},
+      {k_drill_remove_dead, 8, LeavesDead, kAnyCluster, &Drill::RemoveDead},
       // One member degrades, or all do.
-      {k_drill_slow_leader, 2, InAnyRun, kWholeTrio, &Drill::SlowDown},
-      {k_drill_hung_leader, 2, InAnyRun, kWholeTrio, &Drill::HangDisk},
-      {k_drill_full_leader, 2, InAnyRun, kWholeTrio, &Drill::FillAlmost},
-      {k_drill_full_follower, 4, InAnyRun, kWholeTrio, &Drill::FillFollower},
-      {k_drill_all_full, 2, InAnyRun, kWholeTrio, &Drill::FillAll},
-      {k_drill_all_slow, 4, InAnyRun, kWholeTrio, &Drill::FailOverOnSlowDisks},
-      {k_drill_clock, 2, InAnyRun, kWholeTrio, &Drill::SetClockAhead},
-      {k_drill_creeping_clock, 1, InAnyRun, kWholeTrio, &Drill::LetClockCreep},
-      {k_drill_slow_clock, 1, InAnyRun, kWholeTrio, &Drill::RestartWithSlowClock},
-      {k_drill_dns, 4, HasStreams, kWholeTrio, &Drill::FailOverWithoutDns},
-      {k_drill_link, 4, InAnyRun, kWholeTrio, &Drill::CutLink},
-      {k_drill_corruption, 4, InAnyRun, kWholeTrio, &Drill::CorruptDirectory},
-      {k_drill_divergence, 4, OnlyCompares, kWholeTrio, &Drill::Diverge},
-      // After faults the first two have chances of their own, and the others would check nothing.
-      {k_drill_automation, 12, IsScenario, kWholeTrio, &Drill::JudgeAutomation},
-      {k_drill_cut_from_leader, 8, IsScenario, kWholeTrio, &Drill::CutFromLeader},
-      {k_drill_lost_votes, 4, InScenario<HasStreams>, kWholeTrio, &Drill::TransferBesideWrongAddress},
-      {k_drill_narrow_fetch, 8, InScenario<Scrubs>, kWholeTrio, &Drill::FetchOverNarrowLink},
-      {k_drill_oldest_lost, 4, InScenario<HasArchive>, kWhole, &Drill::LoseOldestBackup},
+      {k_drill_slow_leader, 2, InAnyRun, kAllNodesThreeVoters, &Drill::SlowLeaderDisk},
+      {k_drill_hung_leader, 2, InAnyRun, kAllNodesThreeVoters, &Drill::HangLeaderDisk},
+      {k_drill_full_leader, 2, InAnyRun, kAllNodesThreeVoters, &Drill::AlmostFillLeaderDisk},
+      {k_drill_full_follower, 4, InAnyRun, kAllNodesThreeVoters, &Drill::FillFollowerDisk},
+      {k_drill_all_full, 2, InAnyRun, kAllNodesThreeVoters, &Drill::AlmostFillAllDisks},
+      {k_drill_all_slow, 4, InAnyRun, kAllNodesThreeVoters, &Drill::FailOverOnSlowDisks},
+      {k_drill_clock, 2, InAnyRun, kAllNodesThreeVoters, &Drill::SetClockAhead},
+      {k_drill_creeping_clock, 1, InAnyRun, kAllNodesThreeVoters, &Drill::LetClockCreep},
+      {k_drill_slow_clock, 1, InAnyRun, kAllNodesThreeVoters, &Drill::RestartWithSlowClock},
+      {k_drill_dns, 4, HasStreams, kAllNodesThreeVoters, &Drill::FailOverWithoutDns},
+      {k_drill_link, 4, InAnyRun, kAllNodesThreeVoters, &Drill::CutLink},
+      {k_drill_corruption, 4, InAnyRun, kAllNodesThreeVoters, &Drill::CorruptDirectory},
+      {k_drill_divergence, 4, ComparesWithoutScrubs, kAllNodesThreeVoters, &Drill::DivergeFollowerState},
+      // These run only in scenarios. After faults, the first two are drawn separately and the others would check
+      // nothing.
+      {k_drill_automation, 12, IsScenario, kAllNodesThreeVoters, &Drill::CheckAutomation},
+      {k_drill_cut_from_leader, 8, IsScenario, kAllNodesThreeVoters, &Drill::CutFromLeader},
+      {k_drill_lost_votes, 4, InScenario<HasStreams>, kAllNodesThreeVoters, &Drill::TransferBesideWrongAddress},
+      {k_drill_narrow_fetch, 8, InScenario<Scrubs>, kAllNodesThreeVoters, &Drill::FetchOverNarrowLink},
+      {k_drill_oldest_lost, 4, InScenario<HasArchive>, kAllNodes, &Drill::LoseOldestBackup},
   });
-  std::vector<const Procedure*> lots;
+  std::vector<const Procedure*> weighted;
   for (const Procedure& procedure : kProcedures) {
     const Needs& needs = procedure.needs;
-    const bool is_possible = (IsWhole() || !needs.is_whole) && VotersBeside(leader_, leader_).size() >= needs.followers;
-    if (is_possible && procedure.fits(options_)) lots.insert(lots.end(), procedure.weight, &procedure);
+    const bool is_possible =
+        (HasAllNodes() || !needs.all_nodes) && VotersExcept(leader_, leader_).size() >= needs.followers;
+    if (is_possible && procedure.fits(options_)) weighted.insert(weighted.end(), procedure.weight, &procedure);
   }
-  const Procedure& drawn = *lots[world_.draws().Between(kProcedure, 0, 0, lots.size() - 1)];
+  const Procedure& drawn = *weighted[world_.draws().Between(kProcedure, 0, 0, weighted.size() - 1)];
   is_skipped_ = false;
   (this->*drawn.perform)();
   probes_.Hit(is_skipped_ ? k_drill_skipped : drawn.name);

@@ -1,4 +1,5 @@
-// A healed cluster waits for its network and its disks, and never for a timer or for unrelated work.
+// Latency checks. A request to a healed cluster may wait for the network and the disks, but never for a timer or for
+// unrelated work.
 #include <algorithm>
 #include <memory>
 #include <utility>
@@ -9,15 +10,15 @@
 namespace metasrv::sim {
 namespace {
 
-// One try may meet a slow job or a flush.
+// A measurement is repeated, because a single try may coincide with a slow job or a flush.
 constexpr int kTries = 6;
-// Two round trips, a turn of the apply thread, and the longest delay of a batch or of a commit point.
-constexpr Duration kMessagesMax = Duration::Millis(16);
+// Covers two round trips, a turn of the apply thread, and the longest delay of a batch or of a commit notification.
+constexpr Duration kMessageLatencyMax = Duration::Millis(16);
 constexpr Duration kPollStep = Duration::Millis(1);
 constexpr Duration kLongApply = Duration::Seconds(2);
 constexpr Duration kShortTtl = Duration::Millis(200);
 
-// It writes no key.
+// Returns a command that makes a large log entry, but writes no key.
 pb::Command LargeCommand() {
   pb::Command command;
   command.mutable_transaction()->add_if_then()->mutable_get()->set_key(std::string(node::knobs.large_entry_bytes, 'r'));
@@ -30,7 +31,7 @@ void Drill::TimeRequests(NodeId leader) {
   const NodeId machine = DrawFrom(survivors_).value();
   world_.Note("the operator times requests to " + Name(machine));
   probes_.Hit(Probe::k_requests_timed);
-  const Duration write_max = kMessagesMax + cluster_.machine(leader).disk().faults().sync_max * 3;
+  const Duration write_max = kMessageLatencyMax + cluster_.machine(leader).disk().faults().sync_max * 3;
   const auto time_write = [&] { return TimeOf(BeginWrite(machine)); };
   const auto time_read = [&] { return TimeOf(BeginRead(machine)); };
   const auto time_replication = [&] {
@@ -41,32 +42,32 @@ void Drill::TimeRequests(NodeId leader) {
   if (ExpectWithin(write_max, time_write, "a write at " + Name(machine)) &&
       ExpectWithin(
           write_max, [&] { return TimeWriteAfterBursts(leader); }, "a lone write after bursts") &&
-      ExpectWithin(kMessagesMax, time_read, "a read at " + Name(machine)) &&
+      ExpectWithin(kMessageLatencyMax, time_read, "a read at " + Name(machine)) &&
       ExpectWithin(write_max, time_replication, "applying a committed entry at " + Name(machine))) {
     ReadDuringApply(leader, machine);
     ExpireDuringApply(leader);
   }
 }
 
-// After large batches a leader waits for the next writes of their clients, which do not come.
+// After large batches the leader expects more writes for its next batch. A single write must not wait long for them.
 Duration Drill::TimeWriteAfterBursts(NodeId leader) {
   constexpr int kBursts = 2;
   constexpr int kBurstWrites = 12;
   for (int burst = 1; burst <= kBursts; ++burst) {
-    Served last;
+    RequestOutcome last;
     for (int write = 0; write < kBurstWrites; ++write) last = BeginWrite(leader);
     static_cast<void>(TimeOf(last));
   }
   return TimeOf(BeginWrite(leader));
 }
 
-Drill::Served Drill::BeginRead(NodeId machine) {
+Drill::RequestOutcome Drill::BeginRead(NodeId machine) {
   const auto is_ok = std::make_shared<std::optional<bool>>();
   client_.Get(machine, "never written", [is_ok](std::optional<bool> exists) { *is_ok = exists.has_value(); });
   return is_ok;
 }
 
-Duration Drill::TimeOf(const Served& request) {
+Duration Drill::TimeOf(const RequestOutcome& request) {
   return TimeUntil([&request] { return *request == true; });
 }
 
@@ -83,31 +84,33 @@ bool Drill::ExpectWithin(Duration limit, const std::function<Duration()>& time, 
   return await_([&] { return best <= limit; }, Duration(), what + " takes " + std::to_string(best.millis()) + " ms");
 }
 
-// The entry writes no key (decision 0049).
+// A read must not wait for a large entry that writes none of its keys (decision 0049).
 void Drill::ReadDuringApply(NodeId leader, NodeId machine) {
   const LogIndex index = cluster_.Find(leader)->raft().log().end();
   cluster_.DelayNextApply(machine, kLongApply);
   static_cast<void>(BeginWrite(leader, LargeCommand()));
   static_cast<void>(TimeUntil([&] { return cluster_.Find(machine)->raft().commit_end() > index; }));
-  const Served early = BeginRead(machine);
+  const RequestOutcome early = BeginRead(machine);
   if (!await_([&] { return *early == true; }, kLongApply / 2,
               "a read at " + Name(machine) + " waits for a large entry"))
     return;
-  // On a follower the read of the whole state that begins a watch does wait, but for no later entry.
+  // A watch begins with a read of the whole state. On a follower that read waits for the large entry, but for no later
+  // one.
   const auto has_begun = std::make_shared<bool>();
   client_.BeginWatch(machine, [has_begun] { *has_begun = true; });
   const auto is_answered = [&] { return *has_begun; };
-  if (machine == leader && !await_(is_answered, kMessagesMax * 2, "a read at the leader waits for an entry")) return;
+  if (machine == leader && !await_(is_answered, kMessageLatencyMax * 2, "a read at the leader waits for an entry"))
+    return;
   const auto is_applied = [&] { return cluster_.ReadableEnd(machine) > index; };
   if (!await_(is_applied, kLongApply * 2, Name(machine) + " does not apply a large entry")) return;
-  await_(is_answered, kMessagesMax * 2, "a read at " + Name(machine) + " waits for no entry");
+  await_(is_answered, kMessageLatencyMax * 2, "a read at " + Name(machine) + " waits for no entry");
 }
 
-// A record reaches its expiry while an entry that renews it is being applied.
+// A record must not disappear if its expiry passes while an entry that renews it is being applied.
 void Drill::ExpireDuringApply(NodeId leader) {
   if (!Write(leader, PutWithTtl("renewed", kShortTtl))) return;
   cluster_.DelayNextApply(leader, kShortTtl * 3);
-  const Served renewal = BeginWrite(leader, PutWithTtl("renewed", kLongApply, LargeCommand()));
+  const RequestOutcome renewal = BeginWrite(leader, PutWithTtl("renewed", kLongApply, LargeCommand()));
   if (!Pause(kShortTtl * 3 / 2)) return;
   const auto is_gone = std::make_shared<std::optional<bool>>();
   client_.Get(leader, "renewed", [is_gone](std::optional<bool> exists) { *is_gone = exists == false; });

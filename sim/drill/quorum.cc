@@ -1,4 +1,4 @@
-// The voters of a healed cluster fail or stop, until too few are left.
+// Procedures in which the voters of a healed cluster fail or stop until no quorum is left.
 #include <algorithm>
 #include <memory>
 
@@ -14,7 +14,7 @@ constexpr std::uint64_t kShortStartTimeoutMs = 20'000;
 }  // namespace
 
 void Drill::LoseQuorum() {
-  const std::vector<NodeId> voters = VotersBeside(leader_, NodeId());
+  const std::vector<NodeId> voters = VotersExcept(leader_, NodeId());
   if (options_.stop_wait_ms != 0 && voters.size() > 2) return StopTogether(voters);
   const NodeId survivor = DrawFrom(voters).value();
   const NodeSet lost = Without(voters, survivor);
@@ -24,7 +24,7 @@ void Drill::LoseQuorum() {
   const std::string finding = "Only 1 of " + std::to_string(voters.size()) + " voters answer: nothing can be written";
   const auto has_finding = [&](const AdminReply& reply) { return reply.body.contains(finding); };
   const auto is_unready = [](const AdminReply& reply) { return reply.status == 503; };
-  if (!Poll(survivor, "/v1/ready", is_unready, kStepTimeout * 2) || !pursue_(OutageIsUrgent(cluster_)) ||
+  if (!Poll(survivor, "/v1/ready", is_unready, kStepTimeout * 2) || !run_until_goal_(OutageIsUrgent(cluster_)) ||
       !Poll(survivor, "/v1/cluster/overview", has_finding, kStepTimeout * 2) || !AwaitRefusedRead(survivor)) {
     return;
   }
@@ -34,14 +34,14 @@ void Drill::LoseQuorum() {
   if (AwaitReady(survivors_, "the voters do not return")) AwaitHealth(survivor);
 }
 
-// The status is that of grpc-api.md §1.3.
+// grpc-api.md §1.3 specifies the expected status.
 bool Drill::AwaitRefusedRead(NodeId machine) {
   const net::CallEnd end = CallUntilEnd(machine, {.method = "KvList", .messages = {""}}).first;
   const bool is_refused = end.status.code == net::Code::kUnavailable && end.status.text == "not leader";
   return await_([&] { return is_refused; }, Duration(), "a read without a quorum ends with: " + end.status.text);
 }
 
-// The error must name the voters that are down.
+// The start must time out with an error that names the voters that are down.
 bool Drill::StartWithoutQuorum(NodeId machine, const NodeSet& down) {
   world_.Note(Name(machine) + " restarts without a quorum");
   probes_.Hit(Probe::k_drill_lonely_start);
@@ -53,7 +53,7 @@ bool Drill::StartWithoutQuorum(NodeId machine, const NodeSet& down) {
   const std::vector<std::string>& errors = cluster_.ErrorsOf(machine);
   const auto has_exited = [&errors, before = errors.size()] { return errors.size() > before; };
   const auto has_ended = [&] { return has_exited() || !cluster_.StepOf(machine); };
-  // The operator may kill it first, to put new addresses into `join`.
+  // The operator may kill the node before it exits, to put new addresses into `join`.
   if (!await_(has_ended, timeout * 2, Name(machine) + " waits for ever")) return false;
   if (!has_exited()) return true;
   const std::string text = errors.back();
@@ -70,7 +70,7 @@ void Drill::StopTogether(const NodeSet& voters) {
   for (const NodeId id : stopped) cluster_.StopGracefully(id, [&cluster = cluster_, id] { cluster.Start(id); });
   const auto runs = [this](NodeId id) { return cluster_.Running(id) && !IsStopStep(*cluster_.StepOf(id)); };
   const auto has_quorum = [&] { return 2 * std::ranges::count_if(voters, runs) > std::ssize(voters); };
-  // A node's clock may run a tenth too fast.
+  // Allow for a node's clock that runs 10 % fast.
   const Instant end = world_.now() + Duration::Millis(static_cast<std::int64_t>(options_.stop_wait_ms)) * 8 / 9;
   static_cast<void>(TimeUntil([&] { return !has_quorum() || world_.now() >= end; }));
   if (await_([&] { return world_.now() >= end; }, Duration(), "too many voters stop"))

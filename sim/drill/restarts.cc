@@ -31,10 +31,14 @@ bool Drill::RollingRestart(const std::function<void(NodeId machine)>& reconfigur
   });
 }
 
-// An open cluster is closed in two rounds, and any other one is only restarted, as for an upgrade.
+// If the raft port has no secret yet, introduces one in two rolling restarts. Otherwise does a single rolling restart,
+// as for an upgrade.
 void Drill::ChangeConfiguration() {
   world_.Note("the operator restarts one node after the other");
-  if (options_.peer_streams == 0 || options_.peer_secret != 0) return static_cast<void>(RollingRestart([](NodeId) {}));
+  if (options_.peer_streams == 0 || options_.peer_secret != 0) {
+    RollingRestart([](NodeId) {});
+    return;
+  }
   probes_.Hit(Probe::k_drill_close);
   for (const Secrecy secrecy : {Secrecy::kSendsSecret, Secrecy::kDemandsSecret}) {
     if (!RollingRestart([&](NodeId id) { cluster_.SetSecrecy(id, secrecy); })) return;
@@ -78,7 +82,8 @@ void Drill::SwapAddresses() {
   AwaitReady(survivors_, "nodes that have swapped their addresses do not return");
 }
 
-// The first node comes back with `single`, or with `bootstrap_if_empty` while it is cut off.
+// The first node restarts with an empty directory and `single`. With `bootstrap_if_empty` instead, it is also cut off
+// for a while.
 void Drill::Wipe() {
   const NodeId node = cluster_.nodes().front();
   if (!roster_.Tolerates(Hazard::kLoss, {node})) return Skip();
@@ -87,7 +92,7 @@ void Drill::Wipe() {
   cluster_.WipeDisk(node);
   cluster_.Start(node);
   if (options_.bootstrap_if_empty != 0) {
-    // Silent peers must not count as empty.
+    // The node must not treat unreachable peers as empty, and bootstrap a second cluster.
     const NodeSet others = Without(survivors_, node);
     for (const NodeId id : others) cluster_.network().CutBothWays(node, id);
     if (!Pause(kStepTimeout * 2)) return;

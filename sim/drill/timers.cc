@@ -1,4 +1,4 @@
-// The operator waits for what a node must do when its time has come.
+// Checks what a node must do on a timer: scrub its state, and expire tokens.
 #include <memory>
 
 #include "sim/drill/drill.h"
@@ -19,7 +19,7 @@ void Drill::AwaitScrubs() {
   }
 }
 
-// The node has verified the token once, and keeps it in its cache.
+// A token must expire even though the node has verified it once and keeps it in a cache.
 void Drill::AwaitTokenExpiry(NodeId machine) {
   ApiClients client(world_, cluster_.streams(), options_);
   const auto call = [&] {
@@ -30,7 +30,7 @@ void Drill::AwaitTokenExpiry(NodeId machine) {
     await_([&] { return code->has_value(); }, kStepTimeout, Name(machine) + " does not answer MemberList");
     return *code;
   };
-  // The node's clock may run a tenth too slow.
+  // Allow for a node's clock that runs 10 % slow.
   const Duration lifetime = Duration::Millis(static_cast<std::int64_t>(options_.token_ttl_ms)) * 9 / 8;
   if (call() != net::Code::kOk || !Pause(lifetime)) return;
   const bool is_admitted = call() == net::Code::kOk;

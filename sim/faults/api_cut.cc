@@ -10,7 +10,7 @@ constexpr FaultOption kRate = {"api_cut_ppm", "of the pieces in which bytes arri
 
 extern const FaultKind k_api_cut = {
     .name = "api_cut",
-    .group = FaultGroup::kOnWay,
+    .group = FaultGroup::kInFlight,
     .line = "connections of clients break at any byte",
     .options = {kRate},
     .shape = [](const FaultValues& values, io::Faults& world) { world.streams.cut_ppm = values.Ppm(kRate); },

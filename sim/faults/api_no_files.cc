@@ -9,7 +9,7 @@ constexpr FaultOption kRate = {"api_no_files_ppm", "of the connections", Sometim
 
 extern const FaultKind k_api_no_files = {
     .name = "api_no_files",
-    .group = FaultGroup::kOnWay,
+    .group = FaultGroup::kInFlight,
     .line = "a node has no file for a client's connection, and accepts it later",
     .options = {kRate},
     .shape = [](const FaultValues& values, io::Faults& world) { world.streams.no_files_ppm = values.Ppm(kRate); },

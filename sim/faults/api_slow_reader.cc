@@ -10,7 +10,7 @@ constexpr FaultOption kReadRate = {"api_read_bytes", "that a client reads from a
 
 extern const FaultKind k_api_slow_reader = {
     .name = "api_slow_reader",
-    .group = FaultGroup::kOnWay,
+    .group = FaultGroup::kInFlight,
     .line = "clients read their connections slowly",
     .options = {kReadRate},
     .shape = [](const FaultValues& values,

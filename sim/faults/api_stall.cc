@@ -10,7 +10,7 @@ constexpr FaultOption kRate = {"api_stall_ppm", "of the pieces in which bytes ar
 
 extern const FaultKind k_api_stall = {
     .name = "api_stall",
-    .group = FaultGroup::kOnWay,
+    .group = FaultGroup::kInFlight,
     .line = "who is connected with a client, or the client, reads nothing for a while",
     .options = {kRate},
     .shape = [](const FaultValues& values, io::Faults& world) { world.streams.stall_ppm = values.Ppm(kRate); },

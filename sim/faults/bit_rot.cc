@@ -3,10 +3,11 @@
 namespace metasrv::sim {
 namespace {
 
-class BitRot final : public Fault {
+class RecordCorruptionFault final : public Fault {
  public:
   using Fault::Fault;
-  // In production a node reads its rows every ten minutes, so only a run that does it more often can find the record.
+  // Strikes only in runs with frequent scrubs. At production's interval of ten minutes, no scrub would find the record
+  // before the run ends.
   void Strike() override {
     const NodeId node = tools_.DrawNode();
     if (options_.scrub_ms == 0 || !roster_.Tolerates(Hazard::kCorruptState, {node})) return;
@@ -18,15 +19,15 @@ class BitRot final : public Fault {
 
 extern const FaultKind k_bit_rot = {
     .name = "bit_rot",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "a record of one node's state changes by itself; the others repair it",
     .options = {EveryMs("bit_rot_every_ms", 300'000, 500, 4000)},
-    // The leader must not upload a corrupt state.
+    // Often enables the archive, to check that the leader does not upload a corrupt state.
     .prepare =
         [](OptionDraws& draw, RunOptions& o) {
           if (o.scrub_ms != 0 && draw.Chance("bit_rot.archive", 300'000)) o.archive = 1;
         },
-    .make = Make<BitRot>,
+    .make = Make<RecordCorruptionFault>,
 };
 
 }  // namespace metasrv::sim

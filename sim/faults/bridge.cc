@@ -11,7 +11,7 @@ class Bridge final : public Fault {
     const auto side = tools_.DrawSides();
     tools_.Hit();
     const auto is_apart = [&](NodeId a, NodeId b) { return a != bridge && b != bridge && side(a) != side(b); };
-    tools_.CutPairs(is_apart, tools_.DrawCut());
+    tools_.CutPairs(is_apart, tools_.DrawFaultDuration());
   }
 };
 
@@ -19,7 +19,7 @@ class Bridge final : public Fault {
 
 extern const FaultKind k_bridge = {
     .name = "bridge",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "two groups hear each other only through one node for a while",
     .options = {EveryMs("bridge_every_ms", 150'000, 500, 4000)},
     .make = Make<Bridge>,

@@ -5,12 +5,12 @@ namespace {
 
 constexpr std::uint64_t kHourMs = 3'600'000;
 
-class DamageInBucket final : public Fault {
+class BucketCorruptionFault final : public Fault {
  public:
   using Fault::Fault;
 
   void Start() override {
-    if (options_.archive == 0 || tools_.Meets(Limit::kCorruptArchive, options_.if_empty != 0)) return;
+    if (options_.archive == 0 || tools_.ReachesLimit(Limit::kCorruptArchive, options_.if_empty != 0)) return;
     cluster_.archive().check().ExpectCorruption();
     Fault::Start();
     if (tools_.Draw("lifecycle_rule", 0, 2) != 0) return;
@@ -27,14 +27,14 @@ class DamageInBucket final : public Fault {
     if (what.empty()) return;
     tools_.Hit();
     world_.Note("in the bucket, " + what);
-    tools_.Later(tools_.DrawCut(), [this] { corrupter().Unhide(); });
+    tools_.Later(tools_.DrawFaultDuration(), [this] { corrupter().Unhide(); });
   }
 
  private:
   BucketCorrupter& corrupter() { return cluster_.archive().check().corrupter(); }
 };
 
-// A scheduled full backup would hide a repair that is missing.
+// Usually makes scheduled full backups rare, because they would hide a missing repair.
 void Prepare(OptionDraws& draw, RunOptions& options) {
   options.archive = 1;
   if (draw.Chance("bucket_damage_rare_fulls", 700'000))
@@ -45,14 +45,14 @@ void Prepare(OptionDraws& draw, RunOptions& options) {
 
 extern const FaultKind k_bucket_damage = {
     .name = "bucket_damage",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line =
         "an object of the archive is deleted, corrupted or hidden, a copy lacks half of them for a while, or a "
         "lifecycle rule deletes the oldest backups",
     .options = {EveryMs("bucket_damage_every_ms", 60'000, 300, 3000)},
     .more_probes = {"oldest_backup_lost"},
     .prepare = Prepare,
-    .make = Make<DamageInBucket>,
+    .make = Make<BucketCorruptionFault>,
 };
 
 }  // namespace metasrv::sim

@@ -31,7 +31,7 @@ class BucketErrors final : public Fault {
 
 extern const FaultKind k_bucket_errors = {
     .name = "bucket_errors",
-    .group = FaultGroup::kOnWay,
+    .group = FaultGroup::kInFlight,
     .line = "calls to the archive's bucket fail, stall, lose their answer, take effect late or twice",
     .options = {kRate, kDelay},
     .prepare = [](OptionDraws& /*draw*/, RunOptions& options) { options.archive = 1; },

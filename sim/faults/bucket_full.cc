@@ -18,7 +18,7 @@ class BucketFull final : public Fault {
     bucket().SetSpace({.capacity = bucket().used_bytes() + tools_.Draw("spare", 0, kSpareBytesMax),
                        .is_measurable = tools_.Draw("measurable", 0, 1) == 1,
                        .release_delay = kReleaseDelays[tools_.Draw("release", 0, kReleaseDelays.size() - 1)]});
-    tools_.Later(tools_.DrawCut(), [this] { End(); });
+    tools_.Later(tools_.DrawFaultDuration(), [this] { End(); });
   }
   void End() override { bucket().SetSpace({}); }
 
@@ -30,7 +30,7 @@ class BucketFull final : public Fault {
 
 extern const FaultKind k_bucket_full = {
     .name = "bucket_full",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "the archive's storage is almost full for a while, and may free space late or never",
     .options = {EveryMs("bucket_full_every_ms", 30'000, 500, 3000)},
     .prepare = [](OptionDraws& /*draw*/, RunOptions& options) { options.archive = 1; },

@@ -11,7 +11,7 @@ class BucketOutage final : public Fault {
     tools_.Hit();
     const NodeSet machines = tools_.DrawMembers();
     for (const NodeId id : machines) bucket().SetFaults(id, io::BucketFaults{.fail_ppm = 1'000'000});
-    tools_.Later(tools_.DrawCut(), [this, machines] {
+    tools_.Later(tools_.DrawFaultDuration(), [this, machines] {
       for (const NodeId id : machines) bucket().SetFaults(id, std::nullopt);
     });
   }
@@ -25,7 +25,7 @@ class BucketOutage final : public Fault {
 
 extern const FaultKind k_bucket_outage = {
     .name = "bucket_outage",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "one member, some or all cannot reach the archive's bucket for a while",
     .options = {EveryMs("bucket_outage_every_ms", 120'000, 500, 4000)},
     .prepare = [](OptionDraws& /*draw*/, RunOptions& options) { options.archive = 1; },

@@ -3,12 +3,12 @@
 namespace metasrv::sim {
 namespace {
 
-class BucketSpoil final : public Fault {
+class UploadCorruptionFault final : public Fault {
  public:
   using Fault::Fault;
 
   void Start() override {
-    // That run begins with the archive alone, and nothing can repair it.
+    // A run with `if_empty` starts from the archive alone, so nothing could repair a corrupt object.
     if (options_.if_empty != 0 || options_.archive == 0) return;
     cluster_.archive().check().ExpectCorruption();
     cluster_.archive().check().SetUploadCorruption([this] {
@@ -20,7 +20,8 @@ class BucketSpoil final : public Fault {
   void End() override { cluster_.archive().check().SetUploadCorruption({}); }
 };
 
-// Merges and a full bucket delete objects on the strength of newer ones.
+// Often adds a full bucket. Like a merge, it makes the leader delete old objects and rely on newer ones, which may be
+// corrupt.
 void Prepare(OptionDraws& draw, RunOptions& options) {
   options.archive = 1;
   if (draw.Chance("bucket_spoil.full", 500'000)) options.faults.Set("bucket_full_every_ms", 1000);
@@ -30,11 +31,11 @@ void Prepare(OptionDraws& draw, RunOptions& options) {
 
 extern const FaultKind k_bucket_spoil = {
     .name = "bucket_spoil",
-    .group = FaultGroup::kOnState,
+    .group = FaultGroup::kTriggered,
     .line = "the archive's storage acknowledges an upload, and stores it corrupt",
-    .options = {AtEach("bucket_spoil_ppm", 30'000, 100'000, 400'000)},
+    .options = {PpmPerEvent("bucket_spoil_ppm", 30'000, 100'000, 400'000)},
     .prepare = Prepare,
-    .make = Make<BucketSpoil>,
+    .make = Make<UploadCorruptionFault>,
 };
 
 }  // namespace metasrv::sim

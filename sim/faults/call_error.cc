@@ -23,7 +23,7 @@ class CallError final : public Fault {
 
 extern const FaultKind k_call_error = {
     .name = "call_error",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "any one file system call of a running node fails; the node copes, or stops and is started again",
     .options = {EveryMs("call_error_every_ms", 200'000, 300, 4000)},
     .themes = {Theme::kDisks},

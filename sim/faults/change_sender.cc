@@ -11,12 +11,12 @@ class ChangeSender final : public Fault {
   using Fault::Fault;
   void Strike() override {
     const NodeId node = tools_.DrawNode();
-    if (world_.now() < over_at_ || cluster_.ids().size() < 3 || !cluster_.Running(node)) return;
+    if (world_.now() < busy_until_ || cluster_.ids().size() < 3 || !cluster_.Running(node)) return;
     if (cluster_.LearnsOnly(node)) return;
     const auto settled = Duration::Millis(static_cast<std::int64_t>(options_.election_min_ms));
-    const Duration down = tools_.LongCut();
-    const Duration alone = tools_.LongCut() * 2;
-    over_at_ = world_.now() + down + settled * 3 + alone;
+    const Duration down = tools_.FailoverTime();
+    const Duration alone = tools_.FailoverTime() * 2;
+    busy_until_ = world_.now() + down + settled * 3 + alone;
     cluster_.Crash(node);
     tools_.Later(down, [this, settled, alone] { tools_.OnlyRead(std::nullopt, settled * 3 + alone); });
     tools_.Later(down + settled, [this] {
@@ -25,21 +25,23 @@ class ChangeSender final : public Fault {
       }
     });
     tools_.Later(down + settled * 2, [this, node] {
-      filled_ = node;
-      pieces_left_ = tools_.Draw("pieces", 1, 4);
+      receiver_ = node;
+      chunks_left_ = tools_.Draw("pieces", 1, 4);
       cluster_.Start(node);
     });
   }
 
-  void OnPiece(const io::Packet& packet, std::string& /*bytes*/) override {
-    if (filled_ != packet.to || --pieces_left_ > 0) return;
-    filled_.reset();
+  void OnSnapshotChunk(const io::Packet& packet, std::string& /*bytes*/) override {
+    if (receiver_ != packet.to) return;
+    --chunks_left_;
+    if (chunks_left_ > 0) return;
+    receiver_.reset();
     tools_.Later(Duration(), [this, from = packet.from, to = packet.to] { LoseSender(from, to); });
   }
 
  private:
-  // So many go down with it that nothing is committed before the receiver is filled: whoever goes on sends the same
-  // state, but cut in its own way.
+  // Crashes the sender, and so many other nodes that nothing can be committed until the receiver has a snapshot. The
+  // next leader then sends the same state, but may split it into different chunks.
   void LoseSender(NodeId from, NodeId to) {
     tools_.Hit();
     std::vector<NodeId> others = cluster_.ids();
@@ -47,26 +49,26 @@ class ChangeSender final : public Fault {
     const std::size_t more = (cluster_.ids().size() - 1) / 2 - 1;
     others.resize(std::min(more, others.size()));
     others.push_back(from);
-    for (const NodeId id : others) tools_.Crash(id, tools_.LongCut() * 2);
+    for (const NodeId id : others) tools_.Crash(id, tools_.FailoverTime() * 2);
   }
 
-  Instant over_at_;                // the last one is over
-  std::optional<NodeId> filled_;   // it loses its sender
-  std::uint64_t pieces_left_ = 0;  // ... after so many pieces
+  Instant busy_until_;              // when the current strike ends
+  std::optional<NodeId> receiver_;  // the node whose snapshot sender will crash
+  std::uint64_t chunks_left_ = 0;   // chunks that the receiver gets before its sender crashes
 };
 
 }  // namespace
 
 extern const FaultKind k_change_sender = {
     .name = "change_sender",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line =
         "a node is filled by a snapshot while nobody writes, loses its sender on the way, and is filled by another one",
     .options = {EveryMs("change_sender_every_ms", 250'000, 300, 2500)},
     .themes = {Theme::kSnapshots},
-    .sees_pieces = true,
+    .sees_chunks = true,
     .prepare =
-        [](OptionDraws& draw, RunOptions& o) {  // who was down is filled by a snapshot, not from the log
+        [](OptionDraws& draw, RunOptions& o) {  // A node that was down then needs a snapshot.
           o.keep_logs = std::min<std::uint64_t>(o.keep_logs, 2);
           o.snapshot_chunk_bytes = std::min<std::uint64_t>(o.snapshot_chunk_bytes, 64);
           o.mixed_chunks = draw.Maybe("mixed_chunks", 850'000, 1, 1);

@@ -10,11 +10,18 @@ class Churn final : public Fault {
  public:
   using Fault::Fault;
   void Strike() override {
-    if (cluster_.nodes().size() < 2) return;  // nothing to shrink and grow
+    if (cluster_.nodes().size() < 2) return;  // A single node cannot shrink or grow.
     for (std::uint64_t left = tools_.Draw("count", 1, 2); left > 0; --left) {
       const std::vector<NodeId> members = Members();
-      if (members.size() == 1 && !std::exchange(grows_, true)) tools_.Hit("churn_to_one");
-      grows_ ? Grow() : Shrink(members);
+      if (members.size() == 1 && !grows_) {
+        grows_ = true;
+        tools_.Hit("churn_to_one");
+      }
+      if (grows_) {
+        Grow();
+      } else {
+        Shrink(members);
+      }
     }
   }
 
@@ -26,7 +33,7 @@ class Churn final : public Fault {
     return members;
   }
 
-  // The leader does not remove itself for an operator, who therefore picks somebody else or learns it from the refusal.
+  // The drawn node may be the leader, which refuses to remove itself. A later strike then draws again.
   void Shrink(const std::vector<NodeId>& members) {
     if (members.size() < 2) return;
     const NodeId leaving = members[tools_.Draw("leaving", 0, members.size() - 1)];

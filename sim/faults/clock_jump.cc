@@ -17,10 +17,14 @@ class ClockJump final : public Fault {
     const std::uint64_t limit = tools_.Value(kMax);
     const std::int64_t drawn =
         static_cast<std::int64_t>(tools_.Draw("jump", 0, 2 * limit)) - static_cast<std::int64_t>(limit);
-    // Somebody notices how far it is off and sets it right.
+    // If the clock is far ahead, a backward jump is the operator setting it right.
     const bool corrects = clock.WallSkew() > kFarOffMs && drawn < 0;
     if (corrects) tools_.Hit("clock_corrected");
-    corrects ? clock.SetWallSkew(0) : clock.JumpWall(drawn);
+    if (corrects) {
+      clock.SetWallSkew(0);
+    } else {
+      clock.JumpWall(drawn);
+    }
   }
 };
 
@@ -28,7 +32,7 @@ class ClockJump final : public Fault {
 
 extern const FaultKind k_clock_jump = {
     .name = "clock_jump",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "the wall clock of a node jumps, or is set right when it is far off",
     .options = {EveryMs("clock_jump_every_ms", 250'000, 500, 4000), kMax},
     .more_probes = {"clock_corrected"},

@@ -6,42 +6,42 @@ namespace {
 class ClockLeap final : public Fault {
  public:
   using Fault::Fault;
-  // A virtual machine moves to another host, where the monotonic clock is ahead. Its voter believes that it has waited
-  // long enough for the leader, just when a node that the leader can not reach asks for its vote.
+  // Simulates a virtual machine that migrates to a host whose monotonic clock is ahead. The voter on it believes that
+  // its leader has timed out, just when a candidate that is cut off from the leader asks for its vote.
   void Strike() override {
     const auto leader = cluster_.Leader();
-    const NodeId asks = tools_.DrawNode("asks");
-    const NodeId leaps = tools_.DrawNode("leaps");
-    if (!leader || leader == asks || leader == leaps || asks == leaps) return;
+    const NodeId candidate = tools_.DrawNode("asks");
+    const NodeId voter = tools_.DrawNode("leaps");
+    if (!leader || leader == candidate || leader == voter || candidate == voter) return;
     tools_.Hit();
-    tools_.CutLink(*leader, asks, tools_.LongCut());
-    asks_ = asks;
-    leaps_ = leaps;
-    left_ = kLeapsMax;
+    tools_.CutLink(*leader, candidate, tools_.FailoverTime());
+    candidate_ = candidate;
+    voter_ = voter;
+    leaps_left_ = kLeapsMax;
   }
 
-  // Followers say nothing to each other but ask for votes.
+  // A message between two followers is taken to be a vote request.
   void OnMessage(const io::Packet& packet) override {
-    if (left_ == 0 || packet.from != asks_ || packet.to != leaps_) return;
-    --left_;
-    cluster_.machine(leaps_).clock().Leap(Duration::Millis(static_cast<std::int64_t>(options_.election_max_ms)));
+    if (leaps_left_ == 0 || packet.from != candidate_ || packet.to != voter_) return;
+    --leaps_left_;
+    cluster_.machine(voter_).clock().Leap(Duration::Millis(static_cast<std::int64_t>(options_.election_max_ms)));
   }
 
-  void End() override { left_ = 0; }
+  void End() override { leaps_left_ = 0; }
 
  private:
   static constexpr int kLeapsMax = 4;
 
-  NodeId asks_;
-  NodeId leaps_;
-  int left_ = 0;
+  NodeId candidate_;
+  NodeId voter_;
+  int leaps_left_ = 0;
 };
 
 }  // namespace
 
 extern const FaultKind k_clock_leap = {
     .name = "clock_leap",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line =
         "the monotonic clock of a node leaps ahead just when another one, which does not hear the leader, asks for its "
         "vote",

@@ -12,7 +12,7 @@ class Clog final : public Fault {
     if (from == to) return;
     tools_.Hit();
     cluster_.network().ClogOneWay(from, to);
-    tools_.Later(tools_.DrawCut(), [this, from, to] { cluster_.network().ClogOneWay(from, to, false); });
+    tools_.Later(tools_.DrawFaultDuration(), [this, from, to] { cluster_.network().ClogOneWay(from, to, false); });
   }
 };
 
@@ -20,7 +20,7 @@ class Clog final : public Fault {
 
 extern const FaultKind k_clog = {
     .name = "clog",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "a link holds everything back for a while, and then delivers it at once",
     .options = {EveryMs("clog_every_ms", 250'000, 300, 3000)},
     .themes = {Theme::kSnapshots},

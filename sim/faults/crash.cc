@@ -16,7 +16,7 @@ class Crash final : public Fault {
 
 extern const FaultKind k_crash = {
     .name = "crash",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "a node loses its power, is killed or stopped, and starts again after a while",
     .options = {EveryMs("crash_every_ms", 500'000, 500, 4000)},
     .make = Make<Crash>,

@@ -8,7 +8,7 @@ class CrashAll final : public Fault {
   using Fault::Fault;
   void Strike() override {
     tools_.Hit();
-    for (const NodeId id : cluster_.ids()) tools_.Crash(id, tools_.DrawDown());
+    for (const NodeId id : cluster_.ids()) tools_.Crash(id, tools_.DrawDowntime());
   }
 };
 
@@ -16,7 +16,7 @@ class CrashAll final : public Fault {
 
 extern const FaultKind k_crash_all = {
     .name = "crash_all",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "all nodes lose their power at once; each starts again after a while",
     .options = {EveryMs("crash_all_every_ms", 250'000, 1500, 8000)},
     .make = Make<CrashAll>,

@@ -20,9 +20,9 @@ class CrashInJob final : public Fault {
 
 extern const FaultKind k_crash_in_job = {
     .name = "crash_in_job",
-    .group = FaultGroup::kOnState,
+    .group = FaultGroup::kTriggered,
     .line = "a node goes down between two file system calls of a log write, a purge, a flush or an install",
-    .options = {AtEach("crash_in_job_ppm", 250'000, 500, 100'000)},
+    .options = {PpmPerEvent("crash_in_job_ppm", 250'000, 500, 100'000)},
     .themes = {Theme::kDisks},
     .make = Make<CrashInJob>,
 };

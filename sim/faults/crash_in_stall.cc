@@ -16,12 +16,12 @@ class CrashInStall final : public Fault {
     const auto leader = cluster_.Leader();
     const NodeId node = leader && tools_.Draw("leader", 0, 1) == 0 ? *leader : tools_.DrawNode();
     io::SimDisk& disk = cluster_.machine(node).disk();
-    // Only the log stalls in half of the cases, because the state can then overtake it.
+    // In half of the cases only the log stalls, because the state can then overtake it.
     const std::uint64_t parts = tools_.Draw("parts", 0, 3);
     if (parts != 0) disk.SetStalled(true, io::DiskPart::kLog);
     if (parts <= 1) disk.SetStalled(true, io::DiskPart::kState);
-    const Duration span = tools_.DrawSpan("stall", tools_.Value(kMax));
-    tools_.Later(tools_.DrawSpan("flush", tools_.Value(kMax)), [this, node] {
+    const Duration span = tools_.DrawDuration("stall", tools_.Value(kMax));
+    tools_.Later(tools_.DrawDuration("flush", tools_.Value(kMax)), [this, node] {
       if (cluster_.Running(node) && !world_.Paused(node)) cluster_.Find(node)->TriggerSnapshot();
     });
     tools_.Later(span, [this, node, &disk] {
@@ -36,7 +36,7 @@ class CrashInStall final : public Fault {
     const bool hits_all = tools_.Draw("all", 0, 2) == 0;
     tools_.Hit();
     if (hits_all) tools_.Hit("crash_all_in_stall");
-    for (const NodeId id : hits_all ? cluster_.ids() : NodeSet{stalled}) tools_.Crash(id, tools_.DrawDown());
+    for (const NodeId id : hits_all ? cluster_.ids() : NodeSet{stalled}) tools_.Crash(id, tools_.DrawDowntime());
   }
 
   bool is_stalled_ = false;
@@ -46,7 +46,7 @@ class CrashInStall final : public Fault {
 
 extern const FaultKind k_crash_in_stall = {
     .name = "crash_in_stall",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line =
         "a node's log, state or both stall; at any moment of that, it or all nodes lose their power and start again",
     .options = {kRate, kMax},

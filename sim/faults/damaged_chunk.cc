@@ -6,19 +6,19 @@
 namespace metasrv::sim {
 namespace {
 
-class DamagedChunk final : public Fault {
+class ChunkCorruptionFault final : public Fault {
  public:
   using Fault::Fault;
-  void OnPiece(const io::Packet& packet, std::string& bytes) override {
+  void OnSnapshotChunk(const io::Packet& packet, std::string& bytes) override {
     if (!tools_.Chance("chance", packet.to, tools_.Rate())) return;
     pb::PeerMessage message;
     if (!message.ParseFromString(bytes)) return;
     std::string& rows = *message.mutable_snapshot_chunk()->mutable_rows();
     if (rows.empty()) return;
     tools_.Hit();
-    // The end of a row's value, so that the rows can still be told apart.
-    const std::uint64_t place = tools_.Draw("place", 1, 8);
-    char& byte = rows[rows.size() - std::min<std::uint64_t>(place, rows.size())];
+    // Flips a bit near the end, in the last row's value, so that the rows can still be parsed.
+    const std::uint64_t offset_from_end = tools_.Draw("place", 1, 8);
+    char& byte = rows[rows.size() - std::min<std::uint64_t>(offset_from_end, rows.size())];
     byte = static_cast<char>(byte ^ 1);
     bytes = message.SerializeAsString();
   }
@@ -28,12 +28,12 @@ class DamagedChunk final : public Fault {
 
 extern const FaultKind k_damaged_chunk = {
     .name = "damaged_chunk",
-    .group = FaultGroup::kOnState,
+    .group = FaultGroup::kTriggered,
     .line = "a piece of a snapshot arrives damaged",
-    .options = {AtEach("damaged_chunk_ppm", 150'000, 5'000, 200'000)},
+    .options = {PpmPerEvent("damaged_chunk_ppm", 150'000, 5'000, 200'000)},
     .themes = {Theme::kSnapshots},
-    .sees_pieces = true,
-    .make = Make<DamagedChunk>,
+    .sees_chunks = true,
+    .make = Make<ChunkCorruptionFault>,
 };
 
 }  // namespace metasrv::sim

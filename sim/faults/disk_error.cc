@@ -11,7 +11,7 @@ class DiskError final : public Fault {
     if (!cluster_.Running(node)) return;
     tools_.Hit();
     io::SimDisk& disk = cluster_.machine(node).disk();
-    tools_.Draw("how", 0, 2) == 0 ? disk.FailNext(io::DiskPart::kState) : disk.FailNext(io::DiskPart::kLog);
+    disk.FailNext(tools_.Draw("how", 0, 2) == 0 ? io::DiskPart::kState : io::DiskPart::kLog);
   }
 };
 
@@ -19,7 +19,7 @@ class DiskError final : public Fault {
 
 extern const FaultKind k_disk_error = {
     .name = "disk_error",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "the next sync of a log or a state fails; the node stops and is started again",
     .options = {EveryMs("disk_error_every_ms", 100'000, 2000, 8000)},
     .make = Make<DiskError>,

@@ -13,12 +13,12 @@ class DnsOutage final : public Fault {
     tools_.Hit();
     tools_.Hit(is_down ? "dns_down" : "dns_slow");
     io::SimNames& names = cluster_.network().names();
-    const Duration delay = tools_.DrawSpan("lookup", kLookupMaxMs >> tools_.Draw("halvings", 0, 6));
-    const Duration span = tools_.DrawCut();
+    const Duration delay = tools_.DrawDuration("lookup", kLookupMaxMs >> tools_.Draw("halvings", 0, 6));
+    const Duration span = tools_.DrawFaultDuration();
     for (const NodeId asker : tools_.DrawMembers()) {
       names.SetResolver(asker, delay, is_down);
       tools_.Later(span, [&names, asker] { names.SetResolver(asker, {}, false); });
-      // A name is looked up only for a new connection.
+      // Force a reconnect, because a name is looked up only for a new connection.
       cluster_.network().ResetConnection(asker, tools_.DrawNode("peer"));
     }
   }
@@ -28,7 +28,7 @@ class DnsOutage final : public Fault {
 
 extern const FaultKind k_dns_outage = {
     .name = "dns_outage",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "the name lookups of one node, of some or of all are slow or fail for a while",
     .options = {EveryMs("dns_outage_every_ms", 200'000, 500, 4000)},
     .more_probes = {"dns_down", "dns_slow"},

@@ -24,7 +24,7 @@ class DnsSeveral final : public Fault {
 
 extern const FaultKind k_dns_several = {
     .name = "dns_several",
-    .group = FaultGroup::kOnWay,
+    .group = FaultGroup::kInFlight,
     .line = "the name of a node yields the address of another node first; this outlasts the faults",
     .options = {kCount},
     .needs = Carrier::kStreams,

@@ -13,14 +13,14 @@ constexpr FaultOption kDelay = {"duplicate_delay_ms", "how late a copy may be", 
 
 extern const FaultKind k_duplicate = {
     .name = "duplicate",
-    .group = FaultGroup::kOnWay,
+    .group = FaultGroup::kInFlight,
     .line = "messages between nodes arrive twice, the copy up to seconds late",
     .options = {kRate, kDelay},
     .themes = {Theme::kSnapshots},
     .needs = Carrier::kPackets,
     .prepare =
         [](OptionDraws&, RunOptions& o) {
-          // Then a whole snapshot arrives again, long after its time.
+          // In runs that focus on snapshots, frequent and late duplicates make a whole snapshot arrive a second time.
           if (static_cast<Theme>(o.theme) != Theme::kSnapshots) return;
           o.faults.Set(kRate.name, std::max<std::uint64_t>(o.faults[kRate], 200'000));
           o.faults.Set(kDelay.name, 3000);

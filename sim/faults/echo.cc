@@ -9,27 +9,28 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr std::size_t kRemembered = 80;  // messages of each node; enough for a small snapshot and what came after it
+// Per receiver. This is enough for a small snapshot and the messages that follow it.
+constexpr std::size_t kRememberedMessagesMax = 80;
 
 class Echo final : public Fault {
  public:
   using Fault::Fault;
   void OnMessage(const io::Packet& packet) override {
-    std::deque<Heard>& heard = heard_[packet.to];
-    heard.push_back({packet, std::string(packet.bytes)});
-    if (heard.size() > kRemembered) heard.pop_front();
+    std::deque<ReceivedPacket>& received = received_[packet.to];
+    received.push_back({packet, std::string(packet.bytes)});
+    if (received.size() > kRememberedMessagesMax) received.pop_front();
   }
   void OnTrace(NodeId node, const TraceEvent& event) override {
-    if (ChangesWhatOldNewsMean(event.kind)) tools_.Perhaps(node, [this](NodeId id) { Repeat(id); });
+    if (MakesOldMessagesStale(event.kind)) tools_.MaybeTrigger(node, [this](NodeId id) { Repeat(id); });
   }
 
  private:
-  struct Heard {
+  struct ReceivedPacket {
     io::Packet packet;
     std::string bytes;
   };
 
-  static bool ChangesWhatOldNewsMean(TraceKind kind) {
+  static bool MakesOldMessagesStale(TraceKind kind) {
     constexpr std::array kKinds = {
         TraceKind::kStarted,       TraceKind::kTermChanged,        TraceKind::kRoleChanged,
         TraceKind::kLogTruncated,  TraceKind::kMembershipAppended, TraceKind::kSnapshotInstalled,
@@ -37,31 +38,31 @@ class Echo final : public Fault {
     return std::ranges::find(kKinds, kind) != kKinds.end();
   }
 
-  // Everything that one sender said from some moment on, in its order.
+  // Redelivers all messages that `node` has received from one sender since a random point, in their original order.
   void Repeat(NodeId node) {
-    const std::deque<Heard>& heard = heard_[node];
-    if (heard.empty()) return;
-    const std::uint64_t first = tools_.Draw("all", 0, 1) == 1 ? 0 : tools_.Draw("first", 0, heard.size() - 1);
-    const NodeId from = heard[first].packet.from;
-    for (std::size_t i = first; i < heard.size(); ++i) {
-      io::Packet packet = heard[i].packet;
-      packet.bytes = heard[i].bytes;
+    const std::deque<ReceivedPacket>& received = received_[node];
+    if (received.empty()) return;
+    const std::uint64_t first = tools_.Draw("all", 0, 1) == 1 ? 0 : tools_.Draw("first", 0, received.size() - 1);
+    const NodeId from = received[first].packet.from;
+    for (std::size_t i = first; i < received.size(); ++i) {
+      io::Packet packet = received[i].packet;
+      packet.bytes = received[i].bytes;
       if (packet.from == from) cluster_.network().Repeat(packet);
     }
   }
 
-  std::map<NodeId, std::deque<Heard>> heard_;  // by receiver, the newest last
+  std::map<NodeId, std::deque<ReceivedPacket>> received_;  // by receiver, the newest last
 };
 
 }  // namespace
 
 extern const FaultKind k_echo = {
     .name = "echo",
-    .group = FaultGroup::kOnState,
+    .group = FaultGroup::kTriggered,
     .line =
         "what one node said lately arrives again, right after its receiver has started, or got another term, role, "
         "log, membership or state",
-    .options = {AtEach("echo_ppm", 120'000, 5'000, 200'000)},
+    .options = {PpmPerEvent("echo_ppm", 120'000, 5'000, 200'000)},
     .themes = {Theme::kSnapshots, Theme::kMemberships, Theme::kDisks},
     .needs = Carrier::kPackets,
     .sees_messages = true,

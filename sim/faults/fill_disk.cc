@@ -14,11 +14,11 @@ class FillDisk final : public Fault {
     const std::uint64_t left[] = {limits.disk_free_critical - 1, limits.disk_free_low - 1, limits.disk_free_low - 1, 0};
     disk.SetFreeBytes(left[how]);
     if (how == 1) {
-      tools_.Later(tools_.DrawSpan("worse", options_.cut_max_ms / 2), [&disk] {
+      tools_.Later(tools_.DrawDuration("worse", options_.cut_max_ms / 2), [&disk] {
         if (disk.free_bytes() != UINT64_MAX) disk.SetFreeBytes(0);
       });
     }
-    tools_.Later(tools_.DrawCut(), [&disk] { disk.SetFreeBytes(UINT64_MAX); });
+    tools_.Later(tools_.DrawFaultDuration(), [&disk] { disk.SetFreeBytes(UINT64_MAX); });
   }
 };
 
@@ -26,7 +26,7 @@ class FillDisk final : public Fault {
 
 extern const FaultKind k_fill_disk = {
     .name = "fill_disk",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "little or no space is left on a disk for a while, at once or step by step",
     .options = {EveryMs("fill_disk_every_ms", 200'000, 500, 4000)},
     .make = Make<FillDisk>,

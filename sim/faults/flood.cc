@@ -1,4 +1,4 @@
-// A client that floods a node's port with frames that cost it little (RFC 9113 §10.5).
+// A client that floods a node's port with HTTP/2 frames that are cheap to send (RFC 9113 §10.5).
 #include <algorithm>
 #include <array>
 #include <memory>
@@ -15,9 +15,9 @@ constexpr Property kFloodBounded = {
     "RFC 9113, §10.5"};
 
 constexpr std::size_t kFloodBytes = 400'000;
-constexpr std::size_t kAtATime = 2;
-constexpr std::uint64_t kAnswersOwedMax = 1000;  // to pings and settings, by nghttp2
-constexpr Duration kPatience = Duration::Seconds(1);
+constexpr std::size_t kFloodersMax = 2;
+constexpr std::uint64_t kAnswersOwedMax = 1000;  // nghttp2's limit of unsent acknowledgements of pings and settings
+constexpr Duration kFloodGracePeriod = Duration::Seconds(1);
 
 // --- Frames (RFC 9113 §6)
 
@@ -37,7 +37,8 @@ std::string Frame(FrameType type, std::uint8_t flags, std::uint32_t stream, cons
          Number(stream, 4) + payload;
 }
 
-// A header as a literal with a name of its own (RFC 7541 §6.2.2). Requires: both texts are short.
+// Encodes a header as an HPACK literal with a new name (RFC 7541 §6.2.2). Requires: each string is shorter than 127
+// bytes.
 std::string Literal(const std::string& name, const std::string& value) {
   return '\0' + Number(static_cast<std::uint32_t>(name.size()), 1) + name +
          Number(static_cast<std::uint32_t>(value.size()), 1) + value;
@@ -50,13 +51,13 @@ std::string RequestHead() {
 
 // --- Floods
 
-// What is sent again and again, and how much of it a node may owe an answer for.
+// One kind of flood: the frames that the client repeats, and how many of them a node may leave unanswered.
 struct FloodKind {
   const char* name;
   std::string (*next)(std::uint32_t number);
   FrameType answer;
   std::uint64_t owed_max;
-  bool is_rate = false;  // owed_max is for each second
+  bool is_rate = false;  // `owed_max` applies per second
 };
 
 std::uint32_t StreamOf(std::uint32_t number) { return 2 * number + 1; }
@@ -83,7 +84,7 @@ const std::array<FloodKind, 5> kFloods = {{
      kRstStream, kApiStreamsMax},
 }};
 
-// One connection that floods. What it is owed was sent and not answered.
+// One connection that floods a node. It counts the frames that it has sent and the answers that it has received.
 class Flooder final : public io::StreamHandler {
  public:
   Flooder(io::SimStreams& streams, NodeId node, const FloodKind& kind, bool reads, Instant now)
@@ -108,7 +109,8 @@ class Flooder final : public io::StreamHandler {
       std::size_t length = 0;
       for (int i = 0; i < 3; ++i) length = length << 8 | static_cast<unsigned char>(received_[i]);
       if (received_.size() < kFrameHead + length) return;
-      const bool asks = kind_.answer == kSettings && (received_[4] & kAck) == 0;  // the node's own
+      // The node's own SETTINGS frame is no answer.
+      const bool asks = kind_.answer == kSettings && (received_[4] & kAck) == 0;
       if (received_[3] == kind_.answer && !asks) ++answered_;
       received_.erase(0, kFrameHead + length);
     }
@@ -116,9 +118,9 @@ class Flooder final : public io::StreamHandler {
   void OnClosed(io::StreamEnd /*end*/, const std::string& /*reason*/) override { is_closed_ = true; }
 
   [[nodiscard]] bool is_closed() const { return is_closed_; }
-  // What is wrong; empty: nothing. What a client does not read can not be told from what was never said: tests/net has
-  // those.
-  [[nodiscard]] std::string Excess(Instant now) const {
+  // Describes the excess of unanswered frames, or returns an empty string if there is none. A client that does not read
+  // cannot count answers, so tests/net covers that case.
+  [[nodiscard]] std::string DescribeExcess(Instant now) const {
     const std::uint64_t owed = sent_ - std::min<std::uint64_t>(answered_, sent_);
     const auto seconds = static_cast<std::uint64_t>((now - began_).micros() / Duration::Seconds(1).micros());
     const std::uint64_t owed_max = kind_.owed_max * (kind_.is_rate ? seconds + 1 : 1);
@@ -145,7 +147,7 @@ class Flood final : public Fault {
     const auto cut_off = std::erase_if(flooders_, [](const auto& flooder) { return flooder->is_closed(); });
     if (cut_off > 0) tools_.Hit("flood_cut_off");
     const NodeId node = tools_.DrawNode();
-    if (flooders_.size() == kAtATime || !cluster_.Running(node)) return;
+    if (flooders_.size() == kFloodersMax || !cluster_.Running(node)) return;
     tools_.Hit();
     const FloodKind& kind = kFloods[tools_.Draw("what", 0, kFloods.size() - 1)];
     const bool reads = tools_.Draw("reads", 0, 1) != 0;
@@ -153,11 +155,11 @@ class Flood final : public Fault {
     flooders_.push_back(std::make_unique<Flooder>(cluster_.streams(), node, kind, reads, world_.now()));
   }
 
-  // By then every node runs and reads, and each has had the time to notice.
+  // The check waits for a grace period, after which every node runs, reads, and has had time to notice the flood.
   void End() override {
-    world_.After(kPatience, [this] {
+    world_.After(kFloodGracePeriod, [this] {
       for (const auto& flooder : flooders_) {
-        const std::string excess = flooder->Excess(world_.now());
+        const std::string excess = flooder->DescribeExcess(world_.now());
         if (!excess.empty()) tools_.Broken(kFloodBounded, excess);
       }
       flooders_.clear();
@@ -172,13 +174,14 @@ class Flood final : public Fault {
 
 extern const FaultKind k_flood = {
     .name = "flood",
-    .group = FaultGroup::kOnWay,
+    .group = FaultGroup::kInFlight,
     .line = "a client floods a node with pings, settings, headers, cancelled or half requests until it is cut off",
     .options = {EveryMs("flood_every_ms", 60'000, 300, 2000)},
     .more_probes = {"flood_cut_off"},
     .prepare =
         [](OptionDraws&, RunOptions& o) {
-          o.api_piece_bytes = std::max<std::uint64_t>(o.api_piece_bytes, 1000);  // it is many bytes
+          // A flood has too many bytes for tiny fragments.
+          o.api_piece_bytes = std::max<std::uint64_t>(o.api_piece_bytes, 1000);
         },
     .make = Make<Flood>,
 };

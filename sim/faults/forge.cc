@@ -9,7 +9,8 @@ namespace {
 class Forge final : public Fault {
  public:
   using Fault::Fault;
-  // It got hold of the member's address. Whoever believed it would enter its term.
+  // A node of a foreign cluster has taken over a member's address. Its message has a higher term, which a receiver that
+  // accepted the message would enter.
   void Strike() override {
     const NodeId from = tools_.DrawNode("from");
     const NodeId to = tools_.DrawNode("to");
@@ -33,7 +34,7 @@ class Forge final : public Fault {
 
 extern const FaultKind k_forge = {
     .name = "forge",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "a node of another cluster speaks under a member's name",
     .options = {EveryMs("forge_every_ms", 60'000, 200, 4000)},
     .make = Make<Forge>,

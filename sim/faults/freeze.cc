@@ -6,7 +6,8 @@ namespace {
 class Freeze final : public Fault {
  public:
   using Fault::Fault;
-  // Asleep, one of its monotonic clocks goes on; frozen, neither does, and only the wall clock is right when it thaws.
+  // While a machine sleeps, one of its two monotonic clocks keeps running. While it is frozen, both stop, and only the
+  // wall clock is right afterwards.
   void Strike() override {
     const bool hits_leader = tools_.Draw("leader", 0, 1) == 0;
     const NodeId node = hits_leader ? cluster_.Leader().value_or(tools_.DrawNode()) : tools_.DrawNode();
@@ -15,12 +16,16 @@ class Freeze final : public Fault {
     tools_.Hit(asleep ? "sleep" : "freeze");
     world_.Pause(node);
     const Instant since = cluster_.machine(node).clock().Now();
-    const Duration span = tools_.DrawCut();
-    if (tools_.Draw("alone", 0, 2) == 0) tools_.Isolate(node, span + tools_.LongCut());
+    const Duration span = tools_.DrawFaultDuration();
+    if (tools_.Draw("alone", 0, 2) == 0) tools_.Isolate(node, span + tools_.FailoverTime());
     tools_.Later(span, [this, node, asleep, since, incarnation = cluster_.Incarnation(node)] {
       if (!cluster_.Running(node) || cluster_.Incarnation(node) != incarnation || !world_.Paused(node)) return;
       io::SimClock& clock = cluster_.machine(node).clock();
-      asleep ? clock.NoteSleep(clock.Now() - since) : clock.NoteFreeze(clock.Now() - since);
+      if (asleep) {
+        clock.NoteSleep(clock.Now() - since);
+      } else {
+        clock.NoteFreeze(clock.Now() - since);
+      }
       world_.Resume(node);
     });
   }
@@ -30,7 +35,7 @@ class Freeze final : public Fault {
 
 extern const FaultKind k_freeze = {
     .name = "freeze",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line =
         "a machine sleeps or is frozen for a while together with its clocks; nobody tells it what happened meanwhile",
     .options = {EveryMs("freeze_every_ms", 250'000, 500, 4000)},

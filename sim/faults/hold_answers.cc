@@ -6,14 +6,15 @@ namespace {
 class HoldAnswers final : public Fault {
  public:
   using Fault::Fault;
-  // Whatever they confirm began when the round was sent (thesis §6.4.1).
+  // Delays the responses to a heartbeat round. The leader must count its lease from when it sent the round, not from
+  // when the responses arrive (thesis §6.4.1).
   void Strike() override {
     const auto leader = cluster_.Leader();
     if (!leader) return;
     tools_.Hit();
     const NodeId node = *leader;
     Hold(node, true);
-    const Duration alone = tools_.LongCut();
+    const Duration alone = tools_.FailoverTime();
     tools_.Later(Duration::Millis(static_cast<std::int64_t>(options_.heartbeat_ms)),
                  [this, node, alone] { tools_.CutPairs([node](NodeId a, NodeId) { return a == node; }, alone); });
     const std::uint64_t hold = tools_.Draw("hold", options_.heartbeat_ms, options_.election_min_ms);
@@ -35,7 +36,7 @@ class HoldAnswers final : public Fault {
 
 extern const FaultKind k_hold_answers = {
     .name = "hold_answers",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line =
         "the answers to a leader's round come just before it would give up, and from then on it is alone for a while",
     .options = {EveryMs("hold_answers_every_ms", 150'000, 300, 3000)},

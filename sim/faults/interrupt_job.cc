@@ -3,9 +3,10 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr FaultOption kRate = AtEach("interrupt_job_ppm", 250'000, 20'000, 500'000);
+constexpr FaultOption kRate = PpmPerEvent("interrupt_job_ppm", 250'000, 20'000, 500'000);
 constexpr FaultOption kLane = {"interrupt_job_lane", "the server::Lane whose jobs it follows", Between(1, 9)};
-constexpr Duration kJobPauseMin = Duration::Millis(500);  // between two, so that the cluster still gets work done
+// The minimum pause between two interruptions, so that the cluster still makes progress.
+constexpr Duration kJobPauseMin = Duration::Millis(500);
 
 class InterruptJob final : public Fault {
  public:
@@ -13,7 +14,7 @@ class InterruptJob final : public Fault {
   Duration OnJob(NodeId node, server::Lane lane) override {
     if (lane != static_cast<server::Lane>(tools_.Value(kLane)) || world_.now() < next_at_) return {};
     if (!tools_.Chance("chance", node, tools_.Rate())) return {};
-    const Duration delay = tools_.DrawSpan("delay", 2 * options_.election_max_ms);
+    const Duration delay = tools_.DrawDuration("delay", 2 * options_.election_max_ms);
     next_at_ = world_.now() + delay + kJobPauseMin;
     tools_.Later(Duration(), [this, node, delay] { Interrupt(node, delay); });
     return delay;
@@ -39,7 +40,7 @@ class InterruptJob final : public Fault {
 
 extern const FaultKind k_interrupt_job = {
     .name = "interrupt_job",
-    .group = FaultGroup::kOnState,
+    .group = FaultGroup::kTriggered,
     .line =
         "a background job takes long, and meanwhile its node goes down, stops, transfers leadership, takes a snapshot "
         "or is cut off",

@@ -1,4 +1,4 @@
-// Requests that only a peer of another version, or a bug in a layer above, can bring to a node.
+// Invalid requests that reach a node only from a peer of another version, or through a bug in a higher layer.
 #include <string>
 #include <vector>
 

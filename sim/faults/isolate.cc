@@ -16,7 +16,7 @@ class Isolate final : public Fault {
 
 extern const FaultKind k_isolate = {
     .name = "isolate",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "a node hears nobody and is heard by nobody for a while",
     .options = {EveryMs("isolate_every_ms", 300'000, 500, 4000)},
     .make = Make<Isolate>,

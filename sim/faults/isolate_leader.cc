@@ -18,7 +18,7 @@ class IsolateLeader final : public Fault {
 
 extern const FaultKind k_isolate_leader = {
     .name = "isolate_leader",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "the leader hears nobody and is heard by nobody for a while",
     .options = {EveryMs("isolate_leader_every_ms", 400'000, 300, 3000)},
     .themes = {Theme::kLeaderships, Theme::kLeases},

@@ -7,7 +7,8 @@
 namespace metasrv::sim {
 namespace {
 
-// Beyond the sizes at which a reply is encoded off the loop, an import flushes a batch and an export ends a chunk.
+// Larger than the thresholds at which a reply is encoded off the loop, an import flushes a batch, and an export ends a
+// chunk.
 constexpr std::size_t kLargeValueBytes = 1'200'000;
 constexpr const char* kLargeKey = "large";
 
@@ -18,7 +19,7 @@ class LargeValue final : public Fault {
         workload_(context.workload),
         backups_(world_, options_, cluster_, context.verdict, context.probes) {}
 
-  // Once in a run, at the leader, and only if a snapshot with the value ends in reasonable time.
+  // Strikes once per run, at the leader, and only if a snapshot with the value can be sent in reasonable time.
   void Strike() override {
     const std::optional<NodeId> leader = cluster_.Leader();
     const bool are_snapshots_slow =
@@ -49,7 +50,7 @@ class LargeValue final : public Fault {
   bool has_struck_ = false;
 };
 
-// The run has production's buffers, and few full backups, each of which would compress the value again.
+// Restores production's buffer sizes, and makes full backups rare, because each would compress the value again.
 void PrepareForLargeValue(OptionDraws& /*draw*/, RunOptions& o) {
   const RunOptions usual;
   o.api_value_bytes = kLargeValueBytes;

@@ -6,13 +6,13 @@ namespace {
 class LateTransfer final : public Fault {
  public:
   using Fault::Fault;
-  // By then the leader has taken its place back, and committed what the other one lacks.
+  // Delays TimeoutNow until the leader has given the transfer up, and has committed entries that the target lacks.
   void OnTrace(NodeId node, const TraceEvent& event) override {
     const NodeId target(event.b);
     if (event.kind != TraceKind::kTransferStarted || !tools_.Chance("chance", target, tools_.Rate())) return;
     tools_.Hit();
     cluster_.network().ClogOneWay(node, target);
-    tools_.Later(tools_.LongCut(), [this, node, target] { cluster_.network().ClogOneWay(node, target, false); });
+    tools_.Later(tools_.FailoverTime(), [this, node, target] { cluster_.network().ClogOneWay(node, target, false); });
   }
 };
 
@@ -20,9 +20,9 @@ class LateTransfer final : public Fault {
 
 extern const FaultKind k_late_transfer = {
     .name = "late_transfer",
-    .group = FaultGroup::kOnState,
+    .group = FaultGroup::kTriggered,
     .line = "the word that a node is to lead reaches it long after it was said",
-    .options = {AtEach("late_transfer_ppm", 200'000, 50'000, 600'000)},
+    .options = {PpmPerEvent("late_transfer_ppm", 200'000, 50'000, 600'000)},
     .themes = {Theme::kLeaderships},
     .make = Make<LateTransfer>,
 };

@@ -13,7 +13,7 @@ class Leave final : public Fault {
     tools_.Hit();
     operator_.Leave(leaving, via);
     if (tools_.Draw("for_good", 0, 2) == 0) return;
-    tools_.Later(tools_.DrawSpan("outside", options_.down_max_ms + 200), [this, leaving] {
+    tools_.Later(tools_.DrawDuration("outside", options_.down_max_ms + 200), [this, leaving] {
       if (roster_.Left(leaving)) operator_.Rejoin(leaving);
     });
   }

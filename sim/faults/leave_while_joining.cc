@@ -15,7 +15,7 @@ class LeaveWhileJoining final : public Fault {
     if (!request.ParseFromString(std::string(packet.bytes)) || !request.join().has_last_removal()) return;
     const bool is_own = NodeId(request.join().node_id()) == cluster_.NodeOf(packet.from);
     if (!is_own || packet.from_incarnation != cluster_.Incarnation(packet.from)) return;
-    tools_.Perhaps(packet.from, [this](NodeId joiner) { Remove(joiner); });
+    tools_.MaybeTrigger(packet.from, [this](NodeId joiner) { Remove(joiner); });
   }
 
  private:
@@ -24,7 +24,7 @@ class LeaveWhileJoining final : public Fault {
     if (!leader || *leader == joiner || !roster_.Tolerates(Hazard::kRemoval, {joiner})) return;
     operator_.Leave(joiner, *leader);
     if (tools_.Draw("for_good", 0, 1) == 0) return;
-    tools_.Later(tools_.DrawSpan("outside", options_.down_max_ms + 200), [this, joiner] {
+    tools_.Later(tools_.DrawDuration("outside", options_.down_max_ms + 200), [this, joiner] {
       if (roster_.Left(joiner)) operator_.Rejoin(joiner);
     });
   }
@@ -36,7 +36,7 @@ extern const FaultKind k_leave_while_joining = {
     .name = "leave_while_joining",
     .group = FaultGroup::kOperators,
     .line = "the operator removes a node whose join is under way",
-    .options = {AtEach("leave_while_joining_ppm", 120'000, 50'000, 500'000)},
+    .options = {PpmPerEvent("leave_while_joining_ppm", 120'000, 50'000, 500'000)},
     .themes = {Theme::kMemberships},
     .needs = Carrier::kPackets,
     .sees_messages = true,

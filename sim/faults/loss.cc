@@ -9,7 +9,7 @@ constexpr FaultOption kRate = {"loss_ppm", "of the messages", SometimesWide(500'
 
 extern const FaultKind k_loss = {
     .name = "loss",
-    .group = FaultGroup::kOnWay,
+    .group = FaultGroup::kInFlight,
     .line = "messages between nodes get lost; on connections, segments are retransmitted",
     .options = {kRate},
     .shape = [](const FaultValues& values, io::Faults& world) { world.network.loss_ppm = values.Ppm(kRate); },

@@ -21,7 +21,7 @@ class ManyWatches final : public Fault {
     counts_ = {};
     meta::WatchRequest request;
     request.set_key("none");
-    // Only a watch with an initial flush has begun for certain when it gets its headers.
+    // Headers prove that a watch has begun only if it has an initial flush.
     request.set_initial_flush(true);
     for (std::size_t i = 0; i <= kApiWatchesMax; ++i) {
       client_->Open(node, {.method = "Watch", .messages = {request.SerializeAsString()}},
@@ -39,13 +39,15 @@ class ManyWatches final : public Fault {
   struct Answer final : net::AnswerHandler {
     explicit Answer(ManyWatches& fault) : owner(fault) {}
     void OnHead() override {
-      if (++owner.counts_.begun > kApiWatchesMax && owner.counts_.ended == 0) Broken("one more has begun");
+      ++owner.counts_.begun;
+      if (owner.counts_.begun > kApiWatchesMax && owner.counts_.ended == 0) Broken("one more has begun");
     }
     void OnMessage(std::string_view /*message*/) override {}
     void OnEnd(const net::CallEnd& end) override {
       ++owner.counts_.ended;
-      if (end.status.text.contains("streams_per_connection_max") && ++owner.counts_.refused > 1)
-        Broken("two are refused");
+      if (!end.status.text.contains("streams_per_connection_max")) return;
+      ++owner.counts_.refused;
+      if (owner.counts_.refused > 1) Broken("two are refused");
     }
     void Broken(const char* what) const { owner.tools_.Broken(kWatchesAreLimited, what); }
     ManyWatches& owner;

@@ -14,7 +14,7 @@ class MissingKey final : public Fault {
     const auto is_encrypted = [](const auto& object) { return object.first.ends_with(".enc"); };
     const bool shows_key = std::ranges::any_of(cluster_.archive().bucket().objects(), is_encrypted);
     if (keyless_ || !cluster_.Running(machine)) return;
-    if (tools_.Meets(Limit::kUnmarkedKey, !shows_key || cluster_.archive().check().expects_corruption())) return;
+    if (tools_.ReachesLimit(Limit::kUnmarkedKey, !shows_key || cluster_.archive().check().expects_corruption())) return;
     tools_.Hit();
     keyless_ = machine;
     cluster_.archive().SetKeyless(machine);
@@ -42,7 +42,7 @@ void Prepare(OptionDraws& /*draw*/, RunOptions& options) {
 
 extern const FaultKind k_missing_key = {
     .name = "missing_key",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "a node of an encrypted archive runs without the key until the faults end",
     .options = {EveryMs("missing_key_every_ms", 30'000, 300, 1000)},
     .prepare = Prepare,

@@ -20,7 +20,7 @@ class Monitoring final : public Fault {
     const NodeId node = tools_.DrawNode();
     tools_.Hit();
     Probe(node);
-    // A short timeout leaves the route without its client.
+    // A short timeout makes the client disconnect while the node still works on the request.
     const auto timeout = Duration::Micros(static_cast<std::int64_t>(1) << tools_.Draw("timeout", 4, 22));
     cluster_.admin().Get(
         node, kPages[tools_.Draw("page", 0, kPages.size() - 1)], [](const AdminReply&) {}, timeout);

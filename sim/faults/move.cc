@@ -14,7 +14,7 @@ class Move final : public Fault {
     for (const NodeId id : moved) {
       tools_.Halt(id);
       cluster_.Move(id);
-      tools_.StartAfter(id, tools_.DrawDown());
+      tools_.StartAfter(id, tools_.DrawDowntime());
     }
   }
 };
@@ -23,11 +23,11 @@ class Move final : public Fault {
 
 extern const FaultKind k_move = {
     .name = "move",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "the directories of one node, of some or of all are started at other addresses",
     .options = {EveryMs("move_every_ms", 120'000, 1000, 6000)},
     .more_probes = {"majority_moved"},
-    // An exchange or a fork takes seconds.
+    // The fault phase is extended, because replacing a directory or forking takes seconds.
     .prepare = [](OptionDraws& draw, RunOptions& o) { o.fault_ms += draw.Between("move.fault_ms", 0, 6000); },
     .make = Make<Move>,
 };

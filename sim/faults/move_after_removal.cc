@@ -12,7 +12,7 @@ class MoveAfterRemoval final : public Fault {
     if (!leader || leaving == *leader || cluster_.copy_count() > 0 || !tools_.MayLeave(leaving)) return;
     tools_.Isolate(leaving, Duration::Seconds(60));
     operator_.Leave(leaving, *leader);
-    tools_.Later(tools_.DrawSpan("pause", 300), [this, leaving] { MoveAllBut(leaving); });
+    tools_.Later(tools_.DrawDuration("pause", 300), [this, leaving] { MoveAllBut(leaving); });
   }
 
  private:
@@ -23,7 +23,7 @@ class MoveAfterRemoval final : public Fault {
     for (const NodeId id : moved) {
       tools_.Halt(id);
       cluster_.Move(id);
-      tools_.StartAfter(id, tools_.DrawDown());
+      tools_.StartAfter(id, tools_.DrawDowntime());
     }
   }
 };

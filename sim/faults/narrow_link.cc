@@ -13,7 +13,7 @@ class NarrowLink final : public Fault {
     const NodeId node = tools_.DrawNode();
     tools_.Hit();
     Limit(node, options_.faults[kRate]);
-    tools_.Later(tools_.DrawCut() * 2, [this, node] { Limit(node, 0); });
+    tools_.Later(tools_.DrawFaultDuration() * 2, [this, node] { Limit(node, 0); });
   }
 
  private:
@@ -27,7 +27,7 @@ class NarrowLink final : public Fault {
 
 extern const FaultKind k_narrow_link = {
     .name = "narrow_link",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "the links to a node carry few bytes for a while, so that messages queue",
     .options = {EveryMs("narrow_link_every_ms", 150'000, 500, 3000), kRate},
     .themes = {Theme::kSnapshots},

@@ -15,7 +15,7 @@ class Neighbour final : public Fault {
   void Start() override {
     tools_.Hit();
     const NodeId first = cluster_.AddNeighbour(cluster_.nodes().front(), std::nullopt);
-    operator_.Introduce({first});
+    operator_.SetJoinGroup({first});
     cluster_.Start(first);
     GrowWhenReady(first);
   }
@@ -27,7 +27,7 @@ class Neighbour final : public Fault {
     for (std::size_t i = 1; i < std::min<std::size_t>(tools_.Rate(), cluster_.nodes().size()); ++i) {
       machines.push_back(cluster_.AddNeighbour(cluster_.nodes()[i], first));
     }
-    operator_.Introduce(machines);
+    operator_.SetJoinGroup(machines);
     for (const NodeId machine : machines) cluster_.Start(machine);
   }
 };

@@ -17,10 +17,10 @@ constexpr Property kCallsEndAsSpecified = {
 using net::Code;
 
 constexpr Duration kWatchDeadline = Duration::Millis(80);
-// By then every connection has recovered from the faults.
+// This long after the faults end, every connection has recovered.
 constexpr Duration kOddCallsEnd = Duration::Seconds(3);
 
-// The node could not serve the call, whatever it asked for.
+// Returns whether the call failed for a reason that has nothing to do with its content.
 bool IsOverloadOrOutage(const OddCall& odd, const net::CallEnd& end) {
   const std::string& text = end.status.text;
   if (!end.is_from_server || end.status.code == Code::kUnavailable) return true;
@@ -36,7 +36,7 @@ class OddCalls final : public Fault {
         calls_(MakeOddCalls(options_)),
         clients_(world_, cluster_.streams(), options_),
         readers_(world_, cluster_.streams(), options_, kReader),
-        tools_of_raft_port_(world_, options_, cluster_) {}
+        raft_port_clients_(world_, options_, cluster_) {}
 
   void Strike() override {
     const NodeId node = tools_.DrawNode();
@@ -46,7 +46,7 @@ class OddCalls final : public Fault {
     const OddCall& odd = calls_[tools_.Draw("which", 0, calls_.size() - 1)];
     ApiCall call = odd.call;
     call.operation = last_operation_ = cluster_.api_ledger().NewOperation();
-    // Its deadline passes first, and must not make the node forget the other one.
+    // Adds a call with an earlier deadline. When that deadline passes, the node must not forget the later one.
     if (odd.code == Code::kDeadlineExceeded) {
       clients_.Ask(node, {.method = "GetClientInfo", .messages = {""}, .headers = {{"grpc-timeout", "20m"}}},
                    [](const auto&...) {});
@@ -54,14 +54,14 @@ class OddCalls final : public Fault {
     const Instant began = cluster_.machine(node).clock().Now();
     ClientsOf(odd.caller)
         .Ask(node, std::move(call),
-             [this, &odd, node, began, sent = world_.now(), life = cluster_.Incarnation(node)](const auto& end,
-                                                                                               const auto& messages) {
+             [this, &odd, node, began, sent = world_.now(), restart_count = cluster_.Incarnation(node)](
+                 const auto& end, const auto& messages) {
                --open_;
                // The node's clock runs ahead after a leap, and behind after a freeze.
                const Duration took = std::max(cluster_.machine(node).clock().Now() - began, world_.now() - sent);
                if (IsOverloadOrOutage(odd, end)) return;
                Check(odd, end, messages, took);
-               if (cluster_.Running(node) && cluster_.Incarnation(node) == life)
+               if (cluster_.Running(node) && cluster_.Incarnation(node) == restart_count)
                  CheckAudit(odd, cluster_.AuditOf(node));
              });
     awaits_deadline_ = odd.code == Code::kDeadlineExceeded;
@@ -75,7 +75,7 @@ class OddCalls final : public Fault {
 
  private:
   ApiClients& ClientsOf(OddCall::Caller caller) {
-    if (caller == OddCall::Caller::kTool) return tools_of_raft_port_;
+    if (caller == OddCall::Caller::kTool) return raft_port_clients_;
     return caller == OddCall::Caller::kReader ? readers_ : clients_;
   }
 
@@ -103,10 +103,10 @@ class OddCalls final : public Fault {
   const std::vector<OddCall> calls_;
   std::uint64_t last_operation_ = 0;
   int open_ = 0;
-  bool awaits_deadline_ = false;  // the open call
+  bool awaits_deadline_ = false;  // The open call is expected to end with DEADLINE_EXCEEDED.
   ApiClients clients_;
   ApiClients readers_;
-  ApiClients tools_of_raft_port_;
+  ApiClients raft_port_clients_;
 };
 
 }  // namespace

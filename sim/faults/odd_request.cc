@@ -17,8 +17,8 @@ constexpr Duration kOddRequestTimeout = Duration::Seconds(30);
 
 struct OddRequest {
   std::string bytes;
-  std::string statuses;  // of the answers, each followed by a blank
-  std::string ending = {};
+  std::string statuses;     // the expected HTTP statuses, each followed by a space
+  std::string ending = {};  // the expected end of the received bytes
 };
 
 std::string RequestOf(const std::string& start, const std::string& headers) {
@@ -26,14 +26,14 @@ std::string RequestOf(const std::string& start, const std::string& headers) {
 }
 
 void AddLogins(const RunOptions& options, std::vector<OddRequest>& requests) {
-  const std::string order = "GET /v1/ctrl/trigger_snapshot";
-  const bool guards_orders = options.admin_login >= 1;
-  const char* const without_login = guards_orders ? "401 " : "200 ";
-  requests.push_back({RequestOf(order, ""), without_login});
-  requests.push_back({RequestOf(order, LoginHeader(kWriter, "wrong")), without_login});
-  requests.push_back({RequestOf(order, LoginHeader("stranger", kPassword)), without_login});
-  requests.push_back({RequestOf(order, "Authorization: Bearer x\r\n"), without_login});
-  requests.push_back({RequestOf(order, LoginHeader(kReader, kPassword)), guards_orders ? "403 " : "200 "});
+  const std::string request_line = "GET /v1/ctrl/trigger_snapshot";
+  const bool guards_control = options.admin_login >= 1;
+  const char* const without_login = guards_control ? "401 " : "200 ";
+  requests.push_back({RequestOf(request_line, ""), without_login});
+  requests.push_back({RequestOf(request_line, LoginHeader(kWriter, "wrong")), without_login});
+  requests.push_back({RequestOf(request_line, LoginHeader("stranger", kPassword)), without_login});
+  requests.push_back({RequestOf(request_line, "Authorization: Bearer x\r\n"), without_login});
+  requests.push_back({RequestOf(request_line, LoginHeader(kReader, kPassword)), guards_control ? "403 " : "200 "});
   requests.push_back({RequestOf("GET /v1/config", ""), options.admin_login == 2 ? "401 " : "200 "});
   requests.push_back({RequestOf("GET /", LoginHeader(kReader, kPassword)), "200 ", "</html>\n"});
   const char* const of_keys = options.admin_apart != 0 ? "403 " : options.logins != 0 ? "401 " : "200 ";
@@ -54,7 +54,7 @@ void AddBrowsers(std::vector<OddRequest>& requests) {
   add("User-Agent: Mozilla/5.0\r\nX-Requested-With: databend-meta\r\n", "200 ");
 }
 
-// RequestOf adds two fields.
+// Adds requests at and just beyond each limit. The header count starts at 2, because RequestOf adds two fields.
 void AddLimits(std::vector<OddRequest>& requests) {
   std::string fields;
   for (int count = 2; count < 200; ++count) fields += "A" + std::to_string(count) + ": b\r\n";
@@ -119,9 +119,10 @@ class OddRequests final : public Fault {
     const NodeId node = tools_.DrawNode();
     const OddRequest& odd = requests_[tools_.Draw("which", 0, requests_.size() - 1)];
     const bool was_running = cluster_.Running(node);
-    const auto check = [this, &odd, node, was_running, life = cluster_.Incarnation(node)](const std::string& received) {
+    const auto check = [this, &odd, node, was_running,
+                        restart_count = cluster_.Incarnation(node)](const std::string& received) {
       const bool has_served = was_running && cluster_.Running(node) && !cluster_.Stopping(node);
-      if (received.empty() || !has_served || cluster_.Incarnation(node) != life) return;
+      if (received.empty() || !has_served || cluster_.Incarnation(node) != restart_count) return;
       if (StatusesIn(received) == "403 ") cluster_.AuditOf(node).ExpectRefused();
       if (StatusesIn(received) == odd.statuses && received.ends_with(odd.ending)) return;
       tools_.Broken(kRequestsEndAsSpecified, Name(node) + " answers " + odd.bytes + " with " + received);

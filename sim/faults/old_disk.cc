@@ -12,7 +12,7 @@ class OldDisk final : public Fault {
     tools_.Hit();
     cluster_.Crash(node);
     cluster_.ReturnOldDisk(node);
-    world_.After(tools_.DrawDown(), [this, node] { cluster_.Start(node); });
+    world_.After(tools_.DrawDowntime(), [this, node] { cluster_.Start(node); });
   }
 };
 
@@ -20,7 +20,7 @@ class OldDisk final : public Fault {
 
 extern const FaultKind k_old_disk = {
     .name = "old_disk",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "the disk that was taken out last is put back in",
     .options = {EveryMs("old_disk_every_ms", 600'000, 300, 3000)},
     .themes = {Theme::kDisks},

@@ -15,7 +15,7 @@ class OneWay final : public Fault {
       if (how == 0) return a == from && b == to;
       return how == 1 ? a == from : b == to;
     };
-    tools_.CutPairs(is_apart, tools_.DrawCut());
+    tools_.CutPairs(is_apart, tools_.DrawFaultDuration());
   }
 };
 
@@ -23,7 +23,7 @@ class OneWay final : public Fault {
 
 extern const FaultKind k_one_way = {
     .name = "one_way",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "a link carries nothing one way, or a node is deaf or mute to all, for a while",
     .options = {EveryMs("one_way_every_ms", 250'000, 500, 4000)},
     .make = Make<OneWay>,

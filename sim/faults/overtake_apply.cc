@@ -18,9 +18,9 @@ class OvertakeApply final : public Fault {
     held_until_[node] = tools_.Draw("until", 0, 2) == 0 ? DiskStep::kInstalled : DiskStep::kInstallBegun;
     cluster_.machine(node).disk().SetStalled(true, io::DiskPart::kLogReads);
     tools_.Write(*leader);
-    // By then the node has asked for that entry.
-    tools_.Later(tools_.DrawSpan("asked", options_.election_max_ms), [this, node] { tools_.LeaveBehind(node); });
-    tools_.Later(tools_.LongCut() * 3, [this, node] { Release(node); });
+    // The delay gives the node time to start reading the new entry back from its log.
+    tools_.Later(tools_.DrawDuration("asked", options_.election_max_ms), [this, node] { tools_.LeaveBehind(node); });
+    tools_.Later(tools_.FailoverTime() * 3, [this, node] { Release(node); });
   }
   void OnDiskStep(NodeId node, DiskStep step) override {
     const auto held = held_until_.find(node);
@@ -41,7 +41,7 @@ class OvertakeApply final : public Fault {
 
 extern const FaultKind k_overtake_apply = {
     .name = "overtake_apply",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line =
         "what a follower reads back from its log is held, and the follower is cut off, until it installs a snapshot",
     .options = {EveryMs("overtake_apply_every_ms", 40'000, 200, 1000)},

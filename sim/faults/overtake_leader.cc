@@ -6,7 +6,7 @@
 namespace metasrv::sim {
 namespace {
 
-// Usually enough for an entry to reach the followers, or for a new leader to apply its first one.
+// This time is usually enough for an entry to reach the followers, or for a new leader to apply its first entry.
 constexpr Duration kReplication = Duration::Millis(20);
 
 class OvertakeLeader final : public Fault {
@@ -24,7 +24,7 @@ class OvertakeLeader final : public Fault {
       SetCut(true);
       if (cluster_.Running(*leader)) tools_.Write(*leader);
     });
-    tools_.Later(tools_.LongCut() * 2, [this, strike] {
+    tools_.Later(tools_.FailoverTime() * 2, [this, strike] {
       if (strike == strikes_) Release();
     });
   }
@@ -66,7 +66,7 @@ class OvertakeLeader final : public Fault {
 
 extern const FaultKind k_overtake_leader = {
     .name = "overtake_leader",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line =
         "a leader is cut off with a write that the followers have and one that they lack, until its successor has "
         "purged the entries of its term",

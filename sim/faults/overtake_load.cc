@@ -12,8 +12,8 @@ class OvertakeLoad final : public Fault {
     tools_.Hit();
     io::SimDisk& disk = cluster_.machine(node).disk();
     disk.SetStalled(true, io::DiskPart::kLogReads);
-    tools_.Later(Duration(), [this, node] { tools_.Isolate(node, tools_.LongCut()); });
-    tools_.Later(tools_.LongCut() * 2, [&disk] { disk.SetStalled(false, io::DiskPart::kLogReads); });
+    tools_.Later(Duration(), [this, node] { tools_.Isolate(node, tools_.FailoverTime()); });
+    tools_.Later(tools_.FailoverTime() * 2, [&disk] { disk.SetStalled(false, io::DiskPart::kLogReads); });
   }
 };
 
@@ -21,9 +21,9 @@ class OvertakeLoad final : public Fault {
 
 extern const FaultKind k_overtake_load = {
     .name = "overtake_load",
-    .group = FaultGroup::kOnState,
+    .group = FaultGroup::kTriggered,
     .line = "what a leader reads back from its log is held until it has heard of another leader",
-    .options = {AtEach("overtake_load_ppm", 300'000, 20'000, 600'000)},
+    .options = {PpmPerEvent("overtake_load_ppm", 300'000, 20'000, 600'000)},
     .make = Make<OvertakeLoad>,
 };
 

@@ -17,13 +17,13 @@ class OvertakeTerm final : public Fault {
     stalled_ = node;
     cluster_.machine(node).disk().SetStalled(true, io::DiskPart::kLog);
     static_cast<void>(cluster_.Find(*leader)->TransferLeadership(std::nullopt));
-    tools_.Later(tools_.LongCut() * 2, [this, node] { Release(node); });
+    tools_.Later(tools_.FailoverTime() * 2, [this, node] { Release(node); });
   }
   void OnDiskStep(NodeId node, DiskStep step) override {
     if (node != stalled_ || step != DiskStep::kInstalled) return;
     tools_.Later(Duration(), [this, node] {
       tools_.Hit("term_overtaken");
-      tools_.Crash(node, tools_.DrawDown());
+      tools_.Crash(node, tools_.DrawDowntime());
       Release(node);
     });
   }
@@ -42,7 +42,7 @@ class OvertakeTerm final : public Fault {
 
 extern const FaultKind k_overtake_term = {
     .name = "overtake_term",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line =
         "the log of a follower hangs while the leader changes, and its power fails when it has installed a snapshot",
     .options = {EveryMs("overtake_term_every_ms", 40'000, 200, 1000)},

@@ -10,7 +10,7 @@ class Pause final : public Fault {
     const NodeId node = tools_.DrawNode();
     if (!cluster_.Running(node) || world_.Paused(node)) return;
     tools_.Hit();
-    tools_.Pause(node, tools_.DrawCut());
+    tools_.Pause(node, tools_.DrawFaultDuration());
   }
 };
 
@@ -18,7 +18,7 @@ class Pause final : public Fault {
 
 extern const FaultKind k_pause = {
     .name = "pause",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "the process of a node stands still for a while; its disk goes on",
     .options = {EveryMs("pause_every_ms", 250'000, 500, 4000)},
     .make = Make<Pause>,

@@ -24,7 +24,7 @@ class PeerCut final : public Fault {
 
 extern const FaultKind k_peer_cut = {
     .name = "peer_cut",
-    .group = FaultGroup::kOnWay,
+    .group = FaultGroup::kInFlight,
     .line = "connections between nodes are reset at any byte",
     .options = {{{"peer_cut_ppm", "of the pieces in which bytes arrive", SometimesWide(500'000, 500, 30'000)}}},
     .needs = Carrier::kStreams,

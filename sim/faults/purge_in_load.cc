@@ -22,9 +22,9 @@ class PurgeInLoad final : public Fault {
 
 extern const FaultKind k_purge_in_load = {
     .name = "purge_in_load",
-    .group = FaultGroup::kOnState,
+    .group = FaultGroup::kTriggered,
     .line = "a leader takes a snapshot and purges its log while it reads entries back for a follower",
-    .options = {AtEach("purge_in_load_ppm", 300'000, 20'000, 600'000)},
+    .options = {PpmPerEvent("purge_in_load_ppm", 300'000, 20'000, 600'000)},
     .themes = {Theme::kSnapshots},
     .make = Make<PurgeInLoad>,
 };

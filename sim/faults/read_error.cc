@@ -18,9 +18,9 @@ class ReadError final : public Fault {
 
 extern const FaultKind k_read_error = {
     .name = "read_error",
-    .group = FaultGroup::kOnState,
+    .group = FaultGroup::kTriggered,
     .line = "one read of entries that are to be sent or applied fails; the node stops and is started again",
-    .options = {AtEach("read_error_ppm", 100'000, 2'000, 50'000)},
+    .options = {PpmPerEvent("read_error_ppm", 100'000, 2'000, 50'000)},
     .themes = {Theme::kDisks},
     .make = Make<ReadError>,
 };

@@ -14,8 +14,12 @@ class RenewDisks final : public Fault {
         cluster_.HasOldDisk(node) && roster_.Tolerates(Hazard::kOldDisk, {node}) && tools_.Draw("back", 0, 1) == 0;
     tools_.Hit(goes_back ? "renewed_disk_back" : "renew_disks");
     cluster_.Crash(node);
-    goes_back ? cluster_.ReturnOldDisk(node) : cluster_.WipeDisk(node);
-    world_.After(tools_.DrawSpan("down", options_.election_max_ms), [this, node] { cluster_.Start(node); });
+    if (goes_back) {
+      cluster_.ReturnOldDisk(node);
+    } else {
+      cluster_.WipeDisk(node);
+    }
+    world_.After(tools_.DrawDuration("down", options_.election_max_ms), [this, node] { cluster_.Start(node); });
   }
 
  private:
@@ -32,10 +36,11 @@ extern const FaultKind k_renew_disks = {
         "one",
     .options = {EveryMs("renew_disks_every_ms", 40'000, 50, 300)},
     .more_probes = {"renewed_disk_back"},
-    // Two rounds fit only into a calm run, and two voters have rules of their own for disks.
+    // Two rounds of replacements fit only into a run without recurring faults. Most runs have two nodes, because two
+    // voters follow special rules for replaced disks.
     .prepare =
         [](OptionDraws& draw, RunOptions& o) {
-          o.faults.SwitchOff(FaultGroup::kOverTime);
+          o.faults.SwitchOff(FaultGroup::kRecurring);
           if (o.learners == 0 && draw.Chance("renew_disks.pair", 600'000)) o.nodes = 2;
         },
     .make = Make<RenewDisks>,

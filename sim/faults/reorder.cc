@@ -9,7 +9,7 @@ constexpr FaultOption kRate = {"reorder_ppm", "of the messages", SometimesWide(4
 
 extern const FaultKind k_reorder = {
     .name = "reorder",
-    .group = FaultGroup::kOnWay,
+    .group = FaultGroup::kInFlight,
     .line = "messages between nodes overtake each other",
     .options = {kRate},
     .needs = Carrier::kPackets,

@@ -20,7 +20,7 @@ class RepeatInstall final : public Fault {
   void OnDiskStep(NodeId node, DiskStep step) override {
     if (node != victim_ || step != DiskStep::kStaged || Count(TraceKind::kSnapshotReceiveResumed) > 0) return;
     if (!tools_.Chance("stop", node, kStopPpm)) return;
-    // The sender offers a newer snapshot once it has given the first one up.
+    // After a long downtime, the sender has abandoned the first snapshot and offers a newer one.
     const std::uint64_t down_ms =
         tools_.Draw("is_long", 0, 1) * 2 * (options_.snapshot_stall_ms + options_.snapshot_pin_ms);
     const Duration down = Duration::Millis(static_cast<std::int64_t>(std::min(down_ms, kDownMaxMs)));
@@ -34,27 +34,27 @@ class RepeatInstall final : public Fault {
   void OnTrace(NodeId node, const TraceEvent& event) override {
     if (node != victim_ || event.kind != TraceKind::kSnapshotInstalled) return;
     if (Count(TraceKind::kSnapshotReceiveResumed) > 0) tools_.Hit("install_after_resumed");
-    if (std::exchange(has_staged_, false) && Count(TraceKind::kSnapshotReceiveResumed) == 0)
-      tools_.Hit("install_over_staged");
+    const bool had_staged = std::exchange(has_staged_, false);
+    if (had_staged && Count(TraceKind::kSnapshotReceiveResumed) == 0) tools_.Hit("install_over_staged");
     tools_.Later(Duration(), [this] { tools_.LeaveBehind(victim_); });
   }
 
  private:
-  // In the victim's present process.
+  // Returns how many trace events of `kind` the victim's current process has emitted.
   [[nodiscard]] std::uint64_t Count(TraceKind kind) const {
     const Cluster::EventCounts& events = cluster_.EventsOf(victim_);
     return events.contains(kind) ? events.at(kind) : 0;
   }
 
   const NodeId victim_ = cluster_.nodes().back();
-  bool has_staged_ = false;  // it has stopped in a transfer, and installed nothing since
+  bool has_staged_ = false;  // The victim was stopped during a transfer, and has installed no snapshot since.
 };
 
 }  // namespace
 
 extern const FaultKind k_repeat_install = {
     .name = "repeat_install",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line =
         "a follower restarts while it receives a snapshot, gets the same one or a newer one, and needs the next one as "
         "soon as it has installed it",

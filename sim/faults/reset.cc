@@ -18,7 +18,7 @@ class Reset final : public Fault {
 
 extern const FaultKind k_reset = {
     .name = "reset",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "one follower or several see their connections to a live leader close, as if its process had exited",
     .options = {EveryMs("reset_every_ms", 200'000, 100, 2000)},
     .themes = {Theme::kLeaderships, Theme::kLeases},

@@ -8,9 +8,9 @@ namespace {
 class RestartVoters final : public Fault {
  public:
   using Fault::Fault;
-  // Who does not hear the leader campaigns all the time; the others refuse it, and what they answered before still
-  // binds them when they are back. Mostly nobody writes meanwhile, so that whoever campaigns is not behind, and clients
-  // read from the leader all the time.
+  // A node that is cut off from the leader keeps campaigning. The other voters must refuse it even after a restart,
+  // because their last response to the leader still backs its lease. Usually clients stop writing, so that the
+  // campaigner's log is not behind, and keep reading from the leader.
   void Strike() override {
     const auto leader = cluster_.Leader();
     if (!leader || cluster_.ids().size() < 3) return;
@@ -20,7 +20,7 @@ class RestartVoters final : public Fault {
     const NodeId campaigner = others[tools_.Draw("campaigner", 0, others.size() - 1)];
     if (tools_.Draw("writes", 0, 3) == 0) return Restart(node, campaigner);
     const auto settled = Duration::Millis(static_cast<std::int64_t>(options_.election_min_ms));
-    tools_.OnlyRead(node, settled + tools_.LongCut() * 2);
+    tools_.OnlyRead(node, settled + tools_.FailoverTime() * 2);
     tools_.Later(settled, [this, node, campaigner] { Restart(node, campaigner); });
   }
 
@@ -29,10 +29,10 @@ class RestartVoters final : public Fault {
     std::vector<NodeId> others = cluster_.ids();
     std::erase(others, leader);
     std::erase(others, campaigner);
-    tools_.CutLink(leader, campaigner, tools_.LongCut() * 3);
-    tools_.Later(tools_.LongCut(), [this, leader, others = std::move(others)] {
+    tools_.CutLink(leader, campaigner, tools_.FailoverTime() * 3);
+    tools_.Later(tools_.FailoverTime(), [this, leader, others = std::move(others)] {
       tools_.Hit();
-      tools_.Isolate(leader, tools_.LongCut());
+      tools_.Isolate(leader, tools_.FailoverTime());
       for (const NodeId voter : others) tools_.Crash(voter, Duration::Millis(1));
     });
   }
@@ -42,7 +42,7 @@ class RestartVoters final : public Fault {
 
 extern const FaultKind k_restart_voters = {
     .name = "restart_voters",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line =
         "voters restart right after they answered their leader, who is alone from then on, while another node "
         "campaigns",

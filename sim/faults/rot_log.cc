@@ -3,7 +3,7 @@
 namespace metasrv::sim {
 namespace {
 
-class RotLog final : public Fault {
+class FileCorruptionFault final : public Fault {
  public:
   using Fault::Fault;
   void Strike() override {
@@ -11,12 +11,13 @@ class RotLog final : public Fault {
     if (!cluster_.Running(node) || !roster_.Tolerates(Hazard::kCorruptLog, {node})) return;
     tools_.Hit();
     cluster_.storage(node).CorruptLog();
-    // Who reads nothing back notices it at the next start.
-    tools_.Later(tools_.DrawCut(), [this, node] {
-      if (cluster_.storage(node).is_corrupt()) tools_.Crash(node, tools_.DrawDown());
+    // A node that reads no entries back notices the corruption only at its next start, so force a restart.
+    tools_.Later(tools_.DrawFaultDuration(), [this, node] {
+      if (cluster_.storage(node).is_corrupt()) tools_.Crash(node, tools_.DrawDowntime());
     });
   }
-  // Whoever has to live on must not count on such a disk.
+  // Crashes the nodes whose corruption is still undetected, so that the cluster's recovery does not rely on their
+  // disks.
   void End() override {
     for (const NodeId id : cluster_.ids()) {
       if (cluster_.storage(id).is_corrupt()) cluster_.Crash(id);
@@ -28,11 +29,11 @@ class RotLog final : public Fault {
 
 extern const FaultKind k_rot_log = {
     .name = "rot_log",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "a file of a node is corrupt, truncated or gone; the node fetches a state or refills its directory",
     .options = {EveryMs("rot_log_every_ms", 80'000, 500, 4000)},
     .themes = {Theme::kDisks},
-    .make = Make<RotLog>,
+    .make = Make<FileCorruptionFault>,
 };
 
 }  // namespace metasrv::sim

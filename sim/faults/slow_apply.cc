@@ -19,7 +19,7 @@ class SlowApply final : public Fault {
     if (lane != server::Lane::kApply || !tools_.Chance("chance", node, tools_.Rate())) return {};
     tools_.Hit();
     tools_.Later(Duration(), [this, node] { Read(node); });
-    return tools_.DrawSpan("delay", tools_.Chance("long", node, kRarelyPpm) ? kRarelyApplyMaxMs : kApplyMaxMs);
+    return tools_.DrawDuration("delay", tools_.Chance("long", node, kRarelyPpm) ? kRarelyApplyMaxMs : kApplyMaxMs);
   }
 
  private:
@@ -30,7 +30,8 @@ class SlowApply final : public Fault {
   SimpleClient client_{world_, options_, cluster_};
 };
 
-// A node collects the keys of large entries before they are committed, so a new leader may replace them.
+// Half of the runs make every entry large and isolate leaders. A node collects the keys of a large entry before the
+// entry is committed, so a new leader may replace it meanwhile.
 void PrepareForSlowApply(OptionDraws& draw, RunOptions& o) {
   o.apply_aside_bytes = 0;
   if (!draw.Chance("slow_apply.replaced", 500'000)) return;
@@ -42,9 +43,9 @@ void PrepareForSlowApply(OptionDraws& draw, RunOptions& o) {
 
 extern const FaultKind k_slow_apply = {
     .name = "slow_apply",
-    .group = FaultGroup::kOnState,
+    .group = FaultGroup::kTriggered,
     .line = "applying entries takes long, and meanwhile clients ask for early views",
-    .options = {AtEach("slow_apply_ppm", 100'000, 200'000, 1'000'000)},
+    .options = {PpmPerEvent("slow_apply_ppm", 100'000, 200'000, 1'000'000)},
     .themes = {Theme::kLeaderships},
     .prepare = PrepareForSlowApply,
     .make = Make<SlowApply>,

@@ -11,17 +11,17 @@ namespace {
 
 using Kind = pb::PeerMessage::BodyCase;
 
-// Only a yes does harm when a node takes it for the answer to another question.
-bool SaysYes(const pb::PeerMessage& message) {
+// Only a positive response does harm if a node mistakes it for the response to a later request.
+bool IsPositiveResponse(const pb::PeerMessage& message) {
   return message.vote_response().granted() || message.snapshot_ack().installed() ||
          message.read_index_response().has_end() || message.append_response().success();
 }
 
-std::optional<Kind> AnswerTo(const pb::PeerMessage& question) {
+std::optional<Kind> ResponseKindOf(const pb::PeerMessage& question) {
   if (question.has_vote_request()) return Kind::kVoteResponse;
   if (question.has_snapshot_offer()) return Kind::kSnapshotAck;
   if (question.has_read_index_request()) return Kind::kReadIndexResponse;
-  // The first round of a leader meets the answers to its earlier terms.
+  // Only a leader's first round counts, because that is when responses from its earlier terms could be mistaken.
   if (question.has_append_request() && question.append_request().round() == 0) return Kind::kAppendResponse;
   return std::nullopt;
 }
@@ -31,8 +31,9 @@ class StaleAnswer final : public Fault {
   using Fault::Fault;
   void OnMessage(const io::Packet& packet) override {
     if (!message_.ParseFromArray(packet.bytes.data(), static_cast<int>(packet.bytes.size()))) return;
-    if (SaysYes(message_)) kept_[{packet.from, packet.to, message_.body_case()}] = {packet, std::string(packet.bytes)};
-    const std::optional<Kind> answer = AnswerTo(message_);
+    if (IsPositiveResponse(message_))
+      kept_[{packet.from, packet.to, message_.body_case()}] = {packet, std::string(packet.bytes)};
+    const std::optional<Kind> answer = ResponseKindOf(message_);
     if (!answer || !tools_.Chance("chance", packet.from, tools_.Rate())) return;
     auto kept = kept_.extract({packet.to, packet.from, *answer});
     if (kept.empty()) return;
@@ -47,19 +48,20 @@ class StaleAnswer final : public Fault {
     std::string bytes;
   };
 
-  std::map<std::tuple<NodeId, NodeId, Kind>, Kept> kept_;  // the last yes, by sender and receiver
-  pb::PeerMessage message_;                                // reused
+  // The last positive response, by sender, receiver and kind.
+  std::map<std::tuple<NodeId, NodeId, Kind>, Kept> kept_;
+  pb::PeerMessage message_;  // reused for parsing
 };
 
 }  // namespace
 
 extern const FaultKind k_stale_answer = {
     .name = "stale_answer",
-    .group = FaultGroup::kOnState,
+    .group = FaultGroup::kTriggered,
     .line =
         "a node asks for a vote or a read, or offers a snapshot or its first entries, and the yes to its last such "
         "question arrives again before the true answer",
-    .options = {AtEach("stale_answer_ppm", 150'000, 100'000, 900'000)},
+    .options = {PpmPerEvent("stale_answer_ppm", 150'000, 100'000, 900'000)},
     .themes = {Theme::kSnapshots, Theme::kLeaderships},
     .needs = Carrier::kPackets,
     .sees_messages = true,

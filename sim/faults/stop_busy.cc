@@ -6,15 +6,16 @@ namespace {
 class StopBusy final : public Fault {
  public:
   using Fault::Fault;
-  // The leader commits the write, and the follower does not hear of it: its client must not be told that it failed.
+  // The leader commits a forwarded write, but the follower stops before it learns that. The follower must not tell its
+  // client that the write has failed.
   void Strike() override {
     const auto leader = cluster_.Leader();
     const NodeId node = tools_.DrawNode();
     if (!leader || leader == node || !cluster_.Running(node)) return;
     tools_.Hit();
-    tools_.CutPairs([&](NodeId from, NodeId to) { return from == leader && to == node; }, tools_.LongCut());
+    tools_.CutPairs([&](NodeId from, NodeId to) { return from == leader && to == node; }, tools_.FailoverTime());
     tools_.Write(node);
-    tools_.Later(tools_.DrawSpan("write", 20), [this, node] { tools_.StopGracefully(node); });
+    tools_.Later(tools_.DrawDuration("write", 20), [this, node] { tools_.StopGracefully(node); });
   }
 };
 
@@ -22,7 +23,7 @@ class StopBusy final : public Fault {
 
 extern const FaultKind k_stop_busy = {
     .name = "stop_busy",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "a follower is stopped in good order while a write waits for its leader, and starts again after a while",
     .options = {EveryMs("stop_busy_every_ms", 150'000, 500, 3000)},
     .make = Make<StopBusy>,

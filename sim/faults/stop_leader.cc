@@ -18,7 +18,7 @@ class StopLeader final : public Fault {
 
 extern const FaultKind k_stop_leader = {
     .name = "stop_leader",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "the leader is stopped in good order, hands over first, and starts again after a while",
     .options = {EveryMs("stop_leader_every_ms", 200'000, 800, 4000)},
     .themes = {Theme::kLeaderships},

@@ -5,14 +5,15 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr int kWrites = 5;  // that the leader takes before it is asked, and nobody else has
+// The isolated leader accepts this many writes before it is asked for the removal. No other node gets them.
+constexpr int kWrites = 5;
 
 class StrandInChange final : public Fault {
  public:
   using Fault::Fault;
   void Start() override {
     Fault::Start();
-    tools_.Every(tools_.Rate(), [this] { RemoveUncut(); });
+    tools_.Every(tools_.Rate(), [this] { RemoveBeforeCut(); });
   }
   void Strike() override {
     const auto leader = cluster_.Leader();
@@ -21,20 +22,20 @@ class StrandInChange final : public Fault {
     stranded_ = *leader;
     SetCut(true);
     for (int i = 0; i < kWrites; ++i) tools_.Write(*stranded_);
-    tools_.Later(tools_.DrawSpan("writes", 20), [this, leaving] {
+    tools_.Later(tools_.DrawDuration("writes", 20), [this, leaving] {
       if (!stranded_ || !cluster_.Running(*stranded_) || !roster_.Tolerates(Hazard::kRemoval, {leaving})) return;
       tools_.Hit();
       operator_.Leave(leaving, *stranded_);
     });
-    tools_.Later(tools_.LongCut() * 4, [this] { Release(); });
+    tools_.Later(tools_.FailoverTime() * 4, [this] { Release(); });
   }
   void OnTrace(NodeId node, const TraceEvent& event) override {
     if (stranded_ && node != *stranded_ && IsElected(event)) LetOthersPurge();
-    if (event.kind != TraceKind::kMembershipAppended || node != awaited_ || stranded_) return;
-    awaited_.reset();
+    if (event.kind != TraceKind::kMembershipAppended || node != leader_to_strand_ || stranded_) return;
+    leader_to_strand_.reset();
     stranded_ = node;
     SetCut(true);
-    tools_.Later(tools_.LongCut() * 4, [this] { Release(); });
+    tools_.Later(tools_.FailoverTime() * 4, [this] { Release(); });
   }
   void OnDiskStep(NodeId node, DiskStep step) override {
     if (step != DiskStep::kInstallBegun || !cluster_.Running(node)) return;
@@ -43,25 +44,27 @@ class StrandInChange final : public Fault {
   }
 
  private:
-  // A leader begins a removal only after the other voters have answered, so this one is cut off when it appends it.
-  void RemoveUncut() {
+  // Requests a removal from a leader that is still connected. A leader begins a removal only after the other voters
+  // have responded, so OnTrace isolates this leader once it appends the membership.
+  void RemoveBeforeCut() {
     const auto leader = cluster_.Leader();
     const NodeId leaving = tools_.DrawNode("leaving_uncut");
     if (stranded_ || !leader || leaving == *leader || !tools_.MayLeave(leaving)) return;
     tools_.Hit();
-    awaited_ = leader;
+    leader_to_strand_ = leader;
     operator_.Leave(leaving, *leader);
   }
 
-  // As soon as they have a commit point of their own, so that they are not ahead of what they replace.
+  // Makes the other nodes take snapshots and purge their logs. That happens right after their first commit, so that the
+  // snapshots do not extend beyond the stranded leader's log.
   void LetOthersPurge() {
-    const Duration commit = tools_.DrawSpan("commit", 30);
+    const Duration commit = tools_.DrawDuration("commit", 30);
     tools_.Later(commit, [this] {
       for (const NodeId id : cluster_.ids()) {
         if (id != stranded_ && cluster_.Running(id) && !world_.Paused(id)) cluster_.Find(id)->TriggerSnapshot();
       }
     });
-    tools_.Later(commit + tools_.DrawSpan("purge", 60), [this] { Release(); });
+    tools_.Later(commit + tools_.DrawDuration("purge", 60), [this] { Release(); });
   }
 
   void Release() {
@@ -70,7 +73,7 @@ class StrandInChange final : public Fault {
     stranded_.reset();
   }
 
-  // What has just left is held back, too.
+  // Also delays the messages that the stranded leader has just sent.
   void SetCut(bool cut) {
     io::SimNetwork& network = cluster_.network();
     network.Isolate(*stranded_, cut);
@@ -80,7 +83,7 @@ class StrandInChange final : public Fault {
   }
 
   std::optional<NodeId> stranded_;
-  std::optional<NodeId> awaited_;  // to append a membership
+  std::optional<NodeId> leader_to_strand_;  // It is isolated as soon as it appends a membership.
 };
 
 }  // namespace

@@ -5,13 +5,13 @@
 namespace metasrv::sim {
 namespace {
 
-// A node looks once in a second whether it has its vote.
-constexpr std::uint64_t kLongerMs = 1500;
+// The cut lasts up to this much longer, because a node checks only once a second whether it has become a voter.
+constexpr std::uint64_t kExtraCutMaxMs = 1500;
 
 class StrandPromotion final : public Fault {
  public:
   using Fault::Fault;
-  // The entry has not left the leader yet.
+  // At this event, the entry with the promotion has not left the leader yet.
   void OnTrace(NodeId leader, const TraceEvent& event) override {
     if (event.kind != TraceKind::kPromoted) return;
     const bool others_can_elect = cluster_.Find(leader)->raft().membership().configs.front().size() >= 3;
@@ -19,7 +19,7 @@ class StrandPromotion final : public Fault {
     tools_.Hit();
     const auto knows = [leader, promoted = NodeId(event.a)](NodeId id) { return id == leader || id == promoted; };
     tools_.CutPairs([&](NodeId from, NodeId to) { return knows(from) != knows(to); },
-                    tools_.LongCut() + tools_.DrawSpan("longer", kLongerMs));
+                    tools_.FailoverTime() + tools_.DrawDuration("longer", kExtraCutMaxMs));
   }
 };
 
@@ -27,9 +27,9 @@ class StrandPromotion final : public Fault {
 
 extern const FaultKind k_strand_promotion = {
     .name = "strand_promotion",
-    .group = FaultGroup::kOnState,
+    .group = FaultGroup::kTriggered,
     .line = "a leader and the learner that it promotes are cut off together until the others have elected somebody",
-    .options = {AtEach("strand_promotion_ppm", 120'000, 500'000, 900'000)},
+    .options = {PpmPerEvent("strand_promotion_ppm", 120'000, 500'000, 900'000)},
     .themes = {Theme::kMemberships},
     .prepare =
         [](OptionDraws&, RunOptions& o) {

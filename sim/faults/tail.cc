@@ -10,7 +10,7 @@ constexpr FaultOption kMax = {"tail_ms", "how much longer at most", Between(20, 
 
 extern const FaultKind k_tail = {
     .name = "tail",
-    .group = FaultGroup::kOnWay,
+    .group = FaultGroup::kInFlight,
     .line = "some messages between nodes take much longer than most",
     .options = {kRate, kMax},
     .shape =

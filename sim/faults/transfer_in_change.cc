@@ -19,7 +19,7 @@ class TransferInChange final : public Fault {
   }
   void OnTrace(NodeId node, const TraceEvent& event) override {
     if (event.kind != TraceKind::kMembershipAppended || !tools_.Leads(node)) return;
-    tools_.Perhaps(node, [this](NodeId leader) { Transfer(leader); });
+    tools_.MaybeTrigger(node, [this](NodeId leader) { Transfer(leader); });
   }
 
  private:
@@ -32,9 +32,9 @@ class TransferInChange final : public Fault {
 
 extern const FaultKind k_transfer_in_change = {
     .name = "transfer_in_change",
-    .group = FaultGroup::kOnState,
+    .group = FaultGroup::kTriggered,
     .line = "somebody asks for a transfer of leadership just as a node asks to join or leave, or the members change",
-    .options = {AtEach("transfer_in_change_ppm", 120'000, 100'000, 500'000)},
+    .options = {PpmPerEvent("transfer_in_change_ppm", 120'000, 100'000, 500'000)},
     .themes = {Theme::kLeaderships, Theme::kDisks},
     .sees_messages = true,
     .make = Make<TransferInChange>,

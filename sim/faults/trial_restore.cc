@@ -14,7 +14,7 @@ class TrialRestore final : public Fault {
   using Fault::Fault;
 
   void Start() override {
-    tools_.Later(tools_.DrawSpan("after", tools_.Rate()), [this] { Restore(); });
+    tools_.Later(tools_.DrawDuration("after", tools_.Rate()), [this] { Restore(); });
   }
 
  private:
@@ -30,7 +30,7 @@ class TrialRestore final : public Fault {
     if (count < nodes.size()) WhenReady([this, node = nodes[count]] { Grow(node); });
   }
 
-  // The new node has the id of one of the original's.
+  // Adds a node to the restored cluster. The node has the same id as a node of the original.
   void Grow(NodeId node) {
     machines_.push_back(cluster_.AddNeighbour(node, machines_.front()));
     StartAll();
@@ -48,7 +48,7 @@ class TrialRestore final : public Fault {
   }
 
   void StartAll() {
-    operator_.Introduce(machines_);
+    operator_.SetJoinGroup(machines_);
     for (const NodeId machine : machines_) cluster_.Start(machine);
   }
 

@@ -13,7 +13,7 @@ class Wipe final : public Fault {
 
 extern const FaultKind k_wipe = {
     .name = "wipe",
-    .group = FaultGroup::kOverTime,
+    .group = FaultGroup::kRecurring,
     .line = "the disk of a node is exchanged for an empty one, and the node joins again",
     .options = {EveryMs("wipe_every_ms", 200'000, 500, 4000)},
     .themes = {Theme::kDisks},

@@ -20,9 +20,9 @@ class WipeInPromotion final : public Fault {
 
 extern const FaultKind k_wipe_in_promotion = {
     .name = "wipe_in_promotion",
-    .group = FaultGroup::kOnState,
+    .group = FaultGroup::kTriggered,
     .line = "a learner gets an empty disk just when its leader promotes it, and joins again",
-    .options = {AtEach("wipe_in_promotion_ppm", 50'000, 300'000, 800'000)},
+    .options = {PpmPerEvent("wipe_in_promotion_ppm", 50'000, 300'000, 800'000)},
     .themes = {Theme::kDisks},
     .prepare =
         [](OptionDraws& draw, RunOptions& o) {

@@ -17,9 +17,9 @@ class WriteError final : public Fault {
 
 extern const FaultKind k_write_error = {
     .name = "write_error",
-    .group = FaultGroup::kOnState,
+    .group = FaultGroup::kTriggered,
     .line = "the next write of the state fails while entries are being applied; the node stops and is started again",
-    .options = {AtEach("write_error_ppm", 60'000, 2'000, 30'000)},
+    .options = {PpmPerEvent("write_error_ppm", 60'000, 2'000, 30'000)},
     .make = Make<WriteError>,
 };
 

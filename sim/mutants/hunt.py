@@ -11,21 +11,21 @@ import tomllib
 from concurrent.futures import ThreadPoolExecutor
 
 JOBS = os.cpu_count() or 1
-CHUNK = 20  # seeds
-SEED_SECONDS = 3  # of CPU time; ends a mutant's endless loop
+CHUNK = 20  # seeds per job in one sweep
+SEED_SECONDS = 3  # CPU time limit, which ends a mutant's endless loop
 MEMORY_BYTES = 8 << 30
 USAGE_ERROR = 64
 
 
 def first_failure(metasim: str, names: list[str], first: int, count: int, jobs: int = 1) -> tuple[int, str] | None:
-    """The first of the seeds that fails with all these mutants enabled, and the property that it breaks."""
+    """Returns the first seed that fails with all these mutants enabled, and the property that it breaks."""
     seconds = SEED_SECONDS + count // 2
     command = ["prlimit", f"--cpu={seconds}", f"--as={MEMORY_BYTES}", metasim, "--first", str(first),
                "--seeds", str(count), "--jobs", str(jobs), "--fail-fast", *(["--mutant", ",".join(names)] if names else [])]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, errors="replace") as sweep:
         try:
             output, errors = sweep.communicate(timeout=2 * seconds)
-        except subprocess.TimeoutExpired:  # a deadlock: the sweep reports the seeds of its killed workers
+        except subprocess.TimeoutExpired:  # A deadlock. Once its workers are killed, the sweep reports their seeds.
             subprocess.run(["pkill", "-P", str(sweep.pid)], check=False)
             output, errors = sweep.communicate()
     if sweep.returncode == USAGE_ERROR:
@@ -34,8 +34,8 @@ def first_failure(metasim: str, names: list[str], first: int, count: int, jobs: 
     return (int(failure[1]), failure[2]) if failure else None
 
 
-def victims_of(metasim: str, names: list[str], seed: int, pool: ThreadPoolExecutor) -> list[str]:
-    """Bisects mutants that fail this seed together, and prints those that fail it alone."""
+def bisect_mutants(metasim: str, names: list[str], seed: int, pool: ThreadPoolExecutor) -> list[str]:
+    """Bisects the mutants that together fail this seed. Prints and returns those that fail it alone."""
     victims, groups = [], [names]
     while groups:
         failures = pool.map(lambda group: first_failure(metasim, group, seed, 1), groups)
@@ -51,7 +51,7 @@ def victims_of(metasim: str, names: list[str], seed: int, pool: ThreadPoolExecut
 
 
 def hunt(metasim: str, names: list[str], seeds: int) -> list[str]:
-    """Returns the survivors. The mutants run together, because a sweep for each would take hours.
+    """Returns the mutants that no seed detects. The mutants run together, because a sweep for each would take hours.
 
     A seed that fails without any mutant proves nothing.
     """
@@ -59,10 +59,10 @@ def hunt(metasim: str, names: list[str], seeds: int) -> list[str]:
     alive, first = names, 1
     with ThreadPoolExecutor(JOBS) as pool:
         while alive and first <= seeds:
-            count = min(CHUNK * JOBS, first, seeds + 1 - first)  # the first seeds kill most
+            count = min(CHUNK * JOBS, first, seeds + 1 - first)  # Start small, because the first seeds detect most mutants.
             failure = first_failure(metasim, alive, first, count, JOBS)
             if failure and not first_failure(metasim, [], failure[0], 1):
-                victims = victims_of(metasim, alive, failure[0], pool)
+                victims = bisect_mutants(metasim, alive, failure[0], pool)
                 alive = [name for name in alive if name not in victims]
             first = failure[0] + 1 if failure else first + count
     return alive

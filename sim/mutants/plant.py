@@ -44,7 +44,7 @@ def switch_of(name: str) -> str:
 
 
 def position_of(text: str, content: str, file: str, line: int | None) -> int:
-    """With `line`, the first occurrence that begins on that line; otherwise the only one."""
+    """Returns the offset of `text`. With `line`, that is the first occurrence that begins on that line; otherwise it must be unique."""
     if line is None:
         if (count := content.count(text)) != 1:
             raise PlantError(f"the text occurs {count} times in {file} and must occur once: {text!r}")
@@ -86,7 +86,7 @@ def parse(source: pathlib.Path, name: str, table: Any) -> Plant:
 
 
 def edits_by_file(plants: list[Plant]) -> dict[str, list[Edit]]:
-    """The edits of each file, in the order of their positions."""
+    """Groups the edits by file, in the order of their positions."""
     files: dict[str, list[Edit]] = {}
     for edit in sorted((edit for plant in plants for edit in plant.edits), key=lambda edit: (edit.begin, edit.end)):
         files.setdefault(edit.file, []).append(edit)
@@ -100,7 +100,7 @@ def overlaps(plants: list[Plant]) -> list[str]:
 
 
 def load(source: pathlib.Path, directory: pathlib.Path) -> tuple[list[Plant], list[str]]:
-    """The plants that apply, and one message for each problem."""
+    """Returns the plants that apply, and one message for each problem."""
     plants: dict[str, Plant] = {}
     problems = []
     for path in sorted(directory.rglob("*.toml")):

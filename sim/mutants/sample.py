@@ -12,12 +12,12 @@ from sim.coverage import scope
 KINDS = ("negated", "shifted", "dropped")
 SHIFTS = {" < ": " <= ", " <= ": " < ", " > ": " >= ", " >= ": " > "}
 LITERAL_OR_COMMENT = re.compile(r'R"(\w*)\(.*?\)\1"|"(?:[^"\\\n]|\\.)*"|(?<!\w)\'(?:[^\'\\\n]|\\.)+\'|//[^\n]*', re.DOTALL)
-# A function or a class at namespace scope.
+# Matches the definition of a function or a class at namespace scope.
 DEFINITION = re.compile(r"^(?:class |struct |[A-Za-z\[][^;{}\n]*\()[^;{}]*\{$.*?^\};?$", re.MULTILINE | re.DOTALL)
 CONDITION = re.compile(r"\b(?:if|while) \(")
 RETURN = re.compile(r"\breturn ([^;{}]+);")
 COMPARISON = re.compile(r" [<>]=? ")
-# A call, an assignment or a guard clause on a line of its own.
+# Matches a call, an assignment or a guard clause on a line of its own.
 STATEMENT = re.compile(r"(?<=[;{}]\n)\s+((?:if \(.*\) )?(?:(?:\+\+|--)[\w.>\[\]()-]+|[\w.>:*\[\]()-]+(?:\(.*\)| [-+|]?= .*))|if \(.*\) .*);$",
                        re.MULTILINE)
 DECLARATION = re.compile(r"^[^(]*[\w>][&*]? \w+ = |;")
@@ -34,8 +34,8 @@ class Mutation:
 
     @property
     def name(self) -> str:
-        place = re.sub(r"[^a-z0-9]+", "-", self.file.removeprefix("src/").removesuffix(".cc"))
-        return f"{self.kind}-{place}-{self.line}"
+        stem = re.sub(r"[^a-z0-9]+", "-", self.file.removeprefix("src/").removesuffix(".cc"))
+        return f"{self.kind}-{stem}-{self.line}"
 
     def to_plant(self) -> str:
         fields = {"bug": f"{self.file}:{self.line}: {' '.join(self.text.split())}", "file": self.file, "line": self.line, "text": self.text,
@@ -56,12 +56,12 @@ def closing_parenthesis(code: str, begin: int) -> int:
 
 
 def shifted(source: str, code: str, begin: int, end: int) -> list[str]:
-    """The expression between the positions, once for each of its comparisons with that bound moved by one."""
+    """Returns one variant of `source[begin:end]` for each comparison in it, with that comparison off by one."""
     return [source[begin:found.start()] + SHIFTS[found[0]] + source[found.end():end] for found in COMPARISON.finditer(code, begin, end)]
 
 
 def sites_between(source: str, code: str, first: int, last: int) -> Iterator[Site]:
-    """`code` is `source` with its literals and comments blanked."""
+    """Yields the possible mutations between `first` and `last`. `code` is `source` with its literals and comments blanked."""
     for found in CONDITION.finditer(code, first, last):
         begin, end = found.end(), closing_parenthesis(code, found.end())
         if DECLARATION.search(code[begin:end]):
@@ -90,7 +90,7 @@ def mutations_of(file: str, source: str) -> list[Mutation]:
 
 
 def pick(root: pathlib.Path, seed: int, count: int, kinds: tuple[str, ...] = KINDS, under: tuple[str, ...] = ("src/",)) -> list[Mutation]:
-    """Takes the kinds in turn. Within a kind every site in scope is equally likely, and no two mutations share a line."""
+    """Picks `count` mutations, cycling through `kinds`. Within a kind every site is equally likely. No two mutations share a line."""
     files = sorted(file for path in (root / "src").rglob("*.cc") if scope.folder_of(file := str(path.relative_to(root))))
     files = [file for file in files if file.startswith(under)]
     every = [mutation for file in files for mutation in mutations_of(file, (root / file).read_text(encoding="utf-8"))]

@@ -15,7 +15,7 @@ constexpr const char* kRaftService = "/meta.RaftService/";
 
 const net::CallEnd kNotLoggedIn{{net::Code::kUnavailable, "no connection, or no login"}, false};
 
-// A stream that waits before it sends.
+// A stream that waits for `pause()` before each send.
 class ThrottledStream final : public io::Stream {
  public:
   ThrottledStream(io::World& world, std::unique_ptr<io::Stream> stream, std::function<Duration()> pause)
@@ -23,7 +23,8 @@ class ThrottledStream final : public io::Stream {
 
   void Start(io::StreamHandler& handler) override { stream_->Start(handler); }
   void WantSend() override {
-    if (std::exchange(is_waiting_, true)) return;
+    if (is_waiting_) return;
+    is_waiting_ = true;
     world_.After(pause_(), lifetime_.Guard([this] {
       is_waiting_ = false;
       stream_->WantSend();
@@ -54,7 +55,7 @@ std::string LoginRequest(const std::string& user, const std::string& password, s
 
 std::string BasicLogin(const std::string& user) { return "Basic " + net::EncodeBase64(user + ":" + kPassword); }
 
-void MakeImpatient(ApiCall& call, const RunOptions& options, Prng& prng) {
+void MaybeCancelEarly(ApiCall& call, const RunOptions& options, Prng& prng) {
   if (!prng.Chance(static_cast<std::uint32_t>(options.api_impatient_ppm))) return;
   const std::uint64_t micros_max = std::uint64_t{1} << prng.Between(6, 17);
   const Duration limit = Duration::Micros(static_cast<std::int64_t>(prng.Below(micros_max)));
@@ -67,7 +68,7 @@ void MakeImpatient(ApiCall& call, const RunOptions& options, Prng& prng) {
 
 class ApiClients::Login final : public net::AnswerHandler {
  public:
-  Login(ApiClients& clients, NodeId node) : clients_(clients), life_(clients.life_), node_(node) {}
+  Login(ApiClients& clients, NodeId node) : clients_(clients), alive_(clients.alive_), node_(node) {}
   void OnMessage(std::string_view message) override {
     meta::HandshakeResponse response;
     if (response.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
@@ -75,44 +76,45 @@ class ApiClients::Login final : public net::AnswerHandler {
     }
   }
   void OnEnd(const net::CallEnd& /*end*/) override {
-    if (!life_.expired()) clients_.OnLoggedIn(node_);
+    if (!alive_.expired()) clients_.OnLoggedIn(node_);
   }
 
  private:
   ApiClients& clients_;
-  const std::weak_ptr<char> life_;
+  const std::weak_ptr<char> alive_;
   const NodeId node_;
 };
 
 class ApiClients::Answer final : public net::AnswerHandler {
  public:
-  Answer(ApiClients& clients, Answered done) : life_(clients.life_), done_(std::move(done)) {}
+  Answer(ApiClients& clients, Answered done) : alive_(clients.alive_), done_(std::move(done)) {}
   void OnMessage(std::string_view message) override { messages_.emplace_back(message); }
   void OnEnd(const net::CallEnd& end) override {
-    if (!life_.expired()) done_(end, messages_);
+    if (!alive_.expired()) done_(end, messages_);
   }
 
  private:
-  const std::weak_ptr<char> life_;
+  const std::weak_ptr<char> alive_;
   const Answered done_;
   std::vector<std::string> messages_;
 };
 
-// Forgets a token that has expired or is of another cluster, so that the next call logs in again.
-class ApiClients::TokenWatch final : public net::AnswerHandler {
+// Drops a token that has expired or belongs to another cluster, so that the next call logs in again.
+class ApiClients::TokenInvalidator final : public net::AnswerHandler {
  public:
-  TokenWatch(ApiClients& clients, NodeId node, std::shared_ptr<net::AnswerHandler> answer)
-      : clients_(clients), life_(clients.life_), node_(node), answer_(std::move(answer)) {}
+  TokenInvalidator(ApiClients& clients, NodeId node, std::shared_ptr<net::AnswerHandler> answer)
+      : clients_(clients), alive_(clients.alive_), node_(node), answer_(std::move(answer)) {}
   void OnHead() override { answer_->OnHead(); }
   void OnMessage(std::string_view message) override { answer_->OnMessage(message); }
   void OnEnd(const net::CallEnd& end) override {
-    if (!life_.expired() && end.status.text.starts_with("token verify failed")) clients_.channels_[node_].token.clear();
+    if (!alive_.expired() && end.status.text.starts_with("token verify failed"))
+      clients_.channels_[node_].token.clear();
     answer_->OnEnd(end);
   }
 
  private:
   ApiClients& clients_;
-  const std::weak_ptr<char> life_;
+  const std::weak_ptr<char> alive_;
   const NodeId node_;
   const std::shared_ptr<net::AnswerHandler> answer_;
 };
@@ -121,7 +123,7 @@ class ApiClients::TokenWatch final : public net::AnswerHandler {
 class ApiClients::HintReader final : public net::AnswerHandler {
  public:
   HintReader(ApiClients& clients, const ApiCall& call, std::shared_ptr<net::AnswerHandler> answer)
-      : life_(clients.life_), on_headers_(call.on_headers), answer_(std::move(answer)) {}
+      : alive_(clients.alive_), on_headers_(call.on_headers), answer_(std::move(answer)) {}
   void SetCall(const std::shared_ptr<net::ClientCall>& call) { call_ = call; }
   void OnHead() override {
     Report(false);
@@ -136,11 +138,11 @@ class ApiClients::HintReader final : public net::AnswerHandler {
  private:
   void Report(bool is_trailers_only) {
     const auto on_headers = std::exchange(on_headers_, nullptr);
-    if (on_headers && !life_.expired())
+    if (on_headers && !alive_.expired())
       on_headers(call_.lock()->header(server::kLeaderHintHeader).value_or(""), is_trailers_only);
   }
 
-  const std::weak_ptr<char> life_;
+  const std::weak_ptr<char> alive_;
   decltype(ApiCall::on_headers) on_headers_;
   const std::shared_ptr<net::AnswerHandler> answer_;
   std::weak_ptr<net::ClientCall> call_;
@@ -159,7 +161,7 @@ ApiClients::ApiClients(io::World& world, const RunOptions& options, Cluster& clu
 }
 
 ApiClients::~ApiClients() {
-  life_.reset();
+  alive_.reset();
   channels_.clear();
 }
 
@@ -172,20 +174,20 @@ void ApiClients::Connect(NodeId node) {
   Channel& channel = channels_[node];
   const rpc::ClientConnection::Events events{[] {},
                                              [this, node](io::StreamEnd, const std::string&) {
-                                               if (life_ == nullptr) return;
+                                               if (alive_ == nullptr) return;
                                                Channel& lost = channels_[node];
                                                lost.ending = std::move(lost.connection);
                                                lost.token.clear();
                                              },
                                              [this, node] {
-                                               if (life_ != nullptr) channels_[node].ending.reset();
+                                               if (alive_ != nullptr) channels_[node].ending.reset();
                                              }};
   const Endpoint to = raft_ports_of_ != nullptr ? raft_ports_of_->EndpointOf(node) : ApiEndpointOf(node);
   if (raft_ports_of_ != nullptr) channel.token = kRaftSecret;
   std::unique_ptr<io::Stream> stream = streams_.Dial(to, io::Actor::Harness());
   if (pause_) {
     const auto pause = [this, node] {
-      return life_ == nullptr || channels_[node].token.empty() ? Duration() : pause_();
+      return alive_ == nullptr || channels_[node].token.empty() ? Duration() : pause_();
     };
     stream = std::make_unique<ThrottledStream>(world_, std::move(stream), pause);
   }
@@ -193,7 +195,7 @@ void ApiClients::Connect(NodeId node) {
 }
 
 void ApiClients::LogIn(NodeId node) {
-  channels_[node].logs_in = true;
+  channels_[node].is_logging_in = true;
   ++login_count_;
   const auto call = channels_[node].connection->session().Open(std::string(kService) + "Handshake", {},
                                                                std::make_shared<Login>(*this, node));
@@ -203,7 +205,7 @@ void ApiClients::LogIn(NodeId node) {
 
 void ApiClients::OnLoggedIn(NodeId node) {
   Channel& channel = channels_[node];
-  channel.logs_in = false;
+  channel.is_logging_in = false;
   for (const auto& begin : std::exchange(channel.waiting, {})) begin(!channel.token.empty());
 }
 
@@ -222,7 +224,8 @@ void ApiClients::Begin(NodeId node, const ApiCall& call, std::shared_ptr<net::An
   const std::string path =
       call.method.starts_with('/') ? call.method : (is_tool ? kRaftService : kService) + call.method;
   const auto hints = std::make_shared<HintReader>(*this, call, std::move(answer));
-  const auto made = channel.connection->session().Open(path, headers, std::make_shared<TokenWatch>(*this, node, hints));
+  const auto made =
+      channel.connection->session().Open(path, headers, std::make_shared<TokenInvalidator>(*this, node, hints));
   hints->SetCall(made);
   if (begun) begun(made);
   if (call.cancel_after)
@@ -237,22 +240,27 @@ void ApiClients::Begin(NodeId node, const ApiCall& call, std::shared_ptr<net::An
 }
 
 void ApiClients::Open(NodeId node, ApiCall call, std::shared_ptr<net::AnswerHandler> answer, Begun begun) {
-  auto begin = [this, node, call = std::move(call), answer = std::move(answer), begun = std::move(begun)](bool is_in) {
-    is_in ? Begin(node, call, answer, begun) : answer->OnEnd(kNotLoggedIn);
+  auto begin = [this, node, call = std::move(call), answer = std::move(answer),
+                begun = std::move(begun)](bool is_logged_in) {
+    if (is_logged_in) {
+      Begin(node, call, answer, begun);
+    } else {
+      answer->OnEnd(kNotLoggedIn);
+    }
   };
   if (channels_[node].connection == nullptr) Connect(node);
   Channel& channel = channels_[node];
   if (!channel.token.empty()) return begin(true);
   channel.waiting.push_back(std::move(begin));
-  if (!channel.logs_in) LogIn(node);  // also when the last one failed and the connection stands
+  if (!channel.is_logging_in) LogIn(node);  // This also retries a failed login on an open connection.
 }
 
 void ApiClients::SendSlowly(std::shared_ptr<net::ClientCall> call, Messages messages, std::size_t next,
                             Duration pause) {
   if (next == messages->size()) return call->EndRequest();
-  world_.After(pause, [this, life = std::weak_ptr(life_), call = std::move(call), messages = std::move(messages), next,
-                       pause]() mutable {
-    if (life.expired()) return;
+  world_.After(pause, [this, alive = std::weak_ptr(alive_), call = std::move(call), messages = std::move(messages),
+                       next, pause]() mutable {
+    if (alive.expired()) return;
     call->Send((*messages)[next]);
     SendSlowly(std::move(call), std::move(messages), next + 1, pause);
   });

@@ -24,16 +24,17 @@ namespace metasrv::sim {
 class ApiClients;
 class Cluster;
 
-// One call as a program makes it.
+// One gRPC call of a simulated client.
 struct ApiCall {
-  std::uint64_t operation = 0;  // names it to the judges
-  std::string method = {};      // of meta.MetaService, or on the raft port of meta.RaftService; or a whole path
+  std::uint64_t operation = 0;  // the number by which the checkers identify the call
+  // A method of meta.MetaService (on the raft port, of meta.RaftService), or a full path.
+  std::string method = {};
   std::vector<std::string> messages = {};
   std::vector<std::pair<std::string, std::string>> headers = {};
-  Duration pause = {};  // before each message; 0: all at once
+  Duration pause = {};  // the delay before each message; 0 sends all at once
   std::optional<Duration> cancel_after = {};
-  std::optional<std::string> credential = {};  // instead of the right token or raft secret
-  // Gets the leader hint, or an empty one, of the response headers or of an error that comes without them.
+  std::optional<std::string> credential = {};  // replaces the valid token or raft secret
+  // Called for the response headers, or for a trailers-only error. `hint` is the leader hint, which may be empty.
   std::function<void(std::string_view hint, bool is_trailers_only)> on_headers = {};
 };
 
@@ -41,27 +42,28 @@ struct ApiCall {
 struct ApiRoute {
   ApiClients& clients;
   NodeId node;
-  std::function<void(ApiCall& call)> prepare;  // adds what is particular to the client, such as its timeout
+  std::function<void(ApiCall& call)> prepare;  // adds the client's own settings, such as its timeout
 };
 
-// With the run's probability the client cancels `call` soon, or gives it a short deadline.
-void MakeImpatient(ApiCall& call, const RunOptions& options, Prng& prng);
+// With the probability `api_impatient_ppm`, makes the client cancel `call` early or give it a short deadline.
+void MaybeCancelEarly(ApiCall& call, const RunOptions& options, Prng& prng);
 
-// The message of a Handshake call.
+// Returns the serialized request of a Handshake call.
 [[nodiscard]] std::string LoginRequest(const std::string& user, const std::string& password,
                                        std::uint64_t version = 260304000000);
 
-// The value of an `authorization` header.
+// Returns the value of an `authorization` header for `user`.
 [[nodiscard]] std::string BasicLogin(const std::string& user);
 
-// Programs that speak gRPC with the nodes: one connection to each, with a login, made again when it breaks.
+// The gRPC connections of simulated clients. Keeps one logged-in connection to each node, and reconnects when it
+// breaks.
 class ApiClients {
  public:
-  // Clients of the client ports. Everything borrowed outlives this.
+  // Creates clients of the client ports. Everything borrowed outlives them.
   ApiClients(io::World& world, io::SimStreams& streams, const RunOptions& options, const char* user = kWriter);
-  // Tools that call the raft ports with the raft secret and the login.
+  // Creates tools that call the raft ports, with the raft secret and the login.
   ApiClients(io::World& world, const RunOptions& options, Cluster& cluster);
-  // Nobody is told anything any more.
+  // No `Answered` or `on_headers` callback runs once destruction has begun.
   ~ApiClients();
   ApiClients(const ApiClients&) = delete;
   ApiClients& operator=(const ApiClients&) = delete;
@@ -70,11 +72,11 @@ class ApiClients {
   // `pause()` before they send anything, such as a window update. Requires: no call was made yet.
   void Throttle(std::uint64_t window_bytes, std::function<Duration()> pause);
 
-  // `begun` gets the call as soon as it is made; not when the connection or the login fails before.
+  // `begun` receives the call as soon as it is made. It does not run if the connection or the login fails first.
   using Begun = std::function<void(std::shared_ptr<net::ClientCall> call)>;
   void Open(NodeId node, ApiCall call, std::shared_ptr<net::AnswerHandler> answer, Begun begun = {});
 
-  // All messages of the answer, and how it ended.
+  // Receives the final status and all messages of the response.
   using Answered = std::function<void(const net::CallEnd& end, const std::vector<std::string>& messages)>;
   void Ask(NodeId node, ApiCall call, Answered done);
 
@@ -84,18 +86,18 @@ class ApiClients {
  private:
   class Login;
   class Answer;
-  class TokenWatch;
+  class TokenInvalidator;
   class HintReader;
   struct Channel {
     std::unique_ptr<rpc::ClientConnection> connection;
-    std::unique_ptr<rpc::ClientConnection> ending;  // whose calls are being told
-    std::string token;                              // as a header; empty: not logged in
-    bool logs_in = false;
-    std::vector<std::function<void(bool is_in)>> waiting;
+    std::unique_ptr<rpc::ClientConnection> ending;  // a closed connection whose calls are still being notified
+    std::string token;                              // the header value; empty if not logged in
+    bool is_logging_in = false;
+    std::vector<std::function<void(bool is_logged_in)>> waiting;  // calls that wait for the login
   };
 
   using Messages = std::shared_ptr<const std::vector<std::string>>;
-  // Sends what begins at `next`, and then ends the request.
+  // Sends the messages from index `next` on, each after `pause`, and then ends the request.
   void SendSlowly(std::shared_ptr<net::ClientCall> call, Messages messages, std::size_t next, Duration pause);
   void Begin(NodeId node, const ApiCall& call, std::shared_ptr<net::AnswerHandler> answer, const Begun& begun);
   void Connect(NodeId node);
@@ -108,10 +110,11 @@ class ApiClients {
   net::Http2Options http2_;
   std::function<Duration()> pause_;  // empty unless the clients are throttled
   const char* const user_;
-  const Cluster* raft_ports_of_ = nullptr;  // null: it calls client ports
+  const Cluster* raft_ports_of_ = nullptr;  // null if these clients call the client ports
   std::map<NodeId, Channel> channels_;
   std::uint64_t login_count_ = 0;
-  std::shared_ptr<char> life_ = std::make_shared<char>('\0');  // for those who may be called later
+  // Callbacks hold weak references to this, to detect that the clients have been destroyed.
+  std::shared_ptr<char> alive_ = std::make_shared<char>('\0');
 };
 
 }  // namespace metasrv::sim

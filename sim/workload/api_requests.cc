@@ -54,7 +54,8 @@ pb::ForwardError ErrorOf(const net::CallEnd& end) {
 
 ApiCall GetManyCall(std::uint64_t operation, const ReadPlan& plan) {
   ApiCall call{.operation = operation, .method = "KvGetMany"};
-  // The client writes nothing meanwhile, so that all keys together take no longer than one pause.
+  // The pause is divided among the keys, so that the whole call, during which the client writes nothing, takes at most
+  // `pause_max_ms`.
   call.pause = Duration::Millis(static_cast<std::int64_t>(plan.pause_max_ms / plan.keys.size()));
   for (const std::string& key : plan.keys) {
     meta::KvGetManyRequest request;
@@ -180,7 +181,7 @@ ApiCall ToGetCall(const std::string& key) {
   return {.method = "KvReadV1", .messages = {RaftRequest(ReadRequestJson(json::ReadRequest(json::GetKv{key})))}};
 }
 
-ReadSeen ToSeen(const ReadPlan& plan, const ApiLedger::View& view, const std::vector<std::string>& messages) {
+ReadSeen ToReadSeen(const ReadPlan& plan, const ApiLedger::View& view, const std::vector<std::string>& messages) {
   ReadSeen seen;
   seen.applied_end = view.applied_end;
   seen.now = view.now;

@@ -17,12 +17,12 @@ constexpr io::DrawKind kPause("api_watch.pause");
 constexpr io::DrawKind kPlan("api_watch.plan");
 constexpr io::DrawKind kPace("watch.pace");
 constexpr Duration kSlowPauseMax = Duration::Millis(400);
-// A slow client's window holds about one change, and the longest value takes so many windows.
+// A slow client's window holds about one change. The longest value needs this many windows.
 constexpr std::uint64_t kSlowWindowsPerValue = 80;
-// Longer than a round trip and a job that makes the next messages.
+// This is longer than a round trip plus the job that produces the next messages.
 constexpr Duration kCatchUpGapMax = Duration::Millis(100);
 
-// Keys to watch: all, those of a prefix, between two keys, or one alone.
+// Draws a range to watch: all keys, a prefix, the keys between two others, or a single key.
 node::KeyRange DrawWatchRange(Prng& prng, std::uint64_t keys) {
   const auto key = [&] { return "k/" + std::to_string(prng.Below(keys)); };
   switch (prng.Below(6)) {
@@ -43,7 +43,7 @@ node::KeyRange DrawWatchRange(Prng& prng, std::uint64_t keys) {
 
 }  // namespace
 
-// One watch, from being asked for to its end.
+// One watch, from its request to its end.
 class ApiWatchers::Watch final : public net::AnswerHandler {
  public:
   Watch(ApiWatchers& owner, std::size_t client, NodeId node, std::uint64_t operation, const meta::WatchRequest& request)
@@ -60,76 +60,77 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
     plan_.flush = request.initial_flush();
   }
 
-  // The client has gone, or hears nothing more.
+  // Cancels the call, and ignores everything that still arrives.
   void Drop() {
     dropped_ = true;
     if (const auto call = std::exchange(call_, nullptr)) call->Cancel();
   }
   void SetCall(std::shared_ptr<net::ClientCall> call) {
     call_ = std::move(call);
-    if (dropped_) ++owner_.forgotten_;
+    if (dropped_) ++owner_.orphan_count_;
   }
-  void BeginRest() {
-    if (owner_.cluster_.Running(node_)) rest_end_ = owner_.cluster_.ReadableEnd(node_);
+  void BeginQuietPeriod() {
+    if (owner_.cluster_.Running(node_)) quiet_applied_end_ = owner_.cluster_.ReadableEnd(node_);
   }
-  void JudgeDrained() {
-    if (!judge_ || !Trusted() || !owner_.cluster_.Running(node_)) return;
+  void CheckDrained() {
+    if (!change_checker_ || !IsTrusted() || !owner_.cluster_.Running(node_)) return;
     owner_.probes_.Hit(Probe::k_watch_drained);
-    judge_->OnDrained(rest_end_);
+    change_checker_->OnDrained(quiet_applied_end_);
   }
 
  private:
-  // Whoever has the head misses nothing from now on (grpc-api.md §1.3).
+  // Once the response headers have arrived, the client must receive every later change (grpc-api.md §1.3).
   void OnHead() override {
     if (owner_.ordinary_ != nullptr) owner_.ordinary_->OnWaited(plan_.who, requested_at_, owner_.world_.now());
     if (dropped_ || owner_.cluster_.histories().Epoch(node_) != epoch_) return;
     const auto began = owner_.cluster_.api_ledger().watches.find(operation_);
     if (began == owner_.cluster_.api_ledger().watches.end()) {
-      // The node could not begin the watch, and ends it behind these headers.
+      // The node could not begin the watch, and will end it right after these headers.
       is_declined_ = true;
       if (plan_.flush) owner_.verdict_.Broken(kWatchFlush, plan_.who + " gets headers, and no initial flush");
       return;
     }
     plan_.start = began->second;
-    if (owner_.judges_.history().IsImported(plan_.start)) return;
-    judge_.emplace(plan_, owner_.judges_.history(), owner_.verdict_);
+    if (owner_.checkers_.history().IsImported(plan_.start)) return;
+    change_checker_.emplace(plan_, owner_.checkers_.history(), owner_.verdict_);
   }
   void OnMessage(std::string_view message) override {
     meta::WatchResponse response;
     CHECK(response.ParseFromArray(message.data(), static_cast<int>(message.size())));
     CHECK(!is_declined_);
-    if (dropped_ || !judge_ || !Trusted()) return;
-    judge_->OnMessage(response, owner_.judges_.history().end());
+    if (dropped_ || !change_checker_ || !IsTrusted()) return;
+    change_checker_->OnMessage(response, owner_.checkers_.history().end());
     if (!response.has_event() || response.is_initialization()) return;
     owner_.probes_.Hit(Probe::k_watch_event);
     if (owner_.ordinary_ != nullptr)
-      owner_.ordinary_->OnWatchEvent(plan_.who, judge_->last_entry(), owner_.world_.now());
+      owner_.ordinary_->OnWatchEvent(plan_.who, change_checker_->last_entry(), owner_.world_.now());
   }
   void OnEnd(const net::CallEnd& end) override {
     if (dropped_) return;
-    if (owner_.forgotten_ == 0 && end.status.text.contains("streams_per_connection_max")) {
+    if (owner_.orphan_count_ == 0 && end.status.text.contains("streams_per_connection_max")) {
       owner_.verdict_.Broken(kPortsKeepBudgets, plan_.who + " is refused: " + end.status.text);
     }
-    if (judge_ && !end.is_from_server) owner_.probes_.Hit(Probe::k_watch_cut_off);
+    if (change_checker_ && !end.is_from_server) owner_.probes_.Hit(Probe::k_watch_cut_off);
     owner_.clients_[client_].watch.reset();
-    owner_.Pause(client_);
+    owner_.ScheduleOpen(client_);
   }
-  // A state that somebody has damaged behind its node's back proves nothing.
-  [[nodiscard]] bool Trusted() const {
+  // Returns false if the node has left the main history, or a fault has corrupted its state. Its events cannot be
+  // checked then.
+  [[nodiscard]] bool IsTrusted() const {
     return owner_.cluster_.histories().Epoch(node_) == epoch_ &&
-           !owner_.judges_.WasRotten(owner_.cluster_.NodeOf(node_), plan_.start) && !owner_.verdict_.failed();
+           !owner_.checkers_.WasRotten(owner_.cluster_.NodeOf(node_), plan_.start) && !owner_.verdict_.failed();
   }
 
   ApiWatchers& owner_;
   const std::size_t client_;
   const NodeId node_;
-  const std::size_t epoch_;  // in which the node belongs to the main history
+  const std::size_t epoch_;  // Histories::Epoch of the node when the watch was requested
   const std::uint64_t operation_;
   const Instant requested_at_ = owner_.world_.now();
   WatchPlan plan_;
   std::shared_ptr<net::ClientCall> call_;
-  std::optional<WatchJudge> judge_;  // once it has begun
-  LogIndex rest_end_;                // of what its node had applied when the rest began
+  std::optional<WatchJudge> change_checker_;  // set once the watch has begun
+  LogIndex quiet_applied_end_;                // how far the node had applied when the quiet period began
   bool dropped_ = false;
   bool is_declined_ = false;
 };
@@ -139,7 +140,7 @@ ApiWatchers::ApiWatchers(io::World& world, const RunOptions& options, Cluster& c
     : world_(world),
       options_(options),
       cluster_(cluster),
-      judges_(checkers),
+      checkers_(checkers),
       verdict_(verdict),
       probes_(probes),
       ordinary_(ordinary),
@@ -156,7 +157,7 @@ ApiWatchers::~ApiWatchers() {
 }
 
 void ApiWatchers::Start() {
-  for (std::size_t client = 0; client < clients_.size(); ++client) Pause(client);
+  for (std::size_t client = 0; client < clients_.size(); ++client) ScheduleOpen(client);
 }
 
 Duration ApiWatchers::DrawSlowPause() {
@@ -170,7 +171,7 @@ Duration ApiWatchers::DrawSlowPause() {
 
 bool ApiWatchers::IsCatchingUp() const { return world_.now() < slow_until_ + kCatchUpGapMax; }
 
-void ApiWatchers::Pause(std::size_t client) {
+void ApiWatchers::ScheduleOpen(std::size_t client) {
   const auto millis =
       world_.draws().BetweenAt(kPause, client, clients_[client].turns, 1, options_.watch_pause_max_ms + 1);
   world_.After(Duration::Millis(static_cast<std::int64_t>(millis)), [this, client] { Open(client); });
@@ -183,7 +184,7 @@ void ApiWatchers::Open(std::size_t index) {
   const std::uint64_t turn = ++client.turns;
   const bool is_alike = options_.same_watches != 0;
   const NodeId node = cluster_.ids()[is_alike ? 0 : prng.Below(cluster_.ids().size())];
-  if (!cluster_.histories().InMain(node)) return Pause(index);
+  if (!cluster_.histories().InMain(node)) return ScheduleOpen(index);
   node::KeyRange range = DrawWatchRange(prng, options_.keys);
   if (is_alike) range = {"k/", prng.Chance(300'000) ? "k/" + std::to_string(options_.keys / 2) : "k0"};
   meta::WatchRequest request;
@@ -192,29 +193,29 @@ void ApiWatchers::Open(std::size_t index) {
   request.set_filter_type(static_cast<meta::WatchRequest::FilterType>(prng.Below(3)));
   request.set_initial_flush(is_alike || prng.Chance(500'000));
   const bool is_slow = prng.Chance(static_cast<std::uint32_t>(options_.watch_slow_ppm));
-  const std::uint64_t life = options_.watch_life_max_ms == 0 ? 0 : prng.Between(1, options_.watch_life_max_ms);
+  const std::uint64_t lifetime_ms = options_.watch_life_max_ms == 0 ? 0 : prng.Between(1, options_.watch_life_max_ms);
   const std::uint64_t operation = cluster_.api_ledger().NewOperation();
   client.watch = std::make_shared<Watch>(*this, index, node, operation, request);
   ApiClients& connections = is_slow ? slow_api_ : api_;
   connections.Open(node, {.operation = operation, .method = "Watch", .messages = {request.SerializeAsString()}},
                    client.watch,
                    [watch = client.watch](std::shared_ptr<net::ClientCall> call) { watch->SetCall(std::move(call)); });
-  if (life == 0) return;
+  if (lifetime_ms == 0) return;
   // A slow client may pause before it sends the request.
   const Duration opening = is_slow ? kSlowPauseMax : Duration();
-  world_.After(opening + Duration::Millis(static_cast<std::int64_t>(life)),
-               [this, index, turn] { GiveUp(index, turn); });
+  world_.After(opening + Duration::Millis(static_cast<std::int64_t>(lifetime_ms)),
+               [this, index, turn] { CancelWatch(index, turn); });
 }
 
-void ApiWatchers::GiveUp(std::size_t index, std::uint64_t turn) {
+void ApiWatchers::CancelWatch(std::size_t index, std::uint64_t turn) {
   Client& client = clients_[index];
   if (stopped_ || client.turns != turn || !client.watch) return;
   probes_.Hit(Probe::k_watch_cancelled);
   std::exchange(client.watch, nullptr)->Drop();
-  Pause(index);
+  ScheduleOpen(index);
 }
 
-void ApiWatchers::OpenAnew() {
+void ApiWatchers::ReopenHalf() {
   if (stopped_) return;
   for (std::size_t index = 1; index < clients_.size(); index += 2) {
     if (const auto watch = std::exchange(clients_[index].watch, nullptr)) watch->Drop();
@@ -222,21 +223,21 @@ void ApiWatchers::OpenAnew() {
   }
 }
 
-void ApiWatchers::BeginRest() {
+void ApiWatchers::BeginQuietPeriod() {
   for (const Client& client : clients_) {
-    if (client.watch) client.watch->BeginRest();
+    if (client.watch) client.watch->BeginQuietPeriod();
   }
 }
 
-void ApiWatchers::JudgeAtRest() {
+void ApiWatchers::CheckAllDelivered() {
   for (const Client& client : clients_) {
-    if (client.watch && !verdict_.failed()) client.watch->JudgeDrained();
+    if (client.watch && !verdict_.failed()) client.watch->CheckDrained();
   }
   for (const NodeId id : cluster_.ids()) {
     if (clients_.empty() || !cluster_.Running(id)) continue;
-    // One more may be an odd call.
+    // One extra watch is allowed, because the fault `odd_call` may have opened it.
     const std::uint64_t open = cluster_.Find(id)->status().watches.open;
-    if (open <= clients_.size() + forgotten_ + 1) continue;
+    if (open <= clients_.size() + orphan_count_ + 1) continue;
     verdict_.Broken(kPortsKeepBudgets, Name(id) + " keeps " + std::to_string(open) + " watches for fewer clients");
   }
 }

@@ -15,8 +15,8 @@
 
 namespace metasrv::sim {
 
-// The clients that watch over connections: what arrives went through production's streams, limits and back-pressure. A
-// judge follows every message.
+// The simulated clients that open watches. Their events pass through production's streams, limits and back-pressure,
+// and every message is checked against the history.
 class ApiWatchers {
  public:
   // Everything borrowed outlives this. `ordinary` is null unless the run has only ordinary events.
@@ -27,42 +27,44 @@ class ApiWatchers {
   ApiWatchers& operator=(const ApiWatchers&) = delete;
 
   void Start();
-  // Every second client gives its watch up and asks for another one at once. The others keep what has lived through the
-  // faults.
-  void OpenAnew();
-  // No watch is opened or given up from now on.
+  // Every second client cancels its watch and opens a new one at once. The others keep the watches that have survived
+  // the faults.
+  void ReopenHalf();
+  // From now on, no watch is opened or cancelled.
   void Stop() { stopped_ = true; }
-  // Slow clients are still reading what has accumulated for them.
+  // Returns whether slow clients are still reading their backlog.
   [[nodiscard]] bool IsCatchingUp() const;
-  // Nobody writes any more.
-  void BeginRest();
-  // Nothing is on its way of what was there when the rest began: whoever still watches has been told all of that.
-  void JudgeAtRest();
+  // Records how far each watched node has applied. Call it once all writes have stopped.
+  void BeginQuietPeriod();
+  // Checks that every open watch has received all changes up to BeginQuietPeriod, and that no node keeps abandoned
+  // watches. Requires: none of those changes is still in flight.
+  void CheckAllDelivered();
 
  private:
   class Watch;
   struct Client {
-    std::uint64_t turns = 0;
+    std::uint64_t turns = 0;  // how many times the client has tried to open a watch
     std::shared_ptr<Watch> watch;
   };
 
-  void Pause(std::size_t client);
+  void ScheduleOpen(std::size_t client);
   void Open(std::size_t client);
-  void GiveUp(std::size_t client, std::uint64_t turn);
+  void CancelWatch(std::size_t client, std::uint64_t turn);
   [[nodiscard]] Duration DrawSlowPause();
 
   io::World& world_;
   const RunOptions& options_;
   Cluster& cluster_;
-  Judges& judges_;
+  Judges& checkers_;
   Verdict& verdict_;
   Probes& probes_;
   OrdinaryCheck* const ordinary_;
   std::vector<Client> clients_;
-  std::uint64_t forgotten_ = 0;  // watches that were given up during the login: they begin, and are never cancelled
+  // Counts the watches that were abandoned during the login. They still begin, and are never cancelled.
+  std::uint64_t orphan_count_ = 0;
   bool stopped_ = false;
   Instant slow_until_;  // when the slow clients send their last window update
-  // The clients come last, because no callback runs once they are gone.
+  // These are declared last and so destroyed first, after which no callback can reach the other members.
   ApiClients api_;
   ApiClients slow_api_;
 };

@@ -22,7 +22,8 @@ constexpr Property kChunksHaveTheirSize = {
 
 constexpr io::DrawKind kBackupPlan("backup.plan");
 constexpr std::uint64_t kDefaultChunkLines = 32;
-// The tools get one in so many backups with such a line, which costs several times as much as the rest of a run.
+// Only one in kLargeSampleRate backups with a line this large goes through the tools, because that costs several times
+// as much as the rest of a run.
 constexpr std::size_t kLargeLineBytes = std::size_t{1} << 20U;
 constexpr std::uint64_t kLargeSampleRate = 8;
 
@@ -48,7 +49,7 @@ void BackupClient::Take(NodeId node, Done done) {
   const std::uint64_t chunk_lines = request.chunk_size() != 0 ? request.chunk_size() : kDefaultChunkLines;
   ApiCall call{
       .operation = operation, .method = is_v1 ? "ExportV1" : "Export", .messages = {request.SerializeAsString()}};
-  MakeImpatient(call, options_, prng);
+  MaybeCancelEarly(call, options_, prng);
   api_.Ask(node, std::move(call),
            [this, operation, chunk_lines, prng, done = std::move(done)](const auto& end, const auto& chunks) {
              const auto began = cluster_.api_ledger().exports.extract(operation);
@@ -77,8 +78,12 @@ std::vector<std::string> BackupClient::Check(const std::vector<std::string>& chu
   if (!verdict_.failed()) JudgeBackup(lines, history, verdict_);
   if (verdict_.failed()) return lines;
   const bool replays = options_.named_ppm == 0 && prng.Below(2) == 0;
-  if (!replays) CheckCorruptionIsDetected(lines, prng, verdict_);
-  replays ? CheckChangedLines(lines, prng, verdict_) : CheckVerifyReport(lines, prng, verdict_);
+  if (replays) {
+    CheckChangedLines(lines, prng, verdict_);
+  } else {
+    CheckCorruptionIsDetected(lines, prng, verdict_);
+    CheckVerifyReport(lines, prng, verdict_);
+  }
   const bool is_large = std::ranges::any_of(lines, [](const auto& line) { return line.size() > kLargeLineBytes; });
   if (verdict_.failed() || (is_large && prng.Below(kLargeSampleRate) != 0)) return lines;
   const io::SimClock clock(world_);

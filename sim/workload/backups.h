@@ -11,22 +11,24 @@
 
 namespace metasrv::sim {
 
-// An operator's tool that takes backups through `Export` and `ExportV1`. Every backup that arrives whole is checked.
+// An operator's tool that takes backups through `Export` and `ExportV1`. It checks every backup that arrives
+// completely.
 class BackupClient {
  public:
-  // A frequent client only compares the lines with the node's log and the history, because the tools are slow.
+  // kLines only compares the lines with the node's log and the history. Frequent callers use it, because running the
+  // import and restore tools is slow.
   enum class Checks : std::uint8_t { kLines, kLinesAndTools };
 
   // Everything borrowed outlives this.
   BackupClient(io::World& world, const RunOptions& options, Cluster& cluster, Verdict& verdict, Probes& probes,
                Checks checks = Checks::kLinesAndTools);
 
-  // `lines` are none when the call has failed, or the node's state is known to be corrupt.
+  // `lines` is nullopt if the call has failed, or the node's state is known to be corrupt.
   using Done = std::function<void(std::optional<std::vector<std::string>> lines)>;
   void Take(NodeId node, Done done);
 
  private:
-  // Returns the lines.
+  // Checks the chunks of one export, and returns their lines.
   std::vector<std::string> Check(const std::vector<std::string>& chunks, std::uint64_t chunk_lines,
                                  const ApiLedger::Export& began, Prng prng);
 
@@ -36,7 +38,7 @@ class BackupClient {
   Verdict& verdict_;
   Probes& probes_;
   const Checks checks_;
-  ApiClients api_;  // last: no callback runs once this is gone
+  ApiClients api_;  // destroyed first, so that no callback reaches the other members
 };
 
 }  // namespace metasrv::sim

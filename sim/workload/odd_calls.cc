@@ -12,8 +12,8 @@ namespace {
 using net::Code;
 using Caller = OddCall::Caller;
 
-// Larger requests take too many events in small pieces.
-constexpr std::uint64_t kOddCallPiecesMax = 500;
+// Requests that would arrive in more fragments than this are left out, because they take too many events.
+constexpr std::uint64_t kOddCallFragmentsMax = 500;
 
 ApiCall CallOf(const char* method, const google::protobuf::Message& request) {
   return {.method = method, .messages = {request.SerializeAsString()}};
@@ -24,14 +24,15 @@ ApiCall WithHeader(ApiCall call, const char* name, const std::string& value) {
   return call;
 }
 
-// Its only condition never holds, so it writes nothing.
+// Returns a transaction that has one condition and no operation, so it writes nothing.
 meta::TxnRequest IdleTransaction() {
   meta::TxnRequest txn;
   txn.add_condition()->set_key("odd");
   return txn;
 }
 
-// `fill(txn, count)` makes a transaction with `count` of what `limit` counts.
+// Adds one call at `limit` and one just above it. `fill(txn, count)` gives the transaction `count` of the limited
+// items.
 void AddAroundLimit(std::uint64_t limit, const char* key, const auto& fill, std::vector<OddCall>& calls) {
   for (const std::uint64_t count : {limit, limit + 1}) {
     meta::TxnRequest txn = IdleTransaction();
@@ -43,7 +44,7 @@ void AddAroundLimit(std::uint64_t limit, const char* key, const auto& fill, std:
 
 void AddLimits(const server::RequestLimits& limits, std::vector<OddCall>& calls) {
   const auto add = [&](std::uint64_t limit, const char* key, auto fill) { AddAroundLimit(limit, key, fill, calls); };
-  // The status quotes the key, and must encode it.
+  // The status text quotes the key, so it must percent-encode the special characters.
   add(limits.key_bytes_max, "the key 'é%41\n", [](meta::TxnRequest& txn, std::uint64_t count) {
     txn.add_if_then()->mutable_put()->set_key(std::string("é%41\n").append(count - 6, 'k'));
   });
@@ -89,7 +90,8 @@ void AddLogins(const RunOptions& options, std::vector<OddCall>& calls) {
   calls.push_back({handshake(LoginRequest(kWriter, kPassword, 1'002'676))});
   calls.push_back({handshake(LoginRequest(kWriter, kPassword, 1'002'675)), Code::kInvalidArgument, "(1.2.675)"});
   calls.push_back({{.method = "Handshake"}, Code::kInternal, "next is None"});
-  const std::string forged = net::EncodeBase64("4813494d137e1631v1" + std::string(32, '0'));  // of the writer's account
+  // Names the writer's account.
+  const std::string forged = net::EncodeBase64("4813494d137e1631v1" + std::string(32, '0'));
   calls.push_back({{.method = "MemberList", .messages = {""}, .credential = forged}, Code::kUnauthenticated});
   calls.push_back({{.method = "GetClientInfo", .messages = {""}, .credential = ""},
                    options.logins != 0 ? Code::kUnauthenticated : Code::kOk});
@@ -98,7 +100,7 @@ void AddLogins(const RunOptions& options, std::vector<OddCall>& calls) {
   calls.push_back({CallOf("MemberList", meta::Empty()), Code::kOk, "", Caller::kReader});
 }
 
-// Keys on both sides of each boundary of UTF-8, in a condition, and JSON that is no request.
+// Adds keys on both sides of each boundary of valid UTF-8, and JSON texts that are no valid requests.
 void AddTexts(std::vector<OddCall>& calls) {
   const auto add_key = [&](const std::string& key, Code code) {
     const std::string field = "\x0a" + std::string(1, static_cast<char>(key.size())) + key;
@@ -133,7 +135,7 @@ void AddReflection(std::vector<OddCall>& calls) {
   add([](Request& /*request*/) {}, "asks for nothing");
 }
 
-// Writes of three kinds under one request id. Each must get an answer of its own kind, or be refused.
+// Adds writes of three kinds that share one request id. Each must get a reply of its own kind, or be refused.
 void AddSharedRequestId(const char* header, std::vector<OddCall>& calls) {
   const auto add = [&](const ApiCall& call, const std::string& answer) {
     calls.push_back(
@@ -156,7 +158,7 @@ void AddMalformed(std::vector<OddCall>& calls) {
   }
 }
 
-// An unknown comparison is one for equality, and an operation without a variant is a read.
+// The node must treat an unknown comparison as equality, and an operation without a variant as a read.
 OddCall WithUnknownValues() {
   meta::KvTransactionRequest request;
   meta::ConditionalOperation& branch = *request.add_branches();
@@ -168,7 +170,7 @@ OddCall WithUnknownValues() {
   return {CallOf("KvTransaction", request), Code::kOk, "", Caller::kWriter, std::string("\x08\0\x12", 3)};
 }
 
-// None of them changes anything.
+// Adds calls to the raft port, none of which changes the cluster.
 void AddRaftPortCalls(const RunOptions& options, std::vector<OddCall>& calls) {
   const auto add = [&](const std::string& body, const char* answer, const char* audited) {
     calls.push_back({.call = JsonCall("Forward", R"({"forward_to_leader":1,"body":)" + body + "}"),
@@ -244,9 +246,9 @@ std::vector<OddCall> MakeOddCalls(const RunOptions& options) {
   AddSharedRequestId(request_id, calls);
   AddReflection(calls);
   if (options.peer_streams != 0) AddRaftPortCalls(options, calls);
-  const std::uint64_t piece = std::min(options.api_piece_bytes, options.api_buffer_bytes);
+  const std::uint64_t fragment_bytes = std::min(options.api_piece_bytes, options.api_buffer_bytes);
   std::erase_if(calls, [&](const OddCall& odd) {
-    return !odd.call.messages.empty() && odd.call.messages.front().size() > kOddCallPiecesMax * piece;
+    return !odd.call.messages.empty() && odd.call.messages.front().size() > kOddCallFragmentsMax * fragment_bytes;
   });
   return calls;
 }

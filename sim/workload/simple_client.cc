@@ -12,7 +12,7 @@ namespace {
 
 constexpr int kSimpleClientTries = 3;
 
-// Cancels its watch as soon as that has begun.
+// Cancels its watch as soon as the watch has begun.
 struct BriefWatch final : net::AnswerHandler {
   void OnHead() override { call.lock()->Cancel(); }
   void OnMessage(std::string_view /*message*/) override {}

@@ -169,7 +169,7 @@ void Workload::FinishRead(Branch& branch, Oracle::Token token, const ReadPlan& p
     if (list.limit > 0 && list.items.size() == list.limit) probes_.Hit(Probe::k_list_cut_short);
   }
   histories_.End(token, branch).OnReadDone(token, seen);
-  if (world_.trace().detailed()) world_.trace().Describe(AnswerStory(seen));
+  if (world_.trace().detailed()) world_.trace().Describe(DescribeResponse(seen));
 }
 
 void Workload::CountWrite(const node::Outcome& result) {

@@ -1,4 +1,4 @@
-// How the workload asks over connections, as programs do.
+// The part of Workload that sends its operations as gRPC calls, and reports their outcomes to the oracle.
 
 #include <algorithm>
 #include <utility>
@@ -14,7 +14,7 @@ namespace metasrv::sim {
 
 namespace {
 
-constexpr io::DrawKind kImpatience("client.impatience");
+constexpr io::DrawKind kEarlyCancel("client.impatience");
 constexpr io::DrawKind kAsTool("client.as_tool");
 
 bool HasEmptyResponse(const pb::AppliedState& reply) {
@@ -30,8 +30,8 @@ ApiRoute Workload::RouteTo(NodeId node, Oracle::Token token, bool may_use_raft_p
                        world_.draws().ChanceAt(kAsTool, 0, token, static_cast<std::uint32_t>(options_.api_tool_ppm));
   probes_.Hit(Probe::k_api_tool_call, as_tool ? 1 : 0);
   return {as_tool ? *tools_ : api_, node, [this](ApiCall& call) {
-            Prng prng(world_.draws().RawAt(kImpatience, 0, call.operation));
-            if (!stopped_) MakeImpatient(call, options_, prng);
+            Prng prng(world_.draws().RawAt(kEarlyCancel, 0, call.operation));
+            if (!stopped_) MaybeCancelEarly(call, options_, prng);
           }};
 }
 
@@ -57,7 +57,7 @@ void Workload::Call(const ApiRoute& route, ApiCall call, ApiClients::Answered do
 
 void Workload::SendWrite(const ApiRoute& route, const pb::Command& command, Oracle::Token token, Ended done) {
   const NodeId node = route.node;
-  if (world_.trace().detailed()) world_.Remark(io::MarkKind::kAsked, node, {}, token, QuestionStory(command));
+  if (world_.trace().detailed()) world_.Remark(io::MarkKind::kAsked, node, {}, token, DescribeRequest(command));
   histories_.OnSent(token, command);
   const bool as_tool = route.clients.calls_raft_ports();
   Call(route, as_tool ? ToToolCall(token, command) : ToCall(token, command),
@@ -77,7 +77,7 @@ void Workload::EndApiWrite(Branch& branch, Oracle::Token token, const pb::Comman
   if (HasEmptyResponse(end.result.reply.applied()))
     verdict_.Broken(kErrorsAreDocumented, "a reply lacks its responses");
   oracle.OnWriteDone(token, end.result, trusted && !end.json);
-  if (world_.trace().detailed()) world_.trace().Describe(AnswerStory(end.result));
+  if (world_.trace().detailed()) world_.trace().Describe(DescribeResponse(end.result));
   if (trusted && end.json) {
     oracle.OnReplyText(token, *end.json, [&](const pb::AppliedState& reply) {
       if (reply.kv().has_prev() && reply.kv().result().seq() == reply.kv().prev().seq())
@@ -90,7 +90,7 @@ void Workload::EndApiWrite(Branch& branch, Oracle::Token token, const pb::Comman
 }
 
 void Workload::SendRead(const ApiRoute& route, const ReadPlan& plan, Oracle::Token token, Ended done) {
-  if (world_.trace().detailed()) world_.Remark(io::MarkKind::kAsked, route.node, {}, token, QuestionStory(plan));
+  if (world_.trace().detailed()) world_.Remark(io::MarkKind::kAsked, route.node, {}, token, DescribeRequest(plan));
   ApiCall call = ToCall(token, plan);
   if (route.clients.calls_raft_ports()) call = ToToolCall(std::move(call));
   const bool is_text = call.method == "Forward";
@@ -108,7 +108,7 @@ bool Workload::FinishApiRead(Oracle::Token token, const ReadPlan& plan, bool is_
   const auto served = cluster_.api_ledger().reads.extract(token);
   if (served.empty() || !served.mapped().is_trusted) return false;
   Branch& branch = *served.mapped().branch;
-  ReadSeen seen = ToSeen(plan, served.mapped(), is_text ? std::vector<std::string>() : messages);
+  ReadSeen seen = ToReadSeen(plan, served.mapped(), is_text ? std::vector<std::string>() : messages);
   if (is_text) {
     meta::RaftReply reply;
     CHECK(messages.size() == 1 && reply.ParseFromString(messages.front()));

@@ -26,8 +26,8 @@ constexpr Duration kQuietCheck = Duration::Seconds(1);
 constexpr std::uint64_t kEventsMax = 1'500'000;
 constexpr std::size_t kMarksMax = std::size_t{1} << 20U;
 
-io::World* world_under_way = nullptr;
-const NodeStates* states_under_way = nullptr;  // valid while there is such a world
+io::World* current_world = nullptr;
+const NodeStates* current_states = nullptr;  // valid while `current_world` is not null
 
 Duration Millis(std::uint64_t count) { return Duration::Millis(static_cast<std::int64_t>(count)); }
 
@@ -39,13 +39,15 @@ constexpr io::DrawKind kLateUpload("restore.late_upload");
 constexpr io::DrawKind kLostTerm("restore.lost_term");
 constexpr std::uint32_t kLostTermPpm = 600'000;
 constexpr io::DrawKind kBackupFrom("restore.from");
-constexpr Duration kCopyTime = Duration::Seconds(2);  // longer than a bootstrap
+// How long a copy of the archive stays incomplete. This is longer than a bootstrap takes.
+constexpr Duration kCopyTime = Duration::Seconds(2);
 constexpr io::DrawKind kDisasterPause("disaster.pause");
-// A node may have to start, and a leader to be elected, before two histories meet.
+// The time allowed for noticing diverged histories. A node may have to start, and a leader be elected, before they
+// meet.
 constexpr Duration kDivergenceNoticed = Duration::Seconds(8);
 constexpr Duration kOrdinaryReportInterval = Duration::Millis(50);
 
-// What the machines start with, if not with empty disks.
+// Returns the initial disks of the machines, or nullopt if they start empty.
 std::optional<Restored> FirstDisks(const RunOptions& options, const Backup* backup) {
   if (backup != nullptr) return Restore(backup->lines, NodeId(options.first_id), options.nodes);
   return options.shared_terms != 0 ? std::optional(DisksWithSharedTerms(options)) : std::nullopt;
@@ -59,78 +61,78 @@ Experiment::Experiment(const RunOptions& options, const RunExtras& extras, const
       world_(options.seed),
       histories_(
           world_, [](const pb::Command& command) { return TokenOf(command); }, verdict_, probes_),
-      judges_(histories_.main().checkers),
+      checkers_(histories_.main().checkers),
       oracle_(histories_.main().oracle),
       restored_(FirstDisks(options_, backup)),
       ordinary_check_(options.ordinary_events != 0 ? std::make_unique<OrdinaryCheck>(verdict_) : nullptr),
-      cluster_(Prepared(), options_, histories_, verdict_, probes_, restored_ ? &*restored_ : nullptr),
+      cluster_(ConfiguredWorld(), options_, histories_, verdict_, probes_, restored_ ? &*restored_ : nullptr),
       roster_(world_, cluster_, verdict_, probes_),
       operator_(world_, options_, cluster_, roster_, probes_),
       workload_(world_, options_, cluster_, verdict_, probes_, ordinary_check_.get()),
-      api_watchers_(world_, options_, cluster_, judges_, verdict_, probes_, ordinary_check_.get()),
+      api_watchers_(world_, options_, cluster_, checkers_, verdict_, probes_, ordinary_check_.get()),
       query_nodes_(MakeQueryNodes({world_, options_, cluster_, probes_, ordinary_check_.get()}, workload_)),
       backups_(world_, options_, cluster_, verdict_, probes_),
       nemesis_(world_, options_, cluster_, operator_, workload_, verdict_, probes_),
       liveness_(world_, options_, cluster_, operator_, workload_, verdict_, probes_) {
-  cluster_.network().SetDescriber(PacketStory);
+  cluster_.network().SetDescriber(DescribePacket);
   oracle_.SetEndListener([this](Oracle::Token token, const char* outcome) {
     if (world_.trace().detailed()) world_.Remark(io::MarkKind::kAnswered, {}, {}, token, outcome);
   });
   if (backup != nullptr) oracle_.StartAfter(backup->operations);
-  world_under_way = &world_;
-  states_under_way = &states_;
+  current_world = &world_;
+  current_states = &states_;
 }
 
-Experiment::~Experiment() { world_under_way = nullptr; }
+Experiment::~Experiment() { current_world = nullptr; }
 
-RunResult Experiment::Go(const io::SimBucket::Objects* later_bucket) {
-  Form();
+RunResult Experiment::RunPhases(const io::SimBucket::Objects* later_bucket) {
+  FormCluster();
   BeginFaults();
   if (later_bucket != nullptr) RollBack(*later_bucket);
   EndWorkload();
   Recover();
-  BeQuiet();
+  RunQuietPhase();
   RunDrill();
   CheckArchive();
   CheckFindings();
   CountRestored();
-  CheckRowsAgree(judges_.history().rows(), "at the end", verdict_);
-  CheckRowsHold(judges_.history().rows(), judges_.history().model(), "at the end", verdict_);
+  CheckRowsAgree(checkers_.history().rows(), "at the end", verdict_);
+  CheckRowsHold(checkers_.history().rows(), checkers_.history().model(), "at the end", verdict_);
   return Result();
 }
 
-std::optional<Backup> Experiment::GoUntilBackup() {
-  Form();
+std::optional<Backup> Experiment::RunUntilBackup() {
+  FormCluster();
   BeginFaults();
   RunFor(Millis(options_.restore_after_ms));
   std::optional<std::vector<std::string>> lines;
   const Instant give_up = world_.now() + kBackupRetry * kBackupAttempts;
-  for (int attempt = 0; world_.now() < give_up && !lines && !Over(); ++attempt) {
+  for (int attempt = 0; world_.now() < give_up && !lines && !IsOver(); ++attempt) {
     RunFor(kBackupRetry);
     if (const auto from = DrawExportable(attempt)) lines = TakeBackup(*from);
   }
-  if (!lines || Over()) return std::nullopt;
+  if (!lines || IsOver()) return std::nullopt;
   probes_.Hit(Probe::k_backup_taken);
   Backup backup{*std::move(lines)};
   RunFor(Millis(options_.restore_lag_ms));
-  if (Over()) return std::nullopt;
+  if (IsOver()) return std::nullopt;
   backup.operations = oracle_.begun();
   return backup;
 }
 
-io::SimBucket::Objects Experiment::GoUntilRollback() {
-  Form();
+io::SimBucket::Objects Experiment::RunUntilRollback() {
+  FormCluster();
   BeginFaults();
   RunFor(Millis(options_.restore_after_ms + options_.restore_lag_ms));
   return cluster_.archive().check().corrupter().IntactObjects();
 }
 
-LostCluster Experiment::GoUntilLoss() {
-  LostCluster lost{GoUntilRollback(), {}, world_.now(), oracle_.begun()};
+LostCluster Experiment::RunUntilLoss() {
+  LostCluster lost{RunUntilRollback(), {}, world_.now(), oracle_.begun()};
   const archive::Catalog catalog = archive::ReadCatalog(*cluster_.archive().bucket().Connect()).value();
   const auto ends = archive::FindIntervals(catalog, {});
-  if (Over() || ends.empty() || ends.back()->to.seq == 0) return lost;
-  const auto records = judges_.history().ListAt("", ends.back()->to.index.Next());
+  if (IsOver() || ends.empty() || ends.back()->to.seq == 0) return lost;
+  const auto records = checkers_.history().ListAt("", ends.back()->to.index.Next());
   lost.records.emplace(records.begin(), records.end());
   io::SimBucket::Objects earlier = lost.bucket;
   std::erase_if(earlier, [&](const auto& object) {
@@ -144,8 +146,8 @@ LostCluster Experiment::GoUntilLoss() {
   return lost;
 }
 
-// The lost leader's last upload may arrive while a node prepares the restore, or a copy may still lack its large
-// objects.
+// Loads the archive of the lost cluster, often in two steps. Either the last upload arrives while a node prepares the
+// restore, or a copy of the archive lacks its full backups at first.
 void Experiment::LoadArchiveOf(const LostCluster& lost) {
   const auto load = [this](const io::SimBucket::Objects& objects) {
     cluster_.archive().bucket().Load(objects);
@@ -165,7 +167,7 @@ void Experiment::LoadArchiveOf(const LostCluster& lost) {
 }
 
 // The cluster may have been lost before the first full backup of a history, or during the backup of its first writes.
-// The nodes then wait, and the operator prunes it.
+// The nodes then wait until the operator prunes that incomplete history.
 void Experiment::PruneIncomplete(const LostCluster& lost) {
   io::SimBucket left;
   left.Load(lost.bucket);
@@ -185,14 +187,14 @@ void Experiment::PruneIncomplete(const LostCluster& lost) {
   cluster_.archive().check().OnRollback();
 }
 
-RunResult Experiment::GoAfterLoss(const LostCluster& lost) {
+RunResult Experiment::RunAfterLoss(const LostCluster& lost) {
   oracle_.StartAfter(lost.operations);
   RunFor(lost.end - world_.now());
   LoadArchiveOf(lost);
   world_.After(kCopyTime + Millis(2 * options_.archive_upload_ms), [this, &lost] { PruneIncomplete(lost); });
   if (lost.records) cluster_.ExpectRestore(*lost.records);
   for (const NodeId id : cluster_.ids()) {
-    // With `single` and nothing to restore, a term rightly forbids the bootstrap.
+    // With `single` and nothing to restore, a stored term would correctly block the bootstrap, so no disk gets one.
     const bool may_have_term = options_.lost_term != 0 && (lost.records || options_.bootstrap_if_empty != 0);
     if (may_have_term && world_.draws().Chance(kLostTerm, io::ActorOf(id), kLostTermPpm)) {
       cluster_.LeaveTerm(id, Term(options_.lost_term));
@@ -204,22 +206,22 @@ RunResult Experiment::GoAfterLoss(const LostCluster& lost) {
   RunFor(
       Duration::Micros(static_cast<std::int64_t>(world_.draws().Between(kRestoreCrash, 0, 0, restore_span.micros()))));
   if (lost.records && world_.draws().Between(kRestoreCrash, 0, 0, 2) != 0) cluster_.Crash(cluster_.ids().front());
-  return Go();
+  return RunPhases();
 }
 
-RunResult Experiment::GoThroughDisasters() {
+RunResult Experiment::RunDisasters() {
   cluster_.SetObserver(disaster_check_.emplace(cluster_, verdict_, probes_));
   write_copies_.emplace(cluster_, verdict_, probes_);
   cluster_.SetSupervisor(rescue_.emplace(world_, options_, cluster_, *disaster_check_, *write_copies_, probes_));
   disaster_.emplace(world_, options_, cluster_, *disaster_check_, *write_copies_, probes_);
-  Form();
-  if (Over()) return Result();
+  FormCluster();
+  if (IsOver()) return Result();
   disaster_->Start();
   for (const auto& node : query_nodes_) node->Start();
   nemesis_.Start();
   for (std::uint64_t strike = 0; strike < options_.disaster; ++strike) {
     RunFor(Millis(world_.draws().Between(kDisasterPause, 0, 300, 4000)));
-    if (!Over()) disaster_->Strike([this](Duration span) { RunFor(span); });
+    if (!IsOver()) disaster_->Strike([this](Duration span) { RunFor(span); });
   }
   RunFor(Millis(options_.fault_ms / 2));
   nemesis_.EndAll();
@@ -230,9 +232,10 @@ RunResult Experiment::GoThroughDisasters() {
   disaster_->Stop();
   for (const auto& node : query_nodes_) node->Stop();
   if (options_.archive != 0) AwaitEarlyDeletionFindings();
-  Pursue(OutageIsUrgent(cluster_));
+  RunUntilGoal(OutageIsUrgent(cluster_));
   rescue_->Begin();
-  if (!Pursue({kAdviceLeadsToService, [this] { return rescue_->IsOver() ? "" : "not all nodes serve one cluster"; }}))
+  if (!RunUntilGoal(
+          {kAdviceLeadsToService, [this] { return rescue_->IsOver() ? "" : "not all nodes serve one cluster"; }}))
     return Result();
   if (rescue_->has_restored() && disaster_->HasSparedMajority())
     verdict_.Broken(kQuorumStays, "the operator has restored");
@@ -240,23 +243,23 @@ RunResult Experiment::GoThroughDisasters() {
   return Result();
 }
 
-RunResult Experiment::GoThroughOrdinaryEvents() {
-  Form();
+RunResult Experiment::RunOrdinaryEvents() {
+  FormCluster();
   BeginFaults();
   ReportToOrdinaryCheck();
   Drill drill = MakeDrill();
-  for (std::uint64_t event = 0; event < options_.ordinary_events && !Over(); ++event)
+  for (std::uint64_t event = 0; event < options_.ordinary_events && !IsOver(); ++event)
     drill.RunOrdinaryEvent(*ordinary_check_);
   const auto is_ready = [](const auto& node) { return node->IsReady(); };
   Await([&] { return std::ranges::all_of(query_nodes_, is_ready); }, OrdinaryCheck::kCacheWaitMax * 2);
   EndWorkload();
   Recover();
-  BeQuiet();
+  RunQuietPhase();
   return Result();
 }
 
 void Experiment::ReportToOrdinaryCheck() {
-  ordinary_check_->OnApplied(judges_.visible_end(), world_.now());
+  ordinary_check_->OnApplied(checkers_.visible_end(), world_.now());
   for (const auto& node : query_nodes_) node->Report(*ordinary_check_);
   world_.After(kOrdinaryReportInterval, [this] { ReportToOrdinaryCheck(); });
 }
@@ -269,19 +272,20 @@ RunResult Experiment::Result() {
     if (options_.disaster == 0 && roster_.HasUnclaimedBootstrap()) probes_.Hit(Limit::kUnclaimedBootstrap);
     result.limit = probes_.FindExcuse(*result.failure);
   }
-  world_.Mix(judges_.history().end().value());
-  if (judges_.history().end() > LogIndex(0)) world_.Mix(judges_.history().At(judges_.history().end().Prev()).row_sum);
+  world_.Mix(checkers_.history().end().value());
+  if (checkers_.history().end() > LogIndex(0))
+    world_.Mix(checkers_.history().At(checkers_.history().end().Prev()).row_sum);
   result.digest = world_.digest();
   result.checkpoints = world_.checkpoints();
   result.events = world_.event_count();
   result.simulated = world_.now() - Instant();
   result.recovery = recovery_;
-  result.history_end = judges_.history().end();
+  result.history_end = checkers_.history().end();
   result.operations = oracle_.counts();
   const auto& network = cluster_.network().counts();
   probes_.Hit(Probe::k_unknown_was_applied, result.operations.unknown_applied);
   probes_.Hit(Probe::k_repeat_recognized, result.operations.repeats_applied);
-  probes_.Hit(Probe::k_record_expired, judges_.history().expired_count());
+  probes_.Hit(Probe::k_record_expired, checkers_.history().expired_count());
   probes_.Hit(Probe::k_messages_lost, network.lost);
   probes_.Hit(Probe::k_messages_duplicated, network.duplicated);
   probes_.Hit(Probe::k_ghosts, network.ghosts);
@@ -297,8 +301,8 @@ RunResult Experiment::Result() {
 std::optional<NodeId> Experiment::DrawExportable(int attempt) {
   std::vector<NodeId> able;
   for (const NodeId id : cluster_.ids()) {
-    // A backup of undetected corruption would be no basis for a second run.
-    const bool is_sound = cluster_.Running(id) && histories_.InMain(id) && !judges_.Rotten(id);
+    // A backup with undetected corruption would make the restored run meaningless.
+    const bool is_sound = cluster_.Running(id) && histories_.InMain(id) && !checkers_.Rotten(id);
     if (is_sound && !cluster_.Find(id)->status().state_defect) able.push_back(id);
   }
   if (able.empty()) return std::nullopt;
@@ -311,8 +315,8 @@ std::optional<std::vector<std::string>> Experiment::TakeBackup(NodeId from) {
   if (core.commit_end() < core.log().end()) probes_.Hit(Probe::k_backup_with_uncommitted);
   if (options_.restore_offline != 0) {
     std::vector<std::string> lines = ExportLines(*cluster_.Find(from));
-    JudgeBackup(lines, judges_.history(), verdict_);
-    ExpectedBackup(cluster_.Find(from)->Export().value(), judges_.history()).Check(lines, verdict_);
+    JudgeBackup(lines, checkers_.history(), verdict_);
+    ExpectedBackup(cluster_.Find(from)->Export().value(), checkers_.history()).Check(lines, verdict_);
     return lines;
   }
   const std::size_t epoch = histories_.Epoch(from);
@@ -323,16 +327,17 @@ std::optional<std::vector<std::string>> Experiment::TakeBackup(NodeId from) {
 }
 
 void Experiment::CountRestored() {
-  if (!restored_ || Over()) return;
+  if (!restored_ || IsOver()) return;
   if (options_.shared_terms != 0) return probes_.Hit(Probe::k_leaders_shared_term, SharesTerm(*restored_) ? 1 : 0);
-  probes_.Hit(options_.first_id == kOtherIds ? Probe::k_restored_other_ids : Probe::k_restored_same_ids);
+  probes_.Hit(options_.first_id == kFirstNewNodeId ? Probe::k_restored_other_ids : Probe::k_restored_same_ids);
   const LogIndex imported_end = restored_->disks.begin()->second.log.end();
   const LogIndex state_end = restored_->applied ? restored_->applied->index.Next() : LogIndex(0);
-  const std::uint64_t added = 1 + restored_->disks.size();  // the membership, and the members' addresses
+  // One entry for the membership, and one for each member's address.
+  const std::uint64_t added = 1 + restored_->disks.size();
   if (state_end.value() + added < imported_end.value()) probes_.Hit(Probe::k_restored_tail_applied);
 }
 
-io::World& Experiment::Prepared() {
+io::World& Experiment::ConfiguredWorld() {
   world_.draws().Override(extras_.schedule.decisions);
   if (extras_.schedule.only) world_.draws().LeaveNothingToChance();
   world_.draws().Record(extras_.record);
@@ -346,19 +351,19 @@ io::World& Experiment::Prepared() {
 
 template <class Enough>
 void Experiment::RunUntil(Instant end, Enough enough) {
-  if (extras_.picture) states_.Look(world_, cluster_);  // a phase starts and stops nodes outside of events
-  while (!Over() && world_.NextEventTime() <= end) {
+  if (extras_.picture) states_.RecordChanges(world_, cluster_);  // Phases also start and stop nodes between events.
+  while (!IsOver() && world_.NextEventTime() <= end) {
     world_.StepOne();
     histories_.AfterEvent();
-    if (extras_.picture) states_.Look(world_, cluster_);
+    if (extras_.picture) states_.RecordChanges(world_, cluster_);
     if (enough()) return;
     if (world_.event_count() > kEventsMax + world_.split_count()) {
-      verdict_.NotLive(pursued_ != nullptr ? pursued_->property : kBounded,
+      verdict_.NotLive(current_goal_ != nullptr ? current_goal_->property : kBounded,
                        "after " + std::to_string(kEventsMax) + " events, " + missing_);
     }
     if (extras_.until_event != 0 && world_.event_count() >= extras_.until_event) stopped_ = true;
   }
-  if (!Over()) world_.RunUntil(end);
+  if (!IsOver()) world_.RunUntil(end);
 }
 
 void Experiment::RunFor(Duration span) {
@@ -374,24 +379,25 @@ void Experiment::Await(const std::function<bool()>& is_done, Duration timeout) {
   });
 }
 
-bool Experiment::Pursue(const Goal& goal) {
-  const Goal* const outer = std::exchange(pursued_, &goal);
+bool Experiment::RunUntilGoal(const Goal& goal) {
+  const Goal* const outer = std::exchange(current_goal_, &goal);
   ProgressWatch watch;
-  for (Instant look_at; !Over(); RunFor(goal.interval)) {
+  for (Instant look_at; !IsOver(); RunFor(goal.interval)) {
     missing_ = goal.missing();
     if (missing_.empty()) break;
     if (world_.now() < look_at) continue;
     look_at = world_.now() + kQuietCheck;
-    if (watch.Advances(world_.now(), missing_, MixHash(Position(), goal.work ? goal.work() : 0))) continue;
+    if (watch.Advances(world_.now(), missing_, MixHash(ProgressFingerprint(), goal.work ? goal.work() : 0))) continue;
     verdict_.NotLive(goal.property, missing_ + ", and nothing has advanced for " +
                                         std::to_string(ProgressWatch::kStallMax.millis() / 1000) + " s");
   }
-  pursued_ = outer;
-  return !Over();
+  current_goal_ = outer;
+  return !IsOver();
 }
 
-// The others do not count, because the requests for service make them apply entries for as long as one node is stuck.
-std::uint64_t Experiment::Position() {
+// Only the slowest survivor counts. The liveness requests keep the other nodes applying entries even while one node is
+// stuck.
+std::uint64_t Experiment::ProgressFingerprint() {
   const std::vector<NodeId> core = liveness_.Core();
   std::uint64_t applied = UINT64_MAX;
   for (const NodeId id : has_survivors_ ? core : cluster_.ids())
@@ -412,42 +418,42 @@ void Experiment::AwaitWatchFeeds() {
     return api_watchers_.IsCatchingUp() || std::ranges::any_of(cluster_.ids(), feeds) ? "a watcher is behind" : "";
   };
   const auto delivered = [this] { return probes_[Probe::k_watch_event] + probes_[Probe::k_watch_flushed]; };
-  Pursue({.property = kFeedsDrain, .missing = missing, .work = delivered});
+  RunUntilGoal({.property = kFeedsDrain, .missing = missing, .work = delivered});
 }
 
-void Experiment::DemandService() {
-  if (Over()) return;
-  liveness_.AskForService([this] { api_watchers_.OpenAnew(); });
-  Pursue({kConverges, [this] { return liveness_.Missing(); }});
+void Experiment::AwaitService() {
+  if (IsOver()) return;
+  liveness_.AskForService([this] { api_watchers_.ReopenHalf(); });
+  RunUntilGoal({kConverges, [this] { return liveness_.Missing(); }});
   liveness_.StopAsking();
 }
 
-void Experiment::Form() {
+void Experiment::FormCluster() {
   if (options_.scenario == kOnlyScenario)
     world_.Note("a scenario begins on a fresh cluster, which `--set scenario=2` runs alone");
   if (restored_) world_.Note("the nodes have imported their directories");
   cluster_.Start(cluster_.ids().front());
-  // After an import nobody can lead alone.
+  // Usually the first node becomes ready before the others start. After an import it cannot, because it needs a quorum.
   if (options_.import_like == 0 && !restored_ && options_.join_under_faults < 2 && options_.bootstrap_if_empty == 0)
     AwaitReady({NodeId(1)});
   for (const NodeId id : cluster_.ids()) {
-    if (!Over()) cluster_.Start(id);
+    if (!IsOver()) cluster_.Start(id);
   }
   if (options_.join_under_faults == 0) AwaitReady(cluster_.ids());
 }
 
 void Experiment::BeginFaults() {
-  if (Over()) return;
+  if (IsOver()) return;
   workload_.Start();
   api_watchers_.Start();
   for (const auto& node : query_nodes_) node->Start();
   nemesis_.Start();
 }
 
-// The snapshots hold what a power cut leaves. The time in between has left its traces only in the bucket.
+// A volume snapshot holds what a power cut would leave. Only the bucket keeps what happened after the snapshots.
 void Experiment::RollBack(const io::SimBucket::Objects& later_bucket) {
   RunFor(Millis(options_.restore_after_ms));
-  if (Over()) return;
+  if (IsOver()) return;
   world_.Note("all volumes return to snapshots of this moment");
   probes_.Hit(Probe::k_rolled_back);
   cluster_.HoldStartsUntil(world_.now() + Millis(options_.restore_lag_ms));
@@ -470,19 +476,19 @@ void Experiment::EndWorkload() {
 }
 
 void Experiment::Recover() {
-  if (Over()) return;
+  if (IsOver()) return;
   cluster_.archive().check().RestoreDrawnPoints();
   nemesis_.EndAll();
   liveness_.Heal();
   has_survivors_ = true;
   const Instant began = world_.now();
-  DemandService();
-  if (!Over() && options_.ordinary_events == 0) recovery_ = world_.now() - began;
+  AwaitService();
+  if (!IsOver() && options_.ordinary_events == 0) recovery_ = world_.now() - began;
 }
 
-std::string Experiment::TryToRest() {
+std::string Experiment::FindUnsettledActivity() {
   AwaitWatchFeeds();
-  api_watchers_.BeginRest();
+  api_watchers_.BeginQuietPeriod();
   const auto leadership = liveness_.Leadership();
   const std::uint64_t sent = cluster_.network().counts().sent;
   RunFor(kQuietCheck);
@@ -491,76 +497,79 @@ std::string Experiment::TryToRest() {
   return is_quiet ? "" : "every second has more than " + std::to_string(liveness_.QuietMessagesMax()) + " messages";
 }
 
-void Experiment::BeQuiet() {
+void Experiment::RunQuietPhase() {
   api_watchers_.Stop();
   const Duration timeout = Millis(2 * (options_.write_timeout_ms + options_.leader_wait_ms) + 2000);
   if (workload_.pending_count() > 0) RunFor(timeout);
-  // A message of the last faults may come seconds late.
+  // Wait for messages that the last faults have delayed, possibly by seconds.
   RunFor(std::max(cluster_.network().LastArrival() - world_.now(), Duration()));
-  if (!Pursue({kComesToRest, [this] { return TryToRest(); }})) return;
+  if (!RunUntilGoal({kComesToRest, [this] { return FindUnsettledActivity(); }})) return;
   liveness_.CheckAtRest();
   workload_.JudgeOverdue(timeout);
-  api_watchers_.JudgeAtRest();
+  api_watchers_.CheckAllDelivered();
 }
 
-// Faults leave a cluster in any state, so no expectation of a procedure is certain after them. A missed one then ends
-// only the procedure, and the cluster is judged by safety and by serving again.
+// Faults can leave a cluster in any state, so a procedure may legitimately fail after them. A missed expectation then
+// ends only the procedure. The cluster must still stay safe, and serve again.
 Drill Experiment::MakeDrill() {
   const bool is_exact = options_.scenario == kOnlyScenario || options_.ordinary_events != 0;
   const auto expect = [this, is_exact](const std::function<bool()>& is_done, Duration timeout,
                                        const std::string& complaint) {
     Await(is_done, timeout);
-    if (Over() || is_done()) return !Over();
-    if (is_exact) verdict_.NotLive(kProceduresSucceed, complaint);
-    if (!is_exact) probes_.Hit(Probe::k_drill_abandoned);
+    if (IsOver() || is_done()) return !IsOver();
+    if (is_exact) {
+      verdict_.NotLive(kProceduresSucceed, complaint);
+    } else {
+      probes_.Hit(Probe::k_drill_abandoned);
+    }
     world_.Note("the operator gives up: " + complaint);
     return false;
   };
-  return {world_, options_, cluster_, operator_, probes_, expect, std::bind_front(&Experiment::Pursue, this)};
+  return {world_, options_, cluster_, operator_, probes_, expect, std::bind_front(&Experiment::RunUntilGoal, this)};
 }
 
 void Experiment::RunDrill() {
   const bool is_scenario = options_.scenario == kOnlyScenario;
   Drill drill = MakeDrill();
-  if (is_scenario && !Over()) drill.InspectLogSizes(liveness_.Core(), verdict_);
-  if (!is_scenario && !Over()) drill.PerhapsDisturbFollower(liveness_.Core());
+  if (is_scenario && !IsOver()) drill.InspectLogSizes(liveness_.Core(), verdict_);
+  if (!is_scenario && !IsOver()) drill.MaybeDisturbFollower(liveness_.Core());
   if (options_.drill_orders == 0) return;
-  DemandService();
-  for (std::uint64_t order = 0; order < options_.drill_orders && !Over(); ++order) {
+  AwaitService();
+  for (std::uint64_t order = 0; order < options_.drill_orders && !IsOver(); ++order) {
     drill.RunProcedure(liveness_.Core());
-    DemandService();
+    AwaitService();
   }
-  if (Over()) return;
+  if (IsOver()) return;
   if (is_scenario) return drill.Inspect(liveness_.Core(), verdict_);
-  drill.PerhapsJudgeAutomation(liveness_.Core());
-  DemandService();
+  drill.MaybeCheckAutomation(liveness_.Core());
+  AwaitService();
 }
 
 void Experiment::CheckFindings() {
-  if (Over() || options_.inspection == 0 || liveness_.Core() != cluster_.nodes() || cluster_.copy_count() > 0) return;
+  if (IsOver() || options_.inspection == 0 || liveness_.Core() != cluster_.nodes() || cluster_.copy_count() > 0) return;
   world_.Note("the operator sets all clocks right");
   for (const NodeId id : cluster_.ids()) {
     cluster_.machine(id).clock().SetDrift(0);
     cluster_.machine(id).clock().SetWallSkew(0);
   }
-  Pursue(FindingsEnd(cluster_));
+  RunUntilGoal(FindingsEnd(cluster_));
 }
 
 std::vector<io::StoryLine> StoryOfRunUnderWay() {
-  return world_under_way == nullptr ? std::vector<io::StoryLine>() : world_under_way->story();
+  return current_world == nullptr ? std::vector<io::StoryLine>() : current_world->story();
 }
 
 std::vector<std::string> TraceOfRunUnderWay(std::size_t lines_max) {
-  if (world_under_way == nullptr) return {};
-  return world_under_way->trace().Tail(lines_max);
+  if (current_world == nullptr) return {};
+  return current_world->trace().Tail(lines_max);
 }
 
 std::vector<io::Decision> DecisionsOfRunUnderWay() {
-  return world_under_way == nullptr ? std::vector<io::Decision>() : world_under_way->draws().Recorded();
+  return current_world == nullptr ? std::vector<io::Decision>() : current_world->draws().Recorded();
 }
 
 Picture PictureOfRunUnderWay() {
-  return world_under_way == nullptr ? Picture() : Picture{world_under_way->trace().All(), states_under_way->changes()};
+  return current_world == nullptr ? Picture() : Picture{current_world->trace().All(), current_states->changes()};
 }
 
 }  // namespace metasrv::sim

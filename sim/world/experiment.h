@@ -27,103 +27,108 @@
 
 namespace metasrv::sim {
 
-// Where the ids of a restored cluster start that are not those of the old one.
-inline constexpr std::uint64_t kOtherIds = 11;
+// The first node id of a restored cluster that does not reuse the ids of the original.
+inline constexpr std::uint64_t kFirstNewNodeId = 11;
 
-// What outlives the cluster that a backup was taken of.
+// What is carried over from a backed-up cluster to the run that restores it.
 struct Backup {
   std::vector<std::string> lines;
-  std::uint64_t operations = 0;  // begun by the clients of that cluster
+  std::uint64_t operations = 0;  // how many operations the clients of the original have begun
 };
 
-// What outlives a cluster that has lost all volumes.
+// What is carried over from a cluster that has lost all volumes to the run that restores it from the archive.
 struct LostCluster {
   io::SimBucket::Objects bucket;
-  std::optional<std::map<std::string, meta::SeqV>> records;  // at the end of the archive; none: it has no write
+  std::optional<std::map<std::string, meta::SeqV>> records;  // as of the archive's end; nullopt if it has no write
   Instant end;
   std::uint64_t operations = 0;
-  std::optional<io::SimBucket::Objects> earlier_bucket = {};  // before the last upload; it has a write too
+  // The bucket before the last upload. Set only if that state has a write too.
+  std::optional<io::SimBucket::Objects> earlier_bucket = {};
 };
 
-// One cluster, phase by phase. At most one exists at a time, and one of its Go functions is called once.
+// Runs one simulated cluster through its phases: bootstrap, faults, recovery and the final checks. At most one
+// Experiment exists at a time, and run.cc calls exactly one of its public Run functions.
 class Experiment {
  public:
-  // `backup`: what it is made of, if not null.
+  // If `backup` is not null, the cluster is restored from it.
   Experiment(const RunOptions& options, const RunExtras& extras, const Backup* backup = nullptr);
   ~Experiment();
   Experiment(const Experiment&) = delete;
   Experiment& operator=(const Experiment&) = delete;
 
-  // With `later_bucket`, which GoUntilRollback has returned for the same arguments, all volumes return to snapshots.
-  RunResult Go(const io::SimBucket::Objects* later_bucket = nullptr);
-  // Goes on for so long that the cluster can be given up. None when no node gave a backup, or the run is over.
-  std::optional<Backup> GoUntilBackup();
-  // Goes on beyond the moment of the snapshots, and returns what the bucket then holds.
-  io::SimBucket::Objects GoUntilRollback();
+  // Runs all phases. `later_bucket` is what RunUntilRollback has returned for the same arguments. With it, all volumes
+  // are rolled back to snapshots during the faults, while the bucket keeps that later content.
+  RunResult RunPhases(const io::SimBucket::Objects* later_bucket = nullptr);
+  // Runs under faults, takes a backup, and continues for `restore_lag_ms`. Returns nullopt if no node gave a backup, or
+  // the run is over.
+  std::optional<Backup> RunUntilBackup();
+  // Runs beyond the moment of the volume snapshots, and returns the bucket's content at the end.
+  io::SimBucket::Objects RunUntilRollback();
 
-  // Goes on until all volumes are lost.
-  LostCluster GoUntilLoss();
-  // Starts the same nodes again, empty.
-  RunResult GoAfterLoss(const LostCluster& lost);
+  // Runs until the moment at which all volumes are lost.
+  LostCluster RunUntilLoss();
+  // Starts the same nodes with empty disks and the archive of `lost`, and runs all phases.
+  RunResult RunAfterLoss(const LostCluster& lost);
 
-  // Leaves the fault model. The cluster must give no wrong answer, and its advice must lead to a cluster that serves.
-  RunResult GoThroughDisasters();
+  // Injects faults beyond the fault model. The cluster must give no wrong answer, and its advice must lead to a cluster
+  // that serves.
+  RunResult RunDisasters();
 
   // A healthy cluster goes through ordinary events, one at a time. Databend must notice none of them.
-  RunResult GoThroughOrdinaryEvents();
+  RunResult RunOrdinaryEvents();
 
-  // Without a verdict on what was not reached.
+  // Returns the result so far. Goals of phases that have not run do not count as failures.
   RunResult Result();
 
  private:
-  // A machine that runs and whose state is right.
+  // Draws a running machine whose state is not corrupt.
   std::optional<NodeId> DrawExportable(int attempt);
-  // None when the call fails, or the node has left the main history meanwhile.
+  // Returns nullopt if the call fails, or the node has left the main history meanwhile.
   std::optional<std::vector<std::string>> TakeBackup(NodeId from);
   void CountRestored();
-  io::World& Prepared();
+  io::World& ConfiguredWorld();
 
-  [[nodiscard]] bool Over() const { return verdict_.failed() || stopped_; }
-  // Runs events until `end`, or until `enough` says so after one.
+  [[nodiscard]] bool IsOver() const { return verdict_.failed() || stopped_; }
+  // Runs events until `end`, or until `enough` returns true after an event.
   template <class Enough>
   void RunUntil(Instant end, Enough enough);
   void RunFor(Duration span);
-  // Looks every 10 ms.
+  // Runs until `is_done` holds or `timeout` has passed. Evaluates `is_done` at most every 10 ms.
   void Await(const std::function<bool()>& is_done, Duration timeout);
-  // Runs until `goal` is reached, and fails the run if it stalls before. False: the run is over.
-  bool Pursue(const Goal& goal);
-  // Changes when the survivor that is furthest behind applies an entry, or a machine receives part of a snapshot.
-  [[nodiscard]] std::uint64_t Position();
+  // Runs until `goal` is reached, and fails the run if progress stalls first. Returns false if the run is over.
+  bool RunUntilGoal(const Goal& goal);
+  // Returns a hash that changes when the slowest survivor applies an entry, or a machine receives part of a snapshot.
+  [[nodiscard]] std::uint64_t ProgressFingerprint();
   void AwaitReady(const NodeSet& machines);
   void AwaitWatchFeeds();
-  void DemandService();
-  // Runs for a second, and returns what has kept the cluster from resting.
-  [[nodiscard]] std::string TryToRest();
+  void AwaitService();
+  // Runs for a second. Describes the activity that shows that the cluster has not settled, or returns an empty string.
+  [[nodiscard]] std::string FindUnsettledActivity();
 
-  // The phases.
-  void Form();
+  // The phases of a run.
+  void FormCluster();
   void BeginFaults();
   void RollBack(const io::SimBucket::Objects& later_bucket);
   void EndWorkload();
   void Recover();
-  // No client asks anything. The cluster must settle, and every old request must have been answered.
-  void BeQuiet();
-  // Each procedure must leave a cluster that serves.
+  // Runs without client requests. The cluster must settle, and every earlier request must have been answered.
+  void RunQuietPhase();
+  // Performs the operator's procedures. After each one the cluster must serve again.
   void RunDrill();
-  // A cluster that is whole again ends without findings.
+  // Checks that all findings disappear once every node has recovered.
   void CheckFindings();
   [[nodiscard]] Drill MakeDrill();
   void ReportToOrdinaryCheck();
   void LoadArchiveOf(const LostCluster& lost);
   void PruneIncomplete(const LostCluster& lost);
-  // With a healthy bucket the archive reaches the end of the history, and any point of it can be restored.
+  // Checks that with a healthy bucket the archive reaches the end of the history, and that any point can be restored.
   void CheckArchive();
-  // Until the leader rightly calls the last write restorable.
+  // Waits until the leader reports the last write as restorable, and that is true.
   void AwaitRestorable();
   void AwaitEarlyDeletionFindings();
   void AwaitExpiry();
   void DeliverLateWrite();
-  // Until there is a leader about which `complaint` is empty.
+  // Waits until there is a leader for which `complaint` returns an empty string.
   void AwaitArchive(const Property& property, const std::function<std::string(NodeId leader)>& complaint);
 
   const RunOptions options_;
@@ -132,7 +137,7 @@ class Experiment {
   Probes probes_;
   io::World world_;
   Histories histories_;
-  Judges& judges_;  // of the main history, as is the oracle
+  Judges& checkers_;  // the checkers of the main history, to which `oracle_` belongs too
   Oracle& oracle_;
   const std::optional<Restored> restored_;
   // These outlive the cluster, which reports its last events while it is destroyed.
@@ -150,12 +155,12 @@ class Experiment {
   std::optional<Disaster> disaster_;
   Nemesis nemesis_;
   Liveness liveness_;
-  bool has_survivors_ = false;  // the healing has chosen them
-  std::optional<Duration> recovery_;
-  const Goal* pursued_ = nullptr;
-  std::string missing_;  // for that goal
+  bool has_survivors_ = false;        // The recovery phase has chosen the nodes that must serve.
+  std::optional<Duration> recovery_;  // the time from the end of the faults until the cluster served
+  const Goal* current_goal_ = nullptr;
+  std::string missing_;  // what is still missing to reach `current_goal_`
   NodeStates states_;
-  bool stopped_ = false;
+  bool stopped_ = false;  // The run has reached RunExtras::until_event.
 };
 
 }  // namespace metasrv::sim

@@ -1,4 +1,4 @@
-// The last phase of a run: what the archive must reach with a healthy bucket.
+// The archive phase of a run: checks what the archive must achieve once the bucket is healthy.
 #include <algorithm>
 
 #include "sim/world/experiment.h"
@@ -29,20 +29,21 @@ void Experiment::AwaitRestorable() {
     check.CheckNoFalseLossReport(*status.history);
     return "";
   };
-  // The leader finds damage by reading the archive again, in steps that are up to a survey interval apart.
+  // The leader's calls to the bucket count as progress. It finds corruption by rereading the archive, in steps that are
+  // up to one listing interval apart.
   const auto reads = [&] {
     const auto leader = cluster_.Leader();
     return leader && check.expects_corruption() ? cluster_.archive().bucket().call_count(*leader) : 0;
   };
-  Pursue({kArchiveCatchesUp, missing, UploadInterval(options_), reads});
+  RunUntilGoal({kArchiveCatchesUp, missing, UploadInterval(options_), reads});
 }
 
 void Experiment::CheckArchive() {
-  if (Over() || options_.archive == 0) return;
+  if (IsOver() || options_.archive == 0) return;
   ArchiveCheck& check = cluster_.archive().check();
   AwaitEarlyDeletionFindings();
   AwaitRestorable();
-  if (Over()) return;
+  if (IsOver()) return;
   if (check.expects_corruption()) {
     world_.Note("in the bucket, " +
                 check.corrupter().Strike(cluster_.ArchiveStatusOf(cluster_.Leader().value()).history));
@@ -50,16 +51,17 @@ void Experiment::CheckArchive() {
     return probes_.Hit(Probe::k_archive_repaired);
   }
   AwaitArchive(kArchiveCatchesUp, [&](NodeId leader) { return check.WhatIsMissing(cluster_.Find(leader)->cluster()); });
-  if (Over()) return;
+  if (IsOver()) return;
   probes_.Hit(Probe::k_archive_caught_up);
   check.RestoreDrawnPoints();
   AwaitArchive(kLostWritesAreReported,
                [&](NodeId leader) { return check.WhatIsUnreported(cluster_.ArchiveStatusOf(leader)); });
   AwaitExpiry();
-  if (options_.if_empty != 0 && !Over()) DeliverLateWrite();
+  if (options_.if_empty != 0 && !IsOver()) DeliverLateWrite();
 }
 
-// The cluster has restored itself from a replica that lagged. Only the name of the late object matters.
+// Simulates a cluster that has restored itself from a lagging replica of the bucket: a later log object of the lost
+// cluster appears. The leader must report it. The object is empty, because only its name matters.
 void Experiment::DeliverLateWrite() {
   io::SimBucket& bucket = cluster_.archive().bucket();
   const archive::Catalog catalog = archive::ReadCatalog(*bucket.Connect()).value();
@@ -97,7 +99,7 @@ void Experiment::AwaitEarlyDeletionFindings() {
     const auto silent = std::ranges::find_if(deleters, is_silent);
     return silent == deleters.end() ? "" : Name(silent->first) + " shows no finding";
   };
-  Pursue({kEarlyDeletionIsReported, missing, UploadInterval(options_)});
+  RunUntilGoal({kEarlyDeletionIsReported, missing, UploadInterval(options_)});
 }
 
 void Experiment::AwaitExpiry() {
@@ -118,7 +120,7 @@ void Experiment::AwaitArchive(const Property& property, const std::function<std:
     const auto leader = cluster_.Leader();
     return leader ? complaint(*leader) : "there is no leader";
   };
-  Pursue({property, missing, UploadInterval(options_)});
+  RunUntilGoal({property, missing, UploadInterval(options_)});
 }
 
 }  // namespace metasrv::sim

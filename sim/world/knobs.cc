@@ -25,11 +25,13 @@ namespace {
 struct Knob {
   std::string_view name;
   std::size_t* value;
-  Drawn shrunk;                       // so that a run of a few hundred writes reaches it
-  std::uint64_t* in_model = nullptr;  // if it changes what entries do
+  Distribution shrunk;                // values small enough for a run of a few hundred writes to reach
+  std::uint64_t* in_model = nullptr;  // the model's copy, if the knob affects how entries are applied
 };
 
-constexpr Drawn Shrunk(std::uint64_t low, std::uint64_t high) { return {.low = low, .high = high, .is_wide = true}; }
+constexpr Distribution Shrunk(std::uint64_t low, std::uint64_t high) {
+  return {.low = low, .high = high, .is_log_scale = true};
+}
 
 constexpr auto kKnobs = std::to_array<Knob>({
     {"archive.page_objects", &archive::knobs.page_objects, Shrunk(1, 4)},
@@ -151,7 +153,7 @@ void SetKnobs(const KnobValues& values) {
 
 }  // namespace
 
-// The first call precedes every change, because RunOptions begin with these values.
+// The first call captures production's values. It precedes every change, because RunOptions is initialized from it.
 const KnobValues& ProductionKnobs() {
   static const KnobValues kValues = [] {
     KnobValues values;

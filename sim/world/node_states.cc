@@ -12,7 +12,7 @@ namespace {
 
 std::string IdsText(const NodeSet& nodes) { return JoinIds(nodes, " "); }
 
-// "1 2 3 and 1 3, learning: 4"
+// Formats a membership, for example as "1 2 3 and 1 3, learning: 4".
 std::string Text(const Membership& membership) {
   const std::string text = JoinTexts(membership.configs, " and ", IdsText);
   const NodeSet learners = membership.Learners();
@@ -38,11 +38,11 @@ std::optional<NodeState> StateOf(Cluster& cluster, NodeId id) {
 
 }  // namespace
 
-void NodeStates::Look(const io::World& world, Cluster& cluster) {
+void NodeStates::RecordChanges(const io::World& world, Cluster& cluster) {
   for (const NodeId id : cluster.nodes()) {
     std::optional<NodeState> state = StateOf(cluster, id);
-    if (present_[id] == state) continue;
-    present_[id] = state;
+    if (latest_[id] == state) continue;
+    latest_[id] = state;
     changes_.push_back({world.now(), world.event_count(), id, std::move(state)});
   }
 }

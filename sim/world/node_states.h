@@ -18,7 +18,7 @@ namespace metasrv::sim {
 
 class Cluster;
 
-// What people see of a running node. Each `_end` is a number of entries.
+// The state of a running node, as the HTML page shows it. Each `_end` field is a number of entries.
 struct NodeState {
   RoleName role{};
   Term term;
@@ -26,33 +26,33 @@ struct NodeState {
   std::optional<NodeId> leader;
   LogIndex purged_end;
   LogIndex log_end;
-  LogIndex synced_end;  // of the log that a power cut leaves
+  LogIndex synced_end;  // the end of the log that would survive a power cut
   LogIndex commit_end;
   LogIndex applied_end;
-  LogIndex flushed_end;  // of the state that a power cut leaves
-  std::string members;   // on which it counts
+  LogIndex flushed_end;  // the applied entries that would survive a power cut
+  std::string members;   // the node's current membership, as text
 
   friend bool operator==(const NodeState&, const NodeState&) = default;
 };
 
-// How an event has left a node.
+// The state of a node after an event that has changed it.
 struct StateChange {
   Instant when;
   std::uint64_t event = 0;
   NodeId node;
-  std::optional<NodeState> state;  // none: the node is down
+  std::optional<NodeState> state;  // nullopt if the node is down
 };
 
-// The states of all nodes over a run, as the nodes and their disks have them.
+// Records how the state of every node changes during a run, for the HTML page.
 class NodeStates {
  public:
-  // Notes each node that has changed since the last call. Changes nothing in the run.
-  void Look(const io::World& world, Cluster& cluster);
-  // Oldest first.
+  // Records each node whose state has changed since the last call. Does not affect the run.
+  void RecordChanges(const io::World& world, Cluster& cluster);
+  // Returns the changes, oldest first.
   [[nodiscard]] const std::vector<StateChange>& changes() const { return changes_; }
 
  private:
-  std::map<NodeId, std::optional<NodeState>> present_;
+  std::map<NodeId, std::optional<NodeState>> latest_;
   std::vector<StateChange> changes_;
 };
 

@@ -9,28 +9,31 @@
 
 namespace metasrv::sim {
 
-// How a seed decides one option.
-struct Drawn {
-  std::uint32_t on_ppm = 1'000'000;  // of the runs
+// The distribution from which a seed draws one option.
+struct Distribution {
+  std::uint32_t on_ppm = 1'000'000;  // the share of runs that draw a value; the others use the default
   std::uint64_t low = 0;
   std::uint64_t high = 0;
-  bool is_wide = false;  // over several orders of magnitude: first the magnitude, then the value
+  bool is_log_scale = false;  // draws the order of magnitude first, and then the value
   std::array<std::uint64_t, 16> choices{};
-  std::size_t choice_count = 0;  // 0: anything from `low` to `high`
+  std::size_t choice_count = 0;  // 0 means any value from `low` to `high`
 };
-constexpr Drawn Between(std::uint64_t low, std::uint64_t high) { return {.low = low, .high = high}; }
-constexpr Drawn Sometimes(std::uint32_t on_ppm, std::uint64_t low, std::uint64_t high) {
+constexpr Distribution Between(std::uint64_t low, std::uint64_t high) { return {.low = low, .high = high}; }
+// Only `on_ppm` of a million runs draw the option.
+constexpr Distribution Sometimes(std::uint32_t on_ppm, std::uint64_t low, std::uint64_t high) {
   return {.on_ppm = on_ppm, .low = low, .high = high};
 }
-constexpr Drawn SometimesWide(std::uint32_t on_ppm, std::uint64_t low, std::uint64_t high) {
-  return {.on_ppm = on_ppm, .low = low, .high = high, .is_wide = true};
+// Like Sometimes, for a range that spans orders of magnitude. Small values are more likely.
+constexpr Distribution SometimesWide(std::uint32_t on_ppm, std::uint64_t low, std::uint64_t high) {
+  return {.on_ppm = on_ppm, .low = low, .high = high, .is_log_scale = true};
 }
 template <class... Choices>
-constexpr Drawn OneOf(Choices... choices) {
+constexpr Distribution OneOf(Choices... choices) {
   return {.choices = {static_cast<std::uint64_t>(choices)...}, .choice_count = sizeof...(choices)};
 }
 
-// Draws the options of a run, each under its own name: one that is added or taken away changes no other.
+// Draws the options of a run. Each draw is keyed by the option's name, so adding or removing an option changes no
+// other.
 class OptionDraws {
  public:
   explicit OptionDraws(std::uint64_t seed) : draws_(seed) {}
@@ -41,7 +44,7 @@ class OptionDraws {
   bool Chance(std::string_view name, std::uint32_t ppm) {
     return draws_.ChanceAt(io::DrawKind("option.on"), io::DrawKind::IdOf(name), 0, ppm);
   }
-  // 0 unless switched on, with probability `ppm`.
+  // Returns a value from `low` to `high` with the probability `ppm`, and otherwise 0.
   std::uint64_t Maybe(std::string_view name, std::uint32_t ppm, std::uint64_t low, std::uint64_t high) {
     return Chance(name, ppm) ? Between(name, low, high) : 0;
   }
@@ -49,7 +52,8 @@ class OptionDraws {
   std::uint64_t Pick(std::string_view name, const std::array<std::uint64_t, kCount>& choices) {
     return choices[Between(name, 0, kCount - 1)];
   }
-  std::uint64_t Take(std::string_view name, const Drawn& how, std::uint64_t unless_drawn = 0);
+  // Draws the option `name` from the distribution `how`.
+  std::uint64_t Take(std::string_view name, const Distribution& how, std::uint64_t default_value = 0);
 
  private:
   io::Draws draws_;

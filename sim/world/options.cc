@@ -41,7 +41,7 @@ std::vector<std::string> Describe(const RunOptions& options) {
   for (const auto* values : {&options.faults.all(), &options.knobs}) {
     for (const auto& [name, value] : *values) lines.push_back(std::string(name) + "=" + std::to_string(value));
   }
-  for (const Order& order : options.orders) lines.push_back(std::string(kOrder) + "=" + ToString(order));
+  for (const ManualFault& order : options.orders) lines.push_back(std::string(kOrder) + "=" + ToString(order));
   return lines;
 }
 
@@ -59,7 +59,7 @@ std::expected<void, std::string> Override(RunOptions& options, std::string_view 
   const std::string_view name = assignment.substr(0, equals);
   const std::string_view text = assignment.substr(equals + 1);
   if (name == kOrder) {
-    ASSIGN_OR_RETURN(const auto order, ParseOrder(text));
+    ASSIGN_OR_RETURN(const auto order, ParseManualFault(text));
     options.orders.push_back(order);
     return {};
   }

@@ -44,7 +44,7 @@ struct RunOptions {
   FaultValues faults;
 
   // What a person does to the cluster besides; never drawn. Each is an assignment of its own: "do=crash:1:2000000:500".
-  std::vector<Order> orders = {};
+  std::vector<ManualFault> orders = {};
 
   [[nodiscard]] Healing healing_mode() const { return static_cast<Healing>(healing); }
   [[nodiscard]] std::int64_t TimingSpread() const {

@@ -9,7 +9,7 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr Drawn kElsewhere = {.on_ppm = 0};
+constexpr Distribution kElsewhere = {.on_ppm = 0};
 
 void DeriveFromTable(OptionDraws& draw, RunOptions& o) {
 #define OPTION(name, value, drawn) o.name = draw.Take(#name, drawn, o.name);
@@ -98,7 +98,7 @@ void DeriveTheme(OptionDraws& draw, RunOptions& o) {
 constexpr std::uint32_t kThemePpm = 600'000;  // how likely a fault is at least in runs of its theme
 
 // Members come and go and lose their disks, and recurring faults strike again before the cluster has recovered.
-Drawn InFrenzy(OptionDraws& draw, const FaultKind& kind, Drawn rate) {
+Distribution InFrenzy(OptionDraws& draw, const FaultKind& kind, Distribution rate) {
   if (kind.BelongsTo(Theme::kMemberships) || kind.BelongsTo(Theme::kDisks)) {
     rate.on_ppm = std::max(rate.on_ppm, kThemePpm);
   }
@@ -110,7 +110,7 @@ Drawn InFrenzy(OptionDraws& draw, const FaultKind& kind, Drawn rate) {
 void DeriveFaults(OptionDraws& draw, RunOptions& o) {
   const bool is_frenzy = draw.Chance("frenzy", 50'000);
   for (const FaultKind* kind : AllFaults()) {
-    Drawn rate = kind->rate().drawn;
+    Distribution rate = kind->rate().drawn;
     if (kind->BelongsTo(static_cast<Theme>(o.theme))) rate.on_ppm = std::max(rate.on_ppm, kThemePpm);
     if (is_frenzy) rate = InFrenzy(draw, *kind, rate);
     o.faults.Set(kind->rate().name, draw.Take(kind->rate().name, rate));

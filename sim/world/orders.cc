@@ -6,12 +6,12 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr std::array<std::string_view, static_cast<std::size_t>(Order::Kind::kCount)> kNames = {
+constexpr std::array<std::string_view, static_cast<std::size_t>(ManualFault::Kind::kCount)> kNames = {
     "crash", "kill", "pause", "cut", "stall", "lead", "remove"};
 
 }  // namespace
 
-std::expected<Order, std::string> ParseOrder(std::string_view text) {
+std::expected<ManualFault, std::string> ParseManualFault(std::string_view text) {
   const auto wrong = [text] {
     return std::unexpected("an order is <what>:<node>:<microsecond>:<for how many ms>, not " + std::string(text));
   };
@@ -28,13 +28,13 @@ std::expected<Order, std::string> ParseOrder(std::string_view text) {
     at = parsed.ptr;
   }
   if (kind == kNames.size() || at != end) return wrong();
-  return Order{static_cast<Order::Kind>(kind), NodeId(static_cast<std::uint64_t>(numbers[0])),
-               Instant() + Duration::Micros(numbers[1]), Duration::Millis(numbers[2])};
+  return ManualFault{static_cast<ManualFault::Kind>(kind), NodeId(static_cast<std::uint64_t>(numbers[0])),
+                     Instant() + Duration::Micros(numbers[1]), Duration::Millis(numbers[2])};
 }
 
-std::string ToString(const Order& order) {
-  return std::string(kNames[static_cast<std::size_t>(order.kind)]) + ":" + std::to_string(order.node.value()) + ":" +
-         std::to_string(order.at.micros()) + ":" + std::to_string(order.span.millis());
+std::string ToString(const ManualFault& fault) {
+  return std::string(kNames[static_cast<std::size_t>(fault.kind)]) + ":" + std::to_string(fault.node.value()) + ":" +
+         std::to_string(fault.at.micros()) + ":" + std::to_string(fault.span.millis());
 }
 
 }  // namespace metasrv::sim

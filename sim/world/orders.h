@@ -10,16 +10,16 @@
 
 namespace metasrv::sim {
 
-// A fault that a person asked for, at one moment of the faults' phase.
-struct Order {
+// A fault that a user has requested for one moment of the fault phase, with `--set do=...` or on the HTML page.
+struct ManualFault {
   enum class Kind : std::uint8_t {
-    kCrash,   // the power goes, and comes back after `span`
-    kKill,    // the process dies, and is started again after `span`
-    kPause,   // the process stands still
-    kCut,     // nobody hears the node, and it hears nobody
-    kStall,   // its disk completes nothing
-    kLead,    // an operator asks the leader to hand over to the node
-    kRemove,  // an operator removes the node from the cluster
+    kCrash,   // The power fails, and returns after `span`.
+    kKill,    // The process is killed, and restarted after `span`.
+    kPause,   // The process is paused for `span`.
+    kCut,     // The node is cut off from all others for `span`.
+    kStall,   // The node's disk completes nothing for `span`.
+    kLead,    // The operator requests a leadership transfer to the node.
+    kRemove,  // The operator removes the node from the cluster.
     kCount,
   };
   Kind kind{};
@@ -27,11 +27,12 @@ struct Order {
   Instant at;
   Duration span;
 
-  friend bool operator==(const Order&, const Order&) = default;
+  friend bool operator==(const ManualFault&, const ManualFault&) = default;
 };
 
-// "pause:2:1234567:800": node 2, at that microsecond, for 800 ms. Errors: what is wrong with it.
-[[nodiscard]] std::expected<Order, std::string> ParseOrder(std::string_view text);
-[[nodiscard]] std::string ToString(const Order& order);
+// Parses text such as "pause:2:1234567:800", which pauses node 2 at that microsecond for 800 ms.
+// Errors: the text is malformed.
+[[nodiscard]] std::expected<ManualFault, std::string> ParseManualFault(std::string_view text);
+[[nodiscard]] std::string ToString(const ManualFault& fault);
 
 }  // namespace metasrv::sim

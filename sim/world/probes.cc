@@ -26,9 +26,9 @@ const std::vector<std::string_view>& ProbeNames() {
   return kNames;
 }
 
-bool IsLimit(std::size_t place) {
+bool IsLimit(std::size_t index) {
   constexpr auto kFirst = static_cast<std::size_t>(Probe::kCount);
-  return place >= kFirst && place < kFirst + Limits().size();
+  return index >= kFirst && index < kFirst + Limits().size();
 }
 
 const LimitRow* Probes::FindExcuse(const Failure& failure) const {
@@ -39,13 +39,13 @@ const LimitRow* Probes::FindExcuse(const Failure& failure) const {
 }
 
 std::size_t Probes::PlaceOf(std::string_view name) {
-  static const std::map<std::string_view, std::size_t> kPlaces = [] {
-    std::map<std::string_view, std::size_t> places;
-    for (std::size_t i = 0; i < ProbeNames().size(); ++i) CHECK(places.emplace(ProbeNames()[i], i).second);
-    return places;
+  static const std::map<std::string_view, std::size_t> kIndexByName = [] {
+    std::map<std::string_view, std::size_t> indexes;
+    for (std::size_t i = 0; i < ProbeNames().size(); ++i) CHECK(indexes.emplace(ProbeNames()[i], i).second);
+    return indexes;
   }();
-  const auto found = kPlaces.find(name);
-  CHECK(found != kPlaces.end());
+  const auto found = kIndexByName.find(name);
+  CHECK(found != kIndexByName.end());
   return found->second;
 }
 

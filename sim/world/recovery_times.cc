@@ -12,7 +12,7 @@ struct RecoveryBound {
   const char* name;
   std::size_t percent;
   std::int64_t millis_max;
-  std::size_t seeds_min;  // with fewer, chance alone could exceed the bound
+  std::size_t seeds_min;  // With fewer seeds, chance alone could exceed the bound.
 };
 
 constexpr std::array kRecoveryBounds = {RecoveryBound{"median", 50, 1500, 100},
@@ -42,7 +42,7 @@ std::string RecoveryTimes::Text() const {
   return text + "\n";
 }
 
-std::string RecoveryTimes::Excess() const {
+std::string RecoveryTimes::FindExceededBound() const {
   for (const RecoveryBound& bound : kRecoveryBounds) {
     if (sorted_.size() >= bound.seeds_min && Percentile(bound.percent) > bound.millis_max)
       return std::string("the ") + bound.name + " is " + std::to_string(Percentile(bound.percent)) + " ms";

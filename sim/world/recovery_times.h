@@ -20,10 +20,11 @@ class RecoveryTimes {
  public:
   explicit RecoveryTimes(std::vector<Recovery> recoveries);
 
-  // The median, the 99th percentile and the slowest seeds; empty without recoveries.
+  // Formats the median, the 99th percentile and the slowest seeds. Returns an empty string if there is no recovery.
   [[nodiscard]] std::string Text() const;
-  // Names the percentile that exceeds its bound; empty if none does. A bound needs enough seeds to apply.
-  [[nodiscard]] std::string Excess() const;
+  // Describes the percentile that exceeds its bound, or returns an empty string. A bound applies only with enough
+  // seeds.
+  [[nodiscard]] std::string FindExceededBound() const;
   // Requires: there is a recovery.
   [[nodiscard]] const Recovery& slowest() const { return sorted_.back(); }
 

@@ -21,7 +21,7 @@ RunOptions AfterRestore(const RunOptions& options) {
   after.learners = after.shared_terms = 0;
   if (options.restore_nodes != 0) {
     after.nodes = options.restore_nodes;
-    after.first_id = kOtherIds;
+    after.first_id = kFirstNewNodeId;
   }
   return after;
 }
@@ -47,14 +47,14 @@ RunResult RunWithRestore(const RunOptions& options, const RunExtras& extras) {
     RunOptions without_orders = options;  // they are for the cluster that people see
     without_orders.orders.clear();
     Experiment first(without_orders, of_first);
-    backup = first.GoUntilBackup();
+    backup = first.RunUntilBackup();
     before = first.Result();
   }
   if (!backup || before.failure) return before;
   RunExtras of_second = extras;
   if (extras.until_event != 0) of_second.until_event = extras.until_event - before.events;
   Experiment second(AfterRestore(options), of_second, &*backup);
-  return Joined(before, second.Go());
+  return Joined(before, second.RunPhases());
 }
 
 // Both experiments are the same up to the moment of the snapshots.
@@ -64,10 +64,10 @@ RunResult RunWithRollback(const RunOptions& options, const RunExtras& extras) {
     RunExtras of_first = extras;
     of_first.until_event = 0;
     Experiment abandoned(options, of_first);
-    later_bucket = abandoned.GoUntilRollback();
+    later_bucket = abandoned.RunUntilRollback();
     if (RunResult result = abandoned.Result(); result.failure) return result;
   }
-  return Experiment(options, extras).Go(&later_bucket);
+  return Experiment(options, extras).RunPhases(&later_bucket);
 }
 
 // The first cluster has no faults: after a move or a fork, only an operator can tell which history is meant.
@@ -79,10 +79,10 @@ RunResult RunWithLoss(const RunOptions& options, const RunExtras& extras) {
     calm.orders.clear();
     calm.seed = MixHash(options.seed, options.if_empty);
     Experiment first(calm, {});
-    lost = first.GoUntilLoss();
+    lost = first.RunUntilLoss();
     if (RunResult result = first.Result(); result.failure) return result;
   }
-  return Experiment(options, extras).GoAfterLoss(*lost);
+  return Experiment(options, extras).RunAfterLoss(*lost);
 }
 
 // Other faults ask the fault model, or need the checkers of a single history.
@@ -118,7 +118,7 @@ RunResult RunWithDisasters(RunOptions options, const RunExtras& extras) {
   for (const FaultKind* kind : AllFaults()) {
     if (std::ranges::count(kFaultsOfDisasters, kind->name) == 0) options.faults.Set(kind->rate().name, 0);
   }
-  RunResult result = Experiment(options, extras).GoThroughDisasters();
+  RunResult result = Experiment(options, extras).RunDisasters();
   if (had_few_epochs) result.probes.Hit(Limit::kForgottenEpochs);
   return result;
 }
@@ -238,11 +238,11 @@ RunOptions ForScenario(const RunOptions& drawn) {
 
 RunResult RunAlone(const RunOptions& options, const RunExtras& extras) {
   const ScopedKnobs knobs(options.knobs);
-  if (options.ordinary_events != 0) return Experiment(options, extras).GoThroughOrdinaryEvents();
+  if (options.ordinary_events != 0) return Experiment(options, extras).RunOrdinaryEvents();
   if (options.disaster != 0) return RunWithDisasters(options, extras);
   if (options.restore != 0) return RunWithRestore(options, extras);
   if (options.if_empty != 0) return RunWithLoss(options, extras);
-  return options.rollback != 0 ? RunWithRollback(options, extras) : Experiment(options, extras).Go();
+  return options.rollback != 0 ? RunWithRollback(options, extras) : Experiment(options, extras).RunPhases();
 }
 
 }  // namespace

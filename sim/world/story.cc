@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t kTextMax = 300;
 
-std::string Short(std::string text) {
+std::string Truncated(std::string text) {
   if (text.size() > kTextMax) text.replace(kTextMax, std::string::npos, " ...");
   return text;
 }
@@ -50,8 +50,8 @@ std::string ReadText(const pb::RaftReadIndexResponse& read) {
   return read.has_end() ? "read: needs " + Number(read.end()) + " entries applied" : "read: refused";
 }
 
-std::string PieceText(const pb::SnapshotChunk& piece) {
-  return "snapshot: piece " + Number(piece.number()) + (piece.has_done() ? ", the last one" : "");
+std::string ChunkText(const pb::SnapshotChunk& chunk) {
+  return "snapshot: piece " + Number(chunk.number()) + (chunk.has_done() ? ", the last one" : "");
 }
 
 std::string SnapshotAnswerText(const pb::SnapshotAck& answer) {
@@ -76,17 +76,17 @@ std::string MessageText(const pb::PeerMessage& message) {
     case pb::PeerMessage::kTimeoutNow: return "vote: lead now";
     case pb::PeerMessage::kSnapshotOffer:
       return "snapshot: offered, up to " + EntryText(message.snapshot_offer().snapshot().last());
-    case pb::PeerMessage::kSnapshotChunk: return PieceText(message.snapshot_chunk());
+    case pb::PeerMessage::kSnapshotChunk: return ChunkText(message.snapshot_chunk());
     case pb::PeerMessage::kSnapshotAck: return SnapshotAnswerText(message.snapshot_ack());
     case pb::PeerMessage::kSnapshotRequest: return "snapshot: asked for";
     case pb::PeerMessage::kCheckpointReport: return "other: the hash of its state";
-    default: return "other: " + Short(message.ShortDebugString());
+    default: return "other: " + Truncated(message.ShortDebugString());
   }
 }
 
 }  // namespace
 
-std::string PacketStory(const io::Packet& packet) {
+std::string DescribePacket(const io::Packet& packet) {
   if (packet.kind == io::PacketKind::kMessage) {
     pb::PeerMessage message;
     const bool parsed = message.ParseFromArray(packet.bytes.data(), static_cast<int>(packet.bytes.size()));
@@ -96,31 +96,31 @@ std::string PacketStory(const io::Packet& packet) {
   if (packet.kind == io::PacketKind::kReply) return "call: answered";
   pb::ForwardRequest request;
   if (!sm::ParseCommand(packet.bytes, request)) return "call: damaged";
-  if (request.has_write()) return "call: passes a write on, " + QuestionStory(request.write());
-  return "call: " + Short(request.ShortDebugString());
+  if (request.has_write()) return "call: passes a write on, " + DescribeRequest(request.write());
+  return "call: " + Truncated(request.ShortDebugString());
 }
 
-std::string QuestionStory(const pb::Command& command) { return Short("write: " + command.ShortDebugString()); }
+std::string DescribeRequest(const pb::Command& command) { return Truncated("write: " + command.ShortDebugString()); }
 
-std::string QuestionStory(const ReadPlan& plan) {
+std::string DescribeRequest(const ReadPlan& plan) {
   std::string text = "read:";
   for (const std::string& key : plan.keys) text += " " + key;
   for (const ReadPlan::List& list : plan.lists) text += " " + list.prefix + "*";
-  return Short(std::move(text));
+  return Truncated(std::move(text));
 }
 
-std::string AnswerStory(const node::Outcome& result) {
-  return Short(result.ok() ? result.reply.applied().ShortDebugString() : result.reply.detail());
+std::string DescribeResponse(const node::Outcome& result) {
+  return Truncated(result.ok() ? result.reply.applied().ShortDebugString() : result.reply.detail());
 }
 
-std::string AnswerStory(const ReadSeen& seen) {
+std::string DescribeResponse(const ReadSeen& seen) {
   std::string text = "from a state of " + Number(seen.applied_end.value()) + " entries";
   for (const auto& [key, record] : seen.gets) text += ", " + (record ? RecordText(key, *record) : key + " is absent");
   for (const ReadSeen::List& list : seen.lists) {
     if (list.items.empty()) text += ", " + list.prefix + "* is empty";
     for (const auto& [key, record] : list.items) text += ", " + RecordText(key, record);
   }
-  return Short(std::move(text));
+  return Truncated(std::move(text));
 }
 
 }  // namespace metasrv::sim

@@ -10,13 +10,13 @@
 
 namespace metasrv::sim {
 
-// What people read about one run when they look at every event. A text begins with what kind of thing it is, in one
-// word, so that a page can show some kinds only.
+// Describes packets and client calls for the detailed trace and the HTML page. The text of a packet or a request begins
+// with one word for its kind, so that the page can filter by kind.
 
-[[nodiscard]] std::string PacketStory(const io::Packet& packet);
-[[nodiscard]] std::string QuestionStory(const pb::Command& command);
-[[nodiscard]] std::string QuestionStory(const ReadPlan& plan);
-[[nodiscard]] std::string AnswerStory(const node::Outcome& result);
-[[nodiscard]] std::string AnswerStory(const ReadSeen& seen);
+[[nodiscard]] std::string DescribePacket(const io::Packet& packet);
+[[nodiscard]] std::string DescribeRequest(const pb::Command& command);
+[[nodiscard]] std::string DescribeRequest(const ReadPlan& plan);
+[[nodiscard]] std::string DescribeResponse(const node::Outcome& result);
+[[nodiscard]] std::string DescribeResponse(const ReadSeen& seen);
 
 }  // namespace metasrv::sim

@@ -14,9 +14,10 @@ constexpr std::size_t kLastMomentsKept = 6;
 constexpr std::size_t kStoryWidth = 150;
 constexpr std::size_t kTopicWidth = 24;
 
+// All lines of the story that have the same time.
 struct Moment {
   Instant when;
-  std::string topic;  // the start of its first line, without numbers
+  std::string topic;  // the start of the first line, with numbers replaced by 'N'
   std::string text;
   bool is_shown = true;
 };
@@ -47,7 +48,8 @@ std::string Shortened(std::string text) {
   return text.size() <= kStoryWidth ? text : text.substr(0, kStoryWidth - 3) + "...";
 }
 
-// Hides `count` of `moments`: the earliest ones of the most frequent topic first. Returns what is hidden.
+// Hides `count` of the `moments`, starting with the earliest of the most frequent topic. Returns a line that summarizes
+// the hidden ones.
 std::string Hide(std::span<Moment> moments, std::size_t count) {
   std::map<std::string, std::size_t> frequencies;
   std::vector<Moment*> order;

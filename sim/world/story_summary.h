@@ -9,12 +9,12 @@
 
 namespace metasrv::sim {
 
-// Begins the line of the story with which a fault announces itself.
+// The prefix of the line with which a fault announces itself in the story, the list of a run's notable events.
 inline constexpr std::string_view kFaultPrefix = "fault: ";
 
-// Returns at most `lines_max` lines of text, one for each moment of `story`. If there are more moments, the most
-// frequent kinds are left out and counted in the last line, because a rare event explains more. The last few moments
-// always stay. Requires: lines_max >= 10.
+// Returns at most `lines_max` lines, one for each point in time in `story`. If there are more, the most frequent kinds
+// of events are left out and counted in the last line, because a rare event explains more. The last few events always
+// stay. Requires: lines_max >= 10.
 [[nodiscard]] std::vector<std::string> SummarizeStory(const std::vector<io::StoryLine>& story, std::size_t lines_max);
 
 }  // namespace metasrv::sim

@@ -5,7 +5,7 @@
 
 namespace metasrv::sim {
 
-// Counts the situation that an event of a node tells of by itself.
+// Increments the coverage probe for a situation that a single trace event of a node reveals.
 void CountTraceEvent(const TraceEvent& event, Probes& probes);
 
 }  // namespace metasrv::sim

@@ -31,7 +31,7 @@ TEST_P(EveryFault, SaysWhatItDoesAndHowItIsDrawn) {
   EXPECT_FALSE(kind.line.empty());
   EXPECT_FALSE(kind.rate().name.empty());
   for (const FaultOption& option : kind.options) EXPECT_EQ(option.name.empty(), option.meaning.empty());
-  EXPECT_EQ(kind.rate().unless_drawn, 0U);
+  EXPECT_EQ(kind.rate().default_value, 0U);
 }
 
 TEST_P(EveryFault, IsOnInSomeRunsAndOffInOthers) {

@@ -47,7 +47,7 @@ RunResult RecoverAt(std::uint64_t snapshot_rate_bytes) {
   options.snapshot_chunk_bytes = 256;
   options.snapshot_rate_bytes = snapshot_rate_bytes;
   options.snapshot_stall_ms = options.snapshot_pin_ms = 3'600'000;
-  options.orders = {ParseOrder("cut:3:2000000:60000").value()};
+  options.orders = {ParseManualFault("cut:3:2000000:60000").value()};
   return sim::Run(options);
 }
 
@@ -175,7 +175,8 @@ TEST(Run, OfOrdinaryEventsHasEveryEventAndEveryPartOfDatabend) {
 TEST(Run, OfOrdinaryEventsFailsWhenTheQuorumCrashes) {
   RunOptions options;
   options.ordinary_events = 4;
-  options.orders = {ParseOrder("crash:1:1000000:60000").value(), ParseOrder("crash:2:1000000:60000").value()};
+  options.orders = {ParseManualFault("crash:1:1000000:60000").value(),
+                    ParseManualFault("crash:2:1000000:60000").value()};
   const RunResult result = sim::Run(options);
   ASSERT_TRUE(result.failure);
   EXPECT_STREQ(result.failure->property.name, kNoCallFails.name);

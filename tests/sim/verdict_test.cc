@@ -44,12 +44,12 @@ TEST(ALimit, ExcusesOnlyItsKindOfFailureInARunThatHasMetIt) {
 TEST(RecoveryTimes, ExceedABoundOnlyIfManySeedsAreSlow) {
   std::vector<Recovery> recoveries(1000, {500, 1});
   recoveries[0] = {90'000, 42};
-  EXPECT_EQ(RecoveryTimes(recoveries).Excess(), "");
+  EXPECT_EQ(RecoveryTimes(recoveries).FindExceededBound(), "");
   EXPECT_THAT(RecoveryTimes(recoveries).Text(), HasSubstr("slowest: seed 42 (90000 ms)"));
   recoveries.resize(1020, {65'000, 2});
-  EXPECT_THAT(RecoveryTimes(recoveries).Excess(), HasSubstr("99th percentile"));
-  EXPECT_THAT(RecoveryTimes(std::vector<Recovery>(100, {5000, 1})).Excess(), HasSubstr("median"));
-  EXPECT_EQ(RecoveryTimes(std::vector<Recovery>(10, {5000, 1})).Excess(), "");
+  EXPECT_THAT(RecoveryTimes(recoveries).FindExceededBound(), HasSubstr("99th percentile"));
+  EXPECT_THAT(RecoveryTimes(std::vector<Recovery>(100, {5000, 1})).FindExceededBound(), HasSubstr("median"));
+  EXPECT_EQ(RecoveryTimes(std::vector<Recovery>(10, {5000, 1})).FindExceededBound(), "");
 }
 
 TEST(ALongStory, KeepsItsRareEventsAndItsEnd) {

@@ -13,25 +13,25 @@ namespace metasrv::sim {
 namespace {
 
 constexpr Duration kConnectionTick = Duration::Seconds(1);
-// Keepalive allows five ticks of its own, which need not coincide with these.
+// The transport's keepalive tolerates five silent ticks of its own timer, which is not aligned with this one.
 constexpr int kSilentTicksMax = 7;
-// A connection that sends no more than this in a tick only exchanges pings.
+// A connection that sends at most this many bytes in a tick is only exchanging pings.
 constexpr std::size_t kIdleTickBytes = 60;
 
 }  // namespace
 
 class ObservedConnections::Connection final : public io::Stream, private io::StreamHandler {
  public:
-  // `to`: none for an accepted connection.
+  // `to` is nullopt for an accepted connection.
   Connection(ObservedConnections& all, std::unique_ptr<io::Stream> stream, std::optional<Endpoint> to)
-      : all_(all),
+      : owner_(all),
         number_(++all.last_connection_),
         stream_(std::move(stream)),
         to_(std::move(to)),
         dial_(to_ ? all.addresses_[*to_].dials : 0) {
-    all_.open_[number_] = this;
+    owner_.open_[number_] = this;
   }
-  ~Connection() override { all_.open_.erase(number_); }
+  ~Connection() override { owner_.open_.erase(number_); }
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
@@ -41,36 +41,40 @@ class ObservedConnections::Connection final : public io::Stream, private io::Str
   }
   void WantSend() override { stream_->WantSend(); }
   void Finish() override {
-    all_.open_.erase(number_);
+    owner_.open_.erase(number_);
     stream_->Finish();
   }
   [[nodiscard]] const std::string& peer() const override { return stream_->peer(); }
 
-  // Why the connection should have been closed by now; null: it may stay.
+  // Returns why the connection should have been closed by now, or null if it may stay open.
   [[nodiscard]] const char* Tick() {
-    if (has_keepalive && ++silent_ticks_ > kSilentTicksMax) return "silent";
+    if (has_keepalive) {
+      ++silent_ticks_;
+      if (silent_ticks_ > kSilentTicksMax) return "silent";
+    }
     if (!to_ || IsNewest()) return nullptr;
-    // The peer's keepalive ends a connection whose last bytes are held up.
-    const bool is_idle = std::exchange(sent_bytes_, 0) <= kIdleTickBytes && silent_ticks_ <= 1 &&
-                         std::ranges::count(all_.addresses_[*to_].open_calls | std::views::values, dial_) == 0;
+    const std::size_t sent_bytes = std::exchange(sent_bytes_, 0);
+    // A silent connection is not idle: its last bytes may be delayed, and then the peer's keepalive closes it.
+    const bool is_idle = sent_bytes <= kIdleTickBytes && silent_ticks_ <= 1 &&
+                         std::ranges::count(owner_.addresses_[*to_].open_calls | std::views::values, dial_) == 0;
     replaced_ticks_ = is_idle && has_keepalive ? replaced_ticks_ + 1 : 0;
     return replaced_ticks_ > kSilentTicksMax ? "replaced" : nullptr;
   }
 
-  TransportContract::Stream stream = 0;  // the last one that the dialler has opened for messages
-  bool has_keepalive = false;            // the connection is between two nodes, and established
+  TransportContract::Stream stream = 0;  // the last message stream that the dialling side has opened
+  bool has_keepalive = false;            // true once the connection is established between two nodes
 
  private:
-  [[nodiscard]] bool IsNewest() const { return to_ && all_.addresses_[*to_].dials == dial_; }
+  [[nodiscard]] bool IsNewest() const { return to_ && owner_.addresses_[*to_].dials == dial_; }
 
-  // The handler may destroy this when it receives, and when it is closed.
+  // The handler may destroy this connection in OnReceived and OnClosed.
   void OnConnected() override {
     has_keepalive = to_.has_value();
     handler_->OnConnected();
   }
   void OnReceived(std::string_view bytes) override {
     silent_ticks_ = 0;
-    ObservedConnections& all = all_;
+    ObservedConnections& all = owner_;
     all.receiving_ = this;
     handler_->OnReceived(bytes);
     all.receiving_ = nullptr;
@@ -81,7 +85,7 @@ class ObservedConnections::Connection final : public io::Stream, private io::Str
     sent_bytes_ += out.size();
   }
   void OnClosed(io::StreamEnd end, const std::string& reason) override {
-    ObservedConnections& all = all_;
+    ObservedConnections& all = owner_;
     if (IsNewest() && end == io::StreamEnd::kClosed) all.disconnecting_ = to_;
     if (IsNewest() && end == io::StreamEnd::kNobody) {
       ++all.addresses_[*to_].refusals;
@@ -91,32 +95,32 @@ class ObservedConnections::Connection final : public io::Stream, private io::Str
     all.disconnecting_.reset();
   }
 
-  ObservedConnections& all_;
+  ObservedConnections& owner_;
   const std::uint64_t number_;
   const std::unique_ptr<io::Stream> stream_;
   const std::optional<Endpoint> to_;
-  const std::uint64_t dial_;
+  const std::uint64_t dial_;  // the value of Address::dials when this connection was dialled
   io::StreamHandler* handler_ = nullptr;
   int silent_ticks_ = 0;
-  int replaced_ticks_ = 0;
-  std::size_t sent_bytes_ = 0;  // since the last tick as a replaced connection
+  int replaced_ticks_ = 0;      // consecutive idle ticks since a newer connection replaced this one
+  std::size_t sent_bytes_ = 0;  // Tick resets it, but only after the connection has been replaced.
 };
 
 class ObservedConnections::Listener final : public io::Listener {
  public:
   Listener(ObservedConnections& all, std::unique_ptr<io::Listener> listener)
-      : all_(all), listener_(std::move(listener)) {}
+      : owner_(all), listener_(std::move(listener)) {}
 
   void Start(Take take, EvictIdle evict_idle) override {
     listener_->Start(
         [this, take = std::move(take)](std::unique_ptr<io::Stream> stream) {
-          take(std::make_unique<Connection>(all_, std::move(stream), std::nullopt));
+          take(std::make_unique<Connection>(owner_, std::move(stream), std::nullopt));
         },
         std::move(evict_idle));
   }
 
  private:
-  ObservedConnections& all_;
+  ObservedConnections& owner_;
   const std::unique_ptr<io::Listener> listener_;
 };
 
@@ -134,7 +138,8 @@ std::unique_ptr<io::Stream> ObservedConnections::Dial(const Endpoint& to) {
   Address& address = addresses_[to];
   const Instant now = machine_.clock().Now();
   const Duration pause = now - std::exchange(address.dialled_at, now);
-  if (std::exchange(address.is_refused, false) && pause < kDialPauseMin) {
+  const bool was_refused = std::exchange(address.is_refused, false);
+  if (was_refused && pause < kDialPauseMin) {
     peers_.verdict_.Broken(kDialsBackOff, Name(machine_.node()) + " dials " + ToString(to) + " again after " +
                                               std::to_string(pause.micros()) + " us");
   }
@@ -153,7 +158,8 @@ std::unique_ptr<io::Listener> ObservedConnections::Listen() {
 void ObservedConnections::OnCallAnswered(Address& address, TransportContract::Id id) {
   if (address.open_calls.at(id) != address.dials) return;
   if (!address.calls_left) address.calls_left = peers_.calls_max_ + address.open_calls.size();
-  if ((*address.calls_left)-- == 0) peers_.verdict_.Broken(kStreamIdsLast, "call " + std::to_string(id));
+  if (*address.calls_left == 0) peers_.verdict_.Broken(kStreamIdsSuffice, "call " + std::to_string(id));
+  --*address.calls_left;
 }
 
 void ObservedConnections::OnStreamOpened() {
@@ -161,7 +167,7 @@ void ObservedConnections::OnStreamOpened() {
   receiving_->stream = ++peers_.last_stream_;
 }
 
-// The dialler's first ping precedes its first message.
+// The dialling side pings before it sends its first message, so keepalive is active by now.
 TransportContract::Stream ObservedConnections::OnMessage() {
   CHECK(receiving_ != nullptr);
   receiving_->has_keepalive = true;

@@ -20,27 +20,29 @@ inline constexpr Property kConnectionsEnd = {
     "A node closes a peer connection that stays silent, and one that it has replaced once its calls have ended.",
     "src/rpc/README.md"};
 
-inline constexpr Property kStreamIdsLast = {
+inline constexpr Property kStreamIdsSuffice = {
     "a connection is replaced in time",
     "A peer connection carries a limited number of calls, because HTTP/2 never reuses a stream id.",
     "RFC 9113, §5.1.1"};
 
-// The peer connections of one process, dialled and accepted. Passes everything on, and checks when they begin and end.
+// Wraps the dialled and the accepted peer connections of one process. Forwards everything unchanged, and checks when
+// connections are opened and closed.
 class ObservedConnections final : public io::Dialer {
  public:
-  // What is known of the dials to one address.
+  // The history of the dials to one address.
   struct Address {
     std::uint64_t dials = 0;
     std::uint64_t refusals = 0;
-    bool is_refused = false;  // the last dial
+    bool is_refused = false;  // whether the last dial was refused
     Instant dialled_at;
-    // The dial that each open call uses; kept by the transport's observer.
+    // For each open call, the number of the dial whose connection it uses. ObservedTransport maintains this map.
     std::map<TransportContract::Id, std::uint64_t> open_calls;
-    // That the last dial may still carry. None: it has yet to answer one, and takes any number until it is connected.
+    // How many more calls the newest connection may carry. Nullopt until it has answered a call, because it accepts any
+    // number while it connects.
     std::optional<std::uint64_t> calls_left;
   };
 
-  // Both outlive this, and this outlives its connections.
+  // Both arguments outlive this object, which outlives its connections.
   ObservedConnections(PeerNetwork& peers, io::SimMachine& machine);
   ~ObservedConnections() override;
   ObservedConnections(const ObservedConnections&) = delete;
@@ -54,10 +56,10 @@ class ObservedConnections final : public io::Dialer {
   [[nodiscard]] Address& AddressOf(const Endpoint& to) { return addresses_[to]; }
   // The call `id`, one of the open calls of `address`, has got its reply.
   void OnCallAnswered(Address& address, TransportContract::Id id);
-  // Both require that an accepted connection is handing over what it has received.
+  // Requires, for both functions: an accepted connection is delivering received bytes to its handler.
   void OnStreamOpened();
   [[nodiscard]] TransportContract::Stream OnMessage();
-  // The other side has closed or reset the newest connection to `to`, and the transport is being told.
+  // Returns true while the transport is being notified that the peer has closed or reset the newest connection to `to`.
   [[nodiscard]] bool IsDisconnecting(const Endpoint& to) const { return disconnecting_ == to; }
 
  private:
@@ -72,7 +74,7 @@ class ObservedConnections final : public io::Dialer {
   std::map<Endpoint, Address> addresses_;
   std::map<std::uint64_t, Connection*> open_;
   std::uint64_t last_connection_ = 0;
-  Connection* receiving_ = nullptr;
+  Connection* receiving_ = nullptr;  // the connection that is delivering bytes to its handler
   std::optional<Endpoint> disconnecting_;
   io::TimerId timer_ = 0;
 };

@@ -9,11 +9,12 @@
 namespace metasrv::sim {
 namespace {
 
-// The raft port scans requests as protobuf, so id and padding are unknown fields: 2000 is fixed64, 2001 has a length.
+// The raft port scans requests as protobuf, so the id and the padding are encoded as unknown fields. Field 2000 is a
+// fixed64, and field 2001 is length-delimited.
 constexpr std::string_view kIdTag = "\x81\x7d";
 constexpr std::string_view kPaddingTag = "\x8a\x7d";
 constexpr std::size_t kIdFieldBytes = kIdTag.size() + 8;
-// The transport's own timer comes first, also when the speed of the clock changes meanwhile.
+// Extra time that lets the transport's own timer fire first, even if the clock's speed changes meanwhile.
 constexpr Duration kTimeoutSlack = Duration::Millis(50);
 
 std::string IdField(std::uint64_t id) {
@@ -22,7 +23,7 @@ std::string IdField(std::uint64_t id) {
   return field;
 }
 
-// 0 when the bytes are too few.
+// Returns the id at the start of `bytes`, or 0 if `bytes` is too short.
 std::uint64_t IdIn(std::string_view bytes) {
   std::uint64_t id = 0;
   if (bytes.size() < kIdFieldBytes) return id;
@@ -48,7 +49,7 @@ ObservedTransport::Link& ObservedTransport::LinkTo(const Endpoint& to) {
   return link->second;
 }
 
-// The bytes differ from place to place, so that a part that is repeated or moved changes them.
+// The padding varies with the offset, so that a part that is repeated or moved can be detected.
 void ObservedTransport::Pad(std::string& bytes) {
   const std::size_t size = peers_.padding_ ? peers_.padding_(machine_.node()) : 0;
   if (size == 0) return;
@@ -66,7 +67,7 @@ std::string ObservedTransport::Wrap(io::PacketKind kind, const Link& link, std::
   io::Packet packet{0, kind, machine_.node(), link.machine.value_or(NodeId()), actor_.incarnation, bytes};
   if (link.machine) peers_.network_.ReportSent(packet);
   packet.bytes = {};
-  peers_.parcels_.push_back({packet, bytes.size()});
+  peers_.transmissions_.push_back({packet, bytes.size()});
   std::string wrapped = IdField(peers_.contract_.next_id());
   wrapped += bytes;
   Pad(wrapped);
@@ -74,9 +75,9 @@ std::string ObservedTransport::Wrap(io::PacketKind kind, const Link& link, std::
 }
 
 std::string ObservedTransport::Unwrap(Id id, std::string_view bytes) {
-  io::Packet packet = peers_.parcels_[id - 1].packet;
+  io::Packet packet = peers_.transmissions_[id - 1].packet;
   packet.to = machine_.node();
-  packet.bytes = bytes.substr(kIdFieldBytes, peers_.parcels_[id - 1].size);
+  packet.bytes = bytes.substr(kIdFieldBytes, peers_.transmissions_[id - 1].size);
   std::string content(packet.bytes);
   peers_.network_.ReportArrived(packet, content);
   return content;
@@ -102,12 +103,12 @@ void ObservedTransport::Start(MessageHandler on_message, CallHandler on_call) {
 }
 
 void ObservedTransport::Respond(Id id, std::string reply, Responder& respond) {
-  const NodeId caller = peers_.parcels_[id - 1].packet.from;
+  const NodeId caller = peers_.transmissions_[id - 1].packet.from;
   io::Packet packet{0, io::PacketKind::kReply, machine_.node(), caller, actor_.incarnation, reply};
   peers_.network_.ReportSent(packet);
   packet.bytes = {};
-  peers_.parcels_[id - 1].reply = packet;
-  peers_.parcels_[id - 1].reply_size = reply.size();
+  peers_.transmissions_[id - 1].reply = packet;
+  peers_.transmissions_[id - 1].reply_size = reply.size();
   Pad(reply);
   peers_.contract_.OnReplySent(id, reply);
   respond(std::move(reply));
@@ -141,7 +142,8 @@ void ObservedTransport::Send(const Endpoint& to, std::string bytes) {
   peers_.contract_.OnMessageSent(link.id, wrapped);
   const bool is_padded = wrapped.size() > kIdFieldBytes + bytes.size();
   if (!is_padded || wrapped.size() % 2 == 0) return transport_.Send(to, std::move(wrapped));
-  // A node shares only large messages, which it seldom has here.
+  // A node calls SendShared only for large messages, which are rare in a run. So half of the padded ones take that
+  // path.
   transport_.SendShared(to, wrapped.substr(0, kIdFieldBytes),
                         std::make_shared<const std::string>(wrapped, kIdFieldBytes));
 }
@@ -168,7 +170,7 @@ void ObservedTransport::Call(const Endpoint& to, std::string request, Duration t
     if (!is_stopping_) peers_.contract_.OnCallDue(id);
   });
   ObservedConnections::Address& address = connections_.AddressOf(to);
-  // A link that backs off answers with the refusal of its last dial.
+  // While a link backs off, it fails calls with the refusal of its last dial.
   const bool backs_off = address.is_refused && machine_.clock().Now() - address.dialled_at < kDialPauseMin;
   const std::uint64_t old_refusals = address.refusals - (backs_off ? 1 : 0);
   transport_.Call(
@@ -192,8 +194,8 @@ void ObservedTransport::EndCall(Id id, io::CallEnd end, std::string text, CallDo
     return done(end, std::move(text));
   }
   peers_.probes_.Hit(Probe::k_peer_call_answered);
-  io::Packet packet = peers_.parcels_[id - 1].reply;
-  text.resize(peers_.parcels_[id - 1].reply_size);
+  io::Packet packet = peers_.transmissions_[id - 1].reply;
+  text.resize(peers_.transmissions_[id - 1].reply_size);
   packet.bytes = text;
   peers_.network_.ReportArrived(packet, text);
   done(end, std::move(text));

@@ -18,8 +18,8 @@ inline constexpr Property kTransportReportsTruly = {
     "A disconnect hint follows a connection that the peer closed or reset, and \"nothing listens\" a refused dial.",
     "src/io/transport.h"};
 
-// Stands between a node and production's transport. Reports what crosses the boundary to the checkers and faults, as
-// the packet network does, and to the TransportContract. Messages and requests travel with their id in front.
+// Sits between a node and production's transport. Reports all traffic to the checkers and faults, as the packet network
+// does, and to the TransportContract. Each message and request is prefixed with an id that identifies it on arrival.
 class ObservedTransport final : public io::Transport {
  public:
   // Everything borrowed outlives this.
@@ -35,22 +35,22 @@ class ObservedTransport final : public io::Transport {
   void Reconnect(const Endpoint& to) override { transport_.Reconnect(to); }
   [[nodiscard]] bool IsUpstream(const Endpoint& to) const override { return transport_.IsUpstream(to); }
 
-  // The transport is about to stop, and will not end its open calls.
+  // Notifies this observer that the transport is about to stop, and will not complete its open calls.
   void OnStopping() { is_stopping_ = true; }
 
  private:
   using Id = TransportContract::Id;
   struct Link {
     TransportContract::Link id = 0;
-    std::optional<NodeId> machine = {};  // that had the address last
-    std::optional<NodeId> former = {};   // before that; the connection may still lead there
+    std::optional<NodeId> machine = {};  // the machine that most recently had the address
+    std::optional<NodeId> former = {};   // the machine that had it before, to which the connection may still lead
   };
 
   [[nodiscard]] bool IsAlive() const { return peers_.world_.Alive(actor_); }
   Link& LinkTo(const Endpoint& to);
   // Reports `bytes` as sent, and returns them with id and padding.
   [[nodiscard]] std::string Wrap(io::PacketKind kind, const Link& link, std::string_view bytes);
-  // Reports a parcel as arrived, and returns it without id and padding.
+  // Reports the transmission `id` as arrived, and returns `bytes` without id and padding.
   [[nodiscard]] std::string Unwrap(Id id, std::string_view bytes);
   void Pad(std::string& bytes);
   void Respond(Id id, std::string reply, Responder& respond);

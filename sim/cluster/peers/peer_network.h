@@ -17,7 +17,7 @@ namespace metasrv::sim {
 // The raft secret of all nodes, if the run has one.
 inline constexpr const char* kRaftSecret = "simulated";
 
-// What the raft ports of one run share: the connections between them, and what is known of each message on them.
+// The state that all raft ports of a run share: the connections between them, and a record of each message sent.
 class PeerNetwork {
  public:
   // Everything borrowed outlives this.
@@ -26,15 +26,16 @@ class PeerNetwork {
   PeerNetwork& operator=(const PeerNetwork&) = delete;
 
   [[nodiscard]] io::SimStreams& streams() { return streams_; }
-  // `padding` tells how many bytes the next message, request or reply of a machine carries besides. Empty: none.
+  // `padding` returns how many extra bytes the next message, request or reply of a machine carries. An empty function
+  // disables padding.
   void SetPadding(std::function<std::size_t(NodeId from)> padding) { padding_ = std::move(padding); }
 
  private:
   friend class ObservedConnections;
   friend class ObservedTransport;
 
-  // A message or a call, by its TransportContract::Id.
-  struct Parcel {
+  // The record of one message or call. Its TransportContract::Id, minus one, is its index in `transmissions_`.
+  struct Transmission {
     io::Packet packet;     // without its bytes
     std::size_t size = 0;  // without id and padding
     io::Packet reply = {};
@@ -45,10 +46,10 @@ class PeerNetwork {
   io::SimNetwork& network_;
   Verdict& verdict_;
   Probes& probes_;
-  const std::uint64_t calls_max_;  // on one connection
+  const std::uint64_t calls_max_;  // the limit of calls on one connection
   io::SimStreams streams_;
   TransportContract contract_;
-  std::vector<Parcel> parcels_;
+  std::vector<Transmission> transmissions_;
   TransportContract::Stream last_stream_ = 0;
   std::function<std::size_t(NodeId from)> padding_;
 };

@@ -11,11 +11,12 @@
 
 namespace metasrv::sim {
 
-// Follows the sessions of one gRPC port, and checks at its end that it counts nothing any more.
+// Observes the sessions of one gRPC port. On destruction it checks that the port no longer counts any connection, call
+// or byte.
 class CheckedPort final : public server::PortObserver {
  public:
   struct Hooks {
-    // Whenever a session has received or produced bytes.
+    // Called whenever a session has received or produced bytes.
     std::function<void(const net::ServerSession& session)> check = [](const net::ServerSession&) {};
     std::function<void(std::size_t open)> on_connections = [](std::size_t) {};
   };

@@ -36,12 +36,12 @@ void CountEnd(node::WatchEnd end, Probes& probes) {
 CheckedWatch::CheckedWatch(const ClientPortObserver::Context& context, NodeId machine, std::uint64_t operation,
                            WatchPlan plan)
     : context_(context),
-      judges_(context.histories.main().checkers),
+      checkers_(context.histories.main().checkers),
       machine_(machine),
       epoch_(context.histories.Epoch(machine)),
       operation_(operation),
       plan_(std::move(plan)),
-      progress_(machine, judges_.visible_end(), TimeoutsOf(context.options), context.verdict),
+      progress_(machine, checkers_.visible_end(), TimeoutsOf(context.options), context.verdict),
       backlog_(plan_.who, context.options.watch_buffer_bytes, context.verdict),
       // The client checks the initial flush, which does not pass through here.
       is_flushing_(std::exchange(plan_.flush, false)) {
@@ -49,25 +49,26 @@ CheckedWatch::CheckedWatch(const ClientPortObserver::Context& context, NodeId ma
 }
 
 void CheckedWatch::Refused(node::WatchRefusal refusal) {
-  if (!context_.cluster.Running(machine_) || HasLeft()) return;
+  if (!context_.cluster.Running(machine_) || HasLeftMainHistory()) return;
   context_.probes.Hit(Probe::k_watch_refused);
-  if (refusal == node::WatchRefusal::kStateWrong && !judges_.Rotten(machine_))
+  if (refusal == node::WatchRefusal::kStateWrong && !checkers_.Rotten(machine_))
     context_.verdict.Broken(kNoFalseQuarantine, Name(machine_) + " refuses a watch");
   CheckLimit(refusal == node::WatchRefusal::kTooMany);
 }
 
 void CheckedWatch::Began(LogIndex start) {
   context_.ledger.watches[operation_] = start;
-  if (HasLeft()) return;
+  if (HasLeftMainHistory()) return;
   Cluster& cluster = context_.cluster;
   context_.probes.Hit(Probe::k_watch_begun);
   if (plan_.end.ends_with('\0')) context_.probes.Hit(Probe::k_watch_of_one_key);
   if (cluster.Leader() != machine_)
     context_.probes.Hit(cluster.LearnsOnly(machine_) ? Probe::k_watch_on_learner : Probe::k_watch_on_follower);
   CheckLimit(false);
-  static_cast<void>(judges_.MayTrustRead(machine_));  // a watch is served from the state as well
+  // Called for its check: a quarantined state must not serve a watch, just as it must not serve a read.
+  static_cast<void>(checkers_.MayTrustRead(machine_));
   plan_.start = start;
-  if (!judges_.history().IsImported(start)) changes_.emplace(plan_, judges_.history(), context_.verdict);
+  if (!checkers_.history().IsImported(start)) change_checker_.emplace(plan_, checkers_.history(), context_.verdict);
   progress_.OnBegun(start, Now());
   Poll();
 }
@@ -84,7 +85,7 @@ void CheckedWatch::Pushed(const node::WatchMessage& message, bool is_kept) {
   if (!IsTrusted()) return;
   meta::WatchResponse response;
   CHECK(response.ParseFromString(message.bytes()));
-  changes_->OnMessage(response, context_.cluster.ReadableEnd(machine_));
+  change_checker_->OnMessage(response, context_.cluster.ReadableEnd(machine_));
 }
 
 void CheckedWatch::Sent(const node::WatchMessage& message) { backlog_.OnTaken(message.cost()); }
@@ -100,11 +101,12 @@ void CheckedWatch::Ended(node::WatchEnd reason) {
 
 void CheckedWatch::Poll() {
   Cluster& cluster = context_.cluster;
-  if (!cluster.Running(machine_) || HasLeft()) return;
-  // A leader may come and go between two polls.
+  if (!cluster.Running(machine_) || HasLeftMainHistory()) return;
+  // The node may gain and lose a leader between two polls. The packets that it sent meanwhile reveal that.
   const std::uint64_t sent = cluster.SentWithLeader(machine_);
-  progress_.OnPoll({std::exchange(sent_with_leader_, sent) != sent || raft().LeaderIsFresh(),
-                    cluster.ReadableEnd(machine_), judges_.visible_end()});
+  const bool had_leader = sent != sent_with_leader_ || raft().LeaderIsFresh();
+  sent_with_leader_ = sent;
+  progress_.OnPoll({had_leader, cluster.ReadableEnd(machine_), checkers_.visible_end()});
   const Duration election =
       Duration::Millis(static_cast<std::int64_t>(context_.options.election_max_ms)) * context_.options.TimingSpread();
   cluster.machine(machine_).loop().RunAt(Now() + election / WatchProgress::kPollsPerElection, polls_.Guard([this] {
@@ -124,28 +126,28 @@ void CheckedWatch::CheckLimit(bool is_refused) const {
 
 void CheckedWatch::CheckDrained() {
   if (!IsTrusted() || context_.cluster.Find(machine_)->IsFeedingWatchers()) return;
-  changes_->OnDrained(context_.cluster.ReadableEnd(machine_));
+  change_checker_->OnDrained(context_.cluster.ReadableEnd(machine_));
 }
 
 bool CheckedWatch::HasCause(node::WatchEnd reason) const {
   if (reason == node::WatchEnd::kStateReplaced) return raft().core().installing();
   if (reason == node::WatchEnd::kBehind)
-    return HasLeft() || context_.cluster.ReadableEnd(machine_) < judges_.committed_end();
-  return reason != node::WatchEnd::kStateWrong || judges_.WasRotten(std::nullopt) ||
+    return HasLeftMainHistory() || context_.cluster.ReadableEnd(machine_) < checkers_.committed_end();
+  return reason != node::WatchEnd::kStateWrong || checkers_.WasRotten(std::nullopt) ||
          context_.cluster.storage(machine_).is_corrupt() || context_.cluster.storage(machine_).lost_state();
 }
 
 bool CheckedWatch::IsTrusted() {
-  if (changes_ && (HasLeft() || judges_.Rotten(machine_))) {
-    changes_.reset();
+  if (change_checker_ && (HasLeftMainHistory() || checkers_.Rotten(machine_))) {
+    change_checker_.reset();
     context_.probes.Hit(Probe::k_watch_untrusted);
   }
-  return changes_ && context_.cluster.Running(machine_) && !context_.verdict.failed();
+  return change_checker_ && context_.cluster.Running(machine_) && !context_.verdict.failed();
 }
 
-bool CheckedWatch::HasLeft() const { return context_.histories.Epoch(machine_) != epoch_; }
+bool CheckedWatch::HasLeftMainHistory() const { return context_.histories.Epoch(machine_) != epoch_; }
 
-// Consensus has its own checkers, so this one relies on it.
+// This checker trusts the node's Raft state, because consensus has its own checkers.
 const Raft& CheckedWatch::raft() const { return context_.cluster.Find(machine_)->raft(); }
 
 Instant CheckedWatch::Now() const { return context_.cluster.machine(machine_).clock().Now(); }

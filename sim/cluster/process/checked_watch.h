@@ -15,11 +15,11 @@ namespace metasrv::sim {
 
 class Judges;
 
-// Checks one watch of the main history where its client cannot: the moment of each change, the backlog, and the cause
-// of a refusal or an end. The connection delays what the client sees of these.
+// Checks one watch of the main history from inside the node: the timing of each change, the backlog, and the cause of a
+// refusal or an end. A client cannot check these, because the connection delays what it sees.
 class CheckedWatch final : public server::WatchObserver {
  public:
-  // `plan` lacks its start. Requires: `machine` runs in the main history.
+  // `plan.start` is not set yet; Began sets it. Requires: `machine` runs in the main history.
   CheckedWatch(const ClientPortObserver::Context& context, NodeId machine, std::uint64_t operation, WatchPlan plan);
 
   void Refused(node::WatchRefusal refusal) override;
@@ -34,22 +34,23 @@ class CheckedWatch final : public server::WatchObserver {
   void CheckLimit(bool is_refused) const;
   void CheckDrained();
   [[nodiscard]] bool HasCause(node::WatchEnd reason) const;
-  // False once the node has left the main history or has had a corrupt state, because its changes then prove nothing.
+  // Returns false once the node has left the main history or has had a corrupt state, because its changes then cannot
+  // be checked.
   [[nodiscard]] bool IsTrusted();
-  [[nodiscard]] bool HasLeft() const;
+  [[nodiscard]] bool HasLeftMainHistory() const;
   [[nodiscard]] const Raft& raft() const;
   [[nodiscard]] Instant Now() const;
 
   const ClientPortObserver::Context context_;
-  Judges& judges_;
+  Judges& checkers_;
   const NodeId machine_;
-  const std::size_t epoch_;
+  const std::size_t epoch_;  // Histories::Epoch of the machine when the watch was requested
   const std::uint64_t operation_;
   WatchPlan plan_;
   WatchProgress progress_;
   WatchBacklog backlog_;
-  std::optional<WatchJudge> changes_;   // empty while the watch is not trusted
-  std::uint64_t sent_with_leader_ = 0;  // at the last poll
+  std::optional<WatchJudge> change_checker_;  // empty while the watch is not trusted
+  std::uint64_t sent_with_leader_ = 0;        // the value of Cluster::SentWithLeader at the last poll
   bool is_flushing_;
   io::Lifetime polls_;
 };

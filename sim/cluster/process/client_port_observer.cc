@@ -40,8 +40,8 @@ server::CallObserver& ClientPortObserver::Observe(server::CallObserver& recorder
 }
 
 std::unique_ptr<server::PortObserver> ClientPortObserver::Observe(net::Methods& methods, const net::Intake& intake) {
-  NoteExportCalls(methods);
-  NoteStatusCalls(methods);
+  HookExportCalls(methods);
+  HookStatusCalls(methods);
   const auto check = [this, &intake](const net::ServerSession& session) {
     CheckUnreadAnswers(session, intake, CallBytesMax(), context_.verdict);
   };
@@ -52,7 +52,8 @@ std::unique_ptr<server::PortObserver> ClientPortObserver::Observe(net::Methods& 
   return port;
 }
 
-// A stream with room gets a batch, and one more may be in the making. A handshake is not reported as sent.
+// Returns the most bytes that one call may buffer. A stream below its buffer limit gets one more batch, while another
+// may be in preparation. A handshake's reply is not reported to Sent, so it has its own allowance.
 std::size_t ClientPortObserver::CallBytesMax() const {
   constexpr std::size_t kHandshakeBytes = 256;
   return options_.session.high_water_bytes + 2 * largest_sent_ + kHandshakeBytes;
@@ -118,7 +119,7 @@ void ClientPortObserver::ReadServed(const net::ServerCall& call, const node::Rea
   context_.world.OffLoop([&] {
     NodeObserver& observer = context_.cluster.ObserverOf(machine_);
     observer.OnView(machine_, view);
-    // A disaster replaces the checkers of histories by its own.
+    // A disaster run replaces the history's checkers by its own, and then reads are not checked here.
     if (&observer == &context_.histories.Of(machine_).checkers) CheckRead(OperationOf(call).value_or(0), view);
   });
 }
@@ -126,7 +127,7 @@ void ClientPortObserver::ReadServed(const net::ServerCall& call, const node::Rea
 void ClientPortObserver::CheckRead(std::uint64_t operation, const node::ReadResult& view) {
   Branch& branch = context_.histories.Of(machine_);
   const bool is_trusted = branch.checkers.MayTrustRead(machine_);
-  // The answer from an early view must be that of the state after its lag.
+  // A read that skips pending entries (`view.lag`) must give the same answer as the state after those entries.
   context_.ledger.reads[operation] = {view.lag ? view.lag->last.index.Next() : view.applied_end, view.now,
                                       view.lag ? view.lag->last : sm::ReadLastApplied(*view.state), is_trusted,
                                       &branch};
@@ -142,7 +143,8 @@ void ClientPortObserver::CheckRead(std::uint64_t operation, const node::ReadResu
 
 void ClientPortObserver::ExportBegan(const net::ServerCall& call, bool is_confirmed) {
   context_.audit.ExpectAllowed("/meta.MetaService/Export");
-  if (const auto operation = OperationOf(call)) context_.world.OffLoop([&] { NoteExport(*operation, is_confirmed); });
+  if (const auto operation = OperationOf(call))
+    context_.world.OffLoop([&] { RecordExpectedExport(*operation, is_confirmed); });
 }
 
 std::unique_ptr<server::WatchObserver> ClientPortObserver::ObserveWatch(const net::ServerCall& call,
@@ -153,7 +155,7 @@ std::unique_ptr<server::WatchObserver> ClientPortObserver::ObserveWatch(const ne
   return std::make_unique<CheckedWatch>(context_, machine_, OperationOf(call).value_or(0), std::move(plan));
 }
 
-void ClientPortObserver::NoteExport(std::uint64_t operation, bool is_confirmed) {
+void ClientPortObserver::RecordExpectedExport(std::uint64_t operation, bool is_confirmed) {
   const auto call = context_.ledger.export_calls.extract(operation);
   Branch& branch = context_.histories.Of(machine_);
   if (!branch.checkers.MayTrustRead(machine_)) return;
@@ -167,28 +169,28 @@ void ClientPortObserver::NoteExport(std::uint64_t operation, bool is_confirmed) 
                                   ApiLedger::Export{{node().Export().value(), branch.checkers.history()}, &branch});
 }
 
-void ClientPortObserver::Before(net::Methods& methods, const char* method, Note note) {
+void ClientPortObserver::AddCallHook(net::Methods& methods, const char* method, CallHook hook) {
   auto& answer = methods.all().at(std::string("/meta.MetaService/") + method).answer;
-  answer = [this, note = std::move(note), serve = answer](const net::Method::CallRef& call, std::string_view request) {
-    if (const auto operation = OperationOf(*call)) context_.world.OffLoop([&] { note(*operation, request); });
+  answer = [this, hook = std::move(hook), serve = answer](const net::Method::CallRef& call, std::string_view request) {
+    if (const auto operation = OperationOf(*call)) context_.world.OffLoop([&] { hook(*operation, request); });
     serve(call, request);
   };
 }
 
-void ClientPortObserver::NoteExportCalls(net::Methods& methods) {
-  const auto note = [this](std::uint64_t operation, std::string_view /*request*/) {
+void ClientPortObserver::HookExportCalls(net::Methods& methods) {
+  const auto hook = [this](std::uint64_t operation, std::string_view /*request*/) {
     const Branch& branch = context_.histories.Of(machine_);
     context_.ledger.export_calls[operation] = {branch.oracle.finished_end(), &branch};
   };
-  Before(methods, "Export", note);
-  Before(methods, "ExportV1", note);
+  AddCallHook(methods, "Export", hook);
+  AddCallHook(methods, "ExportV1", hook);
 }
 
-void ClientPortObserver::NoteStatusCalls(net::Methods& methods) {
-  Before(methods, "MemberList", [this](std::uint64_t operation, std::string_view /*request*/) {
+void ClientPortObserver::HookStatusCalls(net::Methods& methods) {
+  AddCallHook(methods, "MemberList", [this](std::uint64_t operation, std::string_view /*request*/) {
     context_.ledger.status_answers[operation] = ExpectedMemberList(context_.cluster.storage(machine_).IssuedState());
   });
-  Before(methods, "SnapshotKeysLayout", [this](std::uint64_t operation, std::string_view bytes) {
+  AddCallHook(methods, "SnapshotKeysLayout", [this](std::uint64_t operation, std::string_view bytes) {
     meta::KeysLayoutRequest request;
     std::vector<std::string>& messages = context_.ledger.status_answers[operation];
     if (!node().status().snapshot || !request.ParseFromString(std::string(bytes))) return;

@@ -21,10 +21,10 @@ namespace metasrv::sim {
 
 class Cluster;
 
-// Shows the calls of one server to the checkers, and passes them on to production's recorder.
+// Reports the client calls of one server to the checkers, and passes them on to production's recorder.
 class ClientPortObserver final : public server::CallObserver {
  public:
-  // All of it outlives the observer.
+  // Everything referenced here outlives the observer.
   struct Context {
     io::World& world;
     const RunOptions& options;
@@ -39,11 +39,11 @@ class ClientPortObserver final : public server::CallObserver {
 
   ClientPortObserver(const Context& context, NodeId machine);
 
-  // As the functions of server::Platform.
+  // These implement the overloads of server::Platform::Observe for the client port.
   [[nodiscard]] server::CallObserver& Observe(server::CallObserver& recorder);
   [[nodiscard]] std::unique_ptr<server::PortObserver> Observe(net::Methods& methods, const net::Intake& intake);
 
-  // The calls of this process so far.
+  // Counters of the calls that this process has served.
   struct Tally {
     std::uint64_t started = 0;
     std::uint64_t succeeded = 0;
@@ -79,8 +79,8 @@ class ClientPortObserver final : public server::CallObserver {
                                                                     bool has_initial_flush) override;
 
  private:
-  using Note = std::function<void(std::uint64_t operation, std::string_view request)>;
-  // A call has the position in `calls_`, plus one, as the generation of its id.
+  using CallHook = std::function<void(std::uint64_t operation, std::string_view request)>;
+  // The generation in a call's server::CallId is its index in `calls_` plus one.
   struct Call {
     server::CallId recorded_id;
     std::uint64_t operation = 0;
@@ -97,11 +97,11 @@ class ClientPortObserver final : public server::CallObserver {
   void CheckRead(std::uint64_t operation, const node::ReadResult& view);
   [[nodiscard]] const node::Node& node() const;
 
-  // Runs `note` with the operation and the request of each call of `method`, right before the node serves it.
-  void Before(net::Methods& methods, const char* method, Note note);
-  void NoteExportCalls(net::Methods& methods);
-  void NoteStatusCalls(net::Methods& methods);
-  void NoteExport(std::uint64_t operation, bool is_confirmed);
+  // Runs `hook` with the operation number and the request of each call of `method`, right before the node serves it.
+  void AddCallHook(net::Methods& methods, const char* method, CallHook hook);
+  void HookExportCalls(net::Methods& methods);
+  void HookStatusCalls(net::Methods& methods);
+  void RecordExpectedExport(std::uint64_t operation, bool is_confirmed);
   [[nodiscard]] std::size_t CallBytesMax() const;
 
   const Context context_;
@@ -112,7 +112,7 @@ class ClientPortObserver final : public server::CallObserver {
   std::map<std::uint64_t, Arrival> arrivals_;  // by operation
   server::CallObserver* recorder_ = nullptr;
   const CheckedPort* port_ = nullptr;
-  std::size_t largest_sent_ = 0;
+  std::size_t largest_sent_ = 0;  // the size of the largest reply so far, in bytes
   Tally tally_;
 };
 

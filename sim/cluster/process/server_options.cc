@@ -29,8 +29,8 @@ server::access::GateOptions GateOf(const RunOptions& options, Secrecy secrecy) {
 
 }  // namespace
 
-// So few that they run out, which is no ordinary event. The connections of the peers count too, and so do those of
-// their copies.
+// The limit is low enough for connections to run out, except in runs with only ordinary events. The connections of
+// peers, and of their copies, count against it too.
 std::size_t ClientConnectionsMax(const RunOptions& options) {
   if (options.ordinary_events != 0) return server::BoundPort().connections_max;
   constexpr std::size_t kForClients = 6;

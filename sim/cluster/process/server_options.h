@@ -8,12 +8,12 @@
 
 namespace metasrv::sim {
 
-inline constexpr std::size_t kCopiesMax = 8;  // of directories, in one run
+inline constexpr std::size_t kCopiesMax = 8;  // the most directory copies that one run makes
 
-// How far a node is in docs/SECURITY.md, "Closing a cluster that runs".
+// A node's stage in rolling out the raft secret (docs/SECURITY.md, "Closing a cluster that runs").
 enum class Secrecy : std::uint8_t { kNone, kSendsSecret, kDemandsSecret };
 
-// What the seed makes of the options of a server whose node has `node`.
+// Derives a server's options from the options of the run. `node` becomes their node part.
 [[nodiscard]] server::ServerOptions ServerOptionsOf(const RunOptions& options, node::NodeOptions node, Secrecy secrecy,
                                                     server::IfEmpty if_empty);
 

@@ -18,8 +18,9 @@ constexpr io::DrawKind kSeed("node.seed");
 constexpr io::DrawKind kStartupWait("startup.wait");
 constexpr std::uint64_t kStartupWaitMicrosMax = 1000;
 
-// A turn may apply entries within the loop's budget, adopt a batch from the apply thread, and answer the reads of all
-// clients. A batch also writes a few rows of its own, which the budget counts as one.
+// Computes the cost of a row, and how many rows one turn of the loop may touch. A turn may apply entries within the
+// loop's budget, adopt a batch from the apply thread, and answer the reads of all clients. A batch also writes a few
+// rows of its own, which the budget counts as one.
 WorkCosts CostsOf(const RunOptions& options) {
   constexpr std::uint64_t kRowsOfBatch = 8;
   constexpr std::uint64_t kReadsPerClient = 2;
@@ -29,7 +30,7 @@ WorkCosts CostsOf(const RunOptions& options) {
               kReadsPerClient * (options.clients + options.databend_clients) * read_rows};
 }
 
-// Stands for TLS towards a port that speaks plain text.
+// A dialer that never connects. It simulates TLS towards a plaintext port.
 class FailingDialer final : public io::Dialer {
  public:
   FailingDialer(io::SimStreams& streams, io::Actor owner) : streams_(streams), owner_(owner) {}
@@ -77,7 +78,8 @@ io::Executor& SimPlatform::lane(server::Lane lane) {
   return lanes_.try_emplace(lane, world(), actor(), std::bind_front(context_.on_job, lane)).first->second;
 }
 
-// With the time, because a process after a rollback must not repeat the numbers of one in the abandoned future.
+// The seed includes the time, so that a process after a rollback does not repeat the random numbers of a process that
+// ran before the rollback.
 std::uint64_t SimPlatform::RandomSeed() {
   const auto micros = static_cast<std::uint64_t>(world().now().micros());
   return MixHash(world().draws().Between(kSeed, actor().node, 0, INT64_MAX), micros);
@@ -98,8 +100,8 @@ std::expected<server::Stores, server::StartError> SimPlatform::OpenStores(std::v
 SimPlatform::Result<server::Dialers> SimPlatform::MakeDialers() {
   if (!connections_) return server::Dialers();
   if (context_.options.peer_ways == 1) return server::Dialers{{&*connections_}};
-  first_way_ = std::make_unique<FailingDialer>(context_.peers.streams(), actor());
-  return server::Dialers{{first_way_.get(), &*connections_}};
+  failing_dialer_ = std::make_unique<FailingDialer>(context_.peers.streams(), actor());
+  return server::Dialers{{failing_dialer_.get(), &*connections_}};
 }
 
 SimPlatform::Result<server::BoundPort> SimPlatform::Bind(PortName port) {
@@ -139,7 +141,7 @@ std::unique_ptr<server::PortObserver> SimPlatform::Observe(PortName port, net::M
                                        context_.checkers.verdict, CheckedPort::Hooks());
 }
 
-// The profile names its arguments.
+// Returns a fake profile whose text echoes the arguments.
 SimPlatform::Result<std::unique_ptr<server::CpuProfile>> SimPlatform::BeginProfile(Duration duration, int frequency) {
   struct Profile final : server::CpuProfile {
     std::string Finish() override { return text; }

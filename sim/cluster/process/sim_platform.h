@@ -18,10 +18,10 @@
 
 namespace metasrv::sim {
 
-// The platform of one process on a simulated machine.
+// Implements server::Platform for one process on a simulated machine.
 class SimPlatform final : public server::Platform {
  public:
-  // All of it outlives the platform.
+  // Everything referenced here outlives the platform.
   struct Context {
     ClientPortObserver::Context checkers;
     const RunOptions& options;
@@ -32,18 +32,18 @@ class SimPlatform final : public server::Platform {
     io::SimStreams& admin_streams;
     PeerNetwork& peers;
     ArchiveSite& archive;
-    std::function<Duration(server::Lane lane)> on_job;  // as SimExecutor::OnJob
-    NodeId id;                                          // in its configuration
+    std::function<Duration(server::Lane lane)> on_job;  // returns the extra delay of a background job
+    NodeId id;                                          // the node id in the process's configuration
     const std::uint64_t& declared_size;
   };
 
   // Requires: the machine was just powered on.
   explicit SimPlatform(const Context& context);
 
-  // What the node sends with. Requires: it exists.
+  // Returns the transport that the node sends with. Requires: the transport has been created.
   [[nodiscard]] io::Transport& transport();
   [[nodiscard]] const ClientPortObserver& client_port() const { return client_port_; }
-  // The transport is about to stop, and will not end its open calls.
+  // Notifies the observer that the transport is about to stop, and will not complete its open calls.
   void OnTransportStopping();
 
   [[nodiscard]] io::Clock& clock() override { return context_.machine.clock(); }
@@ -67,7 +67,7 @@ class SimPlatform final : public server::Platform {
                                                               const net::Intake& intake) override;
 
  private:
-  // Each job runs after a short wait and in no virtual time, because Storage::Open has its own faults.
+  // Runs each job after a short random wait. The job takes no virtual time, because Storage::Open has its own faults.
   class StartupLane final : public io::Executor {
    public:
     StartupLane(io::World& world, io::Actor owner) : world_(world), owner_(owner) {}
@@ -77,7 +77,8 @@ class SimPlatform final : public server::Platform {
     io::World& world_;
     const io::Actor owner_;
   };
-  // Keeps nothing, because the trace tells the story of a run.
+  // Checks log lines for secrets and passes audit lines to the AuditCheck. It stores nothing, because the trace already
+  // records the run.
   class CheckedLog final : public server::Logger {
    public:
     CheckedLog(bool takes_all, AuditCheck& audit, Verdict& verdict)
@@ -102,9 +103,9 @@ class SimPlatform final : public server::Platform {
   std::map<server::Lane, io::SimExecutor> lanes_;
   std::optional<ChargedStateStore> state_;
   ClientPortObserver client_port_;
-  // In runs with `peer_streams`:
+  // These exist only in runs with `peer_streams`.
   std::optional<ObservedConnections> connections_;
-  std::unique_ptr<io::Dialer> first_way_;
+  std::unique_ptr<io::Dialer> failing_dialer_;
   std::optional<ObservedTransport> transport_;
 };
 

@@ -11,7 +11,7 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr io::DrawActor kNobody = 0;  // decisions that are about no node
+constexpr io::DrawActor kNoActor = 0;  // for decisions that concern no particular node
 
 }  // namespace
 
@@ -21,16 +21,17 @@ FaultTools::FaultTools(const FaultKind& kind, const FaultContext& context)
 // --- Decisions
 
 const io::DrawKind& FaultTools::KindOf(std::string_view what) {
-  std::unique_ptr<Named>& named = draws_[what];
+  std::unique_ptr<NamedDrawKind>& named = draws_[what];
   if (!named) {
-    named = std::make_unique<Named>(Named{std::string(kind_.name) + "." + std::string(what), io::DrawKind("")});
+    named = std::make_unique<NamedDrawKind>(
+        NamedDrawKind{std::string(kind_.name) + "." + std::string(what), io::DrawKind("")});
     named->kind = io::DrawKind(named->name);
   }
   return named->kind;
 }
 
 std::uint64_t FaultTools::Draw(std::string_view what, std::uint64_t low, std::uint64_t high) {
-  return context_.world.draws().Between(KindOf(what), kNobody, low, high);
+  return context_.world.draws().Between(KindOf(what), kNoActor, low, high);
 }
 
 bool FaultTools::Chance(std::string_view what, NodeId node, std::uint64_t ppm) {
@@ -53,11 +54,11 @@ NodeSet FaultTools::DrawMembers() {
   return members;
 }
 
-Duration FaultTools::DrawSpan(std::string_view what, std::uint64_t max_ms) {
+Duration FaultTools::DrawDuration(std::string_view what, std::uint64_t max_ms) {
   return Duration::Millis(static_cast<std::int64_t>(Draw(what, 10, 10 + max_ms)));
 }
 
-Duration FaultTools::LongCut() const {
+Duration FaultTools::FailoverTime() const {
   return Duration::Millis(static_cast<std::int64_t>(2 * context_.options.election_max_ms));
 }
 
@@ -72,13 +73,13 @@ void FaultTools::Later(Duration delay, std::function<void()> task) {
 void FaultTools::Every(std::uint64_t every_ms, const std::function<void()>& task) {
   const std::uint64_t wait = Draw("every", 1, 2 * every_ms);
   Later(Duration::Millis(static_cast<std::int64_t>(wait)), [this, every_ms, task] {
-    // Certain; but a schedule can take a single one away.
-    if (Chance("strikes", NodeId(kNobody), 1'000'000)) task();
+    // This draw always succeeds. It exists so that a pinned schedule can suppress a single strike.
+    if (Chance("strikes", NodeId(kNoActor), 1'000'000)) task();
     Every(every_ms, task);
   });
 }
 
-void FaultTools::Perhaps(NodeId node, std::function<void(NodeId)> hit) {
+void FaultTools::MaybeTrigger(NodeId node, std::function<void(NodeId)> hit) {
   if (!Chance("chance", node, rate_)) return;
   const std::uint64_t delay_max = context_.options.trigger_delay_max_us;
   const std::uint64_t micros = context_.world.draws().Between(KindOf("delay"), io::ActorOf(node), 0, delay_max);
@@ -90,10 +91,14 @@ void FaultTools::Perhaps(NodeId node, std::function<void(NodeId)> hit) {
   });
 }
 
-// --- What befalls nodes
+// --- Actions on nodes and links
 
 void FaultTools::Halt(NodeId node) {
-  Draw("how_down", 0, 9) <= 2 ? context_.cluster.Kill(node) : context_.cluster.Crash(node);
+  if (Draw("how_down", 0, 9) <= 2) {
+    context_.cluster.Kill(node);
+  } else {
+    context_.cluster.Crash(node);
+  }
 }
 
 void FaultTools::StartAfter(NodeId node, Duration down) {
@@ -102,7 +107,7 @@ void FaultTools::StartAfter(NodeId node, Duration down) {
 
 void FaultTools::TakeDown(NodeId node) {
   Halt(node);
-  StartAfter(node, DrawDown());
+  StartAfter(node, DrawDowntime());
 }
 
 void FaultTools::Crash(NodeId node, Duration down) {
@@ -115,12 +120,12 @@ void FaultTools::Wipe(NodeId node) {
   Hit();
   Halt(node);
   context_.cluster.WipeDisk(node);
-  StartAfter(node, DrawDown());
+  StartAfter(node, DrawDowntime());
 }
 
 void FaultTools::StopGracefully(NodeId node) {
   context_.cluster.StopGracefully(
-      node, [this, node] { context_.world.After(DrawDown(), [this, node] { context_.cluster.Start(node); }); });
+      node, [this, node] { context_.world.After(DrawDowntime(), [this, node] { context_.cluster.Start(node); }); });
 }
 
 void FaultTools::Pause(NodeId node, Duration span) {
@@ -162,7 +167,7 @@ void FaultTools::CutLink(NodeId one, NodeId other, Duration span) {
 }
 
 void FaultTools::LeaveBehind(NodeId node) {
-  const Duration cut = LongCut() / 2;
+  const Duration cut = FailoverTime() / 2;
   Isolate(node, cut);
   Later(cut / 2, [this] {
     const std::optional<NodeId> leader = context_.cluster.Leader();
@@ -191,7 +196,7 @@ void FaultTools::Hit(std::string_view probe) {
   context_.world.Note(std::string(kFaultPrefix).append(probe));
 }
 
-bool FaultTools::Meets(Limit limit, bool applies) const {
+bool FaultTools::ReachesLimit(Limit limit, bool applies) const {
   if (applies) context_.probes.Hit(limit);
   return applies;
 }

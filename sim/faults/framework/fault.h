@@ -18,7 +18,7 @@
 
 namespace metasrv::sim {
 
-// What a fault may touch. All of it outlives the fault.
+// The parts of a run that a fault may use. All of them outlive the fault.
 struct FaultContext {
   io::World& world;
   const RunOptions& options;
@@ -30,8 +30,8 @@ struct FaultContext {
   const bool& is_active;  // false once the faults have ended
 };
 
-// What faults are made of. Every decision is drawn under the name of the fault, so that no fault changes what another
-// one does.
+// The building blocks of faults: random draws, timers, and actions on nodes and links. Every draw is keyed by the name
+// of the fault, so that enabling one fault does not change the decisions of another.
 class FaultTools {
  public:
   FaultTools(const FaultKind& kind, const FaultContext& context);
@@ -39,86 +39,89 @@ class FaultTools {
   FaultTools& operator=(const FaultTools&) = delete;
 
   [[nodiscard]] std::uint64_t Value(const FaultOption& option) const { return context_.options.faults[option]; }
+  // Returns the value of the fault's first option: a mean interval in milliseconds, a probability in ppm, or a count.
   [[nodiscard]] std::uint64_t Rate() const { return rate_; }
   [[nodiscard]] const FaultKind& kind() const { return kind_; }
 
-  // --- Decisions. `what` is a literal that names one of them. ---
+  // --- Random decisions. `what` is a string literal that names the decision. ---
   std::uint64_t Draw(std::string_view what, std::uint64_t low, std::uint64_t high);
   bool Chance(std::string_view what, NodeId node, std::uint64_t ppm);
-  // Any machine, copies included.
+  // Draws any machine, including copies.
   [[nodiscard]] NodeId DrawNode(std::string_view what = "victim");
-  // The machines of one member, of some or of all.
+  // Draws the machines of one member, of some members or of all.
   [[nodiscard]] NodeSet DrawMembers();
-  // From 10 ms to 10 ms more than `max_ms`.
-  [[nodiscard]] Duration DrawSpan(std::string_view what, std::uint64_t max_ms);
-  // How long a cut, a pause or a slow disk lasts.
-  [[nodiscard]] Duration DrawCut() { return DrawSpan("cut", context_.options.cut_max_ms); }
-  // How long a node stays down.
-  [[nodiscard]] Duration DrawDown() { return DrawSpan("down", context_.options.down_max_ms); }
-  // Long enough for whoever is left to elect somebody.
-  [[nodiscard]] Duration LongCut() const;
+  // Draws a duration between 10 ms and `max_ms` + 10 ms.
+  [[nodiscard]] Duration DrawDuration(std::string_view what, std::uint64_t max_ms);
+  // Draws how long a partition, a pause or a slow disk lasts.
+  [[nodiscard]] Duration DrawFaultDuration() { return DrawDuration("cut", context_.options.cut_max_ms); }
+  // Draws how long a node stays down.
+  [[nodiscard]] Duration DrawDowntime() { return DrawDuration("down", context_.options.down_max_ms); }
+  // Returns a time that is long enough for the remaining nodes to elect a new leader.
+  [[nodiscard]] Duration FailoverTime() const;
 
-  // --- Time. Nothing of this happens once the faults have ended. ---
+  // --- Timers. No task runs once the fault phase has ended. ---
   void Later(Duration delay, std::function<void()> task);
-  // Runs `task` again and again, `every_ms` apart on average.
+  // Runs `task` repeatedly, with a mean interval of `every_ms`.
   void Every(std::uint64_t every_ms, const std::function<void()>& task);
-  // With the fault's rate as the probability, `hit` strikes `node` within the trigger delay, if it still lives then.
-  void Perhaps(NodeId node, std::function<void(NodeId)> hit);
+  // With the fault's rate as the probability, calls `hit` for `node` after a short random delay, unless the node's
+  // process has ended by then.
+  void MaybeTrigger(NodeId node, std::function<void(NodeId)> hit);
 
-  // --- What befalls nodes ---
-  // By a crash or a kill; it starts again after a while, also when the faults have ended meanwhile.
+  // --- Actions on nodes and links ---
+  // Crashes or kills the node, and restarts it after a random time, even if the fault phase has ended by then.
   void TakeDown(NodeId node);
   void Crash(NodeId node, Duration down);
-  // As TakeDown, but it stays down.
+  // Crashes or kills the node, and does not restart it.
   void Halt(NodeId node);
-  // Also when the faults have ended meanwhile.
+  // Starts the node after `down`, even if the fault phase has ended by then.
   void StartAfter(NodeId node, Duration down);
-  // The node crashes and starts again with an empty disk, unless the cluster may not lose its present one.
+  // Restarts the node with an empty disk, unless the fault model forbids the loss of its disk.
   void Wipe(NodeId node);
-  // As SIGTERM does; it starts again after a while.
+  // Sends SIGTERM, and restarts the node after a random time.
   void StopGracefully(NodeId node);
   void Pause(NodeId node, Duration span);
-  // Cuts every pair for which `apart` holds.
+  // For `span`, cuts every directed link for which `apart` returns true.
   void CutPairs(const std::function<bool(NodeId from, NodeId to)>& apart, Duration span);
-  void Isolate(NodeId node) { Isolate(node, DrawCut()); }
+  void Isolate(NodeId node) { Isolate(node, DrawFaultDuration()); }
   void Isolate(NodeId node, Duration span);
   void CutLink(NodeId one, NodeId other, Duration span);
-  // Cuts `node` off while the leader purges entries that it lacks.
+  // Isolates `node` while the leader purges entries that the node lacks, so that it will need a snapshot.
   void LeaveBehind(NodeId node);
-  // Two sides, drawn anew; tells of each node on which it is.
+  // Splits the machines into two random groups. The returned function tells which group a machine is in.
   [[nodiscard]] std::function<bool(NodeId)> DrawSides();
-  // The fault model demands that the cluster survives the loss of this disk.
+  // Returns whether the fault model requires the cluster to survive the loss of this node's disk.
   [[nodiscard]] bool MayLoseDisk(NodeId node) const {
     return context_.operator_in_charge.roster().Tolerates(Hazard::kLoss, {node});
   }
-  // ... and the removal of this node, which serves.
+  // Returns whether the node is ready, and the fault model requires the cluster to survive its removal.
   [[nodiscard]] bool MayLeave(NodeId node) const;
   [[nodiscard]] bool Leads(NodeId node) const;
-  // It runs in the main history, and its state is right.
+  // Returns whether the node runs in the main history, and its state is not corrupt.
   [[nodiscard]] bool IsExportable(NodeId node) const;
 
-  // A client writes something to this node, besides what the others do.
+  // Sends one write to `node`, in addition to the regular workload.
   void Write(NodeId node) {
     context_.workload.WriteOnce(node, [] {});
   }
-  // For a while clients ask nothing but short reads, one after the other: of `node`, or of any.
+  // For `span`, clients send only short reads, back to back, to `node` or, without one, to any node.
   void OnlyRead(std::optional<NodeId> node, Duration span) { context_.workload.OnlyRead(node, span); }
 
-  // Monitoring asks `node` for the reports of all members, and checks them.
+  // Requests the cluster overview from `node`, as monitoring would, and checks it.
   void ReadOverview(NodeId node);
 
-  // Ends the run: what the fault did to a node broke this.
+  // Fails the run, because a node has violated `property` under this fault.
   void Broken(const Property& property, const std::string& detail) { context_.verdict.Broken(property, detail); }
 
-  // Counts that the run has met `limit` if it `applies`, and returns `applies`.
-  [[nodiscard]] bool Meets(Limit limit, bool applies) const;
+  // Returns `applies`. If it is true, also counts that the run has reached this limit of the fault model.
+  [[nodiscard]] bool ReachesLimit(Limit limit, bool applies) const;
 
-  // Counts the fault, or one of its `more_probes`, and tells it in the story.
+  // Counts that the fault has struck, or counts one of its `more_probes`, and notes that in the run's story.
   void Hit() { Hit(kind_.name); }
   void Hit(std::string_view probe);
 
  private:
-  struct Named {
+  // A DrawKind, with the storage for its name.
+  struct NamedDrawKind {
     std::string name;
     io::DrawKind kind;
   };
@@ -127,10 +130,11 @@ class FaultTools {
   const FaultKind& kind_;
   const FaultContext context_;
   const std::uint64_t rate_;
-  std::map<std::string_view, std::unique_ptr<Named>> draws_;
+  std::map<std::string_view, std::unique_ptr<NamedDrawKind>> draws_;
 };
 
-// One fault of a run. It ends what it does by itself after a while, or in End.
+// The base class of all faults. The Nemesis calls the hooks of each fault that is enabled in a run. A fault undoes its
+// effects by itself after a while, or in End.
 class Fault {
  public:
   Fault(const FaultKind& kind, const FaultContext& context)
@@ -143,23 +147,23 @@ class Fault {
   Fault(const Fault&) = delete;
   Fault& operator=(const Fault&) = delete;
 
-  // The faults begin. By itself: strikes every so often, when the rate is in milliseconds.
+  // Called when the fault phase begins. By default, schedules Strike repeatedly if the fault's rate is an interval.
   virtual void Start();
-  // Its time has come, again. The rate is the mean time between two.
+  // Injects a recurring fault once. The fault's rate is the mean time between two calls.
   virtual void Strike() {}
-  // Inside a node's step: whatever happens to the node happens later.
+  // These hooks run inside a node's step, so an action that stops the node must be deferred with FaultTools::Later.
   virtual void OnTrace(NodeId /*node*/, const TraceEvent& /*event*/) {}
   virtual void OnDiskStep(NodeId /*node*/, DiskStep /*step*/) {}
   virtual void OnServerStep(NodeId /*node*/, server::Step /*step*/) {}
-  // A background job begins. Returns how much longer it takes.
+  // Called when a background job begins. Returns the extra time that the job takes.
   virtual Duration OnJob(NodeId /*node*/, server::Lane /*lane*/) { return {}; }
-  // A piece of a snapshot is on its way, as `bytes` that may be changed.
-  virtual void OnPiece(const io::Packet& /*packet*/, std::string& /*bytes*/) {}
-  // A message arrives, with the bytes that it was sent with.
+  // Called for a snapshot chunk in flight. The fault may modify `bytes`.
+  virtual void OnSnapshotChunk(const io::Packet& /*packet*/, std::string& /*bytes*/) {}
+  // Called when a message arrives. `packet` has the bytes as they were sent.
   virtual void OnMessage(const io::Packet& /*packet*/) {}
-  // The request of a call arrives.
+  // Called when the request of a call arrives.
   virtual void OnRequest(const io::Packet& /*packet*/) {}
-  // The faults end. Links, disks and paused nodes are mended for everybody.
+  // Called when the fault phase ends. The Nemesis itself repairs all links and disks, and resumes paused nodes.
   virtual void End() {}
 
  protected:
@@ -171,12 +175,12 @@ class Fault {
   FaultTools tools_;
 };
 
-// The node has just become the leader.
+// Returns whether `event` reports that its node has become the leader.
 [[nodiscard]] inline bool IsElected(const TraceEvent& event) {
   return event.kind == TraceKind::kRoleChanged && static_cast<RoleName>(event.b) == RoleName::kLeader;
 }
 
-// For FaultKind::make.
+// The factory function for FaultKind::make.
 template <class Kind>
 std::unique_ptr<Fault> Make(const FaultKind& kind, const FaultContext& context) {
   return std::make_unique<Kind>(kind, context);

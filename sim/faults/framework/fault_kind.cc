@@ -7,7 +7,7 @@ namespace metasrv::sim {
 FaultValues::FaultValues() {
   for (const FaultKind* kind : AllFaults()) {
     for (const FaultOption& option : kind->options) {
-      if (!option.name.empty()) values_[option.name] = option.unless_drawn;
+      if (!option.name.empty()) values_[option.name] = option.default_value;
     }
   }
 }
@@ -42,9 +42,9 @@ std::string_view ToString(Theme theme) {
 
 std::string_view ToString(FaultGroup group) {
   switch (group) {
-    case FaultGroup::kOverTime: return "again and again";
-    case FaultGroup::kOnState: return "right after something that a node did";
-    case FaultGroup::kOnWay: return "to whatever is on its way";
+    case FaultGroup::kRecurring: return "again and again";
+    case FaultGroup::kTriggered: return "right after something that a node did";
+    case FaultGroup::kInFlight: return "to whatever is on its way";
     case FaultGroup::kMachines: return "all the time, on every machine";
     case FaultGroup::kOperators: return "asked for by operators";
     case FaultGroup::kCount: break;

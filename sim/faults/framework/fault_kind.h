@@ -23,29 +23,30 @@ struct RunOptions;
 struct FaultOption {
   std::string_view name;
   std::string_view meaning;
-  Drawn drawn;
-  std::uint64_t unless_drawn = 0;  // in runs without the fault
+  Distribution drawn;
+  std::uint64_t default_value = 0;  // the value in runs without the fault
 };
-// The two usual rates.
+// These build the two usual kinds of rate option. `on_ppm` is the share of runs that enable the fault, and the rate is
+// drawn between `low` and `high`.
 constexpr FaultOption EveryMs(std::string_view name, std::uint32_t on_ppm, std::uint64_t low, std::uint64_t high) {
   return {name, "mean time between two", Sometimes(on_ppm, low, high)};
 }
-constexpr FaultOption AtEach(std::string_view name, std::uint32_t on_ppm, std::uint64_t low, std::uint64_t high) {
+constexpr FaultOption PpmPerEvent(std::string_view name, std::uint32_t on_ppm, std::uint64_t low, std::uint64_t high) {
   return {name, "probability at each occasion", SometimesWide(on_ppm, low, high)};
 }
 
-// What faults have in common for runs that are to be free of them.
+// A class of faults that a run can disable as a whole.
 enum class FaultGroup : std::uint8_t {
-  kOverTime,   // strikes again and again: processes, links, disks, clocks
-  kOnState,    // follows what nodes do
-  kOnWay,      // what links and connections do to everything that they carry
-  kMachines,   // how good disks and clocks are
-  kOperators,  // what operators ask for
+  kRecurring,  // strikes processes, links, disks or clocks at random intervals
+  kTriggered,  // reacts to something that a node has just done
+  kInFlight,   // affects whatever links and connections carry
+  kMachines,   // a constant property of disks or clocks
+  kOperators,  // requests from operators
   kCount,
 };
 [[nodiscard]] std::string_view ToString(FaultGroup group);
 
-// Faults that belong together: in some runs all of a theme are likely at once.
+// A set of related faults. A run that has a theme makes all of its faults likely at once.
 enum class Theme : std::uint8_t {
   kNone,
   kSnapshots,    // small logs, many snapshots, and failures while they are sent and installed
@@ -57,13 +58,13 @@ enum class Theme : std::uint8_t {
 };
 [[nodiscard]] std::string_view ToString(Theme theme);
 
-// What must carry the messages between nodes for a fault to make sense (RunOptions::peer_streams).
+// The kind of transport between nodes that a fault requires (RunOptions::peer_streams).
 enum class Carrier : std::uint8_t { kAny, kPackets, kStreams };
 
 // The options of all faults of one run.
 class FaultValues {
  public:
-  // Every option as in a run without faults.
+  // Initializes every option to its value in a run without faults.
   FaultValues();
 
   [[nodiscard]] std::uint64_t operator[](const FaultOption& option) const { return values_.at(option.name); }
@@ -73,7 +74,7 @@ class FaultValues {
   [[nodiscard]] Duration Millis(const FaultOption& option) const {
     return Duration::Millis(static_cast<std::int64_t>((*this)[option]));
   }
-  // 0 for what is not of sim/faults.
+  // Returns the value of the fault's first option, or 0 for a kind that is not in AllFaults().
   [[nodiscard]] std::uint64_t RateOf(const FaultKind& kind) const;
   [[nodiscard]] bool IsOn(const FaultKind& kind) const { return RateOf(kind) != 0; }
 
@@ -87,25 +88,27 @@ class FaultValues {
   std::map<std::string_view, std::uint64_t> values_;
 };
 
-// Everything about one fault, as one file of sim/faults tells it.
+// Describes one fault and how to inject it. Each file in sim/faults defines one.
 struct FaultKind {
-  std::string_view name;  // of the file and of its probe
+  std::string_view name;  // also the name of its file and of its probe
   FaultGroup group{};
-  std::string_view line;  // what happens, and how it ends
-  // The first one is the rate: with 0 there is no such fault in the run.
+  std::string_view line;  // a one-line description: what happens, and how it ends
+  // The first option is the rate. A rate of 0 disables the fault for the run.
   std::array<FaultOption, 4> options{};
-  // Other things that become of it and are counted.
+  // The names of further counters, for variants and outcomes of the fault.
   std::array<std::string_view, 3> more_probes{};
 
   std::array<Theme, 3> themes{};
 
   Carrier needs = Carrier::kAny;
-  bool sees_pieces = false;    // of snapshots, on their way
-  bool sees_messages = false;  // all that arrive at nodes, and the requests of calls
+  bool sees_chunks = false;    // whether Fault::OnSnapshotChunk is called
+  bool sees_messages = false;  // whether Fault::OnMessage and Fault::OnRequest are called
 
-  // All may be null. `prepare` settles what the other options must be with this fault, and sets no option of
-  // the nodes that a configuration file cannot set; `shape` sets rates that the
-  // simulated world keeps by itself; `make` makes what acts.
+  // Each of these may be null.
+  // - `prepare` adjusts the run's other options to this fault. It must not set a node option that a configuration file
+  //   cannot set.
+  // - `shape` sets the rates of faults that the simulated world injects by itself.
+  // - `make` creates the Fault object that acts during the run.
   void (*prepare)(OptionDraws& draw, RunOptions& options) = nullptr;
   void (*shape)(const FaultValues& values, io::Faults& world) = nullptr;
   std::unique_ptr<Fault> (*make)(const FaultKind& kind, const FaultContext& context) = nullptr;
@@ -114,8 +117,8 @@ struct FaultKind {
   [[nodiscard]] bool BelongsTo(Theme theme) const;
 };
 
-// All faults, by name. Every file of sim/faults defines one, `k_<name of the file>`, and the build makes the list. The
-// others are in triggered_faults.h.
+// Returns all faults, sorted by name. Every file of sim/faults defines one, `k_<name of the file>`, and the build
+// generates the list. The rest come from triggered_faults.h.
 [[nodiscard]] std::span<const FaultKind* const> AllFaults();
 
 }  // namespace metasrv::sim

@@ -19,7 +19,7 @@ Nemesis::Nemesis(io::World& world, const RunOptions& options, Cluster& cluster, 
     }
     faults_.push_back({kind, kind->make(*kind, context)});
   }
-  if (!options.orders.empty()) faults_.push_back({&kOrderedFaults, Make<OrderedFaults>(kOrderedFaults, context)});
+  if (!options.orders.empty()) faults_.push_back({&kManualFaults, Make<ManualFaults>(kManualFaults, context)});
   cluster_.SetTraceListener([this](NodeId node, const TraceEvent& event) { OnTrace(node, event); });
   cluster_.SetDiskListener([this](NodeId node, DiskStep step) { OnDiskStep(node, step); });
   cluster_.SetStepListener([this](NodeId node, server::Step step) { OnServerStep(node, step); });
@@ -46,7 +46,7 @@ void Nemesis::Start() {
   const auto any = [this](bool FaultKind::*property) {
     return std::ranges::any_of(faults_, [property](const Running& running) { return running.kind->*property; });
   };
-  follows_pieces_ = any(&FaultKind::sees_pieces);
+  follows_pieces_ = any(&FaultKind::sees_chunks);
   if (!follows_pieces_ && !any(&FaultKind::sees_messages)) return;
   cluster_.network().SetMangler([this](const io::Packet& packet, std::string& bytes) { OnPacket(packet, bytes); });
 }
@@ -97,7 +97,7 @@ void Nemesis::OnPacket(const io::Packet& packet, std::string& bytes) {
   pb::PeerMessage message;
   if (is_request || !follows_pieces_ || !message.ParseFromString(bytes) || !message.has_snapshot_chunk()) return;
   for (const Running& running : faults_) {
-    if (running.kind->sees_pieces) running.fault->OnPiece(packet, bytes);
+    if (running.kind->sees_chunks) running.fault->OnSnapshotChunk(packet, bytes);
   }
 }
 

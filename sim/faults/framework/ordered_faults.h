@@ -4,16 +4,16 @@
 
 namespace metasrv::sim {
 
-// What a person asked for beside the drawn faults (RunOptions::orders).
-class OrderedFaults final : public Fault {
+// Injects the faults that a user has requested explicitly (RunOptions::orders), in addition to the drawn ones.
+class ManualFaults final : public Fault {
  public:
   using Fault::Fault;
   void Start() override;
 
  private:
-  void CarryOut(const Order& order);
+  void Inject(const ManualFault& fault);
 };
 
-inline constexpr FaultKind kOrderedFaults = {.name = "order", .line = "what a person asked for"};
+inline constexpr FaultKind kManualFaults = {.name = "order", .line = "what a person asked for"};
 
 }  // namespace metasrv::sim

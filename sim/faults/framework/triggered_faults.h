@@ -6,7 +6,8 @@
 
 namespace metasrv::sim {
 
-// A crash and an isolation for each step of the protocol in a table, such as `crash_after_win`.
+// Returns two faults, a crash and an isolation, for each of several steps of the protocol. An example is
+// `crash_after_win`.
 [[nodiscard]] std::vector<const FaultKind*> TriggeredFaults();
 
 }  // namespace metasrv::sim

@@ -10,8 +10,9 @@ constexpr int kStatusCallsPerSearch = 3;
 constexpr Duration kPauseAfterSearch = Duration::Millis(500);
 constexpr Duration kLeaderCheckInterval = Duration::Seconds(5);
 
-// Databend's cache watches only the leader. At another node it reads a key, so that the hint of the answer moves its
-// client. It starts over when its watch ends, or when the node no longer leads in the same term.
+// Models Databend's cache, which watches only the leader. At any other node it reads a key, so that the leader hint in
+// the response redirects its client. It starts over when its watch ends, or when the node no longer leads in the same
+// term.
 class LeaderCache final : public QueryNode {
  public:
   using QueryNode::QueryNode;
@@ -28,7 +29,7 @@ class LeaderCache final : public QueryNode {
   [[nodiscard]] bool IsReady() const override { return !unready_since_; }
 
  private:
-  // `done` gets the term in which the current endpoint leads, if it does.
+  // `done` receives the term in which the current endpoint leads, or nullopt if it does not lead.
   void AskTerm(std::function<void(std::optional<std::uint64_t> term)> done) {
     client_.Ask({.method = "GetClusterStatus", .messages = {""}}, [done = std::move(done)](const auto& messages) {
       meta::ClusterStatus status;
@@ -67,7 +68,11 @@ class LeaderCache final : public QueryNode {
       if (search != search_) return;
       AskTerm([this, term, search](std::optional<std::uint64_t> current) {
         if (search != search_) return;
-        current == term ? CheckLeaderLater(term, search) : StartOver();
+        if (current == term) {
+          CheckLeaderLater(term, search);
+        } else {
+          StartOver();
+        }
       });
     });
   }
@@ -80,7 +85,7 @@ class LeaderCache final : public QueryNode {
   }
 
   std::optional<Instant> unready_since_;
-  std::uint64_t search_ = 0;  // counts the searches, so that a check of an earlier one does nothing
+  std::uint64_t search_ = 0;  // numbers the searches for the leader, so that a stale check does nothing
 };
 
 }  // namespace

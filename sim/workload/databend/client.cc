@@ -9,11 +9,11 @@ namespace metasrv::sim {
 namespace {
 
 constexpr int kDatabendTries = 4;
-// As in Databend's package.
+// The request timeout that Databend's package configures.
 constexpr Duration kDatabendTimeout = Duration::Seconds(10);
 
-// Databend's client retries its own timeout, a request that no node has taken, and three codes of a node. It does not
-// retry a reset connection.
+// Databend's client retries after its own timeout, if no node has accepted the request, and on three status codes from
+// a node. It does not retry after a connection reset.
 bool IsRetried(const net::CallEnd& end) {
   using enum net::Code;
   const net::Code code = end.status.code;
@@ -23,7 +23,7 @@ bool IsRetried(const net::CallEnd& end) {
 
 }  // namespace
 
-// A closed watch reports nothing.
+// Passes the events of one watch to its callbacks, until the watch is closed.
 class DatabendClient::WatchCall final : public net::AnswerHandler {
  public:
   WatchCall(WatchEvents events, std::function<void(const net::CallEnd&)> on_failed)
@@ -37,7 +37,7 @@ class DatabendClient::WatchCall final : public net::AnswerHandler {
     is_closed_ = true;
     Cancel();
   }
-  // The timeout of the client ends with the headers.
+  // The client's timeout applies only until the response headers arrive.
   void OnTimeout() {
     if (!has_begun_) Cancel();
   }
@@ -51,8 +51,13 @@ class DatabendClient::WatchCall final : public net::AnswerHandler {
     if (!is_closed_ && message.empty()) events_.on_flushed();
   }
   void OnEnd(const net::CallEnd& end) override {
-    if (std::exchange(is_closed_, true)) return;
-    has_begun_ ? events_.on_ended() : on_failed_(end);
+    if (is_closed_) return;
+    is_closed_ = true;
+    if (has_begun_) {
+      events_.on_ended();
+    } else {
+      on_failed_(end);
+    }
   }
 
  private:
@@ -106,7 +111,8 @@ void DatabendClient::Ask(const ApiCall& call,
 }
 
 void DatabendClient::MakeTry(const std::shared_ptr<Pending>& call) {
-  if (++call->tries > 1) context_.probes.Hit(Probe::k_databend_retried);
+  ++call->tries;
+  if (call->tries > 1) context_.probes.Hit(Probe::k_databend_retried);
   const NodeId node = current_;
   const auto prepare = [this, call, node](ApiCall& made) {
     made.cancel_after = kDatabendTimeout;
@@ -119,10 +125,10 @@ void DatabendClient::MakeTry(const std::shared_ptr<Pending>& call) {
                  lifetime_.Guard([this, call, node](const net::CallEnd& end) { OnTryEnded(call, node, end); }));
 }
 
-// An error after the headers reaches the reader of the stream, which does not retry.
+// An error after the response headers is not retried, because Databend passes it to the reader of the stream.
 void DatabendClient::OnTryEnded(const std::shared_ptr<Pending>& call, NodeId node, const net::CallEnd& end) {
   const bool is_retried = !end.status.ok() && !call->has_headers && IsRetried(end);
-  if (is_retried) Leave(node);
+  if (is_retried) FailOverFrom(node);
   if (is_retried && call->tries < kDatabendTries) return MakeTry(call);
   context_.probes.Hit(end.status.ok() ? Probe::k_databend_served : Probe::k_databend_failed);
   if (context_.check != nullptr) {
@@ -141,13 +147,13 @@ void DatabendClient::Watch(const meta::WatchRequest& request, WatchEvents events
   OpenWatch(request, std::move(events), context_.cluster.nodes().size());
 }
 
-// The client tries all endpoints to establish a connection. On one that it has established, a refused dial is an error
-// of the call.
+// The client tries all endpoints in turn to establish a connection. But if an endpoint is already established, a
+// refused dial fails the call.
 void DatabendClient::OpenWatch(const meta::WatchRequest& request, WatchEvents events, std::size_t dials_left) {
   const NodeId node = current_;
   const bool may_move_on = !established_.contains(node) && dials_left > 1;
   watch_ = std::make_shared<WatchCall>(events, [=, this](const net::CallEnd& end) {
-    if (!end.is_from_server) Leave(node);
+    if (!end.is_from_server) FailOverFrom(node);
     if (may_move_on && !end.may_have_run) return OpenWatch(request, events, dials_left - 1);
     events.on_refused({end.status.code, Name(node) + ": " + end.status.text});
   });
@@ -175,7 +181,7 @@ void DatabendClient::OnHeaders(NodeId node, std::string_view hint) {
   current_ = *named;
 }
 
-void DatabendClient::Leave(NodeId node) {
+void DatabendClient::FailOverFrom(NodeId node) {
   established_.erase(node);
   if (current_ != node) return;
   const NodeSet& endpoints = context_.cluster.nodes();

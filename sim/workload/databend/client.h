@@ -15,11 +15,12 @@
 
 namespace metasrv::sim {
 
-// The client library of one query node (grpc-api.md §1.4, §1.5). It has the first machines of all nodes as its
-// endpoints, and calls the current one. A leader hint changes the current endpoint, and a failure moves on to the next.
+// Models the client library of one Databend query node (grpc-api.md §1.4, §1.5). Its endpoints are the original
+// machines of all nodes, and it calls the current one. A leader hint changes the current endpoint, and a failure moves
+// on to the next.
 class DatabendClient {
  public:
-  // All of it outlives the client.
+  // Everything referenced here outlives the client.
   struct Context {
     io::World& world;
     const RunOptions& options;
@@ -33,31 +34,32 @@ class DatabendClient {
   DatabendClient(const DatabendClient&) = delete;
   DatabendClient& operator=(const DatabendClient&) = delete;
 
-  // Begins at the endpoint that `draw` picks, as another query node would.
+  // Starts afresh at the endpoint that the random number `draw` selects, as a new query node would.
   void Restart(std::uint64_t draw);
   // Ends the watch. The client makes no further try, and reports no further result.
   void Stop();
 
   // Makes one try of a call, and reports its end.
   using Try = std::function<void(const ApiRoute& route, std::function<void(const net::CallEnd& end)> done)>;
-  // Makes up to four tries. `name` is for people.
+  // Makes up to four tries. `name` identifies the call in failure messages.
   void Call(const std::string& name, Try make_try, std::function<void(bool is_ok)> done);
-  // The same for a call that the oracle does not follow. `done` gets the messages of the answer, or nothing.
+  // Like Call, for a call that the oracle does not track. `done` receives the response messages, or nullopt on failure.
   void Ask(const ApiCall& call, std::function<void(const std::optional<std::vector<std::string>>& messages)> done);
 
   struct WatchEvents {
-    std::function<void(const net::Status& status)> on_refused;  // instead of all others
+    std::function<void(const net::Status& status)> on_refused;  // If this runs, none of the others does.
     std::function<void()> on_begun;
     std::function<void()> on_flushed;
     std::function<void()> on_ended;
   };
-  // Replaces the client's watch. The call is never repeated once the client has reached an endpoint.
+  // Replaces the client's watch. The call is not retried once the client has reached an endpoint.
   void Watch(const meta::WatchRequest& request, WatchEvents events);
-  // The watch reports nothing more.
+  // Cancels the watch, which then reports no further event.
   void CloseWatch();
 
  private:
   class WatchCall;
+  // A call that has not had its last try yet.
   struct Pending {
     std::string name;
     Try make_try;
@@ -72,7 +74,7 @@ class DatabendClient {
   void OpenWatch(const meta::WatchRequest& request, WatchEvents events, std::size_t dials_left);
   void OnHeaders(NodeId node, std::string_view hint);
   // Moves to the next endpoint, unless a hint has moved the client already.
-  void Leave(NodeId node);
+  void FailOverFrom(NodeId node);
 
   const Context context_;
   NodeId current_;

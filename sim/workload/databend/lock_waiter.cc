@@ -10,9 +10,9 @@ constexpr const char* kLockKey = "lock/1";
 constexpr std::uint64_t kLockHeldMaxMs = 3000;
 constexpr Duration kPauseAfterFailedWait = Duration::Millis(200);
 
-// A statement lists the holders of its lock, watches the one before it, and reads that key in case it has gone
-// meanwhile. When the watch ends, the statement opens the next one at once. It fails unless each watch gets its
-// headers.
+// Models a statement that waits for a table lock. It lists the lock's holders, watches its predecessor's key, and reads
+// that key in case it was deleted meanwhile. When the watch ends, the statement opens the next one at once. The
+// statement fails unless each watch gets its response headers.
 class LockWaiter final : public QueryNode {
  public:
   using QueryNode::QueryNode;
@@ -23,8 +23,10 @@ class LockWaiter final : public QueryNode {
     granted_at_ = context_.world.now() + Duration::Millis(static_cast<std::int64_t>(prng.Below(kLockHeldMaxMs)));
     meta::KvListRequest holders;
     holders.set_prefix("lock/");
-    client_.Ask({.method = "KvList", .messages = {holders.SerializeAsString()}},
-                [this](const auto& messages) { messages ? Watch() : Fail(); });
+    client_.Ask({.method = "KvList", .messages = {holders.SerializeAsString()}}, [this](const auto& messages) {
+      if (!messages) return Fail();
+      Watch();
+    });
   }
 
  private:
@@ -50,7 +52,8 @@ class LockWaiter final : public QueryNode {
     state_ = State::kReading;
     client_.Ask(ToGetCall(kLockKey), [this](const auto& messages) {
       if (!messages) return Fail();
-      state_ == State::kReadingAfterEnd ? Watch() : Wait();
+      if (state_ == State::kReadingAfterEnd) return Watch();
+      Wait();
     });
   }
 
@@ -64,7 +67,7 @@ class LockWaiter final : public QueryNode {
     });
   }
 
-  // The statement sees the end of its stream only after its read.
+  // If a read is in progress, the statement notices the end of the watch only after that read.
   void OnEnded() {
     context_.probes.Hit(Probe::k_databend_lock_rewatched);
     if (state_ == State::kWaiting) return Watch();

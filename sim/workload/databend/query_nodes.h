@@ -10,7 +10,7 @@
 
 namespace metasrv::sim {
 
-// One part of Databend that uses the meta service, with a client of its own.
+// The base class for the parts of Databend that use the meta service. Each has a client of its own.
 class QueryNode {
  public:
   QueryNode(const DatabendClient::Context& context, std::uint64_t number) : context_(context), number_(number) {}
@@ -18,7 +18,8 @@ class QueryNode {
 
   virtual void Start() = 0;
   void Stop();
-  // Reports to the checker of ordinary events what has no event of its own.
+  // Called periodically to report ongoing conditions, such as a cache that is not ready, to the checker of ordinary
+  // events.
   virtual void Report(OrdinaryCheck& /*check*/) const {}
   [[nodiscard]] virtual bool IsReady() const { return true; }
 
@@ -38,15 +39,17 @@ class QueryNode {
   io::Lifetime timers_;
 };
 
-// Reads and runs transactions, one at a time. Each try is an operation of `workload`, so the oracle checks it.
+// Creates a query node that runs reads and transactions, one at a time. Each try is an operation of `workload`, so the
+// oracle checks it.
 [[nodiscard]] std::unique_ptr<QueryNode> MakeStatements(const DatabendClient::Context& context, std::uint64_t number,
                                                         Workload& workload);
-// Waits for one table lock after the other.
+// Creates a query node that waits for one table lock after the other.
 [[nodiscard]] std::unique_ptr<QueryNode> MakeLockWaiter(const DatabendClient::Context& context, std::uint64_t number);
-// Keeps a watch with an initial flush at the leader.
+// Creates a query node that keeps a watch with an initial flush open at the leader.
 [[nodiscard]] std::unique_ptr<QueryNode> MakeCache(const DatabendClient::Context& context, std::uint64_t number);
 
-// The `databend_clients` of a run. A disaster has no oracle, so its query nodes run no statements.
+// Creates the `databend_clients` query nodes of a run. A disaster run has no oracle, so its query nodes run no
+// statements.
 [[nodiscard]] std::vector<std::unique_ptr<QueryNode>> MakeQueryNodes(const DatabendClient::Context& context,
                                                                      Workload& workload);
 

@@ -7,7 +7,8 @@
 namespace metasrv::sim {
 namespace {
 
-// One statement in so many comes from another query node, because hints soon lead every client to the leader.
+// On average, the client restarts at a random endpoint once in this many statements. Otherwise leader hints would soon
+// lead every client to the leader.
 constexpr std::uint64_t kStatementsPerRestart = 8;
 
 // Databend writes only with `Transaction` and `KvTransaction`, and uses no operation that needs a feature.
@@ -29,7 +30,8 @@ class Statements final : public QueryNode {
     After(Duration::Millis(static_cast<std::int64_t>(think_ms)), [this] { Run(); });
   }
 
-  // An earlier try may enter the log after the client has finished.
+  // The entries of each resent write are counted at every report, because an earlier try may enter the log after the
+  // client has finished.
   void Report(OrdinaryCheck& check) const override {
     const Oracle& oracle = context_.cluster.histories().main().oracle;
     for (const auto& write : resent_) {
