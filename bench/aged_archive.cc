@@ -1,5 +1,6 @@
-// aged-archive DIRECTORY DAYS: the archive that a cluster has after so many days of continuous writes, with the default
-// options. The leader's own merges and retention run on a bucket in memory. Prints the names of the deleted objects.
+// aged-archive DIRECTORY DAYS: generates the archive that a cluster with default options has after DAYS days of
+// continuous writes. The leader's real merge and retention code runs on an in-memory bucket. Prints the names of the
+// objects that this code has deleted.
 #include <chrono>
 #include <filesystem>
 #include <fstream>
@@ -25,11 +26,12 @@ constexpr std::uint64_t kKeys = 1000;
 constexpr std::uint64_t kDayMillis = 86'400'000;
 constexpr Term kTerm(1);
 
-class Writer {
+// Acts as the leader's archiver: uploads log objects, merges them, takes full backups and deletes expired objects.
+class SimulatedArchiver {
  public:
-  explicit Writer(io::ObjectStore& store) : bucket_{store, std::nullopt} {}
+  explicit SimulatedArchiver(io::ObjectStore& store) : bucket_{store, std::nullopt} {}
 
-  // One entry for each upload.
+  // Simulates the time from `begin_ms` to `end_ms`. Each upload interval produces one log object with one entry.
   void Run(std::uint64_t begin_ms, std::uint64_t end_ms) {
     const auto step = static_cast<std::uint64_t>(options_.upload_interval.millis());
     const auto uploads_per_full = static_cast<std::uint64_t>(options_.full_interval.millis()) / step;
@@ -76,8 +78,8 @@ class Writer {
   const Bucket bucket_;
   sm::MemStore state_;
   sm::Machine machine_{state_};
-  LogIndex merged_end_;
-  std::uint64_t tag_ = 0;
+  LogIndex merged_end_;    // the log objects have been merged up to this index
+  std::uint64_t tag_ = 0;  // a counter that makes object names unique
 };
 
 int Generate(const std::filesystem::path& directory, std::uint64_t days) {
@@ -85,7 +87,7 @@ int Generate(const std::filesystem::path& directory, std::uint64_t days) {
   objects.SetObserver({{}, [](const std::string& name) { std::cout << name << '\n'; }});
   const auto now = std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch());
   const auto end_ms = static_cast<std::uint64_t>(now.count());
-  Writer(*objects.Connect()).Run(end_ms - days * kDayMillis, end_ms);
+  SimulatedArchiver(*objects.Connect()).Run(end_ms - days * kDayMillis, end_ms);
   for (const auto& [name, object] : objects.objects()) {
     std::filesystem::create_directories((directory / name).parent_path());
     if (!(std::ofstream(directory / name) << object.bytes << std::flush)) return 1;

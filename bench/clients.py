@@ -1,4 +1,4 @@
-"""Clients of one node each, for scripts that measure what clients see."""
+"""A client that is bound to one node, for the benchmarks that measure what clients observe."""
 
 import os
 import subprocess
@@ -8,7 +8,7 @@ from harness import Node
 
 
 class Client:
-    """Talks to one node through a register-client process; one question at a time."""
+    """Sends requests to one node through a `register-client` process, which runs them one at a time."""
 
     def __init__(self, node: Node) -> None:
         self.process = subprocess.Popen([os.path.join(sides.RELEASE, "bench", "register-client"), node.grpc_address],

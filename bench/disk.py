@@ -1,4 +1,4 @@
-"""The bare disk below build/bench: what a durable write costs without any server."""
+"""Measures what a durable write costs without any server, on the disk that holds build/bench."""
 
 import mmap
 import os
@@ -9,13 +9,13 @@ from pathlib import Path
 FOLDER = Path(__file__).resolve().parents[1] / "build" / "bench"
 BLOCK_BYTES = 4096
 FILE_BYTES = 16 << 20
-SETTLED_MS = 20
+SETTLED_MS = 20  # the disk counts as idle when no write takes longer than this
 SETTLE_SECONDS_MAX = 60
 
 
 def paced_writes(rate: int, seconds: float) -> list[float]:
-    """Overwrites blocks as the Raft log does, with O_DIRECT and O_DSYNC; one write serves all that are due. Returns the sorted latencies
-    from the scheduled times, in ms."""
+    """Overwrites blocks as the Raft log does, with O_DIRECT and O_DSYNC. One write serves all requests that are due, like a group commit.
+    Returns the sorted latencies in ms, measured from the scheduled times."""
     FOLDER.mkdir(parents=True, exist_ok=True)
     latencies: list[float] = []
     with tempfile.NamedTemporaryFile(dir=FOLDER) as file, mmap.mmap(-1, BLOCK_BYTES) as block:

@@ -1,4 +1,4 @@
-"""The newest etcd that Debian packages, unpacked into build/bench: nothing is installed."""
+"""Downloads the newest etcd that Debian packages and unpacks it into build/bench, without installing anything."""
 
 import hashlib
 import lzma
@@ -11,8 +11,8 @@ MIRROR = "http://deb.debian.org/debian"
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 
 
-def newest(architecture: str) -> dict[str, str]:
-    """The fields of etcd-server in the index of Debian's newest suite."""
+def newest_package(architecture: str) -> dict[str, str]:
+    """Returns the fields of the package etcd-server in the index of Debian's unstable suite."""
     url = f"{MIRROR}/dists/sid/main/binary-{architecture}/Packages.xz"
     with urllib.request.urlopen(url, timeout=60) as answer:
         index = lzma.decompress(answer.read()).decode()
@@ -23,8 +23,8 @@ def newest(architecture: str) -> dict[str, str]:
 
 
 def unpacked(directory: str) -> str:
-    """Downloads the package into `directory` unless it is there already. Returns the path of its program."""
-    package = newest(ARCHITECTURES[platform.machine()])
+    """Downloads and unpacks the package into `directory` unless it is there already. Returns the path of the etcd program."""
+    package = newest_package(ARCHITECTURES[platform.machine()])
     target = os.path.join(directory, "etcd-" + package["Version"])
     program = os.path.join(target, "usr", "bin", "etcd")
     if not os.path.exists(program):
@@ -42,5 +42,5 @@ def unpacked(directory: str) -> str:
 
 
 def version_of(program: str) -> str:
-    """What the program says of itself: "3.5.30"."""
+    """Returns the version that the program reports, such as "3.5.30"."""
     return subprocess.run([program, "--version"], check=True, capture_output=True, text=True).stdout.split()[2]

@@ -1,4 +1,4 @@
-"""The released commits, which the file RELEASE lists, and their sources and programs below build/."""
+"""Provides the released commits that the file RELEASE lists, and extracts and builds them below build/."""
 
 import os
 import re
@@ -27,8 +27,8 @@ def source_of(commit: str) -> Path:
 
 
 def programs_of(commit: str) -> str:
-    """Builds the release's server, and returns its directory."""
+    """Builds the server of a released commit, and returns the directory that holds the program."""
     tree = source_of(commit)
-    # The variable gives b26aab3 large unity batches.
+    # FROM_SCRATCH makes release b26aab3 compile in large unity batches.
     subprocess.run([tree / "scripts/build", "release", "databend-meta"], check=True, stdout=sys.stderr, env=os.environ | {"FROM_SCRATCH": "1"})
     return str(tree / "build/release/src/bin")

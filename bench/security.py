@@ -1,4 +1,4 @@
-"""Turns on protections for all clusters and clients that a benchmark starts. Uses only keys that release 0ca4326 has."""
+"""Enables logins, secrets and TLS for all clusters and clients that a benchmark starts. Uses only settings that release 0ca4326 has."""
 
 import argparse
 import atexit
@@ -10,14 +10,14 @@ import sides  # isort: skip; makes the modules of tests/e2e importable
 import tls_test
 from certificates import Certificates
 
-# name -> keys at the top of the file, and keys of [raft_config]
-KEYS = {"login": ('grpc_api_user = "meta"\ngrpc_api_password = "a-password"\n', ""),
+# Maps each choice of --security to its configuration lines: those for the top of the file, and those for [raft_config].
+SETTINGS = {"login": ('grpc_api_user = "meta"\ngrpc_api_password = "a-password"\n', ""),
         "secret": ("", 'raft_secret = "a-secret"\nraft_accepted_secrets = ["a-secret"]\nraft_secret_strict = true\n'),
         "client-tls": (tls_test.CLIENT_PORT, ""), "admin-tls": (tls_test.ADMIN_PORT, ""), "raft-tls": ("", tls_test.RAFT_PORT)}
 
 
 def add_option(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("--security", nargs="+", choices=KEYS, default=[], help="protections of our nodes")
+    parser.add_argument("--security", nargs="+", choices=SETTINGS, default=[], help="protections of our nodes")
 
 
 def turn_on(names: list[str]) -> None:
@@ -29,7 +29,7 @@ def turn_on(names: list[str]) -> None:
     certificates.authority("ca")
     certificates.issue("node", "ca")
     ca, crt, key = map(certificates.file, ("ca.crt", "node.crt", "node.key"))
-    top, raft = ("".join(KEYS[name][part] for name in names).format(ca=ca, crt=crt, key=key) for part in (0, 1))
+    top, raft = ("".join(SETTINGS[name][part] for name in names).format(ca=ca, crt=crt, key=key) for part in (0, 1))
     sides.harness.TEMPLATE = top + sides.harness.TEMPLATE + raft
     if "login" in names:
         os.environ.update(METACTL_USERNAME="meta", METACTL_PASSWORD="a-password")

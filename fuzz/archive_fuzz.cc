@@ -1,7 +1,8 @@
-// Any objects as an archive: the catalog describes them, and every replay that it offers ends with an error or at its
-// target, in a state that can be exported.
+// Fuzzes the archive reader with arbitrary objects. The catalog must describe them, and every replay that it offers
+// must either fail with an error or reach its target in a state that can be exported.
 //
-// An object is "\n@@", a letter, its name, "\n" and its body. The letter gets mutations past checksums and sizes:
+// In the input, an object is "\n@@", a letter, its name, "\n" and its body. The letter selects an encoding, so that
+// mutated inputs still have valid checksums and sizes:
 //   l  the body is the lines before compression; "#" in this and later names stands for their state hash
 //   r  the body is the records before compression, separated by "\n%%"
 //   c  the body is the content before compression
@@ -26,7 +27,7 @@
 namespace metasrv::archive {
 namespace {
 
-// Of one input, so that it stays quick.
+// Only this many restorable intervals of one input are replayed, so that each run stays fast.
 constexpr std::size_t kIntervalsMax = 2;
 
 std::vector<std::string_view> Split(std::string_view text, std::string_view separator) {
@@ -53,7 +54,8 @@ std::string HashOfLines(std::string_view body) {
   return KeyIdText(static_cast<std::uint32_t>(hash >> 32U)) + KeyIdText(static_cast<std::uint32_t>(hash));
 }
 
-std::string Framed(std::string_view body) {
+// Splits `body` into records and prefixes each with its length as a varint.
+std::string FrameRecords(std::string_view body) {
   std::string content;
   for (const std::string_view record : Split(body, "\n%%")) {
     std::size_t size = record.size();
@@ -82,7 +84,7 @@ void Fill(io::ObjectStore& store, std::string_view input) {
     CheckName(name);
     if (!io::CheckObjectName(name)) continue;
     if (form == 'l') body += '\n';
-    if (form == 'r') body = Framed(body);
+    if (form == 'r') body = FrameRecords(body);
     if (std::string_view("lrc").contains(form)) body = ObjectEncoder(KeyOf(ParseHistory(name)), name).Finish(body);
     CHECK(store.Put(name, body).has_value());
   }
@@ -131,7 +133,7 @@ void CheckArchive(std::string_view input) {
       if (++intervals <= kIntervalsMax) CheckInterval(*store, catalog, interval);
     }
   }
-  CHECK_LE(counted, objects.objects().size());  // the listing skips what no restore needs
+  CHECK_LE(counted, objects.objects().size());  // the listing skips objects that no restore needs
   CHECK_EQ(FindIntervals(catalog, {}).empty(), intervals == 0);
 }
 

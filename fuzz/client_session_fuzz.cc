@@ -1,5 +1,5 @@
-// Any bytes from a server, in pieces, as the answers to calls that are open: every call ends once. The first byte says
-// how long a piece is.
+// Fuzzes ClientSession with arbitrary server bytes, delivered in chunks as the responses to two open calls. Every call
+// must end exactly once. The first input byte sets the chunk size.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -36,7 +36,7 @@ class Answer final : public AnswerHandler {
   bool ended_ = false;
 };
 
-void CheckSession(std::string_view bytes, std::size_t piece) {
+void CheckSession(std::string_view bytes, std::size_t chunk_bytes) {
   const auto first = std::make_shared<Answer>();
   const auto second = std::make_shared<Answer>();
   {
@@ -46,8 +46,8 @@ void CheckSession(std::string_view bytes, std::size_t piece) {
     call->Send("question");
     call->EndRequest();
     session.Open("/C", {}, second)->Send("question");
-    for (; !bytes.empty() && !session.over(); bytes.remove_prefix(std::min(piece, bytes.size()))) {
-      session.Receive(bytes.substr(0, piece), {});
+    for (; !bytes.empty() && !session.over(); bytes.remove_prefix(std::min(chunk_bytes, bytes.size()))) {
+      session.Receive(bytes.substr(0, chunk_bytes), {});
       std::string out;
       session.Produce(500, out);
     }

@@ -1,5 +1,5 @@
-// Any bytes from a client of the admin port, in pieces: requests are answered one by one, at once or later. The first
-// byte says how long a piece is, and which answers come later.
+// Fuzzes Http1Session, which serves the admin port, with arbitrary client bytes delivered in chunks. Requests must be
+// handled one at a time. The first input byte sets the chunk size, and whether the handler responds at once or later.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -19,7 +19,7 @@ class Owner final : public SessionOwner {
   void WantSend() override {}
 };
 
-void CheckSession(std::string_view bytes, std::size_t piece, bool answers_later) {
+void CheckSession(std::string_view bytes, std::size_t chunk_bytes, bool answers_later) {
   std::vector<HttpAnswer> waiting;
   const HttpHandler handler = [&](const HttpRequest& request, HttpAnswer answer) {
     CHECK(waiting.empty());
@@ -34,8 +34,8 @@ void CheckSession(std::string_view bytes, std::size_t piece, bool answers_later)
     std::string out;
     session.Produce(100'000, out);
   };
-  for (; !bytes.empty() && !session.over(); bytes.remove_prefix(std::min(piece, bytes.size()))) {
-    session.Receive(bytes.substr(0, piece), {});
+  for (; !bytes.empty() && !session.over(); bytes.remove_prefix(std::min(chunk_bytes, bytes.size()))) {
+    session.Receive(bytes.substr(0, chunk_bytes), {});
     settle();
   }
   const bool wants_answer = session.ReceiveEnd();

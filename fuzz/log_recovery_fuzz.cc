@@ -1,6 +1,8 @@
-// Any sectors as the files of a raft log (io/real/log/log_recovery.h): refused as damaged, or a log that can be read,
-// written to, and then recovered as the same. Nearly no bytes have the right checksums, so each sector gets one: the
-// input is sectors of a byte that says what is special about it, and its content.
+// Fuzzes the recovery of the raft log (io/real/log/log_recovery.h) with arbitrary sectors. Recovery must either report
+// corruption, or return a log that can be read, written to, and recovered again with the same entries.
+//
+// Random bytes almost never have valid checksums, so the harness computes them. For each sector, the input has one byte
+// of flags followed by the sector's content.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -21,16 +23,19 @@ namespace metasrv::io {
 namespace {
 
 constexpr std::size_t kSectorsMax = 64;
-enum : std::uint8_t { kNextFile = 0x40, kDamaged = 0x80 };
+// Flags of a sector: it begins a new file; it is corrupted after its checksum was computed.
+enum : std::uint8_t { kNextFile = 0x40, kCorruptSector = 0x80 };
 
-// The sector of write `kind & 15`, of opening `kind & 16`; of none when the write is 0.
-std::string SectorOf(std::uint8_t kind, std::string_view content, std::uint64_t place) {
+// Encodes one sector. Bits 0 to 3 of `kind` are the number of the write that produced it, and 0 gives an empty sector.
+// Bit 4 selects one of two openings of the log.
+std::string SectorOf(std::uint8_t kind, std::string_view content, std::uint64_t sector_index) {
   if ((kind & 15U) == 0) return std::string(kSectorBytes, '\0');
   std::string record(content);
   record.resize(kSectorPayloadBytes);
-  std::string sector(reinterpret_cast<const char*>(SplitIntoSectors(record, kind & 15U, kind & 16U, place).data()),
-                     kSectorBytes);
-  if ((kind & kDamaged) != 0) ++sector[100];
+  std::string sector(
+      reinterpret_cast<const char*>(SplitIntoSectors(record, kind & 15U, kind & 16U, sector_index).data()),
+      kSectorBytes);
+  if ((kind & kCorruptSector) != 0) ++sector[100];
   return sector;
 }
 

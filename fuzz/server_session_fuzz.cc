@@ -1,6 +1,7 @@
-// Any bytes from a client of a gRPC port, in pieces: the session keeps to its limits, ends every call once, and gives
-// back all that it held. The first byte says how long a piece is; with its highest bit the client's preface is left
-// out, so that the rest are frames.
+// Fuzzes ServerSession, which serves a gRPC port, with arbitrary client bytes delivered in chunks. The session must
+// keep to its limits, end every call exactly once, and release all memory that it reserved. The first input byte sets
+// the chunk size. If its highest bit is set, the harness sends the HTTP/2 preface itself, so that the remaining input
+// is read as frames.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -15,7 +16,7 @@ namespace metasrv::net {
 namespace {
 
 constexpr std::string_view kPreface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
-constexpr std::string_view kNoSettings("\0\0\0\4\0\0\0\0\0", 9);
+constexpr std::string_view kEmptySettingsFrame("\0\0\0\4\0\0\0\0\0", 9);
 constexpr std::size_t kIntakeBytes = 3000;
 
 class Owner final : public SessionOwner {
@@ -23,7 +24,7 @@ class Owner final : public SessionOwner {
   void WantSend() override {}
 };
 
-// Says every message again.
+// Sends every message back to the client.
 class Echo final : public CallHandler {
  public:
   Echo(std::shared_ptr<ServerCall> call, int& open) : call_(std::move(call)), open_(open) { ++open_; }
@@ -36,7 +37,7 @@ class Echo final : public CallHandler {
   int& open_;
 };
 
-void CheckSession(std::string_view bytes, std::size_t piece, bool adds_preface) {
+void CheckSession(std::string_view bytes, std::size_t chunk_bytes, bool adds_preface) {
   const ServerOptions options{
       .message_bytes_max = 1000, .streams_max = 10, .answers_bytes_max = 2000, .abandoned_max = 5};
   int open = 0;
@@ -62,9 +63,9 @@ void CheckSession(std::string_view bytes, std::size_t piece, bool adds_preface) 
       std::string out;
       session.Produce(500, out);
     };
-    if (adds_preface) receive(std::string(kPreface) + std::string(kNoSettings));
-    for (; !bytes.empty() && !session.over(); bytes.remove_prefix(std::min(piece, bytes.size()))) {
-      receive(bytes.substr(0, piece));
+    if (adds_preface) receive(std::string(kPreface) + std::string(kEmptySettingsFrame));
+    for (; !bytes.empty() && !session.over(); bytes.remove_prefix(std::min(chunk_bytes, bytes.size()))) {
+      receive(bytes.substr(0, chunk_bytes));
     }
     for (const auto& call : kept) call->End({Code::kUnavailable, "é%"});
     std::string out;

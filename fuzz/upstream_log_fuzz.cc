@@ -1,6 +1,8 @@
-// Any records as the log of databend-meta (backup/file/upstream/log.h): refused, or a log whose entries can be
-// exported. Nearly no bytes have the right checksums, so each record gets one: the input is records of a byte for the
-// type and what is special about it, two for the length, and the values.
+// Fuzzes the reader of upstream's raft log (backup/file/upstream/log.h) with arbitrary records. The reader must either
+// reject the log, or return entries that can be exported.
+//
+// Random bytes almost never have valid checksums, so the harness computes them. For each record, the input has one byte
+// for the type and flags, two bytes for the length, and then the values.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -14,10 +16,11 @@
 namespace metasrv::backup {
 namespace {
 
-enum : std::uint8_t { kNextFile = 0x40, kDamaged = 0x80 };
+// Flags of a record: it begins a new file; its second half is cut off.
+enum : std::uint8_t { kNextFile = 0x40, kTruncated = 0x80 };
 
 sim::UpstreamFiles FilesOf(std::string_view input) {
-  constexpr std::size_t kHead = 3;
+  constexpr std::size_t kHeaderBytes = 3;
   sim::UpstreamFiles files;
   std::string file;
   std::uint64_t begin = 0;
@@ -26,14 +29,14 @@ sim::UpstreamFiles FilesOf(std::string_view input) {
     begin += file.size();
     file.clear();
   };
-  while (input.size() > kHead) {
+  while (input.size() > kHeaderBytes) {
     const auto kind = static_cast<std::uint8_t>(input.front());
     const std::size_t length = static_cast<std::uint8_t>(input[1]) * 256U + static_cast<std::uint8_t>(input[2]);
-    std::string record = sim::UpstreamRecord(kind & 7U, input.substr(kHead, length));
-    if ((kind & kDamaged) != 0) record.resize(record.size() / 2);
+    std::string record = sim::UpstreamRecord(kind & 7U, input.substr(kHeaderBytes, length));
+    if ((kind & kTruncated) != 0) record.resize(record.size() / 2);
     if ((kind & kNextFile) != 0 && !file.empty()) end_file();
     file += record;
-    input.remove_prefix(std::min(input.size(), kHead + length));
+    input.remove_prefix(std::min(input.size(), kHeaderBytes + length));
   }
   end_file();
   return files;

@@ -2,7 +2,7 @@
 """Runs clang-tidy on .cc files, in batches: lint_cpp.py BUILD_DIRECTORY FILE...
 
 clang-tidy spends most of its time in the system's headers, so many files are checked as one translation unit.
-A file with an error in its batch is checked again alone, and only that result counts: two files may merely clash.
+A file that has an error in its batch is checked again alone. Only that result counts, because the error may be a name clash between two files.
 """
 
 import collections
@@ -23,12 +23,12 @@ import unity_batches  # noqa: E402
 
 BATCH_SIZE = 70
 ENTRY_POINT = re.compile(r'^(?:extern "C" )?int (main|LLVMFuzzer\w+)\(', re.MULTILINE)
-# Members, names in other namespaces, and macros.
+# Matches members, names in other namespaces, and macros.
 QUALIFIED_NAME = re.compile(r"(?:\.|->|::|#define )(\w+)")
-# Headers only: a table (.inc) has no meaning outside its place.
+# Matches the includes of headers but not of tables (.inc), which are valid only at the point where they are included.
 INCLUDE = re.compile(r'^#include (?!.*\.inc").+', re.MULTILINE)
 ERROR = re.compile(r"^(\S+):\d+:\d+: error: (.*)", re.MULTILINE)
-# The flags are GCC's; clang cannot read its precompiled header, and does not know all of its warnings.
+# The compile commands are GCC's. Clang cannot read GCC's precompiled header, and does not know all of its warning options.
 PRECOMPILED_HEADER = re.compile(r"-include \S+/cmake_pch\.hxx")
 CLANG_TIDY = ["clang-tidy-22", "--quiet", f"--config-file={ROOT}/.clang-tidy", "--extra-arg=-Wno-unknown-warning-option",
               "--extra-arg=-Wno-deprecated-declarations", "--extra-arg=-Qunused-arguments"]
@@ -50,27 +50,27 @@ def scan(file: str) -> Source:
 
 
 def clashes(source: Source, batch: list[Source]) -> set[str]:
-    """The file-local names of the source that other files of the batch, or their headers, declare too."""
+    """Returns the file-local names of `source` that other files of the batch, or their headers, also declare."""
     return {name for other in batch if other is not source for name in source.local & (other.local | other.included)}
 
 
 @functools.cache
-def fixed_names(file: str) -> set[str]:
-    """The names that a macro cannot replace in the file, since they may also mean something that is not local to it."""
+def unrenamable_names(file: str) -> set[str]:
+    """Returns the names that a macro must not rename in the file, because they may also refer to something that is declared elsewhere."""
     return set(QUALIFIED_NAME.findall(unity_batches.read(file)))
 
 
 def fits(source: Source, batch: list[Source]) -> bool:
     pairs = [(source, batch), *((other, [source]) for other in batch)]
-    return len(batch) < BATCH_SIZE and not any(clashes(one, rest) & (fixed_names(one.path) | one.included) for one, rest in pairs)
+    return len(batch) < BATCH_SIZE and not any(clashes(one, rest) & (unrenamable_names(one.path) | one.included) for one, rest in pairs)
 
 
 def make_batches(files: list[str], flags: dict[str, Flags]) -> list[list[Source]]:
-    """Neighbors share a batch, since they share headers. The largest batch comes first, so that all cores finish together."""
+    """Puts neighboring files into one batch, because they share headers. The largest batch comes first, so that all cores finish together."""
     groups: dict[tuple[str, ...], list[list[Source]]] = collections.defaultdict(list)
     for file in sorted(files):
         parts = pathlib.Path(file).relative_to(ROOT).parts
-        # The headers of two test directories may give one name two meanings.
+        # Two test directories never share a batch, because their headers may declare the same name differently.
         batches = groups[parts if file not in flags else parts[:2] if parts[0] == "tests" else parts[:1]]
         source = scan(file)
         for batch in batches:
@@ -83,7 +83,7 @@ def make_batches(files: list[str], flags: dict[str, Flags]) -> list[list[Source]
 
 
 def unit_text(batch: list[Source]) -> str:
-    """Includes each file, with macros that rename its clashing names. Its headers come first, so the macros do not reach them."""
+    """Returns a translation unit that includes each file, with macros that rename its clashing names but do not reach its headers."""
     lines = []
     for number, source in enumerate(batch):
         names = sorted(clashes(source, batch))
@@ -94,7 +94,7 @@ def unit_text(batch: list[Source]) -> str:
 
 
 def suspects(batch: list[Source], flags: dict[str, Flags]) -> list[str]:
-    """The files of the batch that must be checked alone."""
+    """Runs clang-tidy on the batch, and returns the files that must be checked alone."""
     if len(batch) == 1:
         return [batch[0].path]
     words = [word for words in dict.fromkeys(flags[source.path] for source in batch) for word in words if word != "-fno-exceptions"]
@@ -117,7 +117,7 @@ def suspects(batch: list[Source], flags: dict[str, Flags]) -> list[str]:
 
 
 def findings(build: str, file: str, flags: dict[str, Flags]) -> str:
-    """Empty if the file passes."""
+    """Runs clang-tidy on one file. Returns its output, or an empty string if the file passes."""
     arguments = ["--", *flags[file]] if file in flags else ["-p", build]
     done = subprocess.run([*CLANG_TIDY, file, *arguments], capture_output=True, text=True, check=False)
     return f"{done.stdout}{done.stderr}{file}: clang-tidy failed\n" if done.returncode != 0 else ""

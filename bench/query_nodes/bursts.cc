@@ -10,21 +10,21 @@ namespace {
 
 constexpr Duration kPause = Duration::Seconds(1);
 constexpr std::uint64_t kFilesPerCopy = 15'000;
-// The shortest lease that etcd grants with its default timeouts.
+// This is the shortest lease that etcd grants with its default timeouts.
 constexpr Duration kFileTtl = Duration::Seconds(2);
 
 }  // namespace
 
 Bursts::Bursts(const PhaseOptions& options)
     : options_(options),
-      burst_(Named(options.phase)),
+      burst_(BurstNamed(options.phase)),
       make_client_(options.clients(network_, options.address)),
       random_(Prng(0).Fork("bursts")) {
   network_.loop.RunAt(network_.clock.Now() + options.warm_up, [this] { Begin(); });
   thread_ = std::thread([this] { network_.loop.Run(); });
 }
 
-Bursts::Burst Bursts::Named(const std::string& phase) {
+Bursts::Burst Bursts::BurstNamed(const std::string& phase) {
   if (phase == "copy") return &Bursts::Copy;
   if (phase == "list") return &Bursts::List;
   if (phase == "flush") return &Bursts::Flush;
@@ -32,35 +32,35 @@ Bursts::Burst Bursts::Named(const std::string& phase) {
   throw std::invalid_argument("unknown phase \"" + phase + "\"; the phases are fill, quiet, copy, list, flush, backup");
 }
 
-BurstFigures Bursts::Stop() {
+BurstResults Bursts::Stop() {
   network_.loop.Post([this] {
     is_stopping_ = true;
     for (const auto& client : clients_) client->Close();
     network_.loop.Stop();
   });
   thread_.join();
-  return figures_;
+  return results_;
 }
 
-// All query nodes flush at once; the other bursts are the work of one.
+// A flush burst has one task for each query node, because all of them flush at once. Other bursts have a single task.
 void Bursts::Begin() {
   clients_.clear();
   began_ = network_.clock.Now();
-  const std::uint64_t parts = burst_ == &Bursts::Flush ? options_.nodes : 1;
-  parts_left_ = parts;
-  for (std::uint64_t i = 0; i < parts; ++i) {
-    Spawn((this->*burst_)(), [this](const TaskOutcome& outcome) { OnPartEnded(outcome); });
+  const std::uint64_t tasks = burst_ == &Bursts::Flush ? options_.nodes : 1;
+  tasks_left_ = tasks;
+  for (std::uint64_t i = 0; i < tasks; ++i) {
+    Spawn((this->*burst_)(), [this](const TaskOutcome& outcome) { OnTaskEnded(outcome); });
   }
 }
 
-void Bursts::OnPartEnded(const TaskOutcome& outcome) {
+void Bursts::OnTaskEnded(const TaskOutcome& outcome) {
   if (is_stopping_) return;
-  if (!outcome && figures_.error.empty()) figures_.error = outcome.error();
-  if (--parts_left_ > 0) return;
+  if (!outcome && results_.error.empty()) results_.error = outcome.error();
+  if (--tasks_left_ > 0) return;
   has_ended_once_ = true;
-  if (!figures_.error.empty()) return;
+  if (!results_.error.empty()) return;
   const Instant now = network_.clock.Now();
-  figures_.durations.push_back(now - began_);
+  results_.durations.push_back(now - began_);
   network_.loop.RunAt(now + kPause, [this] { Begin(); });
 }
 
@@ -73,15 +73,15 @@ Task<Client*> Bursts::Connect() {
 Task<> Bursts::Copy() {
   Client* const client = co_await Connect();
   for (bool is_committed = false; !is_committed;) {
-    const Actor actor{client->kv(), options_.state, 0, random_.Next()};
-    is_committed = co_await CommitTable(actor, kFilesPerCopy, kFileTtl);
+    const OperationContext context{client->kv(), options_.state, 0, random_.Next()};
+    is_committed = co_await CommitTable(context, kFilesPerCopy, kFileTtl);
   }
 }
 
 Task<> Bursts::List() {
   Client* const client = co_await Connect();
-  const Actor actor{client->kv(), options_.state, 0, 0};
-  co_await ListTables(actor);
+  const OperationContext context{client->kv(), options_.state, 0, 0};
+  co_await ListTables(context);
 }
 
 Task<> Bursts::Flush() {

@@ -10,7 +10,8 @@
 
 namespace metasrv::bench {
 
-// One connection of a query node. Every task throws OperationFailed.
+// One connection of a simulated Databend query node, either to a meta server or to etcd. Every task throws
+// OperationFailed if its call fails.
 class Client {
  public:
   Client(Network& network, std::string address) : connection_(network, std::move(address)) {}
@@ -23,10 +24,10 @@ class Client {
   virtual Task<> Watch(std::string prefix, std::uint64_t& events) = 0;
   // Loads the records under `prefix` as a query node does at its start, and returns their number.
   virtual Task<std::uint64_t> Flush(std::string prefix) = 0;
-  // Reads a backup of the whole state and discards it.
+  // Downloads a backup of the whole state and discards it.
   virtual Task<> Backup() = 0;
 
-  // Fails the calls in flight.
+  // Closes the connection, which fails the calls in flight.
   void Close() { connection_.Close(); }
 
  protected:
@@ -36,13 +37,13 @@ class Client {
   Connection connection_;
 };
 
-// Makes clients on one network, which outlives them.
+// Creates clients that share one Network. The Network must outlive them.
 using ClientFactory = std::function<std::shared_ptr<Client>()>;
 
 [[nodiscard]] ClientFactory MetaClients(Network& network, const std::string& address);
 [[nodiscard]] ClientFactory EtcdClients(Network& network, const std::string& address);
 
-// The first key behind those that begin with `prefix`. Requires: `prefix` ends with a slash.
+// Returns the first key after all keys that begin with `prefix`. Requires: `prefix` ends with a slash.
 [[nodiscard]] inline std::string EndOfPrefix(std::string prefix) {
   ++prefix.back();
   return prefix;

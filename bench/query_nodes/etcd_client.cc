@@ -1,4 +1,4 @@
-// etcd's equivalents of the calls, each in the form that is cheapest for etcd (bench/README.md).
+// Implements the benchmark's calls for etcd, each in the form that is cheapest for etcd (bench/README.md).
 #include <map>
 #include <utility>
 
@@ -18,7 +18,7 @@ struct Lease {
   std::int64_t id = 0;
   Instant reuse_until;
 };
-using Leases = std::map<Duration, Lease>;  // by TTL
+using Leases = std::map<Duration, Lease>;  // the current lease for each TTL
 
 Record RecordOf(etcdserverpb::KeyValue& found) {
   return {std::move(*found.mutable_key()), std::move(*found.mutable_value()),
@@ -60,7 +60,7 @@ class EtcdClient final : public Client, private KvClient {
   EtcdClient(Network& network, std::string address, std::shared_ptr<Leases> leases)
       : Client(network, std::move(address)), leases_(std::move(leases)) {}
 
-  // etcd runs without authentication. A call that is answered from memory opens the connection.
+  // etcd runs without authentication, so this only opens the connection, with a call that etcd answers from memory.
   Task<> LogIn() override { return connection().Ask("/etcdserverpb.Cluster/MemberList", "", Discard); }
 
   [[nodiscard]] KvClient& kv() override { return *this; }
@@ -71,14 +71,14 @@ class EtcdClient final : public Client, private KvClient {
     request.mutable_create_request()->set_range_end(EndOfPrefix(prefix));
     etcdserverpb::WatchResponse response;
     const ReplyReader read = [&](std::string_view message) {
-      const Reading reading = ParseInto(response, message);
+      const ReplyVerdict verdict = ParseInto(response, message);
       events += static_cast<std::uint64_t>(response.events_size());
-      return reading;
+      return verdict;
     };
     co_await connection().Ask("/etcdserverpb.Watch/Watch", request.SerializeAsString(), read);
   }
 
-  // A watch of etcd has no initial flush: clients list one revision in pages.
+  // An etcd watch has no initial flush, so clients list the records of one revision in pages instead.
   Task<std::uint64_t> Flush(std::string prefix) override {
     etcdserverpb::RangeRequest request = RangeOf(prefix);
     request.set_limit(kRecordsPerPage);
@@ -95,7 +95,7 @@ class EtcdClient final : public Client, private KvClient {
   Task<> Backup() override { return connection().Ask("/etcdserverpb.Maintenance/Snapshot", "", Discard); }
 
  private:
-  static Reading Discard(std::string_view /*message*/) { return Reading::kMore; }
+  static ReplyVerdict Discard(std::string_view /*message*/) { return ReplyVerdict::kMore; }
 
   Task<> Ask(const char* method, std::string request, google::protobuf::MessageLite& reply) {
     return connection().Ask(method, std::move(request),
@@ -144,7 +144,8 @@ class EtcdClient final : public Client, private KvClient {
     co_return static_cast<std::uint64_t>(response.header().revision());
   }
 
-  // Other transactions go on with the previous lease while one of them waits for the next.
+  // Obtains a new lease for `ttl` if the current one is too old to share. While one transaction waits for the new
+  // lease, the others keep using the previous one.
   Task<> EnsureLease(Duration ttl) {
     Lease& lease = (*leases_)[ttl];
     const Instant now = connection().network().clock.Now();

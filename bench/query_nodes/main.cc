@@ -33,29 +33,29 @@ PhaseOptions OptionsOf(const Json& json) {
 
 double Seconds(Duration duration) { return static_cast<double>(duration.micros()) / 1e6; }
 
-Json Report(const OperationFigures& figures) {
+Json Report(const OperationResults& results) {
   const auto millis = [](std::uint64_t nanos) { return static_cast<double>(nanos) / 1e6; };
-  return {{"succeeded", figures.succeeded},
-          {"failed", figures.failed},
-          {"unsent", figures.unsent},
-          {"p50_ms", millis(figures.latency.Quantile(0.5))},
-          {"p99_ms", millis(figures.latency.Quantile(0.99))},
-          {"max_ms", millis(figures.latency.max())},
-          {"pause_ms", Seconds(figures.longest_pause) * 1000}};
+  return {{"succeeded", results.succeeded},
+          {"failed", results.failed},
+          {"unsent", results.unsent},
+          {"p50_ms", millis(results.latency.Quantile(0.5))},
+          {"p99_ms", millis(results.latency.Quantile(0.99))},
+          {"max_ms", millis(results.latency.max())},
+          {"pause_ms", Seconds(results.longest_pause) * 1000}};
 }
 
-Json Report(const PhaseFigures& figures) {
-  Json json = {{"length_s", Seconds(figures.length)},         {"servers_cpu_s", Seconds(figures.servers_cpu)},
-               {"client_cpu_s", Seconds(figures.client_cpu)}, {"watch_events", figures.watch_events},
-               {"first_error", figures.first_error},          {"bursts_s", Json::array()},
-               {"burst_error", figures.bursts.error}};
+Json Report(const PhaseResults& results) {
+  Json json = {{"length_s", Seconds(results.length)},         {"servers_cpu_s", Seconds(results.servers_cpu)},
+               {"client_cpu_s", Seconds(results.client_cpu)}, {"watch_events", results.watch_events},
+               {"first_error", results.first_error},          {"bursts_s", Json::array()},
+               {"burst_error", results.bursts.error}};
   std::uint64_t calls = 0;
   for (std::size_t kind = 0; kind < kOperationCount; ++kind) {
-    json["operations"][kOperations[kind].name] = Report(figures.operations[kind]);
-    calls += figures.operations[kind].succeeded * kOperations[kind].calls;
+    json["operations"][kOperations[kind].name] = Report(results.operations[kind]);
+    calls += results.operations[kind].succeeded * kOperations[kind].calls;
   }
   json["calls"] = calls;
-  for (const Duration duration : figures.bursts.durations) json["bursts_s"].push_back(Seconds(duration));
+  for (const Duration duration : results.bursts.durations) json["bursts_s"].push_back(Seconds(duration));
   return json;
 }
 

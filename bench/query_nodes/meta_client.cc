@@ -47,24 +47,24 @@ class MetaClient final : public Client {
   Task<> Watch(std::string prefix, std::uint64_t& events) override {
     return connection().Ask(kWatch, WatchRequest(prefix, false), [&events](std::string_view) {
       ++events;
-      return Reading::kMore;
+      return ReplyVerdict::kMore;
     });
   }
 
-  // An empty message ends the flush.
+  // The server marks the end of the initial flush with an empty message.
   Task<std::uint64_t> Flush(std::string prefix) override {
     std::uint64_t records = 0;
     const ReplyReader read = [&](std::string_view message) {
-      if (message.empty()) return Reading::kEnough;
+      if (message.empty()) return ReplyVerdict::kEnough;
       ++records;
-      return Reading::kMore;
+      return ReplyVerdict::kMore;
     };
     co_await connection().Ask(kWatch, WatchRequest(prefix, true), read);
     co_return records;
   }
 
   Task<> Backup() override {
-    return connection().Ask("/meta.MetaService/ExportV1", "", [](std::string_view) { return Reading::kMore; });
+    return connection().Ask("/meta.MetaService/ExportV1", "", [](std::string_view) { return ReplyVerdict::kMore; });
   }
 
  private:

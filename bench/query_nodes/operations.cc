@@ -10,54 +10,55 @@ namespace {
 
 constexpr std::size_t kKeysPerMultiGet = 256;
 
-Task<> LookUp(Actor actor) {
-  Prng random(actor.seed);
-  const std::uint64_t index = actor.state.DrawTable(random);
-  const DatabaseName database = actor.state.DatabaseOf(index);
-  const Table table = actor.state.TableAt(index);
-  co_await GetTable(actor.kv, database, table.name);
+Task<> LookUp(OperationContext context) {
+  Prng random(context.seed);
+  const std::uint64_t index = context.state.DrawTable(random);
+  const DatabaseName database = context.state.DatabaseOf(index);
+  const Table table = context.state.TableAt(index);
+  co_await GetTable(context.kv, database, table.name);
 }
 
-Task<> ListSettings(Actor actor) {
-  const std::uint64_t list = Prng(actor.seed).Between(1, kSettingsLists);
-  const std::vector<Record> records = co_await actor.kv.List(SettingsPrefix(list));
+Task<> ListSettings(OperationContext context) {
+  const std::uint64_t list = Prng(context.seed).Between(1, kSettingsLists);
+  const std::vector<Record> records = co_await context.kv.List(SettingsPrefix(list));
   if (records.size() != list) throw OperationFailed("the list of " + SettingsPrefix(list) + " is incomplete");
 }
 
-Task<> MultiGet(Actor actor) {
-  const std::uint64_t first = Prng(actor.seed).Below(actor.state.tables());
+Task<> MultiGet(OperationContext context) {
+  const std::uint64_t first = Prng(context.seed).Below(context.state.tables());
   std::vector<std::string> keys;
   for (std::uint64_t i = 0; i < kKeysPerMultiGet; ++i) {
-    keys.push_back(TableKey(actor.state.TableAt((first + i) % actor.state.tables()).id));
+    keys.push_back(TableKey(context.state.TableAt((first + i) % context.state.tables()).id));
   }
-  const std::vector<Record> records = co_await actor.kv.Get(std::move(keys));
+  const std::vector<Record> records = co_await context.kv.Get(std::move(keys));
   if (std::ranges::count(records, 0U, &Record::seq) > 0) throw OperationFailed("a multi-get has missed a table");
 }
 
-// A conflict is a valid reply, and is not retried: both servers get the same calls.
-Task<> Commit(Actor actor) { co_await CommitTable(actor, 0, Duration()); }
-Task<> Copy(Actor actor) { co_await CommitTable(actor, 100, kCopiedFileTtl); }
+// A conflict is a valid reply and is not retried, so that both servers receive the same calls.
+Task<> Commit(OperationContext context) { co_await CommitTable(context, 0, Duration()); }
+Task<> Copy(OperationContext context) { co_await CommitTable(context, 100, kCopiedFileTtl); }
 
-Task<> Renew(Actor actor) {
+// Renews the registration of a query node, which is a record with a TTL.
+Task<> Renew(OperationContext context) {
   Txn txn;
-  txn.puts.push_back({"__fd_clusters_v6/tenant/online_nodes/" + std::to_string(actor.node), std::string(250, 'n'),
+  txn.puts.push_back({"__fd_clusters_v6/tenant/online_nodes/" + std::to_string(context.node), std::string(250, 'n'),
                       Duration::Seconds(60)});
-  co_await actor.kv.Commit(std::move(txn));
+  co_await context.kv.Commit(std::move(txn));
 }
 
-Task<> CreateAndDrop(Actor actor) {
-  Prng random(actor.seed);
-  const DatabaseName database = actor.state.DatabaseOf(random.Below(actor.state.tables()));
+Task<> CreateAndDrop(OperationContext context) {
+  Prng random(context.seed);
+  const DatabaseName database = context.state.DatabaseOf(random.Below(context.state.tables()));
   const std::string name = "new" + std::to_string(random.Next());
-  const Table table = co_await CreateTable(actor.kv, database, name, NewTableMetadata(random));
+  const Table table = co_await CreateTable(context.kv, database, name, NewTableMetadata(random));
   Txn grant;
   grant.puts.push_back(OwnerOf(table.id));
   Txn created = grant;
   AddTable(table, "", created);
   Txn drop;
   for (const Txn::Put& put : created.puts) drop.deletes.push_back(put.key);
-  co_await actor.kv.Commit(std::move(grant));
-  co_await actor.kv.Commit(std::move(drop));
+  co_await context.kv.Commit(std::move(grant));
+  co_await context.kv.Commit(std::move(drop));
 }
 
 }  // namespace
@@ -70,11 +71,11 @@ const std::array<Operation, kOperationCount> kOperations = {{{"lookup", 116, 4, 
                                                              {"copy", 12, 2, Copy},
                                                              {"create_and_drop", 1, 7, CreateAndDrop}}};
 
-Task<bool> CommitTable(Actor actor, std::uint64_t files, Duration file_ttl) {
-  Prng random(actor.seed);
-  const std::uint64_t id = actor.state.TableAt(actor.state.DrawTable(random)).id;
+Task<bool> CommitTable(OperationContext context, std::uint64_t files, Duration file_ttl) {
+  Prng random(context.seed);
+  const std::uint64_t id = context.state.TableAt(context.state.DrawTable(random)).id;
   const std::string key = TableKey(id);
-  const Record table = co_await GetExisting(actor.kv, key);
+  const Record table = co_await GetExisting(context.kv, key);
   const std::string txn_id = "_txn_id/" + RandomValue(36, random);
   Txn txn;
   txn.conditions.reserve(files + 2);
@@ -89,19 +90,19 @@ Task<bool> CommitTable(Actor actor, std::uint64_t files, Duration file_ttl) {
   }
   txn.else_gets.push_back(key);
   txn.else_gets.push_back(txn_id);
-  const std::optional<std::uint64_t> seq = co_await actor.kv.Commit(std::move(txn));
+  const std::optional<std::uint64_t> seq = co_await context.kv.Commit(std::move(txn));
   co_return seq.has_value();
 }
 
-Task<> ListTables(Actor actor) {
-  const std::string prefix = TableNamesPrefix(actor.state.TableAt(0).database_id);
-  const std::vector<Record> names = co_await actor.kv.List(prefix);
+Task<> ListTables(OperationContext context) {
+  const std::string prefix = TableNamesPrefix(context.state.TableAt(0).database_id);
+  const std::vector<Record> names = co_await context.kv.List(prefix);
   if (names.empty()) throw OperationFailed("the list of " + prefix + " is empty");
   std::vector<std::string> keys;
   for (const Record& name : names) {
     keys.push_back(TableKey(IdIn(name)));
     if (keys.size() < kKeysPerMultiGet && &name != &names.back()) continue;
-    co_await actor.kv.Get(keys);
+    co_await context.kv.Get(keys);
     keys.clear();
   }
 }

@@ -11,18 +11,19 @@
 
 namespace metasrv::bench {
 
+// Describes one phase of bench/databend, which passes these options as JSON.
 struct PhaseOptions {
-  ClientFactory (*clients)(Network& network, const std::string& address);
+  ClientFactory (*clients)(Network& network, const std::string& address);  // MetaClients or EtcdClients
   std::string address;
-  std::string phase;  // "quiet", or the name of a burst
+  std::string phase;  // "fill", "quiet", or the name of a burst
   State state;
-  std::uint64_t nodes;  // query nodes
+  std::uint64_t nodes;  // the number of simulated query nodes
   std::uint64_t rate;   // calls per second
   Duration warm_up;
-  // A phase lasts `length`. It goes on until its first burst has ended, but no longer than `length_max`.
+  // A phase lasts `length`. If its first burst has not ended by then, it continues until that ends, up to `length_max`.
   Duration length;
   Duration length_max;
-  std::vector<pid_t> pids;  // of the servers
+  std::vector<pid_t> pids;  // the server processes, whose CPU time is measured
 };
 
 }  // namespace metasrv::bench

@@ -12,19 +12,20 @@
 namespace metasrv::bench {
 namespace {
 
-// Further operations wait in the client, and their latency includes that wait.
+// Operations beyond this limit wait in the client, and their latency includes that wait.
 constexpr std::uint64_t kInFlightMax = 1024;
-constexpr Duration kConnectionLife = Duration::Seconds(20);
-constexpr Duration kDrainMax = Duration::Seconds(10);
-constexpr Duration kTick = Duration::Millis(50);
+// Each query node replaces its connection this often.
+constexpr Duration kConnectionLifetime = Duration::Seconds(20);
+constexpr Duration kDrainMax = Duration::Seconds(10);  // how long the end of a phase waits for operations in flight
+constexpr Duration kTick = Duration::Millis(50);       // the polling interval for the end of a phase
 constexpr std::uint64_t kFillWriters = 4;
 
-// The operations of a phase with their start times: the same for every server.
+// Generates the operations of a phase and their start times. The sequence is the same for every server.
 class Arrivals {
  public:
   struct Arrival {
     Instant due;
-    std::size_t kind = 0;
+    std::size_t kind = 0;  // an index into kOperations
     std::uint64_t node = 0;
     std::uint64_t seed = 0;
   };
@@ -33,10 +34,10 @@ class Arrivals {
       : random_(Prng(options.rate).Fork(options.phase)), nodes_(options.nodes), next_{start} {
     std::uint64_t calls = 0;
     for (const Operation& operation : kOperations) {
-      weights_ += operation.weight;
+      total_weight_ += operation.weight;
       calls += operation.weight * operation.calls;
     }
-    mean_gap_micros_ = 1e6 * static_cast<double>(calls) / static_cast<double>(weights_ * options.rate);
+    mean_gap_micros_ = 1e6 * static_cast<double>(calls) / static_cast<double>(total_weight_ * options.rate);
     Take();
   }
 
@@ -46,7 +47,7 @@ class Arrivals {
     const double uniform = static_cast<double>(random_.Next() >> 11U) * 0x1p-53;
     const Duration gap = Duration::Micros(std::llround(-mean_gap_micros_ * std::log1p(-uniform)));
     std::size_t kind = 0;
-    for (std::uint64_t draw = random_.Below(weights_); draw >= kOperations[kind].weight; ++kind) {
+    for (std::uint64_t draw = random_.Below(total_weight_); draw >= kOperations[kind].weight; ++kind) {
       draw -= kOperations[kind].weight;
     }
     return std::exchange(next_, {next_.due + gap, kind, random_.Below(nodes_), random_.Next()});
@@ -55,35 +56,41 @@ class Arrivals {
  private:
   Prng random_;
   const std::uint64_t nodes_;
-  std::uint64_t weights_ = 0;
+  std::uint64_t total_weight_ = 0;
   double mean_gap_micros_ = 0;
   Arrival next_;
 };
 
+// Runs one phase on the calling thread: connects the query nodes, starts each operation when it is due, and collects
+// the results.
 class Phase {
  public:
   explicit Phase(const PhaseOptions& options)
-      : options_(options), make_client_(options.clients(network_, options.address)), callers_(options.nodes) {}
+      : options_(options), make_client_(options.clients(network_, options.address)), current_clients_(options.nodes) {}
 
-  PhaseFigures Run() {
+  PhaseResults Run() {
     Spawn(Connect(), [this](const TaskOutcome& outcome) {
-      NoteError(outcome);
-      outcome ? Start() : network_.loop.Post([this] { Close(); });
+      RecordError(outcome);
+      if (outcome) {
+        Start();
+      } else {
+        network_.loop.Post([this] { Close(); });
+      }
     });
     network_.loop.Run();
-    return figures_;
+    return results_;
   }
 
  private:
   [[nodiscard]] Instant Now() const { return network_.clock.Now(); }
 
-  // A watch stays on the connection that it began on.
+  // Connects every query node and starts its watch. The watch keeps that first connection when the node reconnects.
   Task<> Connect() {
     for (std::uint64_t node = 0; node < options_.nodes; ++node) {
       co_await Reconnect(node);
-      const std::shared_ptr<Client> client = callers_[node];
-      Spawn(client->Watch(kOwnersPrefix, figures_.watch_events), [this, client](const TaskOutcome& outcome) {
-        if (!is_closed_) NoteError(std::unexpected("a watch ended: " + (outcome ? "OK" : outcome.error())));
+      const std::shared_ptr<Client> client = current_clients_[node];
+      Spawn(client->Watch(kOwnersPrefix, results_.watch_events), [this, client](const TaskOutcome& outcome) {
+        if (!is_closed_) RecordError(std::unexpected("a watch ended: " + (outcome ? "OK" : outcome.error())));
       });
     }
   }
@@ -91,7 +98,7 @@ class Phase {
   Task<> Reconnect(std::uint64_t node) {
     const std::shared_ptr<Client> client = clients_.emplace_back(make_client_());
     co_await client->LogIn();
-    callers_[node] = client;
+    current_clients_[node] = client;
   }
 
   void Start() {
@@ -100,19 +107,20 @@ class Phase {
     pause_begin_.fill(start_);
     arrivals_.emplace(options_, Now());
     network_.loop.RunAt(start_, [this] {
-      figures_.servers_cpu = ServersCpu();
-      figures_.client_cpu = OwnCpuTime();
+      results_.servers_cpu = ServersCpu();
+      results_.client_cpu = OwnCpuTime();
       EndWhenDue();
     });
     ReconnectInTurn(0);
     Dispatch();
   }
 
+  // Reconnects the query nodes one after the other, evenly spread over kConnectionLifetime.
   void ReconnectInTurn(std::uint64_t node) {
-    network_.loop.RunAt(Now() + kConnectionLife / static_cast<std::int64_t>(options_.nodes), [this, node] {
+    network_.loop.RunAt(Now() + kConnectionLifetime / static_cast<std::int64_t>(options_.nodes), [this, node] {
       std::erase_if(clients_, [](const auto& client) { return client.use_count() == 1; });
       Spawn(Reconnect(node), [this](const TaskOutcome& outcome) {
-        if (!is_closed_) NoteError(outcome);
+        if (!is_closed_) RecordError(outcome);
       });
       ReconnectInTurn((node + 1) % options_.nodes);
     });
@@ -128,35 +136,39 @@ class Phase {
   void Begin(const Arrivals::Arrival& arrival) {
     ++in_flight_;
     if (pending_[arrival.kind]++ == 0) pause_begin_[arrival.kind] = std::max(pause_begin_[arrival.kind], arrival.due);
-    const std::shared_ptr<Client> client = callers_[arrival.node];
+    const std::shared_ptr<Client> client = current_clients_[arrival.node];
     Spawn(kOperations[arrival.kind].run({client->kv(), options_.state, arrival.node, arrival.seed}),
           [this, arrival, client](const TaskOutcome& outcome) { OnEnded(arrival, outcome); });
   }
 
   void OnEnded(const Arrivals::Arrival& arrival, const TaskOutcome& outcome) {
     --in_flight_;
-    if (std::exchange(is_blocked_, false)) network_.loop.Post([this] { Dispatch(); });
-    if (!end_) NotePause(arrival.kind);
+    if (is_blocked_) {
+      is_blocked_ = false;
+      network_.loop.Post([this] { Dispatch(); });
+    }
+    if (!end_) RecordPause(arrival.kind);
     --pending_[arrival.kind];
-    NoteError(outcome);
+    RecordError(outcome);
     if (arrival.due < start_) return;
-    ++(outcome ? figures_.operations[arrival.kind].succeeded : figures_.operations[arrival.kind].failed);
-    NoteLatency(arrival);
+    ++(outcome ? results_.operations[arrival.kind].succeeded : results_.operations[arrival.kind].failed);
+    RecordLatency(arrival);
   }
 
-  void NoteLatency(const Arrivals::Arrival& arrival) {
-    figures_.operations[arrival.kind].latency.Record(static_cast<std::uint64_t>((Now() - arrival.due).micros()) * 1000);
+  void RecordLatency(const Arrivals::Arrival& arrival) {
+    results_.operations[arrival.kind].latency.Record(static_cast<std::uint64_t>((Now() - arrival.due).micros()) * 1000);
   }
 
-  void NotePause(std::size_t kind) {
+  void RecordPause(std::size_t kind) {
     if (pending_[kind] == 0) return;
     const Instant now = std::max(Now(), start_);
-    Duration& longest = figures_.operations[kind].longest_pause;
-    longest = std::max(longest, now - std::exchange(pause_begin_[kind], now));
+    Duration& longest = results_.operations[kind].longest_pause;
+    longest = std::max(longest, now - pause_begin_[kind]);
+    pause_begin_[kind] = now;
   }
 
-  void NoteError(const TaskOutcome& outcome) {
-    if (!outcome && figures_.first_error.empty()) figures_.first_error = outcome.error();
+  void RecordError(const TaskOutcome& outcome) {
+    if (!outcome && results_.first_error.empty()) results_.first_error = outcome.error();
   }
 
   void EndWhenDue() {
@@ -168,15 +180,15 @@ class Phase {
   void End() {
     Dispatch();
     end_ = Now();
-    figures_.length = *end_ - start_;
-    figures_.servers_cpu = ServersCpu() - figures_.servers_cpu;
-    figures_.client_cpu = OwnCpuTime() - figures_.client_cpu;
-    for (std::size_t kind = 0; kind < kOperationCount; ++kind) NotePause(kind);
+    results_.length = *end_ - start_;
+    results_.servers_cpu = ServersCpu() - results_.servers_cpu;
+    results_.client_cpu = OwnCpuTime() - results_.client_cpu;
+    for (std::size_t kind = 0; kind < kOperationCount; ++kind) RecordPause(kind);
     while (is_blocked_ && arrivals_->next_due() < *end_) {
       const Arrivals::Arrival arrival = arrivals_->Take();
       if (arrival.due < start_) continue;
-      ++figures_.operations[arrival.kind].unsent;
-      NoteLatency(arrival);
+      ++results_.operations[arrival.kind].unsent;
+      RecordLatency(arrival);
     }
     Drain();
   }
@@ -189,7 +201,7 @@ class Phase {
   void Close() {
     is_closed_ = true;
     for (const auto& client : clients_) client->Close();
-    if (bursts_) figures_.bursts = bursts_->Stop();
+    if (bursts_) results_.bursts = bursts_->Stop();
     network_.loop.Stop();
   }
 
@@ -202,18 +214,18 @@ class Phase {
   const PhaseOptions& options_;
   Network network_{io::SocketSecurity()};
   const ClientFactory make_client_;
-  std::vector<std::shared_ptr<Client>> clients_;  // all that are open; tasks share the ones that they use
-  std::vector<std::shared_ptr<Client>> callers_;  // the newest of each query node
+  std::vector<std::shared_ptr<Client>> clients_;          // all open clients; a task shares ownership of its client
+  std::vector<std::shared_ptr<Client>> current_clients_;  // the newest client of each query node
   std::optional<Arrivals> arrivals_;
   std::optional<Bursts> bursts_;
-  Instant start_;  // of the measured time
+  Instant start_;  // the end of the warm-up, when the measurement starts
   std::optional<Instant> end_;
-  std::array<Instant, kOperationCount> pause_begin_;
-  std::array<std::uint64_t, kOperationCount> pending_{};
+  std::array<Instant, kOperationCount> pause_begin_;      // by kind: since when no pending operation has ended
+  std::array<std::uint64_t, kOperationCount> pending_{};  // by kind: the operations in flight
   std::uint64_t in_flight_ = 0;
-  bool is_blocked_ = false;  // by kInFlightMax
+  bool is_blocked_ = false;  // dispatching has stopped because kInFlightMax is reached
   bool is_closed_ = false;
-  PhaseFigures figures_;
+  PhaseResults results_;
 };
 
 Task<> FillSteps(Client& client, const State& state, std::uint64_t& next_step) {
@@ -226,7 +238,7 @@ Task<> FillSteps(Client& client, const State& state, std::uint64_t& next_step) {
 
 }  // namespace
 
-PhaseFigures RunPhase(const PhaseOptions& options) { return Phase(options).Run(); }
+PhaseResults RunPhase(const PhaseOptions& options) { return Phase(options).Run(); }
 
 TaskOutcome Fill(const PhaseOptions& options) {
   Network network{io::SocketSecurity()};

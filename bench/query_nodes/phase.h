@@ -11,30 +11,31 @@
 
 namespace metasrv::bench {
 
-struct OperationFigures {
-  // From the scheduled time. An operation that failed or was never sent counts with the time that it had waited.
+struct OperationResults {
+  // Latency counts from the scheduled time. An operation that failed or was never sent is recorded with the time that
+  // it had waited.
   Histogram latency;
-  Duration longest_pause;  // while an operation of this kind was due and none ended
+  Duration longest_pause;  // the longest time in which operations of this kind were pending and none ended
   std::uint64_t succeeded = 0;
   std::uint64_t failed = 0;
-  std::uint64_t unsent = 0;  // the server was too far behind until the phase ended
+  std::uint64_t unsent = 0;  // operations that were never sent, because the server was too far behind
 };
 
-// Without the warm-up.
-struct PhaseFigures {
-  std::array<OperationFigures, kOperationCount> operations;
+// The results of one phase, excluding its warm-up.
+struct PhaseResults {
+  std::array<OperationResults, kOperationCount> operations;
   Duration length;
   Duration servers_cpu;
   Duration client_cpu;
   std::uint64_t watch_events = 0;
   std::string first_error;
-  BurstFigures bursts;
+  BurstResults bursts;
 };
 
-// Runs the mix as an open loop with Poisson arrivals, beside the bursts of the phase.
-[[nodiscard]] PhaseFigures RunPhase(const PhaseOptions& options);
+// Runs the operation mix as an open loop with Poisson arrivals, concurrently with the bursts of the phase.
+[[nodiscard]] PhaseResults RunPhase(const PhaseOptions& options);
 
-// Writes the state.
+// Writes the initial records, which `options.state` describes, to the server.
 [[nodiscard]] TaskOutcome Fill(const PhaseOptions& options);
 
 }  // namespace metasrv::bench

@@ -10,13 +10,13 @@
 namespace metasrv::bench {
 namespace {
 
-// Above every id that the server generates during a run.
+// The ids of the initial records start above every id that the server generates during a run.
 constexpr std::uint64_t kFirstId = 1'000'000'000;
 constexpr std::uint64_t kTablesPerDatabase = 1000;
 constexpr std::uint64_t kFilesPerTable = 10;
 constexpr std::uint64_t kTablesPerStep = 250;
-// The fill writes one kind of record after the other, since ascending keys load fastest. The first passes write the
-// four records of a table.
+// The fill writes one kind of record in each pass, because ascending keys load fastest. Passes 0 to 3 write the four
+// records of each table.
 constexpr std::uint64_t kMetadataPass = 1;
 constexpr std::uint64_t kOwnersPass = 4;
 constexpr std::uint64_t kFilesPass = 5;

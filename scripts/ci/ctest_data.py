@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Reads CTest's output from standard input, for scripts/test.
 
-  ctest_data.py targets BUILD_DIRECTORY   of --show-only=json-v1: the files to build for the selected tests
-  ctest_data.py labels                    of the same: the labels of the selected tests
-  ctest_data.py skipped                   of --output-junit: each skipped test, with its reasons
+  ctest_data.py targets BUILD_DIRECTORY   reads --show-only=json-v1, and prints the files to build for the selected tests
+  ctest_data.py labels                    reads --show-only=json-v1, and prints the labels of the selected tests
+  ctest_data.py skipped                   reads --output-junit, and prints each skipped test with its reasons
 """
 
 import json
@@ -29,7 +29,7 @@ def skipped() -> Iterator[str]:
             yield f"SKIPPED: {case.get('name')}: {reason}"
 
 
-def answer() -> Iterable[str]:
+def output_lines() -> Iterable[str]:
     match sys.argv[1:]:
         case ["targets", build]:
             paths = (path for paths in property_of_each_test("REQUIRED_FILES") for path in paths)
@@ -42,4 +42,4 @@ def answer() -> Iterable[str]:
 
 
 if __name__ == "__main__":
-    sys.stdout.writelines(f"{line}\n" for line in sorted(set(answer())))
+    sys.stdout.writelines(f"{line}\n" for line in sorted(set(output_lines())))

@@ -1,4 +1,4 @@
-"""Databend's SQL engine inside this process, for the SQL prompt and tests/databend. scripts/install-databend installs it."""
+"""Runs Databend's SQL engine inside this process, for the SQL prompt and tests/databend. scripts/install-databend installs the engine."""
 
 import contextlib
 import json
@@ -32,12 +32,12 @@ data_path = "tables"
 
 
 class EngineError(Exception):
-    """Databend's message, without the Python binding's prefix and the note on backtraces."""
+    """An error of the engine. It has Databend's message, without the Python binding's prefix and the note on backtraces."""
 
 
 @contextlib.contextmanager
 def translated_errors() -> Iterator[None]:
-    """The binding reports some errors of the meta service as a Rust panic, whose class cannot be imported."""
+    """Turns the binding's errors into EngineError. Some errors of the meta service arrive as a Rust panic, whose class cannot be imported."""
     try:
         yield
     except BaseException as error:
@@ -48,10 +48,10 @@ def translated_errors() -> Iterator[None]:
 
 
 def start(directory: str, endpoints: Sequence[str], settings: str = "") -> None:
-    """Starts the engine, which is possible once in a process. `directory` becomes the working directory, and gets the tables' files.
+    """Starts the engine, which a process can do only once. `directory` becomes the working directory, and holds the tables' files.
 
     Without `endpoints`, the engine starts upstream's meta server inside this process, on fixed ports.
-    `settings` are further tables of its configuration.
+    `settings` holds further TOML tables for the engine's configuration.
     """
     os.environ["RUST_BACKTRACE"] = os.environ["RUST_LIB_BACKTRACE"] = "0"  # otherwise messages end with a list of addresses
     os.makedirs(directory, exist_ok=True)
@@ -69,7 +69,7 @@ class Session:
             self.context = SessionContext(tenant="default")
 
     def execute(self, statement: str) -> str:
-        """Returns the rows as a drawn table, or "" if there are none."""
+        """Runs the statement. Returns its rows as a text table, or "" if there are none."""
         with translated_errors():
             frame = self.context.sql(statement)
             frame.set_max_display_rows(2**32)
@@ -78,5 +78,5 @@ class Session:
 
 
 def rows_of(table: str) -> list[list[str]]:
-    """The cells of a drawn table, as SQL literals. No value may contain the character between the columns."""
+    """Splits a text table from `Session.execute` into cells, which are SQL literals. No value may contain the column separator."""
     return [[cell.strip() for cell in line.split("│")[1:-1]] for line in table.splitlines()[4:-1]]

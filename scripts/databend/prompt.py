@@ -19,7 +19,7 @@ End a statement with a semicolon. Ctrl-C cancels it, and Ctrl-D exits. Try:
   SELECT * FROM fruit;"""
 
 
-def report(session: engine.Session, statement: str) -> bool:
+def run_and_print(session: engine.Session, statement: str) -> bool:
     """Runs the statement, prints its result or its error, and returns whether it succeeded."""
     try:
         print(session.execute(statement) or "OK, no rows", flush=True)
@@ -36,9 +36,9 @@ def run_piped(session: engine.Session) -> int:
         if ";" in line:
             statements, unfinished = split(unfinished)
             for statement in statements:
-                succeeded &= report(session, statement)
+                succeeded &= run_and_print(session, statement)
     if last := split(unfinished)[1]:
-        succeeded &= report(session, last)
+        succeeded &= run_and_print(session, last)
     return 0 if succeeded else 1
 
 
@@ -70,7 +70,7 @@ class Terminal:
                 return
 
     def execute(self, statement: str) -> None:
-        running = self.worker.submit(report, self.session, statement)
+        running = self.worker.submit(run_and_print, self.session, statement)
         try:
             running.result()
         except KeyboardInterrupt:

@@ -1,4 +1,4 @@
-"""Finds the ends of SQL statements, because the engine takes one statement at a time."""
+"""Splits SQL text into statements, because the engine takes one statement at a time."""
 
 import re
 
@@ -12,7 +12,7 @@ TOKEN = re.compile(r"""
 
 
 def split(text: str) -> tuple[list[str], str]:
-    """The statements that end with a semicolon, and the unfinished one or "". Comments between statements are dropped."""
+    """Returns the statements that end with a semicolon, and the unfinished rest, which may be "". Comments between statements are dropped."""
     statements, current = [], ""
     for token in TOKEN.finditer(text):
         if token[0] == ";":

@@ -23,14 +23,14 @@ class PendingReply final : public net::AnswerHandler {
   }
 
   void ThrowIfFailed() const {
-    if (reading_ == Reading::kMalformed) throw OperationFailed("the reply is malformed");
-    if (reading_ == Reading::kMore && !status_.ok()) throw OperationFailed(Describe(status_));
+    if (verdict_ == ReplyVerdict::kMalformed) throw OperationFailed("the reply is malformed");
+    if (verdict_ == ReplyVerdict::kMore && !status_.ok()) throw OperationFailed(Describe(status_));
   }
 
  private:
   void OnMessage(std::string_view message) override {
-    reading_ = read_(message);
-    if (reading_ != Reading::kMore) call_->Cancel();
+    verdict_ = read_(message);
+    if (verdict_ != ReplyVerdict::kMore) call_->Cancel();
   }
   void OnEnd(const net::CallEnd& end) override {
     status_ = end.status;
@@ -40,7 +40,7 @@ class PendingReply final : public net::AnswerHandler {
   const ReplyReader read_;
   net::ClientCall* call_ = nullptr;
   std::coroutine_handle<> task_;
-  Reading reading_ = Reading::kMore;
+  ReplyVerdict verdict_ = ReplyVerdict::kMore;
   net::Status status_;
 };
 
@@ -53,8 +53,8 @@ void Connection::AddHeader(const std::string& name, const std::string& value) {
 std::shared_ptr<net::ClientCall> Connection::Open(const char* method, std::shared_ptr<net::AnswerHandler> handler) {
   if (connection_ == nullptr) {
     const rpc::ClientConnection::Events events{
-        [] {}, [this](io::StreamEnd, const std::string&) { ending_ = std::move(connection_); },
-        [this] { ending_.reset(); }};
+        [] {}, [this](io::StreamEnd, const std::string&) { closing_connection_ = std::move(connection_); },
+        [this] { closing_connection_.reset(); }};
     connection_ = std::make_unique<rpc::ClientConnection>(
         address_, network_.dialer.Dial(client::ParseAddress(address_).value_or(Endpoint{address_})), network_.clock,
         events);

@@ -25,26 +25,30 @@ struct Network {
   io::EpollLoop loop{clock};
   io::Sockets sockets{loop, clock};
   io::SocketDialer dialer;
-  Duration timeout = Duration::Seconds(3600);  // of one call
+  Duration timeout = Duration::Seconds(3600);  // the timeout of each call
 };
 
-// What the reader of a reply makes of one message.
-enum class Reading : std::uint8_t { kMore, kEnough, kMalformed };
-using ReplyReader = std::function<Reading(std::string_view message)>;
+// A ReplyReader's verdict on one message: continue reading, cancel the rest of the reply, or fail the call.
+enum class ReplyVerdict : std::uint8_t { kMore, kEnough, kMalformed };
+// Receives each message of a call's reply.
+using ReplyReader = std::function<ReplyVerdict(std::string_view message)>;
 
-// A connection to one server, dialled again when it breaks.
+// A gRPC connection of the load generators to one server. After it breaks, the next call dials again.
 class Connection {
  public:
-  // `network` outlives the connection.
+  // `network` must outlive the connection.
   Connection(Network& network, std::string address) : network_(network), address_(std::move(address)) {}
 
-  // Every later call carries this header.
+  // Adds a header to every later call.
   void AddHeader(const std::string& name, const std::string& value);
 
+  // Starts a call whose messages the caller sends. Dials first if there is no connection.
   std::shared_ptr<net::ClientCall> Open(const char* method, std::shared_ptr<net::AnswerHandler> handler);
-  // One call. kEnough from `read` cancels the rest of the reply. Throws OperationFailed.
+  // Makes one call and passes each reply message to `read`. If `read` returns kEnough, the rest of the reply is
+  // cancelled. Throws OperationFailed.
   Task<> Ask(const char* method, std::string request, ReplyReader read);
-  // Fails the calls in flight. Requires: not called from a task that one of them has resumed.
+  // Closes the connection, which fails the calls in flight. Requires: not called from a task that one of these calls
+  // has resumed.
   void Close();
 
   [[nodiscard]] Network& network() { return network_; }
@@ -52,17 +56,19 @@ class Connection {
  private:
   Network& network_;
   const std::string address_;
-  std::deque<std::pair<std::string, std::string>> headers_;  // as they are sent; HTTP/2 borrows the strings
+  // Already encoded; the HTTP/2 session borrows the strings.
+  std::deque<std::pair<std::string, std::string>> headers_;
   std::unique_ptr<rpc::ClientConnection> connection_;
-  std::unique_ptr<rpc::ClientConnection> ending_;
+  std::unique_ptr<rpc::ClientConnection> closing_connection_;  // a broken connection, kept until its calls have ended
 };
 
-// Parses a protobuf message of a reply.
-[[nodiscard]] Reading ParseInto(auto& message, std::string_view bytes) {
-  return message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())) ? Reading::kMore : Reading::kMalformed;
+// Parses one reply message into the protobuf `message`. Returns kMore, or kMalformed if that fails.
+[[nodiscard]] ReplyVerdict ParseInto(auto& message, std::string_view bytes) {
+  return message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())) ? ReplyVerdict::kMore
+                                                                              : ReplyVerdict::kMalformed;
 }
 
-// "<code>: <text>".
+// Formats a status as "<code>: <text>".
 [[nodiscard]] std::string Describe(const net::Status& status);
 
 }  // namespace metasrv::bench

@@ -11,7 +11,7 @@
 
 namespace metasrv::bench {
 
-// Ends a task and every task that awaits it: a call failed, or its reply was not the expected one.
+// Thrown when a call fails or its reply is not the expected one. It ends the task and every task that awaits it.
 class OperationFailed final : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
@@ -34,7 +34,8 @@ struct Result<void> {
 
 }  // namespace task_detail
 
-// A coroutine for an operation of several dependent calls. It starts when it is awaited, and runs on one event loop.
+// The coroutine type with which the load generators write an operation of several dependent calls. A task starts when
+// it is awaited, and runs on one event loop.
 template <class T = void>
 class [[nodiscard]] Task {
  public:
@@ -76,7 +77,7 @@ class [[nodiscard]] Task {
 
 using TaskOutcome = std::expected<void, std::string>;
 
-// Starts `task` and calls `done` when it has ended, with the text of OperationFailed if it failed.
+// Starts `task` and calls `done` when it has ended. If the task threw OperationFailed, the outcome has that message.
 void Spawn(Task<> task, std::function<void(const TaskOutcome&)> done);
 
 }  // namespace metasrv::bench

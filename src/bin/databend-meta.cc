@@ -99,7 +99,7 @@ int Run(const server::Config& config, mode_t log_umask) {
 int main(int argc, char** argv) {
   metasrv::io::ReserveClosedStandardFiles();
   metasrv::client::PreferSystemResolver();
-  metasrv::BeginLargePages();
+  metasrv::EnableHugePages();
   metasrv::client::EscapeTerminalOutput();
   // The data holds secrets, so new files are private. Only the log files follow the operator's umask.
   const mode_t log_umask = umask(S_IRWXG | S_IRWXO);

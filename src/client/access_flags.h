@@ -8,14 +8,14 @@
 
 namespace metasrv::client {
 
-// The flags with which a tool logs in and trusts a node. They win over the environment (access.h).
+// The command-line flags for a tool's login and TLS settings. They override the environment variables (access.h).
 struct AccessFlags {
   std::optional<std::string> user;
   std::optional<std::string> password_file;
   std::optional<std::string> tls_ca;
   std::optional<std::string> tls_domain;
 
-  // `app`: of CLI11. This outlives it.
+  // Adds the flags to the CLI11 application `app`. This object must outlive `app`.
   template <class App>
   void DeclareOn(App& app) {
     app.add_option("--user", user, "User to log in as [env: METACTL_USERNAME] [default: root]");
@@ -24,8 +24,8 @@ struct AccessFlags {
     app.add_option("--grpc-tls-domain-name", tls_domain, "Name in the node's certificate [env: METACTL_TLS_DOMAIN]");
   }
 
-  // Makes Access::OfProcess of them, the variables and `context`, in this order of precedence. Requires: no other
-  // thread uses that. Errors: for the operator.
+  // Sets what Access::OfProcess returns from the flags, the environment variables and `context`, in this order of
+  // precedence. Requires: no other thread calls Access::OfProcess. Errors: a message for the operator.
   [[nodiscard]] std::expected<void, std::string> Apply(const Context& context = {}) const;
 };
 

@@ -15,14 +15,14 @@
 namespace metasrv::client {
 namespace {
 
-using Resolved = std::unique_ptr<addrinfo, decltype(&freeaddrinfo)>;
+using AddressList = std::unique_ptr<addrinfo, decltype(&freeaddrinfo)>;
 
-std::expected<Resolved, std::string> Resolve(const Endpoint& target) {
+std::expected<AddressList, std::string> Resolve(const Endpoint& target) {
   const addrinfo hints{.ai_socktype = SOCK_STREAM};
   addrinfo* found = nullptr;
   if (const int code = getaddrinfo(target.host.c_str(), std::to_string(target.port).c_str(), &hints, &found))
     return std::unexpected(gai_strerror(code));
-  return Resolved(found, &freeaddrinfo);
+  return AddressList(found, &freeaddrinfo);
 }
 
 std::string NumericHost(const addrinfo& target) {
@@ -33,7 +33,7 @@ std::string NumericHost(const addrinfo& target) {
 
 }  // namespace
 
-// After a failure gRPC keeps its own resolver.
+// A failure of setenv is ignored, because gRPC then just keeps its own resolver.
 void PreferSystemResolver() { static_cast<void>(setenv("GRPC_DNS_RESOLVER", "native", /*overwrite=*/0)); }
 
 std::optional<Endpoint> ParseAddress(std::string_view address) {

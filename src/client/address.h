@@ -14,20 +14,22 @@ struct addrinfo;
 
 namespace metasrv::client {
 
-// How long connecting to one address may take. gRPC has the same value built in.
+// The timeout for connecting to one address. gRPC has the same value built in.
 inline constexpr Duration kConnectTimeout = Duration::Seconds(20);
 
 // Makes gRPC resolve names with getaddrinfo, as a node does, unless GRPC_DNS_RESOLVER is set. gRPC's own resolver waits
 // for a DNS server even if /etc/hosts has the name. Requires: called before there are other threads.
 void PreferSystemResolver();
 
-// "host:port" or "[v6]:port"; the host comes without brackets.
+// Parses "host:port" or "[v6]:port". The returned host has no brackets.
 [[nodiscard]] std::optional<Endpoint> ParseAddress(std::string_view address);
-// Returns an IPv6 address in its normal form, with its zone, or none for any other text. Neither has brackets.
+// Returns the normal form of an IPv6 address, including its zone, or nullopt if `host` is not an IPv6 address. Neither
+// the argument nor the result has brackets.
 [[nodiscard]] std::optional<std::string> NormalIpv6(std::string_view host);
-// An IPv6 address, with or without brackets, in its normal form and without them. Any other host is unchanged.
+// Returns an IPv6 host, given with or without brackets, in its normal form without brackets. Returns any other host
+// unchanged.
 [[nodiscard]] std::string NormalHost(const std::string& host);
-// Refuses an address for which gRPC would silently dial another port. gRPC's own target syntax passes.
+// Rejects an address for which gRPC would silently dial another port. Accepts gRPC's own target syntax.
 [[nodiscard]] std::expected<void, std::string> CheckGrpcAddress(const std::string& address);
 
 // A blocking TCP connection.
@@ -47,7 +49,8 @@ class Socket {
   int descriptor_;
 };
 
-// Whether any IP address of `address` accepts a TCP connection. Warns of each that does not (metactl.md §4.10).
+// Succeeds if any IP address of `address` accepts a TCP connection. Writes a warning for each one that was tried in
+// vain (metactl.md §4.10).
 [[nodiscard]] std::expected<void, std::string> ProbeServer(const std::string& address, std::ostream& warnings);
 
 }  // namespace metasrv::client

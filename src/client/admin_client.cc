@@ -14,16 +14,16 @@ using HttpFault = io::HttpFailure::Kind;
 
 constexpr std::size_t kAnswerBytesMax = std::size_t{64} << 20U;
 
-// OpenSSL's reason within libcurl's message, after a colon; empty if there is none.
+// Extracts OpenSSL's reason from libcurl's message and returns it as ": <reason>". Returns "" if there is none.
 std::string OpenSslReason(const std::string& cause) {
-  constexpr std::string_view kBefore = "SSL routines::";
-  const std::size_t found = cause.find(kBefore);
+  constexpr std::string_view kMarker = "SSL routines::";
+  const std::size_t found = cause.find(kMarker);
   if (found == std::string::npos) return "";
-  const std::string rest = cause.substr(found + kBefore.size());
+  const std::string rest = cause.substr(found + kMarker.size());
   return ": " + rest.substr(0, rest.find(','));
 }
 
-// The released name of the step that failed, and a remedy.
+// Describes a failed request: the name of the step that failed, as earlier releases print it, and a likely remedy.
 std::string ReasonOf(const io::HttpFailure& failure, bool has_tls, const Access& access) {
   if (failure.kind == HttpFault::kConnectTimeout) return "ConnectionTimeout";
   if (failure.kind == HttpFault::kConnect) {
@@ -61,8 +61,8 @@ std::expected<io::HttpResponse, std::string> AdminClient::Fetch(const std::strin
       .stall_timeout = std::chrono::milliseconds(answer_timeout.millis()),
       .timeout = std::chrono::milliseconds(answer_timeout.millis())};
   auto response = http_.Send(request);
-  // Only a port that asks for the password gets it. A user who has named a CA expects TLS, unless the address says
-  // otherwise.
+  // The password is sent only after the port has asked for it. A user who has configured a CA expects TLS, so that
+  // retry uses TLS unless the address explicitly begins with "http://".
   if (response && response->status == 401 && !access_.password.empty()) {
     const bool switches_to_tls = !access_.tls_ca.empty() && !address.starts_with(scheme);
     if (switches_to_tls) request.url = "https://" + ToString(*target) + path;

@@ -10,17 +10,20 @@
 
 namespace metasrv::client {
 
+// The default timeout for a response is one day, so in practice the server may take any time.
 inline constexpr Duration kAdminAnswerTimeout = Duration::Seconds(std::int64_t{24} * 3600);
 
-// Requests to the admin ports of nodes, with the login and TLS of the process. Thread-safe.
+// The HTTP client with which the tools call the admin ports of nodes. It uses the login and TLS settings of the
+// process. Thread-safe.
 class AdminClient {
  public:
-  // The body of a 2xx answer. An `address` that begins with "https://" gets TLS. With a CA, only an
-  // address that begins with "http://" gets the password in plain text. The server may take any time to
-  // answer. Errors: "status code: <code> <reason>, msg: <body>" (metactl.md §1.3), or why there is no answer.
+  // Sends a GET request and returns the body of a 2xx response. The server may take any time to respond. An `address`
+  // that begins with "https://" uses TLS. If a CA is configured, the password is sent in plaintext only to an address
+  // that begins with "http://".
+  // Errors: "status code: <code> <reason>, msg: <body>" (metactl.md §1.3), or the reason why there is no response.
   [[nodiscard]] std::expected<std::string, std::string> Get(const std::string& address, const std::string& path,
                                                             Duration connect_timeout = kConnectTimeout);
-  // As Get, but an answer with any status is a result, and `answer_timeout` limits the whole exchange.
+  // Like Get, but returns a response of any status, and `answer_timeout` limits the whole exchange.
   [[nodiscard]] std::expected<io::HttpResponse, std::string> Fetch(const std::string& address, const std::string& path,
                                                                    Duration connect_timeout = kConnectTimeout,
                                                                    Duration answer_timeout = kAdminAnswerTimeout);
@@ -32,10 +35,10 @@ class AdminClient {
   io::HttpClient http_;
 };
 
-// The error of Get for an answer that is not a success.
+// Returns the error text that Get reports for a response whose status is not 2xx.
 [[nodiscard]] std::string StatusText(const io::HttpResponse& response);
 
-// The path of /v1/features/set, with its query.
+// Returns the path and query of a /v1/features/set request.
 [[nodiscard]] std::string SetFeaturePath(std::string_view feature, bool enable);
 
 }  // namespace metasrv::client

@@ -16,7 +16,9 @@
 namespace metasrv::client {
 namespace {
 
-constexpr int kPingMillis = 20'000;  // between the pings during a call, and until an unanswered one ends the connection
+// Both the interval of keepalive pings during a call, and the time after which an unanswered ping closes the
+// connection.
+constexpr int kKeepaliveMillis = 20'000;
 
 std::chrono::system_clock::time_point DeadlineAfter(std::optional<Duration> timeout) {
   using Clock = std::chrono::system_clock;
@@ -29,11 +31,11 @@ Result<std::shared_ptr<grpc::ChannelCredentials>> CredentialsOf(const Access& ac
   return grpc::SslCredentials({.pem_root_certs = pems.ca, .pem_private_key = pems.key, .pem_cert_chain = pems.cert});
 }
 
-// A call in flight. It always has exactly one operation pending, whose tag is the call.
+// A call in flight. It always has exactly one gRPC operation pending, whose completion tag is the call's address.
 struct RunningCall {
   enum class Step : std::uint8_t { kWrite, kReadHeaders, kRead, kFinish };
 
-  // Takes the outcome of the pending operation and starts the next. False: the call has ended.
+  // Handles the outcome of the pending operation and starts the next one. Returns false if the call has ended.
   bool Proceed(bool ok) {
     if (step == Step::kFinish) return false;
     if (step == Step::kWrite && on_headers) {
@@ -42,9 +44,14 @@ struct RunningCall {
       return true;
     }
     if (step == Step::kReadHeaders) DeliverHeaders();
-    // After a failed write the status is still to come.
-    step = step != Step::kRead || (ok && DeliverReply()) ? Step::kRead : Step::kFinish;
-    step == Step::kRead ? stream->Read(&reply, this) : stream->Finish(&status, this);
+    // A failed write is followed by a read like a successful one, because the server's status is still to come.
+    if (step != Step::kRead || (ok && DeliverReply())) {
+      step = Step::kRead;
+      stream->Read(&reply, this);
+    } else {
+      step = Step::kFinish;
+      stream->Finish(&status, this);
+    }
     return true;
   }
 
@@ -83,7 +90,7 @@ void SilenceGrpcLog() {
 }
 
 struct CallQueue::Impl {
-  grpc::CompletionQueue events;  // shut down when the queue is closed and has no calls
+  grpc::CompletionQueue events;  // is shut down once the queue is closed and has no calls
   std::mutex mutex;
   std::map<void*, std::unique_ptr<RunningCall>> calls;
   bool is_closed = false;
@@ -116,7 +123,8 @@ bool CallQueue::RunOne(std::optional<Duration> timeout) noexcept {
 
 void CallQueue::Close() {
   const std::scoped_lock lock(impl_->mutex);
-  if (std::exchange(impl_->is_closed, true)) return;
+  if (impl_->is_closed) return;
+  impl_->is_closed = true;
   for (const auto& [tag, call] : impl_->calls) call->context.TryCancel();
   if (impl_->calls.empty()) impl_->events.Shutdown();
 }
@@ -131,11 +139,11 @@ Result<Connection> Connection::Open(const std::string& address, const Access& ac
   grpc::ChannelArguments arguments;
   arguments.SetMaxReceiveMessageSize(-1);
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kPingMillis);
-  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kPingMillis);
+  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveMillis);
+  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveMillis);
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   if (!is_shared) arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-  // gRPC compares the IP addresses of a certificate as text, in their normal form.
+  // gRPC compares the IP addresses in a certificate as text, so an IPv6 host must be given in its normal form.
   if (!access.tls_domain.empty()) arguments.SetSslTargetNameOverride(NormalHost(access.tls_domain));
   const auto ipv6 = address.starts_with('[') ? ParseAddress(address) : std::nullopt;
   const std::string target = ipv6 ? ToString(Endpoint{NormalHost(ipv6->host), ipv6->port}) : address;
@@ -159,7 +167,8 @@ void Connection::Start(CallQueue& queue, const Call& call, std::optional<Duratio
   running->on_end = std::move(on_end);
   if (call.has_deadline) running->context.set_deadline(DeadlineAfter(timeout));
   for (const auto& [name, value] : call.headers) running->context.AddMetadata(name, value);
-  running->context.set_initial_metadata_corked(true);  // the headers leave with the request; StartCall yields no event
+  // The headers are sent together with the request, so StartCall produces no completion event.
+  running->context.set_initial_metadata_corked(true);
   running->stream = stub_->generic.PrepareCall(&running->context, call.method, &queue.impl_->events);
   running->stream->StartCall(nullptr);
   const grpc::Slice request(call.request);

@@ -16,31 +16,34 @@ namespace metasrv::client {
 
 template <class T>
 using Result = std::expected<T, std::string>;
-using Done = Result<void>;
+using Done = Result<void>;  // success, or an error message
 using Headers = std::map<std::string, std::string>;
 
-// Drops gRPC's own log lines unless GRPC_VERBOSITY or GRPC_TRACE asks for them, because each failure reaches its
-// caller. Requires: called before there are other threads.
+// Drops gRPC's own log lines unless GRPC_VERBOSITY or GRPC_TRACE is set. They are redundant, because each failure is
+// reported to its caller. Requires: called before there are other threads.
 void SilenceGrpcLog();
 
 // One gRPC call: one request, and any number of replies.
 struct Call {
   const char* method = "";  // "/package.Service/Method"
-  std::string request;      // serialized
+  std::string request;      // the serialized protobuf message
   Headers headers = {};
-  bool has_deadline = true;                             // false for a stream that takes as long as it needs
-  std::function<void(const Headers&)> on_headers = {};  // optional; gets the server's, before any reply
+  bool has_deadline = true;  // false for a stream that may run indefinitely
+  // Optional. Receives the server's response headers before the first reply.
+  std::function<void(const Headers&)> on_headers = {};
 };
 
-// Runs the callbacks of its calls on the one thread that calls RunOne. A call reads its next reply only after the
-// callback of the previous one has returned, so a slow consumer slows the server.
+// A completion queue for gRPC calls. It runs their callbacks on the one thread that calls RunOne. A call reads its next
+// reply only after the callback for the previous one has returned, so a slow consumer applies backpressure to the
+// server.
 class CallQueue {
  public:
   CallQueue();
-  // Closes, and runs the remaining callbacks.
+  // Closes the queue and runs the remaining callbacks.
   ~CallQueue();
 
-  // Waits for one step of one call. False after `timeout`, and when the queue is closed and its calls have ended.
+  // Waits for one event of one call and handles it. Returns false after `timeout`, or if the queue is closed and all
+  // its calls have ended.
   bool RunOne(std::optional<Duration> timeout = std::nullopt) noexcept;
   // Cancels the running calls and all later ones. Thread-safe.
   void Close();
@@ -55,10 +58,12 @@ class CallQueue {
 // detects a dead link with pings. Thread-safe.
 class Connection {
  public:
-  // `is_shared`: with other channels to this address. Errors: an invalid address, or an unusable TLS file.
+  // If `is_shared`, the channel may share its TCP connection with other channels to this address.
+  // Errors: an invalid address, or an unusable TLS file.
   [[nodiscard]] static Result<Connection> Open(const std::string& address, const Access& access, bool is_shared);
 
-  // `on_reply` returns false to cancel the call. `on_end` runs once; on a closed queue, before Start returns.
+  // Starts a call. `on_reply` returns false to cancel the call. `on_end` runs exactly once; if the queue is closed, it
+  // runs before Start returns.
   void Start(CallQueue& queue, const Call& call, std::optional<Duration> timeout,
              std::function<bool(std::string_view)> on_reply, std::function<void(const net::Status&)> on_end) const;
 

@@ -8,17 +8,18 @@
 
 namespace metasrv::client {
 
-// How the tool reaches one cluster and its archive without flags (metactl.md §1.4). Empty members say nothing.
+// The contents of a context file, which lets databend-metactl reach one cluster and its archive without flags
+// (metactl.md §1.4). An empty member is not set.
 struct Context {
-  std::string file = {};           // from which it was read
+  std::string file = {};           // the path of the context file
   std::string endpoints = {};      // gRPC addresses, separated by commas
-  std::string admin_address = {};  // of the only endpoint; empty: the nodes tell theirs
+  std::string admin_address = {};  // for a single endpoint; if empty, the nodes report their admin addresses
   Access access = {};
-  std::string password_file = {};           // is read only by a command that logs in
-  std::optional<Access> admin_access = {};  // if the admin port needs another one
-  std::string archive = {};
-  bool is_archive_from_file = true;  // false: METACTL_ARCHIVE names it
-  std::vector<std::string> key_files = {};
+  std::string password_file = {};           // read only by commands that log in
+  std::optional<Access> admin_access = {};  // set if the admin port needs other settings than `access`
+  std::string archive = {};                 // the URL of the backup archive
+  bool is_archive_from_file = true;         // false if `archive` comes from METACTL_ARCHIVE
+  std::vector<std::string> key_files = {};  // the files with the archive's encryption keys
 };
 
 }  // namespace metasrv::client

@@ -21,7 +21,7 @@ std::vector<std::string> Split(const std::string& text, char separator) {
   return parts;
 }
 
-bool ListsMemory(const std::string& names) { return ("," + names + ",").contains(",memory,"); }
+bool HasMemoryController(const std::string& names) { return ("," + names + ",").contains(",memory,"); }
 
 void KeepSmaller(std::optional<MemoryLimit>& smallest, MemoryLimit limit) {
   if (!smallest || limit.bytes < smallest->bytes) smallest = std::move(limit);
@@ -30,25 +30,26 @@ void KeepSmaller(std::optional<MemoryLimit>& smallest, MemoryLimit limit) {
 // A mounted cgroup hierarchy that may have the memory controller.
 struct Mount {
   bool is_v2 = false;
-  std::string root;  // the cgroup at the mount point, without a final slash
-  std::string point;
+  std::string root;  // the cgroup that appears at the mount point, without a trailing slash
+  std::string mount_point;
 };
 
-// A line of mountinfo: "36 27 0:32 ROOT POINT options [tags] - TYPE source OPTIONS" (proc(5)).
+// Parses a line of /proc/self/mountinfo: "36 27 0:32 ROOT POINT options [tags] - TYPE source OPTIONS" (proc(5)).
 std::optional<Mount> ParseMount(const std::string& line) {
   constexpr std::size_t kFieldsMin = 10;
   const auto fields = Split(line, ' ');
   if (fields.size() < kFieldsMin) return std::nullopt;
   const std::string& type = fields[fields.size() - 3];
-  if (type != "cgroup2" && (type != "cgroup" || !ListsMemory(fields.back()))) return std::nullopt;
+  if (type != "cgroup2" && (type != "cgroup" || !HasMemoryController(fields.back()))) return std::nullopt;
   return Mount{type == "cgroup2", fields[3] == "/" ? "" : fields[3], fields[4]};
 }
 
-// The cgroup of this process below the mount point. Lines of `cgroups`: "4:memory:/a/b" in v1, "0::/a/b" in v2.
+// Returns the path of this process's cgroup relative to the mount point. `cgroups` is the text of /proc/self/cgroup,
+// with lines such as "4:memory:/a/b" in v1 and "0::/a/b" in v2.
 std::string PathBelow(const Mount& mount, const std::string& cgroups) {
   for (const std::string& line : Split(cgroups, '\n')) {
     const auto fields = Split(line, ':');
-    if (fields.size() < 3 || (mount.is_v2 ? !fields[1].empty() : !ListsMemory(fields[1]))) continue;
+    if (fields.size() < 3 || (mount.is_v2 ? !fields[1].empty() : !HasMemoryController(fields[1]))) continue;
     const std::string path = line.substr(fields[0].size() + fields[1].size() + 2);
     const bool is_below = path != "/" && path.starts_with(mount.root + "/");
     return is_below ? path.substr(mount.root.size()) : "";
@@ -76,9 +77,9 @@ std::optional<MemoryLimit> CgroupMemoryLimit(const FileReader& read) {
     const auto mount = ParseMount(line);
     if (!mount) continue;
     for (std::string path = PathBelow(*mount, cgroups); !path.empty(); path.erase(path.rfind('/'))) {
-      ReadLimitsOf(mount->point + path, mount->is_v2, read, smallest);
+      ReadLimitsOf(mount->mount_point + path, mount->is_v2, read, smallest);
     }
-    ReadLimitsOf(mount->point, mount->is_v2, read, smallest);
+    ReadLimitsOf(mount->mount_point, mount->is_v2, read, smallest);
   }
   return smallest;
 }

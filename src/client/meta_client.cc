@@ -8,7 +8,7 @@
 namespace metasrv::client {
 namespace {
 
-// Older servers do not know ExportV1 (metactl.md §4.11).
+// The first server version that has ExportV1. Older servers get Export instead (metactl.md §4.11).
 constexpr std::uint64_t kFirstWithExportV1 = 1'002'315;
 
 Call CallWithoutDeadline(const char* method, const google::protobuf::MessageLite& request) {
@@ -126,7 +126,8 @@ Done MetaClient::Export(std::optional<std::uint64_t> chunk_size,
   Call call = login().server_version < kFirstWithExportV1
                   ? CallWithoutDeadline("/meta.MetaService/Export", meta::Empty())
                   : CallWithoutDeadline("/meta.MetaService/ExportV1", request);
-  std::optional<Headers> headers;  // until the first chunk: those of a refused call say nothing
+  // The headers are held back until the first chunk arrives, because those of a rejected call are meaningless.
+  std::optional<Headers> headers;
   call.on_headers = [&headers](const Headers& received) { headers = received; };
   return Stream<meta::ExportedChunk>(std::move(call), [&](const meta::ExportedChunk& chunk) {
     Done taken = headers ? on_coverage((*headers)[backup::kCoverageHeader]) : Done();

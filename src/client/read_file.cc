@@ -12,12 +12,12 @@ std::expected<std::string, std::error_code> ReadFile(io::FileSystem& files, cons
   const auto file = files.Open(path, {.sequential = true});
   if (!file) return failed(file.error().code);
   std::string text;
-  std::array<char, 16384> piece{};
+  std::array<char, 16384> chunk{};
   while (text.size() <= kFileBytesMax) {
-    const auto count = (*file)->ReadSome(text.size(), piece);
+    const auto count = (*file)->ReadSome(text.size(), chunk);
     if (!count) return failed(count.error().code);
     if (*count == 0) return text;
-    text.append(piece.data(), *count);
+    text.append(chunk.data(), *count);
   }
   return failed(EFBIG);
 }

@@ -11,7 +11,7 @@
 namespace metasrv::client {
 namespace {
 
-// gRPC tells the cause of a failed connection only in these words.
+// gRPC reports the cause of a failed connection only in its message, so these functions match on that text.
 bool IsAdminPort(const net::Status& status) { return status.text.contains("http1.x server"); }
 bool IsHandshakeRefused(const net::Status& status) {
   return status.text.contains("Ssl handshake failed") || status.text.contains("is not in peer certificate");
@@ -89,11 +89,17 @@ Session::Login Session::login() const {
   return login_;
 }
 
-void Session::Send(CallQueue& queue, const std::shared_ptr<Pending>& pending) {
-  WhenLoggedIn(queue, [this, &queue, pending](const Done& in) { in ? Transmit(queue, pending) : pending->done(in); });
+void Session::Send(CallQueue& queue, const std::shared_ptr<PendingCall>& pending) {
+  WhenLoggedIn(queue, [this, &queue, pending](const Done& logged_in) {
+    if (logged_in) {
+      Transmit(queue, pending);
+    } else {
+      pending->done(logged_in);
+    }
+  });
 }
 
-void Session::Transmit(CallQueue& queue, const std::shared_ptr<Pending>& pending) {
+void Session::Transmit(CallQueue& queue, const std::shared_ptr<PendingCall>& pending) {
   const Headers token = login().headers;
   for (const auto& [name, value] : token) pending->call.headers[name] = value;
   const auto on_reply = [pending](std::string_view bytes) {
@@ -103,9 +109,11 @@ void Session::Transmit(CallQueue& queue, const std::shared_ptr<Pending>& pending
   };
   const auto on_end = [this, &queue, pending, token](const net::Status& status) {
     if (!pending->consumed || status.ok()) return pending->done(pending->consumed);
-    if (status.code != net::Code::kUnauthenticated || !options_.logs_in || !std::exchange(pending->may_retry, false)) {
+    if (status.code != net::Code::kUnauthenticated || !options_.logs_in || !pending->may_retry) {
       return pending->done(std::unexpected(options_.describe({address_, status})));
     }
+    pending->may_retry = false;
+    // A new login is needed only if no other call has replaced the rejected token meanwhile.
     if (const std::scoped_lock lock(mutex_); login_.headers == token) is_logged_in_ = false;
     Send(queue, pending);
   };
@@ -125,7 +133,11 @@ void Session::WhenLoggedIn(CallQueue& queue, Callback<void> next) {
   if (opened && !connection_) connection_ = *opened;
   lock.unlock();
   if (!opened) return EndLogin(queue, std::unexpected(opened.error()));
-  options_.logs_in ? Handshake(queue) : EndLogin(queue, Login());
+  if (options_.logs_in) {
+    Handshake(queue);
+  } else {
+    EndLogin(queue, Login());
+  }
 }
 
 void Session::Handshake(CallQueue& queue) {

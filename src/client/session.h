@@ -14,55 +14,60 @@
 
 namespace metasrv::client {
 
-// A call that has failed, or the login before it.
+// Describes a failed call, or the failed login that preceded it.
 struct Failure {
   std::string address;
   net::Status status;
   bool is_login = false;
-  std::string tls_cause = {};  // of a login, as tls_diagnosis.h has found it
+  std::string tls_cause = {};  // why TLS failed during a login, if DiagnoseTls found a cause
 
   [[nodiscard]] bool is_port_closed() const;
-  // The login, TLS or the kind of port is wrong, so the same call would fail again.
+  // Returns true if the credentials, the TLS settings or the kind of port are wrong, so that a retry would fail too.
   [[nodiscard]] bool is_permanent() const;
 };
 
-// "gRPC error: status: <name>, message: <text>", and a remedy if the address is likely wrong.
+// Returns "gRPC error: status: <name>, message: <text>", and a remedy if the address is probably wrong.
 [[nodiscard]] std::string ErrorText(const Failure& failure);
-// The text of `status`; for a refused login with the words that upstream's tools print, and a remedy.
+// Returns the text of `status`. For a rejected login, it appends the words that upstream's tools print, and a remedy.
 [[nodiscard]] std::string MessageOf(const net::Status& status);
 
 struct SessionOptions {
   Access access = Access::OfProcess();
-  std::optional<Duration> timeout = {};                              // of the login, and of each call with a deadline
-  std::function<std::string(const Failure&)> describe = &ErrorText;  // each program has released its own wording
-  bool logs_in = true;                                               // false: the port has no handshake
-  bool shares_connection = true;
-  std::optional<Duration> login_timeout = {};  // instead of `timeout`
+  // The timeout of the login, and of each call that has a deadline.
+  std::optional<Duration> timeout = {};
+  // Formats errors. Each program keeps the wording that its earlier releases printed.
+  std::function<std::string(const Failure&)> describe = &ErrorText;
+  bool logs_in = true;                         // false for a port that has no handshake
+  bool shares_connection = true;               // the TCP connection may be shared with other sessions
+  std::optional<Duration> login_timeout = {};  // overrides `timeout` for the login
 };
 
-// Calls to one node. The first call connects and logs in. Only a call whose token the node rejects is retried, once,
-// after a new login: any other failure is permanent, or the call may have taken effect. Errors are texts for the
-// operator. Thread-safe; outlives its calls.
+// Makes authenticated gRPC calls to one node, for the command-line tools. The first call connects and logs in.
+//
+// A call is retried only if the node rejects its token, and then once, after a new login. After any other failure,
+// either a retry would fail too or the call may have taken effect. Errors are messages for the operator. Thread-safe.
+// The session must outlive its calls.
 class Session {
  public:
   template <class T>
   using Callback = std::function<void(Result<T>)>;
-  // An error cancels the call and becomes its result.
+  // Receives each reply. If it returns an error, the call is cancelled and that error becomes its result.
   template <class Reply>
   using OnReply = std::function<Done(Reply&)>;
 
   Session(std::string address, SessionOptions options) : address_(std::move(address)), options_(std::move(options)) {}
 
-  // Asynchronous calls. `done` runs once: on the thread of `queue`, or at once if the call cannot start.
+  // Starts a call asynchronously. `done` runs exactly once: on the thread of `queue`, or immediately if the call cannot
+  // start.
   template <class Reply>
   void Stream(CallQueue& queue, Call call, OnReply<Reply> on_reply, Callback<void> done) {
     auto parse = [on_reply = std::move(on_reply), reply = Reply()](std::string_view bytes) mutable -> Done {
       if (reply.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return on_reply(reply);
       return std::unexpected("the node's reply is not a valid " + reply.GetTypeName());
     };
-    Send(queue, std::make_shared<Pending>(Pending{std::move(call), std::move(parse), std::move(done)}));
+    Send(queue, std::make_shared<PendingCall>(PendingCall{std::move(call), std::move(parse), std::move(done)}));
   }
-  // For a call with one reply.
+  // Like Stream, for a call that has a single reply.
   template <class Reply>
   void Ask(CallQueue& queue, Call call, Callback<Reply> done) {
     const auto result = std::make_shared<Result<Reply>>(std::unexpect, "the node ended the call without a reply");
@@ -75,7 +80,7 @@ class Session {
     });
   }
 
-  // The same calls, blocking. `on_reply` runs on the caller's thread.
+  // These are the blocking forms of Stream and Ask. `on_reply` runs on the caller's thread.
   template <class Reply>
   [[nodiscard]] Done Stream(Call call, OnReply<Reply> on_reply) {
     return Await<void>([&](CallQueue& queue, auto done) { Stream(queue, std::move(call), std::move(on_reply), done); });
@@ -84,23 +89,23 @@ class Session {
   [[nodiscard]] Result<Reply> Ask(Call call) {
     return Await<Reply>([&](CallQueue& queue, auto done) { Ask<Reply>(queue, std::move(call), done); });
   }
-  // Connects and logs in now. Blocks.
+  // Connects and logs in without waiting for the first call. Blocks.
   [[nodiscard]] Done Open();
 
-  // What the last login has brought.
+  // The result of the most recent login.
   struct Login {
-    Headers headers;  // for every call
+    Headers headers;  // the auth token, which every call sends
     std::uint64_t server_version = 0;
   };
   [[nodiscard]] Login login() const;
 
  private:
-  struct Pending {
+  struct PendingCall {
     Call call;
     std::function<Done(std::string_view)> on_reply;
     Callback<void> done;
-    Done consumed = {};  // the result of the last on_reply
-    bool may_retry = true;
+    Done consumed = {};     // the result of the last on_reply
+    bool may_retry = true;  // false after the first reply, and after one retry
   };
 
   template <class T>
@@ -112,8 +117,8 @@ class Session {
     return *std::move(result);
   }
 
-  void Send(CallQueue& queue, const std::shared_ptr<Pending>& pending);
-  void Transmit(CallQueue& queue, const std::shared_ptr<Pending>& pending);
+  void Send(CallQueue& queue, const std::shared_ptr<PendingCall>& pending);
+  void Transmit(CallQueue& queue, const std::shared_ptr<PendingCall>& pending);
   void WhenLoggedIn(CallQueue& queue, Callback<void> next);
   void Handshake(CallQueue& queue);
   void EndLogin(CallQueue& queue, const Result<Login>& login);
@@ -121,10 +126,11 @@ class Session {
   const std::string address_;
   const SessionOptions options_;
   mutable std::mutex mutex_;
-  std::optional<Connection> connection_;  // constant once it is there
+  std::optional<Connection> connection_;  // never changes once it is set
   Login login_;
   bool is_logged_in_ = false;
-  std::map<CallQueue*, std::vector<Callback<void>>> waiting_;  // for the one login that runs on that queue
+  // The callbacks that wait for a login. Each queue runs at most one login at a time.
+  std::map<CallQueue*, std::vector<Callback<void>>> waiting_;
 };
 
 }  // namespace metasrv::client

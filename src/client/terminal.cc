@@ -15,7 +15,8 @@
 namespace metasrv::client {
 namespace {
 
-// Unbuffered, but for the first bytes of a character. Thread-safe, as the standard streams are.
+// Writes to a descriptor with control characters escaped. It buffers only the bytes of an incomplete UTF-8 character.
+// Thread-safe, as the standard streams are.
 class EscapingBuffer final : public std::streambuf {
  public:
   explicit EscapingBuffer(int descriptor) : descriptor_(descriptor) {}
@@ -46,8 +47,8 @@ class EscapingBuffer final : public std::streambuf {
   std::string pending_;
 };
 
-// Also takes over C's stream, to which Lua and libraries write.
-// The buffers are never destroyed: the standard streams are flushed after all destructors have run.
+// Installs an EscapingBuffer in `stream`, and redirects the C stream to it too, because Lua and libraries write there.
+// The buffers are never destroyed, because the standard streams are flushed after all destructors have run.
 void Escape(int descriptor, std::ostream& stream, FILE*& c_stream, int buffering) {
   stream.rdbuf(new EscapingBuffer(descriptor));
   MarkAsTerminal(stream);
@@ -56,7 +57,8 @@ void Escape(int descriptor, std::ostream& stream, FILE*& c_stream, int buffering
   };
   FILE* const file = fopencookie(stream.rdbuf(), "w", {.write = write_to});
   if (file == nullptr) throw std::bad_alloc();
-  static_cast<void>(setvbuf(file, nullptr, buffering, BUFSIZ));  // without it, lines only come later
+  // A failure of setvbuf is ignored, because it only delays the output.
+  static_cast<void>(setvbuf(file, nullptr, buffering, BUFSIZ));
   c_stream = file;
 }
 

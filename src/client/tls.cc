@@ -15,37 +15,39 @@
 namespace metasrv::client {
 namespace {
 
-// The first one; null: there is none.
-Certificate CertificateIn(const std::string& text) {
+// Returns the first certificate in `text`, or null if there is none.
+Certificate ParseCertificate(const std::string& text) {
   return Certificate(PEM_read_bio_X509(SourceOf(text).get(), nullptr, nullptr, nullptr));
 }
 
-// Null: there is none, or it needs a passphrase.
-Key KeyIn(const std::string& text) {
-  std::string passphrase;  // as gRPC does; without one, OpenSSL would ask on the terminal
+// Returns the private key in `text`, or null if there is none or it needs a passphrase.
+Key ParsePrivateKey(const std::string& text) {
+  // The passphrase is empty, as in gRPC. Without one, OpenSSL would prompt on the terminal.
+  std::string passphrase;
   return Key(PEM_read_bio_PrivateKey(SourceOf(text).get(), nullptr, nullptr, passphrase.data()));
 }
 
-// Empty: none.
+// Returns why TLS cannot use the files, or an empty string if it can.
 std::string ProblemOf(const Access& access, const Pems& pems) {
   constexpr const char* kNoCertificate = " holds no certificate in PEM form";
-  if (!CertificateIn(pems.ca)) return access.tls_ca + kNoCertificate;
-  const Certificate certificate = CertificateIn(pems.cert);
+  if (!ParseCertificate(pems.ca)) return access.tls_ca + kNoCertificate;
+  const Certificate certificate = ParseCertificate(pems.cert);
   if (!access.tls_cert.empty() && !certificate) return access.tls_cert + kNoCertificate;
   if (access.tls_key.empty()) return "";
-  const Key key = KeyIn(pems.key);
+  const Key key = ParsePrivateKey(pems.key);
   if (!key) return access.tls_key + " holds no private key in PEM form that needs no passphrase";
   if (!certificate) return "the private key " + access.tls_key + " needs a certificate, too";
   if (X509_check_private_key(certificate.get(), key.get()) == 1) return "";
   return "the private key " + access.tls_key + " does not belong to the certificate " + access.tls_cert;
 }
 
-// Calls `use` for each certificate of `text`. False: there is none, or `use` has failed.
+// Calls `use` for each certificate in `text`. Returns false if there is none, or if `use` fails.
 bool UseCertificates(const std::string& text, const auto& use) {
   const Source source = SourceOf(text);
   bool is_first = true;
   while (const Certificate certificate{PEM_read_bio_X509_AUX(source.get(), nullptr, nullptr, nullptr)}) {
-    if (!use(certificate.get(), std::exchange(is_first, false))) return false;
+    if (!use(certificate.get(), is_first)) return false;
+    is_first = false;
   }
   return !is_first;
 }
@@ -64,7 +66,7 @@ bool UseChain(SSL_CTX* context, const std::string& text) {
 }
 
 bool UseKey(SSL_CTX* context, const std::string& text) {
-  const Key key = KeyIn(text);
+  const Key key = ParsePrivateKey(text);
   return key && SSL_CTX_use_PrivateKey(context, key.get()) == 1;
 }
 
@@ -111,7 +113,7 @@ bool ConfigureTls(SSL_CTX* context, const Access& access, const std::string& hos
       !load(access.tls_key, "private key (METACTL_TLS_KEY)", UseKey))
     return false;
   X509_VERIFY_PARAM* const expected = SSL_CTX_get0_param(context);
-  X509_VERIFY_PARAM_set_flags(expected, X509_V_FLAG_PARTIAL_CHAIN);  // as gRPC does
+  X509_VERIFY_PARAM_set_flags(expected, X509_V_FLAG_PARTIAL_CHAIN);  // trusts an intermediate CA, as gRPC does
   const std::string& name = access.tls_domain.empty() ? host : access.tls_domain;
   if (X509_VERIFY_PARAM_set1_ip_asc(expected, name.c_str()) != 1 &&
       X509_VERIFY_PARAM_set1_host(expected, name.data(), name.size()) != 1) {

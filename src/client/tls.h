@@ -9,21 +9,22 @@ struct ssl_ctx_st;
 
 namespace metasrv::client {
 
-// TLS of every client. Each certificate in the CA file is a trust anchor, also that of an intermediate CA.
+// The TLS setup that all clients share. Each certificate in the CA file is a trust anchor, even that of an intermediate
+// CA.
 
-// The contents of the files of an Access; empty for a file that is not named.
+// The contents of the PEM files that an Access names. A member is empty if its file is not configured.
 struct Pems {
   std::string ca;
   std::string cert;
   std::string key;
 };
-// Also checks that TLS can use them, because gRPC would only report every server as unreachable.
-// Requires: `tls_ca` is named. Errors: what is wrong with which file.
+// Reads the PEM files and checks that TLS can use them, because gRPC would only report every server as unreachable.
+// Requires: `tls_ca` is set. Errors: which file is unusable, and why.
 [[nodiscard]] std::expected<Pems, std::string> ReadPems(const Access& access);
 
-// For HTTPS: makes `context` verify that the server is `tls_domain`, or else `host`, and present the client's
-// certificate. Without `tls_ca` the system's CAs are trusted. After a failure, here or in the handshake's verification,
-// `problem` has the reason; it outlives the connection.
+// Configures `context` for HTTPS. It presents the client's certificate, and verifies that the server's certificate is
+// for `tls_domain`, or for `host` if that is empty. Without `tls_ca`, the system's CAs are trusted. If this function or
+// the verification during the handshake fails, `problem` receives the reason, so it must outlive the connection.
 [[nodiscard]] bool ConfigureTls(ssl_ctx_st* context, const Access& access, const std::string& host,
                                 std::string* problem);
 

@@ -21,7 +21,8 @@ constexpr std::string_view kHttp2Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
 using TlsContext = std::unique_ptr<SSL_CTX, Freer<&SSL_CTX_free>>;
 
-// A TLS client on memory buffers. OpenSSL's own socket would raise SIGPIPE when the server has closed the connection.
+// A TLS client that works on memory buffers, because OpenSSL's own socket I/O would raise SIGPIPE when the server has
+// closed the connection.
 class Handshake {
  public:
   Handshake(SSL_CTX* context, const Socket& socket) : socket_(socket), tls_(SSL_new(context)) {
@@ -37,7 +38,8 @@ class Handshake {
   bool Connect() {
     return Run([this] { return SSL_connect(tls_.get()); });
   }
-  // With TLS 1.3 the server refuses the client's certificate only after the client has completed the handshake.
+  // Sends the HTTP/2 preface and waits for the server's first byte. With TLS 1.3, a server rejects the client's
+  // certificate only after the client has completed the handshake.
   bool AwaitData() {
     char byte = 0;
     return SSL_write(tls_.get(), kHttp2Preface.data(), kHttp2Preface.size()) > 0 &&
@@ -80,7 +82,8 @@ std::string RemedyForServerCertificate(long verify_result, const Access& access,
   }
 }
 
-// A server need not send an alert before it closes the connection, so its request for a certificate is the evidence.
+// Explains why the server closed the connection. A server need not send an alert first, so the evidence is whether it
+// has asked for a client certificate.
 std::string ExplainRefusal(const Handshake& handshake, const Access& access) {
   if (ERR_GET_REASON(ERR_peek_last_error()) == SSL_R_WRONG_VERSION_NUMBER)
     return "the port has no TLS, but the CA " + access.tls_ca + " asks for it; name no CA for this node";

@@ -18,11 +18,12 @@
 namespace metasrv {
 namespace {
 
-constexpr std::chrono::seconds kClosingMax{10};
+constexpr std::chrono::seconds kExitTimeout{10};
 
-// The system refuses threads and memory anywhere, where no caller could go on without them.
-[[noreturn]] void EndWithCause() {
-  alarm(kClosingMax.count());  // standard error may hang
+// The terminate handler. The system can refuse a thread or memory at any call site, and no caller could continue
+// without it, so these exceptions are explained here.
+[[noreturn]] void OnTerminate() {
+  alarm(kExitTimeout.count());  // the write to standard error may block
   server::AwaitLog();
   try {
     if (const auto cause = std::current_exception()) std::rethrow_exception(cause);
@@ -46,8 +47,8 @@ constexpr std::chrono::seconds kClosingMax{10};
   std::abort();
 }
 
-// For the aborts of libraries, of a failed CHECK, and of a supervisor.
-void DieWithLog(int signal) {
+// Flushes the log before the process dies of SIGABRT, which may come from a library, a failed CHECK or a supervisor.
+void FlushLogAndDie(int signal) {
   server::AwaitLog();
   std::signal(signal, SIG_DFL);
   std::raise(signal);
@@ -56,8 +57,8 @@ void DieWithLog(int signal) {
 }  // namespace
 
 void InstallCrashHandlers() {
-  std::set_terminate(EndWithCause);
-  std::signal(SIGABRT, DieWithLog);
+  std::set_terminate(OnTerminate);
+  std::signal(SIGABRT, FlushLogAndDie);
 }
 
 int Fail(const std::string& text) {
@@ -70,11 +71,11 @@ int Fail(const std::string& text) {
 void SetExitDeadline(int exit_status) {
   try {
     io::RunDetached("exit", [exit_status] {
-      std::this_thread::sleep_for(kClosingMax);
+      std::this_thread::sleep_for(kExitTimeout);
       _exit(exit_status);
     });
   } catch (const std::system_error&) {
-    alarm(kClosingMax.count());  // without a thread, SIGALRM ends the process
+    alarm(kExitTimeout.count());  // without a thread, SIGALRM ends the process
   }
 }
 

@@ -7,23 +7,25 @@
 namespace metasrv {
 namespace {
 
-// More files than this are of no use.
+// The limit of open files is not raised beyond this value, because more are of no use.
 constexpr rlim_t kFilesMax = 1'000'000;
-// The files that a port leaves to the stores when its callers take all others.
-constexpr std::size_t kSparedByClients = 512;
-constexpr std::size_t kSparedByPeers = 384;
-constexpr std::size_t kSparedByOperators = 256;
-// So many of them are for the state.
+// The number of descriptors that each kind of port leaves free for the stores, however many connections it is offered.
+constexpr std::size_t kLeftFreeByClients = 512;
+constexpr std::size_t kLeftFreeByPeers = 384;
+constexpr std::size_t kLeftFreeByOperators = 256;
+// This many of the reserved descriptors are for the state store.
 constexpr std::size_t kStateFilesMin = 128;
-// From this share on, about 15 GiB of state, the state keeps all its files open, which makes reads faster.
-constexpr std::size_t kStateFilesAmple = 2048;
+// If the state store's share reaches this value, enough for about 15 GiB, it keeps all its files open, which makes
+// reads faster.
+constexpr std::size_t kStateFilesUnlimitedFrom = 2048;
 constexpr std::size_t kStateFilesMax = 8192;
 
 std::size_t StateShare() { return std::clamp(RaiseFileLimit() / 8, kStateFilesMin, kStateFilesMax); }
 
-std::size_t SparedBy(server::PortName port) {
-  if (port == server::PortName::kClient) return kSparedByClients;
-  return port == server::PortName::kAdmin || port == server::PortName::kMetrics ? kSparedByOperators : kSparedByPeers;
+std::size_t FilesLeftFreeBy(server::PortName port) {
+  if (port == server::PortName::kClient) return kLeftFreeByClients;
+  return port == server::PortName::kAdmin || port == server::PortName::kMetrics ? kLeftFreeByOperators
+                                                                                : kLeftFreeByPeers;
 }
 
 }  // namespace
@@ -38,13 +40,13 @@ std::size_t RaiseFileLimit() {
 
 std::optional<int> FilesForState() {
   const std::size_t share = StateShare();
-  return share < kStateFilesAmple ? std::optional(static_cast<int>(share)) : std::nullopt;
+  return share < kStateFilesUnlimitedFrom ? std::optional(static_cast<int>(share)) : std::nullopt;
 }
 
 std::size_t ConnectionsMax(server::PortName port, std::size_t clients_max) {
   const std::size_t files =
-      std::min(RaiseFileLimit() - (StateShare() - kStateFilesMin), clients_max + kSparedByClients);
-  return files - std::min(SparedBy(port), files / 2);
+      std::min(RaiseFileLimit() - (StateShare() - kStateFilesMin), clients_max + kLeftFreeByClients);
+  return files - std::min(FilesLeftFreeBy(port), files / 2);
 }
 
 }  // namespace metasrv

@@ -16,9 +16,12 @@
 #pragma weak mallocx
 #pragma weak mallctl  // builds with sanitizers have another allocator
 
-// Read by jemalloc before anything else. Blocks from 8 MiB on get an arena of their own; arenas for more threads than
-// this program keeps busy would only take more memory. Without a thread of its own jemalloc gives memory back only when
-// it is asked for more, and a node that has become idle would keep what it has freed. All memory comes from mmap.
+// jemalloc reads these options before its first allocation:
+// - Blocks of 8 MiB and more get their own arena.
+// - Arenas for more threads than this program keeps busy would only take more memory.
+// - Without a background thread, jemalloc returns memory only during allocations, so an idle node would keep what it
+//   has freed.
+// - All memory comes from mmap.
 extern "C" {
 extern const char* malloc_conf;
 const char* malloc_conf =
@@ -29,53 +32,55 @@ namespace metasrv {
 namespace {
 
 constexpr std::size_t kLargeBlock = std::size_t{8} << 20U;
-// jemalloc gives large blocks back at once unless it is told to keep them as long as others.
-constexpr ssize_t kKeepMillis = 10'000;
-// A budget up to this size has no room for memory that is kept after it was freed. A larger one keeps it, because
+// jemalloc returns freed large blocks to the system at once, unless it is told to keep them as long as other blocks.
+constexpr ssize_t kDecayMillis = 10'000;
+// A budget up to this size cannot afford to keep freed memory. With a larger budget the allocator keeps it, because
 // touching new memory takes ten times as long as a copy.
 constexpr std::uint64_t kSmallBudget = std::uint64_t{1} << 30U;
 
-struct Taken {
+struct Extent {
   void* bytes = nullptr;
   std::size_t size = 0;
 };
 
 std::atomic<bool> is_starting = true;
-// For small blocks, by the start. What is beyond stays in large pages.
-std::array<Taken, 4096> taken;
-std::atomic<std::size_t> taken_count = 0;
+// The extents that were mapped for small blocks during the start. Those that do not fit into this array stay in huge
+// pages.
+std::array<Extent, 4096> startup_extents;
+std::atomic<std::size_t> startup_extent_count = 0;
 unsigned arena_of_large_blocks = 0;
-std::atomic<unsigned> arena_of_cache = UINT_MAX;  // none
-extent_hooks_t* usual = nullptr;
-extent_hooks_t with_large_pages;
+std::atomic<unsigned> arena_of_cache = UINT_MAX;  // UINT_MAX while there is no such arena
+extent_hooks_t* default_hooks = nullptr;
+extent_hooks_t huge_page_hooks;
 
-void Set(const std::string& name, void* value, std::size_t size) {
+void SetJemallocOption(const std::string& name, void* value, std::size_t size) {
   static_cast<void>(mallctl(name.c_str(), nullptr, nullptr, value, size));
 }
 
 void* Allocate(extent_hooks_t* /*hooks*/, void* at, std::size_t size, std::size_t alignment, bool* zero, bool* commit,
                unsigned arena) {
-  void* const bytes = usual->alloc(usual, at, size, alignment, zero, commit, arena);
+  void* const bytes = default_hooks->alloc(default_hooks, at, size, alignment, zero, commit, arena);
   const bool is_large = arena == arena_of_large_blocks || arena == arena_of_cache;
   if (bytes == nullptr || (!is_starting && !is_large)) return bytes;
   madvise(bytes, size, MADV_HUGEPAGE);
-  if (const std::size_t place = is_large ? taken.size() : taken_count++; place < taken.size()) {
-    taken[place] = {bytes, size};
-  }
+  if (is_large) return bytes;
+  const std::size_t slot = startup_extent_count++;
+  if (slot < startup_extents.size()) startup_extents[slot] = {bytes, size};
   return bytes;
 }
 
-// Adjacent mappings can always be merged, which `false` reports.
+// Allows every merge of adjacent extents. For jemalloc, `false` means success.
 //
-// A hook runs under a lock of its arena, so it must not allocate. Two of jemalloc's default hooks do, in a thread that
-// has only freed memory so far: they create its cache. Such a thread never reaches `alloc`, but it does reach `merge`.
+// A hook runs under the lock of its arena, so it must not allocate. Two of jemalloc's default hooks do allocate in a
+// thread that has only freed memory so far, because they create that thread's cache. Such a thread never reaches
+// `alloc`, but it does reach `merge`, so this function replaces the default.
 bool Merge(extent_hooks_t* /*hooks*/, void* /*first*/, std::size_t /*first_size*/, void* /*second*/,
            std::size_t /*second_size*/, bool /*is_committed*/, unsigned /*arena*/) {
   return false;
 }
 
-// jemalloc keeps the addresses of freed memory for ever, and each arena its own, unless it is told otherwise before its
-// first use. These limits count addresses.
+// By default, each jemalloc arena retains the address ranges of freed memory forever, and RLIMIT_AS and RLIMIT_DATA
+// count these ranges. Retention can only be turned off before jemalloc's first use.
 void UnmapFreedMemoryUnderAddressLimits(int /*argc*/, char** /*argv*/, char** /*envp*/) {
   for (const auto resource : {RLIMIT_AS, RLIMIT_DATA}) {
     if (rlimit limit{}; getrlimit(resource, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY) {
@@ -85,19 +90,19 @@ void UnmapFreedMemoryUnderAddressLimits(int /*argc*/, char** /*argv*/, char** /*
     }
   }
 }
-// Runs before the constructors of all libraries.
+// This entry makes the function run before the constructors of all libraries.
 [[gnu::section(".preinit_array"), gnu::used]] const auto kPreinit = &UnmapFreedMemoryUnderAddressLimits;
 
 void MakeArenaOfCache() {
   unsigned arena = 0;
   std::size_t size = sizeof arena;
   if (mallctl("arenas.create", &arena, &size, nullptr, 0) != 0) return;
-  extent_hooks_t* hooks = &with_large_pages;
-  Set("arena." + std::to_string(arena) + ".extent_hooks", static_cast<void*>(&hooks), sizeof(void*));
+  extent_hooks_t* hooks = &huge_page_hooks;
+  SetJemallocOption("arena." + std::to_string(arena) + ".extent_hooks", static_cast<void*>(&hooks), sizeof(void*));
   arena_of_cache = arena;
 }
 
-// The arena is made with its first block.
+// jemalloc creates the arena for large blocks with the first such block, so this function allocates one.
 void FindArenaOfLargeBlocks() {
   void* block = std::malloc(kLargeBlock);
   std::size_t size = sizeof arena_of_large_blocks;
@@ -107,32 +112,32 @@ void FindArenaOfLargeBlocks() {
 
 }  // namespace
 
-void BeginLargePages() {
+void EnableHugePages() {
   if (mallctl == nullptr) return;
   std::size_t size = sizeof(void*);
-  if (mallctl("arena.0.extent_hooks", static_cast<void*>(&usual), &size, nullptr, 0) != 0) return;
-  with_large_pages = *usual;
-  with_large_pages.alloc = Allocate;
-  with_large_pages.merge = Merge;
+  if (mallctl("arena.0.extent_hooks", static_cast<void*>(&default_hooks), &size, nullptr, 0) != 0) return;
+  huge_page_hooks = *default_hooks;
+  huge_page_hooks.alloc = Allocate;
+  huge_page_hooks.merge = Merge;
   FindArenaOfLargeBlocks();
   for (unsigned arena = 0; arena <= arena_of_large_blocks; ++arena) {
-    extent_hooks_t* hooks = &with_large_pages;
-    Set("arena." + std::to_string(arena) + ".extent_hooks", static_cast<void*>(&hooks), sizeof(void*));
+    extent_hooks_t* hooks = &huge_page_hooks;
+    SetJemallocOption("arena." + std::to_string(arena) + ".extent_hooks", static_cast<void*>(&hooks), sizeof(void*));
   }
   const std::string arena = "arena." + std::to_string(arena_of_large_blocks);
-  ssize_t keep = kKeepMillis;
-  Set(arena + ".dirty_decay_ms", &keep, sizeof keep);
-  std::size_t at_once_from = SIZE_MAX;
-  Set(arena + ".oversize_threshold", &at_once_from, sizeof at_once_from);
+  ssize_t keep = kDecayMillis;
+  SetJemallocOption(arena + ".dirty_decay_ms", &keep, sizeof keep);
+  std::size_t oversize_threshold = SIZE_MAX;
+  SetJemallocOption(arena + ".oversize_threshold", &oversize_threshold, sizeof oversize_threshold);
 }
 
 void FitAllocatorTo(std::uint64_t budget_bytes) {
-  if (usual == nullptr) return;
+  if (default_hooks == nullptr) return;
   if (budget_bytes > kSmallBudget) return MakeArenaOfCache();
   for (unsigned index = 0; index <= arena_of_large_blocks; ++index) {
     const std::string arena = "arena." + std::to_string(index);
     ssize_t keep_millis = index == arena_of_large_blocks ? 0 : 200;
-    Set(arena + ".dirty_decay_ms", &keep_millis, sizeof keep_millis);
+    SetJemallocOption(arena + ".dirty_decay_ms", &keep_millis, sizeof keep_millis);
   }
 }
 
@@ -145,9 +150,9 @@ void* AllocateCacheBlock(std::size_t bytes) {
   return block;
 }
 
-void EndLargePages() {
+void RestrictHugePages() {
   is_starting = false;
-  for (const Taken& part : taken) {
+  for (const Extent& part : startup_extents) {
     if (part.bytes != nullptr) madvise(part.bytes, part.size, MADV_NOHUGEPAGE);
   }
 }

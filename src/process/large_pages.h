@@ -5,22 +5,22 @@
 
 namespace metasrv {
 
-// Decides which memory the allocator takes from the system in large pages: all of it while a node starts, since that
-// takes new memory all the time; later only large blocks, so that the copies of a large value cost no thousands of
-// small pages each. Huge pages for small blocks would cost a tenth of the put rate or more. Where the system has no
-// large pages, or the program another allocator, nothing changes.
+// Controls which memory the allocator maps in transparent huge pages. While a node starts, all memory is, because the
+// start allocates new memory all the time. Afterwards only large blocks are, so that each copy of a large value does
+// not cost thousands of small pages. Huge pages for small blocks would cost a tenth of the put rate or more. Nothing
+// changes if the system has no huge pages or the allocator is not jemalloc.
 
-// Requires: called once, before there are other threads.
-void BeginLargePages();
-// The node serves from here on.
-void EndLargePages();
+// Starts to map all new memory in huge pages. Requires: called once, before there are other threads.
+void EnableHugePages();
+// Restricts huge pages to large blocks. The process calls this when the node begins to serve.
+void RestrictHugePages();
 
-// With a small memory budget the allocator returns freed memory to the system early, instead of after 10 s.
-// Requires: BeginLargePages was called.
+// Tunes the allocator for the memory budget. With a small budget, it returns freed memory to the system early instead
+// of after 10 s. Requires: EnableHugePages was called.
 void FitAllocatorTo(std::uint64_t budget_bytes);
 
-// Like malloc, but throws std::bad_alloc. With a large budget the block lies in huge pages: a cache of gigabytes fills
-// ten times as fast, and its readers miss the TLB less often.
+// Allocates like malloc, but throws std::bad_alloc. With a large budget the block lies in huge pages, so a cache of
+// gigabytes fills ten times as fast, and its readers miss the TLB less often.
 [[nodiscard]] void* AllocateCacheBlock(std::size_t bytes);
 
 }  // namespace metasrv

@@ -25,10 +25,10 @@ using server::BoundPort;
 using server::LogInfo;
 using server::LogWarn;
 using server::PortName;
-using Files = std::expected<std::vector<int>, std::string>;
+using BoundSockets = std::expected<std::vector<int>, std::string>;
 
-// The listener gets copies of the descriptors that `kept` retains.
-Files BindAndKeep(const Endpoint& address, AdminSockets& kept) {
+// Binds `address` on the first call and stores the sockets in `kept`. Returns duplicates of them for the listener.
+BoundSockets BindAndKeep(const Endpoint& address, AdminSockets& kept) {
   if (kept.empty()) {
     ASSIGN_OR_RETURN(const auto bound, io::BindPort(address.host, address.port));
     kept = bound;
@@ -51,13 +51,14 @@ Endpoint EndpointOf(const std::string& address) { return SplitHostPort(address).
 
 }  // namespace
 
+// Describes how to listen on one port.
 struct Network::PortPlan {
   Endpoint address;
-  std::string setting;  // what the configuration calls the address
-  std::string failure;  // begins each error
+  std::string setting;  // the configuration key of the address, for error messages
+  std::string failure;  // the prefix of each error message
   server::TlsFiles tls = {};
-  TlsWatch::Check check_tls = {};  // of replaced files; empty: CheckTlsFiles
-  bool plain_text_too = false;     // with TLS
+  TlsWatch::Check check_tls = {};  // validates replaced files; if empty, CheckTlsFiles does
+  bool plain_text_too = false;     // the port accepts plaintext as well as TLS
 };
 
 Network::Result<BoundPort> Network::Bind(PortName port) {
@@ -113,12 +114,17 @@ Network::Result<BoundPort> Network::BindAdmin() {
                       .plain_text_too = config_.api_tls_optional};
   auto bound = Listen(PortName::kAdmin, plan);
   if (!bound) return bound;
-  plan.tls.enabled() ? LogInfo("Http API TLS enabled") : LogWarn("Http API TLS not set");
+  if (plan.tls.enabled()) {
+    LogInfo("Http API TLS enabled");
+  } else {
+    LogWarn("Http API TLS not set");
+  }
   LogInfo("HTTP API server listening on " + config_.admin_api_address);
   return bound;
 }
 
-// An old key must never keep a node from starting (config-and-cli.md §2.4), so an error is only a warning.
+// An old configuration key must never keep a node from starting (config-and-cli.md §2.4), so an error is only logged as
+// a warning.
 Network::Result<BoundPort> Network::BindMetrics() {
   if (!config_.metric_api_address) return BoundPort();
   const std::string failure = "`metric_api_address` is not served";
@@ -154,14 +160,14 @@ Network::Result<BoundPort> Network::Listen(PortName port, const PortPlan& plan) 
   if (plan.tls.enabled()) {
     const bool is_http = port == PortName::kAdmin || port == PortName::kMetrics;
     const TlsWatch::Check check_files = [files = plan.tls] { return server::CheckTlsFiles(files); };
-    security = Secure(plan.tls, TlsWatch::Side::kServer, is_http ? "http/1.1" : "h2",
-                      plan.check_tls ? plan.check_tls : check_files);
+    security = StartTlsWatch(plan.tls, TlsWatch::Side::kServer, is_http ? "http/1.1" : "h2",
+                             plan.check_tls ? plan.check_tls : check_files);
     if (!security) return std::unexpected(plan.failure + ": " + security.error());
     security->plain_text_too = plan.plain_text_too;
   }
   const std::string address = ToString(plan.address);
-  Files files = port == PortName::kAdmin ? BindAndKeep(plan.address, admin_sockets_)
-                                         : io::BindPort(plan.address.host, plan.address.port);
+  BoundSockets files = port == PortName::kAdmin ? BindAndKeep(plan.address, admin_sockets_)
+                                                : io::BindPort(plan.address.host, plan.address.port);
   if (!files) {
     return std::unexpected(plan.failure + ": cannot listen on " + address + ", " + plan.setting + ": " + files.error());
   }
@@ -170,17 +176,17 @@ Network::Result<BoundPort> Network::Listen(PortName port, const PortPlan& plan) 
                    ConnectionsMax(port, clients_max_)};
 }
 
-// With mutual TLS, in plain text, or while that TLS is optional with both in turn.
+// The raft ports of peers are dialled with mutual TLS, in plaintext, or, while TLS is optional, with both in turn.
 Network::Result<server::Dialers> Network::MakeDialers() {
   const server::RaftConfig& raft = config_.raft;
   const auto check = [raft] { return server::CheckRaftDialling(raft); };
   server::Dialers dialers;
   if (const server::TlsFiles files = server::RaftTlsDialFiles(raft); !files.ca.empty()) {
-    ASSIGN_OR_RETURN(const auto security, Secure(files, TlsWatch::Side::kClient, "h2", check));
+    ASSIGN_OR_RETURN(const auto security, StartTlsWatch(files, TlsWatch::Side::kClient, "h2", check));
     dialers.tls_port = AddDialer(security, raft.raft_tls_client_domain_name.value_or(""));
   }
   if (const server::TlsFiles files = server::RaftTlsFiles(raft); files.enabled()) {
-    ASSIGN_OR_RETURN(const auto security, Secure(files, TlsWatch::Side::kClient, "h2", check));
+    ASSIGN_OR_RETURN(const auto security, StartTlsWatch(files, TlsWatch::Side::kClient, "h2", check));
     dialers.raft_port.push_back(AddDialer(security, raft.raft_tls_domain));
   }
   if (!server::DemandsNodeCertificates(raft)) dialers.raft_port.push_back(AddDialer({}));
@@ -192,17 +198,17 @@ io::Dialer* Network::AddDialer(io::SocketSecurity security, std::string server_n
   return dialers_.emplace_back(std::make_unique<io::SocketDialer>(sockets_, std::move(security))).get();
 }
 
-Network::Result<io::SocketSecurity> Network::Secure(const server::TlsFiles& files, TlsWatch::Side side,
-                                                    const std::string& protocol, TlsWatch::Check check) {
+Network::Result<io::SocketSecurity> Network::StartTlsWatch(const server::TlsFiles& files, TlsWatch::Side side,
+                                                           const std::string& protocol, TlsWatch::Check check) {
   ASSIGN_OR_RETURN(auto started, TlsWatch::Start(files, side, protocol, std::move(check)));
   const std::shared_ptr<TlsWatch> watch = std::move(started);
   const std::lock_guard lock(mutex_);
   watches_.push_back(watch);
-  return io::SocketSecurity{.credentials = [watch] { return watch->Now(); }};
+  return io::SocketSecurity{.credentials = [watch] { return watch->CurrentCredentials(); }};
 }
 
 std::vector<std::string> Network::CertificateProblems() {
-  std::set<std::string> problems;  // ports may share their files
+  std::set<std::string> problems;  // a set, because ports may share their files
   const std::lock_guard lock(mutex_);
   for (const auto& watch : watches_) {
     if (auto problem = watch->problem()) problems.insert(*std::move(problem));
@@ -212,19 +218,19 @@ std::vector<std::string> Network::CertificateProblems() {
 
 std::vector<server::access::CertificateExpiry> Network::Certificates() {
   using End = server::access::CertificateExpiry;
-  std::vector<End> ends;
+  std::vector<End> expiries;
   const std::lock_guard lock(mutex_);
   for (const auto& watch : watches_) {
-    for (const End& end : watch->ends()) {
-      const auto known = std::ranges::find(ends, end.file, &End::file);
-      if (known == ends.end()) {
-        ends.push_back(end);
+    for (const End& end : watch->expiries()) {
+      const auto known = std::ranges::find(expiries, end.file, &End::file);
+      if (known == expiries.end()) {
+        expiries.push_back(end);
       } else if (end.not_after < known->not_after) {
         *known = end;
       }
     }
   }
-  return ends;
+  return expiries;
 }
 
 }  // namespace metasrv

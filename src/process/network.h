@@ -13,22 +13,23 @@
 
 namespace metasrv {
 
-// The listening sockets of the admin port, which stay open until the process exits: a probe that arrives between two
-// servers waits in the kernel's queue, and is not refused.
+// The listening sockets of the admin port. They stay open until the process exits, so that a health probe that arrives
+// while the server restarts in this process waits in the kernel's queue instead of being refused.
 using AdminSockets = std::vector<int>;
 
-// The sockets and certificates of one server, as the configuration describes them. Errors name the address or the file.
+// Creates the listeners and dialers of one server from the configuration, and watches their certificates. PosixPlatform
+// owns it. Errors name the address or the file.
 class Network {
  public:
   template <class Value>
   using Result = server::Platform::Result<Value>;
 
-  // Everything borrowed outlives this, and this outlives its listeners.
+  // All references must outlive this object, and this object must outlive its listeners.
   Network(const server::Config& config, std::size_t clients_max, io::EpollLoop& loop, const io::Clock& clock,
           AdminSockets& admin_sockets)
       : config_(config), clients_max_(clients_max), sockets_(loop, clock), admin_sockets_(admin_sockets) {}
 
-  // As in server::Platform.
+  // These implement the methods of the same names in server::Platform.
   [[nodiscard]] Result<server::BoundPort> Bind(server::PortName port);
   [[nodiscard]] Result<server::Dialers> MakeDialers();
   [[nodiscard]] std::vector<std::string> CertificateProblems();
@@ -43,15 +44,16 @@ class Network {
   [[nodiscard]] Result<server::BoundPort> BindMetrics();
   [[nodiscard]] Result<server::BoundPort> BindClient();
   [[nodiscard]] Result<server::BoundPort> Listen(server::PortName port, const PortPlan& plan);
-  [[nodiscard]] Result<io::SocketSecurity> Secure(const server::TlsFiles& files, TlsWatch::Side side,
-                                                  const std::string& protocol, TlsWatch::Check check);
+  [[nodiscard]] Result<io::SocketSecurity> StartTlsWatch(const server::TlsFiles& files, TlsWatch::Side side,
+                                                         const std::string& protocol, TlsWatch::Check check);
   [[nodiscard]] io::Dialer* AddDialer(io::SocketSecurity security, std::string server_name = {});
 
   const server::Config& config_;
   const std::size_t clients_max_;
   io::Sockets sockets_;
   AdminSockets& admin_sockets_;
-  std::mutex mutex_;  // of `watches_`, which the loop reads while the client port is bound
+  // Guards `watches_`, which the event loop reads while another thread binds the client port.
+  std::mutex mutex_;
   std::vector<std::shared_ptr<TlsWatch>> watches_;
   std::vector<std::unique_ptr<io::Dialer>> dialers_;
 };

@@ -30,9 +30,10 @@ namespace {
 using server::Lane;
 using server::Phase;
 
-// Some 2 MiB of answers, at the speed of a copy. The loop sends them in one turn, for which short calls wait.
-constexpr std::chrono::milliseconds kListsAhead{1};
-// How long the end of the process waits for a lane that a disk or a bucket may block.
+// A thread for reads pauses when the results of this much work wait for the event loop. At the speed of a copy, that is
+// about 2 MiB of responses. The loop sends them in one turn, which delays short calls.
+constexpr std::chrono::milliseconds kUndeliveredWorkMax{1};
+// How long an exiting process waits for a lane, which a hanging disk or bucket may block.
 constexpr Duration kLaneTimeout = Duration::Millis(500);
 
 class ProcessLogger final : public server::Logger {
@@ -53,10 +54,12 @@ io::Error WithRemedy(io::Error error) {
   return error;
 }
 
-// Enough to find the last applied entry of a state.
+// A read-only state store gets this many open files, which is enough to find its last applied entry.
 constexpr int kFilesToReadState = 16;
 
-io::Result<bool> HoldsNode(stores::NodeStores& stores) {
+// Returns whether the directory belongs to an initialized node: it has a log, a vote or a state, or the node is
+// rejoining.
+io::Result<bool> IsInitialized(stores::NodeStores& stores) {
   ASSIGN_OR_RETURN(const auto log, stores.log().Visit(nullptr));
   return stores.repair().rejoins || log.hard_state || log.purged || stores.log().Stats().entry_count > 0 ||
          stores.state().Scan("", "")->Valid();
@@ -84,8 +87,8 @@ PosixPlatform::PosixPlatform(const server::Config& config, const server::MemoryP
   lanes_.try_emplace(Lane::kApply, loop_, io::ThreadOptions{.name = "apply", .priority = kBulk});
   lanes_.try_emplace(Lane::kBackground, loop_, io::ThreadOptions{.name = "background"});
   lanes_.try_emplace(Lane::kLists, loop_, io::ThreadOptions{.name = "lists", .priority = kBulk, .yields = true},
-                     kListsAhead);
-  lanes_.try_emplace(Lane::kShortReads, loop_, io::ThreadOptions{.name = "short-reads"}, kListsAhead);
+                     kUndeliveredWorkMax);
+  lanes_.try_emplace(Lane::kShortReads, loop_, io::ThreadOptions{.name = "short-reads"}, kUndeliveredWorkMax);
   lanes_.try_emplace(Lane::kExports, loop_, io::ThreadOptions{.name = "exports", .priority = kBulk});
   if (!config.backup.is_on()) return;
   lanes_.try_emplace(Lane::kArchiveLog, loop_, io::ThreadOptions{.name = "archive-log"});
@@ -93,7 +96,7 @@ PosixPlatform::PosixPlatform(const server::Config& config, const server::MemoryP
   lanes_.try_emplace(Lane::kArchiveCheck, loop_, io::ThreadOptions{.name = "archive-check"});
 }
 
-// The admin routes have no background work before the node runs, so the start borrows their thread.
+// Startup work borrows the admin thread, because the admin routes have no background work before the node runs.
 io::Executor& PosixPlatform::lane(Lane lane) { return lanes_.at(lane == Lane::kStartup ? Lane::kAdmin : lane); }
 
 PosixPlatform::Result<std::uint64_t> PosixPlatform::ReadClusterSize() {
@@ -105,7 +108,7 @@ PosixPlatform::Result<std::uint64_t> PosixPlatform::ReadClusterSize() {
   return std::unexpected("`raft_config.cluster_size_file`: " + path + " does not hold a positive number");
 }
 
-bool PosixPlatform::EndLanes() {
+bool PosixPlatform::StopLanes() {
   const auto hangs = [this](Lane lane) { return lanes_.contains(lane) && !lanes_.at(lane).WaitIdle(kLaneTimeout); };
   if (hangs(Lane::kAdmin)) return false;
   if (hangs(Lane::kArchiveLog) || hangs(Lane::kArchiveFull) || hangs(Lane::kArchiveCheck)) {
@@ -159,7 +162,8 @@ std::string PosixPlatform::NoteCorruption(const std::string& corruption) const {
   return WithAdvice(corruption, remedy, {.directory = directory});
 }
 
-// The reader cannot return an error. The followers see their connections close, and elect a leader at once.
+// The process must exit, because the failed read has no way to return an error. If this node leads, its followers see
+// their connections close and elect a new leader at once.
 void PosixPlatform::ExitAfterBadRead(const io::Error& error) const {
   SetExitDeadline(kFailure);
   const std::string text = error.kind == io::ErrorKind::kCorrupt ? NoteCorruption(error.detail) : error.detail;
@@ -168,7 +172,7 @@ void PosixPlatform::ExitAfterBadRead(const io::Error& error) const {
   io::DieOfFailedRead({error.kind, text});
 }
 
-std::unexpected<std::string> PosixPlatform::Unusable(const io::Error& error) const {
+std::unexpected<std::string> PosixPlatform::DirectoryError(const io::Error& error) const {
   return std::unexpected(
       server::ExplainDirectory(NameOf(config_, "raft_config.raft_dir"), config_.raft.raft_dir, WithRemedy(error)));
 }
@@ -185,12 +189,13 @@ std::expected<server::Stores, server::StartError> PosixPlatform::OpenStores(std:
   options.on_single_append = [this] { loop_.NoteDiskWrite(); };
   options.on_durable = std::move(events.on_durable);
   auto opened = stores::NodeStores::Open(Backend(events.on_phase), std::move(options), store_loop_);
-  if (!opened) return std::unexpected(server::StartError(Unusable(opened.error()).error(), opened.error().remedy));
+  if (!opened)
+    return std::unexpected(server::StartError(DirectoryError(opened.error()).error(), opened.error().remedy));
   stores_ = *std::move(opened);
-  const auto holds_node = HoldsNode(*stores_);
-  if (!holds_node) return Unusable(holds_node.error());
-  if (!*holds_node) server::LogInfo("Initialize on-disk data at " + config_.raft.raft_dir);
-  RETURN_IF_ERROR(ValidateRaft(config_, *holds_node));
+  const auto is_initialized = IsInitialized(*stores_);
+  if (!is_initialized) return DirectoryError(is_initialized.error());
+  if (!*is_initialized) server::LogInfo("Initialize on-disk data at " + config_.raft.raft_dir);
+  RETURN_IF_ERROR(ValidateRaft(config_, *is_initialized));
   return server::Stores{*stores_,      stores_->log(),         stores_->state(), [this] { store_loop_.Release(); },
                         RealBackend(), stores_->is_converted()};
 }

@@ -20,10 +20,10 @@
 
 namespace metasrv {
 
-// Keeps the tasks that are posted to a loop back until Release.
+// Wraps an event loop, and holds back all posted tasks until Release is called.
 class HeldLoop final : public io::EventLoop {
  public:
-  // `loop` outlives this.
+  // `loop` must outlive this object.
   explicit HeldLoop(io::EventLoop& loop) : loop_(loop) {}
 
   void Release() {
@@ -46,18 +46,19 @@ class HeldLoop final : public io::EventLoop {
   std::vector<io::Task> held_;
 };
 
-// The platform of databend-meta: epoll, threads, sockets with TLS, RocksDB, and spdlog.
+// The production Platform of databend-meta. It uses epoll, threads, sockets with TLS, RocksDB, and spdlog.
 class PosixPlatform final : public server::Platform {
  public:
-  // Everything borrowed outlives this.
+  // All references must outlive this object.
   PosixPlatform(const server::Config& config, const server::MemoryPlan& memory, AdminSockets& admin_sockets);
 
-  // As stores::NoteCorruption, for this node. Returns `corruption` with the remedy.
+  // Records `corruption` in this node's data directory, as stores::NoteCorruption does. Returns the text with the
+  // remedy appended.
   [[nodiscard]] std::string NoteCorruption(const std::string& corruption) const;
 
-  // --- After the loop has stopped
-  // Ends the background threads. False: one hangs, and the process must exit without destroying the server or this.
-  [[nodiscard]] bool EndLanes();
+  // Stops the background threads. Returns false if one of them hangs; the process must then exit without destroying the
+  // server or this object. Requires: the event loop has stopped.
+  [[nodiscard]] bool StopLanes();
 
   [[nodiscard]] io::Clock& clock() override { return clock_; }
   [[nodiscard]] io::EpollLoop& loop() override { return loop_; }
@@ -83,12 +84,13 @@ class PosixPlatform final : public server::Platform {
  private:
   [[nodiscard]] stores::Backend Backend(const std::function<void(server::Phase)>& on_phase) const;
   [[noreturn]] void ExitAfterBadRead(const io::Error& error) const;
-  [[nodiscard]] std::unexpected<std::string> Unusable(const io::Error& error) const;
+  [[nodiscard]] std::unexpected<std::string> DirectoryError(const io::Error& error) const;
 
   const server::Config& config_;
   const server::MemoryPlan& memory_;
   io::OsClock clock_;
   io::EpollLoop loop_{clock_};
+  // The stores post to this loop, which holds their tasks back until the recovery has finished reading them.
   HeldLoop store_loop_{loop_};
   const std::unique_ptr<TraceSink> trace_;
   Network network_;

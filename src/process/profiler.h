@@ -9,11 +9,12 @@
 
 namespace metasrv {
 
-// Samples every thread's stack, `frequency` times per second of CPU time, with room for `duration`. The result is in
-// the protobuf form of pprof (src/proto/profile.proto). Functions are named as far as the process knows them itself;
-// the pprof tool finds the others in the binary. Errors: another profile is being taken; the timer cannot be set.
+// Samples every thread's stack `frequency` times per second of CPU time, into a buffer that is sized for `duration`.
+// The result is in pprof's protobuf format (src/proto/profile.proto). It has the function names that the process can
+// resolve itself, and the pprof tool finds the others in the binary. Errors: another profile is being taken; the timer
+// cannot be set.
 //
-// Not gperftools: it writes another format, and takes its frequency from the environment, once.
+// gperftools is not used, because it writes another format and reads its frequency only once, from the environment.
 [[nodiscard]] std::expected<std::unique_ptr<server::CpuProfile>, std::string> BeginCpuProfile(Duration duration,
                                                                                               int frequency);
 

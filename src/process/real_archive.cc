@@ -18,12 +18,13 @@ namespace metasrv {
 namespace {
 
 constexpr std::uint64_t kScratchTableBytesMax = std::uint64_t{128} << 20U;
-constexpr std::uint64_t kScratchMemoryShare = 16;
+constexpr std::uint64_t kScratchMemoryShare = 16;  // a row table gets 1/16 of the available memory
 
 constexpr std::size_t kScratchCacheBytes = std::size_t{32} << 20U;
 constexpr std::size_t kSmallScratchBytes = std::size_t{4} << 20U;
 
-// A replay looks up every record that it replaces. Larger row tables make fewer files for each lookup to search.
+// Returns the row table size for the temporary state of a replay. A replay looks up every record that it replaces, and
+// larger row tables produce fewer files for each lookup to search.
 std::size_t ScratchTableBytes() {
   const client::SystemMemory memory = client::ReadSystemMemory();
   const std::uint64_t memory_bytes = memory.limit ? memory.limit->bytes : memory.ram_bytes;

@@ -4,7 +4,8 @@
 
 namespace metasrv {
 
-// Directories and S3 as object stores, and RocksDB for replays: what databend-metactl hands to its commands.
+// Returns the backends that databend-metactl passes to its commands: directories and S3 as object stores, and RocksDB
+// for replays.
 [[nodiscard]] ctl::Backends RealBackends();
 
 }  // namespace metasrv

@@ -4,7 +4,8 @@
 
 namespace metasrv {
 
-// The operating system's files and threads, logs of every released format, and RocksDB with its default options.
+// Returns the production storage backend. It uses the operating system's files and threads, opens raft logs of every
+// released format, and runs RocksDB with its default options.
 [[nodiscard]] stores::Backend RealBackend();
 
 }  // namespace metasrv

@@ -14,7 +14,7 @@ namespace {
 
 const std::time_t kStartTime = std::time(nullptr);
 
-// A number of /proc/self/status.
+// Returns the number after `name` in the text of /proc/self/status, multiplied by `unit`.
 std::optional<double> StatusField(const std::string& status, const std::string& name, double unit) {
   const std::size_t at = status.find(name);
   double number = 0;
@@ -32,7 +32,7 @@ server::ProcessUsage ReadProcessUsage() {
   usage.resident_bytes = StatusField(status, "VmRSS:", 1024);
   usage.virtual_bytes = StatusField(status, "VmSize:", 1024);
   usage.threads = StatusField(status, "Threads:", 1);
-  // The listing has a descriptor of its own.
+  // The listing includes the descriptor that was opened to read it, which is not counted.
   if (const auto open = io::PosixFileSystem().List("/proc/self/fd"))
     usage.open_files = static_cast<double>(open->size() - 1);
   if (rlimit limit{}; getrlimit(RLIMIT_NOFILE, &limit) == 0) usage.files_max = static_cast<double>(limit.rlim_cur);

@@ -4,7 +4,7 @@
 
 namespace metasrv {
 
-// Reads /proc. Blocks.
+// Reads the CPU time, memory, threads and open files of this process. Blocks, because it reads /proc.
 [[nodiscard]] server::ProcessUsage ReadProcessUsage();
 
 }  // namespace metasrv

@@ -28,26 +28,27 @@ namespace {
 
 using server::Step;
 
-// No node starts with fewer file descriptors.
+// A node cannot start with fewer file descriptors than this.
 constexpr std::size_t kFilesMin = 16;
-// No node runs in less address space, and RocksDB crashes if certain allocations fail while it opens a database.
+// A node cannot run in less address space than this. The limit is checked up front, because RocksDB crashes if certain
+// allocations fail while it opens a database.
 constexpr rlim_t kAddressSpaceMin = rlim_t{128} << 20U;
 constexpr unsigned kStuckExitSeconds = 15;
-constexpr const char* kStillRunning =
+constexpr const char* kStillRunningMessage =
     "a request to the admin port or to the archive is still running; start the node again";
 constexpr Duration kOutputTimeout = Duration::Seconds(1);
 
-// What outlives a server.
+// The state that survives when the server restarts within this process.
 struct Process {
   stores::WaitingLoop main_tasks;
-  bool is_signalled = false;  // of the main thread
-  // Does the printing: a blocked standard output must hold up neither the event loop nor a stop.
+  bool is_signalled = false;  // a termination signal has arrived; only the main thread uses this
+  // This thread does all printing, because a blocked standard output must delay neither the event loop nor a shutdown.
   io::ThreadWorker output{{.name = "output"}};
 
   void Print(std::string text) {
     output.Add([text = std::move(text)] { std::cout << text << '\n' << std::flush; });
   }
-  // For a text that may quote a peer.
+  // Like Print, but escapes the text for a terminal, because it may quote a peer.
   void Report(std::string text) {
     output.Add([text = std::move(text)] { PrintMessage(std::cout, text); });
   }
@@ -60,7 +61,7 @@ sigset_t HandledSignals() {
   return set;
 }
 
-// Receives the blocked signals for the rest of the process's life (§6.11).
+// Receives the blocked signals until the process exits (config-and-cli.md §6.11).
 void ReceiveSignals(Process& process) {
   const sigset_t set = HandledSignals();
   bool is_terminating = false;
@@ -70,7 +71,8 @@ void ReceiveSignals(Process& process) {
       server::LogInfo("Received SIGHUP: log files were opened again.");
       continue;
     }
-    if (std::exchange(is_terminating, true)) _exit(kFailure);
+    if (is_terminating) _exit(kFailure);
+    is_terminating = true;
     server::LogInfo("Received termination signal.");
     server::LogInfo("Press Ctrl + C again to force shutdown.");
     process.main_tasks.Post([&process] { process.is_signalled = true; });
@@ -86,8 +88,8 @@ int ReportShutdown(Process& process) {
   return 0;
 }
 
-// In one write, because the log may write to standard error at the same time.
-void PrintUpgrade() {
+// The text is printed in one write, because the log may write to standard error at the same time.
+void PrintUpgradeBanner() {
   const std::string version = server::kDataVersion;
   std::cerr << "Upgrade ondisk data if out of date: " + version +
                    "\n    Find and clean previous unfinished upgrading\n" + "Upgrade ondisk data finished: " + version +
@@ -105,7 +107,7 @@ server::MemoryPlan PlanAndLogMemory(const server::Config& config) {
   return memory;
 }
 
-// One server on its platform, as the main thread sees it.
+// Runs one Server on its platform, from its start to its stop. The main thread owns it.
 class ServerRun {
  public:
   ServerRun(const server::Config& config, const server::MemoryPlan& memory, AdminSockets& admin_sockets,
@@ -122,12 +124,14 @@ class ServerRun {
                                                }});
   }
 
-  // Returns why the server has failed; none after a signal. Exits if a background thread hangs.
+  // Runs the server until it stops. Returns its failure, or nullopt after a signal. Exits the process if a background
+  // thread hangs.
   std::optional<node::Exit> Run() {
     RunLoop();
-    // A conversion or a recovery cannot be interrupted either. Both survive a crash at any moment.
-    if (!platform_.EndLanes()) {
-      if (failure_ && failure_->restarts()) Fail(kStillRunning);
+    // A thread may also be busy with a conversion or a recovery, which cannot be interrupted. Exiting is safe, because
+    // both survive a crash at any moment.
+    if (!platform_.StopLanes()) {
+      if (failure_ && failure_->restarts()) Fail(kStillRunningMessage);
       _exit(failure_ ? kFailure : ReportShutdown(process_));
     }
     return failure_;
@@ -139,7 +143,7 @@ class ServerRun {
     io::ThreadWorker thread({.name = "meta-loop", .priority = io::ThreadPriority::kUrgent});
     thread.Add([&loop] { loop.Run(); });
     const auto seconds = static_cast<int>(node::NodeOptions().disk_exit_after.millis() / 1000);
-    // An idle loop ends a turn every second.
+    // Even an idle loop completes a turn every second, so a count that stands still means that the loop is stuck.
     const io::LoopWatchdog watchdog([&loop] { return loop.turns().count(); }, Duration::Seconds(1), seconds,
                                     [=] { ExitWithStuckLoop(seconds); });
     process_.main_tasks.WaitUntil([this] { return process_.is_signalled || step_ == Step::kEnd; });
@@ -158,7 +162,8 @@ class ServerRun {
     process_.main_tasks.Post([this, step] { OnStep(step); });
   }
 
-  // `systemctl start` must not wait for other machines, which may be started only after it has returned.
+  // Returns whether the bootstrap may wait for other nodes. Such a node reports readiness to systemd early, because the
+  // other machines may be started only after `systemctl start` has returned.
   [[nodiscard]] bool BootstrapNeedsPeers() {
     return server_->node()->MayBootstrap() && (!JoinOthers(config_).empty() || config_.backup.if_empty == "restore");
   }
@@ -167,9 +172,9 @@ class ServerRun {
     step_ = step;
     if (step == Step::kRecover) {
       process_.Print(server::BannerConfig(config_));
-      process_.output.Add(PrintUpgrade);
+      process_.output.Add(PrintUpgradeBanner);
     } else if (step == Step::kServe) {
-      EndLargePages();
+      RestrictHugePages();
       process_.Print("\nDatabend Metasrv started");
     }
   }
@@ -193,12 +198,12 @@ class ServerRun {
       server::LogError("Failed to start MetaNode: " + exit.text);
     }
     SetExitDeadline(kFailure);
-    static_cast<void>(process_.output.WaitIdle(kOutputTimeout));  // the error is the last line
+    static_cast<void>(process_.output.WaitIdle(kOutputTimeout));  // so that the error is printed last
     Fail(exit.error == io::ErrorKind::kCorrupt ? platform_.NoteCorruption(exit.text)
                                                : WithAdvice(exit.text, exit.remedy, site_));
   }
 
-  // What has stopped the loop may also stop this thread. SIGALRM then ends the process.
+  // Whatever has blocked the event loop may block this thread too. SIGALRM then ends the process.
   [[noreturn]] static void ExitWithStuckLoop(int seconds) {
     alarm(kStuckExitSeconds);
     _exit(Fail("the event loop has not run for " + std::to_string(seconds) +

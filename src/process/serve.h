@@ -4,7 +4,8 @@
 
 namespace metasrv {
 
-// Leaves the signals to the thread that Serve starts. Requires: no other thread exists yet.
+// Blocks SIGTERM, SIGINT and SIGHUP, so that only the signal thread of Serve receives them. Requires: no other thread
+// exists yet.
 void BlockSignals();
 
 // Runs a server until a signal or a failure (config-and-cli.md §5.1), and returns the exit status. Requires: the

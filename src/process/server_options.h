@@ -6,7 +6,7 @@
 
 namespace metasrv {
 
-// Requires: the configuration is valid.
+// Translates the configuration and the memory plan into the options of a Server. Requires: the configuration is valid.
 [[nodiscard]] server::ServerOptions ToServerOptions(const server::Config& config, const server::MemoryPlan& memory);
 
 }  // namespace metasrv

@@ -23,7 +23,7 @@ std::expected<void, std::string> NotifyReady() {
   sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
   if (path.size() >= sizeof address.sun_path) return failure(ENAMETOOLONG);
   path.copy(address.sun_path, path.size());
-  if (path.starts_with('@')) address.sun_path[0] = '\0';  // the abstract namespace
+  if (path.starts_with('@')) address.sun_path[0] = '\0';  // "@" stands for Linux's abstract socket namespace
   const int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   if (fd < 0) return failure(errno);
   constexpr std::string_view kReady = "READY=1";

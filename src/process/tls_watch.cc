@@ -20,11 +20,11 @@ namespace {
 
 using SteadyClock = std::chrono::steady_clock;
 
-constexpr std::chrono::seconds kPause{2};
-// How long new connections, and the end of the process, wait for a reload.
-constexpr std::chrono::milliseconds kReloadPatience{250};
+constexpr std::chrono::seconds kPollInterval{2};
+// How long new connections, and the destructor, wait for a reload in progress.
+constexpr std::chrono::milliseconds kReloadTimeout{250};
 
-// An empty text would mean that no such file is configured.
+// An empty file is an error, because an empty text in TlsPems means that the file is not configured.
 std::expected<io::TlsPems, std::string> ReadPems(const server::TlsFiles& files) {
   io::TlsPems pems;
   for (const auto& [path, text] :
@@ -41,19 +41,20 @@ std::expected<io::TlsPems, std::string> ReadPems(const server::TlsFiles& files) 
 }  // namespace
 
 struct TlsWatch::Shared {
-  Shared(server::TlsFiles watched, Side of_side, std::string spoken, Check with_check);
+  Shared(server::TlsFiles watched, Side of_side, std::string alpn_protocol, Check with_check);
   ~Shared() {
     if (inotify >= 0) close(inotify);
   }
   Shared(const Shared&) = delete;
   Shared& operator=(const Shared&) = delete;
 
-  [[nodiscard]] std::expected<Credentials, std::string> Make(const io::TlsPems& pems) const;
-  // Whether inotify has reported a change in the directories of the files since the last call.
-  [[nodiscard]] bool HasNews() const;
-  // Reloads on request, and also periodically: inotify may be unavailable, and misses changes on network file systems.
+  [[nodiscard]] std::expected<Credentials, std::string> MakeCredentials(const io::TlsPems& pems) const;
+  // Returns whether inotify has reported a change in the directories of the files since the last call.
+  [[nodiscard]] bool HasFileEvents() const;
+  // The body of the thread. It reloads on request and also periodically, because inotify may be unavailable, and misses
+  // changes on network file systems.
   void Run();
-  // Uses the files as they are, if they pass the checks. Errors: why they do not.
+  // Switches to the files on disk if they pass the checks. Errors: why they do not pass.
   std::expected<void, std::string> Reload();
 
   const server::TlsFiles files;
@@ -61,22 +62,23 @@ struct TlsWatch::Shared {
   const std::string protocol;
   const Check check;
   const int inotify = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
-  io::TlsPems used;  // the thread's
+  io::TlsPems pems_in_use;  // the file contents behind `credentials`; only the reload thread uses this
 
   std::mutex mutex;
   std::condition_variable changed;
   Credentials credentials;
-  std::vector<server::access::CertificateExpiry> ends;  // of `credentials`
-  std::string problem;                                  // empty: none
-  std::optional<SteadyClock::time_point> requested_at;  // of the reload that has not ended yet
-  bool has_deferred = false;                            // the last call of Now returned null
+  std::vector<server::access::CertificateExpiry> expiries;  // the expiry times of `credentials`
+  std::string problem;                                      // why the files on disk are unusable, or empty
+  std::optional<SteadyClock::time_point> requested_at;      // when the pending reload was requested
+  bool has_deferred = false;                                // CurrentCredentials last returned null
   bool stopping = false;
-  bool ended = false;
+  bool ended = false;  // the reload thread has finished
 };
 
-TlsWatch::Shared::Shared(server::TlsFiles watched, Side of_side, std::string spoken, Check with_check)
-    : files(std::move(watched)), side(of_side), protocol(std::move(spoken)), check(std::move(with_check)) {
-  // Files are replaced by renaming, or are links into a directory that is: Kubernetes does that.
+TlsWatch::Shared::Shared(server::TlsFiles watched, Side of_side, std::string alpn_protocol, Check with_check)
+    : files(std::move(watched)), side(of_side), protocol(std::move(alpn_protocol)), check(std::move(with_check)) {
+  // The directories are watched instead of the files, because a file may be replaced by a rename. Kubernetes even
+  // renames a directory into which the files link.
   for (const std::string* file : {&files.cert, &files.key, &files.ca}) {
     if (file->empty()) continue;
     const std::string directory = std::filesystem::path(*file).replace_filename(".");
@@ -92,10 +94,10 @@ TlsWatch::~TlsWatch() {
   std::unique_lock lock(shared_->mutex);
   shared_->stopping = true;
   shared_->changed.notify_all();
-  shared_->changed.wait_for(lock, kReloadPatience, [this] { return shared_->ended; });
+  shared_->changed.wait_for(lock, kReloadTimeout, [this] { return shared_->ended; });
 }
 
-std::expected<TlsWatch::Credentials, std::string> TlsWatch::Shared::Make(const io::TlsPems& pems) const {
+std::expected<TlsWatch::Credentials, std::string> TlsWatch::Shared::MakeCredentials(const io::TlsPems& pems) const {
   return side == Side::kServer ? io::TlsCredentials::ForServer(pems, protocol)
                                : io::TlsCredentials::ForClient(pems, protocol);
 }
@@ -105,24 +107,24 @@ std::expected<std::unique_ptr<TlsWatch>, std::string> TlsWatch::Start(const serv
   const auto watch = std::make_shared<Shared>(files, side, protocol, std::move(check));
   auto pems = ReadPems(files);
   if (!pems) return std::unexpected("TLS: " + pems.error());
-  auto credentials = watch->Make(*pems);
+  auto credentials = watch->MakeCredentials(*pems);
   if (!credentials) return std::unexpected("TLS: " + credentials.error());
-  watch->used = std::move(*pems);
+  watch->pems_in_use = std::move(*pems);
   watch->credentials = std::move(*credentials);
-  watch->ends = server::CertificateEnds(files, watch->used.cert, watch->used.ca);
+  watch->expiries = server::CertificateEnds(files, watch->pems_in_use.cert, watch->pems_in_use.ca);
   return std::unique_ptr<TlsWatch>(new TlsWatch(watch));
 }
 
-TlsWatch::Credentials TlsWatch::Now() {
+TlsWatch::Credentials TlsWatch::CurrentCredentials() {
   Shared& watch = *shared_;
   const std::lock_guard lock(watch.mutex);
   // Connections that have waited for one reload do not wait for the next, so a busy directory cannot starve them.
-  if (!watch.requested_at && !watch.has_deferred && watch.HasNews()) {
+  if (!watch.requested_at && !watch.has_deferred && watch.HasFileEvents()) {
     watch.requested_at = SteadyClock::now();
     watch.changed.notify_all();
   }
   watch.has_deferred =
-      watch.side == Side::kServer && watch.requested_at && SteadyClock::now() < *watch.requested_at + kReloadPatience;
+      watch.side == Side::kServer && watch.requested_at && SteadyClock::now() < *watch.requested_at + kReloadTimeout;
   return watch.has_deferred ? nullptr : watch.credentials;
 }
 
@@ -131,21 +133,21 @@ std::optional<std::string> TlsWatch::problem() {
   return shared_->problem.empty() ? std::nullopt : std::optional(shared_->problem);
 }
 
-std::vector<server::access::CertificateExpiry> TlsWatch::ends() {
+std::vector<server::access::CertificateExpiry> TlsWatch::expiries() {
   const std::lock_guard lock(shared_->mutex);
-  return shared_->ends;
+  return shared_->expiries;
 }
 
-bool TlsWatch::Shared::HasNews() const {
-  std::array<char, 4096> news;
-  bool has_news = false;
-  while (read(inotify, news.data(), news.size()) > 0) has_news = true;
-  return has_news;
+bool TlsWatch::Shared::HasFileEvents() const {
+  std::array<char, 4096> events;
+  bool has_events = false;
+  while (read(inotify, events.data(), events.size()) > 0) has_events = true;
+  return has_events;
 }
 
 void TlsWatch::Shared::Run() {
   std::string last_error;
-  auto next_check = SteadyClock::now() + kPause;
+  auto next_check = SteadyClock::now() + kPollInterval;
   std::unique_lock lock(mutex);
   while (true) {
     const bool is_requested = changed.wait_until(lock, next_check, [this] { return stopping || requested_at; });
@@ -157,9 +159,11 @@ void TlsWatch::Shared::Run() {
     lock.lock();
     if (is_requested) requested_at.reset();
     if (now < next_check) continue;
-    next_check = now + kPause;
+    next_check = now + kPollInterval;
     // Certificate and key are replaced one after the other, so only an error that lasts for two checks is reported.
-    if (std::exchange(last_error, error) != error || problem == error) continue;
+    const bool is_new_result = error != last_error;
+    last_error = error;
+    if (is_new_result || problem == error) continue;
     problem = error;
     if (!error.empty()) server::LogWarn("TLS: " + error + "; the ones before go on being used");
   }
@@ -174,18 +178,18 @@ std::expected<void, std::string> TlsWatch::Shared::Reload() {
   };
   auto pems = ReadPems(files);
   if (!pems) return refuse(pems.error());
-  if (*pems == used) return {};
+  if (*pems == pems_in_use) return {};
   if (auto checked = check(); !checked) return refuse(checked.error());
-  // The check has read the files itself.
+  // The check has read the files on its own, so its verdict holds only if they have not changed meanwhile.
   if (ReadPems(files) != pems) return refuse("they are being written");
-  auto made = Make(*pems);
+  auto made = MakeCredentials(*pems);
   if (!made) return refuse(made.error());
   server::LogInfo("TLS: " + (files.cert.empty() ? files.ca : files.cert) + " was replaced and is used from now on");
-  used = std::move(*pems);
-  auto new_ends = server::CertificateEnds(files, used.cert, used.ca);
+  pems_in_use = std::move(*pems);
+  auto new_expiries = server::CertificateEnds(files, pems_in_use.cert, pems_in_use.ca);
   const std::lock_guard lock(mutex);
   credentials = std::move(*made);
-  ends = std::move(new_ends);
+  expiries = std::move(new_expiries);
   return {};
 }
 

@@ -11,17 +11,18 @@
 
 namespace metasrv {
 
-// The certificate files of a port, which may be replaced at any time: credentials of the last files that passed the
-// checks of a start. After Start only a thread of its own reads the files, so a disk that hangs delays no caller.
+// Watches the certificate files of one listener or dialer, which may be replaced at any time. It provides the
+// credentials from the latest files that have passed the same checks as at startup. After Start, only its own thread
+// reads the files, so a hanging disk delays no caller.
 class TlsWatch {
  public:
   enum class Side : unsigned char { kServer, kClient };
   using Credentials = std::shared_ptr<const io::TlsCredentials>;
-  // What a start demands of the files. Errors: what is wrong with which.
+  // Validates the files as at startup. Errors: which file is unusable, and why.
   using Check = std::function<std::expected<void, std::string>()>;
 
-  // `protocol`: what is spoken over TLS, as ALPN names it. Requires: the files were checked. Errors: they can not be
-  // used after all.
+  // Loads the files and starts the thread. `protocol` is the ALPN name of the application protocol.
+  // Requires: the files have passed `check`. Errors: the files cannot be read or used nevertheless.
   [[nodiscard]] static std::expected<std::unique_ptr<TlsWatch>, std::string> Start(const server::TlsFiles& files,
                                                                                    Side side,
                                                                                    const std::string& protocol,
@@ -30,19 +31,20 @@ class TlsWatch {
   TlsWatch(const TlsWatch&) = delete;
   TlsWatch& operator=(const TlsWatch&) = delete;
 
-  // For connections that begin now. Never waits. On the server side it returns null for up to 250 ms after the files
-  // have changed, so that the next connection gets the new certificate. Thread-safe.
-  [[nodiscard]] Credentials Now();
-  // Why the present files have not been used for some seconds; none when they are. Thread-safe.
+  // Returns the credentials for a new connection, without blocking. On the server side, it returns null for up to 250
+  // ms after the files have changed, so that the next connection waits for the new certificate. Thread-safe.
+  [[nodiscard]] Credentials CurrentCredentials();
+  // Returns why the files on disk have been unusable for some seconds, or nullopt if they are in use. Thread-safe.
   [[nodiscard]] std::optional<std::string> problem();
-  // Of the certificates in use. Thread-safe.
-  [[nodiscard]] std::vector<server::access::CertificateExpiry> ends();
+  // Returns the expiry times of the certificates in use. Thread-safe.
+  [[nodiscard]] std::vector<server::access::CertificateExpiry> expiries();
 
  private:
   struct Shared;
   explicit TlsWatch(std::shared_ptr<Shared> shared);
 
-  const std::shared_ptr<Shared> shared_;  // with the thread, which a disk may keep for longer than this lives
+  // The reload thread shares this state, because a hanging disk may keep that thread alive after this object is gone.
+  const std::shared_ptr<Shared> shared_;
 };
 
 }  // namespace metasrv

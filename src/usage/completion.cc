@@ -19,14 +19,14 @@ std::vector<std::string> NamesOf(const std::vector<Option>& options) {
   return names;
 }
 
-// The name of a shell's function.
-std::string FunctionOf(const Command& program) {
+// Returns the name of the shell function that completes `program`.
+std::string ShellFunctionName(const Command& program) {
   std::string name = "_" + program.name;
   for (char& c : name) c = c == '-' ? '_' : c;
   return name;
 }
 
-// `text` in single quotes; `also` gets a backslash, since it means something in there, too.
+// Puts `text` into single quotes for a shell. Each character that occurs in `also` is escaped with a backslash.
 std::string Quoted(const std::string& text, std::string_view also = "") {
   std::string quoted = "'";
   for (const char c : text) {
@@ -43,8 +43,8 @@ std::string Quoted(const std::string& text, std::string_view also = "") {
 std::string BashChoices(const Command& command, const std::string& within) {
   std::string text;
   for (const Option& option : command.options) {
-    // The shell offers files for any other value. Only a command with commands of its own must be kept from offering
-    // those.
+    // Bash completes file names for a value without choices. Such an option needs an empty entry only if the command
+    // has subcommands, which would otherwise be offered as its value.
     if (option.choices.empty() && (!option.takes_value || command.commands.empty())) continue;
     for (const std::string& name : option.names) {
       text += "    " + Quoted(within + " " + name) + ") COMPREPLY=($(compgen -W " +
@@ -84,7 +84,7 @@ std::string FishOptions(const Command& program, const Command& command, const st
   return text;
 }
 
-// The `_arguments` call of a command, and those of its own commands. Each line begins with `indent`.
+// Returns the `_arguments` call for a command, and those for its subcommands. Each line begins with `indent`.
 std::string ZshArguments(const Command& command, const std::string& indent) {
   if (command.commands.empty()) {
     std::string operands;
@@ -92,17 +92,19 @@ std::string ZshArguments(const Command& command, const std::string& indent) {
     return indent + "_arguments" + ZshOptions(command) + operands + "\n";
   }
   std::string text = indent + "choices=(";
-  for (const Command& below : command.commands) text += " " + Quoted(below.name + ":" + below.help);
+  for (const Command& subcommand : command.commands) text += " " + Quoted(subcommand.name + ":" + subcommand.help);
   text += ")\n" + indent + "state=\n" + indent + "_arguments -C" + ZshOptions(command) +
           " '1:command:->command' '*::argument:->argument'\n" + indent + "case $state in\n" + indent +
           "  command) _describe command choices ;;\n" + indent + "  argument) case $line[1] in\n";
-  for (const Command& below : command.commands) {
-    text += indent + "    " + below.name + ")\n" + ZshArguments(below, indent + "      ") + indent + "      ;;\n";
+  for (const Command& subcommand : command.commands) {
+    text +=
+        indent + "    " + subcommand.name + ")\n" + ZshArguments(subcommand, indent + "      ") + indent + "      ;;\n";
   }
   return text + indent + "  esac ;;\n" + indent + "esac\n";
 }
 
-// Fish only tells whether a word was seen, so `status` must be told from `backup status`.
+// Returns the fish condition under which `command` is chosen. Fish only reports whether a word was seen, so the
+// condition for `status` must exclude `backup status`.
 std::string FishCondition(const Command& parent, const Command& command) {
   std::string condition = "__fish_seen_subcommand_from " + command.name;
   for (const Command& other : parent.commands) {
@@ -113,7 +115,8 @@ std::string FishCondition(const Command& parent, const Command& command) {
   return condition;
 }
 
-// `within`: the condition under which `parent` is on the line; empty for the program.
+// Returns the completions for the subcommands of `parent`. `within` is the condition under which `parent` is on the
+// command line, and is empty for the program itself.
 std::string FishCommands(const Command& program, const Command& parent, const std::string& within) {
   const std::string unchosen =
       within.empty()
@@ -129,7 +132,7 @@ std::string FishCommands(const Command& program, const Command& parent, const st
   return text;
 }
 
-// `$command` is then empty, or the words of a command.
+// Returns bash code that sets `$command` to the words of the subcommand on the command line, or leaves it empty.
 std::string BashFindCommand(const std::vector<Command>& commands) {
   std::vector<std::string> patterns;
   for (const Command& command : commands) patterns.push_back(Quoted(command.name));
@@ -148,7 +151,7 @@ std::string BashWords(const Command& command, const std::string& name) {
 
 // An option's value is completed as the name of a file, unless its choices are known.
 std::string BashCompletion(const Command& program) {
-  const std::string function = FunctionOf(program);
+  const std::string function = ShellFunctionName(program);
   const std::vector<Command> commands = AllCommands(program);
   std::string text =
       function + "() {\n  local word=${COMP_WORDS[COMP_CWORD]} command= has_commands= words i\n  COMPREPLY=()\n";
@@ -164,7 +167,7 @@ std::string BashCompletion(const Command& program) {
 }
 
 std::string ZshCompletion(const Command& program) {
-  const std::string function = FunctionOf(program);
+  const std::string function = ShellFunctionName(program);
   const char* locals = program.commands.empty() ? "" : "  local state line\n  local -a choices\n";
   return "#compdef " + program.name + "\n" + function + "() {\n" + locals + ZshArguments(program, "  ") + "}\n" +
          function + " \"$@\"\n";

@@ -6,8 +6,8 @@ class Validator;
 
 namespace metasrv::usage {
 
-// For the `transform` of every option that takes a number. Without it the library reads "010" as 8, "-1" as a very
-// large number, and what is too large as the largest.
+// Returns a CLI11 `transform` that accepts only unsigned decimal numbers. Every numeric option needs it, because CLI11
+// reads "010" as 8, "-1" as a very large number, and an overflowing value as the maximum.
 [[nodiscard]] CLI::Validator Decimal();
 
 }  // namespace metasrv::usage

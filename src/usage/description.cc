@@ -6,7 +6,8 @@
 namespace metasrv::usage {
 namespace {
 
-// The library keeps choices only as a text: "{a,b}", or "{a->0,b->1}" when they stand for numbers.
+// Parses the choices of an option from its type name, which is the only place where CLI11 keeps them: "{a,b}", or
+// "{a->0,b->1}" if they stand for numbers.
 std::vector<std::string> ChoicesOf(const std::string& type) {
   std::vector<std::string> choices;
   const std::size_t begin = type.find('{');
@@ -30,7 +31,7 @@ Option DescribeOption(const CLI::Option& option) {
 }
 
 void AddTo(Command& command, const CLI::App& app) {
-  const bool is_group = app.get_name().empty();  // of options
+  const bool is_group = app.get_name().empty();  // CLI11 models an option group as a nameless subcommand
   for (const CLI::Option* option : app.get_options()) {
     if (option->get_positional()) {
       command.operands.push_back({option->get_name(), option->get_description()});
@@ -38,8 +39,12 @@ void AddTo(Command& command, const CLI::App& app) {
       command.options.push_back(DescribeOption(*option));
     }
   }
-  for (const CLI::App* below : app.get_subcommands([](const CLI::App*) { return true; })) {
-    below->get_name().empty() ? AddTo(command, *below) : command.commands.push_back(Describe(*below));
+  for (const CLI::App* subcommand : app.get_subcommands([](const CLI::App*) { return true; })) {
+    if (subcommand->get_name().empty()) {
+      AddTo(command, *subcommand);
+    } else {
+      command.commands.push_back(Describe(*subcommand));
+    }
   }
 }
 
@@ -55,9 +60,9 @@ std::vector<Command> AllCommands(const Command& program) {
   std::vector<Command> all;
   for (const Command& command : program.commands) {
     all.push_back(command);
-    for (Command& below : AllCommands(command)) {
-      below.name = command.name + " " + below.name;
-      all.push_back(std::move(below));
+    for (Command& subcommand : AllCommands(command)) {
+      subcommand.name = command.name + " " + subcommand.name;
+      all.push_back(std::move(subcommand));
     }
   }
   return all;

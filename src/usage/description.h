@@ -14,10 +14,10 @@ struct Option {
   std::string help = {};
   bool takes_value = false;
   bool is_required = false;
-  std::vector<std::string> choices = {};  // the only values, if there are few
+  std::vector<std::string> choices = {};  // the allowed values, if the option has a fixed set of them
 };
 
-// An argument that is known by its position.
+// A positional argument.
 struct Operand {
   std::string name = {};
   std::string help = {};
@@ -28,7 +28,7 @@ struct ExitStatus {
   std::string meaning = {};
 };
 
-// A program, or one of its commands.
+// Describes a program or one of its subcommands, as the input for the manual page and the shell completions.
 struct Command {
   std::string name = {};
   std::string help = {};
@@ -39,13 +39,14 @@ struct Command {
 
 [[nodiscard]] Command Describe(const CLI::App& app);
 
-// The commands of `program` at every level, each before its own, and named by all their words: "backup status".
+// Returns the subcommands of `program` at every level, each before its own subcommands. Each is named by its full path,
+// such as "backup status".
 [[nodiscard]] std::vector<Command> AllCommands(const Command& program);
 
-// In the language of manual pages. `version` of the program.
+// Returns a manual page in roff format. `version` is the version of the program.
 [[nodiscard]] std::string ManPage(const Command& program, const std::string& version,
                                   const std::vector<ExitStatus>& exit_statuses);
-// Scripts that the shells load.
+// These functions return the completion script for each shell.
 [[nodiscard]] std::string BashCompletion(const Command& program);
 [[nodiscard]] std::string ZshCompletion(const Command& program);
 [[nodiscard]] std::string FishCompletion(const Command& program);

@@ -7,13 +7,13 @@
 
 namespace metasrv::usage {
 
-// The option with which a program describes itself to others than people: as a manual page or to a shell.
+// Implements the option --help-as, which prints a program's help as a manual page or as a shell completion script.
 class HelpAs {
  public:
-  // Adds the option. Requires: `app` outlives this.
+  // Adds the option to `app`. Requires: `app` outlives this object.
   explicit HelpAs(CLI::App& app, std::vector<ExitStatus> exit_statuses = {});
 
-  // Whether it was given. Parsing may have failed later.
+  // Returns whether the option was given, even if parsing failed at a later argument.
   [[nodiscard]] bool is_asked() const { return !format_.empty(); }
   [[nodiscard]] std::string Text() const;
 

@@ -5,8 +5,8 @@
 namespace metasrv::usage {
 namespace {
 
-// The longest common subsequence relative to both lengths, from 0 to 1. Unlike an edit distance, it does not favour
-// short names.
+// Returns the length of the longest common subsequence divided by the mean length of both strings, from 0 to 1. Unlike
+// an edit distance, this measure does not favour short names.
 double Similarity(std::string_view a, std::string_view b) {
   std::vector<std::size_t> row(b.size() + 1);
   for (const char c : a) {
@@ -23,7 +23,7 @@ std::string Nearest(std::string_view name, const std::vector<std::string>& candi
 }
 
 std::optional<std::string> LikelyMeant(std::string_view name, const std::vector<std::string>& candidates) {
-  constexpr double kSimilarityMin = 0.65;  // two swapped letters among three
+  constexpr double kSimilarityMin = 0.65;  // accepts a three-letter name with two letters swapped
   if (candidates.empty()) return std::nullopt;
   std::string nearest = Nearest(name, candidates);
   if (Similarity(name, nearest) < kSimilarityMin) return std::nullopt;

@@ -7,9 +7,9 @@
 
 namespace metasrv::usage {
 
-// The candidate that is most like `name`. Requires: there is one.
+// Returns the candidate that is most similar to `name`. Requires: `candidates` is not empty.
 [[nodiscard]] std::string Nearest(std::string_view name, const std::vector<std::string>& candidates);
-// That, if `name` could be a misspelling of it.
+// Returns the most similar candidate if `name` could be a misspelling of it, and nullopt otherwise.
 [[nodiscard]] std::optional<std::string> LikelyMeant(std::string_view name, const std::vector<std::string>& candidates);
 
 }  // namespace metasrv::usage

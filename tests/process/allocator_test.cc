@@ -19,8 +19,8 @@ std::uintptr_t AddressOf(const std::unique_ptr<char[]>& block) { return reinterp
 
 // The state's cleanup thread frees row tables before it has ever allocated.
 TEST(Allocator, MergesAdjacentBlocksThatAThreadFreesBeforeItsFirstAllocation) {
-  BeginLargePages();
-  EndLargePages();
+  EnableHugePages();
+  RestrictHugePages();
   std::array<std::unique_ptr<char[]>, 16> blocks;
   for (auto& block : blocks) block = std::make_unique_for_overwrite<char[]>(kBlockBytes);
   const std::uintptr_t lowest = AddressOf(*std::ranges::min_element(blocks, {}, AddressOf));

@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::size_t kDatabaseMetadataBytes = 80;
 
-// Databend percent-encodes every byte of a name but letters, digits and the underscore.
+// Databend percent-encodes every byte of a name except letters, digits and the underscore.
 std::string Escape(std::string_view name) { return PercentEscape(name, "_", HexCase::kLower); }
 
 std::string PathOf(const DatabaseName& database) { return Escape(database.tenant) + "/" + Escape(database.name); }
@@ -86,7 +86,8 @@ Task<std::uint64_t> EnsureDatabase(KvClient& kv, DatabaseName database) {
   }
 }
 
-// A conflict means that another client has changed the database, so the clients together always make progress.
+// The loop retries after each conflict. A conflict means that another client has changed the database, so the clients
+// together always make progress.
 Task<Table> CreateTable(KvClient& kv, DatabaseName database, std::string name, std::string metadata) {
   const Record named = co_await GetExisting(kv, DatabaseNameKey(database));
   Table table{IdIn(named), std::move(name)};

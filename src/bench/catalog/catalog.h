@@ -5,8 +5,9 @@
 
 #include "bench/catalog/kv_client.h"
 
-// Databend's databases and tables as load: its keys and its sequences of calls. The values are stand-ins of about the
-// real size, which Databend cannot decode. Every task throws OperationFailed.
+// Imitates Databend's catalog of databases and tables, with its real keys and sequences of calls, to generate load. The
+// values are placeholders of about the real size, which Databend cannot decode. Every task throws OperationFailed if a
+// call fails.
 namespace metasrv::bench {
 
 struct DatabaseName {
@@ -24,22 +25,23 @@ struct Table {
 [[nodiscard]] std::string TableKey(std::uint64_t table_id);
 // The prefix of the keys that map the table names of a database to ids.
 [[nodiscard]] std::string TableNamesPrefix(std::uint64_t database_id);
-// The id in a record that maps a name to one.
+// Returns the id that a name-to-id record holds. Throws OperationFailed if the value is not a number.
 [[nodiscard]] std::uint64_t IdIn(const Record& record);
 
-// Adds the puts of the four records of a database or a table.
+// Adds to `txn` the puts of the four records that make up a database or a table.
 void AddDatabase(const DatabaseName& database, std::uint64_t id, Txn& txn);
 void AddTable(const Table& table, std::string metadata, Txn& txn);
 
 // Reads one record, which must exist.
 Task<Record> GetExisting(KvClient& kv, std::string key);
-// A new id: the seq of a write to a key that all clients share.
+// Generates a table id. The id is the sequence number of a write to a key that all clients share.
 Task<std::uint64_t> NewTableId(KvClient& kv);
-// The id of the database, which is created if it does not exist.
+// Returns the id of the database, and creates the database if it does not exist.
 Task<std::uint64_t> EnsureDatabase(KvClient& kv, DatabaseName database);
-// CREATE TABLE IF NOT EXISTS: three reads, a write for the id, then three conditions and five puts.
+// Runs CREATE TABLE IF NOT EXISTS: three reads, a write for the id, and a transaction of three conditions and five
+// puts.
 Task<Table> CreateTable(KvClient& kv, DatabaseName database, std::string name, std::string metadata);
-// The metadata of a table by its name: four reads, each of which waits for the previous one.
+// Looks up the metadata of a table by its name. That takes four reads, each of which waits for the previous one.
 Task<Record> GetTable(KvClient& kv, DatabaseName database, std::string name);
 
 }  // namespace metasrv::bench

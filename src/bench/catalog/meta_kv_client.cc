@@ -10,8 +10,8 @@
 namespace metasrv::bench {
 namespace {
 
-// Encodings concatenate to that of the merged message. One reused element allocates nothing, which leaves the CPU to
-// a server on the same machine.
+// Concatenated protobuf encodings parse as one merged message, so the request is encoded one element at a time. Reusing
+// that element avoids allocations, which leaves more CPU time to a server on the same machine.
 std::string Serialize(const Txn& txn) {
   std::string bytes;
   meta::TxnRequest part;
@@ -37,8 +37,9 @@ std::string Serialize(const Txn& txn) {
   return bytes;
 }
 
-// A TxnReply up to its first response. Encoders write fields in the order of their numbers, so that includes `success`.
-std::string_view HeadOf(std::string_view reply) {
+// Returns the encoded TxnReply up to the end of its first response. That prefix includes `success`, because encoders
+// write fields in the order of their numbers.
+std::string_view PrefixThroughFirstResponse(std::string_view reply) {
   std::string_view head = reply;
   sm::ReadFields(reply, [&](int field, std::string_view bytes) {
     if (field == meta::TxnReply::kResponsesFieldNumber) head = {reply.begin(), bytes.end()};
@@ -55,10 +56,10 @@ Task<std::vector<Record>> MetaKvClient::Read(std::string json) {
   std::vector<Record> records;
   meta::StreamItem item;
   const ReplyReader read = [&](std::string_view message) {
-    const Reading reading = ParseInto(item, message);
+    const ReplyVerdict verdict = ParseInto(item, message);
     meta::SeqV& value = *item.mutable_value();
     records.push_back({std::move(*item.mutable_key()), std::move(*value.mutable_data()), value.seq()});
-    return reading;
+    return verdict;
   };
   co_await connection_.Ask("/meta.MetaService/KvReadV1", request.SerializeAsString(), read);
   co_return std::move(records);
@@ -79,7 +80,9 @@ Task<std::vector<Record>> MetaKvClient::List(std::string prefix) {
 Task<std::optional<std::uint64_t>> MetaKvClient::Commit(Txn txn) {
   std::string request = Serialize(txn);
   meta::TxnReply reply;
-  const ReplyReader read = [&](std::string_view message) { return ParseInto(reply, HeadOf(message)); };
+  const ReplyReader read = [&](std::string_view message) {
+    return ParseInto(reply, PrefixThroughFirstResponse(message));
+  };
   co_await connection_.Ask("/meta.MetaService/Transaction", std::move(request), read);
   if (!reply.success()) co_return std::nullopt;
   co_return reply.responses().empty() ? 0 : reply.responses(0).put().current().seq();

@@ -6,10 +6,11 @@ namespace metasrv::bench {
 
 class Connection;
 
-// Reads with KvReadV1 (MGetKV, also for one key, and ListKV) and writes with Transaction, as Databend's client does.
+// The KvClient for a meta server. Like Databend's client, it reads with KvReadV1 (MGetKV, also for a single key, and
+// ListKV) and writes with Transaction.
 class MetaKvClient final : public KvClient {
  public:
-  // `connection` outlives this.
+  // `connection` must outlive this object.
   explicit MetaKvClient(Connection& connection) : connection_(connection) {}
 
   Task<std::vector<Record>> Get(std::vector<std::string> keys) override;

@@ -8,7 +8,7 @@
 namespace metasrv::bench {
 namespace {
 
-// The metadata of a table without columns and options.
+// The size of the metadata of a table without columns and options.
 constexpr std::uint64_t kBareMetadataBytes = 150;
 
 DatabaseName DatabaseOf(const TableLayout& layout, std::uint64_t worker, std::uint64_t table) {

@@ -9,21 +9,21 @@
 // "db-<prefix>-<w>-<n / db_size>" of the tenant "bench-<prefix>". Workers count from 1, operations from 0.
 namespace metasrv::bench {
 
-// A batch derives the ids of its tables from one generated id, multiplied by this.
+// A batch takes one generated id and multiplies it by this constant to get the first of its table ids.
 inline constexpr std::uint64_t kTablesPerBatchMax = 1'000'000;
 
 struct TableLayout {
-  std::uint64_t prefix = 0;
-  std::uint64_t db_size = 1000;   // tables in a database
+  std::uint64_t prefix = 0;       // distinguishes the names of one run from those of others
+  std::uint64_t db_size = 1000;   // the number of tables in each database
   std::uint64_t meta_size = 600;  // bytes of padding in the metadata of a table
 };
 
-// create_tables: creates table `number`, and before the first table of a database the database.
+// Implements `create_tables`: creates table `number`. For the first table of a database, it creates the database too.
 Task<> CreateNextTable(KvClient& kv, TableLayout layout, std::uint64_t worker, std::uint64_t number);
-// batch_create_tables: writes the records of `batch` tables in one transaction without conditions.
+// Implements `batch_create_tables`: writes the records of `batch` tables in one transaction without conditions.
 Task<> CreateTableBatch(KvClient& kv, TableLayout layout, std::uint64_t batch, std::uint64_t worker,
                         std::uint64_t number);
-// get_table_rand: looks up a uniformly chosen table of an earlier run by its name.
+// Implements `get_table_rand`: looks up by name a uniformly chosen table that an earlier run has created.
 Task<> GetRandomTable(KvClient& kv, TableLayout layout, std::uint64_t workers, std::uint64_t tables_per_worker,
                       Prng& random);
 

@@ -54,7 +54,7 @@ std::uint64_t LargestRequest(const Config& config, const std::optional<client::M
                                          config.raft.raft_grpc_max_message_size.value_or(usual));
   if (!limit) return message;
   const std::uint64_t resident = (limit->bytes - std::min(limit->bytes, 64 * kMiB)) / 14;
-  return std::min(message, limit->counts_addresses ? RequestBytesIn(limit->bytes) : resident);
+  return std::min(message, limit->limits_address_space ? RequestBytesIn(limit->bytes) : resident);
 }
 
 }  // namespace
