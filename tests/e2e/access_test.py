@@ -1,4 +1,4 @@
-"""Logins, the access policy, the second raft port and the audit trail, with real processes (docs/SECURITY.md)."""
+"""Tests logins, the access policy, the second raft port and the audit log with real processes (docs/SECURITY.md)."""
 
 import base64
 import contextlib
@@ -27,45 +27,55 @@ username = "backup"
 password = "backup-password"
 read_only = true
 """
+# Configuration fragments: STRICT requires a login on the client port, and SECRET requires the shared secret on the raft port.
 STRICT = "[grpc_auth]\nstrict = true\n" + LOGINS
 SECRET = 'raft_secret = "between-nodes"\nraft_accepted_secrets = ["between-nodes"]\nraft_secret_strict = true\n'
-LIST = json.dumps({"forward_to_leader": 1, "body": {"ListKV": {"prefix": ""}}}).encode()
-# The member's call that forwards a transaction with one get of the key "k".
+LIST_REQUEST = json.dumps({"forward_to_leader": 1, "body": {"ListKV": {"prefix": ""}}}).encode()  # Body of a Forward request that lists all keys.
+# A PeerService/Call request, as members send it, that forwards a transaction with one get of the key "k".
 PEER_GET = field(1, b"\x08\x01" + field(2, field(14, field(2, field(1, field(1, b"k"))))))
 
 
-def basic(user):
+def basic_auth(user):
+    """Returns the value of an HTTP `authorization` header for `user`, whose password is `<user>-password`."""
     return "Basic " + base64.b64encode(f"{user}:{user}-password".encode()).decode()
 
 
 class Access(Secure):
+    """Helpers that start a node with access settings and send requests to each of its ports."""
+
     def start(self, top="", raft="", tail="", node_id=1, via=None):
+        """Starts a node. `top` is added at the top of its configuration, `raft` to [raft_config], and `tail` at the end.
+
+        The node joins through the node `via`, or bootstraps a cluster if `via` is None."""
         join = [f"localhost:{via.raft}"] if via else ()
         node = self.node(node_id, single=not via, join=join, template=top + TEMPLATE + raft)
         write(node.config, read(node.config) + tail)
         return node.start().wait_started()
 
-    def login(self, user):
+    def login_flags(self, user):
+        """Writes the password file of `user`, and returns the command-line flags that log in with it."""
         write(self.path(user), f"{user}-password\n")
         return "--user", user, "--password-file", self.path(user)
 
     def put(self, node):
-        node.retried_ctl("upsert", *self.login("query"), "--key", "k", "--value", "hidden-value")
+        node.retried_ctl("upsert", *self.login_flags("query"), "--key", "k", "--value", "hidden-value")
 
     def admin(self, node, path, method="GET", **headers):
+        """Sends a request to the admin port, and returns the HTTP status."""
         with contextlib.closing(http.client.HTTPConnection("127.0.0.1", node.admin, timeout=PATIENCE_SECONDS)) as connection:
             connection.request(method, path, headers={name.replace("_", "-"): value for name, value in headers.items()})
             return connection.getresponse().status
 
     def call(self, port, path, request, *options, scheme="http"):
-        """The reply and its trailers. With `request` None the call has no message."""
+        """Sends a gRPC call with curl, and returns the reply with its headers and trailers. If `request` is None, the call has no body."""
         body, sent = (("-X", "POST"), b"") if request is None else (("--data-binary", "@-"), http2.message(request))
         return subprocess.run(["curl", "-si", "--noproxy", "*", "--http2-prior-knowledge", "-H", "content-type: application/grpc",
                                *body, *options, f"{scheme}://localhost:{port}{path}"],
                               input=sent, capture_output=True, timeout=PATIENCE_SECONDS, check=False).stdout
 
     def forward(self, node, *options, scheme="http"):
-        return self.call(node.raft, "/meta.RaftService/Forward", field(1, LIST), *options, scheme=scheme)
+        """Sends a Forward request that lists all keys to the raft port, and returns the raw reply."""
+        return self.call(node.raft, "/meta.RaftService/Forward", field(1, LIST_REQUEST), *options, scheme=scheme)
 
     def findings(self, node):
         return " ".join(finding["text"] for finding in json.loads(node.http("/v1/cluster/overview")[1])["findings"])
@@ -79,9 +89,9 @@ class Logins(Access):
         began = time.monotonic()
         node = self.start(tail=STRICT)
         self.put(node)
-        self.assertIn("PermissionDenied", node.ctl("upsert", *self.login("backup"), "--key", "k", "--value", "v").stderr)
+        self.assertIn("PermissionDenied", node.ctl("upsert", *self.login_flags("backup"), "--key", "k", "--value", "v").stderr)
         for command in ("get", "--key", "k"), ("export",), ("status",), ("keys-layout",):
-            self.assertEqual(0, node.ctl(*command, *self.login("backup")).returncode, command)
+            self.assertEqual(0, node.ctl(*command, *self.login_flags("backup")).returncode, command)
             self.assertIn("does not have valid authentication credentials", node.ctl(*command).stderr)
         self.expect_in_log(node, r'AUDIT: allowed user="backup" address=127.0.0.1:\d+ action="/meta.MetaService/ExportV1"')
         self.expect_in_log(node, r'AUDIT: refused user="root" address=127.0.0.1:\d+ action="login"')
@@ -104,7 +114,7 @@ class Logins(Access):
         node = self.start("grpc_api_token_ttl_secs = 1", tail=STRICT)
         token = http2.log_in(node.grpc, b"backup", b"backup-password")
         with http2.Connection(node.grpc) as watch:
-            watch.ask("Watch", field(1, b"k"), token)
+            watch.send_request("Watch", field(1, b"k"), token)
             wait_for("the watch", lambda: "\nmetasrv_server_watchers 1\n" in node.http("/v1/metrics")[1])
             wait_for("the end of the token", lambda: http2.answer(node.grpc, "MemberList", b"", token) is None)
             self.put(node)
@@ -134,23 +144,23 @@ class Logins(Access):
     def test_lua_and_the_load_generator_log_in_with_the_flags(self):
         node = self.start(tail=STRICT)
         script = f'local _, failure = metactl.new_grpc_client("{node.grpc_address}"):upsert("k", "v") print(failure)'
-        self.assertEqual("nil\n", metactl(*self.login("query"), "lua", "--script", script).stdout)
-        result = self.bench(*self.login("query"), "--grpc-api-address", node.grpc_address, "--client", "1", "--number", "3", "--json")
+        self.assertEqual("nil\n", metactl(*self.login_flags("query"), "lua", "--script", script).stdout)
+        result = self.bench(*self.login_flags("query"), "--grpc-api-address", node.grpc_address, "--client", "1", "--number", "3", "--json")
         self.assertEqual(3, json.loads(result.stdout)["success"])
 
 
 class RaftPort(Access):
-    def test_with_a_login_alone_tools_must_log_in_and_the_rest_is_reported(self):
+    def test_without_a_raft_secret_tools_must_log_in_and_the_open_peer_calls_are_reported(self):
         first = self.start(tail=STRICT)
         second = self.start(tail=STRICT, node_id=2, via=first)
         self.put(second)
         self.assertIn(b"grpc-status: 16", self.forward(first))
-        self.assertIn(b"grpc-status: 7", self.forward(first, "-H", "authorization: " + basic("backup")))
-        self.assertIn(b'"k"', self.forward(first, "-H", "authorization: " + basic("query")))
+        self.assertIn(b"grpc-status: 7", self.forward(first, "-H", "authorization: " + basic_auth("backup")))
+        self.assertIn(b'"k"', self.forward(first, "-H", "authorization: " + basic_auth("query")))
         self.assertIn(b"hidden-value", self.call(first.raft, "/metasrv.pb.PeerService/Call", PEER_GET))
         self.assertIn("raft port: any caller on this machine can read keys", first.output())
         self.assertIn("Nodes 1, 2: the raft port is open", self.findings(first))
-        self.assertIn("WARN: the raft port is open", first.ctl("status", *self.login("backup")).stderr)
+        self.assertIn("WARN: the raft port is open", first.ctl("status", *self.login_flags("backup")).stderr)
         self.assertIn('metasrv_server_access_open{action="read",port="raft"} 1\n', first.http("/v1/metrics")[1])
         leave = ("--leave-id", "2", "--leave-via", f"localhost:{first.raft}")
         self.assertIn("name the configuration file with -c", databend_meta(*leave).stderr)
@@ -161,10 +171,11 @@ class RaftPort(Access):
     def test_with_a_strict_secret_no_call_is_served_without_it(self):
         node = self.start(raft=SECRET, tail=STRICT)
         self.put(node)
-        # A stream is refused on its headers, and curl drops a reply that arrives before it has sent its body.
+        # Deliver is sent without a body. The node rejects a stream as soon as it has the headers, and curl drops a reply that arrives before curl has
+        # sent the body.
         for path, request in (("/metasrv.pb.PeerService/Call", PEER_GET), ("/metasrv.pb.PeerService/Deliver", None),
                               ("/meta.RaftService/KvReadV1", PEER_GET)):
-            self.assertIn(b"raft secret is missing", self.call(node.raft, path, request, "-H", "authorization: " + basic("query")))
+            self.assertIn(b"raft secret is missing", self.call(node.raft, path, request, "-H", "authorization: " + basic_auth("query")))
         self.assertIn(b"raft secret is unaccepted", self.forward(node, "-H", "x-databend-meta-raft-secret: guess"))
         self.assertIn(b'"k"', self.forward(node, "-H", "x-databend-meta-raft-secret: between-nodes"))
         self.assertIn('metasrv_raft_network_unauthenticated_refused_total{reason="missing"} 3\n', node.http("/v1/metrics")[1])
@@ -177,7 +188,7 @@ class RaftPort(Access):
         for reason in "missing", "unaccepted":
             self.assertIn(f'metasrv_raft_network_unauthenticated_passed_total{{reason="{reason}"}} 1\n', node.http("/v1/metrics")[1])
 
-    def test_a_certificate_for_client_use_only_is_no_node(self):
+    def test_a_certificate_for_client_use_only_does_not_authenticate_a_peer(self):
         self.certificates.issue("monitoring", "ca", usage="clientAuth")
         node = self.start(raft=self.files(RAFT_PORT), tail=STRICT)
         self.put(node)
@@ -198,7 +209,8 @@ class RaftPort(Access):
 
 
 class SecondRaftPort(Access):
-    def with_tls_port(self, node_id, via=None, more=""):
+    def start_with_tls_port(self, node_id, via=None, more=""):
+        """Starts a node that has a second raft port with TLS. Returns the node and that port."""
         port = free_port()
         keys = self.files('raft_tls_server_cert = "{crt}"\nraft_tls_server_key = "{key}"\nraft_tls_client_root_ca_cert = "{ca}"\n')
         return self.start(raft=f"{keys}raft_tls_port = {port}\n{SECRET}{more}", node_id=node_id, via=via), port
@@ -208,14 +220,14 @@ class SecondRaftPort(Access):
         wait_for(line, lambda: line in node.http("/v1/metrics")[1])
 
     def test_nodes_dial_the_published_address_and_backups_keep_it(self):
-        first, first_port = self.with_tls_port(1)
-        second, second_port = self.with_tls_port(2, first)
+        first, first_port = self.start_with_tls_port(1)
+        second, second_port = self.start_with_tls_port(2, first)
         plain = self.start(raft=SECRET, node_id=3, via=first)
         second.put("k", "v")
         plain.put("l", "v")
         for node, peer, port in (first, second, second_port), (second, first, first_port), (first, plain, plain.raft):
             self.expect_dialled(node, peer, port)
-        self.assertIn(b"raft secret is missing", self.call(first_port, "/meta.RaftService/Forward", field(1, LIST), "--http2", "--cacert",
+        self.assertIn(b"raft secret is missing", self.call(first_port, "/meta.RaftService/Forward", field(1, LIST_REQUEST), "--http2", "--cacert",
                                                            self.certificates.file("ca.crt"), scheme="https"))
         addresses = [f"localhost:{first_port}", f"localhost:{second_port}", None]
         self.assertEqual(addresses, [member.get("raft_tls_advertise_address") for member in first.members()])
@@ -223,16 +235,16 @@ class SecondRaftPort(Access):
         self.assertEqual(0, metactl("import", "--raft-dir", self.path("copy"), "--db", self.path("backup")).returncode)
         self.assertIn(f'"raft_tls_advertise_address":"localhost:{second_port}"', metactl("export", "--raft-dir", self.path("copy")).stdout)
 
-    def test_it_demands_certificates_when_the_first_port_does(self):
-        first, first_port = self.with_tls_port(1, more=self.files(RAFT_PORT))
-        second, _ = self.with_tls_port(2, first, self.files(RAFT_PORT))
+    def test_the_second_port_requires_client_certificates_if_the_first_port_does(self):
+        first, first_port = self.start_with_tls_port(1, more=self.files(RAFT_PORT))
+        second, _ = self.start_with_tls_port(2, first, self.files(RAFT_PORT))
         second.put("k", "v")
         self.expect_dialled(second, first, first_port)
-        self.assertEqual(b"", self.call(first_port, "/meta.RaftService/Forward", field(1, LIST), "--http2", "--insecure", scheme="https"))
+        self.assertEqual(b"", self.call(first_port, "/meta.RaftService/Forward", field(1, LIST_REQUEST), "--http2", "--insecure", scheme="https"))
 
     def test_a_peer_whose_certificate_is_refused_is_not_dialled_in_plain_text(self):
-        first, _ = self.with_tls_port(1)
-        second, _ = self.with_tls_port(2, first)
+        first, _ = self.start_with_tls_port(1)
+        second, _ = self.start_with_tls_port(2, first)
         second.stop()
         self.certificates.replace("node", "stranger")
         second.start()
@@ -241,29 +253,29 @@ class SecondRaftPort(Access):
 
 
 class AdminPort(Access):
-    ORDER = "/v1/features/set?feature=dummy&enable=true"
+    CONTROL_PATH = "/v1/features/set?feature=dummy&enable=true"
 
     def test_with_a_login_for_all_only_the_probes_stay_open(self):
         node = self.start('admin_api_login = "all"', tail=STRICT)
         for path, statuses in (("/v1/health", (200, 200, 200)), ("/v1/ready", (200, 200, 200)), ("/v1/metrics", (401, 200, 200)),
-                               (self.ORDER, (401, 403, 200)), ("/nothing", (404, 404, 404))):
-            self.assertEqual(statuses, tuple(self.admin(node, path, authorization=basic(user)) for user in ("guess", "backup", "query")), path)
+                               (self.CONTROL_PATH, (401, 403, 200)), ("/nothing", (404, 404, 404))):
+            self.assertEqual(statuses, tuple(self.admin(node, path, authorization=basic_auth(user)) for user in ("guess", "backup", "query")), path)
         self.assertEqual(401, self.admin(node, "/"))
         snapshot = ("trigger-snapshot", "--admin-api-address", node.admin_address)
         self.assertIn("401 Unauthorized", metactl(*snapshot).stderr)
-        self.assertEqual(0, metactl(*snapshot, *self.login("query")).returncode)
+        self.assertEqual(0, metactl(*snapshot, *self.login_flags("query")).returncode)
         self.expect_in_log(node, r'AUDIT: allowed user="query" address=\S+ action="/v1/features/set enable=true feature=dummy"')
 
-    def test_head_and_other_sites_give_no_orders(self):
+    def test_a_head_or_cross_site_request_cannot_run_a_control_request(self):
         node = self.start()
-        self.assertEqual(405, self.admin(node, self.ORDER, "HEAD"))
-        self.assertEqual(403, self.admin(node, self.ORDER, sec_fetch_site="cross-site"))
-        self.assertEqual(403, self.admin(node, self.ORDER, user_agent="Mozilla/5.0"))
+        self.assertEqual(405, self.admin(node, self.CONTROL_PATH, "HEAD"))
+        self.assertEqual(403, self.admin(node, self.CONTROL_PATH, sec_fetch_site="cross-site"))
+        self.assertEqual(403, self.admin(node, self.CONTROL_PATH, user_agent="Mozilla/5.0"))
         self.assertEqual([], json.loads(node.http("/v1/features/list")[1])["enabled"])
-        self.assertEqual(200, self.admin(node, self.ORDER))
+        self.assertEqual(200, self.admin(node, self.CONTROL_PATH))
 
 
-class Texts(Access):
+class EscapingAndPermissions(Access):
     def test_a_caller_cannot_write_a_line_of_the_log(self):
         node = self.start('log.file.format = "text"')
         node.http("/v1/ctrl/trigger_transfer_leader?to=" + urllib.parse.quote("\x1b[2J\nAUDIT: forged"))
@@ -271,12 +283,13 @@ class Texts(Access):
         self.assertNotIn("\nAUDIT: forged", node.logged())
 
     def on_terminal(self, *arguments):
-        ours, theirs = pty.openpty()
-        with open(ours, "rb", buffering=0) as terminal:
-            subprocess.run([os.path.join(BIN, "databend-metactl"), *arguments], stdout=theirs, stderr=theirs, check=True)
-            os.close(theirs)
+        """Runs databend-metactl on a pseudo-terminal, and returns the bytes that the terminal receives."""
+        master_fd, slave_fd = pty.openpty()
+        with open(master_fd, "rb", buffering=0) as terminal:
+            subprocess.run([os.path.join(BIN, "databend-metactl"), *arguments], stdout=slave_fd, stderr=slave_fd, check=True)
+            os.close(slave_fd)
             shown = b""
-            with contextlib.suppress(OSError):  # EIO behind the last byte
+            with contextlib.suppress(OSError):  # The read fails with EIO after the last byte.
                 while part := terminal.read(4096):
                     shown += part
             return shown

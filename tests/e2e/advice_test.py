@@ -1,4 +1,4 @@
-"""On a secured cluster, a node finds what is wrong by itself, and the commands in its advice work as printed."""
+"""On a secured cluster, a node diagnoses problems by itself, and the commands that its findings advise work as printed."""
 
 import glob
 import json
@@ -15,6 +15,7 @@ LOGIN = 'grpc_api_user = "operator"\ngrpc_api_password_file = "pass word"\nadmin
 
 
 def findings(node, code):
+    """Returns the findings (diagnosed problems) with this code that the node reports."""
     return [one for one in json.loads(node.http("/v1/cluster/overview")[1])["findings"] if one["code"] == code]
 
 
@@ -26,8 +27,8 @@ class Advice(Secure):
         node.env |= {"METACTL_USERNAME": "operator", "METACTL_PASSWORD": "a-long-secret"}
         return node.start().wait_ready()
 
-    def follow(self, advice, flags=""):
-        """Runs the first command, in another directory and without the operator's variables."""
+    def run_advised_command(self, advice, flags=""):
+        """Runs the first command that `advice` quotes, in another directory and without the METACTL_* login variables."""
         self.assertNotIn("a-long-secret", advice)
         os.makedirs(self.path("shell"), exist_ok=True)
         command = re.search(r"`([^`]*databend-meta[^`]*)`", advice)[1] + " " + flags
@@ -42,7 +43,7 @@ class Advice(Secure):
         with third.frozen():
             wait_for("the log", lambda: "Finding no_answer began: Node 3" in first.logged())
             finding, = wait_for("the command", lambda: [one for one in findings(first, "no_answer") if "remove 3" in one["remedy"]])
-            self.follow(finding["remedy"], "--yes")
+            self.run_advised_command(finding["remedy"], "--yes")
         self.await_finding(third, "removed")
         self.assertEqual(4, third.ctl("status", "--check").returncode)
         wait_for("the log", lambda: "Finding no_answer ended" in first.logged())
@@ -51,7 +52,7 @@ class Advice(Secure):
         second = self.start(2, self.start(1))
         second.kill()
         second.move()
-        self.follow(second.start().wait_for_confirmation().cluster_status()["waiting"])
+        self.run_advised_command(second.start().wait_for_confirmation().cluster_status()["waiting"])
         second.wait_ready()
 
     def test_deleted_and_replaced_files_are_found_and_the_data_is_saved_as_advised(self):
@@ -64,7 +65,7 @@ class Advice(Secure):
         node.wait_ready()
         segment = min(glob.glob(f"{node.raft_dir}/df_meta/V004/log/*.wal"))
         os.rename(shutil.copy(segment, self.path("copy")), segment)
-        self.follow(self.await_finding(node, "files_lost", ".wal")["remedy"])
+        self.run_advised_command(self.await_finding(node, "files_lost", ".wal")["remedy"])
         self.assertIn("files", node.failed_checks())
         self.assertEqual(b"v", keys_of(read(self.path("shell/rescued.jsonl")))["k"][1])
 

@@ -1,4 +1,4 @@
-"""What Prometheus makes of each alert. alerts.yml has longer stories."""
+"""Checks with promtool that each alert fires for its cause. alerts.yml has the longer scenarios."""
 
 import json
 import os
@@ -16,8 +16,9 @@ def finding(code, severity="warning"):
     return f'metasrv_server_findings{{code="{code}",severity="{severity}",node="2"}}'
 
 
-# alert -> series -> (its values when all is well, when the alert is due). "+N" rises by N each minute.
-CAUSES = {
+# Maps each alert to its input series, and each series to (healthy value, value that fires the alert). The value "+N" is a counter that rises by N
+# each minute.
+ALERT_INPUTS = {
     "MetaNodeDown": {"up": (1, 0)},
     "MetaNoLeader": {"metasrv_server_is_leader": (1, 0)},
     "MetaMemberMissing": {finding("no_answer"): (0, 1)},
@@ -48,8 +49,8 @@ CAUSES = {
 }
 
 
-def story(name, series, expected, minutes=40):
-    """A test of promtool: after `minutes`, exactly the alerts with the `expected` labels fire."""
+def promtool_case(name, series, expected, minutes=40):
+    """Builds a promtool test case: after `minutes` of the input `series`, exactly the alerts with the `expected` labels must fire."""
     inputs = []
     for selector, value in series.items():
         metric, _, labels = selector.rstrip("}").partition("{")
@@ -61,24 +62,24 @@ def story(name, series, expected, minutes=40):
 
 
 class Alerts(unittest.TestCase):
-    def expect(self, stories):
+    def expect(self, cases):
         with tempfile.NamedTemporaryFile(suffix=".yml") as file:
-            write(file.name, json.dumps({"rule_files": [RULES], "evaluation_interval": "1m", "tests": stories}))
+            write(file.name, json.dumps({"rule_files": [RULES], "evaluation_interval": "1m", "tests": cases}))
             tested = subprocess.run(["promtool", "test", "rules", file.name], capture_output=True, text=True)
         self.assertEqual(0, tested.returncode, tested.stdout + tested.stderr)
 
     def test_each_alert_fires_alone_for_its_cause_and_has_job_and_namespace(self):
-        self.assertEqual(set(re.findall(r"- alert: (\w+)", read(RULES))), {*CAUSES, "MetaNoMetrics"})
-        healthy = {selector: values[0] for cause in CAUSES.values() for selector, values in cause.items()}
-        stories = [story("healthy", healthy, [])]
-        for alert, cause in CAUSES.items():
+        self.assertEqual(set(re.findall(r"- alert: (\w+)", read(RULES))), {*ALERT_INPUTS, "MetaNoMetrics"})
+        healthy = {selector: values[0] for cause in ALERT_INPUTS.values() for selector, values in cause.items()}
+        cases = [promtool_case("healthy", healthy, [])]
+        for alert, cause in ALERT_INPUTS.items():
             series = healthy | {selector: values[1] for selector, values in cause.items()}
             labels = f'{{alertname="{alert}",job="databend-meta",namespace="warehouse"}}'
-            stories.append(story(alert, series, [labels], 25 * 60 if alert == "MetaVersionsDiffer" else 40))
-        self.expect(stories)
+            cases.append(promtool_case(alert, series, [labels], 25 * 60 if alert == "MetaVersionsDiffer" else 40))
+        self.expect(cases)
 
     def test_absent_metrics_are_not_taken_for_a_missing_leader(self):
-        self.expect([story("absent", {}, ['{alertname="MetaNoMetrics",job="databend-meta"}'])])
+        self.expect([promtool_case("absent", {}, ['{alertname="MetaNoMetrics",job="databend-meta"}'])])
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""`backup status`, `verify` and `prune`, `restore --from` and `export --from` on copies of one small archive, some of them damaged."""
+"""Tests `backup status`, `verify`, `prune`, `restore --from` and `export --from` on intact and corrupted copies of one small archive."""
 
 import ctypes
 import fcntl
@@ -17,25 +17,26 @@ from harness import BIN, ClusterTest, Node, keys_of, metactl, read, wait_for, wr
 
 
 def restart(node, full_interval):
+    """Restarts the node with another interval between full backups."""
     node.stop()
     write(node.config, re.sub(r'full_interval = ".*"', f'full_interval = "{full_interval}"', read(node.config)))
     node.start().wait_ready()
 
 
 def zstd(verb, data):
-    """Of a small object, with the library that the programs use."""
+    """Compresses or decompresses a small object with libzstd, which the programs also use. `verb` is `compress` or `decompress`."""
     out = ctypes.create_string_buffer(1 << 16)
     size = getattr(ctypes.CDLL("libzstd.so.1"), f"ZSTD_{verb}")(out, ctypes.c_size_t(len(out)), data, ctypes.c_size_t(len(data)), 1)
     assert size > 0
     return out.raw[:size]
 
 
-def fulls_in(root):
+def full_backups_in(root):
     return sorted(glob.glob(f"{root}/*/*/full/*.jsonl.zst"))
 
 
 class ArchiveTest(ClusterTest):
-    """The archive has a full backup, the keys a, b and c, a second full backup, and the keys d and e."""
+    """Each test gets a copy of one archive, which holds a full backup, the keys a, b and c, a second full backup, and the keys d and e."""
 
     @classmethod
     def setUpClass(cls):
@@ -46,14 +47,15 @@ class ArchiveTest(ClusterTest):
         cls.addClassCleanup(node.kill)
         node.start().wait_ready()
         wait_for("the first full backup", lambda: archives.status(url))
+        # `after` maps each key to the end of the archive (index, time and history) right after the write of that key.
         cls.after = {key: archives.archived_write([node], url, key) for key in "abc"}
         restart(node, "1s")
-        wait_for("the second full backup", lambda: len(fulls_in(cls.original)) > 1)
+        wait_for("the second full backup", lambda: len(full_backups_in(cls.original)) > 1)
         restart(node, "1h")
         cls.after.update({key: archives.archived_write([node], url, key) for key in "de"})
         cls.state_hash = json.loads(node.http("/v1/cluster/state_hash")[1])["state_hash"]
         node.stop()
-        for full in fulls_in(cls.original)[1:-1]:
+        for full in full_backups_in(cls.original)[1:-1]:
             for path in glob.glob(full.removesuffix(".jsonl.zst") + ".*"):
                 os.remove(path)
         cls.history = cls.after["e"]["history"]
@@ -65,9 +67,11 @@ class ArchiveTest(ClusterTest):
         self.raft_dir = self.path("restored")
 
     def index(self, key):
+        """Returns the index of the log entry that wrote `key`, as a command-line argument."""
         return str(self.after[key]["index"])
 
     def log_object(self, key):
+        """Returns the path of the archived log object that ends with the write of `key`."""
         path, = glob.glob(f"{self.root}/*/*/log/**/{self.after[key]['index']:020}-*", recursive=True)
         return path
 
@@ -90,18 +94,19 @@ class ArchiveTest(ClusterTest):
         self.assertRegex(done.stderr, "(?s)Error: .*" + pattern)
 
     def verify(self, *flags):
-        """The exit status, the last indexes of the restorable ranges, and the findings."""
+        """Runs `backup verify`. Returns its exit status, the last index of each restorable range, and its findings."""
         done = metactl("backup", "verify", self.url, "--temp-dir", self.directory, "--output", "json", *flags)
         self.assertEqual([], glob.glob(self.path("metactl-*")))
         result = json.loads(done.stdout)
         return done.returncode, [one["to"]["index"] for one in result["restorable"]], result["findings"]
 
     def verify_during(self, change):
-        """The exit status and the output of a `backup verify` whose archive changes after its first listing."""
+        """Runs `backup verify`, and calls `change` after the tool has first listed the archive. Returns the exit status and the output."""
         os.mkfifo(self.path("stderr"))
         reader = os.open(self.path("stderr"), os.O_RDWR | os.O_NONBLOCK)
         self.addCleanup(os.close, reader)
-        os.write(reader, b" " * fcntl.fcntl(reader, fcntl.F_GETPIPE_SZ))  # the tool's first line, after its listing, must wait
+        # Fill the pipe, so that the tool blocks when it prints its first line, which it does after the listing.
+        os.write(reader, b" " * fcntl.fcntl(reader, fcntl.F_GETPIPE_SZ))
         with open(self.path("stderr"), "w") as stderr:
             tool = subprocess.Popen([os.path.join(BIN, "databend-metactl"), "backup", "verify", self.url], stdout=subprocess.PIPE, stderr=stderr)
         self.addCleanup(tool.kill)
@@ -115,13 +120,13 @@ class ArchiveTest(ClusterTest):
         os.truncate(path, os.path.getsize(path) - 3)
 
     def change_state_hash(self, path):
-        """The hash is the end of the first record."""
+        """Flips a bit of the state hash in a log object. The first byte is the length of the first record, and the hash ends that record."""
         content = bytearray(zstd("decompress", pathlib.Path(path).read_bytes()))
         content[content[0]] ^= 1
         pathlib.Path(path).write_bytes(zstd("compress", bytes(content)))
 
     def copy_history(self, folder):
-        """As a second leader or cluster would have written it."""
+        """Copies the first history to `folder`, as if a second leader or cluster had written it. Returns the path of the copy."""
         history, = glob.glob(f"{self.root}/*/*-first")
         return shutil.copytree(history, os.path.join(os.path.dirname(history), folder))
 
@@ -219,7 +224,7 @@ class ArchiveTest(ClusterTest):
         self.assertEqual(1, status)
         self.assertIn("0000abcd has no complete full backup", finding)
 
-    def test_verify_takes_no_offence_at_retention_that_runs_meanwhile(self):
+    def test_verify_succeeds_while_a_prune_deletes_objects(self):
         status, output = self.verify_during(lambda: archives.result_of("backup", "prune", self.url, "--keep", "10ms", "--apply"))
         self.assertIn("FullBackups: 1\n", output)
         self.assertEqual(0, status)
@@ -239,13 +244,13 @@ class ArchiveTest(ClusterTest):
     def test_prune_prints_a_plan_first_and_keeps_the_last_restorable_state(self):
         self.assertEqual("Nothing to delete.\n", metactl("backup", "prune", self.url, "--keep", "1d").stdout)
         self.assertRegex(metactl("backup", "prune", self.url, "--keep", "10ms").stdout, f"History {self.history} .*what precedes .*\n.*--apply")
-        self.assertEqual(2, len(fulls_in(self.root)))
+        self.assertEqual(2, len(full_backups_in(self.root)))
         self.assertTrue(archives.result_of("backup", "prune", self.url, "--keep", "10ms", "--apply")["applied"])
-        self.assertEqual(1, len(fulls_in(self.root)))
+        self.assertEqual(1, len(full_backups_in(self.root)))
         self.expect_restored("abcde")
         self.expect_error(metactl("backup", "prune", self.url, "--history", self.history, "--apply"), "no other history")
 
-    def test_prune_deletes_a_former_clusters_history_only_by_name_while_a_restore_may_mean_it(self):
+    def test_prune_deletes_a_former_clusters_history_only_by_name_while_a_restore_could_select_it(self):
         former = f"{self.root}/{'0' * 15}1"
         shutil.copytree(glob.glob(f"{self.root}/*/*-first")[0], f"{former}/0000000001-0000abcd-first")
         self.assertIn("0000abcd keeps its end", metactl("backup", "prune", self.url, "--keep", "10ms", "--apply").stderr)
@@ -254,7 +259,7 @@ class ArchiveTest(ClusterTest):
         self.expect_restored("abcde")
 
     def test_prune_keeps_the_backup_before_a_corrupt_one(self):
-        self.truncate(fulls_in(self.root)[-1])
+        self.truncate(full_backups_in(self.root)[-1])
         self.assertIn("replaces no older backup", metactl("backup", "prune", self.url, "--keep", "10ms", "--apply").stderr)
         self.expect_restored("abcde")
 
@@ -272,8 +277,8 @@ class ArchiveTest(ClusterTest):
         done = self.expect_restored("ab", "--to-time", f"@{self.after['b']['time_ms'] / 1000:.3f}")
         self.assertIn("was stored only at", done.stderr)
 
-    def test_a_corrupt_full_backup_gives_way_to_an_older_one(self):
-        older, newer = fulls_in(self.root)
+    def test_a_restore_falls_back_from_a_corrupt_full_backup_to_an_older_one(self):
+        older, newer = full_backups_in(self.root)
         self.truncate(newer)
         self.assertRegex(self.expect_restored("abcde").stderr, f"WARN: .*{os.path.basename(newer)}.*older full backup")
         self.assertEqual((0, [self.after["e"]["index"]], []), self.verify())

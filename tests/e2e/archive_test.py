@@ -1,6 +1,6 @@
-"""A cluster under writes loses leaders, its bucket, keys and then all disks, and comes back from its archive.
+"""A cluster under write load loses its leaders, its bucket, some keys and finally all disks, and is then restored from its archive.
 
-  archive_test.py [InDirectory | InS3 | RolledBack]
+  archive_test.py [InDirectory | InS3 | InSeaweed | RolledBack]
 """
 
 import contextlib
@@ -27,13 +27,13 @@ def now_ms():
 
 
 class TimedWriter(threading.Thread):
-    """Writes new keys through the nodes in turn, every other one under the prefix that will be deleted."""
+    """Writes new keys through the nodes in turn, and records when. Every second key has the prefix that the test later deletes."""
 
     def __init__(self, nodes):
         super().__init__()
         self.nodes = nodes
-        self.begun = {}  # key -> time
-        self.acknowledged = []  # (key, time)
+        self.begun = {}  # key -> time in ms at which its write was sent
+        self.acknowledged = []  # (key, time in ms at which its write was acknowledged)
         self.stopping = threading.Event()
 
     def run(self):
@@ -42,7 +42,7 @@ class TimedWriter(threading.Thread):
                 return
             key = f"{large_state.PREFIX if count % 2 else 'kept/'}{count}"
             self.begun[key] = now_ms()
-            with contextlib.suppress(OSError, AssertionError, IndexError):  # the node is down
+            with contextlib.suppress(OSError, AssertionError, IndexError):  # The node may be down.
                 if large_state.transact(node, large_state.put(key)) is not None:
                     self.acknowledged.append((key, now_ms()))
 
@@ -51,6 +51,7 @@ class TimedWriter(threading.Thread):
         self.join()
 
     def wait_past(self, moment):
+        """Waits until a write is acknowledged after `moment`."""
         wait_for("an acknowledged write", lambda: self.acknowledged and self.acknowledged[-1][1] > moment)
 
     def acknowledged_before(self, moment):
@@ -60,8 +61,10 @@ class TimedWriter(threading.Thread):
         return {key for key, at in self.begun.items() if at > moment}
 
 
-class Archived:
-    """Three nodes with an archive. A subclass has `url`, the other `settings` of [backup], and `key_flags`."""
+class ArchivedCluster:
+    """Mixin for a cluster of three nodes with an archive.
+
+    A subclass defines the archive's `url`, the other `settings` of [backup], and `key_flags`, the flags that name the encryption key."""
 
     def start_cluster(self):
         self.form_cluster(template=archives.template(url=self.url, **self.settings))
@@ -80,14 +83,16 @@ class Archived:
             shutil.rmtree(node.raft_dir)
 
     def restored_keys(self, name, *target):
-        """The result of a restore of one node, and its records."""
+        """Restores one node into the directory `name`, up to `target`. Returns the JSON result of the restore and the restored records."""
         result = archives.result_of("restore", "--from", self.url, *self.key_flags, *target, "--initial-cluster", "1=localhost:1",
                                     "--raft-dir", f"1={self.path(name)}")
         return result, keys_of(metactl("export", "--raft-dir", self.path(name)).stdout)
 
 
-class Disaster(Archived):
-    """The story. A subclass has `outage()` and `check_objects()`."""
+class Disaster(ArchivedCluster):
+    """The disaster test, shared by all kinds of archive storage.
+
+    A subclass defines `outage()`, a context in which the storage is unreachable, and `check_objects()`, which inspects the stored objects."""
 
     outage_ms = 2000
 
@@ -98,17 +103,19 @@ class Disaster(Archived):
         writer.wait_past(now_ms() + 500)
         leader.start().wait_started()
 
-    def suffer(self, writer):
-        """Returns the times just before the delete, just after it, and up to which the archive has every write."""
+    def run_disaster(self, writer):
+        """Kills leaders, interrupts the archive storage, deletes a prefix, and finally destroys all disks.
+
+        Returns three times in ms: just before the delete, just after it, and the time up to which the archive has every write."""
         writer.wait_past(now_ms() + 1000)
         self.kill_leader(writer)
         with self.outage():
-            away = now_ms()
-            writer.wait_past(away + self.outage_ms // 4)
-            self.kill_leader(writer)  # with entries that it could not upload
-            writer.wait_past(away + self.outage_ms)
-        back = now_ms()
-        wait_for("the archive to catch up", lambda: archives.end_of(self.url)["time_ms"] > back)
+            outage_start = now_ms()
+            writer.wait_past(outage_start + self.outage_ms // 4)
+            self.kill_leader(writer)  # This leader has entries that it could not upload.
+            writer.wait_past(outage_start + self.outage_ms)
+        outage_end = now_ms()
+        wait_for("the archive to catch up", lambda: archives.end_of(self.url)["time_ms"] > outage_end)
         before = now_ms()
         writer.wait_past(before + 200)
         wait_for("the delete", lambda: large_state.transact(self.nodes[0], large_state.delete_by_prefix()) is not None)
@@ -121,7 +128,7 @@ class Disaster(Archived):
         return before, deleted, archived
 
     def restore_cluster(self, *target):
-        """As on three machines: the first restore prints the commands for the others."""
+        """Restores and starts the cluster as an operator would on three machines: the first restore prints the commands for the others."""
         first, *others = self.nodes
         done = metactl("restore", "--from", self.url, *self.key_flags, *target, *archives.members(self.nodes),
                        "--raft-dir", f"1={first.raft_dir}")
@@ -136,13 +143,13 @@ class Disaster(Archived):
         writer = TimedWriter(self.nodes)
         writer.start()
         self.addCleanup(writer.stop)
-        before, deleted, archived = self.suffer(writer)
+        before, deleted, archived = self.run_disaster(writer)
         _, at_end = self.restored_keys("end")
-        doomed = {key for key in writer.begun if key.startswith(large_state.PREFIX)}
-        due = writer.acknowledged_before(archived)
-        self.assertTrue(due & writer.begun_after(deleted))
-        self.assertEqual(set(), due - (doomed - writer.begun_after(deleted)) - set(at_end))
-        self.assertEqual(set(), doomed & writer.acknowledged_before(before) & set(at_end))
+        prefixed = {key for key in writer.begun if key.startswith(large_state.PREFIX)}
+        must_be_archived = writer.acknowledged_before(archived)
+        self.assertTrue(must_be_archived & writer.begun_after(deleted))
+        self.assertEqual(set(), must_be_archived - (prefixed - writer.begun_after(deleted)) - set(at_end))
+        self.assertEqual(set(), prefixed & writer.acknowledged_before(before) & set(at_end))
 
         old, = archives.histories_of(self.url)
         self.assertEqual(([], 1), (old["gaps"], len(old["intervals"])))
@@ -151,7 +158,7 @@ class Disaster(Archived):
         moment = ("--to-time", f"@{before // 1000}.{before % 1000:03}")
         self.restore_cluster(*moment)
         restored = keys_of(self.nodes[2].export())
-        self.assertTrue(doomed & set(restored))
+        self.assertTrue(prefixed & set(restored))
         self.assertEqual(set(), writer.acknowledged_before(before) - set(restored))
         self.assertEqual(set(), writer.begun_after(before) & set(restored))
 
@@ -172,7 +179,7 @@ class Disaster(Archived):
 
 
 class InDirectory(Disaster, ClusterTest):
-    """With encryption."""
+    """The archive is an encrypted one in a local directory."""
 
     def setUp(self):
         super().setUp()
@@ -184,12 +191,13 @@ class InDirectory(Disaster, ClusterTest):
         self.settings, self.key_flags = {"key_file": self.path("key")}, ("--key-file", self.path("key"))
 
     def mount(self, target):
+        """Atomically points the symbolic link in the archive's path at `target`."""
         os.symlink(target, self.path("next"))
         os.replace(self.path("next"), self.path("mount"))
 
     @contextlib.contextmanager
     def outage(self):
-        self.mount("key")  # no directory can be made in a file
+        self.mount("key")  # "key" is a regular file, so the archiver cannot create a directory below it.
         yield
         self.mount("volume")
 
@@ -202,7 +210,7 @@ class InDirectory(Disaster, ClusterTest):
         self.assertRegex(refused.stderr, f"is encrypted with the key {history['key_id']}.*--key-file")
 
 
-class RolledBack(Archived, ClusterTest):
+class RolledBack(ArchivedCluster, ClusterTest):
     key_flags = ()
 
     def setUp(self):
@@ -210,6 +218,7 @@ class RolledBack(Archived, ClusterTest):
         self.url, self.settings = f"file://{self.path('archive')}", {"upload_interval": "100ms"}
 
     def restart_after(self, change_disk):
+        """Kills all nodes, calls `change_disk` with the data directory of each, and starts them again."""
         for node in self.nodes:
             node.kill()
         for node in self.nodes:
@@ -223,7 +232,12 @@ class RolledBack(Archived, ClusterTest):
         for _ in range(5):
             self.nodes[0].put("lost", "v")
         lost = archives.archived_write(self.nodes, self.url, "lost")
-        self.restart_after(lambda disk: (shutil.rmtree(disk), os.rename(disk + ".copy", disk)))
+
+        def roll_back(disk):
+            shutil.rmtree(disk)
+            os.rename(disk + ".copy", disk)
+
+        self.restart_after(roll_back)
         self.nodes[0].put("new", "v")
         applied = archives.last_applied(self.nodes)
 
@@ -248,7 +262,7 @@ class RolledBack(Archived, ClusterTest):
 class InS3(Disaster, ClusterTest):
     settings, key_flags = {}, ()
     server_class = s3_server.S3Server
-    outage_ms = 20_000  # one store is enough for the long outage
+    outage_ms = 20_000  # Testing the long outage with one S3 server is enough.
 
     def setUp(self):
         self.server = self.enterContext(self.server_class())
@@ -280,7 +294,7 @@ class InSeaweed(InS3):
 
 if __name__ == "__main__":
     if sys.argv[1:] in ([], ["InS3"], ["InSeaweed"]) and not s3_server.is_available():
-        print(f"left out: {s3_server.MISSING}")
+        print(f"left out: {s3_server.INSTALL_HINT}")
         if sys.argv[1:]:
             sys.exit(77)
         sys.argv += ["InDirectory", "RolledBack"]

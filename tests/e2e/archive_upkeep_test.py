@@ -1,4 +1,4 @@
-"""What keeps an archive restorable: merges, checks and repairs, `backup now`, and keys."""
+"""Tests the maintenance that keeps an archive restorable: merges, checks and repairs, `backup now`, and encryption keys."""
 
 import glob
 import json
@@ -10,7 +10,7 @@ import archives
 from harness import PATIENCE_SECONDS, ClusterTest, keys_of, metactl, wait_for, write
 
 
-class Upkeep(ClusterTest):
+class ArchiveMaintenance(ClusterTest):
     def setUp(self):
         super().setUp()
         self.url = f"file://{self.path('archive')}"
@@ -23,6 +23,7 @@ class Upkeep(ClusterTest):
         return sorted(glob.glob(self.path(f"archive/**/{pattern}"), recursive=True))
 
     def restorable_write(self, node, key):
+        """Writes `key`, waits until the archive can restore that write, and returns its index."""
         node.put(key, "v")
         index = archives.last_applied([node])
         wait_for(f"{key} to be restorable", lambda: (node.cluster_status()["archive"]["restorable_index"] or 0) >= index)
@@ -35,7 +36,7 @@ class Upkeep(ClusterTest):
         write(self.path(name), os.urandom(32).hex())
         return self.path(name)
 
-    def test_small_objects_are_merged_and_each_write_stays_a_point(self):
+    def test_small_objects_are_merged_and_each_write_stays_a_restore_point(self):
         node = self.start(upload_interval="10ms")
         first = self.restorable_write(node, "first")
         while not self.objects("merged/**/*.zst") and archives.last_applied([node]) < 2000:
@@ -47,8 +48,8 @@ class Upkeep(ClusterTest):
     def test_a_deleted_and_a_corrupt_log_object_are_uploaded_again(self):
         node = self.start()
         indexes = [self.restorable_write(node, key) for key in "abc"]
-        for count, damage in enumerate((os.remove, lambda path: os.truncate(path, 5)), 1):
-            damage(self.objects(f"{indexes[-2]:020}-*.log.zst")[0])
+        for count, corrupt in enumerate((os.remove, lambda path: os.truncate(path, 5)), 1):
+            corrupt(self.objects(f"{indexes[-2]:020}-*.log.zst")[0])
             wait_for("the repair", lambda: node.logged().count("uploaded its entries again") == count)
             indexes += [self.restorable_write(node, key) for key in "de"]
         self.assertEqual(list("abcde"), self.archived_keys())

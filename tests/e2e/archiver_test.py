@@ -1,4 +1,4 @@
-"""The archiver in real processes: what it uploads, and what a broken storage does to the service."""
+"""Tests the archiver in real processes: what it uploads, and how a failing storage affects the service."""
 
 import glob
 import json
@@ -36,7 +36,7 @@ class ArchiverTest(ClusterTest):
         self.mount("volume")
 
     def mount(self, name):
-        """Atomically points the archive's path at `name`."""
+        """Atomically points the symbolic link that is the archive's path at `name`."""
         os.symlink(name, self.path("link"))
         os.replace(self.path("link"), self.path("archive"))
 
@@ -50,21 +50,21 @@ class ArchiverTest(ClusterTest):
         return sorted(glob.glob(self.path(f"volume/*/{pattern}"), recursive=True))
 
     def histories(self):
-        """The reason for each history, oldest first."""
+        """Returns the reason why each history in the archive began (such as `first`, `gap` or `rekey`), oldest history first."""
         return [os.path.basename(path).split("-")[2] for path in self.objects("*-*-*")]
 
     def log_ranges(self):
-        """(first, last) of each log object, by the last."""
+        """Returns the first and last entry index of each log object, sorted by the last index."""
         return [(int(first), int(last)) for last, first, *_ in (os.path.basename(path).split("-") for path in self.objects("*/log/**/*.zst"))]
 
     def put(self, node):
-        """Writes a key. Returns an index that no archive reaches without the write."""
+        """Writes a key. Returns a log index that the archive reaches only after it has uploaded this write."""
         before = status_of(node)["last_applied"]["index"]
         node.put("key", "value")
         return before + 1
 
     def wait_archived(self, node):
-        """Writes a key, and waits until `node` sees it in the archive, and a full backup too."""
+        """Writes a key, and waits until `node` reports that the archive has both this write and a full backup."""
         index = self.put(node)
 
         def is_archived():
@@ -74,7 +74,7 @@ class ArchiverTest(ClusterTest):
         wait_for(f"entry {index} in the archive", is_archived)
 
     def flush(self, node):
-        """Writes a key and makes the state durable. The node then purges what it may. Returns the index of the write."""
+        """Writes a key and flushes the state to disk, which lets the node purge its log. Returns the index of the write."""
         index = self.put(node)
         wait_for("the order", lambda: node.http("/v1/ctrl/trigger_snapshot")[0] == 200)
         wait_for("a durable state", lambda: (status_of(node)["snapshot_last_log_id"] or {"index": 0})["index"] >= index)
@@ -140,7 +140,7 @@ class ArchiverTest(ClusterTest):
         node = self.start(upload_interval="24s")
 
         def uploads_at_stop():
-            """Repeated, because a busy disk can outlast the two seconds that a stop waits."""
+            """Returns whether a graceful stop uploaded the last write. It is retried, because a busy disk can outlast the 2 s that a stop waits."""
             if node.process.poll() is not None:
                 node.start().wait_started()
             wait_for("the writer", lambda: metric(node, "is_writer") == metric(node, "has_full_backup") == 1)
@@ -172,7 +172,7 @@ class ArchiverTest(ClusterTest):
                 self.assertEqual(0, node.stop())
 
     def test_a_system_call_that_never_returns_holds_up_neither_writes_nor_stop(self):
-        os.mkfifo(self.path("credentials"))  # opening it blocks, like a file on a dead NFS mount
+        os.mkfifo(self.path("credentials"))  # Opening a FIFO blocks, like opening a file on a dead NFS mount.
         with socket.create_server(("127.0.0.1", 0)) as server:
             node = self.start(url=f"s3://bucket?endpoint=http://127.0.0.1:{server.getsockname()[1]}&credentials_file={self.path('credentials')}")
             node.put("key", "value")

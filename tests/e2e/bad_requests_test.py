@@ -1,4 +1,4 @@
-"""A request that can never succeed gets a status that clients do not retry, with its cause."""
+"""A request that can never succeed is answered with a gRPC status that clients do not retry, and with a message that names the cause."""
 
 import base64
 import json
@@ -16,6 +16,7 @@ INVALID_ARGUMENT, RESOURCE_EXHAUSTED, UNIMPLEMENTED = 3, 8, 12
 
 
 def predicate(levels):
+    """Returns a serialized transaction predicate whose expressions are nested `levels` deep."""
     expression = field(3, field(1, b"k"))
     for _ in range(levels - 1):
         expression = field(2, expression)
@@ -25,14 +26,15 @@ def predicate(levels):
 class BadRequests(ClusterTest):
     def setUp(self):
         super().setUp()
-        self.one = self.node(1, single=True).start().wait_started()
-        self.token = base64.b64encode(http2.log_in(self.one.grpc)).decode()
+        self.server = self.node(1, single=True).start().wait_started()
+        self.token = base64.b64encode(http2.log_in(self.server.grpc)).decode()
 
     def status(self, method, content, port=None, is_compressed=False):
+        """Sends one gRPC call with curl, and returns its status code and message."""
         path = method if "/" in method else f"meta.MetaService/{method}"
         heads = subprocess.run(["curl", "-s", "--noproxy", "*", "--http2-prior-knowledge", "--data-binary", "@-", "-D", "-", "-o", "/dev/null",
                                 "-H", "content-type: application/grpc", "-H", f"auth-token-bin: {self.token}",
-                                f"http://127.0.0.1:{port or self.one.grpc}/{path}"],
+                                f"http://127.0.0.1:{port or self.server.grpc}/{path}"],
                                input=bytes([is_compressed]) + http2.message(content)[1:], capture_output=True, check=False).stdout.decode()
         found = dict(re.findall(r"(grpc-\w+): (.*)\r", heads))
         return int(found["grpc-status"]), urllib.parse.unquote(found.get("grpc-message", ""))
@@ -55,12 +57,12 @@ class BadRequests(ClusterTest):
         get = {"GetKV": {"key": "k", "x": deep}}
         upsert = {"UpsertKV": {"key": "k", "seq": "Any", "value": "Delete", "x": deep}}
         for method, port, request in (("KvReadV1", None, get), ("KvApi", None, upsert),
-                                      ("meta.RaftService/Forward", self.one.raft, {"forward_to_leader": 1, "body": get})):
+                                      ("meta.RaftService/Forward", self.server.raft, {"forward_to_leader": 1, "body": get})):
             self.expect_too_deep(INVALID_ARGUMENT, self.status(method, field(1, json.dumps(request).encode()), port))
 
     def test_a_handshake_or_a_reflection_request_is_huge(self):
         for method in ("Handshake", "grpc.reflection.v1.ServerReflection/ServerReflectionInfo"):
-            with http2.Connection(self.one.grpc) as connection:
+            with http2.Connection(self.server.grpc) as connection:
                 path = f"/{method}" if "/" in method else f"/meta.MetaService/{method}"
                 send(connection, path, b"", field(1, bytes(2 << 20)) + field(2, field(2, b"root")))
                 self.assertIsNone(connection.first_message(), method)

@@ -1,4 +1,4 @@
-"""A headless Chromium that tests drive through chromedriver, with the requests of the WebDriver standard."""
+"""A headless Chromium that tests control through chromedriver, using the WebDriver protocol."""
 
 import contextlib
 import http.client
@@ -8,13 +8,13 @@ import subprocess
 
 from harness import free_port, wait_for
 
-# It asks nobody but the page that is tested.
+# Chromium's command line. Background networking is off, so the browser contacts only the page under test.
 ARGUMENTS = ["--headless=new", "--disable-gpu", "--disable-dev-shm-usage", "--window-size=1200,900", "--no-first-run", "--disable-quic",
              "--disable-background-networking", "--disable-component-update", "--disable-sync"]
 
 
 class Browser:
-    """One page. Use it with `with`, or through `browser()`."""
+    """A browser session with one page. The caller must call `close`."""
 
     def __init__(self, directory):
         self.port = free_port()
@@ -27,7 +27,9 @@ class Browser:
         self.session = "/session/" + self.request("POST", "/session", {"capabilities": capabilities})["sessionId"]
 
     def request(self, method, path, body=None, quiet=False):
-        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=180)  # the first start on a machine is slow
+        """Sends a WebDriver request and returns its value. With `quiet`, a connection error returns None instead of raising."""
+        # The timeout is long, because Chromium's first start on a machine is slow.
+        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=180)
         with contextlib.closing(connection):
             try:
                 connection.request(method, path, None if body is None else json.dumps(body), {"Content-Type": "application/json"})
@@ -45,11 +47,11 @@ class Browser:
         self.request("POST", self.session + "/url", {"url": url})
 
     def run(self, script, *arguments):
-        """What the JavaScript returns."""
+        """Runs JavaScript in the page, and returns its result."""
         return self.request("POST", self.session + "/execute/sync", {"script": script, "args": arguments})
 
     def click(self, text, within=""):
-        """Clicks the first button with this text that can be seen, below the XPath `within`: again when the page replaced it meanwhile."""
+        """Clicks the first visible, enabled button with this text below the XPath `within`. Retries if the page has just replaced the button."""
         wait_for(f"a button `{text}` that can be clicked", lambda: self.click_once(text, within))
 
     def click_once(self, text, within):
@@ -63,7 +65,7 @@ class Browser:
             except AssertionError as refusal:
                 if "stale element reference" not in str(refusal):
                     raise
-                return False  # the next button is another one
+                return False  # Do not try the next match, which is a different button.
         return False
 
     def close(self):

@@ -1,4 +1,4 @@
-"""Small input must not make a node keep much memory."""
+"""A small input must not make a node hold a large amount of memory."""
 
 import contextlib
 import json
@@ -29,10 +29,11 @@ class Buffers(ClusterTest):
         node = self.node(1, single=True, template=tls_test.template(f"memory_budget = {budget}\n")).start().wait_started()
         return node, http2.log_in(node.grpc)
 
-    def expect_abort(self, connection, ask):
+    def expect_abort(self, connection, send_request):
+        """Calls `send_request` 30 times, and expects the node to close the connection."""
         with self.assertRaises(ConnectionError):
             for _ in range(30):
-                ask()
+                send_request()
             wait_for("the node to close the connection", lambda: connection.socket.sendall(http2.frame(http2.PING, 1, 0, bytes(8))), 10)
 
     def test_the_layout_of_a_key_of_slashes_takes_little_memory(self):
@@ -67,7 +68,7 @@ class Handshakes(tls_test.Secure):
         with contextlib.ExitStack() as stack:
             clients = [stack.enter_context(socket.create_connection(("127.0.0.1", node.grpc), 20)) for _ in range(200)]
             for client in clients:
-                client.sendall(b"\x16\x03\x01\x00\x04\x01\x02\x00\x00")  # announces 128 KiB
+                client.sendall(b"\x16\x03\x01\x00\x04\x01\x02\x00\x00")  # The header of a ClientHello that announces 128 KiB.
             wait_for("all but 128 to be closed", lambda: len(select.select(clients, [], [], 0)[0]) == 200 - 128, 10)
             node.put("k", "v")
 

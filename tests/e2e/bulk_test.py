@@ -1,4 +1,4 @@
-"""Entries that touch more rows than a batch holds (decision 0041). bench/mass-deletion has their timing at full size."""
+"""Tests log entries that touch more rows than one write batch holds (decision 0041). bench/mass-deletion times them at full size."""
 
 import re
 import time
@@ -8,7 +8,7 @@ import large_state
 from harness import ClusterTest, keys_of, wait_for
 from watch_test import Watch
 
-KEYS = 100_000  # several chunks of a bulk entry
+KEYS = 100_000  # Enough for a bulk entry to be applied in several chunks.
 
 
 class BulkEntries(ClusterTest):
@@ -22,6 +22,7 @@ class BulkEntries(ClusterTest):
         return nodes
 
     def expect_only(self, nodes, keys):
+        """Asserts that every node has exactly `keys`."""
         for node in nodes:
             self.assertEqual(b"v", node.get(keys[-1]))
             self.assertEqual(keys, sorted(keys_of(node.export())))

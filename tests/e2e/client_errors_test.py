@@ -1,4 +1,4 @@
-"""The released error texts of every client: databend-metactl, Lua, the load generator, `kvapi::*` and `--leave-via`."""
+"""Pins the released error texts of every client: databend-metactl, Lua, the load generator, `kvapi::*` and `--leave-via`."""
 
 import contextlib
 import os
@@ -17,6 +17,7 @@ STRICT = '[grpc_auth]\nstrict = true\n[[grpc_auth.credentials]]\nusername = "que
 LOGIN_HINT = " (the request does not have valid authentication credentials: check --user and --password-file)"
 
 
+# Each of the next six functions returns the command line of one kind of client that connects to `address`.
 def get(address):
     return "databend-metactl", "get", "--key", "k", "--grpc-api-address", address
 
@@ -42,16 +43,21 @@ def bench(address):
 
 
 def not_sent(url, reason):
+    """Returns the error that databend-metactl prints if its HTTP request to the admin port fails."""
     return f"Error: error sending request for url ({url}/v1/features/list): {reason}"
 
 
 def not_left(address, reason):
+    """Returns the error that `--leave-via` prints if it fails."""
     return f"Error: fail to leave 7 cluster via [{address}], caused by errors: {address}: {reason}"
 
 
 class ClientErrors(Secure):
     def expect(self, *cases):
-        """A case is a command, its exit status, the end of its output, and optionally variables. `…` stands for a library's words."""
+        """Runs the cases in parallel and checks their results.
+
+        A case is (command, exit status, end of the output), optionally followed by environment variables. In the expected output, `…` matches any
+        text, such as the message of a library."""
         def run(case):
             (program, *arguments), _, _, *variables = case
             return subprocess.run([os.path.join(BIN, program), *arguments], env=os.environ | dict(*variables), cwd=self.directory, text=True,
@@ -63,16 +69,16 @@ class ClientErrors(Secure):
                     self.assertRegex(done.stdout, "(?m)^" + re.escape(text).replace("…", ".*") + r"\n\Z")
                     self.assertEqual(status, done.returncode)
 
-    def bound(self, listens):
-        """The address of a socket that refuses connections, or accepts them and never answers."""
+    def silent_address(self, listens):
+        """Returns the address of a socket that refuses connections or, if `listens`, accepts them and never answers."""
         held = self.enterContext(socket.socket())
         held.bind(("127.0.0.1", 0))
         if listens:
             held.listen(64)
         return f"127.0.0.1:{held.getsockname()[1]}"
 
-    def answering(self, answer):
-        """The address of a server that sends these bytes for every HTTP request."""
+    def start_canned_server(self, answer):
+        """Starts a server that sends the bytes `answer` in reply to every HTTP request, and returns its address."""
         class Handler(socketserver.StreamRequestHandler):
             def handle(self):
                 while self.rfile.readline().strip():
@@ -86,11 +92,12 @@ class ClientErrors(Secure):
         return f"127.0.0.1:{server.server_address[1]}"
 
     def tls(self, ca="ca.crt", cert="", key="", domain=""):
+        """Returns the METACTL_TLS_* environment variables for these certificate files."""
         files = {"METACTL_TLS_CA": ca, "METACTL_TLS_CERT": cert, "METACTL_TLS_KEY": key}
         return {name: self.certificates.file(file) for name, file in files.items() if file} | {"METACTL_TLS_DOMAIN": domain}
 
     def test_a_node_that_does_not_run(self):
-        at = self.bound(listens=False)
+        at = self.silent_address(listens=False)
         refused = "failed to connect to all addresses…Connection refused"
         grpc = f"gRPC error: status: Unavailable, message: {refused} (does databend-meta run there, and is this its `grpc_api_address`?)"
         http = "Connection (does databend-meta run there, and is this its `admin_api_address`?)"
@@ -116,7 +123,7 @@ class ClientErrors(Secure):
                     *((admin(at), 1, f"Error: invalid address: {at}") for at in ("localhost", "https://localhost:65536", "localhost:1/", ":1")))
 
     def test_a_server_that_never_answers(self):
-        at = self.bound(listens=True)
+        at = self.silent_address(listens=True)
         late = "gRPC error: status: DeadlineExceeded, message: Deadline Exceeded"
         self.expect((leave(at), 1, not_left(at, "Deadline Exceeded")),
                     (get(at), 1, f"Error: {late}"),
@@ -165,14 +172,14 @@ class ClientErrors(Secure):
 
     def test_an_http_answer_that_is_unexpected(self):
         def answer(status, body, length=None):
-            return self.answering(f"HTTP/1.1 {status}\r\nContent-Length: {length or len(body)}\r\n\r\n{body}".encode())
+            return self.start_canned_server(f"HTTP/1.1 {status}\r\nContent-Length: {length or len(body)}\r\n\r\n{body}".encode())
 
         cut = answer("200 OK", "{", length=9)
         self.expect((admin(answer("503 Out Of Order", "later")), 1, "Error: status code: 503 Out Of Order, msg: later"),
                     (admin(answer("302 Found\r\nLocation: /", "")), 1, "Error: status code: 302 Found, msg: "),
                     (admin(answer("500 Oops", "no"), "metrics"), 1, "Error: Failed to get metrics: Admin API error: status code: 500 Oops, msg: no"),
                     (admin(answer("200 OK", "<html>")), 1, "Error: answer is not JSON: <html>"),
-                    *((admin(at), 1, not_sent(f"http://{at}", "Read (is it the port for clients…)")) for at in (cut, self.answering(b""))))
+                    *((admin(at), 1, not_sent(f"http://{at}", "Read (is it the port for clients…)")) for at in (cut, self.start_canned_server(b""))))
 
     def test_tls_that_fails(self):
         node = self.secure_node(1).start().wait_started()
@@ -221,7 +228,7 @@ class ClientErrors(Secure):
                     (admin(url), 1, not_sent(url, "the server's certificate is refused: unable to get local issuer certificate"), sibling))
 
     def test_an_endless_http_answer_is_refused(self):
-        at = self.answering(b"HTTP/1.1 200 OK\r\n\r\n" + b"x" * (65 << 20))
+        at = self.start_canned_server(b"HTTP/1.1 200 OK\r\n\r\n" + b"x" * (65 << 20))
         self.expect((admin(at), 1, not_sent(f"http://{at}", "the answer is longer than the request allows")))
 
 

@@ -1,4 +1,4 @@
-"""What a start says of a configuration that it can not use, and addresses of IPv6 on every port."""
+"""Tests the errors with which a node refuses an unusable configuration, and IPv6 addresses on every port."""
 
 import json
 import os
@@ -12,9 +12,10 @@ from certificates import Certificates
 from harness import BIN, PATIENCE_SECONDS, ClusterTest, Node, databend_meta, free_port, read, wait_for, write
 from http2 import put_large
 
-NOBODY = 65534
-FIRST_FREE_PORT = int(read("/proc/sys/net/ipv4/ip_unprivileged_port_start"))  # those below need a capability
-BASE = """
+OTHER_USER = 65534  # The uid and gid of Linux's unprivileged user.
+# Binding a port below this one needs CAP_NET_BIND_SERVICE.
+FIRST_UNPRIVILEGED_PORT = int(read("/proc/sys/net/ipv4/ip_unprivileged_port_start"))
+BASE_CONFIG = """
 log_dir = "{directory}/logs"
 admin_api_address = "127.0.0.1:{admin}"
 grpc_api_address = "127.0.0.1:{grpc}"
@@ -26,8 +27,9 @@ raft_listen_host = "127.0.0.1"
 {more}
 """
 
-# What is given (flags, environment, or keys of [raft_config]), and what the error names: source, key, value, remedy.
-VALUES = (
+# Each case is an invalid setting and the fragments that its error must contain: source, key, value and remedy. A dict holds environment variables, a
+# tuple holds flags, and a string is a line of [raft_config].
+INVALID_VALUES = (
     ({"KVSRV_ADVERTISE_HOST": b"m\xfcller"}, ("environment variable KVSRV_ADVERTISE_HOST", "`raft_advertise_host`", "`m\\xfcller`", "xn--")),
     ({"KVSRV_ADVERTISE_HOST": "müller"}, ("KVSRV_ADVERTISE_HOST", "`müller`", "xn--")),
     ({"KVSRV_ADVERTISE_HOST": "meta-1:28004"}, ("KVSRV_ADVERTISE_HOST", "a port does not belong here")),
@@ -57,9 +59,12 @@ class Mistakes(ClusterTest):
         self.ports = {"admin": free_port(), "grpc": free_port(), "raft": free_port()}
 
     def refused(self, given=(), user=None, limit=None):
-        """The error of a start that must end by itself, with status 1: one line, and what to do on the next where it has published words."""
+        """Starts a node that must exit with status 1 and print one error, and returns that error.
+
+        The error is one line. If its wording is already released, the remedy follows on a second line. `given` holds environment variables (dict),
+        flags (tuple) or lines of [raft_config] (string), and `limit` is a pair of a resource and its rlimit."""
         config = self.path("base.toml")
-        write(config, BASE.format(directory=self.directory, more=given if isinstance(given, str) else "", **self.ports))
+        write(config, BASE_CONFIG.format(directory=self.directory, more=given if isinstance(given, str) else "", **self.ports))
         flags = given if isinstance(given, tuple) else ()
         environment = {**os.environb, **{os.fsencode(key): os.fsencode(value) for key, value in given.items()}} if isinstance(given, dict) else None
         ended = subprocess.run([os.path.join(BIN, "databend-meta"), "-c", config, *flags], capture_output=True, cwd=self.directory, user=user,
@@ -74,7 +79,7 @@ class Mistakes(ClusterTest):
             self.assertIn(fragment, error)
 
     def test_a_value_that_can_not_be_used_is_refused_with_its_source_its_key_and_a_remedy(self):
-        for given, fragments in VALUES:
+        for given, fragments in INVALID_VALUES:
             with self.subTest(given=given):
                 error = self.refused(given)
                 self.expect(error, *fragments)
@@ -109,7 +114,7 @@ class Mistakes(ClusterTest):
             self.assertEqual(f"Error: Is a directory (os error 21): {self.path('conf')}{source}; the configuration is a file: name the one "
                              "in this directory\n", ended.stderr)
 
-    def test_a_port_that_can_not_be_had_is_named_with_the_reason(self):
+    def test_a_port_that_cannot_be_bound_is_named_with_the_reason(self):
         for port, key in (("raft", "`raft_api_port`"), ("grpc", "`grpc_api_address`"), ("admin", "`admin_api_address`")):
             with self.subTest(port=port), socket.socket() as other:
                 other.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
@@ -121,15 +126,15 @@ class Mistakes(ClusterTest):
         for flag, key in (("--grpc-api-address", "`grpc_api_address`"), ("--admin-api-address", "`admin_api_address`")):
             self.expect(self.refused((flag, f"192.0.2.1:{free_port()}")), key, "Cannot assign requested address", "0.0.0.0")
         self.expect(self.refused(("--raft-listen-host", "192.0.2.1")), "`raft_listen_host`", "Cannot assign requested address")
-        unknown = "x" * 64  # too long a label for DNS, so that nobody is asked
+        unknown = "x" * 64  # The label is too long for DNS, so no name server is queried.
         self.expect(self.refused(("--raft-listen-host", unknown)), "`raft_listen_host`", unknown, "/etc/hosts")
 
-    @unittest.skipUnless(os.geteuid() == 0 and FIRST_FREE_PORT > 1, "needs root to be somebody else, and ports that are root's")
+    @unittest.skipUnless(os.geteuid() == 0 and FIRST_UNPRIVILEGED_PORT > 1, "needs root to be somebody else, and ports that are root's")
     def test_a_port_below_1024_names_the_capability_that_it_needs(self):
-        os.chown(self.directory, NOBODY, NOBODY)
+        os.chown(self.directory, OTHER_USER, OTHER_USER)
         for flags, key in ((("--raft-api-port", "1"), "`raft_api_port`"), (("--grpc-api-address", "127.0.0.1:1"), "`grpc_api_address`"),
                            (("--admin-api-address", "127.0.0.1:1"), "`admin_api_address`")):
-            self.expect(self.refused(flags, user=NOBODY), key, "Permission denied", "CAP_NET_BIND_SERVICE")
+            self.expect(self.refused(flags, user=OTHER_USER), key, "Permission denied", "CAP_NET_BIND_SERVICE")
 
     def test_limits_of_the_process_are_named_with_what_raises_them(self):
         for kind, most, fragments in ((resource.RLIMIT_NOFILE, 8, ("Too many open files", "LimitNOFILE")),
@@ -165,7 +170,7 @@ class Mistakes(ClusterTest):
             os.symlink("/no/such/volume", self.path(key))
             self.expect(self.refused((flag, self.path(key))), key, "leads to /no/such/volume", "mount")
 
-    def test_a_directory_in_use_and_a_damaged_one_are_named_with_what_to_do(self):
+    def test_a_locked_and_a_corrupt_directory_are_named_with_the_remedy(self):
         node = self.node(1, single=True).start().wait_started()
         given = ("--raft-dir", node.raft_dir)
         self.expect(self.refused(given), "`raft_dir` (flag --raft-dir)", "already locked by another process", "stop that process")
@@ -176,20 +181,20 @@ class Mistakes(ClusterTest):
     @unittest.skipUnless(os.geteuid() == 0, "needs root to be somebody else")
     def test_directories_of_another_user_are_named_with_their_owner(self):
         os.mkdir(self.path("logs"))
-        os.chown(self.path("logs"), NOBODY, NOBODY)
-        self.expect(self.refused(user=NOBODY), "`raft_dir`", "Permission denied", f"{self.directory} belongs to root", "runs as nobody")
-        self.expect(self.refused(("--log-dir", self.path("other/logs")), user=NOBODY), "`log_dir`", "belongs to root")
-        # Once started as root, then as a service.
+        os.chown(self.path("logs"), OTHER_USER, OTHER_USER)
+        self.expect(self.refused(user=OTHER_USER), "`raft_dir`", "Permission denied", f"{self.directory} belongs to root", "runs as nobody")
+        self.expect(self.refused(("--log-dir", self.path("other/logs")), user=OTHER_USER), "`log_dir`", "belongs to root")
+        # The node ran once as root, and now starts as the unprivileged user of a service.
         node = self.node(1, single=True).start().wait_started()
         node.stop()
-        os.chown(node.raft_dir, NOBODY, NOBODY)
-        self.expect(self.refused(("--raft-dir", node.raft_dir), user=NOBODY), "`raft_dir`", "df_meta", "belongs to root", "chown -R nobody")
+        os.chown(node.raft_dir, OTHER_USER, OTHER_USER)
+        self.expect(self.refused(("--raft-dir", node.raft_dir), user=OTHER_USER), "`raft_dir`", "df_meta", "belongs to root", "chown -R nobody")
 
 
-class OddValues(ClusterTest):
-    """Values that the first release started with: each has a harmless meaning and leaves a warning."""
+class ToleratedValues(ClusterTest):
+    """Odd values that the first release accepted. A node still starts with each of them, gives it a harmless meaning, and warns."""
 
-    def test_a_member_starts_with_each_and_show_config_accepts_it(self):
+    def test_a_member_starts_with_each_tolerated_value_and_show_config_accepts_it(self):
         node = self.node(1, single=True).start().wait_started()
         node.put("k", "v")
         write(node.config, read(node.config).replace("single = true", ""))
@@ -241,10 +246,10 @@ class Joining(ClusterTest):
 
 
 class Limits(ClusterTest):
-    def test_the_largest_message_sizes_are_those_that_are_used(self):
+    def test_the_largest_allowed_message_size_limits_take_effect(self):
         node = self.node(1, single=True).start("--grpc-api-max-message-size", "2147483647", "--raft-grpc-max-message-size", "2147483647")
         node.wait_started()
-        # More than the 32 MiB that messages have by default.
+        # The value exceeds the default message size limit of 32 MiB.
         self.assertEqual(0, put_large(node.grpc, b"large", 34 << 20))
 
     def test_a_node_that_was_away_gets_more_writes_than_one_message_holds(self):
@@ -268,7 +273,7 @@ class Limits(ClusterTest):
         self.assertEqual(0, node.stop())
 
 
-SIX = """
+IPV6_TEMPLATE = """
 log_dir = "./_logs{id}"
 admin_api_address = "[::1]:{admin}"
 grpc_api_address = "[::1]:{grpc}"
@@ -283,7 +288,7 @@ raft_advertise_host = "{advertise}"
 """
 
 
-class NodeOnSix(Node):
+class Ipv6Node(Node):
     @property
     def grpc_address(self):
         return f"[::1]:{self.grpc}"
@@ -293,17 +298,17 @@ class NodeOnSix(Node):
             return answer.status, answer.read().decode()
 
 
-class AddressesOfIpv6(ClusterTest):
-    def node_on_six(self, node_id, listen, advertise, **options):
-        template = SIX.replace("{listen}", listen).replace("{advertise}", advertise)
-        node = NodeOnSix(self.directory, node_id, template=template, **options)
+class Ipv6Addresses(ClusterTest):
+    def start_ipv6_node(self, node_id, listen, advertise, **options):
+        template = IPV6_TEMPLATE.replace("{listen}", listen).replace("{advertise}", advertise)
+        node = Ipv6Node(self.directory, node_id, template=template, **options)
         self.nodes.append(node)
         return node.start().wait_started()
 
     def test_a_cluster_forms_and_is_used_over_ipv6_however_its_addresses_are_written(self):
-        first = self.node_on_six(1, "::1", "::1", single=True)
-        second = self.node_on_six(2, "[::1]", "0:0:0:0:0:0:0:1", join=[f"[::1]:{first.raft}"])
-        third = self.node_on_six(3, "::", "[::1]", join=[f"[0::1]:{second.raft}"])
+        first = self.start_ipv6_node(1, "::1", "::1", single=True)
+        second = self.start_ipv6_node(2, "[::1]", "0:0:0:0:0:0:0:1", join=[f"[::1]:{first.raft}"])
+        third = self.start_ipv6_node(3, "::", "[::1]", join=[f"[0::1]:{second.raft}"])
         nodes = [first, second, third]
         wait_for("three voters", lambda: len(third.cluster_status()["voters"]) == 3)
         for node in nodes:
@@ -322,7 +327,7 @@ class AddressesOfIpv6(ClusterTest):
         wait_for("two voters", lambda: len(others[0].cluster_status()["voters"]) == 2)
 
     def test_a_command_of_the_server_reaches_a_client_port_on_ipv6(self):
-        node = self.node_on_six(1, "::1", "::1", single=True)
+        node = self.start_ipv6_node(1, "::1", "::1", single=True)
         node.put("k", "v")
         got = databend_meta("--grpc-api-address", node.grpc_address, "--cmd", "kvapi::get", "--key", "k")
         self.assertEqual(list(b"v"), json.loads(got.stdout)["data"], got.stderr)
@@ -345,10 +350,10 @@ class AddressesOfIpv6(ClusterTest):
                   .replace('listen_host = "127.0.0.1"', f'listen_host = "{wildcard}"'))
             return node.start().wait_started()
 
-        for node, on_six in ((start(1, "0.0.0.0"), False), (start(2, "[::]"), True)):
+        for node, binds_ipv6 in ((start(1, "0.0.0.0"), False), (start(2, "[::]"), True)):
             for port in (node.raft, node.grpc, node.admin):
                 taken = is_taken(socket.AF_INET, "127.0.0.1", port), is_taken(socket.AF_INET6, "::1", port)
-                self.assertEqual((True, on_six), taken, (node.id, port))
+                self.assertEqual((True, binds_ipv6), taken, (node.id, port))
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Each kind of file, damaged in each way, on a follower, a leader and a single node (docs/internals/storage.md, "Corrupt files")."""
+"""Corrupts each kind of file in each way on a follower, a leader and a single node (docs/internals/storage.md, "Corrupt files")."""
 
 import hashlib
 import json
@@ -14,7 +14,7 @@ from harness import TEMPLATE, ClusterTest, metactl, wait_for
 BLOCK = 4096
 EXPECTED = {f"key/{number}": hashlib.sha256(str(number).encode()).hexdigest() * 3 for number in range(400)}
 KEYS = list(EXPECTED)
-# Writes more than one log file holds, and leaves no record.
+# This Lua script writes more data than one log file holds, and then empties the value so that the state stays small.
 FILL_A_LOG_FILE = """
 for _ = 1, 17 do assert(client:upsert("filler", string.rep("\\1", 1 << 20))) end
 assert(client:upsert("filler", ""))
@@ -23,6 +23,7 @@ PUT_TWO = 'client:upsert("key/0", "old") client:upsert("key/1", "old")'
 
 
 def written_bytes(path):
+    """Returns the length of the file without its trailing zero bytes."""
     return len(path.read_bytes().rstrip(b"\0"))
 
 
@@ -46,7 +47,7 @@ def delete(path):
     path.unlink()
 
 
-DAMAGES = (flip_a_bit, zero_a_block, truncate, delete)
+CORRUPTIONS = (flip_a_bit, zero_a_block, truncate, delete)
 
 
 def files_by_kind(node):
@@ -68,10 +69,11 @@ def files_by_kind(node):
     return kinds | {"all others": [path for path in meta.rglob("*") if path.is_file() and path not in named]}
 
 
-HOLD_DATA = ("newest log file", "older log file", "table", "MANIFEST", "CURRENT")
-KINDS = (*HOLD_DATA, "log mark", "VERSION", "REPAIR", "all others")
-# The state has the entries of an older log file.
-NEEDED = set(HOLD_DATA) - {"older log file"}
+# The kinds of file that hold log entries or state. The names are the keys of `files_by_kind`.
+DATA_KINDS = ("newest log file", "older log file", "table", "MANIFEST", "CURRENT")
+KINDS = (*DATA_KINDS, "log mark", "VERSION", "REPAIR", "all others")
+# A node cannot serve without these kinds of file. An older log file is not among them, because the state already contains its entries.
+ESSENTIAL_KINDS = set(DATA_KINDS) - {"older log file"}
 
 
 def lua(node, script):
@@ -79,7 +81,7 @@ def lua(node, script):
 
 
 def read_keys(node):
-    """None if a read fails."""
+    """Reads all KEYS through the node. Returns those that exist with their values, or None if a read fails."""
     result = lua(node, f"""for number = 0, {len(KEYS) - 1} do
         local record, problem = client:get("key/" .. number)
         if problem then error(problem) end
@@ -92,13 +94,13 @@ def fingerprint(directory):
     return {path: (path.stat().st_size, path.stat().st_mtime_ns) for path in Path(directory).rglob("*") if path.is_file()}
 
 
-class DamageTest(ClusterTest):
+class CorruptionTest(ClusterTest):
     def write_keys(self, node, keys):
         result = lua(node, "".join(f'assert(client:upsert("{key}", "{EXPECTED[key]}"))\n' for key in keys))
         self.assertEqual(0, result.returncode, result.stderr)
 
     def prepare(self, size):
-        """Saves the directories of a cluster with two log files and a flushed state."""
+        """Forms a cluster, gives each node two log files and a flushed state, stops it, and saves the data directories."""
         first, *_ = self.form_cluster(size, TEMPLATE)
         self.assertEqual(0, lua(first, FILL_A_LOG_FILE).returncode)
         self.write_keys(first, KEYS[:-20])
@@ -108,8 +110,10 @@ class DamageTest(ClusterTest):
             self.assertEqual(0, node.stop())
             os.rename(node.raft_dir, f"{node.raft_dir}.saved")
 
-    def crash_and_damage(self, is_leader, kind, damage):
-        """Starts the saved cluster, and returns the damaged node. The last keys are only in the logs."""
+    def crash_and_corrupt(self, is_leader, kind, corruption):
+        """Starts the saved cluster, writes the last keys, kills one node and corrupts its files of this `kind`. Returns that node.
+
+        The last keys are not flushed, so they exist only in the logs."""
         for node in self.nodes:
             node.kill()
         for node in self.nodes:
@@ -122,55 +126,59 @@ class DamageTest(ClusterTest):
         self.assertEqual(EXPECTED[KEYS[-1]].encode(), victim.get(KEYS[-1]))
         victim.kill()
         for path in files_by_kind(victim)[kind]:
-            damage(path)
+            corruption(path)
         return victim
 
     def try_to_read(self, node):
+        """Returns all keys, or None if the node is not ready or a read fails. Asserts that the node never serves wrong data."""
         found = read_keys(node) if node.failed_checks() == {} else None
         self.assertIn(found, (None, EXPECTED))
         return found
 
 
-class InACluster(DamageTest):
-    def supervise(self, node):
+class InACluster(CorruptionTest):
+    def restart_if_exited(self, node):
+        """Acts as a service manager: starts the node again if it has exited to ask for a restart. Always returns True."""
         if node.process.poll() is not None:
             self.assertEqual(1, node.process.returncode, node.output())
             self.assertIn("start the node again", node.output())
             node.start()
         return True
 
-    def is_whole(self):
+    def all_are_voters_with_equal_hashes(self):
         voters = [[voter["name"] for voter in node.cluster_status().get("voters", ())] for node in self.nodes]
         hashes = {node.http("/v1/cluster/state_hash") for node in self.nodes}
         return voters == [["1", "2", "3"]] * 3 and len(hashes) == 1 and hashes.pop()[0] == 200
 
     def expect_repair(self, victim, is_refilled):
+        """Starts the corrupted node and waits for its repair. `is_refilled` says whether it must fetch data from its peers."""
         victim.start()
-        wait_for("all keys on the damaged node", lambda: self.supervise(victim) and self.try_to_read(victim))
-        wait_for("three voters with equal hashes", self.is_whole)
+        wait_for("all keys on the damaged node", lambda: self.restart_if_exited(victim) and self.try_to_read(victim))
+        wait_for("three voters with equal hashes", self.all_are_voters_with_equal_hashes)
         wait_for("the removal of the corrupt data", lambda: os.listdir(victim.raft_dir) == ["df_meta"])
         findings = json.loads(victim.http("/v1/cluster/overview")[1])["findings"]
         self.assertEqual([victim.id] * is_refilled, [one["node"] for one in findings if one["code"] == "repaired"])
-        # The quorum now needs the repaired node.
+        # Stop another node, so that the write commits only if the repaired node takes part in the quorum.
         other = next(node for node in self.nodes if node is not victim)
         other.stop()
         victim.put("after", "x")
 
     def run_matrix(self, is_leader):
+        """Tests every kind of file with every kind of corruption."""
         self.prepare(3)
         for kind in KINDS:
-            for damage in DAMAGES:
-                with self.subTest(kind=kind, damage=damage.__name__):
-                    self.expect_repair(self.crash_and_damage(is_leader, kind, damage), kind in NEEDED)
+            for corruption in CORRUPTIONS:
+                with self.subTest(kind=kind, corruption=corruption.__name__):
+                    self.expect_repair(self.crash_and_corrupt(is_leader, kind, corruption), kind in ESSENTIAL_KINDS)
 
 
 class Follower(InACluster):
-    def test_a_damaged_follower_is_a_voter_with_all_data_again_without_a_command(self):
+    def test_a_corrupt_follower_repairs_itself_and_is_a_voter_with_all_data_again(self):
         self.run_matrix(is_leader=False)
 
     def test_a_node_stops_refilling_a_disk_that_corrupts_its_data_again_and_again(self):
         self.prepare(3)
-        victim = self.crash_and_damage(False, "CURRENT", delete)
+        victim = self.crash_and_corrupt(False, "CURRENT", delete)
         for _ in range(3):
             victim.start().wait_ready()
             wait_for("the removal of the corrupt data", lambda: os.listdir(victim.raft_dir) == ["df_meta"])
@@ -184,17 +192,17 @@ class Follower(InACluster):
 
 
 class Leader(InACluster):
-    def test_a_damaged_leader_is_a_voter_with_all_data_again_without_a_command(self):
+    def test_a_corrupt_leader_repairs_itself_and_is_a_voter_with_all_data_again(self):
         self.run_matrix(is_leader=True)
 
 
 class WithOneOtherNodeDown(InACluster):
     def test_a_corrupt_state_costs_no_vote_and_a_corrupt_log_stays_in_place_until_a_quorum_answers(self):
         self.prepare(3)
-        for kind in sorted(NEEDED):
-            for damage in DAMAGES:
-                with self.subTest(kind=kind, damage=damage.__name__):
-                    victim = self.crash_and_damage(False, kind, damage)
+        for kind in sorted(ESSENTIAL_KINDS):
+            for corruption in CORRUPTIONS:
+                with self.subTest(kind=kind, corruption=corruption.__name__):
+                    victim = self.crash_and_corrupt(False, kind, corruption)
                     down = next(node for node in self.nodes if node is not victim and node.cluster_status()["state"] != "Leader")
                     down.kill()
                     victim.start()
@@ -202,7 +210,7 @@ class WithOneOtherNodeDown(InACluster):
                         wait_for("the remedy", lambda victim=victim: "no quorum of voters is there to repair it" in victim.output())
                         self.assertFalse(list(Path(victim.raft_dir).glob("df_meta.damaged*")))
                         down.start()
-                    wait_for("all keys on the damaged node", lambda victim=victim: self.supervise(victim) and self.try_to_read(victim))
+                    wait_for("all keys on the damaged node", lambda victim=victim: self.restart_if_exited(victim) and self.try_to_read(victim))
                     victim.put("after", "x")
 
 
@@ -211,7 +219,7 @@ class OnAllNodes(InACluster):
         self.prepare(3)
         for kind in ("table", "newest log file"):
             with self.subTest(kind=kind):
-                self.crash_and_damage(False, "REPAIR", lambda path: None).start().wait_ready()
+                self.crash_and_corrupt(False, "REPAIR", lambda path: None).start().wait_ready()
                 for node in self.nodes:
                     node.get(KEYS[-1])
                 for node in self.nodes:
@@ -232,7 +240,7 @@ class OnAllNodes(InACluster):
 
     def test_corrupt_data_is_kept_if_the_cluster_was_rolled_back_without_its_last_entries(self):
         self.prepare(3)
-        victim = self.crash_and_damage(False, "newest log file", flip_a_bit)
+        victim = self.crash_and_corrupt(False, "newest log file", flip_a_bit)
         others = [node for node in self.nodes if node is not victim]
         for node in others:
             node.kill()
@@ -245,16 +253,16 @@ class OnAllNodes(InACluster):
         self.assertTrue(Path(victim.raft_dir, "df_meta.damaged.1", "V004", "log").is_dir())
 
 
-class Single(DamageTest):
+class Single(CorruptionTest):
     def restored(self, node, backup):
-        """The keys of a node that is restored from `backup`."""
+        """Replaces the node's data by an import of `backup`, starts the node, and returns its keys."""
         shutil.rmtree(node.raft_dir)
         imported = metactl("import", "--raft-dir", node.raft_dir, "--id", "1", "--initial-cluster", f"1=localhost:{node.raft}", "--db", backup)
         self.assertEqual(0, imported.returncode, imported.stderr)
         return read_keys(node.start().wait_ready())
 
     def expect_salvage(self, node):
-        """Runs the command that the error names. Returns whether that saves everything."""
+        """Runs the salvage command that the node's error names, and checks its output. Returns whether it recovered all data."""
         command = shlex.split(re.search(r"`databend-metactl (export [^`]*)`", node.output())[1])
         backup = self.path(command.pop())
         command[command.index("--raft-dir") + 1] = node.raft_dir
@@ -271,13 +279,14 @@ class Single(DamageTest):
     def test_a_single_node_serves_all_data_or_names_the_command_that_saves_what_is_readable(self):
         self.prepare(1)
         for kind in KINDS:
-            for damage in DAMAGES:
-                with self.subTest(kind=kind, damage=damage.__name__):
-                    node = self.crash_and_damage(True, kind, damage).start()
+            for corruption in CORRUPTIONS:
+                with self.subTest(kind=kind, corruption=corruption.__name__):
+                    node = self.crash_and_corrupt(True, kind, corruption).start()
                     wait_for("all keys, or an exit", lambda node=node: node.process.poll() is not None or self.try_to_read(node))
-                    self.assertEqual(1 if kind in NEEDED else None, node.process.poll(), node.output())
-                    if kind in NEEDED:
-                        # The log is complete from its first entry, so it can replace the state.
+                    self.assertEqual(1 if kind in ESSENTIAL_KINDS else None, node.process.poll(), node.output())
+                    if kind in ESSENTIAL_KINDS:
+                        # The log is complete from its first entry, so the salvage can rebuild a corrupt state. Only a corrupt newest log file loses
+                        # data.
                         self.assertEqual(kind != "newest log file", self.expect_salvage(node))
 
     def test_a_salvage_without_the_log_lacks_only_the_keys_that_it_names(self):
@@ -295,7 +304,9 @@ class Single(DamageTest):
         self.assertEqual(kept, self.restored(node, self.path("salvaged.jsonl")))
 
     def flushed_and_purged(self, *scripts):
-        """The stopped node's state folder, with a table for each script and no log to replace it."""
+        """Runs each script, flushes its writes into a table file and purges the log, so that the log cannot rebuild the state.
+
+        Returns the stopped node and its state directory."""
         node = self.node(1, single=True, template=TEMPLATE + "max_applied_log_to_keep = 0\n").start().wait_ready()
         for script in scripts:
             self.assertEqual(0, lua(node, script).returncode)

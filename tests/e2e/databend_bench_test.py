@@ -1,4 +1,4 @@
-"""bench/databend runs every phase against our nodes, on a small state: counts and shapes, never times."""
+"""Runs every phase of bench/databend against this server with a small state. Checks counts and output formats, but never timings."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""The Debian package, in a copy of this system that only the test sees: install, upgrade, removal, purge."""
+"""Installs, upgrades, removes and purges the Debian package in a private copy of this system."""
 
 import os
 import re
@@ -13,8 +13,9 @@ POSTRM = os.path.join(os.path.dirname(PACKAGE), "..", "packaging", "debian", "po
 VERSION = subprocess.run([os.path.join(BIN, "databend-meta"), "--help-as", "man"], capture_output=True, text=True,
                          check=True).stdout.partition("databend\\-meta ")[2].partition('"')[0].replace("\\-", "-")
 
-# The system below, writes to memory, and a network of its own, so that the usual ports are free. Nothing of it is left.
-NAMESPACE = """
+# This script runs /script in an overlay of the root file system whose writes go to memory, so it leaves nothing behind. It runs in a private network
+# namespace, so the default ports are free.
+OVERLAY_SCRIPT = """
     set -e
     mount -t tmpfs tmpfs "$1"
     mkdir "$1/upper" "$1/work" "$1/root"
@@ -31,19 +32,19 @@ fcntl.ioctl(socket.socket(), 0x8914, struct.pack("16sH14x", b"lo", 0x41))'
 """
 
 
-MAY_COPY = subprocess.run(["unshare", "--mount", "--net", "true"], capture_output=True).returncode == 0
+CAN_UNSHARE = subprocess.run(["unshare", "--mount", "--net", "true"], capture_output=True).returncode == 0
 
 
-@unittest.skipUnless(MAY_COPY, "a copy of the system is made by root, and not in a container that forbids it")
+@unittest.skipUnless(CAN_UNSHARE, "a copy of the system is made by root, and not in a container that forbids it")
 class DebTest(ClusterTest):
     def package(self):
         made = subprocess.run([PACKAGE, "--no-build", "--deb", self.directory], capture_output=True, text=True,
-                              env={**os.environ, "DPKG_DEB_COMPRESSOR_LEVEL": "0"})  # xz's fastest level
+                              env={**os.environ, "DPKG_DEB_COMPRESSOR_LEVEL": "0"})  # The fastest level of xz.
         self.assertEqual(0, made.returncode, made.stderr)
         return made.stdout.strip()
 
     def next_version(self, package):
-        """The same content under a later version."""
+        """Builds a copy of `package` with a later version number, and returns its path."""
         content, later = self.path("content"), package.replace(VERSION, VERSION + "+next")
         subprocess.run(["dpkg-deb", "--raw-extract", package, content], check=True)
         control = os.path.join(content, "DEBIAN", "control")
@@ -52,10 +53,10 @@ class DebTest(ClusterTest):
         return later
 
     def run_in_copy(self, script):
-        """Runs `script` as root of the copy; its output."""
+        """Runs `script` as root in the private copy of the system, and returns its output."""
         os.makedirs(self.path("copy"), exist_ok=True)
         write(self.path("script"), textwrap.dedent(script))
-        outside = NAMESPACE.replace('exec chroot', f'cp "{self.path("script")}" "$1/root/script"; exec chroot')
+        outside = OVERLAY_SCRIPT.replace('exec chroot', f'cp "{self.path("script")}" "$1/root/script"; exec chroot')
         done = subprocess.run(["unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "bash", "-c", outside, "bash",
                                self.path("copy"), self.directory, POSTRM], capture_output=True, text=True, timeout=300)
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
@@ -125,7 +126,7 @@ class DebTest(ClusterTest):
         self.assertEqual(["/var/log/databend"], output.split())
 
     def check_content(self):
-        """Pages and completions are there, and dpkg will not ask about the node's configuration."""
+        """Checks that the package has manual pages and completions, and no conffile that dpkg would prompt about."""
         self.assertFalse(os.path.exists(self.path("content/DEBIAN/conffiles")))
         self.assertIn("\nopenssl ", read(self.path("content/usr/share/doc/databend-meta/libraries.txt")))
         for program in ("databend-meta", "databend-metactl", "databend-metabench"):

@@ -1,4 +1,4 @@
-"""Which node, cluster and files a command of databend-metactl uses, and what it says when they are wrong."""
+"""Tests which node, cluster and files a databend-metactl command uses, and its errors when they are wrong."""
 
 import contextlib
 import json
@@ -17,12 +17,15 @@ from harness import BIN, PATIENCE_SECONDS, STABLE_LEADER, TEMPLATE, databend_met
 from tls_test import ADMIN_PORT, CLIENT_PORT, Secure, template
 
 SECRET = 'wait_leader_timeout = 3600000\nraft_secret = "right"\nraft_accepted_secrets = ["right"]\nraft_secret_strict = true\n'
-# The first two name their nodes themselves, and the third one waits for every endpoint.
-CHOOSE_NO_NODE = {"lua", "confirm-move", "wait-ready"}
+# These commands do not select a serving node among the endpoints: `lua` and `confirm-move` address their nodes explicitly, and `wait-ready` waits for
+# every endpoint.
+COMMANDS_WITHOUT_NODE_SELECTION = {"lua", "confirm-move", "wait-ready"}
 
 
 class DeposedUpstream(socketserver.StreamRequestHandler):
-    """The client port of upstream's node 1, which still takes itself for the leader of term 0. Every call but the first gets its status."""
+    """Imitates the client port of an upstream node 1 that still believes it is the leader of term 0.
+
+    The first call on a connection, the handshake, gets a token. Every later call gets the node's status."""
 
     NODE = b"id=1 raft=localhost:1 grpc=127.0.0.1:1"
     STATUS = b"\x08\x01\x38\x01" + http2.field(13, NODE) + http2.field(15, NODE)
@@ -46,6 +49,7 @@ class DeposedUpstream(socketserver.StreamRequestHandler):
 
 class FirstEndpoint(WithContext):
     def first_line(self, *arguments):
+        """Runs a command that does not exit by itself, such as a watch, and returns the first line of its output."""
         with subprocess.Popen([f"{BIN}/databend-metactl", "-c", self.context, *arguments], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
                               text=True) as watch:
             try:
@@ -54,7 +58,9 @@ class FirstEndpoint(WithContext):
                 watch.kill()
 
     def expect_results_of_the_majority(self, state):
-        """`state` is also the value that only the majority has. Returns the commands that it has run."""
+        """Runs every command, and checks that the result comes from the majority and not from the first endpoint. Returns the commands run.
+
+        `state` names the condition of the first endpoint. It is also written as a value, which only the majority then has."""
         commands = set()
 
         def expect(words, pattern, *arguments, run=self.tool):
@@ -102,6 +108,7 @@ class FirstEndpoint(WithContext):
         return commands
 
     def keep_undo(self, done):
+        """Stores the arguments of the `undo` command that a delete has printed. Returns the output of the delete."""
         self.undo = re.search(r"`databend-metactl undo (.*?)`", done.stderr)[1].split()
         return done.stdout
 
@@ -110,7 +117,7 @@ class FirstEndpoint(WithContext):
         settings = TEMPLATE.replace("[raft_config]", f'[backup]\nurl = "{archive}"\n[raft_config]') + STABLE_LEADER + SECRET
         first, *majority = self.form_cluster(4, settings)
         self.node(5, join=[f"localhost:{majority[0].raft}"], template=settings + "learner = true\n").start().wait_started()
-        self.name_nodes(first, *majority)
+        self.write_context(first, *majority)
         write(self.context, read(self.context) + f'archive = "{archive}"\n')
         self.tool("backup", "now")
         self.tool("transfer-leader", "--to", "2")
@@ -131,7 +138,7 @@ class FirstEndpoint(WithContext):
             finally:
                 upstream.shutdown()
 
-        # With another secret, the node and its peers refuse each other's messages.
+        # With a different raft secret, node 1 and its peers reject each other's messages.
         write(first.config, read(first.config).replace('"right"', '"wrong"'))
         first.start()
         self.assertIn("knows no leader", first.retried_ctl("status").stderr)
@@ -147,7 +154,8 @@ class FirstEndpoint(WithContext):
         self.expect_results_of_the_majority("removed")
 
         completions = self.tool("--help-as", "bash")
-        self.assertEqual(set(re.findall(r"(?m)^ +'([a-z -]+)'\) words='[^']*--password-file", completions)), commands | CHOOSE_NO_NODE)
+        self.assertEqual(set(re.findall(r"(?m)^ +'([a-z -]+)'\) words='[^']*--password-file", completions)),
+                         commands | COMMANDS_WITHOUT_NODE_SELECTION)
 
 
 class MemberWithAnotherLogin(WithContext):
@@ -157,7 +165,7 @@ class MemberWithAnotherLogin(WithContext):
             node.kill()
         write(second.config, read(second.config).replace('"right"', '"wrong"')
               + '[grpc_auth]\nstrict = true\n[[grpc_auth.credentials]]\nusername = "query"\npassword = "secret"\n')
-        self.name_nodes(first.start())
+        self.write_context(first.start())
         second.start()
         wait_for("the refusal", lambda: "node 2 may have a leader" in self.refusal("member", "force-quorum", "1"))
 
@@ -166,7 +174,7 @@ class NamedCluster(WithContext):
     def setUp(self):
         super().setUp()
         self.production, self.test = (self.node(id, single=True).start().wait_ready() for id in (1, 2))
-        self.name_nodes(self.production)
+        self.write_context(self.production)
 
     def features(self, node):
         return json.loads(self.tool("list-features", "--json", "--endpoints", node.admin_address))["enabled"]
@@ -178,7 +186,7 @@ class NamedCluster(WithContext):
         self.assertEqual(([], ["dummy", "dummy_feature2"]), (self.features(self.production), self.features(self.test)))
         self.assertEqual(2, self.attempt("kv", "put", "k", "v", "--endpoints", "").returncode)
         self.assertIn("METACTL_ENDPOINTS is empty", self.refusal("kv", "put", "k", "v", METACTL_ENDPOINTS=""))
-        self.name_nodes(self.production, self.test)
+        self.write_context(self.production, self.test)
         wait_for("both answers", lambda: "different clusters" in self.refusal("kv", "put", "k", "v", "--if-seq", "9"))
         self.assertEqual([None, None], [node.get("k") for node in self.nodes])
 
@@ -193,7 +201,7 @@ class NamedCluster(WithContext):
         write(self.context, f'archive = "{self.path("absent")}"\n')
         self.assertIn(f"The context {self.context} names this archive", self.refusal("backup", "status"))
 
-    def test_a_script_tells_data_from_absence_and_absence_from_failure(self):
+    def test_a_script_can_distinguish_a_value_an_absent_key_and_a_failure(self):
         value = bytes(range(256))
 
         def run(*arguments, **options):
@@ -221,8 +229,9 @@ class NamedCluster(WithContext):
 
 
 class SecuredCluster(Secure):
-    SAVED_AS = {"a byte order mark": lambda text: text.encode("utf-8-sig"), "CRLF": lambda text: text.replace("\n", "\r\n").encode(),
-                "UTF-16": lambda text: text.encode("utf-16"), "blank lines": lambda text: f"\n{text}\n\n".encode()}
+    # The ways in which an editor may save a text file.
+    EDITOR_ENCODINGS = {"a byte order mark": lambda text: text.encode("utf-8-sig"), "CRLF": lambda text: text.replace("\n", "\r\n").encode(),
+                        "UTF-16": lambda text: text.encode("utf-16"), "blank lines": lambda text: f"\n{text}\n\n".encode()}
 
     def setUp(self):
         super().setUp()
@@ -238,6 +247,7 @@ class SecuredCluster(Secure):
         self.save()
 
     def save(self, **changes):
+        """Writes the context file from `self.settings` with `changes` applied. A value of None removes the key."""
         write(self.context_file, "".join(f"{key} = {json.dumps(value)}\n" for key, value in (self.settings | changes).items() if value))
 
     def test_a_file_that_an_editor_has_changed_works_or_is_named(self):
@@ -245,7 +255,7 @@ class SecuredCluster(Secure):
         for name in "context.toml", "password", "backup.key", "ca.crt", "client.crt", "client.key":
             clean = read(self.folder / name)
             copy = self.folder / ("copy-of-" + name)
-            for way, encode in self.SAVED_AS.items():
+            for way, encode in self.EDITOR_ENCODINGS.items():
                 with self.subTest(file=name, saved_with=way):
                     copy.write_bytes(encode(clean))
                     write(self.folder / "other.toml", read(self.context_file).replace(f'"{name}"', f'"{copy.name}"'))

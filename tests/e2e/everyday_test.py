@@ -1,4 +1,4 @@
-"""The commands for people: `init`, contexts, `member`, `wait-ready` and `kv`."""
+"""Tests the interactive commands of databend-metactl: `init`, context files, `member`, `wait-ready` and `kv`."""
 
 import json
 import os
@@ -15,20 +15,26 @@ HOSTS = ["localhost", "127.0.0.2", "127.0.0.3"]
 
 
 class WithContext(ClusterTest):
+    """Helpers that run databend-metactl with a context: the file `self.context`, which tells the tool how to reach a cluster."""
+
     def attempt(self, *arguments, stdin="", **variables):
+        """Runs databend-metactl with the context and the given environment variables, and returns the completed process."""
         return metactl(*arguments, stdin=stdin, env=os.environ | {"METACTL_CONTEXT": self.context} | variables)
 
     def tool(self, *arguments, **options):
+        """Runs a command that must succeed, and returns its stdout."""
         done = self.attempt(*arguments, **options)
         self.assertEqual(0, done.returncode, done.stderr)
         return done.stdout
 
     def refusal(self, *arguments, **options):
+        """Runs a command that must exit with status 1, and returns its stderr."""
         done = self.attempt(*arguments, **options)
         self.assertEqual(1, done.returncode, done.stdout + done.stderr)
         return done.stderr
 
-    def name_nodes(self, *nodes):
+    def write_context(self, *nodes):
+        """Writes a context whose endpoints are `nodes`."""
         self.context = self.path("context.toml")
         write(self.context, f"endpoints = {json.dumps([node.grpc_address for node in nodes])}\n")
 
@@ -49,7 +55,7 @@ class Init(WithContext):
         return {path: path.read_bytes() for path in self.folder.rglob("*") if path.is_file()}
 
     def start_nodes(self):
-        """With free ports, and with paths in the test's directory."""
+        """Starts the nodes that `init` has configured, after changing them to use free ports and paths in the test's directory."""
         ports = {(host, port): free_port() for host in HOSTS for port in ("9191", "28002", "28004")}
 
         def moved(text):
@@ -57,12 +63,12 @@ class Init(WithContext):
 
         write(self.context, moved(read(self.context)))
         for host in HOSTS:
-            place = self.folder / "nodes" / host
+            home = self.folder / "nodes" / host
             text = re.sub(r"(0\.0\.0\.0:|= )(9191|28002|28004)", lambda found: f"{found[1]}{ports[host, found[2]]}",
-                          read(place / "databend-meta.toml"))
-            write(place / "node.toml", re.sub(r"/etc/databend|/var/l\w+/databend", str(place), moved(text)).replace("0.0.0.0", host)
+                          read(home / "databend-meta.toml"))
+            write(home / "node.toml", re.sub(r"/etc/databend|/var/l\w+/databend", str(home), moved(text)).replace("0.0.0.0", host)
                   .replace('address       = "localhost', 'address = "127.0.0.1').replace('address        = "localhost', 'address = "127.0.0.1'))
-            self.nodes.append(Node.of_file(str(place / "node.toml")).start())
+            self.nodes.append(Node.of_file(str(home / "node.toml")).start())
         return self.nodes
 
     def test_its_files_form_a_secured_cluster_that_needs_no_connection_flag(self):
@@ -73,7 +79,8 @@ class Init(WithContext):
         self.assertNotIn("open", self.attempt("status").stderr)
         self.assertRegex(retried(lambda: self.attempt("kv", "put", "role", "analyst")).stderr, r"\ACluster prod \(id \d+\) at localhost:")
         self.tool("backup", "now")
-        retried(lambda: self.attempt("backup", "verify"))  # the log may reach the archive after the full backup
+        # The command is retried, because the log may reach the archive after the full backup.
+        retried(lambda: self.attempt("backup", "verify"))
         self.assertIn("role", self.tool("history", "role"))
         self.assertIn('"role"', self.tool("export", "--from"))
 
@@ -114,9 +121,9 @@ class Init(WithContext):
         for number, host in enumerate(("meta-1", "10.0.0.1", "fd00::1")):
             self.folder = Path(self.directory, str(number))
             self.init(host)
-            place = self.folder / "nodes" / host
-            write(place / "node.toml", re.sub(r"/etc/databend|/var/l\w+/databend", str(place), read(place / "databend-meta.toml")))
-            shown = databend_meta("-c", place / "node.toml", "--cmd", "show-config")
+            home = self.folder / "nodes" / host
+            write(home / "node.toml", re.sub(r"/etc/databend|/var/l\w+/databend", str(home), read(home / "databend-meta.toml")))
+            shown = databend_meta("-c", home / "node.toml", "--cmd", "show-config")
             self.assertEqual((0, ""), (shown.returncode, shown.stderr))
 
     def test_bad_input_is_named_and_writes_nothing(self):
@@ -127,9 +134,9 @@ class Init(WithContext):
 
 
 class RestoreFromConfigurations(WithContext):
-    def test_the_proof_fails_until_the_node_serves_this_very_restore(self):
+    def test_wait_ready_restored_fails_until_the_node_serves_that_exact_restore(self):
         node = self.node(0, single=True).start().wait_ready()
-        self.name_nodes(node)
+        self.write_context(node)
         node.put("table", "good")
         self.tool("export", "--db", self.path("backup.jsonl"))
         for attempt in ("first", "second"):
@@ -150,7 +157,7 @@ class RestoreFromConfigurations(WithContext):
 class Members(WithContext):
     def test_the_leader_is_removed_through_itself_and_no_removal_loses_the_quorum(self):
         first, second, third = self.form_cluster()
-        self.name_nodes(first, second)
+        self.write_context(first, second)
         self.assertRegex(self.tool("member", "list"), r"\AID +ADDRESS +ROLE +HEALTH +LAG +VERSION\n 1 +localhost:\d+ +leader +ok ")
         self.assertIn("the members are 1, 2, 3", self.refusal("member", "remove", "7", "--yes"))
         self.assertIn("add --yes", self.refusal("member", "remove", "1"))
@@ -163,7 +170,7 @@ class Members(WithContext):
             self.assertIn("node 3 at", self.refusal("wait-ready", "--timeout", "10ms"))
         self.tool("wait-ready")
         self.tool("member", "remove", "1", "--yes")
-        self.name_nodes(third)
+        self.write_context(third)
         self.assertEqual({2: "leader", 3: "follower"}, self.roles())
         self.tool("set-feature", "--feature", "dummy", "--enable", "true")
         self.tool("transfer-leader", "--to", "3")
@@ -171,14 +178,14 @@ class Members(WithContext):
 
     def test_a_quorum_is_forced_only_without_a_leader(self):
         first, second, third = self.form_cluster(template=TEMPLATE + "heartbeat_interval = 200\n")
-        self.name_nodes(first, second, third)
+        self.write_context(first, second, third)
         wait_for("the refusal", lambda: "has a leader" in self.refusal("member", "force-quorum", "3"))
         first.kill()
         second.kill()
         wait_for("the plan", lambda: "Plan: make node 3 the only voter" in self.refusal("member", "force-quorum", "3"))
         self.assertIn("does not answer", self.refusal("member", "force-quorum", "1", "--yes"))
         retried(lambda: self.attempt("member", "force-quorum", "3", "--yes"))
-        self.name_nodes(third)
+        self.write_context(third)
         self.assertEqual("Ready: 1 member\n", self.tool("wait-ready"))
 
     def test_an_open_admin_port_removes_no_member_of_a_secured_raft_port(self):
@@ -190,7 +197,7 @@ class Members(WithContext):
 class Keys(WithContext):
     def setUp(self):
         super().setUp()
-        self.name_nodes(self.node(1, single=True).start().wait_ready())
+        self.write_context(self.node(1, single=True).start().wait_ready())
 
     def test_values_come_back_as_they_were_put(self):
         self.assertEqual('wrote "a" (seq 1)\n', self.tool("kv", "put", "a", "1"))

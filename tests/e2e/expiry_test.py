@@ -1,4 +1,4 @@
-"""A time to live is a duration, whatever the clocks of this and of earlier leaders said."""
+"""A key's time to live is a duration. It does not depend on what the clocks of the current or earlier leaders showed."""
 
 import re
 import time
@@ -19,7 +19,7 @@ class Expiry(ClusterTest):
         return exported.stdout
 
     def restored(self, backup, seconds_ahead, *ids):
-        """A new cluster of a backup whose entries were written by a clock that was so far ahead."""
+        """Starts a new cluster from `backup`, after changing its entries as if the leader's clock had been `seconds_ahead` fast."""
         time_ms = int((time.time() + seconds_ahead) * 1000)
         backup, changed = re.subn(r'"time_ms":\d{13}', f'"time_ms":{time_ms}', backup)
         self.assertGreater(changed, 0)
@@ -34,27 +34,27 @@ class Expiry(ClusterTest):
             node.wait_started()
         return nodes
 
-    def put_for(self, node, key, seconds):
+    def put_with_ttl(self, node, key, seconds):
         script = f"""
             local client = metactl.new_grpc_client("{node.grpc_address}")
             local _, err = client:transaction({{["then"] = {{metactl.put_op("{key}", "v", {seconds})}}}})
             if err then error(err) end"""
         retried(lambda: metactl("lua", "--script", script))
 
-    def test_a_key_lives_as_long_as_it_was_told_after_a_clock_was_corrected(self):
+    def test_a_key_expires_after_its_ttl_although_a_clock_was_corrected(self):
         backup = self.backup()
         for node_id, ahead in ((2, HOUR), (3, 30 * 24 * HOUR), (4, -HOUR)):
             with self.subTest(seconds_ahead=ahead):
                 node, = self.restored(backup, ahead, node_id)
-                self.put_for(node, "short", 2)
-                self.put_for(node, "long", 2 * HOUR)
+                self.put_with_ttl(node, "short", 2)
+                self.put_with_ttl(node, "long", 2 * HOUR)
                 wait_for("the key to expire", lambda node=node: node.get("short") is None)
                 self.assertEqual(b"v", node.get("long"))
 
-    def test_it_does_so_when_another_node_leads_meanwhile(self):
+    def test_a_key_expires_after_its_ttl_across_a_leader_change(self):
         nodes = self.restored(self.backup(), HOUR, 2, 3, 4)
         leader = self.wait_for_leader(nodes)
-        self.put_for(nodes[0], "lock", 3)
+        self.put_with_ttl(nodes[0], "lock", 3)
         leader.kill()
         others = [node for node in nodes if node is not leader]
         self.wait_for_leader(others, not_id=leader.id)

@@ -1,4 +1,4 @@
-"""The page, `status --check`, the metric and the manual show the same findings."""
+"""The cluster page, `status --check`, the metrics and the manual must all show the same findings (diagnosed problems)."""
 
 import json
 import re
@@ -12,11 +12,13 @@ SERIES = re.compile(r'^metasrv_server_findings\{code="(\w+)",severity="(\w+)",no
 
 
 def in_metrics(node):
+    """Returns (code, node id) of each active finding in the node's metrics, without notices."""
     return {(code, subject) for code, severity, subject, count in SERIES.findall(node.http("/v1/metrics")[1])
             if count != "0" and severity != "notice"}
 
 
 def on_page(node):
+    """Returns (code, node id) of each finding on the cluster page, without notices."""
     findings = json.loads(node.http("/v1/cluster/overview")[1])["findings"]
     return {(one["code"], str(one["node"] or "")) for one in findings if one["severity"] != "notice"}
 

@@ -1,4 +1,4 @@
-"""The first start of a cluster from `databend-metactl init`, on its default ports in a private network."""
+"""Tests the first start of a cluster that `databend-metactl init` has configured, on the default ports in a private network namespace."""
 
 import os
 import re
@@ -17,7 +17,7 @@ HOSTS = ("127.0.0.1", "127.0.0.2", "127.0.0.3")
 
 class FirstStart(ClusterTest):
     def init(self, hosts, archive=None, name="cluster"):
-        """The nodes, which do not run yet."""
+        """Runs `databend-metactl init` for `hosts`, and returns the nodes without starting them."""
         folder = Path(self.path(name))
         result = metactl("init", "--dir", folder, "--backup-url", archive or self.path("archive"), *hosts)
         self.assertEqual(0, result.returncode, result.stderr)
@@ -43,7 +43,7 @@ class FirstStart(ClusterTest):
         self.tool("wait-ready", "--timeout", f"{PATIENCE_SECONDS}s")
 
     def expect_cause(self, pattern):
-        """Runs wait-ready until it prints a line with `pattern`."""
+        """Runs `wait-ready` until it prints a line that matches `pattern`."""
         command = [os.path.join(BIN, "databend-metactl"), "-c", self.context, "wait-ready", "--timeout", f"{PATIENCE_SECONDS}s"]
         lines = []
         with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as waiting:
@@ -103,7 +103,7 @@ class FirstStart(ClusterTest):
         self.expect_cause("127.0.0.3:28004 does not answer.*raft_tls_ca")
 
     def start_with_s3(self, variables):
-        """Nothing listens at the bucket's endpoint."""
+        """Starts three nodes whose archive is at an S3 endpoint where no server listens."""
         nodes = self.init(HOSTS, f"s3://bucket/meta?endpoint=http://127.0.0.1:{free_port()}&region=r")
         with mock.patch.dict(os.environ, {"HOME": self.directory, "AWS_EC2_METADATA_DISABLED": "true", **variables}, clear=True):
             for node in nodes:

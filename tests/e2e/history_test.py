@@ -1,4 +1,4 @@
-"""history, get --at, diff and undo, over the archive of a cluster that began with a real backup of Databend."""
+"""Tests `history`, `get --at`, `diff` and `undo` on the archive of a cluster that was restored from a real Databend backup."""
 
 import json
 import os
@@ -12,7 +12,8 @@ from http2 import Connection, field, log_in
 
 BACKUP = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "data", "databend-export-v004.jsonl")
 ROLE = "__fd_roles/test_tenant/analyst"
-VERSIONS = b"\xa0\x06\x18\xa8\x06\x18"  # of the writer, and of the oldest reader
+# Databend's values end with two protobuf fields: the version of the writer, and the oldest version that can read the value.
+VERSION_FIELDS = b"\xa0\x06\x18\xa8\x06\x18"
 QUERY_ID = "7c0e5e0a-drop"
 
 
@@ -48,25 +49,26 @@ class HistoryTest(ClusterTest):
         directories = [argument for node in nodes for argument in ("--raft-dir", f"{node.id}={node.raft_dir}")]
         archives.result_of("restore", "--db", BACKUP, *directories, *archives.members(nodes))
         self.start_all()
-        self.transact(put(ROLE, field(1, b"analyst") + field(2, VERSIONS) + VERSIONS))
+        self.transact(put(ROLE, field(1, b"analyst") + field(2, VERSION_FIELDS) + VERSION_FIELDS))
 
     def transact(self, request, node=None, query_id=QUERY_ID):
+        """Sends a serialized transaction with a query id, and waits until the archive has it."""
         port = (node or self.nodes[0]).grpc
         with Connection(port) as connection:
-            connection.ask("Transaction", request, log_in(port), queryid=query_id.encode())
+            connection.send_request("Transaction", request, log_in(port), queryid=query_id.encode())
             self.assertIsNotNone(connection.first_message())
         archives.wait_archived(self.nodes, self.url)
 
-    def past(self, *arguments):
+    def run_on_archive(self, *arguments):
         return metactl(*arguments, "--archive", self.url, "--temp-dir", self.directory)
 
-    def rows(self, *arguments):
-        done = self.past(*arguments, "--output", "json")
+    def json_rows(self, *arguments):
+        done = self.run_on_archive(*arguments, "--output", "json")
         self.assertEqual(0, done.returncode, done.stderr)
         return [json.loads(line) for line in done.stdout.splitlines()]
 
     def undo(self, index, *flags, node=None):
-        return self.past("undo", str(index), "--grpc-api-address", (node or self.nodes[0]).grpc_address, *flags)
+        return self.run_on_archive("undo", str(index), "--grpc-api-address", (node or self.nodes[0]).grpc_address, *flags)
 
     def expect_refusal(self, done, pattern):
         self.assertEqual(1, done.returncode, done.stdout)
@@ -88,7 +90,7 @@ class Undo(HistoryTest):
         wait_for("a write of another client", lambda: writer.acknowledged)
         self.transact(b"".join(map(delete, dropped)) + put("__fd_table_count/test_tenant", b"12"), follower)
 
-        created, deleted = self.rows("history", ROLE)
+        created, deleted = self.json_rows("history", ROLE)
         self.assertEqual(("create", "delete", created["new"], None), (created["change"], deleted["change"], deleted["old"], deleted["new"]))
         self.assertIn('RoleInfo { name: "analyst"', deleted["old"]["text"])
         self.assertEqual(("root", QUERY_ID), (deleted["origin"]["login"], deleted["origin"]["query_id"]))
@@ -104,11 +106,11 @@ class Undo(HistoryTest):
         self.assertEqual({**before, **dict(writer.acknowledged)}, records_of(leader))
         self.assertIn("Nothing to do", self.undo(deleted["index"], "--apply").stdout)
 
-    def test_a_later_write_to_one_key_makes_it_refuse(self):
+    def test_undo_refuses_if_one_key_was_written_later(self):
         self.start_from_backup(1)
         self.transact(delete(ROLE) + delete("__fd_table/42/books"))
         self.transact(put("__fd_table/42/books", b"200"))
-        deleted, later = self.rows("history", "__fd_table/42/books")
+        deleted, later = self.json_rows("history", "__fd_table/42/books")
         before = records_of(self.nodes[0])
         self.expect_refusal(self.undo(deleted["index"], "--apply"),
                             rf"__fd_table/42/books: by entry {later['index']}\n.*\(entry {later['index']}\), by root at .*{QUERY_ID}")
@@ -120,9 +122,9 @@ class Undo(HistoryTest):
         before = records_of(node)
         for request in (delete("__fd_table/42/books"), put("__fd_id_gen/table_id", b""), delete(ROLE)):
             with Connection(node.grpc) as connection:
-                connection.ask("Transaction", request, log_in(node.grpc), queryid=b"several")
+                connection.send_request("Transaction", request, log_in(node.grpc), queryid=b"several")
                 self.assertIsNotNone(connection.first_message())
-        *_, summary = self.rows("undo", "--query", "several", "--grpc-api-address", node.grpc_address, "--apply")
+        *_, summary = self.json_rows("undo", "--query", "several", "--grpc-api-address", node.grpc_address, "--apply")
         self.assertEqual((3, 2, 1), (summary["entries"], summary["reverted"], summary["transactions"]))
         self.assertEqual(before, records_of(node))
 
@@ -131,7 +133,7 @@ class Undo(HistoryTest):
         self.transact(delete(ROLE))
         other = self.node(9, single=True)
         other.start().wait_ready()
-        index = self.rows("history", ROLE)[-1]["index"]
+        index = self.json_rows("history", ROLE)[-1]["index"]
         self.expect_refusal(self.undo(index, "--apply", node=other), "may be another one")
         self.assertIsNone(other.get(ROLE))
         self.assertIn("Reverted 1 key", self.undo(index, "--apply", "--any-cluster", node=other).stdout)
@@ -143,7 +145,7 @@ class Undo(HistoryTest):
         self.transact(delete("only"))
         other = self.node(9, single=True)
         other.start().wait_ready()
-        index = self.rows("history", "only")[-1]["index"]
+        index = self.json_rows("history", "only")[-1]["index"]
         self.expect_refusal(self.undo(index, "--apply", node=other), "may be another one")
         self.assertIn("Reverted 1 key", self.undo(index, "--apply").stdout)
 
@@ -155,10 +157,10 @@ class Undo(HistoryTest):
         before = records_of(node)
         first = min(key for key in before if key.startswith(large_state.PREFIX))
         self.transact(large_state.delete_by_prefix())
-        deleted, = self.rows("history", first)
+        deleted, = self.json_rows("history", first)
         self.expect_refusal(self.undo(deleted["index"], "--apply"), "too large for one transaction.*--in-steps")
-        self.transact(put(first, before[first]))  # as an interrupted undo leaves it
-        *_, summary = self.rows("undo", str(deleted["index"]), "--grpc-api-address", node.grpc_address, "--apply", "--in-steps")
+        self.transact(put(first, before[first]))  # An interrupted undo would have restored some keys like this.
+        *_, summary = self.json_rows("undo", str(deleted["index"]), "--grpc-api-address", node.grpc_address, "--apply", "--in-steps")
         self.assertEqual((count - 1, 0), (summary["reverted"], summary["pending"]))
         self.assertGreater(summary["transactions"], 20)
         self.assertEqual(before, records_of(node))
@@ -168,15 +170,15 @@ class Reading(HistoryTest):
     def test_secrets_are_shown_only_when_asked_for(self):
         self.start_from_backup(1)
         key = "__fd_connection/test_tenant/s3"
-        self.transact(put(key, field(1, b"s3") + field(3, field(1, b"secret_access_key") + field(2, b"hunter2")) + VERSIONS))
-        index = self.rows("history", key)[0]["index"]
+        self.transact(put(key, field(1, b"s3") + field(3, field(1, b"secret_access_key") + field(2, b"hunter2")) + VERSION_FIELDS))
+        index = self.json_rows("history", key)[0]["index"]
         undo = ("undo", str(index), "--grpc-api-address", self.nodes[0].grpc_address)
         for command in (("history", key), ("get", "--key", key, "--at", "now"), ("diff", "--from", str(index - 1)), undo):
             with self.subTest(command[0]):
-                hidden = self.past(*command).stdout + self.past(*command, "--output", "json").stdout
+                hidden = self.run_on_archive(*command).stdout + self.run_on_archive(*command, "--output", "json").stdout
                 self.assertIn('"secret_access_key": "***"', hidden)
                 self.assertNotRegex(hidden, 'hunter2|"data"')
-                self.assertIn("hunter2", self.past(*command, "--show-secrets").stdout)
+                self.assertIn("hunter2", self.run_on_archive(*command, "--show-secrets").stdout)
 
     def test_a_backup_file_serves_as_far_as_its_log_reaches(self):
         done = metactl("history", "--prefix", "__fd_table/42/", "--db", BACKUP, "--temp-dir", self.directory)
@@ -185,10 +187,10 @@ class Reading(HistoryTest):
     def test_mistakes_name_their_remedy(self):
         self.start_from_backup(1)
         self.expect_refusal(metactl("history", ROLE), "--archive URL")
-        self.expect_refusal(self.past("history", ROLE, "--since", "soon"), "--since: .*soon")
-        self.expect_refusal(self.past("history", ROLE, "--since", "now", "--until", "1h ago"), "--since is after --until")
-        self.expect_refusal(self.past("get", "--key", ROLE, "--at", "1h ago"), "before the oldest full backup.*Choose --at")
-        self.expect_refusal(self.past("diff", "--from", self.url), "give the URL with --archive")
+        self.expect_refusal(self.run_on_archive("history", ROLE, "--since", "soon"), "--since: .*soon")
+        self.expect_refusal(self.run_on_archive("history", ROLE, "--since", "now", "--until", "1h ago"), "--since is after --until")
+        self.expect_refusal(self.run_on_archive("get", "--key", ROLE, "--at", "1h ago"), "before the oldest full backup.*Choose --at")
+        self.expect_refusal(self.run_on_archive("diff", "--from", self.url), "give the URL with --archive")
         self.expect_refusal(self.undo(10**6), "after the last archived entry")
 
 

@@ -1,4 +1,4 @@
-"""The container image, unpacked by umoci and run as upstream's Helm chart runs it: each pod has namespaces and an address of its own."""
+"""Unpacks the container image with umoci and runs it as upstream's Helm chart does. Each pod has its own namespaces and address."""
 
 import json
 import os
@@ -15,12 +15,13 @@ from certificates import Certificates
 from harness import PATIENCE_SECONDS, read, wait_for, write
 
 PACKAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "scripts", "package")
-USER = "54321"  # not in the image's /etc/passwd
+USER = "54321"  # A uid that is not in the image's /etc/passwd.
 PODS = range(3)
-# The test itself runs in these, so that no process, mount or interface outlives it.
-ISOLATED = ["unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
+# The test itself runs in these namespaces, so that none of its processes, mounts or network interfaces outlives it.
+UNSHARE_COMMAND = ["unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
 
-NETWORK = """
+# This script creates a network namespace for each pod, and connects all of them to one bridge.
+NETWORK_SCRIPT = """
     mount -t tmpfs tmpfs /run
     ip link add pods up type bridge
     for i in 0 1 2; do
@@ -32,8 +33,9 @@ NETWORK = """
     done
 """
 
-# What a container runtime does. Arguments: root, user, SOURCE:TARGET for each mount, `--`, environment and command.
-RUNTIME = """
+# This script imitates a container runtime. Its arguments are the root directory, the user, SOURCE:TARGET for each mount, `--`, and then the
+# environment and the command.
+RUNTIME_SCRIPT = """
     root=$1 user=$2
     mount --bind "$root" "$root"
     mount -o remount,bind,ro "$root"
@@ -47,7 +49,8 @@ RUNTIME = """
     exec unshare --root "$root" --setuid "$user" --setgid "$user" /usr/bin/env -i "${@:3}"
 """
 
-# Like the chart's: the number at the end of the pod's name is the node's id, pod 0 bootstraps the cluster, and the others join it.
+# This script imitates the start script of upstream's chart. The number at the end of the pod's name is the node id. Pod 0 bootstraps the cluster, and
+# the other pods join it.
 START_SCRIPT = """
     [[ $POD_NAME =~ -([0-9]+)$ ]] || exit 1
     id=${BASH_REMATCH[1]} domain=meta.$POD_NAMESPACE.svc.cluster.local
@@ -95,10 +98,11 @@ class Image(unittest.TestCase):
         cls.root = f"{bundle}/rootfs"
         cls.process = json.loads(read(f"{bundle}/config.json"))["process"]
         write(f"{cls.root}/etc/hosts", "127.0.0.1 localhost\n" + "".join(f"10.0.0.1{pod} {host(pod)}\n" for pod in PODS))
-        subprocess.run(["bash", "-ec", NETWORK], check=True)
+        subprocess.run(["bash", "-ec", NETWORK_SCRIPT], check=True)
 
     def container(self, pod, command, mounts=()):
-        return ["nsenter", f"--net=/run/netns/pod{pod}", "unshare", "--mount", "--pid", "--fork", "bash", "-ec", RUNTIME, "runtime",
+        """Returns the command line that runs `command` in a container of the image, in the network of `pod`."""
+        return ["nsenter", f"--net=/run/netns/pod{pod}", "unshare", "--mount", "--pid", "--fork", "bash", "-ec", RUNTIME_SCRIPT, "runtime",
                 self.root, USER, *mounts, "--", *self.process["env"], f"POD_NAME=meta-{pod}", "POD_NAMESPACE=default", *command]
 
     def run_in(self, pod, *command, mounts=()):
@@ -110,7 +114,7 @@ class Image(unittest.TestCase):
         return done.stdout
 
     def volume(self, path):
-        """A new volume, which gets the mode of its mount point in the image."""
+        """Creates a directory to mount at `path`, with the permissions that this mount point has in the image."""
         volume = tempfile.mkdtemp(dir=self.directory)
         shutil.copymode(self.root + path, volume)
         return volume
@@ -125,13 +129,15 @@ class Image(unittest.TestCase):
 
     @staticmethod
     def stop(process):
-        """The node's exit status. unshare ignores SIGTERM and waits for the node; after SIGKILL the ports could still be in use."""
+        """Stops a container with SIGTERM, and returns the node's exit status.
+
+        unshare ignores SIGTERM and waits for the node, so the ports are free afterwards. After SIGKILL they could still be in use."""
         if process.poll() is None:
             os.killpg(process.pid, signal.SIGTERM)
         return process.wait(timeout=PATIENCE_SECONDS)
 
     def admin(self, pod, path):
-        """The body of a successful response, or None. Waits for a node that is starting."""
+        """Requests `path` from the pod's admin port, retrying while the node starts. Returns the body, or None if the request fails."""
         done = self.run_in(pod, "curl", "-sf", "--retry", "3", "--retry-all-errors", "--retry-delay", "1", f"{host(pod)}:28002{path}")
         return done.stdout if done.returncode == 0 else None
 
@@ -143,7 +149,7 @@ class Image(unittest.TestCase):
         wait_for(f"pod {pod} to be ready", ready)
 
     def metactl(self, *arguments, mounts=()):
-        """The output of an idempotent command. It is retried, because on a loaded machine a call may time out."""
+        """Runs an idempotent databend-metactl command and returns its output. Retries it, because a call may time out on a loaded machine."""
         def attempt():
             done = self.run_in(0, "databend-metactl", *arguments, mounts=mounts)
             print(done.stderr, end="", file=sys.stderr)
@@ -203,7 +209,7 @@ class Image(unittest.TestCase):
         """)
         self.assertEqual([USER, "Read-only", "08:00", "10.0.0.12", "debian_version"], output.split())
 
-    def test_it_trusts_the_authorities_of_debians_package_and_no_other(self):
+    def test_the_image_trusts_the_cas_of_debians_package_and_no_other(self):
         listed = subprocess.check_output(["dpkg-query", "--listfiles", "ca-certificates"], text=True)
         expected = [read(path) for path in re.findall(r"^/usr/share/ca-certificates/.*\.crt$", listed, re.MULTILINE)]
         self.assertGreater(len(expected), 100)
@@ -229,8 +235,9 @@ if __name__ == "__main__":
         unittest.main()
     if missing := [tool for tool in ("ip", "umoci") if not shutil.which(tool)]:
         sys.exit(f"missing: {', '.join(missing)}; run scripts/install-deps --e2e")
-    trial = subprocess.run([*ISOLATED, "bash", "-ec", f"{NETWORK} unshare --root / --setuid {USER} true"], capture_output=True, text=True)
+    trial = subprocess.run([*UNSHARE_COMMAND, "bash", "-ec", f"{NETWORK_SCRIPT} unshare --root / --setuid {USER} true"],
+                           capture_output=True, text=True)
     if trial.returncode != 0:
         print(f"left out: the test needs root, with the right to create namespaces and network interfaces ({trial.stderr.strip()})")
         sys.exit(77)
-    os.execvpe("unshare", [*ISOLATED, sys.executable, *sys.argv], {**os.environ, "METASRV_ISOLATED": "1"})
+    os.execvpe("unshare", [*UNSHARE_COMMAND, sys.executable, *sys.argv], {**os.environ, "METASRV_ISOLATED": "1"})

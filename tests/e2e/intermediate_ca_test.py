@@ -1,4 +1,4 @@
-"""A trusted CA may be an intermediate one, on every port. Its root and its siblings gain no trust."""
+"""Every port can trust an intermediate CA. That extends no trust to the CA's root or to its sibling CAs."""
 
 import socket
 import ssl
@@ -9,7 +9,7 @@ from harness import read, wait_for, write
 
 
 class Intermediate(tls_test.Secure):
-    """ca -> middle -> issuer and sibling. The nodes trust the issuer, and the test's clients trust the root."""
+    """The root `ca` signs `middle`, which signs the CAs `issuer` and `sibling`. The nodes trust `issuer`, and the clients trust the root."""
 
     def setUp(self):
         super().setUp()
@@ -28,6 +28,7 @@ class Intermediate(tls_test.Secure):
         return tls_test.template(top, self.files(tls_test.RAFT_PORT, name, "trusted"))
 
     def answers(self, port, client):
+        """Returns whether the port serves a TLS client that presents the certificate named `client`."""
         try:
             with self.context(client).wrap_socket(socket.create_connection(("127.0.0.1", port), 20), server_hostname="localhost") as tls:
                 tls.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")

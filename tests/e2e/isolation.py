@@ -1,4 +1,4 @@
-"""Private namespaces for tests that need fixed ports or run pods."""
+"""Private Linux namespaces for tests that need fixed ports or that run pods."""
 
 import fcntl
 import os
@@ -7,21 +7,22 @@ import struct
 import subprocess
 import sys
 
-OWN_NETWORK = "METASRV_OWN_NETWORK"  # set in a process that has the loopback interface for itself
-ISOLATED = "METASRV_OWN_PODS"
-MISSING = "they need root, iproute2, and the right to make network, mount and PID namespaces"
-# The test is process 1 of its namespaces: no pod outlives it, and none has a route to the machine's network.
+OWN_NETWORK = "METASRV_OWN_NETWORK"  # This environment variable is set in a process that runs in its own network namespace.
+ISOLATED = "METASRV_OWN_PODS"  # This environment variable is set in a process that runs in the namespaces of `enter`.
+REQUIREMENTS = "they need root, iproute2, and the right to make network, mount and PID namespaces"
+# The test becomes process 1 of new namespaces, so no pod outlives it and no pod has a route to the machine's network.
 UNSHARE = ["unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
-GATEWAY = "10.9.0.1"
-# Without a MAC address of its own, a bridge changes it as pods come and go, and their ARP caches become stale.
+GATEWAY = "10.9.0.1"  # The address of the bridge that connects the pods.
+# This command creates the bridge with a fixed MAC address. Otherwise the bridge would change its address as pods come and go, and the pods' ARP
+# caches would become stale.
 BRIDGE = ("ip link set lo up && ip link add name pods address 02:00:00:00:00:01 type bridge && "
           f"ip address add {GATEWAY}/24 dev pods && ip link set pods up")
 
 
 def enter_own_network() -> bool:
-    """Replaces this program by itself in a new network namespace, where the call returns True. Returns False if it cannot make one."""
+    """Re-executes this program in a new network namespace, where this call returns True. Returns False if no namespace can be created."""
     if OWN_NETWORK in os.environ:
-        with socket.socket() as any_socket:  # SIOCSIFFLAGS: up
+        with socket.socket() as any_socket:  # The ioctl SIOCSIFFLAGS brings the loopback interface up.
             fcntl.ioctl(any_socket, 0x8914, struct.pack("16sh14x", b"lo", 1))
         return True
     for isolate in (["unshare", "--net"], ["unshare", "--net", "--map-root-user"]):
@@ -31,23 +32,23 @@ def enter_own_network() -> bool:
 
 
 def connect(number: int) -> str:
-    """The shell command that connects a new network namespace to the bridge, as 10.9.0.NUMBER."""
+    """Returns the shell command that connects a new network namespace to the bridge, with the address 10.9.0.NUMBER."""
     return (f"ip link add name eth0 type veth peer name pod{number} netns 1 && nsenter --target 1 --net ip link set pod{number} master pods up && "
             f"ip address add 10.9.0.{number}/24 dev eth0 && ip link set eth0 up && ip link set lo up")
 
 
 def is_possible() -> bool:
-    """Tries each privileged step of a pod."""
+    """Returns whether this process may run pods, by trying each privileged step that a pod needs."""
     pod = f"{connect(2)} && mount -Br /etc /etc && mount --rbind /dev /dev && chroot --userspec=65532:65532 --groups=65532 / true"
     return subprocess.run([*UNSHARE, "sh", "-c", f"{BRIDGE} && unshare --net --mount sh -c '{pod}'; exit $?"], capture_output=True).returncode == 0
 
 
 def enter() -> None:
-    """Replaces this program by itself in the namespaces, where the call returns. Exits with status 77 if they cannot be made."""
+    """Re-executes this program in the namespaces for pods, where this call returns. Exits with status 77 (skipped) if that is not possible."""
     if ISOLATED in os.environ:
         return
     if not is_possible():
-        print(f"cannot run pods: {MISSING}")
+        print(f"cannot run pods: {REQUIREMENTS}")
         sys.exit(77)
     command = [*UNSHARE, "sh", "-c", f'{BRIDGE} && exec "$@"', "sh", sys.executable, *sys.argv]
     os.execvpe(command[0], command, {**os.environ, ISOLATED: "yes"})

@@ -1,4 +1,4 @@
-"""Clusters that start with many keys, and transactions that touch all of them."""
+"""Helpers that start a cluster with many keys, and that build transactions which touch all of those keys."""
 
 import re
 import subprocess
@@ -11,7 +11,7 @@ PREFIX = "p/"
 
 
 def backup_lines(count: int, expire_at: int | None) -> Iterator[str]:
-    """A backup with `count` small records under PREFIX. `expire_at` is in seconds."""
+    """Yields the lines of a backup that has `count` small records under PREFIX. `expire_at` is a Unix time in seconds."""
 
     def line(text: str) -> str:
         return '["state_machine/0",{' + text + "}]\n"
@@ -30,7 +30,7 @@ def backup_lines(count: int, expire_at: int | None) -> Iterator[str]:
 
 
 def restore(nodes: Sequence[harness.Node], count: int, expire_at: int | None = None) -> None:
-    """Fills the directories of nodes that do not run yet."""
+    """Restores a backup of `count` records into the data directories of `nodes`, which must not be running."""
     command = [f"{harness.BIN}/databend-metactl", "restore"]
     for node in nodes:
         command += ["--raft-dir", f"{node.id}={node.raft_dir}", "--initial-cluster", f"{node.id}=localhost:{node.raft}"]
@@ -41,7 +41,7 @@ def restore(nodes: Sequence[harness.Node], count: int, expire_at: int | None = N
 
 
 def transact(node: harness.Node, request: bytes) -> bytes | None:
-    """The reply to a serialized TxnRequest; None when it fails."""
+    """Sends a serialized TxnRequest. Returns the reply, or None if the call fails."""
     return answer(node.grpc, "Transaction", request, log_in(node.grpc))
 
 
@@ -54,7 +54,7 @@ def delete_by_prefix() -> bytes:
 
 
 def unless_prefix_has(count: int) -> bytes:
-    """A condition that has to count all keys under PREFIX. Requires: `count` is below 2^28."""
+    """Returns a condition that holds unless PREFIX has exactly `count` keys, so the node must count them all. Requires: `count` is below 2^28."""
     number = bytes(count >> shift & 127 | 128 for shift in (0, 7, 14)) + bytes([count >> 21])
     not_equal, keys_with_prefix = b"\x20\x05", b"\x28"
     return field(1, field(1, PREFIX.encode()) + not_equal + keys_with_prefix + number)

@@ -1,4 +1,6 @@
-"""No clone, move or lost volume costs an acknowledged write. The files keep `single` and `join` as operators first wrote them."""
+"""No cloned node, changed address or lost volume may lose an acknowledged write.
+
+The configuration files keep `single` and `join` as the operator first wrote them."""
 
 import json
 import pathlib
@@ -8,17 +10,17 @@ import shutil
 import unittest
 
 from harness import PATIENCE_SECONDS, TEMPLATE, Node, keys_of, metactl, wait_for
-from starts_test import Start
+from starts_test import StartTest
 
 
-class Lifecycle(Start):
+class Lifecycle(StartTest):
     def clone(self, node: Node, ports: dict[int, int] | None = None) -> Node:
         clone = node.clone(self.path(f"copy{node.id}"), ports)
         self.nodes.append(clone)
         return clone
 
     def stop_all(self, nodes: list[Node]) -> None:
-        self.settle(nodes)
+        self.wait_converged(nodes)
         for node in reversed(nodes):
             self.assertEqual(0, node.stop())
 
@@ -39,7 +41,7 @@ class VolumeSnapshot(Lifecycle):
         shutil.copytree(first.raft_dir, self.path("snapshot"))
         first.start().wait_ready()
         others = [self.node(node_id, join=[f"127.0.0.1:{first.raft}"]).start().wait_ready() for node_id in (2, 3)]
-        self.settle([first, *others])
+        self.wait_converged([first, *others])
         expected = self.write(first, 3, "cluster")
         self.stop_all([first, *others])
         shutil.rmtree(first.raft_dir)
@@ -50,7 +52,8 @@ class VolumeSnapshot(Lifecycle):
         self.expect_served(others, expected)
         self.assertEqual([0, 0], [node.stop() for node in others])
 
-        # The silence of the other voters ends no verdict, and their leader confirms it.
+        # The node has recorded in the file DIVERGED that its history conflicts with the cluster's. This verdict stays in force while the other voters
+        # are down, and their leader confirms it when they return.
         first.start()
         wait_for("the verdict", lambda: re.search("lacks the committed entry .*df_meta/DIVERGED exists.*export --raft-dir", first.output()))
         self.assertFalse(first.try_put("alone", "y"))
@@ -85,7 +88,7 @@ class ColdClone(Lifecycle):
         expected = self.write(production[0], 3, "before")
         self.stop_all(production)
         copy = self.clone(production[2]).start()
-        # One original and the copy would be a quorum if the copy counted.
+        # If the copy counted as a member, it would form a quorum with this one original node.
         production[0].start()
         copy.wait_for_confirmation()
         self.assertFalse(production[0].try_put("split", "brain"))
@@ -111,7 +114,7 @@ class Moves(Lifecycle):
         self.assertEqual(["1", "2"], [member["name"] for member in moved[0].cluster_status()["voters"]])
         self.assertEqual(0, unmoved.confirm_move().returncode)
         unmoved.wait_ready()
-        self.settle([*moved, unmoved])
+        self.wait_converged([*moved, unmoved])
         self.expect_served([*moved, unmoved], expected)
 
     def test_a_moved_member_of_a_pair_names_the_command_everywhere_and_counts_after_it(self) -> None:
@@ -148,7 +151,7 @@ class LostVolume(Lifecycle):
         shutil.rmtree(node.raft_dir)
 
     def expect_to_return(self, node: Node, key: str) -> None:
-        """The node serves `key` again, and never answers that there is none."""
+        """Starts the emptied node, and checks that it serves `key` again and never reports the key as absent."""
         node.start()
         answer = wait_for(f"node {node.id} to answer a read", lambda: node.must_live() and node.ctl("get", "--key", key).stdout)
         self.assertIsNotNone(json.loads(answer))
@@ -160,21 +163,21 @@ class LostVolume(Lifecycle):
         for node in (nodes[0], nodes[2]):
             self.lose_volume(node)
             self.expect_to_return(node, "before/0")
-            self.settle(nodes)
+            self.wait_converged(nodes)
         self.expect_served(nodes, expected | self.write(nodes[0], 3, "after"))
 
-    def bootstrap_unseen(self, nodes: list[Node], write_meanwhile: bool) -> None:
-        """Node 1 loses its volume, and bootstraps a cluster while the other two are paused."""
+    def bootstrap_while_peers_are_paused(self, nodes: list[Node], write_meanwhile: bool) -> None:
+        """Node 1 loses its volume and bootstraps a new cluster, because the other two nodes are paused and cannot claim it as their member."""
         with nodes[1].frozen(), nodes[2].frozen():
             self.lose_volume(nodes[0])
             nodes[0].start().wait_ready()
             if write_meanwhile:
                 nodes[0].put("meanwhile", "x")
 
-    def test_a_late_claim_makes_the_same_process_join_if_it_has_acknowledged_no_write(self) -> None:
+    def test_a_bootstrapped_node_rejoins_its_old_cluster_without_a_restart_if_it_has_acknowledged_no_write(self) -> None:
         nodes = self.cluster(3)
         expected = self.write(nodes[0], 3, "before")
-        self.bootstrap_unseen(nodes, write_meanwhile=False)
+        self.bootstrap_while_peers_are_paused(nodes, write_meanwhile=False)
 
         def has_joined() -> bool:
             self.assertEqual(200, nodes[0].http("/v1/health")[0])
@@ -186,10 +189,10 @@ class LostVolume(Lifecycle):
         self.assertEqual(0, nodes[0].stop())
         self.expect_served([nodes[0].start().wait_ready()], expected)
 
-    def test_a_late_claim_does_not_stop_a_node_that_has_acknowledged_a_write(self) -> None:
+    def test_a_bootstrapped_node_stays_a_separate_cluster_if_it_has_acknowledged_a_write(self) -> None:
         nodes = self.cluster(3)
         expected = self.write(nodes[0], 3, "before")
-        self.bootstrap_unseen(nodes, write_meanwhile=True)
+        self.bootstrap_while_peers_are_paused(nodes, write_meanwhile=True)
         wait_for("the finding", lambda: "runs as another cluster" in nodes[1].ctl("status").stderr)
         self.assertEqual(["meanwhile"], list(keys_of(nodes[0].export())))
         self.expect_served(nodes[1:], expected)
@@ -201,13 +204,14 @@ class SlowJoin(Lifecycle):
     def test_a_join_outlasts_its_timeouts_while_the_transfer_makes_progress(self) -> None:
         slow = TEMPLATE + "snapshot_send_rate = 100000\nsnapshot_chunk_size = 50000\nmax_applied_log_to_keep = 0\n"
         (first,) = self.form_cluster(1, slow)
-        values = {f"large/{number}": secrets.token_urlsafe(75_000) for number in range(35)}  # 35 s at that rate
+        # Sending them takes 35 s at this `snapshot_send_rate`.
+        values = {f"large/{number}": secrets.token_urlsafe(75_000) for number in range(35)}
         for key, value in values.items():
             first.put(key, value)
         first.http("/v1/ctrl/trigger_snapshot")
         wait_for("the log to be purged", lambda: first.cluster_status()["purged"])
         second = self.node(2, join=[f"localhost:{first.raft}"]).start("--wait-leader-timeout", "5000")
-        wait_for("the join", lambda: second.must_live() and second.failed_checks() == {}, patience=2 * PATIENCE_SECONDS)
+        wait_for("the join", lambda: second.must_live() and second.failed_checks() == {}, 2 * PATIENCE_SECONDS)
         self.expect_keys(second, {key: value.encode() for key, value in values.items()})
 
 

@@ -1,4 +1,4 @@
-"""Restores beside other data: a running original, newer archived writes, and members that are complete."""
+"""Tests restores when other data exists: an original cluster that still runs, newer writes in the archive, or members with complete data."""
 
 import glob
 import json
@@ -22,14 +22,14 @@ class LineageTest(ClusterTest):
     def start_cluster(self, count, *flags, **settings):
         template = archives.template(url=self.url, upload_interval="100ms", **settings)
         first, *_ = self.form_cluster(count, template, flags)
-        self.archive("early")
+        self.put_and_archive("early")
         return first
 
-    def archive(self, key):
+    def put_and_archive(self, key):
         return archives.archived_write([node for node in self.nodes if node.process.poll() is None], self.url, key)
 
     @staticmethod
-    def lose(*nodes):
+    def destroy_disks(*nodes):
         for node in nodes:
             node.kill()
         for node in nodes:
@@ -39,6 +39,7 @@ class LineageTest(ClusterTest):
         return metactl("restore", *source, "--overwrite", "--raft-dir", f"{node.id}={node.raft_dir}", *archives.members([node]))
 
     def finding(self, node, code):
+        """Waits until both `status` and the cluster page report a finding with this code, and returns the finding."""
         def find():
             findings = json.loads(node.ctl("status", "--output", "json").stdout or "{}").get("diagnosis", [])
             return next((finding for finding in findings if finding["code"] == code), None)
@@ -52,9 +53,9 @@ class LineageTest(ClusterTest):
 
 
 class EmptyCluster(LineageTest):
-    def test_by_default_it_starts_and_names_the_command_that_restores_its_predecessor(self):
+    def test_by_default_an_empty_cluster_starts_and_names_the_command_that_restores_its_predecessor(self):
         node = self.start_cluster(1)
-        self.lose(node)
+        self.destroy_disks(node)
         finding = self.finding(node.start().wait_ready(), "archive_predecessor")
         self.assertEqual("urgent", finding["severity"])
         node.kill()
@@ -62,16 +63,16 @@ class EmptyCluster(LineageTest):
         self.assertEqual(0, self.restore(node, *source).returncode)
         self.assertEqual(b"v", node.start().wait_ready().get("early"))
 
-    def test_with_refuse_it_exits_and_names_that_command(self):
+    def test_with_refuse_an_empty_node_exits_and_names_the_restore_command(self):
         node = self.start_cluster(1, if_empty="refuse")
-        self.lose(node)
+        self.destroy_disks(node)
         self.assertEqual(1, node.start().wait_exit())
         self.assertIn(f"restore --from {self.url} --history", node.error())
 
-    def test_with_restore_it_waits_for_every_voter_and_then_has_all_data(self):
+    def test_with_restore_an_empty_cluster_waits_for_every_voter_and_then_has_all_data(self):
         first = self.start_cluster(3, if_empty="restore")
-        self.archive("late")
-        self.lose(*self.nodes)
+        self.put_and_archive("late")
+        self.destroy_disks(*self.nodes)
         for node in self.nodes[:2]:
             node.start()
         wait_for("the wait for node 3", lambda: f":{self.nodes[2].raft} does not answer" in first.output())
@@ -79,44 +80,44 @@ class EmptyCluster(LineageTest):
         self.nodes[2].start()
         for node in self.nodes:
             self.assertEqual(b"v", node.wait_ready().get("late"))
-        self.archive("new")
+        self.put_and_archive("new")
         self.assertEqual(2, len(archives.histories_of(self.url)))
 
-    def test_with_restore_it_has_all_data_although_the_leader_outlived_the_other_volumes(self):
-        # Without a quorum the leader steps down after an election timeout. The others must be back before that.
+    def test_with_restore_an_empty_cluster_gets_all_data_although_the_leader_outlived_the_other_volumes(self):
+        # A leader without a quorum steps down after an election timeout. The long heartbeat interval lets the other nodes return before then.
         leader = self.start_cluster(3, "--heartbeat-interval", "10000", if_empty="restore")
         self.assertEqual(0, metactl("transfer-leader", "--to", "3", "--admin-api-address", f"127.0.0.1:{leader.admin}").returncode)
         *emptied, leader = self.nodes
-        self.archive("late")
-        self.lose(*emptied)
+        self.put_and_archive("late")
+        self.destroy_disks(*emptied)
         for node in emptied:
             node.start()
         for node in emptied:
             wait_for("the leader's term", lambda: re.search("CurrentTerm: [1-9]", node.ctl("status").stdout))
-        self.lose(leader)
+        self.destroy_disks(leader)
         emptied[0].kill()
         for node in (emptied[0], leader):
             node.start()
         for node in self.nodes:
             self.assertEqual(b"v", node.wait_ready().get("late"))
 
-    def test_with_restore_it_does_not_choose_between_a_trial_and_its_original(self):
+    def test_with_restore_an_empty_node_does_not_choose_between_a_trial_restore_and_its_original(self):
         node = self.start_cluster(1, if_empty="restore")
         point = archives.end_of(self.url)
-        self.archive("late")
-        self.lose(node)
+        self.put_and_archive("late")
+        self.destroy_disks(node)
         self.assertEqual(0, self.restore(node, "--from", self.url, "--to-index", str(point["index"])).returncode)
         node.start().wait_ready()
         wait_for("the trial's history", lambda: len([one for one in archives.histories_of(self.url) if one["intervals"]]) == 2)
-        self.lose(node)
+        self.destroy_disks(node)
         self.assertRegex(self.restore(node, "--from", self.url).stderr, r"(?s)ambiguous.*history.*history.*--history")
         self.assertRegex(metactl("backup", "status", self.url).stdout, rf"(?s)Lineage.*{point['history']}.*entry {point['index']}")
         node.start()
         wait_for("the refusal to choose", lambda: "several histories" in node.output())
 
-    def test_with_restore_it_waits_until_a_copy_of_the_archive_is_complete(self):
+    def test_with_restore_an_empty_node_waits_until_a_copy_of_the_archive_is_complete(self):
         node = self.start_cluster(1, if_empty="restore")
-        self.lose(node)
+        self.destroy_disks(node)
         full, = glob.glob(self.path("archive/*/*/full/*.jsonl.zst"))
         os.rename(full, self.path("late"))
         node.start()
@@ -127,6 +128,7 @@ class EmptyCluster(LineageTest):
 
 class SharedArchive(LineageTest):
     def start_copy(self):
+        """Restores a second cluster that writes to the same archive, and returns its only node."""
         copy = self.node(2, single=True, template=archives.template(url=self.url, upload_interval="100ms"))
         self.assertEqual(0, self.restore(copy, "--from", self.url).returncode)
         copy.start().wait_ready()
@@ -136,15 +138,15 @@ class SharedArchive(LineageTest):
     def test_a_drill_without_writes_does_not_keep_production_from_restoring_itself(self):
         node = self.start_cluster(1, if_empty="restore")
         own = archives.end_of(self.url)["history"]
-        self.lose(self.start_copy())
-        # The copy's history has higher indexes, so its end can pass for the write.
-        wait_for("the write in the node's own history", lambda: self.archive("late")["history"] == own)
-        self.lose(node)
+        self.destroy_disks(self.start_copy())
+        # The copy's history has higher indexes, so its end could be mistaken for this write. Repeat until the archive ends in the node's own history.
+        wait_for("the write in the node's own history", lambda: self.put_and_archive("late")["history"] == own)
+        self.destroy_disks(node)
         self.assertEqual(b"v", node.start().wait_ready().get("late"))
 
     def test_a_copy_with_writes_has_findings_and_its_history_is_pruned_only_once_it_has_stopped(self):
         node = self.start_cluster(1, if_empty="restore")
-        own = self.archive("late")["history"]
+        own = self.put_and_archive("late")["history"]
         copy = self.start_copy()
         other, = {one["history"] for one in archives.histories_of(self.url)} - {own}
         node.put("later", "v")
@@ -157,7 +159,7 @@ class SharedArchive(LineageTest):
         self.assertIn("still grows", metactl(*prune).stderr)
         writer.stopping.set()
         writer.join()
-        self.lose(copy)
+        self.destroy_disks(copy)
         archives.result_of(*prune)
         wait_for("the end of the findings", lambda: node.ctl("status", "--check").returncode == 0)
 
@@ -166,17 +168,17 @@ class NewerWrites(LineageTest):
     def test_a_restore_of_an_older_file_has_a_finding(self):
         node = self.start_cluster(1)
         write(self.path("old.jsonl"), node.export())
-        history = self.archive("late")["history"]
+        history = self.put_and_archive("late")["history"]
         node.kill()
         self.assertEqual(0, self.restore(node, "--db", self.path("old.jsonl"), "--bump-seq").returncode)
         self.assertIn(f"--history {history}", self.finding(node.start().wait_ready(), "archive_ahead")["remedy"])
 
-    def test_a_quorum_is_forced_on_a_shorter_log_only_when_the_operator_gives_them_up(self):
+    def test_a_quorum_is_forced_on_a_shorter_log_only_if_the_operator_discards_the_archived_writes(self):
         self.start_cluster(3)
         behind = self.nodes[2]
         self.assertEqual(0, behind.stop())
-        self.archive("late")
-        self.lose(*self.nodes[:2])
+        self.put_and_archive("late")
+        self.destroy_disks(*self.nodes[:2])
         behind.start()
         force = "/v1/ctrl/force_single_voter?id=3"
         wait_for("the refusal", lambda: "discard_archived=true" in behind.http(force)[1])
@@ -188,8 +190,8 @@ class Sources(LineageTest):
     def test_every_command_reads_an_archive_a_file_and_a_directory(self):
         node = self.start_cluster(1)
         key = "__fd_settings/t/a"
-        index = str(self.archive(key)["index"])
-        self.archive("__fd_settings/t/later")
+        index = str(self.put_and_archive(key)["index"])
+        self.put_and_archive("__fd_settings/t/later")
         write(self.path("backup.jsonl"), node.export())
         self.assertEqual(0, node.stop())
         for flag, source in (("--archive", self.url), ("--db", self.path("backup.jsonl")), ("--raft-dir", node.raft_dir)):

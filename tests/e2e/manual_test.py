@@ -1,4 +1,4 @@
-"""The manual's links, commands, metrics and runbooks agree with the tree, the package and the programs."""
+"""Checks that the manual's links, commands, metrics and runbooks agree with the source tree, the package and the programs."""
 
 import functools
 import re
@@ -15,6 +15,7 @@ FLAG = r"(?<![\w-])--[a-z][\w-]*"
 
 
 def prose_of(page):
+    """Returns the text of a Markdown page without its fenced code blocks."""
     return re.sub(r"^ *```.*?^ *```$", "", page.read_text(), flags=re.MULTILINE | re.DOTALL)
 
 
@@ -44,7 +45,7 @@ def flags_of(program, *command):
 
 
 def unknown_words(text):
-    """The commands and flags that `text` gives to one of the programs, and that it lacks."""
+    """Yields each command or flag that `text` passes to one of the programs and that this program does not have."""
     for program, arguments in re.findall(r"(?<![\w/.-])(databend-meta(?:ctl)?) (?:-c \S+ )?([^`|;&>)\n]*)", text):
         command = []
         for word in arguments.split():
@@ -58,6 +59,7 @@ def unknown_words(text):
 
 
 def code_of(page):
+    """Returns the shell commands in a Markdown page, without the lines that run other tools such as systemctl."""
     blocks = re.findall(r"^ *```(?:sh|console)?\n(.*?)^ *```$", page.read_text(), re.MULTILINE | re.DOTALL)
     spans = re.findall(r"`(databend-meta[^`]*)`", prose_of(page))
     return "\n".join(line for line in "".join(blocks).splitlines() + spans if not re.search("systemctl|journalctl|kubectl|helm|tar ", line))
@@ -69,7 +71,7 @@ class Links(unittest.TestCase):
                                        for page in (ROOT / top).rglob("*.md") if "node_modules" not in page.parts)]
         self.assertEqual([], list(broken_links(pages)))
 
-    def test_every_link_in_the_package_does_too(self):
+    def test_every_link_in_the_package_leads_to_a_file_and_a_heading(self):
         directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
         subprocess.run([ROOT / "packaging/install_docs.py", directory], check=True)
         self.assertIn("](export-format.md)", (directory / "reference/formats.md").read_text())
@@ -123,7 +125,8 @@ class Metrics(ClusterTest):
         documented = {prefix + name: name for prefix, table in tables for cell in re.findall(r"^\| (`.*?) \|", table, re.MULTILINE)
                       for name in re.findall(r"`(\w+)", cell)}
         self.assertEqual(set(), exported - set(documented))
-        # A family with labels is exported only after its first event. The server composes the names of some.
+        # A metric with labels is exported only after its first event, so the test looks for its name in the binary. The server builds some names from
+        # a prefix and a suffix, so the prefix is removed first.
         program = Path(BIN, "databend-meta").read_bytes()
         self.assertEqual([], [full for full, name in documented.items()
                               if full not in exported and re.sub("^network_(snapshot_(send|recv)_)?", "", name).encode() not in program])

@@ -1,4 +1,4 @@
-"""The memory budget, and input that would take more memory than a node has."""
+"""Tests the memory budget, and input that would need more memory than a node has."""
 
 import concurrent.futures
 import contextlib
@@ -15,7 +15,7 @@ from harness import BIN, PATIENCE_SECONDS, ClusterTest, read, wait_for
 from http2 import field
 
 MIB = 1 << 20
-ACK = 1
+ACK = 1  # The ACK flag of an HTTP/2 SETTINGS frame.
 
 
 def limit_address_space():
@@ -23,9 +23,10 @@ def limit_address_space():
 
 
 def send(connection, path, token, content):
-    """Sends a request that fits into the stream's first window, in frames of the default size."""
+    """Sends a request in frames of the default size. The request must fit into the stream's initial flow control window."""
     stream, body = next(connection.streams), http2.message(content)
-    frames = [http2.frame(http2.SETTINGS, ACK, 0)] if stream == 1 else []  # the node's window applies from here on
+    # Acknowledge the node's SETTINGS before the first request, so that the window size that the node announced applies.
+    frames = [http2.frame(http2.SETTINGS, ACK, 0)] if stream == 1 else []
     frames += [http2.frame(http2.HEADERS, http2.END_HEADERS, stream, http2.head(path, token))]
     frames += [http2.frame(http2.DATA, 0, stream, body[at:at + 16384]) for at in range(0, len(body), 16384)]
     connection.socket.sendall(b"".join(frames) + http2.frame(http2.DATA, http2.END_STREAM, stream))
@@ -37,8 +38,8 @@ def call(port, path, token, content):
         return connection.first_message()
 
 
-class Capped(ClusterTest):
-    """Programs with 512 MiB of address space."""
+class LimitedAddressSpace(ClusterTest):
+    """Runs the programs with their address space limited to 512 MiB."""
 
     def setUp(self):
         super().setUp()
@@ -80,9 +81,9 @@ class Capped(ClusterTest):
         self.assertTrue(call(node.grpc, "/meta.MetaService/Transaction", token, field(2, field(2, field(1, b"k") + field(2, bytes(3 * MIB))))))
         for _ in range(40):
             connection = self.enterContext(http2.Connection(node.grpc))
-            with contextlib.suppress(ConnectionError):  # the node may have closed it
+            with contextlib.suppress(ConnectionError):  # The node may have closed the connection.
                 for _ in range(8):
-                    connection.ask("KvReadV1", field(1, b'{"GetKV":{"key":"k"}}'), token)
+                    connection.send_request("KvReadV1", field(1, b'{"GetKV":{"key":"k"}}'), token)
         admin = self.enterContext(socket.create_connection(("127.0.0.1", node.admin)))
         admin.sendall(b"GET / HTTP/1.1\r\n\r\n" * 33_000)
         self.expect_service(node)
@@ -92,10 +93,11 @@ class Capped(ClusterTest):
         node, token = self.start()
         http2.transact_with_curl(node.grpc, token, field(2, field(2, field(1, b"k") + field(2, bytes(MIB)))))
         gets = field(2, field(1, field(1, b"k"))) * 60
-        with http2.Connection(node.grpc) as connection:  # starts the threads
-            connection.ask("Transaction", gets, token)
+        with http2.Connection(node.grpc) as connection:  # This first call starts the node's background threads.
+            connection.send_request("Transaction", gets, token)
             connection.first_message()
-        for thread in os.listdir(f"/proc/{node.process.pid}/task"):  # replies pile up when their encoder is the slower one
+        # Lower the priority of the thread that encodes large replies, so that replies pile up.
+        for thread in os.listdir(f"/proc/{node.process.pid}/task"):
             if read(f"/proc/{node.process.pid}/task/{thread}/comm") == "lists\n":
                 os.setpriority(os.PRIO_PROCESS, int(thread), 19)
         with concurrent.futures.ThreadPoolExecutor(16) as pool:

@@ -1,4 +1,4 @@
-"""What only a real MinIO shows: its listing of a folder object, and its quota."""
+"""Tests behaviour that only a real MinIO server shows: how it lists a folder object, and how it enforces a bucket quota."""
 
 import json
 import os
@@ -53,6 +53,6 @@ class OnMinio(ClusterTest):
 
 if __name__ == "__main__":
     if not s3_server.is_available():
-        print(f"left out: {s3_server.MISSING}")
+        print(f"left out: {s3_server.INSTALL_HINT}")
         sys.exit(77)
     unittest.main(verbosity=2)

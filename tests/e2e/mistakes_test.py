@@ -1,4 +1,4 @@
-"""What operators get wrong, and what they are told: what it was, and what to do. This is row C18 of tests/e2e/README.md."""
+"""For each common operator mistake, the error must name the cause and the remedy. This is row C18 of tests/e2e/README.md."""
 
 import os
 import shutil
@@ -10,10 +10,12 @@ from unittest import mock
 from certificates import Certificates
 from harness import BIN, PATIENCE_SECONDS, TEMPLATE, UNKNOWN_HOST, V004, ClusterTest, databend_meta, free_port, metactl, read, write
 
-# In every text: {grpc}, {admin}, {raft} are the ports and {dir} the directory of a node that runs, {here} is where the files are.
+# Placeholders in the tables below: {grpc}, {admin} and {raft} are the ports of a running node, {dir} is its data directory, and {here} is the
+# directory with the test's files.
 
-# Added to the configuration of a new node (keys of [raft_config]; before it, with `^`), and what the start says.
-STARTS = (
+# Each case is a text to add to a new node's configuration, followed by fragments of the expected error. The text goes into [raft_config], or to the
+# top level if it begins with `^`.
+BAD_CONFIGS = (
     ("", "at least one of `single` and `join`", "`single` for the first node"),
     ('single = true\njoin = ["a:1"]', "both are", "keep `single` for the first node"),
     ("single = true\nheartbeat_interval = 0", "`heartbeat_interval` must be greater than 0"),
@@ -40,8 +42,8 @@ STARTS = (
     ('single = "yes"', "`raft_config.single`", "expected a boolean"),
 )
 
-# Flags of databend-meta, and what it says.
-FLAGS = (
+# Each case is a list of flags for databend-meta, followed by fragments of the expected error.
+BAD_FLAGS = (
     (("--raft-directory", "x"), "--raft-directory", "--help"),
     (("--config-file", "nowhere.toml"), "No such file or directory", "nowhere.toml"),
     (("--config-file", "{here}"), "the configuration is a file"),
@@ -50,8 +52,8 @@ FLAGS = (
     (("--leave-id", "2", "--leave-via", "localhost:1"), "localhost:1", "does that node run"),
 )
 
-# Arguments of databend-metactl, and what it says.
-COMMANDS = (
+# Each case is a list of arguments for databend-metactl, followed by fragments of the expected error.
+BAD_COMMANDS = (
     (("stats",), "unrecognized subcommand 'stats'", "status"),
     (("get",), "--key is required"),
     (("status", "--grpc-api-address", "127.0.0.1:1"), "Connection refused", "does databend-meta run there"),
@@ -80,8 +82,8 @@ COMMANDS = (
     (("filter-tenant", "--tenant", "", "--input", V004), "name a tenant"),
 )
 
-# What METACTL_TLS_CA, METACTL_TLS_CERT and METACTL_TLS_KEY name below {here}, and what every program says.
-TLS_FILES = (
+# Each case lists the files below {here} for METACTL_TLS_CA, METACTL_TLS_CERT and METACTL_TLS_KEY, followed by the error that every program prints.
+BAD_TLS_FILES = (
     (("tls",), "cannot read {here}/tls: Is a directory"),
     (("a-file",), "{here}/a-file holds no certificate in PEM form"),
     (("tls/one.crt", "a-file", "tls/one.key"), "{here}/a-file holds no certificate in PEM form"),
@@ -94,15 +96,15 @@ class MistakesTest(ClusterTest):
     def setUp(self):
         super().setUp()
         running = self.node(1, single=True).start().wait_started()
-        self.names = {"grpc": running.grpc, "admin": running.admin, "raft": running.raft, "dir": running.raft_dir, "here": self.directory}
+        self.placeholders = {"grpc": running.grpc, "admin": running.admin, "raft": running.raft, "dir": running.raft_dir, "here": self.directory}
         write(self.path("a-file"), "hello\n")
         write(self.path("empty"), "")
         certificates = Certificates(self.path("tls"))
         for name in ("one", "two"):
             certificates.authority(name)
 
-    def filled(self, text):
-        for name, value in self.names.items():
+    def substitute(self, text):
+        for name, value in self.placeholders.items():
             text = text.replace("{" + name + "}", str(value))
         return text
 
@@ -112,47 +114,48 @@ class MistakesTest(ClusterTest):
             self.assertIn(fragment, ended.stderr)
 
     def start(self, mistake):
-        """A new node with its mistake, to its end."""
+        """Runs a new node with `mistake` in its configuration until it exits, and returns the completed process."""
         text = TEMPLATE.format(id=7, admin=free_port(), grpc=free_port(), raft=free_port())
-        lines = self.filled(mistake).removeprefix("^").splitlines()
-        for line in lines:  # a key stands once in a file
+        lines = self.substitute(mistake).removeprefix("^").splitlines()
+        for line in lines:  # TOML allows each key only once, so remove the template's line for it.
             text = "".join(old for old in text.splitlines(keepends=True) if old.partition(" =")[0] != line.partition(" =")[0])
         text = "\n".join(lines) + text + "single = true\n" if mistake.startswith("^") else text + "\n".join(lines) + "\n"
-        directory = self.path(f"start-{STARTS.index(next(start for start in STARTS if start[0] == mistake))}")
+        directory = self.path(f"start-{BAD_CONFIGS.index(next(start for start in BAD_CONFIGS if start[0] == mistake))}")
         os.mkdir(directory)
         write(os.path.join(directory, "meta.toml"), text)
         return subprocess.run([shutil.which("databend-meta", path=os.environ["METASRV_BIN"]), "-c", "meta.toml"], cwd=directory, text=True,
                               capture_output=True, stdin=subprocess.DEVNULL, timeout=2 * PATIENCE_SECONDS)
 
     def test_a_start_that_can_not_work_ends_with_its_reason_and_a_remedy(self):
-        with ThreadPoolExecutor(8) as several:  # some look for other nodes for a while
-            for (mistake, *fragments), ended in zip(STARTS, several.map(lambda start: self.start(start[0]), STARTS)):
+        # The cases run in parallel, because some of them try to reach other nodes for a while before they fail.
+        with ThreadPoolExecutor(8) as pool:
+            for (mistake, *fragments), ended in zip(BAD_CONFIGS, pool.map(lambda start: self.start(start[0]), BAD_CONFIGS)):
                 with self.subTest(mistake):
                     self.refused(ended, *fragments)
 
-    def test_flags_that_can_not_work_are_told_so(self):
-        for flags, *fragments in FLAGS:
+    def test_unusable_flags_are_refused_with_the_reason(self):
+        for flags, *fragments in BAD_FLAGS:
             with self.subTest(flags):
-                self.refused(databend_meta(*map(self.filled, flags)), *fragments)
+                self.refused(databend_meta(*map(self.substitute, flags)), *fragments)
 
     def test_commands_that_can_not_work_say_what_to_do(self):
         used = self.path("used")
         self.assertEqual(0, metactl("import", "--raft-dir", used, "--db", V004).returncode)
-        for arguments, *fragments in COMMANDS:
+        for arguments, *fragments in BAD_COMMANDS:
             with self.subTest(arguments):
-                self.refused(metactl(*map(self.filled, arguments)), *fragments)
+                self.refused(metactl(*map(self.substitute, arguments)), *fragments)
 
     def test_tls_files_that_can_not_be_used_are_named(self):
-        address = self.filled("127.0.0.1:{grpc}")
+        address = self.substitute("127.0.0.1:{grpc}")
         script = f'print(select(2, metactl.new_grpc_client("{address}"):get("k")))'
-        for files, reason in TLS_FILES:
+        for files, reason in BAD_TLS_FILES:
             variables = zip(("METACTL_TLS_CA", "METACTL_TLS_CERT", "METACTL_TLS_KEY"), map(self.path, files))
             with self.subTest(files), mock.patch.dict(os.environ, dict(variables)):
-                self.refused(metactl("status", "--grpc-api-address", address), "Error: TLS: ", self.filled(reason))
-                self.assertIn(self.filled(reason), metactl("lua", "--script", script).stdout)
+                self.refused(metactl("status", "--grpc-api-address", address), "Error: TLS: ", self.substitute(reason))
+                self.assertIn(self.substitute(reason), metactl("lua", "--script", script).stdout)
                 single = databend_meta("--grpc-api-address", address, "--cmd", "kvapi::get", "--key", "k")
                 self.assertEqual(0, single.returncode)
-                self.assertIn(self.filled(reason), single.stdout + single.stderr)
+                self.assertIn(self.substitute(reason), single.stdout + single.stderr)
 
     def test_an_export_of_an_empty_directory_warns_that_the_path_may_be_wrong(self):
         for arguments, status, lines in (([], 0, 5), (["--db", self.path("backup")], 1, 0)):
@@ -161,11 +164,11 @@ class MistakesTest(ClusterTest):
             self.assertIn("is the path right?", exported.stderr)
         self.assertFalse(os.path.exists(self.path("typo")) or os.path.exists(self.path("backup")))
 
-    def test_a_node_that_founded_a_cluster_says_that_it_does_not_join_another(self):
-        founder = self.node(2, single=True).start().wait_started()
-        founder.stop()
-        write(founder.config, read(founder.config).replace("single = true", f'join = ["localhost:{self.names["raft"]}"]'))
-        self.assertIn("Warning: `join` is not heeded", founder.start().wait_started().output())
+    def test_a_node_that_bootstrapped_a_cluster_warns_that_it_does_not_join_another(self):
+        node = self.node(2, single=True).start().wait_started()
+        node.stop()
+        write(node.config, read(node.config).replace("single = true", f'join = ["localhost:{self.placeholders["raft"]}"]'))
+        self.assertIn("Warning: `join` is not heeded", node.start().wait_started().output())
 
     def test_a_directory_that_may_not_be_written_is_named(self):
         node = self.node(2, single=True)

@@ -1,4 +1,4 @@
-"""What packaging/monitoring asks for is what a node exports."""
+"""Checks that a node exports the metrics that the dashboard and the alert rules in packaging/monitoring use."""
 
 import json
 import os

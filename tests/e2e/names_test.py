@@ -1,4 +1,4 @@
-"""Host names that are stale, resolve late, or lead to several nodes. Needs a mount namespace, for a hosts file of its own."""
+"""Tests host names that are stale, resolve late, or resolve to several nodes. Needs a mount namespace for a private /etc/hosts."""
 
 import os
 import subprocess
@@ -7,14 +7,15 @@ import tempfile
 import unittest
 
 from harness import TEMPLATE, Node, free_port, wait_for, write
-from starts_test import Start
+from starts_test import StartTest
 
-HOSTS = "METASRV_HOSTS"  # the file that is mounted over /etc/hosts, in a process that has its own mount namespace
+# This environment variable holds the path of the file that is mounted over /etc/hosts. It is set only inside the mount namespace.
+HOSTS = "METASRV_HOSTS"
 
 
 @unittest.skipUnless(HOSTS in os.environ, "needs the right to make a mount namespace")
-class Names(Start):
-    """Node N is `meta-N` and listens on 127.0.1.N. All nodes use the same raft port, as pods do."""
+class Names(StartTest):
+    """Node N has the host name `meta-N` and listens on 127.0.1.N. All nodes use the same raft port, as Kubernetes pods do."""
 
     def setUp(self) -> None:
         super().setUp()
@@ -22,6 +23,7 @@ class Names(Start):
         self.resolve({"meta-1": [1], "meta-2": [2], "meta-3": [3]})
 
     def resolve(self, names: dict[str, list[int]]) -> None:
+        """Rewrites /etc/hosts so that each name resolves to 127.0.1.N for each N in its list."""
         lines = [f"127.0.1.{host} {name}" for name, hosts in names.items() for host in hosts]
         write(os.environ[HOSTS], "\n".join(["127.0.0.1 localhost", *lines, ""]))
 
@@ -48,7 +50,7 @@ class Names(Start):
         second = self.pod(2, "service").start()
         wait_for("the name to fail repeatedly", lambda: second.must_live() and second.logged().count("service") > 5)
         self.resolve({"meta-1": [1], "meta-2": [2], "service": [1]})
-        self.settle([first, second.wait_ready()])
+        self.wait_converged([first, second.wait_ready()])
 
     def test_a_join_waits_for_its_own_name(self) -> None:
         self.resolve({"meta-1": [1]})
@@ -56,17 +58,19 @@ class Names(Start):
         second = self.pod(2, "meta-1").start()
         wait_for("the leader to miss the name", lambda: second.must_live() and "target=meta-2" in first.logged())
         self.resolve({"meta-1": [1], "meta-2": [2]})
-        self.settle([first, second.wait_ready()])
+        self.wait_converged([first, second.wait_ready()])
 
     def test_a_join_finds_the_cluster_through_a_name_that_also_leads_to_the_node_itself(self) -> None:
         self.resolve({"meta-1": [1], "meta-2": [2], "meta-3": [3], "service": [2, 3, 1]})
         first = self.pod(1).start().wait_ready()
         others = [self.pod(number, "service").start() for number in (2, 3)]
-        self.settle([first, *(node.wait_ready() for node in others)])
+        self.wait_converged([first, *(node.wait_ready() for node in others)])
 
 
 def run_with_own_hosts_file() -> None:
-    """Runs this program again with names from a file of its own only, and exits; returns if no mount namespace can be made."""
+    """Runs this program again with a private /etc/hosts as the only source of names, and exits with its status.
+
+    Returns if no mount namespace can be created."""
     mount = 'mount --bind "$1" /etc/hosts && mount --bind "$2" /etc/nsswitch.conf && shift 2 && exec "$@"'
     with tempfile.TemporaryDirectory(prefix="metasrv-e2e-") as directory:
         hosts, nsswitch = os.path.join(directory, "hosts"), os.path.join(directory, "nsswitch.conf")

@@ -1,4 +1,4 @@
-"""What operators' scripts and agents rely on, besides the output of the programs."""
+"""Tests behaviour, other than the programs' output, that operators' scripts and agents rely on."""
 
 import os
 import socket

@@ -1,4 +1,4 @@
-"""Connections that go out, of every program: straight to their address, with the login and TLS of the cluster, whatever the size."""
+"""Tests the outgoing connections of every program: they bypass proxies, and they carry values and lists of any size."""
 
 import json
 import os
@@ -27,7 +27,7 @@ class Outgoing(ClusterTest):
         self.assertEqual("", done.stderr)
         return json.loads(done.stdout)
 
-    def test_nobody_goes_to_the_proxy_that_the_environment_names(self):
+    def test_no_program_uses_the_proxy_that_the_environment_names(self):
         with socket.create_server(("127.0.0.1", 0)) as proxy:
             url = f"http://127.0.0.1:{proxy.getsockname()[1]}"
             names = PROXY_VARIABLES + tuple(name.upper() for name in PROXY_VARIABLES)

@@ -1,4 +1,4 @@
-"""The page at `/` of the admin port, in a browser, with a cluster whose leader is killed."""
+"""Tests the cluster page, which the admin port serves at `/`, in a real browser."""
 
 import re
 import unittest
@@ -15,18 +15,21 @@ class PageTest(ClusterTest):
         return browser
 
     def states(self, browser):
+        """Returns the state that the page shows for each member."""
         return browser.run("return [...document.querySelectorAll('.member')].map(card => card.dataset.state)")
 
     def health(self, browser):
         return browser.run("return document.getElementById('health').textContent")
 
-    def order(self, browser, node, text):
-        """Clicks until the page asks: a finding that comes or goes can move the button from under the pointer."""
-        def is_asked():
+    def click_action(self, browser, node, text):
+        """Clicks a button on the node's card until the confirmation dialog opens.
+
+        A click can miss, because a finding that appears or disappears moves the button away from the pointer."""
+        def opens_dialog():
             browser.click(text, within=f"//article[@data-node='{node.id}']")
             return browser.run("return document.getElementById('ask').open")
 
-        wait_for(f"the question about `{text}`", is_asked)
+        wait_for(f"the question about `{text}`", opens_dialog)
 
     def test_it_shows_a_killed_leader(self):
         leader, watched, third = self.form_cluster()
@@ -49,21 +52,21 @@ class PageTest(ClusterTest):
         self.assertRegex(browser.run("return document.title"), r"cluster foo_cluster at")
         wait_for("the last node to be not ready", lambda: browser.run(facts)[0].startswith("Readyno: "))
 
-    def test_an_order_is_asked_about_first_and_reaches_another_node(self):
+    def test_an_action_asks_for_confirmation_and_reaches_another_node(self):
         leader, watched, third = self.form_cluster()
         browser = self.open_page(watched)
         wait_for("the cluster on the page", lambda: "Leader" in self.states(browser))
-        self.order(browser, watched, "Transfer leadership here")
+        self.click_action(browser, watched, "Transfer leadership here")
         browser.click("Cancel")
         self.assertEqual(leader.id, watched.leader_id())
-        self.order(browser, watched, "Transfer leadership here")
+        self.click_action(browser, watched, "Transfer leadership here")
         browser.click("Confirm")
         wait_for("node 2 to lead", lambda: third.leader_id() == watched.id)
-        self.order(browser, leader, "Take a snapshot")
+        self.click_action(browser, leader, "Take a snapshot")
         browser.click("Confirm")
         wait_for("a snapshot of node 1", lambda: re.search("^SnapshotLastLogID", leader.ctl("status").stdout, re.MULTILINE))
 
-    def test_a_button_that_somebody_is_about_to_press_stays_while_numbers_and_roles_change(self):
+    def test_a_focused_button_stays_while_numbers_and_roles_change(self):
         leader, watched, _ = self.form_cluster()
         browser = self.open_page(watched)
         wait_for("the cluster on the page", lambda: "Leader" in self.states(browser))
@@ -76,7 +79,7 @@ class PageTest(ClusterTest):
         wait_for("another role", lambda: self.states(browser)[0] == "Follower")
         self.assertTrue(browser.run("return window.button.isConnected && document.activeElement === window.button"))
 
-    def test_it_shows_the_ages_of_the_archive_and_the_hottest_key(self):
+    def test_the_page_shows_the_ages_of_the_archive_and_the_hottest_key(self):
         node = self.node(1, single=True).start("--backup-url", self.path("archive")).wait_started()
         browser = self.open_page(node)
         row = "return document.getElementById('archive').textContent"
@@ -87,13 +90,13 @@ class PageTest(ClusterTest):
         keys = "return document.getElementById('top-keys')?.textContent ?? ''"
         wait_for("the key and its client", lambda: re.search(r"<b>hot</b>.*root@127.0.0.1 \(100 %\)", browser.run(keys)))
 
-    def test_the_first_id_of_all_is_a_member_like_others(self):
+    def test_node_id_0_accepts_control_requests_like_any_other_id(self):
         node = self.node(0, single=True)
         node.start().wait_started()
         self.assertEqual(200, node.http("/v1/ctrl/member?id=0&order=snapshot")[0])
         self.assertEqual(400, node.http("/v1/ctrl/member?id=x&order=snapshot")[0])
 
-    def test_a_port_that_is_open_to_the_network_takes_no_orders(self):
+    def test_a_port_that_is_open_to_the_network_refuses_control_requests(self):
         node = self.node(1, single=True, template=TEMPLATE.replace('admin_api_address = "127.0.0.1', 'admin_api_address = "0.0.0.0'))
         node.start().wait_started()
         status, reason = node.http("/v1/ctrl/member?id=1&order=snapshot")

@@ -1,4 +1,4 @@
-"""What a supervisor sees of a process: /v1/health, /v1/ready, and the exit status after a signal during the start."""
+"""Tests what a supervisor sees of a process: /v1/health, /v1/ready, and the exit status after a signal during the start."""
 
 import contextlib
 import fcntl
@@ -18,7 +18,7 @@ from harness import DATA, PATIENCE_SECONDS, ClusterTest, Node, free_port, keys_o
 
 @contextlib.contextmanager
 def opening_blocked(path: str) -> Iterator[None]:
-    """Holds a lease on a file: another process that opens it blocks until the context ends."""
+    """Holds a write lease on the file, so that another process that opens the file blocks until this context ends."""
     signal.signal(signal.SIGIO, signal.SIG_IGN)
     with open(path, "rb") as file:
         fcntl.fcntl(file, fcntl.F_SETLEASE, fcntl.F_WRLCK)
@@ -26,8 +26,10 @@ def opening_blocked(path: str) -> Iterator[None]:
 
 
 class Conversion(ClusterTest):
+    """Tests a node while it converts a data directory of upstream or of an earlier release at its start."""
+
     def node_on(self, archive: str, folder: str) -> Node:
-        """A node whose data directory is `folder` of an archive in tests/data."""
+        """Returns a node whose data directory is a copy of `folder` from a tar archive in tests/data."""
         with tarfile.open(os.path.join(DATA, archive)) as files:
             files.extractall(self.path(archive))
         node = self.node(1, single=True)
@@ -36,7 +38,7 @@ class Conversion(ClusterTest):
         return node
 
     def conversions(self) -> Iterator[tuple[Node, str, str]]:
-        """A node that has to convert its directory, a file that the conversion reads, and the name of the phase."""
+        """Yields each kind of conversion: a node that must convert its directory, a file that the conversion reads, and the name of the phase."""
         for archive, folder, pattern, phase in (("upstream.tar.xz", "log-only/1", "r-*.wal", "converting the data of databend-meta"),
                                                 ("unreadable.tar.xz", "_meta1", "MANIFEST-*", "converting the raft log")):
             node = self.node_on(archive, folder)
@@ -135,7 +137,7 @@ class Probes(ClusterTest):
             node.wait_ready()
             self.assertEqual(0, node.stop())
 
-    def test_a_second_process_with_the_same_configuration_is_told_of_the_locked_directory(self) -> None:
+    def test_a_second_process_with_the_same_configuration_reports_the_locked_directory(self) -> None:
         node = self.node(1, single=True).start().wait_ready()
         twin = Node.of_file(node.config)
         self.nodes.append(twin)

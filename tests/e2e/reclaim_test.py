@@ -1,4 +1,4 @@
-"""Deleted rows give their disk space back, and idle calls keep no memory."""
+"""A node frees the disk space of deleted rows, and holds no memory for idle calls."""
 
 import contextlib
 import glob
@@ -19,6 +19,7 @@ class Reclaim(ClusterTest):
         self.token = http2.log_in(self.server.grpc)
 
     def call(self, method):
+        """Opens a connection and sends only the headers of a call. Returns the connection."""
         connection = http2.Connection(self.server.grpc)
         connection.socket.sendall(http2.frame(http2.HEADERS, http2.END_HEADERS, 1,
                                               http2.head(f"/meta.MetaService/{method}", self.token)))
@@ -27,7 +28,8 @@ class Reclaim(ClusterTest):
     def transact(self, operations):
         request = http2.message(b"".join(field(2, operation) for operation in operations))
         with self.call("Transaction") as connection, connection.socket.makefile("rb") as frames:
-            # The node's flow control windows arrive with its first frames, and are larger than a request.
+            # After the first chunk, read and acknowledge the node's SETTINGS. They announce flow control windows that are larger than any request
+            # here.
             for at in range(0, len(request), 16384):
                 last = at + 16384 >= len(request)
                 connection.socket.sendall(http2.frame(http2.DATA, http2.END_STREAM * last, 1, request[at:at + 16384]))
@@ -39,6 +41,7 @@ class Reclaim(ClusterTest):
                 frames.read(int.from_bytes(start[:3], "big"))
 
     def fill(self, prefix, count):
+        """Writes `count` keys under `prefix`, each with 256 KiB of random data."""
         for number in range(count):
             self.transact([field(2, field(1, b"%s%d" % (prefix, number)) + field(2, os.urandom(MIB // 4)))])
 

@@ -1,4 +1,4 @@
-"""The archives that released versions wrote: every later version restores each point in them, and continues them."""
+"""Every later version must restore each point in the archives that released versions wrote, and must be able to continue those archives."""
 
 import glob
 import os
@@ -10,12 +10,14 @@ from archives import result_of
 from harness import DATA, ClusterTest, Node, keys_of, metactl, read, wait_for, write
 from isolation import enter_own_network
 
-BOOTSTRAP_END, LAST_PUT = 4, 64  # put number N is entry 4 + N, and sets app/(N mod 20) to "version N"
+# Log indexes in the stored archives: the last entry of the bootstrap, and the last put. Put number N is entry 4 + N, and sets app/(N mod 20) to
+# "version N".
+BOOTSTRAP_END, LAST_PUT = 4, 64
 
 
 class ReleasedArchives(ClusterTest):
     def archives(self):
-        """Pairs of an unpacked archive's path and its key file, if it has one."""
+        """Unpacks each released archive, and yields its path with its key file. The key file is None for an unencrypted archive."""
         write(self.path("key"), "01" * 32)
         paths = sorted(glob.glob(os.path.join(DATA, "released", "archives", "*.tar.xz")))
         self.assertTrue(paths)
@@ -45,7 +47,7 @@ class ReleasedArchives(ClusterTest):
                       "--raft-dir", f"{number}={node.raft_dir}")
             self.assertEqual(keys_of(read(f"{url}-end.jsonl")), keys_of(node.start().wait_started().export()))
 
-    def test_the_node_that_wrote_it_continues_it(self):
+    def test_the_node_that_wrote_an_archive_continues_it(self):
         for url, key in self.archives():
             config = read(f"{os.path.dirname(url)}/1.toml").replace('"data1"', f'"{url}-data"')
             config += f'[backup]\nurl = "{url}"\nretention = "3650d"\n' + (f'key_file = "{key}"\n' if key else "")

@@ -1,8 +1,8 @@
-"""What released versions stored: every later version opens it, finds all of it, and starts the cluster that it was.
+"""Every later version must open the data directories of released versions, find all their data, and start the same cluster from them.
 
-tests/data/released has an archive for each released format. If a change of a format fails here, it would fail operators: keep what
-reads the old format, or convert it at the first start. Then record the new format, as the README.md there says, and leave the
-archives that exist as they are.
+tests/data/released has an archive for each released format. A format change that fails these tests would also fail for operators: keep
+the code that reads the old format, or convert the old format at the first start. Then record the new format as the README.md there
+describes, and leave the existing archives unchanged.
 """
 
 import glob
@@ -31,7 +31,7 @@ def is_free(port):
 
 
 def interrupt_repair(raft_dir, steps):
-    """Leaves a directory as release 4 did after so many steps of its repair."""
+    """Puts the directory into the state that release 4 left if its repair of a corrupt directory stopped after `steps` steps."""
     meta, new, old = (Path(raft_dir, name) for name in ("df_meta", "df_meta.importing", "df_meta.replaced"))
 
     def prepare():
@@ -48,7 +48,7 @@ def interrupt_repair(raft_dir, steps):
 
 class Released(ClusterTest):
     def unpack(self, name):
-        """Pairs of a node and the backup that its own version exported from the directory."""
+        """Unpacks the cluster of the release `name`. Returns each node with the backup that this release exported from the node's directory."""
         with tarfile.open(os.path.join(DATA, "released", f"{name}.tar.xz")) as archive:
             archive.extractall(self.path(name))
         self.nodes = [Node.of_file(path) for path in sorted(glob.glob(self.path(f"{name}/*.toml")))]
@@ -78,10 +78,10 @@ class Released(ClusterTest):
                     dumped = metactl("dump-raft-log-wal", "--raft-dir", node.raft_dir)
                     self.assertEqual(0, dumped.returncode, dumped.stderr)
 
-    def test_the_three_start_as_the_cluster_that_they_were_and_take_writes(self):
+    def test_the_stored_nodes_start_as_the_same_cluster_and_accept_writes(self):
         for name in RELEASED:
             with self.subTest(version=name):
-                # The node that stopped in good order exported everything; the others have it in their logs.
+                # The backup of the node that stopped gracefully has all records. The other nodes have some of them only in their logs.
                 records = max((keys_of(backup) for _, backup in self.unpack(name)), key=len)
                 self.assertGreaterEqual(len(records), 300)
                 members = {str(node.id): node.raft for node in self.nodes}
@@ -113,7 +113,7 @@ class Released(ClusterTest):
                 for node in self.nodes:
                     self.assertEqual(0, node.stop())
 
-    def test_the_outline_of_release_5_lets_a_node_with_a_corrupt_state_keep_its_log(self):
+    def test_the_outline_file_of_release_5_lets_a_node_with_a_corrupt_state_keep_its_log(self):
         records = max((keys_of(backup) for _, backup in self.unpack("19caaa83")), key=len)
         victim = self.nodes[2]
         Path(victim.raft_dir, "df_meta", "V004", "state", "CURRENT").write_text("corrupt")
@@ -123,7 +123,7 @@ class Released(ClusterTest):
 
 
 if __name__ == "__main__":
-    # The directories name the ports of their cluster, and three nodes that all moved at once would not find each other.
-    # Without a namespace, the test waits for those ports to be free.
+    # The stored directories record the ports of their cluster, and three nodes that all changed their ports at once would not find each other. If no
+    # network namespace can be created, the test waits until those ports are free.
     enter_own_network()
     unittest.main(verbosity=2)

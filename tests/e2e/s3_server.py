@@ -1,4 +1,4 @@
-"""Real S3 servers on loopback, which check signatures: MinIO and SeaweedFS."""
+"""Runs real S3 servers, MinIO and SeaweedFS, on the loopback interface. Both verify request signatures."""
 
 import hashlib
 import http.client
@@ -12,16 +12,18 @@ import tempfile
 
 from harness import PATIENCE_SECONDS, free_port, wait_for
 
-MISSING = "minio or weed is not on the PATH; `scripts/install-conda build/conda minio-server seaweedfs` installs them"
+INSTALL_HINT = "minio or weed is not on the PATH; `scripts/install-conda build/conda minio-server seaweedfs` installs them"
 
 
 def is_available():
-    """Whether both servers can start."""
+    """Returns whether both servers are installed."""
     return bool(shutil.which("minio") and shutil.which("weed"))
 
 
 class S3Server:
-    """MinIO. `with S3Server() as server` starts it, and afterwards stops it and removes its data. It also answers as BUCKET.localhost."""
+    """A MinIO server. `with S3Server() as server` starts it, and afterwards stops it and removes its data.
+
+    It also accepts virtual-hosted requests for BUCKET.localhost."""
 
     HEALTH_PATH = "/minio/health/cluster"
 
@@ -49,7 +51,7 @@ class S3Server:
         self.close()
 
     def start(self):
-        """Returns when it serves. After stop() it has the same port and data."""
+        """Starts the server and waits until it is ready. After stop(), it restarts with the same port and data."""
         home = self._directory.name
         command, variables = self._command()
         with open(os.path.join(home, "log"), "ab") as log:
@@ -58,6 +60,7 @@ class S3Server:
         wait_for("the S3 server", self._is_ready)
 
     def _command(self):
+        """Returns the server's command line and environment variables."""
         variables = {"MINIO_ROOT_USER": self.access_key, "MINIO_ROOT_PASSWORD": self.secret_key, "MINIO_SITE_REGION": self.region,
                      "MINIO_DOMAIN": "localhost", "MINIO_BROWSER": "off", "MINIO_UPDATE": "off", "MINIO_CALLHOME_ENABLE": "off",
                      "MINIO_PROMETHEUS_AUTH_TYPE": "public"}
@@ -65,14 +68,14 @@ class S3Server:
                 f"127.0.0.1:{self._console_port}", self.data], variables
 
     def stop(self):
-        """Kills it: connections are refused."""
+        """Kills the server, so that connections are refused."""
         if self._process:
             self._process.kill()
             self._process.wait()
             self._process = None
 
     def pause(self):
-        """Freezes it: requests get no answer until resume()."""
+        """Suspends the server, so that requests get no answer until resume()."""
         self._process.send_signal(signal.SIGSTOP)
 
     def resume(self):
@@ -86,6 +89,7 @@ class S3Server:
         self.put(bucket)
 
     def put(self, path, body=""):
+        """Sends a signed PUT request."""
         # curl starts much faster than awscli.
         subprocess.run(["curl", "--silent", "--show-error", "--fail", "--noproxy", "*", "--request", "PUT", "--aws-sigv4",
                         f"aws:amz:{self.region}:s3", "--user", f"{self.access_key}:{self.secret_key}", "--header",
@@ -96,7 +100,7 @@ class S3Server:
         return f"s3://{bucket}/{prefix}?endpoint={self.endpoint}&region={self.region}"
 
     def environment(self):
-        """The environment for a client: this process's, with the server's credentials instead of the user's AWS settings."""
+        """Returns the environment for a client: that of this process, with the user's AWS settings replaced by the server's credentials."""
         absent = os.path.join(self._directory.name, "absent")
         return {**{name: value for name, value in os.environ.items() if not name.startswith("AWS_")},
                 "AWS_ACCESS_KEY_ID": self.access_key, "AWS_SECRET_ACCESS_KEY": self.secret_key, "AWS_ENDPOINT_URL": self.endpoint,
@@ -123,7 +127,7 @@ class S3Server:
 
 
 class SeaweedServer(S3Server):
-    """SeaweedFS, with master, volume server, filer and S3 gateway in one process."""
+    """A SeaweedFS server, with its master, volume server, filer and S3 gateway in one process."""
 
     HEALTH_PATH = "/status"
 

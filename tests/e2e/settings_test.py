@@ -1,4 +1,4 @@
-"""`show-config`, unknown keys and files with secrets, in real processes (config-and-cli.md §2.10, §2.11, §6.6)."""
+"""Tests `show-config`, unknown configuration keys and secret files with real processes (config-and-cli.md §2.10, §2.11, §6.6)."""
 
 import os
 import subprocess
@@ -14,12 +14,13 @@ LOGIN = '[grpc_auth]\nstrict = true\n[[grpc_auth.credentials]]\nusername = "quer
 
 class Settings(ClusterTest):
     def configured(self, tail="", raft=""):
+        """Returns a node, not yet started, with `raft` added to its [raft_config] and `tail` at the end of its configuration."""
         node = self.node(1, single=True, template=TEMPLATE + raft)
         write(node.config, read(node.config) + tail)
         return node
 
     def pipe(self, name, text):
-        """A FIFO that gives `text` to its first reader. A second one would block."""
+        """Creates a FIFO that gives `text` to its first reader, and returns its path. A second reader would block."""
         os.mkfifo(self.path(name))
         threading.Thread(target=write, args=(self.path(name), text), daemon=True).start()
         return self.path(name)

@@ -1,4 +1,4 @@
-"""The simulator's page in a browser: a run is stepped through, and each click on a live one makes another."""
+"""Tests the simulator's page in a browser: stepping through a recorded run, and the live page, where each injected fault starts a new run."""
 
 import os
 import re
@@ -24,6 +24,7 @@ class SimulatorPageTest(unittest.TestCase):
         return os.path.join(self.directory, name)
 
     def picked(self):
+        """Returns the index of the event that is selected on the page."""
         return self.browser.run("return picked")
 
     def text(self, selector):

@@ -1,4 +1,4 @@
-"""The shortest proof that the programs work on a platform. scripts/cross-arm64 runs it under qemu-user."""
+"""A minimal test that the programs work on a platform. scripts/cross-arm64 runs it under qemu-user."""
 
 import unittest
 
@@ -7,7 +7,8 @@ from harness import ClusterTest, keys_of, metactl
 
 class Smoke(ClusterTest):
     def test_a_node_keeps_a_key_across_a_crash_and_exports_it(self):
-        key, value = "grüße/1", "größer"  # bytes above 127: char is unsigned on arm64, and signed on amd64
+        # The key and value have bytes above 127, because `char` is unsigned on arm64 and signed on amd64.
+        key, value = "grüße/1", "größer"
         node = self.node(1, single=True).start().wait_ready()
         node.put(key, value)
         self.assertEqual(value.encode(), node.get(key))

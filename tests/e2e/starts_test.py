@@ -1,6 +1,6 @@
-"""Starts as they happen in the field: after a power cut, in any order, somewhere else, and from copies of a directory.
+"""Tests starts as they happen in production: after a power cut, in any order, at a new address, and from copies of a data directory.
 
-The configuration files stay as operators write them once: `single` in the first node's, `join` in the others', for ever."""
+The configuration files keep what the operator first wrote: `single` for the first node, and `join` for the others."""
 
 import contextlib
 import itertools
@@ -9,16 +9,18 @@ import unittest
 from harness import PATIENCE_SECONDS, STABLE_LEADER, TEMPLATE, ClusterTest, Writer, metactl, wait_for
 
 
-class Start(ClusterTest):
+class StartTest(ClusterTest):
+    """Helpers that form a cluster, write keys, and check that the nodes serve them."""
+
     template = TEMPLATE
 
     def cluster(self, size):
         nodes = self.form_cluster(size, self.template)
-        self.settle(nodes)
+        self.wait_converged(nodes)
         return nodes
 
-    def settle(self, nodes):
-        """Waits until all nodes have applied all that their one leader has; returns (its id, its term, the index of the last entry)."""
+    def wait_converged(self, nodes):
+        """Waits until all nodes are voters, agree on the leader, and have applied its whole log. Returns (leader id, term, last log index)."""
 
         def agreed():
             states = [node.cluster_status() for node in nodes]
@@ -26,30 +28,31 @@ class Start(ClusterTest):
                     if state.get("leader") else None for state in states}
             leader, term, last, applied = seen.pop() or (None, 0, 0, -1)
             complete = all(len(state.get("voters", [])) == len(nodes) for state in states)
+            # `seen` is empty after the pop only if all nodes reported the same values.
             return (int(leader), term, last) if complete and not seen and last == applied else None
 
         return wait_for("all nodes to have applied what the leader has", agreed)
 
     def write(self, node, count, prefix):
-        """Returns what it has written through `node`."""
+        """Writes `count` keys under `prefix` through `node`, and returns them with their values."""
         written = {f"{prefix}/{number}": str(number).encode() for number in range(count)}
         for key, value in written.items():
             node.put(key, value.decode())
         return written
 
     def expect_served(self, nodes, expected):
-        """Each node answers reads, and holds everything in `expected`."""
+        """Asserts that each node answers reads and holds every key and value in `expected`."""
         last = list(expected)[-1]
         for node in nodes:
             self.assertEqual(expected[last], node.get(last))
             self.expect_keys(node, expected)
 
 
-class PowerCut(Start):
+class PowerCut(StartTest):
     def test_two_of_three_serve_again_without_the_node_that_join_names(self):
         first, second, third = self.cluster(3)
         expected = self.write(third, 10, "before")
-        # What is flushed decides what a node knows about itself before it has heard of anybody.
+        # What a restarted node knows about itself before any peer contacts it depends on whether its state was flushed, so both cases are tested.
         for flushed in (False, True):
             with self.subTest(flushed=flushed):
                 if flushed:
@@ -125,10 +128,11 @@ class PowerCut(Start):
         self.assertEqual(["4"], [member["name"] for member in second.cluster_status()["non_voters"]])
 
 
-class SamePlace(Start):
+class RestartAtTheSameAddress(StartTest):
     template = TEMPLATE + STABLE_LEADER
 
     def restart(self, nodes, end):
+        """Ends the nodes by calling their method `end` (`stop` or `kill`), and starts them again."""
         for node in nodes:
             getattr(node, end)()
         for node in nodes:
@@ -139,34 +143,36 @@ class SamePlace(Start):
     def test_a_follower_that_restarts_where_it_was_adds_nothing_to_the_log(self):
         nodes = self.cluster(3)
         for end in ("stop", "kill"):
-            before = self.settle(nodes)
+            before = self.wait_converged(nodes)
             follower = next(node for node in nodes if node.id != before[0])
             with self.subTest(end=end):
                 self.restart([follower], end)
-                self.assertEqual(before, self.settle(nodes))
+                self.assertEqual(before, self.wait_converged(nodes))
 
     def test_each_election_after_a_restart_adds_its_own_entry_and_no_other(self):
         nodes = self.cluster(3)
         for who, end in itertools.product(("leader", "all"), ("stop", "kill")):
-            leader, term, last = self.settle(nodes)
+            leader, term, last = self.wait_converged(nodes)
             with self.subTest(who=who, end=end):
                 self.restart(nodes if who == "all" else [node for node in nodes if node.id == leader], end)
-                _, term_after, last_after = self.settle(nodes)
+                _, term_after, last_after = self.wait_converged(nodes)
                 self.assertLessEqual(last_after - last, term_after - term)
 
     def test_a_single_node_that_restarts_adds_the_entry_of_its_election_and_no_other(self):
         nodes = self.cluster(1)
-        _, term, last = self.settle(nodes)
+        _, term, last = self.wait_converged(nodes)
         self.restart(nodes, "stop")
-        self.assertEqual((1, term + 1, last + 1), self.settle(nodes))
+        self.assertEqual((1, term + 1, last + 1), self.wait_converged(nodes))
 
 
-class Move(Start):
+class Move(StartTest):
     def addresses(self, node):
         return {member["name"]: (member["endpoint"]["port"], member["grpc_api_advertise_address"]) for member in node.members()}
 
-    def expect_welcome_everywhere(self, nodes):
-        """Each node moves in turn, node 1, too, which the others' files name for ever; then all lose power."""
+    def expect_each_node_can_move(self, nodes):
+        """Moves each node in turn to new ports, then kills and restarts all nodes.
+
+        Node 1 moves too, although the `join` setting of the other nodes keeps its old address."""
         expected = self.write(nodes[-1], 3, "before")
         for node in nodes:
             with self.subTest(moved=node.id):
@@ -188,19 +194,19 @@ class Move(Start):
         self.expect_served(nodes, expected)
 
     def test_a_single_node_that_moves_serves_at_its_new_address(self):
-        self.expect_welcome_everywhere(self.cluster(1))
+        self.expect_each_node_can_move(self.cluster(1))
 
-    def test_a_member_of_three_that_moves_is_welcome(self):
-        self.expect_welcome_everywhere(self.cluster(3))
+    def test_a_member_of_three_that_moves_is_accepted_at_its_new_address(self):
+        self.expect_each_node_can_move(self.cluster(3))
 
     def test_three_members_that_move_at_once_find_each_other_by_join(self):
         nodes = self.cluster(3)
         expected = self.write(nodes[-1], 3, "before")
         for node in nodes:
             node.kill()
-        everywhere = {old: new for node in nodes for old, new in node.new_ports().items()}
+        new_port_of = {old: new for node in nodes for old, new in node.new_ports().items()}
         for node in nodes:
-            node.move(everywhere)
+            node.move(new_port_of)
             node.start()
         for node in nodes:
             node.wait_started()
@@ -208,7 +214,7 @@ class Move(Start):
         self.expect_served(nodes, expected)
 
 
-class Copy(Start):
+class Copy(StartTest):
     template = TEMPLATE + STABLE_LEADER
 
     def clone(self, node, name, ports=None):
@@ -217,9 +223,9 @@ class Copy(Start):
         return clone
 
     @contextlib.contextmanager
-    def unnoticed(self, members):
-        """Whatever happens inside, the members serve, keep their leader, and have nothing in their log but the clients' writes."""
-        leader, term, last = self.settle(members)
+    def expect_undisturbed(self, members):
+        """Asserts that, during this context, the members keep serving, keep their leader, and append only the clients' writes to their log."""
+        leader, term, last = self.wait_converged(members)
         writer = Writer(*members)
         writer.start()
 
@@ -235,14 +241,15 @@ class Copy(Start):
             writer.stopping.set()
             writer.join()
         self.assertEqual([], writer.failures)
-        self.assertEqual((leader, term, last + len(writer.acknowledged)), self.settle(members))
+        self.assertEqual((leader, term, last + len(writer.acknowledged)), self.wait_converged(members))
         self.expect_served(members, dict(writer.acknowledged))
         for member in members:
             self.assertEqual({str(other.id): other.raft for other in members},
                              {other["name"]: other["endpoint"]["port"] for other in member.members()})
 
     def expect_refused(self, newcomer, incumbent):
-        """The newcomer ends by itself; its error says who is there already, and how a copy becomes a cluster of its own."""
+        """Asserts that `newcomer` exits with an error that names the running member `incumbent`, and explains how to restore a copy as a new
+        cluster."""
         self.assertEqual(1, newcomer.process.wait(timeout=PATIENCE_SECONDS))
         for part in (f"localhost:{incumbent.raft}", f"localhost:{newcomer.raft}", "restore", "--initial-cluster"):
             self.assertIn(part, newcomer.error())
@@ -251,39 +258,39 @@ class Copy(Start):
         nodes = self.cluster(3)
         for node in nodes:
             copy = self.clone(node, f"copy{node.id}")
-            with self.subTest(copied=node.id), self.unnoticed(nodes):
-                for _ in range(2):  # a service manager starts it again
+            with self.subTest(copied=node.id), self.expect_undisturbed(nodes):
+                for _ in range(2):  # A service manager would restart the copy after it exits.
                     copy.start()
                     self.expect_refused(copy, node)
 
-    def test_a_copy_with_the_host_name_of_its_original_ends_with_an_error_and_nobody_notices(self):
+    def test_a_copy_with_the_host_name_of_its_original_exits_with_an_error_and_the_cluster_is_undisturbed(self):
         nodes = self.cluster(3)
         original = nodes[-1]
         copy = self.clone(original, "copy", {**original.new_ports(), original.raft: original.raft})
-        with self.unnoticed(nodes):
+        with self.expect_undisturbed(nodes):
             copy.start("--raft-listen-host", "127.0.0.2")
             self.expect_refused(copy, original)
 
-    def test_an_older_copy_that_took_the_place_of_a_stopped_member_keeps_it_when_the_member_returns(self):
+    def test_an_older_copy_that_replaced_a_stopped_member_keeps_the_membership_when_the_original_returns(self):
         *others, original = self.cluster(3)
         copy = self.clone(original, "copy")
         expected = self.write(original, 5, "before")
         self.assertEqual(0, original.stop())
         expected |= self.write(copy.start().wait_started(), 5, "moved")
-        with self.unnoticed([*others, copy]):
+        with self.expect_undisturbed([*others, copy]):
             original.start()
             self.expect_refused(original, copy)
         self.expect_served([*others, copy], expected)
 
-    def test_what_the_error_says_makes_a_cluster_of_its_own_of_a_copy(self):
+    def test_the_commands_in_the_error_turn_a_copy_into_a_separate_cluster(self):
         nodes = self.cluster(2)
         expected = self.write(nodes[0], 5, "before")
-        self.settle(nodes)
+        self.wait_converged(nodes)
         copy = self.clone(nodes[0], "copy")
         backup = self.path("copy/backup.jsonl")
         exported = metactl("export", "--raft-dir", copy.raft_dir, "--db", backup)
         self.assertEqual(0, exported.returncode, exported.stderr)
-        with self.unnoticed(nodes):
+        with self.expect_undisturbed(nodes):
             restored = metactl("restore", "--db", backup, "--raft-dir", f"1={copy.raft_dir}", "--overwrite", "--initial-cluster",
                                f"1=localhost:{copy.raft}")
             self.assertEqual(0, restored.returncode, restored.stderr)

@@ -1,4 +1,4 @@
-"""File systems and disks that fail the stores: the node falls back, keeps answering, or exits with the cause."""
+"""When a file system or disk fails the log or the state, the node must fall back, keep answering, or exit with the cause."""
 
 import errno
 import glob
@@ -62,7 +62,7 @@ class LogErrors(ClusterTest):
         os.mkfifo(self.path("frozen"))
         with ThreadPoolExecutor() as pool:
             put = pool.submit(node.put, "k", "v")
-            with open(self.path("frozen"), "wb"):  # opens when the write has begun
+            with open(self.path("frozen"), "wb"):  # This open returns once the node's write blocks on the FIFO.
                 os.unlink(self.path("frozen"))
                 self.assertEqual(200, node.http("/v1/health")[0])
                 self.assertEqual(200, node.http("/v1/metrics")[0])

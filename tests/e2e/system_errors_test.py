@@ -1,4 +1,4 @@
-"""System calls outside the stores fail or hang: the node keeps serving, or names the cause at its start."""
+"""When system calls outside the log and the state fail or hang, the node must keep serving, or name the cause at its start."""
 
 import contextlib
 import errno
@@ -18,7 +18,7 @@ SLOW_REQUEST = b"GET /debug/pprof/profile?seconds=1 HTTP/1.1\r\nHost: a\r\n\r\n"
 
 
 class FailingCalls(ClusterTest):
-    """Uses fault_shim.cc."""
+    """Injects errors into system calls by preloading fault_shim.cc."""
 
     def start(self, node_id=1, **options):
         with mock.patch.dict(os.environ, LD_PRELOAD=os.environ["METASRV_FAULT_SHIM"]):
@@ -26,14 +26,21 @@ class FailingCalls(ClusterTest):
 
     @contextlib.contextmanager
     def failing(self, call, code):
+        """Makes every system call `call` fail with the errno `code` during this context."""
         os.symlink(str(code), self.path(f"fail-{call}"))
         yield
         os.unlink(self.path(f"fail-{call}"))
 
     def fail_once(self, call, code, provoke):
-        order = self.path(f"fail-once-{call}")
-        os.symlink(str(code), order)
-        wait_for(f"a call of {call}", lambda: (provoke(), not os.path.lexists(order))[1])
+        """Makes the next system call `call` fail with the errno `code`, and calls `provoke` until the node has made that call."""
+        marker = self.path(f"fail-once-{call}")
+        os.symlink(str(code), marker)
+
+        def has_failed():
+            provoke()
+            return not os.path.lexists(marker)
+
+        wait_for(f"a call of {call}", has_failed)
 
     def connect(self, node):
         return self.enterContext(socket.create_connection(("127.0.0.1", node.admin), timeout=60))
@@ -86,7 +93,8 @@ class FailingCalls(ClusterTest):
         idle.connect()
         slow = self.connect(node)
         slow.sendall(SLOW_REQUEST)
-        self.assertEqual(b"H", slow.recv(1))  # by now `idle` is old enough to be closed for room
+        # The slow request took a second, so `idle` is now old enough for the node to close it if descriptors run short.
+        self.assertEqual(b"H", slow.recv(1))
         for code in (errno.ENOPROTOOPT, errno.EHOSTDOWN, errno.ENONET, errno.EOPNOTSUPP, errno.EINVAL):
             self.fail_once("accept", code, lambda: node.http("/v1/health"))
         idle.request("GET", "/v1/health")
@@ -117,7 +125,7 @@ class FailingCalls(ClusterTest):
                 self.assertIn(text, node.error())
                 self.assertIn(os.strerror(code), node.error())
 
-    def test_an_unreadable_cgroup_is_not_taken_for_no_memory_limit_in_silence(self):
+    def test_an_unreadable_cgroup_file_is_logged_and_not_silently_taken_for_no_memory_limit(self):
         with self.failing("open_cgroup", errno.EIO):
             node = self.start().wait_started()
         wait_for("the cause", lambda: "cannot read /proc/self/cgroup: Input/output error" in node.logged())
@@ -131,11 +139,12 @@ class Descriptors(ClusterTest):
     def test_idle_connections_give_way_when_the_stores_run_short_of_descriptors(self):
         node = self.node(1, single=True).start().wait_started()
         pid = node.process.pid
-        before = count_sockets(pid)  # unlike files, which background jobs open and close
+        # Count only sockets, because background jobs open and close files at any time.
+        before = count_sockets(pid)
         for _ in range(300):
             self.enterContext(socket.create_connection(("127.0.0.1", node.grpc), timeout=60))
         wait_for("all connections", lambda: count_sockets(pid) >= before + 300)
-        # To the node this is the same as stores that have grown up to the limit.
+        # Lowering the limit has the same effect on the node as a log and state whose open files have grown to the limit.
         limit = len(os.listdir(f"/proc/{pid}/fd")) + 10
         resource.prlimit(pid, resource.RLIMIT_NOFILE, (limit, limit))
         wait_for("spare descriptors", lambda: len(os.listdir(f"/proc/{pid}/fd")) <= limit - 128)
@@ -164,7 +173,7 @@ class BlockedOutput(ClusterTest):
 class HangingCertificates(Secure):
     def test_a_certificate_file_that_hangs_delays_neither_connections_nor_the_stop(self):
         node = self.secure_node(1, text=template(self.files(ADMIN_PORT))).start().wait_started()
-        os.mkfifo(self.certificates.file("pipe"))  # opening it blocks, as on a dead network file system
+        os.mkfifo(self.certificates.file("pipe"))  # Opening a FIFO blocks, like opening a file on a dead network file system.
         os.rename(self.certificates.file("pipe"), self.certificates.file("node.crt"))
         for _ in range(3):
             self.assertEqual(200, node.http("/v1/health")[0])

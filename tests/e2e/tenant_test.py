@@ -1,4 +1,4 @@
-"""`filter-tenant` as a command: files, exit codes and what is printed (metactl.md §4.15)."""
+"""Tests the command `filter-tenant`: its files, exit statuses and output (metactl.md §4.15)."""
 
 import os
 import subprocess
@@ -21,7 +21,7 @@ class FilterTenant(ClusterTest):
             self.assertEqual(1 + kept, len(lines))
             self.assertLessEqual(set(lines), set(read(V003).splitlines()), "lines are copied as they are")
 
-    def test_what_is_cut_out_serves_as_a_new_cluster(self):
+    def test_a_filtered_backup_starts_a_new_cluster(self):
         done = self.run_filter("--tenant", "test_tenant", stdin=read(V003))
         self.assertEqual(0, done.returncode, done.stderr)
         node = self.node(1)
@@ -81,7 +81,7 @@ class FilterTenant(ClusterTest):
         self.assertEqual(3, done.stderr.count("filter-tenant: problem: "), done.stderr)
         self.assertEqual("__fd_database kept=1 dropped=0 unmarked=0\n__other kept=0 dropped=0 unmarked=1\ntenant ta: 1 keys\n", done.stdout)
 
-    def test_mistakes_in_the_command_line_are_told_apart(self):
+    def test_a_usage_error_exits_with_status_2(self):
         for arguments in ((), ("--tenant", ""), ("--tenant", "t", "--unmarked", "perhaps")):
             self.assertEqual(2, self.run_filter(*arguments, stdin="").returncode, arguments)
 

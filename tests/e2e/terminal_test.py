@@ -1,4 +1,4 @@
-"""Users' text neither steers a terminal nor forges a line on it, and reaches a pipe unchanged."""
+"""Text from users must neither control a terminal nor forge a line on it, and must reach a pipe unchanged."""
 
 import contextlib
 import json
@@ -9,6 +9,7 @@ import unittest
 
 from harness import BIN, ClusterTest, metactl, wait_for, write
 
+# TEXT has terminal control sequences and a line break. ESCAPED is the form in which a terminal must receive it.
 TEXT = "a\x1b]0;title\x07\u009b2J\r\nFORGED"
 ESCAPED = r"a\x1b]0;title\x07\u009b2J\x0d\nFORGED"
 KEY = f"app/{TEXT}/k"
@@ -16,19 +17,21 @@ KEY = f"app/{TEXT}/k"
 
 class Terminal(ClusterTest):
     def shown(self, *arguments, program="databend-metactl", until=None):
-        """What a terminal gets on standard output and standard error, to the end or to the text `until`."""
-        ours, theirs = pty.openpty()
+        """Runs a program on a pseudo-terminal, and returns its stdout and stderr. Stops when the program exits or prints the text `until`."""
+        master_fd, slave_fd = pty.openpty()
         shown = b""
-        with open(ours, "rb", buffering=0) as terminal, subprocess.Popen([os.path.join(BIN, program), *arguments], cwd=self.directory,
-                                                                         stdin=subprocess.DEVNULL, stdout=theirs, stderr=theirs) as process:
-            os.close(theirs)
-            with contextlib.suppress(OSError):  # EIO behind the last byte
+        with open(master_fd, "rb", buffering=0) as terminal, subprocess.Popen(
+                [os.path.join(BIN, program), *arguments], cwd=self.directory, stdin=subprocess.DEVNULL, stdout=slave_fd, stderr=slave_fd) as process:
+            os.close(slave_fd)
+            with contextlib.suppress(OSError):  # The read fails with EIO after the last byte.
                 while not (until and until.encode() in shown) and (part := terminal.read(4096)):
                     shown += part
             process.kill()
-        return shown.decode().replace("\r\n", "\n").replace("\r\x1b[K", "")  # the latter wipes a progress line
+        # The second replacement removes the sequence that erases a progress line.
+        return shown.decode().replace("\r\n", "\n").replace("\r\x1b[K", "")
 
     def expect_harmless(self, *arguments, showing=ESCAPED, **how):
+        """Asserts that the terminal receives the text `showing`, but no control character and no forged line."""
         with self.subTest(arguments):
             shown = self.shown(*arguments, **how)
             self.assertIn(showing, shown)

@@ -1,4 +1,4 @@
-"""`top`, `list` and `delete`."""
+"""Tests the databend-metactl commands `top`, `list` and `delete`."""
 
 import json
 import os
@@ -34,10 +34,11 @@ def top(node, *flags):
 
 class Top(ClusterTest):
     def run_calls(self, node, token, source, calls):
+        """Sends `calls` over one connection from the local address `source`, and waits until all of them have ended."""
         with http2.Connection(node.grpc, source=source) as connection:
             for call in calls:
-                connection.ask(*call, token)
-            connection.wait_for_ends(len(calls))
+                connection.send_request(*call, token)
+            connection.wait_for_calls_to_end(len(calls))
 
     def test_top_finds_a_hot_key_among_ten_thousand_and_the_query_of_a_slow_call(self):
         leader = self.node(1, single=True).start().wait_started()
@@ -51,10 +52,10 @@ class Top(ClusterTest):
             self.run_calls(follower, token, "127.0.0.200", [get(HOT)] * 4)
         with http2.Connection(leader.grpc) as slow:
             with follower.frozen():
-                slow.ask(*put_if_seq("slow/key", 0), token, queryid=QUERY_ID.encode())
-                for _ in range(2):  # each waits a second for the follower
+                slow.send_request(*put_if_seq("slow/key", 0), token, queryid=QUERY_ID.encode())
+                for _ in range(2):  # Each `top` waits one second for the frozen follower, which makes the write slow.
                     self.assertIn("WARN: without node 2: ", top(leader))
-            slow.wait_for_ends(1)
+            slow.wait_for_calls_to_end(1)
 
         shown = top(leader)
         self.assertRegex(shown, r"^Last \d+ s of nodes 1, 2")
@@ -92,7 +93,8 @@ class Top(ClusterTest):
         self.assertIn("key names are hidden", top(node))
         self.assertNotIn("secret/", top(node))
         self.assertEqual(403, node.http("/v1/cluster/top/keys")[0])
-        self.assertRegex(node.http("/v1/metrics")[1], r"\nmetasrv_server_access_refused_total\S* 1\n")  # none by `top`
+        # The one refused request is the one above: `top` has caused none.
+        self.assertRegex(node.http("/v1/metrics")[1], r"\nmetasrv_server_access_refused_total\S* 1\n")
 
     def test_the_live_view_fits_the_terminal_escapes_keys_and_outlasts_the_node(self):
         node = self.node(1, single=True).start().wait_started()

@@ -1,4 +1,4 @@
-"""A log entry that no replica can parse, which a host name in Latin-1 left: it stops nobody, and nothing else is lost."""
+"""Tests a log entry that no replica can parse, which a host name in Latin-1 once caused. It must stop no node and lose no other data."""
 
 import os
 import tarfile
@@ -38,7 +38,7 @@ class Unreadable(ClusterTest):
         self.assertEqual(0, dump.returncode, dump.stderr)
         self.assertIn(", ".join(str(byte) for byte in "müller".encode("latin-1")), dump.stdout)
 
-    def test_every_replica_skips_it_says_so_and_serves(self):
+    def test_every_replica_skips_the_entry_logs_a_warning_and_serves(self):
         self.old.start().wait_started()
         new = self.node(2, join=[f"localhost:{self.old.raft}"]).start().wait_started()
         self.assertEqual(b"kept", new.get("before"))

@@ -1,4 +1,4 @@
-"""What databend-meta has left on a disk: this program starts on it, and its tools read it."""
+"""This server must start on the data directories that upstream wrote, and its tools must read them."""
 
 import json
 import os
@@ -11,23 +11,24 @@ import unittest
 
 from harness import BIN, DATA, PATIENCE_SECONDS, ClusterTest, metactl, read, wait_for, write
 
+# A test program that writes a backup as a data directory in upstream's format.
 UPSTREAM_FILES = os.path.join(BIN, "..", "..", "tests", "support", "upstream-files")
-DIRECTORIES = (("log-only", 1), ("torn-end", 1), ("three-nodes", 1), ("three-nodes", 2), ("three-nodes", 3))
-KILLS = int(os.environ.get("METASRV_KILLS", "12"))
+DIRECTORIES = (("log-only", 1), ("torn-end", 1), ("three-nodes", 1), ("three-nodes", 2), ("three-nodes", 3))  # (fixture name, node id)
+KILLS = int(os.environ.get("METASRV_KILLS", "12"))  # How often a test kills a conversion.
 
 
 def tree(directory):
-    """path -> bytes of every file below `directory`."""
+    """Maps the relative path of every file below `directory` to the file's content."""
     files = {}
-    for place, _, names in os.walk(directory):
+    for folder, _, names in os.walk(directory):
         for name in names:
-            with open(os.path.join(place, name), "rb") as file:
-                files[os.path.relpath(os.path.join(place, name), directory)] = file.read()
+            with open(os.path.join(folder, name), "rb") as file:
+                files[os.path.relpath(os.path.join(folder, name), directory)] = file.read()
     return files
 
 
 def records_of(document):
-    """key -> (seq, meta, bytes) of every record of a backup."""
+    """Maps the key of every record in a backup to its (seq, meta, data)."""
     found = (json.loads(line)[1].get("GenericKV") for line in document.splitlines())
     return {record["key"]: (record["value"]["seq"], record["value"]["meta"], record["value"]["data"]) for record in found if record}
 
@@ -48,16 +49,16 @@ class UpstreamTest(ClusterTest):
             archive.extractall(self.data)
 
     def stored(self, name, node):
-        """A directory that databend-meta wrote, and the export that it made of it."""
+        """Returns a data directory that upstream wrote, and upstream's export of that directory."""
         return os.path.join(self.data, name, str(node)), read(os.path.join(self.data, f"{name}-node{node}.jsonl"))
 
     def served(self, name):
-        """What databend-meta serves after a start on a copy, as records_of gives it."""
+        """Returns the records that upstream serves after it starts on a copy of the fixture `name`, in the form of `records_of`."""
         records = map(json.loads, read(os.path.join(self.data, f"{name}-state.jsonl")).splitlines())
         return {record["key"]: (record["seq"], record["meta"], record["data"]) for record in records}
 
     def make_directory(self, node, backup):
-        """Gives a node the files that databend-meta would have of this backup."""
+        """Writes `backup` into the node's data directory in upstream's on-disk format."""
         write(self.path("backup"), backup)
         subprocess.run([UPSTREAM_FILES, self.path("backup"), node.raft_dir], check=True, timeout=PATIENCE_SECONDS)
 
@@ -66,36 +67,36 @@ class UpstreamTest(ClusterTest):
         self.assertEqual(0, exported.returncode, exported.stderr)
         return exported.stdout
 
-    def todays_form(self, backup):
-        """The same backup as this program writes it."""
+    def reexport(self, backup):
+        """Imports and exports `backup`, and so returns it in the form in which this server writes it."""
         imported = self.path("imported")
         shutil.rmtree(imported, ignore_errors=True)
         self.assertEqual(0, metactl("import", "--raft-dir", imported, stdin=backup).returncode)
         return self.export_of(imported)
 
     def cluster_of(self, backups):
-        """Nodes, one for each backup, on the disks of databend-meta; the members' ports are new."""
+        """Returns one node for each backup, with a data directory in upstream's format. The members' raft ports are replaced by free ones."""
         nodes = [self.node(number) for number in range(1, len(backups) + 1)]
         for node, backup in zip(nodes, backups):
             lines = []
             for line in backup.splitlines():
                 for member in nodes:
-                    place = f'"name":"{member.id}","endpoint":'
-                    if place in line:
-                        begin, rest = line.split(place, 1)
-                        line = f'{begin}{place}{{"addr":"localhost","port":{member.raft}{rest[rest.index("}"):]}'
+                    marker = f'"name":"{member.id}","endpoint":'
+                    if marker in line:
+                        begin, rest = line.split(marker, 1)
+                        line = f'{begin}{marker}{{"addr":"localhost","port":{member.raft}{rest[rest.index("}"):]}'
                 lines.append(line)
             self.make_directory(node, "\n".join(lines) + "\n")
         return nodes
 
     def stand_in_for(self, node):
-        """A gRPC server that knows no peers of ours stands for upstream at the raft port of `node`."""
+        """Imitates upstream at the raft port of `node`, with the client port of another node: a gRPC server that lacks this server's peer service."""
         stand_in = self.node(10 + node.id, single=True)
         stand_in.move({**stand_in.new_ports(), stand_in.grpc: node.raft})
         return stand_in.start().wait_started()
 
     def findings_of_member_list(self, node):
-        """The findings that `member list` prints once the node knows that it is half migrated."""
+        """Waits until the node knows that the cluster is half migrated, and returns the findings that `member list` then prints."""
         def findings():
             listed = metactl("member", "list", "--endpoints", node.grpc_address)
             return node.must_live() and listed.returncode == 0 and "half migrated" in listed.stderr and listed.stderr.splitlines()
@@ -107,7 +108,7 @@ class UpstreamTest(ClusterTest):
             with self.subTest(name=name, node=number):
                 directory, backup = self.stored(name, number)
                 before = tree(directory)
-                self.assertEqual(self.todays_form(backup), self.export_of(directory))
+                self.assertEqual(self.reexport(backup), self.export_of(directory))
                 dump = metactl("dump-raft-log-wal", "--raft-dir", directory)
                 self.assertEqual(backup.count('"LogEntry"'), dump.stdout.count(": Append("), dump.stderr)
                 refused = metactl("import", "--raft-dir", directory, stdin=backup)
@@ -115,7 +116,7 @@ class UpstreamTest(ClusterTest):
                 self.assertIn("databend-meta", refused.stderr)
                 self.assertEqual(before, tree(directory))
 
-    def test_a_node_starts_on_a_directory_and_serves_what_databend_meta_served(self):
+    def test_a_node_starts_on_a_directory_and_serves_what_upstream_served(self):
         for name in ("log-only", "torn-end"):
             with self.subTest(name=name):
                 directory, _ = self.stored(name, 1)
@@ -127,7 +128,7 @@ class UpstreamTest(ClusterTest):
                 self.assertEqual(0, node.stop())
                 kept = os.path.join(node.raft_dir, "df_meta.databend-meta")
                 self.assertEqual(tree(os.path.join(directory, "df_meta")), tree(kept))
-                # Nothing was written since but the node's own address, so the way back is open.
+                # The node has written nothing but its own address since the conversion, so a rollback to upstream's files is still possible.
                 shutil.rmtree(os.path.join(node.raft_dir, "df_meta"))
                 os.rename(kept, os.path.join(node.raft_dir, "df_meta"))
                 self.assertEqual(tree(directory), tree(node.raft_dir))
@@ -160,7 +161,12 @@ class UpstreamTest(ClusterTest):
         second, _ = self.stand_in_for(two), self.stand_in_for(three)
         one.start()
         both = f"nodes 2 at localhost:{two.raft}, 3 at localhost:{three.raft} still run upstream"
-        finding, = wait_for("both nodes", lambda: both in (found := self.findings_of_member_list(one))[0] and found)
+
+        def findings_with_both_nodes():
+            found = self.findings_of_member_list(one)
+            return both in found[0] and found
+
+        finding, = wait_for("both nodes", findings_with_both_nodes)
         self.assertIn("Upstream's majority may be serving", finding)
         self.assertNotIn("nothing can be written", one.retried_ctl("status").stdout)
         refused = metactl("member", "force-quorum", "1", "--yes", "--endpoints", one.grpc_address)
@@ -175,11 +181,16 @@ class UpstreamTest(ClusterTest):
         two.start()
         for node in (one, two):
             node.wait_ready()
+
+        def single_finding(node):
+            found = self.findings_of_member_list(node)
+            return len(found) == 1 and found
+
         for node in (one, two):
-            finding, = wait_for("one finding", lambda node=node: len(found := self.findings_of_member_list(node)) == 1 and found)
+            finding, = wait_for("one finding", lambda node=node: single_finding(node))
             self.assertIn(f"node 3 at localhost:{three.raft} still runs upstream. The converted nodes are a majority", finding)
 
-    def test_a_second_conversion_sets_the_files_of_the_first_aside_and_warns(self):
+    def test_a_second_conversion_renames_the_files_of_the_first_and_warns(self):
         node = self.node(1, single=True)
         kept = os.path.join(node.raft_dir, "df_meta.databend-meta")
         first, second = (os.path.join(self.stored(name, 1)[0], "df_meta") for name in ("torn-end", "log-only"))
@@ -191,7 +202,7 @@ class UpstreamTest(ClusterTest):
         self.assertRegex(node.logged(), r"WARN.*from an earlier conversion, and was renamed to \S*df_meta\.databend-meta\.earlier\.1")
         self.assertNotIn("more than once", node.logged())
 
-        os.rename(kept + ".earlier.1", kept + ".2")  # as release 5 named the files of a second conversion
+        os.rename(kept + ".earlier.1", kept + ".2")  # Release 5 gave this name to the files of a second conversion.
         self.assertEqual(0, node.start().wait_started().stop())
         self.assertRegex(node.logged(), r"WARN.*converted this directory more than once.*df_meta\.databend-meta\.2")
 
@@ -212,7 +223,8 @@ class UpstreamTest(ClusterTest):
                 payloads.append((log_id(5, leader, index), {"Normal": {"time_ms": 1, "cmd": put}}))
             return "\n".join(lines + [log_line("LogEntry", {"log_id": entry, "payload": payload}) for entry, payload in payloads]) + "\n"
 
-        # Node 1 led term 5 alone with its writes. Then node 3 led it, too, and two of three have its writes.
+        # Upstream allows several leaders in one term. Node 1 led term 5 first, and only its own log has its writes. Then node 3 led the same term,
+        # and its writes reached two of the three nodes.
         confirmed = [(3, "confirmed/1"), (3, "confirmed/2")]
         backups = [backup(1, 1, [(1, "lost/1"), (1, "lost/2"), (1, "lost/3")]), backup(2, 3, confirmed), backup(3, 3, confirmed)]
         nodes = self.cluster_of(backups)
@@ -245,7 +257,7 @@ class UpstreamTest(ClusterTest):
         for _ in range(KILLS):
             began = time.monotonic()
             node.start()
-            # The first conversion runs to its end. Its duration spreads the other kills over a conversion on this machine.
+            # The first conversion runs to completion. The later kills are spread at random over the time that it took on this machine.
             if duration is None:
                 wait_for("the end of the conversion", lambda: os.path.exists(set_aside))
                 duration = time.monotonic() - began

@@ -1,4 +1,4 @@
-"""Manual pages and completions, which the programs make of their own descriptions, and results as JSON."""
+"""Tests the manual pages and shell completions that the programs generate from their own help, and the JSON output of the commands."""
 
 import json
 import os
@@ -18,7 +18,7 @@ def help_as(program, kind):
 
 
 def complete(program, *words):
-    """What bash offers for the last of the words."""
+    """Returns the completions that bash offers for the last of `words`."""
     script = help_as(program, "bash") + """
         COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _${1//-/_}; printf '%s\\n' "${COMPREPLY[@]}"
     """
@@ -61,7 +61,7 @@ class UsageTest(unittest.TestCase):
 
 class OutputTest(ClusterTest):
     def result(self, *arguments):
-        """The JSON value that a command prints."""
+        """Runs a command with `--output json`, and returns the parsed result."""
         done = metactl(*arguments, "--output", "json")
         self.assertEqual(0, done.returncode, done.stderr)
         return json.loads(done.stdout)
@@ -96,11 +96,11 @@ class OutputTest(ClusterTest):
         self.assertIn("State: Leader", status.stdout)
         metrics = metactl("metrics", "--endpoints", f"127.0.0.1:1,{node.admin_address}")
         self.assertIn("metasrv_server_is_leader 1", metrics.stdout)
-        nobody = metactl("status", "--endpoints", "127.0.0.1:1,127.0.0.1:2")
-        self.assertEqual(1, nobody.returncode)
-        self.assertRegex(nobody.stderr, r"none of these nodes answers:\n  127\.0\.0\.1:1: .+\n  127\.0\.0\.1:2: ")
+        unreachable = metactl("status", "--endpoints", "127.0.0.1:1,127.0.0.1:2")
+        self.assertEqual(1, unreachable.returncode)
+        self.assertRegex(unreachable.stderr, r"none of these nodes answers:\n  127\.0\.0\.1:1: .+\n  127\.0\.0\.1:2: ")
 
-    def test_status_marks_what_is_not_well(self):
+    def test_status_warns_of_two_voters_and_of_a_missing_leader(self):
         first = self.node(1, single=True).start().wait_started()
         second = self.node(2, join=[f"localhost:{first.raft}"]).start().wait_started()
         wait_for("two voters", lambda: len(first.cluster_status().get("voters", [])) == 2)

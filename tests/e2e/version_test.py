@@ -1,4 +1,4 @@
-"""The identity of a build: its release number and its revision."""
+"""Tests how a build identifies itself: by its release number and its git revision."""
 
 import json
 import os
@@ -33,6 +33,7 @@ class Identity(ClusterTest):
         self.assertIn(f"\nversion: 0.{RELEASE}.0\nappVersion: {VERSION}\n", read(ROOT / "packaging/helm/Chart.yaml"))
 
     def generated_for(self, tree):
+        """Returns the version.cc that CMake generates for the source tree `tree`."""
         subprocess.run(["cmake", f"-DSOURCE={tree}", f"-DOUTPUT={self.path('version.cc')}", "-P", ROOT / "cmake/WriteVersion.cmake"], check=True)
         return read(self.path("version.cc"))
 

@@ -5,33 +5,34 @@ import subprocess
 import sys
 import tempfile
 
-PLENTY = 2048 << 20  # what is not used takes no memory
-ISOLATED = "METASRV_TEST_MAY_MOUNT"
-WAYS = (["unshare", "--mount"], ["unshare", "--mount", "--map-root-user"])
+AMPLE_BYTES = 2048 << 20  # The default size of a volume. Unused space takes no memory.
+ISOLATED = "METASRV_TEST_MAY_MOUNT"  # This environment variable is set in a process that has its own mount namespace.
+# The commands that create a mount namespace: as root, or as an ordinary user through a user namespace.
+UNSHARE_COMMANDS = (["unshare", "--mount"], ["unshare", "--mount", "--map-root-user"])
 
 
 def isolate():
-    """Goes on in a mount namespace, if there is a way; returns when there is none."""
-    for way in WAYS:
+    """Re-executes this program in a private mount namespace. Returns only if no such namespace can be created."""
+    for unshare in UNSHARE_COMMANDS:
         with tempfile.TemporaryDirectory() as directory:
-            if subprocess.run([*way, "mount", "-t", "tmpfs", "none", directory], capture_output=True).returncode == 0:
-                os.execvpe(way[0], [*way, sys.executable, *sys.argv], {**os.environ, ISOLATED: "1"})
+            if subprocess.run([*unshare, "mount", "-t", "tmpfs", "none", directory], capture_output=True).returncode == 0:
+                os.execvpe(unshare[0], [*unshare, sys.executable, *sys.argv], {**os.environ, ISOLATED: "1"})
 
 
 class Volume:
-    """A file system of its own. It is made full by making it smaller, which takes no memory either."""
+    """A tmpfs mount. Tests fill it by shrinking it, which takes no memory, unlike writing filler data."""
 
-    def __init__(self, path, size=PLENTY):
+    def __init__(self, path, size=AMPLE_BYTES):
         os.makedirs(path)
         self.path = path
         subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={size}", "none", path], check=True)
 
-    def leave(self, free):
-        """Makes the volume as large as its files and `free` bytes."""
+    def set_free_bytes(self, free):
+        """Resizes the volume so that `free` bytes remain free."""
         volume = os.statvfs(self.path)
         used = (volume.f_blocks - volume.f_bfree) * volume.f_frsize
-        size = max(used + free, volume.f_frsize)  # 0 would be no limit
-        # Without the source named, `mount` repeats options that only root may give.
+        size = max(used + free, volume.f_frsize)  # A size of 0 would mean unlimited.
+        # The source `none` is passed explicitly. Without it, `mount` repeats the existing mount options, some of which only root may set.
         subprocess.run(["mount", "-t", "tmpfs", "-o", f"remount,size={size}", "none", self.path], check=True)
 
     def unmount(self):
@@ -41,20 +42,20 @@ class Volume:
 class FreezableVolume:
     """An ext4 file system on a loop device, because tmpfs cannot be frozen. The kernel releases the device when it is unmounted."""
 
-    MISSING = "freezing a file system needs root, a mount namespace, a loop device and mkfs.ext4"
+    REQUIREMENTS = "freezing a file system needs root, a mount namespace, a loop device and mkfs.ext4"
 
     def __init__(self, path: str) -> None:
         os.makedirs(path)
         self.path = path
         with tempfile.NamedTemporaryFile(dir=os.path.dirname(path)) as image:
-            image.truncate(PLENTY)
+            image.truncate(AMPLE_BYTES)
             # mkfs initializes everything now, so that the kernel does not write in the background during a measurement.
             subprocess.run(["mkfs.ext4", "-q", "-E", "lazy_itable_init=0,lazy_journal_init=0", image.name], check=True)
             subprocess.run(["mount", "-o", "loop", image.name, path], check=True)
 
     @classmethod
     def is_possible(cls) -> bool:
-        """Call this after `isolate`."""
+        """Returns whether this process can create such a volume. Call this after `isolate`."""
         if ISOLATED not in os.environ:
             return False
         with tempfile.TemporaryDirectory() as directory:
