@@ -1,4 +1,4 @@
-// The archiver on a node of a small cluster. Random faults belong in the simulator.
+// Tests the Archiver on a node of a small cluster. Random faults belong in the simulator.
 #include "backup/writer/archiver.h"
 
 #include <gtest/gtest.h>
@@ -15,7 +15,8 @@
 namespace metasrv::archive {
 namespace {
 
-// The archive ends where the cluster's log has a blank entry. Node 1 follows, purges its log, and then leads.
+// The archive ends at an index where the cluster's log has a blank entry. Node 1 purges its log as a follower, and then
+// becomes the leader.
 class ArchiveEndsAtBlankEntry : public testing::Test {
  protected:
   void SetUp() override {
@@ -43,7 +44,8 @@ class ArchiveEndsAtBlankEntry : public testing::Test {
     ASSERT_EQ(world_.AwaitLeader(), to);
   }
 
-  // The history that node 1 writes to, if the archive's last command has this time.
+  // Returns the history that node 1 writes to as the leader, given that the last archived command has the time
+  // `archived_time`.
   HistoryId HistoryAfter(WallMillis archived_time) {
     node::Node& node = world_.node(1);
     archive_.history.cluster = node.status().cluster;
@@ -72,15 +74,15 @@ TEST_F(ArchiveEndsAtBlankEntry, LeaderContinuesTheHistoryThatHasItsLastCommand) 
   EXPECT_EQ(written, archive_.history);
 }
 
-// A rollback of all volumes repeats indexes and terms.
+// After a rollback of all volumes the cluster reuses indexes and terms, so only the time reveals the divergence.
 TEST_F(ArchiveEndsAtBlankEntry, LeaderBeginsANewHistoryIfTheLastCommandHasAnotherTime) {
   EXPECT_EQ(HistoryAfter(WallMillis(command_time_.value() + 1)).reason, Reason::kDiverged);
 }
 
-// Does each job a second later.
-class SlowAside final : public io::Executor {
+// An executor that runs each job one second after it was submitted.
+class SlowExecutor final : public io::Executor {
  public:
-  explicit SlowAside(test::NodeWorld& world) : world_(world) {}
+  explicit SlowExecutor(test::NodeWorld& world) : world_(world) {}
   void Run(io::Task work, io::Task then) override {
     world_.loop.RunAt(world_.loop.Now() + Duration::Seconds(1),
                       [work = std::move(work), then = std::move(then)]() mutable {
@@ -93,7 +95,7 @@ class SlowAside final : public io::Executor {
   test::NodeWorld& world_;
 };
 
-TEST(NewKey, GetsTheEntriesSinceTheOldOneBeforeItsFirstFullBackup) {
+TEST(NewKey, UploadsTheUnarchivedEntriesBeforeItsFirstFullBackup) {
   test::NodeWorld world;
   world.GrowTo(1);
   node::Node& node = world.node(1);
@@ -107,7 +109,7 @@ TEST(NewKey, GetsTheEntriesSinceTheOldOneBeforeItsFirstFullBackup) {
   std::vector<std::string> uploads;
   archive.objects.SetObserver({[&](const std::string& name, std::string_view) { uploads.push_back(name); }, {}});
   io::Executor& thread = world[1].on_loop;
-  SlowAside log_thread(world);
+  SlowExecutor log_thread(world);
   Archiver archiver({}, {node, world.loop, world.loop, world[1].trace, archive.bucket, log_thread, thread, thread});
   archiver.Start();
   ASSERT_TRUE(world.RunUntil([&] { return archiver.status().full_time.has_value(); }));
@@ -115,7 +117,7 @@ TEST(NewKey, GetsTheEntriesSinceTheOldOneBeforeItsFirstFullBackup) {
   EXPECT_EQ(ParseLogName(uploads.front()).value().first, last.index.Next());
 }
 
-TEST(Auditor, ReadsTheObjectThatTakesThePlaceOfACorruptOneAtOnce) {
+TEST(Auditor, ReadsTheReplacementOfACorruptObjectAtOnce) {
   const TestArchive archive;
   Recording log;
   log.WriteFull(archive, log.last());

@@ -1,4 +1,5 @@
-// src/backup/archive/archive-format.md, read without the product's reader, and the archive in tests/data/archive.
+// Checks objects against src/backup/archive/archive-format.md with an independent reader. Covers newly written objects
+// and the archive that is stored in tests/data/archive.
 
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <google/protobuf/util/delimited_message_util.h>
@@ -24,11 +25,11 @@
 namespace metasrv::archive {
 namespace {
 
-constexpr std::uint64_t kNoon = 1'798'113'600'000;
+constexpr std::uint64_t kStartMillis = 1'798'113'600'000;  // the example's start time, in Unix milliseconds
 
 unsigned char* BytesOf(std::string& text) { return reinterpret_cast<unsigned char*>(text.data()); }
 
-// With the key of 64 digits "1".
+// Returns the HMAC-SHA256 of `label` under the test key, whose 64 hexadecimal digits are all 1.
 std::string Hmac(std::string label) {
   const std::string key(32, '\x11');
   std::string digest(32, '\0');
@@ -62,7 +63,7 @@ std::string ContentByHand(const std::string& name, const std::string& bytes) {
   return content.substr(0, size);
 }
 
-// The header, and each further record.
+// Parses `content` as length-delimited protobuf messages. Returns the header and the records that follow it.
 template <class Header, class Record>
 std::pair<Header, std::vector<Record>> RecordsByHand(const std::string& content) {
   namespace protobuf = google::protobuf;
@@ -77,21 +78,22 @@ std::pair<Header, std::vector<Record>> RecordsByHand(const std::string& content)
   return read;
 }
 
-// What tests/data/archive holds, if `value` is "two": a full backup after entry 3, and entries 4 to 8.
+// Writes a full backup at entry 3, and a log object with the entries 4 to 8. With the `value` "two", this is the
+// content of tests/data/archive.
 void WriteExample(const TestArchive& archive, const std::string& value) {
   Recording recording;
-  pb::Command lease = PutAt(kNoon, "lease", "held");
+  pb::Command lease = PutAt(kStartMillis, "lease", "held");
   lease.mutable_upsert_kv()->mutable_value_meta()->set_ttl_ms(2500);
   recording.Add(lease);
-  pb::Command named = PutAt(kNoon + 1000, "a", "one");
+  pb::Command named = PutAt(kStartMillis + 1000, "a", "one");
   named.set_request_id("request-1");
   recording.Add(named);
   recording.Elect();
-  recording.Add(PutAt(kNoon + 2000, "a", value));
-  named.set_time_ms(kNoon + 2200);
+  recording.Add(PutAt(kStartMillis + 2000, "a", value));
+  named.set_time_ms(kStartMillis + 2200);
   recording.Add(named);
   recording.AddMembership({NodeId(1), NodeId(2)});
-  recording.Add(PutAt(kNoon + 3000, "b", "three"));
+  recording.Add(PutAt(kStartMillis + 3000, "b", "three"));
   recording.WriteFull(archive, 3);
   recording.WriteLog(archive, 4, 8);
 }
@@ -99,10 +101,10 @@ void WriteExample(const TestArchive& archive, const std::string& value) {
 void CheckLogByHand(const std::string& content, const std::string& value) {
   const auto [header, entries] = RecordsByHand<pb::ArchivedLogHeader, pb::ArchivedEntry>(content);
   EXPECT_EQ(header.previous_term(), 1U);
-  EXPECT_EQ(header.previous_time_ms(), kNoon + 1000);
+  EXPECT_EQ(header.previous_time_ms(), kStartMillis + 1000);
   ASSERT_EQ(entries.size(), 5U);
   EXPECT_EQ(entries[0].ShortDebugString(), "term: 2 leader: 1");
-  EXPECT_EQ(entries[1].time_ms(), kNoon + 2000);
+  EXPECT_EQ(entries[1].time_ms(), kStartMillis + 2000);
   pb::Command command;
   ASSERT_TRUE(command.ParseFromString(entries[1].command()));
   EXPECT_TRUE(command.upsert_kv().value().update() == value);
@@ -128,12 +130,12 @@ void CheckByHand(const TestArchive& archive, const std::string& value, const std
   }
   EXPECT_TRUE(contents[0].starts_with(R"(["header",{"DataHeader":{"key":"header","value":{"version":"V004")"));
   const auto [header, rows] = RecordsByHand<pb::ArchivedRequestsHeader, pb::ArchivedRow>(contents[1]);
-  EXPECT_EQ(header.log_time_ms(), kNoon + 1000);
+  EXPECT_EQ(header.log_time_ms(), kStartMillis + 1000);
   EXPECT_EQ(rows.at(0).request().id(), "request-1");
   CheckLogByHand(contents[2], value);
 }
 
-// "key=value" of each record.
+// Restores the archive to `target`, and returns "key=value " for each key of the example that exists then.
 std::string RecordsAt(const TestArchive& archive, const Target& target) {
   sm::MemStore state;
   EXPECT_TRUE(archive.Restore(target, state).value().mismatches.empty());
@@ -168,7 +170,7 @@ TEST_P(Format, OfAStoredArchiveIsStillRestored) {
   }
   CheckByHand(archive_, "two", "/log/");
   EXPECT_EQ(RecordsAt(archive_, {.index = LogIndex(4)}), "a=one lease=held ");
-  EXPECT_EQ(RecordsAt(archive_, {.time = WallMillis(kNoon + 2999)}), "a=two lease=held ");
+  EXPECT_EQ(RecordsAt(archive_, {.time = WallMillis(kStartMillis + 2999)}), "a=two lease=held ");
   EXPECT_EQ(RecordsAt(archive_, {}), "a=two b=three ");
 }
 

@@ -9,37 +9,40 @@
 namespace metasrv::archive {
 namespace {
 
-// Production is cluster 1, with the entries 10 to 30 and the times 100 to 300. Cluster 2 comes later.
+// Cluster 1 is production. Its archive has the entries 10 to 30, with the times 100 to 300. The tests add cluster 2,
+// which begins later.
 class Lineage : public ::testing::Test, protected TestArchive {
  protected:
-  static constexpr std::uint64_t kBumpedSeq = 1'000'000;
+  static constexpr std::uint64_t kBumpedSeq = 1'000'000;  // the first seq of a restored cluster
+  // When cluster 2 is a day old.
   static constexpr auto kDayLater = static_cast<std::uint64_t>(kTrialPeriod.millis()) + 400;
 
   Lineage() {
     Put(NameOf(Origin{history.cluster, WallMillis(100), 0, std::nullopt}));
-    NameFull(history, 10, 100);
-    NameLog(history, 11, 30, 300);
+    PutEmptyFull(history, 10, 100);
+    PutEmptyLog(history, 11, 30, 300);
   }
 
-  void BeginSecond(const std::optional<Origin::Parent>& parent, std::uint64_t end_ms = 500) const {
+  // Adds cluster 2, which runs from the time 400 to `end_ms`. It was restored from `parent`, or else began empty.
+  void AddSecondCluster(const std::optional<Origin::Parent>& parent, std::uint64_t end_ms = 500) const {
     const std::uint64_t seq = parent ? kBumpedSeq : 1;
     Put(NameOf(Origin{second_.cluster, WallMillis(400), seq, parent}));
-    NameFull(second_, 22, 400, seq);
-    NameLog(second_, 23, 40, end_ms, seq + 5);
+    PutEmptyFull(second_, 22, 400, seq);
+    PutEmptyLog(second_, 23, 40, end_ms, seq + 5);
   }
 
-  // Cluster 2 is a restore of entry 20 that has used `seqs` seqs of its own.
-  FullBackup Drill(std::uint64_t seqs) const {
+  // Adds cluster 2 as a restore of entry 20 that has since used `seqs` seqs of its own. Returns its full backup.
+  FullBackup AddRestoreDrill(std::uint64_t seqs) const {
     const std::uint64_t seq = SeqAfterRestore(30).value();
     Put(NameOf(Origin{second_.cluster, WallMillis(400), seq, At(20)}));
-    NameLog(second_, 23, 25, 410, seq + seqs);
-    return NameFull(second_, 22, 400, seq);
+    PutEmptyLog(second_, 23, 25, 410, seq + seqs);
+    return PutEmptyFull(second_, 22, 400, seq);
   }
 
   [[nodiscard]] Origin::Parent At(std::uint64_t index) const { return {history.cluster, history.tag, LogIndex(index)}; }
 
-  // The clusters that `target` may mean.
-  [[nodiscard]] std::string Meant(const Target& target = {}) const {
+  // Returns the ids of the clusters that match `target`, as concatenated digits.
+  [[nodiscard]] std::string ClustersFor(const Target& target = {}) const {
     const Catalog catalog = List();
     std::string text;
     for (const Interval* interval : FindIntervals(catalog, target))
@@ -50,9 +53,9 @@ class Lineage : public ::testing::Test, protected TestArchive {
   const HistoryId second_ = HistoryNumber(1, Reason::kFirst, 2);
 };
 
-TEST_F(Lineage, ARestoreOfTheEndTakesThePlaceOfItsParent) {
-  BeginSecond(At(30));
-  EXPECT_EQ(Meant(), "2");
+TEST_F(Lineage, ARestoreOfTheEndSupersedesItsParent) {
+  AddSecondCluster(At(30));
+  EXPECT_EQ(ClustersFor(), "2");
   const Catalog catalog = List();
   EXPECT_EQ(ParentOf(catalog, catalog.histories.back()), &catalog.histories.front());
 }
@@ -60,50 +63,50 @@ TEST_F(Lineage, ARestoreOfTheEndTakesThePlaceOfItsParent) {
 TEST_F(Lineage, AClusterContinuesItsGrandparentIfItsParentCompletedNoBackup) {
   const ClusterId parent(3);
   Put(NameOf(Origin{parent, WallMillis(350), kBumpedSeq, At(30)}));
-  BeginSecond(Origin::Parent{.cluster = parent, .history = 0, .index = LogIndex(35)});
-  EXPECT_EQ(Meant(), "2");
+  AddSecondCluster(Origin::Parent{.cluster = parent, .history = 0, .index = LogIndex(35)});
+  EXPECT_EQ(ClustersFor(), "2");
   EXPECT_FALSE(FindLeftBehind(List(), second_));
 }
 
 TEST_F(Lineage, ARestoreOfAnEarlierPointMayBeATrial) {
-  BeginSecond(At(20));
-  EXPECT_EQ(Meant(), "12");
+  AddSecondCluster(At(20));
+  EXPECT_EQ(ClustersFor(), "12");
   EXPECT_FALSE(FindLeftBehind(List(), second_));
 }
 
 TEST_F(Lineage, ARestoreOfTheEndOfACopyThatLagsLeavesWritesBehind) {
-  BeginSecond(At(20));
+  AddSecondCluster(At(20));
   EXPECT_EQ(FindLeftBehind(List(), second_, /*is_restored_to_end=*/true).value().end.index, LogIndex(30));
 }
 
 TEST_F(Lineage, ARestoreThatHasRunForADayIsNoTrial) {
-  BeginSecond(At(20), kDayLater);
-  EXPECT_EQ(Meant(), "2");
+  AddSecondCluster(At(20), kDayLater);
+  EXPECT_EQ(ClustersFor(), "2");
 }
 
-TEST_F(Lineage, ACopyNeverTakesThePlaceOfAParentThatWentOn) {
-  NameLog(history, 31, 35, 450);
-  BeginSecond(At(30), kDayLater);
-  EXPECT_EQ(Meant(), "12");
+TEST_F(Lineage, ACopyNeverSupersedesAParentWithLaterWrites) {
+  PutEmptyLog(history, 31, 35, 450);
+  AddSecondCluster(At(30), kDayLater);
+  EXPECT_EQ(ClustersFor(), "12");
 }
 
-TEST_F(Lineage, ANamedClusterDecidesByItsOwnPast) {
-  BeginSecond(At(20));
-  EXPECT_EQ(Meant({.index = LogIndex(25)}), "12");
-  EXPECT_EQ(Meant({.index = LogIndex(25), .cluster = history.cluster}), "1");
-  EXPECT_EQ(Meant({.index = LogIndex(25), .cluster = second_.cluster}), "2");
-  EXPECT_EQ(Meant({.index = LogIndex(15), .cluster = second_.cluster}), "1");
+TEST_F(Lineage, ATargetWithAClusterSelectsTheIntervalInThatClustersAncestry) {
+  AddSecondCluster(At(20));
+  EXPECT_EQ(ClustersFor({.index = LogIndex(25)}), "12");
+  EXPECT_EQ(ClustersFor({.index = LogIndex(25), .cluster = history.cluster}), "1");
+  EXPECT_EQ(ClustersFor({.index = LogIndex(25), .cluster = second_.cluster}), "2");
+  EXPECT_EQ(ClustersFor({.index = LogIndex(15), .cluster = second_.cluster}), "1");
 }
 
-TEST_F(Lineage, AClusterThatBeganEmptyHasLeftItsPredecessorBehindForGood) {
-  BeginSecond(std::nullopt, kDayLater);
+TEST_F(Lineage, AClusterThatBeganEmptyLacksItsPredecessorsWritesEvenAfterADay) {
+  AddSecondCluster(std::nullopt, kDayLater);
   const LeftBehind left = FindLeftBehind(List(), second_).value();
   EXPECT_TRUE(left.began_empty);
   EXPECT_EQ(left.history, history);
 }
 
 TEST_F(Lineage, ARestoreOfAnOlderFileLeavesTheLaterWritesBehind) {
-  BeginSecond(Origin::Parent{.cluster = {}, .history = 0, .index = LogIndex(20)});
+  AddSecondCluster(Origin::Parent{.cluster = {}, .history = 0, .index = LogIndex(20)});
   const LeftBehind left = FindLeftBehind(List(), second_).value();
   EXPECT_FALSE(left.began_empty);
   EXPECT_TRUE(left.is_proven);
@@ -112,35 +115,35 @@ TEST_F(Lineage, ARestoreOfAnOlderFileLeavesTheLaterWritesBehind) {
 
 TEST_F(Lineage, AMissingHistoryProvesNoLossOfWrites) {
   const HistoryId third = HistoryNumber(3, Reason::kGap);
-  NameFull(third, 50, 500);
+  PutEmptyFull(third, 50, 500);
   EXPECT_FALSE(FindLeftBehind(List(), third).value().is_proven);
-  NameFull(HistoryNumber(2, Reason::kDiverged), 40, 400);
+  PutEmptyFull(HistoryNumber(2, Reason::kDiverged), 40, 400);
   EXPECT_TRUE(FindLeftBehind(List(), third).value().is_proven);
 }
 
 TEST_F(Lineage, ASmallerSeqProvesALossOfWritesDespiteAMissingHistory) {
   const HistoryId third = HistoryNumber(3, Reason::kGap);
-  NameFull(third, 50, 500, 20);
+  PutEmptyFull(third, 50, 500, 20);
   EXPECT_TRUE(FindLeftBehind(List(), third).value().is_proven);
 }
 
 TEST_F(Lineage, AMissingParentClusterProvesNoLossOfWrites) {
-  BeginSecond(Origin::Parent{.cluster = ClusterId(3), .history = 0, .index = LogIndex(35)});
+  AddSecondCluster(Origin::Parent{.cluster = ClusterId(3), .history = 0, .index = LogIndex(35)});
   EXPECT_FALSE(FindLeftBehind(List(), second_).value().is_proven);
 }
 
 TEST_F(Lineage, ADrillWithoutWritesCountsOnlyUntilProductionHasOutlivedIt) {
-  Drill(0);
+  AddRestoreDrill(0);
   EXPECT_EQ(FindUnambiguousEnd(List()).error(), SelfRestoreObstacle::kAmbiguous);
   EXPECT_FALSE(FindLeftBehind(List(), history));
-  NameLog(history, 31, 35, 450);
-  EXPECT_EQ(Meant(), "1");
+  PutEmptyLog(history, 31, 35, 450);
+  EXPECT_EQ(ClustersFor(), "1");
   EXPECT_TRUE(FindUnambiguousEnd(List()));
 }
 
-TEST_F(Lineage, OldDisksLackTheWritesOfTheirSuccessor) {
-  Drill(1);
-  NameLog(history, 31, 35, 450);
+TEST_F(Lineage, AResumedParentLacksTheWritesOfTheClusterRestoredFromIt) {
+  AddRestoreDrill(1);
+  PutEmptyLog(history, 31, 35, 450);
   const LeftBehind left = FindLeftBehind(List(), history).value();
   EXPECT_EQ(left.history, second_);
   EXPECT_FALSE(left.began_empty);
@@ -148,7 +151,7 @@ TEST_F(Lineage, OldDisksLackTheWritesOfTheirSuccessor) {
 }
 
 TEST_F(Lineage, NewerWritesWithoutAFullBackupAreNeverPassedOver) {
-  ASSERT_TRUE(store->Delete(NameOf(Drill(1))));
+  ASSERT_TRUE(store->Delete(NameOf(AddRestoreDrill(1))));
   const Catalog catalog = List();
   EXPECT_EQ(FindUnambiguousEnd(catalog).error(), SelfRestoreObstacle::kIncomplete);
   EXPECT_EQ(FindUnrestorable(catalog, catalog.histories.front().intervals.front()).at(0).history, second_);
@@ -156,7 +159,7 @@ TEST_F(Lineage, NewerWritesWithoutAFullBackupAreNeverPassedOver) {
 }
 
 TEST_F(Lineage, AMissingLogObjectKeepsANodeFromRestoringTheEnd) {
-  NameLog(history, 33, 35, 450);
+  PutEmptyLog(history, 33, 35, 450);
   EXPECT_EQ(FindUnambiguousEnd(List()).error(), SelfRestoreObstacle::kIncomplete);
 }
 
@@ -166,11 +169,11 @@ TEST(ArchiveContent, IsEmptyOnlyWithoutClustersOrWithCompleteHistoriesThatHaveNo
   EXPECT_FALSE(archive.List().HoldsData());
   archive.Put(NameOf(Origin{archive.history.cluster, WallMillis(100), 0, std::nullopt}));
   EXPECT_TRUE(archive.List().HoldsData());
-  archive.NameLog(archive.history, 3, 4, 110, 0);
+  archive.PutEmptyLog(archive.history, 3, 4, 110, 0);
   EXPECT_TRUE(archive.List().HoldsData());
-  archive.NameFull(archive.history, 2, 100, 0);
+  archive.PutEmptyFull(archive.history, 2, 100, 0);
   EXPECT_FALSE(archive.List().HoldsData());
-  archive.NameLog(archive.history, 5, 5, 120, 1);
+  archive.PutEmptyLog(archive.history, 5, 5, 120, 1);
   EXPECT_TRUE(archive.List().HoldsData());
 }
 

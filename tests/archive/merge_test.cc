@@ -17,7 +17,7 @@ constexpr std::size_t kMergeObjects = 4;
 struct MergingArchive : TestArchive {
   MergingArchive() : TestArchive(KeyOfDigit('1')) { recording.WriteFull(*this, 1); }
 
-  // One object, which also holds `overlap` entries of earlier ones.
+  // Appends `entries` commands and writes them as one log object, which also repeats the `overlap` entries before them.
   LogObject Write(std::size_t entries = 1, std::size_t overlap = 0) {
     const std::size_t first = std::max<std::size_t>(recording.last() + 1 - std::min(overlap, recording.last()), 2);
     for (; entries > 0; --entries)
@@ -42,7 +42,8 @@ struct MergingArchive : TestArchive {
     const Interval interval = List().histories.at(0).intervals.at(0);
     return PlanFrom(interval, interval.fulls.front(), {});
   }
-  [[nodiscard]] bool Gives(const Plan& plan, std::size_t index) const {
+  // Returns whether restoring `plan` yields the recorded state after entry `index`.
+  [[nodiscard]] bool RestoresStateAt(const Plan& plan, std::size_t index) const {
     sm::MemStore state;
     const auto replayed = Restore(plan, state);
     return replayed && replayed->mismatches.empty() && ReplayedRows(state) == ReplayedRows(recording.StateAt(index));
@@ -66,10 +67,10 @@ RC_GTEST_PROP(AnyMerge, KeepsEveryEntryRestorableAlsoByAPlanFromBeforeIt, ()) {
   const std::size_t end = archive.recording.last();
   for (std::size_t i = 0; i < kMergeObjects; ++i) archive.Write();
   archive.MergeAll();
-  RC_ASSERT(archive.Gives(before, end));
+  RC_ASSERT(archive.RestoresStateAt(before, end));
   Plan after = archive.PlanToEnd();
   after.target.index = LogIndex(*rc::gen::inRange<std::size_t>(1, archive.recording.last() + 1));
-  RC_ASSERT(archive.Gives(after, after.target.index->value()));
+  RC_ASSERT(archive.RestoresStateAt(after, after.target.index->value()));
 }
 
 TEST_F(Merges, LeaveFewObjects) {
@@ -92,10 +93,10 @@ TEST_F(Merges, DeleteNothingThatACorruptMergedObjectHolds) {
   Put(NameOf(PlanToEnd().logs.front()), "corrupt");
   MergeAll();
   EXPECT_EQ(CountOf(Tier::kRecent), 5U);
-  EXPECT_TRUE(Gives(PlanToEnd(), recording.last()));
+  EXPECT_TRUE(RestoresStateAt(PlanToEnd(), recording.last()));
 }
 
-TEST_F(Merges, GoOnBehindACorruptObjectAndBehindAHole) {
+TEST_F(Merges, ContinueAfterACorruptObjectAndAfterAHole) {
   Put(NameOf(Write()), "corrupt");
   Write();
   ASSERT_TRUE(store->Delete(NameOf(Write())));

@@ -1,4 +1,4 @@
-// Keys, and the bytes of single objects.
+// Tests key files, and the compression and encryption of single archive objects.
 
 #include <gtest/gtest.h>
 
@@ -67,7 +67,7 @@ io::Result<std::string> Reread(const TestArchive& archive, const std::string& by
   return ReadText(archive.bucket, archive.history);
 }
 
-// Lines that do not compress.
+// Returns `size` random bytes, which do not compress. The last one is a newline.
 std::string Noise(std::size_t size) {
   static const std::string kNoise = [] {
     Prng random(1);
@@ -81,7 +81,7 @@ std::string Noise(std::size_t size) {
   return kNoise.substr(0, size - 1) + "\n";
 }
 
-// A content whose zstd frame has exactly `size` bytes.
+// Returns content whose zstd frame has exactly `size` bytes.
 std::string NoiseCompressingTo(std::size_t size) {
   const std::size_t overhead = ObjectEncoder({}, "x").Finish(Noise(size - 64)).size() - (size - 64);
   return Noise(size - overhead);
@@ -111,14 +111,15 @@ TEST_P(Object, IsReadAsWrittenAroundTheEndsOfChunksAndFetches) {
   }
 }
 
-TEST_P(Object, IsReadAsWrittenInPiecesOfAnySize) {
+TEST_P(Object, IsReadAsWrittenInPartsOfAnySize) {
   const std::string content = Noise(3 * kChunk) + std::string(1'000'000, 'a') + "\n\n" + Noise(100);
-  for (const std::size_t piece : {std::size_t{777}, kChunk, content.size()}) {
+  for (const std::size_t part_bytes : {std::size_t{777}, kChunk, content.size()}) {
     ObjectEncoder encoder(archive_.bucket.key, "x");
     std::string bytes = encoder.Add("");
-    for (std::size_t at = 0; at < content.size(); at += piece) bytes += encoder.Add(content.substr(at, piece));
+    for (std::size_t at = 0; at < content.size(); at += part_bytes)
+      bytes += encoder.Add(content.substr(at, part_bytes));
     bytes += encoder.Finish("");
-    EXPECT_TRUE(Reread(archive_, bytes) == content) << piece;
+    EXPECT_TRUE(Reread(archive_, bytes) == content) << part_bytes;
   }
   EXPECT_EQ(Reread(archive_, Encoded("")), "");
 }
@@ -133,7 +134,7 @@ TEST_P(Object, ThatIsTruncatedOrHasAFlippedBitNeverGivesOtherContent) {
     std::string flipped = bytes;
     flipped[bit / 8] = static_cast<char>(flipped[bit / 8] ^ 1 << bit % 8);
     const auto read = Reread(archive_, flipped);
-    // A zstd frame has unused bits.
+    // A zstd frame has unused bits, so an unencrypted object may survive a flip with its content unchanged.
     EXPECT_TRUE(read ? !GetParam() && *read == content : read.error().kind == io::ErrorKind::kCorrupt) << bit;
   }
 }

@@ -36,15 +36,15 @@ void TestArchive::Put(const std::string& name, const std::string& bytes) const {
   CHECK(store->Put(name, bytes).has_value());
 }
 
-LogObject TestArchive::NameLog(const HistoryId& id, std::uint64_t first, std::uint64_t last, std::uint64_t time_ms,
-                               std::optional<std::uint64_t> seq) const {
+LogObject TestArchive::PutEmptyLog(const HistoryId& id, std::uint64_t first, std::uint64_t last, std::uint64_t time_ms,
+                                   std::optional<std::uint64_t> seq) const {
   const LogObject log{id, LogIndex(first), {LogIndex(last), Term(1), WallMillis(time_ms), seq.value_or(last)}, 0};
   Put(NameOf(log));
   return log;
 }
 
-FullBackup TestArchive::NameFull(const HistoryId& id, std::uint64_t index, std::uint64_t time_ms,
-                                 std::optional<std::uint64_t> seq) const {
+FullBackup TestArchive::PutEmptyFull(const HistoryId& id, std::uint64_t index, std::uint64_t time_ms,
+                                     std::optional<std::uint64_t> seq) const {
   const FullBackup full{id, {LogIndex(index), Term(1), WallMillis(time_ms), seq.value_or(index)}, 0, 0};
   Put(RequestsNameOf(full));
   Put(NameOf(full));

@@ -34,7 +34,8 @@ std::size_t Between(std::size_t low, std::size_t high) {
   return *rc::gen::resize(100, rc::gen::inRange(low, high + 1));
 }
 
-// As leaders write them: times never decrease. A few request ids recur, some after they are forgotten.
+// Adds random entries whose times never decrease, as a leader writes them. A few request ids recur, some of them after
+// the state machine has forgotten them.
 void AddAnyEntries(Recording& recording) {
   std::uint64_t time_ms = testing::kT0 - 50;
   for (std::size_t count = Between(1, 30); count > 0; --count) {
@@ -49,8 +50,9 @@ void AddAnyEntries(Recording& recording) {
   }
 }
 
-// Returns the index of the first full backup.
-std::size_t ArchiveAnyhow(const Recording& recording, const TestArchive& archive) {
+// Writes `recording` as full backups at random indexes and as log objects that may overlap. Returns the index of the
+// first full backup.
+std::size_t ArchiveAtRandom(const Recording& recording, const TestArchive& archive) {
   const std::size_t begin = Between(0, recording.last());
   recording.WriteFull(archive, begin, Between(1, 500));
   for (std::size_t count = Between(0, 2); count > 0; --count) {
@@ -69,7 +71,7 @@ RC_GTEST_PROP(AnyReplay, FromAnyBaseEqualsTheStateThatTheMachineHad, ()) {
   Recording recording;
   AddAnyEntries(recording);
   const TestArchive archive(Between(0, 1) == 1 ? std::optional(KeyOfDigit('1')) : std::nullopt);
-  const std::size_t begin = ArchiveAnyhow(recording, archive);
+  const std::size_t begin = ArchiveAtRandom(recording, archive);
   const std::size_t index = Between(begin, recording.last());
   const WallMillis time(Between(recording.MarkAt(index).time.value(),
                                 recording.MarkAt(std::min(index + 1, recording.last())).time.value()));
@@ -110,13 +112,13 @@ RC_GTEST_PROP(AnyFullBackup, IsAnOrdinaryBackup, ()) {
   RC_ASSERT(report.import.version == "V004");
   RC_ASSERT(report.import.state_hash == full.state_hash && report.last_seq == full.at.seq);
   RC_ASSERT(report.import.lost.empty() && !report.import.may_be_incomplete);
-  // Random commands remove the records of members.
+  // A random command may remove the node record of a member, which the verifier reports as a finding.
   const bool has_all_nodes =
       std::ranges::all_of(report.membership.nodes, [&](NodeId id) { return report.nodes.contains(id); });
   if (has_all_nodes && report.nodes.size() == report.membership.nodes.size()) RC_ASSERT(report.findings_total == 0U);
 }
 
-// Entries 2 to 9 put "k2" to "k9", at ten times their indexes.
+// Entries 2 to 9 put the keys "k2" to "k9". The time of each entry is ten times its index.
 class Replays : public ::testing::Test, protected TestArchive {
  protected:
   Replays() {
@@ -147,10 +149,11 @@ TEST_F(Replays, ApplyARetriedWriteOnceWhenTheFullBackupLiesBetweenItsAttempts) {
   EXPECT_EQ(RestoreTo().value().seq, recording_.MarkAt(10).seq);
 }
 
-// Each command is a log object, so the rows of one are read while the previous one is applied.
+// Each command gets its own log object, so the replay prefetches the rows of one command while it applies the previous
+// one.
 class LargeReplays : public Replays {
  protected:
-  // Keys and values have 1 MiB each: together more than is prefetched, and more than a batch may delete.
+  // Each key and each value has 1 MiB. Together they exceed both the prefetch limit and what one batch may delete.
   static constexpr std::size_t kKeys = 18;
   const std::string large_ = std::string(std::size_t{1} << 20U, 'x');
 
@@ -229,7 +232,7 @@ TEST_F(Replays, NameTheObjectsWhoseStateHashesDiffer) {
   content.state_hash = 1;
   PutLog(3, 5, content);
   EXPECT_FALSE(RestoreTo().value().has_last_hash_matched);
-  const FullBackup wrong = NameFull(history, 7, 70);
+  const FullBackup wrong = PutEmptyFull(history, 7, 70);
   recording_.WriteLog(*this, 6, 9);
   const Replayed replayed = RestoreTo().value();
   EXPECT_EQ(replayed.hashes_compared, 3U);

@@ -19,11 +19,12 @@ namespace {
 
 constexpr std::uint64_t kRetentionMs = 250;
 constexpr std::uint64_t kFullIntervalMs = 100;
-constexpr std::uint64_t kLeapMs = 1'000'000;
+constexpr std::uint64_t kClockJumpMs = 1'000'000;  // the size of a jump of the leader's wall clock
 
-io::Result<void> FindSound(const FullBackup& /*full*/) { return {}; }
+io::Result<void> ReportIntact(const FullBackup& /*full*/) { return {}; }
 
-// A store that may have a clock, and that fails after a number of deletions.
+// Wraps a store so that a test can set modification times and free space, and can make it fail after `deletions_left`
+// deletions.
 class InterruptedStore final : public io::ObjectStore {
  public:
   explicit InterruptedStore(io::ObjectStore& store) : store_(store) {}
@@ -61,26 +62,27 @@ class InterruptedStore final : public io::ObjectStore {
 };
 
 struct ExpiringArchive : TestArchive {
-  // Until nothing is left to delete, or the store fails.
+  // Applies the retention policy until nothing is left to delete, or until the store fails.
   void Expire(std::uint64_t now_ms) {
     const ArchiverOptions options{.retention = Duration::Millis(kRetentionMs),
                                   .full_interval = Duration::Millis(kFullIntervalMs),
                                   .delete_step_objects = 3};
     for (bool has_more = true; has_more;) {
-      has_more = ExpireSome(interrupted, history, WallMillis(now_ms), options, FindSound).value_or(false);
+      has_more = ExpireSome(interrupted, history, WallMillis(now_ms), options, ReportIntact).value_or(false);
     }
   }
 
-  // Gives the new objects the time of the store's clock.
+  // Sets the modification time of each object that has none yet, as a store with its own clock would.
   void Stamp(std::uint64_t time_ms) {
     for (const std::string& name : Names()) interrupted.modified.emplace(name, WallMillis(time_ms));
   }
 
-  // Full backups on schedule, at ten times their indexes, with the log after each.
-  void NameSchedule(const HistoryId& id, std::uint64_t from, std::uint64_t to) const {
+  // Adds a full backup at every tenth index from `from` to `to`, each followed by a log object of ten entries. Each
+  // time is ten times its index.
+  void PutScheduledBackups(const HistoryId& id, std::uint64_t from, std::uint64_t to) const {
     for (std::uint64_t index = from; index <= to; index += 10) {
-      NameFull(id, index, 10 * index);
-      NameLog(id, index + 1, index + 10, 10 * index + 100);
+      PutEmptyFull(id, index, 10 * index);
+      PutEmptyLog(id, index + 1, index + 10, 10 * index + 100);
     }
   }
 
@@ -94,30 +96,30 @@ struct ExpiringArchive : TestArchive {
 class Retention : public ::testing::Test, protected ExpiringArchive {};
 
 TEST_F(Retention, KeepsTheLastFullBackupBeforeThePeriodAndAllAfterIt) {
-  NameSchedule(history, 10, 90);
+  PutScheduledBackups(history, 10, 90);
   Expire(900);
   EXPECT_EQ(OldestIndex(), 60U);
-  EXPECT_EQ(Names().size(), 4 * 3 + 1U);  // and the log object that ends at 60
+  EXPECT_EQ(Names().size(), 4 * 3 + 1U);  // four backups with their logs, and the log object that ends at 60
 }
 
 TEST_F(Retention, DeletesExpiredHistoriesButNoNewerOneNoOtherClusterAndNoForeignObject) {
-  NameSchedule(HistoryNumber(1, Reason::kFirst, 2), 10, 20);
-  NameLog(HistoryNumber(4, Reason::kGap), 1, 2, 3);
+  PutScheduledBackups(HistoryNumber(1, Reason::kFirst, 2), 10, 20);
+  PutEmptyLog(HistoryNumber(4, Reason::kGap), 1, 2, 3);
   Put(LogPrefixOf(HistoryNumber(1), Tier::kRecent) + "0-notes");
   Put(FullPrefixOf(HistoryNumber(1)) + "notes");
   history = HistoryNumber(3, Reason::kGap);
-  NameSchedule(history, 60, 90);
+  PutScheduledBackups(history, 60, 90);
   const std::vector<std::string> kept = Names();
-  NameSchedule(HistoryNumber(1), 10, 20);
-  NameLog(HistoryNumber(2, Reason::kGap), 41, 50, 500);
+  PutScheduledBackups(HistoryNumber(1), 10, 20);
+  PutEmptyLog(HistoryNumber(2, Reason::kGap), 41, 50, 500);
   Expire(900);
   EXPECT_EQ(Names(), kept);
 }
 
 TEST_F(Retention, DeletesNothingWhileTheCurrentHistoryHasNoFullBackup) {
-  NameSchedule(history, 10, 90);
+  PutScheduledBackups(history, 10, 90);
   history = HistoryNumber(2, Reason::kGap);
-  NameLog(history, 200, 210, 2100);
+  PutEmptyLog(history, 200, 210, 2100);
   const std::vector<std::string> before = Names();
   Expire(2100);
   EXPECT_EQ(Names(), before);
@@ -125,23 +127,23 @@ TEST_F(Retention, DeletesNothingWhileTheCurrentHistoryHasNoFullBackup) {
 
 TEST_F(Retention, KeepsAHistoryWithoutAFullBackupUntilItsEndHasExpired) {
   const HistoryId only_log = HistoryNumber(1);
-  NameLog(only_log, 1, 2, 20);
-  NameLog(only_log, 3, 4, 700);
+  PutEmptyLog(only_log, 1, 2, 20);
+  PutEmptyLog(only_log, 3, 4, 700);
   const HistoryId uploading = HistoryNumber(2, Reason::kGap);
-  NameLog(uploading, 6, 7, 70);
-  ASSERT_TRUE(store->Delete(NameOf(NameFull(uploading, 5, 700))));
+  PutEmptyLog(uploading, 6, 7, 70);
+  ASSERT_TRUE(store->Delete(NameOf(PutEmptyFull(uploading, 5, 700))));
   history = HistoryNumber(3, Reason::kGap);
-  NameSchedule(history, 60, 90);
+  PutScheduledBackups(history, 60, 90);
   const std::vector<std::string> before = Names();
   Expire(900);
   EXPECT_EQ(Names(), before);
-  NameSchedule(history, 100, 110);
+  PutScheduledBackups(history, 100, 110);
   Expire(1100);
   EXPECT_EQ(List().histories.at(0).id, history);
 }
 
 TEST_F(Retention, DeletesTheOldFullBackupsOfAnIdleCluster) {
-  for (std::uint64_t time_ms = 100; time_ms <= 900; time_ms += 100) NameFull(history, 7, time_ms);
+  for (std::uint64_t time_ms = 100; time_ms <= 900; time_ms += 100) PutEmptyFull(history, 7, time_ms);
   Expire(900);
   EXPECT_EQ(Names().size(), 4 * 2U);
 }
@@ -149,50 +151,50 @@ TEST_F(Retention, DeletesTheOldFullBackupsOfAnIdleCluster) {
 TEST_F(Retention, IsNotHeldUpByAnOldForeignObject) {
   Put(FullPrefixOf(history) + "notes");
   Stamp(1);
-  NameSchedule(history, 10, 90);
+  PutScheduledBackups(history, 10, 90);
   Stamp(900);
   Expire(900);
   EXPECT_EQ(OldestIndex(), 60U);
 }
 
-TEST_F(Retention, SurvivesASecondLeapOfTheClock) {
-  NameSchedule(history, 10, 50);
-  NameFull(history, 60, kLeapMs);
-  NameLog(history, 61, 70, 700);
-  NameSchedule(history, 70, 90);
-  Expire(2 * kLeapMs);
+TEST_F(Retention, SurvivesASecondJumpOfTheClock) {
+  PutScheduledBackups(history, 10, 50);
+  PutEmptyFull(history, 60, kClockJumpMs);
+  PutEmptyLog(history, 61, 70, 700);
+  PutScheduledBackups(history, 70, 90);
+  Expire(2 * kClockJumpMs);
   EXPECT_EQ(OldestIndex(), 50U);
 }
 
 TEST_F(Retention, InAFullDirectoryGivesUpAllButTheLastFullBackupOldestFirst) {
-  NameSchedule(history, 10, 20);
+  PutScheduledBackups(history, 10, 20);
   history = HistoryNumber(2, Reason::kGap);
-  NameSchedule(history, 50, 60);
+  PutScheduledBackups(history, 50, 60);
   interrupted.free_bytes = [this] { return 100 - Names().size(); };
   for (const std::uint64_t oldest : {20, 50, 60}) {
-    ASSERT_TRUE(ExpireOldest(interrupted, history, {}, FindSound).value().value().has_freed_space);
+    ASSERT_TRUE(ExpireOldest(interrupted, history, {}, ReportIntact).value().value().has_freed_space);
     EXPECT_EQ(OldestIndex(), oldest);
   }
-  EXPECT_FALSE(ExpireOldest(interrupted, history, {}, FindSound).value());
+  EXPECT_FALSE(ExpireOldest(interrupted, history, {}, ReportIntact).value());
   EXPECT_EQ(List().histories.at(0).intervals.at(0).to.index, LogIndex(70));
 }
 
 TEST_F(Retention, DeletesNothingEarlyInABucketOrWhereSpaceIsLeft) {
-  NameSchedule(history, 10, 90);
-  EXPECT_FALSE(ExpireOldest(interrupted, history, {}, FindSound).value());
+  PutScheduledBackups(history, 10, 90);
+  EXPECT_FALSE(ExpireOldest(interrupted, history, {}, ReportIntact).value());
   interrupted.free_bytes = [] { return std::uint64_t{1} << 30U; };
-  EXPECT_FALSE(ExpireOldest(interrupted, history, {}, FindSound).value());
+  EXPECT_FALSE(ExpireOldest(interrupted, history, {}, ReportIntact).value());
   EXPECT_EQ(OldestIndex(), 10U);
 }
 
 TEST_F(Retention, ReportsAnEarlyDeletionThatFreedNoSpace) {
-  NameSchedule(history, 10, 90);
+  PutScheduledBackups(history, 10, 90);
   interrupted.free_bytes = [] { return 0; };
-  EXPECT_FALSE(ExpireOldest(interrupted, history, {}, FindSound).value().value().has_freed_space);
+  EXPECT_FALSE(ExpireOldest(interrupted, history, {}, ReportIntact).value().value().has_freed_space);
 }
 
 TEST_F(Retention, KeepsTheBackupBeforeACorruptOne) {
-  NameSchedule(history, 10, 90);
+  PutScheduledBackups(history, 10, 90);
   const auto read_back = [](const FullBackup& full) -> io::Result<void> {
     if (full.at.index != LogIndex(60)) return {};
     return std::unexpected(io::Error{io::ErrorKind::kCorrupt, "corrupt"});
@@ -202,10 +204,10 @@ TEST_F(Retention, KeepsTheBackupBeforeACorruptOne) {
   EXPECT_EQ(OldestIndex(), 50U);
 }
 
-TEST_F(Retention, DeletesNoHistoryWhileNoLaterBackupIsSound) {
-  NameSchedule(history, 10, 10);
+TEST_F(Retention, DeletesNoHistoryWhileNoLaterBackupIsIntact) {
+  PutScheduledBackups(history, 10, 10);
   history = HistoryNumber(2, Reason::kGap);
-  NameSchedule(history, 60, 90);
+  PutScheduledBackups(history, 60, 90);
   const auto before = Names();
   const auto read_back = [](const FullBackup&) -> io::Result<void> {
     return std::unexpected(io::Error{io::ErrorKind::kCorrupt, "corrupt"});
@@ -220,19 +222,19 @@ TEST_F(Retention, DeletesNoHistoryWhileNoLaterBackupIsSound) {
 TEST_F(Retention, LeavesATombstoneWhereDeletionsLeaveMarkers) {
   objects.SetVersioned(true);
   const HistoryId old = std::exchange(history, HistoryNumber(2, Reason::kGap));
-  NameSchedule(old, 10, 20);
-  NameSchedule(history, 60, 90);
+  PutScheduledBackups(old, 10, 20);
+  PutScheduledBackups(history, 60, 90);
   while (ExpireSome(*store, history, WallMillis(900),
-                    {Duration::Millis(kRetentionMs), Duration::Millis(kFullIntervalMs)}, FindSound)
+                    {Duration::Millis(kRetentionMs), Duration::Millis(kFullIntervalMs)}, ReportIntact)
              .value()) {
   }
   EXPECT_EQ(Names().front(), TombstoneOf(old));
   EXPECT_EQ(ListHistories(*store, old.cluster).value(), std::vector{history});
-  NameFull(old, 30, 300);
+  PutEmptyFull(old, 30, 300);
   EXPECT_EQ(List().histories.size(), 2U);
 }
 
-// A leader that writes, begins histories and expires, at random.
+// A leader that writes objects, begins histories and applies the retention policy in random order.
 class RandomLeader : public ExpiringArchive {
  public:
   void Step() {
@@ -254,7 +256,7 @@ class RandomLeader : public ExpiringArchive {
     WriteFull();
     if (store_has_clock_) Stamp(now_);
     ExpireUpTo(SIZE_MAX, now_);
-    if (leaps_ || full_times_.size() < 4) return;
+    if (clock_jumps_ || full_times_.size() < 4) return;
     const WallMillis cutoff(std::min(now_ - kRetentionMs, full_times_[full_times_.size() - 4]));
     for (const History& left : List().histories) {
       if (left.intervals.empty()) {
@@ -265,12 +267,13 @@ class RandomLeader : public ExpiringArchive {
       RC_ASSERT(interval.to.time >= cutoff);
       if (interval.fulls.size() != 1) RC_ASSERT(interval.fulls[1].at.time > cutoff);
       const bool may_have_older_logs = interval.from().time > cutoff;
-      // One log object may end at the first full backup.
+      // One additional log object may remain, which ends at the first full backup.
       RC_ASSERT(may_have_older_logs || left.objects <= 2 * interval.fulls.size() + interval.logs.size() + 1);
     }
   }
 
  private:
+  // A point that the archive could restore when it was written.
   struct Point {
     std::uint32_t history;
     LogIndex index;
@@ -281,7 +284,9 @@ class RandomLeader : public ExpiringArchive {
     return *rc::gen::resize(100, rc::gen::inRange(low, high + 1));
   }
 
-  [[nodiscard]] std::uint64_t Clock() const { return leaps_ ? now_ + *rc::gen::element(0UL, kLeapMs, -kLeapMs) : now_; }
+  [[nodiscard]] std::uint64_t Clock() const {
+    return clock_jumps_ ? now_ + *rc::gen::element(0UL, kClockJumpMs, -kClockJumpMs) : now_;
+  }
 
   void BeginHistory() {
     history = HistoryNumber(history.ordinal + 1, Reason::kGap);
@@ -289,13 +294,14 @@ class RandomLeader : public ExpiringArchive {
     log_time_ = now_;
   }
 
-  // Without a clock of the store, the number of full backups is the measure of time.
+  // If the store has no clock, retention measures time by counting full backups. So they must keep to their schedule
+  // when the leader's clock jumps.
   void WriteFull() {
-    if (!store_has_clock_ && leaps_) now_ = std::max(now_, full_at_ + kFullIntervalMs);
+    if (!store_has_clock_ && clock_jumps_) now_ = std::max(now_, full_at_ + kFullIntervalMs);
     full_at_ = now_;
     const std::uint64_t time_ms = std::max(Clock(), log_time_);
     was_full_ahead_ |= time_ms > now_;
-    NameFull(history, index_, time_ms);
+    PutEmptyFull(history, index_, time_ms);
     full_times_.push_back(time_ms);
     if (time_ms == now_) points_.push_back({history.tag, LogIndex(index_), now_});
   }
@@ -304,7 +310,7 @@ class RandomLeader : public ExpiringArchive {
     const std::uint64_t first = index_ + 1;
     index_ += Draw(1, 3);
     log_time_ = now_;
-    NameLog(history, first, index_, now_);
+    PutEmptyLog(history, first, index_, now_);
     points_.push_back({history.tag, LogIndex(index_), now_});
   }
 
@@ -328,9 +334,9 @@ class RandomLeader : public ExpiringArchive {
   }
 
   const bool store_has_clock_ = Draw(0, 1) == 1;
-  const bool leaps_ = Draw(0, 1) == 1;
+  const bool clock_jumps_ = Draw(0, 1) == 1;
   bool was_full_ahead_ = false;
-  std::uint64_t now_ = 2 * kLeapMs;
+  std::uint64_t now_ = 2 * kClockJumpMs;
   std::uint64_t log_time_ = now_;
   std::uint64_t full_at_ = 0;
   std::uint64_t index_ = 1;

@@ -1,4 +1,4 @@
-// The transitions of the Writer, without a node or a bucket.
+// Tests the state transitions of the Writer, without a node or a bucket.
 #include "backup/writer/writer.h"
 
 #include <gtest/gtest.h>
@@ -32,7 +32,7 @@ class WriterSteps : public testing::Test {
   [[nodiscard]] bool IsIn() const {
     return std::holds_alternative<Expected>(writer_.state());
   }
-  // Throws unless `input` begins a job of that type.
+  // Passes `input` to the writer and returns the job that it starts. Throws unless that job has the type `Expected`.
   template <class Expected>
   Expected JobOf(const Input& input) {
     return std::get<Expected>(Step(input).job.value());
@@ -43,14 +43,15 @@ class WriterSteps : public testing::Test {
     JobOf<List>(Tick{});
     JobOf<Attach>(Listed{HeadAt(10)});
   }
-  // The archive ends at entry 20, and no job is in flight.
+  // Brings the writer to the state Uploading. The archive then ends at entry 20, and no job is in flight.
   void ReachUploading() {
     ReachAttaching();
     Step(Attached{CursorOf(10)});
     JobOf<Upload>(Tick{});
     Step(Uploaded{ShippedTo(20)});
   }
-  // Begins a recheck beside an upload that ends at entry 30.
+  // Starts a recheck of the bucket, and meanwhile completes an upload that ends at entry 30. Returns the recheck's
+  // number.
   std::uint64_t BeginRecheck() {
     Wait(options_.listing_interval);
     const Output out = Step(Tick{});
@@ -125,7 +126,7 @@ TEST_F(WriterSteps, AGapIsCountedAndLoggedAsAWarning) {
   EXPECT_EQ(writer_.gap_count(), 1U);
 }
 
-TEST_F(WriterSteps, ANewKeysHistoryOwesTheAppliedEntriesUntilItsFirstUpload) {
+TEST_F(WriterSteps, AfterARekeyTheFirstUploadMustCoverTheAppliedEntries) {
   ReachAttaching();
   Cursor cursor = NextHistory(Reason::kRekey);
   Step(Attached{cursor, LogIndex(15)});

@@ -10,7 +10,7 @@ namespace {
 
 class BusyPollTest : public testing::Test {
  protected:
-  // A thousand writes, with these gaps in turn. Returns after how many of them the loop polls.
+  // Reports 1000 writes whose gaps cycle through `gaps_micros`. Returns how many of the writes leave busy polling on.
   int Polls(const std::vector<std::int64_t>& gaps_micros) {
     int polls = 0;
     for (std::size_t write = 0; write < 1000; ++write) {
@@ -40,7 +40,7 @@ TEST_F(BusyPollTest, PollingEndsSoonAfterTheLastWrite) {
   EXPECT_FALSE(poll_.IsOn(now_ + Duration::Millis(1)));
 }
 
-TEST_F(BusyPollTest, ALoopThatHadToWaitForItsProcessorSleepsForAWhile) {
+TEST_F(BusyPollTest, PollingPausesAfterTheLoopHadToWaitForItsCpu) {
   Polls({400});
   poll_.NoteYield(now_ - Duration::Micros(100), now_);
   EXPECT_EQ(Polls({400}), 1000) << "another node had a turn";

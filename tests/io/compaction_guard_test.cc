@@ -13,7 +13,7 @@
 namespace metasrv::test {
 namespace {
 
-// A database with one row in one table.
+// Opens a RocksDB database that has one row in one SST file.
 class CompactionGuard : public ::testing::Test {
  protected:
   void SetUp() override {

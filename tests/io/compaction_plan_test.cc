@@ -14,7 +14,7 @@ using Names = std::vector<std::string>;
 
 constexpr std::uint64_t kMiB = std::uint64_t{1} << 20U;
 
-// Twenty bottom files of 48 MiB, "a" to "t", each with the keys that begin with its name.
+// The bottom level has twenty files of 48 MiB, named "a" to "t". Each file holds the keys that begin with its name.
 class CompactionPlan : public testing::Test {
  protected:
   CompactionPlan() {
@@ -139,7 +139,7 @@ TEST_F(CompactionPlan, SplitsAFileThatWouldMakeAStepRewriteTheWholeState) {
   EXPECT_EQ(step.cuts.size(), 19U);
 }
 
-TEST_F(CompactionPlan, RewritesFewRowsForEachTombstoneThatNoScanHasMet) {
+TEST_F(CompactionPlan, RewritesFewRowsPerTombstoneThatNoScanHasHit) {
   SstFile& run = Add("run", 5, "c1", "c2", 0);
   run.tombstones = 15'000;
   Bottom('c').entries = 400'000;
@@ -148,7 +148,7 @@ TEST_F(CompactionPlan, RewritesFewRowsForEachTombstoneThatNoScanHasMet) {
   EXPECT_EQ(PlanForSpace(input_).value().files, (Names{"run", "c"}));
 }
 
-TEST_F(CompactionPlan, RemovesTombstonesThatAScanHasMet) {
+TEST_F(CompactionPlan, RemovesTombstonesThatAScanHasHit) {
   Add("run", 5, "c1", "c2", 1).tombstones = 2000;
   EXPECT_FALSE(PlanForSpace(input_));
   input_.hints = {Key("c15")};

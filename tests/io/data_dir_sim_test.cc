@@ -1,4 +1,4 @@
-// A data directory on the simulated file system: symbolic links, mount points and power cuts.
+// Tests a data directory on the simulated file system, with symbolic links, mount points and power cuts.
 #include <gtest/gtest.h>
 
 #include "io/files.h"
@@ -79,7 +79,7 @@ TEST(DataDirRecovery, SwapsInASealedDirectoryOnceWhereverThePowerFails) {
   }
 }
 
-TEST(PinnedFiles, ChangeNothingInADirectoryThatHasTakenThePlaceOfAPinnedOne) {
+TEST(PinnedFiles, ChangeNothingInADirectoryThatHasReplacedAPinnedOne) {
   SimFileSystem files(1);
   PinnedFiles pinned(files);
   ASSERT_TRUE(CreateDirectories(files, "/raft/log") && CreateDirectories(files, "/volume/log"));
@@ -94,7 +94,8 @@ TEST(PinnedFiles, ChangeNothingInADirectoryThatHasTakenThePlaceOfAPinnedOne) {
   EXPECT_EQ(ReadFile(files, "/raft/log/a", 10), "other");
 }
 
-// The first process dies between the second rename of an import and its fsync, the second one at a later rename.
+// The first process dies between the second rename of an import and its fsync. The second process dies after the first
+// rename of its recovery.
 TEST(DataDirRecovery, SyncsTheRenameThatItFindsBeforeItRetiresTheOldData) {
   for (std::uint64_t seed = 1; seed <= 50; ++seed) {
     SimFileSystem files(seed);

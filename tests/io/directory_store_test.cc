@@ -1,4 +1,4 @@
-// What is particular to a directory as an object store.
+// Tests the behaviour that the directory store has beyond the contract of io::ObjectStore.
 #include "io/real/objects/directory_store.h"
 
 #include <cerrno>
@@ -17,7 +17,7 @@ std::unique_ptr<ObjectStore> WriterOn(SimFileSystem& files, std::uint64_t seed =
   return OpenDirectoryStore(files, "/mnt/archive", ObjectAccess::kWrite, seed);
 }
 
-// Returns whether the process has died in the call `last_call` of a Put.
+// Runs a Put, and kills the process at file system call number `last_call`. Returns whether the Put failed.
 bool DieInPut(SimFileSystem& files, int last_call) {
   files.SetInterceptor([&](FileCall, const std::string&) { return CallFault{.halts = last_call-- == 0}; });
   const bool has_died = !WriterOn(files)->Put("a/b/c", "content");

@@ -1,4 +1,4 @@
-// The contract of io::FileSystem and the operations of io/files.h, on the real and on the simulated file system.
+// Tests the contract of io::FileSystem and the helpers of io/files.h, on the real and on the simulated file system.
 #include <gtest/gtest.h>
 
 #include <array>
@@ -28,7 +28,11 @@ class FileSystemContract : public testing::TestWithParam<bool> {
     return files_.Stat(At(name), links).value().kind;
   }
   void Link(const std::string& name, const std::string& target) {
-    GetParam() ? simulated_.CreateLink(At(name), target) : std::filesystem::create_symlink(target, At(name));
+    if (GetParam()) {
+      simulated_.CreateLink(At(name), target);
+    } else {
+      std::filesystem::create_symlink(target, At(name));
+    }
   }
 
   test::TempDir dir_;
@@ -82,7 +86,7 @@ TEST_P(FileSystemContract, ASequentialFileIsEitherWrittenOrRead) {
   EXPECT_EQ(ReadExactly(*reader, "a", 3, 1), "d");
 }
 
-TEST_P(FileSystemContract, AnOpenFileKnowsWhichNameLeadsToIt) {
+TEST_P(FileSystemContract, IsAtReportsWhetherAPathStillNamesTheOpenFile) {
   const auto file = files_.Open(At("a"), kCreate).value();
   EXPECT_TRUE(file->IsAt(At("a")).value());
   ASSERT_TRUE(files_.Rename(At("a"), At("b")));
@@ -170,7 +174,7 @@ TEST_P(FileSystemContract, RemovingATreeSparesTheTargetsOfItsLinks) {
   EXPECT_EQ(Content("outside/a"), "x");
 }
 
-TEST_P(FileSystemContract, ADirectoryIsNotCreatedInThePlaceOfADanglingLink) {
+TEST_P(FileSystemContract, CreateDirectoriesFailsAtADanglingLink) {
   Link("link", "unmounted");
   const auto created = CreateDirectories(files_, At("link/below"));
   ASSERT_FALSE(created);
@@ -178,7 +182,7 @@ TEST_P(FileSystemContract, ADirectoryIsNotCreatedInThePlaceOfADanglingLink) {
 }
 
 TEST_P(FileSystemContract, TheRootIsAMountPointAndANewDirectoryIsNot) {
-  // The root of a chroot is a plain directory, but /proc is the root of a file system there too.
+  // In a chroot, / is a plain directory, but /proc is still a mount point.
   EXPECT_TRUE(files_.Stat("/", Links::kFollow).value().is_mount_point ||
               files_.Stat("/proc", Links::kFollow).value().is_mount_point);
   EXPECT_FALSE(files_.Stat(dir_.path(), Links::kFollow).value().is_mount_point);

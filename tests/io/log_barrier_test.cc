@@ -1,4 +1,4 @@
-// The state store behind the barrier of its log, on a simulated disk.
+// Tests on a simulated disk that the state store writes no row before the log entry that produced it is durable.
 #include "io/real/log/log_barrier.h"
 
 #include <gtest/gtest.h>
@@ -11,7 +11,7 @@
 namespace metasrv::io {
 namespace {
 
-class StateBehindLog : public testing::Test {
+class StateWithLogBarrier : public testing::Test {
  protected:
   void SetUp() override { Open(); }
   void TearDown() override { Close(); }
@@ -29,7 +29,7 @@ class StateBehindLog : public testing::Test {
     log_.reset();
     state_.reset();
   }
-  // Issues an entry to the log, and writes its row to the state at once.
+  // Starts a log write of one entry, and writes the entry's row to the state without waiting for the fsync.
   void AppendAndApply(std::size_t value_bytes) {
     LogBatch entry;
     entry.append.push_back(Entry::Blank({Term(1), NodeId(1), LogIndex(0)}));
@@ -49,7 +49,7 @@ class StateBehindLog : public testing::Test {
   std::unique_ptr<StateStore> state_;
 };
 
-TEST_F(StateBehindLog, CompletesAFlushOnlyAfterTheLogWrite) {
+TEST_F(StateWithLogBarrier, CompletesAFlushOnlyAfterTheLogWrite) {
   machine_.disk().SetStalled(true, DiskPart::kLog);
   AppendAndApply(1);
   bool is_flushed = false;
@@ -61,7 +61,7 @@ TEST_F(StateBehindLog, CompletesAFlushOnlyAfterTheLogWrite) {
   EXPECT_TRUE(is_flushed);
 }
 
-TEST_F(StateBehindLog, ReportsAFullTableAsBacklogAndKeepsItOffTheDisk) {
+TEST_F(StateWithLogBarrier, ReportsAFullTableAsBacklogAndKeepsItOffTheDisk) {
   machine_.disk().SetStalled(true, DiskPart::kLog);
   AppendAndApply(kTableBytes);
   world_.RunFor(Duration::Seconds(20));
@@ -72,7 +72,7 @@ TEST_F(StateBehindLog, ReportsAFullTableAsBacklogAndKeepsItOffTheDisk) {
   EXPECT_EQ(state_->Get("k"), std::nullopt);
 }
 
-TEST_F(StateBehindLog, FlushesAtItsCloseWhatTheClosingLogHasWritten) {
+TEST_F(StateWithLogBarrier, FlushesAtItsCloseWhatTheClosingLogHasWritten) {
   AppendAndApply(1);
   Close();
   Open();
@@ -80,7 +80,7 @@ TEST_F(StateBehindLog, FlushesAtItsCloseWhatTheClosingLogHasWritten) {
   EXPECT_EQ(log_->Load()->entries.size(), 1U);
 }
 
-TEST_F(StateBehindLog, FlushesNothingAfterAFailedLogWrite) {
+TEST_F(StateWithLogBarrier, FlushesNothingAfterAFailedLogWrite) {
   machine_.disk().FailNext(DiskPart::kLog);
   AppendAndApply(1);
   world_.RunFor(Duration::Seconds(1));

@@ -9,8 +9,8 @@
 namespace metasrv::io {
 namespace {
 
-TEST(LoopWatchdog, ReportsALoopOnlyOnceItHasEndedNoTurnForAllItsTicks) {
-  // A turn ends at every second tick, until tick 20.
+TEST(LoopWatchdog, ReportsALoopOnlyAfterTheGivenNumberOfTicksWithoutATurn) {
+  // The loop completes a turn at every second tick of the watchdog, and hangs from tick 20 on.
   std::uint64_t next_tick = 0;
   const auto count_turns = [&next_tick] { return std::min<std::uint64_t>(next_tick++, 20) / 2; };
   std::promise<std::uint64_t> reported_at;

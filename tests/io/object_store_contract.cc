@@ -5,7 +5,7 @@
 namespace metasrv::io {
 namespace {
 
-// More than the first part of a multipart upload.
+// Returns content that is larger than the first part of a multipart upload.
 std::string LargeContent() {
   std::string block;
   for (int i = 0; block.size() < 100'000; ++i) block += std::to_string(i);
@@ -52,8 +52,8 @@ TEST_P(ObjectStoreContract, AnAbsentObjectIsNotFoundAndCanBeDeleted) {
   EXPECT_EQ(NamesIn(*store_), ObjectNames());
 }
 
-// The shape of an archive's log folders.
-TEST_P(ObjectStoreContract, AListingOfNestedFoldersBeginsAnywhereAlsoBehindDeletedObjects) {
+// The names are nested like those in an archive's log folders.
+TEST_P(ObjectStoreContract, AListingOfNestedFoldersCanStartAfterAnyNameEvenADeletedOne) {
   const auto name_of = [](int number) {
     const std::string digits = std::to_string(1000 + number);
     return "log/" + digits.substr(1, 1) + "/" + digits.substr(2, 1) + "/" + digits;

@@ -11,11 +11,11 @@
 
 namespace metasrv::io {
 
-// An empty store, and what it needs.
+// The environment of a contract test: an empty object store, and the resources behind it.
 class ObjectWorld {
  public:
   virtual ~ObjectWorld() = default;
-  // As one more process would open it.
+  // Opens a new connection to the store, as another process would.
   [[nodiscard]] virtual std::unique_ptr<ObjectStore> Connect() = 0;
 };
 
@@ -26,7 +26,7 @@ struct ObjectWorldMaker {
   friend std::ostream& operator<<(std::ostream& out, const ObjectWorldMaker& maker) { return out << maker.name; }
 };
 
-// The tests are in object_store_contract.cc.
+// The tests that every ObjectStore must pass. They are defined in object_store_contract.cc.
 class ObjectStoreContract : public testing::TestWithParam<ObjectWorldMaker> {
  protected:
   std::unique_ptr<ObjectWorld> world_ = GetParam().make();

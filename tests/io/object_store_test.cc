@@ -1,4 +1,4 @@
-// The contract of io::ObjectStore on the stores that need no server.
+// Runs the contract tests of io::ObjectStore on the stores that need no server.
 #include "io/posix/posix_file_system.h"
 #include "io/real/objects/directory_store.h"
 #include "io/sim/bucket/sim_bucket.h"

@@ -1,4 +1,4 @@
-// URLs, variables, credentials and signatures. Nothing here opens a connection.
+// Tests store URLs, environment variables, profiles and S3 signatures. No test here opens a connection.
 #include <map>
 
 #include "io/files.h"
@@ -40,7 +40,10 @@ TEST(ObjectUrl, ADirectoryHasManySpellings) {
 TEST(ObjectUrl, OpeningMakesNoCallAndTheStoreIsAtThePath) {
   SimFileSystem files(1);
   int calls = 0;
-  files.SetInterceptor([&](FileCall, const std::string&) { return ++calls, CallFault(); });
+  files.SetInterceptor([&](FileCall, const std::string&) {
+    ++calls;
+    return CallFault();
+  });
   ASSERT_TRUE(OpenObjectStore("s3://b?endpoint=http://127.0.0.1:1&region=r&profile=p", files, ObjectAccess::kWrite));
   const auto store = OpenObjectStore("file:///archive", files, ObjectAccess::kWrite).value();
   EXPECT_EQ(calls, 0);
@@ -80,7 +83,7 @@ TEST(ObjectUrl, AProfileGivesWhatTheUrlAndTheVariablesLack) {
   EXPECT_EQ(resolved("s3://b?region=u", {{"AWS_ENDPOINT_URL", "http://variable"}}), "http://variable u variable");
 }
 
-TEST(ObjectUrl, TheUrlComesBeforeTheSpecificVariableAndThatBeforeTheGeneralOne) {
+TEST(ObjectUrl, TheUrlOverridesTheS3VariableWhichOverridesTheGeneralOne) {
   const Variables both = {{"AWS_ENDPOINT_URL_S3", "http://specific"}, {"AWS_ENDPOINT_URL", "http://general"}};
   EXPECT_EQ(Resolved("s3://b?endpoint=http://url", both), "http://url/b/");
   EXPECT_EQ(Resolved("s3://b", both), "http://specific/b/");

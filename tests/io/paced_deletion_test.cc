@@ -17,17 +17,18 @@
 namespace metasrv::test {
 namespace {
 
-// A file of 4 MiB, and a thread that plays a busy log.
-class BesideABusyLog : public testing::Test {
+// Provides a file of 4 MiB, and a thread that keeps reporting log writes so that the DiskPacer considers the log busy.
+class DeletionWhileTheLogIsBusy : public testing::Test {
  protected:
   static constexpr off_t kBytes = off_t{4} << 20U;
 
-  BesideABusyLog() {
+  DeletionWhileTheLogIsBusy() {
     std::ofstream(path_) << std::string(kBytes, 'x');
     while (!io::DiskPacer::Get().IsLogBusy()) std::this_thread::yield();
   }
 
-  // What is left of the file after Remove. The descriptor is of the kind O_PATH, or a reader's.
+  // Removes the file while a descriptor with `flags` is open, and returns the size that this descriptor sees
+  // afterwards. O_RDONLY makes the descriptor a reader; O_PATH does not.
   off_t SizeAfterRemoval(int flags) {
     const int descriptor = open(path_.c_str(), flags);
     EXPECT_TRUE(io::PosixFileSystem().Remove(path_));
@@ -44,8 +45,8 @@ class BesideABusyLog : public testing::Test {
   }};
 };
 
-TEST_F(BesideABusyLog, ALargeFileIsTruncatedInStepsUnlessTheDiskIsNearlyFull) {
-  // A stall of this machine can make the log look idle.
+TEST_F(DeletionWhileTheLogIsBusy, ALargeFileIsTruncatedInStepsUnlessTheDiskIsNearlyFull) {
+  // The removal is retried, because a stall of the test machine can make the log look idle.
   bool was_truncated = false;
   for (int attempt = 0; attempt < 20 && !was_truncated; ++attempt) {
     std::ofstream(path_) << std::string(kBytes, 'x');
@@ -55,25 +56,25 @@ TEST_F(BesideABusyLog, ALargeFileIsTruncatedInStepsUnlessTheDiskIsNearlyFull) {
   EXPECT_EQ(io::FileWork::Within(Duration::Seconds(3600)), CommitDelay::kDeletion);
 }
 
-TEST_F(BesideABusyLog, AReaderKeepsTheWholeFile) { EXPECT_EQ(SizeAfterRemoval(O_RDONLY), kBytes); }
+TEST_F(DeletionWhileTheLogIsBusy, AReaderKeepsTheWholeFile) { EXPECT_EQ(SizeAfterRemoval(O_RDONLY), kBytes); }
 
-TEST_F(BesideABusyLog, AnotherNameKeepsTheWholeFile) {
+TEST_F(DeletionWhileTheLogIsBusy, AHardLinkKeepsTheWholeFile) {
   std::filesystem::create_hard_link(path_, directory_ / "link");
   EXPECT_EQ(SizeAfterRemoval(O_PATH), kBytes);
 }
 
-TEST_F(BesideABusyLog, TheTargetOfARemovedLinkStaysWhole) {
+TEST_F(DeletionWhileTheLogIsBusy, TheTargetOfARemovedLinkStaysWhole) {
   std::filesystem::create_symlink(path_, directory_ / "link");
   EXPECT_TRUE(io::PosixFileSystem().Remove(directory_ / "link"));
   EXPECT_EQ(std::filesystem::file_size(path_), kBytes);
 }
 
-TEST_F(BesideABusyLog, AFailedRemovalLeavesTheWholeFile) {
+TEST_F(DeletionWhileTheLogIsBusy, AFailedRemovalLeavesTheWholeFile) {
   { const io::PacedDeletion deletion(path_); }
   EXPECT_EQ(std::filesystem::file_size(path_), kBytes);
 }
 
-TEST(DiskPacer, TheLogNeverWaitsForItself) {
+TEST(DiskPacer, NeverDelaysTheThreadThatWritesTheLog) {
   io::DiskPacer pacer;
   pacer.OnLogWritten(4096);
   EXPECT_EQ(pacer.AwaitTurn(), SIZE_MAX);

@@ -35,7 +35,7 @@ class PeerTransportWorld final : public TransportWorld {
 
  private:
   struct Node {
-    Endpoint endpoint;  // any port, at first
+    Endpoint endpoint;  // port 0 until the first Up has bound a free port
     std::unique_ptr<rpc::PeerTransport> transport;
     net::Methods methods;
     std::unique_ptr<LoopbackPort> port;

@@ -5,7 +5,7 @@
 namespace metasrv::io {
 namespace {
 
-TEST(RecentLatencies, TheMedianNeedsThreeWritesAndAges) {
+TEST(RecentLatencies, TheMedianNeedsThreeWritesAndExpires) {
   RecentLatencies latencies;
   const Instant now = Instant() + Duration::Seconds(1);
   for (const std::int64_t millis : {200, 1, 3}) {

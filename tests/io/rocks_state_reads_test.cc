@@ -1,4 +1,4 @@
-// What StateStore reads from the disk to answer a scan or a get.
+// Tests how much StateStore reads from the disk to answer a scan or a get.
 
 #include <gtest/gtest.h>
 #include <rocksdb/file_system.h>
@@ -26,7 +26,7 @@ namespace {
 constexpr std::size_t kLargeBytes = std::size_t{1} << 20U;
 const std::string kSmallValue(30, 's');
 
-// Bytes that can not be compressed.
+// Returns 1 MiB of random bytes, which do not compress.
 std::string LargeValue() {
   Prng prng(1);
   std::string value;
@@ -45,7 +45,7 @@ class ScanOfFiles : public testing::Test {
     EXPECT_TRUE(store_->Write(std::move(batch)));
     store_.reset();
     loop_.Clear();
-    // Now nothing is in memory.
+    // After the store is reopened, no row is in memory.
     Open();
   }
 
@@ -57,7 +57,7 @@ class ScanOfFiles : public testing::Test {
     store_ = *std::move(opened);
   }
 
-  // Bytes of blocks that come from the disk for it.
+  // Scans the range, checks that it holds `expected`, and returns how many block bytes the scan read from the disk.
   std::uint64_t BytesReadBy(std::string_view lower, std::string_view upper, const std::string& expected) {
     rocksdb::SetPerfLevel(rocksdb::PerfLevel::kEnableCount);
     rocksdb::get_perf_context()->Reset();
@@ -72,7 +72,7 @@ class ScanOfFiles : public testing::Test {
   std::unique_ptr<io::StateStore> store_;
 };
 
-TEST_F(ScanOfFiles, DoesNotReadALargeRowBehindItsEnd) {
+TEST_F(ScanOfFiles, DoesNotReadALargeRowAfterItsEnd) {
   EXPECT_LT(BytesReadBy("e", "f", "e1=" + kSmallValue), kLargeBytes);
 }
 
@@ -85,7 +85,7 @@ TEST_F(ScanOfFiles, DoesNotReadALargeNeighbourWhenThereIsNothingToFind) {
   EXPECT_LT(BytesReadBy("k2", "k3", ""), kLargeBytes);
 }
 
-// The index of its one file has megabytes, as that of 200,000 ordinary records.
+// Long keys give the only SST file an index of several megabytes, as 200,000 ordinary records would.
 TEST(GetFromFiles, ReadsALargeIndexOnce) {
   const TempDir dir;
   PumpLoop loop;
@@ -109,7 +109,7 @@ TEST(GetFromFiles, ReadsLittleOfIndexesThatOutgrowTheCache) {
   const io::RocksStateOptions options{
       .directory = dir / "state", .block_cache_bytes = 256 << 10, .table_bytes = 1 << 20};
   const auto key = [](std::uint64_t number) { return Numbered("k", number) + std::string(100, 'k'); };
-  const std::string value(3000, 'v');  // a block for each row
+  const std::string value(3000, 'v');  // large enough that each row has its own block
   auto store = io::OpenRocksState(options, loop).value();
   for (std::uint64_t i = 0; i < 20'000; ++i) {
     ASSERT_TRUE(store->Write(Putting(key(i), value)));
@@ -126,7 +126,7 @@ TEST(GetFromFiles, ReadsLittleOfIndexesThatOutgrowTheCache) {
   EXPECT_LT(rocksdb::get_perf_context()->block_read_byte / 1000, 32U << 10U);
 }
 
-// What this thread has asked the disk for.
+// Returns how many bytes this thread has read from the block device.
 std::uint64_t DiskBytes() {
   constexpr std::uint64_t kSectorBytes = 512;
   rusage usage{};
@@ -162,7 +162,7 @@ class NonBlockingReads : public testing::Test {
  protected:
   NonBlockingReads() { Reopen(); }
 
-  // Afterwards no row is in a table or in the block cache.
+  // Reopens the store, which empties its row tables and its block cache.
   void Reopen(rocksdb::Env* env = nullptr) {
     store_.reset();
     loop_.Clear();
@@ -173,7 +173,7 @@ class NonBlockingReads : public testing::Test {
     for (std::uint64_t i = 0; i < count; ++i) batch.changes.push_back({Numbered(prefix, i), value});
     ASSERT_TRUE(store_->Write(std::move(batch)));
   }
-  // How many rows a TryScan gives, and how it ends.
+  // Returns the number of rows that TryScan yields, followed by ", blocked" if it stopped early.
   std::string TryCount(std::string_view lower, std::string_view upper) {
     const auto rows = store_->TryScan(lower, upper);
     int count = 0;
@@ -183,7 +183,7 @@ class NonBlockingReads : public testing::Test {
 
   TempDir dir_;
   std::shared_ptr<LyingFs> disk_ = std::make_shared<LyingFs>(dir_ / "graveyard");
-  std::unique_ptr<rocksdb::Env> uncached_env_ = NewEnvOver(disk_);  // has no page cache
+  std::unique_ptr<rocksdb::Env> uncached_env_ = NewEnvOver(disk_);  // a file system without a page cache
   PumpLoop loop_;
   std::unique_ptr<io::StateStore> store_;
 };

@@ -1,4 +1,4 @@
-// The disk space and the memory that StateStore keeps.
+// Tests how much disk space and memory StateStore uses, and when it reclaims them.
 
 #include <gtest/gtest.h>
 #include <malloc.h>
@@ -24,8 +24,8 @@ namespace {
 
 constexpr std::uint64_t kKiB = 1024;
 constexpr std::uint64_t kMiB = kKiB * kKiB;
-constexpr std::chrono::milliseconds kOften(10);
-constexpr std::chrono::hours kNever(24);
+constexpr std::chrono::milliseconds kOften(10);  // a reclaim interval
+constexpr std::chrono::hours kNever(24);         // a reclaim interval that no test reaches
 
 class StateSpace : public testing::Test {
  protected:
@@ -43,7 +43,7 @@ class StateSpace : public testing::Test {
     store_ = io::OpenRocksState(options, loop_).value();
   }
 
-  // It does not compress.
+  // Returns random bytes, which do not compress.
   std::string RandomValue(std::size_t bytes) {
     std::string value;
     while (value.size() < bytes) value.push_back(static_cast<char>(prng_.Next()));
@@ -71,7 +71,7 @@ class StateSpace : public testing::Test {
     ASSERT_TRUE(*answer);
   }
 
-  // The deadline only ends a test that has failed.
+  // Runs the loop until `holds()` is true. The long deadline only serves to end a test that has failed.
   [[nodiscard]] bool Eventually(const std::function<bool()>& holds) {
     const Instant deadline = loop_.clock().Now() + Duration::Seconds(300);
     while (!holds()) {
@@ -103,7 +103,7 @@ class StateSpace : public testing::Test {
   std::unique_ptr<io::StateStore> store_;
 };
 
-TEST_F(StateSpace, ReturnsAfterDeletionsWithNoWriteOrFlushBehindThem) {
+TEST_F(StateSpace, IsReclaimedAfterDeletionsThatNoWriteOrFlushFollows) {
   Put("k", 4000, 1000);
   Flush();
   Delete("k", 4000, 2);
@@ -112,13 +112,13 @@ TEST_F(StateSpace, ReturnsAfterDeletionsWithNoWriteOrFlushBehindThem) {
   EXPECT_TRUE(ShrinksTo(64 * kKiB)) << BytesOfFiles();
 }
 
-TEST_F(StateSpace, ReturnsAfterOverwrites) {
+TEST_F(StateSpace, IsReclaimedAfterOverwrites) {
   for (int round = 0; round < 4; ++round) Put("k", 2000, 1000);
   Flush();
   EXPECT_TRUE(ShrinksTo(2500 * kKiB)) << BytesOfFiles();
 }
 
-TEST_F(StateSpace, OfAFewOverwritesReturnsOnlyWhenTheWritesPause) {
+TEST_F(StateSpace, OfAFewOverwritesIsReclaimedOnlyWhenTheWritesPause) {
   const auto engine =
       io::OpenRocksEngine({.directory = dir_ / "engine", .table_bytes = 4 * kMiB, .reclaim_interval = kOften}).value();
   std::unique_ptr<const io::FrozenRows> snapshot;
@@ -143,7 +143,7 @@ TEST_F(StateSpace, OfAFewOverwritesReturnsOnlyWhenTheWritesPause) {
   EXPECT_EQ(rows_by_round, (std::vector<std::uint64_t>{1000, 1200, 1400, 1000}));
 }
 
-TEST_F(StateSpace, ReturnsWhenAFewLargeRowsAmongManySmallOnesAreDeletedOrShrink) {
+TEST_F(StateSpace, IsReclaimedWhenAFewLargeRowsAmongManySmallOnesAreDeletedOrShrink) {
   Put("k", 20'000, 10);
   Put("k", 20'000, 200 * kKiB, 500);
   Flush();
@@ -153,7 +153,7 @@ TEST_F(StateSpace, ReturnsWhenAFewLargeRowsAmongManySmallOnesAreDeletedOrShrink)
   EXPECT_TRUE(ShrinksTo(kMiB)) << BytesOfFiles();
 }
 
-TEST_F(StateSpace, ReturnsAfterARestart) {
+TEST_F(StateSpace, IsReclaimedAfterARestart) {
   Put("k", 4000, 1000);
   Reopen(kNever);
   ASSERT_GT(BytesOfFiles(), 3 * kMiB);
@@ -162,12 +162,12 @@ TEST_F(StateSpace, ReturnsAfterARestart) {
   EXPECT_TRUE(ShrinksTo(64 * kKiB)) << BytesOfFiles();
 }
 
-TEST_F(StateSpace, ReturnsWhenTheSnapshotThatKeptTheRowsEnds) {
+TEST_F(StateSpace, IsReclaimedWhenTheSnapshotThatKeptTheRowsEnds) {
   Put("k", 4000, 1000);
   auto snapshot = store_->NewSnapshot();
   const std::string rows = Show(*snapshot);
   Delete("k", 4000);
-  // Enough flushes for compactions to merge the tombstones with the rows.
+  // These writes cause enough flushes that compactions merge the tombstones with the deleted rows.
   for (int round = 0; round < 4; ++round) Put("k2", 2000, 1000);
   Delete("k2", 2000);
   Flush();
@@ -176,7 +176,7 @@ TEST_F(StateSpace, ReturnsWhenTheSnapshotThatKeptTheRowsEnds) {
   EXPECT_TRUE(ShrinksTo(64 * kKiB)) << BytesOfFiles();
 }
 
-TEST_F(StateSpace, ReturnsAfterABulkWriteOfManyPartsOnAnAlmostFullDisk) {
+TEST_F(StateSpace, IsReclaimedAfterABulkWriteOfManyPartsOnAnAlmostFullDisk) {
   Put("k", 4000, 1000);
   disk_->SetFreeSpace(33 * kMiB);
   const auto bulk = store_->NewBulkWrite();
@@ -190,7 +190,7 @@ TEST_F(StateSpace, ReturnsAfterABulkWriteOfManyPartsOnAnAlmostFullDisk) {
   EXPECT_TRUE(store_->Get(Numbered("k", 3999)).has_value());
 }
 
-TEST_F(StateSpace, ReturnsAfterAnInstall) {
+TEST_F(StateSpace, IsReclaimedAfterAnInstall) {
   Put("k", 4000, 1000);
   {
     const auto installer = store_->NewInstaller();
@@ -228,7 +228,7 @@ TEST_F(StateSpace, TheFilesOfADroppedBulkWriteAreDeleted) {
   EXPECT_TRUE(Eventually([this] { return BytesOfFiles("rows.new") == 0; }));
 }
 
-// The tombstones hide too little for a compaction that is about space.
+// The tombstones hide too few bytes to trigger a compaction for space, so the scan must trigger one.
 TEST_F(StateSpace, AScanOfAnEmptiedRangeSoonSkipsNoTombstones) {
   Reopen(kOften, 32 * kMiB);
   Put("k", 3000, 1);
@@ -250,7 +250,7 @@ TEST_F(StateSpace, ALargeStateThatFitsIntoTheCacheIsLoadedWithoutAnyRead) {
   }));
 }
 
-TEST_F(StateSpace, WritesAreBackloggedUntilTheLoopHearsOfTheirFlush) {
+TEST_F(StateSpace, WritesAreBackloggedUntilTheirFlushCompletesOnTheLoop) {
   for (std::uint64_t i = 0; i < 300; ++i) ASSERT_TRUE(store_->Write(Putting(Numbered("k", i), std::string(1000, 'v'))));
   EXPECT_TRUE(store_->IsBacklogged());
   Flush();
@@ -260,7 +260,7 @@ TEST_F(StateSpace, WritesAreBackloggedUntilTheLoopHearsOfTheirFlush) {
 TEST_F(StateSpace, AWriteNeverWaitsForADiskThatHangs) {
   Reopen(kNever, 16 * kKiB);
   std::promise<void> thaw;
-  // An ingestion reads its file.
+  // A flush reads its SST file when it ingests it, so this hook blocks the flush.
   disk_->AtNextRead([thawed = thaw.get_future().share()] { thawed.wait(); });
   for (std::uint64_t i = 0; i < 100; ++i) EXPECT_TRUE(store_->Write(Putting(Numbered("k", i), std::string(kKiB, 'v'))));
   EXPECT_TRUE(store_->IsBacklogged());

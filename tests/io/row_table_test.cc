@@ -20,7 +20,7 @@ std::string Show(const std::optional<RowTable::Value>& value) {
   return *value ? "=" + std::string(**value) : "deleted";
 }
 
-// All rows of the table as of `version`, by walking and by asking.
+// Returns all rows of the table as of `version`, and checks that the cursor and point lookups agree.
 Model ContentOf(const RowTable& table, RowTable::Version version) {
   Model found;
   std::string last;
@@ -67,7 +67,7 @@ TEST(RowTable, AnswersWhatAMapAnswersAtTheNewestVersionAndAtEveryOneThatIsHeld) 
   }
 }
 
-TEST(RowTable, ACursorTellsWhatChangedBetweenTwoVersions) {
+TEST(RowTable, ACursorReportsWhatChangedBetweenTwoVersions) {
   const auto table = std::make_shared<RowTable>(0);
   table->Put("row", "one", 1);
   const RowTable::Hold hold_of_one(table);

@@ -1,4 +1,4 @@
-// The S3 client against a mock on loopback that gives scripted answers.
+// Tests the S3 client against a mock server on loopback that gives scripted responses.
 #include <httplib.h>
 
 #include <cstdlib>
@@ -53,7 +53,7 @@ class S3Client : public testing::Test {
   }
 
  protected:
-  // The last step answers all further requests too.
+  // Starts the mock, which answers the nth request with the nth step. The last step also answers all further requests.
   void Serve(std::vector<Step> steps, const std::string& scheme = "http") {
     const Step handler = [this, steps](const httplib::Request& request, httplib::Response& response) {
       std::unique_lock lock(mutex_);
@@ -69,6 +69,7 @@ class S3Client : public testing::Test {
     Open();
   }
 
+  // Scripts the start of a multipart upload and its two parts, followed by the steps `from_complete_on`.
   void ServeUpload(const std::vector<Step>& from_complete_on) {
     std::vector<Step> steps = {
         Reply(200, "<InitiateMultipartUploadResult><UploadId>id</UploadId></InitiateMultipartUploadResult>"), Stored(),
@@ -95,11 +96,11 @@ class S3Client : public testing::Test {
   Step Hang() {
     return [this](const httplib::Request&, httplib::Response&) { end_.wait(); };
   }
-  httplib::Request Seen(std::size_t number) {
+  httplib::Request RequestAt(std::size_t number) {
     const std::scoped_lock lock(mutex_);
     return requests_.at(number);
   }
-  std::size_t SeenCount() {
+  std::size_t RequestCount() {
     const std::scoped_lock lock(mutex_);
     return requests_.size();
   }
@@ -121,29 +122,29 @@ TEST_F(S3Client, WritesCarryChecksumsAndTheTokenAndShareAConnection) {
   Serve({Stored()});
   ASSERT_TRUE(Succeeds(store_->Put("a", "abc")));
   ASSERT_TRUE(Succeeds(store_->Put("b", "")));
-  EXPECT_EQ(Seen(0).path, "/bucket/p/a");
-  EXPECT_EQ(Seen(0).get_header_value("Content-MD5"), "kAFQmDzST7DWlj99KOF/cg==");
-  EXPECT_TRUE(Seen(0).get_header_value("x-amz-content-sha256").starts_with("ba7816bf8f01cfea"));
-  EXPECT_EQ(Seen(0).get_header_value("x-amz-security-token"), "token");
-  EXPECT_EQ(Seen(0).remote_port, Seen(1).remote_port);
+  EXPECT_EQ(RequestAt(0).path, "/bucket/p/a");
+  EXPECT_EQ(RequestAt(0).get_header_value("Content-MD5"), "kAFQmDzST7DWlj99KOF/cg==");
+  EXPECT_TRUE(RequestAt(0).get_header_value("x-amz-content-sha256").starts_with("ba7816bf8f01cfea"));
+  EXPECT_EQ(RequestAt(0).get_header_value("x-amz-security-token"), "token");
+  EXPECT_EQ(RequestAt(0).remote_port, RequestAt(1).remote_port);
 }
 
-TEST_F(S3Client, AStoreForReadingLeavesRetriesToItsCallerAndMarksWhatMayPass) {
+TEST_F(S3Client, AStoreForReadingLeavesRetriesToItsCallerAndMarksRetryableErrors) {
   Serve({Refuse(503, "SlowDown"), Refuse(403, "AccessDenied")});
   Open(ObjectAccess::kRead);
   EXPECT_EQ(store_->Get("a", 0, 1).error().code, EAGAIN);
   EXPECT_EQ(store_->Get("a", 0, 1).error().code, 0);
-  EXPECT_EQ(SeenCount(), 2U);
+  EXPECT_EQ(RequestCount(), 2U);
 }
 
 TEST_F(S3Client, TransientErrorsAreRetriedThreeTimes) {
   Serve({Refuse(503, "SlowDown"), Reply(502, "<html>"), Refuse(400, "RequestTimeout"), Stored(),
          Refuse(500, "InternalError")});
   EXPECT_TRUE(Succeeds(store_->Put("a", "abc")));
-  EXPECT_EQ(Seen(3).body, "abc");
+  EXPECT_EQ(RequestAt(3).body, "abc");
   EXPECT_TRUE(FailsWith(store_->Put("a", "abc"), ErrorKind::kIo,
                         "PutObject s3://bucket/p/a at " + location_.endpoint + ": HTTP 500 InternalError: No"));
-  EXPECT_EQ(SeenCount(), 8U);
+  EXPECT_EQ(RequestCount(), 8U);
 }
 
 TEST_F(S3Client, PermanentErrorsAreNotRetried) {
@@ -151,7 +152,7 @@ TEST_F(S3Client, PermanentErrorsAreNotRetried) {
   EXPECT_TRUE(FailsWith(store_->Delete("a"), ErrorKind::kIo, "allow this action"));
   EXPECT_TRUE(FailsWith(store_->Put("a", "x"), ErrorKind::kNoSpace, "507"));
   EXPECT_TRUE(FailsWith(store_->Get("a", 0, 1), ErrorKind::kIo, "check that the endpoint is the S3 API"));
-  EXPECT_EQ(SeenCount(), 3U);
+  EXPECT_EQ(RequestCount(), 3U);
 }
 
 TEST_F(S3Client, AWebServerThatAcceptsEverythingIsNoBucket) {
@@ -161,30 +162,30 @@ TEST_F(S3Client, AWebServerThatAcceptsEverythingIsNoBucket) {
   EXPECT_TRUE(FailsWith(store_->List("", "", 1), ErrorKind::kIo, "S3 API"));
 }
 
-TEST_F(S3Client, TheClockOfTheServerIsKeptAfterARefusal) {
+TEST_F(S3Client, RequestsUseTheServersClockAfterASkewError) {
   Serve({Refuse(403, "RequestTimeTooSkewed", {{"Date", "Fri, 24 May 2013 12:00:00 GMT"}}), Stored()});
   ASSERT_TRUE(Succeeds(store_->Put("a", "x")));
   ASSERT_TRUE(Succeeds(store_->Put("a", "x")));
-  EXPECT_TRUE(Seen(2).get_header_value("x-amz-date").starts_with("20130524T12"));
+  EXPECT_TRUE(RequestAt(2).get_header_value("x-amz-date").starts_with("20130524T12"));
 }
 
 TEST_F(S3Client, ARedirectChangesTheRegionButNotTheEndpoint) {
   Serve({Refuse(301, "PermanentRedirect", {{"x-amz-bucket-region", "eu-west-1"}, {"Location", "/other"}}), Stored()});
   ASSERT_TRUE(Succeeds(store_->Put("a", "x")));
-  EXPECT_EQ(Seen(1).path, "/bucket/p/a");
-  EXPECT_TRUE(Seen(1).get_header_value("Authorization").contains("/eu-west-1/s3/"));
+  EXPECT_EQ(RequestAt(1).path, "/bucket/p/a");
+  EXPECT_TRUE(RequestAt(1).get_header_value("Authorization").contains("/eu-west-1/s3/"));
 }
 
 TEST_F(S3Client, AnErrorInsideA200FailsTheUploadAndAbortsIt) {
   ServeUpload({Refuse(200, "InternalError"), Reply(200, "   "), Refuse(200, "InvalidPart"), Reply(204)});
   EXPECT_TRUE(FailsWith(PutTwoParts(), ErrorKind::kIo, "HTTP 200 InvalidPart"));
-  EXPECT_EQ(Seen(6).method + Seen(6).get_param_value("uploadId"), "DELETEid");
+  EXPECT_EQ(RequestAt(6).method + RequestAt(6).get_param_value("uploadId"), "DELETEid");
 }
 
 TEST_F(S3Client, ACompletionWhoseAnswerWasLostSucceedsIfTheObjectIsOurs) {
   ServeUpload({Reply(504), Refuse(404, "NoSuchUpload"), [this](const httplib::Request&, httplib::Response& response) {
                  response.body = "x";
-                 response.set_header("x-amz-meta-upload", Seen(0).get_header_value("x-amz-meta-upload"));
+                 response.set_header("x-amz-meta-upload", RequestAt(0).get_header_value("x-amz-meta-upload"));
                }});
   EXPECT_TRUE(Succeeds(PutTwoParts()));
 }
@@ -194,19 +195,19 @@ TEST_F(S3Client, AnOlderObjectOfTheNameDoesNotCountAsTheCompletion) {
   EXPECT_TRUE(FailsWith(PutTwoParts(), ErrorKind::kIo, "NoSuchUpload"));
 }
 
-TEST_F(S3Client, AListingGoesOnAfterShortPagesAndSkipsFolderMarkers) {
+TEST_F(S3Client, AListingContinuesAfterShortPagesAndSkipsFolderMarkers) {
   Serve({Listing("p/a/", "1"), Listing("", "2"), Listing("p/a/b+c", "")});
   const auto listed = store_->List("", "", 2).value();
   ASSERT_EQ(listed.size(), 1U);
   EXPECT_EQ(listed[0].name, "a/b+c");
   EXPECT_EQ(listed[0].modified, WallMillis(1'369'353'601'250));
-  EXPECT_EQ(Seen(2).get_param_value("continuation-token"), "2");
+  EXPECT_EQ(RequestAt(2).get_param_value("continuation-token"), "2");
 }
 
-TEST_F(S3Client, AListingThatEndsWithTheFolderObjectOfItsPrefixGoesOnBehindIt) {
+TEST_F(S3Client, AListingThatEndsWithTheFolderObjectOfItsPrefixContinuesAfterIt) {
   Serve({Listing("p/", ""), Listing("p/a", "")});
   EXPECT_EQ(store_->List("", "", 1).value().at(0).name, "a");
-  EXPECT_EQ(Seen(1).get_param_value("start-after"), "p/");
+  EXPECT_EQ(RequestAt(1).get_param_value("start-after"), "p/");
 }
 
 TEST_F(S3Client, AListingThatIsOutOfOrderOrDoesNotAdvanceFails) {
@@ -223,11 +224,11 @@ TEST_F(S3Client, AbortUploadsReadsAllPagesAndSparesOtherPrefixes) {
   };
   Serve({page("other/a", "true"), page("p/a", "false"), Refuse(404, "NoSuchUpload")});
   ASSERT_TRUE(Succeeds(store_->AbortUploads("")));
-  EXPECT_EQ(Seen(1).get_param_value("key-marker"), "other/a");
-  EXPECT_EQ(Seen(2).method + Seen(2).path, "DELETE/bucket/p/a");
+  EXPECT_EQ(RequestAt(1).get_param_value("key-marker"), "other/a");
+  EXPECT_EQ(RequestAt(2).method + RequestAt(2).path, "DELETE/bucket/p/a");
 }
 
-TEST_F(S3Client, ASilentServerTimesOutAndAStoppedOneIsNamed) {
+TEST_F(S3Client, ASilentServerTimesOutAndAStoppedOneYieldsAnEndpointHint) {
   timeouts_.stall = 100ms;
   Serve({Hang()});
   EXPECT_TRUE(FailsWith(store_->Put("a", "x"), ErrorKind::kIo, "no progress for "));
@@ -245,12 +246,12 @@ TEST_F(S3Client, EachTimeoutDoublesTheNextOne) {
     EXPECT_TRUE(FailsWith(store_->List("", "", 1), ErrorKind::kIo, limit));
 }
 
-TEST_F(S3Client, ARangeBehindTheFirstByteEndsWithinTheObject) {
+TEST_F(S3Client, ARangeAtANonZeroOffsetIsClampedToTheObjectsSize) {
   Serve({[](const httplib::Request&, httplib::Response& response) { response.set_content("abcdef", "text/plain"); }});
   EXPECT_EQ(store_->Get("a", 4, 100), "ef");
-  EXPECT_EQ(Seen(1).get_header_value("Range"), "bytes=4-5");
+  EXPECT_EQ(RequestAt(1).get_header_value("Range"), "bytes=4-5");
   EXPECT_EQ(store_->Get("a", 6, 100), "");
-  EXPECT_EQ(SeenCount(), 3U);
+  EXPECT_EQ(RequestCount(), 3U);
 }
 
 TEST_F(S3Client, AnAnswerThatIgnoresTheRangeIsRefused) {
@@ -267,8 +268,9 @@ TEST_F(S3Client, OnlyRequestsThatCreateAnObjectCarryTheEncryptionHeaders) {
   ASSERT_TRUE(Succeeds(store_->Put("b", "")));
   for (std::size_t i = 0; i < 5; ++i) {
     const bool creates = i == 0 || i == 4;
-    EXPECT_EQ(Seen(i).get_header_value("x-amz-server-side-encryption"), creates ? "aws:kms" : "");
-    EXPECT_EQ(Seen(i).get_header_value("x-amz-server-side-encryption-aws-kms-key-id"), creates ? "alias/meta" : "");
+    EXPECT_EQ(RequestAt(i).get_header_value("x-amz-server-side-encryption"), creates ? "aws:kms" : "");
+    EXPECT_EQ(RequestAt(i).get_header_value("x-amz-server-side-encryption-aws-kms-key-id"),
+              creates ? "alias/meta" : "");
   }
 }
 

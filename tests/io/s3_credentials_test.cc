@@ -1,4 +1,4 @@
-// The AWS credential chain, against files in memory and a mock on loopback.
+// Tests the AWS credential chain against in-memory files and a mock server on loopback.
 #include <gmock/gmock.h>
 #include <httplib.h>
 
@@ -57,7 +57,7 @@ class S3Credentials : public testing::Test {
   }
 
  protected:
-  // Every issuer is the mock, or is switched off.
+  // Returns a chain in which every credential endpoint either points to the mock or is disabled.
   std::unique_ptr<CredentialChain> ChainOf(Variables variables, std::string_view url = "s3://b?region=r") {
     variables.insert({{"AWS_EC2_METADATA_DISABLED", "true"},
                       {"AWS_EC2_METADATA_SERVICE_ENDPOINT", mock_ + "/"},
@@ -75,7 +75,7 @@ class S3Credentials : public testing::Test {
     EXPECT_TRUE(ReplaceFile(files_, "/token", "a.b+c\n"));
     return {{"AWS_ROLE_ARN", "arn:web"}, {"AWS_WEB_IDENTITY_TOKEN_FILE", "/token"}};
   }
-  std::vector<httplib::Request> Seen() {
+  std::vector<httplib::Request> ReceivedRequests() {
     const std::scoped_lock lock(mutex_);
     return requests_;
   }
@@ -87,7 +87,7 @@ class S3Credentials : public testing::Test {
 
   SimFileSystem files_{1};
   std::string mock_;
-  std::function<void(const httplib::Request&)> on_request_;  // on the server's thread, before the answer
+  std::function<void(const httplib::Request&)> on_request_;  // runs on the server's thread before it responds
 
  private:
   static std::string AnswerTo(const httplib::Request& request) {
@@ -130,7 +130,7 @@ TEST_F(S3Credentials, AreReadAsEditorsAndTheAwsToolsWriteThem) {
   }
 }
 
-TEST_F(S3Credentials, TheUrlComesBeforeTheVariablesAndTheyBeforeTheSharedFile) {
+TEST_F(S3Credentials, TheUrlOverridesTheVariablesWhichOverrideTheSharedFile) {
   ASSERT_TRUE(CreateDirectories(files_, "/home/.aws"));
   ASSERT_TRUE(ReplaceFile(
       files_, "/home/.aws/credentials",
@@ -157,12 +157,12 @@ TEST_F(S3Credentials, TheUrlComesBeforeTheVariablesAndTheyBeforeTheSharedFile) {
 TEST_F(S3Credentials, EachSourceComesBeforeTheNextInTheDocumentedOrder) {
   Variables variables = {{"AWS_EC2_METADATA_DISABLED", "false"}};
   EXPECT_EQ(WithConfig("[default]\nregion = r\n", variables), "instance/s/t");
-  EXPECT_EQ(Seen().back().get_header_value("x-aws-ec2-metadata-token"), "session");
+  EXPECT_EQ(ReceivedRequests().back().get_header_value("x-aws-ec2-metadata-token"), "session");
   variables.merge(WebIdentity());
   variables.insert({{"AWS_CONTAINER_CREDENTIALS_FULL_URI", mock_ + "/container"},
                     {"AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", "/token"}});
   EXPECT_EQ(WithConfig("", variables), "arn:web/s/t");
-  EXPECT_EQ(Seen().back().get_param_value("WebIdentityToken"), "a.b+c");
+  EXPECT_EQ(ReceivedRequests().back().get_param_value("WebIdentityToken"), "a.b+c");
   const std::string process =
       R"([default]
 credential_process = echo '{"Version": 1,' "\"AccessKeyId\": \"process\"," '"SecretAccessKey": "s"}'
@@ -171,7 +171,7 @@ credential_process = echo '{"Version": 1,' "\"AccessKeyId\": \"process\"," '"Sec
   EXPECT_EQ(WithConfig(process + "aws_access_key_id = a\naws_secret_access_key = b\n", variables), "a/b/");
   variables.erase("AWS_WEB_IDENTITY_TOKEN_FILE");
   EXPECT_EQ(WithConfig("", variables), "container/s/t");
-  EXPECT_EQ(Seen().back().get_header_value("Authorization"), "a.b+c");
+  EXPECT_EQ(ReceivedRequests().back().get_header_value("Authorization"), "a.b+c");
 }
 
 TEST_F(S3Credentials, ARoleIsAssumedWithTheKeysOfItsSource) {
@@ -179,16 +179,17 @@ TEST_F(S3Credentials, ARoleIsAssumedWithTheKeysOfItsSource) {
                        "[profile first]\nrole_arn = arn:first\ncredential_source = EcsContainer\n",
                        {{"AWS_CONTAINER_CREDENTIALS_FULL_URI", mock_ + "/container"}}),
             "arn:last/s/t");
-  EXPECT_THAT(Seen().at(1).get_header_value("Authorization"), HasSubstr("Credential=container/"));
-  EXPECT_THAT(Seen().at(2).get_header_value("Authorization"), testing::ContainsRegex("=arn:first/[0-9]+/r/sts/"));
-  EXPECT_EQ(Seen().at(2).get_param_value("ExternalId"), "x");
+  EXPECT_THAT(ReceivedRequests().at(1).get_header_value("Authorization"), HasSubstr("Credential=container/"));
+  EXPECT_THAT(ReceivedRequests().at(2).get_header_value("Authorization"),
+              testing::ContainsRegex("=arn:first/[0-9]+/r/sts/"));
+  EXPECT_EQ(ReceivedRequests().at(2).get_param_value("ExternalId"), "x");
 }
 
 TEST_F(S3Credentials, AreRenewedBeforeTheyExpireAndOutlastAnOutageOfTheIssuer) {
   const auto chain = ChainOf(WebIdentity());
   const auto requests_after = [&](std::uint64_t minutes_left) {
     EXPECT_EQ(TextOf(chain->Load(WallMillis(kExpiryMillis - minutes_left * kMinute))), "arn:web/s/t");
-    return Seen().size();
+    return ReceivedRequests().size();
   };
   EXPECT_EQ(requests_after(60), 1U);
   EXPECT_EQ(requests_after(50), 1U);
@@ -211,10 +212,10 @@ TEST_F(S3Credentials, ThatAreValidServeOtherCallersDuringARenewal) {
   };
   ASSERT_TRUE(chain->Load(WallMillis(kExpiryMillis - 60 * kMinute)));
   ASSERT_TRUE(chain->Load(late));
-  EXPECT_EQ(Seen().size(), 2U);
+  EXPECT_EQ(ReceivedRequests().size(), 2U);
 }
 
-TEST_F(S3Credentials, ThrottlingByItsCodeMayPass) {
+TEST_F(S3Credentials, AThrottlingErrorCodeIsRetryable) {
   AnswerWith(400, "Throttling");
   EXPECT_EQ(ChainOf(WebIdentity())->Load().error().code, EAGAIN);
 }
@@ -238,14 +239,15 @@ TEST_F(S3Credentials, ASourceThatFailsNamesTheCauseAndIsNotSkipped) {
                             {"sso_session = a", "export-credentials"}};
   for (const auto& [lines, cause] : causes)
     EXPECT_THAT(WithConfig("[default]\n" + lines, variables), AllOf(HasSubstr(cause), Not(HasSubstr("hush"))));
-  EXPECT_EQ(Seen().size(), 1U);
+  EXPECT_EQ(ReceivedRequests().size(), 1U);
 }
 
-// The user name makes the URL unacceptable. If it were accepted, it would lead to the mock.
-TEST_F(S3Credentials, AContainersTokenGoesToNoDoubtfulHostInPlainText) {
+// The user name in the URL makes the chain reject it. If the chain accepted the URL, the request would only reach the
+// mock.
+TEST_F(S3Credentials, AContainersTokenIsNeverSentInPlaintextToAnUntrustedHost) {
   const std::string url = "http://localhost:1@" + mock_.substr(std::string_view("http://").size()) + "/container";
   EXPECT_THAT(WithConfig("", {{"AWS_CONTAINER_CREDENTIALS_FULL_URI", url}}), HasSubstr("must lead to https://"));
-  EXPECT_TRUE(Seen().empty());
+  EXPECT_TRUE(ReceivedRequests().empty());
 }
 
 }  // namespace

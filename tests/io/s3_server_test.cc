@@ -1,4 +1,5 @@
-// S3 against the server that tests/e2e/object_store_test.py starts. That names the port and sets the credentials.
+// Tests the S3 store against the server that tests/e2e/object_store_test.py starts. That script passes the port and the
+// credentials in environment variables.
 #include <cstdlib>
 
 #include "io/files.h"
@@ -26,7 +27,7 @@ struct ServerWorld final : ObjectWorld {
   explicit ServerWorld(bool virtual_host) : is_virtual_host(virtual_host) {}
 
   std::unique_ptr<ObjectStore> Connect() override {
-    // libcurl resolves every name below localhost to loopback by itself.
+    // libcurl itself resolves every subdomain of localhost to the loopback address.
     return is_virtual_host ? OpenOnServer(path, "&region=eu-central-1&addressing=virtual", "localhost")
                            : OpenOnServer(path);
   }

@@ -19,14 +19,14 @@ namespace metasrv::test {
 
 inline constexpr std::size_t kSector = io::kSectorBytes;
 
-// A log with small files on a simulated disk.
+// A fixture for tests of the segment log, with small segment files on a simulated disk.
 class SegmentLogTest : public testing::Test {
  protected:
   using Files = std::map<std::string, std::string>;
 
   io::Result<std::unique_ptr<io::LogStore>> TryOpen(io::LogUse use, std::uint64_t blocks = 8) {
     return io::OpenSegmentLog({.directory = "/log", .use = use, .segment_bytes = blocks * io::kBlockBytes},
-                              {*disk_, workers_, loop_.clock(), loop_, ++openings_});
+                              {*disk_, workers_, loop_.clock(), loop_, ++open_count_});
   }
   void Open() {
     auto opened = TryOpen(io::LogUse::kWrite);
@@ -45,6 +45,7 @@ class SegmentLogTest : public testing::Test {
     log_.reset();
     loop_.Clear();
   }
+  // Returns the contents of all segment files, by name.
   Files Image() {
     Files files;
     const std::vector<std::string> names = io::ListIfPresent(*disk_, "/log").value();
@@ -54,14 +55,15 @@ class SegmentLogTest : public testing::Test {
     }
     return files;
   }
+  // Replaces everything on the disk by `files`.
   void Restore(const Files& files) {
     disk_->Load(nullptr);
     ASSERT_TRUE(io::CreateDirectories(*disk_, "/log").has_value());
     for (const auto& [name, bytes] : files) ASSERT_TRUE(io::ReplaceFile(*disk_, "/log/" + name, bytes).has_value());
   }
 
-  // What a log finds on the disk, or what it says.
-  std::string Found(const Files& files) {
+  // Puts `files` on the disk and opens the log. Returns its content as text, or "corrupt" if it cannot be loaded.
+  std::string LoadedFrom(const Files& files) {
     Restore(files);
     auto opened = TryOpen(io::LogUse::kRead);
     if (!opened) {
@@ -72,7 +74,7 @@ class SegmentLogTest : public testing::Test {
     return log ? Show(*log) : "corrupt";
   }
 
-  // Sectors that differ between two images, by file and place.
+  // Returns the file name and the offset of each sector that differs between two images.
   static std::vector<std::pair<std::string, std::size_t>> Changed(const Files& before, const Files& after) {
     std::vector<std::pair<std::string, std::size_t>> changed;
     for (const auto& [name, bytes] : after) {
@@ -87,7 +89,7 @@ class SegmentLogTest : public testing::Test {
 
   PumpLoop loop_;
   io::InlineWorkers workers_;
-  std::uint64_t openings_ = 0;
+  std::uint64_t open_count_ = 0;  // how often a log was opened; gives each one its own seed
   std::unique_ptr<io::SimFileSystem> disk_ = std::make_unique<io::SimFileSystem>(1);
   std::unique_ptr<io::LogStore> log_;
 };

@@ -1,4 +1,4 @@
-// Which files a log keeps after a purge.
+// Tests which segment files the log keeps after a purge.
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 namespace metasrv::test {
 namespace {
 
-TEST_F(SegmentLogTest, PurgedFilesAreUsedAgainSoThatTheLogTakesNoMoreRoom) {
+TEST_F(SegmentLogTest, PurgedFilesAreRecycledSoThatTheLogDoesNotGrow) {
   Open();
   std::size_t most = 0;
   for (std::uint64_t i = 0; i < 300; ++i) {
@@ -28,7 +28,7 @@ TEST_F(SegmentLogTest, PurgedFilesAreUsedAgainSoThatTheLogTakesNoMoreRoom) {
   EXPECT_EQ(log->entries.front().id.index, LogIndex(290));
 }
 
-// Each entry fills a file.
+// Starts with a log of 30 entries, each of which fills one segment file.
 class SegmentLogPurgeTest : public SegmentLogTest {
  protected:
   void SetUp() override {
@@ -42,7 +42,7 @@ class SegmentLogPurgeTest : public SegmentLogTest {
   }
   std::size_t FilesAfterPurgeTo(std::uint64_t index) {
     PurgeTo(index);
-    Close();  // waits for the removals
+    Close();  // waits until the files are removed
     return Image().size();
   }
 };
@@ -61,7 +61,7 @@ TEST_F(SegmentLogPurgeTest, ABusyLogKeepsTheFilesThatItNeedsUntilTheNextPurge) {
 }
 
 TEST_F(SegmentLogPurgeTest, AFullDiskGetsAllPurgedFilesBackButOne) {
-  Close();  // the spare file is made before the disk is full
+  Close();  // creates the spare file before the disk becomes full
   disk_->SetFreeBytes(0);
   Open();
   EXPECT_EQ(FilesAfterPurgeTo(19), 10U + 1 + 1);

@@ -1,4 +1,5 @@
-// Logs in segments, on a disk that tears what it was writing when the power went, and on which anything may rot.
+// Tests the segment log on a disk that tears the current write at a power cut, and on which any sector may become
+// corrupt.
 
 #include "io/real/log/segment_log.h"
 
@@ -25,7 +26,7 @@
 namespace metasrv::test {
 namespace {
 
-TEST_F(SegmentLogTest, AWriteOfWhichAnySectorsAreMissingIsAsIfItHadNeverBeenBegun) {
+TEST_F(SegmentLogTest, ALastWriteWithAnyMissingSectorIsDiscardedAsAWhole) {
   Open();
   Write(Appending(TextEntries(1, 0, 3)));
   const Files before = Image();
@@ -40,18 +41,18 @@ TEST_F(SegmentLogTest, AWriteOfWhichAnySectorsAreMissingIsAsIfItHadNeverBeenBegu
       const auto& [name, at] = sectors[i];
       if ((missing >> i & 1U) != 0) torn[name].replace(at, kSector, before.at(name), at, kSector);
     }
-    ASSERT_EQ(Found(torn), Found(missing == 0 ? after : before)) << "missing sectors, as bits: " << missing;
+    ASSERT_EQ(LoadedFrom(torn), LoadedFrom(missing == 0 ? after : before)) << "missing sectors, as bits: " << missing;
   }
 }
 
-// Such a file is removed before the log goes on, but the disk may forget that.
+// The log removes such a file before it writes again, but a power cut may undo the removal.
 TEST_F(SegmentLogTest, AFileWithNothingButAnUnfinishedWriteIsNeverNeededAgain) {
   Open();
   Write(Appending(TextEntries(1, 0, 3)));
   Write(Appending({TextEntry(1, 3, std::string(30'000, 'x'))}));
   Close();
   Files torn = Image();
-  // One more may have been made ahead.
+  // Find the file by its content, because the log may have preallocated a newer one.
   std::string name;
   for (const auto& [file, bytes] : torn) name = bytes.contains("xxx") ? file : name;
   ASSERT_GT(name, torn.begin()->first);
@@ -63,17 +64,17 @@ TEST_F(SegmentLogTest, AFileWithNothingButAnUnfinishedWriteIsNeverNeededAgain) {
   Files forgetful = Image();
   ASSERT_FALSE(forgetful.contains(name));
   forgetful[name] = torn[name];
-  forgetful["0000000099.wal"] = std::string(torn[name].size(), '\0');  // made ahead
+  forgetful["0000000099.wal"] = std::string(torn[name].size(), '\0');  // a preallocated file
   Restore(forgetful);
   Open();
   for (std::uint64_t i = 4; i < 16; ++i) Write(Appending({TextEntry(1, i, std::string(3000, 'y'))}));
   const std::string log = Show(*log_->Load());
   const Files after = Image();
   Close();
-  EXPECT_EQ(Found(after), log);
+  EXPECT_EQ(LoadedFrom(after), log);
 }
 
-TEST_F(SegmentLogTest, EachDamagedZeroedOrStaleSectorOfAnEarlierWriteIsCorruption) {
+TEST_F(SegmentLogTest, EachFlippedZeroedOrStaleSectorOfAnEarlierWriteIsCorruption) {
   Open();
   std::vector<Files> images = {Image()};
   for (std::uint64_t i = 0; i < 20; ++i) {
@@ -90,18 +91,18 @@ TEST_F(SegmentLogTest, EachDamagedZeroedOrStaleSectorOfAnEarlierWriteIsCorruptio
       SCOPED_TRACE("write " + std::to_string(write) + ", " + name + " at " + std::to_string(at));
       Files wrong = whole;
       wrong[name][at + 100] ^= 1;
-      EXPECT_EQ(Found(wrong), "corrupt") << "damaged";
+      EXPECT_EQ(LoadedFrom(wrong), "corrupt") << "damaged";
       wrong = whole;
       wrong[name].replace(at, kSector, kSector, '\0');
-      EXPECT_EQ(Found(wrong), "corrupt") << "zeroed";
+      EXPECT_EQ(LoadedFrom(wrong), "corrupt") << "zeroed";
       wrong = whole;
       wrong[name].replace(at, kSector, whole.at(name), (at + kSector) % whole.at(name).size(), kSector);
-      EXPECT_EQ(Found(wrong), "corrupt") << "another sector in its place";
+      EXPECT_EQ(LoadedFrom(wrong), "corrupt") << "another sector in its place";
     }
   }
 }
 
-TEST_F(SegmentLogTest, ASalvageKeepsTheEntriesBehindABadBlockAndNamesThoseThatTheStateLacks) {
+TEST_F(SegmentLogTest, ASalvageKeepsTheEntriesAfterABadBlockAndNamesThoseThatTheStateLacks) {
   constexpr std::uint64_t kCount = 20;
   Open();
   for (std::uint64_t i = 0; i < kCount; ++i) Write(Appending({TextEntry(1, i, "entry " + std::to_string(i) + ".")}));
@@ -128,7 +129,7 @@ TEST_F(SegmentLogTest, ASalvageKeepsTheEntriesBehindABadBlockAndNamesThoseThatTh
   }
 }
 
-TEST_F(SegmentLogTest, ADamagedSectorOfTheLastWriteIsNotTakenForAnUnfinishedOne) {
+TEST_F(SegmentLogTest, ACorruptSectorOfTheLastWriteIsNotMistakenForATornWrite) {
   Open();
   Write(Appending(TextEntries(1, 0, 3)));
   const Files before = Image();
@@ -139,13 +140,14 @@ TEST_F(SegmentLogTest, ADamagedSectorOfTheLastWriteIsNotTakenForAnUnfinishedOne)
     for (std::size_t byte = 0; byte < kSector; byte += 37) {
       Files wrong = after;
       wrong[name][at + byte] ^= 64;
-      EXPECT_EQ(Found(wrong), "corrupt") << name << " at " << at + byte;
+      EXPECT_EQ(LoadedFrom(wrong), "corrupt") << name << " at " << at + byte;
     }
   }
 }
 
-// Files are used again here, so that old records lie behind new ones, and free files beside those that are needed.
-TEST_F(SegmentLogTest, AFlawBeforeTheLastWriteIsRefusedOrChangesNothing) {
+// The log recycles files in this test. So stale records follow new ones within a file, and spare files exist beside
+// those in use.
+TEST_F(SegmentLogTest, ABadSectorBeforeTheLastWriteIsRefusedOrChangesNothing) {
   Open();
   std::vector<Files> images = {Image()};
   for (std::uint64_t i = 0; i < 52; ++i) {
@@ -156,7 +158,7 @@ TEST_F(SegmentLogTest, AFlawBeforeTheLastWriteIsRefusedOrChangesNothing) {
   }
   Close();
   const Files whole = Image();
-  const std::string log = Found(whole);
+  const std::string log = LoadedFrom(whole);
   ASSERT_NE(log, "corrupt");
   std::map<std::string, int> verdicts;
   for (const auto& [name, bytes] : whole) {
@@ -167,7 +169,7 @@ TEST_F(SegmentLogTest, AFlawBeforeTheLastWriteIsRefusedOrChangesNothing) {
       for (const std::string& flawed : {stale, std::string(kSector, '\0'), std::string(kSector, '?')}) {
         Files wrong = whole;
         wrong[name].replace(at, kSector, flawed);
-        ++verdicts[Found(wrong)];
+        ++verdicts[LoadedFrom(wrong)];
       }
     }
   }
@@ -184,10 +186,10 @@ TEST_F(SegmentLogTest, ALogThatLacksAFileOrHasOneTwiceIsRefused) {
   for (const std::string name : {"0000000001.wal", "0000000002.wal", "0000000003.wal"}) {
     Files wrong = whole;
     wrong["0000000099.wal"] = whole.at(name);
-    EXPECT_EQ(Found(wrong), "corrupt") << "twice: " << name;
+    EXPECT_EQ(LoadedFrom(wrong), "corrupt") << "twice: " << name;
     wrong = whole;
     wrong.erase(name);
-    EXPECT_EQ(Found(wrong), "corrupt") << "without " << name;
+    EXPECT_EQ(LoadedFrom(wrong), "corrupt") << "without " << name;
   }
 }
 
@@ -222,7 +224,7 @@ TEST_F(SegmentLogTest, AZeroedLastWriteIsCorruptionAfterACleanClose) {
   EXPECT_EQ(opened.error().kind, io::ErrorKind::kCorrupt);
 }
 
-TEST_F(SegmentLogTest, AFileWithDamageWhereNothingLiesIsNotUsedAgain) {
+TEST_F(SegmentLogTest, AFileWithCorruptionInItsUnusedPartIsNotRecycled) {
   Open();
   for (std::uint64_t i = 0; i < 10; ++i) Write(Appending(TextEntries(1, i, 1)));
   Close();
@@ -237,7 +239,7 @@ TEST_F(SegmentLogTest, AFileWithDamageWhereNothingLiesIsNotUsedAgain) {
   EXPECT_FALSE(Image().contains("0000000001.wal"));
 }
 
-TEST_F(SegmentLogTest, WhatIsIssuedWhileAWriteIsUnderWaySharesTheNextOne) {
+TEST_F(SegmentLogTest, BatchesIssuedDuringAWriteShareTheNextWrite) {
   Open();
   std::size_t writes = 0;
   disk_->SetInterceptor([&writes](io::FileCall call, const std::string& path) {
@@ -256,7 +258,7 @@ TEST_F(SegmentLogTest, WhatIsIssuedWhileAWriteIsUnderWaySharesTheNextOne) {
   disk_->SetInterceptor({});
 }
 
-TEST_F(SegmentLogTest, AWriteThatIsBegunNowDoesNotWaitForTheRestOfTheTurn) {
+TEST_F(SegmentLogTest, BeginNowStartsAWriteBeforeTheTurnEnds) {
   Open();
   std::vector<std::uint64_t> answered;
   for (std::uint64_t i = 0; i < 4; ++i) {
@@ -272,13 +274,13 @@ TEST_F(SegmentLogTest, AWriteThatIsBegunNowDoesNotWaitForTheRestOfTheTurn) {
   EXPECT_EQ(answered, (std::vector<std::uint64_t>{0, 1, 2, 3}));
 }
 
-TEST_F(SegmentLogTest, AnAppendThatDoesNotFollowIsABugOfTheCaller) {
+TEST_F(SegmentLogTest, AnAppendThatLeavesAGapAborts) {
   Open();
   EXPECT_DEATH(log_->Write(Appending(TextEntries(1, 0, 2)), nullptr);
                log_->Write(Appending(TextEntries(1, 3, 1)), nullptr), "CHECK");
 }
 
-TEST_F(SegmentLogTest, CompletionsThatHaveNotRunNeverDoOnceTheLogIsGone) {
+TEST_F(SegmentLogTest, PendingCompletionsAreDroppedWhenTheLogIsDestroyed) {
   Open();
   bool answered = false;
   log_->Write(Appending(TextEntries(1, 0, 1)), [&](const Outcome&) { answered = true; });
@@ -291,7 +293,7 @@ TEST_F(SegmentLogTest, CompletionsThatHaveNotRunNeverDoOnceTheLogIsGone) {
   EXPECT_EQ(log_->Load()->entries.size(), 1U) << "what was issued is written all the same";
 }
 
-TEST_F(SegmentLogTest, WhoReadsAFileKeepsItFromBeingUsedAgain) {
+TEST_F(SegmentLogTest, ACursorKeepsItsFilesFromBeingRecycled) {
   Open();
   Write(Appending(TextEntries(1, 0, 5)));
   const auto cursor = log_->Scan(LogIndex(0), LogIndex(5));
@@ -322,7 +324,7 @@ TEST_F(SegmentLogTest, LargeWritesToReservedFilesOfARealDiskAreReadBack) {
   const auto open = [&] {
     log_.reset();
     log_ = io::OpenSegmentLog({.directory = directory.path(), .segment_bytes = std::uint64_t{1} << 20U},
-                              {io::PosixFileSystem(), io::ThreadWorkers(), loop_.clock(), loop_, ++openings_})
+                              {io::PosixFileSystem(), io::ThreadWorkers(), loop_.clock(), loop_, ++open_count_})
                .value();
   };
   open();
@@ -381,15 +383,15 @@ TEST_F(SegmentLogTest, AStartDoesNotTakeAFailedWriteForDurable) {
   }
 }
 
-// One life after the other on one disk; the power goes in the middle of any call that changes it, also while a log is
-// being opened.
+// Six processes use the same disk in turn. The power fails during a random file system call of each, which may be while
+// it opens the log.
 TEST_F(SegmentLogTest, APowerCutAtAnyCallLeavesAPrefixWithEverythingThatWasAcknowledged) {
   for (std::uint64_t seed = 1; seed <= 400; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     Prng prng(seed);
     disk_ = std::make_unique<io::SimFileSystem>(seed);
     LogModel model;
-    for (int life = 0; life < 6; ++life) {
+    for (int process = 0; process < 6; ++process) {
       bool has_struck = false;
       disk_->SetInterceptor(AtCall(prng.Below(100), {.halts = true}, has_struck));
       std::vector<LogModel> states = {model};
@@ -423,8 +425,9 @@ TEST_F(SegmentLogTest, APowerCutAtAnyCallLeavesAPrefixWithEverythingThatWasAckno
       ASSERT_TRUE(found.has_value()) << found.error().detail;
       const auto match = std::find_if(states.begin() + static_cast<std::ptrdiff_t>(acknowledged), states.end(),
                                       [&](const LogModel& state) { return state.text() == Show(*found); });
-      ASSERT_TRUE(match != states.end()) << "life " << life << ": " << Show(*found) << "\nis none of the states after "
-                                         << acknowledged << " to " << states.size() - 1 << " batches";
+      ASSERT_TRUE(match != states.end()) << "life " << process << ": " << Show(*found)
+                                         << "\nis none of the states after " << acknowledged << " to "
+                                         << states.size() - 1 << " batches";
       model = *match;
     }
   }

@@ -14,7 +14,7 @@
 namespace metasrv::test {
 namespace {
 
-// Real files and threads. A crash is the death of the process: the page cache survives it.
+// Runs the segment log on real files and threads. A crash only kills the process, so the page cache survives it.
 class SegmentLogWorld final : public LogWorld {
  public:
   explicit SegmentLogWorld(std::uint64_t seed) : prng_(seed), segment_bytes_(prng_.Between(2, 16) << 12U) {}
@@ -22,7 +22,7 @@ class SegmentLogWorld final : public LogWorld {
   std::expected<void, io::Error> Open() override {
     CHECK(store_ == nullptr);
     files_.SetInterceptor({});
-    // Small files, so that they are used again and again.
+    // The segment files are small so that the log recycles them often.
     auto opened = io::OpenSegmentLog({.directory = dir_.path(), .segment_bytes = segment_bytes_},
                                      {files_, io::ThreadWorkers(), loop_.clock(), loop_, prng_.Next()});
     if (!opened) return std::unexpected(opened.error());
@@ -42,7 +42,8 @@ class SegmentLogWorld final : public LogWorld {
 
   void FailNextSync() override {
     files_.SetInterceptor([has_struck = false](io::FileCall call, const std::string& path) mutable {
-      const bool strikes = call == io::FileCall::kWrite && path.ends_with(".wal") && !std::exchange(has_struck, true);
+      const bool strikes = call == io::FileCall::kWrite && path.ends_with(".wal") && !has_struck;
+      if (strikes) has_struck = true;
       return io::CallFault{.error = strikes ? EIO : 0};
     });
   }

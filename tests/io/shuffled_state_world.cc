@@ -14,17 +14,18 @@
 namespace metasrv::test {
 namespace {
 
-// A loop and workers on the test's thread. Each step runs the next task of a drawn one of them.
-class Shuffler final : public io::EventLoop, public io::Workers {
+// An event loop and workers that all run on the test's thread. Each step runs the next task of a randomly chosen queue,
+// so the seed determines the interleaving.
+class RandomScheduler final : public io::EventLoop, public io::Workers {
  public:
-  explicit Shuffler(std::uint64_t seed) : prng_(seed) {}
+  explicit RandomScheduler(std::uint64_t seed) : prng_(seed) {}
 
   void Post(io::Task task) override { posted_.push_back(std::move(task)); }
   io::TimerId RunAt(Instant /*at*/, io::Task /*task*/) override { CheckFailed(__FILE__, __LINE__, "no timers", ""); }
   void Cancel(io::TimerId /*timer*/) override {}
   std::unique_ptr<io::Worker> Start(const char* /*name*/) override { return std::make_unique<Queue>(*this); }
 
-  // Requires: there is a task.
+  // Runs one task. Requires: some queue has a task.
   void Step() {
     std::vector<Tasks*> ready = queues_;
     std::erase_if(ready, [](const Tasks* tasks) { return tasks->empty(); });
@@ -38,7 +39,7 @@ class Shuffler final : public io::EventLoop, public io::Workers {
 
   class Queue final : public io::Worker {
    public:
-    explicit Queue(Shuffler& owner) : owner_(owner) { owner_.queues_.push_back(&jobs_); }
+    explicit Queue(RandomScheduler& owner) : owner_(owner) { owner_.queues_.push_back(&jobs_); }
     ~Queue() override {
       WaitForJobs(0);
       std::erase(owner_.queues_, &jobs_);
@@ -52,7 +53,7 @@ class Shuffler final : public io::EventLoop, public io::Workers {
     }
 
    private:
-    Shuffler& owner_;
+    RandomScheduler& owner_;
     Tasks jobs_;
   };
 
@@ -71,7 +72,9 @@ class ShuffledStateWorld final : public StateWorld {
  public:
   explicit ShuffledStateWorld(std::uint64_t seed) : prng_(seed), files_(seed), tasks_(seed) {
     files_.SetInterceptor([this](io::FileCall call, const std::string&) {
-      return io::CallFault{.error = call == io::FileCall::kSync && std::exchange(fails_sync_, false) ? EIO : 0};
+      const bool fails = call == io::FileCall::kSync && fails_sync_;
+      if (fails) fails_sync_ = false;
+      return io::CallFault{.error = fails ? EIO : 0};
     });
   }
 
@@ -89,7 +92,7 @@ class ShuffledStateWorld final : public StateWorld {
     store_.reset();
     tasks_.DropPosted();
   }
-  // The power lasts for a drawn number of the calls that the remaining jobs make.
+  // The pending jobs keep running until the power fails at a random one of their file system calls.
   void Crash() override {
     auto usual = files_.SetInterceptor(
         [this](io::FileCall, const std::string&) { return io::CallFault{.halts = prng_.Below(3) == 0}; });
@@ -109,7 +112,7 @@ class ShuffledStateWorld final : public StateWorld {
   io::SimEngineImages images_;
   io::SimFileSystem files_;
   io::OsClock clock_;
-  Shuffler tasks_;
+  RandomScheduler tasks_;
   bool fails_sync_ = false;
   std::unique_ptr<io::StateStore> store_;
 };

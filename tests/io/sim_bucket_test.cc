@@ -1,4 +1,4 @@
-// The faults of the simulated bucket.
+// Tests the faults that the simulated bucket injects.
 #include "io/sim/bucket/sim_bucket.h"
 
 #include <set>
@@ -10,7 +10,7 @@
 namespace metasrv::io {
 namespace {
 
-constexpr std::uint32_t kEveryCall = 1'000'000;
+constexpr std::uint32_t kEveryCall = 1'000'000;  // a probability of 1, in parts per million
 constexpr NodeId kClient(1);
 
 struct BucketClient {
@@ -68,7 +68,7 @@ TEST(SimulatedBucket, EachFaultHasItsAnswerAndItsEffects) {
   }
 }
 
-TEST(SimulatedBucket, TheFaultsOfANodeReplaceThoseOfTheBucketUntilItIsMended) {
+TEST(SimulatedBucket, TheFaultsOfANodeOverrideThoseOfTheBucketUntilTheyAreCleared) {
   BucketClient client({});
   client.bucket.SetFaults(kClient, BucketFaults{.stall_ppm = kEveryCall, .stall_max = Duration::Seconds(1000)});
   client.PutInJob("a");

@@ -1,4 +1,4 @@
-// How the dialer of real sockets resolves a name and chooses among its addresses.
+// Tests how SocketDialer resolves a name and chooses among its addresses.
 #include "io/posix/socket_dialer.h"
 
 #include <gtest/gtest.h>
@@ -24,7 +24,8 @@ namespace {
 
 const Endpoint kName{.host = "peer", .port = 1};
 
-// A loopback port that no process serves.
+// A loopback port that no server reads from. Depending on its Kind, the kernel accepts, refuses or ignores connection
+// attempts.
 class RawPort {
  public:
   enum Kind { kAccepts, kRefuses, kBlackHole };
@@ -55,7 +56,7 @@ class RawPort {
 
   sockaddr_storage address_ = io::ParseAddress("127.0.0.1", 0).front();
   const int file_ = socket(AF_INET, SOCK_STREAM, 0);
-  const int filler_ = socket(AF_INET, SOCK_STREAM, 0);
+  const int filler_ = socket(AF_INET, SOCK_STREAM, 0);  // a connection that fills the accept queue
 };
 
 class Outcome final : public io::StreamHandler {
@@ -80,7 +81,7 @@ class SocketDialerTest : public testing::Test {
               return addresses_;
             }};
   }
-  // The address that was reached, or why none was.
+  // Dials kName, and returns the address that was reached or else the error.
   std::string Dial(io::Dialer& dialer) {
     Outcome outcome;
     const auto stream = dialer.Dial(kName);
@@ -90,7 +91,7 @@ class SocketDialerTest : public testing::Test {
   }
 
   HeldLoop loop_;
-  io::Addresses addresses_;  // of the name
+  io::Addresses addresses_;  // what kName resolves to; empty for an unknown name
   io::SocketDialer dialer_{loop_.sockets(), {}, Options()};
   const RawPort first_{RawPort::kAccepts};
   const RawPort second_{RawPort::kAccepts};
@@ -131,7 +132,7 @@ TEST_F(SocketDialerTest, ABlackHoledAddressIsPassedOverAndTriedLastFromThenOn) {
   EXPECT_EQ(Dial(dialer_), first_.text());
 }
 
-TEST_F(SocketDialerTest, AnAddressThatRefusesKeepsItsPlace) {
+TEST_F(SocketDialerTest, AnAddressThatRefusesIsNotDemoted) {
   const RawPort restarting(RawPort::kRefuses);
   addresses_ = {restarting.address(), first_.address()};
   EXPECT_EQ(Dial(dialer_), first_.text());
@@ -139,20 +140,21 @@ TEST_F(SocketDialerTest, AnAddressThatRefusesKeepsItsPlace) {
   EXPECT_EQ(Dial(dialer_), restarting.text());
 }
 
-// Replaces the machine's line `hosts` of nsswitch.conf, and prints what `fail` returns when no descriptor is free.
+// Overrides the `hosts` line of nsswitch.conf with `nss_modules`, calls `fail` while no file descriptor is available,
+// prints its result and exits.
 [[noreturn]] void PrintErrorWithoutDescriptors(const char* nss_modules, std::string (*fail)()) {
   rlimit usual{};
   CHECK(getrlimit(RLIMIT_NOFILE, &usual) == 0);
   const rlimit none{.rlim_cur = 0, .rlim_max = usual.rlim_max};
   CHECK(__nss_configure_lookup("hosts", nss_modules) == 0 && setrlimit(RLIMIT_NOFILE, &none) == 0);
   const std::string error = fail();
-  // UBSan needs a pipe to check the dynamic type of the stream.
+  // Restore the limit first, because UBSan needs a pipe to check the dynamic type of std::cerr.
   CHECK(setrlimit(RLIMIT_NOFILE, &usual) == 0);
   std::cerr << error << std::endl;
   _exit(0);
 }
 
-// A module that is not installed overwrites errno, as libnss-mdns does.
+// The NSS module "absent" is not installed, so it overwrites errno as libnss-mdns does.
 TEST(LookUp, ANameIsNotUnknownBecauseTheProcessLacksDescriptors) {
   ::testing::FLAGS_gtest_death_test_style = "threadsafe";
   const auto look_up = [] {

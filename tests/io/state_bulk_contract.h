@@ -12,7 +12,7 @@
 
 #include "tests/io/state_store_contract.h"
 
-// The contract of sm::BulkWrite and of Store::IsBacklogged.
+// The contract tests of sm::BulkWrite and of Store::IsBacklogged.
 namespace metasrv::test {
 
 inline std::shared_ptr<std::optional<bool>> StartBulkCommit(sm::BulkWrite& bulk) {
@@ -21,7 +21,7 @@ inline std::shared_ptr<std::optional<bool>> StartBulkCommit(sm::BulkWrite& bulk)
   return answer;
 }
 
-// Deletes "a" and puts "b", in two parts.
+// Returns an uncommitted bulk write of two parts, which deletes "a" and puts "b".
 inline std::unique_ptr<sm::BulkWrite> ReplacingAByB(sm::Store& store) {
   auto bulk = store.NewBulkWrite();
   bulk->Add({{{"a", std::nullopt}}});

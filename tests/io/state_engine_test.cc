@@ -1,4 +1,4 @@
-// The contract of io::StateEngine, on RocksDB and on SimEngine.
+// Tests the contract of io::StateEngine, on RocksDB and on SimEngine.
 
 #include <gtest/gtest.h>
 #include <algorithm>
@@ -25,13 +25,13 @@ namespace {
 using io::Generation;
 using EngineResult = io::Result<std::shared_ptr<io::StateEngine>>;
 
-// One disk with the directory of one engine.
+// A disk that holds the directory of one engine, and that can lose power or fail an fsync.
 class EngineDisk {
  public:
   virtual ~EngineDisk() = default;
   [[nodiscard]] virtual EngineResult Open(bool read_only) = 0;
   virtual void PowerOff() = 0;
-  // Requires: the engine and its snapshots are gone.
+  // Requires: the engine and its snapshots have been destroyed.
   virtual void PowerOn() = 0;
   virtual void FailNextSync() = 0;
 };
@@ -53,12 +53,13 @@ class RocksDisk final : public EngineDisk {
   std::unique_ptr<rocksdb::Env> env_ = NewEnvOver(disk_);
 };
 
-// Every write is short.
+// The disk of a SimEngine. Every write call transfers only a part of its bytes.
 class SimulatedDisk final : public EngineDisk {
  public:
   explicit SimulatedDisk(std::uint64_t seed) : prng_(seed), files_(seed) {
     files_.SetInterceptor([this](io::FileCall call, const std::string&) {
-      const bool fails = call == io::FileCall::kSync && std::exchange(fails_sync_, false);
+      const bool fails = call == io::FileCall::kSync && fails_sync_;
+      if (fails) fails_sync_ = false;
       return io::CallFault{.error = fails ? EIO : 0, .is_short = true, .halts = ++calls_ == halts_at_};
     });
   }
@@ -192,7 +193,7 @@ TEST_P(StateEngineContract, ADropDeletesItsGenerationsAndNoLaterRowOfThem) {
   EXPECT_EQ(Rows(1) + "|" + Rows(2) + "|" + Rows(3) + "|" + Rows(4) + "|" + Rows(5), "a=1|b=2||a=1|");
 }
 
-// Each change has keys of its own: an ingestion also covers the writes that it does not overlap.
+// Each change uses its own keys, to check that an ingestion also makes earlier writes durable that it does not overlap.
 TEST_P(StateEngineContract, ACrashLeavesAPrefixWithAllUpToTheLastFlushOrIngestion) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     NewDisk(seed);

@@ -10,12 +10,12 @@
 
 #include "tests/io/state_store_contract.h"
 
-// The contract of GetMany, TryGet and TryScan: they agree with Get and Scan.
+// The contract tests of GetMany, TryGet and TryScan, which must agree with Get and Scan.
 namespace metasrv::test {
 
 inline constexpr std::uint64_t kReadContractKeys = 3000;
 
-// Puts or deletes a run of neighbouring keys.
+// Returns a batch that puts or deletes a random range of adjacent keys.
 inline sm::WriteBatch RandomRun(Prng& prng) {
   sm::WriteBatch batch;
   const bool deletes = prng.Chance(400'000);

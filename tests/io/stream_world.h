@@ -5,15 +5,15 @@
 
 #include "io/stream.h"
 
-// What the contract tests of io::Stream need: a port, and somebody who dials.
+// The environment of the contract tests of io::Stream: a listening port and a way to dial it.
 namespace metasrv::test {
 
 class StreamWorld {
  public:
   virtual ~StreamWorld() = default;
-  // Opens the port. Called once.
+  // Opens the port. Requires: it has not been opened before.
   virtual void Listen(io::Listener::Take take) = 0;
-  // Closes it; connections stay.
+  // Closes the port. Established connections stay open.
   virtual void StopListening() = 0;
   [[nodiscard]] virtual std::unique_ptr<io::Stream> Dial() = 0;
   // Runs both sides until `done()` holds.
@@ -22,10 +22,10 @@ class StreamWorld {
 
 using MakeStreamWorld = std::unique_ptr<StreamWorld> (*)();
 
-// Sockets on the loopback interface, with plain text or with TLS.
+// Both worlds use sockets on the loopback interface, the first in plaintext and the second with TLS.
 [[nodiscard]] std::unique_ptr<StreamWorld> MakeSocketWorld();
 [[nodiscard]] std::unique_ptr<StreamWorld> MakeTlsSocketWorld();
-// SimStreams without faults, but in small pieces.
+// Uses SimStreams without faults, which delivers the bytes in small chunks.
 [[nodiscard]] std::unique_ptr<StreamWorld> MakeSimStreamWorld();
 
 }  // namespace metasrv::test

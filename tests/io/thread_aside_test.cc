@@ -16,32 +16,32 @@ TEST(ThreadExecutor, DoesAllWorkOffTheLoopAndOneThreadDoesItInOrder) {
   const OsClock clock;
   EpollLoop loop(clock);
   std::vector<int> worked;
-  std::vector<int> told;
+  std::vector<int> completed;
   {
-    ThreadExecutor aside(loop, {});
+    ThreadExecutor executor(loop, {});
     for (int i = 0; i < 100; ++i) {
-      aside.Run([&worked, i] { worked.push_back(i); },
-                [&, i] {
-                  told.push_back(i);
-                  if (i == 99) loop.Stop();
-                });
+      executor.Run([&worked, i] { worked.push_back(i); },
+                   [&, i] {
+                     completed.push_back(i);
+                     if (i == 99) loop.Stop();
+                   });
     }
-    EXPECT_TRUE(aside.WaitIdle(Duration::Seconds(100)));
-    EXPECT_TRUE(told.empty());
+    EXPECT_TRUE(executor.WaitIdle(Duration::Seconds(100)));
+    EXPECT_TRUE(completed.empty());
   }
   loop.Run();
   ASSERT_EQ(worked.size(), 100U);
   EXPECT_TRUE(std::ranges::is_sorted(worked));
-  EXPECT_EQ(told, worked);
+  EXPECT_EQ(completed, worked);
 }
 
-TEST(ThreadExecutor, SeveralThreadsWorkAtATimeAndAllOfItIsDoneBeforeTheyEnd) {
+TEST(ThreadExecutor, SeveralThreadsWorkConcurrentlyAndTheDestructorWaitsForThem) {
   const OsClock clock;
   EpollLoop loop(clock);
   std::latch together(3);
   {
-    ThreadExecutor aside(loop, {.threads_max = 3});
-    for (int i = 0; i < 3; ++i) aside.Run([&together] { together.arrive_and_wait(); }, [] {});
+    ThreadExecutor executor(loop, {.threads_max = 3});
+    for (int i = 0; i < 3; ++i) executor.Run([&together] { together.arrive_and_wait(); }, [] {});
   }
   EXPECT_TRUE(together.try_wait());
 }
@@ -51,10 +51,10 @@ TEST(ThreadExecutor, WorkPausesUntilTheLoopTakesTheResults) {
   EpollLoop loop(clock);
   bool is_delivered = false;
   bool was_delivered = false;
-  ThreadExecutor aside(loop, {}, std::chrono::microseconds(0));
-  aside.Run([] {}, [&] { is_delivered = true; });
-  aside.Run([&] { was_delivered = is_delivered; }, [&] { loop.Stop(); });
-  EXPECT_FALSE(aside.WaitIdle(Duration::Millis(20)));
+  ThreadExecutor executor(loop, {}, std::chrono::microseconds(0));
+  executor.Run([] {}, [&] { is_delivered = true; });
+  executor.Run([&] { was_delivered = is_delivered; }, [&] { loop.Stop(); });
+  EXPECT_FALSE(executor.WaitIdle(Duration::Millis(20)));
   loop.Run();
   EXPECT_TRUE(was_delivered);
 }

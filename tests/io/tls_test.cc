@@ -13,24 +13,24 @@
 namespace metasrv::test {
 namespace {
 
-// Hands what `from` has to send to `to` in pieces, and returns the plain text.
-std::string Deliver(io::TlsLayer& from, io::TlsLayer& to, std::size_t piece_bytes = SIZE_MAX) {
+// Passes the pending output of `from` to `to` in chunks, and returns the decrypted text.
+std::string Deliver(io::TlsLayer& from, io::TlsLayer& to, std::size_t chunk_bytes = SIZE_MAX) {
   std::string wire;
   from.TakeOutput(wire);
   std::string plain;
-  for (std::string_view rest = wire; !rest.empty(); rest.remove_prefix(std::min(piece_bytes, rest.size()))) {
-    EXPECT_TRUE(to.Receive(rest.substr(0, piece_bytes), plain).has_value());
+  for (std::string_view rest = wire; !rest.empty(); rest.remove_prefix(std::min(chunk_bytes, rest.size()))) {
+    EXPECT_TRUE(to.Receive(rest.substr(0, chunk_bytes), plain).has_value());
   }
   return plain;
 }
 
 struct Pair {
-  explicit Pair(const PeerSecurity& security, std::size_t piece_bytes = SIZE_MAX)
+  explicit Pair(const PeerSecurity& security, std::size_t chunk_bytes = SIZE_MAX)
       : client(io::TlsLayer::Connect(security.client.credentials(), "localhost")),
         server(io::TlsLayer::Accept(security.server.credentials())) {
     for (int round = 0; round < 3; ++round) {
-      Deliver(*client, *server, piece_bytes);
-      Deliver(*server, *client, piece_bytes);
+      Deliver(*client, *server, chunk_bytes);
+      Deliver(*server, *client, chunk_bytes);
     }
     EXPECT_TRUE(client->ready() && server->ready());
   }
@@ -41,12 +41,12 @@ struct Pair {
 
 std::size_t HeapBytes() { return mallinfo2().uordblks + mallinfo2().hblkhd; }
 
-TEST(TlsLayer, RecordsMayArriveInPiecesOfAnySize) {
+TEST(TlsLayer, RecordsMayArriveInChunksOfAnySize) {
   const std::string text(40'000, 'x');
-  for (const std::size_t piece_bytes : {1, 7, 16'384, 20'000}) {
-    const Pair pair(MutualTls(), piece_bytes);
+  for (const std::size_t chunk_bytes : {1, 7, 16'384, 20'000}) {
+    const Pair pair(MutualTls(), chunk_bytes);
     pair.client->Send(text);
-    EXPECT_EQ(Deliver(*pair.client, *pair.server, piece_bytes), text) << piece_bytes;
+    EXPECT_EQ(Deliver(*pair.client, *pair.server, chunk_bytes), text) << chunk_bytes;
   }
 }
 

@@ -1,4 +1,4 @@
-// The contract of io::Worker, on threads and on both simulated kinds.
+// Tests the contract of io::Worker on real threads, on the simulated disk and on InlineWorkers.
 #include "io/worker.h"
 
 #include <gtest/gtest.h>
@@ -34,7 +34,7 @@ TEST_P(WorkerContract, JobsRunInOrderAndAreDoneWhenTheWaitEnds) {
   EXPECT_EQ(ran_, (std::vector{0, 1, 2}));
 }
 
-TEST_P(WorkerContract, TheEndOfAWorkerRunsTheJobsThatAreLeftAndThoseThatTheyAdd) {
+TEST_P(WorkerContract, TheDestructorRunsThePendingJobsAndThoseThatTheyAdd) {
   auto worker = Start();
   worker->Add([this, &self = *worker] {
     self.Add([this] { ran_.push_back(2); });

@@ -1,4 +1,4 @@
-// What the simulated file system and its disk lose, keep and delay.
+// Tests which writes the simulated file system loses or keeps at a power cut, and how the simulated disk delays jobs.
 #include <gtest/gtest.h>
 
 #include <cerrno>
@@ -14,7 +14,8 @@ namespace {
 
 using Outcomes = std::set<std::string>;
 
-// What `look` sees after `act` and a power cut, over many seeds. The file /a holds two sectors of 'o' at first.
+// Runs `act` and cuts the power, for many seeds. Returns all results that `look` gives afterwards. The file /a starts
+// with two sectors of 'o'.
 Outcomes AfterPowerCuts(const std::function<void(FileSystem&)>& act,
                         const std::function<std::string(FileSystem&)>& look) {
   Outcomes outcomes;
@@ -29,6 +30,7 @@ Outcomes AfterPowerCuts(const std::function<void(FileSystem&)>& act,
   return outcomes;
 }
 
+// Returns the first byte of each sector of /a, with '0' for a zeroed sector.
 std::string SectorsOfA(FileSystem& files) {
   const std::string bytes = ReadFile(files, "/a", 4096).value();
   std::string sectors;
@@ -102,7 +104,7 @@ TEST(PowerCut, MayLoseACopyThatWasNotSynced) {
   EXPECT_EQ(AfterPowerCuts(copy, NamesInRoot), (Outcomes{"", "a"}));
 }
 
-TEST(SimFileSystem, TheFilesOfADeadProcessStayDead) {
+TEST(SimFileSystem, TheOpenFilesOfAKilledProcessStayUnusableAfterARestart) {
   SimFileSystem files(1);
   const auto file = files.Open("/a", {.write = true, .create = true}).value();
   files.Halt();

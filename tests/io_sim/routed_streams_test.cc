@@ -1,4 +1,4 @@
-// Connections between machines behave as TCP does when their network or one of the machines fails.
+// Tests that simulated connections behave like TCP when the network or one of the machines fails.
 #include <gtest/gtest.h>
 
 #include <memory>
@@ -14,18 +14,19 @@
 namespace metasrv::io {
 namespace {
 
+// One end of a connection. It sends the text that the test gives it, and records what it receives.
 class RoutedEnd final : public StreamHandler {
  public:
   explicit RoutedEnd(std::unique_ptr<Stream> stream) : stream_(std::move(stream)) { stream_->Start(*this); }
-  void Say(const std::string& text) {
+  void Send(const std::string& text) {
     unsent_ += text;
     stream_->WantSend();
   }
-  void OnReceived(std::string_view bytes) override { heard += bytes; }
+  void OnReceived(std::string_view bytes) override { received += bytes; }
   void OnWritable(std::string& out) override { out += std::exchange(unsent_, {}); }
   void OnClosed(StreamEnd how, const std::string& /*reason*/) override { end = how; }
 
-  std::string heard;
+  std::string received;
   std::optional<StreamEnd> end;
 
  private:
@@ -72,9 +73,9 @@ class RoutedStreams : public testing::Test {
   std::optional<RoutedEnd> client_;
 };
 
-TEST_F(RoutedStreams, EveryPieceOfAWriteButTheFirstCountsAsASplit) {
+TEST_F(RoutedStreams, EveryChunkOfAWriteButTheFirstCountsAsASplit) {
   Connect();
-  client_->Say("four");
+  client_->Send("four");
   Wait(10);
   EXPECT_EQ(world_.split_count(), 3U);
 }
@@ -82,57 +83,57 @@ TEST_F(RoutedStreams, EveryPieceOfAWriteButTheFirstCountsAsASplit) {
 TEST_F(RoutedStreams, LossDelaysBytesAndKeepsTheirOrder) {
   Connect();
   network_.SetFaults({.loss_ppm = 500'000, .reorder_ppm = 500'000});
-  client_->Say("in this order");
+  client_->Send("in this order");
   Wait(2);
-  EXPECT_NE(server_->heard, "in this order");
+  EXPECT_NE(server_->received, "in this order");
   Wait(300);
-  EXPECT_EQ(server_->heard, "in this order");
+  EXPECT_EQ(server_->received, "in this order");
 }
 
-TEST_F(RoutedStreams, WhatAShortCutSwallowsArrivesWithTheNextRetransmission) {
+TEST_F(RoutedStreams, BytesLostInAShortPartitionArriveWithTheNextRetransmission) {
   Connect();
   network_.CutOneWay(a_, b_);
-  client_->Say("late");
+  client_->Send("late");
   Wait(1000);
   network_.Heal();
   Wait(300);
-  EXPECT_EQ(server_->heard, "") << "retransmissions are due after 0.2, 0.6 and 1.4 s";
+  EXPECT_EQ(server_->received, "") << "retransmissions are due after 0.2, 0.6 and 1.4 s";
   Wait(200);
-  EXPECT_EQ(server_->heard, "late");
+  EXPECT_EQ(server_->received, "late");
 }
 
-TEST_F(RoutedStreams, ALongCutEndsTheDiallersSideAndTheOtherSideIsResetLater) {
+TEST_F(RoutedStreams, ALongPartitionEndsTheDiallersSideAndTheOtherSideIsResetLater) {
   Connect();
   network_.CutBothWays(a_, b_);
-  client_->Say("lost");
+  client_->Send("lost");
   Wait(5100);
   EXPECT_EQ(client_->end, StreamEnd::kSilent);
   network_.Heal();
   Wait(10'000);
   EXPECT_EQ(server_->end, std::nullopt);
-  server_->Say("?");
+  server_->Send("?");
   Wait(100);
   EXPECT_EQ(server_->end, StreamEnd::kClosed);
-  EXPECT_EQ(server_->heard, "");
+  EXPECT_EQ(server_->received, "");
 }
 
 TEST_F(RoutedStreams, WithoutAcknowledgementsOnlyACongestionWindowArrives) {
   Connect();
   network_.CutOneWay(b_, a_);
-  client_->Say("0123456789abc");
+  client_->Send("0123456789abc");
   Wait(1000);
-  EXPECT_EQ(server_->heard, "0123456789");
+  EXPECT_EQ(server_->received, "0123456789");
 }
 
 TEST_F(RoutedStreams, AClogDeliversEverythingWhenItEnds) {
   Connect();
   network_.ClogOneWay(a_, b_);
-  client_->Say("held");
+  client_->Send("held");
   Wait(1000);
-  EXPECT_EQ(server_->heard, "");
+  EXPECT_EQ(server_->received, "");
   network_.ClogOneWay(a_, b_, false);
   Wait(1);
-  EXPECT_EQ(server_->heard, "held");
+  EXPECT_EQ(server_->received, "held");
 }
 
 TEST_F(RoutedStreams, AKilledProcessClosesItsConnectionsAndItsPortRefuses) {
@@ -147,7 +148,7 @@ TEST_F(RoutedStreams, AKilledProcessClosesItsConnectionsAndItsPortRefuses) {
 TEST_F(RoutedStreams, APowerCutIsNoticedOnlyWhenTheMachineIsBack) {
   Connect();
   EndServer(false);
-  client_->Say("?");
+  client_->Send("?");
   Wait(1000);
   EXPECT_EQ(client_->end, std::nullopt);
   StartServer();
@@ -166,10 +167,10 @@ TEST_F(RoutedStreams, ADialToAMachineWithoutPowerTimesOut) {
 TEST_F(RoutedStreams, ASilentConnectionStaysOpenAndCarriesNothing) {
   Connect();
   streams_.Between(a_, b_).at(0)->Silence();
-  client_->Say("?");
-  server_->Say("?");
+  client_->Send("?");
+  server_->Send("?");
   Wait(100'000);
-  EXPECT_EQ(client_->heard + server_->heard, "");
+  EXPECT_EQ(client_->received + server_->received, "");
   EXPECT_FALSE(client_->end || server_->end);
 }
 
@@ -177,12 +178,12 @@ TEST_F(RoutedStreams, ASlowClientReadsAtItsRateUntilTheFaultEnds) {
   streams_.SetFaults({.piece_bytes_max = 1, .read_bytes_per_second = 10});
   client_.emplace(streams_.Dial(port_, Actor::Harness()));
   Wait(100);
-  server_->Say("0123456789");
+  server_->Send("0123456789");
   Wait(450);
-  EXPECT_EQ(client_->heard, "01234");
+  EXPECT_EQ(client_->received, "01234");
   streams_.SetFaults({});
   Wait(100);
-  EXPECT_EQ(client_->heard, "0123456789");
+  EXPECT_EQ(client_->received, "0123456789");
 }
 
 }  // namespace

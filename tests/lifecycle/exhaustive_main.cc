@@ -1,6 +1,7 @@
-// Places faults at every durable write of small clusters of Raft and Lifecycle: README.md.
+// A model checker that injects faults after every durable write of small clusters of Raft and Lifecycle. See README.md.
 //   lifecycle_exhaustive [--large] [--bounds NAME] [--mutant NAME]
-// Exit status: 0 every property holds; 1 a property is broken; 2 a search missed its goal; 64 usage.
+// Exits with status 0 if every property holds, 1 if one is violated, 2 if a search that must fork never did, and 64
+// after a usage error.
 #include <array>
 #include <cstdio>
 #include <cstdlib>
@@ -17,17 +18,18 @@ namespace metasrv::test {
 namespace {
 
 using Kind = Action::Kind;
-// How often each fault may happen in one run: crash, stop all, wipe, corrupt, import, copy, move, isolate, corrupt the
-// state, note corruption, convict.
+// How often each fault may happen in one run, in the order of Action::Kind: crash, stop all, wipe, corrupt the log,
+// import, copy, move, isolate, corrupt the state, note corruption, divergence verdict.
 using Budget = std::array<std::uint8_t, kFaultKinds>;
 
+// The limits of one search.
 struct Bounds {
   std::string_view name;
   std::size_t nodes = 3;
   Budget budget{};
-  bool must_fork = false;  // in some run, or the search proves little
-  bool is_large = false;
-  std::size_t spares = 1;
+  bool must_fork = false;  // some run must fork the cluster, or the search proves little
+  bool is_large = false;   // takes minutes, and runs only with --large or by name
+  std::size_t spares = 1;  // additional addresses per node, for copies and moves
   Formation formation = Formation::kSingleFirst;
 };
 
@@ -67,10 +69,10 @@ constexpr std::array kBounds = {
 struct State {
   World world;
   Properties properties;
-  Budget left;
+  Budget left;  // the faults that may still be injected
 };
 
-// Depth first; `trace_` is the way to the present state.
+// A depth-first search over all runs within the bounds. `trace_` lists the actions that lead to the current state.
 class Search {
  public:
   explicit Search(const Bounds& bounds) : bounds_(bounds) {}
@@ -104,9 +106,9 @@ class Search {
     State next = state;
     if (kind < kFaultKinds) --next.left[kind];
     trace_.push_back(state.world.Describe(action));
-    const bool goes_on = next.world.Take(action);
+    const bool is_active = next.world.Perform(action);
     trace_.back() += next.world.DescribeMachines();
-    if (!goes_on) {
+    if (!is_active) {
       const int losses = Used(next, Kind::kWipe) + Used(next, Kind::kCorrupt) + Used(next, Kind::kImport) +
                          Used(next, Kind::kCorruptState);
       const auto broken = next.properties.CheckLiveness(next.world, losses, Used(next, Kind::kMove) > 0);

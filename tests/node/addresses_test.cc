@@ -43,7 +43,7 @@ TEST_F(ARecordedAddress, IsThatOfAnUnappliedEntryWhileTheLogHasIt) {
   EXPECT_EQ(addresses_.Recorded(NodeId(2), log_, LogIndex(1)), old_);
 }
 
-TEST_F(ARecordedAddress, IsLearnedFromAnEntryThatReplacesAForeseenOne) {
+TEST_F(ARecordedAddress, IsLearnedFromAnEntryThatReplacesAnUnappliedOne) {
   addresses_.Foresee(Registration(1, 1, old_));
   const Entry replacement = Registration(2, 1, new_);
   sm::MemStore state;

@@ -1,4 +1,5 @@
-// Entries that are applied beside the loop: the node goes on, and nobody sees anything out of order.
+// Tests entries that are applied on the apply thread: the event loop keeps running, and no client sees results out of
+// order.
 #include <gtest/gtest.h>
 
 #include <deque>
@@ -12,10 +13,10 @@ namespace {
 using test::NodeWorld;
 using test::PutCommand;
 
-// Does its work when it is told to.
-class HeldAside final : public io::Executor {
+// An executor that runs a job only when the test calls DoNext.
+class ManualExecutor final : public io::Executor {
  public:
-  explicit HeldAside(io::EventLoop& loop) : loop_(loop) {}
+  explicit ManualExecutor(io::EventLoop& loop) : loop_(loop) {}
   void Run(io::Task work, io::Task then) override { jobs_.emplace_back(std::move(work), std::move(then)); }
   [[nodiscard]] std::size_t waiting() const { return jobs_.size(); }
   void DoNext() {
@@ -30,12 +31,12 @@ class HeldAside final : public io::Executor {
   std::deque<std::pair<io::Task, io::Task>> jobs_;
 };
 
-class AppliedAside : public ::testing::Test {
+class BackgroundApply : public ::testing::Test {
  protected:
-  AppliedAside() {
+  BackgroundApply() {
     world.Add(1).options.single = true;
     world[1].options.apply_aside_bytes = 1000;
-    world[1].aside = &aside;
+    world[1].aside = &executor;
     world.Start(1);
     EXPECT_TRUE(world.RunUntil([&] { return world[1].started.has_value(); }));
   }
@@ -47,11 +48,11 @@ class AppliedAside : public ::testing::Test {
   }
 
   NodeWorld world;
-  HeldAside aside{world.loop};
+  ManualExecutor executor{world.loop};
   std::vector<std::string> answers;
 };
 
-TEST_F(AppliedAside, LaterWritesWaitForALargeWriteAndTheLeadersReadsAndLoopDoNot) {
+TEST_F(BackgroundApply, LaterWritesWaitForALargeWriteAndTheLeadersReadsAndLoopDoNot) {
   Write("large", std::string(2000, 'x'));
   Write("small", "s");
   world.node(1).Read([this](const ReadResult& view) {
@@ -59,25 +60,25 @@ TEST_F(AppliedAside, LaterWritesWaitForALargeWriteAndTheLeadersReadsAndLoopDoNot
     answers.push_back("read " + (found ? found->data() : "nothing"));
   });
   world.loop.RunFor(Duration::Seconds(1));
-  ASSERT_EQ(aside.waiting(), 1);
+  ASSERT_EQ(executor.waiting(), 1);
   EXPECT_EQ(answers, std::vector<std::string>{"read nothing"});
   EXPECT_TRUE(world.node(1).raft().leads()) << "heartbeats and timers went on";
-  aside.DoNext();
+  executor.DoNext();
   world.loop.RunReady();
   EXPECT_EQ(answers, (std::vector<std::string>{"read nothing", "large applied", "small applied"}));
 }
 
-TEST_F(AppliedAside, ASmallWriteBehindALargeOneIsAttributedToTheApplyThread) {
+TEST_F(BackgroundApply, ASmallWriteBehindALargeOneIsAttributedToTheApplyThread) {
   Write("large", std::string(2000, 'x'));
   std::optional<CommitDelay> delay;
   world.node(1).Write(PutCommand("small", "s"), [&](const Outcome& result) { delay = result.delay; });
   world.loop.RunFor(kSlowCommit);
-  aside.DoNext();
+  executor.DoNext();
   world.loop.RunReady();
   EXPECT_EQ(delay, CommitDelay::kApply);
 }
 
-TEST_F(AppliedAside, NoRecordExpiresWhileAnEntryThatMayRenewItIsUnapplied) {
+TEST_F(BackgroundApply, NoRecordExpiresWhileAnEntryThatMayRenewItIsUnapplied) {
   for (const auto& [key, ttl_ms] : {std::pair("lapsed", 100U), std::pair("renewed", 200U)}) {
     pb::Command command;
     meta::TxnPutRequest& put = *command.mutable_transaction()->add_if_then()->mutable_put();
@@ -91,7 +92,7 @@ TEST_F(AppliedAside, NoRecordExpiresWhileAnEntryThatMayRenewItIsUnapplied) {
   Write("renewed", "new");
   world.loop.RunFor(Duration::Seconds(1));
   EXPECT_EQ(world.Get(1, "renewed"), "old");
-  aside.DoNext();
+  executor.DoNext();
   world.loop.RunReady();
   EXPECT_EQ(world.Get(1, "renewed"), "new");
   EXPECT_EQ(world.Get(1, "lapsed"), world.Get(1, "absent"));
@@ -99,11 +100,11 @@ TEST_F(AppliedAside, NoRecordExpiresWhileAnEntryThatMayRenewItIsUnapplied) {
 
 TEST(AFollowersEarlyView, NamesThePendingKeysAndItsFullViewHasNoLaterWrite) {
   NodeWorld world;
-  HeldAside aside(world.loop);
+  ManualExecutor executor(world.loop);
   world.GrowTo(1);
   world.Add(2).options.join = {world[1].endpoint};
   world[2].options.apply_aside_bytes = 1000;
-  world[2].aside = &aside;
+  world[2].aside = &executor;
   world.Start(2);
   ASSERT_TRUE(world.RunUntil([&] { return world[2].started.has_value(); }));
   ASSERT_TRUE(world.Put(1, "large", std::string(2000, 'x')).ok());
@@ -118,7 +119,7 @@ TEST(AFollowersEarlyView, NamesThePendingKeysAndItsFullViewHasNoLaterWrite) {
   EXPECT_FALSE(lag->MayWrite("sm") || lag->MayWriteUnder("other"));
   ASSERT_TRUE(world.Put(1, "small", "after").ok());
   world.loop.RunFor(Duration::Millis(100));
-  aside.DoNext();
+  executor.DoNext();
   world.loop.RunReady();
   ASSERT_EQ(world.Get(2, "small"), "after");
   world.node(2).AwaitFullView(views[0], keep);
@@ -126,11 +127,11 @@ TEST(AFollowersEarlyView, NamesThePendingKeysAndItsFullViewHasNoLaterWrite) {
   EXPECT_EQ(sm::GetRecord(*views[1].state, "small", views[1].now).value().data(), "before");
 }
 
-TEST_F(AppliedAside, AStopAnswersWhoWaitsAndForgetsTheWork) {
+TEST_F(BackgroundApply, AStopAnswersPendingWritesAndIgnoresTheRunningJob) {
   Write("large", std::string(2000, 'x'));
   world.node(1).Stop();
   EXPECT_EQ(answers, (std::vector<std::string>{"large unknown"}));
-  aside.DoNext();
+  executor.DoNext();
   world.loop.RunReady();
   EXPECT_EQ(answers.size(), 1);
 }

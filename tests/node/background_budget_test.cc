@@ -15,10 +15,10 @@ namespace {
 
 using Priority = BackgroundBudget::Priority;
 
-// Each job takes a millisecond.
-class SteadyThread final : public io::Executor {
+// An executor on which each job takes one millisecond.
+class FixedLatencyExecutor final : public io::Executor {
  public:
-  explicit SteadyThread(test::ManualLoop& loop) : loop_(loop) {}
+  explicit FixedLatencyExecutor(test::ManualLoop& loop) : loop_(loop) {}
   void Run(io::Task work, io::Task then) override {
     work();
     loop_.RunAt(loop_.Now() + Duration::Millis(1), std::move(then));
@@ -28,7 +28,7 @@ class SteadyThread final : public io::Executor {
   test::ManualLoop& loop_;
 };
 
-// Work without an end: each step follows the continuation of the one before.
+// Background work that never ends. The completion of each step submits the next one.
 struct EndlessJob {
   explicit EndlessJob(std::unique_ptr<io::Executor> paced) : thread(std::move(paced)) { Step(); }
   void Step() {
@@ -48,8 +48,8 @@ class BackgroundBudgetTest : public testing::Test {
   }
   EndlessJob& Begin(Priority priority) { return jobs_.emplace_back(Paced(priority)); }
 
-  // Counts the steps of all jobs anew.
-  void RunBeside(int writes_per_second, Duration span = Duration::Seconds(1)) {
+  // Resets the step count of every job, and lets `span` pass while the node takes `writes_per_second` writes.
+  void RunWithWrites(int writes_per_second, Duration span = Duration::Seconds(1)) {
     for (EndlessJob& job : jobs_) job.steps = 0;
     for (Duration passed; passed < span; passed = passed + Duration::Millis(2)) {
       for (int i = 0; i < writes_per_second / 500; ++i) context_.budget->CountWrite();
@@ -59,7 +59,7 @@ class BackgroundBudgetTest : public testing::Test {
 
   test::NodeWorld world_;
   test::Machine& machine_ = world_.Add(1);
-  SteadyThread thread_{world_.loop};
+  FixedLatencyExecutor thread_{world_.loop};
   Context context_{NodeOptions(),
                    {world_.loop,
                     world_.loop,
@@ -77,31 +77,31 @@ class BackgroundBudgetTest : public testing::Test {
   std::list<EndlessJob> jobs_;
 };
 
-TEST_F(BackgroundBudgetTest, WorkRestsOnlyWhileTheNodeTakesManyWrites) {
+TEST_F(BackgroundBudgetTest, WorkIsThrottledOnlyWhileTheNodeTakesManyWrites) {
   const EndlessJob& job = Begin(Priority::kLow);
-  RunBeside(0);
+  RunWithWrites(0);
   EXPECT_EQ(job.steps, 1000);
-  RunBeside(500);
+  RunWithWrites(500);
   EXPECT_EQ(job.steps, 1000);
-  RunBeside(10'000);  // the first measurement takes a moment
-  RunBeside(10'000);
+  RunWithWrites(10'000);  // lets the budget measure the new write rate
+  RunWithWrites(10'000);
   EXPECT_NEAR(job.steps, 50, 1);
-  RunBeside(0);
+  RunWithWrites(0);
   EXPECT_NEAR(job.steps, 1000, 50);
 }
 
 TEST_F(BackgroundBudgetTest, JobsOfLowPriorityShareATwentiethOfACore) {
   for (int i = 0; i < 5; ++i) Begin(Priority::kLow);
-  RunBeside(10'000);
-  RunBeside(10'000);
+  RunWithWrites(10'000);
+  RunWithWrites(10'000);
   for (const EndlessJob& job : jobs_) EXPECT_NEAR(job.steps, 10, 1);
 }
 
 TEST_F(BackgroundBudgetTest, ATransferKeepsHalfACoreAndOtherJobsYieldWithoutStarving) {
   const EndlessJob& transfer = Begin(Priority::kHigh);
   const EndlessJob& other = Begin(Priority::kLow);
-  RunBeside(10'000);
-  RunBeside(10'000);
+  RunWithWrites(10'000);
+  RunWithWrites(10'000);
   EXPECT_NEAR(transfer.steps, 500, 1);
   EXPECT_GT(other.steps, 0);
   EXPECT_LT(other.steps, 10);
@@ -111,8 +111,8 @@ TEST_F(BackgroundBudgetTest, BackupsShareAQuarterOfACoreAlsoBesideATransfer) {
   Begin(Priority::kHigh);
   const EndlessJob& first = Begin(Priority::kBackup);
   const EndlessJob& second = Begin(Priority::kBackup);
-  RunBeside(10'000);
-  RunBeside(10'000);
+  RunWithWrites(10'000);
+  RunWithWrites(10'000);
   EXPECT_NEAR(first.steps, 125, 1);
   EXPECT_NEAR(second.steps, 125, 1);
 }
@@ -121,30 +121,30 @@ TEST_F(BackgroundBudgetTest, ContinuationsKeepTheirOrderWhenTheNodeBecomesIdle) 
   const auto paced = Paced(Priority::kLow);
   std::vector<int> order;
   world_.loop.cpu_time_per_job = Duration::Millis(100);
-  RunBeside(10'000);
+  RunWithWrites(10'000);
   paced->Run([] {}, [&] { order.push_back(1); });
-  RunBeside(0, Duration::Millis(100));
+  RunWithWrites(0, Duration::Millis(100));
   paced->Run([] {}, [&] { order.push_back(2); });
-  RunBeside(0, Duration::Millis(100));
+  RunWithWrites(0, Duration::Millis(100));
   EXPECT_TRUE(order.empty());
-  RunBeside(0, Duration::Seconds(2));
+  RunWithWrites(0, Duration::Seconds(2));
   EXPECT_EQ(order, (std::vector{1, 2}));
 }
 
-TEST_F(BackgroundBudgetTest, DestructionDropsRunningAndRestingContinuations) {
+TEST_F(BackgroundBudgetTest, DestructionDropsRunningAndDelayedContinuations) {
   auto paced = Paced(Priority::kLow);
   const auto calls = std::make_shared<int>(0);
-  RunBeside(10'000);
+  RunWithWrites(10'000);
   paced->Run([] {}, [calls] { ++*calls; });
-  RunBeside(10'000, Duration::Millis(2));
+  RunWithWrites(10'000, Duration::Millis(2));
   paced->Run([] {}, [calls] { ++*calls; });
   paced.reset();
-  RunBeside(10'000);
+  RunWithWrites(10'000);
   EXPECT_EQ(*calls, 0);
   EXPECT_EQ(calls.use_count(), 1);
 }
 
-// A leader that twenty writes a second keep busy. A step of background work takes 50 ms of CPU time.
+// A leader for which twenty writes per second count as busy. Each step of background work takes 50 ms of CPU time.
 class BusyNodeTest : public testing::Test {
  protected:
   BusyNodeTest() {
@@ -171,7 +171,7 @@ TEST_F(BusyNodeTest, TheScrubberYieldsToAnExport) {
   leader_.options.state_scrub_interval = Duration::Millis(100);
   StartLeader();
   WriteFor(3);
-  SteadyThread thread(world_.loop);
+  FixedLatencyExecutor thread(world_.loop);
   const EndlessJob exporting(world_.node(1).Pace(thread));
   leader_.trace.events.clear();
   WriteFor(10);
@@ -182,7 +182,7 @@ TEST_F(BusyNodeTest, TheScrubberYieldsToAnExport) {
 TEST_F(BusyNodeTest, ASnapshotIsSentWithHalfACoreAndAtFullSpeedOnceTheWritesEnd) {
   leader_.options.snapshot_logs_since_last = 20;
   leader_.options.max_applied_log_to_keep = 2;
-  leader_.options.snapshot_chunk_bytes = 200;  // one record
+  leader_.options.snapshot_chunk_bytes = 200;  // one record per chunk
   StartLeader();
   WriteFor(10);
   world_.Add(2).options.join = {leader_.endpoint};

@@ -1,4 +1,5 @@
-// An empty node with `single`: the first node of a cluster, or a member that has lost its volume.
+// Tests an empty node with `single`, which is either the first node of a cluster or a member that has lost its volume.
+// A cluster *claims* such a node if it lists the node as a member.
 #include <gtest/gtest.h>
 
 #include "node/wire.h"
@@ -28,7 +29,7 @@ void GrowAndLoseTheFirstNode(NodeWorld& world, std::uint64_t size) {
   world.loop.RunFor(Duration::Seconds(5));
 }
 
-// Node 1 bootstraps, because the other two cannot reach it.
+// Restarts node 1 of three with an empty disk while the other two cannot reach it, so that it bootstraps a new cluster.
 Machine& BootstrapInAPartition(NodeWorld& world) {
   GrowAndLoseTheFirstNode(world, 3);
   world.network.cut_off = {world[1].endpoint};
@@ -37,7 +38,8 @@ Machine& BootstrapInAPartition(NodeWorld& world) {
   return machine;
 }
 
-// Node 3 with an imported backup of `voters`, whose last entry is `applied`. Its `join` names node 1.
+// Adds node 3 with an imported backup, which has the voters `voters` and ends at entry `applied`. Its `join` names node
+// 1.
 Machine& AddImportedThird(NodeWorld& world, const LogId& applied, const NodeSet& voters) {
   Machine& machine = world.Add(3);
   machine.options.join = {world[1].endpoint};
@@ -168,7 +170,7 @@ TEST(Bootstrap, IgnoresAClusterThatReachesItUnderAnotherMembersName) {
   EXPECT_FALSE(other.exit);
 }
 
-TEST(Bootstrap, DoesNotTakeInAnImportedMemberOfAnotherCluster) {
+TEST(Bootstrap, DoesNotAdmitAnImportedMemberOfAnotherCluster) {
   NodeWorld world;
   world.GrowTo(1);
   const Machine& imported = StartImportedThird(world, {Term(1), NodeId(2), LogIndex(40)});
@@ -178,19 +180,19 @@ TEST(Bootstrap, DoesNotTakeInAnImportedMemberOfAnotherCluster) {
   EXPECT_TRUE(imported.exit->text.contains("does not list this node")) << imported.exit->text;
 }
 
-TEST(MovedImport, ThatTheClusterDoesNotListTellsTheOperatorTheRemedy) {
+TEST(MovedImport, ThatTheClusterDoesNotListReportsTheRemedy) {
   NodeWorld world;
   world.GrowTo(1);
   StartImportedThird(world, {Term(1), NodeId(2), LogIndex(40)});
   world.loop.RunFor(Duration::Seconds(1));
   world.Crash(3);
   CopyOf(world, 3).options.join = {world[1].endpoint};
-  world.Start(3 + test::kElsewhere);
-  const auto waiting = [&] { return world.node(3 + test::kElsewhere).status().waiting; };
+  world.Start(3 + test::kCopyOffset);
+  const auto waiting = [&] { return world.node(3 + test::kCopyOffset).status().waiting; };
   EXPECT_TRUE(world.RunUntil([&] { return waiting().contains("or move df_meta away"); })) << waiting();
 }
 
-TEST(Bootstrap, DoesNotTakeInAnImportWhoseEntriesItHasPurged) {
+TEST(Bootstrap, DoesNotAdmitAnImportWhoseEntriesItHasPurged) {
   NodeWorld world;
   Machine& first = world.Add(1);
   first.options.single = true;
@@ -251,9 +253,10 @@ TEST(RestoredMember, RefillsFromTheOtherVoterOfAPairBesideARemovedNodeThatStillR
   EXPECT_EQ(restored.exit->reason, ExitReason::kDiscard);
 }
 
-// The export has an entry that the other voter lost in a crash, so the node does not refill by itself.
+// The export contains an entry that the other voter lost in a crash, so the restored node does not discard its data by
+// itself.
 TEST(RestoredMember, OfAPairNamesTheRemedyAlsoIfTheOtherVoterHasMoved) {
-  constexpr std::uint64_t kMoved = 1 + test::kElsewhere;
+  constexpr std::uint64_t kMoved = 1 + test::kCopyOffset;
   NodeWorld world;
   world.GrowTo(1);
   world.Add(3).options.join = {world[1].endpoint};
@@ -277,7 +280,7 @@ TEST(RestoredMember, OfAPairNamesTheRemedyAlsoIfTheOtherVoterHasMoved) {
   EXPECT_TRUE(world.RunUntil([&] { return waiting().contains("move its df_meta away"); })) << waiting();
 }
 
-TEST(Bootstrap, TakesInANodeThatWasRestoredFromItsOwnBackup) {
+TEST(Bootstrap, AdmitsANodeThatWasRestoredFromItsOwnBackup) {
   NodeWorld world;
   world.GrowTo(1);
   StartImportedThird(world, *world.node(1).status().last_applied);

@@ -1,4 +1,4 @@
-// What a member answers a node that asks whether the cluster has a place for it.
+// Tests a member's response to a probe that asks whether the cluster lists the sender.
 #include <gtest/gtest.h>
 
 #include "node/lifecycle/lifecycle.h"

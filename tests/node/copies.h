@@ -5,14 +5,15 @@
 #include "common/check.h"
 #include "tests/support/node_world.h"
 
-// Copies the directories of a NodeWorld to other machines, and starts them there.
+// Helpers that copy the data directories of a NodeWorld to other machines and start them there.
 namespace metasrv::test {
 
-inline constexpr std::uint64_t kElsewhere = 10;  // added to a node's number: the machine that its directory is taken to
+// The directory of machine N is copied to machine N + kCopyOffset.
+inline constexpr std::uint64_t kCopyOffset = 10;
 
-// Another machine, not running yet, with the directory of `id` as it is now.
+// Adds a machine that has a copy of the current directory of machine `id`, and does not start it.
 inline Machine& CopyOf(NodeWorld& world, std::uint64_t id) {
-  Machine& copy = world.Add(id + kElsewhere);
+  Machine& copy = world.Add(id + kCopyOffset);
   copy.seed = 1000 + id;
   copy.log.contents = world[id].log.contents;
   sm::WriteBatch rows;
@@ -23,10 +24,10 @@ inline Machine& CopyOf(NodeWorld& world, std::uint64_t id) {
   return copy;
 }
 
-// What became of the start; an empty text is a success.
+// Starts the copy of machine `id`. Returns the error of the start, or an empty string if it succeeded.
 inline std::string StartCopy(NodeWorld& world, std::uint64_t id) {
-  world.Start(id + kElsewhere);
-  Machine& copy = world[id + kElsewhere];
+  world.Start(id + kCopyOffset);
+  Machine& copy = world[id + kCopyOffset];
   if (!world.RunUntil([&] { return copy.started.has_value(); }, Duration::Seconds(200))) return "still starting";
   return copy.started->has_value() ? "" : copy.started->error();
 }
@@ -45,13 +46,13 @@ inline bool AwaitsConfirmation(NodeWorld& world, std::uint64_t id) {
   return world.RunUntil([&] { return world.node(id).status().wait.is_confirmable(); });
 }
 
-// Stops nodes 1 to `size`, and copies their directories to machines whose `join` names the first of them.
+// Stops nodes 1 to `size` and copies their directories. The first copy has `single`, and the others name it in `join`.
 inline void StopAndCopy(NodeWorld& world, std::uint64_t size) {
   for (std::uint64_t id = 1; id <= size; ++id) {
     world.Crash(id);
     Machine& copy = CopyOf(world, id);
     copy.options.single = id == 1;
-    if (id > 1) copy.options.join = {world[1 + kElsewhere].endpoint};
+    if (id > 1) copy.options.join = {world[1 + kCopyOffset].endpoint};
   }
 }
 

@@ -8,7 +8,8 @@ namespace {
 constexpr Incarnation kFirstId(11);
 constexpr Incarnation kSecondId(13);
 
-// The id that a learner's directory succeeds when it moves from "second" to "third". Its log has it at `recorded`.
+// Moves a learner's directory from the host "second" to "third", and returns the former id that the directory then
+// records. The learner's log lists it at the host `recorded`.
 Incarnation FormerIdAfterSecondMove(const char* recorded) {
   Membership membership;
   membership.configs = {{NodeId(1)}};
@@ -19,11 +20,13 @@ Incarnation FormerIdAfterSecondMove(const char* recorded) {
   return OpenDirectory(stored, {"third", 1}, Prng(1)).directory.record.former;
 }
 
-TEST(ALearnerThatMovesAgain, SucceedsItsSecondIdOnceTheClusterHasRecordedThatMove) {
+TEST(ALearnerThatMovesAgain, ReplacesItsSecondIdIfTheClusterHasRecordedTheFirstMove) {
   EXPECT_EQ(FormerIdAfterSecondMove("second"), kSecondId);
 }
 
-TEST(ALearnerThatMovesAgain, SucceedsItsFirstIdUntilThen) { EXPECT_EQ(FormerIdAfterSecondMove("first"), kFirstId); }
+TEST(ALearnerThatMovesAgain, ReplacesItsFirstIdIfNoMoveIsRecorded) {
+  EXPECT_EQ(FormerIdAfterSecondMove("first"), kFirstId);
+}
 
 }  // namespace
 }  // namespace metasrv::lifecycle

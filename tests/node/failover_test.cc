@@ -1,4 +1,4 @@
-// Elections after a follower's connection to its leader was closed.
+// Tests the election that begins when a follower's connection to its leader closes.
 #include <gtest/gtest.h>
 
 #include "node/wire.h"
@@ -9,7 +9,8 @@ namespace {
 
 using test::NodeWorld;
 
-// How long nodes 2 and 3 take to acknowledge a write after node 1, their leader, has crashed.
+// Crashes node 1, the leader, and returns how long nodes 2 and 3 take to acknowledge a write. Each node in
+// `disconnects` sees its connection close after the given delay.
 Duration Failover(NodeWorld& world, std::initializer_list<std::pair<std::uint64_t, Duration>> disconnects) {
   EXPECT_TRUE(world.Put(1, "k", "v").ok());
   world.loop.RunFor(Duration::Millis(5));
@@ -42,7 +43,7 @@ TEST(CrashedLeader, IsReplacedQuicklyRightAfterAFollowerHasRestarted) {
   EXPECT_LT(Failover(world, {{2, Duration()}, {3, Duration()}}), Duration::Millis(100));
 }
 
-TEST(CrashedLeader, WithALeaseIsWaitedOutAlsoByFollowersWithoutOne) {
+TEST(CrashedLeader, IsReplacedOnlyAfterItsLeaseEvenIfTheFollowersUseNoLeases) {
   NodeWorld world;
   world.GrowTo(3);
   world.Crash(1);

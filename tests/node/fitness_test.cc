@@ -1,4 +1,4 @@
-// The fittest node leads, and a sick member does not hold up the others.
+// Tests that leadership moves to the healthiest node, and that a degraded member does not delay the others.
 #include <gtest/gtest.h>
 
 #include "common/remedy_action.h"
@@ -12,7 +12,7 @@ using test::NodeWorld;
 
 constexpr std::uint64_t kLowSpace = std::uint64_t{400} << 20U;
 
-TEST(Fitness, NeverHoldsBothWays) {
+TEST(Fitness, IsFasterNeverHoldsInBothDirections) {
   std::vector<Fitness> all;
   for (int flags = 0; flags < 12; ++flags) {
     for (const std::int64_t millis : {0, 1, 30, 400}) {
@@ -62,7 +62,7 @@ TEST_F(ThreeNodes, ALeaderStaysWhileAMajorityIsAsSlow) {
   EXPECT_EQ(term(), before);
 }
 
-TEST_F(ThreeNodes, ALeaderThatRefusesWritesTransfersLeadershipOnlyIfAMajorityHasRoom) {
+TEST_F(ThreeNodes, ALeaderThatRefusesWritesTransfersLeadershipOnlyIfAMajorityHasFreeSpace) {
   world[1].log.free_bytes = world[2].log.free_bytes = kLowSpace;
   world.loop.RunFor(Duration::Seconds(10));
   EXPECT_EQ(world.AwaitLeader(), 1U);
@@ -143,7 +143,7 @@ TEST_F(ThreeNodes, ANodeWhoseCommittedEntriesTheLeaderLacksStopsAndKeepsThem) {
   world.Crash(3);
   const io::LogContents earlier = world[2].log.contents;
   world.Crash(2);
-  // Node 2 acknowledges a write, and its disk then forgets it.
+  // Node 2 acknowledges a write, and then its disk is rolled back to before that write.
   world.Start(2);
   ASSERT_TRUE(world.RunUntil([&] { return world.Put(1, "k", "acknowledged").ok(); }));
   const std::vector<Entry> kept = world[1].log.contents.entries;

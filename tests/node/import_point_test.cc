@@ -11,7 +11,8 @@
 namespace metasrv::node {
 namespace {
 
-// The log of node 1, imported as node 2, which node 3 has then joined.
+// The log of node 1 was imported as node 2, and node 3 has then joined. The *import point* is the membership entry that
+// the import appended.
 class ImportedLog : public ::testing::Test {
  protected:
   static constexpr LogIndex kPoint{2};
@@ -46,7 +47,8 @@ class ImportedLog : public ::testing::Test {
     return point;
   }
 
-  // The rows that a start deletes from a state with the nodes 1 to 4.
+  // Returns the keys of the node rows that a start deletes from a state that has the nodes 1 to 4 and ends at
+  // `applied`.
   [[nodiscard]] std::vector<std::string> FormerMembersAfter(const LogId& applied) const {
     sm::MemStore state;
     sm::WriteBatch rows;
@@ -61,7 +63,7 @@ class ImportedLog : public ::testing::Test {
   std::vector<Entry> log_;
 };
 
-TEST_F(ImportedLog, HasItsPointAtTheMembershipThatRecordsWithoutATimeFollow) {
+TEST_F(ImportedLog, HasItsPointAtTheMembershipBeforeNodeRecordsWithoutATime) {
   EXPECT_EQ(Find({}).entry().value().index, kPoint);
   EXPECT_EQ(Find({}).imported_end(), kPoint.Next());
   log_.resize(3);
@@ -86,11 +88,11 @@ TEST_F(ImportedLog, ChangesNoMemberBeforeItsPointAndKeepsTheTime) {
     EXPECT_EQ(AsApplied(log_[index], point), log_[index]);
 }
 
-TEST_F(ImportedLog, ShowsTheFormerMembersThatAReleaseHasReplayed) {
+TEST_F(ImportedLog, FindsTheFormerMembersThatAnOlderVersionHasReplayed) {
   EXPECT_EQ(FormerMembersAfter(log_.back().id), (std::vector{sm::NodeRow(NodeId(1)), sm::NodeRow(NodeId(4))}));
 }
 
-TEST_F(ImportedLog, ShowsNoFormerMemberOfAStateThatWasInstalledBeyondIt) {
+TEST_F(ImportedLog, FindsNoFormerMemberInAStateFromALaterSnapshot) {
   EXPECT_TRUE(FormerMembersAfter(NextId()).empty());
   EXPECT_TRUE(FormerMembersAfter({Term(2), NodeId(2), log_.back().id.index}).empty());
 }

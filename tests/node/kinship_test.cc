@@ -1,4 +1,4 @@
-// How a directory classifies the answer of another process.
+// Tests how PeerClassifier classifies the probe response of another process.
 #include "node/lifecycle/kinship.h"
 
 #include <gtest/gtest.h>
@@ -13,23 +13,28 @@ constexpr NodeId kPeer(2);
 constexpr ClusterId kOwn(7);
 constexpr ClusterId kOther(9);
 
-enum class Own : std::uint8_t { kEmpty, kImport, kFollower };
+// The kind of this node's directory. A kFollower follows the fork kOwn.
+enum class OwnDirectory : std::uint8_t { kEmpty, kImport, kFollower };
 
 struct Case {
   const char* what;
-  Own own;
-  ClusterId cluster;                  // of the peer
-  std::optional<ClusterId> parent{};  // if that is a fork
-  bool claims = false;
-  bool is_configured = false;
-  bool continues = false;  // the peer's log has this one's committed entries
+  OwnDirectory own;
+  ClusterId cluster;                  // the peer's cluster
+  std::optional<ClusterId> parent{};  // set if the peer's cluster is a fork
+  bool claims = false;                // the peer's cluster lists this node
+  bool is_configured = false;         // this node's `join` names the peer
+  bool continues = false;             // the peer's log contains this node's committed entries
   const char* expected = "";
 };
 
 std::string Classified(const Case& given) {
   test::RaftCluster nodes;
-  given.own == Own::kImport ? nodes.CreateImported({kSelf, kPeer}) : nodes.CreateEmpty(kSelf);
-  const io::DirectoryRecord record{.follows = given.own == Own::kFollower ? kOwn : ClusterId()};
+  if (given.own == OwnDirectory::kImport) {
+    nodes.CreateImported({kSelf, kPeer});
+  } else {
+    nodes.CreateEmpty(kSelf);
+  }
+  const io::DirectoryRecord record{.follows = given.own == OwnDirectory::kFollower ? kOwn : ClusterId()};
   ProbeResponse answer{{.node = kPeer, .instance_id = 1, .cluster = given.cluster, .status = MemberStatus::kMember}};
   if (given.parent) answer.profile.fork = Fork{*given.parent, {}};
   if (given.continues) answer.holds_end = LogIndex(1);
@@ -40,52 +45,52 @@ std::string Classified(const Case& given) {
          (seen.endangers_import ? ", unproven" : "");
 }
 
-TEST(PeerClassifier, ClassifiesEachKindOfAnswer) {
+TEST(PeerClassifier, ClassifiesEachKindOfResponse) {
   const std::vector<Case> cases = {
-      {.what = "an empty directory, any cluster", .own = Own::kEmpty, .cluster = kOther, .expected = "ours"},
+      {.what = "an empty directory, any cluster", .own = OwnDirectory::kEmpty, .cluster = kOther, .expected = "ours"},
       {.what = "an empty directory, a fork",
-       .own = Own::kEmpty,
+       .own = OwnDirectory::kEmpty,
        .cluster = kOther,
        .parent = kOwn,
        .expected = "foreign, fork"},
-      {.what = "an import, another import", .own = Own::kImport, .cluster = ClusterId(), .expected = "ours"},
+      {.what = "an import, another import", .own = OwnDirectory::kImport, .cluster = ClusterId(), .expected = "ours"},
       {.what = "an import, a cluster that lists it",
-       .own = Own::kImport,
+       .own = OwnDirectory::kImport,
        .cluster = kOther,
        .claims = true,
        .expected = "ours"},
       {.what = "an import, a stranger with its entries",
-       .own = Own::kImport,
+       .own = OwnDirectory::kImport,
        .cluster = kOther,
        .continues = true,
        .expected = "ours, unproven"},
       {.what = "an import, its join",
-       .own = Own::kImport,
+       .own = OwnDirectory::kImport,
        .cluster = kOther,
        .is_configured = true,
        .expected = "ours, unproven"},
       {.what = "an import, its join with its entries",
-       .own = Own::kImport,
+       .own = OwnDirectory::kImport,
        .cluster = kOther,
        .is_configured = true,
        .continues = true,
        .expected = "ours"},
       {.what = "a fork's follower, that fork",
-       .own = Own::kFollower,
+       .own = OwnDirectory::kFollower,
        .cluster = kOwn,
        .parent = kOther,
        .expected = "ours"},
       {.what = "a fork's follower, the parent",
-       .own = Own::kFollower,
+       .own = OwnDirectory::kFollower,
        .cluster = kOther,
        .claims = true,
        .expected = "foreign"},
       {.what = "a fork's follower, an unbound node",
-       .own = Own::kFollower,
+       .own = OwnDirectory::kFollower,
        .cluster = ClusterId(),
        .expected = "foreign"},
       {.what = "a fork's follower, the next fork",
-       .own = Own::kFollower,
+       .own = OwnDirectory::kFollower,
        .cluster = kOther,
        .parent = kOwn,
        .expected = "foreign, fork"},

@@ -1,4 +1,4 @@
-// Entries that touch more rows than a turn or a batch holds, and a log that is larger than its disk allows.
+// Tests entries that touch more rows than one loop turn or one batch may process, and a log that outgrows its disk.
 #include <gtest/gtest.h>
 
 #include <memory>
@@ -10,7 +10,7 @@
 namespace metasrv::node {
 namespace {
 
-// Keeps what it is pushed as its backlog until it is told to read.
+// A watcher that records the keys of its events. While `is_stalled` is set, it reports them as an unread backlog.
 class Reader final : public Watcher {
  public:
   [[nodiscard]] bool Push(const SharedWatchMessage& message) override {
@@ -127,7 +127,7 @@ TEST_F(LargeEntries, AreKeptInTheLogUpToALimitInBytes) {
   EXPECT_LE(LogEntries(), 25U);
 }
 
-TEST_F(LargeEntries, GiveWayInTheLogBeforeTheDiskIsAlmostFull) {
+TEST_F(LargeEntries, ArePurgedFromTheLogBeforeTheDiskIsAlmostFull) {
   WriteLargeValues(18);
   EXPECT_GE(LogEntries(), 18U);
   world_[1].log.free_bytes = world_[1].options.disk_free_low + 1;

@@ -1,4 +1,4 @@
-// A time to live is a duration, whatever wall clocks do.
+// Tests that a TTL lasts for its duration, even if wall clocks jump or disagree.
 #include <gtest/gtest.h>
 
 #include "common/check.h"
@@ -10,7 +10,7 @@ namespace {
 
 using test::NodeWorld;
 
-constexpr std::uint64_t kNoon = 2'000'000'000'000;
+constexpr std::uint64_t kStartMillis = 2'000'000'000'000;
 constexpr std::uint64_t kHour = 3'600'000;
 constexpr NodeId kSelf(1);
 constexpr Duration kReadingAgeMax = Duration::Seconds(2);
@@ -23,35 +23,35 @@ Membership Voters(std::uint64_t count) {
 
 TEST(LogClock, FollowsTheWallClockWhileThatIsAheadOfTheLog) {
   test::ManualLoop loop;
-  loop.SetWall(kNoon);
-  LogClock clock(kSelf, loop, kNoon - kHour, kReadingAgeMax);
-  EXPECT_EQ(clock.Issue(Voters(1)), WallMillis(kNoon));
-  loop.SetWall(kNoon + kHour);
-  EXPECT_EQ(clock.Issue(Voters(1)), WallMillis(kNoon + kHour));
+  loop.SetWall(kStartMillis);
+  LogClock clock(kSelf, loop, kStartMillis - kHour, kReadingAgeMax);
+  EXPECT_EQ(clock.Issue(Voters(1)), WallMillis(kStartMillis));
+  loop.SetWall(kStartMillis + kHour);
+  EXPECT_EQ(clock.Issue(Voters(1)), WallMillis(kStartMillis + kHour));
 }
 
-TEST(LogClock, GoesOnAlmostAsFastAsTimeWhileTheWallClockIsBehind) {
+TEST(LogClock, AdvancesAtAlmostRealTimeWhileTheWallClockIsBehind) {
   test::ManualLoop loop;
-  loop.SetWall(kNoon);
-  LogClock clock(kSelf, loop, kNoon + kHour, kReadingAgeMax);
-  EXPECT_EQ(clock.Issue(Voters(1)), WallMillis(kNoon + kHour));
+  loop.SetWall(kStartMillis);
+  LogClock clock(kSelf, loop, kStartMillis + kHour, kReadingAgeMax);
+  EXPECT_EQ(clock.Issue(Voters(1)), WallMillis(kStartMillis + kHour));
   loop.RunFor(Duration::Seconds(100));
-  EXPECT_EQ(clock.Issue(Voters(1)), WallMillis(kNoon + kHour + 95'000));
-  // Log time and wall time meet, twenty hours later.
+  EXPECT_EQ(clock.Issue(Voters(1)), WallMillis(kStartMillis + kHour + 95'000));
+  // After twenty hours the wall clock has caught up with log time.
   loop.RunFor(Duration::Seconds(20 * 3600));
   EXPECT_EQ(clock.Issue(Voters(1)), loop.WallNow());
 }
 
-TEST(LogClock, NeverGoesBackBehindAnEntryNorByTheDelayOfEntries) {
+TEST(LogClock, JumpsToALaterEntryButIsNotSetBackByADelayedOne) {
   test::ManualLoop loop;
-  loop.SetWall(kNoon);
-  LogClock clock(kSelf, loop, kNoon + kHour, kReadingAgeMax);
+  loop.SetWall(kStartMillis);
+  LogClock clock(kSelf, loop, kStartMillis + kHour, kReadingAgeMax);
   loop.RunFor(Duration::Seconds(10));
   const WallMillis before = clock.Issue(Voters(1));
-  clock.Note(kNoon + kHour + 9000);  // written half a second ago by a leader whose clock goes on alike
+  clock.Note(kStartMillis + kHour + 9000);  // an entry that a leader with the same pace wrote half a second ago
   EXPECT_EQ(clock.Issue(Voters(1)), before);
-  clock.Note(kNoon + 2 * kHour);
-  EXPECT_EQ(clock.Issue(Voters(1)), WallMillis(kNoon + 2 * kHour));
+  clock.Note(kStartMillis + 2 * kHour);
+  EXPECT_EQ(clock.Issue(Voters(1)), WallMillis(kStartMillis + 2 * kHour));
 }
 
 TEST(LogClock, TakesAnyTimeThatABackupMayHold) {
@@ -61,72 +61,72 @@ TEST(LogClock, TakesAnyTimeThatABackupMayHold) {
   EXPECT_EQ(clock.Issue(Voters(1)), WallMillis(UINT64_MAX));
 }
 
-TEST(LogClock, LeapsOnlyWithAMajorityOfTheWallClocks) {
+TEST(LogClock, JumpsOnlyWithAMajorityOfTheWallClocks) {
   test::ManualLoop loop;
-  loop.SetWall(kNoon + kHour);
-  LogClock clock(kSelf, loop, kNoon, kReadingAgeMax);
-  clock.NoteWallClock(NodeId(2), WallMillis(kNoon));
-  EXPECT_EQ(clock.Peek(Voters(3)), WallMillis(kNoon)) << "a voter that was never heard does not agree";
-  clock.NoteWallClock(NodeId(3), WallMillis(kNoon));
-  clock.NoteWallClock(NodeId(4), WallMillis(kNoon + kHour));
-  EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kNoon)) << "a learner does not count";
-  clock.NoteWallClock(NodeId(3), WallMillis(kNoon + kHour));
-  EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kNoon + kHour));
+  loop.SetWall(kStartMillis + kHour);
+  LogClock clock(kSelf, loop, kStartMillis, kReadingAgeMax);
+  clock.NoteWallClock(NodeId(2), WallMillis(kStartMillis));
+  EXPECT_EQ(clock.Peek(Voters(3)), WallMillis(kStartMillis)) << "a voter that was never heard does not agree";
+  clock.NoteWallClock(NodeId(3), WallMillis(kStartMillis));
+  clock.NoteWallClock(NodeId(4), WallMillis(kStartMillis + kHour));
+  EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kStartMillis)) << "a learner does not count";
+  clock.NoteWallClock(NodeId(3), WallMillis(kStartMillis + kHour));
+  EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kStartMillis + kHour));
 }
 
 TEST(LogClock, KeepsItsPaceWhileOneClockIsBehind) {
   test::ManualLoop loop;
-  loop.SetWall(kNoon);
-  LogClock of_pair(kSelf, loop, kNoon, kReadingAgeMax);
-  of_pair.NoteWallClock(NodeId(2), WallMillis(kNoon - kHour));
-  LogClock of_three(kSelf, loop, kNoon, kReadingAgeMax);
-  for (const std::uint64_t peer : {2U, 3U}) of_three.NoteWallClock(NodeId(peer), WallMillis(kNoon));
+  loop.SetWall(kStartMillis);
+  LogClock of_pair(kSelf, loop, kStartMillis, kReadingAgeMax);
+  of_pair.NoteWallClock(NodeId(2), WallMillis(kStartMillis - kHour));
+  LogClock of_three(kSelf, loop, kStartMillis, kReadingAgeMax);
+  for (const std::uint64_t peer : {2U, 3U}) of_three.NoteWallClock(NodeId(peer), WallMillis(kStartMillis));
   loop.RunFor(Duration::Seconds(100));
-  EXPECT_EQ(of_pair.Issue(Voters(2)), WallMillis(kNoon + 100'000));
-  loop.SetWall(kNoon - kHour);
-  EXPECT_EQ(of_three.Issue(Voters(3)), WallMillis(kNoon + 100'000));
+  EXPECT_EQ(of_pair.Issue(Voters(2)), WallMillis(kStartMillis + 100'000));
+  loop.SetWall(kStartMillis - kHour);
+  EXPECT_EQ(of_three.Issue(Voters(3)), WallMillis(kStartMillis + 100'000));
 }
 
 TEST(LogClock, DoesNotFollowAWallClockThatCreepsAhead) {
   test::ManualLoop loop;
-  LogClock clock(kSelf, loop, kNoon, kReadingAgeMax);
-  for (const std::uint64_t peer : {2U, 3U}) clock.NoteWallClock(NodeId(peer), WallMillis(kNoon));
+  LogClock clock(kSelf, loop, kStartMillis, kReadingAgeMax);
+  for (const std::uint64_t peer : {2U, 3U}) clock.NoteWallClock(NodeId(peer), WallMillis(kStartMillis));
   for (std::uint64_t step = 0; step < 100; ++step) {
-    loop.SetWall(kNoon + 500 * step);
-    EXPECT_LE(clock.Issue(Voters(3)), WallMillis(kNoon + 1000));
+    loop.SetWall(kStartMillis + 500 * step);
+    EXPECT_LE(clock.Issue(Voters(3)), WallMillis(kStartMillis + 1000));
   }
 }
 
 TEST(LogClock, IgnoresAClockThatIsBehindTheLogAfterARestart) {
   test::ManualLoop loop;
-  loop.SetWall(kNoon + 40'000);
-  LogClock clock(kSelf, loop, kNoon, kReadingAgeMax);
-  clock.NoteWallClock(NodeId(2), WallMillis(kNoon - 8 * kHour));
-  EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kNoon + 40'000));
+  loop.SetWall(kStartMillis + 40'000);
+  LogClock clock(kSelf, loop, kStartMillis, kReadingAgeMax);
+  clock.NoteWallClock(NodeId(2), WallMillis(kStartMillis - 8 * kHour));
+  EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kStartMillis + 40'000));
   EXPECT_FALSE(clock.lags());
 }
 
-TEST(LogClock, CatchesUpBySlewingAfterItHasResumedInDoubt) {
+TEST(LogClock, CatchesUpBySlewingAfterResumingWithClocksThatDisagree) {
   test::ManualLoop loop;
-  loop.SetWall(kNoon + 40'000);
-  LogClock clock(kSelf, loop, kNoon, kReadingAgeMax);
-  clock.NoteWallClock(NodeId(2), WallMillis(kNoon + 10'000));
-  EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kNoon + 10'000));
-  clock.NoteWallClock(NodeId(3), WallMillis(kNoon + 40'000));
+  loop.SetWall(kStartMillis + 40'000);
+  LogClock clock(kSelf, loop, kStartMillis, kReadingAgeMax);
+  clock.NoteWallClock(NodeId(2), WallMillis(kStartMillis + 10'000));
+  EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kStartMillis + 10'000));
+  clock.NoteWallClock(NodeId(3), WallMillis(kStartMillis + 40'000));
   loop.RunFor(Duration::Seconds(100));
-  EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kNoon + 115'000));
+  EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kStartMillis + 115'000));
   EXPECT_TRUE(clock.lags());
 
-  LogClock successor(NodeId(3), loop, kNoon, kReadingAgeMax);
+  LogClock successor(NodeId(3), loop, kStartMillis, kReadingAgeMax);
   successor.NoteWallClock(kSelf, loop.WallNow());
   successor.Follow(clock.report());
-  EXPECT_EQ(successor.Issue(Voters(3)), WallMillis(kNoon + 115'000));
+  EXPECT_EQ(successor.Issue(Voters(3)), WallMillis(kStartMillis + 115'000));
   loop.RunFor(Duration::Seconds(600));
   EXPECT_EQ(successor.Issue(Voters(3)), loop.WallNow());
   EXPECT_FALSE(successor.lags());
 }
 
-// Puts `key` with a time to live, and tells how long it lasts in virtual time.
+// Puts `key` with a TTL through node `via`, and returns how long the key exists in virtual time.
 Duration Lifetime(NodeWorld& world, std::uint64_t via, const std::string& key, std::uint64_t ttl_ms) {
   pb::Command command = test::PutCommand(key, "v");
   command.mutable_upsert_kv()->mutable_value_meta()->set_ttl_ms(ttl_ms);
@@ -143,9 +143,9 @@ Duration Lifetime(NodeWorld& world, std::uint64_t via, const std::string& key, s
 TEST(TimeToLive, IsADurationAfterTheClockWasAnHourAheadAlsoForTheNextLeader) {
   NodeWorld world;
   world.GrowTo(3);
-  world.loop.SetWall(kNoon + kHour);
+  world.loop.SetWall(kStartMillis + kHour);
   world.Put(1, "k", "v");
-  world.loop.SetWall(kNoon);
+  world.loop.SetWall(kStartMillis);
   for (int leader = 0; leader < 2; ++leader) {
     const Duration lived = Lifetime(world, world.AwaitLeader(), "short", 10'000);
     EXPECT_GE(lived, Duration::Seconds(9));
@@ -173,24 +173,25 @@ TEST(TimeToLive, ARecordThatHasExpiredForAReadDoesNotReturnUnderALeaderWithAnEar
 
 TEST(LogClock, AReadingFromAnEarlierLeadershipMakesNoMajorityWithAWrongClock) {
   test::ManualLoop loop;
-  loop.SetWall(kNoon);
-  LogClock clock(kSelf, loop, kNoon, kReadingAgeMax);
-  clock.NoteWallClock(NodeId(2), WallMillis(kNoon + kHour));
-  clock.NoteWallClock(NodeId(3), WallMillis(kNoon));
-  EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kNoon));
-  // Another node leads while the clock of node 2 is corrected, and that of node 3 leaps. Node 3 then elects this node.
+  loop.SetWall(kStartMillis);
+  LogClock clock(kSelf, loop, kStartMillis, kReadingAgeMax);
+  clock.NoteWallClock(NodeId(2), WallMillis(kStartMillis + kHour));
+  clock.NoteWallClock(NodeId(3), WallMillis(kStartMillis));
+  EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kStartMillis));
+  // While another node leads, the clock of node 2 is corrected and the clock of node 3 jumps ahead. Node 3 then elects
+  // this node.
   loop.RunFor(Duration::Seconds(60));
-  clock.NoteWallClock(NodeId(3), WallMillis(kNoon + 60'000 + kHour));
-  EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kNoon + 60'000));
+  clock.NoteWallClock(NodeId(3), WallMillis(kStartMillis + 60'000 + kHour));
+  EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kStartMillis + 60'000));
 }
 
 TEST(LogClock, ANodeThatIsElectedAfterItsRestartLearnsFromItsVotersThatLogTimeLags) {
   test::ManualLoop loop;
-  loop.SetWall(kNoon + kHour);
-  LogClock clock(kSelf, loop, kNoon, kReadingAgeMax);
+  loop.SetWall(kStartMillis + kHour);
+  LogClock clock(kSelf, loop, kStartMillis, kReadingAgeMax);
   clock.NoteWallClock(NodeId(2), loop.WallNow());
-  clock.Inherit({WallMillis(kNoon), true});
-  EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kNoon));
+  clock.Inherit({WallMillis(kStartMillis), true});
+  EXPECT_EQ(clock.Issue(Voters(3)), WallMillis(kStartMillis));
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Data directories that are started at another address than before: moved nodes, and copies beside their originals
+// Tests data directories that start at a new address: moved nodes, and copies that run beside their originals
 // (docs/decisions/0035).
 #include <gtest/gtest.h>
 
@@ -9,7 +9,7 @@
 namespace metasrv::node {
 namespace {
 
-using test::kElsewhere;
+using test::kCopyOffset;
 using test::Machine;
 using test::NodeWorld;
 
@@ -24,7 +24,7 @@ TEST_P(ClusterOf, CountsAVoterThatMovedAndAsksTheOperatorOnlyInAPair) {
   GrowWithData(world, size);
   CopyOf(world, size);
   world.Crash(size);
-  const std::uint64_t moved = size + kElsewhere;
+  const std::uint64_t moved = size + kCopyOffset;
   world.Start(moved);
   if (size == 2) {
     world.loop.RunFor(Duration::Seconds(400));
@@ -54,7 +54,7 @@ TEST_P(ClusterOf, NeverNoticesACopyOfAMember) {
     const std::string why = StartCopy(world, id);
     EXPECT_TRUE(why.contains("has a copy of its data directory")) << why;
     EXPECT_TRUE(why.contains("restore --initial-cluster")) << why;
-    world.Crash(id + kElsewhere);
+    world.Crash(id + kCopyOffset);
     const NodeStatus after = world.node(id).status();
     EXPECT_EQ(after.raft.hard_state, before.raft.hard_state);
     EXPECT_EQ(after.raft.last, before.raft.last);
@@ -69,12 +69,12 @@ TEST_P(ClusterOf, NeverNoticesCopiesOfAllItsMembers) {
     CopyOf(world, id);
     for (std::uint64_t other = 1; other <= size; ++other) {
       if (other != id)
-        world[id + kElsewhere].options.join.push_back({"host-" + std::to_string(other + kElsewhere), 28003});
+        world[id + kCopyOffset].options.join.push_back({"host-" + std::to_string(other + kCopyOffset), 28003});
     }
   }
-  for (std::uint64_t id = 1; id <= size; ++id) world.Start(id + kElsewhere);
+  for (std::uint64_t id = 1; id <= size; ++id) world.Start(id + kCopyOffset);
   for (std::uint64_t id = 1; id <= size; ++id) {
-    Machine& copy = world[id + kElsewhere];
+    Machine& copy = world[id + kCopyOffset];
     ASSERT_TRUE(world.RunUntil([&] { return copy.started.has_value(); })) << id;
     ASSERT_FALSE(copy.started->has_value()) << id;
     EXPECT_TRUE(copy.started->error().contains("has a copy of its data directory")) << copy.started->error();
@@ -82,7 +82,7 @@ TEST_P(ClusterOf, NeverNoticesCopiesOfAllItsMembers) {
   EXPECT_EQ(*world.node(1).status().raft.last, before);
 }
 
-TEST(CopyOfAVoter, ThatWasTakenInWhileTheOriginalWasDownKeepsItsPlace) {
+TEST(CopyOfAVoter, ThatWasAdmittedWhileTheOriginalWasDownStaysTheMember) {
   NodeWorld world;
   GrowWithData(world, 3);
   CopyOf(world, 3);
@@ -96,8 +96,8 @@ TEST(CopyOfAVoter, ThatWasTakenInWhileTheOriginalWasDownKeepsItsPlace) {
   EXPECT_TRUE(world.Put(13, "k", "w").ok());
 }
 
-// A cloned machine has the host name of its original, and asks under that name who is there.
-TEST(CopyOfAMember, ThatAdvertisesTheAddressOfTheOriginalEndsWithAnError) {
+// A cloned machine has the host name of its original. It probes its own address, and finds the original there.
+TEST(CopyOfAMember, ThatAdvertisesTheAddressOfTheOriginalFailsToStart) {
   NodeWorld world;
   GrowWithData(world, 2);
   const LogId before = *world.node(1).status().raft.last;
@@ -108,7 +108,8 @@ TEST(CopyOfAMember, ThatAdvertisesTheAddressOfTheOriginalEndsWithAnError) {
   EXPECT_TRUE(world.Put(2, "k", "w").ok());
 }
 
-// The leader takes out the old disk and then takes in the new one. The power may fail between any two of these steps.
+// The leader removes the old directory id and then adds the new one. The power may fail between any two steps of this
+// replacement.
 TEST(MovedVoter, WithoutJoinInItsFileVotesAgainWheneverThePowerFails) {
   for (int millis = 0; millis < 40; millis += test::SweepStride()) {
     NodeWorld world;
@@ -130,8 +131,9 @@ TEST(MovedVoter, WithoutJoinInItsFileVotesAgainWheneverThePowerFails) {
   }
 }
 
-// It asked to be counted, heard no answer, and then nobody led for a while.
-TEST(MovedVoter, WhoseExchangeWasInterruptedIsTakenInAgain) {
+// The other voters crash after they have removed the old directory id. So the moved node's request gets no reply, and
+// the cluster has no leader for a while.
+TEST(MovedVoter, WhoseReplacementWasInterruptedIsAdmittedAgain) {
   NodeWorld world;
   GrowWithData(world, 3);
   CopyOf(world, 3);
@@ -167,16 +169,16 @@ TEST(MovedMajority, ServesAgainWhenItsMembersNameEachOther) {
   GrowWithData(world, 3);
   for (std::uint64_t id = 1; id <= 3; ++id) CopyOf(world, id).options.join = {{"host-11", 28003}, {"host-12", 28003}};
   for (std::uint64_t id = 1; id <= 3; ++id) world.Crash(id);
-  for (std::uint64_t id = 1; id <= 3; ++id) world.Start(id + kElsewhere);
+  for (std::uint64_t id = 1; id <= 3; ++id) world.Start(id + kCopyOffset);
   for (std::uint64_t id = 1; id <= 3; ++id) {
-    Machine& moved = world[id + kElsewhere];
+    Machine& moved = world[id + kCopyOffset];
     ASSERT_TRUE(world.RunUntil([&] { return moved.started.has_value(); })) << id;
     EXPECT_TRUE(moved.started->has_value()) << moved.started->error();
   }
   EXPECT_EQ(world.Get(13, "k"), "v");
 }
 
-TEST(MovedMajority, ContinuesUnderANewIdAndTakesInALateMovedVoter) {
+TEST(MovedMajority, ContinuesUnderANewIdAndAdmitsALateMovedVoter) {
   NodeWorld world;
   GrowWithData(world, 3);
   const ClusterId parent = world.node(1).cluster();
@@ -193,7 +195,7 @@ TEST(MovedMajority, ContinuesUnderANewIdAndTakesInALateMovedVoter) {
   EXPECT_EQ(world.Get(13, "after"), "1");
 }
 
-TEST(MovedMajority, KeepsNoPlaceForANodeWhoseRemovalItHasNotAppliedYet) {
+TEST(MovedMajority, KeepsNoFormerAddressOfANodeWhoseRemovalItHasNotAppliedYet) {
   NodeWorld world;
   GrowWithData(world, 3);
   world.Crash(3);
@@ -204,8 +206,8 @@ TEST(MovedMajority, KeepsNoPlaceForANodeWhoseRemovalItHasNotAppliedYet) {
   ASSERT_EQ(world.Ask(1, leave).error(), pb::FORWARD_OK);
   for (const std::uint64_t id : {1, 2}) {
     world.Crash(id);
-    world[id + kElsewhere].log.contents = world[id].log.contents;
-    world[id + kElsewhere].log.contents.committed.reset();
+    world[id + kCopyOffset].log.contents = world[id].log.contents;
+    world[id + kCopyOffset].log.contents.committed.reset();
   }
   StartAll(world, {11, 12});
   const auto fork = world.node(11).status().raft.membership.identity.fork;
@@ -213,7 +215,7 @@ TEST(MovedMajority, KeepsNoPlaceForANodeWhoseRemovalItHasNotAppliedYet) {
   EXPECT_EQ(std::ranges::count(fork->former, NodeId(3), &FormerAddress::node), 0);
 }
 
-TEST(MovedMajority, ForgetsTheParentsNodeAlsoIfTheFoundersRemovalIsLost) {
+TEST(MovedMajority, DeletesANodeRecordOfTheParentEvenIfItsFirstDeletionIsLost) {
   NodeWorld world;
   GrowWithData(world, 3);
   const meta::Node original = world.node(1).nodes().at(NodeId(3));
@@ -229,22 +231,22 @@ TEST(MovedMajority, ForgetsTheParentsNodeAlsoIfTheFoundersRemovalIsLost) {
   EXPECT_TRUE(world.RunUntil(std::not_fn(has_record)));
 }
 
-TEST(MovedMajority, KeepsNoPlaceForOneOfItsVotersAfterItsRemoval) {
+TEST(MovedMajority, DropsTheFormerAddressOfAVoterThatItRemoves) {
   NodeWorld world;
   GrowWithData(world, 3);
   StopAndCopy(world, 3);
   StartAll(world, {11, 12});
-  const auto places_of_2 = [&] {
+  const auto former_addresses_of_2 = [&] {
     const Fork fork = world.node(11).status().raft.membership.identity.fork.value();
     return std::ranges::count(fork.former, NodeId(2), &FormerAddress::node);
   };
   ASSERT_TRUE(world.node(11).status().raft.role == RoleName::kLeader);
-  ASSERT_EQ(places_of_2(), 1);
+  ASSERT_EQ(former_addresses_of_2(), 1);
   pb::ForwardRequest leave;
   leave.set_hops(1);
   leave.mutable_leave()->set_node_id(2);
   ASSERT_EQ(world.Ask(11, leave).error(), pb::FORWARD_OK);
-  EXPECT_EQ(places_of_2(), 0);
+  EXPECT_EQ(former_addresses_of_2(), 0);
 }
 
 TEST(MovedMajority, KeepsAWriteThatOnlyOneOfItsDirectoriesHas) {
@@ -272,7 +274,7 @@ TEST(MovedMajority, FormsOneClusterWheneverThePowerFails) {
   }
 }
 
-TEST(MovedMajority, MovesAgainAndTakesInAnEmptyNode) {
+TEST(MovedMajority, MovesAgainAndAdmitsAnEmptyNode) {
   NodeWorld world;
   GrowWithData(world, 1);
   StopAndCopy(world, 1);
@@ -286,7 +288,7 @@ TEST(MovedMajority, MovesAgainAndTakesInAnEmptyNode) {
   EXPECT_EQ(world.Get(2, "k"), "v");
 }
 
-TEST(MovedPair, StaysOneClusterWhenTheFounderOfItsForkMovesBeforeTheOtherVoterHearsOfIt) {
+TEST(MovedPair, StaysOneClusterWhenTheForkingNodeMovesBeforeTheOtherVoterLearnsOfTheFork) {
   NodeWorld world;
   GrowWithData(world, 2);
   const ClusterId parent = world.node(1).cluster();
@@ -330,11 +332,11 @@ TEST(MovedPair, RefillsAMemberThatLosesItsVolumeAfterwards) {
   EXPECT_EQ(world.Get(12, "k"), "v");
 }
 
-TEST(MovedCopy, SendsNoRaftMessageBeforeALeaderIsToCountIt) {
+TEST(MovedCopy, SendsNoRaftMessageBeforeItAsksALeaderToAdmitIt) {
   NodeWorld world;
   GrowWithData(world, 3);
   StopAndCopy(world, 3);
-  world[11].state = sm::MemStore();  // it replays its log, and passes checkpoints
+  world[11].state = sm::MemStore();  // makes the node replay its log and pass checkpoints
   world[11].options.checkpoint_interval = 1;
   std::size_t sent = 0;
   world.network.on_send = [&](const std::string&) { ++sent; };
@@ -343,7 +345,7 @@ TEST(MovedCopy, SendsNoRaftMessageBeforeALeaderIsToCountIt) {
   EXPECT_EQ(sent, 0U);
 }
 
-TEST(UnmovedMember, FollowsAMovedMajorityOnlyAtTheOperatorsWord) {
+TEST(UnmovedMember, FollowsAMovedMajorityOnlyAfterTheOperatorConfirms) {
   for (const bool keeps_running : {true, false}) {
     NodeWorld world;
     GrowWithData(world, 3);
@@ -362,7 +364,7 @@ TEST(UnmovedMember, FollowsAMovedMajorityOnlyAtTheOperatorsWord) {
   }
 }
 
-TEST(UnmovedMember, KeepsAskingForTheConfirmationWhenOneQuestionFails) {
+TEST(UnmovedMember, KeepsAwaitingTheConfirmationWhenOneProbeFails) {
   NodeWorld world;
   GrowWithData(world, 3);
   StopAndCopy(world, 2);
@@ -402,8 +404,8 @@ TEST(ColdClone, AndProductionEachKeepTheirOwnWrites) {
   EXPECT_TRUE(StartCopy(world, 3).contains("has a copy of its data directory"));
   world.loop.RunFor(Duration::Seconds(30));
   for (const std::uint64_t id : {1, 2, 3, 11, 12}) {
-    EXPECT_EQ(world.Get(id, "production"), id < kElsewhere ? "1" : "") << id;
-    EXPECT_EQ(world.Get(id, "test"), id < kElsewhere ? "" : "1") << id;
+    EXPECT_EQ(world.Get(id, "production"), id < kCopyOffset ? "1" : "") << id;
+    EXPECT_EQ(world.Get(id, "test"), id < kCopyOffset ? "" : "1") << id;
   }
 }
 
@@ -460,7 +462,7 @@ TEST(LaterCopy, WithWritesThatTheForkLacksStaysOutsideAndKeepsThem) {
   EXPECT_EQ(world.node(13).raft().log().last(), last);
 }
 
-TEST(DirectoryOfARelease, KeepsItsIdAtHomeAndLosesItElsewhere) {
+TEST(DirectoryOfAnOlderVersion, KeepsItsIdAtItsOwnAddressAndLosesItAtAnother) {
   NodeWorld world;
   GrowWithData(world, 3);
   const Incarnation id = world.node(3).raft().incarnation();
@@ -474,7 +476,7 @@ TEST(DirectoryOfARelease, KeepsItsIdAtHomeAndLosesItElsewhere) {
   EXPECT_NE(world[13].log.contents.incarnation, id);
 }
 
-TEST(MovedMajority, ThatOnlySpellsItsAddressesAnewDoesNotWait) {
+TEST(MovedMajority, ThatOnlyChangesToAliasesOfItsAddressesDoesNotWait) {
   NodeWorld world;
   GrowWithData(world, 3);
   for (const std::uint64_t id : {1, 2, 3}) {
@@ -488,7 +490,7 @@ TEST(MovedMajority, ThatOnlySpellsItsAddressesAnewDoesNotWait) {
   EXPECT_EQ(world.Get(3, "k"), "v");
 }
 
-// Its own log still has it as a learner, so it asks the leader as a joining node, not as a moved one.
+// The node's own log still lists it as a learner, so it contacts the leader as a joining node and not as a moved voter.
 TEST(MovedVoter, OfAPairThatMissedItsPromotionCountsAgainAtItsOldAddress) {
   NodeWorld world;
   GrowWithData(world, 1);
@@ -509,7 +511,7 @@ TEST(MovedVoter, OfAPairThatMissedItsPromotionCountsAgainAtItsOldAddress) {
   EXPECT_EQ(world.node(1).status().raft.membership.Voters().size(), 2U);
 }
 
-TEST(MovedVoter, WhoseOldAddressLeadsToItselfKeepsItsPlace) {
+TEST(MovedVoter, WhoseOldAddressLeadsToItselfStaysAMember) {
   NodeWorld world;
   GrowWithData(world, 2);
   world.Crash(2);

@@ -1,4 +1,4 @@
-// A dialer does not depend on DNS for a name that it has resolved before.
+// Tests that a dialer does not depend on DNS for a name that it has resolved before.
 #include "io/name_cache.h"
 
 #include <gtest/gtest.h>

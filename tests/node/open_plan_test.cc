@@ -22,7 +22,7 @@ constexpr std::array kPlanNames = {"kConvert",
                                    "kRefuseRepeatedCorruption",
                                    "kRefuseUnreplaceable"};
 
-// The cells of one row: "yes", "no" or nothing for each fact, and then the plan.
+// One row of the table in docs/internals/start.md: "yes", "no" or an empty cell for each fact, and then the plan.
 using PlanRow = std::vector<std::string>;
 
 std::vector<PlanRow> ReadPlanTable() {

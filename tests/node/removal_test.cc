@@ -1,4 +1,4 @@
-// A removal lasts until the operator undoes it (docs/decisions/0053).
+// Tests that the removal of a node lasts until the operator undoes it (docs/decisions/0053).
 #include <gtest/gtest.h>
 
 #include "node/startup/wire.h"
@@ -23,7 +23,7 @@ class Removal : public testing::Test {
     return leader.raft.membership.Contains(NodeId(id)) || leader.nodes.contains(NodeId(id));
   }
 
-  // Returns the error of the start, or an empty text.
+  // Starts node `id`. Returns the error of the start, or an empty string if it succeeded.
   std::string StartAndWait(std::uint64_t id) {
     world_.Start(id);
     EXPECT_TRUE(world_.RunUntil([&] { return world_[id].started.has_value(); }));
@@ -111,7 +111,8 @@ TEST_F(Removal, IsUndoneByAStartWithAPlainJoinAndTheLeaderWarns) {
   EXPECT_EQ(StartAndWait(3), "");
   EXPECT_TRUE(world_.RunUntil([&] { return world_.node(1).raft().membership().IsVoter(NodeId(3)); }));
   EXPECT_TRUE(world_[1].trace.Has("node 3 was removed at entry"));
-  // A fork deletes the records of the nodes that it leaves behind, and must not find the old fence behind them.
+  // The rejoin must clear the removal record. Otherwise that record would apply again after a fork has deleted the
+  // records of the nodes that it leaves behind.
   EXPECT_EQ(world_.Ask(1, EncodeJoin({.node = NodeId(3), .asks_last_removal = true}, {})).last_removal(), 0U);
 }
 
@@ -127,7 +128,7 @@ TEST_F(Removal, IsRecordedOnceForEachOfTheLast256Nodes) {
   EXPECT_EQ(last_removal(356), world_.node(1).raft().log().last()->index.value());
 }
 
-TEST_F(Removal, TellsWhetherTheNodeWasAMember) {
+TEST_F(Removal, ReportsWhetherTheNodeWasAMember) {
   EXPECT_TRUE(Remove(33).was_no_member());
   EXPECT_FALSE(Remove(3).was_no_member());
   EXPECT_TRUE(Remove(3).was_no_member());

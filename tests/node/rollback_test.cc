@@ -1,4 +1,4 @@
-// The volumes of a cluster return to snapshots of different moments (docs/decisions/0051).
+// Tests a cluster whose volumes are rolled back to disk snapshots from different times (docs/decisions/0051).
 #include <gtest/gtest.h>
 
 #include <array>
@@ -13,7 +13,7 @@ namespace {
 
 struct Rollback {
   bool shares_term = false;  // the restored majority elects a leader that node 3 has followed in that term
-  int later_writes = 0;      // of the restored majority, before node 3 starts
+  int later_writes = 0;      // writes that the restored majority makes before node 3 starts
 };
 
 class RestoredVolumes : public testing::TestWithParam<Rollback> {
@@ -22,15 +22,15 @@ class RestoredVolumes : public testing::TestWithParam<Rollback> {
     for (int i = 0; i < count; ++i) ASSERT_TRUE(world_.Put(1, "k", value).ok());
     world_.loop.RunFor(Duration::Seconds(3));
   }
-  // Node 2 waits so long that node 1 wins the next term.
+  // Starts nodes 1 and 2. Node 2 gets so long an election timeout that node 1 wins the next term.
   void ElectFirstNode() {
     world_[2].options.raft.election_timeout_max = Duration::Seconds(600);
     world_.Start(1);
     world_.Start(2);
     ASSERT_EQ(world_.AwaitLeader(), 1U);
   }
-  // Only node 3 keeps the write of "lost", and purges its log far beyond the others' snapshots.
-  // Before that write, node 1 wins `elections` more terms.
+  // Rolls nodes 1 and 2 back, so that only node 3 keeps the writes of the value "lost". Node 3 has purged its log far
+  // beyond their disk snapshots. Before those writes, node 1 wins `elections` more terms.
   void RollBackTwoOfThree(int elections) {
     for (std::uint64_t id = 1; id <= 3; ++id) {
       test::Machine& machine = world_.Add(id);
@@ -106,21 +106,21 @@ TEST_F(RestoredVolumes, ALateNodeGetsNoVoteFromANodeWhoseCommittedEntriesItLacks
   Write(1, "new");
   world_.Crash(1);
   world_.Start(3);
-  const auto tells_why = [&] { return world_.node(2).status().waiting.contains("has another history"); };
-  ASSERT_TRUE(world_.RunUntil(tells_why, world_[2].options.raft.election_timeout_max * 4));
+  const auto reports_reason = [&] { return world_.node(2).status().waiting.contains("has another history"); };
+  ASSERT_TRUE(world_.RunUntil(reports_reason, world_[2].options.raft.election_timeout_max * 4));
   EXPECT_FALSE(world_.node(3).raft().leads());
   world_.Start(1);
   ASSERT_TRUE(world_.RunUntil([&] { return world_[3].exit.has_value(); }));
   EXPECT_EQ(world_.Get(2, "k"), "new");
 }
 
-TEST_F(RestoredVolumes, AVerdictStandsWhileItsVotersAreSilentAndEndsWhenTheirHistoryHas) {
+TEST_F(RestoredVolumes, ADivergenceVerdictHoldsUntilNoQuorumCanHaveTheOtherHistory) {
   RollBackTwoOfThree(0);
   world_[3].options.repair = {.voters = {world_[1].endpoint, world_[2].endpoint}, .verdict = "diverged"};
   world_.Start(3);
   world_.loop.RunFor(Duration::Seconds(3));
   EXPECT_EQ(world_.node(3).status().wait.reason, lifecycle::Wait::Reason::kDiverged);
-  // Node 1 alone is no quorum.
+  // Node 2 returns empty. Only node 1 can then have the other history, and it is no quorum alone.
   world_[2].log.contents = {};
   world_[2].state = sm::MemStore();
   world_[2].seed += 100;

@@ -13,7 +13,7 @@ class SlowCommit : public ::testing::Test {
  protected:
   SlowCommit() { world_.GrowTo(3); }
 
-  // Writes while the logs of `stalled` take `stall`.
+  // Makes a write while the logs of the nodes `stalled` hang for `stall`. Returns the reported cause of the delay.
   std::optional<CommitDelay> DelayWith(const std::vector<std::uint64_t>& stalled, Duration stall) {
     std::optional<Outcome> outcome;
     for (const std::uint64_t id : stalled) world_[id].log.hold = true;

@@ -1,4 +1,5 @@
-// One disk of three completes no write (docs/decisions/0052). Node 1 is the leader when the stall begins.
+// Tests a cluster of three in which one disk completes no write (docs/decisions/0052). Node 1 is the leader when the
+// stall begins.
 #include <gtest/gtest.h>
 
 #include <optional>
@@ -9,8 +10,8 @@
 namespace metasrv::node {
 namespace {
 
-// A few round trips of the fake network, and an election for a leadership transfer.
-constexpr Duration kPrompt = Duration::Millis(30);
+// The longest acceptable latency: a few round trips of the fake network, plus the election of a leadership transfer.
+constexpr Duration kLatencyMax = Duration::Millis(30);
 constexpr std::size_t kLogCacheBytes = std::size_t{16} << 20U;
 
 class OneStalledDisk : public testing::TestWithParam<std::uint64_t> {
@@ -42,13 +43,14 @@ TEST_P(OneStalledDisk, DelaysNoWriteAndNoReadOfItsNode) {
     const Instant start = world_.loop.Now();
     ASSERT_TRUE(world_.Put(stalled_, "k", value).ok());
     ASSERT_EQ(world_.Get(stalled_, "k"), value);
-    ASSERT_LE(world_.loop.Now() - start, kPrompt) << "write " << writes;
+    ASSERT_LE(world_.loop.Now() - start, kLatencyMax) << "write " << writes;
   }
   EXPECT_NE(world_.AwaitLeader(), stalled_);
   EXPECT_EQ(world_.node(stalled_).status().last_seq, first_seq + writes);
 }
 
-// No read causes a heartbeat here, so only the answers to commit points can reopen the leader's window.
+// No read triggers a heartbeat in this test, so only the responses to commit index updates can reopen the leader's
+// in-flight window.
 TEST_P(OneStalledDisk, DelaysNoEntryThatAWatchWaitsFor) {
   for (const Instant end = world_.loop.Now() + Duration::Seconds(3); world_.loop.Now() < end;) {
     const Outcome written = world_.Put(2, "k", "v");
@@ -56,7 +58,7 @@ TEST_P(OneStalledDisk, DelaysNoEntryThatAWatchWaitsFor) {
     const auto is_applied = [&] {
       return world_.node(stalled_).status().last_seq == written.reply.applied().kv().result().seq();
     };
-    ASSERT_TRUE(world_.RunUntil(is_applied, kPrompt));
+    ASSERT_TRUE(world_.RunUntil(is_applied, kLatencyMax));
   }
 }
 
@@ -70,7 +72,7 @@ TEST_P(OneStalledDisk, CountsForNoCommit) {
   world_.node(leader).Write(test::PutCommand("k", "w"), [&](const Outcome&) { is_answered = true; });
   EXPECT_FALSE(world_.RunUntil([&] { return is_answered; }, Duration::Seconds(3)));
   world_[stalled_].log.Release();
-  EXPECT_TRUE(world_.RunUntil([&] { return is_answered; }, kPrompt));
+  EXPECT_TRUE(world_.RunUntil([&] { return is_answered; }, kLatencyMax));
   EXPECT_EQ(world_.Get(leader, "k"), "w");
 }
 

@@ -1,4 +1,5 @@
-// Starts as operators make them: `single` and `join` stay in the configuration for ever, and any member may be missing.
+// Tests starts under real conditions: `single` and `join` stay in the configuration forever, and any member may be
+// down.
 #include <gtest/gtest.h>
 
 #include "node/startup/wire.h"
@@ -44,7 +45,7 @@ TEST(Restart, WritesNothingWhenTheNodeIsWhereItWas) {
   EXPECT_EQ(world[other].lines.back(), "    Register-node: Ok");
 }
 
-TEST(Restart, ShowsWhatWasCommittedAlsoWhenNobodyLeads) {
+TEST(Restart, ShowsWhatWasCommittedEvenWithoutALeader) {
   NodeWorld world;
   world.GrowTo(3);
   ASSERT_TRUE(world.Put(1, "k", "v").ok());
@@ -68,7 +69,7 @@ TEST(Restart, PublishesAClientAddressThatHasChanged) {
   EXPECT_EQ(world.node(1).status().nodes.at(NodeId(2)).grpc_api_advertise_address(), "host-2:9292");
 }
 
-TEST(Restart, OfALearnerThatIsToVoteAsksItsLeaderWhenJoinIsOutOfDate) {
+TEST(Restart, OfALearnerAsAVoterAsksItsLeaderWhenJoinIsOutOfDate) {
   NodeWorld world;
   world.GrowTo(1);
   Machine& learner = world.Add(2);
@@ -99,7 +100,7 @@ TEST(Join, ThatFailsBlamesALeaderThatAdvertisesLocalhost) {
   EXPECT_TRUE(why.contains("set `raft_advertise_host` of the leader")) << why;
 }
 
-TEST(Join, GoesOnUntilItsNameResolves) {
+TEST(Join, RetriesUntilItsNameResolves) {
   NodeWorld world;
   world.GrowTo(1);
   world.Add(2).options.join = {{"seed", 28003}};
@@ -110,7 +111,7 @@ TEST(Join, GoesOnUntilItsNameResolves) {
   EXPECT_TRUE(Started(world, 2));
 }
 
-TEST(Join, GoesOnUntilTheLeaderCanResolveTheNewNodesName) {
+TEST(Join, RetriesUntilTheLeaderCanResolveTheNewNodesName) {
   NodeWorld world;
   world.GrowTo(1);
   world.Add(2).options.join = {world[1].endpoint};
@@ -122,7 +123,7 @@ TEST(Join, GoesOnUntilTheLeaderCanResolveTheNewNodesName) {
   EXPECT_TRUE(Started(world, 2));
 }
 
-TEST(Join, GoesOnWhileItsNameLeadsToTheNodeItself) {
+TEST(Join, RetriesWhileItsNameLeadsToTheNodeItself) {
   NodeWorld world;
   world.GrowTo(1);
   world.Add(2).options.join = {{"service", 28003}};
@@ -167,7 +168,7 @@ pb::ForwardRequest Leave(std::uint64_t id) {
   return request;
 }
 
-TEST(Learner, WhoseRequestForAVoteArrivesAfterItsRemovalStaysOutside) {
+TEST(Learner, WhosePromotionRequestArrivesAfterItsRemovalStaysOutside) {
   NodeWorld world;
   world.GrowTo(1);
   world.Add(2).options.join = {world[1].endpoint};
@@ -184,7 +185,8 @@ TEST(Learner, WhoseRequestForAVoteArrivesAfterItsRemovalStaysOutside) {
   EXPECT_FALSE(world.node(1).raft().membership().Contains(NodeId(2)));
 }
 
-// The error that node 3 ends with after it left a cluster of three, was down for `downtime` and starts without `join`.
+// Removes node 3 from a cluster of three, and restarts it without `join` after `downtime`. Returns the error of that
+// start.
 std::string WhyARemovedNodeDoesNotStart(NodeWorld& world, Duration downtime) {
   world.GrowTo(3);
   world.Crash(3);
@@ -197,7 +199,7 @@ std::string WhyARemovedNodeDoesNotStart(NodeWorld& world, Duration downtime) {
   return !started || started->has_value() ? "it started" : started->error();
 }
 
-TEST(RestartAfterALeave, EndsWithTheRemedyAndLeavesTheNodeTableAlone) {
+TEST(RestartAfterALeave, FailsWithTheRemedyAndLeavesTheNodeTableAlone) {
   NodeWorld world;
   const std::string why = WhyARemovedNodeDoesNotStart(world, Duration());
   EXPECT_TRUE(why.contains("node 3 was removed from its cluster")) << why;
@@ -209,7 +211,7 @@ TEST(RestartAfterALeave, EndsWithTheRemedyAndLeavesTheNodeTableAlone) {
   EXPECT_TRUE(world.node(1).status().raft.membership.IsVoter(NodeId(3)));
 }
 
-TEST(RestartAfterALeave, EndsWithinSecondsWhenNobodySpeaksToTheNodeAnyMore) {
+TEST(RestartAfterALeave, FailsWithinSecondsWhenNoMemberContactsTheNodeAnyMore) {
   NodeWorld world;
   ASSERT_TRUE(WhyARemovedNodeDoesNotStart(world, Duration()).contains("was removed"));
   world.Crash(3);
@@ -221,7 +223,7 @@ TEST(RestartAfterALeave, EndsWithinSecondsWhenNobodySpeaksToTheNodeAnyMore) {
   EXPECT_TRUE(why.contains("node 3 was removed from its cluster")) << why;
 }
 
-TEST(RestartAfterALeave, LearnsOfTheRemovalByAskingWhenTheLeaderHasStoppedTellingIt) {
+TEST(RestartAfterALeave, LearnsOfTheRemovalByAProbeWhenTheLeaderNoLongerReportsIt) {
   NodeWorld world;
   const std::string why = WhyARemovedNodeDoesNotStart(world, Duration::Seconds(20));
   EXPECT_TRUE(why.contains("node 3 was removed from its cluster")) << why;
@@ -232,13 +234,13 @@ TEST(StartWithOldData, WaitsAndSaysWhyWhenTheOthersAreAnotherClusterByNow) {
   NodeWorld world;
   world.GrowTo(3);
   for (std::uint64_t id = 1; id <= 3; ++id) world.Crash(id);
-  Machine& founder = world.Add(1);
-  founder.seed = 1001;
-  founder.options.single = true;
+  Machine& first_node = world.Add(1);
+  first_node.seed = 1001;
+  first_node.options.single = true;
   world.Start(1);
   ASSERT_TRUE(Started(world, 1));
   world.Crash(1);
-  founder.log.contents.record->bootstrapped = {};  // as after a restore: it does not yield to node 3
+  first_node.log.contents.record->bootstrapped = {};  // as after a restore, so node 1 does not discard its cluster
   world.Start(1);
   ASSERT_TRUE(Started(world, 1));
   pb::ForwardRequest request;

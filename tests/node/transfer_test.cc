@@ -1,4 +1,4 @@
-// The pipeline of a state transfer: what runs on the background thread, and backpressure.
+// Tests the pipeline of a snapshot transfer: which work runs on the background thread, and how backpressure applies.
 #include <gtest/gtest.h>
 
 #include <deque>
@@ -15,13 +15,13 @@
 namespace metasrv::node {
 namespace {
 
-constexpr std::size_t kPieceBytes = 200;
+constexpr std::size_t kChunkBytes = 200;
 constexpr int kKeys = 300;
 
-// Runs work at once, or not at all while it is held.
-class Thread final : public io::Executor {
+// An executor that runs each job at once, except between Hold and Release, when it queues the jobs.
+class HoldableExecutor final : public io::Executor {
  public:
-  explicit Thread(io::EventLoop& loop) : loop_(loop) {}
+  explicit HoldableExecutor(io::EventLoop& loop) : loop_(loop) {}
   void Run(io::Task work, io::Task then) override {
     jobs_.emplace_back(std::move(work), std::move(then));
     if (!held_) Release();
@@ -42,10 +42,10 @@ class Thread final : public io::Executor {
   std::deque<std::pair<io::Task, io::Task>> jobs_;
 };
 
-// Its installers report rows as written when `disk` gets to it.
+// A store whose installers report rows as written only when the executor `disk` runs their job.
 class SlowStore final : public sm::MemStore {
  public:
-  explicit SlowStore(Thread& disk) : disk_(disk) {}
+  explicit SlowStore(HoldableExecutor& disk) : disk_(disk) {}
   [[nodiscard]] std::unique_ptr<sm::Installer> NewInstaller() override {
     return std::make_unique<SlowInstaller>(MemStore::NewInstaller(), *this);
   }
@@ -53,7 +53,7 @@ class SlowStore final : public sm::MemStore {
     return std::make_unique<SlowInstaller>(MemStore::ResumeInstaller(), *this);
   }
 
-  bool works = true;
+  bool writes_succeed = true;
 
  private:
   class SlowInstaller final : public sm::Installer {
@@ -62,7 +62,7 @@ class SlowStore final : public sm::MemStore {
     using sm::Installer::Add;
     void Add(sm::RowBatch rows, std::string mark, Done written) override {
       inner_->Add(std::move(rows), std::move(mark), [](bool) {});
-      store_.disk_.Run([] {}, [ok = store_.works, written = std::move(written)]() mutable { written(ok); });
+      store_.disk_.Run([] {}, [ok = store_.writes_succeed, written = std::move(written)]() mutable { written(ok); });
     }
     void Flush(Done done) override { inner_->Flush(std::move(done)); }
     void Commit(Done done) override { inner_->Commit(std::move(done)); }
@@ -72,7 +72,7 @@ class SlowStore final : public sm::MemStore {
     SlowStore& store_;
   };
 
-  Thread& disk_;
+  HoldableExecutor& disk_;
 };
 
 class TransferPipeline : public ::testing::Test {
@@ -82,7 +82,7 @@ class TransferPipeline : public ::testing::Test {
     leader.options.single = true;
     leader.options.snapshot_logs_since_last = 20;
     leader.options.max_applied_log_to_keep = 2;
-    leader.options.snapshot_chunk_bytes = kPieceBytes;
+    leader.options.snapshot_chunk_bytes = kChunkBytes;
     leader.options.snapshot_stall = Duration::Seconds(3);
     leader.background = &sending;
     world.Start(1);
@@ -90,7 +90,7 @@ class TransferPipeline : public ::testing::Test {
     for (int i = 0; i < kKeys; ++i) world.Put(1, "key" + std::to_string(i), std::string(100, 'v'));
     test::Machine& joiner = world.Add(2);
     joiner.options.join = {leader.endpoint};
-    joiner.options.snapshot_chunk_bytes = kPieceBytes;
+    joiner.options.snapshot_chunk_bytes = kChunkBytes;
     joiner.background = &receiving;
     joiner.store = &store;
     world.network.on_send = [this](const std::string& bytes) {
@@ -102,11 +102,11 @@ class TransferPipeline : public ::testing::Test {
     world.Crash(2);
     world.Crash(1);
   }
-  void RunUntilSent(std::size_t pieces) {
+  void RunUntilSent(std::size_t chunks) {
     world.Start(2);
-    ASSERT_TRUE(world.RunUntil([&] { return sent.size() >= pieces; }));
+    ASSERT_TRUE(world.RunUntil([&] { return sent.size() >= chunks; }));
   }
-  void ExpectFilled() {
+  void ExpectStateTransferred() {
     ASSERT_TRUE(world.RunUntil([&] { return world[2].started.has_value(); }));
     ASSERT_TRUE(world[2].started->has_value()) << world[2].started->error();
     EXPECT_EQ(world.Get(2, "key299"), std::string(100, 'v'));
@@ -115,11 +115,11 @@ class TransferPipeline : public ::testing::Test {
   [[nodiscard]] std::uint64_t received_bytes() { return world.node(2).status().transfers.received_bytes; }
 
   test::NodeWorld world;
-  Thread sending{world.loop};
-  Thread receiving{world.loop};
-  Thread disk{world.loop};
+  HoldableExecutor sending{world.loop};
+  HoldableExecutor receiving{world.loop};
+  HoldableExecutor disk{world.loop};
   SlowStore store{disk};
-  std::set<std::uint64_t> sent;  // numbers of pieces
+  std::set<std::uint64_t> sent;  // the numbers of the chunks that the leader has sent
 };
 
 TEST_F(TransferPipeline, TheSenderReadsRowsOnItsBackgroundThreadAndServesWritesMeanwhile) {
@@ -130,7 +130,7 @@ TEST_F(TransferPipeline, TheSenderReadsRowsOnItsBackgroundThreadAndServesWritesM
   EXPECT_TRUE(sent.empty());
   EXPECT_TRUE(world.Put(1, "meanwhile", "v").ok());
   sending.Release();
-  ExpectFilled();
+  ExpectStateTransferred();
 }
 
 TEST_F(TransferPipeline, TheReceiverVerifiesRowsOnItsBackgroundThread) {
@@ -139,17 +139,17 @@ TEST_F(TransferPipeline, TheReceiverVerifiesRowsOnItsBackgroundThread) {
   world.loop.RunFor(Duration::Seconds(1));
   EXPECT_EQ(received_bytes(), 0U);
   receiving.Release();
-  ExpectFilled();
+  ExpectStateTransferred();
 }
 
-TEST_F(TransferPipeline, ChunksThatWereCutForAnAbandonedAttemptAreNotSentInTheNextOne) {
+TEST_F(TransferPipeline, ChunksThatWereBuiltForAnAbandonedAttemptAreNotSentInTheNextOne) {
   RunUntilSent(20);
   sending.Hold();
   world.Crash(2);
   world.Start(2);
   ASSERT_TRUE(world.RunUntil([&] { return sending.waiting() > 2; }));
   sending.Release();
-  ExpectFilled();
+  ExpectStateTransferred();
   EXPECT_GE(world.node(1).status().transfers.resumed, 1U);
 }
 
@@ -158,18 +158,18 @@ TEST_F(TransferPipeline, ChunksThatWereVerifiedForAnAbandonedAttemptAreNotStaged
   receiving.Hold();
   ASSERT_TRUE(world.RunUntil([&] { return world.node(1).status().transfers.resumed > 0; }));
   receiving.Release();
-  ExpectFilled();
+  ExpectStateTransferred();
   EXPECT_FALSE(world[2].trace.Has("is corrupt"));
 }
 
-TEST_F(TransferPipeline, TheReceiverKeepsItsPiecesWhileTheSendersBackgroundThreadIsBusy) {
+TEST_F(TransferPipeline, TheReceiverKeepsItsChunksWhileTheSendersBackgroundThreadIsBusy) {
   world[2].options.snapshot_pin_keep = Duration::Millis(100);
   RunUntilSent(20);
   sending.Hold();
   world.loop.RunFor(Duration::Seconds(1));
   EXPECT_TRUE(store.Staged());
   sending.Release();
-  ExpectFilled();
+  ExpectStateTransferred();
 }
 
 TEST_F(TransferPipeline, AStalledDiskOfTheReceiverStopsTheSenderAcrossAttempts) {
@@ -177,15 +177,15 @@ TEST_F(TransferPipeline, AStalledDiskOfTheReceiverStopsTheSenderAcrossAttempts) 
   RunUntilSent(1);
   world.loop.RunFor(Duration::Seconds(1));
   const std::uint64_t before = received_bytes();
-  EXPECT_LT(before, 24 * kPieceBytes);
+  EXPECT_LT(before, 24 * kChunkBytes);
   ASSERT_TRUE(world.RunUntil([&] { return world.node(1).status().transfers.send_failures >= 2; }));
   EXPECT_EQ(received_bytes(), before);
   disk.Release();
-  ExpectFilled();
+  ExpectStateTransferred();
 }
 
 TEST_F(TransferPipeline, AFailedWriteOfRowsStopsTheReceiver) {
-  store.works = false;
+  store.writes_succeed = false;
   world.Start(2);
   ASSERT_TRUE(world.RunUntil([&] { return world[2].exit.has_value(); }));
   EXPECT_EQ(world[2].exit->reason, ExitReason::kStateFailed);
@@ -208,7 +208,7 @@ TEST(ChunkRows, AreTheBytesOfTheProtobufMessage) {
 }
 
 TEST(ChunkRows, UnknownFieldsAreSkippedAndTruncatedRowsAreRefused) {
-  std::string serialized = "\x10\x07\x1a\x01x";  // a number in field 2, bytes in field 3
+  std::string serialized = "\x10\x07\x1a\x01x";  // unknown fields: a varint in field 2, and bytes in field 3
   const std::size_t unknown = serialized.size();
   AppendRow("key", "value", serialized);
   const auto parsed = ParseRows(serialized);

@@ -1,5 +1,5 @@
-// Commands that can be written but not read again, such as those with text that is not UTF-8: none is appended, and one
-// that a released version left in the log stops nobody.
+// Tests commands that can be serialized but not parsed again, such as those with text that is not UTF-8. A node whose
+// host name is such a text appends nothing, and an unreadable entry that is already in the log stops no node.
 #include <gtest/gtest.h>
 
 #include "tests/support/node_world.h"
@@ -16,7 +16,7 @@ std::size_t CountCommands(const ExportSource& source) {
   return count;
 }
 
-// Nobody but a released version would append it.
+// Returns a command whose host is not UTF-8. Only an older version would append it.
 std::string UnreadableAddNode() {
   pb::Command command;
   command.mutable_add_node()->set_node_id(1);
@@ -24,7 +24,7 @@ std::string UnreadableAddNode() {
   return command.SerializeAsString();
 }
 
-TEST(Unreadable, ANodeWhoseHostIsNoTextIsToldSoAndAppendsNothing) {
+TEST(Unreadable, ANodeWhoseHostIsNotUtf8FailsToStartAndAppendsNothing) {
   NodeWorld world;
   Machine& machine = world.Add(1);
   machine.options.single = true;
@@ -37,7 +37,7 @@ TEST(Unreadable, ANodeWhoseHostIsNoTextIsToldSoAndAppendsNothing) {
   EXPECT_EQ(CountCommands(world.node(1).Export().value()), 0);
 }
 
-TEST(Unreadable, AnEntryThatAReleasedVersionLeftIsSkippedAtTheNextStart) {
+TEST(Unreadable, AnEntryThatAnOlderVersionLeftIsSkippedAtTheNextStart) {
   NodeWorld world;
   world.GrowTo(1);
   world.Put(1, "k", "v");
@@ -55,8 +55,8 @@ TEST(Unreadable, AnEntryThatAReleasedVersionLeftIsSkippedAtTheNextStart) {
   EXPECT_TRUE(world.Put(1, "k", "w").ok());
 }
 
-// The parser of a client's message judges the texts of a transaction. This one had none.
-TEST(Unreadable, EveryNodeSkipsACommandAndWhoWaitsForItIsToldThatNothingWasWritten) {
+// The parser of a client's message normally rejects a transaction with invalid UTF-8. This test bypasses that parser.
+TEST(Unreadable, EveryNodeSkipsTheCommandAndItsClientLearnsThatNothingWasWritten) {
   NodeWorld world;
   world.GrowTo(3);
   pb::Command command;

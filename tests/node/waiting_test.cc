@@ -36,7 +36,7 @@ class WaitingTest : public testing::Test {
   Waiting<int, std::string> waiting_{context_, [this](std::string name) { due_.push_back(std::move(name)); }};
 };
 
-TEST_F(WaitingTest, ARequestIsHandedOutOnce) {
+TEST_F(WaitingTest, ARequestIsReturnedOnlyOnce) {
   waiting_.Add(1, "a", In(10));
   EXPECT_EQ(waiting_.Take(1), "a");
   EXPECT_EQ(waiting_.Take(1), std::nullopt);
@@ -59,7 +59,7 @@ TEST_F(WaitingTest, RequestsAreDueAtTheirTimesAndTogetherInTheOrderOfKeys) {
   EXPECT_EQ(waiting_.Drain(), Names{"never"});
 }
 
-TEST_F(WaitingTest, HasteBringsATimeForwardAndNeverPutsItOff) {
+TEST_F(WaitingTest, CapDeadlinesAdvancesADeadlineAndNeverPostponesOne) {
   waiting_.Add(1, "chosen", In(100));
   waiting_.Add(2, "soon", In(5));
   waiting_.Add(3, "other", In(100));
@@ -70,7 +70,7 @@ TEST_F(WaitingTest, HasteBringsATimeForwardAndNeverPutsItOff) {
   EXPECT_EQ(due_, (Names{"soon", "chosen"}));
 }
 
-TEST_F(WaitingTest, WithAPauseRequestsThatEndOneByOneEndTogether) {
+TEST_F(WaitingTest, RequestsThatBecomeDueWithinThePauseExpireTogether) {
   Waiting<int, std::string> waiting(
       context_, [this](std::string name) { due_.push_back(std::move(name)); }, Duration::Millis(50));
   for (const int millis : {10, 20, 40}) waiting.Add(millis, std::to_string(millis), In(millis));
@@ -80,7 +80,7 @@ TEST_F(WaitingTest, WithAPauseRequestsThatEndOneByOneEndTogether) {
   EXPECT_EQ(due_, (Names{"10", "20", "40"}));
 }
 
-TEST_F(WaitingTest, WhatIsSettledUpToAKeyLeavesInItsOrder) {
+TEST_F(WaitingTest, TakeUpToReturnsRequestsInKeyOrder) {
   for (const int key : {5, 3, 4}) waiting_.Add(key, std::to_string(key), Instant::Never());
   EXPECT_EQ(waiting_.TakeUpTo(4), std::pair(3, std::string("3")));
   EXPECT_EQ(waiting_.TakeUpTo(4), std::pair(4, std::string("4")));
@@ -88,7 +88,7 @@ TEST_F(WaitingTest, WhatIsSettledUpToAKeyLeavesInItsOrder) {
   EXPECT_TRUE(waiting_.contains(5));
 }
 
-TEST_F(WaitingTest, AnAnswerMayLeadToTheNextRequest) {
+TEST_F(WaitingTest, TheExpiryCallbackMayAddARequest) {
   Waiting<int, std::string> waiting(context_, [&](const std::string& name) {
     due_.push_back(name);
     if (due_.size() < 3) waiting.Add(1, name + "+", In(10));

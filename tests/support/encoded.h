@@ -7,7 +7,7 @@
 
 namespace metasrv::test {
 
-// The bytes of a peer's message, whatever its body.
+// Returns the encoded bytes of a message to the peer `to`. A snapshot chunk is encoded in two parts, which are joined.
 template <class Encoder, class Body>
 std::string Encoded(Encoder&& encoder, NodeId to, const Body& body) {
   if constexpr (std::is_same_v<Body, pb::SnapshotChunk>) {

@@ -9,47 +9,47 @@ using io::Result;
 
 class FaultyFiles::FaultyFile final : public io::File {
  public:
-  FaultyFile(FaultyFiles& files, std::string path, std::unique_ptr<io::File> below)
-      : files_(files), path_(std::move(path)), below_(std::move(below)) {}
+  FaultyFile(FaultyFiles& files, std::string path, std::unique_ptr<io::File> inner)
+      : files_(files), path_(std::move(path)), inner_(std::move(inner)) {}
 
   [[nodiscard]] Result<std::size_t> ReadSome(std::uint64_t at, std::span<char> to) const override {
-    return files_.Unless(FileCall::kRead, path_, [&] { return below_->ReadSome(at, to); });
+    return files_.UnlessFaulted(FileCall::kRead, path_, [&] { return inner_->ReadSome(at, to); });
   }
   Result<std::size_t> WriteSome(std::uint64_t at, std::string_view bytes) override {
-    return files_.Unless(FileCall::kWrite, path_, [&] { return below_->WriteSome(at, bytes); });
+    return files_.UnlessFaulted(FileCall::kWrite, path_, [&] { return inner_->WriteSome(at, bytes); });
   }
   [[nodiscard]] Result<std::uint64_t> Size() const override {
-    return files_.Unless(FileCall::kSize, path_, [&] { return below_->Size(); });
+    return files_.UnlessFaulted(FileCall::kSize, path_, [&] { return inner_->Size(); });
   }
   Result<void> Sync() override {
-    return files_.Unless(FileCall::kSync, path_, [&] { return below_->Sync(); });
+    return files_.UnlessFaulted(FileCall::kSync, path_, [&] { return inner_->Sync(); });
   }
   Result<void> DropCache() override {
-    return files_.Unless(FileCall::kDropCache, path_, [&] { return below_->DropCache(); });
+    return files_.UnlessFaulted(FileCall::kDropCache, path_, [&] { return inner_->DropCache(); });
   }
   Result<void> Allocate(std::uint64_t bytes) override {
-    return files_.Unless(FileCall::kAllocate, path_, [&] { return below_->Allocate(bytes); });
+    return files_.UnlessFaulted(FileCall::kAllocate, path_, [&] { return inner_->Allocate(bytes); });
   }
   Result<void> SetDirect(bool direct) override {
-    return files_.Unless(FileCall::kSetDirect, path_, [&] { return below_->SetDirect(direct); });
+    return files_.UnlessFaulted(FileCall::kSetDirect, path_, [&] { return inner_->SetDirect(direct); });
   }
   [[nodiscard]] Result<bool> IsAt(const std::string& path) const override {
-    return files_.Unless(FileCall::kStat, path, [&] { return below_->IsAt(path); });
+    return files_.UnlessFaulted(FileCall::kStat, path, [&] { return inner_->IsAt(path); });
   }
   Result<void> CopyAccessFrom(const std::string& path) override {
-    return files_.Unless(FileCall::kStat, path, [&] { return below_->CopyAccessFrom(path); });
+    return files_.UnlessFaulted(FileCall::kStat, path, [&] { return inner_->CopyAccessFrom(path); });
   }
   Result<bool> TryLock(io::LockKind kind) override {
-    return files_.Unless(FileCall::kLock, path_, [&] { return below_->TryLock(kind); });
+    return files_.UnlessFaulted(FileCall::kLock, path_, [&] { return inner_->TryLock(kind); });
   }
   [[nodiscard]] Result<bool> IsLockedByOtherProcess() const override {
-    return files_.Unless(FileCall::kLock, path_, [&] { return below_->IsLockedByOtherProcess(); });
+    return files_.UnlessFaulted(FileCall::kLock, path_, [&] { return inner_->IsLockedByOtherProcess(); });
   }
 
  private:
   FaultyFiles& files_;
   const std::string path_;
-  const std::unique_ptr<io::File> below_;
+  const std::unique_ptr<io::File> inner_;
 };
 
 void FaultyFiles::SetInterceptor(io::SimFileSystem::Interceptor interceptor) {
@@ -71,43 +71,43 @@ int FaultyFiles::ErrorOf(FileCall call, const std::string& path) {
 }
 
 Result<std::unique_ptr<io::File>> FaultyFiles::Open(const std::string& path, io::OpenMode mode) {
-  auto file = Unless(FileCall::kOpen, path, [&] { return below_.Open(path, mode); });
+  auto file = UnlessFaulted(FileCall::kOpen, path, [&] { return inner_.Open(path, mode); });
   if (!file) return file;
   return std::make_unique<FaultyFile>(*this, path, *std::move(file));
 }
 
 Result<io::FileInfo> FaultyFiles::Stat(const std::string& path, io::Links links) {
-  return Unless(FileCall::kStat, path, [&] { return below_.Stat(path, links); });
+  return UnlessFaulted(FileCall::kStat, path, [&] { return inner_.Stat(path, links); });
 }
 
 Result<std::vector<std::string>> FaultyFiles::List(const std::string& path) {
-  return Unless(FileCall::kList, path, [&] { return below_.List(path); });
+  return UnlessFaulted(FileCall::kList, path, [&] { return inner_.List(path); });
 }
 
 Result<std::string> FaultyFiles::ReadLink(const std::string& path) {
-  return Unless(FileCall::kReadLink, path, [&] { return below_.ReadLink(path); });
+  return UnlessFaulted(FileCall::kReadLink, path, [&] { return inner_.ReadLink(path); });
 }
 
 Result<std::uint64_t> FaultyFiles::FreeBytes(const std::string& path) {
-  const auto free = Unless(FileCall::kFreeBytes, path, [&] { return below_.FreeBytes(path); });
+  const auto free = UnlessFaulted(FileCall::kFreeBytes, path, [&] { return inner_.FreeBytes(path); });
   const std::lock_guard lock(mutex_);
   return free && free_bytes_ ? *free_bytes_ : free;
 }
 
 Result<bool> FaultyFiles::MayCreateIn(const std::string& path) {
-  return Unless(FileCall::kStat, path, [&] { return below_.MayCreateIn(path); });
+  return UnlessFaulted(FileCall::kStat, path, [&] { return inner_.MayCreateIn(path); });
 }
 
 Result<void> FaultyFiles::CreateDirectory(const std::string& path) {
-  return Unless(FileCall::kCreateDirectory, path, [&] { return below_.CreateDirectory(path); });
+  return UnlessFaulted(FileCall::kCreateDirectory, path, [&] { return inner_.CreateDirectory(path); });
 }
 
 Result<void> FaultyFiles::Rename(const std::string& from, const std::string& to) {
-  return Unless(FileCall::kRename, from, [&] { return below_.Rename(from, to); });
+  return UnlessFaulted(FileCall::kRename, from, [&] { return inner_.Rename(from, to); });
 }
 
 Result<void> FaultyFiles::Remove(const std::string& path) {
-  return Unless(FileCall::kRemove, path, [&] { return below_.Remove(path); });
+  return UnlessFaulted(FileCall::kRemove, path, [&] { return inner_.Remove(path); });
 }
 
 io::SimFileSystem::Interceptor AtCall(std::uint64_t number, io::CallFault fault, bool& has_struck) {

@@ -13,12 +13,14 @@
 
 namespace metasrv::test {
 
-// Another file system, whose calls fail when the test says so. A failed call has no effect. Thread-safe.
+// Wraps a file system, and fails the calls that the test's interceptor selects. A failed call has no effect.
+// Thread-safe.
 class FaultyFiles final : public io::FileSystem {
  public:
-  explicit FaultyFiles(io::FileSystem& below) : below_(below) {}
+  explicit FaultyFiles(io::FileSystem& inner) : inner_(inner) {}
 
-  // After `halts` every call fails, until the next SetInterceptor. Calls are not cut short.
+  // After a fault with `halts`, every call fails until the next SetInterceptor. Short reads and writes are not
+  // injected.
   void SetInterceptor(io::SimFileSystem::Interceptor interceptor);
   void SetFreeBytes(std::optional<std::uint64_t> bytes);
 
@@ -37,20 +39,20 @@ class FaultyFiles final : public io::FileSystem {
 
   [[nodiscard]] int ErrorOf(io::FileCall call, const std::string& path);
   template <class Call>
-  auto Unless(io::FileCall call, const std::string& path, Call proceed) -> decltype(proceed()) {
+  auto UnlessFaulted(io::FileCall call, const std::string& path, Call proceed) -> decltype(proceed()) {
     const int error = ErrorOf(call, path);
     if (error != 0) return io::FailedCall(error, ToString(call), path);
     return proceed();
   }
 
-  io::FileSystem& below_;
+  io::FileSystem& inner_;
   std::mutex mutex_;
   io::SimFileSystem::Interceptor interceptor_;
   std::optional<std::uint64_t> free_bytes_;
   bool is_halted_ = false;
 };
 
-// An interceptor that gives `fault` to the call with that number, counted from 0, and then sets `has_struck`.
+// Returns an interceptor that injects `fault` into call `number`, counted from 0, and then sets `has_struck`.
 [[nodiscard]] io::SimFileSystem::Interceptor AtCall(std::uint64_t number, io::CallFault fault, bool& has_struck);
 
 }  // namespace metasrv::test

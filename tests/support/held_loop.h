@@ -13,8 +13,8 @@
 
 namespace metasrv::test {
 
-// The event loop of a real node, with sockets, on a thread of its own. It runs only while the test waits for something;
-// in between the test may use whatever lives on it.
+// Runs a real event loop with sockets on its own thread, but only during RunUntil. Between those calls the loop is
+// paused, so the test may safely use the objects that belong to it.
 class HeldLoop {
  public:
   HeldLoop() {
@@ -26,20 +26,20 @@ class HeldLoop {
   ~HeldLoop() {
     if (!thread_.joinable()) return;
     loop_.Stop();
-    go_on_.release();
+    resume_.release();
     thread_.join();
   }
   HeldLoop(const HeldLoop&) = delete;
   HeldLoop& operator=(const HeldLoop&) = delete;
 
-  // Runs the loop until `done()` holds, which is asked after every turn. A wait without end is a bug of the code under
-  // test and aborts.
+  // Runs the loop until `done()` holds, which is checked after every turn. Aborts after two minutes, because such a
+  // wait is a bug in the code under test.
   void RunUntil(const std::function<bool()>& done) {
     if (done()) return;
     done_ = &done;
     loop_.Post([] {});
     if (thread_.joinable()) {
-      go_on_.release();
+      resume_.release();
     } else {
       thread_ = std::thread([this] { loop_.Run(); });
     }
@@ -54,15 +54,15 @@ class HeldLoop {
   void Hold() {
     if (!(*done_)()) return;
     held_.release();
-    go_on_.acquire();
+    resume_.acquire();
   }
 
   io::OsClock clock_;
   io::EpollLoop loop_{clock_};
   io::Sockets sockets_{loop_, clock_};
-  const std::function<bool()>* done_ = nullptr;  // what the test waits for
-  std::binary_semaphore held_{0};
-  std::binary_semaphore go_on_{0};
+  const std::function<bool()>* done_ = nullptr;  // the condition of the current RunUntil
+  std::binary_semaphore held_{0};                // released when the loop has paused
+  std::binary_semaphore resume_{0};              // released to let the loop continue
   std::thread thread_;
 };
 

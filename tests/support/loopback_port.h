@@ -18,7 +18,7 @@
 
 namespace metasrv::test {
 
-// Listens at the port of `endpoint`, or with 0 at any that is free, and completes `endpoint`.
+// Listens on 127.0.0.1 at `endpoint.port`, or at any free port if that is 0. Stores the bound address in `endpoint`.
 [[nodiscard]] inline std::unique_ptr<io::Listener> ListenOnLoopback(io::Sockets& sockets, Endpoint& endpoint,
                                                                     io::SocketSecurity security = {}) {
   auto bound = io::BindPort("127.0.0.1", endpoint.port);
@@ -31,10 +31,10 @@ namespace metasrv::test {
                                               [](const std::string&) {});
 }
 
-// A gRPC port on the loopback interface. Everything is called on its event loop, or while that stands still.
+// A gRPC port on the loopback interface. Use it only on its event loop, or while that loop is paused.
 class LoopbackPort {
  public:
-  // Both outlive the port. `number`: 0 for any that is free.
+  // `sockets` and `methods` must outlive the port. A `number` of 0 selects any free port.
   LoopbackPort(io::Sockets& sockets, const net::Methods& methods, std::uint16_t number = 0,
                io::SocketSecurity security = {}) {
     endpoint_.port = number;

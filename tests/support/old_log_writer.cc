@@ -20,11 +20,11 @@ void PutNumber(std::string& out, std::uint64_t value) {
   for (int shift = 56; shift >= 0; shift -= 8) out.push_back(static_cast<char>(value >> shift));
 }
 
-std::string Seal(std::string_view key, std::string_view head, std::string_view payload) {
-  std::string sealed;
-  PutNumber(sealed, Hash64(payload, Hash64(head, Hash64(key))));
-  sealed += head;
-  return sealed;
+std::string WithChecksum(std::string_view key, std::string_view head, std::string_view payload) {
+  std::string bytes;
+  PutNumber(bytes, Hash64(payload, Hash64(head, Hash64(key))));
+  bytes += head;
+  return bytes;
 }
 
 void PutSet(std::string& out, const NodeSet& set) {
@@ -107,22 +107,22 @@ std::string EncodeEntryHead(std::string_view key, const Entry& entry) {
   std::string head(1, static_cast<char>(entry.kind));
   PutNumber(head, entry.id.term.value());
   PutNumber(head, entry.id.leader.value());
-  if (entry.kind != EntryKind::kMembership) return Seal(key, head, EntryPayload(entry));
+  if (entry.kind != EntryKind::kMembership) return WithChecksum(key, head, EntryPayload(entry));
   std::string body;
   PutMembership(body, *entry.membership);
-  return Seal(key, head, body) + body;
+  return WithChecksum(key, head, body) + body;
 }
 
 std::string EncodeNodeId(NodeId id) {
   std::string head;
   PutNumber(head, id.value());
-  return Seal(kNodeIdRow, head, {});
+  return WithChecksum(kNodeIdRow, head, {});
 }
 
 std::string EncodeIncarnation(Incarnation incarnation) {
   std::string head;
   PutNumber(head, incarnation.value());
-  return Seal(kIncarnationRow, head, {});
+  return WithChecksum(kIncarnationRow, head, {});
 }
 
 std::string EncodeHardState(const HardState& state) {
@@ -130,13 +130,13 @@ std::string EncodeHardState(const HardState& state) {
   PutNumber(head, state.term.value());
   PutNumber(head, state.voted_for.value_or(NodeId()).value());
   head.push_back(static_cast<char>((state.voted_for ? 1 : 0) | (state.leader_established ? 2 : 0)));
-  return Seal(kHardStateRow, head, {});
+  return WithChecksum(kHardStateRow, head, {});
 }
 
 std::string EncodeLogId(std::string_view key, const LogId& id) {
   std::string head;
   PutLogId(head, id);
-  return Seal(key, head, {});
+  return WithChecksum(key, head, {});
 }
 
 std::string EncodeExtent(std::string_view key, const LogExtent& extent) {
@@ -144,7 +144,7 @@ std::string EncodeExtent(std::string_view key, const LogExtent& extent) {
   PutNumber(head, extent.first.value());
   PutNumber(head, extent.end.value());
   head.push_back(extent.anchored ? 1 : 0);
-  return Seal(key, head, {});
+  return WithChecksum(key, head, {});
 }
 
 OldLogWriter::OldLogWriter(std::string directory) : directory_(std::move(directory)) {

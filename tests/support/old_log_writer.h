@@ -10,10 +10,11 @@
 #include "io/real/legacy/old_log_codec.h"
 #include "io/real/log/log_facts.h"
 
-// Writes raft logs as they were stored before they had files of their own, for tests of what reads and converts them.
+// Writes Raft logs in the old RocksDB format that preceded segment files, for tests of the code that reads and converts
+// them.
 namespace metasrv::test {
 
-// An entry's value is its head followed by its payload.
+// The stored value of an entry is the result of EncodeEntryHead followed by that of EntryPayload.
 [[nodiscard]] std::string EncodeEntryHead(std::string_view key, const Entry& entry);
 [[nodiscard]] std::string_view EntryPayload(const Entry& entry);
 [[nodiscard]] std::string EncodeNodeId(NodeId id);
@@ -25,9 +26,9 @@ namespace metasrv::test {
 class OldLogWriter {
  public:
   explicit OldLogWriter(std::string directory);
-  // Each batch is one synced record of the write-ahead log.
+  // Writes `batch` as one fsynced record of RocksDB's write-ahead log.
   void Write(io::LogBatch batch);
-  // Makes a sorted file of what was written.
+  // Flushes the written rows to an SST file.
   void Flush();
   [[nodiscard]] std::string wal() const;  // path of the newest write-ahead log
 
@@ -35,7 +36,7 @@ class OldLogWriter {
   const std::string directory_;
   std::unique_ptr<rocksdb::DB> db_;
   io::LogMetadata facts_;
-  std::uint64_t number_ = 0;
+  std::uint64_t number_ = 0;  // the number of the last batch
 };
 
 }  // namespace metasrv::test

@@ -10,16 +10,20 @@
 
 namespace metasrv::test {
 
-// The text to refuse a call with, or nothing.
+// Returns the error text with which to refuse `call`, or nullopt to admit it.
 using Refusal = std::function<std::optional<std::string>(const net::ServerCall& call)>;
 
-// Makes each of `methods` end with UNAUTHENTICATED when `refusal` says so, as a node's gate does.
+// Makes each of `methods` end with UNAUTHENTICATED when `refusal` returns a text, as a node's Gate does.
 inline void RefuseWhen(net::Methods& methods, const Refusal& refusal) {
   const auto guard = [&refusal](auto& handler) {
     if (!handler) return;
     handler = [refusal, next = std::move(handler)](const net::Method::CallRef& call, auto... request) {
       const auto text = refusal(*call);
-      text ? call->End({net::Code::kUnauthenticated, *text}) : next(call, request...);
+      if (text) {
+        call->End({net::Code::kUnauthenticated, *text});
+      } else {
+        next(call, request...);
+      }
     };
   };
   for (auto& [path, method] : methods.all()) {

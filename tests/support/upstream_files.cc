@@ -1,5 +1,6 @@
-// upstream-files BACKUP DIRECTORY [REMOVED]: makes a raft_dir as databend-meta leaves it, with the content of a backup.
-// REMOVED: so many entries of another leader come before each entry of the log, and are removed again.
+// upstream-files BACKUP DIRECTORY [REMOVED]
+// Writes the content of BACKUP into DIRECTORY as a raft_dir in upstream's format. Before each entry, the log gets
+// REMOVED entries of another leader, which are then truncated.
 #include <filesystem>
 #include <fstream>
 #include <iostream>
@@ -8,7 +9,7 @@
 
 int main(int argc, char** argv) {
   using metasrv::sim::UpstreamShape;
-  constexpr std::size_t kRecordsPerFile = 100'000;  // as databend-meta's defaults are
+  constexpr std::size_t kRecordsPerFile = 100'000;  // this and the next value are upstream's defaults
   constexpr std::size_t kRowsPerBlock = 8000;
   if (argc < 3) {
     std::cerr << "usage: upstream-files BACKUP DIRECTORY [REMOVED]\n";

@@ -1,4 +1,4 @@
-// The leader's side of a join: carries out what PlanJoin has decided, as node/requests/members.cc does.
+// Models the leader's side of a join. It executes the steps that PlanJoin returns, as node/requests/members.cc does.
 #include <algorithm>
 #include <utility>
 
@@ -30,7 +30,8 @@ void Process::OnJoinCall(JoinCall call, Io io) {
     joins_[node] = {.call = std::move(call)};
     return Plan(node, false, io);
   }
-  if (!raft_.leads() && leader && addresses_.contains(*leader) && !std::exchange(call.was_forwarded, true)) {
+  if (!raft_.leads() && leader && addresses_.contains(*leader) && !call.was_forwarded) {
+    call.was_forwarded = true;
     return Send(addresses_.at(*leader), call, io);
   }
   Send(call.request.address, JoinReply{call.number, {Result::kRetry}}, io);
@@ -40,7 +41,7 @@ void Process::Plan(NodeId node, bool table_is_current, Io io) {
   if (!raft_.leads()) return EndJoin(node, Result::kRetry, io);
   Join& join = joins_.at(node);
   lifecycle::JoinFacts facts{.table_is_current = table_is_current};
-  if (table_.contains(node)) facts.recorded = table_.at(node);
+  if (node_table_.contains(node)) facts.recorded = node_table_.at(node);
   if (addresses_.contains(node)) facts.known = addresses_.at(node);
   const auto plan = PlanJoin(join.call.request, raft_, facts);
   if (!plan) return EndJoin(node, ResultOf(plan.error()), io);
@@ -55,14 +56,14 @@ void Process::RunStep(NodeId node, Io io) {
   join.request = RequestId(++last_request_);
   join.entry.reset();
   if (join.steps.front() == JoinStep::kRecord) {
-    return Feed(Propose{{{join.request, RecordCommand(node, join.call.request.address)}}}, io);
+    return StepRaft(Propose{{{join.request, RecordCommand(node, join.call.request.address)}}}, io);
   }
   ChangeMembership change = ChangeFor(join.steps.front(), join.call.request);
   change.id = join.request;
-  Feed(change, io);
+  StepRaft(change, io);
 }
 
-// A step may end other joins, so each one is looked up anew.
+// Iterates over a copy and looks each join up again, because a step of one join may end others.
 void Process::AdvanceJoins(const Output& out, Io io) {
   for (const auto& [node, before] : std::map(joins_)) {
     if (!joins_.contains(node) || joins_.at(node).request != before.request) continue;
@@ -73,7 +74,11 @@ void Process::AdvanceJoins(const Output& out, Io io) {
       EndJoin(node, Result::kRetry, io);
     } else if (has_ended || (before.entry && before.entry->index < raft_.emitted_end())) {
       joins_.at(node).steps.pop_front();
-      step == JoinStep::kAwaitNodeTable ? Plan(node, true, io) : RunStep(node, io);
+      if (step == JoinStep::kAwaitNodeTable) {
+        Plan(node, true, io);
+      } else {
+        RunStep(node, io);
+      }
     }
   }
 }

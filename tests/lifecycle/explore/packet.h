@@ -10,6 +10,7 @@
 
 namespace metasrv::test {
 
+// A Raft message with the identity of its sender.
 struct RaftPacket {
   NodeId from;
   NodeId to;
@@ -19,7 +20,7 @@ struct RaftPacket {
   Message message;
 };
 
-// One join request, and where its result goes.
+// A join request. The reply goes to the request's address and repeats `number`.
 struct JoinCall {
   lifecycle::JoinRequest request;
   std::uint64_t number = 0;
@@ -31,14 +32,15 @@ struct JoinReply {
   lifecycle::JoinEnded ended;
 };
 
-// A leader's whole state, in one packet. `log` has the entries that it was made of.
+// A leader's whole snapshot in one packet. `log` holds the entries that produced the state.
 struct StateCopy {
   ClusterId cluster;
   SnapshotReceived received;
   std::vector<Entry> log;
 };
 
-// What is on its way from one address to another. A process sends its own completions to itself, as events.
+// A message in flight between two addresses. A process also sends packets to itself, which carry the completions of its
+// own work as events.
 struct Packet {
   Endpoint from;
   Endpoint to;

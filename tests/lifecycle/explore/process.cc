@@ -18,7 +18,7 @@ RaftOptions OptionsOf(NodeId node) {
   return options;
 }
 
-// Node ids have one digit.
+// Parses a command of RecordCommand. Requires: the node id has one digit.
 std::pair<NodeId, Endpoint> ParseRecord(const Entry& entry) {
   return {NodeId(static_cast<std::uint64_t>(entry.payload->front() - '0')), {entry.payload->substr(1), 1}};
 }
@@ -62,17 +62,17 @@ Process Process::Start(lifecycle::Setup setup, Io io) {
   Process process(setup, Raft(OptionsOf(setup.node), std::move(recovered), io.now, Prng(setup.instance_id)),
                   *volume.directory, io.now);
   process.addresses_ = addresses;
-  process.foreseen_end_ = LogIndex(volume.log.size());
+  process.initial_log_end_ = LogIndex(volume.log.size());
   const io::Corruption corruption = setup.repair.corruption;
   if (corruption == io::Corruption::kState || corruption == io::Corruption::kSuspectState) process.RunOnOutline(io);
   process.Step(lifecycle::DirectoryStored{}, io);
-  process.Feed(metasrv::Tick{}, io);
+  process.StepRaft(metasrv::Tick{}, io);
   process.Step(lifecycle::Begin{}, io);
   return process;
 }
 
 void Process::Tick(Io io) {
-  if (io.now >= raft_.next_deadline()) Feed(metasrv::Tick{}, io);
+  if (io.now >= raft_.next_deadline()) StepRaft(metasrv::Tick{}, io);
   if (io.now >= join_deadline_) Receive({{}, {}, JoinReply{join_number_, {lifecycle::JoinEnded::Result::kRetry}}}, io);
   if (io.now < next_tick_) return;
   next_tick_ = io.now + lifecycle::kProbeInterval;
@@ -86,12 +86,12 @@ void Process::Tick(Io io) {
 void Process::Receive(Packet packet, Io io) {
   if (auto* raft = std::get_if<RaftPacket>(&packet.content)) return OnRaftPacket(packet.from, std::move(*raft), io);
   if (auto* call = std::get_if<JoinCall>(&packet.content)) return OnJoinCall(std::move(*call), io);
-  if (auto* wanted = std::get_if<SnapshotWanted>(&packet.content)) return Feed(*wanted, io);
+  if (auto* wanted = std::get_if<SnapshotWanted>(&packet.content)) return StepRaft(*wanted, io);
   if (auto* copy = std::get_if<StateCopy>(&packet.content)) return Install(std::move(*copy), io);
   if (auto* event = std::get_if<lifecycle::Event>(&packet.content)) return Step(std::move(*event), io);
-  if (auto* question = std::get_if<lifecycle::ProbeRequest>(&packet.content)) {
-    Send(packet.from, lifecycle::ProbeEnded{packet.to, lifecycle_.AnswerTo(*question, Look(io.now))}, io);
-    return Step(lifecycle::ProbeReceived{std::move(*question)}, io);
+  if (auto* probe = std::get_if<lifecycle::ProbeRequest>(&packet.content)) {
+    Send(packet.from, lifecycle::ProbeEnded{packet.to, lifecycle_.AnswerTo(*probe, BuildView(io.now))}, io);
+    return Step(lifecycle::ProbeReceived{std::move(*probe)}, io);
   }
   const JoinReply& reply = std::get<JoinReply>(packet.content);
   if (reply.number != join_number_ || join_deadline_ == Instant::Never()) return;
@@ -105,49 +105,52 @@ void Process::Send(const Endpoint& to, decltype(Packet::content) content, Io io)
 
 // --- the lifecycle
 
-lifecycle::View Process::Look(Instant now) const {
-  lifecycle::View view{.raft = raft_, .recorded = table_};
+lifecycle::View Process::BuildView(Instant now) const {
+  lifecycle::View view{.raft = raft_, .recorded = node_table_};
   for (const auto& [node, address] : addresses_) {
-    const bool is_known = raft_.membership().Contains(node) || table_.contains(node) || raft_.leader() == node;
+    const bool is_known = raft_.membership().Contains(node) || node_table_.contains(node) || raft_.leader() == node;
     if (is_known) view.addresses[node] = address;
   }
-  for (const auto& [node, at] : heard_) {
+  for (const auto& [node, at] : last_received_) {
     if (now <= at + OptionsOf(node).election_timeout_min) view.heard.push_back(node);
   }
-  view.is_registered = table_.contains(setup_.node) && table_.at(setup_.node) == setup_.address;
+  view.is_registered = node_table_.contains(setup_.node) && node_table_.at(setup_.node) == setup_.address;
   view.progress = raft_.log().end().value();
   return view;
 }
 
 void Process::Step(lifecycle::Event event, Io io) {
-  const lifecycle::View view = Look(io.now);
-  CarryOut(lifecycle_.Step(io.now, {view, std::move(event)}), io);
+  const lifecycle::View view = BuildView(io.now);
+  Execute(lifecycle_.Step(io.now, {view, std::move(event)}), io);
 }
 
-void Process::CarryOut(lifecycle::Output out, Io io) {
+void Process::Execute(lifecycle::Output out, Io io) {
   if (out.exit) exit_ = std::move(out.exit);
   reads_archive_ |= out.reads_archive;
   if (out.ends_verdict) io.volume.repair.verdict.clear();
   if (out.has_started) io.volume.repair = {};
-  if (lifecycle_.Abstains() != std::exchange(abstains_, lifecycle_.Abstains())) Feed(Abstain{abstains_}, io);
+  if (const bool abstains = lifecycle_.Abstains(); abstains != abstains_) {
+    abstains_ = abstains;
+    StepRaft(Abstain{abstains_}, io);
+  }
   for (const auto& [node, address] : out.addresses) addresses_[node] = address;
   if (out.store) {
     io.volume.directory = out.store;
     ++io.volume.write_count;
-    if (out.store->id != raft_.incarnation()) Feed(RenameDisk{out.store->id}, io);
+    if (out.store->id != raft_.incarnation()) StepRaft(RenameDisk{out.store->id}, io);
     Send(setup_.address, lifecycle::DirectoryStored{}, io);
   }
   if (out.bootstrap) {
-    Feed(*out.bootstrap, io);
+    StepRaft(*out.bootstrap, io);
     Send(setup_.address, lifecycle::Bootstrapped{}, io);
   }
   if (out.fork) {
     std::vector<std::string>& commands = out.fork->input.commands;
     for (const FormerAddress& former : out.fork->input.former) commands.push_back(RecordCommand(former.node, {}));
     for (const auto& member : out.fork->members) commands.push_back(RecordCommand(member.node, member.address));
-    Feed(std::move(out.fork->input), io);
+    StepRaft(std::move(out.fork->input), io);
   }
-  for (auto& [address, question] : out.probes) Send(address, std::move(question), io);
+  for (auto& [address, probe] : out.probes) Send(address, std::move(probe), io);
   if (out.join) {
     join_number_ = MixHash(setup_.instance_id, join_number_);
     join_deadline_ = io.now + kJoinTimeout;
@@ -156,10 +159,11 @@ void Process::CarryOut(lifecycle::Output out, Io io) {
   if (out.registration != lifecycle::Registration::kNone) Register(out.registration, io);
 }
 
-// A join has recorded the address of every node but a cluster's first, which leads.
+// Only a cluster's first node has to record its own address, and that node is the leader. The address of every other
+// node was recorded by its join.
 void Process::Register(lifecycle::Registration registration, Io io) {
-  if (registration == lifecycle::Registration::kWrite && raft_.leads() && !Look(io.now).is_registered) {
-    Feed(Propose{{{RequestId(++last_request_), RecordCommand(setup_.node, setup_.address)}}}, io);
+  if (registration == lifecycle::Registration::kWrite && raft_.leads() && !BuildView(io.now).is_registered) {
+    StepRaft(Propose{{{RequestId(++last_request_), RecordCommand(setup_.node, setup_.address)}}}, io);
   }
   Send(setup_.address, lifecycle::RegistrationEnded{}, io);
 }
@@ -176,12 +180,12 @@ void Process::OnRaftPacket(const Endpoint& from, RaftPacket packet, Io io) {
     return;
   }
   addresses_[packet.from] = from;
-  heard_[packet.from] = io.now;
+  last_received_[packet.from] = io.now;
   if (lifecycle_.AcceptsMessage(packet.message))
-    Feed(Received{packet.from, std::move(packet.message), packet.directory}, io);
+    StepRaft(Received{packet.from, std::move(packet.message), packet.directory}, io);
 }
 
-void Process::Feed(Input input, Io io) {
+void Process::StepRaft(Input input, Io io) {
   const Output out = raft_.Step(io.now, std::move(input));
   if (const std::optional<Persist>& write = out.persist) {
     Volume& volume = io.volume;
@@ -202,18 +206,18 @@ void Process::Feed(Input input, Io io) {
   for (const Proposed& proposed : out.proposed) {
     for (auto& [node, join] : joins_) join.entry = join.request == proposed.id ? proposed.entry : join.entry;
   }
-  if (out.persist) Feed(Persisted{out.persist->seq}, io);
-  for (const SendSnapshot& order : out.send_snapshots) SendState(order.to, io);
+  if (out.persist) StepRaft(Persisted{out.persist->seq}, io);
+  for (const SendSnapshot& snapshot : out.send_snapshots) SendState(snapshot.to, io);
   AdvanceJoins(out, io);
 }
 
 void Process::Apply(const Entry& entry) {
   if (entry.kind != EntryKind::kNormal) return;
   const auto [node, address] = ParseRecord(entry);
-  table_.erase(node);
+  node_table_.erase(node);
   if (address.host.empty()) return;
-  table_[node] = address;
-  if (entry.id.index >= foreseen_end_) addresses_[node] = address;
+  node_table_[node] = address;
+  if (entry.id.index >= initial_log_end_) addresses_[node] = address;
 }
 
 }  // namespace metasrv::test

@@ -29,12 +29,12 @@ bool Serves(const Process& process) {
 std::optional<std::string> Properties::CheckSafety(const World& world) {
   if (auto broken = CheckVoters(world)) return broken;
   if (world.has_restored_beside_data()) return "a node restores the archive beside a directory with data";
-  if (world.restore_count() > 0) first_ = ClusterId(world.restore_count());
+  if (world.restore_count() > 0) original_cluster_ = ClusterId(world.restore_count());
   for (const Machine& machine : world.machines()) {
     if (!machine.process) continue;
     const ClusterId cluster = machine.process->cluster();
-    if (first_ == ClusterId()) first_ = cluster;
-    const bool is_second = cluster != ClusterId() && cluster != first_ &&
+    if (original_cluster_ == ClusterId()) original_cluster_ = cluster;
+    const bool is_second = cluster != ClusterId() && cluster != original_cluster_ &&
                            !machine.process->lifecycle().classifier(machine.process->raft()).is_forked();
     if (is_second && world.formation() != Formation::kSingleFirst)
       return "nodes with one configuration form two clusters";
@@ -60,28 +60,30 @@ std::optional<std::string> Properties::CheckProcess(const Machine& machine) {
   }
   const std::optional<Fork>& fork = raft.membership().identity.fork;
   if (fork && !parents_.contains(raft.cluster())) {
-    auto& [parent, taken] = parents_[raft.cluster()];
+    auto& [parent, inherited] = parents_[raft.cluster()];
     parent = fork->parent;
-    for (std::size_t i = 0; i < fork->entry.index.value(); ++i) taken.push_back(log[i].id);
+    for (std::size_t i = 0; i < fork->entry.index.value(); ++i) inherited.push_back(log[i].id);
   }
   return std::nullopt;
 }
 
-// Without copies there is one history: a cluster has one fork at most, which has all that the parent ever commits.
+// Without copies, the history must stay linear: a cluster has at most one fork, and that fork contains every entry that
+// the parent ever commits.
 std::optional<std::string> Properties::CheckForks() const {
   std::set<ClusterId> forked;
   for (const auto& [fork, origin] : parents_) {
-    const auto& [parent, taken] = origin;
+    const auto& [parent, inherited] = origin;
     if (!forked.insert(parent).second) return "a moved cluster splits into two";
     if (!committed_.contains(parent)) continue;
     const std::vector<LogId>& committed = committed_.at(parent);
-    if (std::ranges::mismatch(committed, taken).in1 != committed.end()) return "a fork lacks a committed entry";
+    if (std::ranges::mismatch(committed, inherited).in1 != committed.end()) return "a fork lacks a committed entry";
   }
   return std::nullopt;
 }
 
-// Once every directory runs and is connected: after copies the original cluster has a leader, and after moves or a wipe
-// every process serves, unless the operator is asked. A wipe together with either may be more than a quorum survives.
+// Liveness is required once every directory runs and is connected, and no node waits for the operator. After copies,
+// the original cluster must have a leader. After moves or the loss of one directory, every process must serve. Nothing
+// is required after a combination of these faults, because a quorum may not survive it.
 std::optional<std::string> Properties::CheckLiveness(const World& world, int losses, bool was_moved) const {
   const auto is_empty = [](const Machine& machine) {
     return !machine.volume || (machine.volume->log.empty() && !machine.volume->repair.keeps_data);
@@ -95,7 +97,7 @@ std::optional<std::string> Properties::CheckLiveness(const World& world, int los
     const Machine& machine = world.machines()[i];
     const auto allows = [&](Action::Kind kind) { return world.Allows({kind, i}); };
     if (allows(Action::Kind::kRestart) || allows(Action::Kind::kHeal) || allows(Action::Kind::kFollowAdvice)) return {};
-    has_leader |= machine.process && machine.process->raft().leads() && machine.process->cluster() == first_;
+    has_leader |= machine.process && machine.process->raft().leads() && machine.process->cluster() == original_cluster_;
     all_serve &= !machine.volume || (machine.process && Serves(*machine.process));
   }
   if (world.has_copies())

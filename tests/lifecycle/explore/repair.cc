@@ -1,4 +1,4 @@
-// A process with a corrupt state, and the leader that sends it another one.
+// Models the repair of a corrupt state: the process asks the leader for a snapshot and installs it.
 #include <utility>
 
 #include "tests/lifecycle/explore/process.h"
@@ -7,10 +7,11 @@
 
 namespace metasrv::test {
 
-// The outline has the node table as of the stored commit index.
+// Starts without the state, from its summary in the OUTLINE file. That summary holds the node table as of the stored
+// commit index.
 void Process::RunOnOutline(Io io) {
   for (std::size_t i = 0; i < io.volume.commit_end.value(); ++i) Apply(io.volume.log[i]);
-  Feed(Quarantine{}, io);
+  StepRaft(Quarantine{}, io);
 }
 
 void Process::AskForState(Io io) const {
@@ -28,19 +29,20 @@ void Process::SendState(NodeId to, Io io) {
     if (entry.kind == EntryKind::kMembership) meta = {entry.id, entry.id, *entry.membership};
   }
   if (meta.last && addresses_.contains(to)) Send(addresses_.at(to), std::move(copy), io);
-  Feed(SnapshotSent{.to = to, .delivered = false, .last = std::nullopt}, io);
+  StepRaft(SnapshotSent{.to = to, .delivered = false, .last = std::nullopt}, io);
 }
 
-// The volume keeps its whole log, which stands for the state at the next start.
+// The model stores no state machine, and rebuilds the state from the whole log at each start. So the snapshot's entries
+// replace the volume's log, unless that log already contains the last of them.
 void Process::Install(StateCopy copy, Io io) {
   if (!raft_.quarantined() || lifecycle_.IgnoresRaftMessages() || copy.cluster != cluster()) return;
-  Feed(copy.received, io);
+  StepRaft(copy.received, io);
   if (!raft_.core().installing()) return;
   const LogId last = *copy.received.meta.last;
   if (raft_.log().IdAt(last.index) != last) io.volume.log = std::move(copy.log);
   io.volume.has_fetched_state = true;
   ++io.volume.write_count;
-  Feed(SnapshotInstalled{copy.received.meta}, io);
+  StepRaft(SnapshotInstalled{copy.received.meta}, io);
   Send(setup_.address, lifecycle::StateInstalled{}, io);
 }
 

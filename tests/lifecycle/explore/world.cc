@@ -13,12 +13,12 @@ namespace {
 using Kind = Action::Kind;
 using Reason = lifecycle::Wait::Reason;
 
-constexpr Duration kRound = Duration::Millis(50);
+constexpr Duration kTickInterval = Duration::Millis(50);
 constexpr Duration kGrace = Duration::Millis(600);
-// Longer than any chain of timeouts between two writes.
-constexpr Duration kQuiet = Duration::Millis(3000);
+// The world is idle after this long without a write. It exceeds any chain of timeouts between two writes.
+constexpr Duration kIdleTimeout = Duration::Millis(3000);
 
-// An export has no directory ids and no cluster id.
+// Returns `volume` after an export and an import, which drop the directory ids and the cluster id.
 Volume Imported(Volume volume) {
   for (Entry& entry : volume.log) {
     if (entry.kind != EntryKind::kMembership) continue;
@@ -29,7 +29,8 @@ Volume Imported(Volume volume) {
   return {.hard_state = volume.hard_state, .log = std::move(volume.log), .commit_end = volume.commit_end};
 }
 
-// Carries out the plans of a start, as stores::NodeStores does. No bounds allow so many repairs that one is refused.
+// Executes the plans of PlanOpen, as stores::NodeStores does at a start. No search allows so many repairs that a plan
+// refuses one.
 void Open(Volume& volume) {
   using lifecycle::OpenPlan;
   lifecycle::DirectoryFacts facts{.has_noted_corruption = std::exchange(volume.has_noted_corruption, false),
@@ -46,7 +47,7 @@ void Open(Volume& volume) {
       facts.has_failed_to_open = true;
     } else {
       CHECK(plan == OpenPlan::kOpen || plan == OpenPlan::kRefetchState || plan == OpenPlan::kRefill);
-      CHECK_EQ(plan == OpenPlan::kRefill, volume.has_corrupt_log);  // only a lost log costs the vote
+      CHECK_EQ(plan == OpenPlan::kRefill, volume.has_corrupt_log);  // only a corrupt log costs a node its vote
       volume.repair.corruption = CorruptionOf(plan, facts);
       return;
     }
@@ -56,9 +57,9 @@ void Open(Volume& volume) {
 }  // namespace
 
 World::World(std::size_t nodes, std::size_t spares, Formation formation) : formation_(formation) {
-  for (std::size_t place = 0; place <= spares; ++place) {
+  for (std::size_t address_index = 0; address_index <= spares; ++address_index) {
     for (std::uint64_t node = 1; node <= nodes; ++node) {
-      machines_.push_back({NodeId(node), {static_cast<char>('a' + place) + std::to_string(node), 1}});
+      machines_.push_back({NodeId(node), {static_cast<char>('a' + address_index) + std::to_string(node), 1}});
     }
   }
   for (std::size_t i = 0; i < nodes; ++i) {
@@ -98,16 +99,17 @@ void World::Start(Machine& machine) {
   machine.process = Process::Start(std::move(setup), IoOf(machine));
 }
 
-// What the process has not delivered is lost, and its callers get no answer.
+// Kills the process. Packets in flight from it and to it are lost, except that a probe from another node still gets a
+// result.
 void World::Stop(Machine& machine) {
   machine.process.reset();
   for (Packet& packet : std::exchange(network_, {})) {
     auto* event = std::get_if<lifecycle::Event>(&packet.content);
-    auto* surveyed = event != nullptr ? std::get_if<lifecycle::ProbeEnded>(event) : nullptr;
-    const bool is_question = std::holds_alternative<lifecycle::ProbeRequest>(packet.content);
-    if (packet.to == machine.address && (!is_question || packet.from == packet.to)) continue;
-    if (packet.from == machine.address && surveyed != nullptr) surveyed->result = std::unexpected("crashed");
-    if (packet.from != machine.address || surveyed != nullptr) network_.push_back(std::move(packet));
+    auto* probe_ended = event != nullptr ? std::get_if<lifecycle::ProbeEnded>(event) : nullptr;
+    const bool is_probe = std::holds_alternative<lifecycle::ProbeRequest>(packet.content);
+    if (packet.to == machine.address && (!is_probe || packet.from == packet.to)) continue;
+    if (packet.from == machine.address && probe_ended != nullptr) probe_ended->result = std::unexpected("crashed");
+    if (packet.from != machine.address || probe_ended != nullptr) network_.push_back(std::move(packet));
   }
 }
 
@@ -129,16 +131,20 @@ Volume World::Corrupted(const Machine& machine) const {
   return {.repair = {.rejoins = true, .keeps_data = true, .voters = PeersOf(machine)}, .has_corrupt_log = true};
 }
 
-void World::Mark(Machine& machine, Kind kind) {
+void World::MarkCorruptOrDiverged(Machine& machine, Kind kind) {
   Stop(machine);
   Volume& volume = *machine.volume;
   volume.repair.voters = PeersOf(machine);
-  if (kind == Kind::kConvict) {
+  if (kind == Kind::kDivergenceVerdict) {
     volume.repair.verdict = "diverged";
     return;
   }
   volume.has_fetched_state = false;
-  (kind == Kind::kCorruptState ? volume.has_corrupt_state : volume.has_noted_corruption) = true;
+  if (kind == Kind::kCorruptState) {
+    volume.has_corrupt_state = true;
+  } else {
+    volume.has_noted_corruption = true;
+  }
 }
 
 std::optional<std::size_t> World::FreeAddress(NodeId node) const {
@@ -162,7 +168,7 @@ bool World::Allows(const Action& action) const {
     case Kind::kCorrupt:
     case Kind::kCorruptState:
     case Kind::kNoteCorruption:
-    case Kind::kConvict:
+    case Kind::kDivergenceVerdict:
     case Kind::kImport: return machine.volume && !machine.volume->log.empty();
     case Kind::kCopy: return machine.volume && spare && !machines_[*spare].is_declared_gone;
     case Kind::kMove: return machine.volume && spare;
@@ -177,7 +183,7 @@ bool World::Allows(const Action& action) const {
   return action.machine == 0;
 }
 
-bool World::Take(const Action& action) {
+bool World::Perform(const Action& action) {
   Machine& machine = machines_[action.machine];
   switch (action.kind) {
     case Kind::kCrash: Stop(machine); break;
@@ -186,7 +192,7 @@ bool World::Take(const Action& action) {
     case Kind::kCorrupt: Replace(machine, Corrupted(machine)); break;
     case Kind::kCorruptState:
     case Kind::kNoteCorruption:
-    case Kind::kConvict: Mark(machine, action.kind); break;
+    case Kind::kDivergenceVerdict: MarkCorruptOrDiverged(machine, action.kind); break;
     case Kind::kImport: Replace(machine, Imported(*machine.volume)); break;
     case Kind::kCopy:
     case Kind::kMove: {
@@ -208,7 +214,7 @@ bool World::Take(const Action& action) {
   return true;
 }
 
-// The archive's state becomes a cluster of this node alone.
+// Restores the archive as a new cluster whose only member is this node.
 void World::Restore(Machine& machine) {
   const auto has_data = [](const Machine& any) {
     return any.volume && (!any.volume->log.empty() || any.volume->repair.keeps_data);
@@ -234,9 +240,9 @@ void World::FollowAdvice(Machine& machine) {
 
 bool World::Run() {
   const std::uint64_t write_count = WriteCount();
-  for (const Instant end = now_ + kQuiet; now_ < end;) {
+  for (const Instant end = now_ + kIdleTimeout; now_ < end;) {
     if (network_.empty()) {
-      now_ = now_ + kRound;
+      now_ = now_ + kTickInterval;
       for (Machine& machine : machines_) {
         if (machine.process) machine.process->Tick(IoOf(machine));
       }
@@ -253,7 +259,7 @@ bool World::Run() {
 void World::Deliver(Packet packet) {
   Machine& target = At(packet.to);
   const bool is_cut = packet.from != packet.to && (target.is_isolated || At(packet.from).is_isolated);
-  // The result of a survey arrives exactly once.
+  // An event crosses a partition, because the result of a probe must arrive exactly once.
   const bool is_event = std::holds_alternative<lifecycle::Event>(packet.content);
   if (target.process && (!is_cut || is_event)) return target.process->Receive(std::move(packet), IoOf(target));
   if (std::holds_alternative<lifecycle::ProbeRequest>(packet.content)) {
@@ -279,7 +285,7 @@ bool World::ReapExits() {
     } else if (failure.reason == ExitReason::kRestore) {
       Restore(machine);
     } else if (failure.reason == ExitReason::kJoinFailed && formation_ == Formation::kArchived) {
-      Start(machine);  // the last volume was lost while it was joining
+      Start(machine);  // the cluster lost its last volume while this node was joining
     } else {
       machine.exit = failure.reason;
     }
@@ -294,7 +300,7 @@ std::uint64_t World::WriteCount() const {
   return count;
 }
 
-// --- looking
+// --- inspection
 
 Digest World::digest() const {
   StateDigest digest;

@@ -11,19 +11,22 @@
 
 namespace metasrv::test {
 
-// An address, and what is there. Each node has several, of which the first is where the cluster formed.
+// An address, with the directory and the process that are there. Each node has several addresses, and the cluster
+// formed at the first of them.
 struct Machine {
   NodeId node;
   Endpoint address;
   std::optional<Volume> volume;
   std::optional<Process> process;
-  std::optional<ExitReason> exit;  // of its last process; the operator does not start it again
+  std::optional<ExitReason> exit;  // why the last process exited; the operator does not restart it
   bool is_isolated = false;
-  bool is_declared_gone = false;  // by the operator: a copy that starts here would make that statement false
-  bool may_follow = false;        // its directory has moved or was emptied, or the operator has confirmed a move
+  // The operator has confirmed that no node runs here any more. Starting a copy here would make that statement false.
+  bool is_declared_gone = false;
+  // The node may join a fork, because its directory was moved or emptied, or because the operator has confirmed a move.
+  bool may_follow = false;
 };
 
-// What happens next.
+// One transition of the search: a fault, a recovery, or the passing of time.
 struct Action {
   enum class Kind : std::uint8_t {
     kCrash,
@@ -31,43 +34,44 @@ struct Action {
     kWipe,     // the process crashes, and the directory is emptied
     kCorrupt,  // the process crashes, and the log is unreadable
     kImport,   // the process crashes, and the directory is replaced by an import of its export
-    kCopy,     // to the node's next free address, where it is not started yet
-    kMove,     // the process crashes, and the directory goes there
+    kCopy,     // the directory is copied to the node's next free address, but not started
+    kMove,     // the process crashes, and the directory moves to the next free address
     kIsolate,
-    kCorruptState,    // the process crashes, and the state is unreadable
-    kNoteCorruption,  // the process notes corruption and exits, but the state still opens
-    kConvict,         // the process exits with a verdict, whose cause has ended before its next start
-    // These cost no budget.
+    kCorruptState,       // the process crashes, and the state is unreadable
+    kNoteCorruption,     // the process notes corruption and exits, but the state still opens
+    kDivergenceVerdict,  // the process exits as diverged, but the cause is gone at its next start
+    // The remaining actions are not faults, and do not count against the budget.
     kRestart,
     kHeal,
-    kFollowAdvice,  // confirms a true statement, or empties a directory that the cluster does not count
-    kRun,           // until the next durable write or exit anywhere
+    kFollowAdvice,  // the operator confirms a real move, or wipes a directory that is not counted
+    kRun,           // time passes until any node makes a durable write or exits
   };
   Kind kind{};
   std::size_t machine = 0;
 };
-inline constexpr std::size_t kFaultKinds = static_cast<std::size_t>(Action::Kind::kConvict) + 1;
+inline constexpr std::size_t kFaultKinds = static_cast<std::size_t>(Action::Kind::kDivergenceVerdict) + 1;
 
 // How the nodes are configured.
 enum class Formation : std::uint8_t {
-  kSingleFirst,  // node 1 has `single` for ever; the others name every address of the nodes before them
-  kUniform,      // all have `bootstrap_if_empty`, and name the first address of each node
-  kArchived,     // the same, with `backup.if_empty = "restore"`
-  kUnformed,     // as kUniform, and no node has started yet
+  kSingleFirst,  // node 1 always has `single`; the others join every address of the nodes before them
+  kUniform,      // all nodes have `bootstrap_if_empty`, and join the first address of each node
+  kArchived,     // like kUniform, with `backup.if_empty = "restore"`
+  kUnformed,     // like kUniform, but no node has started yet
 };
 
-// All machines, the network and the clock. A value.
+// The state that the search explores: all machines, the network and the clock. It is copyable, so that the search can
+// branch.
 class World {
  public:
-  // A cluster of `nodes` voters with `spares` further addresses for each.
+  // Creates a cluster of `nodes` voters, each with `spares` additional addresses.
   World(std::size_t nodes, std::size_t spares, Formation formation);
 
   [[nodiscard]] bool Allows(const Action& action) const;
-  // False: the action is kRun, and nothing happens any more.
-  bool Take(const Action& action);
+  // Applies `action`. Returns false if the action is kRun and the world is idle.
+  bool Perform(const Action& action);
 
-  // Covers volumes, roles and lifecycle states. Worlds that differ only in timers and in packets on their way are
-  // equal.
+  // Returns a hash of the volumes, the Raft roles and the lifecycle states. Worlds that differ only in timers and in
+  // packets in flight have the same digest.
   [[nodiscard]] Digest digest() const;
   [[nodiscard]] std::string Describe(const Action& action) const;
   [[nodiscard]] std::string DescribeMachines() const;
@@ -83,7 +87,7 @@ class World {
   void Replace(Machine& machine, Volume volume);
   [[nodiscard]] std::vector<Endpoint> PeersOf(const Machine& machine) const;
   [[nodiscard]] Volume Corrupted(const Machine& machine) const;
-  void Mark(Machine& machine, Action::Kind kind);
+  void MarkCorruptOrDiverged(Machine& machine, Action::Kind kind);
   void Restore(Machine& machine);
   void FollowAdvice(Machine& machine);
   void Stop(Machine& machine);
