@@ -1,4 +1,4 @@
-"""File test: a layer reaches files only through io/file_system.h. check_file_access.py ARCHIVE SOURCE_DIRECTORY..."""
+"""Checks that a layer accesses files only through io/file_system.h. Usage: check_file_access.py ARCHIVE SOURCE_DIRECTORY..."""
 
 import dataclasses
 import pathlib
@@ -7,7 +7,7 @@ import sys
 
 import check_symbols
 
-# Demangled symbols that open, inspect, change or sync a file. Plain read and write are missing: terminals and sockets need them.
+# Demangled symbols that open, inspect, change or sync a file. Plain read and write are allowed, because terminals and sockets need them.
 FILE_SYMBOLS = re.compile(
     r"^(__)?(open(at)?|creat|f(re)?open|opendir|scandir|n?ftw|glob|mk[od]?s?temps?|tmpfile|realpath"
     r"|[lf]?x?stat(at|x|v?fs)?|f?access(at)?|readlink(at)?|rename(at2?)?|remove|unlink(at)?|rmdir|mkdir(at)?|(sym)?link(at)?"
@@ -19,19 +19,19 @@ FILE_SYMBOLS = re.compile(
 
 @dataclasses.dataclass(frozen=True)
 class Exemption:
-    """Symbols that are accepted in a layer with a source that contains `marker`. The sources are searched instead."""
+    """Accepts `symbols` in a layer if one of its sources contains `marker`. The sources are then searched for `in_sources` instead."""
 
     marker: str
     symbols: str
     in_sources: str
-    except_in: str = ""
+    except_in: str = ""  # the name of a source file that is not searched
 
 
 EXEMPTIONS = [
-    # CLI11 is compiled into the layer, with its unused reader of configuration files and its validators of paths.
+    # CLI11 is compiled into the layer, including its unused configuration file reader and path validators.
     Exemption("#include <CLI/", r"std::basic_(filebuf|ifstream)<|^std::filesystem::status\(",
               r"#include <(fstream|filesystem)>|std::(ifstream|filebuf|filesystem)\b"),
-    # RocksDB opens its own files. read_limit.cc is a part of its file system, for reads that must not wait.
+    # RocksDB opens its own files. read_limit.cc is the part of RocksDB's file system that performs non-blocking reads.
     Exemption("RWF_NOWAIT", r"^(__)?(open|fstatfs|pread|preadv(64v)?2|posix_fadvise)(64)?(_2|_chk)?$",
               r"(?<![\w.>])(open|fstatfs|pread|preadv2|posix_fadvise)\(", except_in="read_limit.cc"),
 ]

@@ -1,4 +1,4 @@
-"""How cmake/unity_batches.py divides sources."""
+"""Tests how cmake/unity_batches.py divides source files into unity build batches."""
 
 import pathlib
 import sys
@@ -14,7 +14,7 @@ def local(declaration):
 
 
 def batches(files, size=10):
-    """The batches of the .cc files among `files` (name -> text), as sets of names."""
+    """Returns the batches of the .cc files among `files` (name -> text), as sets of names."""
     with tempfile.TemporaryDirectory() as root:
         for name, text in files.items():
             pathlib.Path(root, name).write_text(text, encoding="utf-8")

@@ -16,7 +16,7 @@ std::string JsonOf(std::string_view bytes) {
   return *length ? json : "cut";
 }
 
-TEST(AppendAsJson, WritesEveryKindThatDatabendMetaStores) {
+TEST(AppendAsJson, ConvertsEveryTypeThatUpstreamStores) {
   using namespace std::string_literals;
   const std::pair<std::string, std::string> cases[] = {
       {"\x05"s, "5"},
@@ -42,7 +42,7 @@ TEST(AppendAsJson, WritesEveryKindThatDatabendMetaStores) {
   for (const auto& [bytes, json] : cases) EXPECT_EQ(JsonOf(bytes), json);
 }
 
-// Any bytes: both find the same end, or that there is none.
+// For random bytes, LengthOfValue and the library-based AppendAsJson must agree on where the first value ends.
 TEST(LengthOfValue, AgreesWithTheLibrary) {
   Prng draws(1);
   for (int i = 0; i < 200'000; ++i) {

@@ -10,13 +10,13 @@
 
 namespace metasrv::backup {
 
-// Why a directory of databend-meta can not be read; empty: it can.
+// Returns the error from reading an upstream data directory, or an empty string if the read succeeds.
 inline std::string ErrorOf(const sim::UpstreamFiles& files) {
   const auto data = ReadUpstream(sim::MemFolder(files.log), sim::MemFolder(files.snapshots), io::DieOfFailedRead);
   return data ? "" : data.error().detail;
 }
 
-// The backup of a directory of databend-meta; no lines when it can not be read.
+// Returns the backup lines of an upstream data directory, or no lines if the directory cannot be read.
 inline Lines LinesOf(const sim::UpstreamFiles& files) {
   Lines lines;
   auto data = ReadUpstream(sim::MemFolder(files.log), sim::MemFolder(files.snapshots), io::DieOfFailedRead);

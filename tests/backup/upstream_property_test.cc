@@ -8,7 +8,7 @@
 namespace metasrv::backup {
 namespace {
 
-RC_GTEST_PROP(Upstream, EveryBackupSurvivesADirectoryOfDatabendMeta, ()) {
+RC_GTEST_PROP(Upstream, EveryBackupSurvivesARoundTripThroughUpstreamFiles, ()) {
   const Lines backup = AnyDocument();
   const sim::UpstreamShape shape{.records_per_file = 1 + static_cast<std::size_t>(Below(12)),
                                  .rows_per_block = 1 + static_cast<std::size_t>(Below(12)),

@@ -1,4 +1,4 @@
-// What databend-meta has left, read in place.
+// Tests reading the log and snapshot files in an upstream data directory.
 
 #include <gtest/gtest.h>
 
@@ -46,22 +46,23 @@ UpstreamFiles SmallDirectory() {
   return sim::UpstreamDirectoryOf(SmallBackup(), {.records_per_file = 3, .rows_per_block = 2});
 }
 
-// The name of the last file of the log.
+// Returns the name of the last log file.
 std::string LastOf(const std::map<std::string, std::string>& files) { return files.rbegin()->first; }
 
-std::string UnfinishedOf(const UpstreamFiles& files) {
+// Returns the reader's notice about a torn record at the end of the log, or an empty string.
+std::string TornTailNoticeOf(const UpstreamFiles& files) {
   const auto data = ReadUpstream(sim::MemFolder(files.log), sim::MemFolder(files.snapshots), io::DieOfFailedRead);
   return data ? data->unfinished : "";
 }
 
-std::string Changed(std::string bytes, std::size_t at) {
+std::string WithFlippedBit(std::string bytes, std::size_t at) {
   bytes[at] = static_cast<char>(bytes[at] ^ 1);
   return bytes;
 }
 
-TEST(Upstream, ADirectoryGivesTheBackupThatItWasMadeOf) { EXPECT_EQ(LinesOf(SmallDirectory()), SmallBackup()); }
+TEST(Upstream, ADirectoryExportsAsTheBackupThatItWasBuiltFrom) { EXPECT_EQ(LinesOf(SmallDirectory()), SmallBackup()); }
 
-TEST(Upstream, AnEmptyDirectoryHasNothing) { EXPECT_EQ(LinesOf({}).size(), 5U); }
+TEST(Upstream, AnEmptyDirectoryExportsNoData) { EXPECT_EQ(LinesOf({}).size(), 5U); }
 
 TEST(Upstream, EntriesThatWereRemovedDoNotComeBack) {
   for (const std::size_t removed : {1, 2, 5}) {
@@ -70,7 +71,7 @@ TEST(Upstream, EntriesThatWereRemovedDoNotComeBack) {
   }
 }
 
-TEST(Upstream, AnUnfinishedEndIsLeftOutAndTold) {
+TEST(Upstream, ATornTailIsSkippedAndReported) {
   const UpstreamFiles whole = SmallDirectory();
   const std::string last = LastOf(whole.log);
   const std::string record = UpstreamRecord(1,
@@ -80,7 +81,7 @@ TEST(Upstream, AnUnfinishedEndIsLeftOutAndTold) {
     UpstreamFiles torn = whole;
     torn.log[last] += record.substr(0, size);
     EXPECT_EQ(LinesOf(torn), SmallBackup()) << size;
-    EXPECT_NE(UnfinishedOf(torn).find(last), std::string::npos);
+    EXPECT_NE(TornTailNoticeOf(torn).find(last), std::string::npos);
   }
   for (const std::size_t zeros : {1, 4, 17, 5000}) {
     UpstreamFiles torn = whole;
@@ -89,37 +90,37 @@ TEST(Upstream, AnUnfinishedEndIsLeftOutAndTold) {
   }
 }
 
-TEST(Upstream, DamageIsFoundAtEveryByte) {
+TEST(Upstream, CorruptionOfAnyByteIsDetected) {
   const UpstreamFiles whole = SmallDirectory();
   for (const auto& [name, bytes] : whole.log) {
     for (std::size_t at = 0; at < bytes.size(); ++at) {
-      UpstreamFiles damaged = whole;
-      damaged.log[name] = Changed(bytes, at);
-      // The last record of all may seem to go on behind the end, and nothing tells it from an unfinished one.
-      const std::string said = ErrorOf(damaged) + (name == LastOf(whole.log) ? UnfinishedOf(damaged) : "");
-      EXPECT_NE(said.find(name), std::string::npos) << name << " " << at << ": " << said;
+      UpstreamFiles corrupt = whole;
+      corrupt.log[name] = WithFlippedBit(bytes, at);
+      // A corrupt length can make the very last record extend past the end of the file, which looks like a torn write.
+      const std::string reported = ErrorOf(corrupt) + (name == LastOf(whole.log) ? TornTailNoticeOf(corrupt) : "");
+      EXPECT_NE(reported.find(name), std::string::npos) << name << " " << at << ": " << reported;
     }
   }
   for (const auto& [name, bytes] : whole.snapshots) {
     for (std::size_t at = 0; at < bytes.size(); ++at) {
-      UpstreamFiles damaged = whole;
-      damaged.snapshots[name] = Changed(bytes, at);
-      EXPECT_NE(ErrorOf(damaged).find(name), std::string::npos) << name << " " << at;
+      UpstreamFiles corrupt = whole;
+      corrupt.snapshots[name] = WithFlippedBit(bytes, at);
+      EXPECT_NE(ErrorOf(corrupt).find(name), std::string::npos) << name << " " << at;
     }
   }
 }
 
-TEST(Upstream, ARecordThatOnlySeemsToReachBehindTheEndIsDamage) {
+TEST(Upstream, ACorruptLengthThatReachesPastTheEndIsNotTakenForATornTail) {
   UpstreamFiles files = sim::UpstreamDirectoryOf(SmallBackup(), {});
   std::string& log = files.log.begin()->second;
   const std::size_t payload = log.find(
       "\xa5"
       "Blank");
-  log[payload] = '\xbf';  // a text of 31 bytes
+  log[payload] = '\xbf';  // the header of a 31-byte string
   EXPECT_NE(ErrorOf(files), "");
 }
 
-TEST(Upstream, FilesMustFollowEachOther) {
+TEST(Upstream, AGapBetweenLogFilesIsAnError) {
   UpstreamFiles files = SmallDirectory();
   ASSERT_GT(files.log.size(), 2U);
   files.log.erase(std::next(files.log.begin()));
@@ -128,12 +129,12 @@ TEST(Upstream, FilesMustFollowEachOther) {
 
 TEST(Upstream, TheOldestFilesMayBeGone) {
   UpstreamFiles files = sim::UpstreamDirectoryOf(SmallBackup(), {.records_per_file = 1});
-  // The first one says who the node is, the next three the vote, the commit point and the purge.
+  // The first file holds the node id. The next three hold the vote, the commit point and the purge point.
   for (int i = 0; i < 4; ++i) files.log.erase(files.log.begin());
   EXPECT_EQ(LinesOf(files), SmallBackup());
 }
 
-TEST(Upstream, OldShapesOfCommandsAreRead) {
+TEST(Upstream, OldCommandFormatsAreRead) {
   // {"txid":nil,"time_ms":5,"cmd":{"Transaction":{...,"if_then":[{"request":{"FetchAddU64":{"key":"c","delta":-2}}}]}}}
   const std::string operation =
       "\x81\xa7request\x81\xabXetchAddU64\x82\xa3key\xa1"
@@ -157,7 +158,7 @@ TEST(Upstream, OldShapesOfCommandsAreRead) {
       << lines[5];
 }
 
-TEST(StreamOffsetOfLogFile, ReadsTheNamesOfTheLogAndNoOthers) {
+TEST(StreamOffsetOfLogFile, ParsesOnlyLogFileNames) {
   EXPECT_EQ(StreamOffsetOfLogFile("r-00_000_000_000_000_000_000.wal"), 0U);
   EXPECT_EQ(StreamOffsetOfLogFile("r-00_000_000_000_001_200_000.wal"), 1'200'000U);
   for (const char* other :
@@ -166,7 +167,7 @@ TEST(StreamOffsetOfLogFile, ReadsTheNamesOfTheLogAndNoOthers) {
   }
 }
 
-TEST(NewestSnapshot, ComparesNumbersAndIgnoresWhatIsNotFinished) {
+TEST(NewestSnapshot, ComparesNumericallyAndIgnoresUnfinishedFiles) {
   const std::vector<std::string> names = {
       "---1700000000009.snap",     "9-1-5-1700000000003.snap",     "10-1-4-1700000000001.snap",
       "10-1-4-1700000000002.snap", "10-1-4-1700000000000-k7.snap", "0.snap-1700000000005",

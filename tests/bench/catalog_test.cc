@@ -13,7 +13,7 @@ namespace {
 using testing::ElementsAre;
 using testing::HasSubstr;
 
-// A store in memory that notes the shape of each call.
+// An in-memory store that records the kind and size of each Get and Commit in `calls`.
 class FakeKv final : public KvClient {
  public:
   Task<std::vector<Record>> Get(std::vector<std::string> keys) override {
@@ -22,10 +22,13 @@ class FakeKv final : public KvClient {
     for (const std::string& key : keys) found.push_back(Find(key));
     co_return found;
   }
-  Task<std::vector<Record>> List(std::string prefix) override { co_return Under(prefix); }
+  Task<std::vector<Record>> List(std::string prefix) override { co_return RecordsWithPrefix(prefix); }
   Task<std::optional<std::uint64_t>> Commit(Txn txn) override {
     calls.push_back("if " + std::to_string(txn.conditions.size()) + " put " + std::to_string(txn.puts.size()));
-    if (!txn.conditions.empty() && std::exchange(conflicts_once, false)) co_return std::nullopt;
+    if (!txn.conditions.empty() && conflicts_once) {
+      conflicts_once = false;
+      co_return std::nullopt;
+    }
     for (const auto& [key, seq] : txn.conditions) {
       if (Find(key).seq != seq) co_return std::nullopt;
     }
@@ -37,7 +40,7 @@ class FakeKv final : public KvClient {
   [[nodiscard]] Record Find(const std::string& key) const {
     return records_.contains(key) ? records_.at(key) : Record{key, "", 0};
   }
-  [[nodiscard]] std::vector<Record> Under(const std::string& prefix) const {
+  [[nodiscard]] std::vector<Record> RecordsWithPrefix(const std::string& prefix) const {
     std::vector<Record> found;
     for (const auto& [key, record] : records_) {
       if (key.starts_with(prefix)) found.push_back(record);
@@ -46,14 +49,14 @@ class FakeKv final : public KvClient {
   }
 
   std::vector<std::string> calls;
-  bool conflicts_once = false;
+  bool conflicts_once = false;  // makes the next conditional transaction fail
 
  private:
   std::map<std::string, Record> records_;
   std::uint64_t seq_ = 0;
 };
 
-// The error of a task, or "ok".
+// Runs `task` and returns its error, or "ok".
 std::string Finish(Task<> task) {
   std::string result = "suspended";
   Spawn(std::move(task), [&](const TaskOutcome& outcome) { result = outcome ? "ok" : outcome.error(); });
@@ -78,9 +81,9 @@ TEST(Catalog, CreatingATableRetriesAfterAConflictAndKeepsAnExistingTable) {
   ASSERT_EQ("ok", Finish(CreateNextTable(kv, kLayout, 1, 0)));
   kv.conflicts_once = true;
   ASSERT_EQ("ok", Finish(CreateNextTable(kv, kLayout, 1, 1)));
-  EXPECT_EQ(2U, kv.Under("__fd_table_by_id/").size());
+  EXPECT_EQ(2U, kv.RecordsWithPrefix("__fd_table_by_id/").size());
   ASSERT_EQ("ok", Finish(CreateNextTable(kv, kLayout, 1, 0)));
-  EXPECT_EQ(2U, kv.Under("__fd_table_by_id/").size());
+  EXPECT_EQ(2U, kv.RecordsWithPrefix("__fd_table_by_id/").size());
 }
 
 TEST(Catalog, BatchesSpanDatabasesAndGiveEveryTableItsOwnId) {
@@ -88,9 +91,9 @@ TEST(Catalog, BatchesSpanDatabasesAndGiveEveryTableItsOwnId) {
   ASSERT_EQ("ok", Finish(CreateTableBatch(kv, kLayout, 5, 1, 0)));
   ASSERT_EQ("ok", Finish(CreateTableBatch(kv, kLayout, 5, 1, 1)));
   EXPECT_EQ("if 0 put 20", kv.calls.back());
-  EXPECT_EQ(3U, kv.Under("__fd_database/").size());
+  EXPECT_EQ(3U, kv.RecordsWithPrefix("__fd_database/").size());
   for (const char* prefix : {"__fd_table/", "__fd_table_by_id/", "__fd_table_id_list/", "__fd_table_id_to_name/"}) {
-    EXPECT_EQ(10U, kv.Under(prefix).size()) << prefix;
+    EXPECT_EQ(10U, kv.RecordsWithPrefix(prefix).size()) << prefix;
   }
 }
 

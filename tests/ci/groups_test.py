@@ -1,4 +1,4 @@
-"""cmake/Tests.cmake refuses a test that neither the gate nor a nightly job runs: groups_test.py PATH_OF_CMAKE."""
+"""Tests that cmake/Tests.cmake refuses a test that neither the gate nor a nightly job runs. Usage: groups_test.py PATH_OF_CMAKE"""
 
 import pathlib
 import subprocess
@@ -12,7 +12,7 @@ MODULE = pathlib.Path(__file__).resolve().parents[2] / "cmake/Tests.cmake"
 
 class Groups(unittest.TestCase):
     def configure(self, declaration):
-        """The errors of a project with one test file, a job `slow` that runs its tests, and a job `idle` that does not."""
+        """Configures a project with one test file, a job `slow` that runs its tests, and a job `idle` that does not. Returns the errors or None."""
         root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (root / "scripts/jobs").mkdir(parents=True)
         (root / "scripts/jobs/slow").write_text("PRESET=gate scripts/test -L job-slow\n")

@@ -1,4 +1,4 @@
-"""scripts/nightly records the commit that passes a job, and scripts/release accepts no other."""
+"""Tests that scripts/nightly records the commit that passes a job, and that scripts/release accepts only a commit that has passed all jobs."""
 
 import os
 import pathlib
@@ -14,7 +14,7 @@ ENVIRONMENT = {"PATH": os.environ["PATH"], "EMAIL": "test@example.com", "GIT_AUT
 
 class Nightly(unittest.TestCase):
     def setUp(self):
-        """A repository with the jobs `first` and `second`. The latter runs $SECOND."""
+        """Creates a repository with the jobs `first` and `second`. The job `second` runs the command in $SECOND."""
         self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.clone = self.home / "clone"
         (self.clone / "scripts/jobs").mkdir(parents=True)

@@ -11,7 +11,7 @@
 namespace metasrv::test {
 namespace {
 
-// The definition, bit by bit.
+// A reference implementation that follows the definition of CRC-32C bit by bit.
 std::uint32_t ModelCrc32c(std::string_view bytes) {
   std::uint32_t crc = UINT32_MAX;
   for (const char byte : bytes) {

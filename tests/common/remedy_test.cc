@@ -37,7 +37,7 @@ TEST(Remedy, ACommandNamesTheConfigurationFileInsteadOfTheFlagsOfASecuredPort) {
   EXPECT_TRUE(advice.ends_with("`databend-metactl -c n.toml confirm-move`")) << advice;
 }
 
-// A directory may hold the only copy of a write, and upstream's files lie beside its df_meta.
+// A data directory may hold the only copy of a write, and it may hold upstream's files next to df_meta.
 TEST(Remedy, NoAdviceEmptiesOrRemovesADirectory) {
   for (int action = 1; action <= std::to_underlying(Remedy::Action::kRestoreOrPrune); ++action) {
     const std::string advice = Advise({.action = static_cast<Remedy::Action>(action), .quote = "quote"}, {});

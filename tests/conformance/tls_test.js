@@ -1,5 +1,5 @@
 'use strict';
-// All cases over TLS.
+// Runs all conformance cases over TLS.
 
 const {after} = require('node:test');
 const {Certificates, tlsSettings} = require('./lib/certificates');

@@ -1,4 +1,4 @@
-// The first election after nodes have converted upstream's files.
+// Tests the first election after nodes have converted upstream's files.
 #include <gtest/gtest.h>
 
 #include "tests/support/raft_cluster.h"
@@ -10,7 +10,8 @@ class Takeover : public testing::Test {
  protected:
   static constexpr Duration kAtOnce = Duration::Millis(100);
 
-  // The node starts with `entries` entries of term 1, and ends the comparison with its peers that follows an import.
+  // Starts node `id` on a converted log with `entries` entries of term 1. The two Abstain inputs stand for the start
+  // and the end of the comparison with its peers that follows an import.
   void Convert(std::uint64_t id, std::uint64_t entries, Term term = Term(1)) {
     Disk disk;
     disk.hard_state.term = term;
@@ -77,7 +78,7 @@ TEST_F(Takeover, ANodeThatIsConvertedLaterDoesNotDeposeTheLeader) {
   EXPECT_EQ(cluster_.raft(NodeId(1)).term(), term);
 }
 
-TEST_F(Takeover, ANodeThatHasHeardALeaderKeepsItsStickiness) {
+TEST_F(Takeover, ANodeThatHasHeardFromALeaderKeepsLeaderStickiness) {
   Convert(2, 5);
   Convert(3, 5);
   RunFor(kAtOnce);

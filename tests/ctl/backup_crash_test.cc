@@ -1,4 +1,4 @@
-// A backup file on the simulated file system: the power fails in each call of an export, or the call itself fails.
+// Tests exporting a backup file to the simulated file system. Each file system call in turn fails or meets a power cut.
 #include <gtest/gtest.h>
 
 #include <cerrno>
@@ -14,29 +14,29 @@ namespace metasrv::ctl {
 namespace {
 
 constexpr const char* kBackupPath = "/backups/meta.jsonl";
-constexpr const char* kDraftPath = "/backups/meta.jsonl.partial";
+constexpr const char* kPartialPath = "/backups/meta.jsonl.partial";
 constexpr std::uint64_t kPowerCutSeeds = 12;
 constexpr const char* kOldBackup = "old\n";
 constexpr const char* kNoFile = "(absent)";
 
-// What an export finds.
+// What exists at the target path before the export.
 enum class Target : std::uint8_t {
   kAbsent,
   kOlderBackup,
-  kOlderBackupAndDraft,
+  kOlderBackupAndPartialFile,
   kLinkToOlderBackup,
-  kMountedFile,  // as in a container: rename fails, and the export copies over it
+  kMountedFile,  // a bind mount, as in a container: rename fails, so the export copies over the file
 };
 
-// Longer than a block of the writer.
-const std::string& NewLine() {
+// Returns a line that is longer than one block of BackupWriter.
+const std::string& LongLine() {
   static const std::string line(300'000, 'n');
   return line;
 }
 
-std::string NewBackup() { return NewLine() + "\nend\n"; }
+std::string NewBackup() { return LongLine() + "\nend\n"; }
 
-// One export, whose call number `faulty_call` meets `fault`.
+// Runs one export and injects `fault` into its file system call number `faulty_call`.
 class FaultyExport {
  public:
   FaultyExport(Target target, std::uint64_t seed, std::size_t faulty_call, io::CallFault fault)
@@ -50,7 +50,7 @@ class FaultyExport {
     files_.SetInterceptor(nullptr);
   }
 
-  // False: the export makes fewer calls.
+  // Returns false if the export made too few calls to reach the faulty one.
   [[nodiscard]] bool was_hit() const { return was_hit_; }
   [[nodiscard]] const std::expected<void, std::string>& result() const { return result_; }
 
@@ -64,7 +64,7 @@ class FaultyExport {
     if (found == NewBackup()) return testing::AssertionSuccess();
     if (result_) return testing::AssertionFailure() << "the export succeeded, but the file is not the new backup";
     if (found == (target_ == Target::kAbsent ? kNoFile : kOldBackup)) return testing::AssertionSuccess();
-    if (target_ == Target::kMountedFile && Content(kDraftPath) == NewBackup()) return testing::AssertionSuccess();
+    if (target_ == Target::kMountedFile && Content(kPartialPath) == NewBackup()) return testing::AssertionSuccess();
     return testing::AssertionFailure() << "neither backup is whole: the file has " << found.size() << " bytes";
   }
 
@@ -75,15 +75,15 @@ class FaultyExport {
     ASSERT_TRUE(io::ReplaceFile(files_, kBackupPath, kOldBackup));
     if (target_ == Target::kLinkToOlderBackup) files_.CreateLink("/latest", "backups/meta.jsonl");
     if (target_ == Target::kMountedFile) files_.Mount(kBackupPath);
-    if (target_ != Target::kOlderBackupAndDraft) return;
-    ASSERT_TRUE(io::ReplaceFile(files_, kDraftPath, "of a failed export\n"));
+    if (target_ != Target::kOlderBackupAndPartialFile) return;
+    ASSERT_TRUE(io::ReplaceFile(files_, kPartialPath, "of a failed export\n"));
   }
 
   std::expected<void, std::string> Write(const std::string& db) {
     std::ostringstream none;
     const auto writer = BackupWriter::Open(files_, db, none);
     if (!writer) return std::unexpected(writer.error());
-    if (auto written = (*writer)->Write(NewLine()); !written) return written;
+    if (auto written = (*writer)->Write(LongLine()); !written) return written;
     if (auto written = (*writer)->Write("end"); !written) return written;
     return (*writer)->Finish();
   }
@@ -99,7 +99,8 @@ class FaultyExport {
 
 class BackupCrash : public testing::TestWithParam<Target> {
  protected:
-  // Calls `check` for each call of an export, and once for an export without a fault.
+  // Injects `fault` into each file system call of an export in turn, and passes each run to `check`. The last run has
+  // no fault.
   static void ForEachCall(io::CallFault fault, std::uint64_t seeds, const auto& check) {
     bool was_hit = true;
     for (std::size_t call = 0; was_hit && !HasFailure(); ++call) {
@@ -141,7 +142,7 @@ TEST_P(BackupCrash, ShortReadsAndWritesChangeNothing) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Over, BackupCrash,
-                         testing::Values(Target::kAbsent, Target::kOlderBackup, Target::kOlderBackupAndDraft,
+                         testing::Values(Target::kAbsent, Target::kOlderBackup, Target::kOlderBackupAndPartialFile,
                                          Target::kLinkToOlderBackup, Target::kMountedFile));
 
 TEST(BackupReader, AFailedReadIsNotTheEndOfTheFile) {

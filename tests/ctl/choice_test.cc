@@ -98,7 +98,7 @@ TEST(Choice, NamesEachEndpointsErrorAndACommonRejectionOnlyOnce) {
             Choose(ProbesOf({"down", "frozen"}), kRead).error());
 }
 
-TEST(Choice, TakesANodeWithoutAClusterIdForAPeerOnlyWhereItsClusterListsIt) {
+TEST(Choice, WithoutAClusterIdOnlyAListedAddressBelongsToTheSameCluster) {
   Probe node = Answered("", 1, false);
   node.members.emplace(1, Address{"listed"});
   Probe other = Answered("7", 1, true);
@@ -110,7 +110,7 @@ TEST(Choice, TakesANodeWithoutAClusterIdForAPeerOnlyWhereItsClusterListsIt) {
   EXPECT_FALSE(IsOfSameCluster(node, other));
 }
 
-TEST(Choice, AMemberIsUnknownIfAProcessAtItsAddressTellsNoStatus) {
+TEST(Choice, AMemberIsUnknownIfAProcessAtItsAddressReportsNoStatus) {
   std::vector<Probe> probes = ProbesOf({"cut-off", "down", "frozen", "starting", "wrong-login"});
   Probe node;
   for (std::uint64_t id = 0; id < probes.size(); ++id) {
@@ -121,7 +121,7 @@ TEST(Choice, AMemberIsUnknownIfAProcessAtItsAddressTellsNoStatus) {
               ElementsAre(Pair(3, HasSubstr("host-3")), Pair(4, HasSubstr("Invalid password"))));
 }
 
-TEST(ProbeOf, TakesANodeForServingOnlyIfItIsListedAndHearsItsLeader) {
+TEST(ProbeOf, ANodeServesOnlyIfItIsListedAndHasLeaderContact) {
   meta::ClusterStatus status;
   status.set_id(1);
   status.set_leader("id=2 raft=b:28004 grpc=");

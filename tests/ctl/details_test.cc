@@ -13,6 +13,7 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::Not;
 
+// Encodes a length-delimited protobuf field.
 // Requires: `field` and the size are below 2^11.
 std::string Bytes(unsigned field, const std::string& content) {
   const auto varint = [](std::size_t number) {
@@ -22,6 +23,7 @@ std::string Bytes(unsigned field, const std::string& content) {
   return varint(field << 3U | 2U) + varint(content.size()) + content;
 }
 
+// Appends the two version fields that every Databend record has.
 std::string Versioned(const std::string& fields) { return fields + "\xa0\x06\x18\xa8\x06\x18"; }
 std::string Option(const std::string& name, const std::string& value) {
   return Bytes(5, Bytes(1, name) + Bytes(2, value));
@@ -48,7 +50,7 @@ std::string Changes(const std::string& key, const std::string& before, const std
   return text;
 }
 
-TEST(Details, OfATableNameItsColumnsAndOptions) {
+TEST(Details, NameTheColumnsAndOptionsOfATable) {
   const std::string id = ColumnOf("id", Bytes(35, Bytes(7, "")));
   const std::string tags = ColumnOf("tags", Bytes(38, Bytes(39, Bytes(34, ""))));
   const std::string before = Table(id + tags, Option("a", "1") + Option("b", "2"));
@@ -70,13 +72,13 @@ TEST(Details, ShowThatASecretHasChangedButNotTheSecret) {
   EXPECT_EQ(DetailedValueText("__fd_clusters_v6/t/n", R"({"secret":"hunter2","id":1})"), R"({"secret":"***","id":1})");
 }
 
-TEST(Details, OfAnUnknownFormLeaveTheSize) {
+TEST(Details, ShowOnlyTheSizeOfAnUnknownField) {
   EXPECT_THAT(DetailedValueText("__fd_stages/t/s", Versioned(Bytes(3, Bytes(1, Bytes(77, "x"))))),
               HasSubstr("stage_params: <6 bytes>"));
   EXPECT_EQ(Changes("__fd_stages/t/s", "\xff", Versioned("")), "");
 }
 
-TEST(DatabendRules, ACounterComesBackWithItsObjectButNeverCountsBackwards) {
+TEST(DatabendRules, ADeletedCounterIsRevertibleButALiveOneIsNot) {
   const meta::SeqV record = Record("5");
   EXPECT_TRUE(IsRevertible("__fd_sequence_storage/t/s", &record, nullptr));
   EXPECT_FALSE(IsRevertible("__fd_sequence_storage/t/s", &record, &record));
@@ -96,7 +98,7 @@ TEST(DatabendRules, ASequenceThatCountsInItsOwnRecordIsRevertedOnlyAfterAReplace
   EXPECT_TRUE(IsRevertible("__fd_sequence/t/s", &old, &replaced));
 }
 
-TEST(DatabendRules, ARecordNeedsItsContainerAndWhatItNames) {
+TEST(DatabendRules, ARecordNeedsItsContainerAndTheRecordsThatItRefersTo) {
   using Keys = std::vector<std::string>;
   const meta::SeqV user =
       Record(Versioned(Bytes(4, Versioned(Bytes(2, Bytes(1, "a-b")))) + Bytes(6, Bytes(3, "office"))));

@@ -34,8 +34,9 @@ std::size_t Between(std::size_t low, std::size_t high) {
   return *rc::gen::resize(100, rc::gen::inRange(low, high + 1));
 }
 
-// A cluster's past in the state machine and in the reference model, and the tool that reads it.
-class Past {
+// A cluster's history, applied to both the state machine and the reference model. It also runs databend-metactl on a
+// backup or archive of that history.
+class RecordedHistory {
  public:
   struct Step {
     sim::Model model;
@@ -44,7 +45,7 @@ class Past {
     pb::Command command = {};
   };
 
-  Past() {
+  RecordedHistory() {
     tool_.backends.open_store = [this](const std::string&, io::ObjectAccess) { return archive_.objects.Connect(); };
   }
 
@@ -64,7 +65,13 @@ class Past {
     }
   }
 
-  void WriteAnySource() { Between(0, 2) == 0 ? WriteBackup(0, Between(1, last())) : WriteAnyArchive(); }
+  void WriteAnySource() {
+    if (Between(0, 2) == 0) {
+      WriteBackup(0, Between(1, last()));
+    } else {
+      WriteAnyArchive();
+    }
+  }
 
   void WriteAnyArchive() {
     recording_.WriteFull(archive_, 1);
@@ -95,7 +102,7 @@ class Past {
     CHECK(io::ReplaceFile(tool_.files, source_.url, text).has_value());
   }
 
-  // None after an error, which errors() has.
+  // Runs the tool and returns its JSON output lines. Returns nullopt if it fails; errors() then has the message.
   std::optional<Lines> Run(Arguments arguments) {
     arguments.insert(arguments.end(), {source_.url == "/backup" ? "--db" : "--archive", source_.url, "--temp-dir", "/",
                                        "--output", "json", "--show-secrets"});
@@ -115,7 +122,7 @@ class Past {
     return UndoPlan::Make(*timeline, selection, limits);
   }
 
-  // A point as the operator gives it, and the records that the model shows there.
+  // Returns a random point in command-line syntax (a log index or a time), and the model's records at that point.
   [[nodiscard]] std::pair<std::string, Records> AnyPoint() const {
     std::size_t index = Between(2, last());
     if (Between(0, 1) == 0) return {std::to_string(index), RecordsAt(index, steps_[index].time_ms)};
@@ -172,8 +179,8 @@ std::vector<std::string> DescribeRows(const Lines& rows) {
   return texts;
 }
 
-RC_GTEST_PROP(AnyPast, GetAtEqualsTheModel, ()) {
-  Past past;
+RC_GTEST_PROP(RandomHistory, GetAtEqualsTheModel, ()) {
+  RecordedHistory past;
   past.AddAnyCommands();
   past.WriteAnySource();
   const auto [point, records] = past.AnyPoint();
@@ -183,8 +190,8 @@ RC_GTEST_PROP(AnyPast, GetAtEqualsTheModel, ()) {
   RC_ASSERT(DescribeJson(lines.value().at(0)) == Describe(Find(records, key)));
 }
 
-RC_GTEST_PROP(AnyPast, DiffEqualsTheModel, ()) {
-  Past past;
+RC_GTEST_PROP(RandomHistory, DiffEqualsTheModel, ()) {
+  RecordedHistory past;
   past.AddAnyCommands();
   past.WriteAnySource();
   const auto [from, before] = past.AnyPoint();
@@ -202,8 +209,8 @@ RC_GTEST_PROP(AnyPast, DiffEqualsTheModel, ()) {
   RC_ASSERT(DescribeRows(lines.value()) == expected);
 }
 
-RC_GTEST_PROP(AnyPast, HistoryListsTheChangesOfTheModel, ()) {
-  Past past;
+RC_GTEST_PROP(RandomHistory, HistoryListsTheChangesOfTheModel, ()) {
+  RecordedHistory past;
   past.AddAnyCommands();
   past.WriteAnySource();
   const std::size_t since = Between(0, past.last());
@@ -232,8 +239,8 @@ Values ValuesAndExpiries(const sim::Model& model, std::uint64_t now_ms) {
   return values;
 }
 
-// Returns the cluster after an undo of the entries from `first` to the end.
-sim::Model UndoToTheEnd(Past& past, std::size_t first, std::uint64_t now_ms) {
+// Undoes the entries from `first` to the end of the log, and returns the resulting model state.
+sim::Model UndoToTheEnd(RecordedHistory& past, std::size_t first, std::uint64_t now_ms) {
   sim::Model live = past.step(past.last()).model;
   const auto plan = past.PlanUndo(std::to_string(first) + "..", {}, {WallMillis(now_ms)});
   if (!plan) {
@@ -259,8 +266,8 @@ bool Increments(const pb::Command& command, const std::string& key) {
   });
 }
 
-RC_GTEST_PROP(AnyPast, UndoOfTheLastEntriesRevivesNoLeaseLowersNoCounterAndRestoresEveryOtherValue, ()) {
-  Past past;
+RC_GTEST_PROP(RandomHistory, UndoOfTheLastEntriesRevivesNoLeaseLowersNoCounterAndRestoresEveryOtherValue, ()) {
+  RecordedHistory past;
   past.AddAnyCommands();
   past.WriteAnySource();
   const std::size_t first = Between(2, past.last());
@@ -294,7 +301,7 @@ pb::Command DeleteAt(std::uint64_t time_ms, const std::string& key) {
   return command;
 }
 
-// Entries 2 and 3 give "a" and "b" the value "old".
+// In this fixture, entries 2 and 3 set the keys "a" and "b" to "old".
 class Undoing : public ::testing::Test {
  protected:
   Undoing() {
@@ -315,14 +322,14 @@ class Undoing : public ::testing::Test {
     return past_.PlanUndo(entries, filter, limits);
   }
 
-  // Of "a", when the cluster has `value` there.
+  // Returns the undo status of key "a" if its live value is `value`.
   static KeyUndo::Status StatusWith(const UndoPlan& plan, const std::string& value) {
     meta::SeqV live;
     live.set_data(value);
     return plan.keys.at("a").StatusIn(&live, WallMillis(2000));
   }
 
-  Past past_;
+  RecordedHistory past_;
 };
 
 TEST_F(Undoing, AQueryRevertsItsNetEffectAndNoOtherWrite) {
@@ -360,7 +367,7 @@ TEST_F(Undoing, ARangeTakesOnlyTheClientAndThePrefixOfItsFilter) {
   EXPECT_THAT(Plan("4..5", {.login = "nobody"}).error(), HasSubstr("has changed no key"));
 }
 
-TEST_F(Undoing, OneEntryNamesTheOthersOfItsStatementOrItsConnection) {
+TEST_F(Undoing, ThePlanForOneEntryListsTheOtherEntriesOfItsStatementOrConnection) {
   Write("q", "a", "1");
   Write("", "c", "1");
   Write("q", "b", "1");
@@ -369,7 +376,7 @@ TEST_F(Undoing, OneEntryNamesTheOthersOfItsStatementOrItsConnection) {
   EXPECT_THAT(Plan("5").value().siblings, HasSubstr("entry 7: d\nRevert all with `undo 5..7 --client 10.0.0.1:5`"));
 }
 
-TEST_F(Undoing, LeavesIdGeneratorsAndWarnsOfAVacuum) {
+TEST_F(Undoing, SkipsIdGeneratorsAndWarnsOfAVacuum) {
   Write("q", "__fd_id_gen/table_id", "1");
   Write("q", "__fd_table_by_id/7", "meta");
   Write("vacuum", "__fd_table_lvt/7", "now");
@@ -379,7 +386,7 @@ TEST_F(Undoing, LeavesIdGeneratorsAndWarnsOfAVacuum) {
   EXPECT_THAT(plan.warnings.at("__fd_table_by_id/7"), HasSubstr("vacuum of this table began at entry 6"));
 }
 
-TEST_F(Undoing, ADatabaseNamesTheTablesThatOthersHaveCreatedInIt) {
+TEST_F(Undoing, ThePlanForADatabaseListsTheTablesThatOthersHaveCreatedInIt) {
   Write("q", "__fd_database_by_id/7", "meta");
   Write("q", "__fd_table/7/own", "8");
   Write("job", "__fd_table/7/sales", "9");
@@ -407,7 +414,7 @@ TEST_F(Undoing, ACounterThatWasResetGetsTheLastValueThatItHasIssued) {
   EXPECT_EQ(Plan("", {.query = "q"}).value().keys.at(key).old->data(), "9");
 }
 
-TEST_F(Undoing, WarnsThatItTakesBackARepetitionOfTheWrite) {
+TEST_F(Undoing, WarnsIfALaterEntryWroteTheSameValue) {
   for (const char* query : {"q", "other"}) Write(query, "a", "same");
   EXPECT_THAT(Plan("4").value().warnings.at("a"), HasSubstr("entry 5 has written this key"));
 }
@@ -426,7 +433,7 @@ TEST_F(Undoing, ADropWarnsOnceTheWatermarkOfItsTenantHasPassedIt) {
   EXPECT_EQ(warnings_after("t", "2027"), 1U);
 }
 
-TEST_F(Undoing, ThatDoesNotFitIntoMemoryIsRefused) {
+TEST_F(Undoing, APlanThatDoesNotFitIntoMemoryIsRefused) {
   Write("q", "a", std::string(5000, 'x'));
   EXPECT_THAT(Plan("4", {}, {WallMillis(), 4000}).error(), HasSubstr("Undo it in parts"));
 }
@@ -442,10 +449,10 @@ std::string IncrementOp(const std::string& key, int delta) {
   return "if_then { fetch_increase_u64 { key: '" + key + "' delta: " + std::to_string(delta) + " } }";
 }
 
-// Runs the transactions of `setup` and then those of `mistake`, which are in protobuf's text format, and undoes the
-// latter. Returns the changes of the undo, as "key=value" and "key absent".
+// Applies the transactions of `setup` and then those of `mistake`, all in protobuf text format, and undoes `mistake`.
+// Returns the changes that the undo makes, as "key=value" or "key absent".
 std::vector<std::string> ChangesOfUndo(const Arguments& setup, const Arguments& mistake) {
-  Past past;
+  RecordedHistory past;
   std::uint64_t now_ms = testing::kT0;
   for (const Arguments& transactions : {setup, mistake}) {
     for (const std::string& text : transactions) {
@@ -502,7 +509,7 @@ TEST(UndoOfALoad, RestoresCopiedFilesAndLabelsThatWereDeleted) {
             (Arguments{file + "=etag", "label=\x01"}));
 }
 
-TEST(UndoOfCounters, LeavesTheGeneratorOfASequentialPutUnderAnyName) {
+TEST(UndoOfCounters, KeepsTheGeneratorOfASequentialPutUnderAnyName) {
   for (const std::string key : {"__fd_segment_claim_seq", "never/seen"}) {
     const std::string put = "if_then { put_sequential { prefix: 'q/' sequence_key: '" + key + "' value: 'v' } }";
     EXPECT_EQ(ChangesOfUndo({}, {put}), Arguments{"q/" + sm::SequentialSuffix(0) + " absent"}) << key;
@@ -557,7 +564,7 @@ TEST_F(Undoing, LaterWritesToItsLeasesAndGeneratorsAreNoConflictAndNoPartOfTheSt
 }
 
 TEST(PurgedBackup, HasRequestsBeforeItsStateAndChangesAfterIt) {
-  Past past;
+  RecordedHistory past;
   past.Add(archive::PutAt(1000, "k", "purged"));
   past.Add(archive::PutAt(2000, "k", "in the state"));
   past.Add(DeleteAt(3000, "k"));

@@ -23,7 +23,7 @@ using ::testing::HasSubstr;
 using ::testing::Not;
 using ::testing::StartsWith;
 
-// Upstream's guides number the nodes from 0, and give `single` to the first.
+// Returns a configuration file as in upstream's guides, which number the nodes from 0 and set `single` on the first.
 std::string UpstreamConfig(int id, const std::string& top = "", const std::string& tables = "") {
   return absl::Substitute(R"($2# Written by the operator.
 admin_api_address = "127.0.0.1:28101"
@@ -150,7 +150,7 @@ TEST_F(Init, AdoptionKeepsEachFileAndMakesAContextForTheOpenCluster) {
   EXPECT_THAT(File("query.toml"), HasSubstr(File("nodes/m2/security/query.secret").substr(0, 64)));
 }
 
-TEST_F(Init, TheRoundsAcceptThenUseThenDemandAndKeepEveryOtherSetting) {
+TEST_F(Init, TheSecuringRoundsAcceptThenUseThenRequireCredentialsAndKeepOtherSettings) {
   Put("/keys", "[default]\n");
   AdoptUpstream({.hosts = {}, .backup_url = "s3://bucket/p?region=eu-west-1", .s3_credentials = "/keys"});
   const server::Config first = SettingsIn("rounds/1/nodes/m0");
@@ -230,7 +230,7 @@ TEST_F(Init, AdoptionCorrectsAFolderThatWasWrittenAsForANewCluster) {
   EXPECT_EQ("/srv/meta", SettingsIn("nodes/m2").raft.raft_dir);
 }
 
-TEST_F(Init, AdoptionNamesTheFilesThatItCannotHave) {
+TEST_F(Init, AdoptionListsTheFilesThatTheOperatorMustProvide) {
   const std::string printed = Adopt(
       {UpstreamConfig(0, "grpc_tls_server_cert = \"/etc/ssl/m.crt\"\ngrpc_tls_server_key = \"/etc/ssl/m.key\"\n")});
   EXPECT_THAT(printed, HasSubstr("needs them from you: /etc/ssl/m.crt, /etc/ssl/m.key\n"));
@@ -239,7 +239,7 @@ TEST_F(Init, AdoptionNamesTheFilesThatItCannotHave) {
   EXPECT_EQ("/etc/ssl/m.crt", SettingsIn("rounds/3/nodes/m0").admin_tls_server_cert);
 }
 
-TEST_F(Init, ANewCaIsTrustedBeforeItIssuesAndAloneAtTheEnd) {
+TEST_F(Init, ANewCaIsTrustedBeforeItIssuesCertificatesAndThenReplacesTheOldOne) {
   Add({"a"});
   const std::string old_authority = File("ca.crt");
   const std::string old_certificate = File("nodes/a/security/node.crt");

@@ -1,4 +1,4 @@
-// metactl.md §4.15.
+// Tests the tenant filter against metactl.md §4.15.
 
 #include "ctl/tenant/filter.h"
 
@@ -19,7 +19,7 @@ namespace {
 using ::testing::HasSubstr;
 using Lines = std::vector<std::string>;
 
-// The values that the specification names.
+// The record values of the specification's examples, by the names that it gives them.
 const std::map<std::string, std::string> kValues = {
     {"-", "[]"},
     {"label", "[1]"},
@@ -52,7 +52,8 @@ std::string ValueOf(const std::string& name) {
   return bytes + "]";
 }
 
-// "key = value", "key ~ value" for a record that expires, "X key", or a line as it is.
+// Expands a shorthand into a backup line. "key = value" is a record, "key ~ value" is a record that expires, and "X
+// key" is an entry of the expiry index. Text that starts with '[' is returned unchanged.
 std::string LineOf(const std::string& text) {
   if (text.starts_with('[')) return text;
   if (text.starts_with("X ")) {
@@ -66,13 +67,13 @@ std::string LineOf(const std::string& text) {
 }
 
 struct Outcome {
-  std::string error;  // the first problem
-  std::string kept;   // numbers of the lines
+  std::string error;  // the first problem that the filter reported
+  std::string kept;   // the numbers of the kept lines, separated by spaces
   std::size_t orphans = 0;
   std::string summary;
 };
 
-// Moves to its temporary state within the first few lines.
+// A SpillTable with so little memory that it spills to its temporary state within the first few lines.
 struct SmallTable {
   ToolBackends tool;
   SpillTable rows{[this] { return restore::TempState::Create(tool.stores, "/", {}); }, 500};
@@ -200,7 +201,7 @@ TEST(TenantFilter, TheCompleteRunOfTheSpecificationKeepsItsLines) {
             filter.Summary(filter.log_lines()));
 }
 
-TEST(TenantFilter, WhatNobodyClaimsCanBeKeptOrDropped) {
+TEST(TenantFilter, RecordsOfNoTenantCanBeKeptOrDropped) {
   const Lines lines = {"label/7 = 1", "__fd_settings/ta/x = -"};
   EXPECT_EQ("1 2", Filter(lines, {.tenant = "ta", .unmarked = Unmarked::kKeep}).kept);
   EXPECT_EQ("2", Filter(lines, {.tenant = "ta", .unmarked = Unmarked::kDrop}).kept);

@@ -16,13 +16,13 @@ absl::TimeZone Berlin() {
   return zone;
 }
 
-// In UTC, or the error.
-std::string Understood(const std::string& text, WallMillis now = kChristmasEve) {
+// Parses `text` with Berlin as the local zone. Returns the time in UTC, or the error.
+std::string ParsedAsUtc(const std::string& text, WallMillis now = kChristmasEve) {
   const auto time = ParseTimeInput(text, now, Berlin());
   return time ? DescribeTime(*time, absl::UTCTimeZone()) : time.error();
 }
 
-TEST(TimeInput, EveryFormNamesItsInstant) {
+TEST(TimeInput, EveryFormatParsesToTheRightInstant) {
   for (const auto& [text, utc] :
        std::vector<std::pair<std::string, std::string>>{{"2026-12-24T13:05:07Z", "2026-12-24 13:05:07.000"},
                                                         {"2026-12-24t13:05:07.123999z", "2026-12-24 13:05:07.123"},
@@ -46,14 +46,14 @@ TEST(TimeInput, EveryFormNamesItsInstant) {
                                                         {"now", "2025-12-24 13:05:00.000"},
                                                         {"@1766581500", "2025-12-24 13:05:00.000"},
                                                         {"@1766581500.25", "2025-12-24 13:05:00.250"}}) {
-    EXPECT_EQ(utc + " UTC", Understood(text)) << text;
+    EXPECT_EQ(utc + " UTC", ParsedAsUtc(text)) << text;
   }
 }
 
 TEST(TimeInput, TodayIsTheDayInTheZoneOfTheInput) {
   const WallMillis late(kChristmasEve.value() + 10 * 3'600'000);  // 00:05 of the next day in Berlin
-  EXPECT_EQ("2025-12-24 23:01:00.000 UTC", Understood("today 00:01", late));
-  EXPECT_EQ("2025-12-24 00:01:00.000 UTC", Understood("today 00:01 UTC", late));
+  EXPECT_EQ("2025-12-24 23:01:00.000 UTC", ParsedAsUtc("today 00:01", late));
+  EXPECT_EQ("2025-12-24 00:01:00.000 UTC", ParsedAsUtc("today 00:01 UTC", late));
 }
 
 TEST(TimeInput, AnErrorNamesTheInputAndTheRemedy) {
@@ -76,7 +76,7 @@ TEST(TimeInput, AnErrorNamesTheInputAndTheRemedy) {
            {"24.12.2026", "write it like"},
            {std::string(100'000, '1') + "s ago", "write it like"},
            {"", "write it like"}}) {
-    EXPECT_THAT(Understood(text), testing::AllOf(HasSubstr("`" + text + "`"), HasSubstr(remedy)));
+    EXPECT_THAT(ParsedAsUtc(text), testing::AllOf(HasSubstr("`" + text + "`"), HasSubstr(remedy)));
   }
 }
 

@@ -10,7 +10,7 @@
 
 namespace metasrv::ctl {
 
-// A file system and stores in memory.
+// An in-memory file system and in-memory stores for tests of databend-metactl's commands.
 struct ToolBackends {
   io::SimFileSystem files{1};
   io::InlineWorkers workers;

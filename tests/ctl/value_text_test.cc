@@ -1,4 +1,4 @@
-// metactl.md §4.14.
+// Tests the text form of stored values against metactl.md §4.14.
 
 #include "ctl/values/value_text.h"
 
@@ -16,7 +16,7 @@ std::string Bytes(std::initializer_list<int> bytes) {
   return text;
 }
 
-TEST(StoredValueText, IsThatOfTheExamples) {
+TEST(StoredValueText, MatchesTheExamplesOfTheSpecification) {
   const struct {
     const char* key;
     std::string value;
@@ -61,7 +61,7 @@ TEST(ReadableValueText, NumbersAndJsonAreShownAsTheyAre) {
   EXPECT_EQ("unknown-prefix(2 bytes)", ReadableValueText("anything", Bytes({1, 2})));
 }
 
-TEST(QuotedText, EscapesWhatWouldNotBeSeen) {
+TEST(QuotedText, EscapesQuotesAndControlCharacters) {
   EXPECT_EQ(R"("a\"b\\\n\r\t\0\u{7f}é")", QuotedText(std::string("a\"b\\\n\r\t\0\x7fé", 11)));
 }
 

@@ -1,4 +1,4 @@
-"""What the Helm chart renders. Exits with status 77 if helm is missing."""
+"""Tests the manifests that the Helm chart renders. Exits with status 77 if helm is missing."""
 
 import json
 import os
@@ -9,7 +9,7 @@ import unittest
 
 import helm
 from harness import read, write
-from helm import CLOSED, NAME
+from helm import SECURED, NAME
 
 
 def pod_of(values):
@@ -22,7 +22,7 @@ def config_of(values):
 
 class Manifests(unittest.TestCase):
     def test_the_chart_passes_the_linter(self):
-        for values in ({}, CLOSED):
+        for values in ({}, SECURED):
             helm.run("lint", "--strict", helm.CHART, values=values)
 
     def test_bad_values_are_refused_by_name(self):
@@ -51,15 +51,15 @@ class Manifests(unittest.TestCase):
         self.assertNotIn(("ConfigMap", NAME), manifests)
 
     def test_services_budget_and_monitor_select_the_nodes(self):
-        manifests = helm.render(CLOSED)
+        manifests = helm.render(SECURED)
         budget = manifests["PodDisruptionBudget", NAME]["spec"]
         self.assertEqual((1, "AlwaysAllow"), (budget["maxUnavailable"], budget["unhealthyPodEvictionPolicy"]))
         for selector in (budget["selector"]["matchLabels"], manifests["PodMonitor", NAME]["spec"]["selector"]["matchLabels"],
                          manifests["Service", NAME]["spec"]["selector"], manifests["Service", f"{NAME}-client"]["spec"]["selector"]):
-            self.assertLessEqual(selector.items(), pod_of(CLOSED)["metadata"]["labels"].items())
+            self.assertLessEqual(selector.items(), pod_of(SECURED)["metadata"]["labels"].items())
 
     def test_the_alerts_name_the_job_of_the_monitor(self):
-        manifests = helm.render(CLOSED)
+        manifests = helm.render(SECURED)
         job = manifests["PodMonitor", NAME]["spec"]["podMetricsEndpoints"][0]["relabelings"][0]["replacement"]
         rules = manifests["PrometheusRule", NAME]["spec"]["groups"][0]["rules"]
         self.assertEqual(read(os.path.join(helm.CHART, "..", "monitoring", "rules.yml")).count("- alert:"), len(rules))
@@ -84,18 +84,18 @@ class Manifests(unittest.TestCase):
                             "tls": {"secretName": "b", "strict": None, "clients": None, "domain": None}})
         self.assertEqual((True, False), (config["grpc_auth"]["strict"], config["api_tls_optional"]))
 
-    def test_an_account_for_a_role_and_further_containers_reach_the_pod(self):
+    def test_a_service_account_and_extra_containers_reach_the_pod(self):
         values = {"serviceAccount": {"create": True, "annotations": {"role": "archive"}}, "extraContainers": [{"name": "proxy"}]}
         self.assertEqual({"role": "archive"}, helm.render(values)["ServiceAccount", NAME]["metadata"]["annotations"])
         spec = pod_of(values)["spec"]
         self.assertEqual((NAME, ["databend-meta", "proxy"]), (spec["serviceAccountName"], [item["name"] for item in spec["containers"]]))
 
-    def test_a_copy_without_links_serves_as_a_dependency(self):
+    def test_a_copy_of_the_chart_works_as_a_dependency(self):
         with tempfile.TemporaryDirectory() as parent:
             shutil.copytree(helm.CHART, os.path.join(parent, "charts", "databend-meta"), symlinks=True)
             dependency = {"name": "databend-meta", "version": "*", "alias": "meta", "condition": "meta.enabled"}
             write(os.path.join(parent, "Chart.yaml"), json.dumps({"apiVersion": "v2", "name": "a", "version": "1.0.0", "dependencies": [dependency]}))
-            rendered = helm.run("template", "prod", parent, values={"meta": helm.IMAGE | CLOSED | {"enabled": True}})
+            rendered = helm.run("template", "prod", parent, values={"meta": helm.IMAGE | SECURED | {"enabled": True}})
         self.assertIn("alert: MetaNoLeader", rendered)
 
 

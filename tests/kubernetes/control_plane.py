@@ -15,7 +15,7 @@ from harness import wait_for, write
 
 Object = dict[str, Any]
 PROGRAMS = ["etcd", "helm", "kube-apiserver", "kube-controller-manager", "kubectl"]
-# The controllers of nodes and of pod garbage stay off, because there are no Node objects.
+# The node controller and the pod garbage collector stay off, because there are no Node objects.
 CONTROLLERS = "statefulset,job,disruption,serviceaccount,garbagecollector,namespace,pvc-protection"
 PORT = 6443
 
@@ -71,7 +71,7 @@ class ControlPlane:
         return connection
 
     def call(self, method: str, path: str, body: Object | None = None) -> int:
-        """The HTTP status, or 0 without an answer."""
+        """Sends a request to the API server. Returns the HTTP status, or 0 if there is no response."""
         try:
             connection = self.send(method, path, body)
             status = connection.getresponse().status

@@ -1,4 +1,4 @@
-"""Databend's SQL engine works through an upgrade and through scaling."""
+"""Tests that Databend's SQL engine keeps working during an upgrade and during scaling."""
 
 import multiprocessing
 import os

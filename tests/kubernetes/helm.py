@@ -15,7 +15,7 @@ CHART = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "pa
 RELEASE, NAMESPACE = "prod", "warehouse"
 NAME = "prod-databend-meta"
 IMAGE = {"image": {"repository": "registry.example/metasrv", "tag": "1"}}
-CLOSED = {
+SECURED = {
     "auth": {"secretName": "logins", "users": [{"name": "query"}, {"name": "reader", "readOnly": True}]},
     "tls": {"secretName": "certificate"},
     "backup": {"url": "file:///archive/meta", "claimName": "shared", "keySecretName": "archive", "uploadInterval": "500ms"},
@@ -23,7 +23,7 @@ CLOSED = {
     "resources": {"requests": {"memory": "600Mi"}, "limits": {"memory": "600Mi", "cpu": "500m"}},
 }
 
-# Python has no YAML parser, so a second chart converts the manifests to JSON.
+# Python's standard library has no YAML parser, so a second chart converts the manifests to JSON.
 TO_JSON = """
 {{- $all := list }}
 {{- range .Files.Get "manifests" | splitList "\\n---\\n" }}{{ $all = append $all (fromYaml .) }}{{ end }}
@@ -49,7 +49,7 @@ def run(command: str, *arguments: str, values: dict | None = None) -> str:
 
 
 def render(values: dict) -> dict[tuple[str, str], dict]:
-    """(kind, name) -> manifest."""
+    """Renders the chart with `values`, and returns the manifests by (kind, name)."""
     items = json.loads(render_json(json.dumps(values)))["items"]
     return {(item["kind"], item["metadata"]["name"]): item for item in items if item}
 

@@ -18,15 +18,15 @@ KINDS = ["configmaps", "secrets", "services", "persistentvolumeclaims", "pods"]
 
 
 class Machine:
-    """Serves one namespace."""
+    """The single simulated Kubernetes node, which runs all pods of one namespace."""
 
     def __init__(self, plane: ControlPlane, namespace: str) -> None:
         self.plane, self.namespace, self.directory = plane, namespace, plane.directory
         self.objects: dict[str, dict[str, Object]] = {kind: {} for kind in KINDS}
-        self.pods: dict[str, Pod] = {}  # the newest of each name
-        self.unschedulable: set[str] = set()  # names of pods
+        self.pods: dict[str, Pod] = {}  # the newest pod of each name
+        self.unschedulable: set[str] = set()  # the names of pods that must stay pending
         self.honours_fs_group = True
-        self.resolves = True
+        self.resolves = True  # set to False to make all DNS lookups fail
         self.is_stopped = threading.Event()
         self.image = os.path.join(self.directory, "image")
         subprocess.run([sys.executable, MAKE_ROOT, BIN, self.image], check=True)
@@ -61,7 +61,7 @@ class Machine:
             self.pods[name] = Pod(self, item)
 
     def address_of(self, host: str) -> str | None:
-        """Only the pods of a Service that publishes them before they are ready have names."""
+        """Resolves a pod's DNS name. A pod has a name only if its Service sets publishNotReadyAddresses."""
         name, _, domain = host.partition(".")
         pod = self.objects["pods"].get(name)
         if not pod or not self.resolves or domain != f"{pod['spec'].get('subdomain')}.{self.namespace}.svc.cluster.local":
@@ -81,7 +81,7 @@ class Machine:
         return query[:2] + struct.pack("!5H", 0x8580 if address else 0x8583, 1, bool(record), 0, 0) + query[12:at + 5] + record
 
     def serve_dns(self) -> None:
-        """For the pods and for the test itself, whose mount namespace is private."""
+        """Starts a DNS server for the pods and for the test itself. Replacing resolv.conf is safe, because the mount namespace is private."""
         configuration = os.path.join(self.image, "etc/resolv.conf")
         write(configuration, f"nameserver {isolation.GATEWAY}\n")
         subprocess.run(["mount", "--bind", configuration, "/etc/resolv.conf"], check=True)

@@ -22,12 +22,12 @@ if TYPE_CHECKING:
 
 TICK_SECONDS = 0.2
 RESTART_SECONDS = 2
-# A real kubelet takes up to a minute. In both, a pod that is being deleted gets no more updates.
+# The interval between volume updates; a real kubelet takes up to a minute. As with a real kubelet, a terminating pod gets no updates.
 VOLUME_SYNC_SECONDS = 3
 
 
 def expand(text: str, variables: dict[str, str]) -> str:
-    """What Kubernetes does to a container's command."""
+    """Expands $(VARIABLE) and $$ as Kubernetes does in a container's command."""
     return re.sub(r"\$\$|\$\(([^)]*)\)", lambda found: "$" if found[0] == "$$" else variables.get(found[1], found[0]), text)
 
 
@@ -41,7 +41,7 @@ class Pod:
         self.volumes = Volumes(machine, manifest)
         self.log = os.path.join(machine.directory, f"{self.name}.log")
         self.address = ""
-        self.network: subprocess.Popen[bytes] | None = None  # holds the namespace
+        self.network: subprocess.Popen[bytes] | None = None  # keeps the pod's network namespace alive
         self.process: subprocess.Popen[bytes] | None = None
         self.reported: tuple[str, bool] | None = None
         self.restarts = 0
@@ -91,7 +91,7 @@ class Pod:
         self.report("Pending", False)
 
     def run_containers(self) -> None:
-        """The image with the tag `missing` cannot be pulled."""
+        """Runs the init containers and then the main container. An image with the tag `missing` cannot be pulled, so nothing starts."""
         if self.container["image"].endswith(":missing"):
             return
         for container in self.manifest["spec"].get("initContainers", []):
@@ -105,7 +105,7 @@ class Pod:
                 self.restarts += self.is_wanted(RESTART_SECONDS)
 
     def supervise(self, process: subprocess.Popen[bytes]) -> int | None:
-        """Returns the exit status, or None when the pod is deleted. A liveness probe restarts nothing here, but delays readiness."""
+        """Returns the exit status, or None when the pod is deleted. A failed liveness probe only delays readiness and causes no restart."""
         synced_at = time.monotonic()
         while self.is_wanted(TICK_SECONDS) and process.poll() is None:
             if time.monotonic() > synced_at + VOLUME_SYNC_SECONDS:
@@ -167,7 +167,7 @@ class Pod:
         raise AssertionError(f"unknown kind of variable: {variable}")
 
     def get(self, path: str, port: str = "admin", scheme: str = "") -> tuple[int, str]:
-        """(status, body), or (0, "") without an answer. Like the kubelet, it sends no login and verifies no certificate."""
+        """Returns (status, body), or (0, "") without a response. Like the kubelet, it sends no login and verifies no certificate."""
         (number,) = (item["containerPort"] for item in self.container["ports"] if item["name"] == port)
         connection = http.client.HTTPConnection(self.address, number, timeout=5)
         if (scheme or self.container["livenessProbe"]["httpGet"]["scheme"]).upper() == "HTTPS":

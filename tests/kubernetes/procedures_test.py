@@ -1,4 +1,4 @@
-"""The procedures of docs/deploy/kubernetes.md."""
+"""Tests the procedures that docs/deploy/kubernetes.md describes."""
 
 import http.server
 import json
@@ -15,17 +15,17 @@ from helm import NAME
 from release import Release, host
 from upstream_test import UPSTREAM_FILES, log_id, log_line
 
-CLOSED = helm.CLOSED | {"monitoring": {}}  # the control plane lacks the Prometheus Operator's kinds
+SECURED = helm.SECURED | {"monitoring": {}}  # the control plane lacks the Prometheus Operator's resource kinds
 
 
-class Closing(Release):
-    def test_a_running_cluster_is_closed_in_two_upgrades_while_clients_write(self):
+class Securing(Release):
+    def test_a_running_cluster_is_secured_in_two_upgrades_while_clients_write(self):
         credentials = self.make_secrets()
         self.upgrade({})
         with self.writes():
-            self.upgrade({name: CLOSED[name] | {"strict": False} for name in ("auth", "tls")})
+            self.upgrade({name: SECURED[name] | {"strict": False} for name in ("auth", "tls")})
             self.client = credentials
-            self.upgrade(CLOSED)
+            self.upgrade(SECURED)
         self.assertIn("Invalid password", self.ctl(1, "get", "--key", "a", METACTL_PASSWORD="wrong").stderr)
         self.assertIn("Unknown user", self.ctl(1, "get", "--key", "a", METACTL_USERNAME="root").stderr)
         reader = {"METACTL_USERNAME": "reader", "METACTL_PASSWORD": "to read"}
@@ -40,7 +40,7 @@ class Closing(Release):
 class LostVolumes(Release):
     def test_single_volumes_refill_and_after_the_loss_of_all_the_archive_is_restored(self):
         self.client = self.make_secrets()
-        self.upgrade(CLOSED | {"backup": CLOSED["backup"] | {"ifEmpty": "restore"}})
+        self.upgrade(SECURED | {"backup": SECURED["backup"] | {"ifEmpty": "restore"}})
         self.lose_volumes(2)
         self.expect_members(3)
         self.lose_first_volume_while_names_fail()
@@ -87,7 +87,7 @@ class LostVolumes(Release):
 
 class Takeover(Release):
     def make_upstream_volume(self, ordinal):
-        """The volume of a pod of upstream's chart, which runs as root. The log has three members and one record."""
+        """Fills a volume as a pod of upstream's chart, which runs as root, would leave it. The log has three members and one record."""
         payloads = [{"Membership": {"configs": [[0, 1, 2]], "nodes": {"0": {}, "1": {}, "2": {}}}}]
         for member in range(3):
             node = {"name": str(member), "endpoint": {"addr": host(member), "port": 28004}, "grpc_api_advertise_address": f"{host(member)}:9191"}
@@ -104,7 +104,7 @@ class Takeover(Release):
         self.acknowledged["old"] = b"value"
 
     def install_like_upstreams_chart(self):
-        """Its pods run as root. Upstream's program has no image here, so they never start."""
+        """Installs pods that run as root, as upstream's do. They never start, because there is no image of upstream here."""
         missing = {"image": {"repository": "upstream", "tag": "missing"}, "podSecurityContext": None}
         self.begin_upgrade(missing)
         for ordinal in range(3):

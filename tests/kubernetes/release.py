@@ -17,7 +17,7 @@ from harness import keys_of, metactl, read, wait_for
 from helm import NAME, NAMESPACE, RELEASE
 from machine import Machine
 
-# The stand-in for DNS has no cache.
+# No wait after readiness is needed, because the test's DNS server has no cache.
 VALUES = helm.IMAGE | {"minReadySeconds": 0}
 SELECTOR = f"app.kubernetes.io/name=databend-meta,app.kubernetes.io/instance={RELEASE}"
 ROLLOUT_SECONDS = 180
@@ -35,7 +35,7 @@ class Release(unittest.TestCase):
         self.machine = Machine(self.plane, NAMESPACE)
         self.addCleanup(self.machine.stop)
         self.kubectl("create", "namespace", NAMESPACE)
-        self.client = {}  # the variables of databend-metactl
+        self.client = {}  # the environment variables for databend-metactl
         self.acknowledged = {}
         self.numbers = itertools.count()
 
@@ -45,7 +45,7 @@ class Release(unittest.TestCase):
             for path in sorted(glob.glob(os.path.join(self.directory, "*.log"))):
                 print(f"--- {os.path.basename(path)}\n{read(path)[-4000:]}")
 
-    # --- the operator
+    # --- Actions of the operator
 
     def succeed(self, *command, stdin=""):
         done = self.plane.run(*command, "--namespace", NAMESPACE, stdin=stdin)
@@ -67,7 +67,7 @@ class Release(unittest.TestCase):
         self.expect_members(values.get("replicaCount", 3))
 
     def make_secrets(self):
-        """Those of helm.CLOSED. Returns the variables of a client that uses them."""
+        """Creates the Secrets and the claim that helm.SECURED refers to. Returns the environment variables of a matching client."""
         certificates = Certificates(os.path.join(self.directory, "certificates"))
         certificates.authority("ca")
         certificates.issue("tls", "ca", names="DNS:databend-meta", usage="serverAuth,clientAuth")
@@ -79,7 +79,7 @@ class Release(unittest.TestCase):
                 "METACTL_USERNAME": "query", "METACTL_PASSWORD": "to write"}
 
     def delete_pods(self, *ordinals):
-        """kubectl's own wait can hang when the StatefulSet creates a pod of the same name at once."""
+        """Does its own waiting, because kubectl's wait can hang when the StatefulSet recreates a pod of the same name at once."""
         pods = [self.pod(ordinal) for ordinal in ordinals]
         self.kubectl("delete", "--wait=false", *(f"pod/{pod.name}" for pod in pods))
         wait_for("the pods to end", lambda: not any(pod.thread.is_alive() for pod in pods))
@@ -98,7 +98,7 @@ class Release(unittest.TestCase):
 
         wait_for(f"node {ordinal} to lead", leads)
 
-    # --- clients
+    # --- Actions of clients
 
     def pod(self, ordinal):
         return wait_for(f"pod {ordinal}", lambda: self.machine.pods.get(f"{NAME}-{ordinal}"))
@@ -139,7 +139,7 @@ class Release(unittest.TestCase):
             writer.join()
         self.assertEqual([], failures)
 
-    # --- checks
+    # --- Checks
 
     def is_rolled_out(self, count):
         stateful_set = json.loads(self.kubectl("get", "statefulset", NAME, "--output=json"))
@@ -149,7 +149,7 @@ class Release(unittest.TestCase):
         return is_current and counts == {count} and all(self.pod(ordinal).is_ready() for ordinal in range(count))
 
     def expect_members(self, count):
-        """The rollout ends, exactly these pods are members and voters, and each of them has every acknowledged write."""
+        """Waits for the rollout. Checks that exactly `count` pods are members and voters, and that each has every acknowledged write."""
         def lists_them(ordinal):
             status = self.status(ordinal)
             voters = [node["grpc_api_advertise_address"] for node in status.get("voters", [])]

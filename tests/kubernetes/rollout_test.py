@@ -1,4 +1,4 @@
-"""Scaling and rollouts, also of clusters that are not healthy."""
+"""Tests scaling and rollouts, including those of unhealthy clusters."""
 
 import json
 import os
@@ -30,13 +30,13 @@ class Scaling(Release):
             self.assertIn("upgrade with replicaCount=3 first", refused.stderr)
             self.succeed("helm", "rollback", RELEASE, "1")
             self.expect_members(1)
-            self.scale(3)  # pods 1 and 2 find the volumes that they left with
+            self.scale(3)  # pods 1 and 2 reuse their old volumes
         self.assertIs(first, self.pod(0), "scaling restarts no pod")
         self.upgrade({"logLevel": "Info"})
         refused = self.plane.run("helm", "rollback", RELEASE, "1", "--namespace", helm.NAMESPACE)
         self.assertIn("rollback-guard", refused.stderr)
         self.expect_members(3)
-        self.succeed("helm", "rollback", RELEASE)  # ends the state pending-rollback
+        self.succeed("helm", "rollback", RELEASE)  # takes the Helm release out of the state pending-rollback
         self.begin_upgrade({"logLevel": "Info"})
 
 
@@ -72,7 +72,7 @@ class Faults(Release):
 
 class Manifests(Release):
     def apply(self, count):
-        """Renders without a namespace, as scripts often do."""
+        """Renders the chart without a namespace, as scripts often do, applies the manifests and returns them."""
         rendered = self.plane.run("helm", "template", RELEASE, helm.CHART, "--values", "-", stdin=json.dumps(VALUES | {"replicaCount": count}))
         self.kubectl("apply", "-f", "-", stdin=rendered.stdout)
         return rendered.stdout
@@ -102,7 +102,7 @@ class EarlierChart(Release):
         with tarfile.open(archive) as files:
             files.extractall(self.directory)
         self.client = self.make_secrets()
-        self.upgrade(helm.CLOSED | {"monitoring": {}}, os.path.join(self.directory, "helm"))
+        self.upgrade(helm.SECURED | {"monitoring": {}}, os.path.join(self.directory, "helm"))
         with self.writes():
             self.succeed("helm", "upgrade", RELEASE, helm.CHART, "--reuse-values")
             self.expect_members(3)

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 
 def field_of(pod: Object, path: str) -> str:
-    """A value of the downward API."""
+    """Returns the pod's field at `path`, as the downward API does."""
     if found := re.fullmatch(r"metadata\.(\w+)\['(.*)'\]", path):
         return str(pod["metadata"][found[1]][found[2]])
     return str(pod["metadata"][path.removeprefix("metadata.")])

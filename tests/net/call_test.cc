@@ -1,4 +1,4 @@
-// Calls from both ends: what is asked, what is answered, and how it ends, in whatever pieces the bytes arrive.
+// Tests gRPC calls from both ends: requests, replies and statuses, with the bytes arriving in chunks of several sizes.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -13,7 +13,7 @@ namespace {
 using net::Code;
 using Texts = std::vector<std::string>;
 
-// Says every message again, and "bye" at the end.
+// Echoes every message, and sends "bye" when the client half-closes.
 class Echo final : public net::CallHandler {
  public:
   explicit Echo(std::shared_ptr<net::ServerCall> call) : call_(std::move(call)) {}
@@ -61,13 +61,13 @@ class CallTest : public testing::TestWithParam<std::size_t> {
   Connection connection_{options_, methods_, intake_};
 };
 
-INSTANTIATE_TEST_SUITE_P(PiecesOf, CallTest, testing::Values(1, 7, 4096, SIZE_MAX / 2),
+INSTANTIATE_TEST_SUITE_P(ChunksOf, CallTest, testing::Values(1, 7, 4096, SIZE_MAX / 2),
                          [](const auto& info) { return std::to_string(info.param) + "Bytes"; });
 
-TEST_P(CallTest, AQuestionIsAnsweredWithItsHeadersAndStatus) {
+TEST_P(CallTest, ARequestGetsAReplyWithHeadersAndStatus) {
   const std::string large(300'000, 'x');
   for (const std::string& text : {std::string(), std::string("hello"), std::string("\0\xff", 2), large}) {
-    const MadeCall made = connection_.Call("/t.T/Echo", text);
+    const StartedCall made = connection_.Call("/t.T/Echo", text);
     Settle();
     EXPECT_TRUE(made.answer->has_head);
     EXPECT_EQ(made.answer->messages, Texts{text});
@@ -79,8 +79,8 @@ TEST_P(CallTest, AQuestionIsAnsweredWithItsHeadersAndStatus) {
   EXPECT_EQ(intake_.bytes(), 0U);
 }
 
-TEST_P(CallTest, ManyCallsGoOnAtATimeAndEndInAnyOrder) {
-  std::vector<MadeCall> calls;
+TEST_P(CallTest, ConcurrentCallsEndInAnyOrder) {
+  std::vector<StartedCall> calls;
   for (int i = 0; i < 100; ++i) calls.push_back(connection_.Call("/t.T/Keep", std::to_string(i)));
   Settle();
   ASSERT_EQ(kept_.size(), 100U);
@@ -88,25 +88,26 @@ TEST_P(CallTest, ManyCallsGoOnAtATimeAndEndInAnyOrder) {
   for (const auto& call : kept_) call->Send("done");
   for (const auto& call : kept_) call->End();
   Settle();
-  for (const MadeCall& made : calls) EXPECT_EQ(made.answer->messages, Texts{"done"});
+  for (const StartedCall& made : calls) EXPECT_EQ(made.answer->messages, Texts{"done"});
 }
 
-TEST_P(CallTest, HeadersThatNobodyAskedForAreNotKept) {
-  const MadeCall named = connection_.Call("/t.T/Greet", "", {{"x-name", "Ada"}, {"x-name", "Bob"}, {"x-other", "y"}});
-  const MadeCall nameless = connection_.Call("/t.T/Greet", "");
+TEST_P(CallTest, OnlyRegisteredHeadersAreKept) {
+  const StartedCall named =
+      connection_.Call("/t.T/Greet", "", {{"x-name", "Ada"}, {"x-name", "Bob"}, {"x-other", "y"}});
+  const StartedCall nameless = connection_.Call("/t.T/Greet", "");
   Settle();
   EXPECT_EQ(named.answer->messages, Texts{"Ada 2"});
   EXPECT_EQ(nameless.answer->messages, Texts{"nobody 0"});
 }
 
-TEST_P(CallTest, AFailureThatComesFirstIsTheWholeAnswer) {
-  const MadeCall early = connection_.Call("/t.T/Fail", "");
-  const MadeCall late = connection_.Call("/t.T/Fail", "late");
+TEST_P(CallTest, AFailureBeforeAnyReplyIsSentAsTrailersOnly) {
+  const StartedCall early = connection_.Call("/t.T/Fail", "");
+  const StartedCall late = connection_.Call("/t.T/Fail", "late");
   Settle();
   EXPECT_FALSE(early.answer->has_head);
   EXPECT_TRUE(late.answer->has_head);
   EXPECT_EQ(late.answer->messages, Texts{"first"});
-  for (const MadeCall& made : {early, late}) {
+  for (const StartedCall& made : {early, late}) {
     EXPECT_EQ(made.answer->status().code, Code::kUnavailable);
     EXPECT_EQ(made.answer->status().text, "naïve 100%\n");
     EXPECT_EQ(made.call->header("x-hint"), "elsewhere");
@@ -116,14 +117,14 @@ TEST_P(CallTest, AFailureThatComesFirstIsTheWholeAnswer) {
 TEST_P(CallTest, AStatusTextFitsIntoTheHeadersThatGrpcClientsAccept) {
   std::string text;
   for (int i = 0; i < 3000; ++i) text += "€";
-  const MadeCall made = connection_.Call("/t.T/Keep", "");
+  const StartedCall made = connection_.Call("/t.T/Keep", "");
   Settle();
   kept_.front()->End({Code::kInternal, text});
   Settle();
-  const std::string& told = made.answer->status().text;
-  EXPECT_LT(net::EncodePercent(told).size(), std::size_t{7} << 10U);
-  EXPECT_GT(told.size(), 1000U);
-  EXPECT_TRUE(text.starts_with(told) && told.ends_with("€"));
+  const std::string& received = made.answer->status().text;
+  EXPECT_LT(net::EncodePercent(received).size(), std::size_t{7} << 10U);
+  EXPECT_GT(received.size(), 1000U);
+  EXPECT_TRUE(text.starts_with(received) && received.ends_with("€"));
 }
 
 TEST(StatusText, NeitherBeginsNorEndsWithABlankOnTheWire) {
@@ -132,14 +133,14 @@ TEST(StatusText, NeitherBeginsNorEndsWithABlankOnTheWire) {
 }
 
 TEST_P(CallTest, ARefusedCompressionIsAnsweredWithTheAcceptedEncodings) {
-  const MadeCall made = connection_.Call("/t.T/Echo", "", {{"grpc-encoding", "gzip"}});
+  const StartedCall made = connection_.Call("/t.T/Echo", "", {{"grpc-encoding", "gzip"}});
   Settle();
   EXPECT_EQ(made.answer->status().code, Code::kUnimplemented);
   EXPECT_EQ(made.call->header("grpc-accept-encoding"), "identity");
 }
 
 TEST_P(CallTest, MessagesGoBothWaysOnOneCall) {
-  const MadeCall made = connection_.Call("/t.T/Chat", std::nullopt);
+  const StartedCall made = connection_.Call("/t.T/Chat", std::nullopt);
   Settle();
   EXPECT_TRUE(made.answer->has_head) << "before anything was said";
   const std::string large(200'000, 'x');
@@ -154,7 +155,7 @@ TEST_P(CallTest, MessagesGoBothWaysOnOneCall) {
   EXPECT_TRUE(made.answer->status().ok());
 }
 
-TEST_P(CallTest, WhatCanNotBeServedIsRefusedWithTheReason) {
+TEST_P(CallTest, AnUnknownMethodOrEncodingIsRefusedWithTheReason) {
   struct Row {
     const char* path;
     std::vector<net::Field> headers;
@@ -166,14 +167,14 @@ TEST_P(CallTest, WhatCanNotBeServedIsRefusedWithTheReason) {
       {"/t.T/Echo", {{"grpc-encoding", "gzip"}}, Code::kUnimplemented, "gzip"},
   };
   for (const Row& row : rows) {
-    const MadeCall made = connection_.Call(row.path, "", row.headers);
+    const StartedCall made = connection_.Call(row.path, "", row.headers);
     Settle();
     EXPECT_EQ(made.answer->status().code, row.code);
     EXPECT_TRUE(made.answer->status().text.contains(row.text)) << made.answer->status().text;
   }
 }
 
-TEST(RequestHead, TakesHeadersOfSoManyBytesOnly) {
+TEST(RequestHead, LimitsTheTotalSizeOfKeptHeaders) {
   net::Methods methods;
   methods.KeepHeader("x-name");
   methods.Add("/t.T/Echo", {});
@@ -187,17 +188,17 @@ TEST(RequestHead, TakesHeadersOfSoManyBytesOnly) {
   EXPECT_EQ(head.Refusal()->code, Code::kResourceExhausted);
 }
 
-TEST_P(CallTest, ACallThatTakesLongerThanItsClientWaitsEndsAtItsTime) {
+TEST_P(CallTest, ACallEndsAtItsGrpcTimeout) {
   connection_.now = Instant() + Duration::Seconds(100);
-  const MadeCall slow = connection_.Call("/t.T/Keep", "", {{"grpc-timeout", "50m"}});
-  const MadeCall patient = connection_.Call("/t.T/Keep", "", {{"grpc-timeout", "2S"}});
+  const StartedCall slow = connection_.Call("/t.T/Keep", "", {{"grpc-timeout", "50m"}});
+  const StartedCall long_deadline = connection_.Call("/t.T/Keep", "", {{"grpc-timeout", "2S"}});
   Settle();
   const Instant deadline = connection_.server.next_timeout();
   EXPECT_EQ(deadline, connection_.now + Duration::Millis(50));
   connection_.server.OnTime(deadline);
   Settle();
   EXPECT_EQ(slow.answer->status().code, Code::kDeadlineExceeded);
-  EXPECT_FALSE(patient.answer->ended());
+  EXPECT_FALSE(long_deadline.answer->ended());
   EXPECT_EQ(connection_.server.next_timeout(), connection_.now + Duration::Seconds(2));
   kept_.front()->Send("too late");
   kept_.front()->End();
@@ -205,8 +206,8 @@ TEST_P(CallTest, ACallThatTakesLongerThanItsClientWaitsEndsAtItsTime) {
   EXPECT_TRUE(slow.answer->messages.empty());
 }
 
-TEST_P(CallTest, AClientMayCancelAndIsNotToldAnyMore) {
-  const MadeCall made = connection_.Call("/t.T/Keep", "");
+TEST_P(CallTest, ACancelledCallDeliversNoMoreReplies) {
+  const StartedCall made = connection_.Call("/t.T/Keep", "");
   Settle();
   EXPECT_TRUE(kept_.front()->listening());
   made.call->Cancel();
@@ -220,14 +221,14 @@ TEST_P(CallTest, AClientMayCancelAndIsNotToldAnyMore) {
   EXPECT_TRUE(connection_.server.idle());
 }
 
-TEST_P(CallTest, AServerThatSaysGoodbyeEndsWhatItHasTakenAndNothingElse) {
-  const MadeCall taken = connection_.Call("/t.T/Keep", "");
+TEST_P(CallTest, AfterAGoawayAServerFinishesAcceptedCallsAndRefusesNewOnes) {
+  const StartedCall taken = connection_.Call("/t.T/Keep", "");
   Settle();
   connection_.server.AnnounceClose(false);
   Settle();
   connection_.server.AnnounceClose(true);
   Settle();
-  const MadeCall refused = connection_.Call("/t.T/Keep", "");
+  const StartedCall refused = connection_.Call("/t.T/Keep", "");
   Settle();
   EXPECT_FALSE(refused.answer->end.value().may_have_run);
   EXPECT_EQ(refused.answer->status().code, Code::kUnavailable);
@@ -240,11 +241,11 @@ TEST_P(CallTest, AServerThatSaysGoodbyeEndsWhatItHasTakenAndNothingElse) {
   EXPECT_TRUE(connection_.client.over());
 }
 
-TEST_P(CallTest, AServerTakesNoCallWhileItsLastGoodbyeWaitsToBeSent) {
-  const MadeCall taken = connection_.Call("/t.T/Keep", "");
+TEST_P(CallTest, AServerAcceptsNoCallWhileItsFinalGoawayIsQueued) {
+  const StartedCall taken = connection_.Call("/t.T/Keep", "");
   Settle();
   connection_.server.AnnounceClose(true);
-  const MadeCall refused = connection_.Call("/t.T/Keep", "");
+  const StartedCall refused = connection_.Call("/t.T/Keep", "");
   Settle();
   EXPECT_FALSE(refused.answer->end.value().may_have_run);
   EXPECT_EQ(kept_.size(), 1U);
@@ -254,13 +255,13 @@ TEST_P(CallTest, ACallAfterAGoawayIsNotTakenEvenIfTheConnectionClosesAtOnce) {
   Settle();
   connection_.server.AnnounceClose(false);
   Settle();
-  const MadeCall late = connection_.Call("/t.T/Keep", "");
+  const StartedCall late = connection_.Call("/t.T/Keep", "");
   connection_.client.Disconnect({{Code::kUnavailable, "closed"}, true});
   EXPECT_FALSE(late.answer->end.value().may_have_run);
 }
 
-TEST_P(CallTest, WhoeverIsCutOffHearsWhetherTheServerMayHaveBegun) {
-  const MadeCall made = connection_.Call("/t.T/Keep", "");
+TEST_P(CallTest, ADisconnectReportsThatTheServerMayHaveStartedTheCall) {
+  const StartedCall made = connection_.Call("/t.T/Keep", "");
   Settle();
   connection_.client.Disconnect({{Code::kUnavailable, "cut"}, true});
   EXPECT_EQ(made.answer->status().text, "cut");
@@ -269,8 +270,8 @@ TEST_P(CallTest, WhoeverIsCutOffHearsWhetherTheServerMayHaveBegun) {
 
 TEST_P(CallTest, BytesThatAreNoHttp2EndTheConnection) {
   connection_.server.Receive("GET / HTTP/1.1\r\nHost: x\r\n\r\n", {});
-  std::string last_word;
-  connection_.server.Produce(SIZE_MAX / 2, last_word);
+  std::string output;
+  connection_.server.Produce(SIZE_MAX / 2, output);
   EXPECT_TRUE(connection_.server.over());
 }
 

@@ -12,11 +12,11 @@
 #include "net/client_session.h"
 #include "net/server_session.h"
 
-// Calls between the two sides of gRPC without a connection: bytes go from one to the other by hand.
+// Connects a gRPC client session to a server session without a socket. The test moves the bytes between them.
 namespace metasrv::test {
 
-// What a client has heard of one call.
-class HeardAnswer final : public net::AnswerHandler {
+// Records what a client has received on one call.
+class RecordedAnswer final : public net::AnswerHandler {
  public:
   void OnHead() override { has_head = true; }
   void OnMessage(std::string_view message) override { messages.emplace_back(message); }
@@ -30,23 +30,24 @@ class HeardAnswer final : public net::AnswerHandler {
   std::optional<net::CallEnd> end;
 };
 
-struct MadeCall {
-  std::shared_ptr<HeardAnswer> answer = std::make_shared<HeardAnswer>();
+// A call that a test has started, and what the client has received on it.
+struct StartedCall {
+  std::shared_ptr<RecordedAnswer> answer = std::make_shared<RecordedAnswer>();
   std::shared_ptr<net::ClientCall> call;
 };
 
-// One connection: a client, the server's session for it, and the bytes on their way.
+// One connection: a client session and the server session that it talks to.
 class Connection final {
  public:
-  // Everything borrowed outlives the connection.
+  // The arguments must outlive the connection.
   Connection(const net::ServerOptions& options, const net::Methods& methods, net::Intake& intake)
       : client(net::ClientOptions{.authority = "test"}, owner_),
         server(options, methods, intake, owner_, "10.0.0.1:5") {}
 
-  // Begins a call, with or without its only message.
-  MadeCall Call(const std::string& path, const std::optional<std::string>& request,
-                std::vector<net::Field> headers = {}) {
-    MadeCall made;
+  // Starts a call. With a `request`, sends it and half-closes; otherwise the request stream stays open.
+  StartedCall Call(const std::string& path, const std::optional<std::string>& request,
+                   std::vector<net::Field> headers = {}) {
+    StartedCall made;
     made.call = client.Open(path, headers, made.answer);
     if (request) {
       made.call->Send(*request);
@@ -55,19 +56,19 @@ class Connection final {
     return made;
   }
 
-  // Carries bytes both ways, `piece` at a time, until nobody has anything to say.
-  void Settle(std::size_t piece = SIZE_MAX) {
-    while (ToServer(piece) || ToClient(piece)) {
+  // Moves bytes in both directions, `chunk_bytes` at a time, until neither side has anything to send.
+  void Settle(std::size_t chunk_bytes = SIZE_MAX) {
+    while (ToServer(chunk_bytes) || ToClient(chunk_bytes)) {
     }
   }
-  // What the client says reaches the server. True: it has said something.
-  bool ToServer(std::size_t piece = SIZE_MAX) {
-    return Carry(client, piece, [this](std::string_view bytes) { server.Receive(bytes, now); });
+  // Delivers the client's pending output to the server. Returns false if there was none.
+  bool ToServer(std::size_t chunk_bytes = SIZE_MAX) {
+    return Carry(client, chunk_bytes, [this](std::string_view bytes) { server.Receive(bytes, now); });
   }
-  // `bytes_max`: the room on the way.
-  bool ToClient(std::size_t piece = SIZE_MAX, std::size_t bytes_max = SIZE_MAX / 2) {
+  // Delivers the server's pending output to the client, limited by `bytes_max`. Returns false if there was none.
+  bool ToClient(std::size_t chunk_bytes = SIZE_MAX, std::size_t bytes_max = SIZE_MAX / 2) {
     return Carry(
-        server, piece, [this](std::string_view bytes) { client.Receive(bytes, now); }, bytes_max);
+        server, chunk_bytes, [this](std::string_view bytes) { client.Receive(bytes, now); }, bytes_max);
   }
 
  private:
@@ -78,11 +79,12 @@ class Connection final {
   Owner owner_;
 
   template <class Receive>
-  static bool Carry(net::Session& from, std::size_t piece, Receive receive, std::size_t bytes_max = SIZE_MAX / 2) {
+  static bool Carry(net::Session& from, std::size_t chunk_bytes, Receive receive,
+                    std::size_t bytes_max = SIZE_MAX / 2) {
     std::string bytes;
     from.Produce(bytes_max, bytes);
-    for (std::size_t at = 0; at < bytes.size(); at += std::min(piece, bytes.size() - at)) {
-      receive(std::string_view(bytes).substr(at, piece));
+    for (std::size_t at = 0; at < bytes.size(); at += std::min(chunk_bytes, bytes.size() - at)) {
+      receive(std::string_view(bytes).substr(at, chunk_bytes));
     }
     return !bytes.empty();
   }

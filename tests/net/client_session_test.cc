@@ -1,4 +1,4 @@
-// The client against servers that answer in other ways than ours.
+// Tests the client session against servers that respond differently from this project's server.
 #include <gtest/gtest.h>
 
 #include "tests/net/call_world.h"
@@ -11,12 +11,13 @@ class Owner final : public net::SessionOwner {
   void WantSend() override {}
 };
 
+// Encodes an HTTP/2 frame.
 // Requires: the payload is shorter than 128 bytes.
 std::string Frame(char type, char flags, char stream, const std::string& payload) {
   return std::string{0, 0, static_cast<char>(payload.size()), type, flags, 0, 0, 0, stream} + payload;
 }
 
-// An HPACK literal that is not indexed.
+// Encodes a header as an HPACK literal without indexing.
 std::string Literal(const std::string& name, const std::string& value) {
   return std::string{0, static_cast<char>(name.size())} + name + static_cast<char>(value.size()) + value;
 }
@@ -26,7 +27,7 @@ TEST(ClientSession, EndsAnOpenCallThatTheServerHasAnsweredWithoutAReset) {
   constexpr char kSettings = 4;
   constexpr char kEndOfStreamAndHeaders = 5;
   Owner owner;
-  const auto answer = std::make_shared<HeardAnswer>();
+  const auto answer = std::make_shared<RecordedAnswer>();
   net::ClientSession client({.authority = "test"}, owner);
   client.Receive(Frame(kSettings, 0, 0, ""), Instant());
   client.Open("/unknown", {}, answer)->Send("the first of many");

@@ -1,4 +1,4 @@
-// HTTP/1.1 as scripts, browsers and scrapers speak it.
+// Tests the HTTP/1.1 session with requests as scripts, browsers and metrics scrapers send them.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -17,10 +17,10 @@ class Http1Test : public testing::Test, public net::SessionOwner {
  protected:
   void WantSend() override {}
 
-  // What the client gets for `text`, which arrives in pieces of `piece` bytes.
-  std::string Ask(std::string_view text, std::size_t piece = SIZE_MAX) {
-    for (std::size_t at = 0; at < text.size(); at += std::min(piece, text.size() - at)) {
-      session_->Receive(text.substr(at, piece), now_);
+  // Feeds `text` to the session in chunks of `chunk_bytes`, and returns the session's output.
+  std::string Ask(std::string_view text, std::size_t chunk_bytes = SIZE_MAX) {
+    for (std::size_t at = 0; at < text.size(); at += std::min(chunk_bytes, text.size() - at)) {
+      session_->Receive(text.substr(at, chunk_bytes), now_);
     }
     return Read();
   }
@@ -47,12 +47,12 @@ std::string Ok(const std::string& body, const char* connection = "Keep-Alive: ti
          std::to_string(body.size()) + "\r\n" + connection + "\r\n\r\n" + body;
 }
 
-TEST_F(Http1Test, RequestsAreAnsweredOneByOneOnOneConnectionWhateverThePieces) {
+TEST_F(Http1Test, RequestsOnOneConnectionAreAnsweredInOrderForAnyChunkSize) {
   const std::string two =
       "GET /a/b%20c?x=1&y=a+b%26&z HTTP/1.1\r\nHost: h\r\n\r\n"
       "POST /d HTTP/1.1\r\nHost: h\r\nContent-Length: 5\r\n\r\nhello";
-  for (const std::size_t piece : {std::size_t{1}, std::size_t{10}, std::size_t{1000}}) {
-    EXPECT_EQ(Ask(two, piece), Ok("GET /a/b c x=1 y=a b& z=") + Ok("POST /d"));
+  for (const std::size_t chunk_bytes : {std::size_t{1}, std::size_t{10}, std::size_t{1000}}) {
+    EXPECT_EQ(Ask(two, chunk_bytes), Ok("GET /a/b c x=1 y=a b& z=") + Ok("POST /d"));
     EXPECT_FALSE(session_->over());
     EXPECT_TRUE(session_->idle());
   }
@@ -67,7 +67,7 @@ TEST_F(Http1Test, AChunkedBodyIsNeverReadAndEndsTheConnection) {
   EXPECT_TRUE(session_->over());
 }
 
-TEST_F(Http1Test, TheIdleTimeBeginsWithASlowAnswerAndNotWithItsRequest) {
+TEST_F(Http1Test, TheIdleTimeoutStartsAtTheResponseAndNotAtTheRequest) {
   EXPECT_EQ(Ask("GET /wait HTTP/1.1\r\n\r\n"), "");
   now_ = now_ + Duration::Seconds(30);
   waiting_.front()({200, "at last"});
@@ -86,13 +86,13 @@ TEST_F(Http1Test, TheNextRequestWaitsForTheAnswerOfTheOneBefore) {
   EXPECT_EQ(Read(), Ok("at last") + Ok("GET /b"));
 }
 
-TEST_F(Http1Test, AHeadHasTheLengthButNotTheBody) {
+TEST_F(Http1Test, AHeadRequestGetsTheLengthButNoBody) {
   const std::string reply = Ask("HEAD /a HTTP/1.1\r\n\r\n");
   EXPECT_TRUE(reply.contains("Content-Length: 7\r\n")) << reply;
   EXPECT_TRUE(reply.ends_with("\r\n\r\n"));
 }
 
-TEST_F(Http1Test, TheConnectionEndsWhenTheClientWantsThat) {
+TEST_F(Http1Test, Http10OrConnectionCloseEndsTheConnection) {
   for (const char* text : {"GET / HTTP/1.0\r\n\r\n", "GET / HTTP/1.1\r\nConnection: close\r\n\r\n"}) {
     session_ = std::make_unique<net::Http1Session>(handler_, backlog_, *this, now_);
     EXPECT_EQ(Ask(text), Ok("GET /", "Connection: close"));
@@ -100,7 +100,7 @@ TEST_F(Http1Test, TheConnectionEndsWhenTheClientWantsThat) {
   }
 }
 
-TEST_F(Http1Test, WhoSendsNothingMoreStillGetsTheAnswers) {
+TEST_F(Http1Test, AClientThatHalfClosesStillGetsItsResponses) {
   Ask("GET /wait HTTP/1.1\r\n\r\nGET /b HTTP/1.1\r\n\r\n");
   EXPECT_TRUE(session_->ReceiveEnd());
   waiting_.front()({200, "a"});
@@ -108,7 +108,7 @@ TEST_F(Http1Test, WhoSendsNothingMoreStillGetsTheAnswers) {
   EXPECT_TRUE(session_->over());
 }
 
-TEST_F(Http1Test, AClientThatMayHaveGoneGetsTheFirstBytesOfItsAnswerAhead) {
+TEST_F(Http1Test, AClientThatHalfClosesGetsTheFirstBytesOfAPendingResponseEarly) {
   Ask("GET /wait HTTP/1.1\r\n\r\n");
   EXPECT_TRUE(session_->ReceiveEnd());
   const std::string ahead = Read();
@@ -126,12 +126,12 @@ TEST_F(Http1Test, AHandlerLearnsThatItsConnectionHasEnded) {
   EXPECT_TRUE(connection.expired());
 }
 
-TEST_F(Http1Test, WhoSendsNothingAtAllGetsNothing) { EXPECT_FALSE(session_->ReceiveEnd()); }
+TEST_F(Http1Test, AHalfCloseWithoutARequestEndsTheConnection) { EXPECT_FALSE(session_->ReceiveEnd()); }
 
-TEST_F(Http1Test, WhatIsNoRequestIsRefusedAndEndsTheConnection) {
+TEST_F(Http1Test, AMalformedOrOversizedRequestIsRefusedAndEndsTheConnection) {
   const std::pair<std::string, const char*> rows[] = {
       {"hello\r\n\r\n", "400 Bad Request"},
-      {std::string("\x16\x03\x01\x02\x00", 5), "400 Bad Request"},  // TLS
+      {std::string("\x16\x03\x01\x02\x00", 5), "400 Bad Request"},  // the start of a TLS handshake
       {"GET /" + std::string(20'000, 'x') + " HTTP/1.1\r\n\r\n", "400 Bad Request"},
       {"GET / HTTP/1.1\r\nA: " + std::string(100'000, 'x') + "\r\n\r\n", "400 Bad Request"},
       {"POST / HTTP/1.1\r\nContent-Length: 2000000\r\n\r\n" + std::string(2'000'000, 'x'), "413 Payload Too Large"},
@@ -143,7 +143,7 @@ TEST_F(Http1Test, WhatIsNoRequestIsRefusedAndEndsTheConnection) {
   }
 }
 
-TEST_F(Http1Test, WhoIsSilentForTooLongIsClosed) {
+TEST_F(Http1Test, AConnectionWithAnIncompleteRequestTimesOut) {
   Ask("GET /a HTTP/1.1\r\n\r\nGET /b HT");
   const Instant timeout = session_->next_timeout();
   EXPECT_EQ(timeout, now_ + Duration::Seconds(20));
@@ -216,7 +216,7 @@ TEST_F(Http1Test, AnAnswerMayComeWhenTheClientHasGone) {
   waiting_.front()({200, "nobody"});
 }
 
-TEST_F(Http1Test, ARequestCountsUntilItIsAnswered) {
+TEST_F(Http1Test, ARequestCountsAgainstTheBacklogUntilItIsAnswered) {
   EXPECT_EQ(Ask("GET /wait HTTP/1.1\r\nA: " + std::string(60'000, 'x') + "\r\n\r\n"), "");
   EXPECT_GE(backlog_.bytes(), 60'000U);
   waiting_.front()({200, "done"});

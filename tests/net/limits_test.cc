@@ -1,4 +1,4 @@
-// What one client may take of a server, and that others do not notice.
+// Tests the limits on what one client may use of a server, and that other clients are not affected.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -12,7 +12,7 @@ using net::Code;
 
 constexpr std::size_t kMiB = std::size_t{1} << 20U;
 
-// Sends items for as long as there is room.
+// Sends items while the stream is writable.
 class Items final : public net::CallHandler {
  public:
   explicit Items(std::shared_ptr<net::ServerCall> call, std::size_t& sent) : call_(std::move(call)), sent_(sent) {}
@@ -66,9 +66,9 @@ class LimitsTest : public testing::Test {
 };
 
 TEST_F(LimitsTest, ARequestThatIsTooLargeIsRefusedAndTheConnectionGoesOn) {
-  const MadeCall kept = client_.Call("/t.T/Keep", "");
-  const MadeCall large = client_.Call("/t.T/Take", std::string(4 * kMiB + 1, 'x'));
-  const MadeCall fits = client_.Call("/t.T/Take", std::string(4 * kMiB, 'x'));
+  const StartedCall kept = client_.Call("/t.T/Keep", "");
+  const StartedCall large = client_.Call("/t.T/Take", std::string(4 * kMiB + 1, 'x'));
+  const StartedCall fits = client_.Call("/t.T/Take", std::string(4 * kMiB, 'x'));
   client_.Settle();
   EXPECT_EQ(large.answer->status().code, Code::kResourceExhausted);
   EXPECT_TRUE(large.answer->status().text.contains("4194305 bytes, at most 4194304")) << large.answer->status().text;
@@ -77,9 +77,9 @@ TEST_F(LimitsTest, ARequestThatIsTooLargeIsRefusedAndTheConnectionGoesOn) {
   EXPECT_EQ(intake_.bytes(), 0U);
 }
 
-TEST_F(LimitsTest, WhoHoldsMostGivesWayWhenAllTogetherSendMoreThanThereIsRoomFor) {
-  std::vector<MadeCall> greedy;
-  const MadeCall modest = other_.Call("/t.T/Take", std::nullopt);
+TEST_F(LimitsTest, TheLargestRequestIsRefusedWhenAllRequestsExceedTheMemoryLimit) {
+  std::vector<StartedCall> greedy;
+  const StartedCall modest = other_.Call("/t.T/Take", std::nullopt);
   modest.call->Send(std::string(kMiB, 'x'));
   for (int i = 0; i < 6; ++i) {
     greedy.push_back(client_.Call("/t.T/Take", std::nullopt));
@@ -88,9 +88,9 @@ TEST_F(LimitsTest, WhoHoldsMostGivesWayWhenAllTogetherSendMoreThanThereIsRoomFor
   other_.Settle();
   client_.Settle();
   EXPECT_LE(intake_.bytes(), 16 * kMiB);
-  const auto refused = std::ranges::count_if(greedy, [](const MadeCall& made) { return made.answer->ended(); });
+  const auto refused = std::ranges::count_if(greedy, [](const StartedCall& made) { return made.answer->ended(); });
   EXPECT_EQ(refused, 1) << "five of them fit beside the modest one";
-  for (const MadeCall& made : greedy) {
+  for (const StartedCall& made : greedy) {
     EXPECT_TRUE(!made.answer->ended() || made.answer->status().code == Code::kUnavailable) << "another node has room";
   }
   EXPECT_FALSE(modest.answer->ended());
@@ -104,11 +104,11 @@ TEST_F(LimitsTest, HeadersOfRequestsThatHaveNotBegunMayFillASixteenthOfTheIntake
   net::Intake intake(16 * kMiB);
   Connection client(options_, methods_, intake);
   const std::string value(30'000, 'h');
-  std::vector<MadeCall> calls;
+  std::vector<StartedCall> calls;
   for (int i = 0; i < 100; ++i) calls.push_back(client.Call("/t.T/Keep", std::nullopt, {{"x-kept", value}}));
   client.Settle();
-  EXPECT_EQ(std::ranges::count_if(calls, [](const MadeCall& made) { return !made.answer->ended(); }), 34);
-  for (const MadeCall& made : calls) {
+  EXPECT_EQ(std::ranges::count_if(calls, [](const StartedCall& made) { return !made.answer->ended(); }), 34);
+  for (const StartedCall& made : calls) {
     made.call->Send("");
     made.call->EndRequest();
   }
@@ -120,7 +120,7 @@ TEST_F(LimitsTest, HeadersOfRequestsThatHaveNotBegunMayFillASixteenthOfTheIntake
 
 TEST_F(LimitsTest, EmptyHeadersAreLimitedByTheirNumber) {
   methods_.KeepHeader("x-kept");
-  const MadeCall made = client_.Call("/t.T/Take", "", std::vector<net::Field>(1025, {"x-kept", ""}));
+  const StartedCall made = client_.Call("/t.T/Take", "", std::vector<net::Field>(1025, {"x-kept", ""}));
   client_.Settle();
   EXPECT_EQ(made.answer->status().text, "the request has more than 1024 headers");
 }
@@ -129,18 +129,18 @@ TEST_F(LimitsTest, APortRefusesCallsBeyondItsLimitButNotThoseOfAModestClient) {
   net::Intake intake(kMiB, {.calls_max = 40});
   Connection greedy(options_, methods_, intake);
   Connection modest(options_, methods_, intake);
-  std::vector<MadeCall> calls;
+  std::vector<StartedCall> calls;
   for (int i = 0; i < 100; ++i) calls.push_back(greedy.Call("/t.T/Keep", ""));
   greedy.Settle();
   EXPECT_EQ(kept_.size(), 40U);
   EXPECT_TRUE(calls[40].answer->status().text.contains("`memory_budget`"));
   EXPECT_EQ(calls[99].answer->status().code, Code::kUnavailable);
-  const MadeCall quick = modest.Call("/t.T/Take", "");
+  const StartedCall quick = modest.Call("/t.T/Take", "");
   modest.Settle();
   EXPECT_TRUE(quick.answer->status().ok());
 }
 
-TEST_F(LimitsTest, LargeDecodedRequestsWaitForRoomAndSmallOnesDoNot) {
+TEST_F(LimitsTest, LargeDecodedRequestsWaitForMemoryAndSmallOnesDoNot) {
   net::Intake intake(kMiB, {.decoded_bytes_max = kMiB});
   Connection client(options_, methods_, intake);
   for (int i = 0; i < 2; ++i) client.Call("/t.T/Keep", "");
@@ -158,7 +158,7 @@ TEST_F(LimitsTest, AClientThatDoesNotReadIsAbortedWhenThePortRunsOutOfMemoryAndA
   net::Intake intake(kMiB, {.answers_bytes_max = 10 * kMiB});
   Connection stalled(options_, methods_, intake);
   Connection reader(options_, methods_, intake);
-  std::vector<MadeCall> calls;
+  std::vector<StartedCall> calls;
   for (Connection* connection : {&stalled, &reader}) {
     connection->Settle();
     for (int i = 0; i < 7; ++i) calls.push_back(connection->Call("/t.T/Large", ""));
@@ -175,9 +175,9 @@ TEST_F(LimitsTest, OneAnswerMayBeLargerThanTheLimitOfThePort) {
   Connection client(options_, methods_, intake);
   Connection other(options_, methods_, intake);
   client.Settle();
-  const MadeCall large = client.Call("/t.T/Large", "");
+  const StartedCall large = client.Call("/t.T/Large", "");
   client.ToServer();
-  const MadeCall small = other.Call("/t.T/Take", "");
+  const StartedCall small = other.Call("/t.T/Take", "");
   other.Settle();
   client.Settle();
   EXPECT_TRUE(small.answer->status().ok());
@@ -186,20 +186,20 @@ TEST_F(LimitsTest, OneAnswerMayBeLargerThanTheLimitOfThePort) {
 
 TEST_F(LimitsTest, RequestsOfAClientThatDoesNotReadWaitUntilItReads) {
   client_.Settle();
-  const MadeCall first = client_.Call("/t.T/Large", "");  // shows how large answers are
+  const StartedCall first = client_.Call("/t.T/Large", "");  // teaches the server the size of this method's replies
   client_.Settle();
   begun_ = 0;
-  std::vector<MadeCall> calls;
+  std::vector<StartedCall> calls;
   for (int i = 0; i < 60; ++i) calls.push_back(client_.Call("/t.T/Large", ""));
   client_.ToServer();
   EXPECT_GE(begun_, 4U);
   EXPECT_LE(begun_, 9U);
-  const MadeCall quick = other_.Call("/t.T/Take", "");
+  const StartedCall quick = other_.Call("/t.T/Take", "");
   other_.Settle();
   EXPECT_TRUE(quick.answer->status().ok());
   client_.Settle();
   EXPECT_EQ(begun_, 61U);
-  for (const MadeCall& made : calls) EXPECT_TRUE(made.answer->status().ok());
+  for (const StartedCall& made : calls) EXPECT_TRUE(made.answer->status().ok());
 }
 
 TEST_F(LimitsTest, StreamsThatAreAboutToSendCountWithTheSizeOfRecentOnes) {
@@ -220,37 +220,37 @@ TEST_F(LimitsTest, StreamsThatAreAboutToSendCountWithTheSizeOfRecentOnes) {
   EXPECT_GT(kept_.size(), 1U + 8U);
 }
 
-TEST_F(LimitsTest, ACancelledAnswerMakesRoomForTheRequestsThatWait) {
+TEST_F(LimitsTest, CancellingUnreadAnswersUnblocksWaitingRequests) {
   client_.Settle();
-  std::vector<MadeCall> unread;
+  std::vector<StartedCall> unread;
   for (int i = 0; i < 9; ++i) unread.push_back(client_.Call("/t.T/Large", ""));
-  const MadeCall waits = client_.Call("/t.T/Take", "");
+  const StartedCall waits = client_.Call("/t.T/Take", "");
   client_.ToServer();
   EXPECT_EQ(begun_, 8U);
-  for (const MadeCall& made : unread) made.call->Cancel();
+  for (const StartedCall& made : unread) made.call->Cancel();
   client_.ToServer();
   EXPECT_TRUE(client_.server.wants_to_send());
   client_.ToClient();
   EXPECT_TRUE(waits.answer->status().ok());
 }
 
-TEST_F(LimitsTest, ACallThatTakesItsTimeHoldsNobodyUpBecauseAnotherMethodGaveALargeAnswer) {
+TEST_F(LimitsTest, ASlowCallBlocksNoOtherCallAfterAnotherMethodGaveALargeAnswer) {
   methods_.Add("/t.T/Huge", {.answer = [](const auto& call, std::string_view) {
                  call->Send(std::string(9 * kMiB, 'a'));
                  call->End();
                }});
   client_.Call("/t.T/Huge", "");
   client_.Settle();
-  const MadeCall slow = client_.Call("/t.T/Keep", "");
-  const MadeCall quick = client_.Call("/t.T/Take", "");
+  const StartedCall slow = client_.Call("/t.T/Keep", "");
+  const StartedCall quick = client_.Call("/t.T/Take", "");
   client_.Settle();
   EXPECT_FALSE(slow.answer->ended());
   EXPECT_TRUE(quick.answer->ended());
 }
 
-TEST_F(LimitsTest, AStreamIsMadeNoFasterThanItIsRead) {
+TEST_F(LimitsTest, AStreamIsProducedNoFasterThanItIsRead) {
   client_.Settle();
-  const MadeCall made = client_.Call("/t.T/Items", "");
+  const StartedCall made = client_.Call("/t.T/Items", "");
   client_.ToServer();
   const std::size_t unread = items_;
   EXPECT_LE(unread, 8U);
@@ -262,8 +262,8 @@ TEST_F(LimitsTest, AStreamIsMadeNoFasterThanItIsRead) {
   EXPECT_EQ(items_, 0U) << "it was told that nobody reads any more";
 }
 
-TEST_F(LimitsTest, AClientHasSoManyCallsAtATime) {
-  std::vector<MadeCall> calls;
+TEST_F(LimitsTest, CallsBeyondTheStreamLimitWaitForOthersToEnd) {
+  std::vector<StartedCall> calls;
   for (int i = 0; i < 150; ++i) calls.push_back(client_.Call("/t.T/Keep", ""));
   client_.Settle();
   EXPECT_EQ(kept_.size(), 100U);
@@ -272,9 +272,9 @@ TEST_F(LimitsTest, AClientHasSoManyCallsAtATime) {
   EXPECT_EQ(kept_.size(), 150U);
 }
 
-TEST_F(LimitsTest, WhoBeginsAndCancelsWithoutEndIsCutOff) {
+TEST_F(LimitsTest, AClientThatAbandonsTooManyRunningCallsIsDisconnected) {
   for (int i = 0; i < 40; ++i) {
-    const MadeCall made = client_.Call("/t.T/Keep", "");
+    const StartedCall made = client_.Call("/t.T/Keep", "");
     client_.Settle();
     made.call->Cancel();
     client_.Settle();
@@ -283,7 +283,7 @@ TEST_F(LimitsTest, WhoBeginsAndCancelsWithoutEndIsCutOff) {
   for (const auto& call : kept_) call->End();
   kept_.clear();
   for (int i = 0; i < 60 && !client_.server.over(); ++i) {
-    const MadeCall made = client_.Call("/t.T/Keep", "");
+    const StartedCall made = client_.Call("/t.T/Keep", "");
     client_.Settle();
     made.call->Cancel();
     client_.Settle();
@@ -292,32 +292,32 @@ TEST_F(LimitsTest, WhoBeginsAndCancelsWithoutEndIsCutOff) {
   EXPECT_EQ(kept_.size(), 51U);
 }
 
-TEST_F(LimitsTest, WhoReadsNothingAndAsksOnIsCutOffAndThenLeftAlone) {
+TEST_F(LimitsTest, AClientThatOpensStreamsWithoutReadingIsDisconnectedAndSentNothingMore) {
   options_.frames_max = 500;
-  options_.streams_max = 100;  // answers to these may wait, refusals of more may not
-  Connection deaf(options_, methods_, intake_);
-  deaf.server.Receive(std::string("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0", 33), deaf.now);
+  options_.streams_max = 100;  // responses to 100 streams may queue up, but refusals of further ones may not
+  Connection non_reader(options_, methods_, intake_);
+  non_reader.server.Receive(std::string("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0", 33), non_reader.now);
   std::uint32_t stream = 1;
   const auto ask = [&](int count) {
     for (int i = 0; i < count; ++i, stream += 2) {
-      std::string head("\0\0\3\1\4\0\0\0\0\x83\x86\x84", 12);  // POST http /, and more to come
+      std::string head("\0\0\3\1\4\0\0\0\0\x83\x86\x84", 12);  // HEADERS for POST http /, without END_STREAM
       head[7] = static_cast<char>(stream >> 8);
       head[8] = static_cast<char>(stream);
-      deaf.server.Receive(head, deaf.now);
+      non_reader.server.Receive(head, non_reader.now);
     }
   };
   ask(400);
-  EXPECT_TRUE(deaf.server.wants_to_send());
-  EXPECT_FALSE(deaf.server.over());
+  EXPECT_TRUE(non_reader.server.wants_to_send());
+  EXPECT_FALSE(non_reader.server.over());
   ask(600);
-  EXPECT_FALSE(deaf.server.wants_to_send()) << "nobody waits for the answers";
-  EXPECT_TRUE(deaf.server.over());
+  EXPECT_FALSE(non_reader.server.wants_to_send()) << "nobody waits for the answers";
+  EXPECT_TRUE(non_reader.server.over());
 }
 
-TEST_F(LimitsTest, WhoOnlyEverCancelsIsCutOff) {
+TEST_F(LimitsTest, AClientThatCancelsTooManyCallsInARowIsDisconnected) {
   const auto cancel = [this](int count) {
     for (int i = 0; i < count && !client_.server.over(); ++i) {
-      const MadeCall made = client_.Call("/t.T/Take", std::nullopt);
+      const StartedCall made = client_.Call("/t.T/Take", std::nullopt);
       client_.Settle();
       made.call->Cancel();
       client_.Settle();
@@ -332,9 +332,9 @@ TEST_F(LimitsTest, WhoOnlyEverCancelsIsCutOff) {
   EXPECT_TRUE(client_.server.over());
 }
 
-TEST_F(LimitsTest, WhoCancelsNowAndThenStaysForEver) {
+TEST_F(LimitsTest, AClientThatCancelsAtALowRateStaysConnected) {
   for (int i = 0; i < 400; ++i) {
-    const MadeCall made = client_.Call("/t.T/Take", std::nullopt);
+    const StartedCall made = client_.Call("/t.T/Take", std::nullopt);
     client_.Settle();
     made.call->Cancel();
     client_.Settle();
@@ -343,7 +343,7 @@ TEST_F(LimitsTest, WhoCancelsNowAndThenStaysForEver) {
   EXPECT_FALSE(client_.server.over());
 }
 
-TEST_F(LimitsTest, AStreamThatHasEndedHasNoRoomForMore) {
+TEST_F(LimitsTest, AStreamThatHasEndedIsNotWritable) {
   client_.Call("/t.T/Keep", "");
   client_.Settle();
   EXPECT_TRUE(kept_[0]->has_capacity());
@@ -352,7 +352,7 @@ TEST_F(LimitsTest, AStreamThatHasEndedHasNoRoomForMore) {
 }
 
 TEST_F(LimitsTest, APostponedAnswerIsReleasedWhenItsCallIsCancelled) {
-  const MadeCall made = client_.Call("/t.T/Keep", "");
+  const StartedCall made = client_.Call("/t.T/Keep", "");
   client_.Settle();
   for (int i = 0; i < 9; ++i) client_.Call("/t.T/Large", "");
   client_.ToServer();
@@ -375,7 +375,7 @@ TEST_F(LimitsTest, AnUnreadStatusTextCountsAgainstTheBacklog) {
 TEST_F(LimitsTest, AnIncompleteFrameCountsAgainstTheBacklog) {
   using namespace std::string_view_literals;
   client_.Settle();
-  client_.server.Receive("\x01\0\0\x07\0\0\0\0\0"sv, {});  // the head of a GOAWAY of 64 KiB
+  client_.server.Receive("\x01\0\0\x07\0\0\0\0\0"sv, {});  // the frame header of a 64 KiB GOAWAY
   EXPECT_GE(intake_.backlog().bytes(), 65536U);
   client_.server.Receive(std::string(65536, '\0'), {});
   EXPECT_EQ(intake_.backlog().bytes(), 0U);
@@ -386,7 +386,7 @@ TEST_F(LimitsTest, AnIncompleteFrameCountsAgainstTheBacklog) {
 }
 
 TEST_F(LimitsTest, TheMemoryOfAHandlerCountsAgainstTheBacklogUntilItsCallIsOver) {
-  const MadeCall made = client_.Call("/t.T/Keep", "");
+  const StartedCall made = client_.Call("/t.T/Keep", "");
   client_.Settle();
   kept_[0]->SetHandlerBytes(kMiB);
   EXPECT_EQ(intake_.backlog().bytes(), kMiB);

@@ -1,4 +1,4 @@
-// Messages in a body, and texts in headers.
+// Tests the framing of gRPC messages and the encodings of header values.
 #include "net/messages.h"
 
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@ namespace {
 
 using Texts = std::vector<std::string>;
 
-RC_GTEST_PROP(Messages, ComeOutAsTheyWentInWhateverThePieces, ()) {
+RC_GTEST_PROP(Messages, SurviveFramingForAnyChunkSize, ()) {
   const Texts messages = *rc::gen::container<Texts>(rc::gen::scale(20, rc::gen::arbitrary<std::string>()));
   net::MessageQueue queue;
   for (const std::string& message : messages) {
@@ -40,7 +40,7 @@ RC_GTEST_PROP(Messages, ComeOutAsTheyWentInWhateverThePieces, ()) {
   RC_ASSERT(queue.memory() == 0U);
 }
 
-// A stream may live for months after its one large message.
+// A stream may stay open for months after its only large message, so it must not keep the buffer.
 TEST(Messages, ThatWereLargeLeaveNoMemoryBehind) {
   const std::string large(8 << 20, 'x');
   const std::size_t before = mallinfo2().uordblks + mallinfo2().hblkhd;
@@ -48,27 +48,27 @@ TEST(Messages, ThatWereLargeLeaveNoMemoryBehind) {
   queue.Add(large);
   net::MessageReader reader(large.size());
   while (queue.size() > 0) {
-    std::string piece;
-    queue.Take(std::min(queue.size(), std::size_t{100'000}), piece);
-    reader.Add(piece);
+    std::string chunk;
+    queue.Take(std::min(queue.size(), std::size_t{100'000}), chunk);
+    reader.Add(chunk);
   }
   EXPECT_EQ(reader.Next(), large);
   reader.Add({});
   EXPECT_LT(mallinfo2().uordblks + mallinfo2().hblkhd, before + large.size() / 4);
 }
 
-// A sender with a backlog never ends a DATA frame where a message ends.
-TEST(Messages, ThatWereReadAreFreedThoughNoPieceEndsWithOne) {
+// When a sender has a backlog, its DATA frames do not end at message boundaries.
+TEST(Messages, AreFreedAfterReadingEvenIfNoChunkEndsAtAMessageBoundary) {
   for (const std::size_t size : {std::size_t{100}, std::size_t{200'000}, std::size_t{3} << 20U}) {
     std::string framed;
     net::AppendMessageHead(size, framed);
     framed.append(size, 'x');
-    const std::string piece = framed.substr(7) + framed.substr(0, 7);
+    const std::string chunk = framed.substr(7) + framed.substr(0, 7);
     const std::size_t before = mallinfo2().uordblks + mallinfo2().hblkhd;
     net::MessageReader reader(size);
     reader.Add(framed.substr(0, 7));
-    for (std::size_t sent = 0; sent < (std::size_t{40} << 20U); sent += piece.size()) {
-      reader.Add(piece);
+    for (std::size_t sent = 0; sent < (std::size_t{40} << 20U); sent += chunk.size()) {
+      reader.Add(chunk);
       ASSERT_EQ(reader.Next().value().size(), size);
     }
     EXPECT_LT(mallinfo2().uordblks + mallinfo2().hblkhd, before + 3 * size + 10'000) << size;
@@ -103,7 +103,7 @@ TEST(Messages, GetTheirMemoryOnceAnEighthOfThemHasArrived) {
   EXPECT_EQ(reader.memory(), net::kMessageHead + kSize);
 }
 
-TEST(Messages, ThatCanNotBeTakenAreKnownByTheirHead) {
+TEST(Messages, ThatAreTooLargeOrCompressedAreRejectedByTheirPrefix) {
   net::MessageReader reader(3);
   reader.Add(std::string("\0\0\0\0", 4));
   EXPECT_FALSE(reader.Error().has_value());
@@ -114,7 +114,7 @@ TEST(Messages, ThatCanNotBeTakenAreKnownByTheirHead) {
   EXPECT_EQ(reader.Error().value().code, net::Code::kUnimplemented) << "compressed";
 }
 
-RC_GTEST_PROP(Texts, SurviveTheWayThroughHeaders, (const std::string& text)) {
+RC_GTEST_PROP(Texts, SurvivePercentAndBase64Encoding, (const std::string& text)) {
   RC_ASSERT(net::DecodePercent(net::EncodePercent(text)) == text);
   RC_ASSERT(net::DecodeBase64(net::EncodeBase64(text)) == text);
 }
@@ -124,7 +124,7 @@ TEST(Texts, InHeadersArePrintable) {
   EXPECT_EQ(net::DecodePercent("100% %zz %4 %41"), "100% %zz %4 A");
 }
 
-TEST(Texts, OfBase64HaveTwoAlphabetsAndPaddingOrNot) {
+TEST(Texts, InBase64MayUseEitherAlphabetAndOptionalPadding) {
   EXPECT_EQ(net::EncodeBase64("\xfb\xff"), "+/8");
   for (const char* text : {"+/8", "+/8=", "-_8", "-_8="}) EXPECT_EQ(net::DecodeBase64(text), "\xfb\xff") << text;
   for (const char* text : {"+", "+/8*", "+ /8", "+/8,+/8"}) EXPECT_EQ(net::DecodeBase64(text), std::nullopt) << text;
@@ -148,7 +148,7 @@ TEST(Texts, OfTimeoutsHaveAUnitAndEightDigitsAtMost) {
   for (const auto& [text, expected] : rows) EXPECT_EQ(net::ParseTimeout(text), expected) << text;
 }
 
-RC_GTEST_PROP(Texts, OfTimeoutsAreNeverShorterThanTheTime, ()) {
+RC_GTEST_PROP(Texts, OfTimeoutsAreRoundedUp, ()) {
   const Duration time = Duration::Micros(*rc::gen::inRange<std::int64_t>(0, std::int64_t{1} << 50));
   const auto read = net::ParseTimeout(net::TimeoutText(time));
   RC_ASSERT(read.has_value());

@@ -1,4 +1,4 @@
-# Sanitizers bring their own allocator.
+# Sanitizers replace the allocator, so sanitized builds leave these tests out.
 if(NOT METASRV_SANITIZE)
   # A deadlock in the allocator also stops GoogleTest, so only this timeout reports it.
   metasrv_unit_tests(DEPS metasrv_malloc metasrv_process PROPERTIES TIMEOUT 600)

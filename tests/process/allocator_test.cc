@@ -12,12 +12,12 @@
 namespace metasrv {
 namespace {
 
-// Too large for a thread's cache, so a freed block goes straight to its arena.
+// This size is too large for the thread cache, so a freed block goes straight back to its arena.
 constexpr std::size_t kBlockBytes = std::size_t{1} << 20U;
 
 std::uintptr_t AddressOf(const std::unique_ptr<char[]>& block) { return reinterpret_cast<std::uintptr_t>(block.get()); }
 
-// The state's cleanup thread frees row tables before it has ever allocated.
+// This happens in production: the state's cleanup thread frees row tables before its first allocation.
 TEST(Allocator, MergesAdjacentBlocksThatAThreadFreesBeforeItsFirstAllocation) {
   EnableHugePages();
   RestrictHugePages();

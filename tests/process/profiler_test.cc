@@ -34,7 +34,7 @@ TEST(CpuProfile, CountsWhereCpuTimeGoes) {
   }
 }
 
-TEST(CpuProfile, RunsAloneUntilItIsDropped) {
+TEST(CpuProfile, ExcludesASecondProfileUntilItIsDestroyed) {
   auto first = BeginCpuProfile(Duration::Seconds(3600), 1);
   ASSERT_TRUE(first.has_value()) << first.error();
   EXPECT_FALSE(BeginCpuProfile(Duration::Seconds(1), 1).has_value());

@@ -1,4 +1,4 @@
-// How a node keeps a peer reachable over days, in virtual time.
+// Tests, in virtual time, how a node keeps a long-lived link to a peer working.
 #include <gtest/gtest.h>
 
 #include <map>
@@ -21,18 +21,18 @@ namespace {
 
 const Endpoint kPort{.host = "n2", .port = 28004};
 
-// Makes connections while there is a way.
-class Way final : public io::Dialer {
+// A dialer that counts its dials and can be made to fail.
+class FaultyDialer final : public io::Dialer {
  public:
-  Way(io::SimStreams& streams, io::Actor owner) : streams_(streams), owner_(owner) {}
+  FaultyDialer(io::SimStreams& streams, io::Actor owner) : streams_(streams), owner_(owner) {}
   std::unique_ptr<io::Stream> Dial(const Endpoint& to) override {
     ++dialled;
-    if (is_wrong) return streams_.DialWithFailingHandshake(to, owner_);
+    if (fails_handshake) return streams_.DialWithFailingHandshake(to, owner_);
     return streams_.Dial(is_open ? to : Endpoint{.host = "nobody", .port = 1}, owner_);
   }
 
-  bool is_open = true;
-  bool is_wrong = false;  // as TLS is to a plain port
+  bool is_open = true;           // if false, dials are refused
+  bool fails_handshake = false;  // if true, the handshake fails, like TLS on a plaintext port
   int dialled = 0;
 
  private:
@@ -40,24 +40,24 @@ class Way final : public io::Dialer {
   const io::Actor owner_;
 };
 
-// One computer of the world, with what a transport runs on.
+// One simulated host with the clock, event loop and dialer that a transport needs.
 struct Machine {
   Machine(io::World& world, io::SimStreams& streams, NodeId id)
-      : actor(world.StartLife(id)), clock(world), loop(world, clock, actor), way(streams, actor) {}
+      : actor(world.StartLife(id)), clock(world), loop(world, clock, actor), dialer(streams, actor) {}
 
   const io::Actor actor;
   io::SimClock clock;
   io::SimLoop loop;
-  Way way;
+  FaultyDialer dialer;
 };
 
 class PeerLinkTest : public testing::Test {
  protected:
-  // The peer keeps the calls named "slow" and answers the others.
+  // The peer holds calls whose request is "slow" in `slow_`, and answers all others at once.
   PeerLinkTest() {
     peer_.AddTo(methods_);
     test::RefuseWhen(methods_, [this](const auto&) { return refusal_; });
-    peer_.Start([this](std::string_view message) { heard_.emplace_back(message); },
+    peer_.Start([this](std::string_view message) { received_.emplace_back(message); },
                 [this](const std::string& request, io::Transport::Responder respond) {
                   if (request != "slow") return respond("re " + request);
                   slow_.push_back(std::move(respond));
@@ -73,17 +73,17 @@ class PeerLinkTest : public testing::Test {
   }
 
   std::unique_ptr<rpc::PeerTransport> MakeNode(rpc::PeerTransportOptions options) {
-    auto node = std::make_unique<rpc::PeerTransport>(std::move(options), std::vector<io::Dialer*>{&here_.way},
+    auto node = std::make_unique<rpc::PeerTransport>(std::move(options), std::vector<io::Dialer*>{&here_.dialer},
                                                      here_.loop, here_.clock);
     node->Start([](std::string_view) {}, [](const std::string&, const io::Transport::Responder&) {});
     return node;
   }
-  struct Ended {
+  struct CallResult {
     std::optional<io::CallEnd> how;
     std::string text;
   };
-  static std::shared_ptr<Ended> Ask(rpc::PeerTransport& node, const std::string& request) {
-    auto ended = std::make_shared<Ended>();
+  static std::shared_ptr<CallResult> StartCall(rpc::PeerTransport& node, const std::string& request) {
+    auto ended = std::make_shared<CallResult>();
     node.Call(kPort, request, Duration::Seconds(20), [ended](io::CallEnd how, std::string text) {
       *ended = {how, std::move(text)};
     });
@@ -94,10 +94,10 @@ class PeerLinkTest : public testing::Test {
   io::SimStreams streams_{world_};
   Machine here_{world_, streams_, NodeId(1)};
   Machine there_{world_, streams_, NodeId(2)};
-  std::optional<std::string> refusal_;  // what the peer says to everybody
-  std::vector<std::string> heard_;
+  std::optional<std::string> refusal_;  // if set, the peer refuses every call with this text
+  std::vector<std::string> received_;
   std::vector<io::Transport::Responder> slow_;
-  rpc::PeerTransport peer_{{}, {&there_.way}, there_.loop, there_.clock};
+  rpc::PeerTransport peer_{{}, {&there_.dialer}, there_.loop, there_.clock};
   net::Methods methods_;
   const net::ServerOptions limits_;
   net::Intake intake_{std::size_t{1} << 20U};
@@ -105,56 +105,56 @@ class PeerLinkTest : public testing::Test {
   std::unique_ptr<rpc::Port> port_;
 };
 
-TEST_F(PeerLinkTest, ANewConnectionFollowsOneThatHasHadAllItsCalls) {
+TEST_F(PeerLinkTest, AConnectionIsReplacedAtItsCallLimit) {
   const auto node = MakeNode({.calls_max = 10});
   for (int i = 0; i < 100; ++i) {
     node->Send(kPort, std::to_string(i));
-    const auto answered = Ask(*node, "x");
+    const auto answered = StartCall(*node, "x");
     world_.RunFor(Duration::Seconds(1));
     ASSERT_EQ(answered->how, io::CallEnd::kAnswered) << i << " " << answered->text;
-    ASSERT_EQ(heard_.size(), static_cast<std::size_t>(i) + 1);
+    ASSERT_EQ(received_.size(), static_cast<std::size_t>(i) + 1);
   }
-  EXPECT_GT(here_.way.dialled, 10);
+  EXPECT_GT(here_.dialer.dialled, 10);
   EXPECT_EQ(port_->connections(), 1U);
   EXPECT_EQ(node->Stats().peers.at(kPort).failures, 0U);
 }
 
-TEST_F(PeerLinkTest, OneCallTriesEveryWayOnce) {
-  Way closed(streams_, here_.actor);
-  closed.is_wrong = here_.way.is_wrong = true;
-  rpc::PeerTransport node({}, {&closed, &here_.way}, here_.loop, here_.clock);
-  static_cast<void>(Ask(node, "x"));
+TEST_F(PeerLinkTest, OneCallTriesEveryDialerOnce) {
+  FaultyDialer closed(streams_, here_.actor);
+  closed.fails_handshake = here_.dialer.fails_handshake = true;
+  rpc::PeerTransport node({}, {&closed, &here_.dialer}, here_.loop, here_.clock);
+  static_cast<void>(StartCall(node, "x"));
   world_.RunFor(Duration::Seconds(60));
   EXPECT_EQ(closed.dialled, 1);
-  EXPECT_EQ(here_.way.dialled, 1);
+  EXPECT_EQ(here_.dialer.dialled, 1);
 
-  here_.way.is_wrong = false;
-  static_cast<void>(Ask(node, "x"));
+  here_.dialer.fails_handshake = false;
+  static_cast<void>(StartCall(node, "x"));
   world_.RunFor(Duration::Seconds(60));
   EXPECT_TRUE(node.Stats().peers.at(kPort).connected);
 }
 
-TEST_F(PeerLinkTest, TheWayThatWorkedIsUsedAgainAfterThePeerHasRestarted) {
-  Way closed(streams_, here_.actor);
-  closed.is_wrong = true;
-  rpc::PeerTransport node({}, {&closed, &here_.way}, here_.loop, here_.clock);
-  static_cast<void>(Ask(node, "x"));
+TEST_F(PeerLinkTest, TheDialerThatWorkedIsUsedAgainAfterThePeerHasRestarted) {
+  FaultyDialer closed(streams_, here_.actor);
+  closed.fails_handshake = true;
+  rpc::PeerTransport node({}, {&closed, &here_.dialer}, here_.loop, here_.clock);
+  static_cast<void>(StartCall(node, "x"));
   world_.RunFor(Duration::Millis(200));
   port_.reset();
   world_.RunFor(Duration::Seconds(5));
   OpenPort();
 
-  const auto answered = Ask(node, "x");
+  const auto answered = StartCall(node, "x");
   world_.RunFor(Duration::Seconds(1));
   EXPECT_EQ(answered->how, io::CallEnd::kAnswered) << answered->text;
 }
 
 TEST_F(PeerLinkTest, CallsThatBeganOnTheOldConnectionEndThere) {
   const auto node = MakeNode({.calls_max = 3});
-  const auto slow = Ask(*node, "slow");
+  const auto slow = StartCall(*node, "slow");
   world_.RunFor(Duration::Seconds(1));
   for (int i = 0; i < 10; ++i) {
-    static_cast<void>(Ask(*node, "x"));
+    static_cast<void>(StartCall(*node, "x"));
     world_.RunFor(Duration::Millis(100));
   }
   EXPECT_EQ(port_->connections(), 2U);
@@ -167,10 +167,10 @@ TEST_F(PeerLinkTest, CallsThatBeganOnTheOldConnectionEndThere) {
 
 TEST_F(PeerLinkTest, ACallThatWasTakenIsUnansweredAlsoWhenNoOtherConnectionCanBeMade) {
   const auto node = MakeNode({.calls_max = 2});
-  const auto slow = Ask(*node, "slow");
+  const auto slow = StartCall(*node, "slow");
   world_.RunFor(Duration::Seconds(1));
-  here_.way.is_open = false;
-  const auto next = Ask(*node, "x");
+  here_.dialer.is_open = false;
+  const auto next = StartCall(*node, "x");
   world_.RunFor(Duration::Seconds(1));
   EXPECT_EQ(next->how, io::CallEnd::kNobody);
   world_.RunFor(Duration::Seconds(30));
@@ -179,18 +179,18 @@ TEST_F(PeerLinkTest, ACallThatWasTakenIsUnansweredAlsoWhenNoOtherConnectionCanBe
 
 TEST_F(PeerLinkTest, AnEarlierRefusalSaysNothingAboutALaterConnection) {
   const auto node = MakeNode({});
-  here_.way.is_open = false;
-  const auto refused = Ask(*node, "x");
+  here_.dialer.is_open = false;
+  const auto refused = StartCall(*node, "x");
   world_.RunFor(Duration::Seconds(1));
   EXPECT_EQ(refused->how, io::CallEnd::kNobody);
-  here_.way.is_open = true;
+  here_.dialer.is_open = true;
   world_.Pause(NodeId(2));
-  const auto waited = Ask(*node, "x");
+  const auto waited = StartCall(*node, "x");
   world_.RunFor(Duration::Seconds(30));
   EXPECT_EQ(waited->how, io::CallEnd::kNotReached);
 }
 
-// Accepts the HTTP/2 connection, and answers the request "poison" with more pings than nghttp2 queues answers for.
+// Accepts the HTTP/2 connection, and responds to the request "poison" with more pings than nghttp2 will queue acks for.
 class PingFlooder final : public io::StreamHandler {
  public:
   explicit PingFlooder(std::unique_ptr<io::Stream> stream) : stream_(std::move(stream)) { stream_->Start(*this); }
@@ -199,8 +199,12 @@ class PingFlooder final : public io::StreamHandler {
     stream_->WantSend();
   }
   void OnWritable(std::string& out) override {
-    if (!std::exchange(has_sent_settings_, true)) out.append("\0\0\0\4\0\0\0\0\0", 9);
-    if (!received.contains("poison") || std::exchange(has_flooded_, true)) return;
+    if (!has_sent_settings_) {
+      has_sent_settings_ = true;
+      out.append("\0\0\0\4\0\0\0\0\0", 9);
+    }
+    if (!received.contains("poison") || has_flooded_) return;
+    has_flooded_ = true;
     for (int i = 0; i < 20'000; ++i) out.append("\0\0\x08\6\0\0\0\0\0ppppPPPP", 17);
   }
   void OnClosed(io::StreamEnd /*end*/, const std::string& /*reason*/) override {}
@@ -220,7 +224,7 @@ TEST_F(PeerLinkTest, ACallThatWasSentIsUnansweredAlsoWhenThePeerBreaksTheProtoco
   listener->Start([&](std::unique_ptr<io::Stream> stream) { flooder.emplace(std::move(stream)); },
                   [] { return false; });
   const auto node = MakeNode({});
-  const auto ended = Ask(*node, "poison");
+  const auto ended = StartCall(*node, "poison");
   world_.RunFor(Duration::Seconds(10));
   ASSERT_TRUE(flooder.value().received.contains("poison"));
   EXPECT_EQ(ended->how, io::CallEnd::kUnanswered) << ended->text;
@@ -235,7 +239,7 @@ TEST_F(PeerLinkTest, AStopEndsTheStreamsOfPeersInTheOrderInWhichTheyBegan) {
     nodes[i] = MakeNode({.on_unreachable = [&ended, i](const auto&, const auto&) { ended.push_back(i); }});
     nodes[i]->Send(kPort, "hello");
     began.push_back(i);
-    // Later streams reuse the memory of this one.
+    // Destroy some streams, so that later ones reuse their memory and address order differs from creation order.
     if (i % 3 == 2) {
       nodes.erase(i - 2);
       std::erase(began, i - 2);
@@ -249,12 +253,12 @@ TEST_F(PeerLinkTest, AStopEndsTheStreamsOfPeersInTheOrderInWhichTheyBegan) {
 
 TEST_F(PeerLinkTest, ACallThatTimesOutSaysSo) {
   const auto node = MakeNode({});
-  const auto slow = Ask(*node, "slow");
+  const auto slow = StartCall(*node, "slow");
   world_.RunFor(Duration::Seconds(30));
   EXPECT_EQ(slow->text, "the call timed out");
 }
 
-TEST_F(PeerLinkTest, APeerThatRefusesTheStreamIsReportedOnceUntilItHasTakenOne) {
+TEST_F(PeerLinkTest, APeerThatRefusesTheStreamIsReportedOnceUntilItAcceptsOne) {
   std::vector<std::string> reports;
   const auto node = MakeNode({.on_unreachable = [&](const auto&, const std::string& why) { reports.push_back(why); }});
   const auto talk = [&](int seconds) {
@@ -269,7 +273,7 @@ TEST_F(PeerLinkTest, APeerThatRefusesTheStreamIsReportedOnceUntilItHasTakenOne) 
   EXPECT_LT(node->Stats().peers.at(kPort).failures, 80U) << "it is asked about once a second";
   refusal_.reset();
   talk(5);
-  EXPECT_FALSE(heard_.empty());
+  EXPECT_FALSE(received_.empty());
   port_.reset();
   talk(60);
   EXPECT_EQ(reports.size(), 2U);
@@ -286,7 +290,7 @@ TEST_F(PeerLinkTest, APeerThatIsBackWithinASecondIsReachedAtOnce) {
       node->Send(kPort, "again");
       world_.RunFor(Duration::Millis(10));
     }
-    EXPECT_EQ(heard_.back(), "again") << away_millis;
+    EXPECT_EQ(received_.back(), "again") << away_millis;
   }
 }
 

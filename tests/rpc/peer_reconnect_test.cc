@@ -1,4 +1,4 @@
-// When a node gives up a connection to a peer and what it does next, in virtual time.
+// Tests, in virtual time, when a node gives up a connection to a peer and how it reconnects.
 #include <gtest/gtest.h>
 
 #include <cstddef>
@@ -69,7 +69,7 @@ class Process final : public io::Dialer {
 
   int dials = 0;
   std::vector<std::string> demoted;
-  std::vector<std::string> heard;
+  std::vector<std::string> received;
   std::vector<std::string> warnings;
   std::vector<Endpoint> disconnects;
   std::vector<io::Transport::Responder> held_calls;
@@ -79,7 +79,7 @@ class Process final : public io::Dialer {
     return {.on_unreachable = [this](const Endpoint&, const std::string& reason) { warnings.push_back(reason); }};
   }
   void OnMessage(std::string_view message) {
-    heard.emplace_back(message);
+    received.emplace_back(message);
     if (rejects) transport.RejectSender();
   }
   void OnCall(io::Transport::Responder respond) {
@@ -100,8 +100,8 @@ class Process final : public io::Dialer {
   std::unique_ptr<rpc::Port> port;
 };
 
-// Receives messages as release 0ca4326 does: without pings of its own.
-class ReleasedReceiver final : public net::CallHandler {
+// Receives messages as release 0ca4326 does, which sends no pings of its own.
+class OldVersionReceiver final : public net::CallHandler {
  public:
   void OnMessage(std::string_view /*frame*/) override { ++frames; }
   int frames = 0;
@@ -117,7 +117,7 @@ class PeerReconnectTest : public testing::Test {
       world_.RunFor(Duration::Millis(100));
     }
   }
-  // The result holds the reply once there is one.
+  // Starts a call. The returned string is filled in when the reply arrives.
   std::shared_ptr<std::string> Call(const Endpoint& to = kName) {
     auto reply = std::make_shared<std::string>();
     node_.transport.Call(to, "survey", Duration::Seconds(2), [reply](io::CallEnd end, std::string text) {
@@ -130,8 +130,8 @@ class PeerReconnectTest : public testing::Test {
     world_.RunFor(span);
     return *reply;
   }
-  std::shared_ptr<ReleasedReceiver> MakePeerAReleasedOne() {
-    auto receiver = std::make_shared<ReleasedReceiver>();
+  std::shared_ptr<OldVersionReceiver> DowngradePeer() {
+    auto receiver = std::make_shared<OldVersionReceiver>();
     peer_.limits.announces_keepalive = false;
     peer_.methods.Add(kDeliver, {.open = [receiver](const auto& call) { call->SetHandler(receiver); }});
     return receiver;
@@ -144,7 +144,7 @@ class PeerReconnectTest : public testing::Test {
   Process other_{world_, streams_, NodeId(3)};
 };
 
-// --- The disconnect hint
+// --- Reporting that a peer has closed the connection
 
 TEST_F(PeerReconnectTest, APeerThatClosesTheConnectionIsReportedOnceAndKeepsItsAddress) {
   SendHeartbeatsFor(Duration::Seconds(2));
@@ -169,7 +169,7 @@ TEST_F(PeerReconnectTest, AConnectionThatTheNodeClosesItselfIsNoDisconnect) {
   EXPECT_TRUE(node_.disconnects.empty());
 }
 
-// --- The wrong process
+// --- The peer's name resolves to the wrong process
 
 TEST_F(PeerReconnectTest, ARejectedSenderBacksOffAndFindsThePeerOnceTheNameIsRight) {
   other_.rejects = true;
@@ -180,15 +180,15 @@ TEST_F(PeerReconnectTest, ARejectedSenderBacksOffAndFindsThePeerOnceTheNameIsRig
   EXPECT_EQ(node_.demoted.at(0), ToString(other_.address));
   node_.resolves_to = peer_.address;
   SendHeartbeatsFor(Duration::Millis(1200));
-  EXPECT_FALSE(peer_.heard.empty());
+  EXPECT_FALSE(peer_.received.empty());
   EXPECT_EQ(other_.port->connections(), 0U);
 }
 
-TEST_F(PeerReconnectTest, MessagesBehindARejectedOneAreNotDelivered) {
+TEST_F(PeerReconnectTest, MessagesAfterARejectedOneAreNotDelivered) {
   peer_.rejects = true;
   for (const char* message : {"first", "second"}) node_.transport.Send(kName, message);
   world_.RunFor(Duration::Seconds(1));
-  EXPECT_EQ(peer_.heard, std::vector<std::string>{"first"});
+  EXPECT_EQ(peer_.received, std::vector<std::string>{"first"});
 }
 
 TEST_F(PeerReconnectTest, CallsAreAnsweredWhileMessagesAreRejected) {
@@ -206,7 +206,7 @@ TEST_F(PeerReconnectTest, ReconnectFromTheCallbackOfACallResolvesTheNameAgain) {
     node_.resolves_to = peer_.address;
     node_.transport.Reconnect(kName);
     second = Call();
-    node_.transport.Reconnect(kName);  // a second report of the same connection
+    node_.transport.Reconnect(kName);  // a repeated request to replace the same connection
   });
   world_.RunFor(Duration::Millis(50));
   EXPECT_EQ(*second, peer_.address.host);
@@ -233,7 +233,7 @@ TEST_F(PeerReconnectTest, AProcessThatRefusesTheSecretDoesNotHideThePeer) {
   SendHeartbeatsFor(Duration::Seconds(1));
   node_.resolves_to = peer_.address;
   SendHeartbeatsFor(Duration::Seconds(6));
-  EXPECT_FALSE(peer_.heard.empty());
+  EXPECT_FALSE(peer_.received.empty());
 }
 
 TEST_F(PeerReconnectTest, AnUpstreamPeerCountsAsUpstreamUntilAnotherProcessTakesTheStream) {
@@ -248,27 +248,27 @@ TEST_F(PeerReconnectTest, AnUpstreamPeerCountsAsUpstreamUntilAnotherProcessTakes
   EXPECT_FALSE(node_.transport.IsUpstream(kName));
 }
 
-// --- Silence
+// --- Silent and slow connections
 
 TEST_F(PeerReconnectTest, ASilentConnectionIsClosedAfterFiveToSixSeconds) {
   SendHeartbeatsFor(Duration::Seconds(2));
   world_.Pause(peer_.id);
   node_.resolves_to = other_.address;
   SendHeartbeatsFor(Duration::Millis(4000));
-  EXPECT_TRUE(other_.heard.empty());
+  EXPECT_TRUE(other_.received.empty());
   SendHeartbeatsFor(Duration::Millis(2200));
-  EXPECT_FALSE(other_.heard.empty());
+  EXPECT_FALSE(other_.received.empty());
   EXPECT_EQ(node_.demoted, std::vector{ToString(peer_.address)});
   EXPECT_EQ(node_.warnings, std::vector<std::string>{"the peer does not answer HTTP/2 pings"});
 }
 
-TEST_F(PeerReconnectTest, AConnectionThatFallsSilentBeforeTheFirstPingIsClosedAsSoon) {
+TEST_F(PeerReconnectTest, AConnectionThatFallsSilentBeforeTheFirstPingIsClosedJustAsSoon) {
   node_.transport.Send(kName, "heartbeat");
   while (!node_.transport.Stats().peers.at(kName).connected) ASSERT_TRUE(world_.StepOne());
   world_.Pause(peer_.id);
   node_.resolves_to = other_.address;
   SendHeartbeatsFor(Duration::Seconds(7));
-  EXPECT_FALSE(other_.heard.empty());
+  EXPECT_FALSE(other_.received.empty());
 }
 
 TEST_F(PeerReconnectTest, AServerThatAcceptsAndNeverSpeaksIsGivenUp) {
@@ -285,7 +285,7 @@ TEST_F(PeerReconnectTest, AServerThatAcceptsAndNeverSpeaksIsGivenUp) {
   SendHeartbeatsFor(Duration::Seconds(1));
   node_.resolves_to = peer_.address;
   SendHeartbeatsFor(Duration::Millis(4500));
-  EXPECT_FALSE(peer_.heard.empty());
+  EXPECT_FALSE(peer_.received.empty());
   EXPECT_EQ(node_.demoted, std::vector<std::string>{"mute:1"});
 }
 
@@ -319,12 +319,12 @@ TEST_F(PeerReconnectTest, ASlowLinkDeliversALargeMessage) {
   node_.sends_slowly = true;
   node_.transport.Send(kName, std::string(8'000'000, 'x'));
   world_.RunFor(Duration::Seconds(90));
-  EXPECT_EQ(peer_.heard.size(), 1U);
+  EXPECT_EQ(peer_.received.size(), 1U);
   EXPECT_EQ(node_.transport.Stats().peers.at(kName).failures, 0U);
 }
 
-TEST_F(PeerReconnectTest, ASlowLinkDeliversALargeMessageToAReleasedPeer) {
-  const auto receiver = MakePeerAReleasedOne();
+TEST_F(PeerReconnectTest, ASlowLinkDeliversALargeMessageToAnOlderPeer) {
+  const auto receiver = DowngradePeer();
   node_.sends_slowly = true;
   node_.transport.Send(kName, std::string(8'000'000, 'x'));
   world_.RunFor(Duration::Seconds(90));
@@ -332,8 +332,8 @@ TEST_F(PeerReconnectTest, ASlowLinkDeliversALargeMessageToAReleasedPeer) {
   EXPECT_EQ(node_.transport.Stats().peers.at(kName).failures, 0U);
 }
 
-TEST_F(PeerReconnectTest, ASilentReleasedPeerIsGivenUpAfterAMinute) {
-  MakePeerAReleasedOne();
+TEST_F(PeerReconnectTest, ASilentOlderPeerIsGivenUpAfterAMinute) {
+  DowngradePeer();
   SendHeartbeatsFor(Duration::Seconds(2));
   world_.Pause(peer_.id);
   SendHeartbeatsFor(Duration::Seconds(62));
@@ -348,7 +348,7 @@ TEST_F(PeerReconnectTest, ThePortClosesTheConnectionOfAVanishedPeer) {
   EXPECT_EQ(peer_.port->connections(), 0U);
 }
 
-// --- Surveys
+// --- Calls that probe peers
 
 TEST_F(PeerReconnectTest, ACallReachesARestartedPeerWhateverTheBackOff) {
   peer_.port.reset();
@@ -362,7 +362,7 @@ TEST_F(PeerReconnectTest, ACallReachesARestartedPeerWhateverTheBackOff) {
   node_.transport.Send(kName, "heartbeat");
   world_.RunFor(Duration::Millis(20));
   EXPECT_EQ(*reply, peer_.address.host);
-  EXPECT_FALSE(peer_.heard.empty());
+  EXPECT_FALSE(peer_.received.empty());
   EXPECT_EQ(node_.warnings.size(), 1U);
 }
 

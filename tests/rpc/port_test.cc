@@ -1,4 +1,4 @@
-// A port with real sockets, whose clients go away or stop reading.
+// Tests a port with real sockets whose clients disconnect or stop reading.
 #include "rpc/port.h"
 
 #include <arpa/inet.h>
@@ -16,7 +16,7 @@
 namespace metasrv::test {
 namespace {
 
-// One accepted socket whose user goes on after the client's end of input.
+// One accepted socket whose handler keeps it open after the client has half-closed.
 class SocketTest : public testing::Test, public io::StreamHandler {
  protected:
   SocketTest() {
@@ -25,7 +25,10 @@ class SocketTest : public testing::Test, public io::StreamHandler {
     socket_->Start(*this);
   }
   void OnReceived(std::string_view /*bytes*/) override {}
-  bool OnReceivedEnd() override { return has_input_ended_ = true; }
+  bool OnReceivedEnd() override {
+    has_input_ended_ = true;
+    return true;
+  }
   void OnWritable(std::string& /*out*/) override {}
   void OnClosed(io::StreamEnd /*end*/, const std::string& /*reason*/) override { is_closed_ = true; }
 
@@ -50,14 +53,14 @@ TEST_F(SocketTest, AClientThatHangsUpAfterItsEndOfInputClosesTheSocket) {
   EXPECT_LT(TurnsUntilClosed(), 10U);
 }
 
-TEST_F(SocketTest, AWishToSendAfterTheFinishDoesNotSpinTheLoop) {
+TEST_F(SocketTest, WantSendAfterFinishDoesNotSpinTheLoop) {
   socket_->Finish();
   socket_->WantSend();
   EXPECT_LT(TurnsUntilClosed(), 10U);
   close(files_[1]);
 }
 
-// Sends for as long as there is room.
+// Sends 1 MiB each time the stream becomes writable.
 class EndlessAnswer final : public net::CallHandler {
  public:
   EndlessAnswer(net::ServerCall& call, bool& is_over) : call_(call), is_over_(is_over) {}
@@ -80,7 +83,8 @@ TEST(Port, ADeadlineStopsAStreamWhoseClientDoesNotRead) {
   HeldLoop loop;
   const LoopbackPort port(loop.sockets(), methods);
 
-  // The bytes of a client with a wide window, which a server without methods has greeted.
+  // Record the bytes of a client that opens a wide flow-control window and starts a call. A server session without
+  // methods provides the server's half of the handshake.
   const net::ServerOptions options;
   const net::Methods none;
   net::Intake intake(1024);

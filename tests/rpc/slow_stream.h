@@ -15,7 +15,7 @@ namespace metasrv::test {
 // A stream that sends 100 kB/s through an unbounded buffer, like a slow proxy. It receives at full speed.
 class SlowStream final : public io::Stream, private io::StreamHandler {
  public:
-  // `loop` and `clock` outlive this.
+  // `loop` and `clock` must outlive the stream.
   SlowStream(std::unique_ptr<io::Stream> inner, io::EventLoop& loop, const io::Clock& clock)
       : inner_(std::move(inner)), loop_(loop), clock_(clock) {}
   ~SlowStream() override { loop_.Cancel(timer_); }

@@ -1,4 +1,4 @@
-// The comparison of the members' access settings.
+// Tests the health check that compares the members' access settings.
 #include "server/health/access_findings.h"
 
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@ namespace {
 
 constexpr access::Setup kStrictSetup{.has_logins = true, .checks_passwords = true, .demands_secret = true};
 
-// The report as another member receives it.
+// Returns a member's health report after a round trip through JSON, as another member receives it.
 HealthReport ReportWith(std::uint64_t id, const std::vector<access::Login>& logins,
                         const access::Setup& setup = kStrictSetup, access::Tls client_tls = access::Tls::kRequired) {
   HealthReport own{.access_settings = SettingsOf(setup, {access::Reach{.tls = client_tls}, {}, {}}, logins)};

@@ -1,4 +1,4 @@
-// The access policy: every call and route against every setup.
+// Tests the access policy: every call and route against every security setup.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -16,7 +16,7 @@ namespace metasrv::server::access {
 namespace {
 
 using Paths = std::set<std::string>;
-using NodeSetup = access::Setup;  // a test's own Setup is a trap of GoogleTest
+using NodeSetup = access::Setup;  // inside a test, GoogleTest's private Test::Setup hides the name
 
 Paths PathsWithRule(Port port) {
   Paths paths;
@@ -45,7 +45,7 @@ std::vector<NodeSetup> AllSetups() {
   return setups;
 }
 
-// Calls `check(setup, rule)` for each pair.
+// Calls `check(setup, rule)` for every combination of setup and rule.
 void ForAll(const auto& check) {
   int number = 0;
   for (const NodeSetup& setup : AllSetups()) {
@@ -77,7 +77,7 @@ TEST(Policy, HasExactlyOneRowForEveryCallAndRouteThatIsServed) {
   EXPECT_EQ(Rules().size(), client.size() + raft.size() + routes.size());
 }
 
-TEST(Policy, WithALoginGivesAStrangerKeysOnlyWhereMembersProveNothing) {
+TEST(Policy, WithLoginsAnAnonymousCallerGetsKeysOnlyThroughUnauthenticatedReplication) {
   ForAll([](const NodeSetup& setup, const Rule& rule) {
     if (!setup.checks_passwords || !GivesKeys(rule)) return;
     const bool members_prove_nothing = !setup.demands_secret && !setup.demands_node_certificates;
@@ -91,7 +91,7 @@ TEST(Policy, AllowsEverythingToACallerThatHasProvedEverything) {
   });
 }
 
-TEST(Policy, LetsAReadOnlyLoginReadAndChangeNothingThatAStrangerCannot) {
+TEST(Policy, GivesAReadOnlyLoginOnlyReadsBeyondAnonymousAccess) {
   ForAll([](const NodeSetup& setup, const Rule& rule) {
     const bool only_reads = rule.action == Action::kRead || rule.action == Action::kKeyNames ||
                             rule.action == Action::kStatus || rule.action == Action::kProfile;
@@ -100,7 +100,7 @@ TEST(Policy, LetsAReadOnlyLoginReadAndChangeNothingThatAStrangerCannot) {
   });
 }
 
-TEST(Policy, GivesAStatusOnlyLoginTheStatusAndNothingElseThatAStrangerLacks) {
+TEST(Policy, GivesAStatusOnlyLoginOnlyTheStatusBeyondAnonymousAccess) {
   ForAll([](const NodeSetup& setup, const Rule& rule) {
     EXPECT_EQ(Allows(setup, rule, {.login = Role::kStatusOnly}),
               rule.action == Action::kStatus || Allows(setup, rule, {}));
@@ -123,7 +123,7 @@ TEST(Policy, ShowsKeyNamesOnlyToCallersThatCouldReadKeysThroughTheClientPort) {
   }
 }
 
-TEST(Policy, NeverTakesALoginForANode) {
+TEST(Policy, NeverAcceptsALoginAsANodeCredential) {
   ForAll([](const NodeSetup& setup, const Rule& rule) {
     if (rule.action != Action::kReplicate) return;
     EXPECT_EQ(Allows(setup, rule, {.login = Role::kReadWrite}), Allows(setup, rule, {}));
@@ -131,7 +131,7 @@ TEST(Policy, NeverTakesALoginForANode) {
   });
 }
 
-TEST(Policy, RefusesOrdersByHeadOrFromAnotherSiteAndKeepsProbesOpen) {
+TEST(Policy, RefusesHeadAndCrossSiteControlRequestsAndKeepsProbesOpen) {
   ForAll([](const NodeSetup& setup, const Rule& rule) {
     if (rule.port != Port::kAdmin || rule.action == Action::kKeyNames) return;
     const bool is_control = rule.path.starts_with("/v1/ctrl/") || rule.path == "/v1/features/set";

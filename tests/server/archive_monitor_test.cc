@@ -1,4 +1,4 @@
-// When the archiver's status becomes a warning.
+// Tests when the archiver's status leads to a warning.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -13,7 +13,7 @@ namespace {
 using testing::ElementsAre;
 using testing::HasSubstr;
 
-// With the default intervals: 2 s and 6 h.
+// Uses the default intervals: 2 s for log uploads and 6 h for full backups.
 class ArchiveMonitorTest : public testing::Test {
  protected:
   static constexpr std::uint64_t kBeginMillis = 1'700'000'000'000;
@@ -78,7 +78,7 @@ TEST_F(ArchiveMonitorTest, ShowsAGapForAnHour) {
   EXPECT_THAT(WarningsAt(3610), ElementsAre());
 }
 
-TEST_F(ArchiveMonitorTest, ShowsVanishedPointsForAnHourAndOtherShortfallsWhileTheyLast) {
+TEST_F(ArchiveMonitorTest, ShowsLostRestorePointsForAnHourAndOtherProblemsWhileTheyLast) {
   status_.shortfalls.points_lost_at = Instant() + Duration::Seconds(1);
   EXPECT_THAT(WarningsAt(3600), testing::ElementsAre(HasSubstr("vanished")));
   status_.shortfalls.is_shared = status_.shortfalls.blocks_self_restore = status_.shortfalls.has_clock_skew = true;

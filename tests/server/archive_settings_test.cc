@@ -1,4 +1,4 @@
-// The table [backup]: units, defaults, refusals, and its share of the memory budget.
+// Tests the [backup] table of the configuration: units, defaults, errors, and its share of the memory budget.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -91,7 +91,7 @@ TEST(BackupTable, AnUnusableKeyFileNeverMeansNoEncryption) {
   }
 }
 
-TEST(BackupTable, AMisspelledKeyIsReportedLikeOneOfSecurity) {
+TEST(BackupTable, AMisspelledKeyIsReportedLikeAMisspelledSecurityKey) {
   EXPECT_TRUE(WithBackup("url = '/a'\nkeyfile = '/k'").value().ignored_security_keys.contains("backup.keyfile"));
 }
 

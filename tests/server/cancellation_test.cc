@@ -1,4 +1,4 @@
-// Work off the loop stops when its call is over.
+// Tests that background work stops when its call has ended.
 #include <gtest/gtest.h>
 
 #include <memory>
@@ -14,9 +14,10 @@
 namespace metasrv::server {
 namespace {
 
+// How the client abandons its call: it resets the stream, closes the connection, or lets the deadline pass.
 enum class Departure { kReset, kClose, kDeadline };
 
-// An open call, and a background thread that runs when the test says so.
+// Provides an open call, and an executor whose tasks run only when the test calls RunTasks.
 class Cancellation : public testing::TestWithParam<Departure>, public io::Executor {
  protected:
   Cancellation() {
@@ -43,7 +44,7 @@ class Cancellation : public testing::TestWithParam<Departure>, public io::Execut
   net::Methods methods_;
   net::Intake intake_{1024};
   std::unique_ptr<test::Connection> connection_ = std::make_unique<test::Connection>(options_, methods_, intake_);
-  test::MadeCall made_;
+  test::StartedCall made_;
   CallRef call_;
   std::vector<io::Task> tasks_;
 };
@@ -52,7 +53,11 @@ TEST_P(Cancellation, SkipsWorkThatWaitsForItsThread) {
   bool has_run = false;
   net::Code code = net::Code::kOk;
   RunOrOffload(
-      *this, call_->cancelled(), true, [&] { return Decoded<bool>(has_run = true); },
+      *this, call_->cancelled(), true,
+      [&] {
+        has_run = true;
+        return Decoded<bool>(true);
+      },
       [&](const Decoded<bool>& result) { code = result ? net::Code::kOk : result.error().code; });
   Depart();
   RunTasks();

@@ -1,4 +1,4 @@
-// What the values of the configuration must be like, and how addresses are written.
+// Tests the validation of configuration values and the normalization of addresses.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <unistd.h>
@@ -30,7 +30,7 @@ std::string Refusal(Flags flags, const std::map<std::string, std::string>& varia
   return valid ? "accepted" : valid.error();
 }
 
-// The configuration, which must have one warning about a value, and that must name `key`.
+// Loads a configuration, and expects exactly one warning about a corrected value, which must name `key`.
 Config Repaired(const std::string& key, Flags flags, const std::map<std::string, std::string>& variables = {}) {
   const Config config = Load(std::move(flags), variables).value();
   EXPECT_THAT(config.value_warnings, testing::ElementsAre(testing::StartsWith("`" + key + "` (")));
@@ -51,7 +51,7 @@ TEST(Host, HasOneFormHoweverItIsWritten) {
   for (const auto& [text, normal] : forms) EXPECT_EQ(NormalHost(text), normal);
 }
 
-TEST(Host, IsRefusedWhenNobodyCouldDialIt) {
+TEST(Host, IsRefusedIfItCannotBeDialed) {
   for (const std::string text : {"", "m\xfcller", "müller", "a\r", "a b", " a", "a:1", "::1:28004:", "[a]", "[]",
                                  "[10.0.0.1]", "http://a", "a@b", "fe80::1%", "a,b"}) {
     EXPECT_FALSE(NormalHost(text)) << text;
@@ -97,7 +97,7 @@ TEST(Values, AddressesAreBroughtIntoOneForm) {
   EXPECT_NE(BannerConfig(*config).find("Raft API listen at: [::]:5 advertise: [::1]:5\n"), std::string::npos);
 }
 
-TEST(Address, OfTheAdminPortIsNamedAsTheToolDialsIt) {
+TEST(Address, OfTheAdminPortIsShownAsMetactlMustDialIt) {
   EXPECT_EQ(SiteOf(Load({}).value()).admin.address, "127.0.0.1:28002");
   const auto config = Load({{"--admin-api-address", {"0.0.0.0:5"}},
                             {"--raft-advertise-host", {"meta-1"}},
@@ -106,7 +106,7 @@ TEST(Address, OfTheAdminPortIsNamedAsTheToolDialsIt) {
   EXPECT_EQ(SiteOf(config.value()).admin.address, "https://meta-1:5");
 }
 
-TEST(Values, AreJudgedWhereverTheyComeFrom) {
+TEST(Values, FromTheEnvironmentAreValidatedToo) {
   EXPECT_EQ(
       Refusal({}, {{"KVSRV_ADVERTISE_HOST", "m\xfcller"}}),
       "`raft_advertise_host` (environment variable KVSRV_ADVERTISE_HOST) is `m\\xfcller`: a host is written in visible "
@@ -117,7 +117,7 @@ TEST(Values, AreJudgedWhereverTheyComeFrom) {
       "`raft_api_port` (environment variable KVSRV_API_PORT): a number is missing; write one, or remove the setting");
 }
 
-TEST(Values, ThatAFileOfWindowsLeavesInTheEnvironmentAreRefusedWhereNoReleaseTookThem) {
+TEST(Values, WithATrailingCarriageReturnAreRefusedWhereNoReleaseAcceptedThem) {
   for (const char* name :
        {"KVSRV_ID", "KVSRV_API_PORT", "KVSRV_SINGLE", "KVSRV_RAFT_DIR", "KVSRV_LISTEN_HOST", "ADMIN_API_ADDRESS"}) {
     const std::string refusal = Refusal({}, {{name, "1\r"}});
@@ -190,7 +190,7 @@ TEST(OddValues, ThatOnlyPeersNeedDoNotStopANodeThatHasData) {
   }
 }
 
-TEST(Values, ThatMeanNothingLeaveAWarning) {
+TEST(Values, ThatMakeNoSenseCauseAWarning) {
   const auto config =
       Load({{"--raft-api-port", {"0"}}, {"--grpc-api-address", {"127.0.0.1:0"}}, {"--leave-id", {"3"}}});
   ASSERT_TRUE(config) << config.error();
@@ -230,7 +230,7 @@ TEST(OddValues, ASizeOfZeroMeansTheDefault) {
       Repaired("grpc_api_max_message_size", {{"--grpc-api-max-message-size", {"0"}}}).grpc_api_max_message_size);
 }
 
-TEST(Values, ThatMeanNoLimitAreKeptBelowWhatOverflows) {
+TEST(Values, ThatMeanNoLimitAreCappedToAvoidOverflow) {
   const auto config = Load({{"--snapshot-send-rate", {"18446744073709551615"}},
                             {"--snapshot-db-block-cache-size", {"18446744073709551615"}},
                             {"--log-cache-capacity", {"18446744073709551615"}}});
@@ -240,11 +240,11 @@ TEST(Values, ThatMeanNoLimitAreKeptBelowWhatOverflows) {
   EXPECT_EQ(config->raft.log_cache_capacity, UINT64_MAX);
 }
 
-TEST(Values, OfALowerSourceAreNotJudged) {
+TEST(Values, ThatAreOverriddenAreNotValidated) {
   EXPECT_EQ(Refusal({{"--raft-advertise-host", {"a"}}}, {{"KVSRV_ADVERTISE_HOST", ""}}), "accepted");
 }
 
-TEST(Values, AHostNameOfTheMachineIsJudgedOnlyWhereItIsAdvertised) {
+TEST(Values, TheMachinesHostNameIsValidatedOnlyIfItIsAdvertised) {
   auto config = Load({{"--single", {"true"}}});
   ASSERT_TRUE(config) << config.error();
   config->raft.raft_advertise_host = "m\xfcller";

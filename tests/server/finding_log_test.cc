@@ -10,7 +10,7 @@ namespace {
 
 class FindingLogTest : public testing::Test, private Logger {
  protected:
-  // The lines of one poll.
+  // Passes the findings of one poll to the log, and returns the lines that it writes.
   std::string Poll(const std::vector<Finding>& findings) {
     log_.OnPoll(findings, now_ = now_ + Duration::Seconds(2));
     return std::exchange(lines_, {});
@@ -32,7 +32,7 @@ class FindingLogTest : public testing::Test, private Logger {
   std::string lines_;
 };
 
-TEST_F(FindingLogTest, AFindingOfOnePollIsNotLogged) {
+TEST_F(FindingLogTest, AFindingThatLastsOnlyOnePollIsNotLogged) {
   for (int round = 0; round < 4; ++round) EXPECT_EQ(round % 2 == 0 ? Poll({full_}) : Poll({}), "");
 }
 

@@ -36,7 +36,7 @@ Members HealthyCluster() {
   return members;
 }
 
-// "code:node", or "code" for a finding about the cluster.
+// Returns the findings, separated by spaces: "code:node" for one about a node, and "code" for one about the cluster.
 std::string CodesOf(const Members& members) {
   std::string codes;
   for (const Finding& finding : Diagnose(members)) {
@@ -57,7 +57,8 @@ void RunUpstream(HealthReport& member) {
   Silence(member, "it still runs upstream");
 }
 
-// Node 3 is converted and waits, with a port that upstream's configuration leaves open.
+// Nodes 1 and 2 still run upstream. Node 3 is converted and waits for a leader, with a port that upstream's
+// configuration leaves unsecured.
 void ConvertOnlyTheLast(Members& members) {
   RunUpstream(members[0]);
   RunUpstream(members[1]);
@@ -72,8 +73,8 @@ void ExpireIn(HealthReport& member, std::uint64_t days) {
 
 struct Fault {
   std::function<void(Members&)> inject;
-  std::string codes;
-  std::string text;  // a part of the last finding
+  std::string codes;  // the expected result of CodesOf
+  std::string text;   // a substring of the last finding's text
 };
 
 std::vector<Fault> FaultsOfMembers() {
@@ -117,7 +118,7 @@ std::vector<Fault> FaultsOfMembers() {
   };
 }
 
-// Returns the report of the archive's writer.
+// Makes the archive hold a history that the cluster does not continue. Returns the report of the archive's writer.
 HealthReport& LeaveHistoryBehind(Members& members) {
   for (HealthReport& member : members) member.archive_url = "/a";
   members[0].left_behind = "history 0a";
@@ -222,7 +223,7 @@ RC_GTEST_PROP(Findings, AMemberThatIsNotReadyFailsAProbeAndTheCheckAndIsNoSucces
   RC_ASSERT(!member.abilities().CanLeadDespite(Limitation::kDiskSlow));
 }
 
-TEST(Findings, AMemberOfRelease4ServesUnlessItSendsAComplaint) {
+TEST(Findings, AMemberOfRelease4ServesUnlessItReportsAProblem) {
   const auto serves = [](const char* json) {
     return ReportsOf({{NodeId(1), "a:1", json}}).front().abilities().Serves();
   };
@@ -246,7 +247,7 @@ TEST(Findings, NoLinkCountsAsDownBecauseItsTargetWasDown) {
   EXPECT_EQ(CodesOf(members), "last_quorum no_answer:3");
 }
 
-TEST(Findings, AReportGivesTheSameFindingsAfterItsWayToAnotherMember) {
+TEST(Findings, AReportGivesTheSameFindingsAfterARoundTripThroughJson) {
   for (const auto& faults : {FaultsOfMembers(), FaultsOfTheCluster()}) {
     for (const Fault& fault : faults) {
       Members members = HealthyCluster();

@@ -1,5 +1,5 @@
-// The default configuration advertises the machine's host name, which may be invalid. This definition replaces the C
-// library's in the test program, so that no test depends on that name.
+// The default configuration advertises the machine's host name, which may be invalid. This definition overrides the C
+// library's gethostname in the test program, so that no test depends on the real name.
 #include <unistd.h>
 
 #include <cstring>

@@ -1,4 +1,4 @@
-// Input is counted before it is decoded.
+// Tests that input is measured against its limits before it is decoded.
 #include <gtest/gtest.h>
 
 #include <random>
@@ -24,7 +24,7 @@ std::string Repeated(const std::string& text, std::size_t count) {
   return all;
 }
 
-// Empty: it is admitted.
+// Returns the error for `message`, or an empty string if the message is within the limits.
 std::string RefusalOf(const google::protobuf::Message& message, const RequestLimits& limits = kTwoOfEach) {
   const auto cost = Measure(message.SerializeAsString(), message.GetDescriptor(), limits);
   return cost ? "" : cost.error().text;
@@ -120,7 +120,7 @@ TEST(WireScan, LooksIntoTheCommandThatAPeerForwards) {
   EXPECT_TRUE(RefusalOf(frame).contains("empty predicates"));
 }
 
-class CountingAside final : public io::Executor {
+class CountingExecutor final : public io::Executor {
  public:
   void Run(io::Task work, io::Task then) override {
     ++runs;
@@ -134,13 +134,13 @@ class JsonInput : public testing::Test {
  protected:
   std::string RefusalOf(const std::string& body, const RequestLimits& limits = kTwoOfEach) {
     std::string text = "not answered";
-    DecodeJson(aside_, std::make_shared<std::atomic<bool>>(), R"({"forward_to_leader":1,"body":)" + body + "}", limits,
-               json::ParseForwardRequest, net::Code::kInvalidArgument,
+    DecodeJson(executor_, std::make_shared<std::atomic<bool>>(), R"({"forward_to_leader":1,"body":)" + body + "}",
+               limits, json::ParseForwardRequest, net::Code::kInvalidArgument,
                [&](const auto& decoded) { text = decoded ? "" : decoded.error().text; });
     return text;
   }
 
-  CountingAside aside_;
+  CountingExecutor executor_;
 };
 
 TEST_F(JsonInput, IsCountedWhileItIsParsed) {
@@ -151,14 +151,14 @@ TEST_F(JsonInput, IsCountedWhileItIsParsed) {
                         Repeated(get + ",", 2) + get + "]}}}}")
                   .contains("`grpc_limits.txn_operations_max`"));
   EXPECT_TRUE(RefusalOf(R"("Ping","x":[)" + Repeated("0,", 10'000) + "0]").contains("unknown or duplicate fields"));
-  EXPECT_EQ(aside_.runs, 0);
+  EXPECT_EQ(executor_.runs, 0);
 }
 
 TEST_F(JsonInput, ThatIsLongIsParsedOffTheLoopIfTheBudgetAllowsIt) {
   const std::string get = R"({"GetKV":{"key":")" + std::string(1'000'000, 'k') + R"("}})";
   EXPECT_TRUE(RefusalOf(get, {.request_bytes_max = 1'000'000}).contains("`memory_budget`"));
   EXPECT_EQ(RefusalOf(get), "");
-  EXPECT_EQ(aside_.runs, 1);
+  EXPECT_EQ(executor_.runs, 1);
 }
 
 TEST(TomlInput, WithTooManyKeyPartsOrValuesIsRefusedBeforeItIsParsed) {

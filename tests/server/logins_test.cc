@@ -19,7 +19,7 @@ std::string TokenOf(const Logins& logins, const std::string& user, const std::st
   return logins.IssueToken(logins.Check(user, password).value(), kCluster, kNow);
 }
 
-TEST(Logins, RefuseWithTheTextOfTheirSource) {
+TEST(Logins, RefuseWithTheErrorTextOfTheSettingThatDefinesThem) {
   const Logins logins(
       {{"ours", "a"}, {"strict", "b", true, Source::kStrictTable}, {"lenient", "c", false, Source::kLenientTable}});
   EXPECT_EQ(logins.Check("ours", "b").error(), "Wrong password of user: ours");
@@ -31,7 +31,7 @@ TEST(Logins, RefuseWithTheTextOfTheirSource) {
   EXPECT_FALSE(logins.Check("lenient", "wrong")->is_verified);
 }
 
-TEST(Tokens, HoldWithTheSameLoginInTheSameClusterAndNowhereElse) {
+TEST(Tokens, AreValidOnlyWithTheSameLoginInTheSameCluster) {
   const Logins one({Login{"admin", "open sesame"}});
   const Logins with_more({{"next", "x"}, {"admin", "open sesame", true}});
   const std::string token = TokenOf(one, "admin", "open sesame");
@@ -45,7 +45,7 @@ TEST(Tokens, HoldWithTheSameLoginInTheSameClusterAndNowhereElse) {
   EXPECT_FALSE(one.VerifyToken(free, kCluster));
 }
 
-TEST(Tokens, AreRefusedAfterAnyChangeOrCut) {
+TEST(Tokens, AreRefusedAfterAnyChangeOrTruncation) {
   const Logins logins({Login{"admin", "open sesame"}});
   const std::string token = TokenOf(logins, "admin", "open sesame");
   EXPECT_FALSE(logins.VerifyToken(token + "0", kCluster));
@@ -57,7 +57,7 @@ TEST(Tokens, AreRefusedAfterAnyChangeOrCut) {
   }
 }
 
-TEST(Tokens, OfAWrongPasswordEndWithTheSwitchToStrictAndTellNothingOfTheRightOne) {
+TEST(Tokens, ForAWrongPasswordAreInvalidInStrictModeAndRevealNothingOfTheRightOne) {
   const Logins lenient({{"meta", "right", false, Source::kLenientTable}});
   const Logins strict({{"meta", "right", false, Source::kStrictTable}});
   const std::string waived = TokenOf(lenient, "meta", "wrong");
@@ -67,7 +67,7 @@ TEST(Tokens, OfAWrongPasswordEndWithTheSwitchToStrictAndTellNothingOfTheRightOne
   EXPECT_EQ(waived, TokenOf(Logins({Login{"meta", "another", false, Source::kLenientTable}}), "meta", "wrong"));
 }
 
-TEST(Tokens, AgeFromTheirIssueOnAlsoIfTheIssuersClockIsAhead) {
+TEST(Tokens, AgeFromTheirIssueTimeEvenIfTheIssuersClockIsAhead) {
   const Logins logins({Login{"meta", "p"}});
   const Identity identity = logins.VerifyToken(TokenOf(logins, "meta", "p"), kCluster).value();
   EXPECT_FALSE(identity.IsOlderThan(1000, kNow - 5000));

@@ -1,4 +1,4 @@
-// Where the memory budget comes from, and how it is divided.
+// Tests where the memory budget comes from and how it is divided.
 #include <gtest/gtest.h>
 
 #include <map>
@@ -70,7 +70,7 @@ TEST(MemoryBudget, FollowsTheSmallerOfTheSystemsLimitAndTheShareOfRam) {
   EXPECT_EQ(PlanMemory({}, {400 * kMiB, std::nullopt}).budget, 400 * kMiB);
 }
 
-TEST(MemoryBudget, GivesWayToKeysThatAreSetEvenToTheirDefault) {
+TEST(MemoryBudget, IsOverriddenByKeysThatAreSetEvenToTheirDefault) {
   const Config config = ConfigOf(
       "memory_budget = 536870912\n[raft_config]\nsnapshot_db_block_cache_size = 67108864\nlog_cache_capacity = 5\n"
       "[watch]\nmemory_bytes = 7");
@@ -86,7 +86,7 @@ TEST(MemoryBudget, IsShownOnlyWhenItIsSet) {
   EXPECT_TRUE(ShowConfig(ConfigOf("memory_budget = 1")).contains("\"memory_budget\": 134217728"));
 }
 
-TEST(RequestLimitsOf, RaisesTheLimitsThatAreNotSetWithTheOneOnOperations) {
+TEST(RequestLimitsOf, RaisesUnsetLimitsToTheLimitOnOperations) {
   const RequestLimits limits =
       RequestLimitsOf(ConfigOf("[grpc_limits]\ntxn_operations_max = 300000\ntxn_branches_max = 5"), {});
   EXPECT_EQ(limits.txn_conditions_max, 300'000U);

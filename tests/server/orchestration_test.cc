@@ -12,9 +12,10 @@
 namespace metasrv::server {
 namespace {
 
-// One letter for each voter: it runs (r), is down (d), refills its directory (f), waits to stop (w) or stops (s).
-// Or it has a full (F) or hanging (H) disk, is short of space (L), lags (B), has not read lately (U), or has lost files
-// (X).
+// Builds a membership and its health reports from one letter for each voter:
+//   r running           d down             f refilling its directory   w waiting to stop      s stopping
+//   F disk full         H disk hanging     L low on space              B behind (reads time out)
+//   U no recent read    X files lost
 struct Voters {
   explicit Voters(std::string_view states) {
     NodeSet ids;
@@ -33,7 +34,7 @@ struct Voters {
     membership = UniformMembership(ids);
   }
 
-  // Of the last voter.
+  // Returns the decision on whether the last voter may stop.
   [[nodiscard]] StopVerdict Verdict() const { return DecideStop(NodeId(reports.size() - 1), membership, reports); }
 
   std::vector<HealthReport> reports;
@@ -52,7 +53,7 @@ TEST(StopGuard, ANodeWaitsWhileAStayingVoterNeedsIt) {
   }
 }
 
-TEST(StopGuard, WaitingIsFutileWithoutAQuorumOrIfAllStop) {
+TEST(StopGuard, WaitingCannotHelpWithoutAQuorumOrIfAllStop) {
   for (const char* states : {"dds", "dws", "sss", "rddds", "dFs"})
     EXPECT_EQ(Voters(states).Verdict(), StopVerdict::kWaitingCannotHelp) << states;
 }
@@ -79,8 +80,8 @@ TEST(StopGuard, TheLeaderOfAnotherClusterAtAMembersAddressDoesNotCount) {
   EXPECT_EQ(voters.Verdict(), StopVerdict::kNeeded);
 }
 
-// Node 0 stays. Each of the others announces its stop, collects the reports one by one, and decides.
-RC_GTEST_PROP(StopGuard, NoInterleavingOfStopsTakesTheQuorum, ()) {
+// Node 0 keeps running. Each node that wants to stop announces that, collects the reports one by one, and decides.
+RC_GTEST_PROP(StopGuard, NoInterleavingOfStopsLosesTheQuorum, ()) {
   Voters voters(*rc::gen::element<std::string>("rww", "rwwww", "rrwww"));
   const std::size_t size = voters.reports.size();
   std::map<std::size_t, std::vector<HealthReport>> collected;

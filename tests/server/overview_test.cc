@@ -1,4 +1,4 @@
-// What the page of the admin port is told: histories of calls, and reports of nodes of any version.
+// Tests the data behind the admin port's status page: call histories, and reports from nodes of any version.
 #include "server/health/overview.h"
 
 #include <gtest/gtest.h>
@@ -48,7 +48,7 @@ TEST(Overview, FindsDifferentVersionsByReleaseAndByRevision) {
   EXPECT_TRUE(json.contains("different versions: 1.2.934-cpp, 1.2.934-cpp.4-aa, 1.2.934-cpp.4-bb.")) << json;
 }
 
-TEST(CallHistory, TellsRatesAndTheSlowestOfAHundredCallsOfEachStep) {
+TEST(CallHistory, ReportsTheRateAndTheP99LatencyOfEachStep) {
   CallHistory history;
   history.Add({10, {{1, 10}, {5, 10}, {HUGE_VAL, 10}}}, {}, Duration());
   EXPECT_TRUE(history.steps().empty());

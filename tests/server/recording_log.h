@@ -9,6 +9,7 @@
 
 namespace metasrv::server {
 
+// A thread-safe Logger that keeps its lines for a test to inspect.
 class RecordingLog final : public Logger {
  public:
   explicit RecordingLog(LogLevel level = LogLevel::kInfo) : level_(level) {}

@@ -1,4 +1,4 @@
-// Files with passwords, raft secrets and keys, as editors save them (config-and-cli.md §2.11).
+// Tests files with passwords, raft secrets and keys, in the forms that editors save (config-and-cli.md §2.11).
 #include "io/secret_file.h"
 
 #include <gmock/gmock.h>
@@ -26,11 +26,11 @@ std::string SavedSecret(const std::string& bytes) {
   return path;
 }
 
-TEST(PasswordFile, LogsInWithItsTextAndWithTheBytesThatReleasesTook) {
+TEST(PasswordFile, AcceptsBothItsVisibleTextAndTheBytesThatEarlierReleasesRead) {
   struct Row {
-    std::string file;
-    std::string released;
-    std::string text;
+    std::string file;      // the bytes of the file
+    std::string released;  // the password that earlier releases read from the file
+    std::string text;      // the password as an editor shows it
     const char* warning;
   };
   const std::string utf16 = "\xff\xfep\0w\0\r\0\n\0"s;
@@ -53,12 +53,12 @@ TEST(PasswordFile, LogsInWithItsTextAndWithTheBytesThatReleasesTook) {
   }
 }
 
-TEST(PasswordFile, IsSentAsReleasesSentItUnlessTheHandshakeCannotCarryThat) {
+TEST(PasswordFile, IsSentAsEarlierReleasesSentItUnlessTheHandshakeCannotCarryThat) {
   EXPECT_EQ(io::ParsePassword("\xef\xbb\xbfpw\n\n").value, "\xef\xbb\xbfpw\n");
   EXPECT_EQ(io::ParsePassword("\xfe\xff\0p\0w\0\n"s).value, "pw");
 }
 
-TEST(RaftSecretFiles, GiveSecretsThatAHeaderCarries) {
+TEST(RaftSecretFiles, YieldSecretsThatAreValidInAHeader) {
   Config config;
   config.raft.raft_secret_file = config.raft.raft_accepted_secrets_file = SavedSecret("\xef\xbb\xbfsecret\r\n\r\n");
   ASSERT_TRUE(ReadSecretFiles(config));

@@ -13,7 +13,7 @@ namespace {
 
 constexpr const char* kMeta = "[[grpc_auth.credentials]]\nusername = 'meta'\npassword = 'secret'\n";
 
-// Empty: the text is valid.
+// Returns the error for `toml`, or an empty string if it is valid.
 std::string ErrorOf(const std::string& toml) {
   Config config;
   auto result = ApplyToml(toml, config);
@@ -72,7 +72,7 @@ TEST(SecurityKeys, LetAdminCallersCountAsClientsOnlyIfAddressesAndCertificatesPr
   EXPECT_TRUE(reaches("0.0.0.0", "0.0.0.0", client + admin + "admin_tls_client_ca = 'a'"));
 }
 
-TEST(SecurityKeys, ThatAreIgnoredAreNamedWithTheirPlace) {
+TEST(SecurityKeys, ThatAreIgnoredCauseAWarningThatSaysWhereTheyBelong) {
   const std::pair<std::string, const char*> rows[] = {
       {"[raft_config]\ngrpc_api_password = 'x'", "`grpc_api_password` belongs at the top of the file"},
       {"raft_secret = 'x'", "`raft_secret` belongs under [raft_config]"},
@@ -90,7 +90,7 @@ TEST(SecurityKeys, ThatAreIgnoredAreNamedWithTheirPlace) {
   EXPECT_TRUE(ConfigWarnings(ConfigOf("no_sync = true")).empty());
 }
 
-TEST(AdminOrders, NeedALoginByDefaultOncePasswordsAreCheckedAndThePortIsOnTheNetwork) {
+TEST(AdminControlRequests, NeedALoginByDefaultOncePasswordsAreCheckedAndThePortIsOnTheNetwork) {
   using access::AdminLogin;
   const auto login_of = [](const std::string& top, bool is_strict) {
     const std::string table = is_strict ? "[grpc_auth]\nstrict = true\n" : "";

@@ -1,4 +1,4 @@
-// What follows from the table of settings: the output of `show-config` and the tables of config-and-cli.md §2.
+// Tests what is derived from the table of settings: the output of `show-config` and the tables of config-and-cli.md §2.
 #include "server/config/settings.h"
 
 #include <gmock/gmock.h>
@@ -24,7 +24,7 @@ std::string ContentOf(const std::string& path) {
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
-// Every row but the arguments of commands.
+// All settings, including those of a credential, except the arguments of one-shot commands.
 struct AllRows {
   AllRows() {
     std::erase_if(rows, [](const Setting& row) { return row.is_argument(); });
@@ -43,7 +43,7 @@ bool IsBoolean(const Setting& row) { return HasType<bool, std::optional<bool>>(r
 bool IsList(const Setting& row) { return HasType<std::vector<std::string>>(row); }
 bool IsText(const Setting& row) { return HasType<std::string, std::optional<std::string>>(row); }
 
-// A valid TOML value other than the default.
+// Returns a valid TOML value for `row` that differs from its default.
 std::string OtherValue(const Setting& row, const std::string& secret_file) {
   if (IsBoolean(row)) return row.default_text == "true" ? "false" : "true";
   if (row.kind == kDurationText) return "'13h'";
@@ -58,7 +58,7 @@ std::string OtherValue(const Setting& row, const std::string& secret_file) {
   return std::to_string(13 + (bounds == nullptr ? 0 : bounds->min));
 }
 
-// The output for a file with these keys, an archive and a login.
+// Returns the output of `show-config` for a file that has `keys`, an archive and a login.
 std::string ShownWith(std::map<std::string, std::string> keys) {
   keys.emplace("backup.url", "'/archive'");
   keys.emplace(std::string(kCredentialPrefix) + "username", "'query'");
@@ -103,7 +103,7 @@ TEST(Settings, ShareNoKeyFlagOrVariable) {
   }
 }
 
-// Also in the released order of keys.
+// The comparison is textual, so it also checks that the keys keep their released order.
 TEST(Settings, AreShownAsReleased) {
   const std::string directory = METASRV_SOURCE_DIR "/tests/data/show-config/";
   for (const std::string name : {"defaults", "security-and-backup"}) {
@@ -143,7 +143,8 @@ std::string SourcesCell(const Setting& row) {
   return row.sources.variable == nullptr ? "flag" : "flag, `" + std::string(row.sources.variable) + "`";
 }
 
-// The rows whose keys begin with `table` and a dot, by name. Empty: those of the top level.
+// Returns a Markdown table of the settings in the TOML table `table`, sorted by name. An empty `table` selects the
+// top-level settings.
 std::string ReferenceTable(const std::string& table) {
   const AllRows all;
   std::set<std::string> lines;

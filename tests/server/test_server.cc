@@ -136,8 +136,8 @@ TestReply TestServer::Get(const std::string& target) {
   return reply ? TestReply{reply->status, reply->body, reply->get_header_value("Content-Type")} : TestReply();
 }
 
-// The receive window is fixed. By default gRPC widens it with the measured round-trip time, so that a slow machine
-// would decide how much a client takes in without reading.
+// Uses a fixed receive window. By default gRPC widens the window according to the measured round-trip time, so the
+// machine's speed would decide how much data a client accepts without reading.
 std::shared_ptr<grpc::Channel> TestServer::Connect(PortName port) {
   grpc::ChannelArguments arguments;
   arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);

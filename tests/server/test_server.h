@@ -17,25 +17,26 @@ struct TestReply {
   std::string content_type;
 };
 
-// A Server with a temporary directory, and ports on the loopback interface.
+// Runs a real Server for a test, with a temporary directory and ports on the loopback interface.
 class TestServer {
  public:
-  enum class Kind { kSingle, kAlone };  // kAlone: an empty node that knows no cluster
+  // kSingle bootstraps a one-node cluster. kAlone is an empty node that belongs to no cluster.
+  enum class Kind { kSingle, kAlone };
 
-  // Returns when the client port is open, and a single node has completed its start.
+  // Returns once the client port is open and, for kSingle, the start has completed.
   explicit TestServer(Kind kind, const std::function<void(ServerOptions&)>& adjust = {});
   ~TestServer();
   TestServer(const TestServer&) = delete;
   TestServer& operator=(const TestServer&) = delete;
 
-  // Runs `task` on the loop, and waits for it.
+  // Runs `task` on the event loop and waits for it.
   void WithNode(const std::function<void(node::Node&)>& task);
   pb::ForwardError Write(const pb::Command& command);
   [[nodiscard]] node::NodeStatus Status();
 
   [[nodiscard]] TestReply Get(const std::string& target);
   [[nodiscard]] std::shared_ptr<grpc::Channel> Connect(PortName port = PortName::kClient);
-  // The paths of the calls that a gRPC port serves.
+  // Returns the paths of the gRPC methods that `port` serves.
   [[nodiscard]] std::set<std::string> Calls(PortName port);
 
  private:

@@ -1,4 +1,4 @@
-// When operators hear of a certificate's end (config-and-cli.md §7.6).
+// Tests how the expiry of certificates is reported to operators (config-and-cli.md §7.6).
 #include "server/config/tls_files.h"
 
 #include <gtest/gtest.h>
@@ -6,7 +6,7 @@
 namespace metasrv::server {
 namespace {
 
-// Of 100 days, which end at kEnd.
+// A certificate that is valid for 100 days and expires at kEnd.
 constexpr const char* kCertificate = R"(-----BEGIN CERTIFICATE-----
 MIIBbjCCAROgAwIBAgIUNJQ6G8V3tVKMH7Ys/4DPbs6kbAkwCgYIKoZIzj0EAwIw
 DDEKMAgGA1UEAwwBeDAeFw0yNjEyMjQxODI0MTJaFw0yNzA0MDMxODI0MTJaMAwx
@@ -20,7 +20,7 @@ IQDQUku88sXbKxr+VoPSHyXMX70Q6M1+SSG4yWJmSovcDg==
 )";
 constexpr std::uint64_t kEnd = 1806776652;
 
-TEST(TlsFiles, EachFileInUseHasTheEndOfItsValidity) {
+TEST(TlsFiles, EachFileInUseReportsItsExpiry) {
   const TlsFiles files{.cert = "node.crt", .ca = "ca.crt"};
   const auto ends = CertificateEnds(files, kCertificate, kCertificate);
   ASSERT_EQ(ends.size(), 2U);

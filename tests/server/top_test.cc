@@ -1,4 +1,4 @@
-// The tables of `top`: against exact models, and from the calls of several nodes to the JSON.
+// Tests the tables of `top`: the sketches against exact models, and the path from the calls on several nodes to JSON.
 #include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 #include <malloc.h>
@@ -65,7 +65,7 @@ RC_GTEST_PROP(Stats, GiveTheP99OfMergedSetsWithinAQuarter, ()) {
   RC_ASSERT(halves[0].P99().micros() <= exact + std::max<std::int64_t>(exact / 4, 16));
 }
 
-TEST(Sampler, TakesFewOfManyCallsAndEstimatesTheirNumber) {
+TEST(Sampler, SamplesFewOfManyCallsAndEstimatesTheirNumber) {
   Sampler sampler;
   double estimate = 0;
   std::uint64_t samples = 0;
@@ -87,7 +87,7 @@ Message FromText(const std::string& text) {
   return message;
 }
 
-// The keys of a write, those of failed conditions with a "!".
+// Returns the keys of a write. The key of a failed condition ends with "!".
 Names KeysOf(const std::string& command, const std::string& reply) {
   CallKeys keys;
   keys.Reset(CallKeys::kKeysMax);
@@ -99,7 +99,7 @@ Names KeysOf(const std::string& command, const std::string& reply) {
   return names;
 }
 
-TEST(CallKeys, AreDistinctAndTellFailedConditionsInEveryKindOfWrite) {
+TEST(CallKeys, AreDistinctAndMarkFailedConditionsInEveryKindOfWrite) {
   const char* const plain = R"(transaction { condition { key: "a" } if_then { put { key: "b" } }
                                              if_then { delete { key: "a" } } else_then { get { key: "c" } } })";
   EXPECT_EQ(KeysOf(plain, "transaction { success: true }"), (Names{"a", "b", "c"}));
@@ -129,7 +129,7 @@ TEST(CallKeys, AreBoundedInNumberAndLength) {
   EXPECT_EQ(keys[15], many[15].substr(0, CallKeys::kKeyBytesMax));
 }
 
-// One node, with a clock that the test moves.
+// One node's tracker, with a clock that the test advances.
 struct TrackedNode {
   TrackedNode() { tracker.Tick(now); }
 
@@ -145,7 +145,7 @@ struct TrackedNode {
     tracker.Sent(id, 100);
     tracker.End({.ok = true, .took = took, .at = now, .id = id});
   }
-  // As another member gets it.
+  // Returns the node's summary after encoding and parsing, as another member receives it.
   [[nodiscard]] MemberSummary Report(std::uint64_t id) const {
     const std::string reply = SummaryReply(kCluster, NodeId(id), tracker.Summarize(now, WallMillis(1'000'000)));
     return {NodeId(id), ParseSummaryReply(kCluster, NodeId(id), reply)};
@@ -205,7 +205,7 @@ TEST(Top, ForgetsACallAfterAMinute) {
   for (const char* table : {"calls", "clients", "prefixes", "keys", "slowest"}) EXPECT_EQ(top[table], Json::array());
 }
 
-TEST(Top, CountsCallsBeyondItsSlotsAndKeepsALateEventFromTheNextCall) {
+TEST(Top, CountsCallsBeyondItsSlotsAndIgnoresALateEventForAReusedSlot) {
   TrackedNode node;
   const CallId ended = node.Start({"first"}, "x");
   node.End(ended);

@@ -43,7 +43,7 @@ TEST_F(ChargedStore, DelaysTheNodesNextEventsAndKeepsTheirOrder) {
   EXPECT_EQ(order, (std::vector<int>{3, 7, 10}));
 }
 
-TEST_F(ChargedStore, CountsEachTurnByItself) {
+TEST_F(ChargedStore, BoundsEachLoopTurnSeparately) {
   for (int i = 0; i < 3; ++i) Turn(Duration(), [&] { TryGet(10); });
   EXPECT_EQ(Broken(), "");
   Turn(Duration(), [&] { TryGet(11); });

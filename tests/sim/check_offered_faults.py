@@ -1,6 +1,6 @@
-"""Whatever the simulated world and the layers offer to a seed, the simulator uses.
+"""Checks that the simulator uses every fault that the simulated world offers, and every knob that the layers declare.
 
-faults_test.cc shows that each file of sim/faults is drawn and strikes, and knobs_test.cc that each listed knob is shrunk.
+faults_test.cc shows that each fault in sim/faults is drawn and injected, and knobs_test.cc that each listed knob is shrunk.
 """
 
 import pathlib
@@ -21,7 +21,7 @@ def fields_of(code, struct, default=""):
 
 
 def unused_faults(world, simulator):
-    """The faults that are off by default and that nothing assigns, and the functions under a heading `Faults` that nothing calls."""
+    """Returns the fault rates that default to 0 and are never assigned, and the functions under a `Faults` heading that are never called."""
     sections = re.findall(r"// --- Faults.*?(?=// ---|private:)", world, re.DOTALL)
     functions = {name for section in sections for name in re.findall(r"^  void (\w+)\(", section, re.MULTILINE)}
     fields = fields_of(world, r"\w+Faults", default="0;")
@@ -31,7 +31,7 @@ def unused_faults(world, simulator):
 
 class Offers(unittest.TestCase):
     def test_a_seed_can_draw_every_fault_of_the_simulated_world(self):
-        # The world's own code passes some faults on, from a machine to its file system.
+        # Some faults are set by the simulated world itself, for example by a machine on its file system.
         callers = code_of("sim/**/*.cc", "src/io/sim/sim_machine.cc", "src/io/sim/disk/sim_disk.cc", "src/io/sim/sim_network.cc")
         self.assertEqual([], unused_faults(code_of("src/io/sim/**/*.h"), callers))
 

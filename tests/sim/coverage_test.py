@@ -1,4 +1,4 @@
-"""The scripts that measure the simulator: which code counts, what is excused, and which mutations are picked."""
+"""Tests the scripts that measure the simulator's coverage: which code counts, which is exempt, and which mutations are picked."""
 
 import pathlib
 import sys
@@ -47,7 +47,7 @@ class Unreached(unittest.TestCase):
         excuses = unreached.load(unreached.LIST.read_text())
         self.assertEqual([], [excuse.test for excuse in excuses.values() if not (ROOT / excuse.test).exists()])
 
-    def test_the_scope_has_subfolders_only_where_it_says_so(self):
+    def test_the_scope_includes_subfolders_only_where_it_says_so(self):
         self.assertEqual("sm", scope.folder_of("src/sm/bulk/spool.cc"))
         self.assertIsNone(scope.folder_of("src/io/real/rocks/db_cursor.cc"))
 

@@ -7,7 +7,8 @@
 namespace metasrv::sim {
 namespace {
 
-// A write is always pending, and each takes `write_ms`. The election timeout is one second.
+// Runs ten back-to-back writes of `write_ms` each, with an election timeout of one second. Returns the property that is
+// violated if the node then reports `level`, or an empty string.
 std::string AfterTenWrites(std::int64_t write_ms, DiskLevel level) {
   DiskLevels levels;
   Instant now;

@@ -30,26 +30,28 @@ sm::MapReader StateAt(const LogId& last) {
   return sm::MapReader(state);
 }
 
-// The node has voted for nobody in `term`.
-std::string JudgeView(std::uint64_t term, const Log& log, const std::vector<io::LogBatch>& stored) {
+// Checks a follower that has not voted in `term` against the `stored` batches. Returns the violated property, or an
+// empty string.
+std::string ViolationOfView(std::uint64_t term, const Log& log, const std::vector<io::LogBatch>& stored) {
   Verdict verdict;
   DiskTruth(verdict).OnView(ViewOf(1, RoleName::kFollower, term, 0, log), ImageOf(stored));
   return Broken(verdict);
 }
 
-TEST(DiskTruth, WantsTheTermTheVoteAndTheLastEntryOfTheDisk) {
-  EXPECT_EQ(JudgeView(2, LogOf({1, 2}), {VoteOf(2, {}), AppendOf({1, 2})}), "");
-  EXPECT_EQ(JudgeView(2, LogOf({1, 2}), {VoteOf(3, {}), AppendOf({1, 2})}), kActsOnItsDisk.name);
-  EXPECT_EQ(JudgeView(2, LogOf({1, 2}), {VoteOf(2, 3), AppendOf({1, 2})}), kActsOnItsDisk.name);
-  EXPECT_EQ(JudgeView(2, LogOf({1, 2}), {VoteOf(2, {}), AppendOf({1, 1})}), kActsOnItsDisk.name);
+TEST(DiskTruth, RequiresTermVoteAndLastEntryToMatchTheDisk) {
+  EXPECT_EQ(ViolationOfView(2, LogOf({1, 2}), {VoteOf(2, {}), AppendOf({1, 2})}), "");
+  EXPECT_EQ(ViolationOfView(2, LogOf({1, 2}), {VoteOf(3, {}), AppendOf({1, 2})}), kActsOnItsDisk.name);
+  EXPECT_EQ(ViolationOfView(2, LogOf({1, 2}), {VoteOf(2, 3), AppendOf({1, 2})}), kActsOnItsDisk.name);
+  EXPECT_EQ(ViolationOfView(2, LogOf({1, 2}), {VoteOf(2, {}), AppendOf({1, 1})}), kActsOnItsDisk.name);
 }
 
 TEST(DiskTruth, AcceptsAStateThatIsAheadOfAnEmptyLogAndItsTerm) {
-  EXPECT_EQ(JudgeView(4, Log(Id(4, 9), {}), {VoteOf(2, 3)}), "");
+  EXPECT_EQ(ViolationOfView(4, Log(Id(4, 9), {}), {VoteOf(2, 3)}), "");
 }
 
-// The state ends at index 0 with one voter, and nothing more is committed.
-std::string JudgeMemberships(const std::vector<Entry>& believed, const std::vector<Entry>& stored) {
+// Checks the memberships that a node has in memory (`believed`) against those in its log (`stored`), and returns the
+// violated property. The state is at index 0 with one voter, and no later entry is committed.
+std::string ViolationOfMemberships(const std::vector<Entry>& believed, const std::vector<Entry>& stored) {
   MembershipHistory known(Id(1, 0), kOne);
   for (const Entry& entry : believed) known.Append(entry);
   LogImage image;
@@ -60,42 +62,42 @@ std::string JudgeMemberships(const std::vector<Entry>& believed, const std::vect
   return Broken(verdict);
 }
 
-TEST(DiskTruth, LetsASnapshotGrowOnlyWhileThereIsRoom) {
+TEST(DiskTruth, LetsASnapshotGrowOnlyWhileTheDiskHasFreeSpace) {
   Verdict verdict;
-  DiskTruth judge(verdict);
+  DiskTruth checker(verdict);
   const Log log;
   const NodeView view = ViewOf(1, RoleName::kFollower, 1, 0, log);
-  judge.OnSpace(view, false, 2);
-  judge.OnSpace(view, true, 4);  // they came before the disk was full
-  judge.OnSpace(view, true, 0);
+  checker.OnSpace(view, false, 2);
+  checker.OnSpace(view, true, 4);  // the snapshot grew before the disk became full
+  checker.OnSpace(view, true, 0);
   EXPECT_EQ(Broken(verdict), "");
-  judge.OnSpace(view, true, 1);
+  checker.OnSpace(view, true, 1);
   EXPECT_EQ(Broken(verdict), kFullDiskTakesNoState.name);
 }
 
-TEST(DiskTruth, WantsEveryMembershipThatATruncationCanBringBack) {
+TEST(DiskTruth, RequiresEveryMembershipThatATruncationCanBringBack) {
   const Entry first = Entry::OfMembership(Id(1, 1), kWithLearner);
   const Entry second = Entry::OfMembership(Id(1, 2), kWithLearners);
-  EXPECT_EQ(JudgeMemberships({}, {}), "");
-  EXPECT_EQ(JudgeMemberships({first, second}, {first, second}), "");
-  EXPECT_EQ(JudgeMemberships({first}, {}), kMembershipOfLog.name);
-  EXPECT_EQ(JudgeMemberships({first}, {first, second}), kMembershipOfLog.name);
-  EXPECT_EQ(JudgeMemberships({second}, {first, second}), kMembershipOfLog.name);
+  EXPECT_EQ(ViolationOfMemberships({}, {}), "");
+  EXPECT_EQ(ViolationOfMemberships({first, second}, {first, second}), "");
+  EXPECT_EQ(ViolationOfMemberships({first}, {}), kMembershipOfLog.name);
+  EXPECT_EQ(ViolationOfMemberships({first}, {first, second}), kMembershipOfLog.name);
+  EXPECT_EQ(ViolationOfMemberships({second}, {first, second}), kMembershipOfLog.name);
 }
 
-TEST(DiskTruth, ComparesTheDisksOfTheMembersToo) {
+TEST(DiskTruth, ComparesTheDirectoryIdsOfTheMembersToo) {
   Membership with_disk = kOne;
   with_disk.identity.Record(NodeId(1), Incarnation(8));
-  EXPECT_EQ(JudgeMemberships({Entry::OfMembership(Id(1, 1), kOne)}, {Entry::OfMembership(Id(1, 1), with_disk)}),
+  EXPECT_EQ(ViolationOfMemberships({Entry::OfMembership(Id(1, 1), kOne)}, {Entry::OfMembership(Id(1, 1), with_disk)}),
             kMembershipOfLog.name);
 }
 
 TEST(DiskTruth, LetsANodePurgeOnlyWhatItsDurableStateHolds) {
   Verdict verdict;
-  DiskTruth judge(verdict);
-  judge.OnPurge(NodeId(1), Id(1, 5), StateAt(Id(1, 5)));
+  DiskTruth checker(verdict);
+  checker.OnPurge(NodeId(1), Id(1, 5), StateAt(Id(1, 5)));
   EXPECT_EQ(Broken(verdict), "");
-  judge.OnPurge(NodeId(1), Id(1, 6), StateAt(Id(1, 5)));
+  checker.OnPurge(NodeId(1), Id(1, 6), StateAt(Id(1, 5)));
   EXPECT_EQ(Broken(verdict), kPurgeFollowsState.name);
 }
 

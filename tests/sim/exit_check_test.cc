@@ -40,7 +40,7 @@ TEST_F(AnExit, RejectsOnlyADirectoryThatMayHaveLostItsVote) {
   EXPECT_EQ(Check(ExitReason::kCopy), "");
 }
 
-TEST_F(AnExit, MayTakeAMovedVoterForACopy) {
+TEST_F(AnExit, MayMistakeAMovedVoterForACopy) {
   facts_.memberships = {UniformMembership({NodeId(1), NodeId(2)})};
   facts_.directory.is_moved = true;
   EXPECT_EQ(Check(ExitReason::kCopy), "");
@@ -53,7 +53,7 @@ TEST_F(AnExit, DiscardsOnlyAClusterWithoutClientData) {
   EXPECT_EQ(Check(ExitReason::kDiscard), kDiscardLosesNothing.name);
 }
 
-TEST_F(AnExit, GivesUpAnIntactVoteOnlyInAPair) {
+TEST_F(AnExit, GivesUpAnIntactVoteOnlyInATwoVoterCluster) {
   EXPECT_EQ(Check(ExitReason::kSetAside), "");
   facts_.is_voter_of_three_or_more = true;
   EXPECT_EQ(Check(ExitReason::kReopen), "");

@@ -1,5 +1,5 @@
-// Fails each file system call of a start, a flush, an import and a takeover in turn: with an error or with the death of
-// the process, and with or without a power cut after it. Nothing acknowledged is lost, and a failure names its cause.
+// Fails each file system call of a start, a flush, an import and a takeover in turn, with an error or a process crash,
+// and with or without a power cut afterwards. No acknowledged data may be lost, and each error must name its cause.
 #include <gtest/gtest.h>
 
 #include <cerrno>
@@ -23,7 +23,7 @@
 namespace metasrv::sim {
 namespace {
 
-// A backup with 40 entries and `records` records.
+// Returns a backup with 40 log entries and `records` records.
 std::vector<std::string> BackupOf(int records) {
   const auto id = [](int index) {
     return R"({"leader_id":{"term":1,"node_id":1},"index":)" + std::to_string(index) + "}";
@@ -46,7 +46,7 @@ std::vector<std::string> BackupOf(int records) {
   return lines;
 }
 
-// The errno of the call, where 0 is the death of the process; and whether the power fails afterwards.
+// The errno of the failing call (0 means a process crash), and whether a power cut follows.
 using Failure = std::tuple<int, bool>;
 
 class EachFailingCall : public testing::TestWithParam<Failure> {
@@ -55,7 +55,8 @@ class EachFailingCall : public testing::TestWithParam<Failure> {
 
   EachFailingCall() { EXPECT_TRUE(ImportImage(backend_, old_)); }
 
-  // Runs `action` on the present directory once for each of its calls, and then `check` with whether it has succeeded.
+  // Runs `action` on the current directory contents once for each of its file system calls, and fails that call. After
+  // each run, restarts the stores and passes `check` whether `action` succeeded.
   void ForEachCall(const Action& action, const std::function<void(bool succeeded)>& check, bool is_synced = true) {
     const io::SimFileSystem::Image before = files_.TakeImage();
     const auto [error, cuts_power] = GetParam();
@@ -71,7 +72,8 @@ class EachFailingCall : public testing::TestWithParam<Failure> {
       files_.SetInterceptor({});
       if (!result) ExpectCause(result.error(), error == 0 ? EIO : error);
       failures += result ? 0 : 1;
-      if (!is_synced && !result) continue;  // the operator copies again
+      // After a failed start on an unsynced copy, the operator must copy again.
+      if (!is_synced && !result) continue;
       if (cuts_power) files_.CutPower();
       files_.Restart();
       const auto started = StartAndStop(backend_);
@@ -131,8 +133,10 @@ TEST_P(EachFailingCall, OfWritesFlushesAndPurgesLosesNothingThatWasAcknowledged)
     batch.append.push_back(Entry::Normal({Term(1), NodeId(1), ledger.issued().end()}, std::string(3000, 'x')));
     ledger.Issue(batch);
     io::Result<void> result;
-    stores.log().Write(batch,
-                       [&](const io::Result<void>& written) { (result = written) ? ledger.Complete() : void(); });
+    stores.log().Write(batch, [&](const io::Result<void>& written) {
+      result = written;
+      if (result) ledger.Complete();
+    });
     loop.RunReady();
     loop.RunReady();
     sm::WriteBatch row;
@@ -169,7 +173,7 @@ TEST_P(EachFailingCall, OfAnImportLeavesTheOldDataOrTheNew) {
               });
 }
 
-TEST_P(EachFailingCall, OfATakeoverLosesNothingAndKeepsTheFilesOfDatabendMeta) {
+TEST_P(EachFailingCall, OfATakeoverLosesNothingAndKeepsUpstreamsFiles) {
   files_.Load(nullptr);
   ASSERT_TRUE(WriteUpstreamDirectory(files_, BackupOf(60), random_));
   const auto names = io::ListIfPresent(files_, "/data/raft/df_meta/V004/log").value();

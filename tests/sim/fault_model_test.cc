@@ -9,7 +9,8 @@ constexpr NodeId kA(1), kB(2), kC(3), kD(4), kE(5), kCopyOfA(101), kCopyOfB(102)
 
 Incarnation IdOf(NodeId machine) { return Incarnation((10 * machine.value()) + 1); }
 
-Membership Recording(const std::vector<NodeSet>& configs, const NodeSet& learners = {}) {
+// Returns a membership that records the directory id of each voter.
+Membership MembershipWithIds(const std::vector<NodeSet>& configs, const NodeSet& learners = {}) {
   Membership membership{.configs = configs, .nodes = learners};
   for (const NodeSet& voters : configs) {
     membership.nodes = Union(membership.nodes, voters);
@@ -18,9 +19,9 @@ Membership Recording(const std::vector<NodeSet>& configs, const NodeSet& learner
   return membership;
 }
 
-// Every member has a sound directory, and is configured to vote.
+// Returns a situation in which every member has an intact directory and is configured to vote.
 Situation Of(const std::vector<NodeSet>& configs, const NodeSet& learners = {}) {
-  const Membership membership = Recording(configs, learners);
+  const Membership membership = MembershipWithIds(configs, learners);
   Situation situation{.memberships = {membership}, .directories = {}, .candidates = membership.nodes};
   for (const NodeId id : membership.nodes) situation.directories.push_back({id, id, {IdOf(id)}});
   return situation;
@@ -70,7 +71,7 @@ TEST(FaultModel, ARefilledDirectoryCountsOnlyOnceEveryMembershipRecordsIt) {
   EXPECT_TRUE(MayLose(situation, kA));
 }
 
-TEST(FaultModel, OnlyAnImportHoldsAVoteThatIsNotRecorded) {
+TEST(FaultModel, OnlyAnImportedDirectoryMayVoteWithoutARecordedId) {
   const Membership imported = UniformMembership({kA, kB});
   EXPECT_TRUE(HoldsVote({.machine = kA, .node = kA, .is_imported = true}, imported));
   EXPECT_FALSE(HoldsVote({.machine = kA, .node = kA, .ids = {IdOf(kA)}}, imported));
@@ -84,7 +85,7 @@ TEST(FaultModel, APairSurvivesOneLossUnlessItIsGrowing) {
   EXPECT_FALSE(MayLose(Of({{kA}, {kA, kB}}), kA));
 }
 
-TEST(FaultModel, TheOldDiskOfAPairMustNotMeetAnEmptyPartner) {
+TEST(FaultModel, AnOldDiskFromATwoVoterClusterMustNotReturnWhileTheOtherVoterIsEmpty) {
   Situation situation = Of({{kA, kB, kC, kD, kE}});
   At(situation, kA).old_partner = kB;
   EXPECT_TRUE(Tolerates(With(situation, kC, DirectoryHealth::kEmpty), Hazard::kOldDisk, {kA}));
@@ -132,13 +133,13 @@ TEST(FaultModel, AnyDirectoriesMayMoveOrBeCopied) {
   }
 }
 
-TEST(FaultModel, AMajorityMovesOnlyWhileNoCopyCanPassForOneOfIt) {
+TEST(FaultModel, AMajorityMayMoveOnlyWhileNoCopyCanBeMistakenForAMovedVoter) {
   EXPECT_TRUE(Tolerates(Copied(Three(), kA, kCopyOfA), Hazard::kMove, {kB}));
   EXPECT_FALSE(Tolerates(Copied(Three(), kA, kCopyOfA), Hazard::kMove, {kB, kC}));
   EXPECT_FALSE(Tolerates(Moved(Three(), {kB, kC}), Hazard::kCopy, {kA}));
 }
 
-TEST(FaultModel, AnExchangeThatMayBeginCountsAsARemoval) {
+TEST(FaultModel, APossibleDirectoryReplacementCountsAsARemoval) {
   EXPECT_FALSE(MayLose(Moved(Three(), {kA}), kB));
   EXPECT_FALSE(MayLose(Copied(Three(), kA, kCopyOfA), kB));
   EXPECT_TRUE(MayLose(Copied(Three(), kA, kCopyOfA), kA));
@@ -155,7 +156,7 @@ TEST(FaultModel, RecoveryIsDemandedOfAMajorityThatNeedsNoOperator) {
 
 TEST(FaultModel, AForkContinuesTheClusterOnlyWithAMajorityOfItsOwnDirectories) {
   const Situation situation = Copied(Copied(Three(), kA, kCopyOfA), kB, kCopyOfB);
-  Membership fork = Recording({{kA, kB}});
+  Membership fork = MembershipWithIds({{kA, kB}});
   EXPECT_TRUE(IsContinuedBy(situation, fork));
   fork.identity.Record(kA, IdOf(kCopyOfA));
   EXPECT_FALSE(IsContinuedBy(situation, fork));

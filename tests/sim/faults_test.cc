@@ -1,4 +1,4 @@
-// Every fault of sim/faults, as its file describes it. A new file is tested here without another word.
+// Tests every fault in sim/faults against its own description. A new fault file is covered automatically.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -42,14 +42,14 @@ TEST_P(EveryFault, IsOnInSomeRunsAndOffInOthers) {
   EXPECT_EQ(seen.size(), 2U);
 }
 
-// A fault reaches the options of the nodes only through `prepare`.
+// A fault can change the nodes' options only through `prepare`.
 TEST_P(EveryFault, SetsNoOptionThatAConfigurationCannotSet) {
-  const std::set<std::string> of_the_harness = {
+  const std::set<std::string> harness_options = {
       "nodes",           "join_under_faults", "fault_ms",         "think_max_ms",
       "api_piece_bytes", "api_buffer_bytes",  "peer_piece_bytes", "peer_buffer_bytes"};
-  // As log_cache_max_items, snapshot_logs_since_last, max_applied_log_to_keep, snapshot_chunk_size,
-  // clock_drift_bound_ppm, cluster_size_file, grpc_limits.value_bytes_max, and backup.url, key_file, full_interval and
-  // retention.
+  // These correspond to the settings log_cache_max_items, snapshot_logs_since_last, max_applied_log_to_keep,
+  // snapshot_chunk_size, clock_drift_bound_ppm, cluster_size_file, grpc_limits.value_bytes_max, and backup.url,
+  // key_file, full_interval and retention.
   const std::set<std::string> configurable = {
       "log_cache_items",      "snapshot_logs",   "keep_logs", "snapshot_chunk_bytes", "mixed_chunks",
       "lease_drift_ppm",      "api_value_bytes", "archive",   "archive_keys",         "archive_full_ms",
@@ -66,13 +66,13 @@ TEST_P(EveryFault, SetsNoOptionThatAConfigurationCannotSet) {
     for (const std::string& line : Describe(options)) {
       const std::string name = line.substr(0, line.find('='));
       if (std::ranges::count(before, line) > 0 || options.faults.Has(name)) continue;
-      EXPECT_TRUE(of_the_harness.contains(name) || configurable.contains(name) || shrunk.contains(line)) << line;
+      EXPECT_TRUE(harness_options.contains(name) || configurable.contains(name) || shrunk.contains(line)) << line;
     }
   }
 }
 
-// In runs that give it an occasion.
-TEST_P(EveryFault, StrikesWhenItIsSwitchedOn) {
+// Seeds whose options give the fault no opportunity are skipped.
+TEST_P(EveryFault, IsInjectedWhenItIsSwitchedOn) {
   const FaultKind& kind = *GetParam();
   std::uint64_t hits = 0;
   for (std::uint64_t seed = 1; seed <= 200 && hits == 0; ++seed) {
@@ -112,7 +112,7 @@ TEST(Faults, LeaveTheTimeoutsWithoutAConfigurationKeyAsInProduction) {
   }
 }
 
-TEST(Faults, DoNotHappenInARunThatPromisesNone) {
+TEST(Faults, AreNotInjectedWhenAllAreSwitchedOff) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     RunOptions options = DeriveOptions(seed);
     SwitchAllOff(options);

@@ -1,4 +1,4 @@
-// A client that floods a node is bounded, and nobody else notices.
+// Tests that a client that floods a node is limited, and that other clients are not affected.
 #include <gtest/gtest.h>
 
 #include "sim/world/run.h"
@@ -6,7 +6,7 @@
 namespace metasrv::sim {
 namespace {
 
-// Clients that only ever speak over connections, and nothing else that goes wrong.
+// Returns options in which the flood is the only fault.
 RunOptions Flooded(std::uint64_t seed) {
   RunOptions options = DeriveOptions(seed);
   for (std::size_t group = 0; group < static_cast<std::size_t>(FaultGroup::kCount); ++group) {

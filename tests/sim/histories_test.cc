@@ -9,7 +9,7 @@ namespace {
 
 constexpr NodeId kFirst(1), kSecond(2);
 
-// The first node has bootstrapped a second cluster, and the second node is in the main one.
+// Node kFirst has bootstrapped a second cluster, and node kSecond belongs to the main cluster.
 class TwoHistories : public testing::Test {
  protected:
   TwoHistories() { histories_.Bootstrap(kFirst); }

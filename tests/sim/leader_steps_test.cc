@@ -10,7 +10,8 @@ namespace {
 const Membership kAlone = UniformMembership({NodeId(1)});
 const Membership kWithLearner = UniformMembership({NodeId(1)}, {NodeId(2)});
 
-// The leader's term begins with entry 1.
+// Checks a leader whose term begins at entry 1 and that changes the membership to `next`. Returns the violated
+// property, or an empty string.
 std::string Change(std::uint64_t commit_end, const Membership& next) {
   const Log log = LogOf({1, 2, 2});
   NodeView leader = ViewOf(1, RoleName::kLeader, 2, commit_end, log);
@@ -26,6 +27,8 @@ TEST(ALeader, ChangesTheMembersOnlyAfterACommitOfItsOwn) {
   EXPECT_EQ(Change(1, kWithLearner), kCommitsBeforeChange.name);
 }
 
+// Checks a leader that sends entries to `peer`, where node 2 is a learner. Returns the violated property, or an empty
+// string.
 std::string Send(std::uint64_t commit_end, std::uint64_t peer) {
   const Log log = LogOf({1, 2, 2});
   const Membership members = UniformMembership({NodeId(1), NodeId(3)}, {NodeId(2)});
@@ -42,7 +45,7 @@ TEST(ALeader, SendsALearnerEntriesOnlyAfterACommitOfItsOwn) {
   EXPECT_EQ(Send(1, 2), kCommitsBeforeLearners.name);
 }
 
-TEST(ALeader, HandsOverOnlyToANodeWithAllEntries) {
+TEST(ALeader, TransfersLeadershipOnlyToANodeWithAllEntries) {
   const Log log = LogOf({1, 1});
   Verdict verdict;
   CheckLeadershipTransfer(ViewOf(1, RoleName::kLeader, 1, 1, log), NodeId(2), LogIndex(2), verdict);

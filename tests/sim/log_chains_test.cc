@@ -12,7 +12,7 @@ namespace {
 class TwoLogs : public testing::Test {
  protected:
   static LogId IdAt(std::uint64_t index) { return {Term(1), NodeId(1), LogIndex(index)}; }
-  // One entry for each character.
+  // Appends one entry for each character of `payloads`.
   void Append(std::uint64_t machine, const std::string& payloads) {
     for (std::size_t i = 0; i < payloads.size(); ++i)
       chains_.OnAppended(NodeId(machine), Entry::Normal(IdAt(i), payloads.substr(i, 1)));

@@ -32,7 +32,7 @@ TEST_F(Retention, FindsAPurgeOfWhatAFollowerLacks) {
   EXPECT_EQ(PurgeBefore(6, {.applied_end = LogIndex(20), .first_missing = LogIndex(5)}), kLogIsKept.name);
 }
 
-TEST_F(Retention, FindsAPurgeBehindASnapshotWithinItsGracePeriod) {
+TEST_F(Retention, FindsAPurgePastASentSnapshotWithinItsGracePeriod) {
   DeliverSnapshotOfEntry(9);
   EXPECT_EQ(PurgeBefore(10, {.applied_end = LogIndex(20)}), "");
   EXPECT_EQ(PurgeBefore(11, {.applied_end = LogIndex(20)}, Duration::Seconds(2)), "");

@@ -9,6 +9,8 @@ namespace {
 
 constexpr NodeId kNode(1), kCopy(100);
 
+// A node and its copy send messages under the given directory ids. The membership records the id `recorded`, unless
+// that is empty. Returns the violated property, or an empty string.
 std::string BothSend(Incarnation original, Incarnation copy, Incarnation recorded) {
   Verdict verdict;
   OneVoter checker(verdict);

@@ -1,4 +1,4 @@
-"""sim/mutants/plant.py applies plants to copies, and reports those that do not apply."""
+"""Tests that sim/mutants/plant.py applies plants (deliberate bugs) to copies of the sources, and reports a plant that does not apply."""
 
 import pathlib
 import subprocess

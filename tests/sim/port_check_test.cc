@@ -9,7 +9,7 @@
 namespace metasrv::sim {
 namespace {
 
-// A connection with one call whose answer of 1000 bytes has not left.
+// Provides a connection with one call, whose 1000-byte reply has not been sent yet.
 class PortCheck : public testing::Test {
  protected:
   PortCheck() {

@@ -9,7 +9,8 @@
 namespace metasrv::sim {
 namespace {
 
-std::string JudgeLeaderAfter(void (*edit)(pb::ProcessIdentity&)) {
+// Applies `edit` to the accurate profile of a leader. Returns the violated property, or an empty string.
+std::string ViolationAfterEdit(void (*edit)(pb::ProcessIdentity&)) {
   const Log log = LogOf({2});
   pb::ProcessIdentity profile;
   profile.set_node_id(1);
@@ -26,11 +27,11 @@ std::string JudgeLeaderAfter(void (*edit)(pb::ProcessIdentity&)) {
 
 TEST(ProfileTruth, FindsEachFieldThatDiffersFromTheNode) {
   using Identity = pb::ProcessIdentity;
-  EXPECT_EQ(JudgeLeaderAfter([](Identity& /*profile*/) {}), "");
-  EXPECT_EQ(JudgeLeaderAfter([](Identity& profile) { profile.set_term(1); }), kProfilesAreTrue.name);
-  EXPECT_EQ(JudgeLeaderAfter([](Identity& profile) { profile.clear_leads(); }), kProfilesAreTrue.name);
-  EXPECT_EQ(JudgeLeaderAfter([](Identity& profile) { profile.clear_last(); }), kProfilesAreTrue.name);
-  EXPECT_EQ(JudgeLeaderAfter([](Identity& profile) { profile.clear_committed(); }), kProfilesAreTrue.name);
+  EXPECT_EQ(ViolationAfterEdit([](Identity& /*profile*/) {}), "");
+  EXPECT_EQ(ViolationAfterEdit([](Identity& profile) { profile.set_term(1); }), kProfilesAreTrue.name);
+  EXPECT_EQ(ViolationAfterEdit([](Identity& profile) { profile.clear_leads(); }), kProfilesAreTrue.name);
+  EXPECT_EQ(ViolationAfterEdit([](Identity& profile) { profile.clear_last(); }), kProfilesAreTrue.name);
+  EXPECT_EQ(ViolationAfterEdit([](Identity& profile) { profile.clear_committed(); }), kProfilesAreTrue.name);
 }
 
 }  // namespace

@@ -7,16 +7,17 @@
 namespace metasrv::sim {
 namespace {
 
+// The directory id that the membership records for node 2, and the id that node 2 has after a wipe.
 constexpr Incarnation kRecorded(101), kEmptied(103);
 
-// Node 1 leads three voters, and talks to node 2.
+// Node 1 leads three voters, and exchanges heartbeat rounds with node 2.
 class ARead : public testing::Test {
  protected:
   void Send(std::uint64_t round, std::int64_t micros = 0) {
     pb::PeerMessage message;
     message.set_from(1);
     message.mutable_append_request()->set_round(round);
-    judge_.OnSend({NodeId(1), NodeId(2)}, message, Instant::FromMicros(micros));
+    checker_.OnSend({NodeId(1), NodeId(2)}, message, Instant::FromMicros(micros));
   }
   void Answer(std::uint64_t round, Incarnation disk) {
     pb::PeerMessage message;
@@ -24,39 +25,39 @@ class ARead : public testing::Test {
     message.set_to(1);
     message.set_incarnation(disk.value());
     message.mutable_append_response()->set_round(round);
-    judge_.OnSend({NodeId(2), NodeId(1)}, message, Instant());
+    checker_.OnSend({NodeId(2), NodeId(1)}, message, Instant());
   }
   std::string Serve(std::uint64_t asked) {
     Membership trio = UniformMembership({NodeId(1), NodeId(2), NodeId(3)});
     trio.identity.Record(NodeId(2), kRecorded);
-    judge_.OnServed(NodeId(1), NodeId(1), asked, trio);
+    checker_.OnServed(NodeId(1), NodeId(1), asked, trio);
     return Broken(verdict_);
   }
 
   Verdict verdict_;
-  ReadRounds judge_{verdict_};
+  ReadRounds checker_{verdict_};
 };
 
-TEST_F(ARead, IsConfirmedByARoundThatLeftAfterItCame) {
-  const std::uint64_t before = judge_.now();
+TEST_F(ARead, IsConfirmedOnlyByARoundSentAfterItArrived) {
+  const std::uint64_t before = checker_.now();
   Send(1);
-  const std::uint64_t after = judge_.now();
+  const std::uint64_t after = checker_.now();
   Answer(1, kRecorded);
   EXPECT_EQ(Serve(before), "");
   EXPECT_EQ(Serve(after), kReadsWaitForTheirRound.name);
 }
 
-TEST_F(ARead, UnderALeaseIsConfirmedByARoundThatLeftLately) {
+TEST_F(ARead, UnderALeaseIsConfirmedByARecentlySentRound) {
   Send(1, 100);
   Send(2, 200);
   Answer(2, kRecorded);
   Send(3, 300);
-  EXPECT_EQ(Serve(judge_.MomentBefore(NodeId(1), Instant::FromMicros(200))), "");
-  EXPECT_EQ(Serve(judge_.MomentBefore(NodeId(1), Instant::FromMicros(201))), kReadsWaitForTheirRound.name);
+  EXPECT_EQ(Serve(checker_.MomentBefore(NodeId(1), Instant::FromMicros(200))), "");
+  EXPECT_EQ(Serve(checker_.MomentBefore(NodeId(1), Instant::FromMicros(201))), kReadsWaitForTheirRound.name);
 }
 
-TEST_F(ARead, IsNotConfirmedByADiskThatDoesNotCount) {
-  const std::uint64_t asked = judge_.now();
+TEST_F(ARead, IsNotConfirmedByAVoterWithAnUnrecordedDirectoryId) {
+  const std::uint64_t asked = checker_.now();
   Send(1);
   Answer(1, kEmptied);
   EXPECT_EQ(Serve(asked), kReadsWaitForTheirRound.name);

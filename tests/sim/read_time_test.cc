@@ -7,7 +7,7 @@
 namespace metasrv::sim {
 namespace {
 
-TEST(TheTimeOfReads, MustNotGoBackBehindAReadThatWasServedBefore) {
+TEST(TheTimeOfReads, MustNotFallBelowThatOfAnEarlierRead) {
   Verdict verdict;
   ReadTime times(verdict);
   const ReadTime::Floor concurrent = times.floor();

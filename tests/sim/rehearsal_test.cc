@@ -24,34 +24,34 @@ RaftCore FollowerOf(NodeId id, std::uint64_t commit_end) {
   return {options, std::move(disk), Instant(), Prng(1)};
 }
 
-std::string Judge(const RaftCore& follower, ElectionDryRun rehearsal) {
+std::string ViolatedProperty(const RaftCore& follower, ElectionDryRun dry_run) {
   Verdict verdict;
-  CheckElectionDryRun(follower, rehearsal, verdict);
+  CheckElectionDryRun(follower, dry_run, verdict);
   return Broken(verdict);
 }
 
-TEST(ElectionDryRun, TellsWhatAFollowerWouldDo) {
+TEST(ElectionDryRun, PredictsWhatAFollowerWouldDo) {
   EXPECT_TRUE(DryRunElection(FollowerOf(kLeaves, 1), Instant()).campaigns);
   EXPECT_FALSE(DryRunElection(FollowerOf(kLeaves, 2), Instant()).campaigns);
   EXPECT_TRUE(DryRunElection(FollowerOf(kLeaves, 2), Instant()).votes);
   EXPECT_EQ(DryRunElection(FollowerOf(kLeaves, 1), Instant()).wrong_vote, "");
 }
 
-TEST(ElectionDryRun, WantsARemovedVoterToCampaignUntilItsRemovalIsCommitted) {
-  EXPECT_EQ(Judge(FollowerOf(kLeaves, 1), {.campaigns = true, .votes = true}), "");
-  EXPECT_EQ(Judge(FollowerOf(kLeaves, 1), {.campaigns = false, .votes = true}), kReadyForElections.name);
-  EXPECT_EQ(Judge(FollowerOf(kLeaves, 2), {.campaigns = false, .votes = true}), "");
-  EXPECT_EQ(Judge(FollowerOf(kLeaves, 2), {.campaigns = true, .votes = true}), kReadyForElections.name);
+TEST(ElectionDryRun, RequiresARemovedVoterToCampaignUntilItsRemovalIsCommitted) {
+  EXPECT_EQ(ViolatedProperty(FollowerOf(kLeaves, 1), {.campaigns = true, .votes = true}), "");
+  EXPECT_EQ(ViolatedProperty(FollowerOf(kLeaves, 1), {.campaigns = false, .votes = true}), kReadyForElections.name);
+  EXPECT_EQ(ViolatedProperty(FollowerOf(kLeaves, 2), {.campaigns = false, .votes = true}), "");
+  EXPECT_EQ(ViolatedProperty(FollowerOf(kLeaves, 2), {.campaigns = true, .votes = true}), kReadyForElections.name);
 }
 
-TEST(ElectionDryRun, WantsNoVoteThatMustNotBeGiven) {
-  EXPECT_EQ(Judge(FollowerOf(kStays, 2), {.campaigns = true, .votes = true, .wrong_vote = "twice"}),
+TEST(ElectionDryRun, FindsAVoteThatMustNotBeGranted) {
+  EXPECT_EQ(ViolatedProperty(FollowerOf(kStays, 2), {.campaigns = true, .votes = true, .wrong_vote = "twice"}),
             kGuardsItsVote.name);
 }
 
-TEST(ElectionDryRun, WantsAVoteOfEveryNode) {
-  EXPECT_EQ(Judge(FollowerOf(kStays, 2), {.campaigns = true, .votes = false}), kReadyForElections.name);
-  EXPECT_EQ(Judge(FollowerOf(kLeaves, 2), {.campaigns = false, .votes = false}), kReadyForElections.name);
+TEST(ElectionDryRun, RequiresEveryNodeToVote) {
+  EXPECT_EQ(ViolatedProperty(FollowerOf(kStays, 2), {.campaigns = true, .votes = false}), kReadyForElections.name);
+  EXPECT_EQ(ViolatedProperty(FollowerOf(kLeaves, 2), {.campaigns = false, .votes = false}), kReadyForElections.name);
 }
 
 }  // namespace

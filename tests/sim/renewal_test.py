@@ -1,4 +1,4 @@
-"""`metasim --renew` replaces the regression seeds that have shifted, and nothing else: renewal_test.py PATH_OF_METASIM_WITH_PLANTS."""
+"""Tests that `metasim --renew` replaces only the seeds that no longer find their planted bug: renewal_test.py PATH_OF_METASIM_WITH_PLANTS"""
 
 import itertools
 import pathlib
@@ -31,7 +31,7 @@ class Renewal(unittest.TestCase):
     def renew(self):
         return metasim("--regressions", self.file, "--renew")
 
-    def test_a_shifted_seed_is_reported_and_then_replaced_by_one_that_fails_with_its_plant(self):
+    def test_a_stale_seed_is_reported_and_then_replaced_by_one_that_fails_with_its_plant(self):
         self.file.write_text(text_with(next(itertools.filterfalse(fails_with_plant, itertools.count(1)))))
         proof = metasim("--regressions", self.file, "--mutants")
         self.assertEqual(1, proof.returncode)

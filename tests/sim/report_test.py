@@ -1,4 +1,4 @@
-"""What metasim prints about a run and about a sweep: report_test.py PATH_OF_METASIM"""
+"""Tests what metasim prints about one run and about a sweep of seeds: report_test.py PATH_OF_METASIM"""
 
 import pathlib
 import subprocess
@@ -7,7 +7,7 @@ import unittest
 
 METASIM = sys.argv.pop(1)
 MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/internals/simulation.md"
-# Databend's calls must not fail in a run of ordinary events, but do when the quorum crashes.
+# These options force a failure: no call may fail in a run of ordinary events, but calls do fail when a majority crashes.
 LOST_QUORUM = ["ordinary_events=1", "nodes=3", "scenario=0", "do=crash:1:1000000:60000", "do=crash:2:1000000:60000"]
 
 
@@ -23,7 +23,7 @@ class Report(unittest.TestCase):
         self.assertNotIn("nodes=", plain)
         self.assertIn("nodes=", traced)
 
-    def test_a_failure_names_its_property_and_then_tells_its_story_within_a_screen(self):
+    def test_a_failure_names_its_property_and_summarizes_the_events_within_a_screen(self):
         lines = metasim("--seed", "3", options=LOST_QUORUM).stdout.splitlines()
         self.assertRegex("\n".join(lines), r"(?s)\AFAILED seed 3.*property: .*node 1 leads in term 1.*node 2 loses its power.*replay: ")
         self.assertLessEqual(len(lines), 40)

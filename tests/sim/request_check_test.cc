@@ -49,7 +49,7 @@ TEST_F(ALoggedCommand, KeepsTheRequestId) {
   EXPECT_EQ(Check(), kEntryIsRequest.name);
 }
 
-TEST_F(ALoggedCommand, HasALaterOperationOnlyAfterItsFeature) {
+TEST_F(ALoggedCommand, HasANewerOperationOnlyAfterItsFeatureIsEnabled) {
   for (pb::Command* command : {&sent_, &logged_})
     command->mutable_transaction()->add_else_then()->mutable_delete_first();
   EXPECT_EQ(Check(), kLaterOperationsWait.name);

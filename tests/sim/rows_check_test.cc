@@ -9,7 +9,7 @@
 namespace metasrv::sim {
 namespace {
 
-// A state with one record, which expires and was written under a request id.
+// Provides a state with one record, which has a time to live and was written with a request id.
 class RowsCheck : public testing::Test {
  protected:
   RowsCheck() {
@@ -29,14 +29,14 @@ class RowsCheck : public testing::Test {
     EXPECT_TRUE(sm::Machine(rows_).Apply({&entry, 1}));
   }
 
-  // What the checkers say without the first row that begins with `prefix`.
-  std::string ComplaintWithout(const std::string& prefix) {
+  // Deletes the first row that begins with `prefix`, and returns the failure that the checkers report.
+  std::string FailureTextWithout(const std::string& prefix) {
     sm::WriteBatch batch;
     batch.Delete(std::string(rows_.Scan(prefix, sm::PrefixEnd(prefix))->key()));
     EXPECT_TRUE(rows_.Write(std::move(batch)));
-    return Complaint();
+    return FailureText();
   }
-  std::string Complaint() {
+  std::string FailureText() {
     Verdict verdict;
     CheckRowsAgree(rows_, "here", verdict);
     CheckRowsHold(rows_, model_, "here", verdict);
@@ -47,16 +47,16 @@ class RowsCheck : public testing::Test {
   Model model_;
 };
 
-TEST_F(RowsCheck, AcceptsWhatTheStateMachineWrites) { EXPECT_EQ(Complaint(), ""); }
-TEST_F(RowsCheck, FindsALostRecordByTheHash) { EXPECT_EQ(ComplaintWithout("k"), "the state hash here"); }
-TEST_F(RowsCheck, FindsAGapInTheQueue) { EXPECT_EQ(ComplaintWithout("q"), "the queue of request ids here"); }
-TEST_F(RowsCheck, FindsALostRequestId) { EXPECT_EQ(ComplaintWithout("r"), "the request ids here"); }
+TEST_F(RowsCheck, AcceptsWhatTheStateMachineWrites) { EXPECT_EQ(FailureText(), ""); }
+TEST_F(RowsCheck, FindsALostRecordByTheHash) { EXPECT_EQ(FailureTextWithout("k"), "the state hash here"); }
+TEST_F(RowsCheck, FindsAGapInTheQueue) { EXPECT_EQ(FailureTextWithout("q"), "the queue of request ids here"); }
+TEST_F(RowsCheck, FindsALostRequestId) { EXPECT_EQ(FailureTextWithout("r"), "the request ids here"); }
 
 TEST_F(RowsCheck, FindsCountsThatAreOffByOne) {
   sm::WriteBatch batch;
   batch.Put(std::string(sm::kRowCountsRow), std::to_string(DecodeRows(rows_).hash) + " 1 2");
   ASSERT_TRUE(rows_.Write(std::move(batch)));
-  EXPECT_EQ(Complaint(), "the row counts here");
+  EXPECT_EQ(FailureText(), "the row counts here");
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-"""A failing run is made as small as it goes, and the file that is left fails alone, in the same way."""
+"""Tests that `metasim --shrink` minimizes a failing run, and that the recorded file alone reproduces the same failure."""
 
 import os
 import re
@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 METASIM = sys.argv.pop(1)
-# Clocks that drift far beyond what the nodes were told: some leader serves a stale read, which is no bug of theirs.
+# The clocks drift far beyond the configured bound, so some leader serves a stale read. That yields a failure without a bug in the nodes.
 WRONG_CLOCKS = ("lease=1 lease_drift_ppm=10000 drift_max_ppm=400000 isolate_leader_every_ms=500 hold_answers_every_ms=400 clock_jump_every_ms=0 "
                 "churn_every_ms=0 restore=0 scenario=0 nodes=3 learners=0 clients=6 think_max_ms=4 weight_get=6 watchers=0").split()
 SETS = [word for option in WRONG_CLOCKS for word in ("--set", option)]
@@ -20,10 +20,10 @@ def metasim(*arguments):
 
 class ShrinkTest(unittest.TestCase):
     def failing_seed(self):
-        """Of a stale read, or of the early vote that leads to one."""
+        """Returns the first seed that fails, with a stale read or with the early vote that leads to one."""
         return next(str(seed) for seed in range(1, 300) if metasim("--seed", str(seed), *SETS).returncode == 1)
 
-    def test_the_file_of_a_shrunk_run_fails_alone(self):
+    def test_the_file_of_a_shrunk_run_reproduces_its_failure(self):
         seed = self.failing_seed()
         with tempfile.TemporaryDirectory() as directory:
             file = os.path.join(directory, "smallest")

@@ -9,8 +9,8 @@ namespace {
 
 using server::Step;
 
-// Whether the checker objects to a leader that has acknowledged entry 9, and stops with `archived_end` entries in the
-// bucket. `disturb` changes what happens before the last step.
+// Returns whether the checker fails a leader that has acknowledged entry 9 and stops with `archived_end` entries in the
+// bucket. `disturb` may change the archive status and the time before the last step.
 bool ObjectsToStop(std::uint64_t archived_end, const std::function<void(archive::ArchiveStatus&, Instant&)>& disturb) {
   Verdict verdict;
   StopCheck check(

@@ -10,7 +10,7 @@ namespace {
 
 class TransportContractTest : public testing::Test {
  protected:
-  // Sends `count` messages of 100 bytes, and lets those of `arrivals` arrive on one stream.
+  // Sends `count` messages of 100 bytes, and then delivers the messages with the ids in `arrivals` on `stream_`.
   void Carry(int count, const std::vector<TransportContract::Id>& arrivals) {
     while (count-- > 0) contract_.OnMessageSent(link_, BytesOf(contract_.next_id()));
     for (const auto id : arrivals) static_cast<void>(contract_.OnMessageArrived(id, BytesOf(id), stream_));
@@ -42,7 +42,7 @@ TEST_F(TransportContractTest, AGapInAStreamIsFound) {
   EXPECT_EQ(Broken(), kStreamsKeepOrder.name);
 }
 
-TEST_F(TransportContractTest, AnotherOrderIsFound) {
+TEST_F(TransportContractTest, ReorderingIsFound) {
   Carry(2, {2, 1});
   EXPECT_EQ(Broken(), kStreamsKeepOrder.name);
 }
@@ -52,7 +52,7 @@ TEST_F(TransportContractTest, ADuplicateIsFound) {
   EXPECT_EQ(Broken(), kDeliveredAsSent.name);
 }
 
-TEST_F(TransportContractTest, InventedAndDamagedMessagesAreFound) {
+TEST_F(TransportContractTest, InventedAndCorruptMessagesAreFound) {
   Carry(1, {});
   EXPECT_FALSE(contract_.OnMessageArrived(2, BytesOf(2), stream_));
   EXPECT_FALSE(contract_.OnMessageArrived(1, BytesOf(1) + "x", stream_));
@@ -87,7 +87,7 @@ TEST_F(TransportContractTest, ACallGetsItsOwnReplyOnly) {
   EXPECT_FALSE(contract_.OnCallEnded(2, io::CallEnd::kAnswered, BytesOf(1)));
 }
 
-TEST_F(TransportContractTest, NotSentMustBeTrueBeforeAndAfterwards) {
+TEST_F(TransportContractTest, ACallReportedAsNotSentMustNeverArrive) {
   contract_.OnCallSent("early");
   contract_.OnCallSent("late");
   EXPECT_TRUE(contract_.OnRequestArrived(1, "early"));

@@ -18,7 +18,7 @@ class ATimeToLive : public testing::Test {
     for (std::uint64_t id = 1; id <= count; ++id) ttls_.OnClock(NodeId(id), NodeId(id), 60'000, Duration());
     ttls_.OnVoters({NodeId(1), NodeId(2), NodeId(3)});
   }
-  // Returns what is broken if a record with a time to live of 10 s expires after `millis`.
+  // Lets a record with a time to live of 10 s expire after `millis`. Returns the violated property, or an empty string.
   std::string ExpireAfter(std::int64_t millis) {
     ttls_.OnEntry(ttls_.now(), {10'000}, {10'000}, kStart);
     Advance(millis);

@@ -1,4 +1,4 @@
-// How a run and a sweep reach their verdicts, and how a failure is told.
+// Tests how a run and a sweep of seeds reach their verdicts, and how a failure is reported.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -17,7 +17,7 @@ namespace {
 
 using testing::HasSubstr;
 
-TEST(ProgressWatch, TakesAReturnToAnEarlierStateForAStall) {
+TEST(ProgressWatch, TreatsAReturnToAnEarlierStateAsAStall) {
   ProgressWatch looping;
   ProgressWatch advancing;
   bool has_stalled = false;
@@ -29,7 +29,7 @@ TEST(ProgressWatch, TakesAReturnToAnEarlierStateForAStall) {
   EXPECT_TRUE(has_stalled);
 }
 
-TEST(ALimit, ExcusesOnlyItsKindOfFailureInARunThatHasMetIt) {
+TEST(ALimit, ExcusesOnlyItsKindOfFailureInARunThatHasReachedIt) {
   const Failure early_expiry{FailureClass::kCorrectness, kTtlIsDuration, ""};
   const Failure other{FailureClass::kCorrectness, {"another", "", ""}, ""};
   Probes probes;

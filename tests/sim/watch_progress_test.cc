@@ -24,7 +24,7 @@ TEST_F(AnOpenWatch, MustBeginWithWhatWasApplied) {
   EXPECT_EQ(Broken(verdict_), kWatchBeginsCurrent.name);
 }
 
-TEST_F(AnOpenWatch, MustEndAfterOneLongSilence) {
+TEST_F(AnOpenWatch, MustEndAfterOneLongPeriodWithoutALeader) {
   Pass(10, false, 9);
   Pass(1, true, 9);
   Pass(10, false, 9);
@@ -33,12 +33,12 @@ TEST_F(AnOpenWatch, MustEndAfterOneLongSilence) {
   EXPECT_EQ(Broken(verdict_), kWatchProgresses.name);
 }
 
-TEST_F(AnOpenWatch, MustEndWhenItsNodeHearsTheLeaderAndStaysBehind) {
+TEST_F(AnOpenWatch, MustEndIfItsNodeHasALeaderButStaysBehind) {
   Pass(13, true, 5);
   EXPECT_EQ(Broken(verdict_), kWatchProgresses.name);
 }
 
-TEST_F(AnOpenWatch, MustOutliveAShortSilenceOfAMember) {
+TEST_F(AnOpenWatch, MustSurviveAShortLossOfContactOnAMember) {
   progress_.OnBegun(LogIndex(5), Instant());
   progress_.OnEndedAsOutOfTouch(false, Instant() + Duration::Seconds(1));
   progress_.OnEndedAsOutOfTouch(true, Instant() + Duration::Seconds(10));

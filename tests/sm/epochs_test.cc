@@ -17,7 +17,7 @@ namespace {
 
 struct TimedEntry {
   std::uint64_t term = 0;
-  std::uint64_t time_ms = 0;  // 0: a blank entry
+  std::uint64_t time_ms = 0;  // 0 for a blank entry
 
   friend bool operator==(const TimedEntry&, const TimedEntry&) = default;
 };
@@ -47,7 +47,8 @@ void ApplyTo(MemStore& store, const TimedLog& log, std::size_t begin) {
   }
 }
 
-// Adds up to three epochs, whose terms follow `term`. No two calls share a `first_time`.
+// Appends one to three epochs with terms above `term`. Callers pass distinct values of `first_time`, so that writes
+// from different calls differ.
 TimedLog Continued(TimedLog log, std::uint64_t term, std::uint64_t first_time) {
   for (int epochs = *rc::gen::inRange(1, 4); epochs > 0; --epochs) {
     term += *rc::gen::inRange<std::uint64_t>(1, 3);
@@ -62,7 +63,7 @@ TimedLog SomePrefixOf(TimedLog log) {
   return log;
 }
 
-// The leader and the follower continue one log independently, so they may use the same terms.
+// The leader and the follower extend a shared log independently, so they may use the same terms for different entries.
 RC_GTEST_PROP(Epochs, FindADivergenceExactlyWhenRaftsGuaranteesAreBroken, ()) {
   const TimedLog shared = Continued({}, 0, 100);
   const TimedLog leader = Continued(SomePrefixOf(shared), shared.back().term, 200);

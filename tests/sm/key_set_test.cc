@@ -20,7 +20,7 @@
 namespace metasrv::testing {
 namespace {
 
-// Long common prefixes, and the smallest and the greatest byte.
+// Generates keys with long common prefixes, and with the bytes 0x00 and 0xff.
 rc::Gen<std::string> AnySimilarKey() {
   const auto part = rc::gen::element<std::string>("a", "aaaaaaa", "aaaaaa", std::string(1, '\0'), "\xff");
   return rc::gen::map(rc::gen::resize(5, rc::gen::container<std::vector<std::string>>(part)),

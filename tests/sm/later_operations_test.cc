@@ -11,11 +11,12 @@
 namespace metasrv::testing {
 namespace {
 
+// Returns a command with `delete_first`, an operation that was added after the first release.
 pb::Command WithLaterOperation() {
   return *ParseEntry("T0: Txn then [get a, delete_first prefix \"p/\" limit 2]").command;
 }
 
-TEST(LaterOperations, WaitForTheFeatureOfTheirName) {
+TEST(LaterOperations, AreRefusedUntilTheirFeatureIsEnabled) {
   sm::MemStore store;
   const auto refusal = sm::DisabledOperationError(WithLaterOperation(), store);
   ASSERT_TRUE(refusal);
@@ -30,15 +31,15 @@ TEST(LaterOperations, WaitForTheFeatureOfTheirName) {
 TEST(LaterOperations, MakeAnEntryThatTheFirstReleasedVersionStopsAt) {
   const pb::Command command = WithLaterOperation();
   const std::string payload = sm::Serialize(command);
-  pb::Command as_read_then;
-  ASSERT_TRUE(as_read_then.ParseFromString(payload));
-  EXPECT_EQ(as_read_then.cmd_case(), pb::Command::CMD_NOT_SET) << "it ends at a command of an unknown kind";
+  pb::Command as_first_release_reads;
+  ASSERT_TRUE(as_first_release_reads.ParseFromString(payload));
+  EXPECT_EQ(as_first_release_reads.cmd_case(), pb::Command::CMD_NOT_SET) << "it ends at a command of an unknown kind";
   pb::Command now;
   ASSERT_TRUE(sm::ParseCommand(payload, now));
   EXPECT_EQ(now.SerializeAsString(), command.SerializeAsString());
 }
 
-TEST(LaterOperations, DoNotTakeAlongThoseThatThisNodeDoesNotKnow) {
+TEST(LaterOperations, DoNotCarryUnknownOperationsIntoTheLog) {
   constexpr int kOfALaterVersion = 1999;
   pb::Command command = WithLaterOperation();
   meta::TxnOp& unknown = *command.mutable_transaction()->add_if_then();
@@ -49,7 +50,7 @@ TEST(LaterOperations, DoNotTakeAlongThoseThatThisNodeDoesNotKnow) {
   EXPECT_TRUE(none.GetReflection()->GetUnknownFields(none).empty());
 }
 
-TEST(LaterOperations, AreNoneInAnEntryOfANodeThatDidNotKnowThem) {
+TEST(LaterOperations, AreIgnoredInAnEntryFromANodeThatDidNotKnowThem) {
   for (const char* transaction :
        {"Txn then [delete_first prefix \"p/\"]", "Txn condition [a seq EQ 1] else [delete_first prefix \"p/\"]",
         "Txn operations [{always → delete_first prefix \"p/\"}]", "KvTxn [{always → delete_first prefix \"p/\"}]"}) {

@@ -21,7 +21,7 @@ void AssertHolds(const sm::Record& record, const meta::SeqV& expected) {
   RC_ASSERT(record.head().expiry_ms.value_or(0) == sm::ExpireMillis(expected.meta().expire_at()));
 }
 
-// The lengths cross the limits of varints of one and two bytes.
+// Returns random data whose length lies at the boundaries of one-byte and two-byte varints.
 std::string Data() {
   const auto size = *rc::gen::element<std::size_t>(0, 1, 127, 128, 16'383, 16'384);
   return std::string(size, *rc::gen::arbitrary<char>());

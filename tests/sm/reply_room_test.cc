@@ -1,4 +1,4 @@
-// Transactions whose answer no client could be sent.
+// Tests transactions whose reply is too large to send to a client.
 
 #include "sm/reply_room.h"
 
@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::uint64_t kMiB = std::uint64_t{1} << 20U;
 
-// Counts in "n", and asks for the large record so often that the answer has more than 64 MiB.
+// Adds operations that increment "n" and read the large record often enough for a reply of more than 64 MiB.
 void Fill(google::protobuf::RepeatedPtrField<meta::TxnOp>& operations) {
   auto& increase = *operations.Add()->mutable_fetch_increase_u64();
   increase.set_key("n");
@@ -42,7 +42,7 @@ pb::Command KvTransaction() {
   return command;
 }
 
-// A replica that has the large record.
+// A state machine that holds a 1 MiB record under the key "large".
 class Replica {
  public:
   Replica() : machine_(store) {
@@ -71,7 +71,7 @@ class Replica {
   std::uint64_t next_ = 1;
 };
 
-TEST(LargeAnswers, AreLeftOutAndTheTransactionTakesEffect) {
+TEST(LargeAnswers, AreOmittedAndTheTransactionTakesEffect) {
   Replica replica;
   const sm::Applied first = replica.Apply(Transaction(), true);
   EXPECT_TRUE(sm::AreResponsesOmitted(first.reply));
@@ -106,20 +106,20 @@ TEST(LargeAnswers, AreWholeUnderARaisedLimitAndReplicasStillKeepTheSameReply) {
   }
 }
 
-TEST(LargeAnswers, TakeNoRecordBeyondTheLimit) {
-  sm::ReplyBudget room(true, sm::knobs.reply_bytes_max);
-  EXPECT_TRUE(room.Take(28 * kMiB));
-  EXPECT_TRUE(room.Take(28 * kMiB));
-  EXPECT_FALSE(room.Take(29 * kMiB));
-  EXPECT_TRUE(room.is_exceeded());
-  EXPECT_FALSE(room.Take(1)) << "it is left out as a whole";
+TEST(LargeAnswers, IncludeNoRecordBeyondTheLimit) {
+  sm::ReplyBudget budget(true, sm::knobs.reply_bytes_max);
+  EXPECT_TRUE(budget.Take(28 * kMiB));
+  EXPECT_TRUE(budget.Take(28 * kMiB));
+  EXPECT_FALSE(budget.Take(29 * kMiB));
+  EXPECT_TRUE(budget.is_exceeded());
+  EXPECT_FALSE(budget.Take(1)) << "it is left out as a whole";
 }
 
 TEST(LargeAnswers, OfAPutHaveTheOldAndTheNewRecordHoweverLarge) {
-  sm::ReplyBudget room(true, sm::knobs.reply_bytes_max);
-  EXPECT_TRUE(room.Take(500 * kMiB));
-  EXPECT_TRUE(room.Take(500 * kMiB));
-  EXPECT_TRUE(room.Take(kMiB)) << "of another operation";
+  sm::ReplyBudget budget(true, sm::knobs.reply_bytes_max);
+  EXPECT_TRUE(budget.Take(500 * kMiB));
+  EXPECT_TRUE(budget.Take(500 * kMiB));
+  EXPECT_TRUE(budget.Take(kMiB)) << "of another operation";
 }
 
 }  // namespace

@@ -7,7 +7,8 @@
 
 namespace metasrv::testing {
 
-// A hash of every row in order, to compare whole states. Unlike the state hash it includes the bookkeeping rows.
+// Hashes every row in order, so that tests can compare whole states. Unlike the state hash, this hash includes the
+// bookkeeping rows.
 inline std::uint64_t HashOfRows(const sm::Reader& state) {
   std::uint64_t hash = 0;
   for (auto rows = state.Scan("", ""); rows->Valid(); rows->Next()) {

@@ -8,7 +8,7 @@
 namespace metasrv::sm {
 namespace {
 
-// `shape` has TTL in the place of each number.
+// Parses `shape`, a command in protobuf text format, after replacing each "TTL" by `ttl`.
 pb::Command CommandWithTtl(std::string shape, std::uint64_t ttl) {
   for (std::size_t at = 0; (at = shape.find("TTL")) != std::string::npos;) shape.replace(at, 3, std::to_string(ttl));
   pb::Command command;

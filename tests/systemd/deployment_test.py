@@ -1,4 +1,4 @@
-"""The package under systemd on Debian 12 and 13: the steps that `init` prints, upgrades, and the installation over upstream."""
+"""Tests the package under systemd on Debian 12 and 13: the steps that `init` prints, upgrades, and the installation over upstream."""
 
 import unittest
 
@@ -12,7 +12,7 @@ PACKAGED_UNIT = "/lib/systemd/system/databend-meta.service"
 LOCAL_UNIT = "/etc/systemd/system/databend-meta.service"
 PREVIOUS = "previous/databend-meta_*.deb"
 
-# The volume appears when the test has made /run/attached.
+# Sets up a data volume that is mounted only once /run/attached exists, so that a test can delay the mount after a reboot.
 LATE_VOLUME = """
 mkdir /volume /var/lib/databend
 cat >/etc/systemd/system/attach.service <<END

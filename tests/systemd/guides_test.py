@@ -1,4 +1,4 @@
-"""The guides of docs/, run from their code blocks by a user without root: on a cluster from `init`, and on a migrated one."""
+"""Runs the code blocks of the guides in docs/ as a user without root, on a cluster from `init` and on a migrated cluster."""
 
 import base64
 import datetime
@@ -32,7 +32,7 @@ def blocks_of(page, language="sh"):
 
 
 def grpc(method, request, *headers):
-    """The answer of a call with TLS, as a query node makes it."""
+    """Makes a gRPC call over TLS, as a query node does, and returns the reply."""
     curl = ["curl", "-fsS", "--http2", "--cacert", "meta-cluster/ca.crt", "--data-binary", "@-"]
     for header in ("content-type: application/grpc", *headers):
         curl += ["-H", header]
@@ -41,7 +41,7 @@ def grpc(method, request, *headers):
 
 
 class Guides(MachineTest):
-    """The chapters that follow a cluster's arrival. `keys` is what the cluster must hold."""
+    """Runs the guides that apply once a cluster exists, one method for each. `keys` holds the keys that the cluster must contain."""
 
     def setUp(self):
         super().setUp()
@@ -51,7 +51,7 @@ class Guides(MachineTest):
         self.keys = set()
 
     def attempt(self, script):
-        """Runs it in a terminal, whose user answers every question with yes."""
+        """Runs `script` in a pseudo-terminal on which "yes" has been typed, as the answer to a confirmation prompt."""
         user, terminal = pty.openpty()
         os.write(user, b"yes\n")
         try:
@@ -61,7 +61,7 @@ class Guides(MachineTest):
             os.close(terminal)
 
     def script(self, page, *numbers):
-        """These blocks of the page, or all."""
+        """Returns the shell blocks of `page` with the given numbers, or all of them, as one script. Marks those blocks as run."""
         blocks = blocks_of(page)
         numbers = numbers or range(len(blocks))
         self.unrun -= {(page, number) for number in numbers}
@@ -99,13 +99,13 @@ class Guides(MachineTest):
         for number in numbers:
             self.follow("recover/lost-node.md", 0, instead=("host=meta-2", f"host=meta-{number}"))
 
-    def live_through_every_guide(self, arrival, guides_of_other_arrivals):
-        for chapter in (*arrival, self.operate, self.replace_the_ca, self.grow_and_shrink, self.downgrade_and_upgrade, self.undo, self.back_up,
+    def run_every_guide(self, setup_steps, guides_of_other_setups):
+        for guide in (*setup_steps, self.operate, self.replace_the_ca, self.grow_and_shrink, self.downgrade_and_upgrade, self.undo, self.back_up,
                         self.lose_a_node, self.force_a_quorum, self.restore_to_a_time, self.restore_a_survivor, self.restore_volume_snapshots,
                         self.salvage):
-            print(chapter.__name__, flush=True)
-            chapter()
-        self.assertEqual(guides_of_other_arrivals, {page for page, _ in self.unrun})
+            print(guide.__name__, flush=True)
+            guide()
+        self.assertEqual(guides_of_other_setups, {page for page, _ in self.unrun})
 
     def adopt_and_secure(self):
         page = "deploy/secure-running-cluster.md"
@@ -209,7 +209,7 @@ class Guides(MachineTest):
     def force_a_quorum(self):
         before = self.ids()
         self.lose(2, 3)
-        # The survivor refuses for some seconds after its leader's last message.
+        # The surviving node refuses to force a quorum for some seconds after the last message from its leader.
         wait_for("the forced quorum", lambda: self.attempt(self.script("recover/lost-quorum.md", 1)).returncode == 0)
         self.deploy_replacements(2, 3)
         self.follow("recover/lost-node.md", 1)
@@ -255,8 +255,8 @@ class Guides(MachineTest):
 
 
 class NewCluster(Guides):
-    def test_it_lives_through_every_guide(self):
-        self.live_through_every_guide([self.deploy, self.adopt_and_secure], {"deploy/migrate.md", "deploy/back-to-upstream.md"})
+    def test_every_guide_works(self):
+        self.run_every_guide([self.deploy, self.adopt_and_secure], {"deploy/migrate.md", "deploy/back-to-upstream.md"})
 
     def deploy(self):
         self.assertIn("Ready: 3 members", self.follow("deploy/cluster.md"))
@@ -264,8 +264,8 @@ class NewCluster(Guides):
 
 
 class MigratedCluster(Guides):
-    def test_it_lives_through_every_guide(self):
-        self.live_through_every_guide([self.give_up_after_one_follower, self.migrate, self.go_back_with_new_writes, self.migrate,
+    def test_every_guide_works(self):
+        self.run_every_guide([self.give_up_after_one_follower, self.migrate, self.go_back_with_new_writes, self.migrate,
                                        self.adopt_and_secure], {"deploy/cluster.md"})
 
     def give_up_after_one_follower(self):

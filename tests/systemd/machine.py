@@ -1,4 +1,4 @@
-"""A machine: systemd, booted by systemd-nspawn on a copy of a root of `prepare`, on the bridge of isolation.py."""
+"""Test machines: systemd-nspawn boots systemd on a copy of a root file system from `prepare`, attached to the bridge of isolation.py."""
 
 import contextlib
 import json
@@ -18,29 +18,29 @@ from s3_server import S3Server
 ROOT = Path(__file__).resolve().parents[2]
 PREPARED = ROOT / "build/systemd"
 CONFIG = "/etc/databend/databend-meta.toml"
-# A program without credentials would ask the instance metadata.
+# Without this variable, a program that has no credentials would query the EC2 instance metadata service.
 NO_METADATA = "AWS_EC2_METADATA_DISABLED=true"
 
 
 def cgroup_root() -> Path:
     mounts = [line.split() for line in Path("/proc/mounts").read_text(encoding="utf-8").splitlines()]
-    return next(Path(place) for _, place, kind, *_ in mounts if kind == "cgroup2")
+    return next(Path(mount_point) for _, mount_point, kind, *_ in mounts if kind == "cgroup2")
 
 
 class Machine:
-    """It shares no directory with another machine. Root logs in over SSH with the operator's key."""
+    """One container, which shares no directory with another machine. Root logs in over SSH with the operator's key."""
 
     def __init__(self, name: str, number: int, suite: str, directory: Path) -> None:
         self.name, self.number = name, number
-        self.place = directory / self.name
-        self.root = self.place / "root"
+        self.base_dir = directory / self.name
+        self.root = self.base_dir / "root"
         self.cgroup = cgroup_root() / f"{directory.name}-{self.name}"
         self.process: subprocess.Popen[bytes] | None = None
         self.init_pid = ""
         self.is_destroyed = False
         for part in ("root", "upper", "work"):
-            (self.place / part).mkdir(parents=True)
-        options = f"lowerdir={PREPARED / suite},upperdir={self.place}/upper,workdir={self.place}/work"
+            (self.base_dir / part).mkdir(parents=True)
+        options = f"lowerdir={PREPARED / suite},upperdir={self.base_dir}/upper,workdir={self.base_dir}/work"
         subprocess.run(["mount", "-t", "overlay", "overlay", "-o", options, self.root], check=True)
         self.write("/etc/hosts", (directory / "hosts").read_text())
         self.write("/etc/hostname", f"{name}\n")
@@ -48,11 +48,11 @@ class Machine:
         self.write("/etc/ssh/sshd_config", f"HostKey /etc/ssh/host_key\nSetEnv {NO_METADATA}\nSubsystem sftp internal-sftp\n")
         self.write("/root/.ssh/authorized_keys", (directory / "user_key.pub").read_text())
         shutil.copy(directory / "host_key", self.path("/etc/ssh"))
-        (self.place / "net").touch()
-        subprocess.run(["unshare", f"--net={self.place}/net", "sh", "-c", isolation.connect(10 + number)], check=True)
+        (self.base_dir / "net").touch()
+        subprocess.run(["unshare", f"--net={self.base_dir}/net", "sh", "-c", isolation.connect(10 + number)], check=True)
 
     def path(self, name: str) -> Path:
-        """Where the test finds a file of the machine. The machine mounts its own /run and /tmp."""
+        """Returns the host path of the machine's file `name`. /run and /tmp are not visible there, because the machine mounts its own."""
         return self.root / name.lstrip("/")
 
     def write(self, name: str, text: str) -> None:
@@ -62,15 +62,15 @@ class Machine:
     def boot(self) -> None:
         self.cgroup.mkdir(exist_ok=True)
         nspawn = ["systemd-nspawn", "--boot", "--register=no", "--keep-unit", "--link-journal=no", "--resolv-conf=off", "--console=read-only",
-                  f"--machine={self.name}", f"--directory={self.root}", f"--network-namespace-path={self.place}/net"]
-        with open(self.place / "console", "ab") as console:
+                  f"--machine={self.name}", f"--directory={self.root}", f"--network-namespace-path={self.base_dir}/net"]
+        with open(self.base_dir / "console", "ab") as console:
             self.process = subprocess.Popen(["sh", "-c", 'echo $$ >"$0/cgroup.procs" && exec "$@"', self.cgroup, *nspawn],
                                             stdin=subprocess.DEVNULL, stdout=console, stderr=console,
                                             env=os.environ | {"SYSTEMD_NSPAWN_UNIFIED_HIERARCHY": "1"})
         wait_for(f"{self.name} to boot", self.has_booted)
 
     def has_booted(self) -> bool:
-        assert self.process and self.process.poll() is None, (self.place / "console").read_text(errors="replace")
+        assert self.process and self.process.poll() is None, (self.base_dir / "console").read_text(errors="replace")
         for child in Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text().split():
             with contextlib.suppress(OSError):
                 if Path(f"/proc/{child}/comm").read_text() == "systemd\n":
@@ -79,7 +79,7 @@ class Machine:
         return False
 
     def login(self) -> list[str]:
-        """The words before a command, which set its user and environment."""
+        """Returns the command prefix that sets the user and the environment of a script."""
         return ["env", "-i", "HOME=/root", "PATH=/usr/sbin:/usr/bin", NO_METADATA, "sh", "-e"]
 
     def attempt(self, script: str, stdin: int = subprocess.DEVNULL) -> subprocess.CompletedProcess[str]:
@@ -100,14 +100,14 @@ class Machine:
             os.rmdir(directory)
 
     def destroy(self) -> None:
-        """Frees its name and address for another machine."""
+        """Powers the machine off and deletes it, which frees its name and address for another machine."""
         if self.is_destroyed:
             return
         self.is_destroyed = True
         self.power_off()
         subprocess.run(["ip", "link", "delete", f"pod{10 + self.number}"], check=True)
-        subprocess.run(["umount", "--lazy", self.root, self.place / "net"], check=True)
-        shutil.rmtree(self.place)
+        subprocess.run(["umount", "--lazy", self.root, self.base_dir / "net"], check=True)
+        shutil.rmtree(self.base_dir)
 
 
 class Operator(Machine):
@@ -140,10 +140,10 @@ class MachineTest(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        # A container's file system is an overlay, which cannot be the upper layer of another.
+        # The test may run in a container on overlayfs, which cannot be the upper layer of another overlay. So the machines use a tmpfs.
         cls.directory = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="metasrv-systemd-")))
         cls.mount("-t", "tmpfs", "-o", "mode=755", "tmpfs", cls.directory)
-        # systemd-nspawn keeps files there under the machine's name, which parallel tests share.
+        # systemd-nspawn keeps files there under the machine's name. Parallel tests use the same names, so each needs its own directory.
         os.makedirs("/run/systemd/nspawn", exist_ok=True)
         cls.mount("-t", "tmpfs", "tmpfs", "/run/systemd/nspawn")
         hosts = cls.directory / "hosts"
@@ -177,7 +177,7 @@ class MachineTest(unittest.TestCase):
         return self.boot(Machine(f"meta-{number}", number, suite, self.directory))
 
     def install(self, machine, package="databend-meta_*.deb", options=""):
-        """Installs a package of the operator's home as the guides do, without a terminal. Returns all output."""
+        """Installs a package from the operator's home as the guides do, without a terminal. Returns all output."""
         return self.operator.run(f"scp {package} root@{machine.name}:/tmp/databend-meta.deb\n"
                                  f"ssh root@{machine.name} apt-get install -y {options} /tmp/databend-meta.deb 2>&1")
 

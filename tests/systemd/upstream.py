@@ -1,4 +1,4 @@
-"""Machines in the state of a cluster that runs upstream: its package or its manual installation, configuration files and data."""
+"""Sets machines up as members of an upstream cluster: upstream's package or a manual installation, configuration files and data."""
 
 import shutil
 import subprocess
@@ -9,7 +9,7 @@ from harness import wait_for
 from machine import CONFIG, Machine, Operator
 from upstream_test import UPSTREAM_FILES, log_id, log_line
 
-PACKAGE = "upstream/databend-meta_1.2.800_all.deb"  # in the operator's home
+PACKAGE = "upstream/databend-meta_1.2.800_all.deb"  # relative to the operator's home
 RAFT_DIR = "/srv/meta"
 HOSTS = {0: "meta-1", 1: "meta-2", 2: "meta-3"}
 KEYS = {"from-upstream/first": "one", "from-upstream/second": "two"}
@@ -37,7 +37,7 @@ CREATE_USER = """\
 getent passwd databend >/dev/null || useradd --system --user-group --home-dir /var/lib/databend databend
 install -d -o databend -g databend /var/lib/databend /var/log/databend
 """
-# The stand-in for upstream's tool keeps the node's data as a backup too. `finish_import` turns that into upstream's files.
+# The stand-in for upstream's databend-metactl keeps the node's data in this backup file. `finish_import` converts it to upstream's files.
 BACKUP = f"{RAFT_DIR}/df_meta/stand-in.jsonl"
 TOOL = f"""\
 #!/bin/sh -e
@@ -81,7 +81,7 @@ raft_advertise_host = "{HOSTS[node_id]}"
 
 
 def backup_of(node_id: int) -> str:
-    """A committed log of node 0's term, with the membership and KEYS."""
+    """Returns a backup with a committed log that node 0 wrote as leader. The log holds the membership and KEYS."""
     commands = [{"AddNode": {"node_id": member, "overriding": True, "node": {
         "name": str(member), "endpoint": {"addr": host, "port": 28004}, "grpc_api_advertise_address": f"{host}:9191"}}}
         for member, host in HOSTS.items()]
@@ -97,7 +97,7 @@ def backup_of(node_id: int) -> str:
 
 
 def build_package(package: Path) -> None:
-    """As in upstream's package, the configuration is the only conffile, and no script starts or stops the service."""
+    """Builds a stand-in for upstream's package. As in the real one, the configuration is the only conffile, and no script starts or stops a node."""
     files = {"/DEBIAN/control": "Package: databend-meta\nVersion: 1.2.800\nArchitecture: all\nMaintainer: nobody\nDescription: stand-in\n",
              "/DEBIAN/conffiles": f"{CONFIG}\n", "/DEBIAN/preinst": f"#!/bin/sh\nset -e\n{CREATE_USER}",
              "/DEBIAN/postinst": "#!/bin/sh\nsystemctl daemon-reload\n", "/lib/systemd/system/databend-meta.service": UNIT,
@@ -113,7 +113,7 @@ def build_package(package: Path) -> None:
 
 
 def install(operator: Operator, machine: Machine, manually: bool = False) -> None:
-    """Leaves the machine, one of HOSTS, with an enabled and running upstream, and the operator with PACKAGE."""
+    """Installs, enables and starts upstream on `machine`, which is one of HOSTS. Builds PACKAGE in the operator's home if it is missing."""
     package = operator.home / PACKAGE
     if not package.exists():
         operator.run("mkdir upstream")
@@ -140,6 +140,6 @@ def finish_import(machine: Machine) -> None:
 
 
 def is_running(machine: Machine) -> bool:
-    """Whether the stand-in is the service's process, and answers on the raft port."""
+    """Returns whether the stand-in is the service's main process and responds on the raft port."""
     return machine.attempt("readlink /proc/$(systemctl show -P MainPID databend-meta)/exe | grep -q python\n"
                            "curl -sI --http2-prior-knowledge http://localhost:28004 | grep -q 'grpc-status: 12'").returncode == 0

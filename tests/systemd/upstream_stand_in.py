@@ -28,7 +28,7 @@ def serve(connection: socket.socket) -> None:
             kind, flags, stream = struct.unpack(">BBI", header[3:])
             payload = received.read(int.from_bytes(header[:3], "big"))
             if kind == HEADERS:
-                # The reset without an error ends a request that is still open.
+                # RST_STREAM with NO_ERROR ends a request that the client has left open.
                 connection.sendall(frame(HEADERS, END_STREAM | END_HEADERS, stream, answer) + frame(RST_STREAM, 0, stream, bytes(4)))
             elif kind in (SETTINGS, PING) and not flags & ACK:
                 connection.sendall(frame(kind, ACK, 0, payload if kind == PING else b""))

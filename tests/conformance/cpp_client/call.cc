@@ -40,27 +40,27 @@ Event Call::MakeEvent() const {
   return event;
 }
 
-void Call::TellHeaders() const {
+void Call::ReportHeaders() const {
   Event event = MakeEvent();
   CopyMetadata(context_.GetServerInitialMetadata(), *event.mutable_headers());
   listener_(event);
 }
 
-void Call::TellReply(const grpc::ByteBuffer& reply) const {
+void Call::ReportReply(const grpc::ByteBuffer& reply) const {
   std::vector<grpc::Slice> slices;
-  if (!reply.Dump(&slices).ok()) return;  // a unary call may end well without one
+  if (!reply.Dump(&slices).ok()) return;  // a unary call may succeed without a reply
   Event event = MakeEvent();
   std::string& bytes = *event.mutable_reply();
   for (const grpc::Slice& slice : slices) bytes.append(reinterpret_cast<const char*>(slice.begin()), slice.size());
   listener_(event);
 }
 
-void Call::TellStatus(const grpc::Status& status) const {
+void Call::ReportStatus(const grpc::Status& status) const {
   Event event = MakeEvent();
-  Status& told = *event.mutable_status();
-  told.set_code(status.error_code());
-  told.set_details(status.error_message());
-  CopyMetadata(context_.GetServerTrailingMetadata(), *told.mutable_trailers());
+  Status& reported = *event.mutable_status();
+  reported.set_code(status.error_code());
+  reported.set_details(status.error_message());
+  CopyMetadata(context_.GetServerTrailingMetadata(), *reported.mutable_trailers());
   listener_(event);
 }
 
@@ -76,12 +76,12 @@ void UnaryCall::End() {
 }
 
 void UnaryCall::OnReadInitialMetadataDone(bool ok) {
-  if (ok) TellHeaders();
+  if (ok) ReportHeaders();
 }
 
 void UnaryCall::OnDone(const grpc::Status& status) {
-  if (status.ok()) TellReply(reply_);
-  TellStatus(status);
+  if (status.ok()) ReportReply(reply_);
+  ReportStatus(status);
 }
 
 StreamCall::StreamCall(std::uint32_t id, const Begin& begin, const std::shared_ptr<grpc::Channel>& channel,
@@ -89,7 +89,7 @@ StreamCall::StreamCall(std::uint32_t id, const Begin& begin, const std::shared_p
     : Call(id, begin, channel, listener), has_one_request_(begin.kind() == SERVER_STREAM) {
   context_.set_initial_metadata_corked(has_one_request_);
   stub_.PrepareBidiStreamingCall(&context_, begin.method(), {}, this);
-  AddHold();  // requests come from outside
+  AddHold();  // keeps the call alive while Write and End are called from outside the reactor
   if (!has_one_request_) StartCall();
 }
 
@@ -134,19 +134,19 @@ void StreamCall::OnWriteDone(bool ok) {
   SendNext();
 }
 
-// Replies are asked for only now, so that the headers are told first.
+// The first read starts only here, so that the headers are reported before any reply.
 void StreamCall::OnReadInitialMetadataDone(bool ok) {
   if (!ok) return TakeNoMoreRequests();
-  TellHeaders();
+  ReportHeaders();
   StartRead(&reply_);
 }
 
 void StreamCall::OnReadDone(bool ok) {
   if (!ok) return TakeNoMoreRequests();
-  TellReply(reply_);
+  ReportReply(reply_);
   StartRead(&reply_);
 }
 
-void StreamCall::OnDone(const grpc::Status& status) { TellStatus(status); }
+void StreamCall::OnDone(const grpc::Status& status) { ReportStatus(status); }
 
 }  // namespace conformance

@@ -15,10 +15,11 @@
 
 namespace conformance {
 
-// Takes what happens to calls, from any thread. A call may be destroyed as soon as its status is told.
+// Receives the events of all calls, on any thread. A call may be destroyed as soon as its status has been reported.
 using Listener = std::function<void(const Event&)>;
 
-// One call. Write, End and Cancel may come at any time, also after its end.
+// One gRPC call that Client makes for the tests. Write, End and Cancel may be called at any time, even after the call
+// has ended.
 class Call {
  public:
   static std::unique_ptr<Call> Make(std::uint32_t id, const Begin& begin, const std::shared_ptr<grpc::Channel>& channel,
@@ -34,9 +35,9 @@ class Call {
  protected:
   Call(std::uint32_t id, const Begin& begin, const std::shared_ptr<grpc::Channel>& channel, Listener& listener);
 
-  void TellHeaders() const;
-  void TellReply(const grpc::ByteBuffer& reply) const;
-  void TellStatus(const grpc::Status& status) const;
+  void ReportHeaders() const;
+  void ReportReply(const grpc::ByteBuffer& reply) const;
+  void ReportStatus(const grpc::Status& status) const;
 
   grpc::GenericStub stub_;
   grpc::ClientContext context_;
@@ -48,7 +49,8 @@ class Call {
   Listener& listener_;
 };
 
-// One request and one reply. gRPC sends headers, request and end of the requests together, so the call begins with End.
+// A call with one request and one reply. gRPC sends the headers, the request and the half-close together, so the call
+// only starts in End.
 class UnaryCall final : public Call, private grpc::ClientUnaryReactor {
  public:
   UnaryCall(std::uint32_t id, const Begin& begin, const std::shared_ptr<grpc::Channel>& channel, Listener& listener);
@@ -64,8 +66,8 @@ class UnaryCall final : public Call, private grpc::ClientUnaryReactor {
   grpc::ByteBuffer reply_;
 };
 
-// Any number of replies, and of requests unless the kind is SERVER_STREAM: then the call begins with End, as a unary
-// one.
+// A call with any number of replies and requests. A SERVER_STREAM call has exactly one request, so like a unary call it
+// only starts in End.
 class StreamCall final : public Call, private grpc::ClientBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer> {
  public:
   StreamCall(std::uint32_t id, const Begin& begin, const std::shared_ptr<grpc::Channel>& channel, Listener& listener);
@@ -82,8 +84,8 @@ class StreamCall final : public Call, private grpc::ClientBidiReactor<grpc::Byte
 
   const bool has_one_request_;
   grpc::ByteBuffer reply_;
-  std::mutex mutex_;                       // guards what follows
-  std::deque<grpc::ByteBuffer> requests_;  // gRPC has the first one
+  std::mutex mutex_;                       // guards the fields below
+  std::deque<grpc::ByteBuffer> requests_;  // unsent requests; gRPC is writing the first one
   bool has_all_requests_ = false;
   bool takes_requests_ = true;
 };

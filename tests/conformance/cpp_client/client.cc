@@ -19,7 +19,7 @@ std::shared_ptr<grpc::Channel> MakeChannel(const Connect& connect) {
 
 }  // namespace
 
-void Client::Obey(const Order& order) {
+void Client::Execute(const Order& order) {
   const std::uint32_t id = order.id();
   switch (order.what_case()) {
     case Order::kConnect: channels_[id] = MakeChannel(order.connect()); break;

@@ -11,13 +11,13 @@
 
 namespace conformance {
 
-// Carries out orders: holds the channels and the calls that they name. Only the thread that orders destroys them, for
-// gRPC can not close its last channel from one of its own threads.
+// Executes the tests' control requests (`Order`), and owns the channels and calls that they refer to. Only the thread
+// that calls Execute destroys them, because gRPC cannot close its last channel from one of its own threads.
 class Client {
  public:
   explicit Client(Listener& listener) : listener_(listener) {}
 
-  void Obey(const Order& order);
+  void Execute(const Order& order);
 
  private:
   Listener& listener_;

@@ -1,4 +1,4 @@
-// conformance-client: gRPC's C++ library, driven by the tests. orders.proto says how.
+// conformance-client lets the tests drive gRPC's C++ library. orders.proto defines the protocol.
 
 #include <bit>
 #include <cstdint>
@@ -35,10 +35,10 @@ void WriteEvent(std::ostream& out, const Event& event) {
 
 int main() {
   std::ios::sync_with_stdio(false);
-  std::cin.tie(nullptr);  // or reading flushes what other threads write
+  std::cin.tie(nullptr);  // otherwise a read would flush std::cout while other threads write to it
   conformance::Listener listener = [](const conformance::Event& event) { conformance::WriteEvent(std::cout, event); };
   conformance::Client client(listener);
   conformance::Order order;
-  while (conformance::ReadOrder(std::cin, order)) client.Obey(order);
-  std::_Exit(0);  // the tests have ended, and with them whoever would hear how the calls end
+  while (conformance::ReadOrder(std::cin, order)) client.Execute(order);
+  std::_Exit(0);  // the tests have ended, so open calls need no orderly shutdown
 }

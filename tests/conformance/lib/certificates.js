@@ -1,12 +1,12 @@
 'use strict';
-// What TLS needs: authorities, certificates, and the settings of a server that has them.
+// Creates certificate authorities, certificates and a server's TLS settings for the tests.
 
 const {execFileSync} = require('node:child_process');
 const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
 
-// Authorities and certificates in a directory of their own.
+// Keeps certificate authorities and certificates in a temporary directory.
 class Certificates {
   constructor() {
     this.directory = fs.mkdtempSync(path.join(os.tmpdir(), 'metasrv-tls-'));
@@ -31,7 +31,7 @@ class Certificates {
     this.run('x509', '-req', '-in', `${name}.csr`, '-CA', `${authority}.crt`, '-CAkey', `${authority}.key`, '-days', '2',
       '-CAcreateserial', '-extfile', `${name}.ext`, '-out', `${name}.crt`);
   }
-  // What a client trusts and, for mutual TLS, shows.
+  // Returns a client's TLS options: the trusted CA and, for mutual TLS, the key and certificate called `name`.
   tls(authority, name) {
     const own = name ? {key: this.read(`${name}.key`), certificate: this.read(`${name}.crt`)} : {};
     return {authority: this.read(`${authority}.crt`), ...own};

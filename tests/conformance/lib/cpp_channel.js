@@ -1,5 +1,6 @@
 'use strict';
-// A channel on gRPC's C++ library. Messages are encoded here; conformance-client (cpp_client) makes the calls.
+// A channel that uses gRPC's C++ library. This file encodes the messages, and conformance-client (cpp_client) makes the
+// calls.
 
 const {spawn} = require('node:child_process');
 const path = require('node:path');
@@ -20,18 +21,19 @@ function toMetadata({entries}) {
   return metadata;
 }
 
-// The running program, one for all channels. It keeps this process alive only while calls go on, and ends with it.
+// The conformance-client child process, which all channels share. It keeps Node.js alive only while calls are open, and
+// exits when Node.js does.
 class Program {
   constructor(file) {
     this.lastId = 0;
-    this.calls = new Map(); // id -> what hears its events
+    this.calls = new Map();  // call id -> event handlers
     this.process = spawn(file, {stdio: ['pipe', 'pipe', 'inherit']});
     this.process.once('exit', (code, signal) => { throw new Error(`${file} ended: code ${code}, signal ${signal}`); });
     this.process.stdout.on('readable', () => this.read());
     for (const handle of [this.process, this.process.stdin, this.process.stdout]) handle.unref();
   }
 
-  // Gives the id of what the order is about.
+  // Sends a control request to the child process. Returns the id of the channel or call that the request refers to.
   order(what, id = ++this.lastId) {
     const bytes = Order.encode({id, ...what}).finish();
     const length = Buffer.alloc(4);
@@ -41,9 +43,9 @@ class Program {
     return id;
   }
 
-  begin(call, hear) {
+  begin(call, handlers) {
     const id = this.order({begin: call});
-    this.calls.set(id, hear);
+    this.calls.set(id, handlers);
     this.process.stdout.ref();
     return id;
   }
@@ -55,14 +57,14 @@ class Program {
       const bytes = this.length && stdout.read(this.length);
       if (!bytes) return;
       this.length = undefined;
-      this.tell(Event.decode(bytes));
+      this.dispatch(Event.decode(bytes));
     }
   }
 
-  tell(event) {
-    const hear = this.calls.get(event.call);
+  dispatch(event) {
+    const handlers = this.calls.get(event.call);
     if (event.what === 'status') this.forget(event.call);
-    hear[event.what](event[event.what]);
+    handlers[event.what](event[event.what]);
   }
 
   forget(id) {
@@ -84,7 +86,8 @@ class Channel {
     program.order({close: {}}, this.id);
   }
 
-  // As in node_channel.js.
+  // Starts a call and reports its headers, replies and status to `listener`. `request` is for methods that take a
+  // single request.
   begin(method, {request, metadata, timeoutMs}, listener) {
     const {path: name, requestStream, responseStream, requestSerialize: encode, responseDeserialize: decode} = method;
     const kind = requestStream ? KIND.STREAMS : responseStream ? KIND.SERVER_STREAM : KIND.UNARY;
@@ -95,7 +98,8 @@ class Channel {
       status: ({code, details, trailers}) => listener.onStatus(
         {code, details: Buffer.from(details).toString(), trailers: toMetadata(trailers)}),
     });
-    const order = (what) => { if (program.calls.has(id)) program.order(what, id); }; // else it has ended
+    // Does nothing once the call has ended.
+    const order = (what) => { if (program.calls.has(id)) program.order(what, id); };
     const call = {
       write: (message) => order({write: encode(message)}),
       end: () => order({end: {}}),

@@ -1,5 +1,5 @@
 'use strict';
-// A channel on @grpc/grpc-js.
+// A channel that uses @grpc/grpc-js.
 
 const grpc = require('@grpc/grpc-js');
 
@@ -14,7 +14,8 @@ class Channel {
     this.client.close();
   }
 
-  // Begins a call and tells `listener` its headers, replies and status. `request` is for methods that take just one.
+  // Starts a call and reports its headers, replies and status to `listener`. `request` is for methods that take a
+  // single request.
   begin(method, {request, metadata, timeoutMs}, listener) {
     const {path, requestStream, responseStream, requestSerialize: encode, responseDeserialize: decode} = method;
     const options = {deadline: Date.now() + timeoutMs};
@@ -31,7 +32,7 @@ class Channel {
     call.on('status', ({code, details, metadata: trailers}) => listener.onStatus({code, details, trailers}));
     if (responseStream) {
       call.on('data', (reply) => listener.onReply(reply));
-      call.on('error', () => {}); // its status says it all
+      call.on('error', () => {});  // the 'status' event already reports the error
     }
     return call;
   }

@@ -1,7 +1,7 @@
 'use strict';
-// Which addresses speak TLS, so that a case talks to them as to any other.
+// Records which addresses use TLS, so that a test case can connect to any address in the same way.
 
-const known = new Map(); // address -> as Client takes `tls`
+const known = new Map();  // address -> the `tls` option of Client
 
 const setTls = (address, tls) => known.set(address, tls);
 const tlsOf = (address) => known.get(address);
