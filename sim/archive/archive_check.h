@@ -12,7 +12,7 @@
 #include "backup/archive/catalog.h"
 #include "backup/writer/status.h"
 #include "io/sim/bucket/sim_bucket.h"
-#include "sim/archive/bucket_damage.h"
+#include "sim/archive/bucket_corrupter.h"
 #include "sim/archive/directory_mirror.h"
 #include "sim/checkers/verdict.h"
 #include "sim/world/options.h"

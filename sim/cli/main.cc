@@ -20,9 +20,9 @@
 #include "sim/cli/page.h"
 #include "sim/cli/regressions.h"
 #include "sim/cli/report.h"
+#include "sim/cli/saved_run.h"
 #include "sim/cli/serve.h"
 #include "sim/cli/shrink.h"
-#include "sim/cli/situation.h"
 #include "sim/cli/sweep.h"
 #include "sim/world/run.h"
 

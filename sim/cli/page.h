@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "sim/cli/situation.h"
+#include "sim/cli/saved_run.h"
 
 #include "sim/world/run.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/cli/situation.h"
+#include "sim/cli/saved_run.h"
 #include "sim/cli/sweep.h"
 
 namespace metasrv::sim {

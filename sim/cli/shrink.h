@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-#include "sim/cli/situation.h"
+#include "sim/cli/saved_run.h"
 
 namespace metasrv::sim {
 

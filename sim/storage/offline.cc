@@ -5,7 +5,7 @@
 
 #include "common/result.h"
 #include "io/files.h"
-#include "io/real/log/log_facts.h"
+#include "io/real/log/log_metadata.h"
 #include "sim/storage/stopped_loop.h"
 #include "sim/upstream/upstream_writer.h"
 #include "sm/mem_store.h"

@@ -6,7 +6,7 @@
 
 #include "common/check.h"
 #include "sim/checkers/invariants/node_view.h"
-#include "sim/storage/log_damage.h"
+#include "sim/storage/file_corruption.h"
 #include "sm/read.h"
 #include "stores/corruption.h"
 #include "stores/outline.h"

@@ -13,7 +13,7 @@
 #include "node/options.h"
 #include "sim/faults/framework/fault_kind.h"
 #include "sim/world/knobs.h"
-#include "sim/world/orders.h"
+#include "sim/world/manual_fault.h"
 
 namespace metasrv::sim {
 

@@ -10,7 +10,7 @@
 #include "client/terminal.h"
 #include "io/posix/standard_files.h"
 #include "process/exit.h"
-#include "process/large_pages.h"
+#include "process/huge_pages.h"
 #include "process/serve.h"
 #include "server/api/version.h"
 #include "server/commands/commands.h"

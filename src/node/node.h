@@ -7,9 +7,9 @@
 
 #include "common/prng.h"
 #include "common/trace.h"
-#include "io/aside.h"
 #include "io/clock.h"
 #include "io/event_loop.h"
+#include "io/executor.h"
 #include "io/log_store.h"
 #include "io/transport.h"
 #include "node/client_api.h"

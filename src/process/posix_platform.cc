@@ -16,7 +16,7 @@
 #include "io/real/rocks/rocks_engine.h"
 #include "process/exit.h"
 #include "process/file_limit.h"
-#include "process/large_pages.h"
+#include "process/huge_pages.h"
 #include "process/profiler.h"
 #include "process/real_backend.h"
 #include "server/config/backup.h"

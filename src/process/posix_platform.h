@@ -10,7 +10,7 @@
 #include "io/posix/epoll_loop.h"
 #include "io/posix/file_work.h"
 #include "io/posix/os_clock.h"
-#include "io/posix/thread_aside.h"
+#include "io/posix/thread_executor.h"
 #include "node/lifecycle/exit_reason.h"
 #include "process/network.h"
 #include "process/resource_usage.h"

@@ -14,7 +14,7 @@
 #include "io/posix/loop_watchdog.h"
 #include "process/exit.h"
 #include "process/file_limit.h"
-#include "process/large_pages.h"
+#include "process/huge_pages.h"
 #include "process/posix_platform.h"
 #include "process/server_options.h"
 #include "process/service_manager.h"

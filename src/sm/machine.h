@@ -20,7 +20,7 @@
 #include "sm/epochs.h"
 #include "sm/knobs.h"
 #include "sm/overlay.h"
-#include "sm/reply_room.h"
+#include "sm/reply_budget.h"
 #include "sm/store.h"
 #include "sm/work_meter.h"
 

@@ -7,7 +7,7 @@
 #include "log.pb.h"
 #include "meta.pb.h"
 #include "sm/overlay.h"
-#include "sm/reply_room.h"
+#include "sm/reply_budget.h"
 
 namespace metasrv::sm {
 

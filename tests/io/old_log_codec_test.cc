@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "io/real/log/log_facts.h"
+#include "io/real/log/log_metadata.h"
 #include "tests/io/log_world.h"
 #include "tests/support/old_log_writer.h"
 

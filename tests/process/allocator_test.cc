@@ -7,7 +7,7 @@
 #include <memory>
 #include <thread>
 
-#include "process/large_pages.h"
+#include "process/huge_pages.h"
 
 namespace metasrv {
 namespace {

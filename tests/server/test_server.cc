@@ -9,7 +9,7 @@
 
 #include "io/posix/os_clock.h"
 #include "io/posix/socket_dialer.h"
-#include "io/posix/thread_aside.h"
+#include "io/posix/thread_executor.h"
 #include "process/real_backend.h"
 #include "tests/server/recording_log.h"
 #include "tests/support/loopback_port.h"

@@ -4,7 +4,7 @@
 #include <set>
 
 #include "sim/checkers/invariants/election_safety.h"
-#include "sim/checkers/invariants/loyalty.h"
+#include "sim/checkers/invariants/leader_stickiness.h"
 #include "sim/checkers/invariants/read_rounds.h"
 #include "sim/checkers/oracle.h"
 #include "sim/world/run.h"

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "io/real/legacy/old_log_codec.h"
-#include "io/real/log/log_facts.h"
+#include "io/real/log/log_metadata.h"
 
 // Writes Raft logs in the old RocksDB format that preceded segment files, for tests of the code that reads and converts
 // them.

@@ -5,7 +5,7 @@
 #include <memory>
 #include <optional>
 
-#include "io/sim/sim_aside.h"
+#include "io/sim/sim_executor.h"
 #include "io/sim/sim_machine.h"
 #include "io/sim/sim_streams.h"
 #include "server/options.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "peer.pb.h"
-#include "sim/faults/framework/ordered_faults.h"
+#include "sim/faults/framework/manual_faults.h"
 
 namespace metasrv::sim {
 

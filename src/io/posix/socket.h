@@ -11,9 +11,9 @@
 #include <system_error>
 #include <vector>
 
-#include "io/posix/complaints.h"
 #include "io/posix/epoll_loop.h"
-#include "io/posix/speech.h"
+#include "io/posix/optional_tls.h"
+#include "io/posix/throttled_log.h"
 #include "io/stream.h"
 
 namespace metasrv::io {

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "io/posix/complaints.h"
 #include "io/posix/socket.h"
+#include "io/posix/throttled_log.h"
 #include "io/stream.h"
 
 namespace metasrv::io {

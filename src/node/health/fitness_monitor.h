@@ -3,9 +3,9 @@
 #include <functional>
 #include <utility>
 
+#include "node/health/cluster_event_logger.h"
 #include "node/health/disk_watch.h"
 #include "node/health/leadership_transfer.h"
-#include "node/health/narrator.h"
 #include "node/health/space.h"
 
 namespace metasrv::node {

@@ -7,10 +7,10 @@
 
 #include "common/prng.h"
 #include "node/lifecycle/input.h"
-#include "node/lifecycle/kinship.h"
 #include "node/lifecycle/output.h"
+#include "node/lifecycle/peer_classifier.h"
+#include "node/lifecycle/peer_prober.h"
 #include "node/lifecycle/states.h"
-#include "node/lifecycle/survey.h"
 
 namespace metasrv::lifecycle {
 

@@ -22,7 +22,7 @@ enum class Routing { kForward, kRedirect };
 
 // The call did its work, and its answer has `bytes` where `bytes_max` are possible: what databend-meta says then.
 [[nodiscard]] net::Status ErrorOfLargeAnswer(std::uint64_t bytes, std::uint64_t bytes_max);
-// The same of a transaction whose responses were left out (sm/reply_room.h).
+// The same of a transaction whose responses were left out (sm/reply_budget.h).
 [[nodiscard]] net::Status ErrorOfLeftOut(std::uint64_t reply_bytes_max);
 // The same of a reply whose JSON would not fit into the memory budget; none when it does. `request_bytes_max` 0: no
 // limit.

@@ -5,14 +5,14 @@
 #include <functional>
 #include <string>
 
-#include "io/aside.h"
 #include "io/clock.h"
+#include "io/executor.h"
 #include "node/node.h"
 #include "server/access/exposure.h"
 #include "server/access/gate.h"
 #include "server/api/observer.h"
 #include "sm/knobs.h"
-#include "sm/reply_room.h"
+#include "sm/reply_budget.h"
 
 namespace metasrv::server {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "io/aside.h"
+#include "io/executor.h"
 #include "server/api/reply.h"
 #include "sm/read.h"
 

@@ -5,7 +5,7 @@
 #include "server/api/meta_api.h"
 #include "server/api/origin.h"
 #include "sm/dedup.h"
-#include "sm/reply_room.h"
+#include "sm/reply_budget.h"
 #include "sm/txn_convert.h"
 
 namespace metasrv::server {

@@ -13,7 +13,7 @@
 #include "server/api/origin.h"
 #include "server/api/read_items.h"
 #include "sm/read.h"
-#include "sm/reply_room.h"
+#include "sm/reply_budget.h"
 
 namespace metasrv::server {
 namespace {

@@ -5,7 +5,7 @@
 #include <tuple>
 #include <utility>
 
-#include "backup/file/upstream/piece_reader.h"
+#include "backup/file/upstream/buffered_reader.h"
 #include "common/parse.h"
 #include "common/result.h"
 

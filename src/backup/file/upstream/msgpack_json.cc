@@ -6,7 +6,7 @@
 #include <msgpack/null_visitor.hpp>
 #include <msgpack/unpack.hpp>
 
-#include "backup/file/upstream/piece_reader.h"
+#include "backup/file/upstream/buffered_reader.h"
 #include "json/json_write.h"
 
 namespace metasrv::backup {

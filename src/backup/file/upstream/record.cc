@@ -5,8 +5,8 @@
 #include <span>
 
 #include "backup/file/format/value_json.h"
+#include "backup/file/upstream/buffered_reader.h"
 #include "backup/file/upstream/msgpack_json.h"
-#include "backup/file/upstream/piece_reader.h"
 #include "common/result.h"
 
 namespace metasrv::backup {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "backup/file/format/value_json.h"
-#include "backup/file/upstream/piece_reader.h"
+#include "backup/file/upstream/buffered_reader.h"
 #include "common/parse.h"
 #include "common/result.h"
 #include "common/utf8.h"

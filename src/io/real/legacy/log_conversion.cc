@@ -8,7 +8,7 @@
 #include "common/check.h"
 #include "common/result.h"
 #include "io/real/legacy/old_log.h"
-#include "io/real/log/log_facts.h"
+#include "io/real/log/log_metadata.h"
 #include "io/real/log/log_tail.h"
 #include "io/real/log/segment_log.h"
 

@@ -8,7 +8,7 @@
 
 #include "consensus/types.h"
 #include "io/error.h"
-#include "io/real/log/log_facts.h"
+#include "io/real/log/log_metadata.h"
 
 namespace metasrv::io {
 

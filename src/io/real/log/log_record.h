@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "io/log_store.h"
-#include "io/real/log/log_facts.h"
+#include "io/real/log/log_metadata.h"
 
 namespace metasrv::io {
 

@@ -16,7 +16,7 @@
 #include "io/real/rocks/cache_warmer.h"
 #include "io/real/rocks/compaction_plan.h"
 #include "io/real/rocks/database.h"
-#include "io/real/rocks/file_survey.h"
+#include "io/real/rocks/garbage_estimate.h"
 
 namespace metasrv::io {
 

@@ -57,7 +57,7 @@ namespace {
 constexpr std::size_t kBytesPerBucket = 512;
 constexpr std::size_t kBucketsMin = 64;
 constexpr std::size_t kBlockBytesMin = std::size_t{16} << 10U;
-// Blocks of this size are backed by huge pages (src/process/large_pages.cc), which makes searches faster.
+// Blocks of this size are backed by huge pages (src/process/huge_pages.cc), which makes searches faster.
 constexpr std::size_t kBlockBytesMax = std::size_t{8} << 20U;
 constexpr std::size_t kCacheLineBytes = 64;
 constexpr std::size_t kPrefetchBytes = 5 * kCacheLineBytes;

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "backup/file/format/parse.h"
-#include "io/aside.h"
+#include "io/executor.h"
 #include "net/server_call.h"
 #include "server/api/call_error.h"
 #include "server/api/input/element_count.h"

@@ -1,6 +1,6 @@
 // Tests transactions whose reply is too large to send to a client.
 
-#include "sm/reply_room.h"
+#include "sm/reply_budget.h"
 
 #include <gtest/gtest.h>
 

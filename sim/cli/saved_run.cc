@@ -1,4 +1,4 @@
-#include "sim/cli/situation.h"
+#include "sim/cli/saved_run.h"
 
 #include <charconv>
 #include <fstream>

@@ -1,4 +1,4 @@
-#include "sim/storage/log_damage.h"
+#include "sim/storage/file_corruption.h"
 
 #include <algorithm>
 #include <cstring>

@@ -1,4 +1,4 @@
-#include "io/posix/speech.h"
+#include "io/posix/optional_tls.h"
 
 #include <utility>
 

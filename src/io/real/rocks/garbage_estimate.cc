@@ -1,4 +1,4 @@
-#include "io/real/rocks/file_survey.h"
+#include "io/real/rocks/garbage_estimate.h"
 
 #include <rocksdb/snapshot.h>
 

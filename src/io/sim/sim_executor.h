@@ -3,7 +3,7 @@
 #include <functional>
 #include <utility>
 
-#include "io/aside.h"
+#include "io/executor.h"
 #include "io/sim/world.h"
 
 namespace metasrv::io {

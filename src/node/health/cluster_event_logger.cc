@@ -1,4 +1,4 @@
-#include "node/health/narrator.h"
+#include "node/health/cluster_event_logger.h"
 
 #include <utility>
 

@@ -1,4 +1,4 @@
-#include "node/lifecycle/survey.h"
+#include "node/lifecycle/peer_prober.h"
 
 #include <utility>
 

@@ -1,4 +1,4 @@
-#include "sim/world/orders.h"
+#include "sim/world/manual_fault.h"
 
 #include <array>
 #include <charconv>

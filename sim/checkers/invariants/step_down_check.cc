@@ -1,4 +1,4 @@
-#include "sim/checkers/invariants/making_way.h"
+#include "sim/checkers/invariants/step_down_check.h"
 
 #include <string>
 #include <utility>

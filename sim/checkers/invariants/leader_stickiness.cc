@@ -1,4 +1,4 @@
-#include "sim/checkers/invariants/loyalty.h"
+#include "sim/checkers/invariants/leader_stickiness.h"
 
 #include <algorithm>
 #include <string>

@@ -1,4 +1,4 @@
-#include "io/posix/thread_aside.h"
+#include "io/posix/thread_executor.h"
 
 #include <utility>
 

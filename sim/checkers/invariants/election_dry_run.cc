@@ -1,4 +1,4 @@
-#include "sim/checkers/invariants/rehearsal.h"
+#include "sim/checkers/invariants/election_dry_run.h"
 
 #include <algorithm>
 #include <optional>

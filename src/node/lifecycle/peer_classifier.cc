@@ -1,4 +1,4 @@
-#include "node/lifecycle/kinship.h"
+#include "node/lifecycle/peer_classifier.h"
 
 namespace metasrv::lifecycle {
 

@@ -1,4 +1,4 @@
-#include "process/large_pages.h"
+#include "process/huge_pages.h"
 
 #include <jemalloc/jemalloc.h>
 #include <sys/mman.h>

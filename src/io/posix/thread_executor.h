@@ -5,7 +5,7 @@
 #include <mutex>
 #include <optional>
 
-#include "io/aside.h"
+#include "io/executor.h"
 #include "io/posix/thread_workers.h"
 
 namespace metasrv::io {

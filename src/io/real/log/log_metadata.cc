@@ -1,4 +1,4 @@
-#include "io/real/log/log_facts.h"
+#include "io/real/log/log_metadata.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "sim/faults/framework/ordered_faults.h"
+#include "sim/faults/framework/manual_faults.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "backup/file/upstream/piece_reader.h"
+#include "backup/file/upstream/buffered_reader.h"
 
 #include <zlib.h>
 

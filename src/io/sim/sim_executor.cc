@@ -1,4 +1,4 @@
-#include "io/sim/sim_aside.h"
+#include "io/sim/sim_executor.h"
 
 #include <algorithm>
 #include <memory>

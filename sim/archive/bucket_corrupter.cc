@@ -1,4 +1,4 @@
-#include "sim/archive/bucket_damage.h"
+#include "sim/archive/bucket_corrupter.h"
 
 #include <algorithm>
 #include <ranges>
