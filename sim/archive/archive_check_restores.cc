@@ -135,8 +135,9 @@ void ArchiveCheck::RestoreDrawnPoints() {
   }
 }
 
-// Checks which intervals the catalog offers for `target`, a point within `interval`. Without a rollback all histories
-// of a cluster agree, so the catalog may offer any of them.
+// Checks which restorable ranges of the log the catalog offers for `target`, a point within `interval`. The archive may
+// hold a point twice, because a leader begins another history after a gap or a key change. Those copies agree unless
+// the cluster's disks were rolled back, so the catalog may offer either.
 void ArchiveCheck::CheckIntervalChoice(const archive::Catalog& catalog, const archive::Interval& interval,
                                        const archive::Target& target) {
   const auto demand = [&](bool holds, const char* what) {

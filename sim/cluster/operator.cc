@@ -175,7 +175,7 @@ void Operator::FollowAdvice(NodeId machine, const Advice& advice) {
     }
     case kConfirmFork:
     case kStartOriginals:
-    case kStartOwnOrEmpty:
+    case kStartOwnClusterOrJoin:
     case kBackUpOrCorrectJoin:
     case kRestoreLikeOthers:
       if (other_is_real && advice.remedy.action == kConfirmFork) return ConfirmMove(machine, Probe::k_fork_confirmed);
@@ -190,7 +190,7 @@ void Operator::FollowAdvice(NodeId machine, const Advice& advice) {
     case kExportDirectory:
       if (IsDispensable(machine)) WipeAndRestart(machine);
       return;
-    case kEmptyAndJoin:
+    case kMoveDataAwayAndJoin:
     case kSalvage:
     case kReplaceDiskAndJoin: return WipeAndRestart(machine);
     case kReturnToAddress:

@@ -31,7 +31,7 @@ bool AdvisesBackupAndJoin(const Remedy& remedy) {
              remedy.action) > 0;
 }
 bool AdvisesJoinWithoutBackup(const Remedy& remedy) {
-  return remedy.action == kEmptyAndJoin || remedy.action == kReplaceDiskAndJoin;
+  return remedy.action == kMoveDataAwayAndJoin || remedy.action == kReplaceDiskAndJoin;
 }
 bool IsForForeignCluster(const Remedy& remedy) { return remedy.action == kBackUpAndJoin; }
 

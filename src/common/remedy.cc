@@ -108,7 +108,7 @@ std::string AdviseOnIdentity(const Remedy& remedy, const Site& site) {
     case kRejoin:
       return std::string("To add a removed node again, ") + kNameInJoin +
              "; with `bootstrap_if_empty`, which `init` sets, first move its df_meta away";
-    case kEmptyAndJoin:
+    case kMoveDataAwayAndJoin:
       return "If the directory was replaced or is an old copy, stop the node, move its df_meta away and start it with "
              "--join";
     case kBackUpAndJoin:
@@ -116,7 +116,7 @@ std::string AdviseOnIdentity(const Remedy& remedy, const Site& site) {
              ". Do the same with every node that has joined it.";
     case kReturnToAddress:
       return "If that directory is lost, move df_meta away and start this node at its former address " + address;
-    case kStartOwnOrEmpty:
+    case kStartOwnClusterOrJoin:
       return std::string("Start the other members of its own cluster, or move df_meta away to join that one. ") +
              kIfOtherNodeIsOurs;
     case kBackUpOrCorrectJoin:

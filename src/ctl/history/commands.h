@@ -56,7 +56,7 @@ struct UndoCommand {
   std::string entries = {};  // "INDEX" or "FROM..TO"; empty means all entries
   UndoFilter filter = {};
   bool apply = false;
-  bool in_steps = false;
+  bool in_steps = false;  // the undo may take several transactions, and is then not atomic
   bool any_cluster = false;
   bool json = false;
 };

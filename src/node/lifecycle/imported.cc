@@ -29,8 +29,8 @@ bool Lifecycle::IsUnrecordedImport(const Raft& raft) const {
 // Returns a member of the exported cluster that has everything that the import has. A member that can refill this node
 // is preferred, because any other may be a removed node that has not learned of its removal.
 std::optional<ProbeResult> Lifecycle::FindSurvivor(const Raft& raft) const {
-  // A learner has no recorded directory id. So a missing vote reveals an import only if this log has never had a
-  // cluster id.
+  // A member may report that this node is no voter there. That shows a stale import only if the import lists this node
+  // as a voter and has no cluster id yet. With a cluster id the node has run since, and may be an ordinary learner.
   const bool was_voter = raft.membership().IsVoter(setup_.node) && raft.membership().identity.cluster == ClusterId();
   std::optional<ProbeResult> survivor;
   for (const ProbeResult& peer : ProbeResults(raft, true)) {

@@ -10,8 +10,8 @@ namespace metasrv::node {
 
 ChunkAssembler::Result ChunkAssembler::Take(pb::SnapshotChunk chunk) {
   Result result;
-  result.damaged = chunk.crc() != ChecksumOf(chunk);
-  if (!result.damaged && chunk.number() == place_.next() && chunk.begin() == part_.size()) {
+  result.is_corrupt = chunk.crc() != ChecksumOf(chunk);
+  if (!result.is_corrupt && chunk.number() == place_.next() && chunk.begin() == part_.size()) {
     if (part_.empty()) {
       part_.swap(*chunk.mutable_rows());
     } else {

@@ -20,7 +20,7 @@ class ChunkAssembler {
     std::optional<pb::SnapshotDone> done;  // set for the last chunk
   };
   struct Result {
-    bool damaged = false;        // the part's checksum is wrong
+    bool is_corrupt = false;     // the part's checksum is wrong
     std::optional<Chunk> chunk;  // set if this part has completed a chunk
     std::size_t part_end = 0;    // how many bytes of the next chunk have arrived
   };

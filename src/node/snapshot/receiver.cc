@@ -128,7 +128,7 @@ void SnapshotReceiver::OnChunk(NodeId from, pb::SnapshotChunk chunk) {
 }
 
 void SnapshotReceiver::OnAssembled(std::uint64_t number, ChunkAssembler::Result result) {
-  if (result.damaged) return context_.Emit({TraceKind::kSnapshotChunkDamaged, transfer_->from.value(), number, {}});
+  if (result.is_corrupt) return context_.Emit({TraceKind::kSnapshotChunkDamaged, transfer_->from.value(), number, {}});
   // The assembler has counted the chunk, so the transfer cannot go on without it. The next one resumes what is staged.
   if (transfer_->stage == Stage::kCollecting && space_.critical()) {
     EmitEnd(false);

@@ -103,8 +103,8 @@ void IdentityGuard::OnTrace(const TraceEvent& event) {
   const NodeId node(event.a);
   const std::string name = "node " + std::to_string(event.a);
   if (event.kind == TraceKind::kDiskRefused) {
-    return WarnOnce(context_.id(), WithAdvice(DescribeRefusedDisk(context_.id()), {Remedy::Action::kEmptyAndJoin},
-                                              context_.options.site));
+    return WarnOnce(context_.id(), WithAdvice(DescribeRefusedDisk(context_.id()),
+                                              {Remedy::Action::kMoveDataAwayAndJoin}, context_.options.site));
   }
   if (event.kind == TraceKind::kForeignDisk) {
     return WarnOnce(node, name +

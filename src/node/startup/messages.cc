@@ -137,7 +137,8 @@ Explanation Explain(const Failure& failure, const Situation& situation) {
   const NodeOptions& options = situation.options;
   switch (failure.reason) {
     case ExitReason::kCopy: return ExplainCopy(options, failure.peer);
-    case ExitReason::kDirectoryRefused: return {DescribeRefusedDisk(options.raft.id), {Remedy::Action::kEmptyAndJoin}};
+    case ExitReason::kDirectoryRefused:
+      return {DescribeRefusedDisk(options.raft.id), {Remedy::Action::kMoveDataAwayAndJoin}};
     case ExitReason::kContradicted: return {situation.options.repair.verdict, {Remedy::Action::kExportDirectory}};
     case ExitReason::kRemoved: return ExplainRemoval(options);
     case ExitReason::kForeignCluster: return ExplainForeignLeader(options, situation.foreign_leader, failure.peer);
@@ -190,9 +191,9 @@ Explanation Explain(const Wait& wait, const NodeOptions& options) {
     case Wait::Reason::kUnprovenImport:
       return {
           "the cluster of " + peer + " does not list this node, and may not be the one that its imported data is from",
-          {kStartOwnOrEmpty, wait.peer}};
+          {kStartOwnClusterOrJoin, wait.peer}};
     case Wait::Reason::kNotCounted:
-      if (wait.peer == options.raft_advertise) return {DescribeRefusedDisk(options.raft.id), {kEmptyAndJoin}};
+      if (wait.peer == options.raft_advertise) return {DescribeRefusedDisk(options.raft.id), {kMoveDataAwayAndJoin}};
       return {"the cluster has " + name + " as a voter at " + peer + ", with another directory",
               {kReturnToAddress, wait.peer}};
     case Wait::Reason::kOtherCluster:
