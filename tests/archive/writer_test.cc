@@ -24,7 +24,7 @@ Shipped ShippedTo(std::uint64_t last, bool has_more = false) {
 Cursor NextHistory(Reason reason) { return {{kOwnCluster, 2, 2, reason, std::nullopt}, MarkOf(10), false}; }
 Tick TickWithHoleAfter(std::uint64_t last) { return {.fault = ChainFault{CursorOf(last), LogIndex(20)}}; }
 
-class WriterSteps : public testing::Test {
+class WriterSteps : public ::testing::Test {
  protected:
   Output Step(const Input& input) { return writer_.Step(now_, input); }
   void Wait(Duration span) { now_ = now_ + span; }
