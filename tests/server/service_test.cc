@@ -12,10 +12,13 @@ namespace {
 
 class Service {
  public:
-  explicit Service(TestServer::Kind kind) : server_(kind) {
+  explicit Service(TestServer::Kind kind, const std::function<void(ServerOptions&)>& adjust = {})
+      : server_(kind, adjust) {
     client = meta::MetaService::NewStub(server_.Connect());
     raft = meta::RaftService::NewStub(server_.Connect(PortName::kRaft));
   }
+
+  void CorruptState() { server_.CorruptState(); }
 
   struct HandshakeResult {
     grpc::Status status;
@@ -409,6 +412,23 @@ TEST(Reads, GetManySendsHeadersBeforeAnyKeyAndKeepsItsView) {
   stream->WritesDone();
   EXPECT_FALSE(stream->Read(&item));
   EXPECT_TRUE(stream->Finish().ok());
+}
+
+TEST(Reads, AnOpenGetManyEndsOnceItsStateIsFoundCorrupt) {
+  Service service(TestServer::Kind::kSingle,
+                  [](ServerOptions& options) { options.node.state_scrub_interval = Duration::Millis(10); });
+  ASSERT_TRUE(service.Upsert("a", "value").ok());
+  grpc::ClientContext context;
+  service.Authenticate(context);
+  const auto stream = service.client->KvGetMany(&context);
+  meta::KvGetManyRequest request;
+  request.set_key("a");
+  meta::StreamItem item;
+  ASSERT_TRUE(stream->Write(request) && stream->Read(&item));
+  service.CorruptState();
+  stream->WriteLast(request, {});
+  ASSERT_FALSE(stream->Read(&item));
+  EXPECT_EQ(stream->Finish().error_code(), grpc::StatusCode::UNAVAILABLE);
 }
 
 TEST(Export, IsCompleteWithoutAnySnapshotAndKeepsTheChunkSize) {

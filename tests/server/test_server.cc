@@ -1,4 +1,5 @@
 #include "tests/server/test_server.h"
+#include "sm/layout.h"
 
 #include <grpcpp/grpcpp.h>
 #include <httplib.h>
@@ -60,6 +61,8 @@ class TestServer::TestPlatform final : public Platform {
     for (const auto& [path, method] : methods.all()) calls[port].insert(path);
     return nullptr;
   }
+
+  sm::Store& state() { return stores_->state(); }
 
   std::map<PortName, Endpoint> endpoints;
   std::map<PortName, std::set<std::string>> calls;
@@ -128,6 +131,17 @@ node::NodeStatus TestServer::Status() {
   node::NodeStatus status;
   WithNode([&](node::Node& node) { status = node.status(); });
   return status;
+}
+
+void TestServer::CorruptState() {
+  WithNode([this](node::Node& /*node*/) {
+    meta::SeqV record;
+    record.set_seq(1);
+    sm::WriteBatch batch;
+    batch.Put(sm::RecordRow("never written"), record.SerializeAsString());
+    CHECK(platform_->state().Write(std::move(batch)));
+  });
+  while (!Status().quarantined) continue;
 }
 
 TestReply TestServer::Get(const std::string& target) {

@@ -33,6 +33,9 @@ class TestServer {
   void WithNode(const std::function<void(node::Node&)>& task);
   pb::ForwardError Write(const pb::Command& command);
   [[nodiscard]] node::NodeStatus Status();
+  // Writes a record past the state machine, and returns once the scrubber has quarantined the state. Requires: a short
+  // `state_scrub_interval`.
+  void CorruptState();
 
   [[nodiscard]] TestReply Get(const std::string& target);
   [[nodiscard]] std::shared_ptr<grpc::Channel> Connect(PortName port = PortName::kClient);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "server/api/call_error.h"
 #include "server/api/read_items.h"
 
 namespace metasrv::server {
@@ -13,7 +14,11 @@ constexpr std::size_t kWaitingKeyCharge = 256;
 }  // namespace
 
 GetManyCall::GetManyCall(const ApiContext& context, CallRef call, const CallMeter& meter, node::ReadResult view)
-    : context_(context), call_(std::move(call)), meter_(meter), view_(std::move(view)) {}
+    : context_(context),
+      call_(std::move(call)),
+      meter_(meter),
+      quarantine_count_(context.node.quarantine_count()),
+      view_(std::move(view)) {}
 
 void GetManyCall::OnMessage(std::string_view message) {
   meta::KvGetManyRequest request;
@@ -23,8 +28,7 @@ void GetManyCall::OnMessage(std::string_view message) {
   // The read is attempted even for a key that has to wait, because the attempt prefetches the row.
   Batch batch;
   const bool is_read = KeyItems(view_, {request.key()}).TryFirst(context_.batch_bytes, batch);
-  if (is_read && !awaits_view_ && !maker_ && waiting_.empty())
-    return SendBatch(context_, *call_, meter_.id(), ItemKind::kMGet, std::move(batch));
+  if (is_read && !awaits_view_ && !maker_ && waiting_.empty()) return Send(std::move(batch));
   waiting_bytes_ += request.key().size() + kWaitingKeyCharge;
   waiting_.push_back(std::move(*request.mutable_key()));
   MakeNext();
@@ -74,9 +78,15 @@ void GetManyCall::OnBatch(Batch batch, bool is_last) {
     maker_.reset();
     making_bytes_ = 0;
   }
-  SendBatch(context_, *call_, meter_.id(), ItemKind::kMGet, std::move(batch));
+  Send(std::move(batch));
   MakeNext();
   call_->ResumeMessages();
+}
+
+void GetManyCall::Send(Batch batch) {
+  if (context_.node.quarantine_count() != quarantine_count_)
+    return call_->End(ErrorOfState(node::StateDefect::kCorrupt));
+  SendBatch(context_, *call_, meter_.id(), ItemKind::kMGet, std::move(batch));
 }
 
 }  // namespace metasrv::server

@@ -29,10 +29,12 @@ class GetManyCall final : public net::CallHandler, public std::enable_shared_fro
   void EndWith(net::Status status);
   void MakeNext();
   void OnBatch(Batch batch, bool is_last);
+  void Send(Batch batch);
 
   const ApiContext& context_;
   const CallRef call_;
   const CallMeter meter_;
+  const std::uint64_t quarantine_count_;  // the node's count when the stream began; a change ends the stream
   node::ReadResult view_;
   std::optional<BatchMaker> maker_;   // answers the keys that precede `waiting_`
   std::vector<std::string> waiting_;  // received keys that are not yet passed to `maker_`
