@@ -66,7 +66,7 @@ std::optional<Grant> ParseLegacyJson(const SortedJson& entry) {
   const auto kind = std::ranges::find(kKinds, name, &Kind::object);
   if (kind == kKinds.end()) return std::nullopt;
   Grant grant{kind->object, {}, {}, entry.value("privileges", std::uint64_t{0})};
-  if (object.is_string()) return grant;
+  if (object.is_string()) return kind->names + kind->ids == 0 ? std::optional(std::move(grant)) : std::nullopt;
   const SortedJson& content = object.items().begin().value();
   for (const SortedJson& value : content.is_array() ? content : SortedJson::array({content})) {
     if (value.is_string()) {
