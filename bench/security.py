@@ -12,8 +12,8 @@ from certificates import Certificates
 
 # Maps each choice of --security to its configuration lines: those for the top of the file, and those for [raft_config].
 SETTINGS = {"login": ('grpc_api_user = "meta"\ngrpc_api_password = "a-password"\n', ""),
-        "secret": ("", 'raft_secret = "a-secret"\nraft_accepted_secrets = ["a-secret"]\nraft_secret_strict = true\n'),
-        "client-tls": (tls_test.CLIENT_PORT, ""), "admin-tls": (tls_test.ADMIN_PORT, ""), "raft-tls": ("", tls_test.RAFT_PORT)}
+            "secret": ("", 'raft_secret = "a-secret"\nraft_accepted_secrets = ["a-secret"]\nraft_secret_strict = true\n'),
+            "client-tls": (tls_test.CLIENT_PORT, ""), "admin-tls": (tls_test.ADMIN_PORT, ""), "raft-tls": ("", tls_test.RAFT_PORT)}
 
 
 def add_option(parser: argparse.ArgumentParser) -> None:

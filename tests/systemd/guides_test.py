@@ -101,8 +101,8 @@ class Guides(MachineTest):
 
     def run_every_guide(self, setup_steps, guides_of_other_setups):
         for guide in (*setup_steps, self.operate, self.replace_the_ca, self.grow_and_shrink, self.downgrade_and_upgrade, self.undo, self.back_up,
-                        self.lose_a_node, self.force_a_quorum, self.restore_to_a_time, self.restore_a_survivor, self.restore_volume_snapshots,
-                        self.salvage):
+                      self.lose_a_node, self.force_a_quorum, self.restore_to_a_time, self.restore_a_survivor, self.restore_volume_snapshots,
+                      self.salvage):
             print(guide.__name__, flush=True)
             guide()
         self.assertEqual(guides_of_other_setups, {page for page, _ in self.unrun})
@@ -266,7 +266,7 @@ class NewCluster(Guides):
 class MigratedCluster(Guides):
     def test_every_guide_works(self):
         self.run_every_guide([self.give_up_after_one_follower, self.migrate, self.go_back_with_new_writes, self.migrate,
-                                       self.adopt_and_secure], {"deploy/cluster.md"})
+                              self.adopt_and_secure], {"deploy/cluster.md"})
 
     def give_up_after_one_follower(self):
         for machine in self.machines.values():
