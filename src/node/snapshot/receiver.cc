@@ -134,14 +134,19 @@ void SnapshotReceiver::OnAssembled(std::uint64_t number, ChunkAssembler::Result 
     EmitEnd(false);
     return transfer_.reset();
   }
-  transfer_->part_end = result.part_end;
-  if (transfer_->stage == Stage::kCollecting && result.chunk) Collect(*std::move(result.chunk));
+  const std::uint64_t counted = std::exchange(transfer_->part_end, result.part_end);
+  if (transfer_->stage == Stage::kCollecting) {
+    // Each part counts when it arrives, because a whole chunk can take long on a narrow link.
+    const std::uint64_t arrived =
+        result.chunk ? result.chunk->place.bytes() - transfer_->place.bytes() : result.part_end;
+    received_bytes_ += arrived - std::min(arrived, counted);
+    if (result.chunk) Collect(*std::move(result.chunk));
+  }
   if (!driver_.stopped()) Ack();
 }
 
 void SnapshotReceiver::Collect(ChunkAssembler::Chunk chunk) {
   const std::uint64_t bytes = chunk.place.bytes() - transfer_->place.bytes();
-  received_bytes_ += bytes;
   unwritten_bytes_ += bytes;
   transfer_->place = std::move(chunk.place);
   // The last chunk is not staged: a resumed transfer needs at least one chunk, to learn what the whole is.
