@@ -43,7 +43,6 @@ SHOW TABLES
 -- Table locks
 OPTIMIZE TABLE items COMPACT
 ALTER TABLE items RECLUSTER
-SELECT count(*) FROM system.locks
 
 -- Transactions over several tables
 BEGIN

@@ -62,6 +62,9 @@ class Objects(DatabendTest):
             expected = outcome(upstream, statement)
             self.assertEqual(error, expected[0], f"on upstream's server: {statement}\n{expected[1]}")
             self.assertEqual(expected, outcome(ours, statement), statement)
+        # Databend releases a table lock in the background, after its statement has ended.
+        locks = "SELECT count(*) FROM system.locks"
+        wait_for("the release of the table locks", lambda: outcome(ours, locks) == outcome(upstream, locks))
         written = {message["event"]["key"].split("/")[0].removeprefix("__fd_") for message in watch.finish()[:-1]}
         self.assertEqual(KINDS, sorted(written))
         archives.archived_write(self.nodes, url, "archived")
