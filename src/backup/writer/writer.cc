@@ -120,7 +120,7 @@ void Writer::BeginDueJob(const Tick& tick) {
 void Writer::BeginJob(Job job, bool ends_drain) {
   CHECK(!job_);
   job_ = JobInFlight{ends_drain};
-  out_.job = std::move(job);
+  out_.job = job;
 }
 
 std::optional<Writer::JobInFlight> Writer::EndJob() {
