@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::size_t kWindowBytesInChunks = 2;
 constexpr int kProbeAfterHeartbeats = 2;
+constexpr std::size_t kStaleProbesMax = 8;
 constexpr int kSkipAtOnce = 4;
 constexpr std::int64_t kMicrosPerSecond = 1'000'000;
 
@@ -191,7 +192,7 @@ void SnapshotSender::GoOnAt(Position peer) {
   transfer.window.clear();
   transfer.window_bytes = 0;
   transfer.limit = SendWindow(std::min(context_.options.raft.window_bytes_min, WindowBytesMax()));
-  transfer.is_probing = false;
+  RetireProbes();
   transfer.cutting = 0;
   transfer.ready.clear();
   transfer.chunks.reset();
@@ -319,14 +320,28 @@ void SnapshotSender::Probe() {
   probe.set_transfer(transfer.number);
   probe.set_number(UINT64_MAX);
   probe.set_crc(ChecksumOf(probe));
-  transfer.is_probing = true;
+  ++transfer.fresh_probes;
   peers_.SendEncoded(transfer.to, peers_.encoder().EncodeInParts(transfer.to, std::move(probe)));
+}
+
+void SnapshotSender::OnAckWithoutProgress() {
+  if (transfer_->stale_probes > 0) {
+    --transfer_->stale_probes;
+  } else if (transfer_->fresh_probes > 0) {
+    Resend();
+  }
+}
+
+// A lost probe is never answered, and would delay the next retransmission by one probe interval. That bounds the count.
+void SnapshotSender::RetireProbes() {
+  transfer_->stale_probes = std::min(transfer_->stale_probes + transfer_->fresh_probes, kStaleProbesMax);
+  transfer_->fresh_probes = 0;
 }
 
 // The receiver has dropped everything behind the first missing chunk.
 void SnapshotSender::Resend() {
   if (context_.Now() < may_send_at_) return;
-  transfer_->is_probing = false;
+  RetireProbes();
   for (const auto& [place, bytes] : transfer_->window) SendChunk(place, bytes);
 }
 
@@ -378,11 +393,8 @@ void SnapshotSender::Acknowledge(const pb::SnapshotAck& ack) {
   const bool at_end = transfer.chunks && transfer.ready.empty();
   if (at_end && acked == transfer.window.end()) --acked;
   const bool all_arrived = at_end && ack.next() == *transfer.chunks;
-  if (acked == transfer.window.begin() && !all_arrived) {
-    if (transfer.is_probing) Resend();
-    return;
-  }
-  transfer.is_probing = false;
+  if (acked == transfer.window.begin() && !all_arrived) return OnAckWithoutProgress();
+  RetireProbes();
   if (transfer.limit.is_timing() && transfer.timed < Place(ack.next(), ack.part_end())) {
     transfer.limit.EndRoundTrip(context_.Now(), WindowBytesMax(), context_.options.raft);
   }

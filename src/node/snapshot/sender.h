@@ -65,9 +65,12 @@ class SnapshotSender {
     std::shared_ptr<SnapshotPin> pin;
     std::map<Place, MessageEncoder::Parts> window;  // encoded chunks, or parts of them, that are not acknowledged
     std::size_t window_bytes = 0;
-    SendWindow limit{0};                  // of `window_bytes`
-    Place timed;                          // the chunk whose round trip `limit` is timing
-    bool is_probing = false;              // nothing was acknowledged since the last probe was sent
+    SendWindow limit{0};  // of `window_bytes`
+    Place timed;          // the chunk whose round trip `limit` is timing
+    // A probe's answer shows a loss only if no chunk was sent behind the probe. So the answers to probes that precede
+    // the last progress or retransmission are skipped.
+    std::size_t fresh_probes = 0;
+    std::size_t stale_probes = 0;
     std::size_t cutting = 0;              // chunks that the background thread is asked for
     std::deque<pb::SnapshotChunk> ready;  // cut, and waiting for room in the window
     std::optional<std::uint64_t> chunks;  // how many there are, once the last one is cut
@@ -109,6 +112,8 @@ class SnapshotSender {
   void SendChunk(const Place& place, const MessageEncoder::Parts& bytes);
   [[nodiscard]] std::size_t WindowBytesMax() const;
   void Probe();
+  void OnAckWithoutProgress();
+  void RetireProbes();
   void Resend();
   void Watch();
   void OnTimer();
