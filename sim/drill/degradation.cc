@@ -110,20 +110,28 @@ void Drill::DivergeFollowerState() {
 // A follower with a corrupt state fetches a snapshot over a slow link, which takes seconds. Meanwhile as many other
 // followers are down as the quorum allows, and writes must not wait for the snapshot.
 void Drill::FetchOverNarrowLink() {
+  constexpr std::uint64_t kBytesPerSecond = 16'000;
   const NodeSet followers = VotersExcept(leader_, leader_);
   const NodeId node = followers.front();
-  for (int count = 0; count < 20; ++count) {
-    if (!Write(leader_, PutWithTtl(std::to_string(count) + std::string(500, 'k'), Duration::Seconds(3600)))) return;
+  // The keys are short, because a seed may limit a command to a few hundred bytes.
+  for (int count = 0; count < 80; ++count) {
+    if (!Write(leader_, PutWithTtl(std::to_string(count) + std::string(100, 'k'), Duration::Seconds(3600))))
+      return Skip();
   }
   if (!Pause(kPollInterval) || !roster_.Tolerates(Hazard::kCorruptState, {node}) || !cluster_.Rot(node, 0))
     return Skip();
   world_.Note("the link from " + Name(leader_) + " to " + Name(node) + " is narrow");
-  cluster_.network().NarrowOneWay(leader_, node, 16'000);
+  cluster_.network().NarrowOneWay(leader_, node, kBytesPerSecond);
   const auto fetches = [&] { return cluster_.Find(node)->raft().quarantined(); };
   const auto is_sent = [&] { return cluster_.Find(leader_)->status().sending_to == cluster_.NodeOf(node); };
   if (!await_(is_sent, kRecoveryTimeout, Name(node) + " gets no snapshot")) return;
-  for (std::size_t i = 1; i <= followers.size() / 2; ++i) cluster_.Kill(followers[i]);
-  if (!Write(leader_) || !await_(fetches, Duration(), "a write has waited for the snapshot of " + Name(node))) return;
+  // A quorum can depend on this link only if the link carries the smallest window within a heartbeat interval.
+  if (options_.window_bytes_min * 1000 <= kBytesPerSecond * options_.heartbeat_ms) {
+    for (std::size_t i = 1; i <= followers.size() / 2; ++i) cluster_.Kill(followers[i]);
+    const bool is_written = Write(leader_);
+    const auto has_not_waited = [&] { return is_written && fetches(); };
+    if (!await_(has_not_waited, Duration(), "a write has waited for the snapshot of " + Name(node))) return;
+  }
   if (!await_(std::not_fn(fetches), kRecoveryTimeout, Name(node) + " keeps its wrong state")) return;
   const auto has_sent_once = [&] { return cluster_.Find(leader_)->status().transfers.resent_bytes == 0; };
   await_(has_sent_once, Duration(), Name(leader_) + " has retransmitted over a link that loses nothing");
