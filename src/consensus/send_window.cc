@@ -14,8 +14,9 @@ void SendWindow::EndRoundTrip(Instant now, std::size_t bytes_max, const RaftOpti
   const Duration queueing = round_trip - *shortest_;
   const Duration target = options.heartbeat_interval / 2;
   if (queueing > target) return Shrink(bytes_max, options);
-  // The delay is proportional to the window, so each growth factor is chosen to keep the delay below the target.
-  const std::size_t factor = queueing < target / 8 ? 4 : queueing < target / 2 ? 2 : 1;
+  // The delay grows with the window, so each factor keeps it near the target. The shortest round trip may itself
+  // contain queueing, so only one that is short as a whole allows the larger factor.
+  const std::size_t factor = round_trip < target / 8 ? 4 : queueing < target / 2 ? 2 : 1;
   bytes_ = std::min(std::min(bytes_, bytes_max) * factor, bytes_max);
 }
 

@@ -33,6 +33,14 @@ TEST_P(SendWindowOnALink, FillsTheLinkAndDelaysNoHeartbeatByAnInterval) {
   EXPECT_GE(window.bytes(), std::min(product, options.inflight_bytes_max) / 2);
 }
 
+TEST(SendWindowGrowth, ASlowFirstRoundTripAtMostDoublesTheWindow) {
+  const RaftOptions options;
+  SendWindow window(options.window_bytes_min);
+  window.BeginRoundTrip(Instant());
+  window.EndRoundTrip(Instant() + options.heartbeat_interval, options.inflight_bytes_max, options);
+  EXPECT_EQ(window.bytes(), 2 * options.window_bytes_min);
+}
+
 INSTANTIATE_TEST_SUITE_P(, SendWindowOnALink,
                          testing::Values(ModelLink{750'000, Duration::Millis(1)},
                                          ModelLink{750'000, Duration::Millis(200)},
