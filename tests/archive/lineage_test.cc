@@ -79,6 +79,14 @@ TEST_F(Lineage, ARestoreOfTheEndOfACopyThatLagsLeavesWritesBehind) {
   EXPECT_EQ(FindLeftBehind(List(), second_, /*is_restored_to_end=*/true).value().end.index, LogIndex(30));
 }
 
+TEST_F(Lineage, AThirdClusterFromAFileHidesNoWritesThatALaggingCopyLacked) {
+  AddSecondCluster(At(20));
+  const HistoryId third = HistoryNumber(1, Reason::kFirst, 3);
+  Put(NameOf(Origin{third.cluster, WallMillis(600), kBumpedSeq + 5, Origin::Parent{{}, 0, LogIndex(40)}}));
+  PutEmptyFull(third, 42, 600, kBumpedSeq + 5);
+  EXPECT_EQ(FindLeftBehind(List(), second_, /*is_restored_to_end=*/true).value().history, history);
+}
+
 TEST_F(Lineage, ARestoreThatHasRunForADayIsNoTrial) {
   AddSecondCluster(At(20), kDayLater);
   EXPECT_EQ(ClustersFor(), "2");

@@ -69,6 +69,16 @@ bool EndsAfterParent(const Catalog& catalog, const Origin::Parent& parent, const
   });
 }
 
+// Adds the end of the history that `origin` was restored from, if that history has grown since. Another cluster can
+// hide it from EndsWithData, because a restore from a file is assumed to continue any history.
+void AddOutgrownParent(const Catalog& catalog, const Origin& origin, std::vector<const Interval*>& ends) {
+  const Origin::Parent& parent = origin.parent.value();
+  for (const History& history : catalog.histories) {
+    const Interval& end = history.intervals.back();
+    if (MayBeParent(parent, history.id) && end.to.seq > 0 && end.to.index > parent.index) ends.push_back(&end);
+  }
+}
+
 // Returns the catalog as if no object were missing: each history has one interval, up to its newest point.
 Catalog AsIfComplete(const Catalog& catalog) {
   Catalog complete{{}, catalog.origins};
@@ -181,7 +191,9 @@ std::optional<LeftBehind> FindLeftBehind(const Catalog& listed, const HistoryId&
   const Origin origin = OriginOf(catalog, current.cluster);
   const Interval& present = own->intervals.back();
   std::optional<LeftBehind> newest;
-  for (const Interval* other : EndsWithData(catalog)) {
+  std::vector<const Interval*> ends = EndsWithData(catalog);
+  if (is_restored_to_end && origin.parent) AddOutgrownParent(catalog, origin, ends);
+  for (const Interval* other : ends) {
     const bool is_own = other->history().cluster == current.cluster;
     const bool is_earlier = is_own ? other->history() < current : other->to.time < origin.time;
     const bool began_empty = is_earlier && !is_own && !origin.parent;
