@@ -16,7 +16,8 @@ constexpr int kTries = 6;
 constexpr Duration kMessageLatencyMax = Duration::Millis(16);
 constexpr Duration kPollStep = Duration::Millis(1);
 constexpr Duration kLongApply = Duration::Seconds(2);
-constexpr Duration kShortTtl = Duration::Millis(200);
+// The record must outlive its own write, for which the simulated apply thread may need two slow jobs of 200 ms.
+constexpr Duration kShortTtl = Duration::Millis(600);
 
 // Returns a command that makes a large log entry, but writes no key.
 pb::Command LargeCommand() {
@@ -110,7 +111,7 @@ void Drill::ReadDuringApply(NodeId leader, NodeId machine) {
 void Drill::ExpireDuringApply(NodeId leader) {
   if (!Write(leader, PutWithTtl("renewed", kShortTtl))) return;
   cluster_.DelayNextApply(leader, kShortTtl * 3);
-  const RequestOutcome renewal = BeginWrite(leader, PutWithTtl("renewed", kLongApply, LargeCommand()));
+  const RequestOutcome renewal = BeginWrite(leader, PutWithTtl("renewed", kLongApply * 2, LargeCommand()));
   if (!Pause(kShortTtl * 3 / 2)) return;
   const auto is_gone = std::make_shared<std::optional<bool>>();
   client_.Get(leader, "renewed", [is_gone](std::optional<bool> exists) { *is_gone = exists == false; });
