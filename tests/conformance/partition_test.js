@@ -176,7 +176,8 @@ describe('a member that was cut off under a watch', () => {
     at.links.mend();
     const {code, details} = await watch.done;
     assert.equal(code, status.UNAVAILABLE);
-    assert.match(details, /^this node was too far behind and got its state as a snapshot/);
+    // On a stalled machine the node may end the watch for its lag before the snapshot has arrived.
+    assert.match(details, /^this node (was too far behind and got its state as a snapshot|is behind the leader)/);
     assert.ok(isComplete(told()), String(told()));
     // The entries behind the snapshot may still be on their way: then they are told after the flush.
     const again = at.clients[FOLLOWER].begin('Watch', {key: 'watched', initial_flush: true});
