@@ -290,7 +290,7 @@ void Node::Impl::Deliver(Decoded message) {
   } else if (auto* chunk = std::get_if<pb::SnapshotChunk>(&message.body)) {
     snapshots.receiver().OnChunk(from, std::move(*chunk));
   } else if (const auto* offer = std::get_if<pb::SnapshotOffer>(&message.body)) {
-    snapshots.receiver().OnOffer(from, *offer);
+    snapshots.receiver().OnOffer(from, message.life, *offer);
   } else if (const auto* ack = std::get_if<pb::SnapshotAck>(&message.body)) {
     snapshots.sender().OnAck(from, message.incarnation, *ack);
   } else if (const auto* report = std::get_if<pb::CheckpointReport>(&message.body)) {

@@ -57,12 +57,13 @@ bool SnapshotReceiver::IsRefilling() const {
   return false;
 }
 
-void SnapshotReceiver::OnOffer(NodeId from, const pb::SnapshotOffer& offer) {
+void SnapshotReceiver::OnOffer(NodeId from, std::uint64_t instance_id, const pb::SnapshotOffer& offer) {
   // Consensus waits for a started installation; nothing may take its place. The sender will ask again.
   if (driver_.stopped() || driver_.installing()) return;
-  if (IsCurrent(from, offer.term(), offer.transfer())) return Ack();
-  // One leader of one term lives once and counts upwards: this offer was on its way for long.
-  const bool same_sender = transfer_ && transfer_->from == from && transfer_->term == Term(offer.term());
+  // Transfer numbers ascend only within one process. A node whose volume was rolled back can lead the same term again.
+  const bool same_sender = transfer_ && transfer_->from == from && transfer_->term == Term(offer.term()) &&
+                           sender_instance_id_ == instance_id;
+  if (same_sender && offer.transfer() == transfer_->number) return Ack();
   if (same_sender && offer.transfer() < transfer_->number) return;
   const LogId last = FromProto(offer.snapshot().last());
   const bool contained = Contains(last);
@@ -75,6 +76,7 @@ void SnapshotReceiver::OnOffer(NodeId from, const pb::SnapshotOffer& offer) {
     if (contained) *ack.mutable_last() = ToProto(last);
     return peers_.Send(from, ack);
   }
+  sender_instance_id_ = instance_id;
   Open(from, offer);
   Ack();
 }

@@ -20,7 +20,7 @@ class SnapshotReceiver {
   // While `space` is critical no chunk is stored. The sender gives up after a while and tries again later.
   SnapshotReceiver(Context& context, RaftDriver& driver, Peers& peers, const Space& space);
 
-  void OnOffer(NodeId from, const pb::SnapshotOffer& offer);
+  void OnOffer(NodeId from, std::uint64_t instance_id, const pb::SnapshotOffer& offer);
   void OnChunk(NodeId from, pb::SnapshotChunk chunk);
   // Consensus wants the snapshot that was just shown to it.
   void Install(const SnapshotMeta& meta);
@@ -67,6 +67,7 @@ class SnapshotReceiver {
   Peers& peers_;
   const Space& space_;
   std::optional<Transfer> transfer_;
+  std::uint64_t sender_instance_id_ = 0;  // of the process that has offered `transfer_`
   Timer forget_;
   std::uint64_t received_bytes_ = 0;
   std::size_t unverified_bytes_ = 0;   // of chunks that wait for the background thread
