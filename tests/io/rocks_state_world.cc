@@ -1,3 +1,5 @@
+#include <thread>
+
 #include "common/check.h"
 #include "io/real/rocks/rocks_engine.h"
 #include "tests/io/state_world.h"
@@ -40,7 +42,10 @@ class RocksStateWorld final : public StateWorld {
   }
   void RunUntil(const std::function<bool()>& done) override { loop_.RunUntil(done); }
   void FailNextSync() override { disk_->FailNextSync(".sst"); }
-  void DuringNextScan(std::function<void()> then) override { disk_->AtNextRead(std::move(then)); }
+  // The compactor reads files at any time, so only a read of the scanning thread runs the hook.
+  void DuringNextScan(std::function<void()> then) override {
+    disk_->AtNextRead(std::move(then), std::this_thread::get_id());
+  }
 
  private:
   TempDir dir_;

@@ -178,9 +178,10 @@ void LyingFs::FailNextSync(std::string suffix) {
   fail_sync_of_ = std::move(suffix);
 }
 
-void LyingFs::AtNextRead(std::function<void()> then) {
+void LyingFs::AtNextRead(std::function<void()> then, std::optional<std::thread::id> reader) {
   const std::lock_guard lock(mutex_);
   at_next_read_ = std::move(then);
+  awaited_reader_ = reader;
 }
 
 void LyingFs::SetFreeSpace(std::uint64_t bytes) {
@@ -221,6 +222,7 @@ IOStatus LyingFs::Admit() {
 
 std::function<void()> LyingFs::TakeNextRead() {
   const std::lock_guard lock(mutex_);
+  if (awaited_reader_ && *awaited_reader_ != std::this_thread::get_id()) return nullptr;
   return std::exchange(at_next_read_, nullptr);
 }
 

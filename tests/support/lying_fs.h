@@ -8,8 +8,10 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "common/prng.h"
@@ -51,7 +53,8 @@ class LyingFs final : public rocksdb::FileSystemWrapper {
   // if a later sync of the file succeeds.
   void FailNextSync(std::string suffix);
   // Calls `then` once, when a file is read next, on the thread that reads it and before it gets anything.
-  void AtNextRead(std::function<void()> then);
+  // If `reader` is given, the reads of other threads do not count.
+  void AtNextRead(std::function<void()> then, std::optional<std::thread::id> reader = std::nullopt);
   // What the file system says when it is asked; what is written has room all the same.
   void SetFreeSpace(std::uint64_t bytes);
   [[nodiscard]] std::uint64_t calls() const;
@@ -151,6 +154,7 @@ class LyingFs final : public rocksdb::FileSystemWrapper {
   std::string fail_sync_of_;
   std::set<std::string> ever_synced_;
   std::function<void()> at_next_read_;
+  std::optional<std::thread::id> awaited_reader_;
   std::uint64_t buried_ = 0;
   std::map<std::string, FileState> files_;
   std::vector<NameChange> changes_;  // since the last directory sync
