@@ -1,6 +1,7 @@
 """Runs the code blocks of the guides in docs/ as a user without root, on a cluster from `init` and on a migrated cluster."""
 
 import base64
+import collections
 import datetime
 import os
 import pty
@@ -31,6 +32,11 @@ def blocks_of(page, language="sh"):
     return [textwrap.dedent(block) for _, block in found]
 
 
+def expected_output(page):
+    """Returns the texts that `page` tells its reader to expect."""
+    return re.findall(r"Expect `([^`]+)`", (DOCS / page).read_text())
+
+
 def grpc(method, request, *headers):
     """Makes a gRPC call over TLS, as a query node does, and returns the reply."""
     curl = ["curl", "-fsS", "--http2", "--cacert", "meta-cluster/ca.crt", "--data-binary", "@-"]
@@ -47,6 +53,7 @@ class Guides(MachineTest):
         super().setUp()
         os.environ["no_proxy"] = "*"
         self.unrun = {(page, number) for page in GUIDES for number in range(len(blocks_of(page)))}
+        self.printed = collections.defaultdict(str)
         self.machines = {number: self.machine(number) for number in (1, 2, 3)}
         self.keys = set()
 
@@ -71,6 +78,7 @@ class Guides(MachineTest):
         script = self.script(page, *numbers).replace(*instead)
         done = self.attempt(script)
         self.assertEqual(0, done.returncode, f"{page}:\n{script}\n{done.stdout[-2000:]}{done.stderr}")
+        self.printed[page] += done.stdout + done.stderr
         return done.stdout
 
     def use_the_context(self):
@@ -106,6 +114,8 @@ class Guides(MachineTest):
             print(guide.__name__, flush=True)
             guide()
         self.assertEqual(guides_of_other_setups, {page for page, _ in self.unrun})
+        followed = set(GUIDES) - guides_of_other_setups
+        self.assertEqual([], [(page, text) for page in followed for text in expected_output(page) if text not in self.printed[page]])
 
     def adopt_and_secure(self):
         page = "deploy/secure-running-cluster.md"
@@ -138,7 +148,7 @@ class Guides(MachineTest):
         self.expect_keys()
 
     def operate(self):
-        self.assertIn("\nmetasrv_server_is_leader ", self.follow("operate/monitoring.md"))
+        self.follow("operate/monitoring.md")
         self.assertIn("app/greeting\thello\n", self.follow("operate/keys.md"))
         self.assertIn("admin@", self.follow("operate/slow.md"))
         self.follow("operate/configuration.md", 0)
@@ -163,7 +173,8 @@ class Guides(MachineTest):
         before = self.ids()
         trial = self.machine(5)
         shutil.copy(self.package, trial.path("/root"))
-        self.assertIn("leader", trial.run("cd /root\n" + self.script("start/quick-start.md")))
+        self.printed["start/quick-start.md"] = trial.run("cd /root\n" + self.script("start/quick-start.md"))
+        self.assertIn("leader", self.printed["start/quick-start.md"])
         trial.destroy()
         fourth = self.machine(4)
         self.follow("operate/add-node.md")
@@ -193,6 +204,7 @@ class Guides(MachineTest):
         wait_for("the deletion in the archive", lambda: query in self.follow("recover/undo.md", 0))
         self.assertNotIn(ROLE, self.tool("kv", "list"))
         self.follow("recover/undo.md", 1)
+        self.assertRegex(self.follow("operate/dropped-tables.md"), r"__fd_roles +1 +\d+")
         self.expect_keys()
 
     def back_up(self):
@@ -210,7 +222,8 @@ class Guides(MachineTest):
         before = self.ids()
         self.lose(2, 3)
         # The surviving node refuses to force a quorum for some seconds after the last message from its leader.
-        wait_for("the forced quorum", lambda: self.attempt(self.script("recover/lost-quorum.md", 1)).returncode == 0)
+        page = "recover/lost-quorum.md"
+        self.printed[page] += wait_for("the forced quorum", lambda: (done := self.attempt(self.script(page, 1))).returncode == 0 and done.stdout)
         self.deploy_replacements(2, 3)
         self.follow("recover/lost-node.md", 1)
         self.assertEqual(before, self.ids())
@@ -222,7 +235,7 @@ class Guides(MachineTest):
         wait_for("the write in the archive", lambda: "later" in self.attempt_tool("history", "later").stdout)
         self.follow("recover/restore.md", 0, instead=("2026-12-24 13:05", moment))
         self.assertIn("do not serve the data", self.attempt(self.script("recover/restore.md", 5)).stderr)
-        self.assertIn(*blocks_of("recover/restore.md", "text"), self.follow("recover/restore.md", 2, 3, 4, 5))
+        self.follow("recover/restore.md", 2, 3, 4, 5)
         self.expect_keys()
 
     def restore_a_survivor(self):
@@ -259,7 +272,7 @@ class NewCluster(Guides):
         self.run_every_guide([self.deploy, self.adopt_and_secure], {"deploy/migrate.md", "deploy/back-to-upstream.md"})
 
     def deploy(self):
-        self.assertIn("Ready: 3 members", self.follow("deploy/cluster.md"))
+        self.follow("deploy/cluster.md")
         self.assertEqual("", self.machines[1].run("grep -hE ' (WARN|ERROR) ' /var/log/databend/*[0-9].log || true"))
 
 
