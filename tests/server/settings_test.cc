@@ -12,6 +12,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "common/join.h"
 #include "server/config/access.h"
 
 namespace metasrv::server {
@@ -133,33 +134,36 @@ TEST(Settings, AnUnknownKeyOfBackupGetsTheNearestKnownOneAndALastingWarning) {
 }
 
 std::string DefaultCell(const Setting& row) {
-  if (!row.default_text.empty()) return "`" + row.default_text + "`";
+  const std::string unit = row.kind.unit.empty() ? "" : " " + std::string(row.kind.unit);
+  if (!row.default_text.empty()) return "`" + row.default_text + "`" + unit;
   if (IsBoolean(row)) return "`false`";
-  return HasType<std::uint64_t>(row) ? "`0`" : "none";
+  if (HasType<std::uint64_t>(row)) return "`0`" + unit;
+  return unit.empty() ? "" : "in" + unit;
 }
 
 std::string SourcesCell(const Setting& row) {
-  if (row.sources.flag == FlagShape::kNone) return "file only";
+  if (row.sources.flag == FlagShape::kNone) return "";
   return row.sources.variable == nullptr ? "flag" : "flag, `" + std::string(row.sources.variable) + "`";
 }
 
-// Returns a Markdown table of the settings in the TOML table `table`, sorted by name. An empty `table` selects the
-// top-level settings.
+// Returns a Markdown table of the settings in the TOML table `table`, sorted by name, and a list of those that have no
+// effect. An empty `table` selects the top-level settings.
 std::string ReferenceTable(const std::string& table) {
   const AllRows all;
   std::set<std::string> lines;
+  std::set<std::string> ignored;
   for (const Setting& row : all.rows) {
     if (table.empty() ? row.key.contains('.') : !row.key.starts_with(table + ".")) continue;
-    const std::string unit = row.kind.is_secret ? "secret" : std::string(row.kind.unit);
-    const bool has_own_path = row.display.path != nullptr && !row.key.starts_with(kCredentialPrefix);
-    lines.insert("| `" + row.key.substr(table.empty() ? 0 : table.size() + 1) + "` | " + DefaultCell(row) + " | " +
-                 unit + " | " + row.help + " | " + SourcesCell(row) + " | " +
-                 (row.display.when == Display::When::kIfSet ? "if set" : "always") +
-                 (has_own_path ? ", as `" + row.JsonPath() + "`" : "") + " |\n");
+    const std::string key = "`" + row.key.substr(table.empty() ? 0 : table.size() + 1) + "`";
+    if (std::string_view(row.help) == "Accepted, no effect") {
+      ignored.insert(key);
+    } else {
+      lines.insert("| " + key + " | " + DefaultCell(row) + " | " + row.help + " | " + SourcesCell(row) + " |\n");
+    }
   }
-  std::string text = "| key | default | unit | meaning | other sources | shown |\n|---|---|---|---|---|---|\n";
+  std::string text = "| key | default | meaning | other sources |\n|---|---|---|---|\n";
   for (const std::string& line : lines) text += line;
-  return text;
+  return ignored.empty() ? text : text + "\nAccepted without effect: " + JoinTexts(ignored, ", ") + ".\n";
 }
 
 TEST(Settings, AreDocumented) {
