@@ -35,7 +35,7 @@ class WatchedFollower(DatabendTest):
         return str(rows(session, "SELECT object_name FROM show_grants('role', 'public') WHERE privileges = 'OWNERSHIP'"))
 
     def test_a_new_owner_appears_although_the_followers_disk_is_full(self):
-        self.volume.leave(1 << 20)
+        self.volume.set_free_bytes(1 << 20)
         wait_for("the follower to notice", lambda: "disk" in str(self.follower.failed_checks()))
         self.session.execute("CREATE DATABASE late")
         wait_for("the second database's owner", lambda: "late" in self.owned(self.session))

@@ -60,6 +60,6 @@ if __name__ == "__main__":
     if ISOLATED not in os.environ:
         isolate()
     if not FreezableVolume.is_possible():
-        print(f"cannot run: {FreezableVolume.MISSING}")
+        print(f"cannot run: {FreezableVolume.REQUIREMENTS}")
         sys.exit(77)
     unittest.main(verbosity=2)
