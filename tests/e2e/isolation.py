@@ -33,7 +33,9 @@ def enter_own_network() -> bool:
 
 def connect(number: int) -> str:
     """Returns the shell command that connects a new network namespace to the bridge, with the address 10.9.0.NUMBER."""
-    return (f"ip link add name eth0 type veth peer name pod{number} netns 1 && nsenter --target 1 --net ip link set pod{number} master pods up && "
+    # The MAC address follows from the IP address, so that a replaced machine leaves no stale entry in the others' ARP caches.
+    return (f"ip link add name eth0 address 02:00:00:00:00:{number:02x} type veth peer name pod{number} netns 1 && "
+            f"nsenter --target 1 --net ip link set pod{number} master pods up && "
             f"ip address add 10.9.0.{number}/24 dev eth0 && ip link set eth0 up && ip link set lo up")
 
 
