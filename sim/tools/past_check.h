@@ -15,7 +15,7 @@ inline constexpr Property kReplayIsHistory = {
     "a restore to a point gives the history's state",
     "`restore --from` an archive, a backup file or a data directory gives the records that the history has at that "
     "entry, records that origin, and leaves no temporary state.",
-    "metactl.md §4.20"};
+    "metactl.md §6.6"};
 inline constexpr Property kUndoRevertsNetEffect = {
     "an undo reverts the net effect",
     "`undo FROM..TO` gives each key that those entries changed its old value, except leases and counters that have "

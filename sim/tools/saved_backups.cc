@@ -65,7 +65,7 @@ std::string Joined(const std::vector<std::string>& lines, std::string_view witho
   return text;
 }
 
-// Pairs `text` with a malformed value of --initial-cluster (metactl.md §4.3).
+// Pairs `text` with a malformed value of --initial-cluster (metactl.md §6.4).
 BadInput WithBadMember(const std::string& text, Prng& prng) {
   constexpr std::array<std::pair<const char*, const char*>, 11> kMembers = {{
       {"new1:28004", "invalid peer str"},

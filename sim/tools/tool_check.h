@@ -13,7 +13,7 @@ inline constexpr Property kBackupFileIsAtomic = {
     "a backup file is replaced atomically",
     "An export leaves the old file or the whole new one, durably once it has succeeded. One without records leaves the "
     "old file.",
-    "metactl.md §4.11"};
+    "metactl.md §6.1"};
 inline constexpr Property kToolImportIsAtomic = {
     "import and restore are atomic",
     "Each directory has its old content or that of the backup, durably once the command has succeeded. A truncated "

@@ -50,7 +50,7 @@ class Socket {
 };
 
 // Succeeds if any IP address of `address` accepts a TCP connection. Writes a warning for each one that was tried in
-// vain (metactl.md §4.10).
+// vain (metactl.md §1.3).
 [[nodiscard]] std::expected<void, std::string> ProbeServer(const std::string& address, std::ostream& warnings);
 
 }  // namespace metasrv::client

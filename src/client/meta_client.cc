@@ -8,7 +8,7 @@
 namespace metasrv::client {
 namespace {
 
-// The first server version that has ExportV1. Older servers get Export instead (metactl.md §4.11).
+// The first server version that has ExportV1. Older servers get Export instead (metactl.md §6.1).
 constexpr std::uint64_t kFirstWithExportV1 = 1'002'315;
 
 Call CallWithoutDeadline(const char* method, const google::protobuf::MessageLite& request) {

@@ -1,4 +1,4 @@
-// Tests the tenant filter against metactl.md §4.15.
+// Tests the tenant filter against metactl.md §6.7.
 
 #include "ctl/tenant/filter.h"
 

@@ -1,4 +1,4 @@
-// Tests the text form of stored values against metactl.md §4.14.
+// Tests the text form of stored values against metactl.md §6.8.
 
 #include "ctl/values/value_text.h"
 

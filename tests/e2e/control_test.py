@@ -1,4 +1,4 @@
-"""databend-metactl's commands for looking closer (metactl.md §4.10, §4.13, §4.14)."""
+"""databend-metactl's commands for looking closer (metactl.md §5.3, §4.4, §6.8)."""
 
 import os
 import re
@@ -29,7 +29,7 @@ class Control(ClusterTest):
                              result.stderr)
 
     def test_a_snapshot_that_was_asked_for_gets_a_file_with_its_name(self):
-        """metactl.md §4.5; config-and-cli.md §8."""
+        """metactl.md §4.4; config-and-cli.md §8."""
         node = self.node(1, single=True).start().wait_started()
         directory = os.path.join(node.raft_dir, "df_meta", "V004", "snapshot")
         seen = set()

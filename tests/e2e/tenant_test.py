@@ -1,4 +1,4 @@
-"""Tests the command `filter-tenant`: its files, exit statuses and output (metactl.md §4.15)."""
+"""Tests the command `filter-tenant`: its files, exit statuses and output (metactl.md §6.7)."""
 
 import os
 import subprocess

@@ -1,4 +1,4 @@
-"""Watch streams of running clusters, as `databend-metactl watch` prints them (grpc-api.md §7, metactl.md §4.4)."""
+"""Watch streams of running clusters, as `databend-metactl watch` prints them (grpc-api.md §7, metactl.md §5.2)."""
 
 import os
 import re

@@ -7,7 +7,7 @@
 #include "ctl/sources/options.h"
 #include "ctl/terminal/terminal.h"
 
-// The commands `backup status`, `backup verify` and `backup prune`, which work on a whole archive (metactl.md §4.19).
+// The commands `backup status`, `backup verify` and `backup prune`, which work on a whole archive (metactl.md §6.5).
 namespace metasrv::ctl {
 
 struct BackupStatusCommand {

@@ -16,7 +16,7 @@
 #include "ctl/sources/options.h"
 #include "ctl/terminal/terminal.h"
 
-// The subcommands that write data directories and backup files (metactl.md §4).
+// The subcommands that write data directories and backup files (metactl.md §4 to §6).
 namespace metasrv::ctl {
 
 struct ExportCommand {

@@ -12,7 +12,7 @@
 
 namespace metasrv::ctl {
 
-// Writes the lines of an export, and keeps it from replacing a better backup (metactl.md §4.11): an export without
+// Writes the lines of an export, and keeps it from replacing a better backup (metactl.md §6.1): an export without
 // records never replaces a file that has some, and one that may be stale does not replace a newer file.
 class ExportTarget {
  public:

@@ -6,7 +6,7 @@
 
 namespace metasrv::ctl {
 
-// One function per subcommand (metactl.md §4); the folders of the offline commands declare theirs.
+// One function per subcommand (metactl.md §4 to §6); the folders of the offline commands declare theirs.
 // Returns the exit status.
 [[nodiscard]] std::expected<int, std::string> ShowStatus(const StatusCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const GetCommand& command, const Terminal& terminal);

@@ -8,14 +8,14 @@
 
 namespace metasrv::ctl {
 
-// The texts that scripts parse, byte for byte (metactl.md §4), each with its last line end.
+// The texts that scripts parse, byte for byte (metactl.md §4 to §6), each with its last line end.
 
-void PrintStatus(const meta::ClusterStatus& status, std::ostream& out);      // §4.1
-[[nodiscard]] std::string UpsertText(const meta::TxnPutResponse& reply);     // §4.2
-[[nodiscard]] std::string GetText(const std::optional<meta::SeqV>& record);  // §4.3
-void PrintWatchEvent(const meta::WatchResponse& event, std::ostream& out);   // §4.4
+void PrintStatus(const meta::ClusterStatus& status, std::ostream& out);      // §4.3
+[[nodiscard]] std::string UpsertText(const meta::TxnPutResponse& reply);     // §5.2
+[[nodiscard]] std::string GetText(const std::optional<meta::SeqV>& record);  // §5.2
+void PrintWatchEvent(const meta::WatchResponse& event, std::ostream& out);   // §5.2
 
-// "None", or the record without its data: "Some(SeqV { .. })" (§4.2, §4.13). No line end.
+// "None", or the record without its data: "Some(SeqV { .. })" (§5.2, §4.4). No line end.
 [[nodiscard]] std::string RecordText(const std::optional<meta::SeqV>& record);
 
 }  // namespace metasrv::ctl

@@ -7,7 +7,7 @@
 
 namespace metasrv::ctl {
 
-// The records of a Raft log as people read them (metactl.md §4.14).
+// The records of a Raft log as people read them (metactl.md §6.8).
 
 // "blank", "membership:{..}" or "normal:..". A payload that is no command becomes "Error: ..".
 [[nodiscard]] std::string PayloadText(const Entry& entry);

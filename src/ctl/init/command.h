@@ -8,7 +8,7 @@
 #include "ctl/backup/configured_member.h"
 #include "ctl/terminal/terminal.h"
 
-// The commands that work on the configuration files of nodes (metactl.md §4.21 and §4.24).
+// The commands that work on the configuration files of nodes (metactl.md §4.1).
 namespace metasrv::ctl {
 
 // The systemd unit of the package starts the node with this file.

@@ -7,7 +7,7 @@
 #include "ctl/cluster/choice.h"
 #include "ctl/terminal/terminal.h"
 
-// The `kv` commands, for interactive work with keys (metactl.md §4.22). In each Execute function, `node` is the node
+// The `kv` commands, for interactive work with keys (metactl.md §5.1). In each Execute function, `node` is the node
 // that ChooseNode has selected from `grpc_address`.
 namespace metasrv::ctl {
 

@@ -6,7 +6,7 @@
 #include "ctl/cluster/overview.h"
 #include "ctl/sources/backends.h"
 
-// The commands `member` and `wait-ready` (metactl.md §4.23). In each Execute function, `node` is the node that
+// The commands `member` and `wait-ready` (metactl.md §4.2). In each Execute function, `node` is the node that
 // ChooseNode has selected from `via`.
 namespace metasrv::ctl {
 

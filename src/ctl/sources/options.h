@@ -9,7 +9,7 @@
 
 namespace metasrv::ctl {
 
-// Names an archive, a backup file or a data directory, and the point in it to read (metactl.md §4.20).
+// Names an archive, a backup file or a data directory, and the point in it to read (metactl.md §6.6).
 struct SourceOptions {
   enum class Kind : std::uint8_t { kAny, kFile, kDirectory };
 

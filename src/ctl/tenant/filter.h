@@ -25,7 +25,7 @@ struct TenantFilterOptions {
   Missing missing = Missing::kFail;
 };
 
-// Decides which lines of a backup belong to one tenant (metactl.md §4.15). It stores the keys, and the values that
+// Decides which lines of a backup belong to one tenant (metactl.md §6.7). It stores the keys, and the values that
 // refer to other records, in a SpillTable. Only one bit per line must stay in memory.
 class TenantFilter {
  public:

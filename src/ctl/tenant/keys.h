@@ -9,7 +9,7 @@
 
 namespace metasrv::ctl {
 
-// The rules by which Databend names its keys (metactl.md §4.15).
+// The rules by which Databend names its keys (metactl.md §6.7).
 
 // The tenant filter's decision about a record. kNone means that it is undecided.
 enum class Mark : std::uint8_t { kNone, kKeep, kDrop };

@@ -21,7 +21,7 @@ struct TenantRecord {
   std::string cause = {};           // the key that passed its mark on; empty if the own key decided
 };
 
-// The records of a backup, and the references between them (metactl.md §4.15).
+// The records of a backup, and the references between them (metactl.md §6.7).
 class TenantRecords {
  public:
   using Visitor = std::function<void(std::string_view key, TenantRecord record)>;

@@ -10,7 +10,7 @@
 
 namespace metasrv::ctl {
 
-// The references to other records in a record's value (metactl.md §4.15). They are small, however large the value is.
+// The references to other records in a record's value (metactl.md §6.7). They are small, however large the value is.
 struct TenantValue {
   std::vector<std::uint64_t> ids;
   std::shared_ptr<const Grants> grants;  // set only for users and roles

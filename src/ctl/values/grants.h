@@ -9,7 +9,7 @@
 
 namespace metasrv::ctl {
 
-// The privileges that a Databend user or role has on one object (metactl.md §4.15).
+// The privileges that a Databend user or role has on one object (metactl.md §6.7).
 struct Grant {
   std::string_view object;         // the kind of object, such as "DatabaseById"
   std::vector<std::string> names;  // the catalog, database and table, or the object's own name

@@ -8,7 +8,7 @@
 
 namespace metasrv::ctl {
 
-// Databend stores its values as protobuf messages (metactl.md §4.14), either bare or after a header that says whether
+// Databend stores its values as protobuf messages (metactl.md §6.8), either bare or after a header that says whether
 // the message is compressed. Each message states the minimum version that its reader must have.
 
 // Removes the header, decompresses and parses a stored value. Errors: what is wrong with the bytes.

@@ -9,7 +9,7 @@
 
 namespace metasrv::ctl {
 
-// Formats a value that Databend stores under `key` on one line (metactl.md §4.14). The key determines the value's type;
+// Formats a value that Databend stores under `key` on one line (metactl.md §6.8). The key determines the value's type;
 // for an unknown key, only the size is shown. Secrets are masked.
 [[nodiscard]] std::string StoredValueText(std::string_view key, std::string_view value);
 // Like StoredValueText, but returns nullopt unless the value is a Databend record that can be decoded.
