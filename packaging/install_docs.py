@@ -10,7 +10,8 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[1]
 # They stand beside their code in the source, and in the reference of the package.
 SPECIFICATIONS = ("src/backup/archive/archive-format.md", "src/backup/file/export-format.md", "src/bench/metabench.md", "src/ctl/json-output.md",
-                  "src/ctl/lua/lua.md", "src/io/real/data-directory.md", "src/proto/grpc-api.md", "src/sm/kv-semantics.md")
+                  "src/ctl/lua/lua.md", "src/io/real/data-directory.md", "src/proto/grpc-api.md", "src/server/admin/admin-json.md",
+                  "src/sm/kv-semantics.md")
 LINK = re.compile(r"\[((?:[^\[\]]|\[[^\]]*\])*)\]\((?!\w+:)([^)#\s]+)(#[^)]*)?\)")
 
 
