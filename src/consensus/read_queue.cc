@@ -17,6 +17,11 @@ void ReadQueue::AdmitEarly(LogIndex commit_end) {
   early_.clear();
 }
 
+bool ReadQueue::NeedsRound() const {
+  const std::uint64_t in_flight = sent_.empty() ? 0 : sent_.back().round - sent_.front().round + 1;
+  return !waiting_.empty() && in_flight < kRoundsInFlightMax;
+}
+
 void ReadQueue::Send(std::uint64_t round) {
   CHECK_GT(round, 0U);
   if (!sent_.empty()) CHECK_GE(round, sent_.back().round);

@@ -29,8 +29,11 @@ class ReadQueue {
   // The first entry of the term is committed, and the entries before `commit_end` are published.
   void AdmitEarly(LogIndex commit_end);
 
-  // Whether a new round should be sent now: reads wait and no round of theirs is on its way.
-  [[nodiscard]] bool NeedsRound() const { return !waiting_.empty() && sent_.empty(); }
+  // Rounds overlap, so that a read does not wait for the round trip of an earlier one. Beyond this limit reads share
+  // the next round, which bounds the messages to a quorum that is slow.
+  static constexpr std::uint64_t kRoundsInFlightMax = 4;
+  // Returns whether a new round should be sent now.
+  [[nodiscard]] bool NeedsRound() const;
   // Round `round` is being sent: it will confirm everything that waits.
   void Send(std::uint64_t round);
   // A quorum answered `round`; returns the reads this confirms.

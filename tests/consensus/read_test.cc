@@ -19,10 +19,22 @@ TEST(ReadQueue, RoundConfirmsOnlyReadsThatArrivedBeforeItWasSent) {
   EXPECT_TRUE(queue.NeedsRound());
   queue.Send(1);
   queue.Add(Item(2, 6));
-  EXPECT_FALSE(queue.NeedsRound());
   const auto confirmed = queue.Confirm(1);
   ASSERT_EQ(confirmed.size(), 1U);
   EXPECT_EQ(confirmed[0].id, RequestId(1));
+  EXPECT_TRUE(queue.NeedsRound());
+}
+
+TEST(ReadQueue, AReadGetsItsOwnRoundUntilTheLimitOfRoundsInFlight) {
+  ReadQueue queue;
+  for (std::uint64_t round = 1; round <= ReadQueue::kRoundsInFlightMax; ++round) {
+    queue.Add(Item(round, 5));
+    EXPECT_TRUE(queue.NeedsRound());
+    queue.Send(round);
+  }
+  queue.Add(Item(100, 5));
+  EXPECT_FALSE(queue.NeedsRound());
+  EXPECT_EQ(queue.Confirm(1).size(), 1U);
   EXPECT_TRUE(queue.NeedsRound());
 }
 
@@ -83,6 +95,18 @@ TEST(Reads, StaleConfirmationsDoNotConfirmNewReads) {
   EXPECT_EQ(cluster.TakeAnswers(), (Answers{"1: read 1 after 2 entries"}));
   cluster.Stabilize();
   EXPECT_EQ(cluster.TakeAnswers(), (Answers{"1: read 2 after 2 entries"}));
+}
+
+TEST(Reads, TakeOneRoundTripBesideAnotherRoundAndAWriteThatWaitsForTheDisks) {
+  RaftCluster cluster = Led();
+  cluster.disk(kTwo).manual = cluster.disk(kThree).manual = true;
+  cluster.Step(kOne, Read{RequestId(1)});
+  cluster.Step(kOne, Propose{{{RequestId(2), "slow"}}});
+  cluster.Step(kOne, Read{RequestId(3)});
+  static_cast<void>(cluster.TakeAnswers());
+  cluster.Deliver([](NodeId from, NodeId) { return from == kOne; });
+  cluster.Deliver([](NodeId, NodeId to) { return to == kOne; });
+  EXPECT_EQ(cluster.TakeAnswers(), (Answers{"1: read 1 after 2 entries", "1: read 3 after 2 entries"}));
 }
 
 TEST(Reads, AnEntryThatTheLeaderHasNotAppliedDelaysNoReadAndNoFollowerAppliesIt) {
