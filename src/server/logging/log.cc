@@ -127,7 +127,9 @@ class LogTraceSink final : public TraceSink {
  public:
   void Emit(NodeId node, const TraceEvent& event) override {
     const auto current = CurrentLoggers();
-    if (current == nullptr) return;
+    const LogLevel level = LevelOf(event.kind);
+    const auto takes = [level](const spdlog::logger& output) { return output.should_log(ToSpdlog(level)); };
+    if (current == nullptr || std::ranges::none_of(current->engine, takes)) return;
     std::string text = "id=" + std::to_string(node.value()) + " ";
     if (event.kind == TraceKind::kInfo || event.kind == TraceKind::kWarning) {
       text += event.text;
@@ -144,7 +146,7 @@ class LogTraceSink final : public TraceSink {
       text += " " + std::to_string(event.a) + " " + std::to_string(event.b);
       if (!event.text.empty()) text += ": " + event.text;
     }
-    LogTo(current->engine, LevelOf(event.kind), text, {});
+    LogTo(current->engine, level, text, {});
   }
 
  private:
