@@ -31,7 +31,8 @@ class Answer {
   ~Answer() { CHECK(!owed_); }
 
   // Requires: not told yet.
-  void operator()(Result result) {
+  void operator()(const Result& result) { (*this)(Result(result)); }
+  void operator()(Result&& result) {
     CHECK(owed_);
     owed_ = false;
     auto function = std::move(function_);
@@ -41,7 +42,7 @@ class Answer {
   [[nodiscard]] bool owed() const { return owed_; }
 
  private:
-  std::move_only_function<void(Result)> function_;
+  std::move_only_function<void(Result&&)> function_;
   bool owed_ = false;
 };
 

@@ -357,23 +357,23 @@ void Node::Stop() {
   impl_->StopOwners({ExitReason::kStopped, "stopped"});
 }
 
-void Node::Write(pb::Command command, std::function<void(Outcome)> done) {
+void Node::Write(pb::Command command, std::function<void(Outcome&&)> done) {
   impl_->requests.forwarder().Write(std::move(command), Forwarder::Reach::kAnywhere, std::move(done));
 }
 
-void Node::WriteHere(pb::Command command, std::function<void(Outcome)> done) {
+void Node::WriteHere(pb::Command command, std::function<void(Outcome&&)> done) {
   impl_->requests.forwarder().Write(std::move(command), Forwarder::Reach::kHere, std::move(done));
 }
 
-void Node::Read(std::move_only_function<void(ReadResult)> done) {
+void Node::Read(std::move_only_function<void(ReadResult&&)> done) {
   impl_->requests.reads().Add(Reads::View::kFull, std::move(done));
 }
 
-void Node::ReadEarly(std::move_only_function<void(ReadResult)> done) {
+void Node::ReadEarly(std::move_only_function<void(ReadResult&&)> done) {
   impl_->requests.reads().Add(Reads::View::kEarly, std::move(done));
 }
 
-void Node::AwaitFullView(const ReadResult& early, std::move_only_function<void(ReadResult)> done) {
+void Node::AwaitFullView(const ReadResult& early, std::move_only_function<void(ReadResult&&)> done) {
   impl_->requests.reads().Await(early, std::move(done));
 }
 

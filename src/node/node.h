@@ -74,18 +74,18 @@ class Node {
   void Stop();
 
   // Replicates a command; followers pass it on to the leader. `time_ms` is set by the leader.
-  void Write(pb::Command command, std::function<void(Outcome)> done);
+  void Write(pb::Command command, std::function<void(Outcome&&)> done);
 
   // As Write, but a follower does not pass it on: it answers kNoLeader.
-  void WriteHere(pb::Command command, std::function<void(Outcome)> done);
+  void WriteHere(pb::Command command, std::function<void(Outcome&&)> done);
 
   // A linearizable view, from any node (thesis §6.4; a follower asks the leader for the index).
-  void Read(std::move_only_function<void(ReadResult)> done);
+  void Read(std::move_only_function<void(ReadResult&&)> done);
   // The same without waiting for entries that are still being applied: the view may have a lag.
-  void ReadEarly(std::move_only_function<void(ReadResult)> done);
+  void ReadEarly(std::move_only_function<void(ReadResult&&)> done);
   // The view right after the lag of `early`, or a later one if a snapshot has replaced the state. Requires: it has a
   // lag.
-  void AwaitFullView(const ReadResult& early, std::move_only_function<void(ReadResult)> done);
+  void AwaitFullView(const ReadResult& early, std::move_only_function<void(ReadResult&&)> done);
 
   // Watches a range of keys on this node, whatever its role (grpc-api.md §7). The watch begins at a confirmed read,
   // with the call of `done`; `watcher` then gets every change until its End is called or Unwatch. Requires: the range

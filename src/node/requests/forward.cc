@@ -200,7 +200,9 @@ void Forwarder::ProposeQueued() {
     LocalWrite& write = writes.emplace_back();
     write.command = std::move(*job->request.mutable_write());
     write.deadline = job->deadline;
-    write.done = [this, job = std::move(job)](Outcome outcome) mutable { Finish(std::move(job), std::move(outcome)); };
+    write.done = [this, job = std::move(job)](Outcome&& outcome) mutable {
+      Finish(std::move(job), std::move(outcome));
+    };
   }
   proposals_.Propose(std::move(writes));
 }
@@ -270,7 +272,7 @@ void Forwarder::Retry(JobPtr job) {
   Finish(std::move(job), std::move(refusal));
 }
 
-void Forwarder::Finish(JobPtr job, Outcome outcome) {
+void Forwarder::Finish(JobPtr job, Outcome&& outcome) {
   const bool is_write = job->request.has_write();
   --(is_write ? pending_writes_ : pending_changes_);
   pending_bytes_.Remove(job->bytes);

@@ -92,7 +92,7 @@ class Forwarder {
   void OnNotReached(JobPtr job, NodeId asked, const std::string& reason);
   void Park(JobPtr job, Outcome refusal, Instant retry_at);
   void Retry(JobPtr job);
-  void Finish(JobPtr job, Outcome outcome);
+  void Finish(JobPtr job, Outcome&& outcome);
 
   Context& context_;
   RaftDriver& driver_;

@@ -70,7 +70,7 @@ void Reads::AskNew() {
 }
 
 // The message to the leader, or its answer, may get lost; so the question is repeated after a while in any case.
-void Reads::Ask(Batch batch) {
+void Reads::Ask(Batch&& batch) {
   const RequestId id = driver_.NextRequestId();
   batch.asked.push_back(id);
   questions_.Add(id, batch.number, Instant::Never());
@@ -79,13 +79,13 @@ void Reads::Ask(Batch batch) {
   driver_.Feed(metasrv::Read{id});
 }
 
-void Reads::Keep(Batch batch) {
+void Reads::Keep(Batch&& batch) {
   const Instant due = std::min(batch.go_on_at, batch.give_up);
   const std::uint64_t number = batch.number;
   batches_.Add(number, std::move(batch), due);
 }
 
-void Reads::GoOn(Batch batch) {
+void Reads::GoOn(Batch&& batch) {
   const Instant now = context_.Now();
   if (!batch.end) return now >= batch.give_up ? End(std::move(batch), ReadStatus::kNoLeader) : Ask(std::move(batch));
   const bool is_stuck = AvailableEnd() < *batch.end && AvailableEnd() == batch.available_end &&
@@ -100,7 +100,7 @@ LogIndex Reads::AvailableEnd() const {
   return std::max(applier_.applied_end(), std::min(driver_.raft().commit_end(), driver_.raft().durable_end()));
 }
 
-void Reads::AwaitEntries(Batch batch) {
+void Reads::AwaitEntries(Batch&& batch) {
   if (std::exchange(batch.available_end, AvailableEnd()) != AvailableEnd()) batch.advanced_at = context_.Now();
   batch.go_on_at = context_.Now() + context_.options.leader_wait / 8;
   Keep(std::move(batch));
@@ -208,7 +208,7 @@ void Reads::Forget(const Batch& batch) {
   if (batch.end) early_batches_.erase({*batch.end, batch.number});
 }
 
-void Reads::End(Batch batch, ReadStatus status) {
+void Reads::End(Batch&& batch, ReadStatus status) {
   Forget(batch);
   const ReadResult result = ResultOf(status, batch.time);
   if (batch.full_view) {

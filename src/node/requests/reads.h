@@ -74,18 +74,18 @@ class Reads {
   // True if it has answered `done` with a refusal.
   [[nodiscard]] bool Refuse(ReadDone& done);
   void AskNew();
-  void Ask(Batch batch);
-  void Keep(Batch batch);
-  void GoOn(Batch batch);
+  void Ask(Batch&& batch);
+  void Keep(Batch&& batch);
+  void GoOn(Batch&& batch);
   // The entries that this node has applied, or will apply without further input.
   [[nodiscard]] LogIndex AvailableEnd() const;
-  void AwaitEntries(Batch batch);
+  void AwaitEntries(Batch&& batch);
   void ServeEarly();
   [[nodiscard]] ReadResult EarlyView(LogIndex end, WallMillis time);
   [[nodiscard]] ReadResult ResultOf(ReadStatus status, WallMillis time = {});
   void Tell(std::vector<ReadDone> readers, const ReadResult& result);
   void Forget(const Batch& batch);
-  void End(Batch batch, ReadStatus status);
+  void End(Batch&& batch, ReadStatus status);
   void FailAll(ReadStatus status);
 
   Context& context_;

@@ -24,7 +24,7 @@ class Waiting {
 
   // The deadline `due` may be Instant::Never(). Requires: no request is pending under `key`.
   void Add(const Key& key, Request request, Instant due) {
-    const bool added = entries_.emplace(key, Entry{std::move(request), due}).second;
+    const bool added = entries_.try_emplace(key, std::move(request), due).second;
     CHECK(added);
     ScheduleCheck(due);
   }
@@ -33,7 +33,7 @@ class Waiting {
   [[nodiscard]] std::optional<Request> Take(const Key& key) {
     const auto found = entries_.find(key);
     if (found == entries_.end()) return std::nullopt;
-    return Remove(found).second;
+    return std::move(entries_.extract(found).mapped().request);
   }
 
   // Removes and returns the request with the smallest key, unless that key is greater than `last`.
@@ -74,6 +74,8 @@ class Waiting {
 
  private:
   struct Entry {
+    Entry(Request&& waiting, Instant deadline) : request(std::move(waiting)), due(deadline) {}
+
     Request request;
     Instant due;
   };

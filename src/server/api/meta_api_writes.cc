@@ -92,7 +92,7 @@ void MetaApi::KvApi(const CallRef& call, std::string_view bytes) {
     *command.mutable_upsert_kv() = std::move(*upsert);
     if (auto allowed = AdmitWrite(reply.id(), std::move(id), std::move(origin), command); !allowed)
       return reply.Fail(allowed.error());
-    context_.node.Write(std::move(command), [this, reply](node::Outcome result) {
+    context_.node.Write(std::move(command), [this, reply](node::Outcome&& result) {
       context_.observer.WriteEnded(reply.id(), result);
       if (!result.ok()) return reply.Fail(ErrorOfWrite(result, Routing::kForward));
       if (!result.reply.applied().has_kv()) return reply.Fail(ErrorOfReusedRequestId());
@@ -107,7 +107,7 @@ void MetaApi::KvApi(const CallRef& call, std::string_view bytes) {
 
 void MetaApi::Transaction(const CallRef& call, std::string_view bytes) {
   const auto write = [this](const Reply& reply, pb::Command command) {
-    context_.node.Write(std::move(command), [this, reply](node::Outcome result) {
+    context_.node.Write(std::move(command), [this, reply](node::Outcome&& result) {
       context_.observer.WriteEnded(reply.id(), result);
       if (!result.ok()) return reply.Fail(ErrorOfWrite(result, Routing::kForward));
       if (!result.reply.applied().has_transaction()) return reply.Fail(ErrorOfReusedRequestId());
@@ -122,7 +122,7 @@ void MetaApi::Transaction(const CallRef& call, std::string_view bytes) {
 
 void MetaApi::KvTransaction(const CallRef& call, std::string_view bytes) {
   const auto write = [this](const Reply& reply, pb::Command command) {
-    context_.node.WriteHere(std::move(command), [this, reply](node::Outcome result) {
+    context_.node.WriteHere(std::move(command), [this, reply](node::Outcome&& result) {
       context_.observer.WriteEnded(reply.id(), result);
       if (!result.ok()) return reply.Fail(ErrorOfWrite(result, Routing::kRedirect), LeaderHint(context_.node));
       if (!result.reply.applied().has_kv_transaction()) return reply.Fail(ErrorOfReusedRequestId());
