@@ -1,6 +1,8 @@
 #pragma once
 
+#include <array>
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -110,7 +112,9 @@ class Machine {
   // What an attempt needs only while it runs.
   struct Scratch {
     std::optional<Overlay> state;
-    google::protobuf::Arena arena;  // of the present entry's command
+    // The arena holds the present entry's command. A small command fits into its first block, and allocates no other.
+    alignas(std::max_align_t) std::array<char, 2048> first_block;
+    google::protobuf::Arena arena{first_block.data(), first_block.size()};
   };
   // `facts` are those of `stored`. `bulk`: see Overlay.
   [[nodiscard]] static Outcome Run(const Reader& stored, const Facts& facts, std::span<const LogEntry> entries,

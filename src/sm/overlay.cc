@@ -1,6 +1,7 @@
 #include "sm/overlay.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "common/check.h"
 #include "log.pb.h"
@@ -239,23 +240,27 @@ std::optional<std::string> Overlay::GetRow(std::string_view row) const {
   return own != rows_.end() ? own->second : store_.Get(row);
 }
 
-void Overlay::TakeExpiryChanges(WriteBatch& batch, std::uint64_t& state_hash, std::uint64_t& count) {
+std::vector<std::string> Overlay::DiscountExpireRows(auto&& places, std::uint64_t& state_hash, std::uint64_t& count) {
   std::vector<std::string> rows;
-  rows.reserve(removed_expiries_.size() + added_expiries_.size());
-  for (const auto& [time_ms, seq] : removed_expiries_) batch.Delete(rows.emplace_back(ExpireRow(time_ms, seq)));
-  for (const auto& [row, key] : added_expiries_) {
-    batch.Put(rows.emplace_back(ExpireRow(row.first, row.second)),
-              wire::Encode(wire::UnlessZero(pb::ExpireValue::kSeqFieldNumber, kExpiryValueSeq),
-                           wire::UnlessEmpty(pb::ExpireValue::kKeyFieldNumber, key)));
-  }
-  count += added_expiries_.size();
+  rows.reserve(places.size());
+  for (const auto& [time_ms, seq] : places) rows.push_back(ExpireRow(time_ms, seq));
   const auto subtract = [&](std::size_t i, std::string_view stored) {
     state_hash -= RowHash(rows[i], stored);
     --count;
     return true;
   };
-  std::ranges::inplace_merge(rows, rows.begin() + std::ssize(removed_expiries_));
   rows.size() < knobs.preload_keys_min ? store_.Reader::GetMany(rows, subtract) : store_.GetMany(rows, subtract);
+  return rows;
+}
+
+void Overlay::TakeExpiryChanges(WriteBatch& batch, std::uint64_t& state_hash, std::uint64_t& count) {
+  count += added_expiries_.size();
+  for (std::string& row : DiscountExpireRows(removed_expiries_, state_hash, count)) batch.Delete(std::move(row));
+  auto added = added_expiries_.begin();
+  for (std::string& row : DiscountExpireRows(std::views::keys(added_expiries_), state_hash, count)) {
+    batch.Put(std::move(row), wire::Encode(wire::UnlessZero(pb::ExpireValue::kSeqFieldNumber, kExpiryValueSeq),
+                                           wire::UnlessEmpty(pb::ExpireValue::kKeyFieldNumber, (added++)->second)));
+  }
 }
 
 WriteBatch Overlay::TakeChanges(std::uint64_t& state_hash, RowCounts& counts) {

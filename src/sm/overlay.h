@@ -103,6 +103,9 @@ class Overlay {
   [[nodiscard]] std::vector<std::string> LoadKeys(std::string_view prefix, std::uint64_t max);
   [[nodiscard]] std::uint64_t DeleteKeysInBulk(std::string_view prefix, std::uint64_t max);
   void VisitKeys(std::string_view prefix, const KeyVisitor& visit) const;
+  // Returns the rows of the expiry index at `places`, and subtracts the stored ones from `state_hash` and `count`.
+  [[nodiscard]] std::vector<std::string> DiscountExpireRows(auto&& places, std::uint64_t& state_hash,
+                                                            std::uint64_t& count);
   void TakeExpiryChanges(WriteBatch& batch, std::uint64_t& state_hash, std::uint64_t& count);
   // The smallest row of the expiry index if its time is smaller than `before_ms`.
   [[nodiscard]] std::optional<ExpireEntry> FirstExpiring(std::uint64_t before_ms);

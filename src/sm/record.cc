@@ -1,7 +1,5 @@
 #include "sm/record.h"
 
-#include <google/protobuf/io/coded_stream.h>
-
 #include "common/check.h"
 #include "proto/wire_format.h"
 #include "sm/layout.h"
@@ -11,25 +9,40 @@
 namespace metasrv::sm {
 namespace {
 
-RecordHead Parse(std::string_view record, std::string_view& data) {
-  google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(record.data()),
-                                            static_cast<int>(record.size()));
-  RecordHead head;
-  while (const std::uint32_t tag = in.ReadTag()) {
-    std::uint64_t number = 0;  // a varint's value, or the length of a length-delimited field
-    CHECK(in.ReadVarint64(&number));
-    const int field = proto::FieldNumberOf(tag);
-    if (field == meta::SeqV::kSeqFieldNumber) head.seq = number;
-    const std::string_view content = record.substr(static_cast<std::size_t>(in.CurrentPosition()), number);
-    if (field == meta::SeqV::kDataFieldNumber) {
-      data = content;
-      CHECK(in.Skip(static_cast<int>(number)));
-    }
-    if (field != meta::SeqV::kMetaFieldNumber) continue;
-    const auto meta = ParseRow<meta::KVMeta>(content);
-    if (meta.has_expire_at()) head.expiry_ms = ExpireMillis(meta.expire_at());
-    break;
+std::uint64_t TakeVarint(std::string_view& bytes) {
+  std::uint64_t value = 0;
+  for (unsigned shift = 0;; shift += 7) {
+    CHECK(!bytes.empty() && shift < 64);
+    const auto byte = static_cast<unsigned char>(bytes.front());
+    bytes.remove_prefix(1);
+    value |= std::uint64_t{byte & 0x7FU} << shift;
+    if (byte < 0x80U) return value;
   }
+}
+
+// Calls `visit(field, number, content)` for each field of a stored message that has only varints and length-delimited
+// fields. `number` is a varint's value, or the length of `content`.
+void VisitFields(std::string_view message, const auto& visit) {
+  while (!message.empty()) {
+    const auto tag = static_cast<std::uint32_t>(TakeVarint(message));
+    const std::uint64_t number = TakeVarint(message);
+    const std::size_t length = proto::WireTypeOf(tag) == proto::WireType::kLengthDelimited ? number : 0;
+    CHECK_LE(length, message.size());
+    visit(proto::FieldNumberOf(tag), number, std::string_view(message.data(), length));
+    message.remove_prefix(length);
+  }
+}
+
+RecordHead Parse(std::string_view record, std::string_view& data) {
+  RecordHead head;
+  VisitFields(record, [&](int field, std::uint64_t number, std::string_view content) {
+    if (field == meta::SeqV::kSeqFieldNumber) head.seq = number;
+    if (field == meta::SeqV::kDataFieldNumber) data = content;
+    if (field != meta::SeqV::kMetaFieldNumber) return;
+    VisitFields(content, [&head](int meta_field, std::uint64_t time, std::string_view) {
+      if (meta_field == meta::KVMeta::kExpireAtFieldNumber) head.expiry_ms = ExpireMillis(time);
+    });
+  });
   return head;
 }
 

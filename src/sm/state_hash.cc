@@ -94,7 +94,9 @@ std::optional<RowCounts> ReadRowCounts(const Reader& state) {
 }
 
 std::string RowCountsText(const RowCounts& counts, std::uint64_t state_hash) {
-  return std::to_string(state_hash) + " " + std::to_string(counts.records) + " " + std::to_string(counts.expiries);
+  std::string text = std::to_string(state_hash);
+  for (const std::uint64_t count : {counts.records, counts.expiries}) (text += ' ') += std::to_string(count);
+  return text;
 }
 
 }  // namespace metasrv::sm
