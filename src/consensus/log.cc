@@ -21,6 +21,7 @@ std::optional<Term> Log::last_term() const {
 }
 
 const Log::Run& Log::RunOf(LogIndex index) const {
+  if (!runs_.empty() && runs_.back().first <= index) return runs_.back();
   const auto after = std::upper_bound(runs_.begin(), runs_.end(), index,
                                       [](LogIndex wanted, const Run& run) { return wanted < run.first; });
   CHECK(after != runs_.begin());

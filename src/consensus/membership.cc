@@ -40,6 +40,7 @@ bool Membership::IsVoter(NodeId id) const {
 bool Membership::Contains(NodeId id) const { return metasrv::Contains(nodes, id) || IsVoter(id); }
 
 NodeSet Membership::Voters() const {
+  if (configs.size() == 1) return configs.front();
   NodeSet all;
   for (const NodeSet& config : configs) all = Union(all, config);
   return all;

@@ -15,16 +15,17 @@ constexpr std::size_t kQuotedBytesMax = 200;
 }  // namespace
 
 void RequestHead::Add(std::string_view name, std::string_view value) {
-  if (name == ":path") {
+  using std::string_view_literals::operator""sv;
+  if (name == ":path"sv) {
     method_ = methods_.Find(value);
     if (method_ == nullptr) unknown_path_ = value.substr(0, kQuotedBytesMax);
-  } else if (name == ":method") {
-    is_post_ = value == "POST";
-  } else if (name == "content-type") {
+  } else if (name == ":method"sv) {
+    is_post_ = value == "POST"sv;
+  } else if (name == "content-type"sv) {
     is_grpc_ = value.starts_with("application/grpc");
-  } else if (name == "grpc-timeout") {
+  } else if (name == "grpc-timeout"sv) {
     timeout_ = ParseTimeout(value);
-  } else if (name == "grpc-encoding") {
+  } else if (name == "grpc-encoding"sv) {
     if (value != "identity") encoding_ = value.substr(0, kQuotedBytesMax);
   } else {
     Keep(methods_.FindKeptHeader(name), value);
