@@ -32,11 +32,6 @@ bool HasForked(const NodeView& leader) {
   return fork && fork->entry.leader_id() == LeaderId{leader.hard_state.term, leader.id};
 }
 
-// An election timeout, by a clock that runs up to a tenth too fast.
-Duration LoyaltySpan(const RaftOptions& options) { return options.election_timeout_min * 9 / 10; }
-// ... and by one that runs as much too slow.
-Duration LeaseSpanMax(const RaftOptions& options) { return options.election_timeout_min * 10 / 9; }
-
 }  // namespace
 
 Judges::Judges(const io::World& world, History::TokenOf token_of, Verdict& verdict, Probes& probes)
@@ -259,7 +254,7 @@ void Judges::OnTrace(NodeId id, const TraceEvent& event) {
                                         found->second.raft->core().options().election_timeout_min, verdict_);
       break;
     case TraceKind::kVoteGranted:
-      loyalty_.OnVote(id, Term(event.a), world_.now(), LoyaltySpan(found->second.raft->core().options()));
+      loyalty_.OnVote(id, Term(event.a), world_.now(), found->second.raft->core().options().election_timeout_min);
       break;
     case TraceKind::kLeaderRemoved:
       CheckRetirement(ViewOf(found->second), found->second.raft->core().membership().current_id(), verdict_);
@@ -297,7 +292,7 @@ void Judges::OnLeaseRead(const Watched& node) {
                     Name(node.id) + " serves a read under its lease after it let another node campaign");
   }
   election_safety_.OnLeaseRead(node.machine, core.hard_state().term);
-  OnReadServed(node.machine, read_rounds_.MomentBefore(node.machine, world_.now() - LeaseSpanMax(core.options())));
+  read_rounds_.OnLeaseRead(node.machine, node.id, world_.now(), core.membership().current());
 }
 
 void Judges::OnReceiveResumed(NodeId id, NodeId from) {

@@ -125,12 +125,10 @@ void Judges::OnArrive(const io::Packet& packet) {
   removal_quorum_.OnMessageReceived(packet.to, sender->second.id, receiver.clock->Now());
 }
 
-// A closed connection to the leader releases a voter from leader stickiness. That does not hold with leases, which
-// depend on the stickiness.
 void Judges::OnDisconnect(NodeId node, NodeId peer) {
   probes_.Hit(Probe::k_disconnect_seen);
   const Raft* raft = At(node).raft;
-  if (raft == nullptr || raft->core().options().lease) return;
+  if (raft == nullptr) return;
   // The node reacts to the closed connection after a short delay, during which it may answer another heartbeat.
   loyalty_.OnDisconnect(node, peer, world_.now() + raft->core().options().heartbeat_interval / 10);
 }

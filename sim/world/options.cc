@@ -89,7 +89,7 @@ node::NodeOptions RunOptions::ToNodeOptions(NodeId id) const {
   result.raft.heartbeat_interval = Duration::Millis(static_cast<std::int64_t>(heartbeat_ms));
   result.raft.election_timeout_min = Duration::Millis(static_cast<std::int64_t>(election_min_ms));
   result.raft.election_timeout_max = Duration::Millis(static_cast<std::int64_t>(election_max_ms));
-  result.raft.promise_max = result.raft.election_timeout_min * TimingSpread();
+  result.raft.promise_max = result.raft.election_timeout_min * TimingSpread() / 5;
   result.raft.window_bytes_min = window_bytes_min;
   result.raft.append_entries_max = append_entries_max;
   result.raft.append_bytes_max = append_bytes_max;

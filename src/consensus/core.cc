@@ -45,9 +45,7 @@ RaftCore::RaftCore(const RaftOptions& options, Recovered recovered, Instant now,
     membership_.Append(entry);
   }
   SetCommitEnd(recovered.committed_end);
-  if (MayOweLoyalty()) {
-    election_.StickAfterRestartUntil(now + std::max(options_.election_timeout_min, options_.promise_max));
-  }
+  if (MayOweLoyalty()) election_.StickAfterRestartUntil(now + options_.LeasePeriod(LeaseKind::kLong));
   ResetElectionTimer();
   if (recovered.is_converted) BeginTakeover();
   // A single voter has nobody to wait for.

@@ -30,9 +30,9 @@ class ElectionClock {
   }
   // Keeps the promise that the previous process may have made to a leader before the restart.
   void StickAfterRestartUntil(Instant until) { sticky_until_ = restart_sticky_until_ = leased_until_ = until; }
-  // Records whether the leader may serve lease reads that rely on the current stickiness. If so, SuspectLeader does not
-  // shorten it.
-  void SetLeased(bool is_leased) { leased_until_ = is_leased ? sticky_until_ : Instant(); }
+  // Records until when a leader's lease reads may rely on the current stickiness. SuspectLeader does not end it
+  // earlier.
+  void SetLeasedUntil(Instant until) { leased_until_ = std::min(until, sticky_until_); }
   [[nodiscard]] bool IsSticky(Instant now) const { return now < sticky_until_; }
   [[nodiscard]] Instant sticky_until() const { return sticky_until_; }
   [[nodiscard]] bool HasJustStarted(Instant now) const { return now < restart_sticky_until_; }

@@ -26,7 +26,7 @@ void RaftCore::Handle(const Disconnected& disconnected) {
 // a directory that had made a promise.
 void RaftCore::BeginTakeover() {
   election_.BeginTakeover();
-  election_.SetLeased(options_.lease);
+  if (!options_.lease) election_.SetLeasedUntil(step_.now);
 }
 
 // Upstream's leader never reaches a converted node, so an election timeout would only prolong the outage.

@@ -76,7 +76,7 @@ void RaftCore::StampMessages() {
       vote->indispensable = IsIndispensable();
     } else if (auto* append = std::get_if<AppendRequest>(&outgoing.message)) {
       append->recorded = identity.Recorded(outgoing.to);
-      append->without_lease = !options_.lease;
+      append->lease = options_.lease ? LeaseKind::kShort : LeaseKind::kNone;
     } else if (auto* response = std::get_if<AppendResponse>(&outgoing.message)) {
       response->fitness = fitness();
       response->promise = options_.Promise();

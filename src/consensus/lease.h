@@ -23,6 +23,8 @@ class Lease {
   // which is RaftOptions::LeaseSpan of that quorum's shortest promise.
   void Confirmed(std::uint64_t round, Duration promised, Instant now);
   [[nodiscard]] bool Holds(Instant now) const { return now < until_; }
+  // Returns whether less than half of the span is left, and no round is in flight that will extend it.
+  [[nodiscard]] bool NeedsRenewal(Instant now) const { return rounds_.empty() && until_ < now + span_ / 2; }
 
   // Ends it; only rounds that are sent from now on count.
   void Drop();

@@ -37,6 +37,13 @@ struct VoteResponse {
   friend bool operator==(const VoteResponse&, const VoteResponse&) = default;
 };
 
+// How long the reads of a leader depend on a follower's refusal to vote for another node (decision 0015).
+enum class LeaseKind : std::uint8_t {
+  kNone,   // The leader serves no lease reads.
+  kShort,  // They depend on it for AppendResponse::promise.
+  kLong,   // They depend on it for an election timeout, because leaders of releases up to 5 ignore the promise.
+};
+
 // Replicates `entries`, which follow `prev`; with no entries a heartbeat. `round` numbers the leader's confirmation
 // rounds of one term: a response that echoes r proves leadership at the time round r was sent (thesis §6.4).
 struct AppendRequest {
@@ -45,8 +52,8 @@ struct AppendRequest {
   std::vector<Entry> entries;
   LogIndex commit_end;  // so many entries are committed; the leader may know of more
   std::uint64_t round = 0;
-  Incarnation recorded{};      // the disk of the receiver that the leader's configuration records; 0: none
-  bool without_lease = false;  // the leader serves no lease reads, so an answer promises it nothing about votes
+  Incarnation recorded{};  // the disk of the receiver that the leader's configuration records; 0: none
+  LeaseKind lease = LeaseKind::kLong;
 
   friend bool operator==(const AppendRequest&, const AppendRequest&) = default;
 };
@@ -66,7 +73,7 @@ struct AppendResponse {
   // Flow control only: the follower holds so many of the leader's entries in memory, and has capacity for more. It
   // promises nothing about them. 0: `end` says all.
   LogIndex received_end{};
-  // The follower refuses votes for at least this long after the append. Releases up to 5 state none.
+  // The follower refuses votes for at least this long after an append with a lease. Releases up to 5 state none.
   Duration promise{};
 
   friend bool operator==(const AppendResponse&, const AppendResponse&) = default;

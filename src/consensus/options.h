@@ -7,6 +7,7 @@
 #include "common/ids.h"
 #include "common/time.h"
 #include "consensus/log.h"
+#include "consensus/message.h"
 
 namespace metasrv {
 
@@ -50,15 +51,18 @@ struct RaftOptions {
   bool lease = false;
   // No node's clock gains or loses more than this against real time, in parts per million.
   std::uint32_t clock_drift_bound_ppm = 10'000;
-  // No follower promises a leader more than this. It is not a setting, because a restarted node must keep the promises
-  // of its previous process, whose settings it does not know.
-  Duration promise_max = Duration::Seconds(1);
+  // No follower promises a leader more than this. It is short, because every failover waits for the lease. It is not a
+  // setting, because a restarted node must keep the promises of its previous process, whose settings it does not know.
+  Duration promise_max = Duration::Millis(200);
 
-  // How long this node promises to refuse votes after each append.
-  [[nodiscard]] Duration Promise() const { return std::min(election_timeout_min, promise_max); }
-  // How long a round keeps the leader's right to answer reads, if a quorum has answered it with at least `promise`. The
-  // span counts from when the round was sent, on the leader's clock. It is the promise less twice the drift bound, and
-  // less a margin of 5 % of election_timeout_min. Zero or less gives no lease.
+  // Returns how long this node promises to refuse votes after each append.
+  [[nodiscard]] Duration Promise() const { return std::min(election_timeout_min / 5, promise_max); }
+  // Returns the longest time for which a lease of that kind can depend on an answer of this node, or of its previous
+  // process.
+  [[nodiscard]] Duration LeasePeriod(LeaseKind kind) const;
+  // Returns how long a round keeps the leader's right to answer reads, if a quorum has answered it with at least
+  // `promise`. The span counts from when the round was sent, on the leader's clock. It is the promise less twice the
+  // drift bound, and less a margin of a quarter of Promise(). Zero or less gives no lease.
   [[nodiscard]] Duration LeaseSpan(Duration promise) const;
   // How far a node's clocks may run apart within election_timeout_min before it trusts none of them; half the margin.
   [[nodiscard]] Duration ClockTolerance() const;

@@ -11,18 +11,26 @@ namespace metasrv {
 bool RaftOptions::Validate() const {
   return heartbeat_interval > Duration() && election_timeout_min > heartbeat_interval &&
          election_timeout_max > election_timeout_min && append_entries_max > 0 && inflight_max > 0 &&
-         inflight_bytes_max > 0 && LeaseSpan(election_timeout_min) > Duration() && promote_rounds_max > 0 &&
-         changes_max > 0;
+         inflight_bytes_max > 0 && LeaseSpan(Promise()) > Duration() && promote_rounds_max > 0 && changes_max > 0;
+}
+
+Duration RaftOptions::LeasePeriod(LeaseKind kind) const {
+  switch (kind) {
+    case LeaseKind::kNone: return {};
+    case LeaseKind::kShort: return promise_max;
+    case LeaseKind::kLong: break;
+  }
+  return std::max(election_timeout_min, promise_max);
 }
 
 Duration RaftOptions::LeaseSpan(Duration promise) const {
   const Duration drift = Duration::Micros(promise.micros() * 2 * clock_drift_bound_ppm / 1'000'000);
-  return promise - drift - election_timeout_min / 20;
+  return promise - drift - Promise() / 4;
 }
 
 Duration RaftOptions::ClockTolerance() const {
   constexpr Duration kWallResolution = Duration::Millis(1);
-  return std::max(election_timeout_min / 40 - kWallResolution, kWallResolution);
+  return std::max(Promise() / 8 - kWallResolution, kWallResolution);
 }
 
 const char* ToString(RoleName role) {

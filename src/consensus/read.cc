@@ -40,6 +40,8 @@ void RaftCore::AddRead(const Read& read, std::optional<NodeId> from) {
   } else if (leader.lease.Holds(step_.now)) {
     Trace(TraceKind::kLeaseRead, item.end.value());
     AnswerRead(item, item.end);
+    // Only reads renew a lease between heartbeats, so an idle cluster sends nothing for it.
+    if (leader.lease.NeedsRenewal(step_.now)) SendRound();
   } else {
     if (leader.lease.enabled()) Trace(TraceKind::kLeaseMissed, item.end.value());
     leader.reads.Add(item);
@@ -96,8 +98,8 @@ void RaftCore::Handle(const ClockJumped& jump) {
     return;
   }
   if (jump.kind == ClockJumped::Kind::kPause || !MayOweLoyalty()) return;
-  election_.StickToLeaderUntil(step_.now + options_.election_timeout_min);
-  election_.SetLeased(true);
+  election_.StickToLeaderUntil(step_.now + options_.LeasePeriod(LeaseKind::kLong));
+  election_.SetLeasedUntil(election_.sticky_until());
   if (std::holds_alternative<Follower>(role_)) {
     ResetElectionTimer();
   } else {

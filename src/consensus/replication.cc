@@ -29,7 +29,7 @@ void RaftCore::OnMessage(NodeId from, AppendRequest& request) {
   if (step_.out.contradicted) return;
   FollowLeader(from);
   // The lease of an earlier leader ended before this one was elected.
-  election_.SetLeased(!request.without_lease);
+  election_.SetLeasedUntil(step_.now + options_.LeasePeriod(request.lease));
   AppendResponse response{.term = hard_state_.term,
                           .success = true,
                           .end = LogIndex(0),

@@ -87,6 +87,11 @@ std::optional<Message> ToMessage(const pb::RaftVoteResponse& m) {
   return VoteResponse{Term(m.term()), m.pre_vote(), m.granted(), Incarnation(m.candidate())};
 }
 
+LeaseKind LeaseKindOf(const pb::RaftAppendRequest& m) {
+  if (m.without_lease()) return LeaseKind::kNone;
+  return m.short_lease() ? LeaseKind::kShort : LeaseKind::kLong;
+}
+
 std::optional<Message> ToMessage(pb::RaftAppendRequest& m) {
   AppendRequest request{Term(m.term()),
                         MaybeId(m.has_prev(), m.prev()),
@@ -94,7 +99,7 @@ std::optional<Message> ToMessage(pb::RaftAppendRequest& m) {
                         LogIndex(m.commit_end()),
                         m.round(),
                         Incarnation(m.recorded()),
-                        m.without_lease()};
+                        LeaseKindOf(m)};
   request.entries.reserve(static_cast<std::size_t>(m.entries_size()));
   for (pb::RaftEntry& bytes : *m.mutable_entries()) {
     auto entry = ToEntry(bytes);
@@ -415,7 +420,8 @@ MessageEncoder::Parts MessageEncoder::EncodeAppend(NodeId to, const AppendReques
   head.set_commit_end(request.commit_end.value());
   head.set_round(request.round);
   head.set_recorded(request.recorded.value());
-  head.set_without_lease(request.without_lease);
+  head.set_without_lease(request.lease == LeaseKind::kNone);
+  head.set_short_lease(request.lease == LeaseKind::kShort);
   static const Parts kNoEntries;
   const Parts& entries = request.entries.empty() ? kNoEntries : EncodedEntries(request.entries);
   const std::size_t own_size = head.ByteSizeLong() + entries.head.size();

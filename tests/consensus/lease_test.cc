@@ -58,12 +58,13 @@ TEST(Lease, IsGoneForGoodOnceForfeited) {
 TEST(Lease, SpanLeavesRoomForTwoClocksThatDriftApartAndForAMargin) {
   RaftOptions options;
   options.election_timeout_min = Ms(1000);
-  EXPECT_EQ(options.LeaseSpan(Ms(1000)), Ms(930));
+  EXPECT_EQ(options.Promise(), Ms(200));
+  EXPECT_EQ(options.LeaseSpan(Ms(200)), Ms(146));
   options.clock_drift_bound_ppm = 100'000;
-  EXPECT_EQ(options.LeaseSpan(Ms(1000)), Ms(750));
+  EXPECT_EQ(options.LeaseSpan(Ms(200)), Ms(110));
   // A voter that is fast and a leader that is slow, each by the bound: the promise outlasts the lease.
-  const std::int64_t promise = options.election_timeout_min.micros() * 10 / 11;
-  const std::int64_t lease = options.LeaseSpan(Ms(1000)).micros() * 10 / 9;
+  const std::int64_t promise = options.Promise().micros() * 10 / 11;
+  const std::int64_t lease = options.LeaseSpan(options.Promise()).micros() * 10 / 9;
   EXPECT_GT(promise, lease);
   // ... even when the clocks stood still unnoticed, twice.
   EXPECT_GT(promise, lease + 2 * options.ClockTolerance().micros());
@@ -103,9 +104,38 @@ TEST(LeaseReads, AreAnsweredWithoutARoundWhileTheLeaseHoldsAndByOneAfterwards) {
   RaftCluster cluster = Led();
   EXPECT_TRUE(AnswersAtOnce(cluster));
   cluster.Isolate(kOne);
-  cluster.Advance(Ms(929));
+  cluster.Advance(Ms(145));
   EXPECT_TRUE(AnswersAtOnce(cluster));
   cluster.Advance(Ms(1));
+  EXPECT_FALSE(AnswersAtOnce(cluster));
+}
+
+// Returns the messages that a read on node 1 causes, and delivers them and their answers.
+std::size_t MessagesOfALeaseRead(RaftCluster& cluster) {
+  EXPECT_TRUE(AnswersAtOnce(cluster));
+  const std::size_t messages = cluster.Deliver([](NodeId, NodeId) { return true; }).size();
+  cluster.Stabilize();
+  return messages;
+}
+
+TEST(LeaseReads, RenewTheLeaseWithOneRoundWhenHalfOfItHasPassed) {
+  RaftOptions options = WithLease();
+  options.heartbeat_interval = Ms(500);
+  RaftCluster cluster(options);
+  cluster.Create({kOne, kTwo, kThree});
+  cluster.Step(kOne, Campaign{});
+  cluster.Stabilize();
+  cluster.Advance(Ms(500));
+  cluster.Stabilize();
+  for (int renewal = 0; renewal < 4; ++renewal) {
+    cluster.Advance(Ms(70));
+    EXPECT_EQ(MessagesOfALeaseRead(cluster), 0U);
+    cluster.Advance(Ms(10));
+    EXPECT_TRUE(AnswersAtOnce(cluster));
+    EXPECT_EQ(MessagesOfALeaseRead(cluster), 2U) << "the second read finds the round of the first in flight";
+  }
+  cluster.Advance(Ms(150));
+  EXPECT_EQ(cluster.Deliver([](NodeId, NodeId) { return true; }), Answers()) << "an idle leader renews nothing";
   EXPECT_FALSE(AnswersAtOnce(cluster));
 }
 
@@ -243,6 +273,23 @@ TEST(Stickiness, SurvivesARestartOfTheVoter) {
   EXPECT_EQ(cluster.leader(), kThree);
 }
 
+TEST(Stickiness, OutlastsADisconnectOnlyAsLongAsTheLeaseOfThatLeaderCan) {
+  for (const auto& [kind, period] : {std::pair(LeaseKind::kNone, Ms(0)), std::pair(LeaseKind::kShort, Ms(200)),
+                                     std::pair(LeaseKind::kLong, Ms(1000))}) {
+    RaftCluster cluster = Led();
+    Raft voter = cluster.raft(kThree);
+    const AppendRequest heartbeat{.term = voter.term(), .prev = {}, .entries = {}, .commit_end = {}, .lease = kind};
+    static_cast<void>(voter.Step(At(200), Received{kOne, heartbeat}));
+    static_cast<void>(voter.Step(At(200), Disconnected{kOne}));
+    if (period > Duration()) {
+      static_cast<void>(voter.Step(At(199) + period, Tick{}));
+      EXPECT_TRUE(voter.LeaderIsFresh());
+    }
+    static_cast<void>(voter.Step(At(200) + period, Tick{}));
+    EXPECT_FALSE(voter.LeaderIsFresh());
+  }
+}
+
 TEST(Stickiness, DoesNotDelayAClusterThatNobodyEverLed) {
   RaftCluster cluster(WithLease());
   cluster.Create({kOne, kTwo, kThree});
@@ -341,21 +388,23 @@ Instant LeaseAfterPromiseOf(Duration promise) {
 }
 
 TEST(Lease, LastsNoLongerThanTheQuorumHasPromised) {
-  EXPECT_EQ(LeaseAfterPromiseOf(Ms(1000)), At(1930));
-  EXPECT_EQ(LeaseAfterPromiseOf(Ms(500)), At(1440));
-  EXPECT_LT(LeaseAfterPromiseOf(Duration()), At(1100)) << "a follower of release 5 states no promise";
+  EXPECT_EQ(LeaseAfterPromiseOf(Ms(1000)), At(1146));
+  EXPECT_EQ(LeaseAfterPromiseOf(Ms(100)), At(1048));
+  EXPECT_LT(LeaseAfterPromiseOf(Duration()), At(1000)) << "a follower of release 5 states no promise";
 }
 
 TEST(Lease, ANodeThatRestartsWithAShorterTimeoutKeepsThePromiseOfItsPreviousProcess) {
   RaftCluster cluster = Led();
-  cluster.options().election_timeout_min = Ms(200);
-  cluster.options().election_timeout_max = Ms(300);
+  cluster.options().heartbeat_interval = Ms(20);
+  cluster.options().election_timeout_min = Ms(50);
+  cluster.options().election_timeout_max = Ms(75);
   cluster.Crash(kTwo);
   cluster.Restart(kTwo);
   cluster.Advance(Ms(100));
   cluster.Stabilize();
   cluster.Isolate(kTwo);
-  cluster.Advance(Ms(800));
+  cluster.Step(kTwo, Disconnected{kOne});
+  cluster.Advance(Ms(90));
   EXPECT_TRUE(cluster.raft(kTwo).LeaderIsFresh());
   EXPECT_EQ(cluster.raft(kTwo).status().role, RoleName::kFollower);
 }

@@ -43,8 +43,8 @@ TEST(CrashedLeader, IsReplacedQuicklyRightAfterAFollowerHasRestarted) {
   EXPECT_LT(Failover(world, {{2, Duration()}, {3, Duration()}}), Duration::Millis(100));
 }
 
-TEST(CrashedLeader, IsReplacedOnlyAfterItsLeaseEvenIfTheFollowersUseNoLeases) {
-  NodeWorld world;
+// Forms a cluster of three in which only the leader, node 1, is configured for leases.
+void LeadWithLease(NodeWorld& world) {
   world.GrowTo(3);
   world.Crash(1);
   world[1].options.raft.lease = true;
@@ -52,9 +52,22 @@ TEST(CrashedLeader, IsReplacedOnlyAfterItsLeaseEvenIfTheFollowersUseNoLeases) {
   world.loop.RunFor(Duration::Seconds(5));
   static_cast<void>(world.node(world.AwaitLeader()).TransferLeadership(NodeId(1)));
   ASSERT_TRUE(world.RunUntil([&] { return world.node(1).raft().leads(); }));
+}
+
+TEST(CrashedLeader, IsReplacedOnlyAfterItsLeaseEvenIfTheFollowersUseNoLeases) {
+  NodeWorld world;
+  LeadWithLease(world);
   const Duration gap = Failover(world, {{2, Duration()}, {3, Duration()}});
   EXPECT_GT(gap, world[1].options.raft.LeaseSpan(world[1].options.raft.Promise()));
-  EXPECT_LT(gap, Duration::Millis(1050));
+  EXPECT_LT(gap, Duration::Millis(250));
+}
+
+TEST(CrashedLeader, WithALeaseIsReplacedQuicklyRightAfterAFollowerHasRestarted) {
+  NodeWorld world;
+  LeadWithLease(world);
+  world.Crash(3);
+  world.Start(3);
+  EXPECT_LT(Failover(world, {{2, Duration()}, {3, Duration()}}), Duration::Millis(300));
 }
 
 TEST(SilentLeader, IsReplacedAfterTheElectionTimeout) {

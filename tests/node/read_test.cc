@@ -76,6 +76,8 @@ TEST_F(ReadTest, ReadsOfOneTurnOnAFollowerShareOneQuestion) {
 
 TEST_F(ReadTest, UnderALeaseTheLeaderAsksNobody) {
   Grow(true);
+  ReadMany(1, 1);
+  world_.loop.RunFor(Duration::Millis(20));
   ReadMany(1, 100);
   EXPECT_EQ(sent_[Body::kAppendRequest], 0);
   ReadMany(2, 100);
@@ -85,6 +87,7 @@ TEST_F(ReadTest, UnderALeaseTheLeaderAsksNobody) {
 
 TEST_F(ReadTest, AClockThatWasSetCostsALeaderOneRound) {
   Grow(true);
+  ReadMany(1, 1);
   world_.loop.SetWall(world_.loop.WallNow().value() + 600);
   ReadMany(1, 1);
   EXPECT_GE(sent_[Body::kAppendRequest], 2);
@@ -95,6 +98,7 @@ TEST_F(ReadTest, AClockThatWasSetCostsALeaderOneRound) {
 
 TEST_F(ReadTest, ALeaderThatWasCutOffStopsAnsweringBeforeAnotherOneIsElected) {
   Grow(true);
+  ReadMany(1, 1);
   world_.network.cut_off = {world_[1].endpoint};
   bool elected = false;
   int served = 0;
@@ -108,7 +112,7 @@ TEST_F(ReadTest, ALeaderThatWasCutOffStopsAnsweringBeforeAnotherOneIsElected) {
     elected = world_.node(2).leader() == NodeId(2) || world_.node(3).leader() == NodeId(3);
   }
   EXPECT_TRUE(elected);
-  EXPECT_GT(served, 10);
+  EXPECT_GT(served, 5);
 }
 
 TEST_F(ReadTest, AReadOnANodeThatHasLeftIsRefusedAtOnce) {

@@ -9,8 +9,8 @@ namespace {
 
 Instant At(std::int64_t millis) { return Instant::FromMicros(millis * 1000); }
 
-// The leader of term 3 has sent heartbeat round 7 to node 2 at 1000 ms. If node 2 responds, it must not vote for 200 ms
-// from that time.
+// The leader of term 3 has sent heartbeat round 7 to node 2 at 1000 ms. If node 2 responds, it must not vote for 180 ms
+// from that time, which is its election timeout on a fast clock.
 class AVoter : public testing::Test {
  protected:
   AVoter() {
@@ -20,11 +20,12 @@ class AVoter : public testing::Test {
     message.mutable_append_request()->set_round(7);
     checker_.OnSend({NodeId(1), NodeId(2)}, message, At(1000));
   }
-  void Answer(std::uint64_t round) {
+  void Answer(std::uint64_t round, std::uint32_t promise_millis = 0) {
     pb::PeerMessage message;
     message.set_from(2);
     message.mutable_append_response()->set_term(3);
     message.mutable_append_response()->set_round(round);
+    message.mutable_append_response()->set_promise_micros(promise_millis * 1000);
     checker_.OnSend({NodeId(2), NodeId(1)}, message, At(1050));
   }
   void TransferLeadership(std::uint64_t to) {
@@ -51,8 +52,8 @@ class AVoter : public testing::Test {
 
 TEST_F(AVoter, MustNotVoteWithinATimeoutOfTheHeartbeatThatItAnswered) {
   Answer(7);
-  EXPECT_EQ(VoteAt(1200), "");
-  EXPECT_EQ(VoteAt(1199), kLeaderStickiness.name);
+  EXPECT_EQ(VoteAt(1180), "");
+  EXPECT_EQ(VoteAt(1179), kLeaderStickiness.name);
 }
 
 TEST_F(AVoter, MayVoteAfterAHeartbeatThatItHasNotAnswered) {
@@ -77,6 +78,13 @@ TEST_F(AVoter, MayVoteAfterItsLeaderClosesTheConnection) {
   Answer(7);
   checker_.OnDisconnect(NodeId(2), NodeId(1), At(1060));
   EXPECT_EQ(VoteAt(1100), "");
+}
+
+TEST_F(AVoter, KeepsItsPromiseToALeaseAfterItsLeaderClosesTheConnection) {
+  Answer(7, 100);
+  checker_.OnDisconnect(NodeId(2), NodeId(1), At(1060));
+  EXPECT_EQ(VoteAt(1090), "");
+  EXPECT_EQ(VoteAt(1089), kLeaderStickiness.name);
 }
 
 TEST_F(AVoter, MustNotVoteAfterAnEarlierDisconnectOrThatOfAnotherPeer) {

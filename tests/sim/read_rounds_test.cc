@@ -25,12 +25,20 @@ class ARead : public testing::Test {
     message.set_to(1);
     message.set_incarnation(disk.value());
     message.mutable_append_response()->set_round(round);
+    message.mutable_append_response()->set_promise_micros(50);
     checker_.OnSend({NodeId(2), NodeId(1)}, message, Instant());
   }
-  std::string Serve(std::uint64_t asked) {
+  static Membership Trio() {
     Membership trio = UniformMembership({NodeId(1), NodeId(2), NodeId(3)});
     trio.identity.Record(NodeId(2), kRecorded);
-    checker_.OnServed(NodeId(1), NodeId(1), asked, trio);
+    return trio;
+  }
+  std::string Serve(std::uint64_t asked) {
+    checker_.OnServed(NodeId(1), NodeId(1), asked, Trio());
+    return Broken(verdict_);
+  }
+  std::string ServeUnderLease(std::int64_t micros) {
+    checker_.OnLeaseRead(NodeId(1), NodeId(1), Instant::FromMicros(micros), Trio());
     return Broken(verdict_);
   }
 
@@ -47,13 +55,13 @@ TEST_F(ARead, IsConfirmedOnlyByARoundSentAfterItArrived) {
   EXPECT_EQ(Serve(after), kReadsWaitForTheirRound.name);
 }
 
-TEST_F(ARead, UnderALeaseIsConfirmedByARecentlySentRound) {
+TEST_F(ARead, UnderALeaseIsConfirmedUntilThePromiseForTheAnsweredRoundExpires) {
   Send(1, 100);
   Send(2, 200);
   Answer(2, kRecorded);
-  Send(3, 300);
-  EXPECT_EQ(Serve(checker_.MomentBefore(NodeId(1), Instant::FromMicros(200))), "");
-  EXPECT_EQ(Serve(checker_.MomentBefore(NodeId(1), Instant::FromMicros(201))), kReadsWaitForTheirRound.name);
+  Send(3, 240);
+  EXPECT_EQ(ServeUnderLease(249), "");
+  EXPECT_EQ(ServeUnderLease(250), kReadsWaitForTheirRound.name);
 }
 
 TEST_F(ARead, IsNotConfirmedByAVoterWithAnUnrecordedDirectoryId) {

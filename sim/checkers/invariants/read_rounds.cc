@@ -1,7 +1,6 @@
 #include "sim/checkers/invariants/read_rounds.h"
 
 #include <algorithm>
-#include <ranges>
 #include <string>
 
 #include "consensus/quorum.h"
@@ -28,34 +27,37 @@ void ReadRounds::OnSend(Route route, const pb::PeerMessage& message, Instant tim
   } else if (message.has_append_response()) {
     Leadership& leadership = leaders_[route.to];
     if (leadership.term != Term(message.append_response().term())) return;
-    std::uint64_t& answered = leadership.answered[from][Incarnation(message.incarnation())];
-    answered = std::max(answered, message.append_response().round());
+    const pb::RaftAppendResponse& response = message.append_response();
+    Answer& newest = leadership.answered[from][Incarnation(message.incarnation())];
+    if (response.round() > newest.round) newest = {response.round(), Duration::Micros(response.promise_micros())};
   }
 }
 
-std::uint64_t ReadRounds::MomentBefore(NodeId leader, Instant time) {
-  for (const auto& [number, round] : std::views::reverse(leaders_[leader].begun)) {
-    if (round.time < time) return round.moment;
-  }
-  return 0;
-}
-
-void ReadRounds::OnServed(NodeId machine, NodeId leader, std::uint64_t asked, const Membership& membership) {
+void ReadRounds::RequireQuorum(NodeId machine, NodeId leader, const Membership& membership, const auto& confirms) {
   const Leadership& leadership = leaders_[machine];
   const auto has_confirmed = [&](NodeId id) {
     const auto answered = leadership.answered.find(id);
     if (id == leader || answered == leadership.answered.end()) return id == leader;
-    return std::ranges::any_of(answered->second, [&](const auto& answer) {
-      const auto& [disk, round] = answer;
-      const auto begun = leadership.begun.find(round);
+    return std::ranges::any_of(answered->second, [&](const auto& of_disk) {
+      const auto& [disk, answer] = of_disk;
+      const auto begun = leadership.begun.find(answer.round);
       return MatchesRecord(RecordOf(membership, id), disk) && begun != leadership.begun.end() &&
-             begun->second.moment > asked;
+             confirms(begun->second, answer.promise);
     });
   };
   if (HasQuorum(membership, has_confirmed)) return;
   verdict_.Broken(kReadsWaitForTheirRound, Name(leader) + " serves a read in term " +
                                                std::to_string(leadership.term.value()) +
                                                " that no majority has confirmed in time");
+}
+
+void ReadRounds::OnServed(NodeId machine, NodeId leader, std::uint64_t asked, const Membership& membership) {
+  RequireQuorum(machine, leader, membership, [&](const Round& round, Duration) { return round.moment > asked; });
+}
+
+void ReadRounds::OnLeaseRead(NodeId machine, NodeId leader, Instant time, const Membership& membership) {
+  RequireQuorum(machine, leader, membership,
+                [&](const Round& round, Duration promise) { return time < round.time + promise; });
 }
 
 }  // namespace metasrv::sim

@@ -14,7 +14,7 @@ namespace metasrv::sim {
 inline constexpr Property kReadsWaitForTheirRound = {
     "reads wait for their round",
     "A leader serves a read only when a majority of the disks that count has answered a message that left after the "
-    "read came; under a lease, less than an election timeout before.",
+    "read came; under a lease, one whose promise has not expired.",
     "Ongaro's thesis, §6.4"};
 
 // Checks ReadIndex by tracking the heartbeat rounds with which leaders confirm their leadership. A read that relies on
@@ -28,23 +28,30 @@ class ReadRounds {
 
   // Returns the current moment on a logical clock, which counts the messages sent so far.
   [[nodiscard]] std::uint64_t now() const { return now_; }
-  // Returns the moment at which the machine `leader` began its last round before `time`, or 0 if there is none.
-  [[nodiscard]] std::uint64_t MomentBefore(NodeId leader, Instant time);
   // Checks a read that `leader`, on `machine`, has served and that arrived at the moment `asked` or later. A quorum
   // must have answered a round that began after `asked`. Requires: the leader has led `membership` since then.
   void OnServed(NodeId machine, NodeId leader, std::uint64_t asked, const Membership& membership);
+  // Checks a read that `leader` has served under its lease at `time`. The promises of a quorum must last until then.
+  void OnLeaseRead(NodeId machine, NodeId leader, Instant time, const Membership& membership);
 
  private:
   struct Round {
     std::uint64_t moment = 0;
     Instant time;
   };
+  struct Answer {
+    std::uint64_t round = 0;
+    Duration promise;
+  };
   struct Leadership {
     Term term;
     std::map<std::uint64_t, Round> begun;  // When the first message of each round was sent.
-    // The newest round that each member has answered, by node id and directory id.
-    std::map<NodeId, std::map<Incarnation, std::uint64_t>> answered;
+    // Each member's answer to the newest round, by node id and directory id.
+    std::map<NodeId, std::map<Incarnation, Answer>> answered;
   };
+
+  // Reports a failure unless a quorum has given an answer for which `confirms(round, promise)` holds.
+  void RequireQuorum(NodeId machine, NodeId leader, const Membership& membership, const auto& confirms);
 
   Verdict& verdict_;
   std::map<NodeId, Leadership> leaders_;

@@ -88,8 +88,8 @@ void StateDigest::Add(const VoteResponse& m) {
 }
 
 void StateDigest::Add(const AppendRequest& m) {
-  const auto& [term, prev, entries, commit_end, round, recorded, without_lease] = m;
-  Each(term, prev, entries, commit_end, round, recorded, without_lease);
+  const auto& [term, prev, entries, commit_end, round, recorded, lease] = m;
+  Each(term, prev, entries, commit_end, round, recorded, lease);
 }
 
 void StateDigest::Add(const AppendResponse& m) {
