@@ -46,6 +46,9 @@ raft_tls_ca                = "/etc/databend/security/ca.crt"
 raft_secret_file           = "/etc/databend/security/raft.secret"
 raft_accepted_secrets_file = "/etc/databend/security/raft.secret"
 raft_secret_strict         = true
+# Choose leases if the nodes are 1 ms or more apart: reads then need no round trip, and a failover takes 0.2 s longer.
+# Leases assume that every clock is synchronized and drifts by at most 1 %, also across a migration of its machine.
+# read_lease               = true
 
 [grpc_auth]
 strict = true
