@@ -11,6 +11,7 @@ import sys
 import tempfile
 import time
 import urllib.request
+from typing import Any
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 RELEASE = os.path.join(ROOT, "build", "release")
@@ -83,6 +84,13 @@ class Ours:
 
 class BenchNode(harness.Node):
     """A node that can be told not to found or join a cluster when it starts again."""
+
+    def start_under(self, tool: list[str], binaries: str) -> "BenchNode":
+        """Starts the server of `binaries` as the argument of `tool`."""
+        with open(self.log, "wb") as log:
+            self.process = subprocess.Popen([*tool, os.path.join(binaries, "databend-meta"), "-c", self.config], stdout=log, stderr=log,
+                                            stdin=subprocess.DEVNULL, cwd=self.directory)
+        return self
 
     def set_join(self, join):
         text = harness.read(self.config)
@@ -197,12 +205,12 @@ class Upstream:
 
 
 @contextlib.contextmanager
-def running(kind, keep=False, nodes=3, etcd_flags=(), build=RELEASE, archive=False):
+def running(kind, keep=False, nodes=3, etcd_flags=(), build=RELEASE, archive=False, settings=""):
     """A cluster of `kind`: "etcd", "upstream", or the directory of a build's programs; ours has `nodes`. Its data goes with it."""
     os.makedirs(os.path.join(ROOT, "build", "bench"), exist_ok=True)
     directory = tempfile.mkdtemp(prefix="data-", dir=os.path.join(ROOT, "build", "bench"))
     others = {"etcd": lambda: Etcd(directory, etcd_flags, build), "upstream": lambda: Upstream(directory, build)}
-    side = others[kind]() if kind in others else Ours(directory, kind, count=nodes, build=build, archive=archive)
+    side = others[kind]() if kind in others else Ours(directory, kind, settings, count=nodes, build=build, archive=archive)
     os.sync()  # the writeback of a build or of the last cluster's deletion would stall this one's fsyncs
     try:
         yield side.start()
@@ -240,6 +248,20 @@ def check_archive(side: Ours) -> None:
     if any(report["failures"] or report["gaps"] for report in reports):
         raise SystemExit(f"the archive had failures or gaps: {reports}")
     print(f" archived {sum(report['uploaded_bytes'] for report in reports) / 2**20:.1f} MiB ", end="", file=sys.stderr, flush=True)
+
+
+def run_query_nodes(options: dict[str, object], build: str = RELEASE) -> Any:
+    """Runs the program query-nodes, and returns its JSON."""
+    done = subprocess.run([os.path.join(build, "bench", "query-nodes"), json.dumps(options)], capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        raise SystemExit(f"query-nodes {json.dumps(options)}\nended with {done.returncode}: {done.stderr}")
+    return json.loads(done.stdout)
+
+
+def run_phase(side: Ours | Etcd | Upstream, phase: str, tables: int, rate: int = 1, seconds: float = 0, nodes: int = 50, build: str = RELEASE) -> Any:
+    """Runs one phase of Databend's workload, or "fill", on the leader."""
+    return run_query_nodes({"etcd": isinstance(side, Etcd), "address": side.leader_address(), "phase": phase, "tables": tables, "nodes": nodes,
+                            "rate": rate, "warm_up_s": seconds / 10, "length_s": seconds, "length_max_s": 6 * seconds, "pids": side.pids()}, build)
 
 
 def load(side, rpc, clients, seconds=None, warm_up=1, keys=100_000, number=1_000_000_000, all_nodes=False, rate=0, value_size=256,

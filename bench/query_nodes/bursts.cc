@@ -9,7 +9,6 @@ namespace metasrv::bench {
 namespace {
 
 constexpr Duration kPause = Duration::Seconds(1);
-constexpr std::uint64_t kFilesPerCopy = 15'000;
 // This is the shortest lease that etcd grants with its default timeouts.
 constexpr Duration kFileTtl = Duration::Seconds(2);
 

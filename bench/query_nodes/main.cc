@@ -1,10 +1,12 @@
-// query-nodes: runs one phase of bench/databend. The only argument is a JSON object of options.
+// query-nodes: runs one phase of bench/databend, or one kind of work of bench/instructions. The only argument is a JSON
+// object of options.
 #include <exception>
 #include <iostream>
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
 #include "phase.h"
+#include "repeat.h"
 
 namespace metasrv::bench {
 namespace {
@@ -59,7 +61,11 @@ Json Report(const PhaseResults& results) {
   return json;
 }
 
-Json Run(const PhaseOptions& options) {
+Json Run(const Json& json) {
+  if (json.contains("repeat")) {
+    return Repeat(json.at("address"), State(json.at("tables")), json.at("repeat"), json.at("count"));
+  }
+  const PhaseOptions options = OptionsOf(json);
   if (options.phase != "fill") return Report(RunPhase(options));
   if (const TaskOutcome filled = Fill(options); !filled) throw OperationFailed(filled.error());
   return Json::object();
@@ -71,7 +77,7 @@ Json Run(const PhaseOptions& options) {
 int main(int argc, char** argv) {
   try {
     if (argc != 2) throw std::invalid_argument("expected one JSON object of options; run bench/databend instead");
-    std::cout << metasrv::bench::Run(metasrv::bench::OptionsOf(nlohmann::json::parse(argv[1]))) << "\n";
+    std::cout << metasrv::bench::Run(nlohmann::json::parse(argv[1])) << "\n";
   } catch (const std::exception& error) {
     std::cerr << "query-nodes: " << error.what() << "\n";
     return 1;

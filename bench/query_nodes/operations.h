@@ -28,6 +28,9 @@ struct Operation {
 inline constexpr std::size_t kOperationCount = 7;
 extern const std::array<Operation, kOperationCount> kOperations;
 
+// The size of a large COPY.
+inline constexpr std::uint64_t kFilesPerCopy = 15'000;
+
 // Commits a change of a table together with `files` records of copied files. Returns false if another commit to the
 // table came first.
 Task<bool> CommitTable(OperationContext context, std::uint64_t files, Duration file_ttl);
