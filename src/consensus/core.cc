@@ -45,6 +45,7 @@ RaftCore::RaftCore(const RaftOptions& options, Recovered recovered, Instant now,
     membership_.Append(entry);
   }
   SetCommitEnd(recovered.committed_end);
+  if (recovered.is_quarantined) commit_.Quarantine();
   if (MayOweLoyalty()) election_.StickAfterRestartUntil(now + options_.LeasePeriod(LeaseKind::kLong));
   ResetElectionTimer();
   if (recovered.is_converted) BeginTakeover();

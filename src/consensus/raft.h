@@ -30,6 +30,8 @@ struct Recovered {
   LogIndex imported_end{};
   // This process has converted the disk from upstream's files, so no leader has ever had an answer from it.
   bool is_converted = false;
+  // The state is known to be wrong, so not even the first step may apply an entry to it.
+  bool is_quarantined = false;
 };
 
 enum class RoleName : std::uint8_t { kLearner, kFollower, kCandidate, kLeader };

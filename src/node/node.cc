@@ -16,6 +16,7 @@
 #include "node/snapshot/snapshots.h"
 #include "node/startup/startup.h"
 #include "node/watch/watchers.h"
+#include "sm/read.h"
 #include "sm/row_codec.h"
 
 namespace metasrv::node {
@@ -78,6 +79,7 @@ std::expected<Findings, io::Error> Inspect(const NodeOptions& options, const Env
   if (!disk) return std::unexpected(std::move(disk.error()));
   findings.disk = std::move(*disk);
   findings.disk.recovered.is_converted = options.is_converted;
+  findings.disk.recovered.is_quarantined = sm::ReadQuarantine(environment.state_store).has_value();
   OpenDirectory(*contents, empty, options.raft_advertise, Prng(environment.random_seed).Fork("disk"), findings);
   findings.stored.reset_later = findings.disk.reset_later;
   if (findings.disk.repair) {

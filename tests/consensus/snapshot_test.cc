@@ -277,5 +277,20 @@ TEST(LateAnswer, AnAcknowledgementOfEntriesThatTheLeaderLacksIsIgnored) {
   EXPECT_LT(raft.commit_end(), raft.log().end());
 }
 
+TEST(AStateThatWasQuarantinedBeforeTheStart, GetsNoEntryFromTheFirstStep) {
+  for (const bool is_quarantined : {false, true}) {
+    const Entry voters = Entry::OfMembership({Term(0), kOne, LogIndex(0)}, UniformMembership({kOne, kTwo, kThree}));
+    Recovered disk;
+    disk.log.Append(voters);
+    disk.memberships = {voters};
+    disk.committed_end = disk.log.end();
+    disk.is_quarantined = is_quarantined;
+    RaftOptions options;
+    options.id = kTwo;
+    Raft raft(options, std::move(disk), Instant(), Prng(1));
+    EXPECT_EQ(raft.Step(Instant(), Abstain{true}).committed.empty(), is_quarantined);
+  }
+}
+
 }  // namespace
 }  // namespace metasrv::test

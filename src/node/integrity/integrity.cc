@@ -23,7 +23,7 @@ Integrity::Integrity(Context& context, RaftDriver& driver, Peers& peers, Reads& 
       watchers_(watchers),
       audit_(context, driver, peers, [this](const std::string& reason) { OnWrongState(reason); }),
       scrubber_(context, [this](const std::string& reason) { OnWrongState(reason); }),
-      quarantined_(sm::ReadQuarantine(context.env.state_store).has_value()) {}
+      quarantined_(driver.raft().quarantined()) {}
 
 void Integrity::Start() {
   BlockReadsAndWatches(quarantined_);
