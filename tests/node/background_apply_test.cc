@@ -98,6 +98,31 @@ TEST_F(BackgroundApply, NoRecordExpiresWhileAnEntryThatMayRenewItIsUnapplied) {
   EXPECT_EQ(world.Get(1, "lapsed"), world.Get(1, "absent"));
 }
 
+TEST(AHungApply, EndsTheWatchesOfItsNodeAlthoughReadsOfOtherKeysSucceed) {
+  NodeWorld world;
+  ManualExecutor executor(world.loop);
+  world.GrowTo(3);
+  world.Crash(3);
+  world[3].options.apply_aside_bytes = 1000;
+  world[3].aside = &executor;
+  world.Start(3);
+  world.loop.RunFor(Duration::Seconds(2));
+  struct Ending final : Watcher {
+    bool Push(const SharedWatchMessage&) override { return true; }
+    [[nodiscard]] std::size_t backlog() const override { return 0; }
+    void End(WatchEnd reason) override { end = reason; }
+    std::optional<WatchEnd> end;
+  };
+  const auto watcher = std::make_shared<Ending>();
+  meta::WatchRequest request;
+  request.set_key("large");
+  world.node(3).Watch(ToWatchSpec(request), watcher, [](auto started) { EXPECT_TRUE(started.has_value()); });
+  world.loop.RunFor(Duration::Seconds(1));
+  ASSERT_TRUE(world.Put(1, "large", std::string(2000, 'x')).ok());
+  world.loop.RunFor(Duration::Seconds(60));
+  EXPECT_EQ(watcher->end, WatchEnd::kBehind);
+}
+
 TEST(AFollowersEarlyView, NamesThePendingKeysAndItsFullViewHasNoLaterWrite) {
   NodeWorld world;
   ManualExecutor executor(world.loop);

@@ -157,11 +157,12 @@ void Watchers::KeepWithinMemory() {
   }
 }
 
+// The probe needs the full view. An early view is also given while the apply hangs, when no watch gets its changes.
 void Watchers::ProbeLater() {
   is_probing_ = !watches_.empty();
   if (!is_probing_) return;
   probe_timer_.Set(context_.Now() + context_.options.raft.election_timeout_min, [this] {
-    reads_.Add(Reads::View::kEarly, [this](const ReadResult& view) { OnProbed(view.status); });
+    reads_.Add(Reads::View::kFull, [this](const ReadResult& view) { OnProbed(view.status); });
   });
 }
 
