@@ -10,9 +10,9 @@ CheckFailureHook failure_hook = nullptr;
 
 void SetCheckFailureHook(CheckFailureHook hook) { failure_hook = hook; }
 
-void CheckFailed(const char* file, int line, const char* expression, const std::string& detail) {
+void CheckFailed(const char* file, int line, const char* expression, std::string_view detail) {
   std::string message = std::string("CHECK failed: ") + expression;
-  if (!detail.empty()) message += " (" + detail + ")";
+  if (!detail.empty()) message += " (" + std::string(detail) + ")";
   message += std::string(" at ") + file + ":" + std::to_string(line);
   if (failure_hook != nullptr) {
     failure_hook(message);

@@ -12,7 +12,8 @@ using CheckFailureHook = void (*)(std::string_view message);
 void SetCheckFailureHook(CheckFailureHook hook);
 
 // A bug was found: reports `expression`, `detail` and the place, then aborts. Never returns.
-[[noreturn]] void CheckFailed(const char* file, int line, const char* expression, const std::string& detail);
+[[noreturn, gnu::cold]] void CheckFailed(const char* file, int line, const char* expression,
+                                         std::string_view detail = {});
 
 namespace internal {
 template <class T>
@@ -32,23 +33,28 @@ std::string CheckText(const T& value) {
     return "?";
   }
 }
+
+// The compiler must not inline this function, because its strings would enlarge the stack frame of every caller.
+template <class A, class B>
+[[noreturn, gnu::cold, gnu::noinline]] void ComparisonFailed(const char* file, int line, const char* expression,
+                                                             const A& a, const B& b) {
+  CheckFailed(file, line, expression, CheckText(a) + " vs " + CheckText(b));
+}
 }  // namespace internal
 
 }  // namespace metasrv
 
 // CHECK: what must hold whatever the input, the disk or the network does. Always on; a failure is a bug and aborts.
 #define CHECK(condition) \
-  (static_cast<bool>(condition) ? void(0) : ::metasrv::CheckFailed(__FILE__, __LINE__, #condition, ""))
+  (static_cast<bool>(condition) ? void(0) : ::metasrv::CheckFailed(__FILE__, __LINE__, #condition))
 
-#define METASRV_CHECK_OP(a, op, b)                                                                     \
-  do {                                                                                                 \
-    const auto& check_a = (a);                                                                         \
-    const auto& check_b = (b);                                                                         \
-    if (!(check_a op check_b)) {                                                                       \
-      ::metasrv::CheckFailed(                                                                          \
-          __FILE__, __LINE__, #a " " #op " " #b,                                                       \
-          ::metasrv::internal::CheckText(check_a) + " vs " + ::metasrv::internal::CheckText(check_b)); \
-    }                                                                                                  \
+#define METASRV_CHECK_OP(a, op, b)                                                                    \
+  do {                                                                                                \
+    const auto& check_a = (a);                                                                        \
+    const auto& check_b = (b);                                                                        \
+    if (!(check_a op check_b)) {                                                                      \
+      ::metasrv::internal::ComparisonFailed(__FILE__, __LINE__, #a " " #op " " #b, check_a, check_b); \
+    }                                                                                                 \
   } while (false)
 
 #define CHECK_EQ(a, b) METASRV_CHECK_OP(a, ==, b)
