@@ -314,8 +314,7 @@ std::size_t Http2::frames_waiting() const { return nghttp2_session_get_outbound_
 std::size_t Http2::incomplete_bytes() const { return impl_->incomplete_bytes; }
 
 bool Http2::over() const {
-  if (wants_to_send()) return false;
-  return impl_->broken || nghttp2_session_want_read(impl_->session) == 0;
+  return (impl_->broken || nghttp2_session_want_read(impl_->session) == 0) && !wants_to_send();
 }
 
 bool Http2::is_broken() const {
