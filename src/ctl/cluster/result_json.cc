@@ -52,8 +52,9 @@ Json TakeLabels(std::string_view& text) {
     text.remove_prefix(std::min(text.size(), equals + 2));
     std::string value;
     for (; !text.empty() && text.front() != '"'; text.remove_prefix(1)) {
-      if (text.front() == '\\' && text.size() > 1) text.remove_prefix(1);
-      value += text.front();
+      const bool is_escaped = text.front() == '\\' && text.size() > 1;
+      if (is_escaped) text.remove_prefix(1);
+      value += is_escaped && text.front() == 'n' ? '\n' : text.front();
     }
     if (!text.empty()) text.remove_prefix(1);
     labels[name] = value;
