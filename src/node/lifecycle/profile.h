@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/ids.h"
+#include "common/time.h"
 #include "consensus/identity.h"
 
 namespace metasrv::lifecycle {
@@ -68,6 +69,7 @@ struct ProbeResponse {
   std::optional<bool> can_refill{};
   // The address at which the responder's cluster lists the asker's node as a voter.
   std::optional<Endpoint> voter_address{};
+  WallMillis wall{};  // the responder's wall clock; 0 if it runs an older version
 };
 
 }  // namespace metasrv::lifecycle

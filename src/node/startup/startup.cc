@@ -145,7 +145,9 @@ Place Startup::CurrentPlace() const {
 pb::ForwardReply Startup::Answer(const pb::IdentifyRequest& request) {
   const lifecycle::ProbeRequest question = DecodeProbeRequest(request);
   if (request.has_asker()) Post(lifecycle::ProbeReceived{question});
-  return EncodeProbeResponse(lifecycle_.AnswerTo(question, BuildView()));
+  lifecycle::ProbeResponse answer = lifecycle_.AnswerTo(question, BuildView());
+  answer.wall = context_.env.clock.WallNow();
+  return EncodeProbeResponse(answer);
 }
 
 std::expected<void, std::string> Startup::ConfirmMove() {
@@ -338,8 +340,19 @@ void Startup::Fork(lifecycle::ForkPlan plan) {
 void Startup::SendProbe(const Endpoint& address, const lifecycle::ProbeRequest& question) {
   context_.env.transport.Call(address, EncodeProbeRequest(question).SerializeAsString(), lifecycle::kProbeTimeout,
                               context_.lifetime.Guard([this, address](io::CallEnd end, const std::string& bytes) {
-                                Post(lifecycle::ProbeEnded{address, DecodeProbeResponse(address, end, bytes)});
+                                auto answer = DecodeProbeResponse(address, end, bytes);
+                                if (answer) NoteWallClock(*answer);
+                                Post(lifecycle::ProbeEnded{address, std::move(answer)});
                               }));
+}
+
+// The creator of a fork leads without an election, so only probes can tell it the clocks of a majority before it issues
+// log time (decision 0006).
+void Startup::NoteWallClock(const lifecycle::ProbeResponse& answer) {
+  const lifecycle::Profile& peer = answer.profile;
+  if (answer.wall == WallMillis() || peer.node == context_.id() || peer.status != lifecycle::MemberStatus::kMoved)
+    return;
+  if (lifecycle_.classifier(driver_.raft()).IsOwnCluster(peer)) driver_.NoteWallClock(peer.node, answer.wall);
 }
 
 void Startup::Join(const Endpoint& address, const lifecycle::JoinRequest& request) {

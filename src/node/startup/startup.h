@@ -78,6 +78,7 @@ class Startup {
   void Bootstrap(const metasrv::Bootstrap& bootstrap);
   void Fork(lifecycle::ForkPlan plan);
   void SendProbe(const Endpoint& address, const lifecycle::ProbeRequest& question);
+  void NoteWallClock(const lifecycle::ProbeResponse& answer);
   void Join(const Endpoint& address, const lifecycle::JoinRequest& request);
   void Register(lifecycle::Registration registration);
   void AwaitCatchUp(Instant deadline);

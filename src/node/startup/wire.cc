@@ -91,6 +91,7 @@ pb::ForwardReply EncodeProbeResponse(const lifecycle::ProbeResponse& answer) {
   out.set_has_no_vote(answer.has_no_vote);
   out.set_recorded(answer.recorded.value());
   out.set_has_purged_end(answer.has_purged_end);
+  out.set_wall_ms(answer.wall.value());
   if (answer.can_refill) out.set_can_refill(*answer.can_refill);
   if (answer.voter_address) *out.mutable_voter_address() = ToProto(*answer.voter_address);
   if (answer.holds_end) out.set_holds_end(answer.holds_end->value());
@@ -109,6 +110,7 @@ std::expected<lifecycle::ProbeResponse, std::string> DecodeProbeResponse(const E
   lifecycle::ProbeResponse answer{Decode(reply->process()), in.claims(), in.left_behind(), Incarnation(in.recorded())};
   answer.has_no_vote = in.has_no_vote();
   answer.has_purged_end = in.has_purged_end();
+  answer.wall = WallMillis(in.wall_ms());
   if (in.has_can_refill()) answer.can_refill = in.can_refill();
   if (in.has_voter_address()) answer.voter_address = FromProto(in.voter_address());
   if (in.has_holds_end()) answer.holds_end = LogIndex(in.holds_end());
