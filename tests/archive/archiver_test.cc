@@ -79,6 +79,33 @@ TEST_F(ArchiveEndsAtBlankEntry, LeaderBeginsANewHistoryIfTheLastCommandHasAnothe
   EXPECT_EQ(HistoryAfter(WallMillis(command_time_.value() + 1)).reason, Reason::kDiverged);
 }
 
+// A deposed leader's upload can arrive after its successor has found the archive empty, and has purged its log.
+TEST(FirstHistory, LeaderReportsNoGapAfterALogObjectWithoutAFullBackup) {
+  test::NodeWorld world;
+  test::Machine& machine = world.Add(1);
+  machine.options.single = true;
+  machine.options.snapshot_logs_since_last = 1;
+  machine.options.max_applied_log_to_keep = 0;
+  world.Start(1);
+  ASSERT_TRUE(world.RunUntil([&] { return machine.started.has_value(); }));
+  node::Node& node = world.node(1);
+  const LogId archived = node.status().last_applied.value();
+  TestArchive archive;
+  archive.history.cluster = node.status().cluster;
+  archive.Put(NameOf(LogObject{archive.history, LogIndex(1), {archived.index, archived.term, WallMillis(), 1}}));
+  for (int i = 0; i < 5; ++i) {
+    ASSERT_TRUE(world.Put(1, "k", "not archived").ok());
+    world.loop.RunFor(Duration::Seconds(1));
+  }
+  ASSERT_GT(node.status().raft.purged.value().index, archived.index);
+  io::Executor& thread = machine.on_loop;
+  Archiver archiver({}, {node, world.loop, world.loop, machine.trace, archive.bucket, thread, thread, thread});
+  archiver.Start();
+  ASSERT_TRUE(world.RunUntil([&] { return archiver.status().is_writer; }));
+  EXPECT_EQ(archiver.status().history.value().ordinal, 2U);
+  EXPECT_EQ(archiver.status().history.value().reason, Reason::kFirst);
+}
+
 // An executor that runs each job one second after it was submitted.
 class SlowExecutor final : public io::Executor {
  public:

@@ -135,7 +135,9 @@ void LogShipper::AttachAfterGap(const Head& head, const Attached& done) {
     const Head furthest = found->value_or(head);
     if (!furthest.tail()) return done(NewHistory(cluster, head, head.history.reason));
     Compare(furthest, [this, cluster, head, furthest, done](std::optional<Reason> reason) {
-      if (reason) return done(NewHistory(cluster, head, Reason::kGap));
+      // An archive begins with its first full backup, so entries that are missing before that backup are no gap.
+      const bool has_begun = head.history.reason != Reason::kFirst || head.last_full || furthest.last_full;
+      if (reason) return done(NewHistory(cluster, head, has_begun ? Reason::kGap : Reason::kFirst));
       const auto key_id = context_.env.bucket.key_id();
       const bool has_one_key = head.history.key_id == key_id && furthest.history.key_id == key_id;
       const Cursor next = NewHistory(cluster, head, has_one_key ? head.history.reason : Reason::kRekey);
