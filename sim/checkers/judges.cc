@@ -114,6 +114,7 @@ void Judges::OnDied(NodeId id, const io::LogContents& log) {
   node.disk.Recover(log);
   RetractLostFork(node);
   promises_.OnCrashed(id);
+  read_rounds_.OnEnded(id);
 }
 
 void Judges::Hear(Watched& node) {

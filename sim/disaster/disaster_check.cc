@@ -82,7 +82,10 @@ void DisasterCheck::OnTrace(NodeId node, const TraceEvent& event) {
 bool DisasterCheck::Follows(NodeId node, NodeId leader, Term term) const {
   if (!cluster_.Running(node) || !cluster_.Running(leader)) return false;
   const Raft& raft = cluster_.Find(leader)->raft();
-  return raft.leads() && raft.term() == term && cluster_.Find(node)->raft().term() == term;
+  const Raft& own = cluster_.Find(node)->raft();
+  // A term identifies a leader only within one cluster, and an unbound directory may belong to any.
+  const bool is_bound = own.cluster() != ClusterId() && raft.cluster() != ClusterId();
+  return raft.leads() && raft.term() == term && own.term() == term && (!is_bound || own.cluster() == raft.cluster());
 }
 
 void DisasterCheck::OnView(NodeId node, const node::ReadResult& view) {

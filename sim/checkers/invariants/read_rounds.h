@@ -25,6 +25,8 @@ class ReadRounds {
 
   // Observes every Raft message as it is sent. All times are by the simulated world's clock.
   void OnSend(Route route, const pb::PeerMessage& message, Instant time);
+  // Forgets the rounds of a process that has ended, because the next one may lead in the same term.
+  void OnEnded(NodeId machine) { leaders_.erase(machine); }
 
   // Returns the current moment on a logical clock, which counts the messages sent so far.
   [[nodiscard]] std::uint64_t now() const { return now_; }
