@@ -51,6 +51,7 @@ void Disaster::SendRequest(std::uint64_t number) {
   command.mutable_upsert_kv()->mutable_value()->set_update(std::to_string(number));
   if (!is_tracked && options_.databend_clients != 0 && prng.Below(kResentOneIn) == 0)
     return databend_.Ask(ToCall(0, command), [](const auto& /*messages*/) {});
+  if (is_tracked) copies_.OnSent(number);
   client_.Write(machine, command, [this, is_tracked, number](bool is_acknowledged) {
     if (is_tracked && is_acknowledged) copies_.OnAcknowledged(number);
   });

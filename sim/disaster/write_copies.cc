@@ -76,7 +76,8 @@ WriteCopies::Copies WriteCopies::FindCopies(bool reads_all) const {
 void WriteCopies::Audit() {
   Copies copies = FindCopies(false);
   for (const std::uint64_t number : Numbers(acknowledged_)) {
-    if (!has_rollback_ || copies.in_states.contains(number)) tracked_.insert(acknowledged_.extract(number));
+    const bool must_exist = !has_rollback_ && number >= struck_end_;
+    if (must_exist || copies.in_states.contains(number)) tracked_.insert(acknowledged_.extract(number));
   }
   if (std::ranges::includes(copies.anywhere, tracked_)) return;
   copies = FindCopies(true);
@@ -95,6 +96,7 @@ void WriteCopies::TrackSetAside(NodeId machine) {
 
 void WriteCopies::OnStrike(bool has_rollback) {
   has_rollback_ |= has_rollback;
+  struck_end_ = sent_end_;
   const Copies copies = FindCopies(true);
   const Numbers& kept = has_rollback_ ? copies.in_states : copies.anywhere;
   for (const std::uint64_t number : Numbers(tracked_)) {

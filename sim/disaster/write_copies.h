@@ -29,6 +29,8 @@ class WriteCopies {
 
   [[nodiscard]] static std::string KeyOf(std::uint64_t number);
 
+  // Requires: the numbers ascend.
+  void OnSent(std::uint64_t number) { sent_end_ = number + 1; }
   void OnAcknowledged(std::uint64_t number);
   // Checks that each tracked write still has a durable copy, and begins to track newly acknowledged writes.
   void Audit();
@@ -61,8 +63,12 @@ class WriteCopies {
   Cluster& cluster_;
   Verdict& verdict_;
   Probes& probes_;
-  Numbers acknowledged_;       // Acknowledged writes that are not tracked at present.
-  Numbers tracked_;            // The writes that must keep a copy.
+  Numbers acknowledged_;  // Acknowledged writes that are not tracked at present.
+  Numbers tracked_;       // The writes that must keep a copy.
+  std::uint64_t sent_end_ = 0;
+  // The writes below this number were sent before a disaster, which may have destroyed them while their
+  // acknowledgement was in flight.
+  std::uint64_t struck_end_ = 0;
   bool has_rollback_ = false;  // If set, a write that exists only in logs may be lost (Limit::kWriteOnlyInLog).
 };
 
