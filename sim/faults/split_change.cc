@@ -12,7 +12,7 @@ class SplitChange final : public Fault {
   void OnTrace(NodeId node, const TraceEvent& event) override {
     if (event.kind != TraceKind::kMembershipAppended || !tools_.Leads(node)) return;
     // A leader rarely appends its own removal, so that case gets a much higher probability.
-    const bool leaves = !cluster_.Find(node)->raft().membership().IsVoter(node);
+    const bool leaves = !cluster_.Find(node)->raft().membership().IsVoter(cluster_.NodeOf(node));
     if (!tools_.Chance("chance", node, leaves ? kSelfRemovalPpm : tools_.Rate())) return;
     tools_.Hit();
     switch (tools_.Draw("who", 0, 3)) {
