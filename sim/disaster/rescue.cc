@@ -7,6 +7,7 @@
 #include <sstream>
 #include <utility>
 
+#include "common/check.h"
 #include "common/remedy_action.h"
 #include "ctl/backup/commands.h"
 #include "ctl/sources/data_directory.h"
@@ -61,6 +62,16 @@ std::pair<std::vector<std::string>, bool> Export(Storage& storage, const std::st
     });
   }
   return {std::move(lines), err.str().contains("Missing: ")};
+}
+
+// Returns a volume with only the corrupt directories that the node has set aside, which a restore leaves in place.
+Storage::Volume SetAsideDataOf(const Storage& storage) {
+  io::SimFileSystem files(0);
+  files.Load(storage.TakeVolume().files, true);
+  for (const std::string& name : files.List(kRaftDir).value_or(std::vector<std::string>())) {
+    if (!name.contains(".damaged.")) CHECK(io::RemoveTree(files, io::JoinPath(kRaftDir, name)).has_value());
+  }
+  return {.files = files.TakeImage(), .ledger = {}};
 }
 
 }  // namespace
@@ -208,7 +219,9 @@ bool Rescue::RestoreFrom(NodeId machine, const std::string& directory, bool salv
   world_.Note("the operator restores a cluster from " + directory + " of " + Name(machine));
   probes_.Hit(salvages ? Probe::k_rescue_salvaged : Probe::k_rescue_restored);
   if (lacks_data) copies_.OnSavedByOperator(machine);
+  const Storage::Volume set_aside = SetAsideDataOf(storage);
   cluster_.WipeDisk(machine);
+  storage.Load(set_aside, true);
   check_.OnImported(*image);
   storage.Import(*image);
   return true;

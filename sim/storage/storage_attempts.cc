@@ -103,6 +103,7 @@ bool Storage::TakeOver(const DiskImage& image) {
   if (!converted || converted->log != image.log) return false;
   context_.probes.Hit(Probe::k_taken_over);
   io::SimFileSystem upstream(0);
+  upstream.Load(disk_.files());
   if (const auto written = WriteUpstreamDirectory(upstream, backup, random_); !written) return false;
   // In half of the cases the operator has gone back to upstream once before, and has left the folder of that takeover
   // in place.
