@@ -160,12 +160,13 @@ void Rescue::JoinCluster(NodeId leader, const Remedies& remedies) {
   }
   for (const auto& [machine, advice] : remedies) {
     if (Contains(kept, machine)) continue;
-    if (std::ranges::any_of(advice, AdvisesBackupAndJoin)) {
+    const bool must_rejoin = std::ranges::count(advice, kRejoin, &Remedy::action) > 0;
+    if (std::ranges::any_of(advice, AdvisesBackupAndJoin) || (must_rejoin && Configure(machine).bootstrap_if_empty)) {
       copies_.OnSavedByOperator(machine);
       WipeAndJoin(machine);
     } else if (std::ranges::any_of(advice, AdvisesJoinWithoutBackup)) {
       WipeAndJoin(machine);
-    } else if (std::ranges::count(advice, kRejoin, &Remedy::action) > 0 ||
+    } else if (must_rejoin ||
                (!Contains(joining_, machine) && std::ranges::count(advice, kStartOrNameMembers, &Remedy::action) > 0)) {
       world_.Note("the operator starts " + Name(machine) + " with `join`");
       joining_ = With(joining_, machine);

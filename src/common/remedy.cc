@@ -107,7 +107,8 @@ std::string AdviseOnIdentity(const Remedy& remedy, const Site& site) {
   switch (remedy.action) {
     case kRejoin:
       return std::string("To add a removed node again, ") + kNameInJoin +
-             "; with `bootstrap_if_empty`, which `init` sets, first move its df_meta away";
+             ". With `bootstrap_if_empty`, which `init` sets, first back up and move its df_meta away: it may have "
+             "writes that the cluster has lost";
     case kMoveDataAwayAndJoin:
       return "If the directory was replaced or is an old copy, stop the node, move its df_meta away and start it with "
              "--join";
