@@ -26,6 +26,7 @@ bool TtlDuration::OnClock(NodeId machine, NodeId node, std::int64_t wall_error_m
 }
 
 void TtlDuration::OnVoters(const NodeSet& voters) {
+  if (voters.empty()) return;
   std::vector<std::int64_t> lows;
   std::vector<std::int64_t> highs;
   for (const NodeId voter : voters) {
