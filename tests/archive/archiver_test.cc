@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "backup/writer/ancestry.h"
+#include "sm/layout.h"
 #include "tests/archive/recording.h"
 #include "tests/support/node_world.h"
 
@@ -79,31 +81,61 @@ TEST_F(ArchiveEndsAtBlankEntry, LeaderBeginsANewHistoryIfTheLastCommandHasAnothe
   EXPECT_EQ(HistoryAfter(WallMillis(command_time_.value() + 1)).reason, Reason::kDiverged);
 }
 
-// A deposed leader's upload can arrive after its successor has found the archive empty, and has purged its log.
-TEST(FirstHistory, LeaderReportsNoGapAfterALogObjectWithoutAFullBackup) {
-  test::NodeWorld world;
-  test::Machine& machine = world.Add(1);
-  machine.options.single = true;
-  machine.options.snapshot_logs_since_last = 1;
-  machine.options.max_applied_log_to_keep = 0;
-  world.Start(1);
-  ASSERT_TRUE(world.RunUntil([&] { return machine.started.has_value(); }));
-  node::Node& node = world.node(1);
-  const LogId archived = node.status().last_applied.value();
-  TestArchive archive;
-  archive.history.cluster = node.status().cluster;
-  archive.Put(NameOf(LogObject{archive.history, LogIndex(1), {archived.index, archived.term, WallMillis(), 1}}));
-  for (int i = 0; i < 5; ++i) {
-    ASSERT_TRUE(world.Put(1, "k", "not archived").ok());
-    world.loop.RunFor(Duration::Seconds(1));
+// A deposed leader's upload arrives after its successor has purged the entries that follow it.
+class LateUpload : public testing::Test {
+ protected:
+  void SetUp() override {
+    test::Machine& machine = world_.Add(1);
+    machine.options.single = true;
+    machine.options.snapshot_logs_since_last = 1;
+    machine.options.max_applied_log_to_keep = 0;
+    world_.Start(1);
+    ASSERT_TRUE(world_.RunUntil([&] { return machine.started.has_value(); }));
+    archive_.history.cluster = world_.node(1).status().cluster;
+    early_ = world_.node(1).status().last_applied.value();
+    for (int i = 0; i < 5; ++i) {
+      ASSERT_TRUE(world_.Put(1, "k", "v").ok());
+      world_.loop.RunFor(Duration::Seconds(1));
+    }
+    ASSERT_GT(world_.node(1).status().raft.purged.value().index, early_.index);
   }
-  ASSERT_GT(node.status().raft.purged.value().index, archived.index);
-  io::Executor& thread = machine.on_loop;
-  Archiver archiver({}, {node, world.loop, world.loop, machine.trace, archive.bucket, thread, thread, thread});
-  archiver.Start();
-  ASSERT_TRUE(world.RunUntil([&] { return archiver.status().is_writer; }));
-  EXPECT_EQ(archiver.status().history.value().ordinal, 2U);
-  EXPECT_EQ(archiver.status().history.value().reason, Reason::kFirst);
+
+  void PutLogUpTo(const LogId& last) const {
+    archive_.Put(NameOf(LogObject{archive_.history, LogIndex(1), {last.index, last.term, WallMillis(), 1}}));
+  }
+
+  HistoryId HistoryOfLeader() {
+    io::Executor& thread = world_[1].on_loop;
+    Archiver archiver(
+        {}, {world_.node(1), world_.loop, world_.loop, world_[1].trace, archive_.bucket, thread, thread, thread});
+    archiver.Start();
+    EXPECT_TRUE(world_.RunUntil([&] { return archiver.status().is_writer; }));
+    return archiver.status().history.value();
+  }
+
+  TestArchive archive_;
+  test::NodeWorld world_;
+  LogId early_;
+};
+
+TEST_F(LateUpload, IsNoGapBeforeTheFirstFullBackup) {
+  PutLogUpTo(early_);
+  const HistoryId written = HistoryOfLeader();
+  EXPECT_EQ(written.ordinal, 2U);
+  EXPECT_EQ(written.reason, Reason::kFirst);
+}
+
+TEST_F(LateUpload, IsAGapAfterAFullBackup) {
+  archive_.PutEmptyFull(archive_.history, early_.index.value(), 1);
+  EXPECT_EQ(HistoryOfLeader().reason, Reason::kGap);
+}
+
+TEST_F(LateUpload, IsNoGapIfAnOlderHistoryHasTheEntries) {
+  PutLogUpTo(world_.node(1).status().last_applied.value());
+  HistoryId late = archive_.history;
+  ++late.ordinal;
+  archive_.PutEmptyFull(late, early_.index.value(), 1);
+  EXPECT_EQ(HistoryOfLeader().reason, Reason::kFirst);
 }
 
 // An executor that runs each job one second after it was submitted.
@@ -122,7 +154,11 @@ class SlowExecutor final : public io::Executor {
   test::NodeWorld& world_;
 };
 
-TEST(NewKey, UploadsTheUnarchivedEntriesBeforeItsFirstFullBackup) {
+// The parameter says whether an earlier leader has begun a history for the key, and has stored no complete object.
+class NewKey : public testing::TestWithParam<bool> {};
+INSTANTIATE_TEST_SUITE_P(AfterAnEmptyHistory, NewKey, testing::Bool());
+
+TEST_P(NewKey, UploadsTheUnarchivedEntriesBeforeItsFirstFullBackup) {
   test::NodeWorld world;
   world.GrowTo(1);
   node::Node& node = world.node(1);
@@ -132,6 +168,10 @@ TEST(NewKey, UploadsTheUnarchivedEntriesBeforeItsFirstFullBackup) {
   plain.cluster = node.status().cluster;
   const LogId last = node.status().last_applied.value();
   archive.Put(NameOf(LogObject{plain, LogIndex(1), {last.index, last.term, node.status().log_time, 1}}));
+  if (GetParam()) {
+    const HistoryId empty{plain.cluster, 2, 1, Reason::kRekey, archive.bucket.key_id()};
+    ASSERT_TRUE(archive.store->Delete(NameOf(archive.PutEmptyFull(empty, last.index.value(), 1))));
+  }
   ASSERT_TRUE(world.Put(1, "k", "not archived").ok());
   std::vector<std::string> uploads;
   archive.objects.SetObserver({[&](const std::string& name, std::string_view) { uploads.push_back(name); }, {}});
@@ -165,6 +205,48 @@ TEST(Auditor, ReadsTheReplacementOfACorruptObjectAtOnce) {
   world.loop.RunReady();
   EXPECT_EQ(auditor.restorable().value().index, full.index);
   EXPECT_TRUE(auditor.fault());
+}
+
+// A pass that began anew at each gap would never reach the objects behind many corrupt ones.
+TEST(Auditor, ContinuesItsPassBehindARepairedGap) {
+  const TestArchive archive;
+  Recording log;
+  log.WriteFull(archive, log.last());
+  const Mark full = log.MarkAt(log.last());
+  std::vector<LogObject> objects;
+  for (std::uint64_t time = 1; time <= 4; ++time) {
+    log.Add(PutAt(time, "k", "v"));
+    objects.push_back(log.WriteLog(archive, log.last(), log.last()));
+  }
+  test::NodeWorld world;
+  world.GrowTo(1);
+  io::Executor& thread = world[1].on_loop;
+  ArchiverContext context{
+      {}, {world.node(1), world.loop, world.loop, world[1].trace, archive.bucket, thread, thread, thread}};
+  Auditor auditor(context);
+  const auto restorable_index = [&] {
+    auditor.Follow({archive.history, log.MarkAt(log.last()), true}, full);
+    auditor.Poll();
+    world.loop.RunReady();
+    return auditor.restorable().value().index;
+  };
+  archive.Put(NameOf(objects[1]), "corrupt");
+  ASSERT_EQ(restorable_index(), objects[0].first);
+  log.WriteLog(archive, objects[1].first.value(), objects[2].first.value());
+  for (const LogObject& object : {objects.front(), objects.back()}) archive.Put(NameOf(object), "corrupt");
+  EXPECT_EQ(restorable_index(), objects[2].first);
+}
+
+TEST(Origin, NamesTheNearestAncestorThatHasAHistory) {
+  const TestArchive archive;
+  archive.PutEmptyFull(HistoryNumber(1, Reason::kFirst, 1), 5, 1);
+  pb::StoredMembership membership;
+  for (const std::uint64_t cluster : {1U, 2U}) membership.add_ancestors()->set_cluster_id(cluster);
+  sm::WriteBatch rows;
+  rows.Put(std::string(sm::kLastMembershipRow), membership.SerializeAsString());
+  sm::MemStore state;
+  ASSERT_TRUE(state.Write(std::move(rows)));
+  EXPECT_EQ(FindParent(*archive.store, state).value().value().cluster, ClusterId(1));
 }
 
 }  // namespace

@@ -107,6 +107,21 @@ TEST_P(StateStoreContract, K16ACleanRestartKeepsWhatIsStaged) {
   EXPECT_EQ(Show(store()), "b=2");
 }
 
+TEST_P(StateStoreContract, K16AnInstallReplacesOneThatWasResumedAfterARestart) {
+  store().NewInstaller()->Add({{"b", "2"}}, "mark");
+  Reopen();
+  ASSERT_EQ(store().Staged(), "mark");
+  ASSERT_TRUE(Await(StartCommit(*store().ResumeInstaller())));
+  {
+    const auto installer = store().NewInstaller();
+    installer->Add({{"c", "3"}});
+    ASSERT_TRUE(Await(StartCommit(*installer)));
+  }
+  EXPECT_EQ(Show(store()), "c=3");
+  Reopen();
+  EXPECT_EQ(Show(store()), "c=3");
+}
+
 // The mark never tells of more or fewer rows than are there, and of at least what was flushed.
 TEST_P(StateStoreContract, K16ACrashLeavesTheRowsAndTheMarkOfOneAdd) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {

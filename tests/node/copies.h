@@ -11,10 +11,10 @@ namespace metasrv::test {
 // The directory of machine N is copied to machine N + kCopyOffset.
 inline constexpr std::uint64_t kCopyOffset = 10;
 
-// Adds a machine that has a copy of the current directory of machine `id`, and does not start it.
-inline Machine& CopyOf(NodeWorld& world, std::uint64_t id) {
-  Machine& copy = world.Add(id + kCopyOffset);
-  copy.seed = 1000 + id;
+// Adds the machine `to` with a copy of the current directory of machine `id`, and does not start it.
+inline Machine& CopyOf(NodeWorld& world, std::uint64_t id, std::uint64_t to) {
+  Machine& copy = world.Add(to);
+  copy.seed = 1000 + to - kCopyOffset;
   copy.log.contents = world[id].log.contents;
   sm::WriteBatch rows;
   for (auto row = world[id].state.Scan("", ""); row->Valid(); row->Next()) {
@@ -23,6 +23,8 @@ inline Machine& CopyOf(NodeWorld& world, std::uint64_t id) {
   CHECK(copy.state.Write(std::move(rows)));
   return copy;
 }
+
+inline Machine& CopyOf(NodeWorld& world, std::uint64_t id) { return CopyOf(world, id, id + kCopyOffset); }
 
 // Starts the copy of machine `id`. Returns the error of the start, or an empty string if it succeeded.
 inline std::string StartCopy(NodeWorld& world, std::uint64_t id) {

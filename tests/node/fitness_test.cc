@@ -3,7 +3,7 @@
 
 #include "common/remedy_action.h"
 #include "consensus/fitness.h"
-#include "tests/support/node_world.h"
+#include "tests/node/copies.h"
 
 namespace metasrv::node {
 namespace {
@@ -161,29 +161,68 @@ TEST_F(ThreeNodes, ANodeWhoseCommittedEntriesTheLeaderLacksStopsAndKeepsThem) {
   EXPECT_EQ(world[1].log.contents.entries, kept);
 }
 
-TEST(SnapshotQueue, ADeadMemberDoesNotDelayAnother) {
-  NodeWorld world;
-  test::Machine& leader = world.Add(1);
-  leader.options.single = true;
-  leader.options.max_applied_log_to_keep = leader.options.keep_for_peers_bytes = 0;
-  world.Start(1);
-  for (const std::uint64_t id : {2U, 3U}) {
-    test::Machine& learner = world.Add(id);
-    learner.options.join = {leader.endpoint};
-    learner.options.learner = true;
-    world.Start(id);
-    ASSERT_TRUE(world.RunUntil([&] { return learner.started.has_value(); }));
+// Two learners are cut off and need a snapshot. The leader sends to `first`, and `second` waits in the queue.
+class SnapshotQueue : public testing::Test {
+ protected:
+  void SetUp() override {
+    test::Machine& leader = world.Add(1);
+    leader.options.single = true;
+    leader.options.max_applied_log_to_keep = leader.options.keep_for_peers_bytes = 0;
+    leader.options.snapshot_stall = Duration::Seconds(3600);
+    world.Start(1);
+    for (const std::uint64_t id : {2U, 3U}) {
+      test::Machine& learner = world.Add(id);
+      learner.options.join = {leader.endpoint};
+      learner.options.learner = true;
+      world.Start(id);
+      ASSERT_TRUE(world.RunUntil([&] { return learner.started.has_value(); }));
+    }
+    world.network.cut_off = {world[2].endpoint, world[3].endpoint};
+    for (int i = 0; i < 100; ++i) world.Put(1, "k", "v");
+    world.node(1).TriggerSnapshot();
+    ASSERT_TRUE(world.RunUntil([&] { return world.node(1).status().sending_to.has_value(); }));
+    first = world.node(1).status().sending_to->value();
+    second = 5 - first;
   }
-  world.network.cut_off = {world[2].endpoint, world[3].endpoint};
-  for (int i = 0; i < 100; ++i) world.Put(1, "k", "v");
-  world.node(1).TriggerSnapshot();
-  ASSERT_TRUE(world.RunUntil([&] { return world.node(1).status().sending_to.has_value(); }));
-  const std::uint64_t other = 5 - world.node(1).status().sending_to->value();
-  world.network.cut_off.erase(world[other].endpoint);
+
+  NodeWorld world;
+  std::uint64_t first = 0;
+  std::uint64_t second = 0;
+};
+
+TEST_F(SnapshotQueue, ADeadMemberDoesNotDelayAnother) {
+  world.network.cut_off.erase(world[second].endpoint);
   const auto has_caught_up = [&] {
-    return world.node(other).status().last_applied == world.node(1).status().last_applied;
+    return world.node(second).status().last_applied == world.node(1).status().last_applied;
   };
   EXPECT_TRUE(world.RunUntil(has_caught_up, Duration::Seconds(3)));
+}
+
+TEST_F(SnapshotQueue, TheNextTransferStartsWhenARemovalCancelsTheRunningOne) {
+  world.loop.RunFor(Duration::Seconds(5));
+  pb::ForwardRequest leave;
+  leave.mutable_leave()->set_node_id(first);
+  ASSERT_EQ(world.Ask(1, leave).error(), pb::FORWARD_OK);
+  EXPECT_TRUE(world.RunUntil([&] { return world.node(1).status().sending_to == NodeId(second); }));
+}
+
+TEST(Successor, IsNotAFollowerThatHasFallenSilentSinceTheLastStepOfRaft) {
+  constexpr Duration kCheckInterval = Duration::Millis(1);
+  NodeWorld world;
+  world.Add(1).options.disk_check_interval = kCheckInterval;
+  world[1].options.single = true;
+  world.Add(2).options.join = {world[1].endpoint};
+  world.Add(3).options.join = {world[1].endpoint};
+  test::StartAll(world, {1, 2, 3});
+  world.loop.RunFor(Duration::Seconds(3));
+  world.network.cut_off = {world[2].endpoint, world[3].endpoint};
+  // The second check that finds little space asks for a successor.
+  world[1].log.free_bytes = kLowSpace;
+  world.loop.RunFor(kCheckInterval);
+  world[1].trace.events.clear();
+  world.loop.StandStill(world[1].options.raft.election_timeout_min);
+  world.loop.RunReady();
+  EXPECT_EQ(std::ranges::count(world[1].trace.events, TraceKind::kHandOver, &TraceEvent::kind), 0);
 }
 
 }  // namespace

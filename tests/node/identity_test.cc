@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "consensus/core.h"
+#include "node/wire.h"
 #include "tests/support/node_world.h"
 
 namespace metasrv::node {
@@ -271,6 +272,21 @@ TEST(Stranger, WhoseDataBelongsToAnotherClusterMayNotJoin) {
   EXPECT_EQ(
       reply.detail(),
       "node 5 can not join: its data directory belongs to another cluster. Move its df_meta away and start it again");
+}
+
+TEST(SecondImport, UnderTheIdOfAVoterGetsNoVote) {
+  NodeWorld world;
+  world.GrowTo(3);
+  world.Crash(1);
+  world.Crash(3);
+  world.loop.RunFor(Duration::Seconds(10));
+  const HardState before = world.node(2).status().raft.hard_state;
+  const VoteRequest request{.term = Term(100), .last = LogId{Term(99), NodeId(3), LogIndex(1000)}};
+  test::FakeTransport imported(world.network, world[3].endpoint);
+  MessageEncoder encoder({NodeId(3), world[3].endpoint, MakeIncarnation(77, false)});
+  imported.Send(world[2].endpoint, encoder.Encode(NodeId(2), request));
+  world.loop.RunFor(Duration::Millis(100));
+  EXPECT_EQ(world.node(2).status().raft.hard_state, before);
 }
 
 }  // namespace

@@ -190,6 +190,12 @@ TEST_F(Limits, MoreBytesThanMayWaitAreBusyAndDeletionsPass) {
   EXPECT_EQ(answers, (std::vector{pb::FORWARD_BUSY, pb::FORWARD_OK, pb::FORWARD_OK}));
 }
 
+TEST_F(Limits, AFailedWriteReleasesItsBytes) {
+  world.Add(1).options.pending_bytes_max = 500;
+  world.StartBare(1);
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(world.Put(1, "k", std::string(300, 'x')).reply.error(), pb::FORWARD_NO_LEADER);
+}
+
 TEST_F(Limits, OneWriteAboveTheLimitIsServedAmongSmallOnes) {
   world.Add(1).options.single = true;
   world[1].options.pending_bytes_max = 500;

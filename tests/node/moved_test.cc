@@ -523,5 +523,29 @@ TEST(MovedVoter, WhoseOldAddressLeadsToItselfStaysAMember) {
   EXPECT_EQ(world.node(1).status().nodes.at(NodeId(2)).addr(), "alias-2");
 }
 
+// The clone has left node 2 behind, and cannot repair its log.
+TEST(MovedVoter, OfAPairAcceptsTheConfirmationWhileAnOlderCloneRuns) {
+  constexpr std::uint64_t kFirstClone = 1 + kCopyOffset;
+  constexpr std::uint64_t kMoved = 2 + 2 * kCopyOffset;
+  NodeWorld world;
+  GrowWithData(world, 3);
+  StopAndCopy(world, 3);
+  StartAll(world, {kFirstClone, 3 + kCopyOffset});
+  StartAll(world, {1, 2});
+  pb::ForwardRequest leave;
+  leave.set_hops(1);
+  leave.mutable_leave()->set_node_id(3);
+  ASSERT_EQ(world.Ask(1, leave).error(), pb::FORWARD_OK);
+  ASSERT_TRUE(world.Put(1, "k", "only in the original").ok());
+  world.loop.RunFor(Duration::Seconds(3));
+  world.Crash(2);
+  CopyOf(world, 2, kMoved).options.join = {world[1].endpoint, world[kFirstClone].endpoint};
+  world.Start(kMoved);
+  world.loop.RunFor(Duration::Seconds(60));
+  ASSERT_TRUE(Confirm(world, kMoved));
+  ASSERT_TRUE(Started(world, kMoved));
+  EXPECT_EQ(world.node(kMoved).cluster(), world.node(1).cluster());
+}
+
 }  // namespace
 }  // namespace metasrv::node

@@ -142,7 +142,10 @@ TEST(WipedMember, IsFilledAgainByTheNextLeader) {
 // Speaks to nodes as a member would.
 class Stranger {
  public:
-  explicit Stranger(NodeWorld& world) : world_(world), transport_(world.network, {"stranger", 1}) {
+  explicit Stranger(NodeWorld& world, std::uint64_t instance_id = 0)
+      : world_(world),
+        transport_(world.network, {"stranger", 1}),
+        encoder_({NodeId(8), {"stranger", 1}, {}, world.node(1).cluster(), false, nullptr, instance_id}) {
     transport_.Start(
         [this](std::string_view bytes) {
           auto decoded = Decode(bytes);
@@ -154,7 +157,7 @@ class Stranger {
              bool short_hash = false) {
     pb::SnapshotOffer offer;
     offer.set_term(term);
-    offer.set_transfer(5);
+    offer.set_transfer(transfer);
     offer.set_short_hash(short_hash);
     *offer.mutable_snapshot() = IdOf({Term(term), NodeId(8), LogIndex(index)}, state_hash);
     Send(to, offer);
@@ -165,12 +168,13 @@ class Stranger {
     world_.loop.RunFor(Duration::Millis(10));
   }
 
+  std::uint64_t transfer = 5;
   std::vector<pb::SnapshotAck> acks;
 
  private:
   NodeWorld& world_;
   test::FakeTransport transport_;
-  const MessageEncoder encoder_{{NodeId(8), {"stranger", 1}, {}, world_.node(1).cluster()}};
+  const MessageEncoder encoder_;
 };
 
 pb::SnapshotChunk PieceOf(std::uint64_t term, const std::string& key) {
@@ -194,6 +198,20 @@ TEST_F(Snapshots, AnOfferOfAnEarlierTermIsRefusedAndAPieceOfNoTransferIsUnknown)
   EXPECT_EQ(stranger.acks[0].term(), 1);
   EXPECT_TRUE(stranger.acks[1].unknown());
   EXPECT_EQ(stranger.acks[1].transfer(), 5);
+}
+
+// A leader whose volume was rolled back can lead the same term again.
+TEST_F(Snapshots, AnOfferOfANewProcessIsAnsweredAlthoughItsTransferNumberIsLower) {
+  Prepare();
+  world.Add(3);
+  world.StartBare(3);
+  for (const std::uint64_t instance_id : {1U, 2U}) {
+    Stranger stranger(world, instance_id);
+    stranger.transfer -= instance_id;
+    stranger.Offer(3, 4, 9);
+    ASSERT_EQ(stranger.acks.size(), 1);
+    EXPECT_EQ(stranger.acks[0].transfer(), stranger.transfer);
+  }
 }
 
 TEST_F(Snapshots, WhatIsContainedAlreadyIsNotSentAtAll) {

@@ -102,6 +102,15 @@ TEST(ClusterState, OfOldListsMembersByRoleAndTheLeader) {
             R"({"voters":[)" + record + R"(],"non_voters":[],"leader":)" + record + "}");
 }
 
+TEST(Overview, HasTheArchiveFieldsFromWhichFindingsAreMade) {
+  TestServer node(TestServer::Kind::kSingle, [](ServerOptions& options) {
+    options.archive.emplace();
+    options.node.site.archive_url = "file:///archive";
+  });
+  const std::string overview = node.Get("/v1/cluster/overview").body;
+  EXPECT_TRUE(overview.contains(R"("began_empty":false)")) << overview;
+}
+
 TEST(ConfirmMove, IsRefusedByANodeThatDoesNotWaitForIt) {
   TestServer node(TestServer::Kind::kSingle);
   EXPECT_EQ(Get(node, "/v1/ctrl/confirm_move").status, 409);

@@ -9,8 +9,10 @@
 #include <utility>
 
 #include "io/posix/os_clock.h"
+#include "io/posix/posix_file_system.h"
 #include "io/posix/socket_dialer.h"
 #include "io/posix/thread_executor.h"
+#include "io/real/objects/directory_store.h"
 #include "process/real_backend.h"
 #include "tests/server/recording_log.h"
 #include "tests/support/loopback_port.h"
@@ -22,7 +24,7 @@ class TestServer::TestPlatform final : public Platform {
  public:
   TestPlatform() {
     for (const Lane lane : {Lane::kStartup, Lane::kApply, Lane::kBackground, Lane::kLists, Lane::kShortReads,
-                            Lane::kExports, Lane::kAdmin}) {
+                            Lane::kExports, Lane::kAdmin, Lane::kArchiveLog, Lane::kArchiveFull, Lane::kArchiveCheck}) {
       lanes_.try_emplace(lane, loop_, io::ThreadOptions());
     }
     thread_.Add([this] { loop_.Run(); });
@@ -41,7 +43,7 @@ class TestServer::TestPlatform final : public Platform {
   TraceSink& trace() override { return trace_; }
   std::uint64_t RandomSeed() override { return 1; }
   Result<Dialers> MakeDialers() override { return Dialers{{&dialer_}}; }
-  Result<archive::Bucket> OpenBucket() override { return std::unexpected("there is no bucket"); }
+  Result<archive::Bucket> OpenBucket() override { return archive::Bucket{*bucket_, std::nullopt}; }
 
   std::expected<Stores, StartError> OpenStores(std::vector<Endpoint> /*join*/, StoreEvents events) override {
     const auto ignore = [](const std::string&) {};
@@ -71,6 +73,9 @@ class TestServer::TestPlatform final : public Platform {
 
  private:
   const test::TempDir directory_;
+  const test::TempDir bucket_directory_;
+  const std::unique_ptr<io::ObjectStore> bucket_ =
+      io::OpenDirectoryStore(io::PosixFileSystem(), bucket_directory_.path(), io::ObjectAccess::kWrite, 1);
   io::OsClock clock_;
   io::EpollLoop loop_{clock_};
   io::Sockets sockets_{loop_, clock_};
