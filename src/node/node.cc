@@ -225,7 +225,8 @@ void Node::Impl::OnFatal(const Exit& exit) {
 void Node::Impl::OnApplied(const Entry& entry, sm::Applied& applied) {
   context.budget->CountWrite();
   if (applied.reply.has_node()) peers.OnNodeCommand(entry);
-  if (applied.reply.has_node() || entry.kind == EntryKind::kMembership) startup.OnMembersChanged();
+  if (applied.reply.has_node() || entry.kind == EntryKind::kMembership || applied.changes_epochs)
+    startup.OnOutlineChanged();
   if (entry.kind == EntryKind::kMembership) health.event_logger().OnMembership(entry);
   snapshots.compaction().OnApplied(entry, applied);
   if (change_hook) change_hook(applied);

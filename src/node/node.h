@@ -37,7 +37,8 @@ struct Environment {
   std::function<void(const Exit& exit)> on_fatal;
   // What this node tells others about itself, for people (Node::AskMembers). On the loop. Empty: nothing.
   std::function<std::string(ReportDetail detail)> report = {};
-  // Called at the start of a node that has a membership, and when that or an address may have changed. May be empty.
+  // Called at the start of a node that has a membership, and when that, an address or the leader epochs may have
+  // changed. May be empty.
   std::function<void(Place place)> on_place = {};
   // Called before an empty node bootstraps a cluster; `report` may be called many times. Empty: it does not ask.
   std::function<void(std::function<void(lifecycle::ArchiveRead)> report)> read_archive = {};

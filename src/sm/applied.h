@@ -27,6 +27,7 @@ struct Applied {
   bool is_awaited = true;  // a client waits for the reply; copied from LogEntry::is_awaited
   std::vector<Change> changes;
   std::shared_ptr<const ChangeLog> bulk_changes;  // replaces `changes` for a bulk entry
+  bool changes_epochs = false;                    // the entry has changed the stored leader epochs
   bool unreadable = false;  // the command cannot be parsed, so the entry was applied without effect
 };
 

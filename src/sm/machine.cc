@@ -240,7 +240,8 @@ Applied Machine::RunEntry(Overlay& state, Facts& facts, const LogEntry& entry, g
   applied.id = entry.id;
   applied.is_awaited = entry.is_awaited;
   if (entry.membership != nullptr) facts.last_membership = MembershipOf(entry, *facts.last_membership);
-  if (facts.epochs->MustRecord(entry.id)) {
+  applied.changes_epochs = facts.epochs->MustRecord(entry.id);
+  if (applied.changes_epochs) {
     auto epochs = std::make_shared<Epochs>(*facts.epochs);
     epochs->Append(entry.id, entry.command);
     facts.epochs = std::move(epochs);

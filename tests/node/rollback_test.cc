@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "sm/layout.h"
 #include "sm/read.h"
 #include "tests/support/node_world.h"
 
@@ -126,6 +127,24 @@ TEST_F(RestoredVolumes, ADivergenceVerdictHoldsUntilNoQuorumCanHaveTheOtherHisto
   world_[2].seed += 100;
   world_.Start(2);
   EXPECT_TRUE(world_.RunUntil([&] { return world_[3].trace.Has("takes part again"); }));
+}
+
+// A node that runs on its outline can compare only the epochs that the outline has.
+TEST(Outline, IsRecordedAgainWhenAnEpochGetsItsMark) {
+  test::NodeWorld world;
+  world.GrowTo(3);
+  test::Machine& follower = world[3];
+  std::optional<std::string> recorded;
+  follower.on_place = [&](const Place& /*place*/) { recorded = follower.state.Get(sm::kEpochsRow); };
+  world.Crash(3);
+  world.Start(3);
+  world.loop.RunFor(Duration::Seconds(5));
+  const std::optional<std::string> before = recorded;
+  world.Crash(1);
+  ASSERT_TRUE(world.Put(world.AwaitLeader(), "k", "v").ok());
+  ASSERT_EQ(world.Get(3, "k"), "v");
+  EXPECT_NE(recorded, before);
+  EXPECT_EQ(recorded, follower.state.Get(sm::kEpochsRow));
 }
 
 }  // namespace

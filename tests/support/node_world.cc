@@ -218,6 +218,7 @@ void NodeWorld::StartBare(std::uint64_t id) {
                                   machine.exit = exit;
                                 }};
   environment.file_work = [&machine](Duration) { return machine.file_work; };
+  environment.on_place = machine.on_place;
   machine.exit.reset();
   auto created = node::Node::Create(machine.options, environment);
   CHECK(created.has_value());

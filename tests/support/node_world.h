@@ -186,6 +186,7 @@ struct Machine {
   std::vector<std::string> fatal;
   std::optional<node::Exit> exit;  // of the present life
   std::optional<CommitDelay> file_work;
+  std::function<void(node::Place)> on_place;
 };
 
 class NodeWorld {

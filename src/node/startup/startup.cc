@@ -75,7 +75,7 @@ void Startup::Abstain() {
 }
 
 void Startup::Start() {
-  has_membership_changed_ = !driver_.raft().membership().nodes.empty();
+  has_outline_changed_ = !driver_.raft().membership().nodes.empty();
   Step(lifecycle::DirectoryStored{});
   tick_.Set(context_.Now() + lifecycle::kProbeInterval, [this] { Tick(); });
 }
@@ -119,8 +119,8 @@ void Startup::OnQuiet() {
   peers_.encoder().SetIdentity(raft.incarnation(), context_.cluster, lifecycle_.classifier(raft).is_forked());
   if (raft.leads()) is_filling_ = false;
   // The repair record of a diverged directory lists the voters of the other history, and must not be overwritten.
-  if (!has_membership_changed_ || lifecycle_.IsDiverged()) return;
-  has_membership_changed_ = false;
+  if (!has_outline_changed_ || lifecycle_.IsDiverged()) return;
+  has_outline_changed_ = false;
   Place place = CurrentPlace();
   // A learner is excluded because it has no recorded directory id, so the membership of its lost directory would count
   // too.
@@ -217,7 +217,7 @@ void Startup::OnDisplaced(const pb::Displaced& displaced) {
 }
 
 void Startup::OnInstalled() {
-  OnMembersChanged();
+  OnOutlineChanged();
   Post(lifecycle::StateInstalled{});
 }
 

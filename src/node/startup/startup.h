@@ -46,8 +46,9 @@ class Startup {
   void OnView() { Post(lifecycle::Tick{}); }
   // Called when the driver has processed all pending inputs, after which Raft may know its cluster id.
   void OnQuiet();
-  // Called when the applied membership or node table has changed.
-  void OnMembersChanged() { has_membership_changed_ = true; }
+  // Called when the applied membership, node table or leader epochs have changed, which the directory records for a
+  // repair.
+  void OnOutlineChanged() { has_outline_changed_ = true; }
   // Called when a snapshot has replaced the state.
   void OnInstalled();
   // Responds to a peer's probe.
@@ -105,8 +106,8 @@ class Startup {
   Done done_;
   std::function<void()> after_bootstrap_;
   bool abstains_ = false;
-  bool has_membership_changed_ = false;  // Environment::on_place has not been notified of the change yet
-  bool is_bootstrapping_ = false;        // true from the cluster's first entry until the node has registered
+  bool has_outline_changed_ = false;  // Environment::on_place has not been notified of the change yet
+  bool is_bootstrapping_ = false;     // true from the cluster's first entry until the node has registered
   const Instant created_at_ = context_.Now();
   const bool began_empty_ = !driver_.raft().log().last();
   bool is_filling_ =
