@@ -21,12 +21,11 @@ std::vector<archive::Key> MakeKeys(std::uint64_t count) {
 std::string KeyText(std::size_t number) { return std::string(kKeyDigits, static_cast<char>('1' + number % 9)); }
 
 archive::ArchiverOptions ArchiverOptionsOf(const RunOptions& options) {
-  const auto millis = [](std::uint64_t count) { return Duration::Millis(static_cast<std::int64_t>(count)); };
-  return {.retention = millis(options.archive_retention_ms),
-          .full_interval = millis(options.archive_full_ms),
+  return {.retention = Millis(options.archive_retention_ms),
+          .full_interval = Millis(options.archive_full_ms),
           .full_after_entries = options.archive_full_entries,
-          .upload_interval = millis(options.archive_upload_ms),
-          .listing_interval = millis(options.archive_survey_ms),
+          .upload_interval = Millis(options.archive_upload_ms),
+          .listing_interval = Millis(options.archive_survey_ms),
           .log_object_bytes = options.archive_object_bytes,
           .full_step_bytes = options.archive_object_bytes,
           .delete_step_objects = kDeleteStepObjects,

@@ -63,7 +63,7 @@ void CheckError(std::string_view method, const net::Status& error, const RunOpti
 void CheckWriteWait(NodeId node, const node::Outcome& outcome, Duration waited, const RunOptions& options,
                     Verdict& verdict) {
   const bool has_timed_out = !outcome.forwarded_to && outcome.reply.detail().contains("no quorum confirmed the write");
-  if (has_timed_out && waited < Duration::Millis(static_cast<std::int64_t>(options.write_timeout_ms))) {
+  if (has_timed_out && waited < Millis(options.write_timeout_ms)) {
     verdict.Broken(kUnknownOnlyAtDeadline, "node " + std::to_string(node.value()) + " gives a write up after " +
                                                std::to_string(waited.millis()) + " ms");
   }

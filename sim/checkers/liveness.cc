@@ -123,9 +123,7 @@ void Liveness::StartSurvivors() {
   for (const NodeId id : Alive()) {
     const std::uint64_t late =
         options_.power_cut == 0 ? 0 : world_.draws().BetweenAt(kReturn, io::ActorOf(id), 0, 0, 500);
-    late == 0
-        ? cluster_.Start(id)
-        : (void)world_.After(Duration::Millis(static_cast<std::int64_t>(late)), [this, id] { cluster_.Start(id); });
+    late == 0 ? cluster_.Start(id) : (void)world_.After(Millis(late), [this, id] { cluster_.Start(id); });
   }
 }
 

@@ -21,7 +21,7 @@ constexpr io::DrawKind kRetire("operator.retire");
 
 // Caps `span`, so that the operator inspects and helps a starting node before the start times out.
 Duration CapByStartTimeout(const RunOptions& options, Duration span) {
-  return std::min(span, Duration::Millis(static_cast<std::int64_t>(options.start_timeout_ms / 4)));
+  return std::min(span, Millis(options.start_timeout_ms / 4));
 }
 
 }  // namespace
@@ -124,7 +124,7 @@ void Operator::PollMembers() {
 void Operator::Visit(NodeId machine) {
   const auto pause =
       world_.draws().Between(kVisit, io::ActorOf(machine), 0, CapByStartTimeout(options_, kVisitIntervalMax).millis());
-  Of(machine).visit_at = world_.now() + Duration::Millis(static_cast<std::int64_t>(pause));
+  Of(machine).visit_at = world_.now() + Millis(pause);
   for (const Advice& advice : std::exchange(Of(machine).advice, cluster_.AdviceOf(machine))) {
     const bool stands = cluster_.Running(machine) && std::ranges::count(Of(machine).advice, advice) > 0;
     if (stands && members_.contains(advice.node)) FollowAdvice(machine, advice);

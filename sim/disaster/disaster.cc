@@ -18,8 +18,6 @@ constexpr std::size_t kSnapshotsMax = 4;
 constexpr std::uint64_t kTrackedOneIn = 4;  // One write in this many has its own key, and WriteCopies tracks it.
 constexpr std::uint64_t kResentOneIn = 4;   // One untracked write in this many is resent by Databend's retry rules.
 
-Duration Millis(std::uint64_t count) { return Duration::Millis(static_cast<std::int64_t>(count)); }
-
 }  // namespace
 
 void Disaster::Start() {

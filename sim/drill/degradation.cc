@@ -187,7 +187,7 @@ void Drill::AlmostFillAllDisks() {
 // An election needs two fsyncs in a row, which together outlast the longest election timeout.
 void Drill::FailOverOnSlowDisks() {
   world_.Note("all disks become slow, and " + Name(leader_) + " dies");
-  const Duration timeout = Duration::Millis(static_cast<std::int64_t>(options_.election_max_ms));
+  const Duration timeout = Millis(options_.election_max_ms);
   for (const NodeId id : survivors_) cluster_.machine(id).disk().SetExtraLatency(timeout * 2 / 3);
   cluster_.Kill(leader_);
   await_([&] { return cluster_.Leader().has_value(); }, timeout * 100, "no node leads on slow disks");
@@ -236,7 +236,7 @@ void Drill::CutFromLeader() {
     cluster_.network().CutBothWays(follower, leader_);
   }
   const auto is_in_term = [&](NodeId id) { return cluster_.Running(id) && cluster_.Find(id)->raft().term() == term; };
-  if (Pause(Duration::Millis(static_cast<std::int64_t>(options_.election_max_ms)) * 3))
+  if (Pause(Millis(options_.election_max_ms) * 3))
     await_([&] { return std::ranges::all_of(survivors_, is_in_term); }, Duration(), Name(follower) + " begins a term");
 }
 

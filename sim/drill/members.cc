@@ -82,7 +82,7 @@ void Drill::ForceLaggingVoter() {
   world_.Note(Name(survivor) + " is cut off and misses a write, and the operator tries to make it the only voter");
   for (const NodeId id : others) cluster_.network().CutBothWays(id, survivor);
   Write(leader_);
-  if (!Pause(Duration::Millis(static_cast<std::int64_t>(options_.archive_upload_ms)) * 3)) return;
+  if (!Pause(Millis(options_.archive_upload_ms) * 3)) return;
   const bool lags = archive.WhatIsMissing(cluster).empty() &&
                     cluster_.Find(survivor)->raft().log().end() <= archive.LastWrite(cluster);
   const std::string target = "/v1/ctrl/force_single_voter?id=" + IdOf(survivor);

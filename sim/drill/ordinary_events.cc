@@ -55,8 +55,7 @@ bool Drill::AwaitAllVoters() {
 }
 
 bool Drill::PauseUpTo(Duration longest) {
-  return Pause(
-      Duration::Millis(static_cast<std::int64_t>(world_.draws().Between(kOrdinaryPause, 0, 10, longest.millis()))));
+  return Pause(Millis(world_.draws().Between(kOrdinaryPause, 0, 10, longest.millis())));
 }
 
 bool Drill::StopAndWait(NodeId machine) {
@@ -81,8 +80,7 @@ void Drill::RemoveAndAdd(NodeId machine) {
 
 void Drill::StallDisk(NodeId machine, OrdinaryCheck& check) {
   probes_.Hit(machine == leader_ ? Probe::k_ordinary_leader_stall : Probe::k_ordinary_follower_stall);
-  const Duration span =
-      Duration::Millis(static_cast<std::int64_t>(world_.draws().Between(kOrdinaryStall, 0, kStallMinMs, kStallMaxMs)));
+  const Duration span = Millis(world_.draws().Between(kOrdinaryStall, 0, kStallMinMs, kStallMaxMs));
   world_.Note("the disk of " + Name(machine) + " stalls for " + std::to_string(span.millis()) + " ms");
   io::SimDisk& disk = cluster_.machine(machine).disk();
   check.OnStall(machine, world_.now(), world_.now() + span);

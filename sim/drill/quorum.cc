@@ -49,7 +49,7 @@ bool Drill::StartWithoutQuorum(NodeId machine, const NodeSet& down) {
   cluster_.HoldStartsUntil(Instant());
   cluster_.Start(machine);
   cluster_.HoldStartsUntil(Instant::Never());
-  const Duration timeout = Duration::Millis(static_cast<std::int64_t>(options_.start_timeout_ms));
+  const Duration timeout = Millis(options_.start_timeout_ms);
   const std::vector<std::string>& errors = cluster_.ErrorsOf(machine);
   const auto has_exited = [&errors, before = errors.size()] { return errors.size() > before; };
   const auto has_ended = [&] { return has_exited() || !cluster_.StepOf(machine); };
@@ -71,7 +71,7 @@ void Drill::StopTogether(const NodeSet& voters) {
   const auto runs = [this](NodeId id) { return cluster_.Running(id) && !IsStopStep(*cluster_.StepOf(id)); };
   const auto has_quorum = [&] { return 2 * std::ranges::count_if(voters, runs) > std::ssize(voters); };
   // Allow for a node's clock that runs 10 % fast.
-  const Instant end = world_.now() + Duration::Millis(static_cast<std::int64_t>(options_.stop_wait_ms)) * 8 / 9;
+  const Instant end = world_.now() + Millis(options_.stop_wait_ms) * 8 / 9;
   static_cast<void>(TimeUntil([&] { return !has_quorum() || world_.now() >= end; }));
   if (await_([&] { return world_.now() >= end; }, Duration(), "too many voters stop"))
     AwaitReady(survivors_, "the stopped voters do not return");

@@ -31,7 +31,7 @@ void Drill::AwaitTokenExpiry(NodeId machine) {
     return *code;
   };
   // Allow for a node's clock that runs 10 % slow.
-  const Duration lifetime = Duration::Millis(static_cast<std::int64_t>(options_.token_ttl_ms)) * 9 / 8;
+  const Duration lifetime = Millis(options_.token_ttl_ms) * 9 / 8;
   if (call() != net::Code::kOk || !Pause(lifetime)) return;
   const bool is_admitted = call() == net::Code::kOk;
   await_([&] { return !is_admitted || client.login_count() > 1; }, Duration(),

@@ -13,7 +13,7 @@ class ChangeSender final : public Fault {
     const NodeId node = tools_.DrawNode();
     if (world_.now() < busy_until_ || cluster_.ids().size() < 3 || !cluster_.Running(node)) return;
     if (cluster_.LearnsOnly(node)) return;
-    const auto settled = Duration::Millis(static_cast<std::int64_t>(options_.election_min_ms));
+    const auto settled = Millis(options_.election_min_ms);
     const Duration down = tools_.FailoverTime();
     const Duration alone = tools_.FailoverTime() * 2;
     busy_until_ = world_.now() + down + settled * 3 + alone;

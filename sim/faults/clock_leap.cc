@@ -24,7 +24,7 @@ class ClockLeap final : public Fault {
   void OnMessage(const io::Packet& packet) override {
     if (leaps_left_ == 0 || packet.from != candidate_ || packet.to != voter_) return;
     --leaps_left_;
-    cluster_.machine(voter_).clock().Leap(Duration::Millis(static_cast<std::int64_t>(options_.election_max_ms)));
+    cluster_.machine(voter_).clock().Leap(Millis(options_.election_max_ms));
   }
 
   void End() override { leaps_left_ = 0; }

@@ -15,10 +15,10 @@ class HoldAnswers final : public Fault {
     const NodeId node = *leader;
     Hold(node, true);
     const Duration alone = tools_.FailoverTime();
-    tools_.Later(Duration::Millis(static_cast<std::int64_t>(options_.heartbeat_ms)),
+    tools_.Later(Millis(options_.heartbeat_ms),
                  [this, node, alone] { tools_.CutPairs([node](NodeId a, NodeId) { return a == node; }, alone); });
     const std::uint64_t hold = tools_.Draw("hold", options_.heartbeat_ms, options_.election_min_ms);
-    tools_.Later(Duration::Millis(static_cast<std::int64_t>(hold)), [this, node, alone] {
+    tools_.Later(Millis(hold), [this, node, alone] {
       Hold(node, false);
       tools_.CutPairs([node](NodeId, NodeId b) { return b == node; }, alone);
     });

@@ -23,7 +23,7 @@ class RepeatInstall final : public Fault {
     // After a long downtime, the sender has abandoned the first snapshot and offers a newer one.
     const std::uint64_t down_ms =
         tools_.Draw("is_long", 0, 1) * 2 * (options_.snapshot_stall_ms + options_.snapshot_pin_ms);
-    const Duration down = Duration::Millis(static_cast<std::int64_t>(std::min(down_ms, kDownMaxMs)));
+    const Duration down = Millis(std::min(down_ms, kDownMaxMs));
     tools_.Later(Duration(), [this, down] {
       cluster_.StopGracefully(victim_, [this, down] {
         has_staged_ = true;

@@ -19,7 +19,7 @@ class RestartVoters final : public Fault {
     std::erase(others, node);
     const NodeId campaigner = others[tools_.Draw("campaigner", 0, others.size() - 1)];
     if (tools_.Draw("writes", 0, 3) == 0) return Restart(node, campaigner);
-    const auto settled = Duration::Millis(static_cast<std::int64_t>(options_.election_min_ms));
+    const auto settled = Millis(options_.election_min_ms);
     tools_.OnlyRead(node, settled + tools_.FailoverTime() * 2);
     tools_.Later(settled, [this, node, campaigner] { Restart(node, campaigner); });
   }

@@ -56,7 +56,7 @@ ApiCall GetManyCall(std::uint64_t operation, const ReadPlan& plan) {
   ApiCall call{.operation = operation, .method = "KvGetMany"};
   // The pause is divided among the keys, so that the whole call, during which the client writes nothing, takes at most
   // `pause_max_ms`.
-  call.pause = Duration::Millis(static_cast<std::int64_t>(plan.pause_max_ms / plan.keys.size()));
+  call.pause = Millis(plan.pause_max_ms / plan.keys.size());
   for (const std::string& key : plan.keys) {
     meta::KvGetManyRequest request;
     request.set_key(key);

@@ -161,10 +161,7 @@ void ApiWatchers::Start() {
 }
 
 Duration ApiWatchers::DrawSlowPause() {
-  const Duration pause =
-      stopped_
-          ? Duration()
-          : Duration::Millis(static_cast<std::int64_t>(world_.draws().Between(kPace, 0, 1, kSlowPauseMax.millis())));
+  const Duration pause = stopped_ ? Duration() : Millis(world_.draws().Between(kPace, 0, 1, kSlowPauseMax.millis()));
   slow_until_ = std::max(slow_until_, world_.now() + pause);
   return pause;
 }
@@ -174,7 +171,7 @@ bool ApiWatchers::IsCatchingUp() const { return world_.now() < slow_until_ + kCa
 void ApiWatchers::ScheduleOpen(std::size_t client) {
   const auto millis =
       world_.draws().BetweenAt(kPause, client, clients_[client].turns, 1, options_.watch_pause_max_ms + 1);
-  world_.After(Duration::Millis(static_cast<std::int64_t>(millis)), [this, client] { Open(client); });
+  world_.After(Millis(millis), [this, client] { Open(client); });
 }
 
 void ApiWatchers::Open(std::size_t index) {
@@ -203,8 +200,7 @@ void ApiWatchers::Open(std::size_t index) {
   if (lifetime_ms == 0) return;
   // A slow client may pause before it sends the request.
   const Duration opening = is_slow ? kSlowPauseMax : Duration();
-  world_.After(opening + Duration::Millis(static_cast<std::int64_t>(lifetime_ms)),
-               [this, index, turn] { CancelWatch(index, turn); });
+  world_.After(opening + Millis(lifetime_ms), [this, index, turn] { CancelWatch(index, turn); });
 }
 
 void ApiWatchers::CancelWatch(std::size_t index, std::uint64_t turn) {

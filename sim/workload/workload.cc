@@ -59,7 +59,7 @@ void Workload::Think(std::size_t client) {
   if (stopped_) return;
   const std::uint64_t longest = InLull() ? std::min(kLullThinkMaxMs, options_.think_max_ms) : options_.think_max_ms;
   const auto millis = world_.draws().BetweenAt(kThink, client, clients_[client].operations, 0, longest);
-  world_.After(Duration::Millis(static_cast<std::int64_t>(millis)), [this, client] {
+  world_.After(Millis(millis), [this, client] {
     if (!stopped_) Ask(client);
   });
 }
@@ -116,7 +116,7 @@ void Workload::EndTurn(std::size_t index, std::uint64_t turn, bool served) {
 Duration Workload::Patience(const Client& client, Prng& prng) const {
   constexpr std::uint64_t kHastyMax = 20;
   const bool hasty = client.named && prng.Below(4) == 0;
-  return Duration::Millis(static_cast<std::int64_t>(hasty ? prng.Below(kHastyMax) : options_.client_timeout_ms));
+  return Millis(hasty ? prng.Below(kHastyMax) : options_.client_timeout_ms);
 }
 
 void Workload::Write(Client& client, NodeId node, Prng& prng, std::function<void(bool)> done) {

@@ -29,8 +29,6 @@ constexpr std::size_t kMarksMax = std::size_t{1} << 20U;
 io::World* current_world = nullptr;
 const NodeStates* current_states = nullptr;  // valid while `current_world` is not null
 
-Duration Millis(std::uint64_t count) { return Duration::Millis(static_cast<std::int64_t>(count)); }
-
 constexpr Duration kBackupRetry = Duration::Millis(20);
 constexpr Duration kBackupTimeout = Duration::Seconds(3);
 constexpr int kBackupAttempts = 200;

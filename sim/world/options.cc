@@ -86,9 +86,9 @@ std::expected<void, std::string> Override(RunOptions& options, std::string_view 
 node::NodeOptions RunOptions::ToNodeOptions(NodeId id) const {
   node::NodeOptions result;
   result.raft.id = id;
-  result.raft.heartbeat_interval = Duration::Millis(static_cast<std::int64_t>(heartbeat_ms));
-  result.raft.election_timeout_min = Duration::Millis(static_cast<std::int64_t>(election_min_ms));
-  result.raft.election_timeout_max = Duration::Millis(static_cast<std::int64_t>(election_max_ms));
+  result.raft.heartbeat_interval = Millis(heartbeat_ms);
+  result.raft.election_timeout_min = Millis(election_min_ms);
+  result.raft.election_timeout_max = Millis(election_max_ms);
   result.raft.promise_max = result.raft.election_timeout_min * TimingSpread() / 5;
   result.raft.window_bytes_min = window_bytes_min;
   result.raft.append_entries_max = append_entries_max;
@@ -110,14 +110,14 @@ node::NodeOptions RunOptions::ToNodeOptions(NodeId id) const {
   result.reply_bytes_max = knobs.at("sm.reply_bytes_max");
   result.pending_reads_max = pending_reads_max;
   result.pending_changes_max = 2 * changes_max;
-  result.wait_leader_timeout = Duration::Millis(static_cast<std::int64_t>(start_timeout_ms));
+  result.wait_leader_timeout = Millis(start_timeout_ms);
   result.flush_bytes = flush_bytes;
-  result.snapshot_pause = Duration::Millis(static_cast<std::int64_t>(snapshot_pause_ms));
+  result.snapshot_pause = Millis(snapshot_pause_ms);
   result.watch.watches_max = watches_max;
   result.pending_writes_max = pending_writes_max;
   result.pending_bytes_max = pending_bytes_max;
-  result.leader_wait = Duration::Millis(static_cast<std::int64_t>(leader_wait_ms));
-  result.write_timeout = Duration::Millis(static_cast<std::int64_t>(write_timeout_ms));
+  result.leader_wait = Millis(leader_wait_ms);
+  result.write_timeout = Millis(write_timeout_ms);
   result.watch.buffer_bytes = watch_buffer_bytes;
   result.watch.memory_bytes = watch_memory_bytes;
   result.snapshot_logs_since_last = snapshot_logs;
@@ -127,11 +127,11 @@ node::NodeOptions RunOptions::ToNodeOptions(NodeId id) const {
   result.keep_for_archive_bytes = archive != 0 ? archive_keep_bytes : 0;
   result.snapshot_chunk_bytes = snapshot_chunk_bytes * (mixed_chunks != 0 && id.value() % 2 == 0 ? 2 : 1);
   result.checkpoint_interval = checkpoint_interval;
-  result.state_scrub_interval = Duration::Millis(static_cast<std::int64_t>(scrub_ms));
+  result.state_scrub_interval = Millis(scrub_ms);
   result.busy_write_gap = Duration::Millis(50);
   result.snapshot_rate_bytes = snapshot_rate_bytes;
-  result.snapshot_stall = Duration::Millis(static_cast<std::int64_t>(snapshot_stall_ms));
-  result.snapshot_pin_keep = Duration::Millis(static_cast<std::int64_t>(snapshot_pin_ms));
+  result.snapshot_stall = Millis(snapshot_stall_ms);
+  result.snapshot_pin_keep = Millis(snapshot_pin_ms);
   result.bootstrap_delay = node::kBootstrapDelay;
   // What Databend notices depends on production's timeouts. Other runs are too short to reach them.
   if (ordinary_events != 0) return result;

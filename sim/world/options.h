@@ -20,6 +20,11 @@ namespace metasrv::sim {
 // More than the log of any run.
 inline constexpr std::uint64_t kAmpleLogBytes = std::uint64_t{1} << 30U;
 
+// Converts an option or a draw, which are unsigned, to a duration.
+[[nodiscard]] constexpr Duration Millis(std::uint64_t count) {
+  return Duration::Millis(static_cast<std::int64_t>(count));
+}
+
 // How the cluster must live on when the faults end (docs/internals/simulation.md, One run).
 enum class Healing : std::uint64_t {
   kAll,       // everybody returns, the network is whole

@@ -107,8 +107,7 @@ void CheckedWatch::Poll() {
   const bool had_leader = sent != sent_with_leader_ || raft().LeaderIsFresh();
   sent_with_leader_ = sent;
   progress_.OnPoll({had_leader, cluster.ReadableEnd(machine_), checkers_.visible_end()});
-  const Duration election =
-      Duration::Millis(static_cast<std::int64_t>(context_.options.election_max_ms)) * context_.options.TimingSpread();
+  const Duration election = Millis(context_.options.election_max_ms) * context_.options.TimingSpread();
   cluster.machine(machine_).loop().RunAt(Now() + election / WatchProgress::kPollsPerElection, polls_.Guard([this] {
     CheckDrained();
     Poll();

@@ -67,7 +67,7 @@ server::ServerOptions ServerOptionsOf(const RunOptions& options, node::NodeOptio
       .batch_bytes = options.api_room_bytes,
       .top_bytes = options.top_calls * server::top::Tracker::kSlotBytes,
       .gate = GateOf(options, secrecy)};
-  server.stop_wait = Duration::Millis(static_cast<std::int64_t>(options.stop_wait_ms));
+  server.stop_wait = Millis(options.stop_wait_ms);
   server.has_declared_size = options.declares_size != 0;
   server.access = Describe(server.gate.setup, {});
   server.node.site.archive_url = "sim://bucket";

@@ -55,12 +55,10 @@ NodeSet FaultTools::DrawMembers() {
 }
 
 Duration FaultTools::DrawDuration(std::string_view what, std::uint64_t max_ms) {
-  return Duration::Millis(static_cast<std::int64_t>(Draw(what, 10, 10 + max_ms)));
+  return Millis(Draw(what, 10, 10 + max_ms));
 }
 
-Duration FaultTools::FailoverTime() const {
-  return Duration::Millis(static_cast<std::int64_t>(2 * context_.options.election_max_ms));
-}
+Duration FaultTools::FailoverTime() const { return Millis(2 * context_.options.election_max_ms); }
 
 // --- Time
 
@@ -72,7 +70,7 @@ void FaultTools::Later(Duration delay, std::function<void()> task) {
 
 void FaultTools::Every(std::uint64_t every_ms, const std::function<void()>& task) {
   const std::uint64_t wait = Draw("every", 1, 2 * every_ms);
-  Later(Duration::Millis(static_cast<std::int64_t>(wait)), [this, every_ms, task] {
+  Later(Millis(wait), [this, every_ms, task] {
     // This draw always succeeds. It exists so that a pinned schedule can suppress a single strike.
     if (Chance("strikes", NodeId(kNoActor), 1'000'000)) task();
     Every(every_ms, task);

@@ -20,7 +20,7 @@ class LockWaiter final : public QueryNode {
   void Start() override {
     Prng prng = NextDraws();
     client_.Restart(prng.Next());
-    granted_at_ = context_.world.now() + Duration::Millis(static_cast<std::int64_t>(prng.Below(kLockHeldMaxMs)));
+    granted_at_ = context_.world.now() + Millis(prng.Below(kLockHeldMaxMs));
     meta::KvListRequest holders;
     holders.set_prefix("lock/");
     client_.Ask({.method = "KvList", .messages = {holders.SerializeAsString()}}, [this](const auto& messages) {

@@ -27,7 +27,7 @@ class Statements final : public QueryNode {
 
   void Start() override {
     const std::uint64_t think_ms = NextDraws().Between(0, options_.think_max_ms);
-    After(Duration::Millis(static_cast<std::int64_t>(think_ms)), [this] { Run(); });
+    After(Millis(think_ms), [this] { Run(); });
   }
 
   // The entries of each resent write are counted at every report, because an earlier try may enter the log after the
