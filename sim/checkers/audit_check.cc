@@ -1,7 +1,5 @@
 #include "sim/checkers/audit_check.h"
 
-#include "sim/checkers/invariants/node_view.h"
-
 namespace metasrv::sim {
 
 void AuditCheck::OnLine(std::string_view line) {

@@ -64,15 +64,14 @@ void CheckWriteWait(NodeId node, const node::Outcome& outcome, Duration waited, 
                     Verdict& verdict) {
   const bool has_timed_out = !outcome.forwarded_to && outcome.reply.detail().contains("no quorum confirmed the write");
   if (has_timed_out && waited < Millis(options.write_timeout_ms)) {
-    verdict.Broken(kUnknownOnlyAtDeadline, "node " + std::to_string(node.value()) + " gives a write up after " +
-                                               std::to_string(waited.millis()) + " ms");
+    verdict.Broken(kUnknownOnlyAtDeadline,
+                   Name(node) + " gives a write up after " + std::to_string(waited.millis()) + " ms");
   }
   const auto wait_min_ms = static_cast<std::int64_t>(std::min(options.leader_wait_ms, options.write_timeout_ms));
   const bool found_none =
       outcome.reply.error() == pb::FORWARD_TOO_MANY_HOPS || outcome.reply.detail().contains("no known leader");
   if (!found_none || waited >= Duration::Millis(wait_min_ms)) return;
-  verdict.Broken(kErrorsAreDocumented, "node " + std::to_string(node.value()) + " waits only " +
-                                           std::to_string(waited.millis()) +
+  verdict.Broken(kErrorsAreDocumented, Name(node) + " waits only " + std::to_string(waited.millis()) +
                                            " ms for a leader: " + outcome.reply.detail());
 }
 

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "sim/checkers/invariants/node_view.h"
-
 namespace metasrv::sim {
 
 bool RejectsDirectory(ExitReason reason) {

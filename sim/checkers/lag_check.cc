@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "sim/checkers/invariants/node_view.h"
-
 namespace metasrv::sim {
 
 void CheckLag(NodeId node, LogIndex applied_end, const node::Lag& lag, const History& history, Verdict& verdict) {

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "sim/checkers/invariants/node_view.h"
-
 namespace metasrv::sim {
 
 void OrdinaryCheck::OnCallFailed(const std::string& call, const net::Status& status) {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "sim/checkers/invariants/node_view.h"
 #include "sim/checkers/rows_check.h"
 #include "sm/read.h"
 

@@ -4,8 +4,6 @@
 #include <string>
 #include <utility>
 
-#include "sim/checkers/invariants/node_view.h"
-
 namespace metasrv::sim {
 
 // Only writes that are acknowledged while clients are connected must be archived. Tools may still write through the

@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "common/ids.h"
+
 namespace metasrv::sim {
 
 // What a judge enforces: a short name, the sentence a reader can check the code against, and where the sentence is
@@ -27,6 +29,9 @@ enum class FailureClass : std::uint8_t { kCorrectness = 1, kLiveness = 2, kNonde
   }
   return "?";
 }
+
+// Returns the text for a node or a machine in a report: "node 3".
+[[nodiscard]] inline std::string Name(NodeId id) { return "node " + std::to_string(id.value()); }
 
 struct Failure {
   FailureClass failure_class{};

@@ -12,7 +12,6 @@
 #include "io/sim/trace_ring.h"
 #include "server/server.h"
 #include "sim/archive/archive_site.h"
-#include "sim/checkers/invariants/node_view.h"
 #include "sim/checkers/log_retention.h"
 #include "sim/checkers/verdict.h"
 #include "sim/cluster/admin_client.h"

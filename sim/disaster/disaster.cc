@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-#include "sim/checkers/invariants/node_view.h"
+#include "sim/checkers/verdict.h"
 #include "sim/workload/api_requests.h"
 
 namespace metasrv::sim {

@@ -5,7 +5,7 @@
 
 #include "common/check.h"
 #include "peer.pb.h"
-#include "sim/checkers/invariants/node_view.h"
+#include "sim/checkers/verdict.h"
 #include "sm/read.h"
 
 namespace metasrv::sim {

@@ -5,7 +5,6 @@
 
 #include "common/prng.h"
 #include "node/wire.h"
-#include "sim/checkers/invariants/node_view.h"
 
 namespace metasrv::sim {
 namespace {

@@ -1,7 +1,6 @@
 // Ordinary events: restarts, leadership transfers, removals and disk stalls, which Databend's clients must not notice.
 #include <algorithm>
 
-#include "sim/checkers/invariants/node_view.h"
 #include "sim/drill/drill.h"
 
 namespace metasrv::sim {

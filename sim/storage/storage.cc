@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "common/check.h"
-#include "sim/checkers/invariants/node_view.h"
 #include "sim/storage/file_corruption.h"
 #include "sm/read.h"
 #include "stores/corruption.h"

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "sim/checkers/invariants/node_view.h"
-
 namespace metasrv::sim {
 
 void AppendWindows::OnSent(const RaftCore& leader, NodeId peer, LogIndex begin, LogIndex end, Verdict& verdict) {

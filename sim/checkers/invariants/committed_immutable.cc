@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "sim/checkers/invariants/node_view.h"
-
 namespace metasrv::sim {
 
 void CommittedImmutable::OnWrite(NodeId node, const LogOutline& before, const LogOutline& after,

@@ -4,7 +4,6 @@
 #include <string>
 
 #include "node/options.h"
-#include "sim/checkers/invariants/node_view.h"
 
 namespace metasrv::sim {
 

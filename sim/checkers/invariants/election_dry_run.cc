@@ -5,7 +5,6 @@
 #include <string>
 
 #include "consensus/core.h"
-#include "sim/checkers/invariants/node_view.h"
 #include "sim/model/fault_model.h"
 
 namespace metasrv::sim {

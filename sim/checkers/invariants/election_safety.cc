@@ -1,7 +1,5 @@
 #include "sim/checkers/invariants/election_safety.h"
 
-#include "sim/checkers/invariants/node_view.h"
-
 namespace metasrv::sim {
 
 void ElectionSafety::OnActsAsLeader(NodeId node, Term term) {

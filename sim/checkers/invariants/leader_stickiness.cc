@@ -4,8 +4,6 @@
 #include <string>
 #include <tuple>
 
-#include "sim/checkers/invariants/node_view.h"
-
 namespace metasrv::sim {
 
 void LeaderStickiness::OnSend(Route route, const pb::PeerMessage& message, Instant now) {

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "sim/checkers/invariants/node_view.h"
-
 namespace metasrv::sim {
 
 const LogMatching::Known* LogMatching::Find(const LeaderId& leader, LogIndex index) const {

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <string>
 
 #include "consensus/log.h"
 #include "consensus/membership.h"
@@ -21,9 +20,6 @@ struct NodeView {
   const Log* log = nullptr;
   const Membership* membership = nullptr;  // effective
 };
-
-// Text for reports: "node 3".
-[[nodiscard]] inline std::string Name(NodeId id) { return "node " + std::to_string(id.value()); }
 
 [[nodiscard]] inline bool BeginsFork(const Entry& entry) {
   if (entry.kind != EntryKind::kMembership) return false;

@@ -1,6 +1,5 @@
 #include "sim/checkers/invariants/one_voter.h"
 
-#include "sim/checkers/invariants/node_view.h"
 #include "sim/model/fault_model.h"
 
 namespace metasrv::sim {

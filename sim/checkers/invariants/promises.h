@@ -5,7 +5,6 @@
 
 #include "peer.pb.h"
 #include "sim/checkers/disk_ledger.h"
-#include "sim/checkers/invariants/node_view.h"
 #include "sim/checkers/verdict.h"
 
 namespace metasrv::sim {

@@ -4,7 +4,6 @@
 #include <string>
 
 #include "consensus/quorum.h"
-#include "sim/checkers/invariants/node_view.h"
 #include "sim/model/fault_model.h"
 
 namespace metasrv::sim {

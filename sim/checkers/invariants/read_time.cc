@@ -4,8 +4,6 @@
 #include <string>
 #include <utility>
 
-#include "sim/checkers/invariants/node_view.h"
-
 namespace metasrv::sim {
 
 void ReadTime::OnServed(NodeId node, WallMillis time, const Floor& floor) {

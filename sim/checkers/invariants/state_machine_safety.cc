@@ -1,7 +1,5 @@
 #include "sim/checkers/invariants/state_machine_safety.h"
 
-#include "sim/checkers/invariants/node_view.h"
-
 namespace metasrv::sim {
 
 void StateMachineSafety::OnState(NodeId node, LogId last, std::uint64_t row_sum) {

@@ -2,8 +2,6 @@
 
 #include <string>
 
-#include "sim/checkers/invariants/node_view.h"
-
 namespace metasrv::sim {
 namespace {
 

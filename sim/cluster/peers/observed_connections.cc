@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "common/check.h"
-#include "sim/checkers/invariants/node_view.h"
+#include "sim/checkers/verdict.h"
 
 namespace metasrv::sim {
 namespace {

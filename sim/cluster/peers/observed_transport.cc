@@ -4,7 +4,7 @@
 
 #include "common/prng.h"
 #include "server/top/wire.h"
-#include "sim/checkers/invariants/node_view.h"
+#include "sim/checkers/verdict.h"
 
 namespace metasrv::sim {
 namespace {
