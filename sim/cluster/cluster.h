@@ -190,6 +190,9 @@ class Cluster : private io::NetworkObserver {
   [[nodiscard]] Instant StartOf(NodeId id) const { return At(id).process.started_at; }
   using EventCounts = std::map<TraceKind, std::uint64_t>;
   [[nodiscard]] const EventCounts& EventsOf(NodeId id) const { return At(id).process.events; }
+  [[nodiscard]] std::uint64_t CountOf(NodeId id, TraceKind kind) const {
+    return EventsOf(id).contains(kind) ? EventsOf(id).at(kind) : 0;
+  }
   // Requires: the machine has a process.
   [[nodiscard]] AuditCheck& AuditOf(NodeId id) { return *At(id).process.audit; }
   // Connections with the nodes' client ports.

@@ -32,11 +32,9 @@ void Impair(Cluster& cluster, NodeId id, Impairment impairment) {
 
 // Impairs a minority, and causes a stop, a removal by size or a leadership transfer.
 void Drill::CheckAutomation() {
-  const NodeSet voters = VotersExcept(leader_, NodeId());
+  const NodeSet voters = Voters();
   cluster_.Orchestrate();
-  if (!RollingRestart([](NodeId) {}) ||
-      !await_([&] { return cluster_.Leader().has_value(); }, kStepTimeout, "no node leads"))
-    return;
+  if (!RollingRestart([](NodeId) {}) || !AwaitLeader(kStepTimeout, "no node leads")) return;
 
   if (!KeepsRunningMember(voters.back())) return;
 

@@ -30,7 +30,7 @@ bool Drill::ExpectRecord(NodeId machine, const std::string& key, const std::stri
 
 // Sets the clocks of the leader and of other voters ahead, as many as possible without forming a majority.
 void Drill::SetClockAhead() {
-  NodeSet ahead = VotersExcept(leader_, leader_);
+  NodeSet ahead = Followers();
   const std::size_t voters = ahead.size() + 1;
   ahead.resize(voters / 2 - 1);
   ahead = With(ahead, leader_);
@@ -64,7 +64,7 @@ void Drill::LetClockCreep() {
 
 // All nodes are down for a while. A bare majority returns first, with one slow clock, and grants a lock.
 void Drill::RestartWithSlowClock() {
-  const NodeSet voters = VotersExcept(leader_, NodeId());
+  const NodeSet voters = Voters();
   const NodeSet first(voters.begin(), voters.begin() + static_cast<std::ptrdiff_t>(voters.size() / 2 + 1));
   world_.Note("all nodes restart, " + Name(first.back()) + " with a slow clock");
   for (const NodeId id : survivors_) cluster_.Kill(id);

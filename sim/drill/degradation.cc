@@ -68,11 +68,10 @@ void Drill::SlowLeaderDisk() {
   world_.Note("the disk of " + Name(leader_) + " becomes slow");
   io::SimDisk& disk = cluster_.machine(leader_).disk();
   disk.SetExtraLatency(disk.faults().sync_max * 4 + Duration::Millis(40));
-  const NodeId client = VotersExcept(leader_, leader_).front();
+  const NodeId client = Followers().front();
   const Instant end = world_.now() + kStepTimeout * 2;
-  const auto has_yielded = [&] { return cluster_.Leader().value_or(leader_) != leader_; };
-  while (!has_yielded() && world_.now() < end && Pause(Duration::Millis(50))) Write(client);
-  await_(has_yielded, Duration(), Name(leader_) + " leads on with a slow disk");
+  while (!HasNewLeader() && world_.now() < end && Pause(Duration::Millis(50))) Write(client);
+  await_([this] { return HasNewLeader(); }, Duration(), Name(leader_) + " leads on with a slow disk");
 }
 
 // The leader must transfer leadership long before it would step down, and exit after a minute by its own clock.
@@ -81,8 +80,8 @@ void Drill::HangLeaderDisk() {
   io::SimDisk& disk = cluster_.machine(leader_).disk();
   disk.SetStalled(true, io::DiskPart::kLog);
   static_cast<void>(BeginWrite(leader_));
-  const auto has_yielded = [&] { return cluster_.Leader().value_or(leader_) != leader_; };
-  if (!await_(has_yielded, kStepTimeout, Name(leader_) + " leads on with a disk that hangs")) return;
+  if (!await_([this] { return HasNewLeader(); }, kStepTimeout, Name(leader_) + " leads on with a disk that hangs"))
+    return;
   if (!world_.draws().Chance(kVariant, 0, 250'000)) return;
   const auto has_exited = [&, restart_count = cluster_.Incarnation(leader_)] {
     return !cluster_.Running(leader_) || cluster_.Stopping(leader_) || cluster_.Incarnation(leader_) != restart_count;
@@ -94,7 +93,7 @@ void Drill::HangLeaderDisk() {
 // Corrupts a follower's record and then deletes it, which changes that node's state hash. Without scrubs, only the
 // comparison of the hashes can reveal the divergence.
 void Drill::DivergeFollowerState() {
-  const NodeId node = VotersExcept(leader_, leader_).front();
+  const NodeId node = Followers().front();
   if (!roster_.Tolerates(Hazard::kCorruptState, {node}) ||
       !cluster_.Rot(node, world_.draws().Between(kVariant, 0, 0, 999)))
     return Skip();
@@ -111,7 +110,7 @@ void Drill::DivergeFollowerState() {
 // followers are down as the quorum allows, and writes must not wait for the snapshot.
 void Drill::FetchOverNarrowLink() {
   constexpr std::uint64_t kBytesPerSecond = 16'000;
-  const NodeSet followers = VotersExcept(leader_, leader_);
+  const NodeSet followers = Followers();
   const NodeId node = followers.front();
   // The keys are short, because a seed may limit a command to a few hundred bytes.
   for (int count = 0; count < 80; ++count) {
@@ -141,8 +140,8 @@ void Drill::AlmostFillLeaderDisk() {
   world_.Note("the disk of " + Name(leader_) + " is almost full");
   io::SimDisk& disk = cluster_.machine(leader_).disk();
   disk.SetFreeBytes(node::NodeOptions().disk_free_low - 1);
-  const auto has_yielded = [&] { return cluster_.Leader().value_or(leader_) != leader_; };
-  if (!await_(has_yielded, kStepTimeout * 2, Name(leader_) + " leads on, and refuses writes")) return;
+  if (!await_([this] { return HasNewLeader(); }, kStepTimeout * 2, Name(leader_) + " leads on, and refuses writes"))
+    return;
   if (!AwaitFinding(*cluster_.Leader(), "low_space", leader_)) return;
   disk.SetFreeBytes(UINT64_MAX);
   AwaitHealth(leader_);
@@ -151,13 +150,11 @@ void Drill::AlmostFillLeaderDisk() {
 // A follower with a full disk must refuse reads at once, so that its clients go elsewhere. The final pause gives its
 // open watches time to end.
 void Drill::FillFollowerDisk() {
-  const NodeId node = VotersExcept(leader_, leader_).front();
+  const NodeId node = Followers().front();
   world_.Note("the disk of the follower " + Name(node) + " is full");
   io::SimDisk& disk = cluster_.machine(node).disk();
   disk.SetFreeBytes(node::NodeOptions().disk_free_critical - 1);
-  const auto knows = [&] {
-    return cluster_.Running(node) && cluster_.Find(node)->raft().core().space() == SpaceLevel::kCritical;
-  };
+  const auto knows = [&] { return HasSpaceLevel(node, SpaceLevel::kCritical); };
   if (!await_(knows, kStepTimeout, Name(node) + " misses its full disk")) return;
   if (!Write(leader_)) return;
   const RequestOutcome read = BeginRead(node);
@@ -170,9 +167,7 @@ void Drill::FillFollowerDisk() {
 void Drill::AlmostFillAllDisks() {
   world_.Note("all disks are almost full");
   for (const NodeId id : survivors_) cluster_.machine(id).disk().SetFreeBytes(node::NodeOptions().disk_free_low - 1);
-  const auto knows = [this](NodeId id) {
-    return cluster_.Running(id) && cluster_.Find(id)->raft().core().space() == SpaceLevel::kLow;
-  };
+  const auto knows = [this](NodeId id) { return HasSpaceLevel(id, SpaceLevel::kLow); };
   if (!await_([&] { return std::ranges::all_of(survivors_, knows); }, kStepTimeout, "a node misses its low space") ||
       !Pause(kPollRound)) {
     return;
@@ -180,7 +175,7 @@ void Drill::AlmostFillAllDisks() {
   for (const auto& [command, needs_space] : WritesOfEachKind()) {
     const bool is_taken = Write(cluster_.Leader().value_or(leader_), command);
     const std::string complaint = (is_taken ? "the leader takes " : "the leader refuses ") + command.ShortDebugString();
-    if (!await_([is_right = is_taken != needs_space] { return is_right; }, Duration(), complaint)) return;
+    if (!Expect(is_taken != needs_space, complaint)) return;
   }
 }
 
@@ -190,7 +185,7 @@ void Drill::FailOverOnSlowDisks() {
   const Duration timeout = Millis(options_.election_max_ms);
   for (const NodeId id : survivors_) cluster_.machine(id).disk().SetExtraLatency(timeout * 2 / 3);
   cluster_.Kill(leader_);
-  await_([&] { return cluster_.Leader().has_value(); }, timeout * 100, "no node leads on slow disks");
+  AwaitLeader(timeout * 100, "no node leads on slow disks");
 }
 
 void Drill::FailOverWithoutDns() {
@@ -198,7 +193,7 @@ void Drill::FailOverWithoutDns() {
   if (!Pause(kPollRound) || cluster_.Leader() != leader_) return Skip();
   world_.Note("DNS is down, and " + Name(leader_) + " dies");
   io::SimNames& names = cluster_.network().names();
-  const std::vector<NodeId> others = VotersExcept(leader_, leader_);
+  const std::vector<NodeId> others = Followers();
   const bool returns_nxdomain = world_.draws().Chance(kVariant, 0, 500'000);
   for (const NodeId id : others) {
     if (returns_nxdomain) {
@@ -209,11 +204,11 @@ void Drill::FailOverWithoutDns() {
   }
   cluster_.network().ResetConnection(others.front(), others.back());
   cluster_.Kill(leader_);
-  await_([&] { return cluster_.Leader().has_value(); }, kStepTimeout, "no node leads while DNS is down");
+  AwaitLeader(kStepTimeout, "no node leads while DNS is down");
 }
 
 void Drill::CutLink() {
-  const std::vector<NodeId> followers = VotersExcept(leader_, leader_);
+  const std::vector<NodeId> followers = Followers();
   world_.Note("the link between " + Name(followers.front()) + " and " + Name(followers.back()) + " fails");
   cluster_.network().CutBothWays(followers.front(), followers.back());
   if (!AwaitFinding(leader_, "link_down", followers.front(), kRecoveryTimeout)) return;
@@ -223,9 +218,9 @@ void Drill::CutLink() {
 
 // A voter that is cut off from the leader, or whose connection is reset, must not win the others' votes.
 void Drill::CutFromLeader() {
-  const NodeId follower = DrawFrom(VotersExcept(leader_, leader_)).value();
+  const NodeId follower = DrawFrom(Followers()).value();
   const Term term = cluster_.Find(leader_)->raft().term();
-  const bool resets = VotersExcept(leader_, leader_).size() == 1 || world_.draws().Chance(kVariant, 0, 400'000);
+  const bool resets = Followers().size() == 1 || world_.draws().Chance(kVariant, 0, 400'000);
   // Wait first, because a link treats a connection that closes in its first second as a failed attempt, and backs off.
   if (resets && options_.peer_streams != 0 && !Pause(kPollRound / 2)) return;
   world_.Note(Name(follower) + (resets ? " loses its connection to " : " is cut off from ") + Name(leader_));

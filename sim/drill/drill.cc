@@ -39,8 +39,7 @@ Drill::Drill(io::World& world, const RunOptions& options, Cluster& cluster, Oper
 void Drill::RunProcedure(std::vector<NodeId> survivors) {
   survivors_ = std::move(survivors);
   // Poll for readiness, because a probe between members that a fault has disrupted is repeated only in the next round.
-  const auto is_ready = [](const AdminReply& reply) { return reply.status == 200; };
-  if (!Poll(DrawFrom(survivors_).value(), "/v1/ready", is_ready, kPollRound)) return;
+  if (!PollUntilOk(DrawFrom(survivors_).value(), "/v1/ready", kPollRound)) return;
   if (!await_([this] { return IsServing(); }, Duration(), "the cluster does not stay ready")) return;
   leader_ = *cluster_.Leader();
   DrawProcedure();
@@ -67,6 +66,10 @@ void Drill::Repair() {
 
 std::string Drill::IdOf(NodeId machine) const { return std::to_string(cluster_.NodeOf(machine).value()); }
 
+bool Drill::Expect(bool holds, const std::string& complaint) {
+  return await_([holds] { return holds; }, Duration(), complaint);
+}
+
 std::optional<AdminReply> Drill::Ask(NodeId machine, const std::string& target) {
   const auto reply = std::make_shared<AdminReply>();
   const std::uint32_t restart_count = cluster_.Incarnation(machine);
@@ -84,8 +87,7 @@ std::optional<std::string> Drill::Get(NodeId machine, const std::string& target,
   if (!reply) return std::nullopt;
   const std::string complaint =
       Name(machine) + ", " + target + ": " + std::to_string(reply->status) + " " + reply->body;
-  return await_([&] { return reply->status == status; }, Duration(), complaint) ? std::optional(reply->body)
-                                                                                : std::nullopt;
+  return Expect(reply->status == status, complaint) ? std::optional(reply->body) : std::nullopt;
 }
 
 bool Drill::Poll(NodeId machine, const std::string& target, const std::function<bool(const AdminReply&)>& passes,
@@ -97,6 +99,15 @@ bool Drill::Poll(NodeId machine, const std::string& target, const std::function<
     const std::string complaint = Name(machine) + ", " + target + ": " + reply->body;
     if (!await_([&] { return world_.now() >= next && next < end; }, kPollInterval * 2, complaint)) return false;
   }
+}
+
+bool Drill::PollUntilOk(NodeId machine, const std::string& target, Duration timeout) {
+  return Poll(
+      machine, target, [](const AdminReply& reply) { return reply.status == 200; }, timeout);
+}
+
+bool Drill::AwaitLeader(Duration timeout, const std::string& complaint) {
+  return await_([this] { return cluster_.Leader().has_value(); }, timeout, complaint);
 }
 
 bool Drill::AwaitReady(const std::vector<NodeId>& machines, const std::string& complaint,
@@ -118,7 +129,7 @@ bool Drill::SendControlRequest(NodeId machine, NodeId subject, const std::string
 }
 
 void Drill::Transfer() {
-  const NodeId target = DrawFrom(VotersExcept(leader_, leader_)).value();
+  const NodeId target = DrawFrom(Followers()).value();
   if (Get(target, "/v1/ctrl/trigger_transfer_leader", 404) &&
       Get(leader_, "/v1/ctrl/trigger_transfer_leader?to=77", 400) &&
       Get(target, "/v1/ctrl/member?id=77&order=lead", 409)) {
@@ -140,7 +151,7 @@ void Drill::TransferTo(NodeId target) {
 // A node detects a wrong address only by losing a message to it. During a leadership transfer, that message is a vote
 // request or a vote.
 void Drill::TransferBesideWrongAddress() {
-  const std::vector<NodeId> followers = VotersExcept(leader_, leader_);
+  const std::vector<NodeId> followers = Followers();
   const NodeId target = followers.front();
   world_.Note("the other followers reach " + Name(leader_) + " first when they dial " + Name(target));
   if (!Pause(kPollRound)) return;
@@ -200,16 +211,11 @@ void Drill::FreeDiskSpace() {
       {{0, SpaceLevel::kCritical},
        {node::NodeOptions().disk_free_low - 1, SpaceLevel::kLow},
        {UINT64_MAX, SpaceLevel::kEnough}}};
-  const auto transfers = [&] {
-    const Cluster::EventCounts& events = cluster_.EventsOf(*node);
-    return events.contains(TraceKind::kHandOver) ? events.at(TraceKind::kHandOver) : 0;
-  };
+  const auto transfers = [&] { return cluster_.CountOf(*node, TraceKind::kHandOver); };
   const std::uint64_t transfers_min = cluster_.Leader() == node ? transfers() + 1 : 0;
   for (const auto& step : steps) {
     cluster_.machine(*node).disk().SetFreeBytes(step.first);
-    const auto knows = [&] {
-      return cluster_.Running(*node) && cluster_.Find(*node)->raft().core().space() == step.second;
-    };
+    const auto knows = [&] { return HasSpaceLevel(*node, step.second); };
     if (!await_(knows, kStepTimeout, Name(*node) + " does not act on the room that its disk has")) return;
     const auto has_tried = [&] { return transfers() >= transfers_min; };
     if (!await_(has_tried, Duration(), Name(*node) + " steps down without a leadership transfer")) return;
@@ -221,8 +227,7 @@ void Drill::SetFeature() {
   world_.Note("the operator sets features at " + Name(leader_));
   const auto& enabled = cluster_.histories().main().checkers.history().model().state().features;
   const std::string dummy = "/v1/features/set?feature=dummy&enable=";
-  if (const auto follower = DrawFrom(VotersExcept(leader_, leader_)); follower && !Get(*follower, dummy + "true", 404))
-    return;
+  if (const auto follower = DrawFrom(Followers()); follower && !Get(*follower, dummy + "true", 404)) return;
   for (const bool enables : {true, false}) {
     const auto is_set = [&] { return enabled.contains("dummy") == enables; };
     if (!Get(leader_, dummy + (enables ? "true" : "false")) || !await_(is_set, Duration(), "the feature is as before"))
@@ -272,6 +277,10 @@ std::vector<NodeId> Drill::VotersExcept(NodeId leader, NodeId other) const {
   std::vector<NodeId> voters = survivors_;
   std::erase_if(voters, [&](NodeId id) { return id == other || !MembershipAt(leader).IsVoter(cluster_.NodeOf(id)); });
   return voters;
+}
+
+bool Drill::HasSpaceLevel(NodeId machine, SpaceLevel level) const {
+  return cluster_.Running(machine) && cluster_.Find(machine)->raft().core().space() == level;
 }
 
 std::optional<NodeId> Drill::DrawFrom(const std::vector<NodeId>& nodes) {

@@ -81,6 +81,7 @@ class Drill {
   [[nodiscard]] bool IsServing() const;
   void Repair();
   // The functions below return false or nullopt if the procedure must end.
+  bool Expect(bool holds, const std::string& complaint);
   std::optional<AdminReply> Ask(NodeId machine, const std::string& target);
   std::optional<std::string> Get(NodeId machine, const std::string& target, int status = 200);
   // Either requests `target` from `machine`, or presses `button` for `subject` on the cluster page of a random
@@ -89,6 +90,8 @@ class Drill {
   // Repeats the request until `passes` accepts its reply.
   bool Poll(NodeId machine, const std::string& target, const std::function<bool(const AdminReply&)>& passes,
             Duration timeout);
+  bool PollUntilOk(NodeId machine, const std::string& target, Duration timeout);
+  bool AwaitLeader(Duration timeout, const std::string& complaint);
   // Waits until all `machines` are ready. Also fails if `is_wrong` holds at any time until then.
   bool AwaitReady(const std::vector<NodeId>& machines, const std::string& complaint,
                   const std::function<bool()>& is_wrong = {});
@@ -199,9 +202,14 @@ class Drill {
   [[nodiscard]] std::string IdOf(NodeId machine) const;
   // Returns whether every node is a survivor, and no copy of a directory has been made.
   [[nodiscard]] bool HasAllNodes() const;
+  [[nodiscard]] bool HasNewLeader() const { return cluster_.Leader().value_or(leader_) != leader_; }
   [[nodiscard]] const Membership& MembershipAt(NodeId node) const;
   // Returns the survivors that are voters in the membership of `leader`, except `other`.
   [[nodiscard]] std::vector<NodeId> VotersExcept(NodeId leader, NodeId other) const;
+  [[nodiscard]] std::vector<NodeId> Voters() const { return VotersExcept(leader_, NodeId()); }
+  [[nodiscard]] std::vector<NodeId> Followers() const { return VotersExcept(leader_, leader_); }
+  // Returns whether `machine` runs, and rates the free space of its disk as `level`.
+  [[nodiscard]] bool HasSpaceLevel(NodeId machine, SpaceLevel level) const;
   [[nodiscard]] std::optional<NodeId> DrawFrom(const std::vector<NodeId>& nodes);
 
   io::World& world_;

@@ -33,7 +33,7 @@ void Drill::InspectLogSizes(const std::vector<NodeId>& survivors, Verdict& verdi
     const std::uint64_t begin = cluster_.Find(id)->raft().log().begin().value();
     const std::uint64_t flushed = EndOf(status.snapshot).value();
     const bool is_overdue = !status.flushing && EndOf(status.last_applied).value() >= flushed + options_.snapshot_logs;
-    const bool is_held = options_.archive != 0 || cluster_.EventsOf(id).contains(TraceKind::kSnapshotSendStarted);
+    const bool is_held = options_.archive != 0 || cluster_.CountOf(id, TraceKind::kSnapshotSendStarted) > 0;
     if (is_overdue) verdict.Broken(kLogIsBounded, Name(id) + " has flushed only " + std::to_string(flushed));
     if (!is_held && status.flushed_rows > 0 && flushed > begin + options_.keep_logs)
       verdict.Broken(kLogIsBounded, Name(id) + " keeps its log from " + std::to_string(begin));

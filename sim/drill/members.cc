@@ -45,7 +45,7 @@ void Drill::RemoveAndJoin() {
 // Runs only if the survivor has the whole log, so that the history continues. With a shorter log, forcing a single
 // voter would lose writes, as the manual says.
 void Drill::ForceSingleVoter() {
-  const NodeId survivor = DrawFrom(VotersExcept(leader_, NodeId())).value();
+  const NodeId survivor = DrawFrom(Voters()).value();
   const auto has_same_log = [&](NodeId id) {
     return cluster_.storage(id).IssuedLog().last() == cluster_.storage(survivor).DurableLog().last();
   };
@@ -59,9 +59,8 @@ void Drill::ForceSingleVoter() {
   }
   cluster_.HoldStartsUntil(Instant::Never());
   const std::string target = "/v1/ctrl/force_single_voter?id=" + IdOf(survivor);
-  const auto is_forced = [](const AdminReply& reply) { return reply.status == 200; };
   Get(survivor, target, 409);
-  if (!Poll(survivor, target, is_forced, kRecoveryTimeout)) return;
+  if (!PollUntilOk(survivor, target, kRecoveryTimeout)) return;
   const History& history = cluster_.histories().main().checkers.history();
   const auto is_alone = [&] { return history.Nodes().size() == 1 && cluster_.Leader() == survivor; };
   if (!await_(is_alone, kStepTimeout, Name(survivor) + " does not give the others up")) return;
@@ -73,7 +72,7 @@ void Drill::ForceSingleVoter() {
 // The archive has a write of the current term that the survivor lacks, so the survivor must refuse to become the only
 // voter.
 void Drill::ForceLaggingVoter() {
-  const std::vector<NodeId> followers = VotersExcept(leader_, leader_);
+  const std::vector<NodeId> followers = Followers();
   ArchiveCheck& archive = cluster_.archive().check();
   if (archive.expects_corruption()) return Skip();
   const NodeId survivor = followers.front();
@@ -101,7 +100,7 @@ void Drill::SendInvalidRequests() {
     request.mutable_join()->set_port(address.port);
     return request;
   };
-  const NodeId voter = DrawFrom(VotersExcept(leader_, leader_)).value_or(leader_);
+  const NodeId voter = DrawFrom(Followers()).value_or(leader_);
   const std::string id = std::to_string(voter.value());
   const bool are_refused =
       AwaitRefusal(leader_, join_of(NodeId(77), cluster_.EndpointOf(voter)), "is already used by node " + id) &&
@@ -132,7 +131,7 @@ bool Drill::OverfillQueue(NodeId machine, const pb::ForwardRequest& request, std
     *refused = *answered;
   });
   return await_([&] { return *answered > limit; }, kStepTimeout, Name(machine) + " does not answer all requests") &&
-         await_([&] { return *refused == 1; }, Duration(),
+         Expect(*refused == 1,
                 Name(machine) + " refuses " + std::to_string(refused->value()) + " of " + std::to_string(limit + 1));
 }
 
@@ -143,10 +142,8 @@ bool Drill::AwaitRefusal(NodeId leader, const pb::ForwardRequest& request, const
   });
   if (!await_([&] { return reply->has_value(); }, kStepTimeout, "no answer to " + request.ShortDebugString()))
     return false;
-  const auto is_refused = [&] {
-    return (*reply)->error() == pb::FORWARD_REFUSED && (*reply)->detail().contains(reason);
-  };
-  return await_(is_refused, Duration(), request.ShortDebugString() + " gets " + (*reply)->ShortDebugString());
+  const bool is_refused = (*reply)->error() == pb::FORWARD_REFUSED && (*reply)->detail().contains(reason);
+  return Expect(is_refused, request.ShortDebugString() + " gets " + (*reply)->ShortDebugString());
 }
 
 bool Drill::Remove(NodeId leader, NodeId node) {

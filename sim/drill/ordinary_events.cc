@@ -24,7 +24,7 @@ void Drill::RunOrdinaryEvent(OrdinaryCheck& check) {
   if (!PauseUpTo(kOrdinaryPauseMax) || !AwaitAllVoters()) return;
   leader_ = *cluster_.Leader();
   const bool hits_leader = world_.draws().Chance(kOrdinarySubject, 0, 500'000);
-  const NodeId subject = hits_leader ? leader_ : DrawFrom(VotersExcept(leader_, leader_)).value();
+  const NodeId subject = hits_leader ? leader_ : DrawFrom(Followers()).value();
   switch (static_cast<OrdinaryEvent>(world_.draws().Between(kOrdinaryEvent, 0, 0, 3))) {
     case OrdinaryEvent::kRestart:
       probes_.Hit(Probe::k_ordinary_restart);
@@ -46,10 +46,8 @@ bool Drill::AwaitAllVoters() {
            MembershipAt(id).Voters() == survivors_;
   };
   const auto is_whole = [&] { return cluster_.Leader() && std::ranges::all_of(survivors_, is_voter); };
-  const auto is_ready = [](const AdminReply& reply) { return reply.status == 200; };
   return await_(is_whole, kRecoveryTimeout, "the cluster does not become whole") &&
-         std::ranges::all_of(survivors_,
-                             [&](NodeId id) { return Poll(id, "/v1/ready", is_ready, kRecoveryTimeout); }) &&
+         std::ranges::all_of(survivors_, [&](NodeId id) { return PollUntilOk(id, "/v1/ready", kRecoveryTimeout); }) &&
          await_(is_whole, kRecoveryTimeout, "the cluster does not stay whole");
 }
 

@@ -51,7 +51,7 @@ struct Procedure {
 void Drill::MaybePerform(std::uint32_t ppm, std::size_t followers, void (Drill::*perform)()) {
   if (!HasAllNodes() || !IsServing() || !world_.draws().Chance(kExtraProcedure, 0, ppm)) return;
   leader_ = *cluster_.Leader();
-  if (VotersExcept(leader_, leader_).size() >= followers) (this->*perform)();
+  if (Followers().size() >= followers) (this->*perform)();
   Repair();
 }
 
@@ -111,8 +111,7 @@ void Drill::DrawProcedure() {
   std::vector<const Procedure*> weighted;
   for (const Procedure& procedure : kProcedures) {
     const Needs& needs = procedure.needs;
-    const bool is_possible =
-        (HasAllNodes() || !needs.all_nodes) && VotersExcept(leader_, leader_).size() >= needs.followers;
+    const bool is_possible = (HasAllNodes() || !needs.all_nodes) && Followers().size() >= needs.followers;
     if (is_possible && procedure.fits(options_)) weighted.insert(weighted.end(), procedure.weight, &procedure);
   }
   const Procedure& drawn = *weighted[world_.draws().Between(kProcedure, 0, 0, weighted.size() - 1)];

@@ -82,7 +82,7 @@ Duration Drill::TimeUntil(const std::function<bool()>& is_done) {
 bool Drill::ExpectWithin(Duration limit, const std::function<Duration()>& time, const std::string& what) {
   Duration best = time();
   for (int tries = 1; tries < kTries && best > limit; ++tries) best = std::min(best, time());
-  return await_([&] { return best <= limit; }, Duration(), what + " takes " + std::to_string(best.millis()) + " ms");
+  return Expect(best <= limit, what + " takes " + std::to_string(best.millis()) + " ms");
 }
 
 // A read must not wait for a large entry that writes none of its keys (decision 0049).
@@ -117,7 +117,7 @@ void Drill::ExpireDuringApply(NodeId leader) {
   client_.Get(leader, "renewed", [is_gone](std::optional<bool> exists) { *is_gone = exists == false; });
   const auto are_answered = [&] { return renewal->has_value() && is_gone->has_value(); };
   if (!await_(are_answered, kLongApply, Name(leader) + " does not apply a large entry") || !**renewal) return;
-  await_([&] { return !**is_gone; }, Duration(), "a record is gone while its renewal is being applied");
+  Expect(!**is_gone, "a record is gone while its renewal is being applied");
 }
 
 }  // namespace metasrv::sim

@@ -1,6 +1,5 @@
 // Procedures in which the voters of a healed cluster fail or stop until no quorum is left.
 #include <algorithm>
-#include <memory>
 
 #include "sim/checkers/findings_check.h"
 #include "sim/drill/drill.h"
@@ -14,7 +13,7 @@ constexpr std::uint64_t kShortStartTimeoutMs = 20'000;
 }  // namespace
 
 void Drill::LoseQuorum() {
-  const std::vector<NodeId> voters = VotersExcept(leader_, NodeId());
+  const std::vector<NodeId> voters = Voters();
   if (options_.stop_wait_ms != 0 && voters.size() > 2) return StopTogether(voters);
   const NodeId survivor = DrawFrom(voters).value();
   const NodeSet lost = Without(voters, survivor);
@@ -38,7 +37,7 @@ void Drill::LoseQuorum() {
 bool Drill::AwaitRefusedRead(NodeId machine) {
   const net::CallEnd end = CallUntilEnd(machine, {.method = "KvList", .messages = {""}}).first;
   const bool is_refused = end.status.code == net::Code::kUnavailable && end.status.text == "not leader";
-  return await_([&] { return is_refused; }, Duration(), "a read without a quorum ends with: " + end.status.text);
+  return Expect(is_refused, "a read without a quorum ends with: " + end.status.text);
 }
 
 // The start must time out with an error that names the voters that are down.
@@ -58,8 +57,7 @@ bool Drill::StartWithoutQuorum(NodeId machine, const NodeSet& down) {
   if (!has_exited()) return true;
   const std::string text = errors.back();
   const auto is_named = [&](NodeId id) { return text.contains(IdOf(id) + " at " + ToString(cluster_.EndpointOf(id))); };
-  return await_([&] { return std::ranges::all_of(down, is_named); }, Duration(),
-                Name(machine) + " exits with: " + text);
+  return Expect(std::ranges::all_of(down, is_named), Name(machine) + " exits with: " + text);
 }
 
 // With `stop_wait`, the voters that the quorum needs wait for the others to return (decision 0050).
@@ -73,8 +71,7 @@ void Drill::StopTogether(const NodeSet& voters) {
   // Allow for a node's clock that runs 10 % fast.
   const Instant end = world_.now() + Millis(options_.stop_wait_ms) * 8 / 9;
   static_cast<void>(TimeUntil([&] { return !has_quorum() || world_.now() >= end; }));
-  if (await_([&] { return world_.now() >= end; }, Duration(), "too many voters stop"))
-    AwaitReady(survivors_, "the stopped voters do not return");
+  if (Expect(world_.now() >= end, "too many voters stop")) AwaitReady(survivors_, "the stopped voters do not return");
 }
 
 }  // namespace metasrv::sim

@@ -19,9 +19,7 @@ void Drill::StopLeader() {
 
 bool Drill::Restart(NodeId machine) {
   cluster_.StopGracefully(machine, [&cluster = cluster_, machine] { cluster.Start(machine); });
-  const auto is_ready = [](const AdminReply& reply) { return reply.status == 200; };
-  return AwaitReady({machine}, Name(machine) + " does not restart") &&
-         Poll(machine, "/v1/ready", is_ready, kStepTimeout);
+  return AwaitReady({machine}, Name(machine) + " does not restart") && PollUntilOk(machine, "/v1/ready", kStepTimeout);
 }
 
 bool Drill::RollingRestart(const std::function<void(NodeId machine)>& reconfigure) {

@@ -7,10 +7,7 @@
 namespace metasrv::sim {
 
 void Drill::AwaitScrubs() {
-  const auto count = [this](NodeId id) {
-    const Cluster::EventCounts& events = cluster_.EventsOf(id);
-    return events.contains(TraceKind::kStateScrubbed) ? events.at(TraceKind::kStateScrubbed) : 0;
-  };
+  const auto count = [this](NodeId id) { return cluster_.CountOf(id, TraceKind::kStateScrubbed); };
   std::map<NodeId, std::uint64_t> before;
   for (const NodeId id : survivors_) before[id] = count(id);
   for (const NodeId id : survivors_) {
@@ -34,8 +31,7 @@ void Drill::AwaitTokenExpiry(NodeId machine) {
   const Duration lifetime = Millis(options_.token_ttl_ms) * 9 / 8;
   if (call() != net::Code::kOk || !Pause(lifetime)) return;
   const bool is_admitted = call() == net::Code::kOk;
-  await_([&] { return !is_admitted || client.login_count() > 1; }, Duration(),
-         Name(machine) + " accepts an expired token");
+  Expect(!is_admitted || client.login_count() > 1, Name(machine) + " accepts an expired token");
 }
 
 }  // namespace metasrv::sim

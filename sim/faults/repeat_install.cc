@@ -13,12 +13,16 @@ class RepeatInstall final : public Fault {
  public:
   using Fault::Fault;
   void Strike() override {
-    if (tools_.Leads(victim_) || !cluster_.Ready(victim_) || Count(TraceKind::kSnapshotReceiveStarted) > 0) return;
+    if (tools_.Leads(victim_) || !cluster_.Ready(victim_) ||
+        cluster_.CountOf(victim_, TraceKind::kSnapshotReceiveStarted) > 0)
+      return;
     tools_.Hit();
     tools_.LeaveBehind(victim_);
   }
   void OnDiskStep(NodeId node, DiskStep step) override {
-    if (node != victim_ || step != DiskStep::kStaged || Count(TraceKind::kSnapshotReceiveResumed) > 0) return;
+    if (node != victim_ || step != DiskStep::kStaged ||
+        cluster_.CountOf(victim_, TraceKind::kSnapshotReceiveResumed) > 0)
+      return;
     if (!tools_.Chance("stop", node, kStopPpm)) return;
     // After a long downtime, the sender has abandoned the first snapshot and offers a newer one.
     const std::uint64_t down_ms =
@@ -33,19 +37,14 @@ class RepeatInstall final : public Fault {
   }
   void OnTrace(NodeId node, const TraceEvent& event) override {
     if (node != victim_ || event.kind != TraceKind::kSnapshotInstalled) return;
-    if (Count(TraceKind::kSnapshotReceiveResumed) > 0) tools_.Hit("install_after_resumed");
+    if (cluster_.CountOf(victim_, TraceKind::kSnapshotReceiveResumed) > 0) tools_.Hit("install_after_resumed");
     const bool had_staged = std::exchange(has_staged_, false);
-    if (had_staged && Count(TraceKind::kSnapshotReceiveResumed) == 0) tools_.Hit("install_over_staged");
+    if (had_staged && cluster_.CountOf(victim_, TraceKind::kSnapshotReceiveResumed) == 0)
+      tools_.Hit("install_over_staged");
     tools_.Later(Duration(), [this] { tools_.LeaveBehind(victim_); });
   }
 
  private:
-  // Returns how many trace events of `kind` the victim's current process has emitted.
-  [[nodiscard]] std::uint64_t Count(TraceKind kind) const {
-    const Cluster::EventCounts& events = cluster_.EventsOf(victim_);
-    return events.contains(kind) ? events.at(kind) : 0;
-  }
-
   const NodeId victim_ = cluster_.nodes().back();
   bool has_staged_ = false;  // The victim was stopped during a transfer, and has installed no snapshot since.
 };
