@@ -51,6 +51,12 @@ io::LogBatch WithoutPayloads(const io::LogBatch& batch) {
   return bare;
 }
 
+std::string VoteText(const HardState& state) {
+  return "term " + std::to_string(state.term.value()) + " vote " +
+         (state.voted_for ? std::to_string(state.voted_for->value()) : "none") +
+         (state.leader_established ? " (leader)" : "");
+}
+
 void DiskLedger::Recover(const io::LogContents& contents) {
   io::LogBatch all;
   all.hard_state = contents.hard_state;

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <deque>
 #include <optional>
-#include <vector>
+#include <string>
 
 #include "consensus/types.h"
 #include "io/log_store.h"
@@ -64,5 +64,6 @@ class DiskLedger {
 
 // Everything but the payloads.
 [[nodiscard]] io::LogBatch WithoutPayloads(const io::LogBatch& batch);
+[[nodiscard]] std::string VoteText(const HardState& state);
 
 }  // namespace metasrv::sim

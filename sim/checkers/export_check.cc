@@ -35,8 +35,7 @@ std::string WhyWrongEntry(const Entry& entry, LogIndex expected, const LogMatchi
 
 void CheckExportCovers(const std::string& who, const node::ExportSource& source, LogIndex acknowledged_end,
                        Verdict& verdict) {
-  const std::optional<LogId> last = sm::ReadLastApplied(*source.state);
-  const LogIndex applied_end = last ? last->index.Next() : LogIndex(0);
+  const LogIndex applied_end = EndOf(sm::ReadLastApplied(*source.state));
   if (applied_end >= acknowledged_end) return;
   verdict.Broken(kConfirmedExportIsFresh, who + " exports " + Number(applied_end.value()) + " entries; " +
                                               Number(acknowledged_end.value()) + " were acknowledged before the call");
@@ -45,9 +44,8 @@ void CheckExportCovers(const std::string& who, const node::ExportSource& source,
 void CheckExport(const std::string& who, const node::ExportSource& source, const History& history,
                  const LogMatching& stored, Verdict& verdict) {
   std::string wrong = WhyWrongState(*source.state, history);
-  LogIndex end = source.purged ? source.purged->index.Next() : LogIndex(0);
-  const std::optional<LogId> last = sm::ReadLastApplied(*source.state);
-  const LogIndex applied_end = last ? last->index.Next() : LogIndex(0);
+  LogIndex end = EndOf(source.purged);
+  const LogIndex applied_end = EndOf(sm::ReadLastApplied(*source.state));
   if (end > applied_end) wrong = "its log leaves out what its state does not contain";
   bool is_first = !source.purged;
   while (wrong.empty()) {

@@ -21,8 +21,7 @@ std::uint64_t HashOf(const sm::SharedRecord& record, std::uint64_t seed) {
   return record != nullptr ? Hash64(record->stored(), seed) : MixHash(seed, 0);
 }
 
-std::string Text(const std::optional<meta::SeqV>& record) { return record ? record->ShortDebugString() : "none"; }
-std::string Text(const sm::SharedRecord& record) { return record ? record->Decode().ShortDebugString() : "none"; }
+std::string StoredText(const sm::SharedRecord& record) { return record ? record->Decode().ShortDebugString() : "none"; }
 
 bool SameChanges(const std::vector<ModelChange>& expected, const std::vector<sm::Change>& actual) {
   return std::equal(expected.begin(), expected.end(), actual.begin(), actual.end(),
@@ -166,10 +165,10 @@ void History::CompareWithModel(const LogId& id, const ModelStep& expected, const
   if (SameChanges(expected.changes, actual.changes)) return;
   std::string detail = ToString(id) + " changes";
   for (const auto& change : actual.changes)
-    detail += " " + change.key + ": " + Text(change.before) + " -> " + Text(change.after);
+    detail += " " + change.key + ": " + StoredText(change.before) + " -> " + StoredText(change.after);
   detail += "; in the model";
   for (const auto& change : expected.changes)
-    detail += " " + change.key + ": " + Text(change.before) + " -> " + Text(change.after);
+    detail += " " + change.key + ": " + RecordText(change.before) + " -> " + RecordText(change.after);
   verdict_.Broken(kModelAgrees, detail);
 }
 

@@ -38,8 +38,7 @@ const DiskLedger* Judges::DiskOf(NodeId id, Incarnation recorded) const {
 
 std::vector<Membership> Judges::Memberships() const {
   if (committed_.end() == LogIndex(0)) return membership_rule_.Possible(std::nullopt);
-  const LogIndex last = committed_.end().Prev();
-  return membership_rule_.Possible(LogId{committed_.LeaderAt(last).term, committed_.LeaderAt(last).node_id, last});
+  return membership_rule_.Possible(committed_.IdAt(committed_.end().Prev()));
 }
 
 void Judges::OnCopied(NodeId machine, NodeId id, Incarnation inherited) {

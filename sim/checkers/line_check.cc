@@ -7,6 +7,7 @@
 
 #include "backup/file/format/parse.h"
 #include "backup/file/import/verify.h"
+#include "sim/checkers/expected_json.h"
 
 namespace metasrv::sim {
 namespace {
@@ -75,10 +76,7 @@ void CheckSpelling(backup::LineParser& parser, std::string_view spelling, Verdic
   verdict.Broken(kLinesAreStrictJson, "misread: " + line);
 }
 
-Json IdJson(const std::optional<LogId>& id) {
-  if (!id) return {};
-  return {{"leader_id", {{"term", id->term.value()}, {"node_id", id->leader.value()}}}, {"index", id->index.value()}};
-}
+Json IdJson(const std::optional<LogId>& id) { return Json::parse(ExpectedJson(id)); }
 
 Json SummaryOf(const backup::VerifyReport& report) {
   return {{"node", report.node_id ? Json(report.node_id->value()) : Json()},

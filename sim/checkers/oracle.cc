@@ -12,8 +12,6 @@ namespace {
 
 std::string OpName(Oracle::Token token) { return "operation " + std::to_string(token); }
 
-std::string Text(const std::optional<meta::SeqV>& record) { return record ? record->ShortDebugString() : "nothing"; }
-
 std::optional<meta::SeqV> IfVisible(std::optional<meta::SeqV> record, WallMillis now) {
   if (record && !ModelVisible(*record, now.value())) return std::nullopt;
   return record;
@@ -187,9 +185,9 @@ void Oracle::CheckGets(Token token, const ReadSeen& seen) {
   for (const auto& [key, record] : seen.gets) {
     const auto expected = IfVisible(history_.RecordAt(key, seen.applied_end), seen.now);
     if (SameRecord(record, expected)) continue;
-    verdict_.Broken(kReadValue, OpName(token) + " reads " + key + " = " + Text(record) + " after " +
+    verdict_.Broken(kReadValue, OpName(token) + " reads " + key + " = " + RecordText(record) + " after " +
                                     std::to_string(seen.applied_end.value()) + " entries; the history has " +
-                                    Text(expected));
+                                    RecordText(expected));
   }
 }
 

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <utility>
 
+#include "sim/checkers/expected_json.h"
 #include "sim/checkers/histories.h"
 #include "sim/checkers/report_reading.h"
 #include "sim/checkers/rows_check.h"
@@ -27,10 +28,7 @@ constexpr std::array kStoreGauges = {"block_count",           "data_size",      
 
 std::string Text(std::uint64_t number) { return std::to_string(number); }
 
-Json JsonOf(const std::optional<LogId>& id) {
-  if (!id) return {};
-  return {{"leader_id", {{"term", id->term.value()}, {"node_id", id->leader.value()}}}, {"index", id->index.value()}};
-}
+Json IdJson(const std::optional<LogId>& id) { return Json::parse(ExpectedJson(id)); }
 
 std::string AddressOf(const meta::Node& node) { return node.addr() + ":" + Text(node.port()); }
 
@@ -65,8 +63,8 @@ class Reporter {
                    {"/is_leader", leads_},
                    {"/current_term", raft_.hard_state.term.value()},
                    {"/last_log_index", last_.index.value()},
-                   {"/last_applied", JsonOf(last_)},
-                   {"/purged", JsonOf(raft_.purged)},
+                   {"/last_applied", IdJson(last_)},
+                   {"/purged", IdJson(raft_.purged)},
                    {"/last_seq", state_.last_seq},
                    {"/waiting", {}}});
     const std::size_t expiries = DecodeRows(history_.rows()).expiries.size();
@@ -76,7 +74,7 @@ class Reporter {
     if (expiries > 0) key_spaces["exp-"] = expiries;
     if (!state_.records.empty()) key_spaces["kv--"] = state_.records.size();
     if (!leads_) values["/replication"] = {};
-    for (const auto& [id, matched] : raft_.replication) values["/replication/" + Text(id.value())] = JsonOf(matched);
+    for (const auto& [id, matched] : raft_.replication) values["/replication/" + Text(id.value())] = IdJson(matched);
     if (options_.archive == 0) values["/archive"] = {};
     if (options_.archive != 0 && !leads_) values["/archive/is_writer"] = false;
     if (options_.archive != 0 && options_.archive_keys == 0) values["/archive/key_id"] = {};
@@ -99,7 +97,7 @@ class Reporter {
     std::array<char, 17> hash{};
     std::snprintf(hash.data(), hash.size(), "%016llx",
                   static_cast<unsigned long long>(DecodeRows(history_.rows()).hash));
-    return {{"/last_applied", JsonOf(last_)}, {"/last_seq", state_.last_seq}, {"/state_hash", hash.data()}};
+    return {{"/last_applied", IdJson(last_)}, {"/last_seq", state_.last_seq}, {"/state_hash", hash.data()}};
   }
 
   [[nodiscard]] Values Features() const { return {{"/enabled", state_.features}}; }

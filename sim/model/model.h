@@ -138,5 +138,8 @@ class Model {
 
 // The same sequence number, data, expiry and proposal time.
 [[nodiscard]] bool SameRecord(const std::optional<meta::SeqV>& a, const std::optional<meta::SeqV>& b);
+[[nodiscard]] inline std::string RecordText(const std::optional<meta::SeqV>& record) {
+  return record ? record->ShortDebugString() : "none";
+}
 
 }  // namespace metasrv::sim

@@ -14,6 +14,7 @@ class CommitHistory {
   [[nodiscard]] LogIndex end() const { return LogIndex(leaders_.size()); }
   // Requires: index < end().
   [[nodiscard]] const LeaderId& LeaderAt(LogIndex index) const { return leaders_[index.value()]; }
+  [[nodiscard]] LogId IdAt(LogIndex index) const { return {LeaderAt(index).term, LeaderAt(index).node_id, index}; }
   // The number of entries that leaders of terms smaller than `term` committed.
   [[nodiscard]] LogIndex EndBefore(Term term) const;
 

@@ -12,8 +12,7 @@ void CommittedImmutable::OnWrite(NodeId node, const LogOutline& before, const Lo
   LogIndex end = std::min(before.end(), committed.EndBefore(next));
   while (end > before.begin() && before.LeaderAt(end.Prev()) != committed.LeaderAt(end.Prev())) end = end.Prev();
   if (end == before.begin()) return;
-  const LeaderId& by = committed.LeaderAt(end.Prev());
-  const LogId id{by.term, by.node_id, end.Prev()};
+  const LogId id = committed.IdAt(end.Prev());
   if (after.Covers(id)) return;
   verdict_.Broken(kCommittedImmutable, Name(node) + " removes committed entry " + ToString(id) + " from its log");
 }

@@ -6,17 +6,13 @@
 #include <vector>
 
 #include "node/wire.h"
+#include "sim/checkers/disk_ledger.h"
 #include "sm/read.h"
 
 namespace metasrv::sim {
 namespace {
 
 std::string Text(const std::optional<LogId>& id) { return id ? ToString(*id) : "no entry"; }
-
-std::string Text(const HardState& state) {
-  return "term " + std::to_string(state.term.value()) + " with a vote for " +
-         (state.voted_for ? Name(*state.voted_for) : "nobody");
-}
 
 std::string WithDisks(const Membership& membership) {
   std::string text = ToString(membership) + " of cluster " + std::to_string(membership.identity.cluster.value());
@@ -63,7 +59,7 @@ void DiskTruth::OnView(const NodeView& view, const LogImage& log) {
   if (view.log->last_term() > stored.term) stored = {*view.log->last_term(), std::nullopt, false};
   if (view.hard_state.term == stored.term && view.hard_state.voted_for == stored.voted_for) return;
   verdict_.Broken(kActsOnItsDisk,
-                  Name(view.id) + " is in " + Text(view.hard_state) + "; its disk holds " + Text(stored));
+                  Name(view.id) + " is in " + VoteText(view.hard_state) + "; its disk holds " + VoteText(stored));
 }
 
 void DiskTruth::OnMemberships(const NodeView& view, const MembershipHistory& known, const LogImage& log,

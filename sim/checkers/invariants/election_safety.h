@@ -26,8 +26,6 @@ class ElectionSafety {
   // The leader of `term` has served a read by itself.
   void OnLeaseRead(NodeId node, Term term);
   [[nodiscard]] std::optional<NodeId> LeaderOf(Term term) const;
-  // Leaders seen, over all terms.
-  [[nodiscard]] std::size_t count() const { return leaders_.size(); }
 
  private:
   Verdict& verdict_;

@@ -18,7 +18,7 @@ void LeaderCompleteness::Demand(const NodeView& leader, LogIndex end, const Comm
   if (Holds(*leader.log, end.Prev(), by)) return;
   verdict_.Broken(kLeaderCompleteness, Name(leader.id) + " leads term " +
                                            std::to_string(leader.hard_state.term.value()) + " without entry " +
-                                           ToString(LogId{by.term, by.node_id, end.Prev()}) + ", committed earlier");
+                                           ToString(committed.IdAt(end.Prev())) + ", committed earlier");
 }
 
 }  // namespace metasrv::sim

@@ -1,5 +1,7 @@
 #include "sim/checkers/invariants/monotonic.h"
 
+#include "sim/checkers/disk_ledger.h"
+
 namespace metasrv::sim {
 
 void Monotonic::Demand(bool holds, const NodeView& view, const char* what, std::uint64_t before, std::uint64_t after) {
@@ -35,12 +37,7 @@ void Monotonic::OnHardState(NodeId node, const HardState& next) {
   const bool given = before.voted_for == next.voted_for || !before.voted_for || established;
   const bool kept = next.leader_established || !before.leader_established;
   if (next.term == before.term && given && kept) return;
-  const auto text = [](const HardState& state) {
-    return "term " + std::to_string(state.term.value()) + " vote " +
-           (state.voted_for ? std::to_string(state.voted_for->value()) : "none") +
-           (state.leader_established ? " (leader)" : "");
-  };
-  verdict_.Broken(kVoteOnce, Name(node) + ": from " + text(before) + " to " + text(next));
+  verdict_.Broken(kVoteOnce, Name(node) + ": from " + VoteText(before) + " to " + VoteText(next));
 }
 
 }  // namespace metasrv::sim

@@ -8,9 +8,7 @@ namespace metasrv::sim {
 namespace {
 
 std::string DiskText(const DiskLedger& disk) {
-  const HardState& state = disk.durable().hard_state();
-  return "; its disk holds term " + std::to_string(state.term.value()) + " vote " +
-         (state.voted_for ? std::to_string(state.voted_for->value()) : "none") + " log end " +
+  return "; its disk holds " + VoteText(disk.durable().hard_state()) + " log end " +
          std::to_string(disk.durable().end().value()) + " and " + std::to_string(disk.pending_count()) +
          " writes under way";
 }

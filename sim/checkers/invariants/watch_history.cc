@@ -9,10 +9,8 @@ std::optional<meta::SeqV> Side(bool present, const meta::SeqV& record) {
   return present ? std::optional(record) : std::nullopt;
 }
 
-std::string Text(const std::optional<meta::SeqV>& record) { return record ? record->ShortDebugString() : "none"; }
-
 std::string Text(const ModelChange& change) {
-  return change.key + ": " + Text(change.before) + " -> " + Text(change.after);
+  return change.key + ": " + RecordText(change.before) + " -> " + RecordText(change.after);
 }
 
 }  // namespace
@@ -47,8 +45,9 @@ void WatchJudge::OnFlushed(const meta::WatchResponse& message) {
                      SameRecord(event.current(), to_flush_[flushed_].second);
   if (!right) {
     return verdict_.Broken(
-        kWatchFlush, plan_.who + " was told " + message.ShortDebugString() + " instead of " +
-                         (at_end ? "the end" : to_flush_[flushed_].first + " " + Text(to_flush_[flushed_].second)));
+        kWatchFlush,
+        plan_.who + " was told " + message.ShortDebugString() + " instead of " +
+            (at_end ? "the end" : to_flush_[flushed_].first + " " + RecordText(to_flush_[flushed_].second)));
   }
   ++flushed_;
 }
