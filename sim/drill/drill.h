@@ -13,6 +13,7 @@
 #include "sim/checkers/verdict.h"
 #include "sim/cluster/admin_client.h"
 #include "sim/cluster/operator.h"
+#include "sim/workload/api_clients.h"
 #include "sim/workload/simple_client.h"
 #include "sim/world/options.h"
 #include "sim/world/probes.h"
@@ -55,8 +56,12 @@ class Drill {
 
   // A scenario draws these two procedures like any other. After faults, each runs with its own probability, provided
   // that all nodes have survived.
-  void MaybeDisturbFollower(std::vector<NodeId> survivors);
-  void MaybeCheckAutomation(std::vector<NodeId> survivors);
+  void MaybeDisturbFollower(NodeSet survivors) {
+    MaybePerform(std::move(survivors), 700'000, 1, &Drill::CutFromLeader);
+  }
+  void MaybeCheckAutomation(NodeSet survivors) {
+    MaybePerform(std::move(survivors), 250'000, 2, &Drill::CheckAutomation);
+  }
 
   // These two compare what the survivors report with what the simulator knows.
   // Requires: the run is a scenario, and the precondition of RunProcedure holds.
@@ -73,7 +78,7 @@ class Drill {
   // procedures.cc
   void DrawProcedure();
   // Runs `perform` with the probability `ppm`, if all nodes serve and at least `followers` of them vote.
-  void MaybePerform(std::uint32_t ppm, std::size_t followers, void (Drill::*perform)());
+  void MaybePerform(NodeSet survivors, std::uint32_t ppm, std::size_t followers, void (Drill::*perform)());
   // A procedure calls this if its own precondition does not hold.
   void Skip() { is_skipped_ = true; }
 
@@ -121,7 +126,8 @@ class Drill {
   void InspectPage(NodeId machine, const std::string& target, Verdict& verdict);
   void InspectLogFiles(NodeId machine, Verdict& verdict);
   void InspectTop(NodeId machine, Verdict& verdict);
-  std::pair<net::CallEnd, std::vector<std::string>> CallUntilEnd(NodeId machine, const ApiCall& call);
+  std::pair<net::CallEnd, std::vector<std::string>> CallUntilEnd(ApiClients& client, NodeId machine,
+                                                                 const ApiCall& call);
   // Returns the messages of the response, or none if the call has failed.
   std::vector<std::string> Call(NodeId machine, const ApiCall& call);
   void InspectDiagnosis(NodeId machine, Verdict& verdict);

@@ -10,7 +10,6 @@
 #include "sim/checkers/report_reading.h"
 #include "sim/checkers/reports.h"
 #include "sim/drill/drill.h"
-#include "sim/workload/api_clients.h"
 
 namespace metasrv::sim {
 namespace {
@@ -118,16 +117,19 @@ void Drill::InspectTop(NodeId machine, Verdict& verdict) {
   }
 }
 
-std::pair<net::CallEnd, std::vector<std::string>> Drill::CallUntilEnd(NodeId machine, const ApiCall& call) {
+std::pair<net::CallEnd, std::vector<std::string>> Drill::CallUntilEnd(ApiClients& client, NodeId machine,
+                                                                      const ApiCall& call) {
   using Answer = std::pair<net::CallEnd, std::vector<std::string>>;
-  ApiClients client(world_, cluster_.streams(), options_);
   const auto answer = std::make_shared<std::optional<Answer>>();
   client.Ask(machine, call, [answer](const auto& end, const auto& messages) { answer->emplace(end, messages); });
   await_([&] { return answer->has_value(); }, kStepTimeout, Name(machine) + " does not answer " + call.method);
-  return answer->value_or(Answer());
+  return answer->value_or(Answer{{.status = {net::Code::kDeadlineExceeded}}, {}});
 }
 
-std::vector<std::string> Drill::Call(NodeId machine, const ApiCall& call) { return CallUntilEnd(machine, call).second; }
+std::vector<std::string> Drill::Call(NodeId machine, const ApiCall& call) {
+  ApiClients client(world_, cluster_.streams(), options_);
+  return CallUntilEnd(client, machine, call).second;
+}
 
 // The status call must return the same findings as the cluster overview.
 void Drill::InspectDiagnosis(NodeId machine, Verdict& verdict) {

@@ -48,21 +48,12 @@ struct Procedure {
 
 }  // namespace
 
-void Drill::MaybePerform(std::uint32_t ppm, std::size_t followers, void (Drill::*perform)()) {
+void Drill::MaybePerform(NodeSet survivors, std::uint32_t ppm, std::size_t followers, void (Drill::*perform)()) {
+  survivors_ = std::move(survivors);
   if (!HasAllNodes() || !IsServing() || !world_.draws().Chance(kExtraProcedure, 0, ppm)) return;
   leader_ = *cluster_.Leader();
   if (Followers().size() >= followers) (this->*perform)();
   Repair();
-}
-
-void Drill::MaybeDisturbFollower(std::vector<NodeId> survivors) {
-  survivors_ = std::move(survivors);
-  MaybePerform(700'000, 1, &Drill::CutFromLeader);
-}
-
-void Drill::MaybeCheckAutomation(std::vector<NodeId> survivors) {
-  survivors_ = std::move(survivors);
-  MaybePerform(250'000, 2, &Drill::CheckAutomation);
 }
 
 void Drill::DrawProcedure() {

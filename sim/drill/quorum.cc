@@ -3,7 +3,6 @@
 
 #include "sim/checkers/findings_check.h"
 #include "sim/drill/drill.h"
-#include "sim/workload/api_clients.h"
 
 namespace metasrv::sim {
 namespace {
@@ -35,7 +34,8 @@ void Drill::LoseQuorum() {
 
 // grpc-api.md §1.3 specifies the expected status.
 bool Drill::AwaitRefusedRead(NodeId machine) {
-  const net::CallEnd end = CallUntilEnd(machine, {.method = "KvList", .messages = {""}}).first;
+  ApiClients client(world_, cluster_.streams(), options_);
+  const net::CallEnd end = CallUntilEnd(client, machine, {.method = "KvList", .messages = {""}}).first;
   const bool is_refused = end.status.code == net::Code::kUnavailable && end.status.text == "not leader";
   return Expect(is_refused, "a read without a quorum ends with: " + end.status.text);
 }
