@@ -184,57 +184,55 @@ TEST_P(NewKey, UploadsTheUnarchivedEntriesBeforeItsFirstFullBackup) {
   EXPECT_EQ(ParseLogName(uploads.front()).value().first, last.index.Next());
 }
 
-TEST(Auditor, ReadsTheReplacementOfACorruptObjectAtOnce) {
-  const TestArchive archive;
-  Recording log;
-  log.WriteFull(archive, log.last());
-  const Mark full = log.MarkAt(log.last());
-  for (std::uint64_t time = 1; time <= 20; ++time) {
-    log.Add(PutAt(time, "k", "v"));
-    LogObject object = log.WriteLog(archive, log.last(), log.last());
-    for (int copy = 0; time == 1 && copy < 2; ++copy, ++object.tag) archive.Put(NameOf(object), "corrupt");
+// Audits an archive that begins with one full backup.
+class AuditorTest : public testing::Test {
+ protected:
+  AuditorTest() { log_.WriteFull(archive_, log_.last()); }
+
+  ArchiverEnvironment StartNode() {
+    world_.GrowTo(1);
+    io::Executor& thread = world_[1].on_loop;
+    return {world_.node(1), world_.loop, world_.loop, world_[1].trace, archive_.bucket, thread, thread, thread};
   }
-  test::NodeWorld world;
-  world.GrowTo(1);
-  io::Executor& thread = world[1].on_loop;
-  ArchiverContext context{
-      {}, {world.node(1), world.loop, world.loop, world[1].trace, archive.bucket, thread, thread, thread}};
-  Auditor auditor(context);
-  auditor.Follow({archive.history, log.MarkAt(log.last()), true}, full);
-  auditor.Poll();
-  world.loop.RunReady();
-  EXPECT_EQ(auditor.restorable().value().index, full.index);
-  EXPECT_TRUE(auditor.fault());
+
+  // Runs one step of the audit, and returns the last index that the auditor then reports as restorable.
+  LogIndex Audit() {
+    auditor_.Follow({archive_.history, log_.MarkAt(log_.last()), true}, full_);
+    auditor_.Poll();
+    world_.loop.RunReady();
+    return auditor_.restorable().value().index;
+  }
+
+  const TestArchive archive_;
+  Recording log_;
+  const Mark full_ = log_.MarkAt(log_.last());
+  test::NodeWorld world_;
+  ArchiverContext context_{{}, StartNode()};
+  Auditor auditor_{context_};
+};
+
+TEST_F(AuditorTest, ReadsTheReplacementOfACorruptObjectAtOnce) {
+  for (std::uint64_t time = 1; time <= 20; ++time) {
+    log_.Add(PutAt(time, "k", "v"));
+    LogObject object = log_.WriteLog(archive_, log_.last(), log_.last());
+    for (int copy = 0; time == 1 && copy < 2; ++copy, ++object.tag) archive_.Put(NameOf(object), "corrupt");
+  }
+  EXPECT_EQ(Audit(), full_.index);
+  EXPECT_TRUE(auditor_.fault());
 }
 
 // A pass that began anew at each gap would never reach the objects behind many corrupt ones.
-TEST(Auditor, ContinuesItsPassBehindARepairedGap) {
-  const TestArchive archive;
-  Recording log;
-  log.WriteFull(archive, log.last());
-  const Mark full = log.MarkAt(log.last());
+TEST_F(AuditorTest, ContinuesItsPassBehindARepairedGap) {
   std::vector<LogObject> objects;
   for (std::uint64_t time = 1; time <= 4; ++time) {
-    log.Add(PutAt(time, "k", "v"));
-    objects.push_back(log.WriteLog(archive, log.last(), log.last()));
+    log_.Add(PutAt(time, "k", "v"));
+    objects.push_back(log_.WriteLog(archive_, log_.last(), log_.last()));
   }
-  test::NodeWorld world;
-  world.GrowTo(1);
-  io::Executor& thread = world[1].on_loop;
-  ArchiverContext context{
-      {}, {world.node(1), world.loop, world.loop, world[1].trace, archive.bucket, thread, thread, thread}};
-  Auditor auditor(context);
-  const auto restorable_index = [&] {
-    auditor.Follow({archive.history, log.MarkAt(log.last()), true}, full);
-    auditor.Poll();
-    world.loop.RunReady();
-    return auditor.restorable().value().index;
-  };
-  archive.Put(NameOf(objects[1]), "corrupt");
-  ASSERT_EQ(restorable_index(), objects[0].first);
-  log.WriteLog(archive, objects[1].first.value(), objects[2].first.value());
-  for (const LogObject& object : {objects.front(), objects.back()}) archive.Put(NameOf(object), "corrupt");
-  EXPECT_EQ(restorable_index(), objects[2].first);
+  archive_.Put(NameOf(objects[1]), "corrupt");
+  ASSERT_EQ(Audit(), objects[0].first);
+  log_.WriteLog(archive_, objects[1].first.value(), objects[2].first.value());
+  for (const LogObject& object : {objects.front(), objects.back()}) archive_.Put(NameOf(object), "corrupt");
+  EXPECT_EQ(Audit(), objects[2].first);
 }
 
 TEST(Origin, NamesTheNearestAncestorThatHasAHistory) {
