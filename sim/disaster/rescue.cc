@@ -125,6 +125,15 @@ bool Rescue::IsOver() const {
          });
 }
 
+bool Rescue::HasUnclaimedBootstrap() {
+  const NodeId first = cluster_.ids().front();
+  const std::optional<NodeId> leader = Leader();
+  if (!leader || !cluster_.Running(first) || !Configure(first).single) return false;
+  const Raft& lead = cluster_.Find(*leader)->raft();
+  const Raft& own = cluster_.Find(first)->raft();
+  return own.leads() && own.cluster() != lead.cluster() && !lead.membership().Contains(first);
+}
+
 void Rescue::Visit() {
   world_.After(kVisitInterval, [this] { Visit(); });
   copies_.Audit();

@@ -23,6 +23,8 @@ class Rescue final : public Supervisor {
   void Begin();
   // Returns whether all machines serve in one cluster, and have applied the leader's whole log.
   [[nodiscard]] bool IsOver() const;
+  // Returns whether a node with `single` runs a cluster of its own, and the leader's membership does not list it.
+  [[nodiscard]] bool HasUnclaimedBootstrap();
   [[nodiscard]] bool has_restored() const { return has_restored_; }
 
   node::NodeOptions Configure(NodeId machine) override;

@@ -267,7 +267,8 @@ RunResult Experiment::Result() {
   result.failure = verdict_.failure();
   if (result.failure) {
     if (result.failure->failure_class == FailureClass::kLiveness) result.waits = WaitsIn(cluster_);
-    if (options_.disaster == 0 && roster_.HasUnclaimedBootstrap()) probes_.Hit(Limit::kUnclaimedBootstrap);
+    if (rescue_ ? rescue_->HasUnclaimedBootstrap() : roster_.HasUnclaimedBootstrap())
+      probes_.Hit(Limit::kUnclaimedBootstrap);
     result.limit = probes_.FindExcuse(*result.failure);
   }
   world_.Mix(checkers_.history().end().value());
