@@ -38,6 +38,17 @@ NodeSet RemovalsInConfirmation(const Raft& raft) {
   return nodes;
 }
 
+// A fork supersedes its parent even before it is committed, because directories that have chosen it never go back.
+std::vector<Membership> WithoutForkParents(const std::vector<Membership>& memberships) {
+  std::vector<Membership> current = memberships;
+  std::erase_if(current, [&](const Membership& parent) {
+    return std::ranges::any_of(memberships, [&](const Membership& one) {
+      return one.identity.fork && one.identity.fork->parent == parent.identity.cluster;
+    });
+  });
+  return current;
+}
+
 }  // namespace
 
 Roster::Roster(io::World& world, Cluster& cluster, Verdict& verdict, Probes& probes)
@@ -93,12 +104,8 @@ bool Roster::IsInMainHistory(NodeId machine) const { return cluster_.histories()
 
 bool Roster::IsInProduction(NodeId machine) const {
   if (!cluster_.Running(machine) || !IsInMainHistory(machine)) return false;
-  const ClusterId bound = cluster_.Find(machine)->cluster();
-  const std::vector<Membership> memberships = checkers().Memberships();
-  const auto has_id = [&](const Membership& one) { return one.identity.cluster == bound; };
-  // A fork supersedes its parent even before it is committed, because directories that have chosen it never go back.
-  const auto succeeds = [&](const Membership& one) { return one.identity.fork && one.identity.fork->parent == bound; };
-  return std::ranges::any_of(memberships, has_id) && std::ranges::none_of(memberships, succeeds);
+  const auto has_id = [&](const Membership& one) { return one.identity.cluster == cluster_.Find(machine)->cluster(); };
+  return std::ranges::any_of(WithoutForkParents(checkers().Memberships()), has_id);
 }
 
 bool Roster::MayHoldVote(NodeId machine) const {
@@ -135,7 +142,10 @@ void Roster::Retire(NodeId machine) {
 }
 
 void Roster::CheckEmptying(NodeId machine) {
-  const bool is_needed = MayHoldVote(machine) && cluster_.DirectoryOf(machine).health == DirectoryHealth::kSound;
+  const Directory directory = cluster_.DirectoryOf(machine);
+  const auto holds = [&](const Membership& membership) { return HoldsVote(directory, membership); };
+  const bool is_needed = MayHoldVote(machine) && directory.health == DirectoryHealth::kSound &&
+                         std::ranges::any_of(WithoutForkParents(checkers().Memberships()), holds);
   if (is_needed && !Tolerates(Hazard::kLoss, {machine}))
     verdict_.Broken(kAdviceIsSafe, Name(machine) + " holds a vote");
 }
