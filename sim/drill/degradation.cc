@@ -119,6 +119,7 @@ void Drill::FetchOverNarrowLink() {
   }
   if (!Pause(kPollInterval) || !roster_.Tolerates(Hazard::kCorruptState, {node}) || !cluster_.Rot(node, 0))
     return Skip();
+  const Term term = cluster_.Find(leader_)->raft().term();
   world_.Note("the link from " + Name(leader_) + " to " + Name(node) + " is narrow");
   cluster_.network().NarrowOneWay(leader_, node, kBytesPerSecond);
   const auto fetches = [&] { return cluster_.Find(node)->raft().quarantined(); };
@@ -132,8 +133,11 @@ void Drill::FetchOverNarrowLink() {
     if (!await_(has_not_waited, Duration(), "a write has waited for the snapshot of " + Name(node))) return;
   }
   if (!await_(std::not_fn(fetches), kRecoveryTimeout, Name(node) + " keeps its wrong state")) return;
-  const auto has_sent_once = [&] { return cluster_.Find(leader_)->status().transfers.resent_bytes == 0; };
-  await_(has_sent_once, Duration(), Name(leader_) + " has retransmitted over a link that loses nothing");
+  // The link also carries the members' reports, which can delay a heartbeat beyond a short election timeout. The next
+  // leadership then resends the chunks that were in flight.
+  const node::NodeStatus status = cluster_.Find(leader_)->status();
+  Expect(status.transfers.resent_bytes == 0 || status.raft.hard_state.term != term,
+         Name(leader_) + " has retransmitted over a link that loses nothing");
 }
 
 void Drill::AlmostFillLeaderDisk() {
