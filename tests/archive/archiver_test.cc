@@ -138,6 +138,33 @@ TEST_F(LateUpload, IsNoGapIfAnOlderHistoryHasTheEntries) {
   EXPECT_EQ(HistoryOfLeader().reason, Reason::kFirst);
 }
 
+// Only a full backup has the archive's last command. The first parameter says that the command differs from the
+// leader's, as after a rollback of all volumes. The second adds a log object that ends at the same index, and has no
+// time.
+class LastCommandInFullBackup : public testing::TestWithParam<std::tuple<bool, bool>> {};
+INSTANTIATE_TEST_SUITE_P(Archive, LastCommandInFullBackup, testing::Combine(testing::Bool(), testing::Bool()));
+
+TEST_P(LastCommandInFullBackup, DecidesWhetherTheLeaderContinuesTheHistory) {
+  const auto [differs, has_log] = GetParam();
+  test::NodeWorld world;
+  world.GrowTo(1);
+  ASSERT_TRUE(world.Put(1, "k", "v").ok());
+  const node::NodeStatus status = world.node(1).status();
+  TestArchive archive;
+  archive.history.cluster = status.cluster;
+  Recording log;
+  while (log.last() < status.last_applied.value().index.value())
+    log.Add(PutAt(status.log_time.value() + (differs ? 1 : 0), "k", "v"));
+  log.WriteFull(archive, log.last());
+  if (has_log) archive.PutEmptyLog(archive.history, log.last(), log.last(), 0);
+  io::Executor& thread = world[1].on_loop;
+  Archiver archiver({},
+                    {world.node(1), world.loop, world.loop, world[1].trace, archive.bucket, thread, thread, thread});
+  archiver.Start();
+  ASSERT_TRUE(world.RunUntil([&] { return archiver.status().is_writer; }));
+  EXPECT_EQ(archiver.status().history.value().reason, differs ? Reason::kDiverged : Reason::kFirst);
+}
+
 // An executor that runs each job one second after it was submitted.
 class SlowExecutor final : public io::Executor {
  public:

@@ -76,6 +76,13 @@ std::unique_ptr<sm::Iterator> ScanTable(const sm::Reader& state, char table) {
   return state.Scan(prefix, sm::PrefixEnd(prefix));
 }
 
+io::Result<pb::ArchivedRequestsHeader> ReadHeader(ObjectReader& reader) {
+  pb::ArchivedRequestsHeader header;
+  ASSIGN_OR_RETURN(const auto has_header, reader.NextRecord(header));
+  if (!has_header) return Corrupt(reader.name(), "it has no header");
+  return header;
+}
+
 }  // namespace
 
 bool RequestsEncoder::Next(std::size_t bytes, std::string& content) {
@@ -103,11 +110,15 @@ bool RequestsEncoder::Next(std::size_t bytes, std::string& content) {
   return request_queue_->Valid() || expiries_->Valid();
 }
 
+io::Result<WallMillis> ReadLogTime(const Bucket& bucket, const FullBackup& full) {
+  ObjectReader reader(bucket, full.history, RequestsNameOf(full));
+  ASSIGN_OR_RETURN(const auto header, ReadHeader(reader));
+  return WallMillis(header.log_time_ms());
+}
+
 io::Result<std::uint64_t> ReadRequests(ObjectReader& reader, std::uint64_t state_hash,
                                        const std::function<io::Result<void>(sm::WriteBatch)>& write) {
-  pb::ArchivedRequestsHeader header;
-  ASSIGN_OR_RETURN(const auto has_header, reader.NextRecord(header));
-  if (!has_header) return Corrupt(reader.name(), "it has no header");
+  ASSIGN_OR_RETURN(const auto header, ReadHeader(reader));
   pb::RequestPlaces queue;
   sm::WriteBatch rows;
   std::size_t bytes = 0;

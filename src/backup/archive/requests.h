@@ -28,6 +28,9 @@ class RequestsEncoder {
   std::unique_ptr<sm::Iterator> expiries_;
 };
 
+// Returns the log time of the last command that `full` contains. Errors: those of ObjectReader.
+[[nodiscard]] io::Result<WallMillis> ReadLogTime(const Bucket& bucket, const FullBackup& full);
+
 // Reads a requests object, and passes its rows to `write` in bounded batches. The request rows are consistent with each
 // other whatever the object contains. Returns `state_hash`, updated for the written rows. Errors: those of `reader` and
 // of `write`.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "backup/archive/knobs.h"
+#include "backup/archive/requests.h"
 #include "backup/writer/ancestry.h"
 #include "common/check.h"
 #include "common/result.h"
@@ -59,7 +60,7 @@ void LogShipper::AttachConfirmed(ClusterId cluster, const std::optional<Head>& h
   // the end of the previous history.
   if (!head->tail() && head->history.reason == Reason::kRekey) return AttachAfterGap(*head, done);
   if (!head->tail()) return done(NewHistory(cluster, head, head->history.reason));
-  Compare(*head, [this, cluster, head, done](std::optional<Reason> reason) {
+  Compare(*head, done, [this, cluster, head, done](std::optional<Reason> reason) {
     if (reason == Reason::kGap) return AttachAfterGap(*head, done);
     if (reason) return done(NewHistory(cluster, head, *reason));
     if (head->history.key_id == context_.env.bucket.key_id()) return done(CursorAt(*head));
@@ -87,15 +88,36 @@ void LogShipper::BeginCluster(ClusterId cluster, const Attached& done) {
   });
 }
 
-void LogShipper::Compare(const Head& head, std::function<void(std::optional<Reason>)> done) {
+void LogShipper::Compare(const Head& head, const Attached& fail, std::function<void(std::optional<Reason>)> done) {
   const Mark tail = head.tail().value();
   const std::optional<LogId> purged = context_.env.node.status().raft.purged;
   if (purged && purged->index > tail.index) return done(Reason::kGap);
-  Matches(tail, head.log_end.has_value(), [this, tail, full = head.last_full, done = std::move(done)](bool matches) {
+  Matches(tail, head.log_end.has_value(), [this, head, fail, done = std::move(done)](bool matches) {
     const auto decide = [done](bool is_own) { done(is_own ? std::nullopt : std::optional(Reason::kDiverged)); };
-    // The newest full backup is checked too if it is ahead of the archived log.
-    if (matches && full && full->index > tail.index) return Matches(*full, false, decide);
+    // A log object has no time if no command has followed the full backup at which its history's log begins.
+    const bool is_identified = head.log_end && head.log_end->time != WallMillis();
+    if (matches && head.last_full && (!is_identified || head.last_full->index > head.log_end->index))
+      return MatchesNewestFull(head, fail, decide);
     decide(matches);
+  });
+}
+
+// The name of a full backup has the time at which it was taken, which only bounds that of its last command. The exact
+// time is in the backup. If that is corrupt or has another key, the bound is the only evidence.
+void LogShipper::MatchesNewestFull(const Head& head, const Attached& fail, const std::function<void(bool)>& done) {
+  const Mark full = head.last_full.value();
+  const auto read = [history = head.history, full](const Bucket& bucket) -> io::Result<WallMillis> {
+    ASSIGN_OR_RETURN(const auto objects, ListFullFolder(bucket.store, history));
+    const std::vector<FullBackup> fulls = CompleteFullBackups(objects);
+    const auto found = std::ranges::find(fulls, full, &FullBackup::at);
+    if (found == fulls.end()) return std::unexpected(io::Error{io::ErrorKind::kNotFound, "the full backup is gone"});
+    return ReadLogTime(bucket, *found);
+  };
+  const Mark end = head.log_end && head.log_end->index > full.index ? *head.log_end : full;
+  context_.Run(context_.env.log_thread, read, [this, full, end, fail, done](const io::Result<WallMillis>& time) {
+    if (time) return Matches({end.index, end.term, *time, end.seq}, true, done);
+    if (IsLost(time.error()) || time.error().kind == io::ErrorKind::kIncompatible) return Matches(full, false, done);
+    fail(std::unexpected(time.error()));
   });
 }
 
@@ -134,7 +156,7 @@ void LogShipper::AttachAfterGap(const Head& head, const Attached& done) {
     if (!found) return done(std::nullopt);
     const Head furthest = found->value_or(head);
     if (!furthest.tail()) return done(NewHistory(cluster, head, head.history.reason));
-    Compare(furthest, [this, cluster, head, furthest, done](std::optional<Reason> reason) {
+    Compare(furthest, done, [this, cluster, head, furthest, done](std::optional<Reason> reason) {
       // An archive begins with its first full backup, so entries that are missing before that backup are no gap.
       const bool has_begun = head.history.reason != Reason::kFirst || head.last_full || furthest.last_full;
       if (reason) return done(NewHistory(cluster, head, has_begun ? Reason::kGap : Reason::kFirst));

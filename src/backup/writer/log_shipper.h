@@ -39,8 +39,12 @@ class LogShipper {
   [[nodiscard]] bool MayFollowEncrypted() const;
   // Stores the cluster's origin, and begins its first history.
   void BeginCluster(ClusterId cluster, const Attached& done);
-  // Reports why this node cannot continue the history of `head`, or nullopt if it can. Requires: `head` has a tail.
-  void Compare(const Head& head, std::function<void(std::optional<Reason>)> done);
+  // Reports why this node cannot continue the history of `head`, or nullopt if it can. An error of the store goes to
+  // `fail` instead. Requires: `head` has a tail.
+  void Compare(const Head& head, const Attached& fail, std::function<void(std::optional<Reason>)> done);
+  // Reports false if this node's log provably does not end the history of `head` with the same command. Requires: the
+  // newest full backup contains that command.
+  void MatchesNewestFull(const Head& head, const Attached& fail, const std::function<void(bool)>& done);
   void FindCommand(LogIndex index, int count, const Found& done);
   // Reports false if this node's log provably does not contain `mark`. If `is_exact`, the mark's time is that of a
   // command and must match. Otherwise it is only an upper bound.
