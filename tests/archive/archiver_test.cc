@@ -138,6 +138,14 @@ TEST_F(LateUpload, IsNoGapIfAnOlderHistoryHasTheEntries) {
   EXPECT_EQ(HistoryOfLeader().reason, Reason::kFirst);
 }
 
+// Retention keeps the newest merged object, so that object can be the last one of the log.
+TEST_F(LateUpload, IsNoGapIfTheOldestFullBackupHasThePurgedEntries) {
+  PutLogUpTo(early_);
+  const node::NodeStatus status = world_.node(1).status();
+  archive_.PutEmptyFull(archive_.history, status.last_applied.value().index.value(), status.log_time.value());
+  EXPECT_EQ(HistoryOfLeader(), archive_.history);
+}
+
 // Only a full backup has the archive's last command. The first parameter says that the command differs from the
 // leader's, as after a rollback of all volumes. The second adds a log object that ends at the same index, and has no
 // time.

@@ -39,6 +39,15 @@ Cursor CursorAt(const Head& head) {
 // old key's log ends, and a reader with both keys misses no entry.
 Cursor CursorAtEndOf(const Head& old, const Cursor& next) { return {next.history, CursorAt(old).last, false}; }
 
+// Retention keeps the newest merged object, so the log of a history can end before its oldest full backup. No restore
+// needs the entries in between. A node that has purged them therefore continues from that backup.
+Head WithoutExpiredLog(Head head, const std::optional<LogId>& purged) {
+  if (head.log_end && head.first_full && purged &&
+      head.log_end->index < std::min(purged->index, head.first_full->index))
+    head.log_end.reset();
+  return head;
+}
+
 }  // namespace
 
 // Attach first performs a linearizable read. After it, this node has applied every entry that any leader had archived
@@ -48,7 +57,8 @@ void LogShipper::Attach(ClusterId cluster, const std::optional<Head>& head, Atta
   context_.env.node.Read(
       context_.lifetime.Guard([this, cluster, head, done = std::move(done)](const node::ReadResult& read) {
         if (read.status != node::ReadStatus::kReady) return done(std::nullopt);
-        AttachConfirmed(cluster, head, done);
+        const std::optional<LogId> purged = context_.env.node.status().raft.purged;
+        AttachConfirmed(cluster, head ? std::optional(WithoutExpiredLog(*head, purged)) : std::nullopt, done);
       }));
 }
 
