@@ -90,6 +90,9 @@ node::NodeOptions Operator::Configure(NodeId machine) {
     options.single = options.single && options.join.empty();
   }
   if (is_member) {
+    const std::optional<NodeId> advised = member.advised_join ? MachineAt(*member.advised_join) : std::nullopt;
+    if (has_data || !advised || !roster_.IsInProduction(*advised)) member.advised_join.reset();
+    if (member.advised_join && !options.join.empty()) options.join = {*member.advised_join};
     member.join = options.join;
     member.started_at = world_.now();
     member.advice.clear();
@@ -179,6 +182,8 @@ void Operator::FollowAdvice(NodeId machine, const Advice& advice) {
     case kBackUpOrCorrectJoin:
     case kRestoreLikeOthers:
       if (other_is_real && advice.remedy.action == kConfirmFork) return ConfirmMove(machine, Probe::k_fork_confirmed);
+      if (other_is_real && advice.remedy.action == kBackUpOrCorrectJoin)
+        Of(subject).advised_join = advice.remedy.address;
       if (other_is_real) return WipeAndRestart(subject);
       if (!other || UpdateJoin(subject) || roster_.IsInMainHistory(*other)) return;
       if (roster_.IsMember(*other)) return WipeClusterOf(*other);

@@ -55,7 +55,9 @@ class Operator final : public Supervisor {
     bool has_single = false;          // The node is configured with `single` in place of `join`.
     std::uint32_t open_removals = 0;  // removal requests whose outcome is unknown
     std::uint32_t rejoin_count = 0;
-    bool join_names_all = false;   // `join` names all members, even in runs with `join_first`.
+    bool join_names_all = false;  // `join` names all members, even in runs with `join_first`.
+    // Advice has named this as the only address for `join`, which holds until the directory has data.
+    std::optional<Endpoint> advised_join{};
     std::vector<Endpoint> join{};  // the `join` of the current process
     Instant started_at{};
     Instant visit_at{};            // when the operator next reads the node's advice

@@ -123,7 +123,7 @@ std::string AdviseOnIdentity(const Remedy& remedy, const Site& site) {
     case kBackUpOrCorrectJoin:
       return std::string(
                  "If it belongs to that cluster, stop it, back up what only it has, move its df_meta away and start it "
-                 "again. Otherwise correct its `join`. ") +
+                 "again, with only that node in `join`. Otherwise correct its `join`. ") +
              kIfOtherNodeIsOurs + ".";
     case kRestoreLikeOthers:
       return std::string(
