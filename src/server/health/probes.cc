@@ -78,7 +78,8 @@ void JoinProbe::Check(node::Node& node, const std::vector<HealthReport>& members
     const auto member = std::ranges::find(members, ToString(address), &HealthReport::address);
     has_found_own_cluster_ |= member != members.end() && member != own;
   }
-  if (has_found_own_cluster_) return;
+  has_leader_ = node.leader().has_value();
+  if (IsSettled()) return foreign_.reset();
   for (const Endpoint& address : join_) {
     node.AskAt(address,
                [this, id = own->id, cluster = own->cluster, voters = own->voters](const node::MemberReport& answer) {
@@ -88,6 +89,7 @@ void JoinProbe::Check(node::Node& node, const std::vector<HealthReport>& members
                  const bool is_same = cluster != ClusterId() && other.cluster != ClusterId() ? other.cluster == cluster
                                                                                              : other.voters == voters;
                  if (!is_same) foreign_ = other.address;
+                 if (is_same && foreign_ == other.address) foreign_.reset();
                  has_found_own_cluster_ |= is_same && other.id != id;
                });
   }

@@ -54,19 +54,23 @@ class FileProbe {
 };
 
 // Detects a node that belongs to a different cluster from the nodes in its `join` setting. It asks those nodes for
-// their cluster until one of them is in this node's cluster. Outlives the node.
+// their cluster until one of them is in this node's cluster, and again while this node has no leader, because the
+// operator may have moved that member to the other cluster. Outlives the node.
 class JoinProbe {
  public:
   explicit JoinProbe(std::vector<Endpoint> join) : join_(std::move(join)) {}
 
   // `members` are the reports of the last poll.
   void Check(node::Node& node, const std::vector<HealthReport>& members);
-  // Returns an address in `join` that leads to another cluster, as long as none has led to this node's cluster.
-  [[nodiscard]] std::optional<std::string> foreign() const { return has_found_own_cluster_ ? std::nullopt : foreign_; }
+  // Returns an address in `join` that leads to another cluster.
+  [[nodiscard]] std::optional<std::string> foreign() const { return IsSettled() ? std::nullopt : foreign_; }
 
  private:
+  [[nodiscard]] bool IsSettled() const { return has_found_own_cluster_ && has_leader_; }
+
   const std::vector<Endpoint> join_;
   bool has_found_own_cluster_ = false;  // an address in `join` has led to another member of this cluster
+  bool has_leader_ = false;             // as of the last poll
   std::optional<std::string> foreign_;
 };
 
