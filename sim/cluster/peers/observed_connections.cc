@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "io/sim/sim_pipe.h"
 #include "sim/checkers/verdict.h"
 
 namespace metasrv::sim {
@@ -15,7 +16,7 @@ namespace {
 constexpr Duration kConnectionTick = Duration::Seconds(1);
 // The transport's keepalive tolerates five silent ticks of its own timer, which is not aligned with this one.
 constexpr int kSilentTicksMax = 7;
-// A connection that sends at most this many bytes in a tick is only exchanging pings.
+// A connection with at most this many bytes sent in a tick or still in flight is only exchanging pings.
 constexpr std::size_t kIdleTickBytes = 60;
 
 }  // namespace
@@ -53,9 +54,9 @@ class ObservedConnections::Connection final : public io::Stream, private io::Str
       if (silent_ticks_ > kSilentTicksMax) return "silent";
     }
     if (!to_ || IsNewest()) return nullptr;
-    const std::size_t sent_bytes = std::exchange(sent_bytes_, 0);
+    const std::uint64_t bytes = std::exchange(sent_bytes_, 0) + io::SimPipe::InFlightBytes(*stream_);
     // A silent connection is not idle: its last bytes may be delayed, and then the peer's keepalive closes it.
-    const bool is_idle = sent_bytes <= kIdleTickBytes && silent_ticks_ <= 1 &&
+    const bool is_idle = bytes <= kIdleTickBytes && silent_ticks_ <= 1 &&
                          std::ranges::count(owner_.addresses_[*to_].open_calls | std::views::values, dial_) == 0;
     replaced_ticks_ = is_idle && has_keepalive ? replaced_ticks_ + 1 : 0;
     return replaced_ticks_ > kSilentTicksMax ? "replaced" : nullptr;
