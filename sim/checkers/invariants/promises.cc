@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "sim/checkers/invariants/node_view.h"
 #include "sm/row_codec.h"
 
 namespace metasrv::sim {

@@ -3,6 +3,7 @@
 #include <map>
 #include <optional>
 
+#include "consensus/log.h"
 #include "peer.pb.h"
 #include "sim/checkers/disk_ledger.h"
 #include "sim/checkers/verdict.h"
