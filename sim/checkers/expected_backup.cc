@@ -64,18 +64,21 @@ bool HoldsCommand(const std::string& line, const pb::Command& command, backup::L
   return entry != nullptr && Normalized(entry->entry).SerializeAsString() == command.SerializeAsString();
 }
 
-std::string LogLine(const char* kind, const std::string& value) {
-  return std::string(R"(["raft_log",{")") + kind + R"(":)" + value + "}]";
+std::string LogLine(const char* kind, const OrderedJson& value) {
+  return OrderedJson::array({"raft_log", {{kind, value}}}).dump();
 }
 
-std::string VoteJson(const std::optional<HardState>& state, NodeId self) {
-  if (!state) return "null";
-  return R"({"leader_id":{"term":)" + std::to_string(state->term.value()) + R"(,"node_id":)" +
-         std::to_string(state->voted_for.value_or(self).value()) + R"(},"committed":)" +
-         (state->leader_established ? "true}" : "false}");
+std::string StateLine(const char* kind, const OrderedJson& key, const OrderedJson& value) {
+  return OrderedJson::array({"state_machine/0", {{kind, {{"key", key}, {"value", value}}}}}).dump();
 }
 
-std::string StoredMembershipJson(const pb::StoredMembership& stored) {
+OrderedJson VoteJson(const std::optional<HardState>& state, NodeId self) {
+  if (!state) return nullptr;
+  return {{"leader_id", {{"term", state->term.value()}, {"node_id", state->voted_for.value_or(self).value()}}},
+          {"committed", state->leader_established}};
+}
+
+OrderedJson StoredMembershipJson(const pb::StoredMembership& stored) {
   Membership membership;
   const auto set_of = [](const auto& ids) {
     NodeSet set(ids.begin(), ids.end());
@@ -87,7 +90,7 @@ std::string StoredMembershipJson(const pb::StoredMembership& stored) {
   }
   membership.nodes = set_of(stored.membership().nodes());
   const auto id = stored.has_log_id() ? std::optional(sm::FromProto(stored.log_id())) : std::nullopt;
-  return R"({"Membership":{"log_id":)" + ExpectedJson(id) + R"(,"membership":)" + ExpectedJson(membership) + "}}";
+  return {{"Membership", {{"log_id", ExpectedJson(id)}, {"membership", ExpectedJson(membership)}}}};
 }
 
 }  // namespace
@@ -100,7 +103,7 @@ ExpectedBackup::ExpectedBackup(const node::ExportSource& source, const History& 
 
 void ExpectedBackup::AddLog(const node::ExportSource& source) {
   lines_ = {{R"(["header",{"DataHeader":{"key":"header","value":{"version":"V004"}}}])"},
-            {LogLine("NodeId", std::to_string(source.node_id.value()))},
+            {LogLine("NodeId", source.node_id.value())},
             {LogLine("Vote", VoteJson(source.hard_state, source.node_id))},
             {LogLine("Committed", ExpectedJson(source.committed))},
             {LogLine("Purged", ExpectedJson(source.purged))}};
@@ -108,39 +111,32 @@ void ExpectedBackup::AddLog(const node::ExportSource& source) {
 }
 
 void ExpectedBackup::AddEntry(const Entry& entry) {
-  const std::string begin = R"(["raft_log",{"LogEntry":{"log_id":)" + ExpectedJson(entry.id) + R"(,"payload":)";
-  switch (entry.kind) {
-    case EntryKind::kBlank: lines_.push_back({begin + R"("Blank"}}])"}); break;
-    case EntryKind::kMembership:
-      lines_.push_back({begin + R"({"Membership":)" + ExpectedJson(*entry.membership) + "}}}]"});
-      break;
-    case EntryKind::kNormal: lines_.push_back({begin + R"({"Normal":{)", Normalized(entry)}); break;
-  }
-}
-
-void ExpectedBackup::AddStateLine(const char* kind, const std::string& key, const std::string& value) {
-  lines_.push_back(
-      {std::string(R"(["state_machine/0",{")") + kind + R"(":{"key":)" + key + R"(,"value":)" + value + "}}]"});
+  OrderedJson payload = "Blank";
+  if (entry.kind == EntryKind::kMembership) payload = {{"Membership", ExpectedJson(*entry.membership)}};
+  if (entry.kind == EntryKind::kNormal) payload = {{"Normal", OrderedJson::object()}};
+  const std::string text = LogLine("LogEntry", {{"log_id", ExpectedJson(entry.id)}, {"payload", payload}});
+  lines_.push_back(entry.kind == EntryKind::kNormal ? Line{text.substr(0, text.rfind('{') + 1), Normalized(entry)}
+                                                    : Line{text});
 }
 
 void ExpectedBackup::AddState(const sm::Reader& state, const History& history) {
   const std::optional<LogId> applied = sm::ReadLastApplied(state);
-  AddStateLine("Sequences", R"("generic-kv")", std::to_string(sm::ReadLastSeq(state)));
-  if (applied) AddStateLine("StateMachineMeta", R"("LastApplied")", R"({"LogId":)" + ExpectedJson(applied) + "}");
-  AddStateLine("StateMachineMeta", R"("LastMembership")", StoredMembershipJson(sm::ReadLastMembership(state)));
+  lines_.push_back({StateLine("Sequences", "generic-kv", sm::ReadLastSeq(state))});
+  if (applied) lines_.push_back({StateLine("StateMachineMeta", "LastApplied", {{"LogId", ExpectedJson(applied)}})});
+  lines_.push_back(
+      {StateLine("StateMachineMeta", "LastMembership", StoredMembershipJson(sm::ReadLastMembership(state)))});
   for (const auto& [id, node] : sm::ReadNodes(state))
-    AddStateLine("Nodes", std::to_string(id.value()), ExpectedJson(node));
+    lines_.push_back({StateLine("Nodes", id.value(), ExpectedJson(node))});
   const auto records = history.ListAt("", applied ? applied->index.Next() : LogIndex(0));
   std::map<std::pair<std::uint64_t, std::uint64_t>, std::string> expiries;
   for (const auto& [key, record] : records) {
     if (record.meta().has_expire_at()) expiries[{sm::ExpireMillis(record.meta().expire_at()), record.seq()}] = key;
   }
   for (const auto& [when, key] : expiries) {
-    const std::string seq = R"("seq":)" + std::to_string(when.second);
-    AddStateLine("Expire", R"({"time_ms":)" + std::to_string(when.first) + "," + seq + "}",
-                 "{" + seq + R"(,"key":)" + ExpectedJson(key) + "}");
+    const auto [time_ms, seq] = when;
+    lines_.push_back({StateLine("Expire", {{"time_ms", time_ms}, {"seq", seq}}, {{"seq", seq}, {"key", key}})});
   }
-  for (const auto& [key, record] : records) AddStateLine("GenericKV", ExpectedJson(key), ExpectedJson(record));
+  for (const auto& [key, record] : records) lines_.push_back({StateLine("GenericKV", key, ExpectedJson(record))});
 }
 
 void ExpectedBackup::Check(const std::vector<std::string>& lines, Verdict& verdict) const {

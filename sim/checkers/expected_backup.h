@@ -37,7 +37,6 @@ class ExpectedBackup {
   void AddLog(const node::ExportSource& source);
   void AddEntry(const Entry& entry);
   void AddState(const sm::Reader& state, const History& history);
-  void AddStateLine(const char* kind, const std::string& key, const std::string& value);
 
   std::vector<Line> lines_;
 };

@@ -76,16 +76,14 @@ void CheckSpelling(backup::LineParser& parser, std::string_view spelling, Verdic
   verdict.Broken(kLinesAreStrictJson, "misread: " + line);
 }
 
-Json IdJson(const std::optional<LogId>& id) { return Json::parse(ExpectedJson(id)); }
-
 Json SummaryOf(const backup::VerifyReport& report) {
   return {{"node", report.node_id ? Json(report.node_id->value()) : Json()},
           {"term", report.vote ? Json(report.vote->term.value()) : Json()},
-          {"committed", IdJson(report.committed)},
-          {"purged", IdJson(report.purged)},
-          {"applied", IdJson(report.import.last_applied)},
-          {"first", IdJson(report.first_entry)},
-          {"last", IdJson(report.last_entry)},
+          {"committed", ExpectedJson(report.committed)},
+          {"purged", ExpectedJson(report.purged)},
+          {"applied", ExpectedJson(report.import.last_applied)},
+          {"first", ExpectedJson(report.first_entry)},
+          {"last", ExpectedJson(report.last_entry)},
           {"entries", report.entries},
           {"nodes", report.nodes.size()},
           {"expiries", report.expiries},

@@ -17,6 +17,12 @@ std::optional<meta::SeqV> IfVisible(std::optional<meta::SeqV> record, WallMillis
   return record;
 }
 
+auto VisibleRecords(const History& history, const std::string& prefix, const ReadSeen& seen) {
+  auto records = history.ListAt(prefix, seen.applied_end);
+  std::erase_if(records, [&](const auto& item) { return !ModelVisible(item.second, seen.now.value()); });
+  return records;
+}
+
 }  // namespace
 
 void Oracle::StartAfter(std::uint64_t count) {
@@ -159,22 +165,18 @@ void Oracle::OnReadDone(Token token, const ReadSeen& seen) {
 }
 
 void Oracle::OnReadText(Token token, const std::string& json, ReadSeen& seen) {
-  std::string items;
+  OrderedJson items = OrderedJson::array();
   for (const std::string& key : seen.asked_keys.value()) {
     const auto record = IfVisible(history_.RecordAt(key, seen.applied_end), seen.now);
-    items += (items.empty() ? "" : ",") + (record ? ExpectedJson(*record) : "null");
+    items.push_back(record ? ExpectedJson(*record) : nullptr);
     seen.gets.emplace_back(key, record);
   }
   for (ReadSeen::List& list : seen.lists) {
-    list.items = history_.ListAt(list.prefix, seen.applied_end);
-    std::erase_if(list.items, [&](const auto& item) { return !ModelVisible(item.second, seen.now.value()); });
-    for (const auto& [key, record] : list.items) {
-      items += (items.empty() ? "[" : ",[") + ExpectedJson(key) + "," + ExpectedJson(record) + "]";
-    }
+    list.items = VisibleRecords(history_, list.prefix, seen);
+    for (const auto& [key, record] : list.items) items.push_back(OrderedJson::array({key, ExpectedJson(record)}));
   }
-  const std::string expected = !seen.lists.empty()     ? R"({"ListKV":[)" + items + "]}"
-                               : seen.gets.size() == 1 ? R"({"GetKV":)" + items + "}"
-                                                       : R"({"MGetKV":[)" + items + "]}";
+  const char* const kind = !seen.lists.empty() ? "ListKV" : seen.gets.size() == 1 ? "GetKV" : "MGetKV";
+  const std::string expected = OrderedJson({{kind, seen.gets.size() == 1 ? items.front() : items}}).dump();
   if (json != expected) verdict_.Broken(kReadValue, OpName(token) + " reads " + json + "; the history has " + expected);
 }
 
@@ -192,8 +194,7 @@ void Oracle::CheckGets(Token token, const ReadSeen& seen) {
 }
 
 void Oracle::CheckList(Token token, const ReadSeen& seen, const ReadSeen::List& list) {
-  auto expected = history_.ListAt(list.prefix, seen.applied_end);
-  std::erase_if(expected, [&](const auto& item) { return !ModelVisible(item.second, seen.now.value()); });
+  auto expected = VisibleRecords(history_, list.prefix, seen);
   if (list.limit > 0 && expected.size() > list.limit) expected.resize(list.limit);
   const bool same =
       std::equal(expected.begin(), expected.end(), list.items.begin(), list.items.end(),

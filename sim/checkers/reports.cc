@@ -28,19 +28,21 @@ constexpr std::array kStoreGauges = {"block_count",           "data_size",      
 
 std::string Text(std::uint64_t number) { return std::to_string(number); }
 
-Json IdJson(const std::optional<LogId>& id) { return Json::parse(ExpectedJson(id)); }
-
-std::string AddressOf(const meta::Node& node) { return node.addr() + ":" + Text(node.port()); }
-
-Json JsonOf(const meta::Node& node) {
-  const bool has_grpc = node.has_grpc_api_advertise_address();
-  return {{"name", node.name()},
-          {"endpoint", {{"addr", node.addr()}, {"port", node.port()}}},
-          {"grpc_api_advertise_address", has_grpc ? Json(node.grpc_api_advertise_address()) : Json()}};
+std::string AddressOf(const Json& node) {
+  return node.at("endpoint").at("addr").get<std::string>() + ":" + node.at("endpoint").at("port").dump();
 }
 
-Json LineOf(const meta::Node& node) {
-  return "id=" + node.name() + " raft=" + AddressOf(node) + " grpc=" + node.grpc_api_advertise_address();
+// Converts a value of the status page to its form in the status call, which has text for numbers, log ids and nodes.
+Json InStatusCall(Json value) {
+  if (value.is_number()) return value.dump();
+  if (value.is_array()) std::ranges::transform(value, value.begin(), InStatusCall);
+  if (!value.is_object()) return value;
+  if (value.contains("leader_id"))
+    return "T" + value["leader_id"]["term"].dump() + "-N" + value["leader_id"]["node_id"].dump() + "." +
+           value["index"].dump();
+  const Json grpc = value["grpc_api_advertise_address"];
+  return "id=" + value["name"].get<std::string>() + " raft=" + AddressOf(value) +
+         " grpc=" + (grpc.is_null() ? "" : grpc.get<std::string>());
 }
 
 // Computes the expected values of each page. It trusts the node's Raft status, because consensus has its own checkers.
@@ -55,18 +57,8 @@ class Reporter {
   }
 
   [[nodiscard]] Values Status() const {
-    Values values = State();
-    values.insert({{"/id", raft_.id.value()},
-                   {"/data_version", "V004"},
-                   {"/endpoint", AddressOf(nodes_.at(raft_.id))},
-                   {"/state", Role(raft_)},
-                   {"/is_leader", leads_},
-                   {"/current_term", raft_.hard_state.term.value()},
-                   {"/last_log_index", last_.index.value()},
-                   {"/last_applied", IdJson(last_)},
-                   {"/purged", IdJson(raft_.purged)},
-                   {"/last_seq", state_.last_seq},
-                   {"/waiting", {}}});
+    Values values = Summary();
+    values["/waiting"] = {};
     const std::size_t expiries = DecodeRows(history_.rows()).expiries.size();
     values["/log_adds_up"] = true;
     values["/snapshot_key_count"] = state_.records.size() + expiries;
@@ -74,7 +66,6 @@ class Reporter {
     if (expiries > 0) key_spaces["exp-"] = expiries;
     if (!state_.records.empty()) key_spaces["kv--"] = state_.records.size();
     if (!leads_) values["/replication"] = {};
-    for (const auto& [id, matched] : raft_.replication) values["/replication/" + Text(id.value())] = IdJson(matched);
     if (options_.archive == 0) values["/archive"] = {};
     if (options_.archive != 0 && !leads_) values["/archive/is_writer"] = false;
     if (options_.archive != 0 && options_.archive_keys == 0) values["/archive/key_id"] = {};
@@ -82,14 +73,14 @@ class Reporter {
   }
 
   [[nodiscard]] Values State() const {
-    return {{"/voters", ListOf(raft_.membership.Voters(), JsonOf)},
-            {"/non_voters", ListOf(raft_.membership.Learners(), JsonOf)},
-            {"/leader", JsonOf(nodes_.at(*raft_.leader))}};
+    return {{"/voters", ListOf(raft_.membership.Voters())},
+            {"/non_voters", ListOf(raft_.membership.Learners())},
+            {"/leader", ExpectedJson(nodes_.at(*raft_.leader))}};
   }
 
   [[nodiscard]] Values Nodes() const {
     Json list = Json::array();
-    for (const auto& [id, node] : nodes_) list.push_back(JsonOf(node));
+    for (const auto& [id, node] : nodes_) list.emplace_back(ExpectedJson(node));
     return {{"", list}};
   }
 
@@ -97,31 +88,14 @@ class Reporter {
     std::array<char, 17> hash{};
     std::snprintf(hash.data(), hash.size(), "%016llx",
                   static_cast<unsigned long long>(DecodeRows(history_.rows()).hash));
-    return {{"/last_applied", IdJson(last_)}, {"/last_seq", state_.last_seq}, {"/state_hash", hash.data()}};
+    return {{"/last_applied", ExpectedJson(last_)}, {"/last_seq", state_.last_seq}, {"/state_hash", hash.data()}};
   }
 
   [[nodiscard]] Values Features() const { return {{"/enabled", state_.features}}; }
 
-  // Protobuf's JSON mapping encodes 64-bit numbers as strings.
   [[nodiscard]] Values StatusCall() const {
-    const auto text_of = [](const std::optional<LogId>& id) {
-      return id ? Json("T" + Text(id->term.value()) + "-N" + Text(id->leader.value()) + "." + Text(id->index.value()))
-                : Json();
-    };
-    Values values = {{"/id", Text(raft_.id.value())},
-                     {"/data_version", "V004"},
-                     {"/endpoint", AddressOf(nodes_.at(raft_.id))},
-                     {"/state", Role(raft_)},
-                     {"/is_leader", leads_},
-                     {"/current_term", Text(raft_.hard_state.term.value())},
-                     {"/last_log_index", Text(last_.index.value())},
-                     {"/last_applied", text_of(last_)},
-                     {"/purged", text_of(raft_.purged)},
-                     {"/leader", LineOf(nodes_.at(*raft_.leader))},
-                     {"/voters", ListOf(raft_.membership.Voters(), LineOf)},
-                     {"/non_voters", ListOf(raft_.membership.Learners(), LineOf)},
-                     {"/last_seq", Text(state_.last_seq)}};
-    for (const auto& [id, matched] : raft_.replication) values["/replication/" + Text(id.value())] = text_of(matched);
+    Values values = Summary();
+    for (auto& [pointer, value] : values) value = InStatusCall(value);
     return values;
   }
 
@@ -190,6 +164,24 @@ class Reporter {
   }
 
  private:
+  // Returns the values that the status page and the status call share.
+  [[nodiscard]] Values Summary() const {
+    Values values = State();
+    values.insert({{"/id", raft_.id.value()},
+                   {"/data_version", "V004"},
+                   {"/endpoint", AddressOf(ExpectedJson(nodes_.at(raft_.id)))},
+                   {"/state", Role(raft_)},
+                   {"/is_leader", leads_},
+                   {"/current_term", raft_.hard_state.term.value()},
+                   {"/last_log_index", last_.index.value()},
+                   {"/last_applied", ExpectedJson(last_)},
+                   {"/purged", ExpectedJson(raft_.purged)},
+                   {"/last_seq", state_.last_seq}});
+    for (const auto& [id, matched] : raft_.replication)
+      values["/replication/" + Text(id.value())] = ExpectedJson(matched);
+    return values;
+  }
+
   static const char* Role(const RaftStatus& raft) {
     constexpr std::array kRoles = {"Learner", "Follower", "Candidate", "Leader"};
     return kRoles.at(std::to_underlying(raft.role));
@@ -261,10 +253,10 @@ class Reporter {
 
   [[nodiscard]] bool Serves(NodeId id) const { return std::ranges::count(survivors_, id) > 0 && cluster_.Ready(id); }
 
-  [[nodiscard]] Json ListOf(const NodeSet& ids, Json (*render)(const meta::Node&)) const {
+  [[nodiscard]] Json ListOf(const NodeSet& ids) const {
     Json list = Json::array();
     for (const NodeId id : ids) {
-      if (nodes_.contains(id)) list.push_back(render(nodes_.at(id)));
+      if (nodes_.contains(id)) list.emplace_back(ExpectedJson(nodes_.at(id)));
     }
     return list;
   }

@@ -154,11 +154,11 @@ ApiWriteEnd ToWriteEnd(const pb::Command& command, bool is_of_tool, const net::C
 }
 
 std::string ExpectedReplyText(const pb::Command& command, bool is_of_tool, const pb::AppliedState& reply) {
-  if (!is_of_tool) return ExpectedJson(reply.kv());
-  if (reply.has_kv()) return R"({"AppliedState":{"KV":)" + ExpectedJson(reply.kv()) + "}}";
+  if (!is_of_tool) return ExpectedJson(reply.kv()).dump();
+  if (reply.has_kv()) return R"({"AppliedState":{"KV":)" + ExpectedJson(reply.kv()).dump() + "}}";
   const pb::AppliedState state =
       reply.has_transaction() ? AsBranches(command.transaction(), reply.transaction()) : reply;
-  return R"({"AppliedState":{"KvTransactionReply":)" + ExpectedJson(state.kv_transaction()) + "}}";
+  return R"({"AppliedState":{"KvTransactionReply":)" + ExpectedJson(state.kv_transaction()).dump() + "}}";
 }
 
 ApiCall ToCall(std::uint64_t operation, const ReadPlan& plan) {
