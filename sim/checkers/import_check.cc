@@ -7,7 +7,6 @@
 #include <string_view>
 #include <utility>
 
-#include "backup/file/import/verify.h"
 #include "sim/storage/disk_image.h"
 
 namespace metasrv::sim {
@@ -153,12 +152,8 @@ std::string ReportedErrors(const BackupLines& lines, DetectedBy detected_by) {
     const auto image = ImportLines(lines);
     return image ? "" : image.error();
   }
-  backup::Verifier verifier;
-  for (const std::string& line : lines) {
-    if (const auto added = verifier.Add(line); !added) return ToString(added.error());
-  }
-  const auto report = verifier.Finish(false);
-  if (!report) return ToString(report.error());
+  const auto report = VerifyLines(lines);
+  if (!report) return report.error();
   std::string findings;
   for (const backup::Anomaly& finding : report->findings) findings += finding.text + ". ";
   return findings + std::to_string(report->findings.size()) + " findings are shown";

@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "backup/file/format/parse.h"
-#include "backup/file/import/verify.h"
 #include "sim/checkers/expected_json.h"
+#include "sim/storage/disk_image.h"
 
 namespace metasrv::sim {
 namespace {
@@ -155,12 +155,8 @@ void CheckVerifyReport(std::vector<std::string> lines, Prng& prng, Verdict& verd
     contents[content.begin().key()].push_back(content.front());
   }
   if (prng.Below(2) == 0) AddPurge(contents, lines, prng);
-  backup::Verifier verifier;
-  for (const std::string& line : lines) {
-    if (const auto added = verifier.Add(line); !added) return verdict.Broken(kVerifyCounts, ToString(added.error()));
-  }
-  const auto report = verifier.Finish(false);
-  if (!report) return verdict.Broken(kVerifyCounts, ToString(report.error()));
+  const auto report = VerifyLines(lines);
+  if (!report) return verdict.Broken(kVerifyCounts, report.error());
   if (SummaryOf(*report) == SummaryOf(contents)) return;
   verdict.Broken(kVerifyCounts, SummaryOf(*report).dump() + " instead of " + SummaryOf(contents).dump());
 }

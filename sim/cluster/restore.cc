@@ -49,12 +49,8 @@ bool Summarizes(const backup::VerifyReport& report, const DiskImage& image) {
 }
 
 void JudgeByItself(const Lines& lines, const DiskImage& image, Verdict& verdict) {
-  backup::Verifier verifier;
-  for (const std::string& line : lines) {
-    if (const auto added = verifier.Add(line); !added) return verdict.Broken(kBackupIsSound, ToString(added.error()));
-  }
-  const auto report = verifier.Finish(false);
-  if (!report) return verdict.Broken(kBackupIsSound, ToString(report.error()));
+  const auto report = VerifyLines(lines);
+  if (!report) return verdict.Broken(kBackupIsSound, report.error());
   if (!Summarizes(*report, image)) return verdict.Broken(kBackupIsSound, "the summary of `verify` is wrong");
   if (report->findings_total <= CountMembersWithoutAddress(*report)) return;
   std::string findings;

@@ -60,4 +60,14 @@ std::expected<DiskImage, std::string> ImportLines(const std::vector<std::string>
   return image;
 }
 
+std::expected<backup::VerifyReport, std::string> VerifyLines(const std::vector<std::string>& lines) {
+  backup::Verifier verifier;
+  for (const std::string& line : lines) {
+    if (const auto added = verifier.Add(line); !added) return std::unexpected(ToString(added.error()));
+  }
+  auto report = verifier.Finish(false);
+  if (!report) return std::unexpected(ToString(report.error()));
+  return *std::move(report);
+}
+
 }  // namespace metasrv::sim

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "backup/file/import/recluster.h"
+#include "backup/file/import/verify.h"
 #include "sim/storage/log_image.h"
 #include "sm/persistent_map.h"
 
@@ -24,5 +25,7 @@ struct DiskImage {
 // Returns the directory content that an import of the backup `lines` produces. Errors: those of the importer.
 [[nodiscard]] std::expected<DiskImage, std::string> ImportLines(const std::vector<std::string>& lines,
                                                                 const std::optional<backup::NewCluster>& cluster = {});
+// Returns the report of `verify` on the backup `lines`. Errors: those of the importer.
+[[nodiscard]] std::expected<backup::VerifyReport, std::string> VerifyLines(const std::vector<std::string>& lines);
 
 }  // namespace metasrv::sim
