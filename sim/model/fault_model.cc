@@ -168,6 +168,13 @@ bool MatchesRecord(Incarnation recorded, Incarnation id) {
   return recorded == Incarnation() ? is_of_import : recorded == id;
 }
 
+bool IsQuorum(const Membership& membership, const std::function<bool(NodeId)>& counts) {
+  const auto has_majority = [&](const NodeSet& voters) {
+    return 2 * std::ranges::count_if(voters, counts) > std::ssize(voters);
+  };
+  return !membership.configs.empty() && std::ranges::all_of(membership.configs, has_majority);
+}
+
 bool HoldsVote(const Directory& directory, const Membership& membership) {
   const Incarnation recorded = RecordOf(membership, directory.node);
   const bool is_recorded = recorded == Incarnation() ? directory.is_imported : Has(directory.ids, recorded);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -45,6 +46,10 @@ struct Situation {
 
 // What a fault does to a directory, or to its node.
 enum class Hazard : std::uint8_t { kLoss, kOldDisk, kCorruptLog, kCorruptState, kMove, kCopy, kRemoval };
+
+// Returns whether the voters for which `counts` holds are a majority of every config of `membership`. The checkers do
+// not use production's HasQuorum, because a bug in it would then be in both.
+[[nodiscard]] bool IsQuorum(const Membership& membership, const std::function<bool(NodeId)>& counts);
 
 // Returns whether `directory` is the one that `membership` records for a voter, and so holds that voter's promises.
 [[nodiscard]] bool HoldsVote(const Directory& directory, const Membership& membership);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sim/model/fault_model.h"
+
 namespace metasrv::sim {
 
 void CommitRule::OnRaised(const NodeView& node, bool led_term_of_entry, std::span<const Membership> memberships) {
@@ -17,21 +19,14 @@ void CommitRule::OnRaised(const NodeView& node, bool led_term_of_entry, std::spa
                                         std::to_string(node.hard_state.term.value()) + " as " + ToString(node.role));
     return;
   }
-  const bool safe = std::any_of(memberships.begin(), memberships.end(),
-                                [&](const Membership& membership) { return OnQuorum(*id, membership); });
-  if (!safe) verdict_.Broken(kCommitOnQuorum, what + " and too few disks hold " + ToString(*id) + " for good");
-}
-
-bool CommitRule::OnQuorum(LogId id, const Membership& membership) const {
-  for (const NodeSet& voters : membership.configs) {
-    std::size_t safe_count = 0;
-    for (NodeId voter : voters) {
+  const auto is_on_quorum = [&](const Membership& membership) {
+    return IsQuorum(membership, [&](NodeId voter) {
       const DiskLedger* disk = disk_of_(voter, membership.identity.Recorded(voter));
-      if (disk != nullptr && disk->SurvivesCrash(id)) ++safe_count;
-    }
-    if (2 * safe_count <= voters.size()) return false;
-  }
-  return !membership.configs.empty();
+      return disk != nullptr && disk->SurvivesCrash(*id);
+    });
+  };
+  if (std::ranges::any_of(memberships, is_on_quorum)) return;
+  verdict_.Broken(kCommitOnQuorum, what + " and too few disks hold " + ToString(*id) + " for good");
 }
 
 void CommitRule::OnBelieved(const NodeView& node, const LeaderId& leader) {

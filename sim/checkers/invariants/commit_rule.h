@@ -40,8 +40,6 @@ class CommitRule {
   void OnBelieved(const NodeView& node, const LeaderId& leader);
 
  private:
-  [[nodiscard]] bool OnQuorum(LogId id, const Membership& membership) const;
-
   Verdict& verdict_;
   DiskOf disk_of_;
 };

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "consensus/quorum.h"
+#include "sim/model/fault_model.h"
 
 namespace metasrv::sim {
 namespace {
@@ -20,7 +20,7 @@ bool IsLegalStep(const Membership& before, const Membership& next) {
   if (before.configs.empty() || next.configs.empty() || !next.Validate()) return false;
   if (next.identity.fork && next.identity.cluster != before.identity.cluster) {
     const auto stays = [&](NodeId id) { return next.IsVoter(id); };
-    return !next.IsJoint() && HasQuorum(before, stays);
+    return !next.IsJoint() && IsQuorum(before, stays);
   }
   if (next == before) return true;  // it records disks (docs/decisions/0013), or nothing
   if (before.IsJoint()) return !next.IsJoint() && next == UniformMembership(before.configs.back(), before.Learners());

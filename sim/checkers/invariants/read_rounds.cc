@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <string>
 
-#include "consensus/quorum.h"
 #include "sim/model/fault_model.h"
 
 namespace metasrv::sim {
@@ -44,7 +43,7 @@ void ReadRounds::RequireQuorum(NodeId machine, NodeId leader, const Membership& 
              confirms(begun->second, answer.promise);
     });
   };
-  if (HasQuorum(membership, has_confirmed)) return;
+  if (IsQuorum(membership, has_confirmed)) return;
   verdict_.Broken(kReadsWaitForTheirRound, Name(leader) + " serves a read in term " +
                                                std::to_string(leadership.term.value()) +
                                                " that no majority has confirmed in time");

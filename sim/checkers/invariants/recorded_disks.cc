@@ -33,21 +33,16 @@ void RecordedDisks::OnVote(const pb::PeerMessage& message) {
 
 void RecordedDisks::OnElected(const NodeView& leader) {
   const Membership& membership = *leader.membership;
-  const auto& configs = membership.configs;
   if (IsInEveryQuorum(leader.id, membership)) return;
-  const std::set<Grant>& grants = grants_[{leader.hard_state.term, leader.id}];
-  for (const NodeSet& voters : configs) {
-    const auto count = std::ranges::count_if(voters, [&](NodeId voter) {
-      return voter == leader.id || std::ranges::any_of(grants, [&](const Grant& grant) {
-               return grant.first == voter && MatchesRecord(RecordOf(membership, voter), grant.second);
-             });
-    });
-    if (2 * static_cast<std::size_t>(count) > voters.size()) continue;
-    verdict_.Broken(kRecordedDisks, Name(leader.id) + " leads term " + std::to_string(leader.hard_state.term.value()) +
-                                        " with " + std::to_string(count) + " of " + std::to_string(voters.size()) +
-                                        " votes from disks that count");
-    return;
-  }
+  const auto has_voted = [&](NodeId voter) {
+    const auto counts = [&](const Grant& grant) {
+      return grant.first == voter && MatchesRecord(RecordOf(membership, voter), grant.second);
+    };
+    return voter == leader.id || std::ranges::any_of(grants_[{leader.hard_state.term, leader.id}], counts);
+  };
+  if (IsQuorum(membership, has_voted)) return;
+  verdict_.Broken(kRecordedDisks, Name(leader.id) + " leads term " + std::to_string(leader.hard_state.term.value()) +
+                                      " with too few votes from the disks of " + ToString(membership));
 }
 
 }  // namespace metasrv::sim

@@ -1,12 +1,12 @@
 #include "sim/checkers/invariants/removal_quorum.h"
 
-#include "consensus/quorum.h"
+#include "sim/model/fault_model.h"
 
 namespace metasrv::sim {
 
 bool RemovalQuorum::QuorumAnsweredSince(const NodeView& leader, const Membership& membership, Instant since) {
   const std::map<NodeId, Instant>& received = last_received_[leader.machine];
-  return HasQuorum(membership, [&](NodeId id) {
+  return IsQuorum(membership, [&](NodeId id) {
     const auto found = received.find(id);
     return id == leader.id || (found != received.end() && found->second >= since);
   });
