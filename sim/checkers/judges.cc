@@ -9,10 +9,13 @@
 #include "io/sim/sim_clock.h"
 #include "node/options.h"
 #include "sim/checkers/export_check.h"
+#include "sim/checkers/invariants/committed_immutable.h"
 #include "sim/checkers/invariants/durable_end.h"
 #include "sim/checkers/invariants/election_dry_run.h"
+#include "sim/checkers/invariants/leader_completeness.h"
 #include "sim/checkers/invariants/leader_steps.h"
 #include "sim/checkers/invariants/retirement.h"
+#include "sim/checkers/invariants/state_machine_safety.h"
 #include "sim/checkers/lag_check.h"
 #include "sim/world/trace_probes.h"
 #include "sm/read.h"
@@ -39,8 +42,7 @@ Judges::Judges(const io::World& world, History::TokenOf token_of, Verdict& verdi
       verdict_(verdict),
       probes_(probes),
       commit_rule_(verdict, [this](NodeId node, Incarnation recorded) { return DiskOf(node, recorded); }),
-      history_(log_matching_, std::move(token_of), verdict),
-      state_machine_safety_(history_, verdict) {}
+      history_(log_matching_, std::move(token_of), verdict) {}
 
 void Judges::OnOpened(NodeId id, std::uint32_t incarnation, const io::LogContents& log,
                       const std::optional<StateSeen>& state) {
@@ -65,7 +67,7 @@ void Judges::OnOpened(NodeId id, std::uint32_t incarnation, const io::LogContent
     if (state->is_marked) node.quarantined_in = incarnation;
     return;
   }
-  state_machine_safety_.OnState(id, state->last, state->row_sum);
+  CheckState(id, state->last, state->row_sum, history_, verdict_);
 }
 
 void Judges::OnOpenedOutline(NodeId id, std::uint32_t incarnation, const io::LogContents& log,
@@ -128,7 +130,7 @@ void Judges::OnLogIssued(NodeId id, const io::LogBatch& batch) {
     if (BeginsFork(entry)) OnForkStored(node, entry.id);
   }
   if (!cuts) return;
-  committed_immutable_.OnWrite(id, before, after, committed_);
+  CheckTruncation(id, before, after, committed_, verdict_);
   promises_.OnWrite(id, after);
 }
 
@@ -158,11 +160,11 @@ void Judges::OnState(NodeId id, LogId last, std::uint64_t row_sum, bool installe
     node.rotten_spans.back().second = std::max(node.rotten_spans.back().second, node.applied_end);
     return history_.AdvanceTo(last);
   }
-  state_machine_safety_.OnState(id, last, row_sum);
+  CheckState(id, last, row_sum, history_, verdict_);
 }
 
 void Judges::OnApplied(NodeId id, const sm::Applied& applied) {
-  if (!Rotten(id)) state_machine_safety_.OnApplied(id, applied);
+  if (!Rotten(id)) CheckApplied(id, applied, history_, verdict_);
 }
 
 void Judges::OnWritten(NodeId id, Instant begun, Instant ended, LogIndex index) {
@@ -401,7 +403,7 @@ void Judges::JudgeElection(const Watched& node, const NodeView& view) {
   log_time_.OnElected(node.machine);
   election_safety_.OnActsAsLeader(node.machine, view.hard_state.term);
   removal_quorum_.OnElected(node.machine);
-  leader_completeness_.OnElected(view, committed_);
+  CheckLeaderCompleteness(view, committed_, verdict_);
   if (AnyFollowerIsSlow(node.machine)) probes_.Hit(Probe::k_slow_node_waited);
   if (!HasForked(view)) recorded_disks_.OnElected(view);
 }
@@ -450,11 +452,11 @@ void Judges::JudgeCommit(const Watched& node, const NodeView& view, const Member
     const LogIndex known = std::max(committed_.end(), view.log->begin());
     for (LogIndex i = known; i < view.commit_end; i = i.Next()) membership_rule_.OnCommitted(*view.log->IdAt(i));
     committed_.Extend(view.commit_end, last->term, *view.log);
-    std::vector<NodeView> running;
-    for (const auto& [id, other] : nodes_) {
-      if (other.raft != nullptr) running.push_back(ViewOf(other));
+    // A deposed leader may commit after its successor was elected.
+    for (const Watched& other : nodes_ | std::views::values) {
+      if (other.raft != nullptr && RoleOf(other.raft->core()) == RoleName::kLeader)
+        CheckLeaderCompleteness(ViewOf(other), committed_, verdict_);
     }
-    leader_completeness_.OnCommitted(last->term, committed_, running);
   }
   commit_rule_.OnBelieved(view, committed_.LeaderAt(view.commit_end.Prev()));
 }

@@ -17,12 +17,10 @@
 #include "sim/checkers/invariants/append_windows.h"
 #include "sim/checkers/invariants/commit_history.h"
 #include "sim/checkers/invariants/commit_rule.h"
-#include "sim/checkers/invariants/committed_immutable.h"
 #include "sim/checkers/invariants/disk_levels.h"
 #include "sim/checkers/invariants/disk_truth.h"
 #include "sim/checkers/invariants/election_safety.h"
 #include "sim/checkers/invariants/fresh_ids.h"
-#include "sim/checkers/invariants/leader_completeness.h"
 #include "sim/checkers/invariants/leader_stickiness.h"
 #include "sim/checkers/invariants/log_matching.h"
 #include "sim/checkers/invariants/log_time.h"
@@ -35,7 +33,6 @@
 #include "sim/checkers/invariants/read_time.h"
 #include "sim/checkers/invariants/recorded_disks.h"
 #include "sim/checkers/invariants/removal_quorum.h"
-#include "sim/checkers/invariants/state_machine_safety.h"
 #include "sim/checkers/invariants/step_down_check.h"
 #include "sim/checkers/invariants/ttl_duration.h"
 #include "sim/checkers/node_observer.h"
@@ -234,9 +231,7 @@ class Judges final : public NodeObserver {
   ElectionSafety election_safety_{verdict_};
   LogMatching log_matching_{verdict_};
   const Judges* parent_ = nullptr;  // of a fork
-  LeaderCompleteness leader_completeness_{verdict_};
   CommitRule commit_rule_;
-  CommittedImmutable committed_immutable_{verdict_};
   DiskTruth disk_truth_{verdict_};
   LeaderStickiness loyalty_{verdict_};
   StepDownCheck making_way_{verdict_};
@@ -254,7 +249,6 @@ class Judges final : public NodeObserver {
   TtlDuration ttl_duration_{verdict_};
   LogIndex clocks_read_at_;  // the committed entries at the last ReadClocks
   History history_;
-  StateMachineSafety state_machine_safety_;
   pb::PeerMessage message_;  // reused
 };
 

@@ -97,10 +97,9 @@ TEST(LeaderCompleteness, NoticesALeaderWithoutACommittedEntry) {
   const Log whole = LogOf({1, 1});
   const Log lacking = LogOf({1});
   Verdict verdict;
-  LeaderCompleteness judge(verdict);
-  judge.OnElected(ViewOf(2, RoleName::kLeader, 2, 0, whole), committed);
+  CheckLeaderCompleteness(ViewOf(2, RoleName::kLeader, 2, 0, whole), committed, verdict);
   EXPECT_EQ(Broken(verdict), "");
-  judge.OnElected(ViewOf(3, RoleName::kLeader, 2, 0, lacking), committed);
+  CheckLeaderCompleteness(ViewOf(3, RoleName::kLeader, 2, 0, lacking), committed, verdict);
   EXPECT_EQ(Broken(verdict), "leader completeness");
 }
 
@@ -110,18 +109,20 @@ TEST(LeaderCompleteness, ForgivesALateWinnerWhatALaterTermCommitted) {
   committed.Extend(LogIndex(2), Term(3), LogOf({1, 3}));
   const Log log = LogOf({1});
   Verdict verdict;
-  LeaderCompleteness judge(verdict);
-  judge.OnElected(ViewOf(2, RoleName::kLeader, 2, 0, log), committed);
+  CheckLeaderCompleteness(ViewOf(2, RoleName::kLeader, 2, 0, log), committed, verdict);
   EXPECT_EQ(Broken(verdict), "");
 }
 
 TEST(LeaderCompleteness, AsksTheLeadersOfLaterTermsWhenAnOldOneCommits) {
   CommitHistory committed;
-  committed.Extend(LogIndex(2), Term(1), LogOf({1, 1}));
+  committed.Extend(LogIndex(1), Term(1), LogOf({1}));
   const Log log = LogOf({1, 2});
-  const std::array running = {ViewOf(2, RoleName::kLeader, 2, 0, log)};
+  const NodeView leader = ViewOf(2, RoleName::kLeader, 2, 0, log);
   Verdict verdict;
-  LeaderCompleteness(verdict).OnCommitted(Term(1), committed, running);
+  CheckLeaderCompleteness(leader, committed, verdict);
+  EXPECT_EQ(Broken(verdict), "");
+  committed.Extend(LogIndex(2), Term(1), LogOf({1, 1}));
+  CheckLeaderCompleteness(leader, committed, verdict);
   EXPECT_EQ(Broken(verdict), "leader completeness");
 }
 
@@ -191,7 +192,7 @@ TEST(CommittedImmutable, LetsUncommittedEntriesGo) {
   cut.truncate_from = LogIndex(1);
   disk.Issue(cut);
   Verdict verdict;
-  CommittedImmutable(verdict).OnWrite(NodeId(2), before, disk.issued(), committed);
+  CheckTruncation(NodeId(2), before, disk.issued(), committed, verdict);
   EXPECT_EQ(Broken(verdict), "");
 }
 
@@ -206,7 +207,7 @@ TEST(CommittedImmutable, NoticesACommittedEntryThatGoesOnceTheNodeKnowsTheTermOf
     cut.truncate_from = LogIndex(1);
     disk.Issue(cut);
     Verdict verdict;
-    CommittedImmutable(verdict).OnWrite(NodeId(2), before, disk.issued(), committed);
+    CheckTruncation(NodeId(2), before, disk.issued(), committed, verdict);
     EXPECT_EQ(Broken(verdict), term < 2 ? "" : "committed entries stay");
   }
 }

@@ -21,37 +21,36 @@ class StateMachineSafetyTest : public testing::Test {
   Verdict verdict_;
   LogMatching stored_{verdict_};
   History history_{stored_, TokenOf, verdict_};
-  StateMachineSafety judge_{history_, verdict_};
 };
 
 TEST_F(StateMachineSafetyTest, AcceptsTheSameStateAtTheSameIndex) {
-  judge_.OnState(NodeId(2), Id(1, 0), RowSumAt(0));
-  judge_.OnState(NodeId(2), Id(1, 1), RowSumAt(1));
+  CheckState(NodeId(2), Id(1, 0), RowSumAt(0), history_, verdict_);
+  CheckState(NodeId(2), Id(1, 1), RowSumAt(1), history_, verdict_);
   EXPECT_EQ(Broken(verdict_), "");
 }
 
 TEST_F(StateMachineSafetyTest, NoticesAnotherEntryAtTheSameIndex) {
-  judge_.OnState(NodeId(2), Id(2, 1), RowSumAt(1));
+  CheckState(NodeId(2), Id(2, 1), RowSumAt(1), history_, verdict_);
   EXPECT_EQ(Broken(verdict_), "state machine safety");
 }
 
 TEST_F(StateMachineSafetyTest, NoticesOtherRows) {
-  judge_.OnState(NodeId(2), Id(1, 1), RowSumAt(1) + 1);
+  CheckState(NodeId(2), Id(1, 1), RowSumAt(1) + 1, history_, verdict_);
   EXPECT_EQ(Broken(verdict_), "same state at the same index");
 }
 
 TEST_F(StateMachineSafetyTest, NoticesOtherChanges) {
   sm::Applied applied;
   applied.id = Id(1, 1);
-  judge_.OnApplied(NodeId(2), applied);
+  CheckApplied(NodeId(2), applied, history_, verdict_);
   EXPECT_EQ(Broken(verdict_), "");
   applied.changes.push_back({"k", nullptr, std::make_shared<const sm::Record>("")});
-  judge_.OnApplied(NodeId(2), applied);
+  CheckApplied(NodeId(2), applied, history_, verdict_);
   EXPECT_EQ(Broken(verdict_), "state machine safety");
 }
 
 TEST_F(StateMachineSafetyTest, NoticesAnEntryThatNobodyStored) {
-  judge_.OnState(NodeId(2), Id(3, 2), 0);
+  CheckState(NodeId(2), Id(3, 2), 0, history_, verdict_);
   EXPECT_EQ(Broken(verdict_), "log matching");
 }
 

@@ -4,8 +4,8 @@
 
 namespace metasrv::sim {
 
-void CommittedImmutable::OnWrite(NodeId node, const LogOutline& before, const LogOutline& after,
-                                 const CommitHistory& committed) {
+void CheckTruncation(NodeId node, const LogOutline& before, const LogOutline& after, const CommitHistory& committed,
+                     Verdict& verdict) {
   // Who has not heard of the term in which an entry was committed may still follow a leader that came before: it had no
   // part in that. Of the others, the newest entry that the log held: the ones below it follow by log matching.
   const Term next(after.hard_state().term.value() + 1);
@@ -14,7 +14,7 @@ void CommittedImmutable::OnWrite(NodeId node, const LogOutline& before, const Lo
   if (end == before.begin()) return;
   const LogId id = committed.IdAt(end.Prev());
   if (after.Covers(id)) return;
-  verdict_.Broken(kCommittedImmutable, Name(node) + " removes committed entry " + ToString(id) + " from its log");
+  verdict.Broken(kCommittedImmutable, Name(node) + " removes committed entry " + ToString(id) + " from its log");
 }
 
 }  // namespace metasrv::sim

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "io/log_store.h"
 #include "sim/checkers/disk_ledger.h"
 #include "sim/checkers/invariants/commit_history.h"
 #include "sim/checkers/verdict.h"
@@ -12,16 +11,8 @@ inline constexpr Property kCommittedImmutable = {
     "A log that holds an entry committed in the node's term or before never loses it but by purging.",
     "Ongaro's thesis, figure 3.2, leader append-only and state machine safety"};
 
-// Judges every write to a log store, before it is issued.
-class CommittedImmutable {
- public:
-  explicit CommittedImmutable(Verdict& verdict) : verdict_(verdict) {}
-
-  // `before` and `after` are the log around the write `batch` of `node`.
-  void OnWrite(NodeId node, const LogOutline& before, const LogOutline& after, const CommitHistory& committed);
-
- private:
-  Verdict& verdict_;
-};
+// Checks a write of `node` that truncates or resets its log, which holds `before` and then `after`.
+void CheckTruncation(NodeId node, const LogOutline& before, const LogOutline& after, const CommitHistory& committed,
+                     Verdict& verdict);
 
 }  // namespace metasrv::sim

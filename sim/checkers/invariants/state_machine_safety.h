@@ -14,20 +14,10 @@ inline constexpr Property kSameState = {"same state at the same index",
                                         "Two nodes that have applied the same number of entries hold the same rows.",
                                         "kv-semantics.md §13, I7"};
 
-// Compares what each node applies, and each state it then holds, with the shared history.
-class StateMachineSafety {
- public:
-  StateMachineSafety(History& history, Verdict& verdict) : history_(history), verdict_(verdict) {}
-
-  // `node`'s state machine now stands for the entries up to `last` and its rows have the sum `row_sum`; by applying, by
-  // installing a snapshot or by opening its disk.
-  void OnState(NodeId node, LogId last, std::uint64_t row_sum);
-  // What one applied entry did at `node`. Requires: OnState came first.
-  void OnApplied(NodeId node, const sm::Applied& applied);
-
- private:
-  History& history_;
-  Verdict& verdict_;
-};
+// Checks the state of `node`, which ends with the entry `last` and has the checksum `row_sum`, against the shared
+// history. It first advances the history to `last`.
+void CheckState(NodeId node, LogId last, std::uint64_t row_sum, History& history, Verdict& verdict);
+// Checks the reply and the changes of an entry that `node` has applied. Requires: CheckState has seen that entry.
+void CheckApplied(NodeId node, const sm::Applied& applied, const History& history, Verdict& verdict);
 
 }  // namespace metasrv::sim
