@@ -42,15 +42,6 @@ bool LogOutline::Covers(LogId id) const {
   return id.index < begin_;
 }
 
-io::LogBatch WithoutPayloads(const io::LogBatch& batch) {
-  io::LogBatch bare = batch;
-  for (Entry& entry : bare.append) {
-    entry.payload.reset();
-    entry.membership.reset();
-  }
-  return bare;
-}
-
 std::string VoteText(const HardState& state) {
   return "term " + std::to_string(state.term.value()) + " vote " +
          (state.voted_for ? std::to_string(state.voted_for->value()) : "none") +
@@ -70,7 +61,7 @@ void DiskLedger::Recover(const io::LogContents& contents) {
 
 void DiskLedger::Issue(const io::LogBatch& batch) {
   issued_.Apply(batch);
-  pending_.push_back(WithoutPayloads(batch));
+  pending_.push_back(batch);
 }
 
 void DiskLedger::Complete() {

@@ -43,9 +43,9 @@ class DiskLedger {
   void Issue(const io::LogBatch& batch);
   // The oldest issued batch has become durable.
   void Complete();
-  // A durable state store stands for the entries up to `last`: whatever happens to the log, the node has them.
   // The last installed snapshot has the entry in it.
   [[nodiscard]] bool StateCovers(LogIndex index) const { return state_ && index <= state_->index; }
+  // A durable state store stands for the entries up to `last`: whatever happens to the log, the node has them.
   void InstallState(LogId last) { state_ = state_ ? std::max(*state_, last) : last; }
 
   [[nodiscard]] const LogOutline& issued() const { return issued_; }
@@ -58,12 +58,10 @@ class DiskLedger {
  private:
   LogOutline issued_;
   LogOutline durable_;
-  std::deque<io::LogBatch> pending_;  // payloads dropped
-  std::optional<LogId> state_;        // of the last installed snapshot
+  std::deque<io::LogBatch> pending_;
+  std::optional<LogId> state_;  // of the last installed snapshot
 };
 
-// Everything but the payloads.
-[[nodiscard]] io::LogBatch WithoutPayloads(const io::LogBatch& batch);
 [[nodiscard]] std::string VoteText(const HardState& state);
 
 }  // namespace metasrv::sim

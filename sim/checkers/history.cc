@@ -178,28 +178,17 @@ std::map<NodeId, meta::Node> History::Nodes() const {
   return nodes;
 }
 
-namespace {
-
-const History::Version* VersionAt(const std::vector<History::Version>& versions, LogIndex end) {
-  const auto after = std::upper_bound(versions.begin(), versions.end(), end,
-                                      [](LogIndex wanted, const History::Version& v) { return wanted < v.end; });
-  return after == versions.begin() ? nullptr : &*std::prev(after);
-}
-
-}  // namespace
-
 std::optional<meta::SeqV> History::RecordAt(const std::string& key, LogIndex end) const {
   const auto found = versions_.find(key);
   if (found == versions_.end()) return std::nullopt;
-  const Version* version = VersionAt(found->second, end);
-  return version == nullptr ? std::nullopt : version->record;
+  const auto after = std::ranges::upper_bound(found->second, end, std::less(), &Version::end);
+  return after == found->second.begin() ? std::nullopt : std::prev(after)->record;
 }
 
 std::vector<std::pair<std::string, meta::SeqV>> History::ListAt(const std::string& prefix, LogIndex end) const {
   std::vector<std::pair<std::string, meta::SeqV>> found;
   for (auto it = versions_.lower_bound(prefix); it != versions_.end() && it->first.starts_with(prefix); ++it) {
-    const Version* version = VersionAt(it->second, end);
-    if (version != nullptr && version->record) found.emplace_back(it->first, *version->record);
+    if (auto record = RecordAt(it->first, end)) found.emplace_back(it->first, *std::move(record));
   }
   return found;
 }

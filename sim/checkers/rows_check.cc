@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <string_view>
 
-#include "common/check.h"
 #include "common/prng.h"
+#include "sm/row_codec.h"
 
 namespace metasrv::sim {
 namespace {
@@ -18,24 +18,17 @@ std::uint64_t BigEndian(std::string_view bytes) {
   return number;
 }
 
-template <class Message>
-Message Decoded(std::string_view bytes) {
-  Message message;
-  CHECK(message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())));
-  return message;
-}
-
 void AddRow(char table, std::string_view name, std::string_view value, DecodedRows& rows) {
   const std::string text(name);
-  if (table == 'k') rows.state.records[text] = Decoded<meta::SeqV>(value);
-  if (table == 'n') rows.state.nodes[BigEndian(name)] = Decoded<meta::Node>(value);
+  if (table == 'k') rows.state.records[text] = sm::ParseRow<meta::SeqV>(value);
+  if (table == 'n') rows.state.nodes[BigEndian(name)] = sm::ParseRow<meta::Node>(value);
   if (table == 'f') rows.state.features.insert(text);
-  if (table == 'r') rows.requests[text] = Decoded<pb::KnownRequest>(value);
-  if (table == 'q') rows.request_queue[BigEndian(name)] = Decoded<pb::RequestPlace>(value);
+  if (table == 'r') rows.requests[text] = sm::ParseRow<pb::KnownRequest>(value);
+  if (table == 'q') rows.request_queue[BigEndian(name)] = sm::ParseRow<pb::RequestPlace>(value);
   if (table == 's') rows.scalars[text] = value;
   if (table == 's' && name == "seq") rows.state.last_seq = std::stoull(std::string(value));
   if (table != 'e') return;
-  rows.expiries[{BigEndian(name), BigEndian(name.substr(kNumberBytes))}] = Decoded<pb::ExpireValue>(value).key();
+  rows.expiries[{BigEndian(name), BigEndian(name.substr(kNumberBytes))}] = sm::ParseRow<pb::ExpireValue>(value).key();
 }
 
 bool HasRightExpiries(const DecodedRows& rows) {
@@ -50,7 +43,7 @@ bool HasRightExpiries(const DecodedRows& rows) {
 // slot of the queue, if it was forgotten and then used again.
 bool HasRightQueue(const DecodedRows& rows) {
   const auto stored = rows.scalars.find("requests");
-  const auto ends = Decoded<pb::RequestPlaces>(stored == rows.scalars.end() ? "" : stored->second);
+  const auto ends = sm::ParseRow<pb::RequestPlaces>(stored == rows.scalars.end() ? "" : stored->second);
   std::uint64_t next = ends.first();
   std::uint64_t bytes = 0;
   for (const auto& [number, slot] : rows.request_queue) {

@@ -8,16 +8,14 @@ namespace metasrv::sim {
 
 LogIndex CommitHistory::EndBefore(Term term) const {
   LogIndex end;
-  for (const Rise& rise : rises_) {
-    if (rise.by < term) end = std::max(end, rise.end);
-  }
+  for (auto at = ends_.begin(); at != ends_.end() && at->first < term; ++at) end = std::max(end, at->second);
   return end;
 }
 
 void CommitHistory::StartWith(std::vector<LeaderId> leaders) {
   CHECK(leaders_.empty());
   leaders_ = std::move(leaders);
-  if (!leaders_.empty()) rises_.push_back({end(), leaders_.back().term});
+  if (!leaders_.empty()) ends_[leaders_.back().term] = end();
 }
 
 void CommitHistory::Extend(LogIndex end, Term by, const Log& log) {
@@ -26,11 +24,7 @@ void CommitHistory::Extend(LogIndex end, Term by, const Log& log) {
     const auto id = log.IdAt(index);
     leaders_.push_back(id.value_or(log.purged().value_or(LogId{})).leader_id());
   }
-  if (!rises_.empty() && rises_.back().by == by) {
-    rises_.back().end = end;
-  } else {
-    rises_.push_back({end, by});
-  }
+  ends_[by] = end;
 }
 
 }  // namespace metasrv::sim

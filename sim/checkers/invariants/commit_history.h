@@ -1,6 +1,6 @@
 #pragma once
 
-#include <optional>
+#include <map>
 #include <vector>
 
 #include "common/ids.h"
@@ -27,12 +27,8 @@ class CommitHistory {
   void Extend(LogIndex end, Term by, const Log& log);
 
  private:
-  struct Rise {
-    LogIndex end;
-    Term by;
-  };
   std::vector<LeaderId> leaders_;  // by index
-  std::vector<Rise> rises_;
+  std::map<Term, LogIndex> ends_;  // How far the leader of each term has committed.
 };
 
 }  // namespace metasrv::sim

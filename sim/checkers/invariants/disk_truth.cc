@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "common/join.h"
 #include "node/wire.h"
 #include "sim/checkers/disk_ledger.h"
 #include "sm/read.h"
@@ -18,14 +19,6 @@ std::string WithDisks(const Membership& membership) {
   std::string text = ToString(membership) + " of cluster " + std::to_string(membership.identity.cluster.value());
   for (const RecordedDisk& recorded : membership.identity.disks) {
     text += ", " + Name(recorded.node) + " on disk " + std::to_string(recorded.disk.value());
-  }
-  return text;
-}
-
-std::string Text(const std::vector<Membership>& memberships, bool with_disks) {
-  std::string text;
-  for (const Membership& membership : memberships) {
-    text += (text.empty() ? "" : ", after ") + (with_disks ? WithDisks(membership) : ToString(membership));
   }
   return text;
 }
@@ -70,10 +63,10 @@ void DiskTruth::OnMemberships(const NodeView& view, const MembershipHistory& kno
     return false;
   }));
   const std::vector<Membership> stored = StoredMemberships(log, state, view.commit_end, import_point);
-  const bool same_members = believed == stored;
-  if (same_members && std::ranges::equal(believed, stored, {}, &Membership::identity, &Membership::identity)) return;
-  verdict_.Broken(kMembershipOfLog, Name(view.id) + " counts on " + Text(believed, same_members) + "; its disk holds " +
-                                        Text(stored, same_members));
+  if (believed == stored && std::ranges::equal(believed, stored, {}, &Membership::identity, &Membership::identity))
+    return;
+  verdict_.Broken(kMembershipOfLog, Name(view.id) + " counts on " + JoinTexts(believed, ", after ", WithDisks) +
+                                        "; its disk holds " + JoinTexts(stored, ", after ", WithDisks));
 }
 
 void DiskTruth::OnPurge(NodeId node, const LogId& last, const sm::Reader& durable_state) {
