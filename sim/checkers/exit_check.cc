@@ -21,11 +21,7 @@ void CheckExit(const node::Exit& exit, const ExitFacts& facts, Verdict& verdict)
     verdict.Broken(kQuorumStays, detail);
   const auto holds_vote = [&](const Membership& membership) { return HoldsVote(facts.directory, membership); };
   const bool is_voter = !facts.memberships.empty() && std::ranges::all_of(facts.memberships, holds_vote);
-  // A moved directory may be rejected as a copy, because the leader cannot distinguish a delayed message of the old
-  // process from a message of a running original.
-  const bool may_be_mistaken_for_copy = facts.directory.is_moved && exit.reason == ExitReason::kCopy;
-  if (is_voter && RejectsDirectory(exit.reason) && !may_be_mistaken_for_copy)
-    verdict.Broken(kVoterIsNotRejected, detail);
+  if (is_voter && RejectsDirectory(exit.reason)) verdict.Broken(kVoterIsNotRejected, detail);
 }
 
 }  // namespace metasrv::sim

@@ -232,6 +232,8 @@ void Cluster::CheckExitOf(const Machine& machine) {
        .is_voter_of_three_or_more =
            !own.IsJoint() && own.Voters().size() > 2 && RecordOf(own, NodeOf(machine.id)) == raft.incarnation()},
       verdict_);
+  const bool exits_as_copy = machine.process.failure->reason == ExitReason::kCopy;
+  if (verdict_.failed() && exits_as_copy && DirectoryOf(machine.id).is_moved) probes_.Hit(Limit::kMovedAsCopy);
 }
 
 // Fails the run if the stop takes too long. The timer runs on the process's own loop, so that time in which the process

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "sim/checkers/exit_check.h"
 #include "sim/checkers/invariants/ttl_duration.h"
 
 namespace metasrv::sim {
@@ -11,6 +12,9 @@ namespace {
 bool IsAnyFailure(const Failure& /*failure*/) { return true; }
 bool IsLivenessFailure(const Failure& failure) { return failure.failure_class == FailureClass::kLiveness; }
 bool IsEarlyExpiry(const Failure& failure) { return std::string_view(failure.property.name) == kTtlIsDuration.name; }
+bool IsRejectedVoter(const Failure& failure) {
+  return std::string_view(failure.property.name) == kVoterIsNotRejected.name;
+}
 
 constexpr auto kLimitRows = std::to_array<LimitRow>({
     {Limit::kNoMajority, "no_majority",
@@ -78,6 +82,8 @@ constexpr auto kLimitRows = std::to_array<LimitRow>({
      "A majority restarts while log time catches up with the wall clocks.",
      "A node remembers only in memory that log time lags, so log time may then leap (decision 0006).",
      "Yes, but a time to live can end early by the lag.", IsEarlyExpiry},
+    {Limit::kMovedAsCopy, "moved_as_copy", "The leader receives a delayed message of a moved voter's old process.",
+     "That looks like a running original.", "Yes, but the voter exits as a copy.", IsRejectedVoter},
 });
 static_assert(std::ranges::is_sorted(kLimitRows, {}, &LimitRow::limit));
 static_assert(kLimitRows.size() == static_cast<std::size_t>(kLimitRows.back().limit) + 1);

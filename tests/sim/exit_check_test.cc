@@ -40,10 +40,10 @@ TEST_F(AnExit, RejectsOnlyADirectoryThatMayHaveLostItsVote) {
   EXPECT_EQ(Check(ExitReason::kCopy), "");
 }
 
-TEST_F(AnExit, MayMistakeAMovedVoterForACopy) {
+TEST_F(AnExit, DoesNotRejectAMovedVoter) {
   facts_.memberships = {UniformMembership({NodeId(1), NodeId(2)})};
   facts_.directory.is_moved = true;
-  EXPECT_EQ(Check(ExitReason::kCopy), "");
+  EXPECT_EQ(Check(ExitReason::kCopy), kVoterIsNotRejected.name);
   EXPECT_EQ(Check(ExitReason::kForeignCluster), kVoterIsNotRejected.name);
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/checkers/exit_check.h"
 #include "sim/checkers/findings_check.h"
 #include "sim/checkers/invariants/ttl_duration.h"
 #include "sim/checkers/progress.h"
@@ -39,6 +40,16 @@ TEST(ALimit, ExcusesOnlyItsKindOfFailureInARunThatHasReachedIt) {
   ASSERT_NE(probes.FindExcuse(early_expiry), nullptr);
   EXPECT_EQ(probes.FindExcuse(early_expiry)->name, "restart_while_lagging");
   EXPECT_EQ(probes.FindExcuse(other), nullptr);
+}
+
+TEST(ALimit, ExcusesARejectedVoterOnlyIfItHasMoved) {
+  const Failure rejection = {FailureClass::kCorrectness, kVoterIsNotRejected, ""};
+  Probes probes;
+  probes.Hit(Limit::kRestartWhileLagging);
+  EXPECT_EQ(probes.FindExcuse(rejection), nullptr);
+  probes.Hit(Limit::kMovedAsCopy);
+  ASSERT_NE(probes.FindExcuse(rejection), nullptr);
+  EXPECT_EQ(probes.FindExcuse(rejection)->name, "moved_as_copy");
 }
 
 TEST(RecoveryTimes, ExceedABoundOnlyIfManySeedsAreSlow) {
