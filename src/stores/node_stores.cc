@@ -160,8 +160,9 @@ io::Result<void> NodeStores::OpenWithOutline(const Outline& outline, const NodeS
   const io::DataPaths& paths = directory_->paths();
   RETURN_IF_ERROR(OpenLog(paths, {}, options, loop));
   ASSIGN_OR_RETURN(const auto log, log_->Visit(nullptr));
+  ASSIGN_OR_RETURN(const Outline newest, WithSalvagedLastApplied(backend_, paths, *log_, outline));
   RETURN_IF_ERROR(directory_->swap().Begin(io::DataSwap::Scope::kState));
-  ASSIGN_OR_RETURN(const auto outlined, CreateOutlinedState(backend_, paths, outline, log.purged, corruption_text_));
+  ASSIGN_OR_RETURN(const auto outlined, CreateOutlinedState(backend_, paths, newest, log.purged, corruption_text_));
   ASSIGN_OR_RETURN(state_, backend_.OpenState(outlined, {.log_barrier = &log_barrier_}, loop));
   WarnOfRepair("keeps its log and its vote, and fetches the leader's state");
   return {};

@@ -54,6 +54,22 @@ io::Result<std::optional<Outline>> ReadOutline(io::FileSystem& files, const std:
   return nlohmann::json::from_msgpack(bytes).get<Outline>();
 }
 
+io::Result<Outline> WithSalvagedLastApplied(const Backend& backend, const io::DataPaths& paths, const io::LogStore& log,
+                                            Outline outline) {
+  const auto state = backend.salvage_state(paths.state, {}, [](const std::string& /*loss*/) {});
+  if (!state && state.error().kind == io::ErrorKind::kIo) return std::unexpected(state.error());
+  const std::optional<LogId> applied = state ? sm::ReadLastApplied(**state) : std::nullopt;
+  const std::string row(sm::kLastAppliedRow);
+  if (!applied || !outline.contains(row)) return outline;
+  if (applied->index.value() <= sm::ParseRow<meta::LogId>(outline.at(row)).index()) return outline;
+  bool is_in_log = false;
+  RETURN_IF_ERROR(log.Visit([&](const Entry& entry) { is_in_log |= entry.id == *applied; }));
+  Outline advanced = outline;
+  advanced[row] = sm::ToProto(*applied).SerializeAsString();
+  // The other rows must not have changed, because the node does not read the members and epochs of applied entries.
+  return is_in_log && advanced == OutlineOf(**state) ? advanced : outline;
+}
+
 io::Result<io::DataPaths> CreateOutlinedState(const Backend& backend, io::DataPaths paths, Outline outline,
                                               const std::optional<LogId>& purged, const std::string& reason) {
   const std::string applied(sm::kLastAppliedRow);

@@ -22,6 +22,12 @@ using Outline = std::map<std::string, std::string>;
 // Returns nullopt if the outline is absent or corrupt. Errors: kIo.
 [[nodiscard]] io::Result<std::optional<Outline>> ReadOutline(io::FileSystem& files, const std::string& meta);
 
+// Returns `outline` with the last applied entry of the corrupt state in `paths`, if that is readable and in `log`. The
+// log's commit index may lag behind that entry, and a node protects only the entries that it knows to be committed
+// (decision 0051). Errors: kIo, and those of the log.
+[[nodiscard]] io::Result<Outline> WithSalvagedLastApplied(const Backend& backend, const io::DataPaths& paths,
+                                                          const io::LogStore& log, Outline outline);
+
 // Creates a state that holds only `outline`, and is quarantined for `reason`. Its last applied entry is at least
 // `purged`. Returns `paths` with that state. Requires: DataSwap::Begin was called for the state. Errors: those of the
 // state store.
