@@ -121,6 +121,7 @@ class FirstStart(ClusterTest):
         earlier = self.init(HOSTS[:1], name="earlier")[0].start()
         self.wait_ready()
         self.tool("kv", "put", "k", "v")
+        self.tool("backup", "now")
         earlier.stop()
         for hosts in HOSTS[:1], HOSTS:
             nodes = [node.start() for node in self.init(hosts, name=f"of-{len(hosts)}")]
