@@ -82,8 +82,8 @@ constexpr auto kLimitRows = std::to_array<LimitRow>({
      "A majority restarts while log time catches up with the wall clocks.",
      "A node remembers only in memory that log time lags, so log time may then leap (decision 0006).",
      "Yes, but a time to live can end early by the lag.", IsEarlyExpiry},
-    {Limit::kMovedAsCopy, "moved_as_copy", "The leader receives a delayed message of a moved voter's old process.",
-     "That looks like a running original.", "Yes, but the voter exits as a copy.", IsRejectedVoter},
+    {Limit::kMovedAsCopy, "moved_as_copy", "A moved voter's copy runs, or its old process's message arrives late.",
+     "Either looks like a running original.", "Yes, but the voter exits as a copy.", IsRejectedVoter},
 });
 static_assert(std::ranges::is_sorted(kLimitRows, {}, &LimitRow::limit));
 static_assert(kLimitRows.size() == static_cast<std::size_t>(kLimitRows.back().limit) + 1);

@@ -31,7 +31,7 @@ enum class Limit : std::uint8_t {
   kUnrecordedImport,     // A member is imported and elected before all voters have recorded its old directory.
   kUnarchivedPeers,      // A self-restoring node loses its volume before the archive shows its peers.
   kRestartWhileLagging,  // A majority restarts while log time catches up with the wall clocks.
-  kMovedAsCopy,          // A delayed message of its old process makes a moved voter look like a copy.
+  kMovedAsCopy,          // A running copy, or a delayed message, makes a moved voter look like a copy.
 };
 
 struct LimitRow {
