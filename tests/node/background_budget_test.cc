@@ -15,19 +15,6 @@ namespace {
 
 using Priority = BackgroundBudget::Priority;
 
-// An executor on which each job takes one millisecond.
-class FixedLatencyExecutor final : public io::Executor {
- public:
-  explicit FixedLatencyExecutor(test::ManualLoop& loop) : loop_(loop) {}
-  void Run(io::Task work, io::Task then) override {
-    work();
-    loop_.RunAt(loop_.Now() + Duration::Millis(1), std::move(then));
-  }
-
- private:
-  test::ManualLoop& loop_;
-};
-
 // Background work that never ends. The completion of each step submits the next one.
 struct EndlessJob {
   explicit EndlessJob(std::unique_ptr<io::Executor> paced) : thread(std::move(paced)) { Step(); }
@@ -59,7 +46,7 @@ class BackgroundBudgetTest : public testing::Test {
 
   test::NodeWorld world_;
   test::Machine& machine_ = world_.Add(1);
-  FixedLatencyExecutor thread_{world_.loop};
+  test::FixedLatencyExecutor thread_{world_.loop};
   Context context_{NodeOptions(),
                    {world_.loop,
                     world_.loop,
@@ -171,7 +158,7 @@ TEST_F(BusyNodeTest, TheScrubberYieldsToAnExport) {
   leader_.options.state_scrub_interval = Duration::Millis(100);
   StartLeader();
   WriteFor(3);
-  FixedLatencyExecutor thread(world_.loop);
+  test::FixedLatencyExecutor thread(world_.loop);
   const EndlessJob exporting(world_.node(1).Pace(thread));
   leader_.trace.events.clear();
   WriteFor(10);

@@ -3,8 +3,10 @@
 
 #include <algorithm>
 #include <memory>
+#include <utility>
 
 #include "consensus/core.h"
+#include "node/knobs.h"
 #include "node/snapshot/pin.h"
 #include "node/wire.h"
 #include "sm/layout.h"
@@ -120,6 +122,34 @@ TEST_F(Snapshots, LostPiecesAreSentAgain) {
   ASSERT_TRUE(world.RunUntil([&] { return joiner.started.has_value(); }));
   ASSERT_TRUE(joiner.started->has_value()) << joiner.started->error();
   EXPECT_EQ(world.Get(2, "key59"), "value59");
+}
+
+TEST_F(Snapshots, EachDroppedChunkIsRetransmittedAfterOneProbe) {
+  Prepare();
+  std::size_t probes = 0;
+  std::size_t probes_in_a_row = 0;
+  std::size_t longest_row = 0;
+  world.network.on_send = [&](const std::string& bytes) {
+    const auto message = Decode(bytes);
+    const auto* chunk = std::get_if<pb::SnapshotChunk>(&message->body);
+    if (chunk == nullptr) return;
+    const bool is_probe = chunk->number() == UINT64_MAX;
+    probes += is_probe ? 1 : 0;
+    probes_in_a_row = is_probe ? probes_in_a_row + 1 : 0;
+    longest_row = std::max(longest_row, probes_in_a_row);
+  };
+  // The receiver drops each chunk that arrives while it verifies another one.
+  const std::size_t limit = std::exchange(knobs.unverified_bytes_max, 1);
+  test::FixedLatencyExecutor background(world.loop);
+  Machine& joiner = AddJoiner();
+  joiner.background = &background;
+  world.Start(2);
+  EXPECT_TRUE(world.RunUntil([&] { return joiner.started.has_value(); }));
+  world.Crash(2);
+  knobs.unverified_bytes_max = limit;
+  world.network.on_send = [](const std::string&) {};
+  EXPECT_GE(probes, 3U);
+  EXPECT_EQ(longest_row, 1U);
 }
 
 TEST(WipedMember, IsFilledAgainByTheNextLeader) {

@@ -65,6 +65,19 @@ class InlineAside final : public io::Executor {
   io::EventLoop& loop_;
 };
 
+// An executor on which each job takes one millisecond.
+class FixedLatencyExecutor final : public io::Executor {
+ public:
+  explicit FixedLatencyExecutor(ManualLoop& loop) : loop_(loop) {}
+  void Run(io::Task work, io::Task then) override {
+    work();
+    loop_.RunAt(loop_.Now() + Duration::Millis(1), std::move(then));
+  }
+
+ private:
+  ManualLoop& loop_;
+};
+
 // Keeps the log in memory and reports each write in the next turn of the loop.
 class FakeLogStore final : public io::LogStore {
  public:

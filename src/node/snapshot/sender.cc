@@ -328,6 +328,7 @@ void SnapshotSender::OnAckWithoutProgress() {
   if (transfer_->stale_probes > 0) {
     --transfer_->stale_probes;
   } else if (transfer_->fresh_probes > 0) {
+    --transfer_->fresh_probes;
     Resend();
   }
 }
