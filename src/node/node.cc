@@ -116,8 +116,8 @@ class Node::Impl final : public DriverListener {
         history(context, driver, peers, requests.reads(), std::move(found.epochs),
                 [this](Decoded message) { Deliver(std::move(message)); }),
         snapshots(context, driver, peers, health.space(), integrity),
-        startup(context, driver, peers, requests, health.space(), snapshots.receiver(), history,
-                std::move(found.directory), found.is_first_start),
+        startup(context, driver, peers, requests, health.space(), snapshots, history, std::move(found.directory),
+                found.is_first_start),
         operator_calls(context, driver, peers.addresses(), health.transfer(), snapshots) {}
 
   void Start();

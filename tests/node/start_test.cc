@@ -85,6 +85,30 @@ TEST(Restart, OfALearnerAsAVoterAsksItsLeaderWhenJoinIsOutOfDate) {
   EXPECT_TRUE(world.RunUntil([&] { return world.node(1).raft().membership().IsVoter(NodeId(2)); }));
 }
 
+// The first node needs the second for its quorum, so neither can register before the snapshot is installed.
+TEST(Restart, OutlastsItsTimeoutAtBothEndsOfASnapshotTransfer) {
+  NodeWorld world;
+  world.GrowTo(3);
+  world.Crash(2);
+  for (int i = 0; i < 50; ++i) ASSERT_TRUE(world.Put(1, std::to_string(i), std::string(900, 'x')).ok());
+  world.Crash(1);
+  NodeOptions& first = world[1].options;
+  first.max_applied_log_to_keep = 0;
+  first.snapshot_chunk_bytes = first.snapshot_rate_bytes = 1000;
+  world.Start(1);
+  ASSERT_TRUE(Started(world, 1));
+  world.node(1).TriggerSnapshot();
+  ASSERT_TRUE(world.RunUntil([&] { return world.node(1).status().raft.purged.has_value(); }));
+  for (const std::uint64_t id : {1, 3}) world.Crash(id);
+  const Instant begun = world.loop.Now();
+  for (const std::uint64_t id : {1, 2}) {
+    world[id].options.wait_leader_timeout = Duration::Seconds(10);
+    world.Start(id);
+  }
+  for (const std::uint64_t id : {1, 2}) EXPECT_TRUE(Started(world, id)) << id;
+  EXPECT_GT(world.loop.Now() - begun, Duration::Seconds(35));
+}
+
 TEST(Join, ThatFailsBlamesALeaderThatAdvertisesLocalhost) {
   NodeWorld world;
   world.Add(1).options.raft_advertise = {"localhost", 28003};

@@ -120,6 +120,10 @@ void Lifecycle::Enter(State state) {
   ExtendDeadline();
 }
 
+void Lifecycle::ExtendDeadlineOnProgress(std::uint64_t progress) {
+  if (std::exchange(progress_, progress) != progress) ExtendDeadline();
+}
+
 void Lifecycle::Store(Directory directory) {
   CHECK(!is_storing_);
   CHECK(directory.record.home == setup_.address);

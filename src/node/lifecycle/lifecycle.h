@@ -77,6 +77,7 @@ class Lifecycle {
   void AddNote(Note note) { out_.notes.push_back(std::move(note)); }
   void Fail(Failure failure);
   void ExtendDeadline() { deadline_ = now_ + setup_.timeout; }
+  void ExtendDeadlineOnProgress(std::uint64_t progress);
   // Returns whether the directory has moved, and the operator has not restored its former id with `confirm-move`.
   [[nodiscard]] bool HasNewId() const;
   [[nodiscard]] bool HasMoved(const View& view) const;
@@ -196,7 +197,7 @@ class Lifecycle {
   Instant now_;
   Instant deadline_;  // when the current state times out
   Instant leader_seen_at_;
-  std::uint64_t progress_ = 0;  // the View::progress of the previous step while joining
+  std::uint64_t progress_ = 0;  // the argument of the latest ExtendDeadlineOnProgress
   Output out_;                  // the output of the current step
 };
 

@@ -170,9 +170,8 @@ void Lifecycle::Advance(Joining& joining, const View& view) {
     AddNote({Note::Kind::kJoined});
     return StartRegistering(true);
   }
-  const bool has_progressed = progress_ != view.progress;
-  progress_ = view.progress;
-  if (has_progressed || !view.upstream.empty()) ExtendDeadline();
+  ExtendDeadlineOnProgress(view.snapshot_progress + raft.log().end().value());
+  if (!view.upstream.empty()) ExtendDeadline();
   if (raft.log().last() ? WaitIfLeftBehind(view) : ChooseFork(raft)) return;
   const std::vector<std::string> errors = JoinErrors(joining);
   const bool is_lost =
@@ -227,6 +226,8 @@ void Lifecycle::StartRegistering(bool must_write) {
 
 void Lifecycle::Advance(Registering& registering, const View& view) {
   const Raft& raft = view.raft;
+  // The quorum may need the receiver of a snapshot. A growing log is no progress, because each attempt appends to it.
+  ExtendDeadlineOnProgress(view.snapshot_progress);
   if (!view.upstream.empty()) ExtendDeadline();  // the operator may take a day to migrate all members
   if (WaitIfLeftBehind(view)) return;
   const bool is_refused = raft.disk_refused() && IsMember(raft);

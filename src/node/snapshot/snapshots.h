@@ -37,10 +37,15 @@ class Snapshots {
 
   void FillStatus(NodeStatus& status) const {
     compaction_.FillStatus(status);
-    status.transfers = sender_.figures();
-    status.transfers.received_bytes = receiver_.received_bytes();
+    status.transfers = figures();
     status.sending_to = sender_.peer();
     status.is_refilling = receiver_.IsRefilling();
+  }
+
+  [[nodiscard]] SnapshotFigures figures() const {
+    SnapshotFigures figures = sender_.figures();
+    figures.received_bytes = receiver_.received_bytes();
+    return figures;
   }
 
   [[nodiscard]] SnapshotSender& sender() { return sender_; }

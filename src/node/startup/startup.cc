@@ -51,14 +51,14 @@ AdvertisedAddresses AdvertisedAddressesOf(const NodeOptions& options) {
 }  // namespace
 
 Startup::Startup(Context& context, RaftDriver& driver, Peers& peers, Requests& requests, const Space& space,
-                 const SnapshotReceiver& receiver, const HistoryCheck& history, lifecycle::Directory directory,
+                 const Snapshots& snapshots, const HistoryCheck& history, lifecycle::Directory directory,
                  bool is_first_start)
     : context_(context),
       driver_(driver),
       peers_(peers),
       requests_(requests),
       space_(space),
-      receiver_(receiver),
+      snapshots_(snapshots),
       history_(history),
       lifecycle_(SetupOf(context_, is_first_start), std::move(directory), driver.raft(), context_.Now(),
                  Prng(context_.env.random_seed).Fork("lifecycle")),
@@ -254,7 +254,9 @@ lifecycle::View Startup::BuildView() const {
                                                             AddSelf(true).add_node().node().SerializeAsString();
   // Installing a snapshot takes time without any message, so the clock counts as progress during it.
   const auto now = static_cast<std::uint64_t>(context_.Now().micros());
-  view.progress = raft.log().end().value() + receiver_.received_bytes() + (driver_.installing() ? now : 0);
+  const SnapshotFigures transfers = snapshots_.figures();
+  view.snapshot_progress =
+      transfers.sent_bytes - transfers.resent_bytes + transfers.received_bytes + (driver_.installing() ? now : 0);
   return view;
 }
 
@@ -361,7 +363,7 @@ void Startup::Join(const Endpoint& address, const lifecycle::JoinRequest& reques
   const auto on_reply = [this, address, via](io::CallEnd end, const std::string& bytes) {
     lifecycle::JoinEnded ended = DecodeJoinReply(address, end, bytes);
     if (ended.last_removal) return Post(std::move(ended));
-    const std::uint64_t received = receiver_.received_bytes();
+    const std::uint64_t received = snapshots_.figures().received_bytes;
     if (ended.result == lifecycle::JoinEnded::Result::kJoined) {
       context_.Info("join" + via + " success");
     } else if (end != io::CallEnd::kAnswered && lifecycle::HasLeader(driver_.raft())) {

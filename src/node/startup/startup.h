@@ -9,7 +9,7 @@
 #include "node/lifecycle/lifecycle.h"
 #include "node/peers/peers.h"
 #include "node/requests/requests.h"
-#include "node/snapshot/receiver.h"
+#include "node/snapshot/snapshots.h"
 #include "node/startup/identity_guard.h"
 #include "node/startup/messages.h"
 
@@ -25,8 +25,7 @@ class Startup {
   using Done = std::function<void(std::expected<void, Exit>)>;
 
   Startup(Context& context, RaftDriver& driver, Peers& peers, Requests& requests, const Space& space,
-          const SnapshotReceiver& receiver, const HistoryCheck& history, lifecycle::Directory directory,
-          bool is_first_start);
+          const Snapshots& snapshots, const HistoryCheck& history, lifecycle::Directory directory, bool is_first_start);
 
   // Notifies Raft of whether the Lifecycle lets it campaign. Must be called before Raft's first tick.
   void Abstain();
@@ -97,7 +96,7 @@ class Startup {
   Peers& peers_;
   Requests& requests_;
   const Space& space_;
-  const SnapshotReceiver& receiver_;
+  const Snapshots& snapshots_;
   const HistoryCheck& history_;
   IdentityGuard guard_{context_, driver_};
   lifecycle::Lifecycle lifecycle_;

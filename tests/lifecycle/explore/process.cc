@@ -115,7 +115,6 @@ lifecycle::View Process::BuildView(Instant now) const {
     if (now <= at + OptionsOf(node).election_timeout_min) view.heard.push_back(node);
   }
   view.is_registered = node_table_.contains(setup_.node) && node_table_.at(setup_.node) == setup_.address;
-  view.progress = raft_.log().end().value();
   return view;
 }
 
