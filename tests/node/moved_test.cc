@@ -309,6 +309,40 @@ TEST(MovedPair, StaysOneClusterWhenTheForkingNodeMovesBeforeTheOtherVoterLearnsO
   EXPECT_EQ(world.Get(12, "k"), "v");
 }
 
+// Makes machine 22 a voter of a fork that has moved again before it received the fork's first entry, and starts it with
+// the machine `other` in its `join`.
+void MoveAgainAfterChoosingAFork(NodeWorld& world, std::uint64_t other) {
+  StopAndCopy(world, 3);
+  for (const std::uint64_t id : {11, 12}) world.Start(id);
+  const ClusterId parent = world.node(12).cluster();
+  ASSERT_TRUE(world.RunUntil([&] { return world.node(12).cluster() != parent; }));
+  world.Crash(12);
+  CopyOf(world, 12).options.join = {world[11].endpoint, world[other].endpoint};
+  world.Start(22);
+}
+
+TEST(MovedVoter, OfAForkAcceptsTheConfirmationWhileAnUnrelatedClusterAnswers) {
+  NodeWorld world;
+  GrowWithData(world, 3);
+  world.Add(7).options.single = true;
+  StartAll(world, {7});
+  MoveAgainAfterChoosingAFork(world, 7);
+  world.loop.RunFor(Duration::Seconds(20));
+  ASSERT_TRUE(Confirm(world, 22));
+  ASSERT_TRUE(Started(world, 22));
+  EXPECT_EQ(world.Get(22, "k"), "v");
+}
+
+TEST(MovedVoter, OfAForkRefusesTheConfirmationWhileTheParentClusterAnswers) {
+  NodeWorld world;
+  GrowWithData(world, 3);
+  MoveAgainAfterChoosingAFork(world, 1);
+  StartAll(world, {1, 3});
+  world.loop.RunFor(Duration::Seconds(20));
+  EXPECT_EQ(world.node(22).status().wait.reason, lifecycle::Wait::Reason::kOtherCluster);
+  EXPECT_FALSE(Confirm(world, 22));
+}
+
 TEST(MovedMajority, WhoseBestDirectoryCannotLeadAsksTheOperator) {
   NodeWorld world;
   GrowWithData(world, 3);

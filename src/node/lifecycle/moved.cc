@@ -91,9 +91,10 @@ void Lifecycle::Advance(Moved& moved, const View& view) {
     PursueFork(moved, view);
   }
   if (!has_waited || is_storing_ || out_.fork || fork || wait_.reason == Wait::Reason::kExchange) return;
-  // An obstacle replaces the wait, and so prevents `confirm-move`. A foreign cluster may be only a copy, so it prevents
-  // the confirmation only if this directory follows a fork.
-  const bool may_confirm = wait_.is_confirmable() && directory_.record.follows == ClusterId();
+  // An obstacle replaces the wait, and so prevents `confirm-move`. A foreign cluster may be a copy or a neighbour, so
+  // it prevents the confirmation only if this directory has left it to follow a fork.
+  const bool may_confirm =
+      wait_.is_confirmable() && std::ranges::none_of(ProbeResults(view.raft), &ProbeResult::is_former_cluster);
   const std::optional<Wait> obstacle = FindObstacle(view.raft);
   if (obstacle && (obstacle->reason == Wait::Reason::kNotCounted || !may_confirm)) wait_ = *obstacle;
 }

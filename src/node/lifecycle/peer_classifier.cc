@@ -34,6 +34,15 @@ bool PeerClassifier::IsOwnCluster(const Profile& profile) const {
          Admits({profile.node, profile.directory, profile.cluster, profile.fork.has_value(), profile.has_leader});
 }
 
+// The log of a directory that follows a fork names the parent cluster until the fork's first entry arrives. If that log
+// is unbound, any other cluster may be the parent.
+bool PeerClassifier::IsFormerCluster(const ProbeResult& probe) const {
+  const Profile& peer = probe.profile();
+  if (record_.follows == ClusterId() || probe.is_own_cluster || peer.status != MemberStatus::kMember) return false;
+  const ClusterId parent = raft_.cluster();
+  return parent == ClusterId() || peer.cluster == parent || (peer.fork && peer.fork->parent == parent);
+}
+
 // An import is unbound until an entry with the cluster id is committed. Until then any cluster would accept it and
 // overwrite its data. The only evidence that a bound peer belongs to the import's own cluster is that the operator's
 // `join` names the peer, and that the peer has the import's committed entries and has not purged them.
@@ -52,6 +61,7 @@ ProbeResult PeerClassifier::Classify(const Endpoint& address, const ProbeRespons
   const Profile& peer = answer.profile;
   ProbeResult probe{address, answer, claims, is_configured, IsOwnCluster(peer)};
   probe.is_fork = peer.fork && peer.cluster != cluster() && Admits(peer.fork->parent, false);
+  probe.is_former_cluster = IsFormerCluster(probe);
   probe.endangers_import = EndangersImport(probe);
   return probe;
 }

@@ -23,6 +23,8 @@ struct ProbeResult {
   bool is_configured = false;   // `join` names the peer's address
   bool is_own_cluster = false;  // the peer may belong to this node's cluster
   bool is_fork = false;         // the peer has the log of a fork of this node's cluster
+  // The peer may be a member of the cluster that this directory has left to follow a fork, or of another fork of it.
+  bool is_former_cluster = false;
   // The peer's cluster would overwrite this imported directory, and may be a foreign one.
   bool endangers_import = false;
 
@@ -52,6 +54,7 @@ class PeerClassifier {
 
  private:
   [[nodiscard]] bool IsOtherImport(const Origin& sender) const;
+  [[nodiscard]] bool IsFormerCluster(const ProbeResult& probe) const;
   [[nodiscard]] bool EndangersImport(const ProbeResult& probe) const;
 
   const io::DirectoryRecord& record_;
