@@ -155,9 +155,12 @@ class Flood final : public Fault {
     flooders_.push_back(std::make_unique<Flooder>(cluster_.streams(), node, kind, reads, world_.now()));
   }
 
-  // The check waits for a grace period, after which every node runs, reads, and has had time to notice the flood.
+  // The check waits for a grace period, after which every node runs, reads, and has had time to notice the flood. A
+  // node that shuts down ignores new streams without an answer (RFC 9113 §6.8), so the check also waits for its exit.
   void End() override {
     world_.After(kFloodGracePeriod, [this] {
+      const auto is_stopping = [this](NodeId id) { return cluster_.Running(id) && cluster_.Stopping(id); };
+      if (std::ranges::any_of(cluster_.ids(), is_stopping)) return End();
       for (const auto& flooder : flooders_) {
         const std::string excess = flooder->DescribeExcess(world_.now());
         if (!excess.empty()) tools_.Broken(kFloodBounded, excess);
