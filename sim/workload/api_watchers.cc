@@ -1,6 +1,5 @@
 #include "sim/workload/api_watchers.h"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -19,8 +18,6 @@ constexpr io::DrawKind kPace("watch.pace");
 constexpr Duration kSlowPauseMax = Duration::Millis(400);
 // A slow client's window holds about one change. The longest value needs this many windows.
 constexpr std::uint64_t kSlowWindowsPerValue = 80;
-// This is longer than a round trip plus the job that produces the next messages.
-constexpr Duration kCatchUpGapMax = Duration::Millis(100);
 
 // Draws a range to watch: all keys, a prefix, the keys between two others, or a single key.
 node::KeyRange DrawWatchRange(Prng& prng, std::uint64_t keys) {
@@ -69,13 +66,12 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
     call_ = std::move(call);
     if (dropped_) ++owner_.orphan_count_;
   }
-  void BeginQuietPeriod() {
-    if (owner_.cluster_.Running(node_)) quiet_applied_end_ = owner_.cluster_.ReadableEnd(node_);
-  }
-  void CheckDrained() {
-    if (!change_checker_ || !IsTrusted() || !owner_.cluster_.Running(node_)) return;
+  // Names this watch if it has yet to receive something that its node has applied, or else returns an empty string.
+  [[nodiscard]] std::string DescribeLag() {
+    if (!change_checker_ || !IsTrusted() || !owner_.cluster_.Running(node_)) return "";
+    if (change_checker_->IsBehind(owner_.cluster_.ReadableEnd(node_))) return plan_.who + " is behind";
     owner_.probes_.Hit(Probe::k_watch_drained);
-    change_checker_->OnDrained(quiet_applied_end_);
+    return "";
   }
 
  private:
@@ -130,7 +126,6 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
   WatchPlan plan_;
   std::shared_ptr<net::ClientCall> call_;
   std::optional<WatchJudge> change_checker_;  // set once the watch has begun
-  LogIndex quiet_applied_end_;                // how far the node had applied when the quiet period began
   bool dropped_ = false;
   bool is_declined_ = false;
 };
@@ -161,12 +156,8 @@ void ApiWatchers::Start() {
 }
 
 Duration ApiWatchers::DrawSlowPause() {
-  const Duration pause = stopped_ ? Duration() : Millis(world_.draws().Between(kPace, 0, 1, kSlowPauseMax.millis()));
-  slow_until_ = std::max(slow_until_, world_.now() + pause);
-  return pause;
+  return stopped_ ? Duration() : Millis(world_.draws().Between(kPace, 0, 1, kSlowPauseMax.millis()));
 }
-
-bool ApiWatchers::IsCatchingUp() const { return world_.now() < slow_until_ + kCatchUpGapMax; }
 
 void ApiWatchers::ScheduleOpen(std::size_t client) {
   const auto millis =
@@ -219,16 +210,14 @@ void ApiWatchers::ReopenHalf() {
   }
 }
 
-void ApiWatchers::BeginQuietPeriod() {
+std::string ApiWatchers::FindLaggingWatch() {
   for (const Client& client : clients_) {
-    if (client.watch) client.watch->BeginQuietPeriod();
+    if (std::string lag = client.watch ? client.watch->DescribeLag() : ""; !lag.empty()) return lag;
   }
+  return "";
 }
 
-void ApiWatchers::CheckAllDelivered() {
-  for (const Client& client : clients_) {
-    if (client.watch && !verdict_.failed()) client.watch->CheckDrained();
-  }
+void ApiWatchers::CheckNoneAbandoned() {
   for (const NodeId id : cluster_.ids()) {
     if (clients_.empty() || !cluster_.Running(id)) continue;
     // One extra watch is allowed, because the fault `odd_call` may have opened it.

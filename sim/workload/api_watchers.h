@@ -32,13 +32,10 @@ class ApiWatchers {
   void ReopenHalf();
   // From now on, no watch is opened or cancelled.
   void Stop() { stopped_ = true; }
-  // Returns whether slow clients are still reading their backlog.
-  [[nodiscard]] bool IsCatchingUp() const;
-  // Records how far each watched node has applied. Call it once all writes have stopped.
-  void BeginQuietPeriod();
-  // Checks that every open watch has received all changes up to BeginQuietPeriod, and that no node keeps abandoned
-  // watches. Requires: none of those changes is still in flight.
-  void CheckAllDelivered();
+  // Describes an open watch that lacks a change that its node has applied. Returns an empty string if there is none.
+  [[nodiscard]] std::string FindLaggingWatch();
+  // Checks that no node keeps a watch that its client has abandoned.
+  void CheckNoneAbandoned();
 
  private:
   class Watch;
@@ -63,7 +60,6 @@ class ApiWatchers {
   // Counts the watches that were abandoned during the login. They still begin, and are never cancelled.
   std::uint64_t orphan_count_ = 0;
   bool stopped_ = false;
-  Instant slow_until_;  // when the slow clients send their last window update
   // These are declared last and so destroyed first, after which no callback can reach the other members.
   ApiClients api_;
   ApiClients slow_api_;

@@ -17,8 +17,8 @@ namespace {
 
 // Disks may be slow from the start, so the faults begin after this time even if a node has yet to join.
 constexpr Duration kFormingMax = Duration::Seconds(40);
-constexpr Property kFeedsDrain = {"watch feeds drain", "A watcher that reads gets all changes of a large entry.",
-                                  "decision 0041"};
+constexpr Property kFeedsDrain = {"watch feeds drain",
+                                  "A watcher that reads gets every change that its node has applied.", "decision 0041"};
 constexpr Property kBounded = {"bounded work", "A run reaches all its goals within a fixed number of events.",
                                "docs/internals/simulation.md, One run"};
 
@@ -412,9 +412,9 @@ void Experiment::AwaitReady(const NodeSet& machines) {
 }
 
 void Experiment::AwaitWatchFeeds() {
-  const auto missing = [this] {
+  const auto missing = [this]() -> std::string {
     const auto feeds = [this](NodeId id) { return cluster_.Running(id) && cluster_.Find(id)->IsFeedingWatchers(); };
-    return api_watchers_.IsCatchingUp() || std::ranges::any_of(cluster_.ids(), feeds) ? "a watcher is behind" : "";
+    return std::ranges::any_of(cluster_.ids(), feeds) ? "a watcher is behind" : api_watchers_.FindLaggingWatch();
   };
   const auto delivered = [this] { return probes_[Probe::k_watch_event] + probes_[Probe::k_watch_flushed]; };
   RunUntilGoal({.property = kFeedsDrain, .missing = missing, .work = delivered});
@@ -487,7 +487,6 @@ void Experiment::Recover() {
 
 std::string Experiment::FindUnsettledActivity() {
   AwaitWatchFeeds();
-  api_watchers_.BeginQuietPeriod();
   const auto leadership = liveness_.Leadership();
   const std::uint64_t sent = cluster_.network().counts().sent;
   RunFor(kQuietCheck);
@@ -505,7 +504,7 @@ void Experiment::RunQuietPhase() {
   if (!RunUntilGoal({kComesToRest, [this] { return FindUnsettledActivity(); }})) return;
   liveness_.CheckAtRest();
   workload_.JudgeOverdue(timeout);
-  api_watchers_.CheckAllDelivered();
+  api_watchers_.CheckNoneAbandoned();
 }
 
 // Faults can leave a cluster in any state, so a procedure may legitimately fail after them. A missed expectation then

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -59,6 +60,10 @@ class WatchJudge {
   void OnMessage(const meta::WatchResponse& message, LogIndex readable_end);
   // Nothing waits for this watcher any more, it has not ended, and its node has applied so many entries.
   void OnDrained(LogIndex applied_end);
+  // Returns whether the watcher lacks a part of its initial flush, or a change of the entries before `applied_end`.
+  [[nodiscard]] bool IsBehind(LogIndex applied_end) {
+    return flushing_ || Next(std::min(applied_end, reference_.end())) != nullptr;
+  }
 
   [[nodiscard]] bool flushing() const { return flushing_; }
   // The entry of the change that OnMessage has just checked.
