@@ -83,10 +83,11 @@ void Lifecycle::Handle(const DirectoryStored&, const View&) {
   is_storing_ = false;
 }
 
-// A node that is still joining ignores the report, because its directory is not expected to count yet.
-void Lifecycle::Handle(const Displaced& displaced, const View&) {
+// A node that is still joining ignores the report, because its directory is not expected to count yet. So does an
+// unbound node, because the report may come from another cluster that has a member with the same id.
+void Lifecycle::Handle(const Displaced& displaced, const View& view) {
   const bool was_member = std::holds_alternative<Registering>(state_) || std::holds_alternative<Serving>(state_);
-  if (was_member) Fail({ExitReason::kCopy, displaced.address});
+  if (was_member && cluster(view.raft) != ClusterId()) Fail({ExitReason::kCopy, displaced.address});
 }
 
 void Lifecycle::Handle(const Confirmed&, const View& view) {
