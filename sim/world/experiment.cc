@@ -404,7 +404,7 @@ std::uint64_t Experiment::ProgressFingerprint() {
   std::uint64_t received = 0;
   for (const NodeId id : cluster_.ids())
     received += cluster_.Running(id) ? cluster_.Find(id)->status().transfers.received_bytes : 0;
-  return MixHash(applied, received);
+  return MixHash(MixHash(applied, received), static_cast<std::uint64_t>(cluster_.network().Backlog().micros()));
 }
 
 void Experiment::AwaitReady(const NodeSet& machines) {

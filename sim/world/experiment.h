@@ -97,7 +97,8 @@ class Experiment {
   void Await(const std::function<bool()>& is_done, Duration timeout);
   // Runs until `goal` is reached, and fails the run if progress stalls first. Returns false if the run is over.
   bool RunUntilGoal(const Goal& goal);
-  // Returns a hash that changes when the slowest survivor applies an entry, or a machine receives part of a snapshot.
+  // Returns a hash that changes when the slowest survivor applies an entry, a machine receives part of a snapshot, or a
+  // link drains the queue that a fault has left.
   [[nodiscard]] std::uint64_t ProgressFingerprint();
   void AwaitReady(const NodeSet& machines);
   void AwaitWatchFeeds();

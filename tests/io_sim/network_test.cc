@@ -194,6 +194,20 @@ TEST_F(Net, AClogHoldsPacketsAndDeliversThemInOrderWhenItEnds) {
   EXPECT_EQ(b_.heard, (Texts{"1", "2"}));
 }
 
+TEST_F(Net, ReportsTheQueueOfAHealedNarrowLinkUntilItHasDrained) {
+  network_.NarrowOneWay(A(), B(), 1);
+  a_.Send(b_, "8 bytes.");
+  EXPECT_EQ(network_.Backlog(), Duration());
+  network_.Heal();
+  a_.Send(b_, "behind");
+  Settle();
+  EXPECT_EQ(network_.Backlog(), Duration::Seconds(3));
+  EXPECT_TRUE(b_.heard.empty());
+  Settle();
+  EXPECT_EQ(network_.Backlog(), Duration());
+  EXPECT_EQ(b_.heard, (Texts{"8 bytes.", "behind"}));
+}
+
 TEST_F(Net, RepeatsAMessageWhenAskedTo) {
   const std::string bytes = "again";
   network_.Repeat({.id = 7, .kind = PacketKind::kMessage, .from = A(), .to = B(), .bytes = bytes});

@@ -133,4 +133,14 @@ bool SimNetwork::IsCut(NodeId from, NodeId to) const {
   return links_[a][b].cut;
 }
 
+Duration SimNetwork::Backlog() const {
+  Duration longest;
+  for (const std::vector<Link>& row : links_) {
+    for (const Link& link : row) {
+      if (link.bytes_per_second == 0) longest = std::max(longest, link.busy_until - world_.now());
+    }
+  }
+  return longest;
+}
+
 }  // namespace metasrv::io

@@ -72,7 +72,8 @@ class SimNetwork {
   void MakeMute(NodeId node, bool cut = true);
   // Holds what would arrive on the link; opening it again delivers everything held, in order.
   void ClogOneWay(NodeId from, NodeId to, bool clogged = true);
-  // Limits what the link carries, so that packets and segments queue. 0 ends the limit.
+  // Limits what the link carries, so that packets and segments queue. 0 ends the limit, but the queue still drains at
+  // the old rate.
   void NarrowOneWay(NodeId from, NodeId to, std::uint64_t bytes_per_second) {
     LinkOf(from, to).bytes_per_second = bytes_per_second;
   }
@@ -89,6 +90,8 @@ class SimNetwork {
   [[nodiscard]] bool IsCut(NodeId from, NodeId to) const;
   // When the last packet arrives that is on its way. Held and lost ones do not count.
   [[nodiscard]] Instant LastArrival() const { return last_arrival_; }
+  // Returns the time until the links whose limit has ended have drained their queues.
+  [[nodiscard]] Duration Backlog() const;
 
   // May change a message or a request that is about to arrive: a fault that checksums of the transport would not have
   // caught.
