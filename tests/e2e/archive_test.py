@@ -164,8 +164,10 @@ class Disaster(ArchivedCluster):
 
         new = archives.result_of("upsert", "--grpc-api-address", self.nodes[1].grpc_address, "--key", "new", "--value", "v")["result"]
         self.assertGreater(new["seq"], max(seq for seq, _ in at_end.values()) + len(writer.begun))
-        wait_for("the new history", lambda: any(interval["to"]["time_ms"] >= new["meta"]["proposed_at_ms"]
-                                                for history in archives.histories_of(self.url) for interval in history["intervals"]))
+        # The wait compares indexes, because a full backup that began while the write was in flight has a later time but lacks the write.
+        applied = archives.last_applied(self.nodes)
+        wait_for("the new history", lambda: any(interval["to"]["index"] >= applied for history in archives.histories_of(self.url)
+                                                if history["history"] != old["history"] for interval in history["intervals"]))
         self.destroy_disks()
         first, *_, second = archives.histories_of(self.url)
         self.assertEqual((old["history"], old["objects"], "first"), (first["history"], first["objects"], second["reason"]))
