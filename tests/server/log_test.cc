@@ -177,10 +177,13 @@ TEST_F(LogFiles, GoOnInTheLastFileOfTheHourWhenTheFirstOnesAreDeleted) {
 
 TEST_F(LogFiles, KeepAtMostTheirLimitAndLeaveStrangersAlone) {
   fs::create_directories(dir_);
-  std::ofstream(dir_ + "/other.log") << "x";
+  for (const char* name :
+       {"other.log", "databend-meta-1@c2.2020-01-01-00.0.log", "databend-meta-1@c.x.2020-01-01-00.0.log",
+        "databend-meta-1@c.2020-01-01-00.0.audit.log.gz", "databend-meta-1@c.2020-01-01-00.0.log.gz"})
+    std::ofstream(dir_ + "/" + name) << "x";
   const auto file = Open(1, 3);
   for (int i = 0; i < 6; ++i) file->Write("x", kHour);
-  EXPECT_EQ(Count(), 4U);
+  EXPECT_EQ(Count(), 5U + 3U);
   EXPECT_TRUE(fs::exists(file->path()));
 }
 

@@ -6,6 +6,7 @@
 #include <charconv>
 #include <cstdlib>
 #include <filesystem>
+#include <regex>
 #include <vector>
 
 #include "common/result.h"
@@ -105,14 +106,18 @@ io::Result<void> LogFile::OpenFile(std::time_t now) {
   return {};
 }
 
+// Only the names that PathOf makes count. Other nodes may log into the directory, and operators keep compressed files
+// there.
 void LogFile::DeleteOldest() const {
   if (options_.limit == 0) return;
-  const std::string prefix = options_.name.substr(0, options_.name.find('.'));
+  const std::string prefix = options_.name + ".";
+  const std::regex rest(R"(\d{4}(-\d\d){3}\.\d+)" + std::string(options_.is_audit ? R"(\.audit\.log)" : R"(\.log)"));
   std::vector<std::pair<fs::file_time_type, fs::path>> files;
   std::error_code error;
   for (const auto& entry : EntriesOf(options_.dir)) {
-    if (!entry.is_regular_file(error) || !entry.path().filename().string().starts_with(prefix)) continue;
-    if (entry.path().string().ends_with(kAuditEnding) != options_.is_audit) continue;
+    const std::string name = entry.path().filename();
+    const bool is_own = name.starts_with(prefix) && std::regex_match(name.substr(prefix.size()), rest);
+    if (!is_own || !entry.is_regular_file(error)) continue;
     // A file of unknown age must not count as the oldest.
     if (const auto written = entry.last_write_time(error); !error) files.emplace_back(written, entry.path());
   }
