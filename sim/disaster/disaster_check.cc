@@ -61,7 +61,13 @@ void DisasterCheck::OnOpenedOutline(NodeId node, std::uint32_t /*incarnation*/, 
 }
 
 void DisasterCheck::OnLogIssued(NodeId node, const io::LogBatch& batch) {
-  for (const Entry& entry : batch.append) chains_.OnAppended(node, entry);
+  for (const Entry& entry : batch.append) {
+    chains_.OnAppended(node, entry);
+    if (entry.kind != EntryKind::kMembership) continue;
+    const ClusterId cluster = entry.membership->identity.cluster;
+    if (entry.id.index == LogIndex(0) && cluster != ClusterId()) has_had_peers_.try_emplace(cluster, false);
+    if (entry.membership->nodes.size() > 1 && has_had_peers_.contains(cluster)) has_had_peers_[cluster] = true;
+  }
 }
 
 void DisasterCheck::OnState(NodeId node, LogId last, std::uint64_t row_sum, bool installed) {
@@ -88,16 +94,29 @@ bool DisasterCheck::Follows(NodeId node, NodeId leader, Term term) const {
   return raft.leads() && raft.term() == term && own.term() == term && (!is_bound || own.cluster() == raft.cluster());
 }
 
+void DisasterCheck::CheckNotClaimed(NodeId node) {
+  const ClusterId own = cluster_.Find(node)->cluster();
+  if (!has_had_peers_.contains(own) || has_had_peers_.at(own)) return;
+  for (const NodeId other : Without(cluster_.ids(), node)) {
+    const node::Node* claimant = cluster_.Find(other);
+    if (claimant == nullptr || claimant->cluster() == own || claimant->cluster() == ClusterId()) continue;
+    const Raft& raft = claimant->raft();
+    const bool is_member = raft.membership().IsVoter(other) && raft.CountsDisk(other, raft.incarnation());
+    if (is_member && claimant->nodes().contains(node) && raft.membership().identity.Recorded(node) != Incarnation())
+      verdict_.Broken(kEmptyStoreYields, Name(node) + " serves a read, although " + Name(other) + " lists it");
+  }
+}
+
 void DisasterCheck::OnView(NodeId node, const node::ReadResult& view) {
   if (view.status != node::ReadStatus::kReady) return;
   if (view.leader && Follows(node, *view.leader, cluster_.Find(node)->raft().term())) {
     chains_.ExpectPrefix(kOneHistoryIsServed, node, view.applied_end, *view.leader);
   }
   if (!expects_one_history_) return;
+  CheckNotClaimed(node);
   served_ends_[node] = view.applied_end;
   for (const auto& [other, end] : served_ends_) {
-    // Nodes of different clusters are not compared: an empty node with `single` bootstraps its own cluster
-    // (docs/recover/lost-node.md).
+    // Nodes of different clusters are not compared, because empty nodes may form a second one (Limit::kNoMajority).
     if (!cluster_.Running(other) || cluster_.Find(other)->cluster() != cluster_.Find(node)->cluster()) continue;
     probes_.Hit(Probe::k_disaster_survived, other != node ? 1 : 0);
     chains_.ExpectPrefix(kOneHistoryIsServed, node, std::min(view.applied_end, end), other);

@@ -16,6 +16,12 @@ inline constexpr Property kMajorityServesOn = {
     "committed in its term convicts.",
     "docs/decisions/0051"};
 
+inline constexpr Property kEmptyStoreYields = {
+    "an empty store yields to its cluster",
+    "A node that has bootstrapped itself, and never had a peer, serves nothing while it is connected to a cluster that "
+    "records another directory for it.",
+    "docs/recover/lost-node.md"};
+
 // The checker of disaster runs. It verifies only what holds after any loss, corruption or rollback of directories.
 class DisasterCheck final : public NodeObserver {
  public:
@@ -47,6 +53,7 @@ class DisasterCheck final : public NodeObserver {
 
  private:
   void Reset(NodeId node, const std::optional<LogChains::State>& state);
+  void CheckNotClaimed(NodeId node);
   // Returns whether `leader` leads in `term`, and `node` is running in that term too.
   [[nodiscard]] bool Follows(NodeId node, NodeId leader, Term term) const;
 
@@ -55,6 +62,7 @@ class DisasterCheck final : public NodeObserver {
   Probes& probes_;
   LogChains chains_;
   std::set<std::pair<NodeId, Term>> leaderships_;  // Each node with the terms that it has led.
+  std::map<ClusterId, bool> has_had_peers_;        // The keys are the clusters that a node has bootstrapped.
   NodeSet majority_;
   bool expects_one_history_ = false;
   std::map<NodeId, LogIndex> served_ends_;  // The applied end of each node's last read since ExpectOneHistory.

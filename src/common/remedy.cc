@@ -96,7 +96,7 @@ std::string AdviseOnMembers(const Remedy& remedy, const Site& site) {
              "early, and the archive's times are too late. The log loses 3 s a minute until the two agree.";
     case kRenewCertificate:
       return "Renew it, or correct " + remedy.setting + ". The node loads a replaced file without a restart.";
-    case kCorrectCertificate: return "The last good files stay in use, but a restart would fail: correct the files.";
+    case kCorrectCertificate: return "The last good files stay in use until the node restarts: correct the files.";
     default: return "";
   }
 }
@@ -174,8 +174,8 @@ std::string AdviseOnData(const Remedy& remedy, const Site& site) {
     case kExportDirectory:
       return "Save it with " +
              InBackticks("databend-metactl export --raft-dir " + ShellWord(site.directory) + " --db saved.jsonl") +
-             "; then restore the cluster from that file, or move df_meta out of " + site.directory +
-             " to follow the leader";
+             "; then move df_meta out of " + site.directory +
+             " to follow the leader. Only if the cluster lacks data that you need, restore it from that file";
     case kRestartToRefill: return "start the node again, and it repairs itself from the other voters";
     case kRestartWithJoin:
       return "start the node again, and it refills its directory from the other voters in its `join`; without any, "

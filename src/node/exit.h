@@ -19,7 +19,7 @@ struct Exit {
   io::ErrorKind error = io::ErrorKind::kIo;
   Remedy remedy{};
   std::optional<Endpoint> join{};  // with kDiscard and kSetAside: a member of the cluster to join
-  // With kContradicted: the voters of the cluster whose history differs from this node's, if its leader sent them.
+  // With kContradicted: the known voters of the cluster whose history differs from this node's.
   std::vector<Endpoint> other_history_voters{};
 
   // Returns whether the server starts again in the same process.

@@ -37,6 +37,7 @@ struct NodeOptions {
   bool single = false;                            // bootstrap a one-node cluster when the disk is empty
   std::vector<Endpoint> join;                     // members to ask for admission, in order
   bool bootstrap_if_empty = false;                // as `single`, but only if all nodes of `join` are empty too
+  std::string cluster_name;  // the node joins no cluster with another name; empty if the operator has set none
   io::Repair repair;
   bool is_converted = false;  // as in Recovered
   bool learner = false;       // join as a non-voting member

@@ -9,7 +9,7 @@ import secrets
 import shutil
 import unittest
 
-from harness import PATIENCE_SECONDS, TEMPLATE, Node, keys_of, metactl, wait_for
+from harness import PATIENCE_SECONDS, TEMPLATE, Node, metactl, wait_for
 from starts_test import StartTest
 
 
@@ -166,18 +166,13 @@ class LostVolume(Lifecycle):
             self.wait_converged(nodes)
         self.expect_served(nodes, expected | self.write(nodes[0], 3, "after"))
 
-    def bootstrap_while_peers_are_paused(self, nodes: list[Node], write_meanwhile: bool) -> None:
-        """Node 1 loses its volume and bootstraps a new cluster, because the other two nodes are paused and cannot claim it as their member."""
-        with nodes[1].frozen(), nodes[2].frozen():
-            self.lose_volume(nodes[0])
-            nodes[0].start().wait_ready()
-            if write_meanwhile:
-                nodes[0].put("meanwhile", "x")
-
     def test_a_bootstrapped_node_rejoins_its_old_cluster_without_a_restart_if_it_has_acknowledged_no_write(self) -> None:
         nodes = self.cluster(3)
         expected = self.write(nodes[0], 3, "before")
-        self.bootstrap_while_peers_are_paused(nodes, write_meanwhile=False)
+        # Node 1 bootstraps a new cluster, because the other two nodes are paused and cannot claim it as their member.
+        with nodes[1].frozen(), nodes[2].frozen():
+            self.lose_volume(nodes[0])
+            nodes[0].start().wait_ready()
 
         def has_joined() -> bool:
             self.assertEqual(200, nodes[0].http("/v1/health")[0])
@@ -188,16 +183,6 @@ class LostVolume(Lifecycle):
         self.expect_served(nodes, expected)
         self.assertEqual(0, nodes[0].stop())
         self.expect_served([nodes[0].start().wait_ready()], expected)
-
-    def test_a_bootstrapped_node_stays_a_separate_cluster_if_it_has_acknowledged_a_write(self) -> None:
-        nodes = self.cluster(3)
-        expected = self.write(nodes[0], 3, "before")
-        self.bootstrap_while_peers_are_paused(nodes, write_meanwhile=True)
-        wait_for("the finding", lambda: "runs as another cluster" in nodes[1].ctl("status").stderr)
-        self.assertEqual(["meanwhile"], list(keys_of(nodes[0].export())))
-        self.expect_served(nodes[1:], expected)
-        self.lose_volume(nodes[0])
-        self.expect_to_return(nodes[0], "before/0")
 
 
 class SlowJoin(Lifecycle):

@@ -146,15 +146,52 @@ TEST(EmptySingleNode, ThatIsClaimedBeforeAnyWriteAsksToBeDiscarded) {
   EXPECT_TRUE(machine.exit->join == world[2].endpoint || machine.exit->join == world[3].endpoint);
 }
 
-TEST(EmptySingleNode, ThatIsClaimedAfterAWriteKeepsServingItsData) {
+TEST(EmptySingleNode, ThatIsClaimedAfterAWriteStopsAndKeepsItsData) {
   NodeWorld world;
   const Machine& machine = BootstrapInAPartition(world);
   ASSERT_TRUE(world.Put(1, "own", "1").ok());
+  const std::vector<Entry> kept = machine.log.contents.entries;
+  world.network.cut_off.clear();
+  ASSERT_TRUE(world.RunUntil([&] { return machine.exit.has_value(); }));
+  EXPECT_EQ(machine.exit->reason, ExitReason::kContradicted);
+  EXPECT_EQ(machine.exit->other_history_voters.size(), 1U);
+  EXPECT_EQ(machine.log.contents.entries, kept);
+  EXPECT_EQ(world.Get(2, "k"), "v");
+}
+
+TEST(EmptySingleNode, ThatHasHadAPeerSinceGoesOnServing) {
+  NodeWorld world;
+  const Machine& machine = BootstrapInAPartition(world);
+  ASSERT_TRUE(world.Put(1, "own", "1").ok());
+  world.network.cut_off = {world[2].endpoint, world[3].endpoint};
+  world.Add(4).options.join = {world[1].endpoint};
+  world.Start(4);
+  ASSERT_TRUE(Started(world, 4));
+  pb::ForwardRequest leave;
+  leave.mutable_leave()->set_node_id(4);
+  ASSERT_EQ(world.Ask(1, leave).error(), pb::FORWARD_OK);
   world.network.cut_off.clear();
   world.loop.RunFor(Duration::Seconds(30));
   EXPECT_FALSE(machine.exit);
   EXPECT_EQ(world.Get(1, "own"), "1");
-  EXPECT_EQ(world.Get(2, "k"), "v");
+}
+
+TEST(ClusterNames, KeepANodeOutOnlyIfBothAreSetAndDiffer) {
+  for (const auto& [first, second, joins] :
+       {std::tuple{"prod", "staging", false}, {"prod", "prod", true}, {"prod", "", true}, {"", "staging", true}}) {
+    NodeWorld world;
+    world.GrowTo(1);
+    world.Crash(1);
+    world[1].options.cluster_name = first;
+    world.Start(1);
+    Machine& machine = world.Add(2);
+    machine.options.join = {world[1].endpoint};
+    machine.options.cluster_name = second;
+    world.Start(2);
+    ASSERT_TRUE(world.RunUntil([&] { return machine.started.has_value(); }));
+    EXPECT_EQ(world.node(1).raft().membership().Contains(NodeId(2)), joins) << first << " " << second;
+    EXPECT_TRUE(joins || machine.started->error().contains("has the `cluster_name` prod, and this one staging"));
+  }
 }
 
 TEST(Bootstrap, IgnoresAClusterThatReachesItUnderAnotherMembersName) {

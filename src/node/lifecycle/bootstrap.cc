@@ -141,16 +141,26 @@ void Lifecycle::Handle(ArchiveRead read, const View& view) {
   listening->archive = std::move(read);
 }
 
-// Discards the cluster that this node has bootstrapped if another cluster lists this node at this address. That cluster
-// is either older than this directory or a restored copy. The node cannot tell which, so it yields only if it has no
-// client data and no other member.
+// Gives up the cluster that this node has bootstrapped, and that has no other member, if another cluster claims this
+// node. That cluster is either older than this directory or a restored copy. Without client data nothing is lost, so
+// the node discards its directory for both. With data it stops only for an older cluster, and keeps that data.
 void Lifecycle::YieldToOlderCluster(const View& view) {
   const Raft& raft = view.raft;
   if (raft.cluster() == ClusterId() || raft.cluster() != directory_.record.bootstrapped) return;
-  if (raft.membership().nodes.size() > 1 || view.has_client_data) return;
+  if (raft.membership().nodes.size() > 1) return;
   for (const ProbeResult& probe : ProbeResults(raft)) {
-    if (probe.claims && !probe.is_own_cluster) return Fail({ExitReason::kDiscard, probe.address});
+    if (!probe.claims || probe.is_own_cluster) continue;
+    if (!view.has_client_data) return Fail({ExitReason::kDiscard, probe.address});
+    if (!view.has_removed_member && RecordsLostDirectory(probe))
+      return Fail({ExitReason::kContradicted, probe.address});
   }
+}
+
+// Returns whether the peer's cluster has counted another directory at this node's address. A restored copy has recorded
+// none there, so it cannot stop its original.
+bool Lifecycle::RecordsLostDirectory(const ProbeResult& peer) const {
+  const Incarnation recorded = peer.answer.recorded;
+  return peer.claims && !peer.is_own_cluster && recorded != Incarnation() && recorded != directory_.id;
 }
 
 }  // namespace metasrv::lifecycle

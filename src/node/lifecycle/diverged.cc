@@ -1,6 +1,6 @@
-// The start of a node whose history a leader has found to diverge from its own (docs/decisions/0051). The node's
-// history may have a quorum without that leader, so the node stays out of elections for as long as the other history
-// may serve clients.
+// The start of a node whose history diverges from that of its cluster: a leader has found that (docs/decisions/0051),
+// or the node has bootstrapped in place of a lost directory. The node's history may have a quorum of its own, so the
+// node stays out of elections for as long as the other history may serve clients.
 #include <vector>
 
 #include "consensus/quorum.h"
@@ -37,6 +37,7 @@ bool Lifecycle::MayOtherHistoryServe(const View& view) const {
     // If the peer has a leader, that leader must compare the histories. If it does not contact this node, it may have
     // removed the node.
     if (peer.is_own_cluster && peer.profile().has_leader) return true;
+    if (RecordsLostDirectory(peer) && view.raft.cluster() == directory_.record.bootstrapped) return true;
     if (HasNoOtherHistory(peer, view.raft.log())) std::erase(voters, peer.address);
   }
   return voters.size() >= majority;

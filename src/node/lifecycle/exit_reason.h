@@ -12,7 +12,7 @@ enum class ExitReason : std::uint8_t {
   kStateFailed,
   kDiskStalled,
   kNoSpace,
-  kContradicted,      // the leader lacks an entry that this node knows to be committed
+  kContradicted,      // this node's cluster has another history than its directory
   kCopy,              // another process runs as this node
   kDirectoryRefused,  // the cluster has recorded another directory id for this node
   kRemoved,

@@ -30,6 +30,7 @@ struct Setup {
   std::uint64_t instance_id = 0;  // a random number that identifies this process
   Endpoint address;               // the Raft address that this node advertises
   std::optional<std::string> client_address{};
+  std::string cluster_name{};  // empty if the operator has set none
   StartMode mode = StartMode::kJoin;
   bool learner = false;
   std::vector<Endpoint> join{};
@@ -54,6 +55,7 @@ struct View {
   NodeSet upstream{};                        // the members that still run upstream's program
   bool is_registered = false;                // the node table has this node's current addresses
   bool has_client_data = false;
+  bool has_removed_member = false;    // the state records the removal of a member
   bool hears_foreign_leader = false;  // the leader of another cluster sends its log to this node
   // The address of a candidate that lacks entries that this node has committed.
   std::optional<Endpoint> other_history{};

@@ -115,6 +115,7 @@ class Lifecycle {
   [[nodiscard]] std::optional<Endpoint> FindPeerWithData(const Raft& raft,
                                                          const std::vector<Endpoint>& voters = {}) const;
   void YieldToOlderCluster(const View& view);
+  [[nodiscard]] bool RecordsLostDirectory(const ProbeResult& peer) const;
 
   // repair.cc
   void Handle(const StateInstalled&, const View& view);
@@ -161,6 +162,7 @@ class Lifecycle {
   [[nodiscard]] bool HasTriedJoin() const;
   [[nodiscard]] std::vector<Endpoint> JoinTargets(const View& view) const;
   void AskToJoin(const View& view);
+  void RejectOtherNames(Joining& joining, const Raft& raft) const;
   [[nodiscard]] bool OwnsFormerAddress() const;
   [[nodiscard]] Endpoint RecordedAddress(const View& view) const;
   [[nodiscard]] JoinRequest RequestFor(const View& view) const;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "common/escape.h"
 #include "node/lifecycle/lifecycle.h"
 
 namespace metasrv::lifecycle {
@@ -158,6 +159,21 @@ std::vector<std::string> Lifecycle::JoinErrors(const Joining& joining) const {
   return errors;
 }
 
+// A wrong `join` must not make a node serve the keys of another cluster. A node that repairs or has moved its directory
+// is known to belong to its cluster, so the names of a running cluster can change one node at a time.
+void Lifecycle::RejectOtherNames(Joining& joining, const Raft& raft) const {
+  const bool is_known =
+      setup_.mode == StartMode::kRejoin || directory_.record.former != Incarnation() || IsMember(raft);
+  if (is_known || setup_.cluster_name.empty()) return;
+  for (const ProbeResult& probe : ProbeResults(raft)) {
+    const std::string& name = probe.profile().cluster_name;
+    if (name.empty() || name == setup_.cluster_name) continue;
+    joining.rejections[probe.address] = "the node at " + ToString(probe.address) + " has the `cluster_name` " +
+                                        Printable(name) + ", and this one " + Printable(setup_.cluster_name) +
+                                        ": correct `join`, or the name";
+  }
+}
+
 void Lifecycle::Advance(Joining& joining, const View& view) {
   const Raft& raft = view.raft;
   if (joining.was_removed) {
@@ -172,6 +188,7 @@ void Lifecycle::Advance(Joining& joining, const View& view) {
   }
   ExtendDeadlineOnProgress(view.snapshot_progress + raft.log().end().value());
   if (!view.upstream.empty()) ExtendDeadline();
+  RejectOtherNames(joining, raft);
   if (raft.log().last() ? WaitIfLeftBehind(view) : ChooseFork(raft)) return;
   const std::vector<std::string> errors = JoinErrors(joining);
   const bool is_lost =

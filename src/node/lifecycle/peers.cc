@@ -225,6 +225,7 @@ Profile Lifecycle::ProfileOf(const View& view) const {
                   .status = MemberStatusOf(view),
                   .address = setup_.address,
                   .client_address = setup_.client_address,
+                  .cluster_name = setup_.cluster_name,
                   .term = raft.term(),
                   .last = raft.log().last(),
                   .committed = raft.log().IdBefore(raft.commit_end()),

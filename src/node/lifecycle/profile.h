@@ -31,6 +31,7 @@ struct Profile {
   MemberStatus status{};
   Endpoint address{};
   std::optional<std::string> client_address{};
+  std::string cluster_name{};  // as in Setup
   bool leads = false;
   bool has_leader = false;  // the node leads, or has had a message from its leader within an election timeout
   Term term{};

@@ -115,6 +115,12 @@ Explanation ExplainTimeout(const Failure& failure, const Situation& situation) {
           silence.remedy};
 }
 
+std::string DescribeLostDirectory(const NodeOptions& options, const Endpoint& member) {
+  return NameOf(options) + " has begun a cluster of its own on an empty directory, but the cluster of " +
+         ToString(member) + " has it as a member with another directory, whose volume may not be mounted. This " +
+         "directory has only what clients have written to it since";
+}
+
 Explanation ExplainVerdict(const NodeOptions& options) {
   return {options.repair.verdict +
               ". It does not vote or serve while df_meta/DIVERGED exists, and removes that file "
@@ -139,7 +145,9 @@ Explanation Explain(const Failure& failure, const Situation& situation) {
     case ExitReason::kCopy: return ExplainCopy(options, failure.peer);
     case ExitReason::kDirectoryRefused:
       return {DescribeRefusedDisk(options.raft.id), {Remedy::Action::kMoveDataAwayAndJoin}};
-    case ExitReason::kContradicted: return {situation.options.repair.verdict, {Remedy::Action::kExportDirectory}};
+    case ExitReason::kContradicted:
+      return {failure.peer.host.empty() ? options.repair.verdict : DescribeLostDirectory(options, failure.peer),
+              {Remedy::Action::kExportDirectory}};
     case ExitReason::kRemoved: return ExplainRemoval(options);
     case ExitReason::kForeignCluster: return ExplainForeignLeader(options, situation.foreign_leader, failure.peer);
     case ExitReason::kJoinFailed: return ExplainFailedJoin(failure, options);
@@ -255,10 +263,14 @@ Lines Describe(const Note& note, const Situation& situation) {
 
 Exit ExitOf(const Failure& failure, const Situation& situation) {
   const Explanation explanation = Explain(failure, situation);
-  return {.reason = failure.reason,
-          .text = explanation.cause,
-          .remedy = explanation.remedy,
-          .join = failure.peer.host.empty() ? std::nullopt : std::optional(failure.peer)};
+  Exit exit{.reason = failure.reason, .text = explanation.cause, .remedy = explanation.remedy};
+  if (failure.peer.host.empty()) return exit;
+  if (failure.reason == ExitReason::kContradicted) {
+    exit.other_history_voters = {failure.peer};
+  } else {
+    exit.join = failure.peer;
+  }
+  return exit;
 }
 
 std::string DescribeConfirmation(const Wait& wait, const NodeOptions& options) {

@@ -32,6 +32,7 @@ lifecycle::Setup SetupOf(const Context& context, bool is_first_start) {
           .instance_id = context.life(),
           .address = options.raft_advertise,
           .client_address = options.grpc_advertise,
+          .cluster_name = options.cluster_name,
           .mode = StartModeOf(options),
           .learner = options.learner,
           .join = std::move(join),
@@ -237,6 +238,7 @@ lifecycle::View Startup::BuildView() const {
                        .heard = peers_.HeardWithin(context_.options.raft.election_timeout_min),
                        .upstream = peers_.UpstreamMembers(),
                        .has_client_data = driver_.machine().last_seq() != Seq(),
+                       .has_removed_member = !driver_.machine().last_membership().removals().empty(),
                        .hears_foreign_leader = guard_.ForeignLeader().has_value()};
   if (const auto candidate = history_.RefusedCandidate()) view.other_history = peers_.addresses().Find(*candidate);
   NodeSet nodes = raft.membership().nodes;

@@ -23,6 +23,7 @@ pb::ProcessIdentity Encode(const Profile& profile) {
   out.set_standing(static_cast<std::uint32_t>(profile.status));
   *out.mutable_address() = ToProto(profile.address);
   if (profile.client_address) out.set_client_address(*profile.client_address);
+  out.set_cluster_name(profile.cluster_name);
   out.set_leads(profile.leads);
   out.set_has_leader(profile.has_leader);
   out.set_term(profile.term.value());
@@ -45,6 +46,7 @@ Profile Decode(const pb::ProcessIdentity& in) {
                   .cluster = ClusterId(in.cluster_id()),
                   .status = is_known ? static_cast<MemberStatus>(in.standing()) : MemberStatus::kOutside,
                   .address = FromProto(in.address()),
+                  .cluster_name = in.cluster_name(),
                   .leads = in.leads(),
                   .has_leader = in.has_leader(),
                   .term = Term(in.term()),
