@@ -8,7 +8,7 @@
 #include "bench/command_line.h"
 #include "bench/load.h"
 #include "bench/report.h"
-#include "common/terminal_text.h"
+#include "common/escape.h"
 
 namespace metasrv::bench {
 namespace {
@@ -71,12 +71,12 @@ int Run(const std::string& program, std::vector<std::string> arguments,
   if (!line->json) {
     out << "effective client_pool_size: " << line->client_pool_size << "\n";
     options.on_result = [&](std::uint64_t number, const std::string& result) {
-      out << std::setw(10) << number << "-th " << what.rpc << " result: " << OnOneLine(out, result) << "\n";
+      out << std::setw(10) << number << "-th " << what.rpc << " result: " << Printable(result) << "\n";
     };
   }
   auto result = RunLoad(options, protocol, **workload);
-  if (!result) return Report({1, "Error: " + OnOneLine(err, result.error()) + "\n"}, out, err);
-  if (!line->json) result->first_error = OnOneLine(out, result->first_error);
+  if (!result) return Report({1, "Error: " + Printable(result.error()) + "\n"}, out, err);
+  if (!line->json) result->first_error = Printable(result->first_error);
   out << (line->json ? JsonReport(*line, what.rpc, *result) : TextReport(*line, what.rpc, *result)) << std::flush;
   return 0;
 }

@@ -16,6 +16,7 @@ int main(int argc, char** argv) {
   metasrv::client::PreferSystemResolver();
   std::ios::sync_with_stdio(false);
   metasrv::client::EscapeTerminalOutput();
+  metasrv::client::EscapePipedErrors();
   const char* address = std::getenv("METASRV_GRPC_API_ADDRESS");
   return metasrv::bench::Run("databend-metabench", std::vector<std::string>(argv + 1, argv + argc),
                              address == nullptr ? std::nullopt : std::optional<std::string>(address),

@@ -49,6 +49,7 @@ int main(int argc, char** argv) {
   metasrv::client::SilenceGrpcLog();
   std::ios::sync_with_stdio(false);
   std::ostream* const unescaped_err = metasrv::client::EscapeTerminalOutput();
+  metasrv::client::EscapePipedErrors();
   const metasrv::ctl::Backends backends = metasrv::RealBackends();
   const metasrv::stores::Backend& system = backends.scratch;
   const metasrv::ctl::Environment environment = ProcessEnvironment();

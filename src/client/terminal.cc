@@ -72,4 +72,8 @@ std::ostream* EscapeTerminalOutput() {
   return &unescaped;
 }
 
+void EscapePipedErrors() {
+  if (isatty(STDERR_FILENO) != 1) Escape(STDERR_FILENO, std::cerr, stderr, _IONBF);
+}
+
 }  // namespace metasrv::client

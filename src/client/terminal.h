@@ -11,4 +11,7 @@ namespace metasrv::client {
 // Requires: called once, before there are other threads, and after any std::ios::sync_with_stdio.
 std::ostream* EscapeTerminalOutput();
 
+// Does the same for a standard error that is no terminal, because a tool prints only prose there. Requires: as above.
+void EscapePipedErrors();
+
 }  // namespace metasrv::client

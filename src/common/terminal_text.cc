@@ -14,16 +14,18 @@ long& TerminalFlag(std::ostream& stream) {
 
 void MarkAsTerminal(std::ostream& stream) { TerminalFlag(stream) = 1; }
 
-std::string OnOneLine(std::ostream& stream, std::string_view text) {
-  return TerminalFlag(stream) != 0 ? EscapeControls(text, LineFeeds::kEscaped) : std::string(text);
+std::string DataFor(std::ostream& stream, std::string_view data) {
+  return TerminalFlag(stream) != 0 ? Printable(data) : std::string(data);
 }
 
-void PrintOneLine(std::ostream& stream, std::string_view text) { stream << OnOneLine(stream, text) + '\n'; }
+void PrintData(std::ostream& stream, std::string_view data) { stream << DataFor(stream, data) + '\n'; }
+
+void PrintOneLine(std::ostream& stream, std::string_view text) { stream << Printable(text) + '\n'; }
 
 void PrintMessage(std::ostream& stream, std::string_view text) {
   std::string lines;
-  for (const char c : text) {
-    if (lines.ends_with('\n') && c != '\n' && TerminalFlag(stream) != 0) lines += "  ";
+  for (const char c : EscapeControls(text, LineFeeds::kKept)) {
+    if (lines.ends_with('\n') && c != '\n' && c != ' ') lines += "  ";
     lines += c;
   }
   stream << lines + '\n' << std::flush;

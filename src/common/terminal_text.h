@@ -4,20 +4,21 @@
 #include <string>
 #include <string_view>
 
+// Prints text that contains keys, names or a server's message, so that it can neither control a terminal nor forge a
+// line. Prose is escaped wherever it goes, because a pipe ends in a log or a terminal too. Only data stays raw there.
 namespace metasrv {
 
-// A stream to a terminal escapes control characters by itself (client/terminal.h), but it cannot distinguish a line
-// feed in user data from one of the program. So text that contains keys, names or a server's message must pass through
-// one of these functions. They do not change text for a pipe or a file.
+// Prints one line of prose.
+void PrintOneLine(std::ostream& stream, std::string_view text);
+// Prints prose that may have several lines. All but the first are indented, so that none of them can be mistaken for
+// other output.
+void PrintMessage(std::ostream& stream, std::string_view text);
 
 void MarkAsTerminal(std::ostream& stream);
 
-// Returns `text` for use within one line of `stream`. If `stream` is a terminal, line feeds are escaped.
-[[nodiscard]] std::string OnOneLine(std::ostream& stream, std::string_view text);
-// Prints OnOneLine(stream, text), followed by a line feed.
-void PrintOneLine(std::ostream& stream, std::string_view text);
-// Prints a message that may have several lines. On a terminal all lines but the first are indented, so that none of
-// them can be mistaken for other output.
-void PrintMessage(std::ostream& stream, std::string_view text);
+// Returns `data` for use within one line of `stream`: escaped for a terminal, and otherwise unchanged.
+[[nodiscard]] std::string DataFor(std::ostream& stream, std::string_view data);
+// Prints DataFor(stream, data), followed by a line feed.
+void PrintData(std::ostream& stream, std::string_view data);
 
 }  // namespace metasrv

@@ -159,7 +159,7 @@ TEST(LuaTasks, JoiningTwiceSaysSoAndReturnsNil) {
 TEST(LuaTasks, AFailedTaskIsReportedAndTheScriptGoesOn) {
   const auto outcome = RunScript("local t = metactl.spawn(function() error('boom') end) print(t:join()) print('on')");
   EXPECT_EQ("nil\non\n", outcome.out);
-  EXPECT_THAT(outcome.errors, StartsWith("Spawned task error: script 1:1: boom\nstack traceback:"));
+  EXPECT_THAT(outcome.errors, StartsWith("Spawned task error: script 1:1: boom\n  stack traceback:"));
 }
 
 TEST(LuaTasks, TasksLiveOnInTheNextSourceAndAreDroppedAtTheEnd) {

@@ -127,14 +127,16 @@ TEST(Print, TimesAreUtcAlsoAroundLeapDays) {
       WatchText(event));
 }
 
-TEST(PrintStatus, ALineFeedInANodeNameIsEscapedOnlyOnATerminal) {
+TEST(PrintStatus, ALineFeedInANodeNameIsEscapedAlsoInAPipe) {
   meta::ClusterStatus status;
   status.add_voters("a\nState: Leader");
-  EXPECT_TRUE(StatusText(status).ends_with("  - a\nState: Leader\n"));
-  std::ostringstream terminal;
-  MarkAsTerminal(terminal);
-  PrintStatus(status, terminal);
-  EXPECT_TRUE(terminal.str().ends_with("  - a\\nState: Leader\n"));
+  EXPECT_TRUE(StatusText(status).ends_with("  - a\\nState: Leader\n"));
+}
+
+TEST(PrintMessage, EscapesControlsAndIndentsFurtherLinesAlsoInAPipe) {
+  std::ostringstream pipe;
+  PrintMessage(pipe, "Unknown user: \x1b[2J\nReady\n  remedy");
+  EXPECT_EQ(pipe.str(), "Unknown user: \\x1b[2J\n  Ready\n  remedy\n");
 }
 
 }  // namespace

@@ -107,7 +107,7 @@ class Lua(ClusterTest):
             file.write("x = 1\nerror('no good')\n")
         result = metactl("lua", "--script", "print('first')", "--file", path, "--script", "print('later')")
         self.assertEqual((1, "first\n"), (result.returncode, result.stdout))
-        self.assertRegex(result.stderr, r"\AError: Lua execution error: (\S*/)?bad\.lua:2: no good\nstack traceback:\n")
+        self.assertRegex(result.stderr, r"\AError: Lua execution error: (\S*/)?bad\.lua:2: no good\n  stack traceback:\n")
         self.assertEqual("7\n", metactl("lua", stdin="print(3 + 4)").stdout)
 
     def test_a_script_on_standard_input_has_the_limit_of_a_file(self):

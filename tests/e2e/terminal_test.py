@@ -1,4 +1,4 @@
-"""Text from users must neither control a terminal nor forge a line on it, and must reach a pipe unchanged."""
+"""Text from users must neither control a terminal nor forge a line. Only data reaches a pipe unchanged."""
 
 import contextlib
 import json
@@ -13,6 +13,7 @@ from harness import BIN, ClusterTest, metactl, wait_for, write
 TEXT = "a\x1b]0;title\x07\u009b2J\r\nFORGED"
 ESCAPED = r"a\x1b]0;title\x07\u009b2J\x0d\nFORGED"
 KEY = f"app/{TEXT}/k"
+HARMFUL = "[\x00-\x08\x0b-\x1f\x7f-\x9f]|\nFORGED"
 
 
 class Terminal(ClusterTest):
@@ -35,7 +36,16 @@ class Terminal(ClusterTest):
         with self.subTest(arguments):
             shown = self.shown(*arguments, **how)
             self.assertIn(showing, shown)
-            self.assertNotRegex(shown, "[\x00-\x08\x0b-\x1f\x7f-\x9f]|\nFORGED")
+            self.assertNotRegex(shown, HARMFUL)
+
+    def expect_harmless_prose(self, *arguments, program="databend-metactl", showing=ESCAPED):
+        """Like `expect_harmless`, for a terminal and for a pipe."""
+        self.expect_harmless(*arguments, program=program, showing=showing)
+        with self.subTest(piped=arguments):
+            piped = subprocess.run([os.path.join(BIN, program), *arguments], cwd=self.directory, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                                   stderr=subprocess.STDOUT, check=False).stdout.decode()
+            self.assertIn(showing, piped)
+            self.assertNotRegex(piped, HARMFUL)
 
     def node_with_text(self):
         node = self.node(1, single=True).start().wait_started()
@@ -65,10 +75,10 @@ class Terminal(ClusterTest):
         write(self.path("twice"), backup + "".join(line + "\n" for line in backup.split("\n") if '"GenericKV"' in line and "app/" in line))
         self.expect_harmless("dump-raft-log-wal", "--raft-dir", node.raft_dir, "--decode-values", "--raw")
         for mode in ("--dry-run",), ("--unmarked", "drop"):
-            self.expect_harmless("filter-tenant", "--tenant", "t", "--input", "backup", *mode)
-        self.expect_harmless("verify", "--db", "twice")
-        self.expect_harmless("import", "--raft-dir", "new", "--db", "twice")
-        self.expect_harmless("restore", "--raft-dir", "1=new", "--initial-cluster", "1=localhost:1", "--db", "twice")
+            self.expect_harmless_prose("filter-tenant", "--tenant", "t", "--input", "backup", *mode)
+        self.expect_harmless_prose("verify", "--db", "twice")
+        self.expect_harmless_prose("import", "--raft-dir", "new", "--db", "twice")
+        self.expect_harmless_prose("restore", "--raft-dir", "1=new", "--initial-cluster", "1=localhost:1", "--db", "twice")
 
     def test_the_address_of_a_member(self):
         node = self.node(1, single=True).start().wait_started()
@@ -79,11 +89,17 @@ class Terminal(ClusterTest):
         imported = metactl("import", "--raft-dir", node.raft_dir, "--id", "1", "--db", self.path("backup"))
         self.assertEqual(0, imported.returncode, imported.stderr)
         node.start().wait_started()
-        self.expect_harmless("member-list", "--grpc-api-address", node.grpc_address)
+        self.expect_harmless_prose("member-list", "--grpc-api-address", node.grpc_address)
+
+    def test_the_name_of_a_cluster(self):
+        name = TEXT.replace("\r\n", "")
+        node = self.node(1, single=True).start("--cluster-name", name).wait_started()
+        self.assertNotRegex(node.output() + "".join(os.listdir(self.path("_logs1"))), HARMFUL)
+        self.expect_harmless_prose("kv", "put", "k", "v", "--endpoints", node.grpc_address, showing=r"a\x1b]0;title")
 
     def test_the_error_text_of_a_server(self):
         node = self.node(1, single=True).start().wait_started()
-        self.expect_harmless("status", "--user", TEXT, "--grpc-api-address", node.grpc_address, showing="\n  FORGED")
+        self.expect_harmless_prose("status", "--user", TEXT, "--grpc-api-address", node.grpc_address, showing="\n  FORGED")
         self.expect_harmless("--cmd", "kvapi::get", "--key", "k", "--username", TEXT, "--grpc-api-address", node.grpc_address,
                              program="databend-meta", showing="FORGED")
         self.expect_harmless("--user", TEXT, "--grpc-api-address", node.grpc_address, program="databend-metabench", showing="FORGED")

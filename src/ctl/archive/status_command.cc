@@ -3,6 +3,7 @@
 #include <optional>
 #include <vector>
 
+#include "common/escape.h"
 #include "common/result.h"
 #include "ctl/archive/commands.h"
 #include "ctl/archive/lineage_view.h"
@@ -185,7 +186,7 @@ CommandResult Execute(const BackupStatusCommand& command, const Backends& backen
   const auto is_empty = [](const archive::History& history) { return history.intervals.empty(); };
   if (std::ranges::all_of(catalog.histories, is_empty)) return std::unexpected(end.error());
   terminal.out.flush();
-  terminal.err << "WARN: a restore needs more than the URL: " << end.error() << std::endl;
+  terminal.err << "WARN: a restore needs more than the URL: " << Printable(end.error()) << std::endl;
   return {};
 }
 

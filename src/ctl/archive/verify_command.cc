@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "backup/restore/full_reader.h"
+#include "common/escape.h"
 #include "common/result.h"
 #include "common/terminal_text.h"
 #include "common/units.h"
@@ -70,7 +71,7 @@ class ArchiveVerifier {
     if (history.intervals.empty()) {
       const std::string text = name + " has no complete full backup, so nothing can be restored from it";
       if (HoldsCurrentState(history)) AddFinding({text + ", and it has the newest writes of its cluster"});
-      if (!HoldsCurrentState(history)) err_ << "WARN: " << text << std::endl;
+      if (!HoldsCurrentState(history)) err_ << "WARN: " << Printable(text) << std::endl;
       return {};
     }
     if (const auto fits = archive_.CheckKey(history.id); !fits) {

@@ -1,6 +1,7 @@
 #include <utility>
 
 #include "backup/file/export/exporter.h"
+#include "common/escape.h"
 #include "common/remedy.h"
 #include "common/terminal_text.h"
 #include "ctl/backup/commands.h"
@@ -61,7 +62,7 @@ std::expected<DirectorySource, std::string> SourceOf(OfflineDirectory& directory
             ". To restore the state alone, remove the file's lines with `LogEntry`, `Committed` and `Purged`");
   if (!content->defect.empty() && !command.salvage) return Corrupt(content->defect, command);
   if (!content->defect.empty()) on_loss(content->defect);
-  if (!content->warning.empty()) terminal.err << "WARN: " << content->warning << std::endl;
+  if (!content->warning.empty()) terminal.err << "WARN: " << Printable(content->warning) << std::endl;
   // Store the node id, as upstream does, so that later exports and starts find it (export-format.md §10.6).
   if (!content->log.node_id && !command.salvage) {
     if (auto done = directory.SetNodeId(NodeId(command.id)); !done) return std::unexpected(done.error().detail);

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "backup/file/import/import.h"
-#include "common/terminal_text.h"
+#include "common/escape.h"
 #include "ctl/backup/threaded_sink.h"
 #include "ctl/files/backup_file.h"
 #include "ctl/terminal/progress.h"
@@ -19,7 +19,7 @@ std::expected<void, std::string> FeedLines(BackupReader& lines, const Terminal& 
     const auto line = lines.Next();
     if (!line) return std::unexpected(line.error());
     if (!*line) return {};
-    if (auto taken = take(**line); !taken) return std::unexpected(OnOneLine(terminal.err, ToString(taken.error())));
+    if (auto taken = take(**line); !taken) return std::unexpected(Printable(ToString(taken.error())));
     progress.Advance([&lines] { return lines.share_read(); });
   }
 }

@@ -3,7 +3,7 @@
 #include "backup/file/format/version.h"
 #include "backup/file/import/import.h"
 #include "backup/file/import/recluster.h"
-#include "common/terminal_text.h"
+#include "common/escape.h"
 #include "ctl/backup/commands.h"
 #include "ctl/backup/feed.h"
 #include "ctl/backup/threaded_sink.h"
@@ -68,7 +68,7 @@ std::expected<Imported, std::string> Import(BackupReader& lines, const ImportCom
   const auto fed = FeedLines(lines, terminal, [&](std::string_view line) { return importer.Add(line); });
   if (!fed) return refused(fed.error());
   auto report = importer.Finish(cluster);
-  if (!report) return refused(OnOneLine(terminal.err, ToString(report.error())));
+  if (!report) return refused(Printable(ToString(report.error())));
   if (!report->IsUsable()) return refused(report->lost);
   if (auto written = sink.Drain(); !written) return std::unexpected(written.error());
   const std::string snapshot_id = io::SnapshotId(report->last_applied, terminal.clock.WallNow());

@@ -1,8 +1,8 @@
 #include <utility>
 
 #include "backup/file/import/summary.h"
+#include "common/escape.h"
 #include "common/result.h"
-#include "common/terminal_text.h"
 #include "ctl/backup/commands.h"
 #include "ctl/backup/feed.h"
 #include "ctl/files/backup_file.h"
@@ -34,9 +34,9 @@ class FileRestoreSource final : public RestoreSource {
     const auto fed = FeedLines(*lines_, terminal_, [&](std::string_view line) { return importer.Add(line); });
     if (!fed) return refused(fed.error());
     auto report = importer.Finish(cluster, command_.bump_seq.value_or(0));
-    if (!report) return refused(OnOneLine(terminal_.err, ToString(report.error())));
+    if (!report) return refused(Printable(ToString(report.error())));
     if (!report->IsUsable()) return refused(report->lost);
-    if (const std::string why = OnOneLine(terminal_.err, WhyIncomplete(summary)); !why.empty()) {
+    if (const std::string why = Printable(WhyIncomplete(summary)); !why.empty()) {
       if (!command_.allow_incomplete) return refused(why + ". To restore it as it is, add --allow-incomplete");
       terminal_.err << "WARN: " << why << std::endl;
     }

@@ -4,8 +4,8 @@
 
 #include "backup/archive/full_upload.h"
 #include "backup/file/format/encode.h"
+#include "common/escape.h"
 #include "common/join.h"
-#include "common/terminal_text.h"
 #include "ctl/backup/commands.h"
 #include "ctl/backup/feed.h"
 #include "ctl/files/backup_file.h"
@@ -83,7 +83,7 @@ std::string_view WhatImportDoes(const backup::VerifyReport& report) {
 
 CommandResult Judge(const backup::VerifyReport& report, const VerifyCommand& command, const Terminal& terminal) {
   for (const backup::Anomaly& finding : report.findings) {
-    terminal.err << "finding: " << OnOneLine(terminal.err, finding.text);
+    terminal.err << "finding: " << Printable(finding.text);
     if (finding.line != 0) terminal.err << " (line " << finding.line << ")";
     terminal.err << "\n";
   }
@@ -137,7 +137,7 @@ CommandResult Execute(const VerifyCommand& command, const Backends& backends, co
                                                       ? FeedFile(command.db, verifier, terminal)
                                                       : FeedPoint({command.from, backends, terminal}, verifier));
   const auto report = verifier.Finish(ends_within_a_line);
-  if (!report) return std::unexpected(OnOneLine(terminal.err, ToString(report.error())));
+  if (!report) return std::unexpected(Printable(ToString(report.error())));
   command.json ? void(terminal.out << VerifyJson(*report)) : Print(*report, terminal.out);
   return Judge(*report, command, terminal);
 }

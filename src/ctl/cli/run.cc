@@ -7,6 +7,7 @@
 #include <utility>
 #include <variant>
 
+#include "common/refusals.h"
 #include "common/result.h"
 #include "common/terminal_text.h"
 #include "ctl/cli/dispatch.h"
@@ -34,6 +35,15 @@ CommandResult Perform(const Invocation& invocation, const client::Context& conte
   if (!std::holds_alternative<LuaCommand>(invocation.command)) umask(S_IRWXG | S_IRWXO);
   if (CallsNodes(invocation.command)) RETURN_IF_ERROR(invocation.access.Apply(context));
   return Dispatch(invocation.command, context, backends, terminal, exit_status);
+}
+
+// Upstream's only error with several lines keeps them as they are. It has no text of a user.
+void PrintError(const std::string& error, const Terminal& terminal) {
+  if (error.starts_with(std::string("status code: 404 Not Found, msg: ") + kTransferNeedsLeader)) {
+    terminal.err << "Error: " << error << std::endl;
+  } else {
+    PrintMessage(terminal.err, "Error: " + error);
+  }
 }
 
 // The code that reads or writes a message reports its errors, in words for the operator.
@@ -70,7 +80,7 @@ int Run(std::vector<std::string> arguments, const Environment& environment, cons
   }
   terminal.out.flush();
   if (!result) {
-    PrintMessage(terminal.err, "Error: " + result.error());
+    PrintError(result.error(), terminal);
     return 1;
   }
   if (!terminal.out) {

@@ -4,6 +4,7 @@
 
 #include "client/address.h"
 #include "client/meta_client.h"
+#include "common/escape.h"
 #include "common/result.h"
 #include "common/terminal_text.h"
 #include "ctl/cli/commands.h"
@@ -83,7 +84,7 @@ CommandResult Execute(const GetCommand& command, const Terminal& terminal) {
   std::optional<std::string> text;
   if (command.decode && record) text = ReadableValueText(command.key, record->data());
   terminal.out << (command.json ? RecordJson(record, text)
-                   : text       ? OnOneLine(terminal.out, *text) + "\n"
+                   : text       ? DataFor(terminal.out, *text) + "\n"
                                 : GetText(record));
   return {};
 }
@@ -100,8 +101,8 @@ CommandResult Execute(const ListCommand& command, const Terminal& terminal) {
   return client->List(command.prefix, [&](const meta::StreamItem& item) -> CommandResult {
     std::optional<std::string> text;
     if (command.decode) text = ReadableValueText(item.key(), item.value().data());
-    terminal.out << (command.json ? ListItemJson(item, text) : OnOneLine(terminal.out, item.key()) + "\n");
-    if (text && !command.json) PrintOneLine(terminal.out, "    value: " + *text);
+    terminal.out << (command.json ? ListItemJson(item, text) : DataFor(terminal.out, item.key()) + "\n");
+    if (text && !command.json) PrintData(terminal.out, "    value: " + *text);
     if (!terminal.out) return std::unexpected("can not write to standard output");
     return {};
   });
@@ -135,7 +136,7 @@ CommandResult Execute(const WatchCommand& command, const Terminal& terminal) {
           text = ReadableValueText(event.event().key(), event.event().current().data());
         }
         command.json ? void(terminal.out << WatchJson(event, text)) : PrintWatchEvent(event, terminal.out);
-        if (text && !command.json) PrintOneLine(terminal.out, "    value: " + *text);
+        if (text && !command.json) PrintData(terminal.out, "    value: " + *text);
         terminal.out << std::flush;
         if (!terminal.out) return std::unexpected("can not write to standard output");
         return {};
@@ -170,7 +171,7 @@ CommandResult Execute(const KeysLayoutCommand& command, const Terminal& terminal
     if (command.bytes && !item.has_bytes()) return std::unexpected("--bytes needs a later release of the server");
     const std::string figures =
         " " + std::to_string(item.count()) + (command.bytes ? " " + std::to_string(item.bytes()) : "");
-    terminal.out << (command.json ? KeysCountJson(item) : OnOneLine(terminal.out, item.prefix()) + figures + "\n");
+    terminal.out << (command.json ? KeysCountJson(item) : DataFor(terminal.out, item.prefix()) + figures + "\n");
     return {};
   }));
   if (has_counts) return {};
@@ -187,8 +188,7 @@ CommandResult Execute(const BenchConnectionsCommand& command, const Terminal& te
     auto client = client::MetaClient::Connect(command.grpc_address, std::nullopt);
     const auto record = client ? (*client)->Get("foo") : std::unexpected(client.error());
     terminal.out << i << "-th: get_kv(foo): "
-                 << (record ? "Ok(" + RecordText(*record) + ")"
-                            : "Err(" + OnOneLine(terminal.out, record.error()) + ")")
+                 << (record ? "Ok(" + RecordText(*record) + ")" : "Err(" + Printable(record.error()) + ")")
                  << std::endl;
     if (client) open.push_back(std::move(*client));
   }

@@ -4,8 +4,8 @@
 #include "backup/file/format/parse.h"
 #include "client/address.h"
 #include "client/meta_client.h"
+#include "common/escape.h"
 #include "common/result.h"
-#include "common/terminal_text.h"
 #include "ctl/backup/export_target.h"
 #include "ctl/cli/commands.h"
 #include "ctl/terminal/backup_texts.h"
@@ -41,7 +41,7 @@ CommandResult JudgeCoverage(std::string_view coverage, const ExportCommand& comm
   if (is_outside && !command.allow_stale) {
     return std::unexpected(doubt + ". Export from another node, or add --allow-stale to take what this one has");
   }
-  terminal.err << "WARN: " << doubt << "; --require-confirmed makes this an error" << std::endl;
+  terminal.err << "WARN: " << Printable(doubt) << "; --require-confirmed makes this an error" << std::endl;
   target.MarkUnconfirmed();
   return {};
 }
@@ -55,8 +55,8 @@ CommandResult ReceiveLines(client::MetaClient& client, const ExportCommand& comm
   return client.Export(command.chunk_size, judge, [&](const std::string& line) -> CommandResult {
     const auto parsed = parser.Parse(line);
     if (!parsed) {
-      terminal.err << "Invalid json string: " << OnOneLine(terminal.err, Quoted(line))
-                   << "\n              Error: " << OnOneLine(terminal.err, parsed.error().reason) << std::endl;
+      terminal.err << "Invalid json string: " << Printable(Quoted(line))
+                   << "\n              Error: " << Printable(parsed.error().reason) << std::endl;
       return std::unexpected(parsed.error().reason);
     }
     progress.Advance([] { return std::nullopt; });

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "client/meta_client.h"
+#include "common/escape.h"
 #include "common/parse.h"
 #include "common/result.h"
 #include "ctl/cli/commands.h"
@@ -35,7 +36,7 @@ void AskForCluster(TimelineSource& source, const Terminal& terminal) {
   if (source.cluster_address.empty()) return;
   const auto node = ChooseNode({GrpcAddresses(source.cluster_address)}, {}, terminal);
   if (!node) {
-    terminal.err << "WARN: the cluster cannot say which history is its own: " << node.error() << std::endl;
+    terminal.err << "WARN: the cluster cannot say which history is its own: " << Printable(node.error()) << std::endl;
   } else if (const auto id = ParseNumber(node->cluster_id)) {
     source.from.cluster = ClusterId(*id);
   }

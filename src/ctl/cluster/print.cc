@@ -118,10 +118,10 @@ std::string GetText(const std::optional<meta::SeqV>& record) {
 
 void PrintWatchEvent(const meta::WatchResponse& event, std::ostream& out) {
   std::string text = std::string("received-watch-event: ") + (event.is_initialization() ? "INIT:" : "CHANGE:");
-  if (!event.has_event()) return PrintOneLine(out, text + "None");
+  if (!event.has_event()) return PrintData(out, text + "None");
   const auto& change = event.event();
-  PrintOneLine(out, text + "(" + change.key() + ": " + WatchedRecord(change.has_prev(), change.prev()) + " -> " +
-                        WatchedRecord(change.has_current(), change.current()) + ")");
+  PrintData(out, text + "(" + change.key() + ": " + WatchedRecord(change.has_prev(), change.prev()) + " -> " +
+                     WatchedRecord(change.has_current(), change.current()) + ")");
 }
 
 }  // namespace metasrv::ctl

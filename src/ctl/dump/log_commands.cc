@@ -29,7 +29,7 @@ class RecordPrinter {
     std::string number = std::to_string(count_++);
     if (number.size() < 5) number.insert(0, 5 - number.size(), '0');
     out_ << "  R-" << number << ": [" << Grouped(offset_, 9) << ", " << Grouped(offset_ + bytes, 9) << ") Size("
-         << bytes << "): " << OnOneLine(out_, record) << '\n';
+         << bytes << "): " << DataFor(out_, record) << '\n';
     offset_ += bytes;
   }
 

@@ -35,7 +35,7 @@ struct ValuePrinter {
   void PrintEntry(const Entry& entry) const {
     const auto command = CommandOf(entry);
     if (!command) {
-      if (is_raw && entry.kind == EntryKind::kNormal) PrintOneLine(out, "    raw: " + ByteListText(*entry.payload));
+      if (is_raw && entry.kind == EntryKind::kNormal) PrintData(out, "    raw: " + ByteListText(*entry.payload));
       return;
     }
     const meta::TxnRequest& txn = command->transaction();
@@ -44,8 +44,8 @@ struct ValuePrinter {
     PrintWrites("txn.else_then", txn.else_then());
     PrintBranches("txn.branches", command->kv_transaction().branches());
     if (const pb::UpsertKv& upsert = command->upsert_kv(); upsert.value().has_update()) {
-      PrintOneLine(out, (is_raw ? "    raw(" : "    value(") + upsert.key() +
-                            "): " + Shown(upsert.key(), upsert.value().update()));
+      PrintData(out, (is_raw ? "    raw(" : "    value(") + upsert.key() +
+                         "): " + Shown(upsert.key(), upsert.value().update()));
     }
   }
 
@@ -72,8 +72,8 @@ struct ValuePrinter {
     std::string what =
         "." + meta::TxnOp::descriptor()->FindFieldByNumber(op.request_case())->name() + " " + *record->key;
     if (!is_raw && !expiry.empty()) what += " (" + expiry + ")";
-    PrintOneLine(out, "    " + path + what + (is_raw ? " raw:" : ":"));
-    PrintOneLine(out, "      " + Shown(*record->key, *record->value));
+    PrintData(out, "    " + path + what + (is_raw ? " raw:" : ":"));
+    PrintData(out, "      " + Shown(*record->key, *record->value));
   }
 
   [[nodiscard]] std::string Shown(std::string_view key, std::string_view value) const {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "backup/archive/lineage.h"
+#include "common/escape.h"
 #include "common/result.h"
 #include "ctl/sources/clock_check.h"
 #include "ctl/sources/replaying.h"
@@ -142,8 +143,8 @@ class ArchiveTimeline final : public Timeline {
 
   [[nodiscard]] CommandResult CheckHashes(const restore::Replayed& replayed) const {
     for (const std::string& object : replayed.mismatches) {
-      context().terminal.err << "WARN: '" << object << "' records another state hash than the replay has there"
-                             << std::endl;
+      context().terminal.err << "WARN: '" << Printable(object)
+                             << "' records another state hash than the replay has there" << std::endl;
     }
     if (replayed.has_last_hash_matched || source().ignore_state_hash) return {};
     return std::unexpected(

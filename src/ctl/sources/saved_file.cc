@@ -2,8 +2,8 @@
 
 #include "backup/file/import/summary.h"
 #include "backup/restore/state_sink.h"
+#include "common/escape.h"
 #include "common/result.h"
-#include "common/terminal_text.h"
 #include "ctl/files/backup_file.h"
 #include "ctl/sources/replaying.h"
 #include "ctl/sources/saved_log.h"
@@ -47,7 +47,7 @@ class SavedFile final : public SavedLog {
     backup::Importer importer(sink, &summary);
     const auto refused = [&](const std::string& error) {
       return std::unexpected(sink.has_failed() ? Explain(state.failure())
-                                               : "'" + source_.url + "': " + OnOneLine(terminal_.err, error));
+                                               : "'" + source_.url + "': " + Printable(error));
     };
     for (Progress progress(terminal_);; progress.Advance([this] { return lines_->share_read(); })) {
       ASSIGN_OR_RETURN(const auto line, NextLine());

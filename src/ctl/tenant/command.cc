@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "backup/archive/full_upload.h"
+#include "common/escape.h"
 #include "common/result.h"
 #include "common/terminal_text.h"
 #include "ctl/files/backup_file.h"
@@ -106,7 +107,7 @@ class FilterRun {
         PrintOneLine(err, "filter-tenant: problem: " + std::string(problem));
       });
     }
-    if (filter_.problems().size() > 0) return std::unexpected(OnOneLine(err, filter_.problems().At(0)));
+    if (filter_.problems().size() > 0) return std::unexpected(Printable(filter_.problems().At(0)));
     if (!command_.dry_run) RETURN_IF_ERROR(WriteKept());
     err << filter_.Summary(log_lines) << std::endl;
     return {};

@@ -5,7 +5,7 @@
 #include <utility>
 #include <variant>
 
-#include "common/terminal_text.h"
+#include "common/escape.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -225,11 +225,10 @@ void TenantFilter::PrintOverview(std::ostream& out) {
   });
   table_.ForEach(RowOf(SpillKeySpace::kSegments), [&](std::string_view segment, std::string_view row) {
     const Counts counts = DecodeCounts(row);
-    out << OnOneLine(out, segment) << " kept=" << counts[1] << " dropped=" << counts[2] << " unmarked=" << counts[0]
-        << "\n";
+    out << Printable(segment) << " kept=" << counts[1] << " dropped=" << counts[2] << " unmarked=" << counts[0] << "\n";
   });
   table_.ForEach(RowOf(SpillKeySpace::kTenants), [&](std::string_view tenant, std::string_view row) {
-    out << "tenant " << OnOneLine(out, tenant) << ": " << DecodeCounts(row)[0] << " keys\n";
+    out << "tenant " << Printable(tenant) << ": " << DecodeCounts(row)[0] << " keys\n";
   });
 }
 
