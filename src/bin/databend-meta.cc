@@ -8,6 +8,7 @@
 
 #include "client/address.h"
 #include "client/terminal.h"
+#include "common/escape.h"
 #include "io/posix/standard_files.h"
 #include "process/exit.h"
 #include "process/huge_pages.h"
@@ -44,7 +45,6 @@ std::string OnOneLine(const std::string& json) {
   return joined;
 }
 
-// Standard error has had the warnings about the configuration already.
 void LogAccess(const server::Config& config) {
   const server::access::Report report = server::DescribeAccess(config);
   std::string line;
@@ -109,7 +109,7 @@ int main(int argc, char** argv) {
   std::signal(SIGXFSZ, SIG_IGN);  // a file that may not grow is an error of its write
   const auto command_line = server::ParseCommandLine(argc, argv);
   if (!command_line) {
-    std::cerr << command_line.error() << '\n';
+    std::cerr << metasrv::EscapeControls(command_line.error(), metasrv::LineFeeds::kKept) << '\n';
     return kUsageError;
   }
   if (command_line->help || command_line->version) {
@@ -119,5 +119,6 @@ int main(int argc, char** argv) {
   auto config = server::LoadConfig(*command_line, server::ReadProcessEnvironment);
   if (!config) return Fail(config.error());
   metasrv::BlockSignals();
+  server::ResolveRaftHost(*config);
   return Run(*config, log_umask);
 }

@@ -54,6 +54,8 @@ class Stream {
   // Returns the peer's address, such as "10.0.0.1:5" or "[::1]:5". Before the connection is established, returns the
   // dialled name.
   [[nodiscard]] virtual const std::string& peer() const = 0;
+  // Returns the IP address at which the peer has reached this machine, such as "10.0.0.1" or "::1". Empty if unknown.
+  [[nodiscard]] virtual std::string LocalAddress() const { return {}; }
   // Whether the connection uses TLS. This is known once the first bytes have arrived.
   [[nodiscard]] virtual bool has_tls() const { return false; }
   // Whether the peer has presented a trusted certificate that is valid for server use, as every node's certificate is.

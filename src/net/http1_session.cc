@@ -96,6 +96,7 @@ void Http1Session::Impl::Begin() {
   reader.reset();
   request.peer = peer;
   request.has_tls = owner.has_tls();
+  request.local_address = owner.LocalAddress();
   request.connection = weak_from_this();
   is_head = request.method == "HEAD";
   is_answering = true;

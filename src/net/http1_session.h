@@ -24,6 +24,7 @@ struct HttpRequest {
   // Expires when the client has disconnected; work for the request should then be cancelled. Any thread may test it.
   std::weak_ptr<const void> connection = {};
   bool has_tls = false;
+  std::string local_address = {};  // see io::Stream::LocalAddress
 
   [[nodiscard]] std::optional<std::string_view> Header(std::string_view name) const {
     const auto found = headers.find(name);

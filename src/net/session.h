@@ -44,6 +44,7 @@ class SessionOwner {
   // session. The session is over() from now on, so the default suffices for an owner whose sends never block.
   virtual void Abort() { WantSend(); }
   // See the methods of the same names in io::Stream.
+  [[nodiscard]] virtual std::string LocalAddress() const { return {}; }
   [[nodiscard]] virtual bool has_tls() const { return false; }
   [[nodiscard]] virtual bool has_node_certificate() const { return false; }
 

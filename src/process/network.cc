@@ -14,6 +14,7 @@
 #include "io/posix/socket_dialer.h"
 #include "io/posix/socket_listener.h"
 #include "process/file_limit.h"
+#include "server/config/access.h"
 #include "server/config/raft_tls.h"
 #include "server/config/start_check.h"
 #include "server/logging/log.h"
@@ -30,7 +31,7 @@ using BoundSockets = std::expected<std::vector<int>, std::string>;
 // Binds `address` on the first call and stores the sockets in `kept`. Returns duplicates of them for the listener.
 BoundSockets BindAndKeep(const Endpoint& address, AdminSockets& kept) {
   if (kept.empty()) {
-    ASSIGN_OR_RETURN(const auto bound, io::BindPort(address.host, address.port));
+    ASSIGN_OR_RETURN(const auto bound, io::BindPort({address.host}, address.port));
     kept = bound;
   }
   std::vector<int> copies;
@@ -155,6 +156,14 @@ Network::Result<BoundPort> Network::BindClient() {
   return bound;
 }
 
+// The raft ports bind the addresses on which the access policy rests, and do not look their host up again.
+BoundSockets Network::BindSockets(PortName port, const Endpoint& address) {
+  if (port == PortName::kAdmin) return BindAndKeep(address, admin_sockets_);
+  if (port != PortName::kRaft && port != PortName::kRaftTls) return io::BindPort({address.host}, address.port);
+  ASSIGN_OR_RETURN(const auto addresses, config_.raft_listen_addresses);
+  return io::BindPort(addresses, address.port);
+}
+
 Network::Result<BoundPort> Network::Listen(PortName port, const PortPlan& plan) {
   Result<io::SocketSecurity> security;
   if (plan.tls.enabled()) {
@@ -166,8 +175,7 @@ Network::Result<BoundPort> Network::Listen(PortName port, const PortPlan& plan) 
     security->plain_text_too = plan.plain_text_too;
   }
   const std::string address = ToString(plan.address);
-  BoundSockets files = port == PortName::kAdmin ? BindAndKeep(plan.address, admin_sockets_)
-                                                : io::BindPort(plan.address.host, plan.address.port);
+  BoundSockets files = BindSockets(port, plan.address);
   if (!files) {
     return std::unexpected(plan.failure + ": cannot listen on " + address + ", " + plan.setting + ": " + files.error());
   }
@@ -200,7 +208,8 @@ io::Dialer* Network::AddDialer(io::SocketSecurity security, std::string server_n
 
 Network::Result<io::SocketSecurity> Network::StartTlsWatch(const server::TlsFiles& files, TlsWatch::Side side,
                                                            const std::string& protocol, TlsWatch::Check check) {
-  ASSIGN_OR_RETURN(auto started, TlsWatch::Start(files, side, protocol, std::move(check)));
+  ASSIGN_OR_RETURN(auto started,
+                   TlsWatch::Start(files, side, protocol, server::NamesOfNode(config_), std::move(check)));
   const std::shared_ptr<TlsWatch> watch = std::move(started);
   const std::lock_guard lock(mutex_);
   watches_.push_back(watch);

@@ -43,6 +43,7 @@ class Network {
   [[nodiscard]] Result<server::BoundPort> BindAdmin();
   [[nodiscard]] Result<server::BoundPort> BindMetrics();
   [[nodiscard]] Result<server::BoundPort> BindClient();
+  [[nodiscard]] Result<std::vector<int>> BindSockets(server::PortName port, const Endpoint& address);
   [[nodiscard]] Result<server::BoundPort> Listen(server::PortName port, const PortPlan& plan);
   [[nodiscard]] Result<io::SocketSecurity> StartTlsWatch(const server::TlsFiles& files, TlsWatch::Side side,
                                                          const std::string& protocol, TlsWatch::Check check);

@@ -10,6 +10,7 @@
 #include <optional>
 #include <utility>
 
+#include "common/escape.h"
 #include "common/terminal_text.h"
 #include "io/posix/loop_watchdog.h"
 #include "process/exit.h"
@@ -48,7 +49,7 @@ struct Process {
   void Print(std::string text) {
     output.Add([text = std::move(text)] { std::cout << text << '\n' << std::flush; });
   }
-  // Like Print, but escapes the text for a terminal, because it may quote a peer.
+  // Like Print, but escapes the text, because it may quote a peer.
   void Report(std::string text) {
     output.Add([text = std::move(text)] { PrintMessage(std::cout, text); });
   }
@@ -182,8 +183,8 @@ class ServerRun {
   void WarnOfOtherId(NodeId id) const {
     if (!config_.id_was_given || id.value() == config_.raft.id) return;
     process_.output.Add([raft = config_.raft, id] {
-      std::cerr << "Warning: the configured id " << raft.id << " is ignored: " << raft.raft_dir << " belongs to node "
-                << id.value() << "\n";
+      std::cerr << "Warning: the configured id " << raft.id << " is ignored: " << Printable(raft.raft_dir)
+                << " belongs to node " << id.value() << "\n";
     });
   }
 

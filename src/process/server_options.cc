@@ -54,6 +54,7 @@ node::NodeOptions ToNodeOptions(const server::Config& config, const server::Memo
   options.bootstrap_delay = node::kBootstrapDelay;
   options.site = server::SiteOf(config);
   options.bootstrap_if_empty = raft.bootstrap_if_empty;
+  if (raft.cluster_name != server::Config().raft.cluster_name) options.cluster_name = raft.cluster_name;
   options.learner = raft.learner;
   options.wait_leader_timeout = Millis(raft.wait_leader_timeout);
   options.snapshot_logs_since_last = std::max<std::uint64_t>(raft.snapshot_logs_since_last, 1);
@@ -105,10 +106,10 @@ std::optional<server::ArchiveOptions> ToArchiveOptions(const server::BackupConfi
   archive::ArchiverOptions options = server::ArchiverOptionsOf(backup);
   options.log_object_bytes = memory.archive_object;
   options.full_step_bytes = std::min(options.full_step_bytes, options.log_object_bytes);
-  server::IfEmpty if_empty = server::IfEmpty::kStart;
-  if (backup.if_empty == "refuse") if_empty = server::IfEmpty::kRefuse;
-  if (backup.if_empty == "restore") if_empty = server::IfEmpty::kRestore;
-  return server::ArchiveOptions{options, if_empty};
+  server::ArchiveOptions archive{options};
+  if (backup.if_empty == "start") archive.if_empty = server::IfEmpty::kStart;
+  if (backup.if_empty == "restore") archive.if_empty = server::IfEmpty::kRestore;
+  return archive;
 }
 
 }  // namespace

@@ -41,7 +41,8 @@ std::expected<io::TlsPems, std::string> ReadPems(const server::TlsFiles& files) 
 }  // namespace
 
 struct TlsWatch::Shared {
-  Shared(server::TlsFiles watched, Side of_side, std::string alpn_protocol, Check with_check);
+  Shared(server::TlsFiles watched, Side of_side, std::string alpn_protocol, std::vector<std::string> own_hosts,
+         Check with_check);
   ~Shared() {
     if (inotify >= 0) close(inotify);
   }
@@ -60,6 +61,7 @@ struct TlsWatch::Shared {
   const server::TlsFiles files;
   const Side side;
   const std::string protocol;
+  const std::vector<std::string> hosts;
   const Check check;
   const int inotify = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
   io::TlsPems pems_in_use;  // the file contents behind `credentials`; only the reload thread uses this
@@ -75,8 +77,13 @@ struct TlsWatch::Shared {
   bool ended = false;  // the reload thread has finished
 };
 
-TlsWatch::Shared::Shared(server::TlsFiles watched, Side of_side, std::string alpn_protocol, Check with_check)
-    : files(std::move(watched)), side(of_side), protocol(std::move(alpn_protocol)), check(std::move(with_check)) {
+TlsWatch::Shared::Shared(server::TlsFiles watched, Side of_side, std::string alpn_protocol,
+                         std::vector<std::string> own_hosts, Check with_check)
+    : files(std::move(watched)),
+      side(of_side),
+      protocol(std::move(alpn_protocol)),
+      hosts(std::move(own_hosts)),
+      check(std::move(with_check)) {
   // The directories are watched instead of the files, because a file may be replaced by a rename. Kubernetes even
   // renames a directory into which the files link.
   for (const std::string* file : {&files.cert, &files.key, &files.ca}) {
@@ -103,8 +110,9 @@ std::expected<TlsWatch::Credentials, std::string> TlsWatch::Shared::MakeCredenti
 }
 
 std::expected<std::unique_ptr<TlsWatch>, std::string> TlsWatch::Start(const server::TlsFiles& files, Side side,
-                                                                      const std::string& protocol, Check check) {
-  const auto watch = std::make_shared<Shared>(files, side, protocol, std::move(check));
+                                                                      const std::string& protocol,
+                                                                      std::vector<std::string> hosts, Check check) {
+  const auto watch = std::make_shared<Shared>(files, side, protocol, std::move(hosts), std::move(check));
   auto pems = ReadPems(files);
   if (!pems) return std::unexpected("TLS: " + pems.error());
   auto credentials = watch->MakeCredentials(*pems);
@@ -182,6 +190,7 @@ std::expected<void, std::string> TlsWatch::Shared::Reload() {
   if (auto checked = check(); !checked) return refuse(checked.error());
   // The check has read the files on its own, so its verdict holds only if they have not changed meanwhile.
   if (ReadPems(files) != pems) return refuse("they are being written");
+  if (auto fit = server::CheckReplacement(files, pems_in_use, *pems, hosts); !fit) return refuse(fit.error());
   auto made = MakeCredentials(*pems);
   if (!made) return refuse(made.error());
   server::LogInfo("TLS: " + (files.cert.empty() ? files.ca : files.cert) + " was replaced and is used from now on");

@@ -12,8 +12,8 @@
 namespace metasrv {
 
 // Watches the certificate files of one listener or dialer, which may be replaced at any time. It provides the
-// credentials from the latest files that have passed the same checks as at startup. After Start, only its own thread
-// reads the files, so a hanging disk delays no caller.
+// credentials from the latest files that have passed the checks of a start, and can serve the callers of the files
+// before. After Start, only its own thread reads the files, so a hanging disk delays no caller.
 class TlsWatch {
  public:
   enum class Side : unsigned char { kServer, kClient };
@@ -21,11 +21,13 @@ class TlsWatch {
   // Validates the files as at startup. Errors: which file is unusable, and why.
   using Check = std::function<std::expected<void, std::string>()>;
 
-  // Loads the files and starts the thread. `protocol` is the ALPN name of the application protocol.
+  // Loads the files and starts the thread. `protocol` is the ALPN name of the application protocol, and `hosts` are
+  // those of server::CheckReplacement.
   // Requires: the files have passed `check`. Errors: the files cannot be read or used nevertheless.
   [[nodiscard]] static std::expected<std::unique_ptr<TlsWatch>, std::string> Start(const server::TlsFiles& files,
                                                                                    Side side,
                                                                                    const std::string& protocol,
+                                                                                   std::vector<std::string> hosts,
                                                                                    Check check);
   ~TlsWatch();
   TlsWatch(const TlsWatch&) = delete;

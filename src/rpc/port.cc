@@ -73,6 +73,7 @@ class Port::Connection final : public io::StreamHandler, public net::SessionOwne
 
   // net::SessionOwner
   void WantSend() override { stream_->WantSend(); }
+  [[nodiscard]] std::string LocalAddress() const override { return stream_->LocalAddress(); }
   [[nodiscard]] bool has_tls() const override { return stream_->has_tls(); }
   [[nodiscard]] bool has_node_certificate() const override { return stream_->has_node_certificate(); }
   void Abort() override {

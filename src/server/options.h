@@ -28,7 +28,7 @@ enum class IfEmpty : std::uint8_t { kStart, kRefuse, kRestore };
 
 struct ArchiveOptions {
   archive::ArchiverOptions archiver;
-  IfEmpty if_empty = IfEmpty::kStart;
+  IfEmpty if_empty = IfEmpty::kRefuse;
 };
 
 // The settings of a Server, without any files or sockets. The program derives them from its configuration, and the

@@ -100,8 +100,8 @@ class Logins(Access):
         self.assertIn('metasrv_meta_network_authenticated_total{username="query"} 1\n', node.http("/v1/metrics")[1])
         self.assertNotIn("-password", node.http("/v1/config")[1] + node.logged() + node.output())
 
-    def test_without_strict_a_wrong_password_is_admitted_and_counted(self):
-        node = self.start(tail=LOGINS)
+    def test_with_strict_off_a_wrong_password_is_admitted_and_counted(self):
+        node = self.start(tail="[grpc_auth]\nstrict = false\n" + LOGINS)
         self.assertNotIn("unauthenticated_passed_total", node.http("/v1/metrics")[1])
         for password in b"", b"wrong":
             http2.log_in(node.grpc, b"query", password)
@@ -182,7 +182,7 @@ class RaftPort(Access):
         self.assertEqual("", self.findings(node))
 
     def test_during_the_rollout_a_call_without_the_secret_is_served_and_counted(self):
-        node = self.start(raft='raft_secret = "a"\nraft_accepted_secrets = ["a", "b"]\n')
+        node = self.start(raft='raft_secret = "a"\nraft_accepted_secrets = ["a", "b"]\nraft_secret_strict = false\n')
         for options in (), ("-H", "x-databend-meta-raft-secret: b"), ("-H", "x-databend-meta-raft-secret: c"):
             self.assertIn(b"grpc-status: 0", self.forward(node, *options))
         for reason in "missing", "unaccepted":

@@ -262,7 +262,7 @@ class RolledBack(ArchivedCluster, ClusterTest):
 
 
 class InS3(Disaster, ClusterTest):
-    settings, key_flags = {}, ()
+    settings, key_flags = {"allow_unencrypted": True}, ()
     server_class = s3_server.S3Server
     outage_ms = 20_000  # Testing the long outage with one S3 server is enough.
 

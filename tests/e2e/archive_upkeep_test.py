@@ -108,7 +108,7 @@ class ArchiveMaintenance(ClusterTest):
         plain = self.node(2, single=True).start().wait_ready()
         self.assertIn("set `backup.url`", metactl("backup", "now", "--admin-api-address", plain.admin_address).stderr)
         write(self.path("archive"), "")
-        node = self.start()
+        node = self.start(if_empty="start")
         wait_for("the error", lambda: node.cluster_status()["archive"]["error"])
         done = metactl("backup", "now", "--admin-api-address", node.admin_address, "--timeout", "1s")
         self.assertEqual(1, done.returncode)

@@ -46,6 +46,11 @@ class ArchiverTest(ClusterTest):
         template = TEMPLATE.replace("[raft_config]", table + "[raft_config]") + "max_applied_log_to_keep = 0\n"
         return self.node(node_id, single=not join, join=join, template=template).start().wait_started()
 
+    def start_with_bucket(self, server):
+        """Starts a new cluster that does not ask `server` for a predecessor first."""
+        url = f"s3://bucket?endpoint=http://127.0.0.1:{server.getsockname()[1]}&credentials_file={self.path('credentials')}"
+        return self.start(url=url, allow_unencrypted=True, if_empty="start")
+
     def objects(self, pattern):
         return sorted(glob.glob(self.path(f"volume/*/{pattern}"), recursive=True))
 
@@ -166,7 +171,7 @@ class ArchiverTest(ClusterTest):
         write(self.path("credentials"), CREDENTIALS)
         with socket.create_server(("127.0.0.1", 0)) as server:
             server.settimeout(60)
-            node = self.start(url=f"s3://bucket?endpoint=http://127.0.0.1:{server.getsockname()[1]}&credentials_file={self.path('credentials')}")
+            node = self.start_with_bucket(server)
             with server.accept()[0]:
                 node.put("key", "value")
                 self.assertEqual(0, node.stop())
@@ -174,12 +179,12 @@ class ArchiverTest(ClusterTest):
     def test_a_system_call_that_never_returns_holds_up_neither_writes_nor_stop(self):
         os.mkfifo(self.path("credentials"))  # Opening a FIFO blocks, like opening a file on a dead NFS mount.
         with socket.create_server(("127.0.0.1", 0)) as server:
-            node = self.start(url=f"s3://bucket?endpoint=http://127.0.0.1:{server.getsockname()[1]}&credentials_file={self.path('credentials')}")
+            node = self.start_with_bucket(server)
             node.put("key", "value")
             wait_for("the finding", lambda: "no full backup" in findings(node))
             self.assertEqual(0, node.stop())
         self.assertIn("a call to its storage has not returned", node.logged())
-        self.assertEqual(b"value", node.start("--backup-url", "").wait_started().get("key"))
+        self.assertEqual(b"value", node.start("--backup-url", self.path("archive")).wait_started().get("key"))
 
     def test_a_key_starts_a_history_whose_objects_are_all_encrypted(self):
         node = self.start()

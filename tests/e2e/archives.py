@@ -9,9 +9,9 @@ from typing import Any
 from harness import TEMPLATE, Node, metactl, wait_for
 
 
-def template(**settings: str) -> str:
+def template(**settings: str | bool) -> str:
     """Returns a template for a node's configuration that has `settings` in its [backup] table."""
-    table = "".join(f'{key} = "{value}"\n' for key, value in settings.items())
+    table = "".join(f"{key} = {json.dumps(value)}\n" for key, value in settings.items())
     return TEMPLATE.replace("[raft_config]", f"[backup]\n{table}[raft_config]")
 
 

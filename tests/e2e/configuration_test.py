@@ -166,7 +166,7 @@ class Mistakes(ClusterTest):
             for path in (self.path("file"), self.path("file/below")):
                 with self.subTest(path=path, key=key):
                     self.expect(self.refused((flag, path)), f"flag {flag}", key, path, "is a file: name a directory")
-            self.expect(self.refused((flag, "")), key, "it is empty")
+            self.expect(self.refused((flag, "")), key, "is empty")
             os.symlink("/no/such/volume", self.path(key))
             self.expect(self.refused((flag, self.path(key))), key, "leads to /no/such/volume", "mount")
 

@@ -53,8 +53,8 @@ class LineageTest(ClusterTest):
 
 
 class EmptyCluster(LineageTest):
-    def test_by_default_an_empty_cluster_starts_and_names_the_command_that_restores_its_predecessor(self):
-        node = self.start_cluster(1)
+    def test_with_start_an_empty_cluster_starts_and_names_the_command_that_restores_its_predecessor(self):
+        node = self.start_cluster(1, if_empty="start")
         self.destroy_disks(node)
         finding = self.finding(node.start().wait_ready(), "archive_predecessor")
         self.assertEqual("urgent", finding["severity"])
@@ -63,8 +63,8 @@ class EmptyCluster(LineageTest):
         self.assertEqual(0, self.restore(node, *source).returncode)
         self.assertEqual(b"v", node.start().wait_ready().get("early"))
 
-    def test_with_refuse_an_empty_node_exits_and_names_the_restore_command(self):
-        node = self.start_cluster(1, if_empty="refuse")
+    def test_by_default_an_empty_node_exits_and_names_the_restore_command(self):
+        node = self.start_cluster(1)
         self.destroy_disks(node)
         self.assertEqual(1, node.start().wait_exit())
         self.assertIn(f"restore --from {self.url} --history", node.error())

@@ -31,7 +31,7 @@ class Settings(ClusterTest):
         weak = Certificates(self.path("weak"))
         weak.run("req", "-x509", "-newkey", "rsa:512", "-nodes", "-subj", "/CN=weak", "-keyout", "key", "-out", "crt")
         for text, flags, variables in (
-                ("AWS_REGION", ("--backup-url", "s3://bucket?endpoint=http://127.0.0.1:1"), {"AWS_REGION": "no region"}),
+                ("AWS_REGION", ("--backup-url", "s3://bucket?endpoint=http://127.0.0.1:1"), {"AWS_REGION": "no region", "METASRV_BACKUP_ALLOW_UNENCRYPTED": "true"}),
                 ("log files' names", ("--cluster-name", "a/b"), {}),
                 ("is a file", ("--log-dir", self.path("file/logs")), {}),
                 ("TLS: ", ("--grpc-tls-server-cert", weak.file("crt"), "--grpc-tls-server-key", weak.file("key")), {})):
@@ -42,9 +42,10 @@ class Settings(ClusterTest):
                     self.assertEqual(1, ended.returncode)
                     self.assertIn(text, ended.stderr)
 
-    def test_status_names_the_nearest_key_for_an_unknown_one_of_backup(self):
-        node = self.configured(f'[backup]\nurl = "{self.path("archive")}"\nretension = "30d"\n').start().wait_started()
-        self.assertRegex(node.ctl("status").stderr, "`backup.retension` is not used.*nearest key.*`retention`")
+    def test_a_misspelt_key_of_backup_is_refused_with_the_nearest_one(self):
+        node = self.configured(f'[backup]\nurl = "{self.path("archive")}"\nretension = "30d"\n')
+        self.assertEqual(1, node.start().wait_exit())
+        self.assertIn("`backup.retension` has no effect: did you mean `retention`", node.error())
 
     def test_a_password_file_from_an_editor_admits_the_password_and_the_tool_with_that_file(self):
         write(self.path("plain"), "pass")

@@ -13,7 +13,7 @@ import unittest
 from unittest import mock
 
 from certificates import Certificates
-from harness import BIN, PATIENCE_SECONDS, ClusterTest, Node, databend_meta, metactl, read, wait_for
+from harness import BIN, PATIENCE_SECONDS, ClusterTest, Node, databend_meta, metactl, read, wait_for, write
 
 CLIENT_PORT = """
 grpc_tls_server_cert = "{crt}"
@@ -260,6 +260,25 @@ class SecureCluster(Secure):
         self.certificates.issue("renewed", "ca")
         self.certificates.replace("node", by="renewed")
         wait_for("the raft port to show the new one", lambda: self.raft_serial(node) != old)
+
+    def test_every_port_keeps_its_certificate_if_the_new_one_cannot_serve_its_callers(self):
+        certificates = self.certificates
+        certificates.intermediate("middle", "ca")
+        certificates.issue("first", "middle", names="DNS:localhost,DNS:meta,IP:127.0.0.1")
+        shutil.copy(certificates.file("first.key"), certificates.file("leaf.key"))
+        shutil.copy(certificates.file("first.crt"), certificates.file("leaf.crt"))
+        write(certificates.file("first.crt"), read(certificates.file("leaf.crt")) + read(certificates.file("middle.crt")))
+        certificates.replace("node", by="first")
+        certificates.issue("expired", "ca", days=-1)
+        certificates.issue("for_clients", "ca", usage="clientAuth")
+        certificates.issue("misnamed", "ca", names="DNS:meta,IP:127.0.0.1")
+        node = self.secure_node(1, text=template(self.files(CLIENT_PORT + ADMIN_PORT))).start().wait_started()
+        for name, cause in (("expired", "has expired"), ("for_clients", "is not for server use"), ("misnamed", "is not for the name localhost"),
+                            ("leaf", "lacks its intermediate CA")):
+            certificates.replace("node", by=name)
+            wait_for(f"both ports to refuse {name}", lambda cause=cause: node.logged().count(f"node.crt {cause}") >= 2)
+            self.assertEqual(200, node.http("/v1/health")[0])
+            node.put("k", name)
 
     def test_between_a_new_key_and_its_certificate_the_old_pair_serves(self):
         node = self.secure_node(1).start().wait_started()

@@ -161,7 +161,7 @@ TEST(LookUp, ANameIsNotUnknownBecauseTheProcessLacksDescriptors) {
     const io::LookupError error = io::LookUp("localhost", 1).error();
     return error.is_unknown ? "unknown" : error.reason;
   };
-  const auto bind = [] { return io::BindPort("localhost", 0).error(); };
+  const auto bind = [] { return io::LocalAddressesOf("localhost").error(); };
   for (const char* modules : {"files", "files dns", "files absent", "files absent dns"}) {
     SCOPED_TRACE(modules);
     EXPECT_EXIT(PrintErrorWithoutDescriptors(modules, look_up), ::testing::ExitedWithCode(0), "Too many open files");

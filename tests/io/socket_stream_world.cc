@@ -17,7 +17,7 @@ class SocketWorld final : public StreamWorld {
   explicit SocketWorld(const PeerSecurity& security) : security_(security), dialer_(loop_.sockets(), security.client) {}
 
   void Listen(io::Listener::Take take) override {
-    auto bound = io::BindPort("127.0.0.1", 0);
+    auto bound = io::BindPort({"127.0.0.1"}, 0);
     CHECK(bound.has_value());
     sockaddr_in address{};
     socklen_t size = sizeof address;

@@ -8,6 +8,7 @@
 
 #include "server/access/browser.h"
 #include "server/access/exposure.h"
+#include "server/access/listen_addresses.h"
 #include "server/admin/routes.h"
 #include "server/metrics/audit.h"
 #include "tests/server/test_server.h"
@@ -63,7 +64,7 @@ bool Allows(const NodeSetup& setup, const Rule& rule, const Proof& proof) {
 
 bool GivesKeys(const Rule& rule) {
   return rule.action != Action::kProbe && rule.action != Action::kStatus && rule.action != Action::kProfile &&
-         rule.action != Action::kControl;
+         rule.action != Action::kControl && rule.action != Action::kChangeVoters;
 }
 
 TEST(Policy, HasExactlyOneRowForEveryCallAndRouteThatIsServed) {
@@ -86,8 +87,49 @@ TEST(Policy, WithLoginsAnAnonymousCallerGetsKeysOnlyThroughUnauthenticatedReplic
 }
 
 TEST(Policy, AllowsEverythingToACallerThatHasProvedEverything) {
-  ForAll([](const NodeSetup& setup, const Rule& rule) {
+  ForAll([](NodeSetup setup, const Rule& rule) {
+    setup.is_admin_port_private = !setup.has_logins;
     EXPECT_TRUE(Allows(setup, rule, {.login = Role::kReadWrite, .has_secret = true, .has_node_certificate = true}));
+  });
+}
+
+TEST(Policy, LetsAStrangerChangeTheVotersOnlyIfTheRaftPortWould) {
+  const Rule& forward = *FindRule(Port::kRaft, "/meta.RaftService/Forward");
+  for (const NodeSetup& setup : AllSetups()) {
+    const bool is_open = Allows(setup, forward, {}) && !setup.demands_node_certificates;
+    for (const char* path : {"/v1/ctrl/remove_member", "/v1/ctrl/force_single_voter", "/v1/ctrl/confirm_move"}) {
+      const Rule& rule = *FindRule(Port::kAdmin, path);
+      EXPECT_FALSE(Allows(setup, rule, {}));
+      EXPECT_EQ(Allows(setup, rule, {.reaches_raft_port = true}), is_open && setup.admin_login == AdminLogin::kNone);
+    }
+  }
+}
+
+TEST(ListenAddresses, AdmitCallersOnThisMachineAndThoseThatReachOneOfThem) {
+  const auto admits = [](const char* bound, const char* reached) { return ListenAddresses{{bound}}.Admits(reached); };
+  EXPECT_TRUE(admits("10.0.0.1", "127.0.0.1") && admits("127.0.0.1", "::1"));
+  EXPECT_TRUE(admits("10.0.0.1", "10.0.0.1") && admits("0.0.0.0", "10.0.0.1") && admits("::", "10.0.0.1"));
+  EXPECT_FALSE(admits("127.0.0.1", "10.0.0.1") || admits("10.0.0.1", "192.0.2.1") || admits("0.0.0.0", "fd00::1"));
+  EXPECT_FALSE(ListenAddresses().Admits("127.0.0.1") || ListenAddresses().is_loopback());
+}
+
+TEST(Browsers, MustUseAnAddressOrANameOfTheNodeUnlessThereIsTls) {
+  const auto is_foreign = [](const char* host, const char* agent = "Mozilla/5.0", bool has_tls = false) {
+    return HasForeignHost({.headers = {{"host", host}, {"user-agent", agent}}, .has_tls = has_tls}, {"Meta-1.lan"});
+  };
+  for (const char* host : {"10.0.0.1:28002", "[::1]:28002", "localhost", "meta-1.lan:1", "META-1.lan.", "meta-1:1"})
+    EXPECT_FALSE(is_foreign(host)) << host;
+  for (const char* host : {"other.example:28002", "meta-1.lan.other.example", "127.0.0.1.other.example"})
+    EXPECT_TRUE(is_foreign(host)) << host;
+  EXPECT_FALSE(is_foreign("balancer.example", "curl/8"));
+  EXPECT_FALSE(is_foreign("balancer.example", "Mozilla/5.0", true));
+}
+
+TEST(Policy, AnswersOnlyProbesToABrowserUnderAForeignNameWithoutALogin) {
+  ForAll([](const NodeSetup& setup, const Rule& rule) {
+    if (rule.port != Port::kAdmin) return;
+    EXPECT_EQ(Allows(setup, rule, {.has_foreign_host = true, .reaches_raft_port = true}),
+              rule.action == Action::kProbe);
   });
 }
 
@@ -140,7 +182,9 @@ TEST(Policy, RefusesHeadAndCrossSiteControlRequestsAndKeepsProbesOpen) {
     EXPECT_EQ(Allows(setup, rule, {.login = Role::kReadWrite, .is_cross_site = true}), !is_control);
     const bool is_open =
         setup.admin_login == AdminLogin::kNone || (setup.admin_login == AdminLogin::kControlRequests && !is_control);
-    EXPECT_EQ(Allows(setup, rule, {}), is_probe || is_open);
+    NodeSetup on_loopback = setup;
+    on_loopback.is_admin_port_private = true;
+    EXPECT_EQ(Allows(on_loopback, rule, {}), is_probe || is_open);
   });
 }
 

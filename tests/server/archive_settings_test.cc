@@ -76,10 +76,9 @@ TEST(BackupTable, ARefusalNamesTheKeyAndTheRemedy) {
   }
 }
 
-TEST(BackupTable, AnEmptyUrlTurnsTheArchiveOffWithAWarning) {
-  const Config config = WithBackup("url = ''\nkey_file = '/missing'").value();
-  EXPECT_THAT(config.value_warnings, testing::ElementsAre(HasSubstr("the archive is off")));
-  EXPECT_FALSE(ReadArchiveKey(config).value());
+TEST(BackupTable, AnEmptyUrlMeansNoArchiveOnlyIfNothingElseAsksForOne) {
+  EXPECT_FALSE(WithBackup("url = ''").value().backup.is_on());
+  EXPECT_THAT(WithBackup("url = ''\nkey_file = '/k'").error(), HasSubstr("nothing would be archived"));
 }
 
 TEST(BackupTable, AnUnusableKeyFileNeverMeansNoEncryption) {
@@ -89,10 +88,6 @@ TEST(BackupTable, AnUnusableKeyFileNeverMeansNoEncryption) {
     const auto key = ReadArchiveKey(WithBackup("url = '/a'\nkey_file = '" + path + "'").value());
     EXPECT_THAT(key ? "accepted" : key.error(), HasSubstr(error));
   }
-}
-
-TEST(BackupTable, AMisspelledKeyIsReportedLikeAMisspelledSecurityKey) {
-  EXPECT_TRUE(WithBackup("url = '/a'\nkeyfile = '/k'").value().ignored_security_keys.contains("backup.keyfile"));
 }
 
 TEST(BackupTable, TakesItsBuffersFromTheBlockCache) {

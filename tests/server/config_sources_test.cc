@@ -42,6 +42,29 @@ Config Load(const std::string& toml, std::map<std::string, std::string> variable
   return config.value_or(Config{});
 }
 
+TEST(Precedence, TheDefaultFileYieldsToTheVariableAndToTheFlag) {
+  const TomlFile packaged("");
+  const TomlFile mounted("");
+  CommandLine command_line;
+  command_line.default_config_file = packaged.path();
+  EXPECT_EQ(LoadConfig(command_line, Environment({})).value().config_file, packaged.path());
+  EXPECT_EQ(LoadConfig(command_line, Environment({{"METASRV_CONFIG_FILE", mounted.path()}})).value().config_file,
+            mounted.path());
+  command_line.config_file = mounted.path();
+  EXPECT_EQ(LoadConfig(command_line, Environment({})).value().config_file, mounted.path());
+}
+
+TEST(Precedence, AnEmptyVariableSwitchesNoProtectionOff) {
+  const TomlFile file("grpc_tls_client_ca = 'ca.crt'\n[backup]\nurl = '/archive'");
+  CommandLine command_line;
+  command_line.config_file = file.path();
+  for (const char* variable : {"METASRV_BACKUP_URL", "GRPC_TLS_CLIENT_CA"}) {
+    const auto config = LoadConfig(command_line, Environment({{variable, ""}}));
+    EXPECT_TRUE(!config && config.error().contains("is empty, and would switch off")) << variable;
+  }
+  EXPECT_TRUE(LoadConfig(command_line, Environment({{"ADMIN_TLS_CLIENT_CA", ""}})));
+}
+
 TEST(Precedence, FlagsBeatEnvironmentBeatsFileBeatsDefault) {
   const std::string toml = "[raft_config]\nid = 1\ncluster_name = \"file\"\nraft_dir = \"file\"";
   const Config config = Load(toml, {{"KVSRV_ID", "2"}, {"CLUSTER_NAME", "env"}}, {{"--id", {"3"}}});

@@ -72,28 +72,10 @@ TEST(SecurityKeys, LetAdminCallersCountAsClientsOnlyIfAddressesAndCertificatesPr
   EXPECT_TRUE(reaches("0.0.0.0", "0.0.0.0", client + admin + "admin_tls_client_ca = 'a'"));
 }
 
-TEST(SecurityKeys, ThatAreIgnoredCauseAWarningThatSaysWhereTheyBelong) {
-  const std::pair<std::string, const char*> rows[] = {
-      {"[raft_config]\ngrpc_api_password = 'x'", "`grpc_api_password` belongs at the top of the file"},
-      {"raft_secret = 'x'", "`raft_secret` belongs under [raft_config]"},
-      {"[[credentials]]\nusername = 'x'", "belongs under [[grpc_auth.credentials]]"},
-      {std::string(kMeta) + "strict = true", "`strict` belongs under [grpc_auth]"},
-      {std::string(kMeta) + "readonly = true", "no such key"},
-      {"[other.deep]\nTLS-Cert = 'x'", "`other.deep.TLS-Cert` is not used"},
-      {"admin_tls_server_key = 'x'", "only one of `admin_tls_server_cert` and `admin_tls_server_key`"},
-      {"[raft_config]\nraft_tls_port = 1", "the raft TLS port is off"}};
-  for (const auto& [toml, expected] : rows) {
-    const auto warnings = ConfigWarnings(ConfigOf(toml));
-    ASSERT_EQ(warnings.size(), 1U) << toml;
-    EXPECT_TRUE(ToString(warnings[0]).contains(expected)) << ToString(warnings[0]);
-  }
-  EXPECT_TRUE(ConfigWarnings(ConfigOf("no_sync = true")).empty());
-}
-
 TEST(AdminControlRequests, NeedALoginByDefaultOncePasswordsAreCheckedAndThePortIsOnTheNetwork) {
   using access::AdminLogin;
   const auto login_of = [](const std::string& top, bool is_strict) {
-    const std::string table = is_strict ? "[grpc_auth]\nstrict = true\n" : "";
+    const std::string table = is_strict ? "" : "[grpc_auth]\nstrict = false\n";
     return GateOptionsOf(ConfigOf(top + "\n" + table + kMeta)).setup.admin_login;
   };
   const std::string network = "admin_api_address = '0.0.0.0:28002'\n";

@@ -114,25 +114,6 @@ TEST(Settings, AreShownAsReleased) {
   }
 }
 
-TEST(Settings, AnUnknownKeyOfBackupGetsTheNearestKnownOneAndALastingWarning) {
-  const std::map<std::string, std::string> nearest{{"keyfile", "key_file"},
-                                                   {"key", "key_file"},
-                                                   {"encryption-key-file", "key_file"},
-                                                   {"URI", "url"},
-                                                   {"retention_days", "retention"},
-                                                   {"retension", "retention"},
-                                                   {"upload_intervall", "upload_interval"},
-                                                   {"interval", "full_interval"},
-                                                   {"keep_log", "log_keep"}};
-  for (const auto& [given, known] : nearest) {
-    Config config;
-    ASSERT_TRUE(ApplyToml("[backup]\n" + given + " = 1", config));
-    const std::string warning = ToString(DescribeAccess(config).warnings.at(0));
-    EXPECT_THAT(warning, testing::HasSubstr("`backup." + given + "` is not used"));
-    EXPECT_THAT(warning, testing::HasSubstr("is `" + known + "`"));
-  }
-}
-
 std::string DefaultCell(const Setting& row) {
   const std::string unit = row.kind.unit.empty() ? "" : " " + std::string(row.kind.unit);
   if (!row.default_text.empty()) return "`" + row.default_text + "`" + unit;

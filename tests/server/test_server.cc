@@ -98,6 +98,7 @@ TestServer::TestServer(Kind kind, const std::function<void(ServerOptions&)>& adj
   options.node.single = kind == Kind::kSingle;
   // A bootstrap waits for the first election, which needs an fsync.
   options.node.leader_wait = kind == Kind::kSingle ? Duration::Seconds(60) : Duration::Millis(10);
+  options.gate.setup.is_admin_port_private = true;
   if (adjust) adjust(options);
   const auto on_step = [this, last = kind == Kind::kSingle ? Step::kServe : Step::kRegister](Step step) {
     if (step == last) platform_->started.set_value();

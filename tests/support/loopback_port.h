@@ -21,7 +21,7 @@ namespace metasrv::test {
 // Listens on 127.0.0.1 at `endpoint.port`, or at any free port if that is 0. Stores the bound address in `endpoint`.
 [[nodiscard]] inline std::unique_ptr<io::Listener> ListenOnLoopback(io::Sockets& sockets, Endpoint& endpoint,
                                                                     io::SocketSecurity security = {}) {
-  auto bound = io::BindPort("127.0.0.1", endpoint.port);
+  auto bound = io::BindPort({"127.0.0.1"}, endpoint.port);
   CHECK(bound.has_value());
   sockaddr_in address{};
   socklen_t size = sizeof address;

@@ -14,6 +14,8 @@ server::access::GateOptions GateOf(const RunOptions& options, Secrecy secrecy) {
   using server::access::Login;
   server::access::GateOptions gate;
   gate.setup.admin_callers_reach_clients = options.admin_apart == 0;
+  gate.own_names = {"meta"};
+  gate.setup.is_admin_port_private = true;
   gate.setup.demands_secret = secrecy == Secrecy::kDemandsSecret;
   if (secrecy != Secrecy::kNone) gate.own_secret = kRaftSecret;
   if (secrecy == Secrecy::kSendsSecret) gate.accepted_secrets = {kRaftSecret};

@@ -70,7 +70,6 @@ status_only   = true
 [backup]
 $5url      = $6
 $5key_file = "/etc/databend/security/backup.key"
-$5if_empty = "refuse"
 )";
 
 bool IsAddress(const std::string& host) { return pki::IsIpAddress(std::string(WithoutBrackets(host))); }

@@ -44,6 +44,8 @@ void AcceptPeerCredentials(const server::RaftConfig& raft, TomlEditor& file) {
     file.Set("raft_config.raft_tls_ca", QuotedSecurityPath("ca.crt"));
     file.Set("raft_config.raft_tls_optional", "true");
   }
+  const bool sends_secret = raft.raft_secret || raft.raft_secret_file;
+  if (!sends_secret && !raft.raft_secret_strict) file.Set("raft_config.raft_secret_strict", "false");
   if (raft.raft_accepted_secrets_file) return;
   if (!raft.raft_secret) {
     file.Set("raft_config.raft_accepted_secrets_file",
@@ -96,7 +98,6 @@ NodeConfig ApplyAcceptRound(const NodeConfig& node, const std::vector<NodeConfig
   if (!backup_url.empty() && !config.backup.is_on()) {
     file.Set("backup.url", TomlString(backup_url));
     file.Set("backup.key_file", QuotedSecurityPath("backup.key"));
-    file.Set("backup.if_empty", TomlString("refuse"));
   }
   return node.WithEditedText(file.text());
 }

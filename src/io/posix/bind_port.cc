@@ -48,18 +48,26 @@ void TuneConnections(int socket_fd) {
   SetOption(socket_fd, IPPROTO_TCP, TCP_KEEPCNT, 6);
 }
 
-// Errors: the system's number. With SO_REUSEADDR two processes can bind one address, and only listen(2) refuses one.
-std::expected<int, int> Listen(const sockaddr_storage& address) {
+// Errors: the system's number.
+std::expected<int, int> Bind(const sockaddr_storage& address) {
   const int socket_fd = socket(address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (socket_fd < 0) return std::unexpected(errno);
   TuneConnections(socket_fd);
-  const bool listens = SetOption(socket_fd, SOL_SOCKET, SO_REUSEADDR, 1) &&
-                       (address.ss_family != AF_INET6 || SetOption(socket_fd, IPPROTO_IPV6, IPV6_V6ONLY, 0)) &&
-                       bind(socket_fd, reinterpret_cast<const sockaddr*>(&address), SizeOf(address)) == 0 &&
-                       listen(socket_fd, SOMAXCONN) == 0;
-  if (listens) return socket_fd;
+  const bool is_bound = SetOption(socket_fd, SOL_SOCKET, SO_REUSEADDR, 1) &&
+                        (address.ss_family != AF_INET6 || SetOption(socket_fd, IPPROTO_IPV6, IPV6_V6ONLY, 0)) &&
+                        bind(socket_fd, reinterpret_cast<const sockaddr*>(&address), SizeOf(address)) == 0;
+  if (is_bound) return socket_fd;
   const int error = errno;
   close(socket_fd);
+  return std::unexpected(error);
+}
+
+// With SO_REUSEADDR two processes can bind one address, and only listen(2) refuses one.
+std::expected<int, int> Listen(const sockaddr_storage& address) {
+  const auto socket_fd = Bind(address);
+  if (!socket_fd || listen(*socket_fd, SOMAXCONN) == 0) return socket_fd;
+  const int error = errno;
+  close(*socket_fd);
   return std::unexpected(error);
 }
 
@@ -70,24 +78,38 @@ bool FailsWholePort(int error) {
 
 }  // namespace
 
-std::expected<std::vector<int>, std::string> BindPort(const std::string& host, std::uint16_t port) {
-  const auto addresses = Resolve(host, port, AI_PASSIVE);
+std::expected<std::vector<std::string>, std::string> LocalAddressesOf(const std::string& host) {
+  const auto addresses = Resolve(host, 0, AI_PASSIVE);
   if (!addresses) {
     if (addresses.error().local_error != 0) return std::unexpected(Explain(addresses.error().local_error));
     return std::unexpected(std::string(gai_strerror(addresses.error().code)) +
                            ": this machine can not resolve the name; correct it, add it to DNS or /etc/hosts, or name "
                            "an IP address");
   }
-  std::vector<int> bound;
+  std::vector<std::string> local;
   int failure = 0;
   for (const sockaddr_storage& address : *addresses) {
-    const auto one = Listen(address);
-    if (one) bound.push_back(*one);
-    if (!one && !FailsWholePort(failure)) failure = one.error();
+    const auto trial = Bind(address);
+    if (trial) close(*trial);
+    if (trial && std::ranges::count(local, HostText(address)) == 0) local.push_back(HostText(address));
+    if (!trial && !FailsWholePort(failure)) failure = trial.error();
   }
-  if (!bound.empty() && !FailsWholePort(failure)) return bound;
-  std::ranges::for_each(bound, close);
-  return std::unexpected(Explain(failure));
+  if (local.empty() || FailsWholePort(failure)) return std::unexpected(Explain(failure));
+  return local;
+}
+
+std::expected<std::vector<int>, std::string> BindPort(const std::vector<std::string>& addresses, std::uint16_t port) {
+  std::vector<int> bound;
+  for (const std::string& text : addresses) {
+    const Addresses parsed = ParseAddress(text, port);
+    const auto one = parsed.empty() ? std::unexpected(EADDRNOTAVAIL) : Listen(parsed.front());
+    if (!one) {
+      std::ranges::for_each(bound, close);
+      return std::unexpected(Explain(one.error()));
+    }
+    bound.push_back(*one);
+  }
+  return bound;
 }
 
 }  // namespace metasrv::io

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "io/posix/socket_address.h"
 
 namespace metasrv::io {
 namespace {
@@ -43,6 +44,7 @@ class SocketStream final : public Stream {
   void WantSend() override { socket_->WantSend(); }
   void Finish() override { socket_->Finish(); }
   [[nodiscard]] const std::string& peer() const override { return socket_->peer(); }
+  [[nodiscard]] std::string LocalAddress() const override { return socket_->LocalAddress(); }
   [[nodiscard]] bool has_tls() const override { return socket_->has_tls(); }
   [[nodiscard]] bool has_node_certificate() const override { return socket_->has_node_certificate(); }
   [[nodiscard]] ConnectionFault fault() const override { return socket_->fault(); }
@@ -201,6 +203,12 @@ void Socket::CloseAfterPeer() {
 void Socket::CloseAfterError(int error) {
   const bool was_reset = error == ECONNRESET || error == EPIPE;
   Close(was_reset ? StreamEnd::kClosed : StreamEnd::kSilent, std::strerror(error));
+}
+
+std::string Socket::LocalAddress() const {
+  sockaddr_storage address{};
+  socklen_t size = sizeof address;
+  return getsockname(file_, reinterpret_cast<sockaddr*>(&address), &size) == 0 ? HostText(address) : "";
 }
 
 void Socket::CloseFile() {

@@ -79,6 +79,7 @@ class Socket final : public FileHandler, public std::enable_shared_from_this<Soc
   void WantSend();
   void Finish();
   [[nodiscard]] const std::string& peer() const { return peer_; }
+  [[nodiscard]] std::string LocalAddress() const;
   [[nodiscard]] bool has_tls() const { return tls_ && tls_->ready() && !tls_->is_plain(); }
   [[nodiscard]] bool has_node_certificate() const { return tls_ && tls_->has_node_certificate(); }
   [[nodiscard]] ConnectionFault fault() const { return fault_; }

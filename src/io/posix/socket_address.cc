@@ -71,6 +71,14 @@ std::string AddressText(const sockaddr_storage& address) {
   return metasrv::ToString({text.data(), port});
 }
 
+std::string HostText(const sockaddr_storage& address) {
+  std::array<char, NI_MAXHOST> text{};
+  getnameinfo(reinterpret_cast<const sockaddr*>(&address), SizeOf(address), text.data(), text.size(), nullptr, 0,
+              NI_NUMERICHOST);
+  const std::string host = text.data();
+  return host.starts_with("::ffff:") && host.contains('.') ? host.substr(host.rfind(':') + 1) : host;
+}
+
 socklen_t SizeOf(const sockaddr_storage& address) {
   return address.ss_family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
 }

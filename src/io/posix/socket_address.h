@@ -14,6 +14,9 @@ namespace metasrv::io {
 // Formats an address as "10.0.0.1:5" or "[::1]:5". An IPv4-mapped IPv6 address is written as IPv4.
 [[nodiscard]] std::string AddressText(const sockaddr_storage& address);
 
+// Formats the IP address alone, as "10.0.0.1", "::1" or "fe80::1%eth0". An IPv4-mapped IPv6 address is written as IPv4.
+[[nodiscard]] std::string HostText(const sockaddr_storage& address);
+
 using Addresses = std::vector<sockaddr_storage>;
 
 // `code` is the result of getaddrinfo. A nonzero `local_error` is the errno that kept this process from making the

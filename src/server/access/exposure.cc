@@ -55,8 +55,7 @@ std::string Callers(const Setup& setup, Port port, const Reach& reach, Action ac
 
 const char* Remedy(const Setup& setup, Port port) {
   if (port == Port::kRaft) {
-    return "Set `raft_secret`, `raft_accepted_secrets` and `raft_secret_strict`, or mutual TLS with `raft_tls_ca` "
-           "(SECURITY.md).";
+    return "Set `raft_secret` without `raft_secret_strict = false`, or mutual TLS with `raft_tls_ca` (SECURITY.md).";
   }
   if (port == Port::kAdmin) return "Configure a login and `admin_api_login`, or `admin_tls_client_ca` (SECURITY.md).";
   return setup.has_logins ? "Set `strict = true` in [grpc_auth] once all clients send their password (SECURITY.md)."

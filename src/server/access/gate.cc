@@ -49,6 +49,18 @@ net::Status StatusOf(Verdict verdict, const net::ServerCall& call, const std::st
 net::HttpReply ReplyOf(Verdict verdict, const std::string& user, const std::string& why_no_login) {
   if (IsRefusedForRole(verdict)) return {403, RoleText(verdict, user)};
   if (verdict == Verdict::kNeedsClientPort) return {403, kNeedsClientPortText};
+  if (verdict == Verdict::kNeedsRaftPort) {
+    return {403,
+            "this port is open to the network, so it changes the voters only for callers that the raft port serves: "
+            "call it from the node's machine if the raft port is on 127.0.0.1. Otherwise let `admin_api_address` be on "
+            "127.0.0.1, or ask for certificates with `admin_tls_client_ca`, or for a login with `admin_api_login`"};
+  }
+  if (verdict == Verdict::kForeignHost) {
+    return {
+        403,
+        "this name is not the node's, so another site may have led your browser here: use the node's IP address, "
+        "`raft_advertise_host` or `grpc_api_advertise_host`. With TLS or `admin_api_login = \"all\"` any name works"};
+  }
   if (verdict == Verdict::kHead) return {.status = 405, .body = "a control request needs GET", .header = "Allow: GET"};
   if (verdict == Verdict::kCrossSite) {
     return {403,
@@ -227,6 +239,8 @@ std::optional<net::HttpReply> Gate::Refusal(const Rule& rule, const net::HttpReq
   Authentication auth = AuthenticatePassword(request.Header(kAuthorizationHeader));
   auth.proof.is_head = request.method == "HEAD";
   auth.proof.is_cross_site = MayBeCrossSite(request);
+  auth.proof.has_foreign_host = HasForeignHost(request, options_.own_names);
+  auth.proof.reaches_raft_port = options_.raft_addresses.Admits(request.local_address);
   const Verdict verdict = Decide(options_.setup, rule, auth.proof);
   if (verdict == Verdict::kAllowed) {
     if (auth.proof.login == Role::kNone) auth.user.clear();  // the name is not authenticated

@@ -14,6 +14,7 @@
 #include "net/http1_session.h"
 #include "net/methods.h"
 #include "net/server_call.h"
+#include "server/access/listen_addresses.h"
 #include "server/access/logins.h"
 #include "server/access/policy.h"
 
@@ -55,6 +56,8 @@ struct GateOptions {
   std::optional<std::uint64_t> token_ttl_ms = {};
   std::vector<std::string> accepted_secrets = {};
   std::optional<std::string> own_secret = {};  // also authenticates a peer if `accepted_secrets` is empty
+  ListenAddresses raft_addresses = {};
+  std::vector<std::string> own_names = {};  // the host names under which a browser may reach the admin port
   // Returns the id of the node's cluster, or 0 if it has none yet. Tokens are valid only within this cluster.
   std::function<std::uint64_t()> cluster = [] { return 0; };
   std::uint64_t process_id = 0;  // a random number that replaces the cluster id in tokens while there is none

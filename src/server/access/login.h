@@ -11,8 +11,8 @@ namespace metasrv::server::access {
 struct Login {
   enum class Source : std::uint8_t {
     kApiUser,       // `grpc_api_user`
-    kStrictTable,   // [grpc_auth] with `strict = true`
-    kLenientTable,  // [grpc_auth] without `strict`: the handshake admits any password
+    kStrictTable,   // [grpc_auth]
+    kLenientTable,  // [grpc_auth] with `strict = false`: the handshake admits any password
   };
 
   std::string user;

@@ -57,9 +57,9 @@ constexpr std::array kRules{
     Audited(Admin("/v1/ctrl/trigger_backup", Action::kControl)),
     Audited(Admin("/v1/ctrl/trigger_transfer_leader", Action::kControl)),
     Audited(Admin("/v1/ctrl/member", Action::kControl)),
-    Audited(Admin("/v1/ctrl/remove_member", Action::kControl)),
-    Audited(Admin("/v1/ctrl/force_single_voter", Action::kControl)),
-    Audited(Admin("/v1/ctrl/confirm_move", Action::kControl)),
+    Audited(Admin("/v1/ctrl/remove_member", Action::kChangeVoters)),
+    Audited(Admin("/v1/ctrl/force_single_voter", Action::kChangeVoters)),
+    Audited(Admin("/v1/ctrl/confirm_move", Action::kChangeVoters)),
     Audited(Admin("/v1/features/set", Action::kControl)),
 };
 
@@ -95,16 +95,29 @@ bool NeedsLogin(AdminLogin setting, bool is_control) {
   return true;
 }
 
+bool RaftPortServes(const Setup& setup, const Proof& proof) {
+  const Rule forward = Raft("", Action::kForward);
+  return proof.reaches_raft_port && !setup.demands_node_certificates &&
+         OnRaftPort(setup, forward, {}) == Verdict::kAllowed;
+}
+
 Verdict OnAdminPort(const Setup& setup, const Rule& rule, const Proof& proof) {
+  // A browser sends a login only to the site for which the user has given it.
+  if (proof.has_foreign_host && proof.login == Role::kNone && setup.admin_login != AdminLogin::kAll)
+    return Verdict::kForeignHost;
   // Only a caller that could read keys through the client port sees their names.
   if (rule.action == Action::kKeyNames) {
     if (!setup.admin_callers_reach_clients) return Verdict::kNeedsClientPort;
     if (setup.has_logins) return ByLogin(rule.action, proof.login);
   }
-  const bool is_control = rule.action == Action::kControl;
+  const bool is_control = rule.action == Action::kControl || rule.action == Action::kChangeVoters;
   if (is_control && proof.is_head) return Verdict::kHead;
   if (is_control && proof.is_cross_site) return Verdict::kCrossSite;
-  return NeedsLogin(setup.admin_login, is_control) ? ByLogin(rule.action, proof.login) : Verdict::kAllowed;
+  if (NeedsLogin(setup.admin_login, is_control)) return ByLogin(rule.action, proof.login);
+  // Upstream changes its members only through the raft port, so the admin port must not bypass that port's protection.
+  if (rule.action != Action::kChangeVoters || setup.is_admin_port_private || RaftPortServes(setup, proof))
+    return Verdict::kAllowed;
+  return setup.has_logins ? ByLogin(rule.action, proof.login) : Verdict::kNeedsRaftPort;
 }
 
 }  // namespace

@@ -17,15 +17,16 @@ inline constexpr std::array kPorts{Port::kClient, Port::kRaft, Port::kAdmin};
 
 // What a gRPC call or an HTTP route lets its caller read or do.
 enum class Action : std::uint8_t {
-  kProbe,      // nothing that needs protection
-  kStatus,     // facts about the cluster, but no keys
-  kProfile,    // a CPU profile, which slows the node down
-  kKeyNames,   // names of keys, but no values
-  kRead,       // keys and values
-  kWrite,      // writes of keys, whose replies also contain values
-  kControl,    // control requests: changes of leadership, membership or features
-  kForward,    // reads, writes and membership changes, for tools
-  kReplicate,  // reads, writes and membership changes, for other members
+  kProbe,         // nothing that needs protection
+  kStatus,        // facts about the cluster, but no keys
+  kProfile,       // a CPU profile, which slows the node down
+  kKeyNames,      // names of keys, but no values
+  kRead,          // keys and values
+  kWrite,         // writes of keys, whose replies also contain values
+  kControl,       // control requests: changes of leadership or features, snapshots and backups
+  kChangeVoters,  // control requests that change which directories vote; upstream's admin port has none
+  kForward,       // reads, writes and membership changes, for tools
+  kReplicate,     // reads, writes and membership changes, for other members
 };
 
 // One row of the policy's table.
@@ -45,10 +46,12 @@ struct Setup {
   bool has_logins = false;
   bool checks_passwords = false;  // true for every login; `grpc_auth.strict = false` admits any password
   AdminLogin admin_login = AdminLogin::kNone;
-  bool demands_secret = false;             // `raft_secret_strict`
+  bool demands_secret = false;             // see `raft_secret_strict`
   bool demands_node_certificates = false;  // the raft port accepts only mutual TLS
   // Every caller that can connect to the admin port can connect to the client port, too.
   bool admin_callers_reach_clients = false;
+  // The admin port listens only on loopback, or demands a certificate.
+  bool is_admin_port_private = false;
 };
 
 // The roles are ordered and may be compared: a later role has more permissions.
@@ -59,8 +62,10 @@ struct Proof {
   Role login = Role::kNone;  // from a token on the client port, and from a password on the other ports
   bool has_secret = false;   // the caller sent an accepted raft secret
   bool has_node_certificate = false;
-  bool is_head = false;        // the HTTP method is HEAD
-  bool is_cross_site = false;  // a browser may have sent the request on behalf of another site
+  bool is_head = false;            // the HTTP method is HEAD
+  bool is_cross_site = false;      // a browser may have sent the request on behalf of another site
+  bool has_foreign_host = false;   // a browser has sent the request to a name that is not this node's
+  bool reaches_raft_port = false;  // the raft port listens where the caller has reached this machine
 };
 
 // The policy's decision: either the request is allowed, or the reason why it is refused.
@@ -70,10 +75,12 @@ enum class Verdict : std::uint8_t {
   kNeedsSecret,
   kNeedsNodeCertificate,
   kNeedsClientPort,  // the caller asks for key names, but may have no access to the client port
+  kNeedsRaftPort,    // the caller asks to change the voters, but the raft port would not serve it
   kStatusOnly,       // the login may only ask for the status
   kReadOnly,         // the login may not write or send control requests
   kHead,             // a control request uses the method HEAD
   kCrossSite,        // a browser may have sent the control request on behalf of another site
+  kForeignHost,      // another site's name may lead the browser to this node (DNS rebinding)
 };
 
 // The error message for Verdict::kNeedsClientPort.

@@ -70,7 +70,7 @@ HttpReply ToHttp(const node::TransferReply& reply) {
   switch (reply.status) {
     case node::TransferStatus::kStarted: break;
     case node::TransferStatus::kNotLeader:
-      return {404, "This node is not leader, can not transfer leadership;\nid=" + std::to_string(reply.from.value()) +
+      return {404, std::string(kTransferNeedsLeader) + "id=" + std::to_string(reply.from.value()) +
                        "\ncurrent_leader=" + RustOption(reply.leader) + "\nvoter_ids=" + RustList(reply.voters)};
     case node::TransferStatus::kNotVoter:
       return {400, "node " + to + " can not lead: it is not a voter, or about to be removed; choose one of voter_ids=" +
@@ -149,14 +149,8 @@ void ControlMember(const AdminCall& call) {
   });
 }
 
-// Answers when the removal is committed. An unprotected admin port refuses the request unless the raft port would
-// accept it from any caller too, because it must not bypass the raft port's protection.
+// Answers when the removal is committed.
 void RemoveMember(const AdminCall& call) {
-  const ServerOptions& options = call.server.options;
-  const access::Rule& by_raft_port = *access::FindRule(access::Port::kRaft, "/meta.RaftService/Forward");
-  const bool is_open_anyway = Decide(options.gate.setup, by_raft_port, {}) == access::Verdict::kAllowed &&
-                              !options.gate.setup.demands_node_certificates;
-  if (!options.control_refusal.empty() && !is_open_anyway) return call.answer({403, options.control_refusal});
   const auto id = call.Number("id");
   if (!id) return call.answer({400, "the query needs id=<node id>"});
   pb::ForwardRequest request;

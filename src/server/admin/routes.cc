@@ -20,7 +20,11 @@ using net::JsonReply;
 
 constexpr int kServiceUnavailable = 503;
 constexpr const char* kOpenMetricsType = "application/openmetrics-text; version=1.0.0; charset=utf-8";
-constexpr const char* kHtml = "text/html; charset=utf-8";
+
+// Another site must not frame a page, because it could make the user press the page's buttons.
+net::HttpReply HtmlReply(std::string_view page) {
+  return {200, std::string(page), "text/html; charset=utf-8", "Content-Security-Policy: frame-ancestors 'none'"};
+}
 
 std::string Dump(const Json& json) { return json.dump(-1, ' ', false, Json::error_handler_t::replace); }
 
@@ -97,10 +101,10 @@ void MetricsRoute(const AdminCall& call) {
 
 void ConfigRoute(const AdminCall& call) { call.answer({200, call.server.options.config_dump}); }
 
-void PageRoute(const AdminCall& call) { call.answer({200, std::string(kClusterPage), kHtml}); }
+void PageRoute(const AdminCall& call) { call.answer(HtmlReply(kClusterPage)); }
 
 void DebugHomeRoute(const AdminCall& call) {
-  call.answer({200, R"(<a href="/debug/pprof/profile?seconds=5">CPU profile of 5 seconds</a>)", kHtml});
+  call.answer(HtmlReply(R"(<a href="/debug/pprof/profile?seconds=5">CPU profile of 5 seconds</a>)"));
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iostream>
 
+#include "common/escape.h"
 #include "common/terminal_text.h"
 #include "server/api/version.h"
 #include "server/config/access.h"
@@ -14,7 +15,7 @@ namespace {
 constexpr std::string_view kKvApiPrefix = "kvapi::";
 
 void PrintUsage(const std::string& command) {
-  std::cerr << "Invalid cmd: " << command << "\n"
+  std::cerr << "Invalid cmd: " << Printable(command) << "\n"
             << "Available cmds:\n"
             << "  --cmd ver\n"
             << "    Print version and min compatible meta-client version\n"
@@ -31,8 +32,6 @@ std::string VersionLines() {
 
 void PrintValueWarnings(const Config& config) {
   for (const std::string& warning : config.value_warnings) PrintOneLine(std::cerr, "Warning: " + warning);
-  for (const access::Warning& warning : ConfigWarnings(config))
-    PrintOneLine(std::cerr, "Warning: " + ToString(warning));
 }
 
 client::Access LoginOfCommand(const Config& config) {

@@ -2,9 +2,9 @@
 #include <nlohmann/json.hpp>
 
 #include "client/session.h"
+#include "common/escape.h"
 #include "common/refusals.h"
 #include "common/result.h"
-#include "common/terminal_text.h"
 #include "json/request_json.h"
 #include "server/access/gate.h"
 #include "server/commands/commands.h"
@@ -88,7 +88,7 @@ std::expected<void, std::string> Leave(const Config& whole) {
     }
     LogWarn("leave via " + address + " failed: " + left.error());
     addresses += (addresses.empty() ? "" : ", ") + address;
-    errors += (errors.empty() ? "" : ", ") + OnOneLine(std::cerr, left.error());
+    errors += (errors.empty() ? "" : ", ") + Printable(left.error());
   }
   return std::unexpected("fail to leave " + id + " cluster via [" + addresses + "], caused by errors: " + errors);
 }

@@ -14,15 +14,14 @@ namespace metasrv::server {
 // Returns the configured logins: `grpc_api_user` first, then those of [grpc_auth].
 [[nodiscard]] std::vector<access::Login> LoginsOf(const Config& config);
 
+// Returns the hosts under which callers are expected to reach this node.
+[[nodiscard]] std::vector<std::string> NamesOfNode(const Config& config);
+
 // The caller must fill in `cluster` and `process_id` of the result. Requires: the configuration is valid.
 [[nodiscard]] access::GateOptions GateOptionsOf(const Config& config);
 
-// Describes the permissions of each kind of caller on each port, and includes the warnings of ConfigWarnings.
+// Describes the permissions of each kind of caller on each port.
 [[nodiscard]] access::Report DescribeAccess(const Config& config);
-
-// Returns warnings about settings that look like protection but give none: misplaced or unknown security keys, and
-// incomplete pairs of TLS settings.
-[[nodiscard]] std::vector<access::Warning> ConfigWarnings(const Config& config);
 
 // Returns why the admin port refuses control requests that target other members, or an empty string if it accepts them.
 [[nodiscard]] std::string WhyMemberControlIsRefused(const Config& config);

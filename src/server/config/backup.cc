@@ -58,13 +58,9 @@ std::uint64_t LogKeepBytes(const BackupConfig& backup) {
 }
 
 std::expected<void, std::string> CheckBackupKeys(Config& config) {
-  if (!config.backup.is_on() && config.sources.contains("backup.url")) {
-    config.value_warnings.push_back(NameOf(config, "backup.url") + " is empty: the archive is off");
-    return {};
-  }
-  const auto given = config.sources.lower_bound("backup.");
-  if (!config.backup.is_on() && given != config.sources.end() && given->first.starts_with("backup.")) {
-    return std::unexpected(NameOf(config, given->first) +
+  for (const auto& [key, source] : config.sources) {
+    if (config.backup.is_on() || !key.starts_with("backup.") || key == "backup.url") continue;
+    return std::unexpected(NameOf(config, key) +
                            " is set but `backup.url` is not, so nothing would be archived: set the URL, or remove "
                            "the setting");
   }

@@ -21,8 +21,8 @@ inline constexpr const char* kDefaultLogKeep = "1GiB";
 // Returns `backup.log_keep` in bytes, or 0 if the archive is off.
 [[nodiscard]] std::uint64_t LogKeepBytes(const BackupConfig& backup);
 
-// Checks the keys against each other, and shortens the default `full_interval` to `retention`. An empty `url` turns the
-// archive off, with a warning. A URL that passes this check contains no secret.
+// Checks the keys against each other, and shortens the default `full_interval` to `retention`. A URL that passes this
+// check contains no secret.
 [[nodiscard]] std::expected<void, std::string> CheckBackupKeys(Config& config);
 
 // Reads `backup.key_file`. Returns nullopt if the archive is off or not encrypted. Errors: a message for the operator.

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdlib>
 
@@ -27,10 +28,17 @@ std::string WhyUnreadable(const std::string& path, bool from_environment, const 
   return text;
 }
 
-// A list replaces whatever the lower sources said.
+// A list replaces whatever the lower sources said. An empty value must not switch a protection off, because it is what
+// a script's unset variable gives.
 Result Override(Config& config, const Setting& setting, const ValueSource& source,
                 const std::vector<std::string>& values) {
+  const std::string lower = NameOf(config, setting.key);
+  const bool was_set = config.sources.contains(setting.key) && setting.has_value();
   config.sources[setting.key] = source;
+  if (was_set && setting.guards_data() && std::ranges::all_of(values, &std::string::empty)) {
+    return std::unexpected(NameOf(config, setting.key) + " is empty, and would switch off " + lower +
+                           ": remove the empty value, or both if that is meant");
+  }
   setting.Reset();
   for (const std::string& value : values) {
     const auto done = setting.Assign(value);
@@ -97,9 +105,10 @@ std::optional<std::string> ReadProcessEnvironment(const char* name) {
 
 std::expected<Config, std::string> LoadConfig(const CommandLine& command_line, const EnvironmentReader& environment) {
   Config config = DefaultConfig();
-  const bool from_environment = command_line.config_file.empty();
-  const std::string file =
-      from_environment ? environment("METASRV_CONFIG_FILE").value_or("") : command_line.config_file;
+  const std::string variable = environment("METASRV_CONFIG_FILE").value_or("");
+  const bool from_environment = command_line.config_file.empty() && !variable.empty();
+  std::string file = from_environment ? variable : command_line.config_file;
+  if (file.empty()) file = command_line.default_config_file;
   config.config_file = file;
   if (!file.empty()) {
     auto text = client::ReadFile(file);

@@ -184,8 +184,12 @@ struct Config {
   std::map<std::string, ValueSource> sources;  // by Setting::key, of what is not the default
   std::vector<std::string> warnings;           // to be logged once a log exists
   std::vector<std::string> value_warnings;     // about repaired or ignored values; also for standard error
-  std::map<std::string, std::string> ignored_security_keys;  // unknown or misplaced, each with its remedy
-  std::map<std::string, std::string> alternate_passwords;    // by the path of the password file (io/secret_file.h)
+  // Why each key that would protect or locate the data has no effect, by its path. CheckProtections refuses them.
+  std::map<std::string, std::string> ineffective_keys;
+  // The IP addresses of this machine that `raft_listen_host` stands for, or why there are none. The raft ports bind
+  // exactly these. Empty until ResolveRaftHost has run.
+  std::expected<std::vector<std::string>, std::string> raft_listen_addresses;
+  std::map<std::string, std::string> alternate_passwords;  // by the path of the password file (io/secret_file.h)
 };
 
 // A defaulted configuration; raft_advertise_host is the machine's host name.
@@ -204,7 +208,8 @@ struct Config {
 // The keys of the settings that were given, but that only upstream uses.
 [[nodiscard]] std::vector<std::string> SettingsWithoutEffect(Config config);
 
-// Reads TOML text into `config`; unknown keys become warnings. Errors: the parser's or the type checker's message.
+// Reads TOML text into `config`; unknown keys go to `warnings` or `ineffective_keys`. Errors: the parser's or the type
+// checker's message.
 [[nodiscard]] std::expected<void, std::string> ApplyToml(std::string_view text, Config& config);
 
 using EnvironmentReader = std::function<std::optional<std::string>(const char* name)>;
@@ -225,6 +230,7 @@ struct FlagValue {
 struct CommandLine {
   std::vector<FlagValue> flags;
   std::string config_file;
+  std::string default_config_file = {};  // applies if neither `config_file` nor METASRV_CONFIG_FILE names one
   bool version = false;
   std::optional<std::string> help;  // text for stdout
 };

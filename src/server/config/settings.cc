@@ -73,8 +73,8 @@ Rows ClientPortRows(Config& c) {
            "Password of grpc_api_user"},
           {"grpc_api_password_file", &c.grpc_api_password_file, "", kPlain, kFileOnly,
            IfSet("service.grpc.login.password_file"), "File with grpc_api_password"},
-          {"grpc_auth.strict", &c.grpc_auth.strict, "", kPlain, kFileOnly, Always("service.grpc.auth.strict"),
-           "Refuse a missing or wrong password; otherwise the handshake admits, logs and counts it"},
+          {"grpc_auth.strict", &c.grpc_auth.strict, "true", kPlain, kFileOnly, Always("service.grpc.auth.strict"),
+           "Refuse a missing or wrong password; with false the handshake admits, logs and counts it"},
           {"grpc_api_token_ttl_secs", &c.grpc_api_token_ttl_secs, "", kSeconds, kFileOnly,
            IfSet("service.grpc.token_ttl_secs"), "Age at which a token is refused"}};
 }
@@ -149,23 +149,24 @@ Rows StorageRows(RaftConfig& r, const node::NodeOptions& node) {
 }
 
 Rows MembershipRows(RaftConfig& r, const node::NodeOptions& node) {
-  return {{"raft_config.single", &r.single, "", kPlain, Switch("KVSRV_SINGLE"), Always(),
-           "Bootstrap a one-node cluster on an empty raft_dir"},
-          {"raft_config.join", &r.join, "", kPlain, Flag("METASRV_JOIN"), Always(), "Raft addresses of members to join",
-           kPeerAddress},
-          {"raft_config.bootstrap_if_empty", &r.bootstrap_if_empty, "", kPlain, Switch("METASRV_BOOTSTRAP_IF_EMPTY"),
-           IfSet(), "Bootstrap a cluster if this node and all nodes of `join` are empty"},
-          {"raft_config.learner", &r.learner, "", kPlain, Switch("METASRV_LEARNER"), Always(), "Join without a vote"},
-          {"raft_config.leave_via", &r.leave_via, "", kPlain, Flag(), Always(),
-           "Members to ask for removal of leave_id", kPeerAddress},
-          {"raft_config.leave_id", &r.leave_id, "", kPlain, Flag(), Always(), "Node to remove"},
-          {"raft_config.id", &r.id, "", kPlain, Flag("KVSRV_ID"), Always(), "Node id that an empty raft_dir gets"},
-          {"raft_config.cluster_name", &r.cluster_name, "foo_cluster", kPlain, Flag("CLUSTER_NAME"), Always(),
-           "Part of the names of log files; other nodes do not compare it", kLine},
-          {"raft_config.wait_leader_timeout", &r.wait_leader_timeout, to_string(node.wait_leader_timeout.millis()),
-           kMillis, Flag("KVSRV_WAIT_LEADER_TIMEOUT"), Always(), "How long a start waits for a leader"},
-          {"raft_config.raft_grpc_max_message_size", &r.raft_grpc_max_message_size, to_string(RaftMessageBytes({})),
-           kBytes, Flag(), Always(), "Largest message between nodes", kMessageBytes}};
+  return {
+      {"raft_config.single", &r.single, "", kPlain, Switch("KVSRV_SINGLE"), Always(),
+       "Bootstrap a one-node cluster on an empty raft_dir"},
+      {"raft_config.join", &r.join, "", kPlain, Flag("METASRV_JOIN"), Always(), "Raft addresses of members to join",
+       kPeerAddress},
+      {"raft_config.bootstrap_if_empty", &r.bootstrap_if_empty, "", kPlain, Switch("METASRV_BOOTSTRAP_IF_EMPTY"),
+       IfSet(), "Bootstrap a cluster if this node and all nodes of `join` are empty"},
+      {"raft_config.learner", &r.learner, "", kPlain, Switch("METASRV_LEARNER"), Always(), "Join without a vote"},
+      {"raft_config.leave_via", &r.leave_via, "", kPlain, Flag(), Always(), "Members to ask for removal of leave_id",
+       kPeerAddress},
+      {"raft_config.leave_id", &r.leave_id, "", kPlain, Flag(), Always(), "Node to remove"},
+      {"raft_config.id", &r.id, "", kPlain, Flag("KVSRV_ID"), Always(), "Node id that an empty raft_dir gets"},
+      {"raft_config.cluster_name", &r.cluster_name, "foo_cluster", kPlain, Flag("CLUSTER_NAME"), Always(),
+       "Part of the names of log files; a node joins no cluster with another name, unless one is the default", kLine},
+      {"raft_config.wait_leader_timeout", &r.wait_leader_timeout, to_string(node.wait_leader_timeout.millis()), kMillis,
+       Flag("KVSRV_WAIT_LEADER_TIMEOUT"), Always(), "How long a start waits for a leader"},
+      {"raft_config.raft_grpc_max_message_size", &r.raft_grpc_max_message_size, to_string(RaftMessageBytes({})), kBytes,
+       Flag(), Always(), "Largest message between nodes", kMessageBytes}};
 }
 
 Rows RaftSecurityRows(RaftConfig& r) {
@@ -174,8 +175,8 @@ Rows RaftSecurityRows(RaftConfig& r) {
        kRaftSecret},
       {"raft_config.raft_accepted_secrets", &r.raft_accepted_secrets, "", kSecret, Flag(), Always(),
        "Secrets accepted from other nodes", kRaftSecret},
-      {"raft_config.raft_secret_strict", &r.raft_secret_strict, "false", kPlain, Flag(), Always(),
-       "Refuse raft calls without an accepted secret"},
+      {"raft_config.raft_secret_strict", &r.raft_secret_strict, "", kPlain, Flag(), Always(),
+       "Refuse raft calls without an accepted secret; unset: true if there is a secret"},
       {"raft_config.raft_secret_file", &r.raft_secret_file, "", kPlain, kFileOnly, IfSet(), "File with raft_secret"},
       {"raft_config.raft_accepted_secrets_file", &r.raft_accepted_secrets_file, "", kPlain, kFileOnly, IfSet(),
        "File with a further accepted secret on each line"},
@@ -262,9 +263,9 @@ Rows BackupRows(BackupConfig& b, const archive::ArchiverOptions& archiver) {
           {"backup.key_file", &b.key_file, "", kPlain, Flag("METASRV_BACKUP_KEY_FILE"), Always(),
            "File with the key that encrypts the archive", TextRule{LineText}},
           {"backup.allow_unencrypted", &b.allow_unencrypted, "", kPlain, Switch("METASRV_BACKUP_ALLOW_UNENCRYPTED"),
-           IfSet(), "Without a key, go on in plain text in an encrypted archive"},
-          {"backup.if_empty", &b.if_empty, "start", kPlain, Flag("METASRV_BACKUP_IF_EMPTY"), IfSet(),
-           "What an empty first node does when the archive holds a cluster: start, refuse or restore",
+           IfSet(), "Without a key, upload plain text to a bucket, or to an encrypted archive"},
+          {"backup.if_empty", &b.if_empty, "refuse", kPlain, Flag("METASRV_BACKUP_IF_EMPTY"), IfSet(),
+           "What an empty first node does when the archive holds a cluster: refuse, restore or start",
            TextRule{IfEmptyText}}};
 }
 

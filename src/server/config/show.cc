@@ -2,6 +2,7 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
+#include "common/escape.h"
 #include "common/units.h"
 #include "server/api/version.h"
 #include "server/config/settings.h"
@@ -37,8 +38,7 @@ Json ValueOf(const Setting& setting) {
 bool IsShown(const Setting& setting, const Config& config) {
   if (setting.display.when != Display::When::kIfSet) return setting.display.when == Display::When::kAlways;
   // Credentials, and secrets that were read from their files, have no entry in `sources`.
-  const bool has_value = std::visit([]<class T>(T* field) { return *field != T(); }, setting.field);
-  return config.sources.contains(setting.key) || (has_value && setting.default_text.empty());
+  return config.sources.contains(setting.key) || (setting.has_value() && setting.default_text.empty());
 }
 
 void AddSettings(const std::vector<Setting>& settings, const Config& config, Json& json) {
@@ -64,9 +64,10 @@ std::string TopologyText(const RaftConfig& raft) {
 
 void AppendLogBanner(const Config& c, std::ostringstream& out) {
   const LogFileConfig& file = c.log_file;
-  out << "Log   File:   enabled=" << Bool(file.on) << ", level='" << file.level << "', dir=" << file.dir
-      << ", format=" << file.format << ", limit=" << file.limit << ", max_file_size=" << file.max_size << "\n"
-      << "      Stderr: enabled=" << Bool(c.log_stderr.on) << ", level=" << c.log_stderr.level
+  out << "Log   File:   enabled=" << Bool(file.on) << ", level='" << Printable(file.level)
+      << "', dir=" << Printable(file.dir) << ", format=" << file.format << ", limit=" << file.limit
+      << ", max_file_size=" << file.max_size << "\n"
+      << "      Stderr: enabled=" << Bool(c.log_stderr.on) << ", level=" << Printable(c.log_stderr.level)
       << ", format=" << c.log_stderr.format << "\n";
   if (c.log_storage.on) out << "    Storage: true\n";
 }
@@ -76,7 +77,7 @@ void AppendAddressBanner(const Config& c, std::ostringstream& out) {
   out << "HTTP API listen at: " << c.admin_api_address << "\n"
       << "gRPC API listen at: " << c.grpc_api_address << " advertise: " << GrpcAdvertiseAddress(c).value_or("-") << "\n"
       << "Raft API listen at: " << ToString(Endpoint{raft.raft_listen_host, raft.raft_api_port})
-      << " advertise: " << ToString(Endpoint{raft.raft_advertise_host, raft.raft_api_port}) << "\n"
+      << " advertise: " << Printable(ToString(Endpoint{raft.raft_advertise_host, raft.raft_api_port})) << "\n"
       << "Raft API max message: " << RaftMessageBytes(raft) / (1024 * 1024) << "MB\n";
 }
 
@@ -113,15 +114,17 @@ std::string BannerStart() {
 
 std::string BannerConfig(const Config& config) {
   const RaftConfig& raft = config.raft;
+  const std::string directory = Printable(raft.raft_dir);
   std::ostringstream out;
   out << "Disk  Data: " << kDataVersionLong << "; Upgrading: None\n"
-      << "      Dir: " << raft.raft_dir << "\n\n";
+      << "      Dir: " << directory << "\n\n";
   AppendLogBanner(config, out);
-  out << "Raft  Id: " << raft.id << "; Cluster: " << raft.cluster_name << "\n"
-      << "      Dir: " << raft.raft_dir << "\n"
-      << "      Status: " << TopologyText(raft) << "\n\n";
+  out << "Raft  Id: " << raft.id << "; Cluster: " << Printable(raft.cluster_name) << "\n"
+      << "      Dir: " << directory << "\n"
+      << "      Status: " << Printable(TopologyText(raft)) << "\n\n";
   if (config.backup.is_on()) {
-    out << "Archive: " << config.backup.url << (config.backup.key_file ? ", encrypted" : ", not encrypted") << "\n\n";
+    out << "Archive: " << Printable(config.backup.url) << (config.backup.key_file ? ", encrypted" : ", not encrypted")
+        << "\n\n";
   }
   AppendAddressBanner(config, out);
   return out.str();

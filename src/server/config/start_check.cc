@@ -4,12 +4,15 @@
 #include <system_error>
 
 #include "client/read_file.h"
+#include "common/escape.h"
 #include "common/result.h"
 #include "io/objects/open.h"
+#include "io/posix/bind_port.h"
 #include "io/posix/posix_file_system.h"
 #include "io/posix/tls.h"
 #include "server/config/backup.h"
 #include "server/config/directory_help.h"
+#include "server/config/protections.h"
 #include "server/config/raft_tls.h"
 
 namespace metasrv::server {
@@ -55,6 +58,10 @@ bool MayHoldNode(const std::string& raft_dir) {
   return std::filesystem::exists(raft_dir + "/df_meta", denied) || denied;
 }
 
+void ResolveRaftHost(Config& config) {
+  config.raft_listen_addresses = io::LocalAddressesOf(config.raft.raft_listen_host);
+}
+
 TlsFiles ClientTlsFiles(const Config& config) {
   return {config.grpc_tls_server_cert, config.grpc_tls_server_key, config.grpc_tls_client_ca,
           "`grpc_tls_server_cert`",    "`grpc_tls_server_key`",    "`grpc_tls_client_ca`"};
@@ -68,8 +75,8 @@ TlsFiles AdminTlsFiles(const Config& config) {
 std::expected<std::string, std::string> LogFileName(const Config& config) {
   // File names may have 255 bytes; the hour, number and extension need the rest.
   constexpr std::size_t kBytesMax = 225;
-  std::string name = "databend-meta-" + std::to_string(config.raft.id) + "@" + config.raft.cluster_name;
-  if (name.size() <= kBytesMax && !name.contains('/') && !name.contains('\0')) return name;
+  std::string name = "databend-meta-" + std::to_string(config.raft.id) + "@" + Printable(config.raft.cluster_name);
+  if (name.size() <= kBytesMax && !name.contains('/')) return name;
   return std::unexpected(NameOf(config, "raft_config.cluster_name") +
                          " is part of the log files' names: write at most 200 bytes, none of them `/`");
 }
@@ -82,6 +89,7 @@ Checked CheckStart(const Config& config, bool has_data) {
   if (auto valid = ValidateRaft(config, has_data); !valid) return valid;
   // A leave opens no port and no log file.
   if (!config.raft.leave_via.empty()) return CheckRaftTls(config.raft, PeerRole::kCaller);
+  if (auto valid = CheckProtections(config); !valid) return valid;
   if (auto valid = CheckLogFiles(config); !valid) return valid;
   if (auto valid = CheckArchive(config); !valid) return valid;
   if (auto valid = CheckRaftDialling(config.raft); !valid) return valid;

@@ -10,6 +10,9 @@ namespace metasrv::server {
 
 // The checks that a start makes before it touches any data. `--cmd show-config` makes the same checks.
 
+// Fills Config::raft_listen_addresses. Blocks during the lookup of a name.
+void ResolveRaftHost(Config& config);
+
 // These return the TLS files of the client port and of the admin port.
 [[nodiscard]] TlsFiles ClientTlsFiles(const Config& config);
 [[nodiscard]] TlsFiles AdminTlsFiles(const Config& config);

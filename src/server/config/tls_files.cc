@@ -12,7 +12,9 @@
 
 #include "client/openssl.h"
 #include "client/read_file.h"
+#include "common/ids.h"
 #include "common/result.h"
+#include "io/posix/tls.h"
 
 namespace metasrv::server {
 namespace {
@@ -118,7 +120,77 @@ access::CertificateExpiry ExpiryOf(const Named& file, const Certificate& certifi
   return {file.path, file.setting, NotAfter(certificate), date.data()};
 }
 
+bool IsCurrent(const Certificate& certificate) {
+  return X509_cmp_current_time(X509_get0_notBefore(certificate.get())) < 0 &&
+         X509_cmp_current_time(X509_get0_notAfter(certificate.get())) > 0;
+}
+
+bool IsForServers(const Certificate& certificate) {
+  return X509_check_purpose(certificate.get(), X509_PURPOSE_SSL_SERVER, 0) == 1;
+}
+
+bool IsFor(const Certificate& certificate, const std::string& host) {
+  return X509_check_host(certificate.get(), host.data(), host.size(), 0, nullptr) == 1 ||
+         X509_check_ip_asc(certificate.get(), host.c_str(), 0) == 1;
+}
+
+// Returns a host name for each DNS name of the certificate.
+std::vector<std::string> NamesIn(const Certificate& certificate) {
+  const std::unique_ptr<GENERAL_NAMES, client::Freer<&GENERAL_NAMES_free>> names(
+      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate.get(), NID_subject_alt_name, nullptr, nullptr)));
+  std::vector<std::string> hosts;
+  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    const GENERAL_NAME* const name = sk_GENERAL_NAME_value(names.get(), i);
+    if (name->type != GEN_DNS) continue;
+    std::ranges::replace(hosts.emplace_back(reinterpret_cast<const char*>(ASN1_STRING_get0_data(name->d.dNSName))), '*',
+                         'x');
+  }
+  return hosts;
+}
+
+bool HasIssuer(const std::vector<Certificate>& candidates, const Certificate& certificate) {
+  return std::ranges::any_of(candidates, [&](const Certificate& candidate) {
+    return X509_check_issued(candidate.get(), certificate.get()) == X509_V_OK;
+  });
+}
+
+// Returns what the chain `next` lacks of `in_use`, as the end of a sentence, or nullopt. Requires: neither is empty.
+std::optional<std::string> FindRegression(std::vector<Certificate> in_use, const std::vector<Certificate>& next,
+                                          const std::vector<Certificate>& authorities,
+                                          const std::vector<std::string>& hosts) {
+  const Certificate& before = in_use.front();
+  const Certificate& after = next.front();
+  const bool has_lapsed = (IsCurrent(before) && !IsCurrent(after)) ||
+                          (std::ranges::all_of(in_use, IsCurrent) && !std::ranges::all_of(next, IsCurrent));
+  if (has_lapsed) return "has expired, or is not valid yet";
+  if (IsForServers(before) && !IsForServers(after)) return "is not for server use";
+  for (const std::string& host : hosts) {
+    const std::string bare(WithoutBrackets(host));
+    if (IsFor(before, bare) && !IsFor(after, bare)) return "is not for the name " + bare;
+  }
+  const std::vector<std::string> names = NamesIn(before);
+  if (!names.empty() && std::ranges::none_of(names, [&](const std::string& name) { return IsFor(after, name); }))
+    return "is not for the name " + names.front();
+  // Callers have the root themselves, so only the intermediate CAs remain to be compared.
+  std::erase_if(in_use, [](const Certificate& one) { return X509_self_signed(one.get(), 0) == 1; });
+  if (HasIssuer(in_use, next.back()) && !HasIssuer(authorities, next.back())) return "lacks its intermediate CA";
+  return std::nullopt;
+}
+
 }  // namespace
+
+Checked CheckReplacement(const TlsFiles& files, const io::TlsPems& in_use, const io::TlsPems& next,
+                         const std::vector<std::string>& hosts) {
+  const std::vector<Certificate> authorities = ParseCertificates(next.ca);
+  if (std::ranges::any_of(ParseCertificates(in_use.ca), IsCurrent) && std::ranges::none_of(authorities, IsCurrent))
+    return std::unexpected("every CA in " + files.ca + " has expired, or is not valid yet");
+  std::vector<Certificate> before = ParseCertificates(in_use.cert);
+  const std::vector<Certificate> after = ParseCertificates(next.cert);
+  if (before.empty() || after.empty()) return {};
+  const auto regression = FindRegression(std::move(before), after, authorities, hosts);
+  if (regression) return std::unexpected("the certificate " + files.cert + " " + *regression);
+  return {};
+}
 
 Checked CheckTlsFiles(const TlsFiles& files) {
   ASSIGN_OR_RETURN(const auto chain, ReadCertificates({files.cert, files.cert_setting}));
@@ -148,24 +220,13 @@ Checked CheckPeerTlsFiles(const TlsFiles& files, PeerRole role) {
 
 std::expected<bool, std::string> IsCertificateFor(const std::string& cert_file, const std::string& host) {
   ASSIGN_OR_RETURN(const auto chain, ReadCertificates({cert_file, {}}));
-  X509* const certificate = chain.front().get();
-  return X509_check_host(certificate, host.data(), host.size(), 0, nullptr) == 1 ||
-         X509_check_ip_asc(certificate, host.c_str(), 0) == 1;
+  return IsFor(chain.front(), host);
 }
 
 std::optional<std::string> NameInCertificate(const std::string& cert_file) {
   const auto chain = ReadCertificates({cert_file, {}});
-  if (!chain) return std::nullopt;
-  const std::unique_ptr<GENERAL_NAMES, client::Freer<&GENERAL_NAMES_free>> names(
-      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(chain->front().get(), NID_subject_alt_name, nullptr, nullptr)));
-  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
-    const GENERAL_NAME* const name = sk_GENERAL_NAME_value(names.get(), i);
-    if (name->type != GEN_DNS) continue;
-    std::string host(reinterpret_cast<const char*>(ASN1_STRING_get0_data(name->d.dNSName)));
-    std::ranges::replace(host, '*', 'x');
-    return host;
-  }
-  return std::nullopt;
+  const std::vector<std::string> names = chain ? NamesIn(chain->front()) : std::vector<std::string>();
+  return names.empty() ? std::nullopt : std::optional(names.front());
 }
 
 std::vector<access::CertificateExpiry> CertificateEnds(const TlsFiles& files, const std::string& cert_pem,

@@ -7,6 +7,10 @@
 
 #include "server/access/certificate.h"
 
+namespace metasrv::io {
+struct TlsPems;
+}
+
 namespace metasrv::server {
 
 // PEM files of one port. TLS is on when certificate and key are both named (config-and-cli.md §2.1).
@@ -37,6 +41,13 @@ enum class PeerRole : unsigned char {
 
 // CheckTlsFiles, and that others with the same `ca` would accept the certificate. Requires: all three are named.
 [[nodiscard]] std::expected<void, std::string> CheckPeerTlsFiles(const TlsFiles& files, PeerRole role);
+
+// Checks that the texts `next` can serve the callers that `in_use` serves: they are as valid now, for the same use and
+// with the same intermediate CAs, for each of the node's `hosts` that `in_use` is for, and for one of its names at all.
+// Only the callers know which CAs they trust, so another issuer passes. Errors: what the new files lack.
+[[nodiscard]] std::expected<void, std::string> CheckReplacement(const TlsFiles& files, const io::TlsPems& in_use,
+                                                                const io::TlsPems& next,
+                                                                const std::vector<std::string>& hosts);
 
 // Whether the certificate is for `host`, a name or an IP address. Errors: it can not be read.
 [[nodiscard]] std::expected<bool, std::string> IsCertificateFor(const std::string& cert_file, const std::string& host);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <concepts>
 #include <limits>
 #include <set>
@@ -12,7 +11,7 @@
 #include "common/text_encoding.h"
 #include "common/utf8.h"
 #include "server/config/settings.h"
-#include "usage/similar.h"
+#include "server/config/unknown_keys.h"
 
 namespace metasrv::server {
 namespace {
@@ -80,69 +79,20 @@ Result CheckTables(const toml::table& root) {
   return {};
 }
 
-std::string_view LastPart(std::string_view path) { return path.substr(path.rfind('.') + 1); }
-
-// Where a key of this name belongs; none when there is no such key.
-std::optional<std::string> PlaceOf(std::string_view name) {
-  Credential credential;
-  for (const Setting& setting : SettingsOf(credential)) {
-    if (LastPart(setting.key) == name) return "under [[grpc_auth.credentials]]";
-  }
-  Config config;
-  for (const Setting& setting : SettingsOf(config)) {
-    const std::string& key = setting.key;
-    if (setting.is_argument() || LastPart(key) != name) continue;
-    return key == name ? "at the top of the file, above the first table"
-                       : "under [" + key.substr(0, key.rfind('.')) + "]";
-  }
-  return std::nullopt;
-}
-
-// The last parts of the keys that begin with `prefix`.
-std::vector<std::string> NamesBelow(std::string_view prefix) {
-  Config config;
-  std::vector<std::string> names;
-  for (const Setting& setting : SettingsOf(config)) {
-    if (!setting.is_argument() && setting.key.starts_with(prefix)) names.emplace_back(LastPart(setting.key));
-  }
-  return names;
-}
-
-// For an ignored key: where it belongs, or what it may stand for. Empty: neither is known.
-std::string HintFor(std::string_view name) {
-  const auto meant = usage::LikelyMeant(name, NamesBelow(""));
-  if (!meant) return "";
-  return (meant == name ? ": it belongs " : ": did you mean `" + *meant + "`, ") + PlaceOf(*meant).value() +
-         (meant == name ? "" : "?");
-}
-
-// For the dotted path of an ignored key of security or backup: where it belongs, or the nearest key. Otherwise none.
-std::optional<std::string> RemedyOfSecurityKey(const std::string& path) {
-  std::string lower = path;
-  std::ranges::transform(lower, lower.begin(), [](unsigned char c) { return c == '-' ? '_' : std::tolower(c); });
-  constexpr std::array kWords{"password",   "auth",   "tls",       "secret",      "user",   "login",   "token",
-                              "credential", "strict", "read_only", "status_only", "backup", "key_file"};
-  if (std::ranges::none_of(kWords, [&lower](const char* word) { return lower.contains(word); })) return std::nullopt;
-  const std::string name(LastPart(lower));
-  if (lower.starts_with("backup."))
-    return "The nearest key of [backup] is `" + usage::Nearest(name, NamesBelow("backup.")) + "`.";
-  if (const auto place = PlaceOf(name)) return "It protects nothing there: `" + name + "` belongs " + *place + ".";
-  return "It protects nothing: this version has no such key. SECURITY.md lists the keys and their tables.";
-}
-
-// Notes the keys in and below `node` that look like security. False when there is none.
-bool CollectSecurityKeys(const std::string& path, const toml::node& node, Config& config) {
+// Notes the unknown keys in and below `node` that were meant to guard the data, and returns whether there are any. An
+// empty text asks for nothing.
+bool CollectIneffective(const std::string& path, const toml::node& node, bool is_in_unknown_table, Config& config) {
   bool has_some = false;
   if (const auto* table = node.as_table()) {
     for (const auto& [key, below] : *table)
-      has_some |= CollectSecurityKeys(path + "." + std::string(key.str()), below, config);
+      has_some |= CollectIneffective(path + "." + std::string(key.str()), below, true, config);
   } else if (node.is_array_of_tables()) {
-    for (const toml::node& below : *node.as_array()) has_some |= CollectSecurityKeys(path, below, config);
+    for (const toml::node& below : *node.as_array()) has_some |= CollectIneffective(path, below, true, config);
   }
-  if (has_some) return true;
-  const auto remedy = RemedyOfSecurityKey(path);
-  if (remedy) config.ignored_security_keys.emplace(path, *remedy);
-  return remedy.has_value();
+  if (has_some || node.value<std::string>() == "") return has_some;
+  const auto correction = CorrectionOfGuard(path, is_in_unknown_table);
+  if (correction) config.ineffective_keys.emplace(path, *correction);
+  return correction.has_value();
 }
 
 void CollectUnknown(const toml::table& table, const std::string& prefix, const std::set<std::string>& known,
@@ -153,7 +103,7 @@ void CollectUnknown(const toml::table& table, const std::string& prefix, const s
     const bool quoted = key.str().find('.') != std::string_view::npos;
     if (!quoted && std::ranges::find(kTables, path) != kTables.end()) {
       CollectUnknown(*node.as_table(), path + ".", known, config);
-    } else if ((quoted || !known.contains(path)) && !CollectSecurityKeys(path, node, config)) {
+    } else if ((quoted || !known.contains(path)) && !CollectIneffective(path, node, false, config)) {
       config.warnings.push_back("configuration key `" + path + "` is not used and was ignored" + HintFor(key.str()));
     }
   }

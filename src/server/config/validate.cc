@@ -1,10 +1,12 @@
 #include <algorithm>
 #include <array>
+#include <filesystem>
 #include <utility>
 
 #include "common/escape.h"
 #include "common/utf8.h"
 #include "server/config/rules.h"
+#include "server/config/start_check.h"
 #include "server/config/validate_access.h"
 
 namespace metasrv::server {
@@ -88,6 +90,25 @@ Result ValidateTargets(const Config& config, const char* key, const std::vector<
 
 bool IsTarget(const std::string& address) { return NormalTarget(address).has_value(); }
 
+// A relative `raft_dir` begins in the working directory. So a node that is started from another folder than before
+// would find no data, and bootstrap an empty cluster.
+Result ValidateNoDataBesideFile(const Config& config) {
+  namespace fs = std::filesystem;
+  const fs::path raft_dir = config.raft.raft_dir;
+  if (config.config_file.empty() || raft_dir.is_absolute()) return {};
+  std::error_code error;  // a failed call returns an empty path, which leads to the working directory
+  const fs::path here = fs::weakly_canonical(fs::absolute(raft_dir, error), error);
+  for (const fs::path& file : {fs::absolute(config.config_file, error), fs::canonical(config.config_file, error)}) {
+    const fs::path beside = (file.parent_path() / raft_dir).lexically_normal();
+    if (!MayHoldNode(beside) || fs::weakly_canonical(beside, error) == here) continue;
+    return std::unexpected(NameOf(config, "raft_config.raft_dir") + " is a relative path, and leads to " + Shown(here) +
+                           ", which is empty. But " + Shown(beside) +
+                           ", beside the configuration file, has data: start the node in " + Shown(file.parent_path()) +
+                           ", or write the absolute path of the directory that you mean");
+  }
+  return {};
+}
+
 // A node that already has its identity and data may start with neither option; an empty directory with neither would
 // become a second cluster by mistake (config-and-cli.md §6.5).
 Result ValidateTopology(const Config& config, bool initialised) {
@@ -115,7 +136,8 @@ Result ValidateTopology(const Config& config, bool initialised) {
                                                           ": name other nodes of the cluster, or set `single` instead "
                                                           "if this is its first one");
   }
-  return {};
+  const bool may_bootstrap = !initialised && (raft.single || raft.bootstrap_if_empty);
+  return may_bootstrap ? ValidateNoDataBesideFile(config) : Result();
 }
 
 Result ValidateHostName(const Config& config) {

@@ -1,0 +1,81 @@
+#include "server/config/protections.h"
+
+#include <variant>
+#include <vector>
+
+#include "io/objects/url.h"
+#include "server/config/access.h"
+#include "server/config/rules.h"
+#include "server/config/start_check.h"
+
+namespace metasrv::server {
+namespace {
+
+using Faults = std::vector<std::string>;
+
+void CheckKeys(const Config& config, Faults& faults) {
+  for (const auto& [path, correction] : config.ineffective_keys) {
+    faults.push_back("configuration key " + Shown(path) + " has no effect" + correction +
+                     (correction.ends_with('?') ? "" : ".") + " Correct it, or remove it to go without it");
+  }
+}
+
+void CheckPair(const std::string& first, bool has_first, const std::string& second, bool has_second, Faults& faults) {
+  if (has_first == has_second) return;
+  const std::string& given = has_first ? first : second;
+  const std::string& missing = has_first ? second : first;
+  faults.push_back(given + " gives no TLS without " + missing + ": set that too, or remove " + given +
+                   " to use plain text");
+}
+
+void CheckTlsPairs(const Config& config, Faults& faults) {
+  for (const TlsFiles& tls : {ClientTlsFiles(config), AdminTlsFiles(config)})
+    CheckPair(tls.cert_setting, !tls.cert.empty(), tls.key_setting, !tls.key.empty(), faults);
+  CheckPair("`raft_tls_port`", config.raft.raft_tls_port.has_value(), "`raft_tls_server_cert`",
+            config.raft.raft_tls_server_cert.has_value(), faults);
+}
+
+// The raft port gives a caller all data, so it defeats whatever protects the client port.
+void CheckRaftPort(const Config& config, Faults& faults) {
+  const RaftConfig& raft = config.raft;
+  if (raft.raft_secret_strict) return;
+  if (!raft.raft_secret && !raft.raft_accepted_secrets.empty()) {
+    faults.emplace_back(
+        "the node accepts raft secrets but sends none, so nodes like it would refuse it: set `raft_secret` or "
+        "`raft_secret_file` under [raft_config], or `raft_secret_strict = false` while not every node sends one");
+  }
+  const access::GateOptions gate = GateOptionsOf(config);
+  const bool is_closed = gate.setup.demands_secret || gate.setup.demands_node_certificates;
+  const bool guards_clients = gate.setup.checks_passwords || !config.grpc_tls_client_ca.empty();
+  if (is_closed || !guards_clients || gate.raft_addresses.is_loopback()) return;
+  faults.push_back(std::string("the client port demands a ") + (gate.setup.checks_passwords ? "login" : "certificate") +
+                   ", but the raft port gives all data to any machine that reaches " + Shown(raft.raft_listen_host) +
+                   ": set the same `raft_secret` or `raft_secret_file` under [raft_config] of every node, or "
+                   "`raft_secret_strict = false` to leave that port open");
+}
+
+void CheckArchiveKey(const Config& config, Faults& faults) {
+  const BackupConfig& backup = config.backup;
+  if (!backup.is_on() || backup.key_file || backup.allow_unencrypted) return;
+  if (std::holds_alternative<io::DirectoryLocation>(io::ParseObjectUrl(backup.url).value())) return;
+  faults.push_back(NameOf(config, "backup.url") +
+                   " names a bucket, which would get Databend's credentials in plain text: set `key_file` under "
+                   "[backup] to a file from `openssl rand -hex 32`, and keep a copy elsewhere; or set "
+                   "`allow_unencrypted = true` there");
+}
+
+}  // namespace
+
+std::expected<void, std::string> CheckProtections(const Config& config) {
+  Faults faults;
+  CheckKeys(config, faults);
+  CheckTlsPairs(config, faults);
+  CheckRaftPort(config, faults);
+  CheckArchiveKey(config, faults);
+  if (faults.empty()) return {};
+  std::string text;
+  for (const std::string& fault : faults) text += (text.empty() ? "" : "\n  and ") + fault;
+  return std::unexpected(text);
+}
+
+}  // namespace metasrv::server

@@ -1,0 +1,120 @@
+// Tests that a protection is whole, or refused (docs/SECURITY.md).
+#include "server/config/protections.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+#include <utility>
+
+#include "server/config/access.h"
+#include "server/config/start_check.h"
+
+namespace metasrv::server {
+namespace {
+
+using testing::HasSubstr;
+
+constexpr const char* kLoginTable = "[[grpc_auth.credentials]]\nusername = 'meta'\npassword = 'secret'\n";
+
+Config Resolved(const std::string& toml) {
+  Config config;
+  EXPECT_TRUE(ApplyToml(toml, config)) << toml;
+  ResolveRaftHost(config);
+  return config;
+}
+
+std::string FaultsOf(const std::string& toml) {
+  const auto checked = CheckProtections(Resolved(toml));
+  return checked ? "" : checked.error();
+}
+
+std::string RaftPortAt(const std::string& host) { return "[raft_config]\nraft_listen_host = '" + host + "'\n"; }
+
+TEST(Protections, AKeyThatWasMeantToGuardTheDataStopsTheStartAndIsCorrected) {
+  const std::string login = kLoginTable;
+  const std::pair<std::string, const char*> rows[] = {
+      {"[raft_config]\ngrpc_api_password = 'x'", "belongs at the top of the file"},
+      {"[log.otlp]\ngrpc_api_user = 'x'", "belongs at the top of the file"},
+      {"raft_secret = 'x'", "belongs under [raft_config]"},
+      {"raft_dir = 'volume'", "belongs under [raft_config]"},
+      {"[raft]\nraft_dir = 'volume'", "belongs under [raft_config]"},
+      {"[raft_config]\nraft-dir = 'volume'", "did you mean `raft_dir`"},
+      {"[raft_config]\ndata_dir = 'volume'", "did you mean `raft_dir`"},
+      {"[grpc_auht]\nstrict = true", "belongs under [grpc_auth]"},
+      {"[[credentials]]\nusername = 'x'", "belongs under [[grpc_auth.credentials]]"},
+      {login + "strict = true", "belongs under [grpc_auth]"},
+      {login + "readonly = true", "did you mean `read_only`"},
+      {login + "role = 'reader'", "no such key"},
+      {"[backup]\nkeyfile = 'k'", "did you mean `key_file`"},
+      {"[backup]\nretension = '90d'", "did you mean `retention`"},
+      {"[bakup]\nurl = '/archive'", "belongs under [backup]"},
+      {"[other.deep]\nTLS-Cert = 'x'", "`other.deep.TLS-Cert` has no effect"}};
+  for (const auto& [toml, expected] : rows) EXPECT_THAT(FaultsOf(toml), HasSubstr(expected)) << toml;
+}
+
+TEST(Protections, ObsoleteAndUnrelatedKeysOnlyWarn) {
+  for (const char* toml : {"colour = 'blue'", "author = 'me'", "[telemetry]\nurl = 'x'", "flight_tls_server_cert = ''",
+                           "flight_api_address = 'x'", "[log.file]\nprefix_filter = 'x'", "[log.query]\non = true"}) {
+    EXPECT_EQ(FaultsOf(toml), "") << toml;
+    EXPECT_EQ(Resolved(toml).warnings.size(), 1U) << toml;
+  }
+  for (const std::string key : {"no_sync", "sled_tree_prefix", "sled_max_cache_size_mb", "config_id", "raft_api_host",
+                                "snapshot_db_block_cache_item", "boot", "log_dir"}) {
+    EXPECT_EQ(FaultsOf("[raft_config]\n" + key + " = 1"), "") << key;
+  }
+}
+
+TEST(Protections, HalfOfATlsPairIsRefusedAndAllFaultsAreNamedAtOnce) {
+  const std::string faults =
+      FaultsOf("grpc_tls_server_cert = 'c'\nadmin_tls_server_key = 'k'\n[raft_config]\nraft_tls_port = 1");
+  for (const std::string missing : {"grpc_tls_server_key", "admin_tls_server_cert", "raft_tls_server_cert"})
+    EXPECT_THAT(faults, HasSubstr("no TLS without `" + missing + "`"));
+}
+
+TEST(Protections, PasswordsAndTheRaftSecretAreDemandedUnlessTheFileSaysFalse) {
+  const auto setup_of = [](const std::string& toml) { return GateOptionsOf(Resolved(toml)).setup; };
+  EXPECT_TRUE(setup_of(kLoginTable).checks_passwords);
+  EXPECT_FALSE(setup_of(std::string("[grpc_auth]\nstrict = false\n") + kLoginTable).checks_passwords);
+  EXPECT_TRUE(setup_of("[raft_config]\nraft_secret = 's'").demands_secret);
+  EXPECT_FALSE(setup_of("[raft_config]\nraft_secret = 's'\nraft_secret_strict = false").demands_secret);
+  EXPECT_FALSE(setup_of("").demands_secret);
+}
+
+TEST(Protections, ANodeThatAcceptsASecretButSendsNoneMustSayThatItIsRollingOut) {
+  const std::string accepts = "[raft_config]\nraft_accepted_secrets = ['s']\n";
+  EXPECT_THAT(FaultsOf(accepts), HasSubstr("`raft_secret_strict = false`"));
+  EXPECT_EQ(FaultsOf(accepts + "raft_secret_strict = false"), "");
+}
+
+TEST(Protections, AGuardedClientPortNeedsAGuardedRaftPort) {
+  for (const std::string guard :
+       {kLoginTable, "grpc_api_user = 'u'\ngrpc_api_password = 'p'\n",
+        "grpc_tls_server_cert = 'c'\ngrpc_tls_server_key = 'k'\ngrpc_tls_client_ca = 'a'\n"}) {
+    const std::string open = guard + RaftPortAt("0.0.0.0");
+    const std::string mutual_tls = "raft_tls_cert = 'c'\nraft_tls_key = 'k'\nraft_tls_ca = 'a'\n";
+    EXPECT_THAT(FaultsOf(open), HasSubstr("the raft port gives all data"));
+    EXPECT_THAT(FaultsOf(open + mutual_tls + "raft_tls_optional = true"), HasSubstr("the raft port gives all data"));
+    EXPECT_EQ(FaultsOf(open + mutual_tls), "");
+    EXPECT_EQ(FaultsOf(open + "raft_secret = 's'"), "");
+    EXPECT_EQ(FaultsOf(open + "raft_secret_strict = false"), "");
+  }
+  EXPECT_EQ(FaultsOf(RaftPortAt("0.0.0.0")), "");
+}
+
+TEST(Protections, TheBoundAddressDecidesHoweverItIsSpelt) {
+  for (const char* host : {"127.0.0.1", "localhost", "LOCALHOST", "127.1", "2130706433", "0x7f.0.0.1"})
+    EXPECT_EQ(FaultsOf(kLoginTable + RaftPortAt(host)), "") << host;
+  for (const char* host : {"0.0.0.0", "0", "0x0"}) EXPECT_NE(FaultsOf(kLoginTable + RaftPortAt(host)), "") << host;
+}
+
+TEST(Protections, ABucketNeedsAKeyOrAWaiverAndADirectoryNeither) {
+  const std::string bucket = "[backup]\nurl = 's3://bucket/meta'\n";
+  EXPECT_THAT(FaultsOf(bucket), testing::AllOf(HasSubstr("`key_file`"), HasSubstr("`allow_unencrypted = true`")));
+  EXPECT_EQ(FaultsOf(bucket + "key_file = 'k'"), "");
+  EXPECT_EQ(FaultsOf(bucket + "allow_unencrypted = true"), "");
+  EXPECT_EQ(FaultsOf("[backup]\nurl = '/archive'"), "");
+}
+
+}  // namespace
+}  // namespace metasrv::server
