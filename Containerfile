@@ -13,4 +13,4 @@ COPY --from=build /image /
 ENV PATH=/usr/local/bin:/usr/bin:/bin
 EXPOSE 9191/tcp 28002/tcp 28004/tcp
 ENTRYPOINT ["/usr/bin/databend-meta"]
-CMD ["--config-file", "/etc/databend/databend-meta.toml"]
+CMD ["--default-config-file", "/etc/databend/databend-meta.toml"]

@@ -53,10 +53,11 @@ backup:
   fullInterval: ""
   uploadInterval: ""
   logKeep: ""
-  # What the pods do when all volumes are lost: start, refuse or restore.
+  # What the pods do when all volumes are lost: refuse, which is the default, restore or start.
   ifEmpty: ""
-  # A Secret whose key `key` encrypts the archive.
+  # A Secret whose key `key` encrypts the archive. A bucket needs it, or `allowUnencrypted`.
   keySecretName: ""
+  allowUnencrypted: false
   # A Secret whose key `credentials` is an AWS credentials file.
   credentialsSecretName: ""
   # A ReadWriteMany claim, which every pod mounts at /archive.

@@ -91,28 +91,28 @@ class DebTest(ClusterTest):
             stop
             apt-get remove -q -y databend-meta >/dev/null
             echo "after the removal: $(ls -d /var/lib/databend/raft/df_meta $config /usr/bin/databend-meta 2>/dev/null | xargs)"
-            apt-get purge -q -y databend-meta >/dev/null
-            echo "after the purge: $(ls -d /var/lib/databend /var/log/databend /etc/databend /etc/default/databend-meta 2>/dev/null | xargs)"
+            apt-get purge -q -y databend-meta 2>&1
+            echo "after the purge: $(ls -d /var/lib/databend/raft/df_meta /var/log/databend /etc/databend /etc/default/databend-meta 2>/dev/null | xargs)"
         """)
         self.assertIn("after the installation: \n", output)
         self.assertIn("edited: 1\n", output)
         self.assertRegex(output, r'after the upgrade: \{"seq":1,.*"data":\[98,101,102,111,114,101\]\}\n')
         self.assertIn("after the removal: /etc/databend/databend-meta.toml /var/lib/databend/raft/df_meta\n", output)
-        self.assertIn("after the purge: \n", output)
+        self.assertIn("the data in /var/lib/databend/raft stays", output)
+        self.assertIn("after the purge: /var/lib/databend/raft/df_meta\n", output)
 
         self.check_content()
 
-    def test_a_purge_leaves_the_files_of_other_programs(self):
-        foreign = ["/etc/databend/databend-query.toml", "/var/lib/databend/data/1/block.parquet", "/var/lib/databend/raft/backup.jsonl",
-                   "/var/lib/databend/raft/df_meta.databend-meta/VERSION", "/var/log/databend/databend-query.log"]
-        own = ["/var/lib/databend/raft/df_meta/VERSION", "/var/lib/databend/raft/df_meta.importing/VERSION",
-               "/var/log/databend/databend-meta-0@foo_cluster.2026-01-01-00.0.log"]
+    def test_a_purge_leaves_data_the_audit_trail_and_the_files_of_other_programs(self):
+        log = "/var/log/databend/databend-meta-0@foo_cluster.2026-01-01-00.0"
+        kept = ["/etc/databend/databend-query.toml", "/var/lib/databend/data/1/block.parquet", "/var/lib/databend/raft/df_meta/VERSION",
+                f"{log}.audit.log", "/var/log/databend/databend-query.log"]
         output = self.run_in_copy(f"""
-            for file in {" ".join(foreign + own)}; do install -D /dev/null $file; done
+            for file in {" ".join(kept)} {log}.log; do install -D /dev/null $file; done
             sh /packages/postrm purge
             find /etc/databend /var/lib/databend /var/log/databend -type f
         """)
-        self.assertEqual(foreign, sorted(output.split()))
+        self.assertEqual(kept, sorted(output.split()))
 
     def test_a_purge_leaves_an_empty_directory_of_another_package(self):
         output = self.run_in_copy("""
@@ -126,8 +126,10 @@ class DebTest(ClusterTest):
         self.assertEqual(["/var/log/databend"], output.split())
 
     def check_content(self):
-        """Checks that the package has manual pages and completions, and no conffile that dpkg would prompt about."""
-        self.assertFalse(os.path.exists(self.path("content/DEBIAN/conffiles")))
+        """Checks that the package has manual pages and completions, and that its only conffile exempts the unit from needrestart."""
+        conffile = self.path("content" + read(self.path("content/DEBIAN/conffiles")).strip())
+        verdict = f'do "{conffile}"; print map {{ $nrconf{{override_rc}}{{$_}} }} grep {{ "databend-meta.service" =~ $_ }} keys %{{$nrconf{{override_rc}}}}'
+        self.assertEqual("0", subprocess.run(["perl", "-e", verdict], capture_output=True, text=True, check=True).stdout)
         self.assertIn("\nopenssl ", read(self.path("content/usr/share/doc/databend-meta/libraries.txt")))
         for program in ("databend-meta", "databend-metactl", "databend-metabench"):
             for file in (f"man/man1/{program}.1.gz", f"bash-completion/completions/{program}", f"zsh/vendor-completions/_{program}",

@@ -78,6 +78,8 @@ raft_api_port = 28004
 max_applied_log_to_keep = 102400
 install_snapshot_timeout = 60000
 """
+# The image's own configuration listens on loopback.
+PUBLISHED = ["METASRV_GRPC_API_ADDRESS=0.0.0.0:9191", "ADMIN_API_ADDRESS=0.0.0.0:28002"]
 
 
 def host(pod):
@@ -182,7 +184,7 @@ class Image(unittest.TestCase):
         self.assertEqual(b"hello", self.get(0, "greeting"))
 
     def test_the_default_command_runs_one_node(self):
-        self.wait_ready(0, self.start(0, self.process["args"], self.volumes("/var/lib/databend", "/var/log/databend")))
+        self.wait_ready(0, self.start(0, [*PUBLISHED, *self.process["args"]], self.volumes("/var/lib/databend", "/var/log/databend")))
         self.put(0, "greeting", "alone")
         self.assertEqual(b"alone", self.get(0, "greeting"))
 
@@ -191,7 +193,7 @@ class Image(unittest.TestCase):
         certificates.authority("ca")
         certificates.issue("admin", "ca", names=f"DNS:{host(1)}")
         os.chmod(certificates.file("admin.key"), 0o644)
-        command = [*self.process["args"], "--admin-tls-server-cert", "/run/admin.crt", "--admin-tls-server-key", "/run/admin.key"]
+        command = [*PUBLISHED, *self.process["args"], "--admin-tls-server-cert", "/run/admin.crt", "--admin-tls-server-key", "/run/admin.key"]
         self.start(1, command, [f"{certificates.directory}:/run", *self.volumes("/var/lib/databend", "/var/log/databend")])
         bundle = f"{certificates.file('ca.crt')}:/etc/ssl/certs/ca-certificates.crt"
         self.assertIn("metasrv_server_", self.metactl("metrics", "--admin-api-address", f"https://{host(1)}:28002", mounts=[bundle]))

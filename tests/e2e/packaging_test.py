@@ -59,10 +59,11 @@ class Installed(unittest.TestCase):
     def test_the_default_configuration_is_one_node_on_the_usual_ports(self):
         config = self.config(EXAMPLE)
         raft = config["service"]["raft_config"]
-        self.assertEqual(("0.0.0.0:28002", 9191, "localhost", 28004, 0, True, []),
+        self.assertEqual(("127.0.0.1:28002", 9191, "localhost", 28004, 0, True, []),
                          (config["admin"]["api_address"], config["service"]["grpc"]["listen_port"],
                           config["service"]["grpc"]["advertise_host"], raft["raft_api_port"], raft["id"], raft["single"],
                           raft["join"]))
+        self.assertEqual(("127.0.0.1", "127.0.0.1"), (config["service"]["grpc"]["listen_host"], raft["raft_listen_host"]))
         self.assertEqual(("WARN", "text", "/var/log/databend"),
                          tuple(config["log"]["file"][key] for key in ("level", "format", "dir")))
 

@@ -34,6 +34,12 @@ class Manifests(unittest.TestCase):
             with self.subTest(named), self.assertRaisesRegex(ValueError, named):
                 helm.run("template", helm.CHART, values=values)
 
+    def test_a_bucket_needs_a_key_or_the_waiver(self):
+        bucket = {"url": "s3://bucket/meta"}
+        with self.assertRaisesRegex(ValueError, "backup.keySecretName, or backup.allowUnencrypted"):
+            helm.render({"backup": bucket})
+        self.assertTrue(config_of({"backup": bucket | {"allowUnencrypted": True}})["backup"]["allow_unencrypted"])
+
     def test_the_immutable_fields_are_those_of_upstreams_chart(self):
         spec = helm.render({"takeover": True})["StatefulSet", NAME]["spec"]
         self.assertEqual((NAME, "Parallel"), (spec["serviceName"], spec["podManagementPolicy"]))

@@ -150,7 +150,8 @@ class Bucket(Release):
         threading.Thread(target=bucket.serve_forever).start()
         self.addCleanup(bucket.shutdown)
         self.create("Secret", "s3", stringData={"credentials": "[default]\naws_access_key_id = FROMSECRET\naws_secret_access_key = b\n"})
-        backup = {"url": f"s3://bucket/meta?endpoint=http://{isolation.GATEWAY}:{bucket.server_port}", "credentialsSecretName": "s3"}
+        backup = {"url": f"s3://bucket/meta?endpoint=http://{isolation.GATEWAY}:{bucket.server_port}", "credentialsSecretName": "s3",
+                  "allowUnencrypted": True}
         self.upgrade({"replicaCount": 1, "backup": backup, "serviceAccount": {"create": True}})
         self.assertIn("Credential=FROMSECRET/", authorizations.get(timeout=PATIENCE_SECONDS))
 

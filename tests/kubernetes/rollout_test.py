@@ -43,7 +43,7 @@ class Scaling(Release):
 class Faults(Release):
     def test_neither_a_wrong_value_nor_a_missing_pod_lets_a_rollout_take_the_quorum(self):
         self.correct_a_first_install()
-        self.begin_upgrade({"backup": {"url": "s3://bucket/meta?endpoint=http://127.0.0.1:9", "retention": "1 month"}})
+        self.begin_upgrade({"backup": {"url": "s3://bucket/meta?endpoint=http://127.0.0.1:9", "retention": "1 month", "allowUnencrypted": True}})
         wait_for("pod 2 to fail", lambda: self.pod(2).restarts > 0 and "backup.retention" in read(self.pod(2).log))
         restarts = self.pod(0).restarts
         self.pod(0).kill()

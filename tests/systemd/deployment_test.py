@@ -11,6 +11,7 @@ EXAMPLE = "/usr/share/databend-meta/databend-meta.toml"
 PACKAGED_UNIT = "/lib/systemd/system/databend-meta.service"
 LOCAL_UNIT = "/etc/systemd/system/databend-meta.service"
 PREVIOUS = "previous/databend-meta_*.deb"
+LOGIN = '\n[grpc_auth]\nstrict = true\n[[grpc_auth.credentials]]\nusername = "root"\npassword = "long secret"\n'
 
 # Sets up a data volume that is mounted only once /run/attached exists, so that a test can delay the mount after a reboot.
 LATE_VOLUME = """
@@ -107,13 +108,50 @@ class Installation(MachineTest):
         for commands, state in (("enable start", "active enabled"), ("enable stop", "inactive enabled"),
                                 ("disable start", "active disabled"), ("disable stop", "inactive disabled")):
             self.install(machine, PREVIOUS, "--allow-downgrades")
-            machine.run(f"for command in {commands}; do systemctl $command databend-meta; done")
+            machine.run(f"cp {EXAMPLE} {CONFIG} && for command in {commands}; do systemctl $command databend-meta; done")
             for origin in ("the previous release", "this release"):
                 with self.subTest(state=state, origin=origin):
                     self.install(machine, options="--reinstall")
                     self.assertEqual(state, state_of(machine))
                     if state.startswith("active"):
                         machine.run("test /proc/$(systemctl show -P MainPID databend-meta)/exe -ef /usr/bin/databend-meta")
+
+    def test_the_variable_of_the_operator_outranks_the_file_that_the_unit_names(self):
+        machine = self.machine(1)
+        self.install(machine)
+        machine.write("/etc/default/databend-meta", f"METASRV_CONFIG_FILE={EXAMPLE}\n")
+        machine.run("systemctl start databend-meta && databend-metactl wait-ready")
+        self.install(machine, options="--reinstall")
+        machine.run("databend-metactl wait-ready")
+
+    def test_an_upgrade_leaves_the_nodes_of_a_refused_configuration_running_until_it_is_corrected(self):
+        machines = [self.machine(number) for number in (1, 2, 3)]
+        for machine in machines:
+            self.install(machine, PREVIOUS)
+            machine.write(CONFIG, machine.run(f"cat /usr/share/doc/databend-meta/examples/databend-meta-{machine.number}.toml") + LOGIN)
+            machine.run("systemctl start databend-meta")
+        self.operator.environment |= {"METACTL_ENDPOINTS": "meta-1:9191,meta-2:9191,meta-3:9191", "METACTL_PASSWORD": "long secret"}
+        self.tool("wait-ready")
+        self.tool("kv", "put", "kept", "value")
+        for machine in machines:
+            process = show(machine, "MainPID")
+            with self.assertRaisesRegex(AssertionError, "(?s)the raft port gives all data.*raft_secret_strict = false.*dpkg --configure"):
+                self.install(machine)
+            self.assertEqual(f"{process} active", show(machine, "MainPID", "ActiveState"))
+            machine.run(f"sed -i '/^.raft_config.$/a raft_secret_strict = false' {CONFIG} && dpkg --configure databend-meta")
+            machine.run("test /proc/$(systemctl show -P MainPID databend-meta)/exe -ef /usr/bin/databend-meta")
+            self.assertEqual("Ready: 3 members\n", self.tool("wait-ready"))
+        self.assertEqual("value", self.tool("kv", "get", "kept"))
+
+    def test_an_upgrade_checks_the_variables_of_the_service_too(self):
+        machine = self.machine(1)
+        self.install(machine, PREVIOUS)
+        machine.write(CONFIG, machine.run(f"cat {EXAMPLE}") + '\n[backup]\nurl = "/var/lib/databend/archive"\n')
+        machine.write("/etc/default/databend-meta", 'METASRV_BACKUP_URL=""\n')
+        machine.run("systemctl start databend-meta")
+        with self.assertRaisesRegex(AssertionError, "METASRV_BACKUP_URL. is empty"):
+            self.install(machine)
+        machine.run("rm /etc/default/databend-meta && dpkg --configure databend-meta && databend-metactl backup now")
 
     def test_a_downgrade_restarts_a_running_node_and_does_not_enable_it(self):
         machine = self.machine(1)

@@ -16,5 +16,7 @@ for ((peer = 0; peer < replicas; peer++)); do
 done
 ((id > 0)) || mode+=(--bootstrap-if-empty)
 ((replicas > 1)) || mode=(--single)
-exec databend-meta --config-file /etc/databend/config/databend-meta.toml --id "$id" \
-  --raft-advertise-host "$(host "$id")" --grpc-api-advertise-host "$(host "$id")" "${mode[@]}"
+# The variables of the value `env` outrank the chart's own choices.
+exec databend-meta --config-file "${METASRV_CONFIG_FILE:-/etc/databend/config/databend-meta.toml}" --id "$id" \
+  --raft-advertise-host "${KVSRV_ADVERTISE_HOST:-$(host "$id")}" \
+  --grpc-api-advertise-host "${METASRV_GRPC_API_ADVERTISE_HOST:-$(host "$id")}" "${mode[@]}"

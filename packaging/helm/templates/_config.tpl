@@ -74,6 +74,10 @@ password_file = "/etc/databend/auth/{{ (first $users).name }}"
 {{- if not (or (hasPrefix "s3://" .url) (and .claimName (regexMatch "^(file://)?/archive(/|$)" .url))) }}
 {{- fail (printf "backup.url %s is on no shared storage; use s3://BUCKET/PREFIX, or file:///archive/DIRECTORY with backup.claimName" .url) }}
 {{- end }}
+{{- /* The node would refuse this too, but only after the rollout has stopped a pod. */}}
+{{- if and (hasPrefix "s3://" .url) (not .keySecretName) (not .allowUnencrypted) }}
+{{- fail "backup.url names a bucket, which would get Databend's credentials in plain text; set backup.keySecretName, or backup.allowUnencrypted=true" }}
+{{- end }}
 
 [backup]
 {{- range $key, $value := pick . "url" "retention" "fullInterval" "uploadInterval" "logKeep" "ifEmpty" }}
@@ -83,6 +87,9 @@ password_file = "/etc/databend/auth/{{ (first $users).name }}"
 {{- end }}
 {{- if .keySecretName }}
 key_file = "/etc/databend/backup-key/key"
+{{- end }}
+{{- if .allowUnencrypted }}
+allow_unencrypted = true
 {{- end }}
 {{- end }}
 {{- end }}
