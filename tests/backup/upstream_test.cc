@@ -127,6 +127,18 @@ TEST(Upstream, AGapBetweenLogFilesIsAnError) {
   EXPECT_NE(ErrorOf(files).find("is missing"), std::string::npos);
 }
 
+TEST(Upstream, FilesThatARotationHasBegunWithoutARecordAreIgnored) {
+  const UpstreamFiles whole = SmallDirectory();
+  const std::string first_record = whole.log.rbegin()->second.substr(0, 20);
+  for (const std::string& begun : {std::string(), std::string(100, '\0'), first_record}) {
+    UpstreamFiles files = whole;
+    files.log[LastOf(files.log)] += first_record;
+    files.log["r-00_000_000_000_001_000_000.wal"] = begun;
+    files.log["r-00_000_000_000_002_000_000.wal"] = "";
+    EXPECT_EQ(LinesOf(files), SmallBackup());
+  }
+}
+
 TEST(Upstream, TheOldestFilesMayBeGone) {
   UpstreamFiles files = sim::UpstreamDirectoryOf(SmallBackup(), {.records_per_file = 1});
   // The first file holds the node id. The next three hold the vote, the commit point and the purge point.

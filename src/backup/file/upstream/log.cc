@@ -39,7 +39,7 @@ std::optional<std::uint64_t> StreamOffsetOfLogFile(std::string_view name) {
 // Iterates over the records of all log files, in order.
 class UpstreamLog::RecordScanner {
  public:
-  explicit RecordScanner(const UpstreamLog& log) : log_(log) {}
+  explicit RecordScanner(const UpstreamLog& log, std::size_t first_file = 0) : log_(log), next_file_(first_file) {}
 
   // Returns the next record without an entry's payload, or nullopt after the last record. Errors: kIo, kCorrupt.
   std::expected<std::optional<UpstreamRecord>, io::Error> Next() {
@@ -96,7 +96,7 @@ class UpstreamLog::RecordScanner {
 
   const UpstreamLog& log_;
   UpstreamRecordParser parser_;
-  std::size_t next_file_ = 0;
+  std::size_t next_file_;
   std::optional<BufferedReader> reader_;
   std::uint64_t record_at_ = 0;
   std::size_t record_size_ = 0;
@@ -171,6 +171,15 @@ UpstreamLog::Status UpstreamLog::FindFiles(const io::StoredFolder& folder) {
     files_.push_back({name, *begin, std::move(file)});
   }
   std::ranges::sort(files_, {}, &File::begin);
+  // Upstream creates the next file before it has written the last records of the full one. Nothing behind the end of
+  // that one was acknowledged as long as the next file has no record, and upstream's own start removes such files.
+  while (files_.size() > 1) {
+    RecordScanner last_file(*this, files_.size() - 1);
+    ASSIGN_OR_RETURN(const auto record, last_file.Next());
+    if (record) break;
+    if (unfinished_.empty()) unfinished_ = last_file.unfinished();
+    files_.pop_back();
+  }
   for (std::size_t i = 1; i < files_.size(); ++i) {
     const std::uint64_t expected = files_[i - 1].begin + files_[i - 1].file->size();
     if (files_[i].begin == expected) continue;
@@ -188,7 +197,7 @@ UpstreamLog::Status UpstreamLog::ReadAll() {
       return Corruption(scanner.file().name, scanner.at_in_file(), "does not fit: " + applied.error());
     }
   }
-  unfinished_ = scanner.unfinished();
+  if (!scanner.unfinished().empty()) unfinished_ = scanner.unfinished();
   if (vote_) metadata_.hard_state = HardStateOf(*vote_);
   return {};
 }
