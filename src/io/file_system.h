@@ -20,6 +20,7 @@ struct FileInfo {
   std::uint64_t size = 0;
   bool is_mount_point = false;
   std::uint64_t modified_ms = 0;  // milliseconds since 1970, by the file system's clock; 0 if unknown
+  bool is_sparse = false;         // the file occupies fewer bytes than its size, by holes or by compression
 };
 
 // Whether a call follows a symbolic link in the last component of its path.

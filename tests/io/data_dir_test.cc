@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "io/files.h"
 #include "io/posix/posix_file_system.h"
 #include "io/real/directory/reserve.h"
 #include "io/real/disk_space.h"
@@ -325,6 +326,16 @@ TEST_F(DataDirTest, OldDataIsRemovedUnderANameThatTheNextStartRemovesWhateverIsL
   WriteFile(raft_dir_ + "/" + names.front() + mark, "x");
   ASSERT_TRUE(Open().has_value());
   EXPECT_EQ(std::distance(fs::directory_iterator(raft_dir_), {}), 1);
+}
+
+TEST_F(DataDirTest, ASparseReserveIsFilled) {
+  ASSERT_TRUE(Open(DataDir::Missing::kCreate).has_value());
+  const std::string reserve = raft_dir_ + "/df_meta/reserve";
+  ASSERT_TRUE(io::ReplaceFile(files_, reserve, "").has_value());
+  fs::resize_file(reserve, io::kReserveBytes);
+  ASSERT_TRUE(files_.Stat(reserve, io::Links::kFollow)->is_sparse);
+  io::KeepReserve(files_, raft_dir_ + "/df_meta");
+  EXPECT_FALSE(files_.Stat(reserve, io::Links::kFollow)->is_sparse);
 }
 
 TEST_F(DataDirTest, TheReserveTakesUpRoomUntilADiskIsFull) {

@@ -55,6 +55,7 @@ TEST(ObjectUrl, TheAddressFollowsBucketRegionAndEndpoint) {
   EXPECT_EQ(LocationOf("s3://b?sse=aws:kms&sse_kms_key_id=alias/a").sse_kms_key_id, "alias/a");
   EXPECT_EQ(ParseObjectUrl("s3://b?sse_kms_key_id=a").error(), "sse_kms_key_id needs sse=aws:kms");
   EXPECT_EQ(Resolved("s3://b"), "https://b.s3.us-east-1.amazonaws.com/");
+  EXPECT_EQ(Resolved("s3://b?region=eusc-de-east-1"), "https://b.s3.eusc-de-east-1.amazonaws.eu/");
   EXPECT_EQ(Resolved("S3://b//p%20q/r/?region=cn-north-1&"), "https://b.s3.cn-north-1.amazonaws.com.cn/p q/r/");
   EXPECT_EQ(Resolved("s3://a.b/p"), "https://s3.us-east-1.amazonaws.com/a.b/p/");
   EXPECT_EQ(Resolved("s3://b?addressing=path"), "https://s3.us-east-1.amazonaws.com/b/");

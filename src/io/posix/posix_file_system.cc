@@ -158,14 +158,15 @@ class PosixFiles final : public FileSystem {
   Result<FileInfo> Stat(const std::string& path, Links links) override {
     struct statx found {};
     const int flags = links == Links::kFollow ? 0 : AT_SYMLINK_NOFOLLOW;
-    constexpr unsigned kFields = STATX_TYPE | STATX_SIZE | STATX_MTIME;
+    constexpr unsigned kFields = STATX_TYPE | STATX_SIZE | STATX_MTIME | STATX_BLOCKS;
     if (Uninterrupted([&] { return statx(AT_FDCWD, path.c_str(), flags, kFields, &found); }) != 0) {
       if (errno == ENOENT) return FileInfo();
       return FailedCall(errno, "stat", path);
     }
     const std::int64_t modified_ms = found.stx_mtime.tv_sec * 1000 + found.stx_mtime.tv_nsec / 1'000'000;
     return FileInfo{KindOfMode(found.stx_mode), found.stx_size, (found.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0,
-                    static_cast<std::uint64_t>(std::max<std::int64_t>(modified_ms, 0))};
+                    static_cast<std::uint64_t>(std::max<std::int64_t>(modified_ms, 0)),
+                    found.stx_blocks * S_BLKSIZE < found.stx_size};
   }
 
   Result<std::vector<std::string>> List(const std::string& path) override {
@@ -223,6 +224,10 @@ class PosixFiles final : public FileSystem {
 FileSystem& PosixFileSystem() {
   static PosixFiles files;
   return files;
+}
+
+std::unique_ptr<File> AdoptFile(int descriptor, std::string path) {
+  return std::make_unique<PosixFile>(std::move(path), descriptor, OpenMode());
 }
 
 }  // namespace metasrv::io

@@ -51,6 +51,7 @@ std::expected<Address, std::string> ParseEndpoint(std::string_view endpoint) {
 }
 
 std::string DomainOf(const std::string& region) {
+  if (region.starts_with("eusc-")) return ".amazonaws.eu";
   return region.starts_with("cn-") ? ".amazonaws.com.cn" : ".amazonaws.com";
 }
 

@@ -1,29 +1,38 @@
 #include "io/real/directory/reserve.h"
 
+#include <vector>
 #include "io/files.h"
+
+#include "common/prng.h"
 
 namespace metasrv::io {
 namespace {
 
 std::string ReserveIn(const std::string& meta_dir) { return JoinPath(meta_dir, "reserve"); }
 
-bool FillWithZeros(File& file) {
-  const std::string zeros(std::size_t{64} << 10U, '\0');
-  for (std::uint64_t at = 0; at < kReserveBytes; at += zeros.size()) {
-    if (!WriteAll(file, at, zeros)) return false;
+// The bytes are incompressible and never repeat, because ZFS stores no zeros, and may store equal blocks once.
+bool Fill(File& file) {
+  std::vector<std::uint64_t> words(std::size_t{8} << 10U);
+  const std::string_view block(reinterpret_cast<const char*>(words.data()), words.size() * sizeof(words[0]));
+  std::uint64_t state = 0;
+  for (std::uint64_t at = 0; at < kReserveBytes; at += block.size()) {
+    for (std::uint64_t& word : words) word = state = Hash64("reserve", state);
+    if (!WriteAll(file, at, block)) return false;
   }
   return true;
 }
+
+bool OccupiesReserve(const Result<FileInfo>& info) { return info && info->size == kReserveBytes && !info->is_sparse; }
 
 }  // namespace
 
 void KeepReserve(FileSystem& files, const std::string& meta_dir) {
   const std::string path = ReserveIn(meta_dir);
   const auto info = files.Stat(path, Links::kFollow);
-  if (!info || info->size == kReserveBytes || files.FreeBytes(meta_dir).value_or(0) < 16 * kReserveBytes) return;
+  if (!info || OccupiesReserve(info) || files.FreeBytes(meta_dir).value_or(0) < 16 * kReserveBytes) return;
   const auto file = files.Open(path, {.write = true, .create = true, .permissions = 0600});
-  if (!file || (*file)->Allocate(kReserveBytes)) return;
-  if (!FillWithZeros(**file)) static_cast<void>(files.Remove(path));
+  if (!file || ((*file)->Allocate(kReserveBytes) && OccupiesReserve(files.Stat(path, Links::kFollow)))) return;
+  if (!Fill(**file)) static_cast<void>(files.Remove(path));
 }
 
 bool ReleaseReserve(FileSystem& files, const std::string& meta_dir) {

@@ -80,7 +80,12 @@ Result<void> DataSwap::RemoveCorruptCopy(std::uint64_t number) const {
 }
 
 Result<void> DataSwap::RenameDurably(const std::string& from, const std::string& to) const {
-  RETURN_IF_ERROR(files_.Rename(from, to));
+  Result<void> renamed = files_.Rename(from, to);
+  if (!renamed && renamed.error().code == EXDEV) {
+    renamed.error().detail += "; a folder in a container's image cannot be renamed: copy " + ParentOf(current_) +
+                              " to a volume with `cp -a`, and name the copy as `raft_dir`";
+  }
+  RETURN_IF_ERROR(renamed);
   return SyncPath(files_, ParentOf(current_));
 }
 

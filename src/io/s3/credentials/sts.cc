@@ -24,7 +24,7 @@ Result<Credentials> CallSts(const IssuerContext& context, const Role& role, Quer
     if (!headers) return NoCredentials(kCannotSign);
   }
   // `ca_file` is the CA of a private store, which cannot verify Amazon's STS.
-  const bool is_amazon = address->host.contains(".amazonaws.com");
+  const bool is_amazon = address->host.contains(".amazonaws.");
   const std::string ca_file = is_amazon ? context.Variable("AWS_CA_BUNDLE") : context.location.ca_file;
   const std::string url = address->scheme + "://" + address->host + "/";
   const std::string issuer = form.at("Action") + " " + role.arn + " at " + url;
