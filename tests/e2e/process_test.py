@@ -34,10 +34,10 @@ class CommandLine(ClusterTest):
         subprocess.run([os.path.join(BIN, "databend-meta"), "--cmd", "ver"], check=True, capture_output=True, cwd=self.directory)
         self.assertEqual([], os.listdir(self.directory))
         unknown = databend_meta("--cmd", "nonsense")
-        self.assertEqual((0, ""), (unknown.returncode, unknown.stdout))
+        self.assertEqual((1, ""), (unknown.returncode, unknown.stdout))
         self.assertEqual("Invalid cmd: nonsense\nAvailable cmds:\n  --cmd ver\n"
                          "    Print version and min compatible meta-client version\n  --cmd show-config\n"
-                         "    Print effective config\n", unknown.stderr)
+                         "    Print effective config\nError: name one of these commands with --cmd\n", unknown.stderr)
 
     def test_wrong_usage_ends_with_two_and_wrong_configuration_with_one(self):
         for arguments in (["--bogus"], ["--id"], ["--id", "x"], ["extra"], ["--raft-api-port", "65536"]):

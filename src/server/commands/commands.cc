@@ -65,10 +65,10 @@ std::expected<void, std::string> RunCommand(const Config& config) {
     const bool is_new_node = config.raft.leave_via.empty() && !MayHoldNode(config.raft.raft_dir);
     if (is_new_node && (config.raft.single || !config.raft.join.empty())) return ValidateRaft(config, false);
   } else if (config.cmd.starts_with(kKvApiPrefix)) {
-    const auto done = RunKvApi(config, config.cmd.substr(kKvApiPrefix.size()), std::cout);
-    if (!done) PrintOneLine(std::cerr, done.error());
+    return RunKvApi(config, config.cmd.substr(kKvApiPrefix.size()), std::cout);
   } else {
     PrintUsage(config.cmd);
+    return std::unexpected("name one of these commands with --cmd");
   }
   return {};
 }
