@@ -49,7 +49,7 @@ std::string HashOfLines(std::string_view body) {
   for (const std::string_view line : Split(body, "\n")) {
     if (!verifier.Add(line)) break;
   }
-  const auto report = verifier.Finish(false);
+  const auto report = verifier.Finish();
   const std::uint64_t hash = report ? report->import.state_hash : 0;
   return KeyIdText(static_cast<std::uint32_t>(hash >> 32U)) + KeyIdText(static_cast<std::uint32_t>(hash));
 }

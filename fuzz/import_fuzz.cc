@@ -46,16 +46,13 @@ NewCluster ClusterOf(const std::vector<std::string>& peers) {
   return *cluster;
 }
 
-// A check without importing takes what an import takes; beyond that it only passes over a record that comes twice far
-// apart, which it finds fault with for its order.
+// A check without importing takes exactly what an import takes.
 void CheckVerify(const Lines& lines, bool imported) {
   Verifier verifier;
   for (const std::string& line : lines) {
     if (!verifier.Add(line)) return CHECK(!imported);
   }
-  const auto report = verifier.Finish(false);
-  CHECK(report.has_value() || !imported);
-  if (report && !imported) CHECK_GT(report->findings_total, 0U);
+  CHECK(verifier.Finish().has_value() == imported);
 }
 
 void CheckImport(const Lines& lines, const std::optional<NewCluster>& new_cluster) {

@@ -163,8 +163,8 @@ void ArchiveCheck::CheckIntervalChoice(const archive::Catalog& catalog, const ar
   named.history = interval.history().tag;
   const auto chosen = archive::FindIntervals(catalog, named);
   demand(chosen.size() == 1 && chosen.front()->history() == interval.history(), "--history chooses another history");
-  const std::uint64_t used = histories_.Find(interval.history().cluster)->checkers.history().model().state().last_seq;
-  demand(archive::SeqAfterRestore(catalog) > used, "a restore would use a seq again");
+  const IssuedSeqs& used = histories_.Find(interval.history().cluster)->checkers.history().issued_seqs();
+  demand(used.AreClearOf(archive::SeqAfterRestore(catalog).value()), "a restore would use a seq again");
 }
 
 // Runs the offline commands of databend-metactl on a copy of the bucket.

@@ -72,10 +72,13 @@ std::string StateLine(const char* kind, const OrderedJson& key, const OrderedJso
   return OrderedJson::array({"state_machine/0", {{kind, {{"key", key}, {"value", value}}}}}).dump();
 }
 
-OrderedJson VoteJson(const std::optional<HardState>& state, NodeId self) {
+OrderedJson VoteJson(const node::ExportSource& source, const pb::Import& import) {
+  const std::optional<HardState>& state = source.hard_state;
   if (!state) return nullptr;
-  return {{"leader_id", {{"term", state->term.value()}, {"node_id", state->voted_for.value_or(self).value()}}},
-          {"committed", state->leader_established}};
+  const NodeId leader = state->voted_for.value_or(source.node_id);
+  const bool may_resume = leader != source.node_id || !source.has_other_voters || state->term.value() <= import.term();
+  return {{"leader_id", {{"term", state->term.value()}, {"node_id", leader.value()}}},
+          {"committed", state->leader_established && may_resume}};
 }
 
 OrderedJson StoredMembershipJson(const pb::StoredMembership& stored) {
@@ -102,16 +105,25 @@ ExpectedBackup::ExpectedBackup(const node::ExportSource& source, const History& 
 }
 
 void ExpectedBackup::AddLog(const node::ExportSource& source) {
+  const pb::Import import = sm::ReadImport(*source.state);
+  std::optional<LogId> purged = source.purged;
+  if (import.has_seq_raise()) purged = std::max(purged, std::optional(sm::FromProto(import.seq_raise())));
   lines_ = {{R"(["header",{"DataHeader":{"key":"header","value":{"version":"V004"}}}])"},
             {LogLine("NodeId", source.node_id.value())},
-            {LogLine("Vote", VoteJson(source.hard_state, source.node_id))},
+            {LogLine("Vote", VoteJson(source, import))},
             {LogLine("Committed", ExpectedJson(source.committed))},
-            {LogLine("Purged", ExpectedJson(source.purged))}};
-  while (const std::optional<Entry> entry = source.log->Next()) AddEntry(*entry);
+            {LogLine("Purged", ExpectedJson(purged))}};
+  while (const std::optional<Entry> entry = source.log->Next()) {
+    if (entry->id.index >= EndOf(purged)) AddEntry(*entry);
+  }
 }
 
 void ExpectedBackup::AddEntry(const Entry& entry) {
   OrderedJson payload = "Blank";
+  if (const pb::Command command = Normalized(entry); command.has_seq_floor()) {
+    return lines_.push_back({LogLine(
+        "LogEntry", {{"log_id", ExpectedJson(entry.id)}, {"payload", payload}, {"seq_floor", command.seq_floor()}})});
+  }
   if (entry.kind == EntryKind::kMembership) payload = {{"Membership", ExpectedJson(*entry.membership)}};
   if (entry.kind == EntryKind::kNormal) payload = {{"Normal", OrderedJson::object()}};
   const std::string text = LogLine("LogEntry", {{"log_id", ExpectedJson(entry.id)}, {"payload", payload}});

@@ -122,7 +122,9 @@ void History::Execute(const Entry& entry) {
     if (const pb::Command* sent = request_of_ ? request_of_(step) : nullptr) {
       CheckRequest(*sent, command, model_.state(), verdict_);
     }
+    const std::uint64_t seq_before = model_.state().last_seq;
     expected = model_.Apply(command);
+    seqs_.OnApplied(entry.id, command, seq_before, model_.state().last_seq);
   }
   const auto applied = replica_.Apply({&input, 1});
   CHECK(applied && applied->size() == 1);

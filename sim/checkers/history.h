@@ -12,6 +12,7 @@
 #include "consensus/types.h"
 #include "sim/checkers/invariants/log_matching.h"
 #include "sim/checkers/invariants/watch_history.h"
+#include "sim/checkers/seq_reuse.h"
 #include "sim/checkers/verdict.h"
 #include "sim/model/model.h"
 #include "sim/storage/observed_state_store.h"
@@ -67,6 +68,9 @@ class History : public WatchReference {
   // before `import_point` change neither members nor nodes. Once, before anything else.
   void StartFrom(const sm::PersistentMap& rows, const std::optional<LogId>& applied, LogIndex import_point);
 
+  // See SeqReuse::StartAfter.
+  void StartAfter(IssuedSeqs original, Term imported) { seqs_.StartAfter(original, imported); }
+
   // Some node has applied the entries up to and including `last`.
   void AdvanceTo(LogId last);
 
@@ -90,6 +94,7 @@ class History : public WatchReference {
   }
   // The node table after all applied entries.
   [[nodiscard]] std::map<NodeId, meta::Node> Nodes() const;
+  [[nodiscard]] const IssuedSeqs& issued_seqs() const { return seqs_.issued(); }
   [[nodiscard]] const Model& model() const { return model_; }
   // The rows after all applied entries. Their sum is that of every node's rows.
   [[nodiscard]] const sm::Reader& rows() const { return rows_; }
@@ -114,6 +119,7 @@ class History : public WatchReference {
   std::vector<Step> steps_;
   std::map<std::string, std::vector<Version>> versions_;
   Model model_;
+  SeqReuse seqs_{verdict_};
   sm::MemStore rows_;
   ObservedStateStore replica_store_;
   sm::Machine replica_;

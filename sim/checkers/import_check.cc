@@ -154,9 +154,7 @@ std::string ReportedErrors(const BackupLines& lines, DetectedBy detected_by) {
   }
   const auto report = VerifyLines(lines);
   if (!report) return report.error();
-  std::string findings;
-  for (const backup::Anomaly& finding : report->findings) findings += finding.text + ". ";
-  return findings + std::to_string(report->findings.size()) + " findings are shown";
+  return AnomaliesOf(*report) + std::to_string(report->findings.size()) + " findings are shown";
 }
 
 void CheckCorruption(BackupLines lines, const BackupCorruption& corruption, Prng& prng, Verdict& verdict) {

@@ -91,6 +91,7 @@ void Judges::OnRestored(const Restored& restored) {
   membership_rule_.StartWith(last, restored.membership);
   for (const auto& [id, disk] : restored.disks) OnImported(id, {disk.log.entries.begin(), disk.log.entries.end()});
   history_.StartFrom(restored.disks.begin()->second.state, restored.applied, restored.import_point);
+  if (restored.original) history_.StartAfter(*restored.original, last.value_or(LogId()).term);
   committed_.StartWith(restored.committed);
 }
 

@@ -25,7 +25,8 @@ NodeSet Cluster::AddRestoredCluster(const std::vector<std::string>& backup, cons
   NodeSet machines;
   std::map<NodeId, Endpoint> members;
   for (const NodeId node : nodes) members[node] = EndpointOf(machines.emplace_back(AddNeighbour(node, std::nullopt)));
-  const Restored& restored = imports_.emplace_back(Restore(backup, members));
+  Restored& restored = imports_.emplace_back(Restore(backup, members));
+  restored.original = histories_.main().checkers.history().issued_seqs();
   Branch& branch = histories_.Import(restored);
   for (const NodeId id : machines) {
     histories_.Assign(id, branch);

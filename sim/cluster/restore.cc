@@ -28,7 +28,7 @@ Lines Produce(backup::Source source) {
   return lines;
 }
 
-// One finding each. A node that joins, or has just bootstrapped the cluster, is a member before the state has its
+// One warning each. A node that joins, or has just bootstrapped the cluster, is a member before the state has its
 // address.
 std::size_t CountMembersWithoutAddress(const backup::VerifyReport& report) {
   const auto lacks_address = [&](NodeId id) { return !report.nodes.contains(id); };
@@ -45,17 +45,16 @@ bool Summarizes(const backup::VerifyReport& report, const DiskImage& image) {
          report.committed == log.committed && report.vote.has_value() == log.hard_state.has_value() &&
          report.records == rows.state.records.size() && report.expiries == rows.expiries.size() &&
          report.last_seq == rows.state.last_seq && report.nodes.size() == rows.state.nodes.size() &&
-         report.import.state_hash == rows.hash && !report.may_repeat_keys;
+         report.import.state_hash == rows.hash;
 }
 
 void JudgeByItself(const Lines& lines, const DiskImage& image, Verdict& verdict) {
   const auto report = VerifyLines(lines);
   if (!report) return verdict.Broken(kBackupIsSound, report.error());
   if (!Summarizes(*report, image)) return verdict.Broken(kBackupIsSound, "the summary of `verify` is wrong");
-  if (report->findings_total <= CountMembersWithoutAddress(*report)) return;
-  std::string findings;
-  for (const backup::Anomaly& finding : report->findings) findings += finding.text + ". ";
-  verdict.Broken(kBackupIsSound, findings);
+  const bool is_refused = report->findings_total > (image.log.last() ? 0 : 1);  // a backup of nothing is refused
+  if (is_refused || report->warnings.size() > CountMembersWithoutAddress(*report))
+    verdict.Broken(kBackupIsSound, AnomaliesOf(*report));
 }
 
 void JudgeRecords(const DiskImage& image, History& history, Verdict& verdict) {
@@ -76,7 +75,7 @@ void JudgeRecords(const DiskImage& image, History& history, Verdict& verdict) {
 }
 
 Restored DescribeDisks(std::map<NodeId, DiskImage> disks, LogIndex import_point, LogIndex committed_end) {
-  Restored restored{.disks = std::move(disks), .import_point = import_point};
+  Restored restored{.disks = std::move(disks), .import_point = import_point, .original = IssuedSeqs()};
   const DiskImage& one = restored.disks.begin()->second;
   const sm::MapReader state(one.state);
   restored.applied = sm::ReadLastApplied(state);
@@ -97,7 +96,7 @@ Restored DescribeDisks(std::map<NodeId, DiskImage> disks, LogIndex import_point,
 std::vector<std::string> ExportLines(const node::Node& node) {
   node::ExportSource source = node.Export().value();
   return Produce({source.node_id, source.hard_state, source.committed, source.purged, std::move(source.log),
-                  std::move(source.state)});
+                  std::move(source.state), source.has_other_voters});
 }
 
 void JudgeBackup(const std::vector<std::string>& lines, History& history, Verdict& verdict) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "node/node.h"
+#include "sim/checkers/seq_reuse.h"
 #include "sim/checkers/verdict.h"
 #include "sim/storage/disk_image.h"
 
@@ -29,7 +30,8 @@ struct Restored {
   std::optional<LogId> applied;     // what the state stands for, which is the same on all
   std::vector<LeaderId> committed;  // of the entries that a leader is known to have committed, by index
   Membership membership;
-  LogIndex import_point;  // of the membership that an import has appended; 0: there is none
+  LogIndex import_point;                    // of the membership that an import has appended; 0: there is none
+  std::optional<IssuedSeqs> original = {};  // as far as known; nullopt if the disks come from no backup
 };
 
 // The lines of a backup of `node`.

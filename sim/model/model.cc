@@ -150,6 +150,7 @@ void Model::Run(const pb::Command& command) {
         state_.features.erase(command.set_feature().feature());
       }
       break;
+    case pb::Command::kSeqFloor: state_.last_seq = std::max<std::uint64_t>(state_.last_seq, command.seq_floor()); break;
     case pb::Command::CMD_NOT_SET: break;
   }
 }

@@ -6,6 +6,7 @@
 #include "backup/file/export/exporter.h"
 #include "backup/file/import/import.h"
 #include "sm/mem_store.h"
+#include "sm/read.h"
 
 namespace metasrv::sim {
 namespace {
@@ -27,6 +28,18 @@ class ImageSink final : public backup::ImportSink {
   DiskImage& image_;
 };
 
+std::expected<DiskImage, std::string> Import(const std::vector<std::string>& lines,
+                                             const std::optional<backup::NewCluster>& cluster, backup::SeqPlan seqs) {
+  DiskImage image;
+  ImageSink sink(image);
+  backup::Importer importer(sink);
+  for (const std::string& line : lines) {
+    if (const auto added = importer.Add(line); !added) return std::unexpected(ToString(added.error()));
+  }
+  if (const auto report = importer.Finish(cluster, seqs); !report) return std::unexpected(ToString(report.error()));
+  return image;
+}
+
 }  // namespace
 
 bool HasSameContent(const DiskImage& one, const DiskImage& other) {
@@ -40,9 +53,14 @@ bool HasSameContent(const DiskImage& one, const DiskImage& other) {
 
 std::vector<std::string> ExportLines(const DiskImage& image) {
   io::LogContents log = image.log.ToContents();
-  backup::Exporter exporter({log.node_id.value_or(NodeId()), log.hard_state, log.committed, log.purged,
+  Membership membership = backup::FromProto(sm::ReadLastMembership(sm::MapReader(image.state)).membership());
+  for (const Entry& entry : log.entries) {
+    if (entry.kind == EntryKind::kMembership) membership = *entry.membership;
+  }
+  const NodeId node = log.node_id.value_or(NodeId());
+  backup::Exporter exporter({node, log.hard_state, log.committed, log.purged,
                              std::make_unique<io::VectorCursor>(std::move(log.entries)),
-                             std::make_shared<sm::MapReader>(image.state)});
+                             std::make_shared<sm::MapReader>(image.state), membership.HasVoterBesides(node)});
   std::vector<std::string> lines;
   for (std::string line; exporter.Next(&line);) lines.push_back(line);
   return lines;
@@ -50,14 +68,11 @@ std::vector<std::string> ExportLines(const DiskImage& image) {
 
 std::expected<DiskImage, std::string> ImportLines(const std::vector<std::string>& lines,
                                                   const std::optional<backup::NewCluster>& cluster) {
-  DiskImage image;
-  ImageSink sink(image);
-  backup::Importer importer(sink);
-  for (const std::string& line : lines) {
-    if (const auto added = importer.Add(line); !added) return std::unexpected(ToString(added.error()));
-  }
-  if (const auto report = importer.Finish(cluster); !report) return std::unexpected(ToString(report.error()));
-  return image;
+  return Import(lines, cluster, {});
+}
+
+std::expected<DiskImage, std::string> TakeOverLines(const std::vector<std::string>& lines) {
+  return Import(lines, std::nullopt, {.is_raised = false});
 }
 
 std::expected<backup::VerifyReport, std::string> VerifyLines(const std::vector<std::string>& lines) {
@@ -65,9 +80,16 @@ std::expected<backup::VerifyReport, std::string> VerifyLines(const std::vector<s
   for (const std::string& line : lines) {
     if (const auto added = verifier.Add(line); !added) return std::unexpected(ToString(added.error()));
   }
-  auto report = verifier.Finish(false);
+  auto report = verifier.Finish();
   if (!report) return std::unexpected(ToString(report.error()));
   return *std::move(report);
+}
+
+std::string AnomaliesOf(const backup::VerifyReport& report) {
+  std::string text;
+  for (const backup::Anomaly& finding : report.findings) text += finding.text + ". ";
+  for (const backup::Anomaly& warning : report.warnings) text += warning.text + ". ";
+  return text;
 }
 
 }  // namespace metasrv::sim

@@ -25,7 +25,11 @@ struct DiskImage {
 // Returns the directory content that an import of the backup `lines` produces. Errors: those of the importer.
 [[nodiscard]] std::expected<DiskImage, std::string> ImportLines(const std::vector<std::string>& lines,
                                                                 const std::optional<backup::NewCluster>& cluster = {});
+// Returns the directory content that a takeover produces, if upstream's files hold the backup `lines`.
+[[nodiscard]] std::expected<DiskImage, std::string> TakeOverLines(const std::vector<std::string>& lines);
 // Returns the report of `verify` on the backup `lines`. Errors: those of the importer.
 [[nodiscard]] std::expected<backup::VerifyReport, std::string> VerifyLines(const std::vector<std::string>& lines);
+// Returns the findings and warnings of `report` as one text.
+[[nodiscard]] std::string AnomaliesOf(const backup::VerifyReport& report);
 
 }  // namespace metasrv::sim

@@ -16,9 +16,10 @@ std::optional<LogId> ParseLogId(std::string_view bytes) {
   return LogId{Term(id.term()), NodeId(id.node_id()), LogIndex(id.index())};
 }
 
-// An import stores the seq 0, for which a state that was built from the log has no row.
+// An import stores the seq 0, for which a state that was built from the log has no row. Its record of itself differs
+// between members that were imported from different backups, or not at all.
 std::uint64_t HashOfRow(std::string_view key, std::string_view value) {
-  return key == sm::kLastSeqRow && value == "0" ? 0 : Hash64(value, Hash64(key));
+  return (key == sm::kLastSeqRow && value == "0") || key == sm::kImportRow ? 0 : Hash64(value, Hash64(key));
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "common/check.h"
 #include "io/files.h"
 #include "sim/storage/storage.h"
+#include "sm/read.h"
 
 namespace metasrv::sim {
 namespace {
@@ -98,8 +99,9 @@ void Storage::Import(const DiskImage& image) {
 // Writes `image` as upstream's files, and lets a start convert them. Returns false if those files cannot hold all of
 // `image`.
 bool Storage::TakeOver(const DiskImage& image) {
+  if (sm::ReadImport(sm::MapReader(image.state)).is_seq_raise_due()) return false;
   const std::vector<std::string> backup = ExportLines(image);
-  const auto converted = ImportLines(backup);
+  const auto converted = TakeOverLines(backup);
   if (!converted || converted->log != image.log) return false;
   context_.probes.Hit(Probe::k_taken_over);
   io::SimFileSystem upstream(0);

@@ -43,6 +43,8 @@ void CheckRestored(const DiskImage& restored, const DiskImage& backup, const std
     verdict.Broken(kRestoreKeepsState, "the records differ");
   } else if (found.last_seq != model.state().last_seq + seq_bump) {
     verdict.Broken(kRestoreKeepsState, "the seq is " + std::to_string(found.last_seq));
+  } else if (sm::ReadImport(sm::MapReader(restored.state)).is_seq_raise_due() != (seq_bump == 0)) {
+    verdict.Broken(kRestoreKeepsState, "exactly one of a bump and a raise must continue the seq");
   } else if (!std::ranges::equal(found.nodes, members, is_member)) {
     verdict.Broken(kRestoreKeepsState, "the node table differs");
   }

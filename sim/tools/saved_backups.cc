@@ -102,20 +102,15 @@ BadInput DrawBadInput(const std::vector<std::string>& lines, Prng& prng) {
       {utf16 + "[", "it was cut short (line 2, column 1)"},
       {utf16 + "[\0\0\xD8"s, "stands alone"},
       {utf16 + "[\0\0\xDC[\0"s, "again as UTF-8 (line 2, column 2)"},
-      {.text = header, .error_text = "holds nothing", .is_importable = true},
-      {.text = header + R"(["raft_log",{"Committed":)" + id + "}]\n",
-       .error_text = "the log ends before",
-       .is_importable = true},
+      {.text = header, .error_text = "holds nothing"},
+      {.text = header + R"(["raft_log",{"Committed":)" + id + "}]\n", .error_text = "the log ends before"},
   };
   if (text.contains(R"({"GenericKV":)")) {
-    inputs.push_back(
-        {.text = Joined(lines, R"({"Sequences":)"), .error_text = "no `Sequences`", .is_importable = true});
+    inputs.push_back({.text = Joined(lines, R"({"Sequences":)"), .error_text = "no `Sequences`"});
     for (const char* first_lost : {R"("key":"LastMembership")", R"({"Nodes":)"}) {
       const std::size_t at = text.find(first_lost);
       if (at == std::string::npos) continue;
-      inputs.push_back({.text = text.substr(0, text.rfind('\n', at) + 1),
-                        .error_text = "the state ends before",
-                        .is_importable = true});
+      inputs.push_back({.text = text.substr(0, text.rfind('\n', at) + 1), .error_text = "the state ends before"});
     }
   }
   return inputs[prng.Below(inputs.size())];

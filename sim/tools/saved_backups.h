@@ -20,7 +20,6 @@ struct BadInput {
   std::string text;
   std::string error_text;               // Must be part of the error message.
   std::string member = "1=new1:28004";  // The value of --initial-cluster.
-  bool is_importable = false;           // Only `restore` must refuse this input.
 };
 
 [[nodiscard]] BadInput DrawBadInput(const std::vector<std::string>& lines, Prng& prng);

@@ -5,6 +5,7 @@
 
 #include "common/check.h"
 #include "io/files.h"
+#include "sm/layout.h"
 
 namespace metasrv::sim {
 namespace {
@@ -32,7 +33,10 @@ void CorruptUpstreamFile(io::FileSystem& files, Prng& random) {
 bool IsPrefixOf(const DiskImage& found, const DiskImage& whole) {
   auto entries = found.log.entries;
   while (!entries.empty() && entries.back().kind == EntryKind::kBlank) entries.pop_back();
-  return HasSameContent({whole.log, found.state}, whole) &&
+  // The record of the import names the end of the log.
+  sm::PersistentMap state = found.state;
+  state.Put(std::string(sm::kImportRow), *whole.state.Find(sm::kImportRow));
+  return HasSameContent({whole.log, state}, whole) &&
          std::ranges::equal(entries, whole.log.entries | std::views::take(entries.size()));
 }
 
@@ -41,7 +45,7 @@ bool IsPrefixOf(const DiskImage& found, const DiskImage& whole) {
 void CheckTakeover(const std::vector<std::string>& lines, ToolMachine& machine, Verdict& verdict, Probes& probes) {
   Prng& random = machine.random();
   CHECK(WriteUpstreamDirectory(machine.files(), lines, random).has_value());
-  const DiskImage whole = ImportLines(lines).value();
+  const DiskImage whole = TakeOverLines(lines).value();
   const bool is_corrupt = random.Below(2) == 0;
   if (is_corrupt) CorruptUpstreamFile(machine.files(), random);
   if (!is_corrupt) {

@@ -79,12 +79,16 @@ class ToolSession {
     return std::ranges::any_of(lines_, [text](const std::string& line) { return line.contains(text); });
   }
 
+  // The commands take the backup of a node that has applied nothing only when the operator insists.
+  [[nodiscard]] bool IsBlank() const { return !HasLineWith("LastApplied"); }
+
   // --- Backup files
 
-  // Returns the lines of `db_`. Returns nullopt if the file cannot be read, or the reader's progress does not reach 100
-  // %.
-  [[nodiscard]] std::optional<BackupLines> ReadBackupFile() const {
-    const auto reader = ctl::BackupReader::Open(files_, db_, terminal_.in, terminal_.memory);
+  // Returns the lines of the file `path`, or nullopt if it cannot be read, or the reader's progress does not reach its
+  // end.
+  [[nodiscard]] std::optional<BackupLines> ReadBackupFile() const { return ReadBackupFile(db_); }
+  [[nodiscard]] std::optional<BackupLines> ReadBackupFile(const std::string& path) const {
+    const auto reader = ctl::BackupReader::Open(files_, path, terminal_.in, terminal_.memory);
     if (!reader) return std::nullopt;
     for (BackupLines lines;;) {
       const auto line = (*reader)->Next();
@@ -120,6 +124,7 @@ class ToolSession {
   [[nodiscard]] ctl::CommandResult WriteLines(const BackupLines& lines) const {
     ctl::ExportCommand command;
     command.db = db_;
+    command.allow_stale = true;
     ctl::ExportTarget target(command, terminal_);
     ctl::CommandResult result = target.Open();
     backup::LineParser parser;
@@ -133,6 +138,7 @@ class ToolSession {
     ctl::ExportCommand command;
     command.raft_dir = raft_dir;
     command.db = db_;
+    command.allow_stale = IsBlank();
     return ctl::ExportFromDirectory(command, machine_.open_directory(), terminal_);
   }
 
@@ -146,8 +152,8 @@ class ToolSession {
     CheckDirectories(directories_, false);
   }
 
-  // Simulates a nightly job that still exports the directory of a removed node. It must not overwrite the newer backup
-  // of a member.
+  // Simulates a nightly job that still exports the directory of a removed node. It must keep the newer backup of a
+  // member under another name.
   void ExportRemovedMember() {
     DiskImage removed = directories_.at(kRaftDir);
     const auto last = removed.log.last();
@@ -157,8 +163,11 @@ class ToolSession {
     const BackupLines newer = ExportLines(member);
     removed.log.node_id = NodeId(4242);
     CHECK(WriteLines(newer).has_value() && ImportImage(machine_.backend(), removed).has_value());
-    if (ExportFrom(kRaftDir) || ReadBackupFile() != newer) {
-      verdict_.Broken(kBackupFileIsAtomic, "the export of a removed member has replaced the newer " + db_);
+    const auto is_newer = [&](const std::string& name) {
+      return name.contains(".kept-") && ReadBackupFile(io::JoinPath(kBackupsDir, name)) == newer;
+    };
+    if (!ExportFrom(kRaftDir) || std::ranges::none_of(files_.List(kBackupsDir).value(), is_newer)) {
+      verdict_.Broken(kBackupFileIsAtomic, "the export of a removed member has not kept the newer " + db_);
     }
   }
 
@@ -178,7 +187,6 @@ class ToolSession {
 
   // Exports to a file that is mounted into a container, which a rename cannot replace.
   void ExportOverMount() {
-    CHECK(io::ReplaceFile(files_, db_, std::string(1000, 'x')).has_value());
     machine_.files().SetInterceptor([](io::FileCall call, const std::string& /*path*/) {
       return io::CallFault{.error = call == io::FileCall::kRename ? EBUSY : 0};
     });
@@ -222,21 +230,20 @@ class ToolSession {
   }
 
   [[nodiscard]] ctl::CommandResult ImportFrom(const std::string& db) const {
-    return ctl::ImportIntoDirectory({kRaftDir, db, {}, 0}, machine_.open_directory(), terminal_);
+    return ctl::ImportIntoDirectory({kRaftDir, db, {}, 0, IsBlank()}, machine_.open_directory(), terminal_);
   }
 
   void RefuseBadInput() {
     const BadInput input = DrawBadInput(lines_, machine_.random());
     machine_.SetInput(input.text);
     const auto result =
-        input.is_importable || OneIn(2)
-            ? RunRestore({.db = "",
-                          .initial_cluster = {input.member},
-                          .raft_dirs = {std::string("1=") + kRaftDir},
-                          .raft_dir_root = {},
-                          .overwrite = true,
-                          .bump_seq = {}})
-            : ctl::ImportIntoDirectory({kRaftDir, "", {input.member}, 1}, machine_.open_directory(), terminal_);
+        OneIn(2) ? RunRestore({.db = "",
+                               .initial_cluster = {input.member},
+                               .raft_dirs = {std::string("1=") + kRaftDir},
+                               .raft_dir_root = {},
+                               .overwrite = true,
+                               .bump_seq = {}})
+                 : ctl::ImportIntoDirectory({kRaftDir, "", {input.member}, 1}, machine_.open_directory(), terminal_);
     if (!result && !result.error().contains(input.error_text)) {
       verdict_.Broken(kCorruptBackupsAreDetected, "\"" + input.error_text + "\" is missing in: " + result.error());
     }
@@ -251,10 +258,10 @@ class ToolSession {
   // Imports a reformatted backup from standard input, in half of the cases as a member of a new cluster.
   void ImportSaved() {
     const std::string text = SavedText(OneIn(2) ? lines_ : Respelled(lines_, machine_.random()), machine_.random());
-    ctl::ImportCommand command{kRaftDir, "", {}, 0};
+    ctl::ImportCommand command{kRaftDir, "", {}, 0, IsBlank()};
     std::optional<backup::NewCluster> cluster;
     if (OneIn(2)) {
-      command = {kRaftDir, "", {"1=user@New~1:28004/,new1:9191", "2=[::1]:28004"}, 2};
+      command = {kRaftDir, "", {"1=user@New~1:28004/,new1:9191", "2=[::1]:28004"}, 2, IsBlank()};
       cluster = {NodeId(2), {{NodeId(1), {"new~1", 28004}}, {NodeId(2), {"[::1]", 28004}}}};
     }
     Replace({{kRaftDir, ImportLines(lines_, cluster).value()}}, [&] {
@@ -277,7 +284,7 @@ class ToolSession {
   [[nodiscard]] ctl::RestoreCommand DrawRestore() {
     ctl::RestoreCommand command;
     command.db = db_;
-    command.allow_incomplete = !HasLineWith("LastApplied");
+    command.allow_incomplete = IsBlank();
     for (std::uint64_t id = machine_.random().Between(1, 3); id > 0; --id) {
       command.initial_cluster.push_back(std::to_string(id) + "=new" + std::to_string(id) + ":28004");
       command.raft_dirs.push_back(std::to_string(id) + "=" + DirectoryOf(NodeId(id)));

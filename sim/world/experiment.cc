@@ -47,8 +47,10 @@ constexpr Duration kOrdinaryReportInterval = Duration::Millis(50);
 
 // Returns the initial disks of the machines, or nullopt if they start empty.
 std::optional<Restored> FirstDisks(const RunOptions& options, const Backup* backup) {
-  if (backup != nullptr) return Restore(backup->lines, NodeId(options.first_id), options.nodes);
-  return options.shared_terms != 0 ? std::optional(DisksWithSharedTerms(options)) : std::nullopt;
+  if (backup == nullptr) return options.shared_terms != 0 ? std::optional(DisksWithSharedTerms(options)) : std::nullopt;
+  Restored restored = Restore(backup->lines, NodeId(options.first_id), options.nodes);
+  restored.original = backup->seqs;
+  return restored;
 }
 
 }  // namespace
@@ -115,6 +117,7 @@ std::optional<Backup> Experiment::RunUntilBackup() {
   RunFor(Millis(options_.restore_lag_ms));
   if (IsOver()) return std::nullopt;
   backup.operations = oracle_.begun();
+  backup.seqs = checkers_.history().issued_seqs();
   return backup;
 }
 

@@ -34,6 +34,7 @@ inline constexpr std::uint64_t kFirstNewNodeId = 11;
 struct Backup {
   std::vector<std::string> lines;
   std::uint64_t operations = 0;  // how many operations the clients of the original have begun
+  IssuedSeqs seqs = {};          // of the original, until its end
 };
 
 // What is carried over from a cluster that has lost all volumes to the run that restores it from the archive.

@@ -67,5 +67,6 @@ int main(int argc, char** argv) {
                                   time_zone == nullptr ? std::nullopt : std::optional<std::string>(time_zone)};
   terminal.temp_dir = environment.Find("TMPDIR").value_or(terminal.temp_dir);
   terminal.in_is_terminal = isatty(STDIN_FILENO) == 1;
+  terminal.take_out_file = metasrv::io::TakeStandardOutputFile;
   return metasrv::ctl::Run(std::vector<std::string>(argv + 1, argv + argc), environment, backends, terminal);
 }

@@ -22,6 +22,7 @@ struct Membership {
   [[nodiscard]] bool IsVoter(NodeId id) const;
   [[nodiscard]] bool IsLearner(NodeId id) const { return Contains(id) && !IsVoter(id); }
   [[nodiscard]] bool Contains(NodeId id) const;
+  [[nodiscard]] bool HasVoterBesides(NodeId id) const { return Voters().size() > (IsVoter(id) ? 1U : 0U); }
   [[nodiscard]] bool IsJoint() const { return configs.size() > 1; }
   // All voters of all configs, sorted.
   [[nodiscard]] NodeSet Voters() const;

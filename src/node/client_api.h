@@ -178,6 +178,7 @@ struct ExportSource {
   std::optional<LogId> purged;
   std::unique_ptr<io::EntryCursor> log;
   std::shared_ptr<const sm::Snapshot> state;
+  bool has_other_voters = false;
 };
 
 }  // namespace metasrv::node

@@ -28,6 +28,7 @@ struct Applied {
   std::vector<Change> changes;
   std::shared_ptr<const ChangeLog> bulk_changes;  // replaces `changes` for a bulk entry
   bool changes_epochs = false;                    // the entry has changed the stored leader epochs
+  bool raises_seq = false;                        // see seq_raise.h
   bool unreadable = false;  // the command cannot be parsed, so the entry was applied without effect
 };
 

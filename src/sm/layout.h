@@ -28,6 +28,7 @@ namespace metasrv::sm {
 //   's' "oldexpiries"                -> decimal text      greatest seq of an expiry row whose value a backup gave the
 //                                                        seq 1 instead of the row's own; absent when there is none
 //   's' "parent"                     -> pb.ClusterParent  what a restore made the cluster of; not part of a backup
+//   's' "import"                     -> pb.Import         what has become of an import; not part of a backup
 //   's' "epochs"                     -> pb.Epochs         the newest leader epochs (epochs.h); not part of a backup
 //   's' "quarantined"                -> text              this node's state is wrong, and why; not replicated
 inline constexpr char kRecordTable = 'k';
@@ -45,6 +46,7 @@ inline constexpr std::string_view kRowCountsRow = "scounts";
 inline constexpr std::string_view kRequestPlacesRow = "srequests";
 inline constexpr std::string_view kOldExpiriesRow = "soldexpiries";
 inline constexpr std::string_view kParentRow = "sparent";
+inline constexpr std::string_view kImportRow = "simport";
 inline constexpr std::string_view kEpochsRow = "sepochs";
 inline constexpr std::string_view kQuarantinedRow = "squarantined";
 

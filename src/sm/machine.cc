@@ -14,6 +14,7 @@
 #include "sm/overlay.h"
 #include "sm/read.h"
 #include "sm/row_codec.h"
+#include "sm/seq_raise.h"
 #include "sm/state_hash.h"
 #include "sm/txn.h"
 #include "sm/upsert.h"
@@ -33,6 +34,7 @@ void RunCommand(const EntryContext& entry, const pb::Command& command, pb::Appli
     case pb::Command::kAddNode: return RunAddNode(entry.state, command.add_node(), *reply.mutable_node());
     case pb::Command::kRemoveNode: return RunRemoveNode(entry.state, command.remove_node(), *reply.mutable_node());
     case pb::Command::kSetFeature: return RunSetFeature(entry.state, command.set_feature());
+    case pb::Command::kSeqFloor:
     case pb::Command::CMD_NOT_SET: break;
   }
   // Skipping it would let replicas that know the command diverge from this one.
@@ -117,6 +119,7 @@ void Machine::Reload() {
   facts_.last_membership = std::make_shared<const pb::StoredMembership>(ReadLastMembership(store_));
   facts_.epochs = std::make_shared<const Epochs>(Epochs::Load(store_));
   facts_.last_seq = ReadLastSeq(store_);
+  facts_.is_seq_raise_due = ReadImport(store_).is_seq_raise_due();
   facts_.log_time_ms = ReadLogTime(store_).value();
   facts_.stored_hash = ReadStateHash(store_);
   const std::optional<RowCounts> counts = ReadRowCounts(store_);
@@ -252,6 +255,11 @@ Applied Machine::RunEntry(Overlay& state, Facts& facts, const LogEntry& entry, g
   applied.unreadable = entry.parsed == nullptr && !ParseCommand(entry.command, own);
   if (applied.unreadable) return applied;
   const pb::Command& command = entry.parsed != nullptr ? *entry.parsed : own;
+  applied.raises_seq = command.has_seq_floor();
+  if (applied.raises_seq) {
+    facts.is_seq_raise_due = RunSeqRaise(state, entry.id, command.seq_floor()).is_seq_raise_due();
+    return applied;
+  }
   facts.log_time_ms = std::max<std::uint64_t>(facts.log_time_ms, command.time_ms());
   TrackRemovals(command, entry.id.index, facts.last_membership);
   // The reply to a named write is kept, whether or not a client waits for it now.

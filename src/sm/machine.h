@@ -73,6 +73,7 @@ class Machine {
   // Returns the index of the entry that last removed `node` from the cluster, or 0 if the state records none.
   [[nodiscard]] LogIndex LastRemovalOf(NodeId node) const;
   [[nodiscard]] Seq last_seq() const { return Seq(facts_.last_seq); }
+  [[nodiscard]] bool is_seq_raise_due() const { return facts_.is_seq_raise_due; }
   // No applied entry carries a later time.
   [[nodiscard]] WallMillis log_time() const { return WallMillis(facts_.log_time_ms); }
 
@@ -96,6 +97,7 @@ class Machine {
     std::shared_ptr<const pb::StoredMembership> last_membership;
     std::shared_ptr<const Epochs> epochs;
     std::uint64_t last_seq = 0;
+    bool is_seq_raise_due = false;
     std::uint64_t log_time_ms = 0;
     std::uint64_t state_hash = 0;
     std::optional<std::uint64_t> stored_hash;

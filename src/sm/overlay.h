@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -64,6 +65,7 @@ class Overlay {
 
   // Takes the next sequence number (kv-semantics.md §5.3).
   std::uint64_t NextSeq() { return ++last_seq_; }
+  void RaiseSeq(std::uint64_t floor) { last_seq_ = std::max(last_seq_, floor); }
   [[nodiscard]] std::uint64_t last_seq() const { return last_seq_; }
 
   // Rows of the small tables: nodes and features.

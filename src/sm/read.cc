@@ -112,6 +112,8 @@ WallMillis ReadLogTime(const Reader& state) { return WallMillis(ReadNumber(state
 
 std::uint64_t ReadOldExpiries(const Reader& state) { return ReadNumber(state, kOldExpiriesRow); }
 
+pb::Import ReadImport(const Reader& state) { return ParseRow<pb::Import>(state.Get(kImportRow).value_or("")); }
+
 std::map<NodeId, meta::Node> ReadNodes(const Reader& state) {
   std::map<NodeId, meta::Node> nodes;
   for (auto rows = ScanTable(state, kNodeTable, ""); rows->Valid(); rows->Next()) {

@@ -71,6 +71,8 @@ class PrefixScan {
 [[nodiscard]] WallMillis ReadLogTime(const Reader& state);
 // 0 when there is none.
 [[nodiscard]] std::uint64_t ReadOldExpiries(const Reader& state);
+// Returns an empty message if the state did not begin with an import.
+[[nodiscard]] pb::Import ReadImport(const Reader& state);
 [[nodiscard]] std::map<NodeId, meta::Node> ReadNodes(const Reader& state);
 [[nodiscard]] std::vector<std::string> ReadFeatures(const Reader& state);
 

@@ -60,6 +60,7 @@ std::optional<std::string> WhyUnreadable(const pb::Command& command) {
 
 std::optional<std::string> WhyInvalid(const pb::Command& command) {
   if (command.cmd_case() == pb::Command::CMD_NOT_SET) return "the command is empty or of an unknown kind";
+  if (command.has_seq_floor()) return "only a leader raises the seq";
   if (auto reason = WhyUnreadable(command)) return reason;
   if (command.has_upsert_kv() && command.upsert_kv().value().kind_case() == pb::Operation::KIND_NOT_SET) {
     return "the upsert of '" + command.upsert_kv().key() + "' has no operation";

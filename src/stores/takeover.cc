@@ -39,7 +39,8 @@ std::expected<backup::ImportReport, io::Error> Copy(backup::Exporter from, backu
                     " records");
     }
   }
-  auto report = importer.Finish();
+  // The directory is no backup: its cluster goes on, and knows all seqs that it has issued.
+  auto report = importer.Finish(std::nullopt, {.is_raised = false});
   if (!report) return failed(report.error());
   return *std::move(report);
 }

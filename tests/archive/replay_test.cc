@@ -100,7 +100,7 @@ backup::VerifyReport VerifyAsBackup(const TestArchive& archive, const FullBackup
   ObjectReader reader(archive.bucket, full.history, NameOf(full));
   backup::Verifier verifier;
   while (const auto line = reader.NextLine().value()) CHECK(verifier.Add(*line).has_value());
-  return verifier.Finish(false).value();
+  return verifier.Finish().value();
 }
 
 RC_GTEST_PROP(AnyFullBackup, IsAnOrdinaryBackup, ()) {

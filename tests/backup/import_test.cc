@@ -176,7 +176,7 @@ TEST(Import, HandsOverBoundedBatches) {
   for (int i = 0; i < kCount; ++i) ASSERT_TRUE(importer.Add(Record(std::to_string(100000 + i) + padding)).has_value());
   ASSERT_TRUE(importer.Finish().has_value());
   EXPECT_EQ(sink.entries_, std::size_t{kCount});
-  EXPECT_EQ(sink.rows_, kCount + std::size_t{4});
+  EXPECT_EQ(sink.rows_, kCount + std::size_t{5});
   EXPECT_LT(sink.largest_, 1100u * 1024);
 }
 

@@ -8,12 +8,12 @@
 namespace metasrv::backup {
 namespace {
 
-std::expected<VerifyReport, ImportError> Verify(const Lines& lines, bool ends_within_a_line = false) {
+std::expected<VerifyReport, ImportError> Verify(const Lines& lines) {
   Verifier verifier;
   for (const std::string& line : lines) {
     if (auto added = verifier.Add(line); !added) return std::unexpected(added.error());
   }
-  return verifier.Finish(ends_within_a_line);
+  return verifier.Finish();
 }
 
 Lines Healthy() { return ReadLines("backup/cases/cluster_data.out.jsonl"); }
@@ -36,6 +36,7 @@ std::string FindingsAfter(const std::string& from, const std::string& to) {
   for (const Anomaly& finding : report->findings) {
     text += finding.text + (finding.line == 0 ? "" : " @" + std::to_string(finding.line)) + "\n";
   }
+  for (const Anomaly& warning : report->warnings) text += "WARN: " + warning.text + "\n";
   return text;
 }
 
@@ -56,7 +57,7 @@ TEST(Verify, FindsNothingInGenuineBackups) {
   for (const char* file :
        {"data/databend-export-v003.jsonl", "data/databend-export-v004.jsonl",
         "backup/cases/v003_with_every_normalisation.in.jsonl", "backup/cases/v003_with_every_normalisation.out.jsonl",
-        "backup/cases/cluster_data.out.jsonl", "backup/cases/header_only.in.jsonl"}) {
+        "backup/cases/cluster_data.out.jsonl"}) {
     const auto report = Verify(ReadLines(file));
     ASSERT_TRUE(report.has_value()) << file << report.error().reason;
     for (const Anomaly& finding : report->findings) ADD_FAILURE() << file << ": " << finding.text;
@@ -108,7 +109,7 @@ TEST(Verify, FindsASequenceNumberAboveTheLastOne) {
 }
 
 TEST(Verify, FindsMembersWithoutAnAddressAndVotersThatAreNoMembers) {
-  ExpectFinding(LineWith(R"("Nodes":{"key":2)"), "", "member 2 is not in `Nodes`");
+  ExpectFinding(LineWith(R"("Nodes":{"key":2)"), "", "WARN: member 2 is not in `Nodes`");
   ExpectFinding(R"("configs":[[1,2]],"nodes":{"1":{},"2":{}})", R"("configs":[[1,2]],"nodes":{"1":{}})",
                 "voter 2 is not a member");
   ExpectFinding(R"("configs":[[1,2]],"nodes":{"1":{},"2":{}})", R"("configs":[],"nodes":{})", "no members");
@@ -128,7 +129,7 @@ TEST(Verify, FindsALogThatDoesNotFitItsState) {
   ExpectFinding(R"(["raft_log",{"Committed":{"leader_id":{"term":3,"node_id":2},"index":41})",
                 R"(["raft_log",{"Committed":{"leader_id":{"term":3,"node_id":2},"index":44})", "beyond everything");
   ExpectFinding(R"(["raft_log",{"Vote":{"leader_id":{"term":3)", R"(["raft_log",{"Vote":{"leader_id":{"term":2)",
-                "the vote is of term 2");
+                "WARN: the vote is of term 2");
 }
 
 TEST(Verify, FindsALogWithoutItsBeginning) {
@@ -170,7 +171,7 @@ TEST(Verify, PairsExpiryEntriesWithRecordsInAnyOrder) {
   const auto no_entry = ExpiryFindings({Expiry(8000, 2, "b"), Record("a", 1, 7), Record("b", 2, 8)});
   ASSERT_EQ(no_entry.size(), 1u);
   EXPECT_NE(no_entry[0].find("the record with seq 1 expires at 7000 ms"), std::string::npos);
-  EXPECT_EQ(ExpiryFindings({Expiry(7000, 1, "other"), Record("a", 1, 7)}).size(), 2u) << "of another key";
+  EXPECT_EQ(ExpiryFindings({Expiry(7000, 1, "a"), Record("other", 1, 7)}).size(), 2u) << "of another key";
 }
 
 TEST(Verify, ListsTheFirstFindingsAndCountsTheRest) {
@@ -179,26 +180,32 @@ TEST(Verify, ListsTheFirstFindingsAndCountsTheRest) {
   const auto report = Verify(Document(lines));
   ASSERT_TRUE(report.has_value());
   EXPECT_EQ(report->findings.size(), kFindingsMax);
-  EXPECT_EQ(report->findings_total, 1500u);
-  EXPECT_NE(report->findings[0].text.find("(1000, 1)"), std::string::npos);
+  EXPECT_EQ(report->findings_total, 1501u) << "and the missing records";
+  EXPECT_NE(report->findings[1].text.find("(1000, 1)"), std::string::npos);
   for (int i = 1501; i <= 20000; ++i) lines.push_back(Expiry(1000 * i, i, "k"));
   EXPECT_GE(Verify(Document(lines))->findings_total, 1u);
 }
 
-TEST(Verify, FindsRowsOutOfOrder) {
+TEST(Verify, WarnsOfRowsOutOfOrder) {
   const auto report =
       Verify(Document({Record("b", 1, 7), Record("a", 2, 8), Expiry(8000, 2, "a"), Expiry(7000, 1, "b")}));
   ASSERT_TRUE(report.has_value());
-  EXPECT_TRUE(report->may_repeat_keys);
   std::string texts;
-  for (const Anomaly& finding : report->findings) texts += finding.text + "\n";
+  for (const Anomaly& warning : report->warnings) texts += warning.text + "\n";
   EXPECT_NE(texts.find("key `a` does not follow key `b`"), std::string::npos) << texts;
   EXPECT_NE(texts.find("expiry entry (8000, 2) comes after the records"), std::string::npos) << texts;
   EXPECT_NE(texts.find("expiry entry (7000, 1) does not follow (8000, 2)"), std::string::npos) << texts;
 }
 
-TEST(Verify, FindsATextThatEndsWithinALine) {
-  EXPECT_NE(Verify(Healthy(), true)->findings[0].text.find("may be cut short"), std::string::npos);
+TEST(Verify, RefusesAKeyThatComesTwiceFarApart) {
+  const auto report = Verify(Document({Record("a", 1, 7), Record("b", 2, 8), Record("a", 3, 9)}));
+  EXPECT_EQ(report.error().reason, "duplicate key `a`");
+}
+
+TEST(Verify, NamesMissingLinesBeforeTheirConsequences) {
+  const auto report = Verify(Document({Expiry(7000, 1, "a")}));
+  EXPECT_NE(report.value().findings.at(0).text.find("may be cut short"), std::string::npos);
+  EXPECT_NE(Verify(Document({})).value().findings.at(0).text.find("holds nothing"), std::string::npos);
 }
 
 }  // namespace

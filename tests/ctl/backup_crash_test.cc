@@ -3,12 +3,13 @@
 
 #include <cerrno>
 #include <cstring>
-#include <sstream>
 #include <string>
 
 #include "ctl/files/backup_file.h"
+#include "ctl/files/backup_writer.h"
 #include "io/files.h"
 #include "io/sim/disk/sim_file_system.h"
+#include "tests/ctl/test_terminal.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -80,8 +81,8 @@ class FaultyExport {
   }
 
   std::expected<void, std::string> Write(const std::string& db) {
-    std::ostringstream none;
-    const auto writer = BackupWriter::Open(files_, db, none);
+    const TestTerminal tool(files_);
+    const auto writer = BackupWriter::Open(tool.terminal, db);
     if (!writer) return std::unexpected(writer.error());
     if (auto written = (*writer)->Write(LongLine()); !written) return written;
     if (auto written = (*writer)->Write("end"); !written) return written;

@@ -12,11 +12,13 @@
 #include <tuple>
 
 #include "common/prng.h"
+#include "ctl/files/backup_writer.h"
 #include "ctl/files/packing.h"
 #include "ctl/terminal/progress.h"
 #include "io/posix/os_clock.h"
 #include "io/posix/posix_file_system.h"
 #include "io/posix/thread_workers.h"
+#include "tests/ctl/test_terminal.h"
 #include "tests/support/temp_dir.h"
 
 namespace metasrv::ctl {
@@ -60,13 +62,13 @@ std::expected<Lines, std::string> ReadStream(const std::string& text) {
 }
 
 void WriteFile(const std::string& db, const Lines& lines) {
-  std::ostringstream none;
-  auto writer = BackupWriter::Open(io::PosixFileSystem(), db, none);
+  const TestTerminal tool(io::PosixFileSystem());
+  auto writer = BackupWriter::Open(tool.terminal, db);
   ASSERT_TRUE(writer.has_value()) << writer.error();
   for (const std::string& line : lines) ASSERT_TRUE((*writer)->Write(line).has_value());
   const auto finished = (*writer)->Finish();
   ASSERT_TRUE(finished.has_value()) << finished.error();
-  EXPECT_EQ(none.str(), "");
+  EXPECT_EQ(tool.out.str(), "");
 }
 
 // Lines of many lengths, among them some far larger than a block, of bytes that do not pack well.
@@ -241,22 +243,22 @@ TEST(BackupReader, RefusesAFileThatDoesNotHoldWhatItsNameSays) {
 }
 
 TEST(BackupWriter, WritesPlainTextToStandardOutput) {
-  std::ostringstream out;
-  auto writer = BackupWriter::Open(io::PosixFileSystem(), "", out);
+  const TestTerminal tool(io::PosixFileSystem());
+  auto writer = BackupWriter::Open(tool.terminal, "");
   ASSERT_TRUE((*writer)->Write("a").has_value());
   ASSERT_TRUE((*writer)->Finish().has_value());
-  EXPECT_EQ(out.str(), "a\n");
+  EXPECT_EQ(tool.out.str(), "a\n");
 }
 
 TEST(BackupWriter, KeepsTheOldFileUntilTheNewOneIsComplete) {
   const test::TempDir dir;
   const std::string db = dir / "backup";
   WriteFile(db, {"old"});
-  std::ostringstream none;
+  const TestTerminal tool(io::PosixFileSystem());
   {
-    auto writer = BackupWriter::Open(io::PosixFileSystem(), db, none);
+    auto writer = BackupWriter::Open(tool.terminal, db);
     ASSERT_TRUE((*writer)->Write("new").has_value());
-    EXPECT_EQ(BackupWriter::Open(io::PosixFileSystem(), db, none).error(), "another export is writing to " + db);
+    EXPECT_EQ(BackupWriter::Open(tool.terminal, db).error(), "another export is writing to " + db);
   }
   EXPECT_EQ(Content(db), "old\n");
   EXPECT_EQ(Content(db + ".partial"), "new\n") << "what was written stays";
@@ -284,8 +286,8 @@ TEST(BackupWriter, GivesNobodyMoreAccessThanTheOldFileDidNotEvenBeforeTheEnd) {
     ASSERT_EQ(chown(db.c_str(), 1234, 4321), 0);
   }
   const auto access = AccessOf(db);
-  std::ostringstream none;
-  auto writer = BackupWriter::Open(io::PosixFileSystem(), db, none);
+  const TestTerminal tool(io::PosixFileSystem());
+  auto writer = BackupWriter::Open(tool.terminal, db);
   ASSERT_TRUE(writer.has_value()) << writer.error();
   EXPECT_EQ(AccessOf(db + ".partial"), access);
   ASSERT_TRUE((*writer)->Write("new").has_value() && (*writer)->Finish().has_value());
@@ -318,12 +320,12 @@ TEST_P(Packed, LinesPassThroughANamedPipe) {
 }
 
 TEST(BackupWriter, SaysWhyAFileCanNotBeWritten) {
-  std::ostringstream none;
-  EXPECT_THAT(BackupWriter::Open(io::PosixFileSystem(), "/proc/none/backup", none).error(),
+  const TestTerminal tool(io::PosixFileSystem());
+  EXPECT_THAT(BackupWriter::Open(tool.terminal, "/proc/none/backup").error(),
               HasSubstr("can not write to /proc/none/backup"));
   const test::TempDir dir;
   fs::create_symlink("circle", dir / "circle");
-  EXPECT_THAT(BackupWriter::Open(io::PosixFileSystem(), dir / "circle", none).error(),
+  EXPECT_THAT(BackupWriter::Open(tool.terminal, dir / "circle").error(),
               HasSubstr("Too many levels of symbolic links"));
 }
 

@@ -18,12 +18,12 @@ class Restore(DatabendTest):
         written = archives.result_of("upsert", "--grpc-api-address", self.nodes[0].grpc_address, "--key", "clock", "--value", "v")
         return written["result"]["meta"]["proposed_at_ms"]
 
-    def restore(self, url, time_ms):
+    def restore(self, *source):
         for node in self.nodes:
             node.kill()
             shutil.rmtree(node.raft_dir)
         directories = [argument for node in self.nodes for argument in ("--raft-dir", f"{node.id}={node.raft_dir}")]
-        archives.result_of("restore", "--from", url, "--to-time", f"@{time_ms / 1000:.3f}", *archives.members(self.nodes), *directories)
+        archives.result_of("restore", *source, *archives.members(self.nodes), *directories)
         for node in self.nodes:
             node.start()
         for node in self.nodes:
@@ -44,7 +44,7 @@ class Restore(DatabendTest):
         self.assertEqual([10, 11, 12], numbers(session, "SELECT n FROM changed ORDER BY n"))
         discarded_id = table_id(session, "later")
         archives.archived_write(self.nodes, url, "end")
-        self.restore(url, moment)
+        self.restore("--from", url, "--to-time", f"@{moment / 1000:.3f}")
 
         self.assertEqual([0, 1, 2], numbers(session, "SELECT n FROM changed ORDER BY n"))
         self.assertEqual([7], numbers(session, "SELECT n FROM dropped"))
@@ -54,6 +54,21 @@ class Restore(DatabendTest):
         self.assertGreater(table_id(session, "later"), discarded_id)  # the id names the directory of the table's files
         session.execute("INSERT INTO changed SELECT n FROM later")
         self.assertEqual([0, 1, 2, 9], numbers(session, "SELECT n FROM changed ORDER BY n"))
+
+    def test_a_table_that_is_created_after_the_restore_of_an_older_file_gets_an_id_that_the_original_never_had(self):
+        session = self.start_engine(self.start_cluster()).Session()
+        session.execute("CREATE TABLE kept AS SELECT 1 AS n")
+        backup = self.path("backup.jsonl.zst")
+        self.nodes[0].retried_ctl("export", "--db", backup)
+        for number in range(3):
+            session.execute(f"CREATE TABLE lost{number} AS SELECT 2 AS n")
+        newest_id = table_id(session, "lost2")
+        self.restore("--db", backup)
+
+        session.execute("CREATE TABLE later AS SELECT 3 AS n")
+        self.assertGreater(table_id(session, "later"), newest_id)
+        session.execute("INSERT INTO later SELECT n FROM kept")
+        self.assertEqual([1, 3], numbers(session, "SELECT n FROM later ORDER BY n"))
 
     def test_three_nodes_that_lose_all_directories_come_back_by_themselves(self):
         url = self.path("archive")

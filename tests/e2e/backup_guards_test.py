@@ -1,11 +1,12 @@
-"""The tools never silently accept an empty, stale or truncated backup, and a restore can advance the seq (`--bump-seq`)."""
+"""The tools never silently write or accept an empty, stale or truncated backup, and `--bump-seq` names an exact amount."""
 
 import json
 import os
 import re
+import subprocess
 import unittest
 
-from harness import UNKNOWN_HOST, V004, ClusterTest, free_port, keys_of, metactl, read, wait_for, write
+from harness import BIN, TEMPLATE, UNKNOWN_HOST, V004, ClusterTest, free_port, keys_of, metactl, read, wait_for, write
 
 
 def records_of(document):
@@ -28,24 +29,52 @@ class BackupGuards(ClusterTest):
         return metactl("restore", "--raft-dir", f"1={self.path(name)}", "--initial-cluster", f"1=localhost:{port}", *arguments,
                        stdin=document)
 
-    def test_a_node_without_a_leader_is_exported_with_a_warning_and_replaces_no_newer_backup(self):
+    def test_a_node_without_a_leader_is_exported_only_as_a_rescue_which_keeps_the_newer_backup(self):
         first, second, third = self.form_cluster()
         first.put("old", "1")
         self.assertEqual(b"1", third.get("old"))
         third.stop()
         first.put("new", "2")
         good = self.path("good")
-        self.assertNotIn("WARN", self.expect_exit(0, second.ctl("export", "--require-confirmed", "--db", good)).stderr)
+        self.assertNotIn("WARN", self.expect_exit(0, second.ctl("export", "--db", good)).stderr)
         self.assertEqual({"old", "new"}, set(keys_of(read(good))))
         first.kill()
         second.kill()
         third.start()
         wait_for("the client port", lambda: third.ctl("status").returncode == 0)
-        self.expect_exit(1, third.ctl("export", "--db", good), "this export is older", "--allow-stale")
+        self.expect_exit(1, third.ctl("export", "--db", good), "could not confirm", "--allow-stale")
         self.expect_exit(1, third.ctl("export", "--require-confirmed", "--db", good), "could not confirm")
         self.assertEqual({"old", "new"}, set(keys_of(read(good))))
-        self.expect_exit(0, third.ctl("export", "--db", self.path("last resort")), "WARN", "may lack acknowledged writes")
-        self.assertIn('"key":"old"', read(self.path("last resort")))
+        self.expect_exit(0, third.ctl("export", "--allow-stale", "--db", good), "may lack acknowledged writes", f"is kept as {good}.kept-1")
+        self.assertIn('"key":"old"', read(good))
+        self.assertEqual({"old", "new"}, set(keys_of(read(f"{good}.kept-1"))))
+
+    def test_an_export_passes_over_a_cut_off_node_that_still_names_its_leader_but_never_takes_another_cluster(self):
+        # With this heartbeat interval a node that is cut off believes in its leader for minutes.
+        first, second, third = self.form_cluster(template=TEMPLATE + 'heartbeat_interval = 60000\nraft_secret = "right"\n')
+        third.stop()
+        write(third.config, read(third.config).replace('"right"', '"wrong"'))
+        third.start().retried_ctl("status")
+        first.put("key", "1")
+        other = self.node(4, single=True).start().wait_ready()
+        self.expect_exit(1, metactl("export", "--endpoints", f"{third.grpc_address},{other.grpc_address}"), "could not confirm")
+        done = self.expect_exit(0, metactl("export", "--endpoints", f"{third.grpc_address},{second.grpc_address}"), "could not confirm")
+        self.assertEqual({"key"}, set(keys_of(done.stdout)))
+
+    def test_a_node_that_has_had_no_leader_since_its_import_exports_the_same_bytes(self):
+        nodes = self.form_cluster()
+        nodes[0].put("key", "1")
+        backup = nodes[0].export()
+        self.assertIn('"committed":false', backup, "upstream would resume as the leader")
+        for node in nodes:
+            node.kill()
+        backup = backup.replace('"committed":false', '"committed":true')
+        self.expect_exit(0, metactl("import", "--raft-dir", nodes[0].raft_dir, stdin=backup))
+        self.assertEqual(backup, metactl("export", "--raft-dir", nodes[0].raft_dir).stdout)
+        nodes[0].start()
+        wait_for("the client port", lambda: nodes[0].ctl("status").returncode == 0)
+        self.assertEqual(backup, self.expect_exit(0, nodes[0].ctl("export"), "no leader since its import").stdout)
+        self.expect_exit(1, nodes[0].ctl("export", "--require-confirmed"))
 
     def test_a_node_that_is_not_filled_gives_no_backup(self):
         write(self.path("good"), read(V004))
@@ -53,39 +82,79 @@ class BackupGuards(ClusterTest):
         node = self.node(2, join=[f"{UNKNOWN_HOST}:28004"]).start("--wait-leader-timeout", "3600000")
         wait_for("the client port", lambda: node.ctl("status").returncode == 0)
         self.assertEqual("", self.expect_exit(1, node.ctl("export"), "not a member").stdout)
-        self.expect_exit(1, node.ctl("export", "--allow-stale", "--db", self.path("good")), "not filled yet")
+        self.expect_exit(1, node.ctl("export", "--db", self.path("good")), "not filled yet")
         self.assertEqual(read(V004), read(self.path("good")))
 
-    def test_an_empty_directory_replaces_no_file_that_may_have_records_and_stays_empty(self):
+    def test_a_directory_without_data_gives_no_backup_and_stays_as_it_is(self):
         os.mkdir(self.path("empty"))
-        self.expect_exit(0, metactl("import", "--raft-dir", self.path("full"), "--db", V004))
-        self.expect_exit(0, metactl("export", "--raft-dir", self.path("full"), "--db", self.path("good.zst")))
-        log_only = "".join(line for line in read(V004).splitlines(keepends=True) if "state_machine/" not in line)
-        for name, text in (("good", read(V004)), ("log only", log_only), ("damaged.gz", "???"), ("good.zst", None)):
-            if text:
-                write(self.path(name), text)
-            before = os.stat(self.path(name))
-            self.expect_exit(1, metactl("export", "--raft-dir", self.path("empty"), "--db", self.path(name)), "has no records")
-            self.assertEqual(before.st_mtime_ns, os.stat(self.path(name)).st_mtime_ns)
-        self.expect_exit(0, metactl("export", "--raft-dir", self.path("empty"), "--db", self.path("blank")), "holds no data")
-        self.assertEqual([], os.listdir(self.path("empty")))
-        self.expect_exit(1, metactl("verify", "--db", self.path("blank")), "holds nothing")
-        self.expect_exit(1, self.restore("new", read(self.path("blank"))), "holds nothing")
+        for name, cause in (("empty", "holds no data"), ("missing", "does not exist")):
+            self.assertEqual("", self.expect_exit(1, metactl("export", "--raft-dir", self.path(name)), cause, "--allow-stale").stdout)
+        self.assertEqual((["empty"], []), (os.listdir(self.directory), os.listdir(self.path("empty"))))
 
-    def test_restore_refuses_what_verify_calls_cut_short(self):
-        lines = read(V004).splitlines(keepends=True)
+    def test_an_export_keeps_each_file_that_has_more_and_replaces_any_other(self):
+        self.expect_exit(0, metactl("import", "--raft-dir", self.path("full"), "--db", V004))
+        whole = metactl("export", "--raft-dir", self.path("full")).stdout
+        later_seq = whole.replace(f'"generic-kv","value":{seq_of(whole)}', f'"generic-kv","value":{seq_of(whole) + 1}')
+        later_term = re.sub(r'"term":\d+', '"term":99', whole)
+        db = self.path("nightly")
+        for number, (old, source, cause) in enumerate(((whole, "missing", "has records"), (later_seq, "full", "reaches seq"),
+                                                       (later_term, "full", "reaches entry"), ("???\n", "full", "cannot be read")), 1):
+            write(db, old)
+            self.expect_exit(0, metactl("export", "--allow-stale", "--raft-dir", self.path(source), "--db", db), cause, f"{db}.kept-{number}")
+            self.assertEqual(old, read(f"{db}.kept-{number}"))
+        self.assertNotIn("kept", self.expect_exit(0, metactl("export", "--raft-dir", self.path("full"), "--db", db)).stderr)
+
+    def test_a_redirected_export_is_private_and_shares_its_file_with_the_shell(self):
+        self.expect_exit(0, metactl("import", "--raft-dir", self.path("full"), "--db", V004))
+        whole = metactl("export", "--raft-dir", self.path("full")).stdout
+        for redirect in ">", ">>":
+            script = f'umask 022; rm -f out; {{ "$0" export --raft-dir full; echo end; }} {redirect}out'
+            subprocess.run(["sh", "-c", script, os.path.join(BIN, "databend-metactl")], cwd=self.directory, check=True, capture_output=True)
+            self.assertEqual((0o600, whole + "end\n"), (os.stat(self.path("out")).st_mode & 0o777, read(self.path("out"))))
+
+    def test_verify_import_and_restore_refuse_the_same_files_for_the_same_cause(self):
+        whole = read(V004)
+        lines = whole.splitlines(keepends=True)
         cuts = ["".join(lines[:1 + next(i for i, line in enumerate(lines) if last in line)])
                 for last in ('"LastApplied"', '"LastMembership"', '"Expire"')]
-        for number, cut in enumerate([*cuts, cuts[-1][:-1]]):
-            with self.subTest(cut[-100:]):
-                self.expect_exit(1, metactl("verify", stdin=cut), "cut short")
-                self.expect_exit(1, self.restore(str(number), cut), "cut short", "--allow-incomplete")
-        self.expect_exit(0, self.restore("0", cuts[-1], "--allow-incomplete"), "WARN", "--bump-seq", "vacuum")
+        bad = [(cut, "cut short") for cut in (*cuts, whole[:-2], "?" + whole[1:])]
+        bad += [(lines[0], "holds nothing"), (whole.replace(f'"generic-kv","value":{seq_of(whole)}', '"generic-kv","value":1'), "above the last")]
+        self.expect_exit(0, metactl("import", "--raft-dir", self.path("data"), "--db", V004))
+        before = metactl("export", "--raft-dir", self.path("data")).stdout
+        for number, (text, cause) in enumerate(bad):
+            with self.subTest(number=number, cause=cause):
+                self.expect_exit(1, metactl("verify", stdin=text), cause)
+                self.expect_exit(1, metactl("import", "--raft-dir", self.path("data"), stdin=text), cause, "--allow-incomplete")
+                self.expect_exit(1, self.restore("data", text, "--overwrite"), cause, "--allow-incomplete")
+                self.assertEqual(before, metactl("export", "--raft-dir", self.path("data")).stdout)
+                self.expect_exit(0, metactl("import", "--raft-dir", self.path("rescued"), "--allow-incomplete", stdin=text))
+                self.expect_exit(0, self.restore("rescued", text, "--overwrite", "--allow-incomplete"))
 
-    def test_restore_warns_of_a_missing_last_line_feed_and_refuses_a_partial_line(self):
-        self.expect_exit(1, metactl("verify", stdin=read(V004)[:-1]), "the last line has no end")
-        self.expect_exit(0, self.restore("whole", read(V004)[:-1]), "WARN: the last line")
-        self.expect_exit(1, self.restore("partial", read(V004)[:-2]))
+    def test_a_missing_last_line_feed_is_only_warned_of(self):
+        text = read(V004)[:-1]
+        for done in (metactl("verify", stdin=text), metactl("import", "--raft-dir", self.path("a"), stdin=text), self.restore("b", text)):
+            self.expect_exit(0, done, "WARN: the last line")
+
+    def test_verify_reports_the_state_that_a_backup_with_only_a_log_restores_to(self):
+        node = self.node(1, single=True).start().wait_started()
+        node.put("a", "1")
+        node.put("b", "2")
+        log = "".join(line for line in node.export().splitlines(keepends=True) if "state_machine/" not in line)
+        write(self.path("log"), log)
+        verified = self.expect_exit(0, metactl("verify", "--db", self.path("log"))).stdout
+        for line in "LastSeq: 2\n", "GenericKV: 2\n", re.search("StateHash: .*", self.restore("new", log).stdout)[0]:
+            self.assertIn(line, verified)
+        self.expect_exit(0, metactl("verify", stdin=log), "WARN: the figures lack the writes in the log")
+
+    def test_an_empty_argument_changes_nothing(self):
+        node = self.node(1, single=True).start().wait_ready()
+        node.put("key", "1")
+        at = ("--endpoints", node.grpc_address)
+        for command in (("kv", "delete", "", "--prefix", "--yes", *at), ("kv", "delete", "key", "--if-seq", "", *at),
+                        ("import", "--raft-dir", "", "--db", V004), ("restore", "--db", V004, "--initial-cluster", "1=a:1", "--raft-dir-root", "")):
+            with self.subTest(command):
+                self.expect_exit(2, metactl(*command))
+        self.assertEqual(b"1", node.get("key"))
 
     def test_a_bump_takes_effect_after_the_log_and_reaches_a_node_that_joins(self):
         node = self.node(1, single=True).start().wait_started()
@@ -99,7 +168,6 @@ class BackupGuards(ClusterTest):
         exports = []
         for name, document in (("whole", whole), ("behind", behind), ("log only", "".join(log))):
             restored = self.expect_exit(0, self.restore(name, document, "--bump-seq", port=node.raft))
-            self.assertNotIn("NOTE", restored.stderr)
             exports.append((restored.stdout.split("StateHash: ")[1][:16], metactl("export", "--raft-dir", self.path(name)).stdout))
         self.assertEqual([exports[0]] * 3, exports)
         self.assertEqual((records_of(whole), seq_of(whole) + 10**12), (records_of(exports[0][1]), seq_of(exports[0][1])))

@@ -47,7 +47,10 @@ class FullUpload::HashedState final : public sm::Reader {
 
 backup::Source BackupOfState(std::shared_ptr<const sm::Reader> state) {
   const LogId last = sm::ReadLastApplied(*state).value();
-  return {last.leader, HardState{last.term, last.leader, true}, last, last, nullptr, std::move(state)};
+  const bool has_other_voters =
+      backup::FromProto(sm::ReadLastMembership(*state).membership()).HasVoterBesides(last.leader);
+  return {last.leader,     HardState{last.term, last.leader, true}, last, last, nullptr, std::move(state),
+          has_other_voters};
 }
 
 FullUpload::FullUpload(Bucket bucket, const HistoryId& history, std::shared_ptr<const sm::Reader> state,

@@ -23,7 +23,7 @@ TempStateResult ReplayFromAny(std::span<const archive::FullBackup> bases,
 
 std::expected<backup::ImportReport, backup::ImportError> WriteMember(const TempState& state,
                                                                      const backup::NewCluster& cluster,
-                                                                     std::uint64_t seq_bump, backup::ImportSink& sink,
+                                                                     backup::SeqPlan seqs, backup::ImportSink& sink,
                                                                      const std::function<void()>& on_record) {
   backup::Exporter exporter(archive::BackupOfState(state.Snapshot()));
   backup::Importer importer(sink);
@@ -31,7 +31,7 @@ std::expected<backup::ImportReport, backup::ImportError> WriteMember(const TempS
     RETURN_IF_ERROR(importer.Add(*std::move(record)));
     if (on_record) on_record();
   }
-  return importer.Finish(cluster, seq_bump);
+  return importer.Finish(cluster, seqs);
 }
 
 std::expected<backup::StateTotals, std::string> ApplyLog(stores::NewContent& content, LogIndex begin, LogIndex end,

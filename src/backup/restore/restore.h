@@ -22,10 +22,9 @@ using TempStateResult = std::expected<std::unique_ptr<TempState>, Failure>;
     std::span<const archive::FullBackup> bases,
     const std::function<TempStateResult(const archive::FullBackup& base)>& replay, const Warn& warn);
 
-// Writes `state` to `sink` as the data of a member of `cluster`, with its seq raised by `seq_bump`. `on_record` may be
-// empty.
+// Writes `state` to `sink` as the data of a member of `cluster`. `on_record` may be empty.
 [[nodiscard]] std::expected<backup::ImportReport, backup::ImportError> WriteMember(
-    const TempState& state, const backup::NewCluster& cluster, std::uint64_t seq_bump, backup::ImportSink& sink,
+    const TempState& state, const backup::NewCluster& cluster, backup::SeqPlan seqs, backup::ImportSink& sink,
     const std::function<void()>& on_record = {});
 
 // Implements ImportSink::ApplyLog for `content`: applies its log entries [begin, end) to its state.

@@ -36,6 +36,7 @@ struct ImportCommand {
   std::string db;  // file to read; empty: standard input
   std::vector<std::string> initial_cluster;
   std::uint64_t id = 0;
+  bool allow_incomplete = false;
 };
 struct RestoreCommand {
   std::string db;  // file to read; empty: standard input

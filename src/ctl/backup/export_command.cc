@@ -70,9 +70,9 @@ std::expected<DirectorySource, std::string> SourceOf(OfflineDirectory& directory
   if (!content->log.node_id) content->log.node_id = NodeId(command.id);
   auto& log = content->log;
   auto entries = std::make_unique<CheckedEntries>(std::move(content->entries), terminal);
-  return DirectorySource{
-      {*log.node_id, log.hard_state, log.committed, log.purged, std::move(entries), std::move(content->state)},
-      content->rows_estimate};
+  return DirectorySource{{*log.node_id, log.hard_state, log.committed, log.purged, std::move(entries),
+                          std::move(content->state), content->membership.HasVoterBesides(*log.node_id)},
+                         content->rows_estimate};
 }
 
 // Returns null for a directory without data, and leaves it untouched, unless `--id` asks to store a node id in it.
@@ -81,8 +81,11 @@ std::expected<std::unique_ptr<OfflineDirectory>, std::string> OpenSource(const E
                                                                          const Terminal& terminal) {
   const std::string& path = *command.raft_dir;
   ASSIGN_OR_RETURN(const auto has_data, IsDataDirectory(terminal.files, path));
-  if (!has_data && !command.db.empty() && !terminal.files.List(path)) {
-    return std::unexpected("the directory '" + path + "' does not exist: is the path right? Nothing was written");
+  if (!has_data && !command.allow_stale) {
+    const char* const what = terminal.files.List(path) ? "' holds no data" : "' does not exist";
+    return std::unexpected("the directory '" + path + what +
+                           ": is the path right, and its volume mounted? Nothing was written; --allow-stale writes an "
+                           "empty backup");
   }
   if (!has_data && command.id == 0) return nullptr;
   auto directory = open_directory(path);

@@ -25,10 +25,7 @@ CommandResult ExportFromPoint(const ExportCommand& command, const Backends& back
   RETURN_IF_ERROR(target.Finish());
   const restore::Replayed& replayed = state->replayed();
   const Timeline& timeline = *selected.timeline;
-  terminal.err << timeline.Text(replayed) << "Exported " << count << " records\nNOTE: this backup has the seq of that "
-               << "instant. Restore it with `restore --bump-seq";
-  if (const auto seq = timeline.ProvenanceOf(replayed).next_seq) terminal.err << " " << *seq - replayed.seq;
-  terminal.err << "`, or new tables may get the ids and directories of later ones." << std::endl;
+  terminal.err << timeline.Text(replayed) << "Exported " << count << " records" << std::endl;
   if (command.json) terminal.out << JsonLine({{"records", count}, {"archive", timeline.Json(replayed)}});
   return {};
 }

@@ -4,6 +4,9 @@
 #include <utility>
 
 #include "backup/file/format/parse.h"
+#include "common/escape.h"
+#include "common/terminal_text.h"
+#include "ctl/files/backup_file.h"
 #include "ctl/files/knobs.h"
 #include "ctl/terminal/progress.h"
 
@@ -14,12 +17,13 @@ namespace {
 // known by then.
 CommandResult ReadSummary(const Terminal& terminal, const std::string& db, backup::Summary& summary) {
   ASSIGN_OR_RETURN(const auto lines, BackupReader::Open(terminal.files, db, terminal.in, terminal.memory));
+  lines->AcceptUnfinished();
   backup::LineParser parser;
-  while (true) {
+  for (bool is_first = true;; is_first = false) {
     ASSIGN_OR_RETURN(const auto text, lines->Next());
     if (!text) return {};
     const auto line = parser.Parse(*text);
-    if (!line) return std::unexpected(line.error().reason);
+    if (!line) return lines->ends_within_a_line() && !is_first ? CommandResult() : std::unexpected(line.error().reason);
     summary.See(line->record);
     if (std::holds_alternative<backup::KvLine>(line->record)) return {};
   }
@@ -28,14 +32,9 @@ CommandResult ReadSummary(const Terminal& terminal, const std::string& db, backu
 }  // namespace
 
 CommandResult ExportTarget::Open() {
-  return BackupWriter::EmptiesAtOnce(terminal_.files, command_.db) ? CommandResult() : OpenWriter();
-}
-
-CommandResult ExportTarget::OpenWriter() {
-  ASSIGN_OR_RETURN(writer_, BackupWriter::Open(terminal_.files, command_.db, terminal_.out));
-  if (held_.empty()) return {};
-  held_.pop_back();  // the writer appends the last "\n" itself
-  return writer_->Write(std::exchange(held_, {}));
+  if (BackupWriter::EmptiesAtOnce(terminal_.files, command_.db)) return {};
+  ASSIGN_OR_RETURN(writer_, BackupWriter::Open(terminal_, command_.db));
+  return {};
 }
 
 CommandResult ExportTarget::Write(const backup::Record& record, std::string_view line) {
@@ -45,7 +44,7 @@ CommandResult ExportTarget::Write(const backup::Record& record, std::string_view
   }
   if (writer_) return writer_->Write(line);
   held_.append(line).push_back('\n');
-  return held_.size() < knobs.held_bytes_max ? CommandResult() : OpenWriter();
+  return held_.size() < knobs.held_bytes_max ? CommandResult() : Decide();
 }
 
 std::expected<std::uint64_t, std::string> ExportTarget::WriteAll(backup::Source source, std::uint64_t lines_estimate) {
@@ -65,45 +64,48 @@ CommandResult ExportTarget::Finish() {
   if (!is_decided_) {
     if (auto allowed = Decide(); !allowed) return Failed(allowed.error());
   }
+  if (auto kept = KeepOldFile(); !kept) return Failed(kept.error());
   return writer_->Finish();
 }
 
 CommandResult ExportTarget::Decide() {
   is_decided_ = true;
-  if (is_unconfirmed_ && summary_.IsBlank() && !command_.allow_stale) {
-    return std::unexpected("the node has no data yet: export from another node");
+  if (summary_.IsBlank() && !command_.allow_stale) {
+    return std::unexpected("the node has no data yet: export from another one. --allow-stale writes an empty backup");
   }
-  if (command_.raft_dir && summary_.IsBlank()) {
-    terminal_.err << "WARN: '" << *command_.raft_dir << "' holds no data, and so does this backup: is the path right?"
-                  << std::endl;
-  }
-  const bool has_left = command_.raft_dir && summary_.IsFromNonMember();
-  if (has_left) {
+  if (command_.raft_dir && summary_.IsFromNonMember()) {
     terminal_.err << "WARN: the node of '" << *command_.raft_dir
                   << "' is not a member of its cluster: this backup may lack acknowledged writes" << std::endl;
   }
-  RETURN_IF_ERROR(CompareWithOldFile((is_unconfirmed_ || has_left) && !command_.allow_stale));
-  return writer_ ? CommandResult() : OpenWriter();
+  ASSIGN_OR_RETURN(surplus_, SurplusOfOldFile());
+  if (writer_) return {};
+  RETURN_IF_ERROR(KeepOldFile());
+  ASSIGN_OR_RETURN(writer_, BackupWriter::Open(terminal_, command_.db));
+  if (held_.empty()) return {};
+  held_.pop_back();  // the writer appends the last "\n" itself
+  return writer_->Write(std::exchange(held_, {}));
 }
 
-CommandResult ExportTarget::CompareWithOldFile(bool may_be_stale) const {
-  const std::string& db = command_.db;
-  if (db.empty() || (summary_.HasRecords() && !may_be_stale)) return {};
-  const auto info = terminal_.files.Stat(db, io::Links::kFollow);
+std::expected<std::string, std::string> ExportTarget::SurplusOfOldFile() const {
+  if (command_.db.empty()) return "";
+  const auto info = terminal_.files.Stat(command_.db, io::Links::kFollow);
   if (!info) return std::unexpected(info.error().detail);
-  if (info->kind != io::FileKind::kFile || info->size == 0) return {};
+  if (info->kind != io::FileKind::kFile || info->size == 0) return "";
   backup::Summary old;
-  const CommandResult read = ReadSummary(terminal_, db, old);
-  if (!summary_.HasRecords() && (old.HasRecords() || !read)) {
-    return std::unexpected("this export has no records, and " + db +
-                           (old.HasRecords() ? " has some" : " may have some (" + read.error() + ")") +
-                           ". The file is unchanged. Check the source; if it is right, give --db another name");
+  if (const auto read = ReadSummary(terminal_, command_.db, old); !read)
+    return "cannot be read (" + Printable(read.error()) + ")";
+  return old.SurplusOver(summary_);
+}
+
+CommandResult ExportTarget::KeepOldFile() const {
+  if (surplus_.empty()) return {};
+  const std::string why = command_.db + " " + surplus_;
+  const auto kept = BackupWriter::SetAside(terminal_.files, command_.db);
+  if (!kept) {
+    return std::unexpected(why + ", so it must be kept, but " + kept.error() +
+                           ". Check the source; if it is right, give --db another name");
   }
-  if (may_be_stale && old.position() > summary_.position()) {
-    return std::unexpected(db + " reaches entry " + ToString(*old.position()) +
-                           ", and this export is older. The file is unchanged. Export from another node, give --db "
-                           "another name, or add --allow-stale");
-  }
+  PrintOneLine(terminal_.err, "WARN: " + why + ", so it is kept as " + *kept + ". Check that the source is right");
   return {};
 }
 

@@ -8,12 +8,12 @@
 #include "backup/file/export/exporter.h"
 #include "backup/file/import/summary.h"
 #include "ctl/backup/commands.h"
-#include "ctl/files/backup_file.h"
+#include "ctl/files/backup_writer.h"
 
 namespace metasrv::ctl {
 
-// Writes the lines of an export, and keeps it from replacing a better backup (metactl.md §6.1): an export without
-// records never replaces a file that has some, and one that may be stale does not replace a newer file.
+// Writes the lines of an export. An old file that has more than the export is kept under another name (metactl.md
+// §6.1).
 class ExportTarget {
  public:
   // Both arguments must outlive this object.
@@ -21,8 +21,6 @@ class ExportTarget {
 
   // Must be called once, before any line is written.
   [[nodiscard]] CommandResult Open();
-  // Records that the source may lack acknowledged writes. Must be called before the first line is written.
-  void MarkUnconfirmed() { is_unconfirmed_ = true; }
   // Writes one line. `line` is the serialized form of `record`.
   [[nodiscard]] CommandResult Write(const backup::Record& record, std::string_view line);
   // Writes every line of `source`, and shows progress. Returns the number of lines.
@@ -34,11 +32,12 @@ class ExportTarget {
   [[nodiscard]] std::unexpected<std::string> Failed(std::string error) const;
 
  private:
-  // Decides whether the export may replace the existing file. Called at the first key-value record, when the position
-  // of the export is known, or at the end if there is no such record.
+  // Compares the export with the old file. Called at the first key-value record, when the position of the export is
+  // known, or at the end if there is no such record.
   CommandResult Decide();
-  [[nodiscard]] CommandResult CompareWithOldFile(bool may_be_stale) const;
-  CommandResult OpenWriter();
+  // Returns what the old file has beyond this export, for the operator, or an empty string if it has nothing.
+  [[nodiscard]] std::expected<std::string, std::string> SurplusOfOldFile() const;
+  [[nodiscard]] CommandResult KeepOldFile() const;
 
   const ExportCommand& command_;
   const Terminal& terminal_;
@@ -47,8 +46,8 @@ class ExportTarget {
   // If opening the output would truncate the existing file, the lines are buffered here until Decide() has allowed
   // that.
   std::string held_;
-  bool is_unconfirmed_ = false;
   bool is_decided_ = false;
+  std::string surplus_;  // the result of SurplusOfOldFile()
 };
 
 }  // namespace metasrv::ctl

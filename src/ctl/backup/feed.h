@@ -1,32 +1,36 @@
 #pragma once
 
 #include <expected>
+#include <optional>
 #include <string>
 
-#include "backup/file/import/import.h"
-#include "common/escape.h"
+#include "backup/file/import/verify.h"
 #include "ctl/backup/threaded_sink.h"
 #include "ctl/files/backup_file.h"
-#include "ctl/terminal/progress.h"
 #include "ctl/terminal/terminal.h"
 
+// How `import`, `restore` and `verify` read a backup file, and the one judgement that they pass on it.
 namespace metasrv::ctl {
 
-// Hands every line of the backup to `take`, showing how far it is. Errors: the first of the reader or of `take`.
-std::expected<void, std::string> FeedLines(BackupReader& lines, const Terminal& terminal, const auto& take) {
-  Progress progress(terminal);
-  while (true) {
-    const auto line = lines.Next();
-    if (!line) return std::unexpected(line.error());
-    if (!*line) return {};
-    if (auto taken = take(**line); !taken) return std::unexpected(Printable(ToString(taken.error())));
-    progress.Advance([&lines] { return lines.share_read(); });
-  }
-}
+// Hands every line of the backup to `verifier`, and shows progress. With `allows_incomplete` it takes what an
+// interrupted export has left, without a partial last line.
+[[nodiscard]] CommandResult FeedLines(BackupReader& lines, backup::Verifier& verifier, bool allows_incomplete,
+                                      const Terminal& terminal);
 
-// `error` with what to do next, for a backup that was not imported: because of what it says, or because `sink` could
-// not write. `untouched`: what is as it was before.
-[[nodiscard]] std::string RefusedBackup(const std::string& error, const ThreadedSink& sink, const std::string& db,
-                                        const std::string& untouched);
+// Prints the warnings and findings of `report`. Errors: the first finding, unless `allows_incomplete` waives it.
+[[nodiscard]] CommandResult JudgeBackup(const backup::VerifyReport& report, bool allows_incomplete,
+                                        const Terminal& terminal);
+
+struct BackupImport {
+  std::optional<backup::NewCluster> cluster;
+  backup::SeqPlan seqs;
+  bool allows_incomplete = false;
+  std::string untouched;  // the subject and verb of a sentence about what a refusal leaves as before
+};
+
+// Reads a whole backup into `sink`, and judges it. Errors: why the backup is refused, or `sink` could not write.
+[[nodiscard]] std::expected<backup::ImportReport, std::string> ImportBackup(BackupReader& lines, ThreadedSink& sink,
+                                                                            const BackupImport& import,
+                                                                            const Terminal& terminal);
 
 }  // namespace metasrv::ctl

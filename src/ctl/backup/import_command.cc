@@ -61,15 +61,9 @@ std::expected<Imported, std::string> Import(BackupReader& lines, const ImportCom
   auto replacement = (*directory)->Replace();
   if (!replacement) return text(replacement.error());
   ThreadedSink sink(**replacement, terminal.workers);
-  const auto refused = [&](const std::string& error) {
-    return std::unexpected(RefusedBackup(error, sink, command.db, "The data in '" + command.raft_dir + "' is"));
-  };
-  backup::Importer importer(sink);
-  const auto fed = FeedLines(lines, terminal, [&](std::string_view line) { return importer.Add(line); });
-  if (!fed) return refused(fed.error());
-  auto report = importer.Finish(cluster);
-  if (!report) return refused(Printable(ToString(report.error())));
-  if (!report->IsUsable()) return refused(report->lost);
+  const BackupImport import{cluster, {}, command.allow_incomplete, "The data in '" + command.raft_dir + "' is"};
+  const auto report = ImportBackup(lines, sink, import, terminal);
+  if (!report) return std::unexpected(report.error());
   if (auto written = sink.Drain(); !written) return std::unexpected(written.error());
   const std::string snapshot_id = io::SnapshotId(report->last_applied, terminal.clock.WallNow());
   if (auto done = (*replacement)->Commit(snapshot_id); !done) return text(done.error());
@@ -77,13 +71,6 @@ std::expected<Imported, std::string> Import(BackupReader& lines, const ImportCom
 }
 
 }  // namespace
-
-std::string RefusedBackup(const std::string& error, const ThreadedSink& sink, const std::string& db,
-                          const std::string& untouched) {
-  if (const auto written = sink.Drain(); !written) return written.error() + "\n\n" + untouched + " as before.";
-  return error + "\n\n" + untouched + " as before. Correct the backup or use another one; `databend-metactl verify" +
-         (db.empty() ? "" : " --db " + db) + "` checks a backup without importing it.";
-}
 
 CommandResult ImportIntoDirectory(const ImportCommand& command, const OpenDirectory& open_directory,
                                   const Terminal& terminal) {

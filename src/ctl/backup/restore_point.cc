@@ -1,6 +1,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "backup/archive/catalog.h"
 #include "backup/restore/restore.h"
 #include "ctl/backup/commands.h"
 #include "ctl/backup/threaded_sink.h"
@@ -27,6 +28,7 @@ class PointRestoreSource final : public RestoreSource {
     if (!state) return refused(state.error());
     replayed_ = (*state)->replayed();
     provenance_ = selected_.timeline->ProvenanceOf(replayed_);
+    if (!provenance_.defect.empty()) return refused(provenance_.defect);
     if (auto chosen = ChooseBump(); !chosen) return refused(chosen.error());
     auto report = Copy(**state, sink, cluster);
     if (report) return *std::move(report);
@@ -50,16 +52,10 @@ class PointRestoreSource final : public RestoreSource {
     return arguments;
   }
 
-  std::string ResultText(const backup::ImportReport& report) const override {
-    return "LastSeq: " + std::to_string(report.last_seq) + "\n" + selected_.timeline->Text(replayed_);
-  }
+  std::string ResultText() const override { return selected_.timeline->Text(replayed_); }
 
   void AddResult(nlohmann::ordered_json& result) const override {
     result["archive"] = selected_.timeline->Json(replayed_);
-  }
-
-  std::string Note() const override {
-    return "table files that a vacuum has removed since this point do not come back: queries of such tables fail.";
   }
 
  private:
@@ -92,7 +88,10 @@ class PointRestoreSource final : public RestoreSource {
     const auto done = [&progress, rows = static_cast<double>(state.rows() + 1)] {
       return std::optional(static_cast<double>(progress.lines()) / rows);
     };
-    return restore::WriteMember(state, cluster, bump_, sink, [&] { progress.Advance(done); });
+    // The commands for the other members repeat the default bump, and must make the same directories.
+    const bool is_default = !command_.bump_seq || archive::IsSeqOfRestore(replayed_.seq + bump_);
+    return restore::WriteMember(state, cluster, {.bump = bump_, .is_raised = is_default}, sink,
+                                [&] { progress.Advance(done); });
   }
 
   const RestoreCommand& command_;

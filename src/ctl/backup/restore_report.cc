@@ -54,8 +54,10 @@ void PrintResult(const backup::ImportReport& report, const Directories& director
   for (const auto& [id, path] : directories) out << "Restored: id=" << id.value() << " raft-dir=" << path << "\n";
   out << "Records: " << report.record_count
       << "\nLastApplied: " << (report.last_applied ? ToString(*report.last_applied) : "None")
-      << "\nStateHash: " << StateHashText(report.state_hash) << "\n";
-  out << source.ResultText(report);
+      << "\nStateHash: " << StateHashText(report.state_hash) << "\nLastSeq: " << report.last_seq << "\n"
+      << source.ResultText();
+  if (report.is_seq_raise_due)
+    out << "The first write takes a seq above all that the original cluster can have issued.\n";
 }
 
 void PrintStepsWithConfigurations(const std::string& root, std::ostream& out) {
@@ -76,7 +78,7 @@ void PrintStepsWithFlags(const backup::NewCluster& cluster, const Directories& d
     out << "  databend-meta --id " << id.value() << " --raft-dir " << ShellWord(path) << " --raft-advertise-host "
         << ShellWord(endpoint.host) << " --raft-api-port " << endpoint.port << "\n";
   }
-  out << "\nUntil a key is written or expires, every node shows the state hash above:\n"
+  out << "\nUntil a key is written or expires, every node shows the state hash and the seq above:\n"
       << "  curl http://<admin address of a node>/v1/cluster/state_hash\n";
 }
 
@@ -110,7 +112,9 @@ void ReportRestore(const RestoreCommand& command, const Restored& restored, cons
       PrintStepsWithConfigurations(*command.raft_dir_root, terminal.out);
     }
   }
-  if (const std::string note = source->Note(); !note.empty()) terminal.err << "NOTE: " << note << std::endl;
+  terminal.err
+      << "NOTE: table files that a vacuum has removed since this point do not come back: queries of such tables fail."
+      << std::endl;
 }
 
 }  // namespace metasrv::ctl

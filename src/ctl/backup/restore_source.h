@@ -27,10 +27,8 @@ class RestoreSource {
   [[nodiscard]] virtual std::vector<std::string> SourceArguments() const = 0;
   [[nodiscard]] virtual std::vector<std::string> OtherArguments() const = 0;
   // These return what this source adds to the command's result, as lines of text or as members of the JSON object.
-  [[nodiscard]] virtual std::string ResultText(const backup::ImportReport& report) const = 0;
+  [[nodiscard]] virtual std::string ResultText() const = 0;
   virtual void AddResult(nlohmann::ordered_json& result) const = 0;
-  // Returns a note for the operator, which is printed on standard error. It may be empty.
-  [[nodiscard]] virtual std::string Note() const = 0;
 };
 
 }  // namespace metasrv::ctl

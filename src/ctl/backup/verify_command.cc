@@ -6,12 +6,14 @@
 #include "backup/file/format/encode.h"
 #include "common/escape.h"
 #include "common/join.h"
+#include "common/result.h"
 #include "ctl/backup/commands.h"
 #include "ctl/backup/feed.h"
 #include "ctl/files/backup_file.h"
 #include "ctl/sources/timeline.h"
 #include "ctl/terminal/archive_texts.h"
 #include "ctl/terminal/backup_texts.h"
+#include "ctl/terminal/progress.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -74,72 +76,82 @@ std::string VerifyJson(const backup::VerifyReport& report) {
   return JsonLine(json);
 }
 
-// With a backup that contradicts itself.
-std::string_view WhatImportDoes(const backup::VerifyReport& report) {
-  if (!report.import.IsUsable()) return "`import` refuses it";
-  if (report.may_repeat_keys) return "`import` refuses it if a key comes twice, else it would take it as it is";
-  return "`import` would take it as it is";
+using Verified = std::expected<backup::VerifyReport, std::string>;
+
+Verified Finish(backup::Verifier& verifier) {
+  auto report = verifier.Finish();
+  if (!report) return std::unexpected(Printable(ToString(report.error())));
+  return *std::move(report);
 }
 
-CommandResult Judge(const backup::VerifyReport& report, const VerifyCommand& command, const Terminal& terminal) {
-  for (const backup::Anomaly& finding : report.findings) {
-    terminal.err << "finding: " << Printable(finding.text);
-    if (finding.line != 0) terminal.err << " (line " << finding.line << ")";
-    terminal.err << "\n";
-  }
-  const std::uint64_t unnamed = report.findings_total - report.findings.size();
-  if (unnamed > 0) terminal.err << "finding: and " << unnamed << " more\n";
-  const std::string hash = StateHashText(report.import.state_hash);
-  if (command.state_hash && *command.state_hash != hash) {
-    return std::unexpected("the state hash is " + hash + ", not " + *command.state_hash +
-                           ": the backup does not hold the state that was asked for");
-  }
-  if (report.is_blank && !report.is_cut_short) {
-    return std::unexpected(
-        "the backup holds nothing: it is cut short, or its source was an empty directory or a node that was not filled "
-        "yet. Use another backup.");
-  }
-  if (report.findings_total == 0) {
-    if (report.records == 0 && !report.import.IsStateBehind()) terminal.err << "WARN: the backup has no records\n";
-    return {};
-  }
-  return std::unexpected("the backup contradicts itself, findings: " + std::to_string(report.findings_total) + ". " +
-                         std::string(WhatImportDoes(report)) +
-                         (report.is_cut_short ? "; it may be cut short, so `restore` refuses it" : "") +
-                         "; prefer another backup.");
-}
-
-// Both return whether the last line lacks its end.
-std::expected<bool, std::string> FeedFile(const std::string& db, backup::Verifier& verifier, const Terminal& terminal) {
-  ASSIGN_OR_RETURN(const auto lines, BackupReader::Open(terminal.files, db, terminal.in, terminal.memory));
-  terminal.err << "\nVerify:\n    From: " << lines->name() << std::endl;
-  RETURN_IF_ERROR(FeedLines(*lines, terminal, [&](std::string_view line) { return verifier.Add(line); }));
-  return lines->ends_within_a_line();
-}
-
-std::expected<bool, std::string> FeedPoint(const Timeline::Context& context, backup::Verifier& verifier) {
-  ASSIGN_OR_RETURN(const auto selected, SelectedPoint::Open(context));
-  context.terminal.err << "\nVerify:\n" << selected.preamble << std::flush;
+Verified VerifyPoint(const SelectedPoint& selected, const Terminal& terminal) {
   ASSIGN_OR_RETURN(const auto state, selected.Replay());
+  if (auto defect = selected.timeline->ProvenanceOf(state->replayed()).defect; !defect.empty())
+    return std::unexpected(std::move(defect));
   backup::Exporter lines(archive::BackupOfState(state->Snapshot()));
-  Progress progress(context.terminal);
+  backup::Verifier verifier;
+  Progress progress(terminal);
   for (std::string line; lines.Next(&line); progress.Advance([] { return std::nullopt; })) {
     if (const auto added = verifier.Add(line); !added) return std::unexpected(ToString(added.error()));
   }
-  return false;
+  return Finish(verifier);
+}
+
+// Replaces the figures of the state in `report` by those after the log of the file `db`, which a restore applies.
+CommandResult ApplyLog(const std::string& db, const Backends& backends, const Terminal& terminal,
+                       backup::VerifyReport& report) {
+  if (db.empty()) return std::unexpected("only a file that --db names can be read twice");
+  const SourceOptions source{db};
+  ASSIGN_OR_RETURN(const auto selected, SelectedPoint::Open({source, backends, terminal}));
+  ASSIGN_OR_RETURN(backup::VerifyReport end, VerifyPoint(selected, terminal));
+  report.import.last_applied = end.import.last_applied;
+  report.import.state_hash = end.import.state_hash;
+  report.last_seq = end.last_seq;
+  report.membership = std::move(end.membership);
+  report.membership_id = end.membership_id;
+  report.nodes = std::move(end.nodes);
+  report.expiries = end.expiries;
+  report.records = end.records;
+  return {};
+}
+
+Verified VerifyFile(const VerifyCommand& command, const Backends& backends, const Terminal& terminal) {
+  ASSIGN_OR_RETURN(const auto lines, BackupReader::Open(terminal.files, command.db, terminal.in, terminal.memory));
+  terminal.err << "\nVerify:\n    From: " << lines->name() << std::endl;
+  backup::Verifier verifier;
+  RETURN_IF_ERROR(FeedLines(*lines, verifier, /*allows_incomplete=*/false, terminal));
+  ASSIGN_OR_RETURN(backup::VerifyReport report, Finish(verifier));
+  // A node reports the hash of the state that it has applied, so that is the state which such a hash asks for.
+  const bool asks_for_applied = command.state_hash == StateHashText(report.import.state_hash);
+  if (!report.findings.empty() || !verifier.summary().HasUnappliedWrites() || asks_for_applied) return report;
+  if (const auto applied = ApplyLog(command.db, backends, terminal, report); !applied) {
+    report.warnings.push_back(
+        {0, "the figures lack the writes in the log, which a restore applies: " + applied.error()});
+  }
+  return report;
+}
+
+Verified VerifySource(const VerifyCommand& command, const Backends& backends, const Terminal& terminal) {
+  ASSIGN_OR_RETURN(const auto selected, SelectedPoint::Open({command.from, backends, terminal}));
+  terminal.err << "\nVerify:\n" << selected.preamble << std::flush;
+  return VerifyPoint(selected, terminal);
 }
 
 }  // namespace
 
 CommandResult Execute(const VerifyCommand& command, const Backends& backends, const Terminal& terminal) {
-  backup::Verifier verifier;
-  ASSIGN_OR_RETURN(const bool ends_within_a_line, command.from.url.empty()
-                                                      ? FeedFile(command.db, verifier, terminal)
-                                                      : FeedPoint({command.from, backends, terminal}, verifier));
-  const auto report = verifier.Finish(ends_within_a_line);
-  if (!report) return std::unexpected(Printable(ToString(report.error())));
-  command.json ? void(terminal.out << VerifyJson(*report)) : Print(*report, terminal.out);
-  return Judge(*report, command, terminal);
+  ASSIGN_OR_RETURN(const backup::VerifyReport report, command.from.url.empty()
+                                                          ? VerifyFile(command, backends, terminal)
+                                                          : VerifySource(command, backends, terminal));
+  command.json ? void(terminal.out << VerifyJson(report)) : Print(report, terminal.out);
+  RETURN_IF_ERROR(JudgeBackup(report, /*allows_incomplete=*/false, terminal));
+  const std::string hash = StateHashText(report.import.state_hash);
+  if (command.state_hash && *command.state_hash != hash) {
+    return std::unexpected("the state hash is " + hash + ", not " + *command.state_hash +
+                           ": the backup does not hold the state that was asked for");
+  }
+  if (report.records == 0 && report.warnings.empty()) terminal.err << "WARN: the backup has no records\n";
+  return {};
 }
 
 }  // namespace metasrv::ctl

@@ -22,6 +22,7 @@ constexpr const char* kAdminDefault = "127.0.0.1:28002";
 constexpr const char* kWithoutCommand = "Without a command, for scripts of old versions";
 constexpr const char* kInputFile = "File to read, also .zst and .gz; standard input when empty";
 const std::string kPointHelp = ": a log index, or a time such as '2026-12-24 13:05' or '10m ago'";
+constexpr const char* kAllowIncomplete = "Take what a backup has, although `verify` refuses it";
 constexpr const char* kSeqBumpDefault = "1000000000000";
 constexpr const char* kSnapshotAdminDefault = "127.0.0.1:28101";  // differs upstream, too (metactl.md §2)
 
@@ -111,6 +112,9 @@ class Parser {
         !table_.names_address() && !context_.endpoints.empty() && context_.admin_address.empty();
     if (confirm != nullptr && (confirm->via.endpoints.size() > 1 || uses_endpoints))
       return "--admin-api-address is required: name one node, the one that waits";
+    if (const auto* remove = std::get_if<KvDeleteCommand>(&command);
+        remove != nullptr && remove->is_prefix && remove->key.empty())
+      return "the prefix is empty, and would match every key: name one";
     const bool prunes = std::holds_alternative<BackupPruneCommand>(command);
     if (prunes && table_.global_address() && NamedCommand(app_).count("URL") == 0)
       return "--endpoints names a cluster, but the archive would be that of the context: name the archive's URL";
@@ -197,12 +201,13 @@ class Parser {
                             "File to write, compressed when named .zst or .gz; standard output when empty");
     backup->app->add_option("--id", backup->command.id, "Node id for a directory that has none")
         ->transform(usage::Decimal());
-    auto* strict = backup->app->add_flag("--require-confirmed", backup->command.require_confirmed,
-                                         "Fail unless a leader confirms that the node has every acknowledged write");
+    auto* strict =
+        backup->app->add_flag("--require-confirmed", backup->command.require_confirmed,
+                              "Also refuse upstream's server, and a node that has had no leader since its import");
     strict->excludes("--raft-dir");
     backup->app
         ->add_flag("--allow-stale", backup->command.allow_stale,
-                   "Export a node that is in no cluster, and replace a newer backup")
+                   "Take what the node has, even if it may lack acknowledged writes")
         ->excludes(strict);
     backup->app->add_flag("--salvage", backup->command.salvage, "Export what is readable of a corrupt directory")
         ->needs("--raft-dir");
@@ -211,11 +216,14 @@ class Parser {
     from->excludes("--grpc-api-address", "--raft-dir", "--chunk-size", "--id", "--require-confirmed", "--allow-stale");
     for (const char* format : {"--output", "--json"}) backup->app->get_option(format)->needs(from);
     auto* import = table_.Add("import", "Replace a data directory by a backup", ImportCommand{});
-    import->app->add_option("--raft-dir", import->command.raft_dir, "Data directory to replace")->required();
+    import->app->add_option("--raft-dir", import->command.raft_dir, "Data directory to replace")
+        ->required()
+        ->check(NotEmpty);
     import->app->add_option("--db", import->command.db, kInputFile);
     AddPeers(import->app->add_option("--initial-cluster", import->command.initial_cluster));
     import->app->add_option("--id", import->command.id, "This node's id in the new cluster")
         ->transform(usage::Decimal());
+    import->app->add_flag("--allow-incomplete", import->command.allow_incomplete, kAllowIncomplete);
     DeclareRestore();
     auto* verify = table_.Add("verify", "Check a backup without importing it", VerifyCommand{});
     verify->app->add_option("--db", verify->command.db, kInputFile);
@@ -239,15 +247,16 @@ class Parser {
         ->add_option("--raft-dir", restore->command.raft_dirs, "Directory of one member, <id>=<directory>; repeatable")
         ->expected(1)
         ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
-    files->needs(places->add_option("--raft-dir-root", restore->command.raft_dir_root,
-                                    "Where every member gets a directory: meta<id>, or its host with --members"));
+    files->needs(places
+                     ->add_option("--raft-dir-root", restore->command.raft_dir_root,
+                                  "Where every member gets a directory: meta<id>, or its host with --members")
+                     ->check(NotEmpty));
     places->require_option(1);
     restore->app->add_flag("--overwrite", restore->command.overwrite, "Replace the data that is in the directories");
-    restore->app->add_flag("--allow-incomplete", restore->command.allow_incomplete,
-                           "Restore a backup that is cut short or holds nothing");
+    restore->app->add_flag("--allow-incomplete", restore->command.allow_incomplete, kAllowIncomplete);
     restore->app
         ->add_option("--bump-seq", restore->command.bump_seq,
-                     "Continue the seq this far above the backup's, so that new tables get unused ids")
+                     "Continue the seq exactly this far above the backup's, instead of raising it by the clock")
         ->expected(0, 1)
         ->default_str(kSeqBumpDefault)
         ->transform(usage::Decimal());

@@ -42,6 +42,8 @@ namespace metasrv::ctl {
 [[nodiscard]] CommandResult Execute(const UndoCommand& command, const Backends& backends, const Terminal& terminal);
 // Sets the cluster of `source` if the operator has named a node. Warns if that does not answer.
 void AskForCluster(TimelineSource& source, const Terminal& terminal);
-[[nodiscard]] CommandResult ExportFromServer(const ExportCommand& command, const Terminal& terminal);
+// Exports the node at `command.grpc_address`, or else the first member among `endpoints` that begins an export.
+[[nodiscard]] CommandResult ExportFromServer(ExportCommand command, const std::string& endpoints,
+                                             const Terminal& terminal);
 
 }  // namespace metasrv::ctl

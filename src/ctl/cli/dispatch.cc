@@ -30,8 +30,9 @@ class Dispatcher {
   CommandResult operator()(ExportCommand& command) const {
     if (!command.from.url.empty()) return ExportFromPoint(command, backends_, terminal_);
     if (command.raft_dir) return ExportFromDirectory(command, backends_.open_directory, terminal_);
+    const std::string endpoints = command.grpc_address;
     RETURN_IF_ERROR(ChooseClientPort(command));
-    return ExportFromServer(command, terminal_);
+    return ExportFromServer(command, endpoints, terminal_);
   }
   CommandResult operator()(GetCommand& command) const {
     if (!command.at) return this->operator()<GetCommand>(command);

@@ -50,7 +50,7 @@ const std::vector<CommandHelp>& CommandHelps() {
       {kBackups, "export --db backup.jsonl.zst --require-confirmed"},
       {kBackups,
        "restore --from s3://bucket/meta --raft-dir-root out --members meta-cluster/nodes/*/databend-meta.toml"},
-      {"", "restore --db backup.jsonl.zst --bump-seq --raft-dir 1=/srv/meta --initial-cluster 1=meta-1:28004"},
+      {"", "restore --db backup.jsonl.zst --raft-dir 1=/srv/meta --initial-cluster 1=meta-1:28004"},
       {kBackups, "verify --db backup.jsonl.zst"},
       {kBackups, "filter-tenant --tenant acme --input backup.jsonl.zst --output acme.jsonl"},
       {kPast, "history --prefix __fd_roles/ --since 2027-01-02T13:05:00Z"},

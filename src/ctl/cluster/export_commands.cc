@@ -1,13 +1,20 @@
 #include <sys/resource.h>
 
+#include <algorithm>
+#include <utility>
+#include <vector>
+
 #include "backup/file/export/coverage.h"
 #include "backup/file/format/parse.h"
 #include "client/address.h"
 #include "client/meta_client.h"
 #include "common/escape.h"
 #include "common/result.h"
+#include "common/terminal_text.h"
 #include "ctl/backup/export_target.h"
 #include "ctl/cli/commands.h"
+#include "ctl/cluster/choice.h"
+#include "ctl/cluster/probe.h"
 #include "ctl/terminal/backup_texts.h"
 #include "ctl/terminal/progress.h"
 
@@ -28,31 +35,36 @@ void GiveWay() {
   static_cast<void>(setpriority(PRIO_PROCESS, 0, kNice));
 }
 
-// Refuses an export that may lack acknowledged writes, or warns of it.
-CommandResult JudgeCoverage(std::string_view coverage, const ExportCommand& command, ExportTarget& target,
-                            const Terminal& terminal) {
+// Refuses an export that may lack acknowledged writes. Upstream's servers cannot confirm one, and upstream's own
+// procedures export a node that has only imported a backup, so those two are merely warned of.
+CommandResult JudgeCoverage(std::string_view coverage, const ExportCommand& command, const Terminal& terminal) {
   if (coverage == backup::kCoverageConfirmed) return {};
-  const bool is_outside = coverage == backup::kCoverageNotAMember;
-  const char* why = is_outside         ? " is not a member of a cluster: it is not filled yet, has left, or was removed"
-                    : coverage.empty() ? " runs a version that does not confirm exports"
-                                       : " could not confirm with a leader that it is up to date";
+  const bool is_imported = coverage == backup::kCoverageImported;
+  const char* why = " could not confirm with a leader that it is up to date";
+  if (coverage.empty()) why = " runs a version that does not confirm exports";
+  if (is_imported) why = " has had no leader since its import";
+  if (coverage == backup::kCoverageNotAMember)
+    why = " is not a member of a cluster: it is not filled yet, has left, or was removed";
   const std::string doubt = "the node at " + command.grpc_address + why + ". Its export may lack acknowledged writes";
   if (command.require_confirmed) return std::unexpected(doubt + ". Export from another node");
-  if (is_outside && !command.allow_stale) {
+  if (!coverage.empty() && !is_imported && !command.allow_stale) {
     return std::unexpected(doubt + ". Export from another node, or add --allow-stale to take what this one has");
   }
-  terminal.err << "WARN: " << Printable(doubt) << "; --require-confirmed makes this an error" << std::endl;
-  target.MarkUnconfirmed();
+  PrintOneLine(terminal.err, "WARN: " + doubt);
   return {};
 }
 
-// Checks each line before it is written.
-CommandResult ReceiveLines(client::MetaClient& client, const ExportCommand& command, ExportTarget& target,
+// Checks each line before it is written. Sets `has_begun` at the first line.
+CommandResult ReceiveLines(const ExportCommand& command, ExportTarget& target, bool& has_begun,
                            const Terminal& terminal) {
+  SayOnlineExport(command, terminal);
+  RETURN_IF_ERROR(client::ProbeServer(command.grpc_address, terminal.err));
+  ASSIGN_OR_RETURN(const auto client, client::MetaClient::Connect(command.grpc_address, std::nullopt));
   backup::LineParser parser;
   Progress progress(terminal);
-  const auto judge = [&](std::string_view coverage) { return JudgeCoverage(coverage, command, target, terminal); };
-  return client.Export(command.chunk_size, judge, [&](const std::string& line) -> CommandResult {
+  const auto judge = [&](std::string_view coverage) { return JudgeCoverage(coverage, command, terminal); };
+  return client->Export(command.chunk_size, judge, [&](const std::string& line) -> CommandResult {
+    if (!std::exchange(has_begun, true)) RETURN_IF_ERROR(target.Open());
     const auto parsed = parser.Parse(line);
     if (!parsed) {
       terminal.err << "Invalid json string: " << Printable(Quoted(line))
@@ -64,19 +76,36 @@ CommandResult ReceiveLines(client::MetaClient& client, const ExportCommand& comm
   });
 }
 
+// Returns the other `endpoints` that belong to the cluster of the node at `address`. Any other cluster would confirm an
+// export of its own data.
+std::vector<std::string> OtherMembers(const std::string& endpoints, const std::string& address) {
+  std::vector<std::string> others;
+  if (!endpoints.contains(',')) return others;
+  const std::vector<Probe> probes = ProbeAll(GrpcAddresses(endpoints));
+  const auto node = std::ranges::find_if(probes, [&](const Probe& probe) { return probe.address.grpc == address; });
+  for (const Probe& probe : probes) {
+    if (node != probes.end() && &probe != &*node && IsOfSameCluster(*node, probe)) others.push_back(probe.address.grpc);
+  }
+  return others;
+}
+
 }  // namespace
 
-CommandResult ExportFromServer(const ExportCommand& command, const Terminal& terminal) {
-  SayOnlineExport(command, terminal);
+CommandResult ExportFromServer(ExportCommand command, const std::string& endpoints, const Terminal& terminal) {
   GiveWay();
-  if (auto alive = client::ProbeServer(command.grpc_address, terminal.err); !alive) return alive;
-  ASSIGN_OR_RETURN(auto client, client::MetaClient::Connect(command.grpc_address, std::nullopt));
   ExportTarget target(command, terminal);
-  if (auto opened = target.Open(); !opened) return opened;
-  if (auto received = ReceiveLines(*client, command, target, terminal); !received) {
-    return target.Failed(received.error());
+  bool has_begun = false;
+  CommandResult received = ReceiveLines(command, target, has_begun, terminal);
+  if (!received && !has_begun) {
+    for (const std::string& other : OtherMembers(endpoints, command.grpc_address)) {
+      PrintOneLine(terminal.err, "WARN: " + received.error());
+      command.grpc_address = other;
+      received = ReceiveLines(command, target, has_begun, terminal);
+      if (received || has_begun) break;
+    }
   }
-  return target.Finish();
+  if (received && !has_begun) return std::unexpected("the node has sent no line");
+  return received ? target.Finish() : target.Failed(received.error());
 }
 
 }  // namespace metasrv::ctl

@@ -236,6 +236,7 @@ std::string WhatText(const pb::Command& command) {
     case pb::Command::kSetFeature:
       return "set_feature:" + command.set_feature().feature() + " to " +
              (command.set_feature().enable() ? "true" : "false");
+    case pb::Command::kSeqFloor: return "raise_seq:" + Number(command.seq_floor());
     case pb::Command::kUpsertKv: return UpsertText(command.upsert_kv());
     case pb::Command::kTransaction: return TxnText(command.transaction());
     case pb::Command::kKvTransaction:

@@ -1,23 +1,19 @@
 #include "ctl/files/backup_file.h"
 
 #include <algorithm>
-#include <cerrno>
 #include <cstring>
 #include <utility>
-#include <vector>
 
 #include "common/result.h"
-#include "common/space_text.h"
 #include "ctl/files/knobs.h"
 #include "ctl/files/packing.h"
 #include "ctl/files/text_encoding.h"
-#include "io/files.h"
+#include "ctl/files/unfinished.h"
 
 namespace metasrv::ctl {
 namespace {
 
 using Status = std::expected<void, std::string>;
-using OpenedSink = std::expected<std::unique_ptr<ByteSink>, std::string>;
 
 // Decoding a line takes so much memory for each byte (the JSON parser's index and copies), and for each object.
 constexpr std::uint64_t kMemoryPerByte = 10;
@@ -25,23 +21,6 @@ constexpr std::uint64_t kMemoryPerObject = 256;
 // The program and its stores.
 constexpr std::uint64_t kMemoryBesideALine = std::uint64_t{256} << 20U;
 constexpr std::string_view kBlanks = " \t\r";
-constexpr const char* kDraftSuffix = ".partial";
-// Linux follows no longer chain of symbolic links.
-constexpr int kLinksMax = 40;
-
-std::unexpected<std::string> CanNot(const std::string& what, const io::Error& error) {
-  return std::unexpected("can not " + what + ": " + std::strerror(error.code));
-}
-
-// After a write of `bytes` to the file `name`, which is called `shown`, has failed with the errno `code`.
-std::unexpected<std::string> NotWritten(io::FileSystem& files, int code, const std::string& shown,
-                                        const std::string& name, std::size_t bytes) {
-  std::string text = "can not write to " + shown + (code != 0 ? std::string(": ") + std::strerror(code) : "");
-  if (code != ENOSPC && code != EDQUOT) return std::unexpected(std::move(text));
-  const auto free = files.FreeBytes(name);
-  return std::unexpected(text + "; " + DescribeFullDisk(name, free ? std::optional(*free) : std::nullopt, bytes) +
-                         ", or export to another disk");
-}
 
 std::uint64_t MemoryForALine(const client::MemoryLimit& limit) {
   return limit.bytes - std::min(limit.bytes / 2, kMemoryBesideALine);
@@ -81,187 +60,6 @@ class FileSource final : public ByteSource {
   std::string name_;
   std::shared_ptr<std::uint64_t> bytes_read_;
 };
-
-class StreamSink final : public ByteSink {
- public:
-  StreamSink(io::FileSystem& files, std::ostream& stream) : files_(files), stream_(stream) {}
-  Status Write(std::string_view bytes) override {
-    errno = 0;
-    stream_.write(bytes.data(), static_cast<std::streamsize>(bytes.size()));
-    return Outcome(bytes.size());
-  }
-  Status Finish() override {
-    errno = 0;
-    stream_.flush();
-    return Outcome(1);
-  }
-
- private:
-  [[nodiscard]] Status Outcome(std::size_t bytes) const {
-    return stream_ ? Status() : NotWritten(files_, errno, "standard output", "/dev/stdout", bytes);
-  }
-
-  io::FileSystem& files_;
-  std::ostream& stream_;
-};
-
-// Writes to an open file, pipe or device.
-class DirectSink final : public ByteSink {
- public:
-  DirectSink(io::FileSystem& files, std::unique_ptr<io::File> file, std::string name)
-      : files_(files), file_(std::move(file)), name_(std::move(name)) {}
-
-  Status Write(std::string_view bytes) override {
-    const auto written = io::WriteAll(*file_, size_, bytes);
-    if (!written) return NotWritten(files_, written.error().code, name_, name_, bytes.size());
-    size_ += bytes.size();
-    return {};
-  }
-  Status Finish() override {
-    const auto synced = file_->Sync();
-    if (synced || synced.error().code == EINVAL || synced.error().code == EROFS) return {};  // a pipe or a device
-    return NotWritten(files_, synced.error().code, name_, name_, 1);
-  }
-
-  [[nodiscard]] io::File& file() { return *file_; }
-
- private:
-  io::FileSystem& files_;
-  const std::unique_ptr<io::File> file_;
-  const std::string name_;
-  std::uint64_t size_ = 0;
-};
-
-std::unexpected<std::string> Busy(const std::string& db) {
-  return std::unexpected("another export is writing to " + db);
-}
-
-// Locks `file` against other exports to `db`. Fails also when one of them has renamed it since it was opened as `name`.
-Status Claim(io::File& file, const std::string& name, const std::string& db) {
-  auto is_mine = file.TryLock(io::LockKind::kOpenFile);
-  if (is_mine.value_or(false)) is_mine = file.IsAt(name);
-  if (!is_mine) return CanNot("lock " + name, is_mine.error());
-  return *is_mine ? Status() : Busy(db);
-}
-
-OpenedSink OpenDevice(io::FileSystem& files, const std::string& name) {
-  auto file = files.Open(name, {.write = true, .sequential = true});
-  if (!file) return CanNot("write to " + name, file.error());
-  return std::make_unique<DirectSink>(files, *std::move(file), name);
-}
-
-// Empties an existing file, but only once it is locked.
-OpenedSink OpenInPlace(io::FileSystem& files, const std::string& name) {
-  auto file = files.Open(name, {.write = true, .sequential = true});
-  if (!file) return CanNot("write to " + name, file.error());
-  RETURN_IF_ERROR(Claim(**file, name, name));
-  const auto emptied = files.Open(name, {.write = true, .truncate = true, .sequential = true});
-  if (!emptied) return CanNot("write to " + name, emptied.error());
-  return std::make_unique<DirectSink>(files, *std::move(file), name);
-}
-
-// Errors of rename(2) that say that the target cannot be replaced: it is a mount of its own in a container, or it
-// belongs to another user in /tmp, or the file system has no rename. After any other error the old file stays.
-bool ForbidsReplacing(int code) {
-  return code == EBUSY || code == EXDEV || code == EPERM || code == EACCES || code == EEXIST || code == ENOSYS ||
-         code == EOPNOTSUPP;
-}
-
-// A file under a provisional name until it is complete.
-class DraftSink final : public ByteSink {
- public:
-  DraftSink(io::FileSystem& files, std::unique_ptr<io::File> file, std::string draft, std::string name)
-      : files_(files), sink_(files, std::move(file), draft), draft_(std::move(draft)), name_(std::move(name)) {}
-
-  Status Write(std::string_view bytes) override { return sink_.Write(bytes); }
-  Status Finish() override {
-    if (const auto synced = sink_.file().Sync(); !synced)
-      return NotWritten(files_, synced.error().code, draft_, draft_, 1);
-    const auto renamed = files_.Rename(draft_, name_);
-    if (renamed) {
-      const auto synced = io::SyncPath(files_, parent_);
-      return synced ? Status() : CanNot("write to " + parent_, synced.error());
-    }
-    const Status copied =
-        ForbidsReplacing(renamed.error().code) ? CopyOver() : CanNot("replace " + name_, renamed.error());
-    if (!copied) return std::unexpected(copied.error() + "; the complete backup is in " + draft_);
-    const auto removed = files_.Remove(draft_);
-    return removed ? Status() : CanNot("remove " + draft_, removed.error());
-  }
-
- private:
-  // The draft is the only whole backup while the target is overwritten, so its name is made durable first. A directory
-  // that this user may not read cannot be synced.
-  Status CopyOver() {
-    if (const auto synced = io::SyncPath(files_, parent_); !synced && synced.error().code != EACCES) {
-      return CanNot("write to " + parent_, synced.error());
-    }
-    ASSIGN_OR_RETURN(const auto target, OpenInPlace(files_, name_));
-    std::vector<char> block(knobs.file_block_bytes);
-    for (std::uint64_t offset = 0;;) {
-      const auto count = sink_.file().ReadSome(offset, block);
-      if (!count) return CanNot("read the draft", count.error());
-      if (*count == 0) return target->Finish();
-      RETURN_IF_ERROR(target->Write({block.data(), *count}));
-      offset += *count;
-    }
-  }
-
-  io::FileSystem& files_;
-  DirectSink sink_;
-  const std::string draft_;
-  const std::string name_;
-  const std::string parent_ = io::ParentOf(name_);
-};
-
-// Where a name leads to when it is a link, so that the link stays, also one to a file that does not exist yet.
-io::Result<std::string> Resolve(io::FileSystem& files, std::string name) {
-  for (int links = 0; links <= kLinksMax; ++links) {
-    ASSIGN_OR_RETURN(const auto info, files.Stat(name, io::Links::kDoNotFollow));
-    if (info.kind != io::FileKind::kLink) return name;
-    ASSIGN_OR_RETURN(const auto target, files.ReadLink(name));
-    name = (target.starts_with('/') ? "" : name.substr(0, name.rfind('/') + 1)) + target;
-  }
-  return io::FailedCall(ELOOP, "resolve", name);
-}
-
-// Removes what a failed export left: a user who may read that file, or has it open, must not read the next backup.
-Status RemoveLeftover(io::FileSystem& files, const std::string& draft, const std::string& db) {
-  const auto file = files.Open(draft, {.write = true, .sequential = true});
-  if (!file)
-    return file.error().kind == io::ErrorKind::kNotFound ? Status() : CanNot("write to " + draft, file.error());
-  RETURN_IF_ERROR(Claim(**file, draft, db));
-  const auto removed = files.Remove(draft);
-  return removed ? Status() : CanNot("remove " + draft, removed.error());
-}
-
-// `name`: where `db` leads to. `replaces`: a file is there.
-OpenedSink OpenDraft(io::FileSystem& files, const std::string& db, const std::string& name, bool replaces) {
-  const std::string draft = name + kDraftSuffix;
-  RETURN_IF_ERROR(RemoveLeftover(files, draft, db));
-  auto file =
-      files.Open(draft, {.write = true, .create = true, .exclusive = true, .permissions = replaces ? 0600U : 0666U});
-  if (!file && file.error().code == EEXIST) return Busy(db);
-  if (!file) return NotWritten(files, file.error().code, draft, io::ParentOf(name), knobs.file_block_bytes);
-  RETURN_IF_ERROR(Claim(**file, draft, db));
-  if (replaces) {
-    if (auto copied = (*file)->CopyAccessFrom(name); !copied) return CanNot("set the mode of " + draft, copied.error());
-  }
-  return std::make_unique<DraftSink>(files, *std::move(file), draft, name);
-}
-
-OpenedSink OpenSink(io::FileSystem& files, const std::string& db, std::string* partial_name) {
-  const auto info = files.Stat(db, io::Links::kFollow);
-  if (!info) return CanNot("write to " + db, info.error());
-  const bool replaces = info->kind == io::FileKind::kFile;
-  if (!replaces && info->kind != io::FileKind::kAbsent) return OpenDevice(files, db);
-  const auto name = Resolve(files, db);
-  if (!name) return CanNot("write to " + db, name.error());
-  const auto has_draft = replaces ? files.MayCreateIn(io::ParentOf(*name)) : true;
-  if (!has_draft) return CanNot("write to " + db, has_draft.error());
-  *partial_name = *has_draft ? *name + kDraftSuffix : *name;
-  return *has_draft ? OpenDraft(files, db, *name, replaces) : OpenInPlace(files, *name);
-}
 
 }  // namespace
 
@@ -315,6 +113,16 @@ Status BackupReader::CheckObjects(std::string_view line) const {
   const std::uint64_t objects_max = MemoryForALine(memory_) / 2 / kMemoryPerObject;
   const bool fits = line.size() <= objects_max || std::cmp_less_equal(std::ranges::count(line, '{'), objects_max);
   return fits ? Status() : NoMemory("has more than " + std::to_string(objects_max) + " objects");
+}
+
+Status BackupReader::CheckFinished() {
+  if (!std::string_view(buffer_.get(), end_).starts_with(kUnfinishedStart)) return {};
+  if (!accepts_unfinished_) {
+    return std::unexpected(name_ + ": the backup is cut short, because its export has not finished. Use another " +
+                           "backup. `import` and `restore` take what it has with --allow-incomplete");
+  }
+  std::ranges::copy(kFinishedStart, buffer_.get());
+  return {};
 }
 
 bool BackupReader::Resize(std::size_t bytes) {
@@ -376,6 +184,7 @@ std::expected<std::optional<std::string_view>, std::string> BackupReader::NextLi
     }
     const std::size_t kept = end_ - begin_;
     ASSIGN_OR_RETURN(const auto more, Fill());
+    if (lines_ == 0) RETURN_IF_ERROR(CheckFinished());
     searched = begin_ + kept;
     if (more) continue;
     if (begin_ == end_) return std::nullopt;
@@ -384,50 +193,6 @@ std::expected<std::optional<std::string_view>, std::string> BackupReader::NextLi
     ++lines_;
     return std::string_view(buffer_.get() + std::exchange(begin_, end_), kept);
   }
-}
-
-std::expected<std::unique_ptr<BackupWriter>, std::string> BackupWriter::Open(io::FileSystem& files,
-                                                                             const std::string& db,
-                                                                             std::ostream& otherwise) {
-  std::unique_ptr<BackupWriter> writer(new BackupWriter);
-  if (db.empty()) {
-    writer->sink_ = std::make_unique<StreamSink>(files, otherwise);
-    return writer;
-  }
-  ASSIGN_OR_RETURN(auto sink, OpenSink(files, db, &writer->partial_name_));
-  writer->sink_ = Pack(PackingOfName(db), std::move(sink));
-  return writer;
-}
-
-// Open reports the errors.
-bool BackupWriter::EmptiesAtOnce(io::FileSystem& files, const std::string& db) {
-  if (db.empty()) return false;
-  const auto info = files.Stat(db, io::Links::kFollow);
-  if (!info || info->kind != io::FileKind::kFile) return false;
-  const auto name = Resolve(files, db);
-  return name && !files.MayCreateIn(io::ParentOf(*name)).value_or(true);
-}
-
-BackupWriter::~BackupWriter() {
-  if (!finished_ && sink_) static_cast<void>(Flush());
-}
-
-std::expected<void, std::string> BackupWriter::Flush() {
-  auto written = sink_->Write(block_);
-  block_.clear();
-  return written;
-}
-
-std::expected<void, std::string> BackupWriter::Write(std::string_view line) {
-  block_.append(line);
-  block_.push_back('\n');
-  return block_.size() < knobs.file_block_bytes ? Status() : Flush();
-}
-
-std::expected<void, std::string> BackupWriter::Finish() {
-  finished_ = true;
-  RETURN_IF_ERROR(Flush());
-  return sink_->Finish();
 }
 
 }  // namespace metasrv::ctl

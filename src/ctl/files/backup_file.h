@@ -7,7 +7,6 @@
 #include <istream>
 #include <memory>
 #include <optional>
-#include <ostream>
 #include <string>
 #include <string_view>
 
@@ -38,6 +37,9 @@ class BackupReader {
   // As Next, but blank lines are lines like others.
   [[nodiscard]] std::expected<std::optional<std::string_view>, std::string> NextLine();
 
+  // Makes the reader take a file that an export has not finished (unfinished.h). Must be called before the first line.
+  void AcceptUnfinished() { accepts_unfinished_ = true; }
+
   // "<stdin>" or the file's name.
   [[nodiscard]] const std::string& name() const { return name_; }
   // How much of the file was read so far, 0 to 1; not known of a pipe.
@@ -52,6 +54,7 @@ class BackupReader {
   BackupReader() = default;
   // Reads more behind what is there; false at the end.
   std::expected<bool, std::string> Fill();
+  [[nodiscard]] std::expected<void, std::string> CheckFinished();
   // Why the next line is too large.
   [[nodiscard]] std::expected<void, std::string> CheckLength(std::size_t bytes) const;
   [[nodiscard]] std::expected<void, std::string> CheckObjects(std::string_view line) const;
@@ -71,41 +74,7 @@ class BackupReader {
   std::size_t begin_ = 0;  // of what was read and not yet given out
   std::size_t end_ = 0;
   bool ends_within_a_line_ = false;
-};
-
-// A text that is written line by line and packed by the name of its file: ".zst", ".gz". A regular file gets its name
-// when it is complete and durable; until then, and after a failure, the lines so far are in "<db>.partial", and what
-// had the name before stays. A file that can not be replaced is written itself: at the end, or at once when its
-// directory takes no other.
-class BackupWriter {
- public:
-  // `db`: the file; empty: `otherwise`, which gets plain text. It and `files` outlive the writer.
-  [[nodiscard]] static std::expected<std::unique_ptr<BackupWriter>, std::string> Open(io::FileSystem& files,
-                                                                                      const std::string& db,
-                                                                                      std::ostream& otherwise);
-  // Whether Open would empty the file `db`, because its directory takes no other.
-  [[nodiscard]] static bool EmptiesAtOnce(io::FileSystem& files, const std::string& db);
-  // Without Finish(): hands over the lines so far.
-  ~BackupWriter();
-  BackupWriter(const BackupWriter&) = delete;
-  BackupWriter& operator=(const BackupWriter&) = delete;
-
-  // Adds the "\n".
-  [[nodiscard]] std::expected<void, std::string> Write(std::string_view line);
-  // Called once, last.
-  [[nodiscard]] std::expected<void, std::string> Finish();
-
-  // Where the lines of a failed export are; empty for standard output.
-  [[nodiscard]] const std::string& partial_name() const { return partial_name_; }
-
- private:
-  BackupWriter() = default;
-  [[nodiscard]] std::expected<void, std::string> Flush();
-
-  std::string partial_name_;
-  std::unique_ptr<ByteSink> sink_;
-  std::string block_;
-  bool finished_ = false;
+  bool accepts_unfinished_ = false;
 };
 
 }  // namespace metasrv::ctl

@@ -38,4 +38,8 @@ std::expected<std::size_t, std::string> ReadSome(std::istream& stream, std::span
   return static_cast<std::size_t>(stream.gcount());
 }
 
+std::unexpected<std::string> CanNot(const std::string& what, const io::Error& error) {
+  return std::unexpected("can not " + what + ": " + std::strerror(error.code));
+}
+
 }  // namespace metasrv::ctl

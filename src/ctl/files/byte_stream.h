@@ -8,7 +8,12 @@
 #include <string>
 #include <string_view>
 
+#include "io/error.h"
+
 namespace metasrv::ctl {
+
+// Returns "can not <what>: <the system's text for `error`>".
+[[nodiscard]] std::unexpected<std::string> CanNot(const std::string& what, const io::Error& error);
 
 // Bytes that come one block after the other. Errors are texts for the operator and end the stream.
 class ByteSource {

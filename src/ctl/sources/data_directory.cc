@@ -34,9 +34,11 @@ class DataDirectory final : public OfflineDirectory {
                                     : stores::SavedData::Open(backend_, paths));
     std::optional<LogId> first;
     LogIndex end;
+    Membership membership = backup::FromProto(sm::ReadLastMembership(*data_->state()).membership());
     ASSIGN_OR_RETURN(auto log, data_->log().Visit([&](const Entry& entry) {
       if (!first) first = entry.id;
       end = entry.id.index.Next();
+      if (entry.kind == EntryKind::kMembership) membership = *entry.membership;
     }));
     const LogIndex begin = first ? first->index : end;
     const std::optional<LogId> before =
@@ -47,7 +49,8 @@ class DataDirectory final : public OfflineDirectory {
                    .state = data_->state(),
                    .rows_estimate = end.value() - begin.value() + data_->rows_estimate(),
                    .gap = backup::WhatIsLost(before, sm::ReadLastApplied(*data_->state())),
-                   .defect = std::move(defect)};
+                   .defect = std::move(defect),
+                   .membership = std::move(membership)};
   }
 
   Status SetNodeId(NodeId id) override {

@@ -29,6 +29,7 @@ class OfflineDirectory {
     std::string warning{};                     // for the operator; empty: none
     std::string gap{};     // the entries between the state and the log are missing, for the operator; empty: none
     std::string defect{};  // the node knew its state to be corrupt or incomplete, for the operator; empty: it did not
+    Membership membership{};  // the newest one; left empty for upstream's data, whose leader has all committed entries
   };
 
   virtual ~OfflineDirectory() = default;

@@ -1,6 +1,6 @@
 #include <utility>
 
-#include "backup/file/import/summary.h"
+#include "backup/file/import/verify.h"
 #include "backup/restore/state_sink.h"
 #include "common/escape.h"
 #include "common/result.h"
@@ -43,8 +43,7 @@ class SavedFile final : public SavedLog {
   std::expected<Extent, std::string> Load(restore::TempState& state) override {
     RETURN_IF_ERROR(Rewind());
     LogRangeSink sink(&state.scratch());
-    backup::Summary summary;
-    backup::Importer importer(sink, &summary);
+    backup::Verifier verifier(sink);
     const auto refused = [&](const std::string& error) {
       return std::unexpected(sink.has_failed() ? Explain(state.failure())
                                                : "'" + source_.url + "': " + Printable(error));
@@ -52,13 +51,20 @@ class SavedFile final : public SavedLog {
     for (Progress progress(terminal_);; progress.Advance([this] { return lines_->share_read(); })) {
       ASSIGN_OR_RETURN(const auto line, NextLine());
       if (!line) break;
-      if (const auto added = importer.Add(*line); !added) return refused(ToString(added.error()));
+      if (const auto added = verifier.Add(*line); !added) return refused(ToString(added.error()));
     }
-    const auto report = importer.Finish();
-    if (!report) return refused(ToString(report.error()));
-    if (!report->lost.empty()) return refused(report->lost);
-    const LogIndex state_end = report->last_applied ? report->last_applied->index.Next() : sink.begin();
-    return Extent{sink.begin(), sink.end(), state_end, report->state_hash, ClusterId(), summary.TruncationEvidence()};
+    const auto verified = verifier.Finish();
+    if (!verified) return refused(ToString(verified.error()));
+    const backup::ImportReport& report = verified->import;
+    if (!report.lost.empty()) return refused(report.lost);
+    const LogIndex state_end = report.last_applied ? report.last_applied->index.Next() : sink.begin();
+    return Extent{sink.begin(),
+                  sink.end(),
+                  state_end,
+                  report.state_hash,
+                  ClusterId(),
+                  verifier.summary().TruncationEvidence(),
+                  verified->findings.empty() ? "" : Printable(verified->findings.front().text)};
   }
 
   // Reads the file again from its start, because an export has the log entries before the state.

@@ -20,6 +20,7 @@ class SavedLog {
     std::uint64_t state_hash = 0;
     ClusterId cluster;               // 0 if unknown
     std::string why_cut_short = {};  // from backup::Summary; empty unless the file looks truncated
+    std::string defect = {};         // the first finding of backup::Verifier; empty unless `verify` refuses the file
   };
 
   virtual ~SavedLog() = default;

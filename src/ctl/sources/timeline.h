@@ -31,6 +31,7 @@ struct Provenance {
   std::uint64_t seq_used = 0;             // the highest seq that the selected part has used
   std::optional<std::uint64_t> next_seq;  // where a restored cluster's seqs continue (archive::SeqAfterRestore)
   std::vector<std::string> arguments;     // the options that select the same part on another machine
+  std::string defect = {};                // why the source must not be restored; empty if it may
 };
 
 // The past of a cluster, as far as an archive or the log of a backup file or a data directory records it. Every command

@@ -9,6 +9,7 @@
 #include "common/result.h"
 #include "common/terminal_text.h"
 #include "ctl/files/backup_file.h"
+#include "ctl/files/backup_writer.h"
 #include "ctl/files/byte_stream.h"
 #include "ctl/sources/replaying.h"
 #include "ctl/sources/timeline.h"
@@ -120,7 +121,7 @@ class FilterRun {
   }
 
   [[nodiscard]] CommandResult WriteKept() const {
-    ASSIGN_OR_RETURN(auto output, BackupWriter::Open(terminal_.files, command_.output, terminal_.out));
+    ASSIGN_OR_RETURN(auto output, BackupWriter::Open(terminal_, command_.output));
     for (const std::string& header : filter_.headers()) RETURN_IF_ERROR(output->Write(header));
     RETURN_IF_ERROR(read_([&](std::uint64_t number, std::string_view line) {
       return filter_.Keeps(number) ? output->Write(line) : CommandResult();

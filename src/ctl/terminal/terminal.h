@@ -1,7 +1,9 @@
 #pragma once
 
 #include <expected>
+#include <functional>
 #include <istream>
+#include <memory>
 #include <optional>
 #include <ostream>
 #include <string>
@@ -34,6 +36,8 @@ struct Terminal {
   // memory.
   std::string temp_dir = "/var/tmp";
   bool in_is_terminal = false;
+  // Prepares standard output for a backup, as io::TakeStandardOutputFile does. May be empty.
+  std::function<std::unique_ptr<io::File>()> take_out_file = {};
 
   // Returns the stream for progress output, or null if standard error is not a terminal.
   [[nodiscard]] std::ostream* progress_stream() const { return err_is_terminal ? unescaped_err : nullptr; }

@@ -1,7 +1,12 @@
 #include "io/posix/standard_files.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
+
+#include <cstdlib>
+
+#include "io/posix/posix_file_system.h"
 
 namespace metasrv::io {
 namespace {
@@ -17,6 +22,19 @@ void ReserveClosedStandardFiles() {
   ReserveIfClosed(STDIN_FILENO, O_WRONLY);
   ReserveIfClosed(STDOUT_FILENO, O_RDONLY);
   ReserveIfClosed(STDERR_FILENO, O_RDONLY);
+}
+
+std::unique_ptr<File> TakeStandardOutputFile() {
+  struct stat found {};
+  if (fstat(STDOUT_FILENO, &found) != 0 || !S_ISREG(found.st_mode)) return nullptr;
+  // The call fails for a file of another user, whose mode is that user's choice.
+  static_cast<void>(fchmod(STDOUT_FILENO, found.st_mode & S_IRWXU));
+  if (found.st_size != 0 || (fcntl(STDOUT_FILENO, F_GETFL) & O_APPEND) != 0) return nullptr;
+  const int descriptor = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
+  if (descriptor < 0) return nullptr;
+  // Writes at an offset do not move the position that this process shares with its shell.
+  static_cast<void>(std::atexit([] { lseek(STDOUT_FILENO, 0, SEEK_END); }));
+  return AdoptFile(descriptor, "/dev/stdout");
 }
 
 }  // namespace metasrv::io

@@ -372,8 +372,13 @@ ExportSource RaftDriver::Export() const {
   const LogIndex middle = log.cached_begin();
   auto on_disk = log.begin() < middle ? context_.env.log_store.Scan(log.begin(), middle) : nullptr;
   auto entries = std::make_unique<FrozenLog>(std::move(on_disk), log.Slice(middle, SIZE_MAX, SIZE_MAX));
-  return {context_.id(),  stored_.hard_state, stored_.committed,
-          stored_.purged, std::move(entries), context_.env.state_store.NewSnapshot()};
+  return {context_.id(),
+          stored_.hard_state,
+          stored_.committed,
+          stored_.purged,
+          std::move(entries),
+          context_.env.state_store.NewSnapshot(),
+          raft_.membership().HasVoterBesides(context_.id())};
 }
 
 void RaftDriver::FillStatus(NodeStatus& status) const {

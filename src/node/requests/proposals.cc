@@ -1,9 +1,12 @@
 #include "node/requests/proposals.h"
 
+#include <algorithm>
+
 #include "common/check.h"
 #include "node/knobs.h"
 #include "sm/growth.h"
 #include "sm/row_codec.h"
+#include "sm/seq_raise.h"
 #include "sm/time_to_live.h"
 
 namespace metasrv::node {
@@ -33,6 +36,12 @@ void Proposals::Propose(std::vector<LocalWrite> writes) {
   metasrv::Propose batch;
   batch.proposals.reserve(writes.size());
   const Instant now = context_.Now();
+  // Each batch begins with a raise until one is applied, because Raft may have refused the earlier ones.
+  const auto may_take_seq = [](const LocalWrite& write) { return sm::MayGrow(write.command); };
+  if (driver_.machine().is_seq_raise_due() && std::ranges::any_of(writes, may_take_seq)) {
+    const pb::Command raise = sm::SeqRaise(driver_.machine().last_seq(), driver_.IssueTime());
+    batch.proposals.push_back({driver_.NextRequestId(), sm::Serialize(raise), /*exempt=*/true});
+  }
   for (LocalWrite& write : writes) {
     const bool exempt = !sm::MayGrow(write.command);
     std::string payload = Serialize(write.command);

@@ -28,6 +28,8 @@ void Compaction::OnApplied(const Entry& entry, const sm::Applied& applied) {
   ++applied_;
   changes_ += applied.bulk_changes ? applied.bulk_changes->count() : applied.changes.size();
   bytes_ += entry.ByteSize();
+  // Upstream cannot replay a raise of the seq, so the export of a crashed node should find it in the state.
+  if (applied.raises_seq) return Trigger();
   TriggerWhenDue();
 }
 

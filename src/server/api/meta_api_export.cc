@@ -9,6 +9,7 @@
 #include "server/api/knobs.h"
 #include "server/api/meta_api.h"
 #include "server/api/read_items.h"
+#include "sm/read.h"
 
 namespace metasrv::server {
 namespace {
@@ -19,8 +20,8 @@ constexpr std::uint64_t kDefaultChunkLines = 32;
 constexpr std::size_t kBatchFactor = 4;
 
 backup::Source ToSource(node::ExportSource source) {
-  return {source.node_id, source.hard_state,     source.committed,
-          source.purged,  std::move(source.log), std::move(source.state)};
+  return {source.node_id,        source.hard_state,       source.committed,       source.purged,
+          std::move(source.log), std::move(source.state), source.has_other_voters};
 }
 
 // Collects the lines of the export into chunks.
@@ -52,10 +53,12 @@ class ExportChunker {
 };
 
 // Returns the value of the coverage header, which tells the client whether the export has every acknowledged write.
-std::string_view CoverageOf(const node::Node& node, node::ReadStatus read) {
+std::string_view CoverageOf(const node::Node& node, node::ReadStatus read, const sm::Reader& state) {
   if (read == node::ReadStatus::kReady) return backup::kCoverageConfirmed;
-  const bool is_member = node.raft().membership().Contains(node.id());
-  return is_member ? backup::kCoverageUnconfirmed : backup::kCoverageNotAMember;
+  if (!node.raft().membership().Contains(node.id())) return backup::kCoverageNotAMember;
+  // Every leader begins its term with an entry.
+  const bool is_as_imported = node.raft().log().end() == LogIndex(sm::ReadImport(state).log_end());
+  return is_as_imported ? backup::kCoverageImported : backup::kCoverageUnconfirmed;
 }
 
 void SendExport(const ApiContext& context, const CallRef& call, const Reply& reply, std::uint64_t chunk_lines,
@@ -63,7 +66,7 @@ void SendExport(const ApiContext& context, const CallRef& call, const Reply& rep
   if (!call->listening()) return reply.meter().EndStream(false);
   auto source = context.node.Export();
   if (!source) return reply.Fail(ErrorOfState(source.error()));
-  const std::string_view coverage = CoverageOf(context.node, read);
+  const std::string_view coverage = CoverageOf(context.node, read, *source->state);
   context.observer.ExportBegan(*call, coverage == backup::kCoverageConfirmed);
   call->AddHeader(backup::kCoverageHeader, std::string(coverage));
   // The export's log cursor holds a list of the cached entries, and a read buffer of about four batches.

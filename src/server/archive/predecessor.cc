@@ -74,7 +74,7 @@ OrText<std::vector<Endpoint>> RestoreReplacement(const PredecessorSearch::Enviro
   cluster.parent.set_history(id.tag);
   cluster.parent.set_is_end(true);
   ASSIGN_OR_RETURN(stores::NewContent* const content, WithText(env.stores.BeginReplacement(env.offline)));
-  const auto written = restore::WriteMember(**state, cluster, seq.value() - replayed.seq, *content);
+  const auto written = restore::WriteMember(**state, cluster, {.bump = seq.value() - replayed.seq}, *content);
   if (!written) return std::unexpected(ToString(written.error()));
   RETURN_IF_ERROR(WithText(content->Sync()));
   return VotersIn(*(*state)->Snapshot());

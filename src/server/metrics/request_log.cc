@@ -25,6 +25,7 @@ std::string Describe(const pb::Command& command) {
     case pb::Command::kAddNode: return "AddNode id=" + std::to_string(command.add_node().node_id());
     case pb::Command::kRemoveNode: return "RemoveNode id=" + std::to_string(command.remove_node().node_id());
     case pb::Command::kSetFeature: return "SetFeature " + command.set_feature().feature();
+    case pb::Command::kSeqFloor:
     case pb::Command::CMD_NOT_SET: break;
   }
   return "nothing";

@@ -1,5 +1,6 @@
 #include "backup/file/export/exporter.h"
 
+#include <algorithm>
 #include <string_view>
 #include <tuple>
 #include <utility>
@@ -50,7 +51,21 @@ Exporter::Exporter(Source source)
     : source_(std::move(source)),
       old_expiries_(sm::ReadOldExpiries(*source_.state)),
       entry_(NextEntry()),
-      has_entries_(entry_.has_value()) {}
+      has_entries_(entry_.has_value()) {
+  const pb::Import import = sm::ReadImport(*source_.state);
+  // Upstream fills a new member by replaying the log, and would arrive at other seqs without the raise.
+  if (import.has_seq_raise()) SkipLogThrough(sm::FromProto(import.seq_raise()));
+  // Upstream leads without an election if it finds a committed vote for itself, although a leader's own log may lack
+  // committed entries (docs/decisions/0052). An imported vote stays as it came, so that its export is the same file.
+  std::optional<HardState>& vote = source_.hard_state;
+  const bool is_own = vote && vote->voted_for.value_or(source_.node_id) == source_.node_id;
+  if (is_own && source_.has_other_voters && vote->term > Term(import.term())) vote->leader_established = false;
+}
+
+void Exporter::SkipLogThrough(const LogId& last) {
+  source_.purged = std::max(source_.purged, std::optional(last));
+  while (entry_ && entry_->id.index <= last.index) entry_ = NextEntry();
+}
 
 std::optional<Record> Exporter::LogScalar(std::size_t position) const {
   switch (position) {

@@ -20,6 +20,8 @@ struct Source {
   std::optional<LogId> purged;
   std::unique_ptr<io::EntryCursor> log;     // contiguous, ascending; null: no entries
   std::shared_ptr<const sm::Reader> state;  // frozen
+  // The newest membership has a voter besides this node, so entries may have been committed without this log.
+  bool has_other_voters = false;
 };
 
 // Produces the records of a complete backup one by one (export-format.md §10.2), holding one state row
@@ -41,6 +43,7 @@ class Exporter {
   enum class Stage { kLogScalars, kEntries, kStateScalars, kNodes, kExpire, kRecords, kEnd };
 
   [[nodiscard]] std::optional<Entry> NextEntry() { return source_.log ? source_.log->Next() : std::nullopt; }
+  void SkipLogThrough(const LogId& last);
   // Makes `record_` the next one; false at the end.
   [[nodiscard]] bool Advance();
   // Makes `record_` the next one of the present stage; false when the stage is done.

@@ -147,11 +147,16 @@ void WriteEntry(JsonWriter& w, const Entry& entry) {
     case EntryKind::kNormal: {
       StackCommand storage;
       pb::Command& command = storage.command();
-      if (sm::ParseCommand(*entry.payload, command)) {
-        WriteVariant(w, "Normal", [&] { WriteMessage(w, command); });
-      } else {
+      if (!sm::ParseCommand(*entry.payload, command)) {
         // sm::Machine skips an unparsable command, so it is exported as a blank entry, which every reader skips.
         w.String("Blank");
+      } else if (command.has_seq_floor()) {
+        // Upstream refuses an unknown command, but ignores an unknown member.
+        w.String("Blank");
+        w.Key("seq_floor");
+        w.U64(command.seq_floor());
+      } else {
+        WriteVariant(w, "Normal", [&] { WriteMessage(w, command); });
       }
       break;
     }
@@ -182,7 +187,16 @@ bool ReadEntry(Cursor c, Entry* out) {
   auto payload = [&](Cursor value) {
     return value.Variant({Unit("Blank", blank), With("Normal", normal), With("Membership", membership)});
   };
-  return c.Object({Required("log_id", As(ReadLogId, &out->id)), Required("payload", payload)});
+  std::optional<std::uint64_t> floor;
+  const auto seq_floor = [&floor](Cursor value) { return value.U64(&floor.emplace()); };
+  const bool is_read = c.Object(
+      {Required("log_id", As(ReadLogId, &out->id)), Required("payload", payload), Optional("seq_floor", seq_floor)});
+  if (is_read && floor && out->kind == EntryKind::kBlank) {
+    pb::Command raise;
+    raise.set_seq_floor(*floor);
+    *out = Entry::Normal(out->id, sm::Serialize(raise));
+  }
+  return is_read;
 }
 
 }  // namespace metasrv::backup

@@ -8,12 +8,10 @@
 #include "backup/file/knobs.h"
 #include "common/check.h"
 #include "sm/layout.h"
+#include "sm/seq_raise.h"
 
 namespace metasrv::backup {
 namespace {
-
-// Leaves room for every later write, also for clients that keep a seq in a signed integer.
-constexpr std::uint64_t kBumpedSeqMax = std::uint64_t{1} << 62U;
 
 constexpr std::string_view kStateTreePrefix = "state_machine/";
 
@@ -251,19 +249,20 @@ Importer::Status Importer::FlushRows() {
   return sink_.WriteState(std::exchange(rows_, {}));
 }
 
-std::expected<ImportReport, ImportError> Importer::Finish(const std::optional<NewCluster>& new_cluster,
-                                                          std::uint64_t seq_bump) {
-  CHECK(seq_bump == 0 || new_cluster.has_value());
+std::expected<ImportReport, ImportError> Importer::Finish(const std::optional<NewCluster>& new_cluster, SeqPlan seqs) {
+  CHECK(seqs.bump == 0 || new_cluster.has_value());
   if (line_number_ == 0) return std::unexpected(ImportError{.reason = "no data found"});
   const bool is_behind = report_.last_command > state_.last_applied;
-  const bool settles = seq_bump > 0 || (new_cluster && new_cluster->applies_log && is_behind);
-  Status status = settles ? BumpSeq(seq_bump) : Status();
+  const bool settles = seqs.bump > 0 || (new_cluster && new_cluster->applies_log && is_behind);
+  Status status = settles ? BumpSeq(seqs.bump) : Status();
   report_.last_applied = state_.last_applied;
   report_.last_seq = state_.last_seq;
-  if (status && new_cluster.has_value()) status = Recluster(*new_cluster, seq_bump);
+  if (status && new_cluster.has_value()) status = Recluster(*new_cluster, seqs.bump);
   report_.lost = WhatIsLost(log_.Before(), report_.last_applied);
   report_.may_be_incomplete = !log_.purged && !committed_ && !new_cluster;
   if (!status && !report_.lost.empty()) status = std::unexpected(report_.lost);  // the cause
+  report_.is_seq_raise_due = seqs.is_raised;
+  if (status) status = RecordImport();
   if (status) status = FinishState();
   if (status) status = FinishLog();
   if (!status) return std::unexpected(ImportError{.reason = std::move(status.error())});
@@ -279,9 +278,9 @@ Importer::Status Importer::BumpSeq(std::uint64_t bump) {
     }
     state_.last_applied = log_.last;
   }
-  if (state_.last_seq > kBumpedSeqMax || bump > kBumpedSeqMax - state_.last_seq) {
+  if (state_.last_seq > sm::kRaisedSeqMax || bump > sm::kRaisedSeqMax - state_.last_seq) {
     return std::unexpected("a bump of " + Text(bump) + " takes the seq " + Text(state_.last_seq) + " above " +
-                           Text(kBumpedSeqMax) + ": choose a smaller --bump-seq");
+                           Text(sm::kRaisedSeqMax) + ": choose a smaller --bump-seq");
   }
   state_.last_seq += bump;
   const LogId base = state_.last_applied.value_or(LogId{});
@@ -332,6 +331,15 @@ Importer::Status Importer::Recluster(NewCluster new_cluster, std::uint64_t seq_b
     if (Status status = AppendEntry(std::move(entry)); !status) return status;
   }
   return {};
+}
+
+Importer::Status Importer::RecordImport() {
+  const std::optional<LogId> last = std::max({log_.last, log_.purged, state_.last_applied});
+  pb::Import import;
+  import.set_log_end(EndOf(last).value());
+  import.set_term(std::max(last.value_or(LogId()).term, vote_.value_or(Vote()).term).value());
+  import.set_is_seq_raise_due(report_.is_seq_raise_due);
+  return PutRow(std::string(sm::kImportRow), import.SerializeAsString());
 }
 
 Importer::Status Importer::FinishState() {

@@ -69,14 +69,19 @@ struct ImportReport {
   std::optional<LogId> last_command;  // of the imported entries
   std::uint64_t state_hash = 0;       // sm/state_hash.h
   std::uint64_t last_seq = 0;
-  ClusterId cluster;  // the new cluster, if the import makes one
-  std::string lost;   // what neither the state nor the log has, so that no node starts on them; empty: nothing
+  bool is_seq_raise_due = false;  // SeqPlan::is_raised
+  ClusterId cluster;              // the new cluster, if the import makes one
+  std::string lost;  // what neither the state nor the log has, so that no node starts on them; empty: nothing
   bool may_be_incomplete = false;  // nothing of the log was purged or committed, so that it may begin anywhere (§11.4)
 
   // Whether the backup may take the place of data.
   [[nodiscard]] bool IsUsable() const { return lost.empty() || may_be_incomplete; }
-  // Whether the log has commands that the state lacks, as after a crash. A node applies them when it starts.
-  [[nodiscard]] bool IsStateBehind() const { return last_command > last_applied; }
+};
+
+// How the imported data gets past the seqs that the original has issued since the backup (export-format.md §12.3).
+struct SeqPlan {
+  std::uint64_t bump = 0;  // added at once, after all entries of the backup; requires a new cluster
+  bool is_raised = true;   // by the leader, before the first write (sm/seq_raise.h)
 };
 
 // Reads a document line by line into a sink, by the rules of export-format.md §11.2-§11.5, in bounded memory. Records
@@ -96,9 +101,8 @@ class Importer {
   [[nodiscard]] std::expected<void, ImportError> Add(Record record);
 
   // Hands over the rest and the scalars; with `new_cluster` rewrites the cluster first (§12.2). Called once, last.
-  // A `seq_bump` above 0 takes effect after all entries of the backup (§12.3), and requires `new_cluster`.
   [[nodiscard]] std::expected<ImportReport, ImportError> Finish(const std::optional<NewCluster>& new_cluster = {},
-                                                                std::uint64_t seq_bump = 0);
+                                                                SeqPlan seqs = {});
 
  private:
   using Status = std::expected<void, std::string>;
@@ -146,6 +150,7 @@ class Importer {
   Status BumpSeq(std::uint64_t bump);
   Status ApplyLog();
   Status Recluster(NewCluster new_cluster, std::uint64_t seq_bump);
+  Status RecordImport();
   Status FinishState();
   Status FinishLog();
 

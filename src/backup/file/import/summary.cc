@@ -49,6 +49,17 @@ bool Summary::IsFromNonMember() const {
   return node_id_ && !members.empty() && !Contains(members, *node_id_);
 }
 
+// Terms and indexes are compared apart, because the backups may be of different clusters.
+std::string Summary::SurplusOver(const Summary& other) const {
+  if (HasRecords() && !other.HasRecords()) return "has records, and this export has none";
+  const std::optional<LogId> end = std::max(other.position_, other.committed_);
+  if (position_ && (!end || position_->index > end->index || position_->term > end->term))
+    return "reaches entry " + ToString(*position_) + ", and this export does not";
+  if (last_seq_.value_or(0) > other.last_seq_.value_or(0) && !other.HasUnappliedWrites())
+    return "reaches seq " + std::to_string(last_seq_.value_or(0)) + ", and this export does not";
+  return "";
+}
+
 std::string Summary::StateTruncationEvidence() const {
   if (greatest_expiring_key_ > greatest_key_) {
     return "the records end before the key `" + *greatest_expiring_key_ + "`, which has an expiry entry";

@@ -4,23 +4,24 @@
 #include <optional>
 #include <string>
 
-#include "backup/file/import/import.h"
+#include "backup/file/format/record.h"
 
 namespace metasrv::backup {
 
 // Summarizes a backup from its lines: whether it has data, how recent it is, and whether it is truncated. Export,
 // verification and restore use it. Its memory does not grow with the backup.
-class Summary final : public LineObserver {
+class Summary {
  public:
-  void See(std::uint64_t /*number*/, const Line& line) override { See(line.record); }
   void See(const Record& record);
 
   // Returns true if the backup has neither log nor state, like the export of an empty directory.
   [[nodiscard]] bool IsBlank() const { return !position_ && !greatest_key_ && last_seq_.value_or(0) == 0; }
   // Returns true if the state has records, or the log has writes that the state has not applied.
-  [[nodiscard]] bool HasRecords() const { return greatest_key_ || last_write_ > applied_; }
-  // Returns the id of the newest entry in the log or the state.
-  [[nodiscard]] const std::optional<LogId>& position() const { return position_; }
+  [[nodiscard]] bool HasRecords() const { return greatest_key_ || HasUnappliedWrites(); }
+  [[nodiscard]] bool HasUnappliedWrites() const { return last_write_ > applied_; }
+  // Returns what this backup has beyond `other`, as in "reaches entry 7", or "" if it has nothing. Both need only their
+  // lines up to the first record.
+  [[nodiscard]] std::string SurplusOver(const Summary& other) const;
   // Returns true if the backup's newest membership lacks the node that the backup was taken from.
   [[nodiscard]] bool IsFromNonMember() const;
 
@@ -35,7 +36,7 @@ class Summary final : public LineObserver {
 
   std::optional<NodeId> node_id_;
   std::optional<LogId> committed_;
-  std::optional<LogId> position_;
+  std::optional<LogId> position_;  // the newest entry in the log or the state
   std::optional<LogId> applied_;
   std::optional<LogId> last_write_;  // the newest log entry that may write records
   NodeSet log_members_;

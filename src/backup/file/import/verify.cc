@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "common/prng.h"
 #include "sm/layout.h"
 
 namespace metasrv::backup {
@@ -18,6 +19,10 @@ std::string Text(const Expiry& expiry) { return "(" + Text(expiry.time_ms) + ", 
 void Verifier::Look::Find(std::uint64_t line, std::string text) {
   ++report_.findings_total;
   if (report_.findings.size() < kFindingsMax) report_.findings.push_back({line, std::move(text)});
+}
+
+void Verifier::Look::Warn(std::uint64_t line, std::string text) {
+  if (report_.warnings.size() < kFindingsMax) report_.warnings.push_back({line, std::move(text)});
 }
 
 void Verifier::Look::See(std::uint64_t number, const Line& line) {
@@ -39,6 +44,8 @@ void Verifier::Look::See(std::uint64_t number, const Line& line) {
     if (purged->id) SeePurged(*purged->id);
   } else if (const auto* sequences = std::get_if<SequencesLine>(&record)) {
     report_.last_seq = sequences->last_seq;
+  } else if (const auto* applied = std::get_if<LastAppliedLine>(&record)) {
+    applied_ = applied->id;
   } else if (const auto* membership = std::get_if<LastMembershipLine>(&record)) {
     report_.membership = FromProto(membership->membership.membership());
     report_.membership_id.reset();
@@ -51,7 +58,7 @@ void Verifier::Look::See(std::uint64_t number, const Line& line) {
 void Verifier::Look::See(std::uint64_t number, const KvLine& line) {
   ++report_.records;
   if (last_key_ && line.key <= *last_key_) {
-    Find(number, "key `" + line.key + "` does not follow key `" + *last_key_ + "`");
+    Warn(number, "key `" + line.key + "` does not follow key `" + *last_key_ + "`");
   }
   last_key_ = line.key;
   const std::uint64_t seq = line.record.seq();
@@ -66,9 +73,9 @@ void Verifier::Look::See(std::uint64_t number, const ExpireLine& line) {
   ++report_.expiries;
   const Expiry expiry{line.time_ms, line.seq};
   if (last_expiry_ && expiry <= *last_expiry_) {
-    Find(number, "expiry entry " + Text(expiry) + " does not follow " + Text(*last_expiry_));
+    Warn(number, "expiry entry " + Text(expiry) + " does not follow " + Text(*last_expiry_));
   } else if (last_key_) {
-    Find(number, "expiry entry " + Text(expiry) + " comes after the records");
+    Warn(number, "expiry entry " + Text(expiry) + " comes after the records");
   }
   last_expiry_ = expiry;
   pairing_.AddEntry(expiry, line.value.key());
@@ -140,12 +147,12 @@ void Verifier::Look::CheckMembership() {
   }
   for (const NodeId id : membership.nodes) {
     if (!report_.nodes.contains(id)) {
-      Find(0, "member " + Text(id.value()) + " is not in `Nodes`: the others do not know its address");
+      Warn(0, "member " + Text(id.value()) + " is not in `Nodes`: the others do not know its address");
     }
   }
-  const auto& applied = report_.import.last_applied;
+  const auto& applied = applied_;
   if (report_.membership_id && (!applied || *applied < *report_.membership_id)) {
-    Find(0, "the membership is of entry " + ToString(*report_.membership_id) + ", which is not applied");
+    Warn(0, "the membership is of entry " + ToString(*report_.membership_id) + ", which is not applied");
   }
 }
 
@@ -158,12 +165,12 @@ void Verifier::Look::CheckInLog(const char* what, const LogId& id) {
 }
 
 void Verifier::Look::CheckLog() {
-  const auto& applied = report_.import.last_applied;
+  const auto& applied = applied_;
   if (applied) CheckInLog("LastApplied", *applied);
   if (report_.committed) CheckInLog("Committed", *report_.committed);
   if (!report_.import.lost.empty()) Find(0, report_.import.lost);
   if (applied && report_.last_entry && report_.last_entry->index < applied->index) {
-    Find(0, "the state is ahead of the log: LastApplied is " + ToString(*applied) + ", the last entry " +
+    Warn(0, "the state is ahead of the log: LastApplied is " + ToString(*applied) + ", the last entry " +
                 ToString(*report_.last_entry));
   }
   const auto end = std::max(report_.last_entry, std::max(report_.purged, applied));
@@ -171,7 +178,7 @@ void Verifier::Look::CheckLog() {
     Find(0, "Committed is " + ToString(*report_.committed) + ", beyond everything in the backup");
   }
   if (report_.vote && report_.last_entry && report_.vote->term < report_.last_entry->term) {
-    Find(0, "the vote is of term " + Text(report_.vote->term.value()) + ", older than the last entry " +
+    Warn(0, "the vote is of term " + Text(report_.vote->term.value()) + ", older than the last entry " +
                 ToString(*report_.last_entry));
   }
   if (!applied && report_.records > 0) Find(0, "there are records but no LastApplied");
@@ -179,6 +186,13 @@ void Verifier::Look::CheckLog() {
 
 VerifyReport Verifier::Look::Take(ImportReport import) {
   report_.import = std::move(import);
+  if (const std::string evidence = summary_.TruncationEvidence(); !evidence.empty()) {
+    Find(0, evidence + ": the backup may be cut short");
+  } else if (summary_.IsBlank()) {
+    Find(0,
+         "the backup holds nothing: it is cut short, or its source was an empty directory or a node that was not "
+         "filled yet");
+  }
   CheckSequences();
   CheckExpiries();
   CheckMembership();
@@ -186,21 +200,23 @@ VerifyReport Verifier::Look::Take(ImportReport import) {
   return std::move(report_);
 }
 
-std::expected<VerifyReport, ImportError> Verifier::Finish(bool ends_within_a_line) {
-  auto import = importer_.Finish();
-  if (!import) return std::unexpected(import.error());
-  VerifyReport report = look_.Take(*std::move(import));
-  report.may_repeat_keys = sink_.was_asked();
-  report.is_blank = look_.summary().IsBlank();
-  const std::string missing = look_.summary().TruncationEvidence();
-  report.is_cut_short = !missing.empty();
-  // A missing line is usually a finding already.
-  if (ends_within_a_line || (report.is_cut_short && report.findings.empty())) {
-    const std::string why = ends_within_a_line ? "the last line has no end" : missing;
-    ++report.findings_total;
-    report.findings.insert(report.findings.begin(), {0, why + ": the backup may be cut short"});
-  }
-  return report;
+std::expected<VerifyReport, ImportError> Verifier::Finish(const std::optional<NewCluster>& new_cluster, SeqPlan seqs) {
+  auto import = importer_.Finish(new_cluster, seqs);
+  if (import) return look_.Take(*std::move(import));
+  if (const std::string evidence = summary().TruncationEvidence(); !evidence.empty())
+    import.error().reason = evidence + ": the backup may be cut short. Therefore " + import.error().reason;
+  return std::unexpected(import.error());
+}
+
+std::expected<void, std::string> Verifier::KeyHashes::WriteState(std::vector<sm::Row> rows) {
+  for (const auto& [key, value] : rows) recent_.push_back(Hash64(key));
+  return {};
+}
+
+bool Verifier::KeyHashes::HasRow(std::string_view key) const {
+  indexed_.insert(recent_.begin(), recent_.end());
+  recent_.clear();
+  return indexed_.contains(Hash64(key));
 }
 
 }  // namespace metasrv::backup

@@ -1,11 +1,13 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <expected>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <unordered_set>
 #include <vector>
 
 #include "backup/file/import/import.h"
@@ -14,7 +16,7 @@
 
 namespace metasrv::backup {
 
-// Something in a backup that an import would store as it is, but that no healthy node writes.
+// Something in a backup that can be stored as it is, but that a healthy node does not usually write.
 struct Anomaly {
   std::uint64_t line = 0;  // 1-based; 0 when it is about several lines
   std::string text;
@@ -36,43 +38,47 @@ struct VerifyReport {
   std::map<NodeId, meta::Node> nodes;
   std::uint64_t expiries = 0;
   std::uint64_t records = 0;
-  std::vector<Anomaly> findings;  // the first kFindingsMax
+  // Signs that data is missing or wrong, for which a backup is refused: the first kFindingsMax, with the likely cause
+  // of the others first.
+  std::vector<Anomaly> findings;
   std::uint64_t findings_total = 0;
-  bool is_cut_short = false;     // Summary::TruncationEvidence
-  bool is_blank = false;         // Summary::IsBlank
-  bool may_repeat_keys = false;  // only an import, which keeps the rows, can tell
+  std::vector<Anomaly> warnings;  // the first kFindingsMax anomalies that lose nothing
 };
 
 inline constexpr std::size_t kFindingsMax = 20;
 
-// Checks a backup without importing it, in bounded memory: everything that an import checks, and what lines say about
-// each other: sequence numbers, expiry index, order, membership, and how log and state fit together.
+// Checks a backup: everything that an Importer checks, and what lines say about each other: sequence numbers, expiry
+// index, order, membership, and how log and state fit together.
 class Verifier {
  public:
-  Verifier() : importer_(sink_, &look_) {}
+  // Imports nothing, and keeps eight bytes for each row.
+  Verifier() : importer_(keys_, &look_) {}
+  // Imports the backup into `sink`, which must outlive this object.
+  explicit Verifier(ImportSink& sink) : importer_(sink, &look_) {}
   Verifier(const Verifier&) = delete;
   Verifier& operator=(const Verifier&) = delete;
 
   // Takes the next line, without "\n". Errors: those of Importer::Add; the backup can not be imported.
   [[nodiscard]] std::expected<void, ImportError> Add(std::string_view line) { return importer_.Add(line); }
 
-  // Called once, last. `ends_within_a_line`: the last line lacks its "\n".
-  [[nodiscard]] std::expected<VerifyReport, ImportError> Finish(bool ends_within_a_line);
+  // Called once, last. The arguments and errors are those of Importer::Finish.
+  [[nodiscard]] std::expected<VerifyReport, ImportError> Finish(const std::optional<NewCluster>& new_cluster = {},
+                                                                SeqPlan seqs = {});
+
+  [[nodiscard]] const Summary& summary() const { return look_.summary(); }
 
  private:
-  // Takes an import's place and keeps nothing.
-  class NoSink final : public ImportSink {
+  // Takes an import's place, and keeps only the hashes of the rows' keys, so that it finds a repeated key.
+  class KeyHashes final : public ImportSink {
    public:
     std::expected<void, std::string> WriteLog(io::LogBatch) override { return {}; }
-    std::expected<void, std::string> WriteState(std::vector<sm::Row>) override { return {}; }
-    bool HasRow(std::string_view) const override {
-      was_asked_ = true;
-      return false;
-    }
-    [[nodiscard]] bool was_asked() const { return was_asked_; }
+    std::expected<void, std::string> WriteState(std::vector<sm::Row> rows) override;
+    bool HasRow(std::string_view key) const override;
 
    private:
-    mutable bool was_asked_ = false;
+    // A backup in the usual order asks for no row, so hashes move into the larger set only on demand.
+    mutable std::deque<std::uint64_t> recent_;
+    mutable std::unordered_set<std::uint64_t> indexed_;
   };
 
   // What is remembered of the lines.
@@ -94,10 +100,12 @@ class Verifier {
     void CheckLog();
     void CheckInLog(const char* what, const LogId& id);
     void Find(std::uint64_t line, std::string text);
+    void Warn(std::uint64_t line, std::string text);
     // The id of the entry at this index, when the log has or had it.
     [[nodiscard]] std::optional<LogId> EntryAt(LogIndex index) const;
 
     VerifyReport report_;
+    std::optional<LogId> applied_;     // as the backup says, whereas an import may go on to apply the log
     std::map<LogIndex, LogId> terms_;  // the first entry of each leader, by its index
     Summary summary_;
     Pairing pairing_;
@@ -107,7 +115,7 @@ class Verifier {
     std::uint64_t greatest_seq_line_ = 0;
   };
 
-  NoSink sink_;
+  KeyHashes keys_;
   Look look_;
   Importer importer_;
 };

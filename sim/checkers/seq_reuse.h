@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "common/ids.h"
+#include "log.pb.h"
+#include "sim/checkers/verdict.h"
+
+namespace metasrv::sim {
+
+inline constexpr Property kNoSeqReuse = {
+    "a restored cluster issues no seq of the original",
+    "A cluster that starts from a backup raises its seq before it issues one, above every seq of the original. If the "
+    "original has itself raised its seq by a later clock, the restored one need only stay clear of that range.",
+    "export-format.md §12.3"};
+
+// The seqs that a history has issued: none above `last`, and since its latest raise none up to `floor`.
+struct IssuedSeqs {
+  std::uint64_t floor = 0;
+  std::uint64_t last = 0;
+
+  // Returns whether `seq` is above all of them, or below a raise that its source has not seen.
+  [[nodiscard]] bool AreClearOf(std::uint64_t seq) const { return seq > last || seq <= floor; }
+};
+
+// Follows the seqs of one history, and compares them with those of the cluster whose backup it has started from.
+class SeqReuse {
+ public:
+  // `verdict` must outlive this object.
+  explicit SeqReuse(Verdict& verdict) : verdict_(verdict) {}
+
+  // Records that the history starts from a backup of `original`, whose last entry has the term `imported`.
+  void StartAfter(IssuedSeqs original, Term imported);
+  // Takes the next applied command, which has moved the last seq from `before` to `after`.
+  void OnApplied(const LogId& entry, const pb::Command& command, std::uint64_t before, std::uint64_t after);
+
+  [[nodiscard]] const IssuedSeqs& issued() const { return issued_; }
+
+ private:
+  Verdict& verdict_;
+  IssuedSeqs issued_;
+  std::optional<IssuedSeqs> original_;
+  Term imported_;
+  bool has_raised_ = false;
+};
+
+}  // namespace metasrv::sim

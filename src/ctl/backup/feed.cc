@@ -1,0 +1,70 @@
+#include "ctl/backup/feed.h"
+
+#include <utility>
+
+#include "common/escape.h"
+#include "common/result.h"
+#include "common/terminal_text.h"
+#include "ctl/terminal/progress.h"
+
+namespace metasrv::ctl {
+namespace {
+
+constexpr const char* kWaiver = ". `import` and `restore` take what it has with --allow-incomplete";
+
+std::string TextOf(const backup::Anomaly& anomaly) {
+  return Printable(anomaly.text) + (anomaly.line == 0 ? "" : " (line " + std::to_string(anomaly.line) + ")");
+}
+
+}  // namespace
+
+CommandResult FeedLines(BackupReader& lines, backup::Verifier& verifier, bool allows_incomplete,
+                        const Terminal& terminal) {
+  if (allows_incomplete) lines.AcceptUnfinished();
+  for (Progress progress(terminal);; progress.Advance([&lines] { return lines.share_read(); })) {
+    ASSIGN_OR_RETURN(const auto line, lines.Next());
+    if (!line) break;
+    const bool is_partial = lines.ends_within_a_line() && !backup::LineParser().Parse(*line);
+    if (is_partial && allows_incomplete) {
+      terminal.err << "WARN: the last line of the backup is incomplete, and was left out" << std::endl;
+      return {};
+    }
+    if (const auto added = verifier.Add(*line); !added) {
+      const std::string reason = Printable(ToString(added.error()));
+      return std::unexpected(is_partial ? "the backup is cut short within its last line: " + reason + kWaiver : reason);
+    }
+  }
+  // Editors and a shell's $(...) drop the last line feed, and no interrupted export ends there.
+  if (lines.ends_within_a_line()) {
+    terminal.err << "WARN: the last line of the backup is complete but has no line feed: check that no lines are "
+                    "missing after it"
+                 << std::endl;
+  }
+  return {};
+}
+
+CommandResult JudgeBackup(const backup::VerifyReport& report, bool allows_incomplete, const Terminal& terminal) {
+  for (const backup::Anomaly& warning : report.warnings) PrintOneLine(terminal.err, "WARN: " + TextOf(warning));
+  for (const backup::Anomaly& finding : report.findings) PrintOneLine(terminal.err, "finding: " + TextOf(finding));
+  const std::uint64_t unnamed = report.findings_total - report.findings.size();
+  if (unnamed > 0) terminal.err << "finding: and " << unnamed << " more\n";
+  const bool can_start = report.import.IsUsable();
+  if (report.findings.empty() || (allows_incomplete && can_start)) return {};
+  return std::unexpected(TextOf(report.findings.front()) + ". Use another backup" + (can_start ? kWaiver : ""));
+}
+
+std::expected<backup::ImportReport, std::string> ImportBackup(BackupReader& lines, ThreadedSink& sink,
+                                                              const BackupImport& import, const Terminal& terminal) {
+  const auto refused = [&](const std::string& error) {
+    const auto written = sink.Drain();
+    return std::unexpected((written ? error : written.error()) + "\n\n" + import.untouched + " as before.");
+  };
+  backup::Verifier verifier(sink);
+  if (auto fed = FeedLines(lines, verifier, import.allows_incomplete, terminal); !fed) return refused(fed.error());
+  auto report = verifier.Finish(import.cluster, import.seqs);
+  if (!report) return refused(Printable(ToString(report.error())));
+  if (auto judged = JudgeBackup(*report, import.allows_incomplete, terminal); !judged) return refused(judged.error());
+  return std::move(report->import);
+}
+
+}  // namespace metasrv::ctl

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <expected>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "ctl/files/byte_stream.h"
+#include "ctl/terminal/terminal.h"
+#include "io/file_system.h"
+
+namespace metasrv::ctl {
+
+// Writes a backup line by line, compressed if the name of its file ends in ".zst" or ".gz". No reader accepts what is
+// written before Finish() (unfinished.h).
+//
+// A regular file gets its name when it is complete and durable. Until then, and after a failure, the lines so far are
+// in "<db>.partial", and the old file stays. A file that cannot be replaced is overwritten instead: at the end, or at
+// once if its directory takes no other file.
+class BackupWriter {
+ public:
+  // An empty `db` stands for standard output, which gets plain text. `terminal` must outlive the writer.
+  [[nodiscard]] static std::expected<std::unique_ptr<BackupWriter>, std::string> Open(const Terminal& terminal,
+                                                                                      const std::string& db);
+  // Returns whether Open would empty the file `db`, because its directory takes no other.
+  [[nodiscard]] static bool EmptiesAtOnce(io::FileSystem& files, const std::string& db);
+  // Durably renames the file that `db` leads to, and returns its new name, which was free.
+  [[nodiscard]] static std::expected<std::string, std::string> SetAside(io::FileSystem& files, const std::string& db);
+  // Writes the lines so far, if Finish() was not called.
+  ~BackupWriter();
+  BackupWriter(const BackupWriter&) = delete;
+  BackupWriter& operator=(const BackupWriter&) = delete;
+
+  // Adds the "\n".
+  [[nodiscard]] std::expected<void, std::string> Write(std::string_view line);
+  // Must be called once, after the last line.
+  [[nodiscard]] std::expected<void, std::string> Finish();
+
+  // Returns the file that holds the lines of a failed export, or an empty string for a stream.
+  [[nodiscard]] const std::string& partial_name() const { return partial_name_; }
+
+ private:
+  BackupWriter() = default;
+  [[nodiscard]] std::expected<void, std::string> Flush();
+
+  std::string partial_name_;
+  std::unique_ptr<ByteSink> sink_;
+  std::string block_;
+  bool finished_ = false;
+};
+
+}  // namespace metasrv::ctl
