@@ -81,7 +81,7 @@ int Run(const server::Config& config, mode_t log_umask) {
   if (auto valid = ValidateAddresses(config); !valid) return Fail(valid.error());
   if (!config.cmd.empty()) {
     const auto done = server::RunCommand(config);
-    return done ? 0 : Fail(done.error());
+    return done ? *done : Fail(done.error());
   }
   if (!config.raft.leave_via.empty()) return LeaveCluster(config);
   if (auto opened = server::OpenLog(config, log_umask); !opened) return Fail(opened.error());

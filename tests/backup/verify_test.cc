@@ -109,7 +109,7 @@ TEST(Verify, FindsASequenceNumberAboveTheLastOne) {
 }
 
 TEST(Verify, FindsMembersWithoutAnAddressAndVotersThatAreNoMembers) {
-  ExpectFinding(LineWith(R"("Nodes":{"key":2)"), "", "WARN: member 2 is not in `Nodes`");
+  ExpectFinding(LineWith(R"("Nodes":{"key":2)"), "", "member 2 is not in `Nodes`");
   ExpectFinding(R"("configs":[[1,2]],"nodes":{"1":{},"2":{}})", R"("configs":[[1,2]],"nodes":{"1":{}})",
                 "voter 2 is not a member");
   ExpectFinding(R"("configs":[[1,2]],"nodes":{"1":{},"2":{}})", R"("configs":[],"nodes":{})", "no members");

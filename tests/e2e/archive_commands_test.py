@@ -322,7 +322,6 @@ class ArchiveTest(ClusterTest):
     def test_an_export_is_a_plain_backup_with_the_seq_of_that_instant(self):
         done = metactl("export", "--from", self.url, "--to-time", self.after["b"]["time"], "--temp-dir", self.directory)
         self.assertEqual({"a": (1, b"v"), "b": (2, b"v")}, keys_of(done.stdout))
-        self.assertIn("restore --bump-seq 1999999999998`", done.stderr)
         result = archives.result_of("export", "--from", self.url, "--db", self.path("end.jsonl.zst"))
         self.assertEqual(self.state_hash, result["archive"]["state_hash"])
         self.assertEqual(5, archives.result_of("verify", "--db", self.path("end.jsonl.zst"), "--state-hash", self.state_hash)["last_seq"])

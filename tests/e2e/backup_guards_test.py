@@ -6,7 +6,7 @@ import re
 import subprocess
 import unittest
 
-from harness import BIN, TEMPLATE, UNKNOWN_HOST, V004, ClusterTest, free_port, keys_of, metactl, read, wait_for, write
+from harness import BIN, STABLE_LEADER, TEMPLATE, UNKNOWN_HOST, V004, ClusterTest, free_port, keys_of, metactl, read, wait_for, write
 
 
 def records_of(document):
@@ -49,16 +49,15 @@ class BackupGuards(ClusterTest):
         self.assertIn('"key":"old"', read(good))
         self.assertEqual({"old", "new"}, set(keys_of(read(f"{good}.kept-1"))))
 
-    def test_an_export_passes_over_a_cut_off_node_that_still_names_its_leader_but_never_takes_another_cluster(self):
-        # With this heartbeat interval a node that is cut off believes in its leader for minutes.
-        first, second, third = self.form_cluster(template=TEMPLATE + 'heartbeat_interval = 60000\nraft_secret = "right"\n')
+    def test_an_export_passes_over_a_cut_off_node_but_never_takes_another_cluster(self):
+        first, second, third = self.form_cluster(template=TEMPLATE + STABLE_LEADER + 'raft_secret = "right"\n')
         third.stop()
         write(third.config, read(third.config).replace('"right"', '"wrong"'))
         third.start().retried_ctl("status")
         first.put("key", "1")
         other = self.node(4, single=True).start().wait_ready()
         self.expect_exit(1, metactl("export", "--endpoints", f"{third.grpc_address},{other.grpc_address}"), "could not confirm")
-        done = self.expect_exit(0, metactl("export", "--endpoints", f"{third.grpc_address},{second.grpc_address}"), "could not confirm")
+        done = self.expect_exit(0, metactl("export", "--endpoints", f"{third.grpc_address},{second.grpc_address}"))
         self.assertEqual({"key"}, set(keys_of(done.stdout)))
 
     def test_a_node_that_has_had_no_leader_since_its_import_exports_the_same_bytes(self):

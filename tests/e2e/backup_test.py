@@ -127,7 +127,7 @@ class Backup(ClusterTest):
 
     def test_an_empty_directory_exports_five_lines_and_keeps_the_id_it_was_given(self):
         for arguments in (["--id", "7"], []):
-            result = metactl("export", "--raft-dir", self.path("new"), *arguments)
+            result = metactl("export", "--allow-stale", "--raft-dir", self.path("new"), *arguments)
             self.assertEqual(['["header",{"DataHeader":{"key":"header","value":{"version":"V004"}}}]',
                               '["raft_log",{"NodeId":7}]', '["raft_log",{"Vote":null}]',
                               '["raft_log",{"Committed":null}]', '["raft_log",{"Purged":null}]'], result.stdout.splitlines())
@@ -148,8 +148,8 @@ class Backup(ClusterTest):
             file.write("mine")
         self.import_file(self.path("a"))
         header = read(V004).splitlines()[0] + "\n"
-        self.assertEqual(0, metactl("import", "--raft-dir", self.path("a"), stdin=header).returncode)
-        self.assertEqual({}, keys_of(self.export_directory(self.path("a"))))
+        self.assertEqual(0, metactl("import", "--allow-incomplete", "--raft-dir", self.path("a"), stdin=header).returncode)
+        self.assertEqual({}, keys_of(metactl("export", "--allow-stale", "--raft-dir", self.path("a")).stdout))
         self.assertEqual("mine", read(self.path("a/notes.txt")))
 
     def test_a_member_list_without_this_node_is_refused_and_nothing_is_touched(self):

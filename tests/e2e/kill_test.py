@@ -52,7 +52,7 @@ class Kill(ClusterTest):
         return self.path(name)
 
     def exported(self, directory):
-        result = metactl("export", "--raft-dir", directory)
+        result = metactl("export", "--allow-stale", "--raft-dir", directory)
         self.assertEqual(0, result.returncode, result.stderr)
         return result.stdout
 
@@ -98,12 +98,13 @@ class Kill(ClusterTest):
 
     def test_a_killed_export_leaves_the_old_file_or_the_new(self):
         metactl("import", "--raft-dir", self.path("d"), "--db", self.write("new", document(KEYS, "new")))
-        target = self.write("backup", ["old"])
+        target = self.write("backup", document(10, "old"))
+        old = read(target)
         whole = self.run_until(None, "export", "--raft-dir", self.path("d"), "--db", self.path("other"))
         for moment in self.moments(2, whole):
             self.run_until(moment, "export", "--raft-dir", self.path("d"), "--db", target)
-            self.assertIn(read(target), ["old\n", read(self.path("new"))])
-            self.write("backup", ["old"])
+            self.assertIn(read(target), [old, read(self.path("new"))])
+            self.write("backup", old.splitlines())
         self.assertEqual(read(self.path("new")), self.exported(self.path("d")))
 
     def test_a_killed_restore_leaves_every_directory_old_or_new(self):

@@ -154,14 +154,12 @@ class MistakesTest(ClusterTest):
                 self.refused(metactl("status", "--grpc-api-address", address), "Error: TLS: ", self.substitute(reason))
                 self.assertIn(self.substitute(reason), metactl("lua", "--script", script).stdout)
                 single = databend_meta("--grpc-api-address", address, "--cmd", "kvapi::get", "--key", "k")
-                self.assertEqual(0, single.returncode)
+                self.assertEqual(1, single.returncode)
                 self.assertIn(self.substitute(reason), single.stdout + single.stderr)
 
-    def test_an_export_of_an_empty_directory_warns_that_the_path_may_be_wrong(self):
-        for arguments, status, lines in (([], 0, 5), (["--db", self.path("backup")], 1, 0)):
-            exported = metactl("export", "--raft-dir", self.path("typo"), *arguments)
-            self.assertEqual((status, lines), (exported.returncode, len(exported.stdout.splitlines())))
-            self.assertIn("is the path right?", exported.stderr)
+    def test_an_export_of_a_missing_directory_says_that_the_path_may_be_wrong(self):
+        for arguments in ([], ["--db", self.path("backup")]):
+            self.refused(metactl("export", "--raft-dir", self.path("typo"), *arguments), "is the path right?")
         self.assertFalse(os.path.exists(self.path("typo")) or os.path.exists(self.path("backup")))
 
     def test_a_node_that_bootstrapped_a_cluster_warns_that_it_does_not_join_another(self):

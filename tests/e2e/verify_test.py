@@ -66,14 +66,13 @@ class Verify(ClusterTest):
             self.assertEqual(1, result.returncode)
             self.assertIn(found, result.stderr)
             self.assertIn("StateHash: ", result.stdout)
-            self.assertIn("`import` would take it as it is", result.stderr)
         record = next(line for line in lines if '"GenericKV"' in line)
         for copies in (record + record, record + next(line for line in reversed(lines) if '"GenericKV"' in line)):
             twice = self.write("twice", "".join(lines).replace(record, copies))
             self.assertEqual(1, metactl("import", "--raft-dir", self.path("twice.dir"), "--db", twice).returncode)
             result = metactl("verify", "--db", twice)
             self.assertEqual(1, result.returncode)
-            self.assertNotIn("`import` would take it", result.stderr)
+            self.assertIn("duplicate key", result.stderr)
 
     def test_no_command_replaces_data_by_a_backup_that_lacks_its_state(self):
         purged = '["raft_log",{"Purged":{"leader_id":{"term":1,"node_id":0},"index":83}}]\n'
@@ -89,7 +88,7 @@ class Verify(ClusterTest):
             self.assertIn("what is between them is lost", refused.stderr)
             self.assertIn("as before", refused.stderr)
             self.assertEqual(before, metactl("export", "--raft-dir", self.path("a")).stdout)
-        self.assertIn("`import` refuses it", metactl("verify", "--db", cut).stderr)
+        self.assertIn("what is between them is lost", metactl("verify", "--db", cut).stderr)
 
     def test_progress_is_shown_to_a_terminal(self):
         header, *lines = read(V004).splitlines(keepends=True)
@@ -129,8 +128,9 @@ class Verify(ClusterTest):
 
     def test_a_node_is_exported_into_a_packed_file_that_replaces_the_old_one_at_the_end(self):
         node = self.node(1, single=True).start().wait_started()
+        packed = self.path("backup.zst")
+        self.assertEqual(0, node.ctl("export", "--db", packed).returncode)
         node.put("a", "1")
-        packed = self.write("backup.zst", "old")
         self.assertEqual(0, node.ctl("export", "--db", packed).returncode)
         self.verified(packed)
         self.assertEqual(["backup.zst"], [name for name in os.listdir(self.directory) if name.startswith("backup")])

@@ -84,7 +84,7 @@ std::expected<std::unique_ptr<OfflineDirectory>, std::string> OpenSource(const E
   if (!has_data && !command.allow_stale) {
     const char* const what = terminal.files.List(path) ? "' holds no data" : "' does not exist";
     return std::unexpected("the directory '" + path + what +
-                           ": is the path right, and its volume mounted? Nothing was written; --allow-stale writes an "
+                           ": is the path right? Is its volume mounted? Nothing was written; --allow-stale writes an "
                            "empty backup");
   }
   if (!has_data && command.id == 0) return nullptr;

@@ -64,14 +64,14 @@ CommandResult ExportTarget::Finish() {
   if (!is_decided_) {
     if (auto allowed = Decide(); !allowed) return Failed(allowed.error());
   }
-  if (auto kept = KeepOldFile(); !kept) return Failed(kept.error());
-  return writer_->Finish();
+  return writer_->Finish([this] { return KeepOldFile(); });
 }
 
 CommandResult ExportTarget::Decide() {
   is_decided_ = true;
   if (summary_.IsBlank() && !command_.allow_stale) {
-    return std::unexpected("the node has no data yet: export from another one. --allow-stale writes an empty backup");
+    return std::unexpected(
+        "the node has no data: check the source, or export another node. --allow-stale writes an empty backup");
   }
   if (command_.raft_dir && summary_.IsFromNonMember()) {
     terminal_.err << "WARN: the node of '" << *command_.raft_dir

@@ -10,6 +10,7 @@
 namespace metasrv::ctl {
 namespace {
 
+constexpr const char* kRemedy = ". Correct the backup or use another one";
 constexpr const char* kWaiver = ". `import` and `restore` take what it has with --allow-incomplete";
 
 std::string TextOf(const backup::Anomaly& anomaly) {
@@ -31,7 +32,8 @@ CommandResult FeedLines(BackupReader& lines, backup::Verifier& verifier, bool al
     }
     if (const auto added = verifier.Add(*line); !added) {
       const std::string reason = Printable(ToString(added.error()));
-      return std::unexpected(is_partial ? "the backup is cut short within its last line: " + reason + kWaiver : reason);
+      if (!is_partial) return std::unexpected(reason + kRemedy);
+      return std::unexpected("the backup is cut short within its last line: " + reason + kRemedy + kWaiver);
     }
   }
   // Editors and a shell's $(...) drop the last line feed, and no interrupted export ends there.
@@ -50,7 +52,7 @@ CommandResult JudgeBackup(const backup::VerifyReport& report, bool allows_incomp
   if (unnamed > 0) terminal.err << "finding: and " << unnamed << " more\n";
   const bool can_start = report.import.IsUsable();
   if (report.findings.empty() || (allows_incomplete && can_start)) return {};
-  return std::unexpected(TextOf(report.findings.front()) + ". Use another backup" + (can_start ? kWaiver : ""));
+  return std::unexpected(TextOf(report.findings.front()) + kRemedy + (can_start ? kWaiver : ""));
 }
 
 std::expected<backup::ImportReport, std::string> ImportBackup(BackupReader& lines, ThreadedSink& sink,
@@ -62,7 +64,7 @@ std::expected<backup::ImportReport, std::string> ImportBackup(BackupReader& line
   backup::Verifier verifier(sink);
   if (auto fed = FeedLines(lines, verifier, import.allows_incomplete, terminal); !fed) return refused(fed.error());
   auto report = verifier.Finish(import.cluster, import.seqs);
-  if (!report) return refused(Printable(ToString(report.error())));
+  if (!report) return refused(Printable(ToString(report.error())) + kRemedy);
   if (auto judged = JudgeBackup(*report, import.allows_incomplete, terminal); !judged) return refused(judged.error());
   return std::move(report->import);
 }

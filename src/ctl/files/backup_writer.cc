@@ -145,12 +145,19 @@ bool ForbidsReplacing(int code) {
 // A file under a provisional name until it is complete.
 class DraftSink final : public ByteSink {
  public:
-  DraftSink(io::FileSystem& files, std::unique_ptr<io::File> file, std::string draft, std::string name)
-      : files_(files), sink_(files, std::move(file), draft), draft_(std::move(draft)), name_(std::move(name)) {}
+  // `before_replacing` must outlive this object.
+  DraftSink(io::FileSystem& files, std::unique_ptr<io::File> file, std::string draft, std::string name,
+            const BackupWriter::Step& before_replacing)
+      : files_(files),
+        sink_(files, std::move(file), draft),
+        draft_(std::move(draft)),
+        name_(std::move(name)),
+        before_replacing_(before_replacing) {}
 
   Status Write(std::string_view bytes) override { return sink_.Write(bytes); }
   Status Finish() override {
     RETURN_IF_ERROR(sink_.Finish());
+    if (before_replacing_) RETURN_IF_ERROR(before_replacing_());
     const auto renamed = files_.Rename(draft_, name_);
     if (renamed) {
       const auto synced = io::SyncPath(files_, parent_);
@@ -185,6 +192,7 @@ class DraftSink final : public ByteSink {
   RegularFileSink sink_;
   const std::string draft_;
   const std::string name_;
+  const BackupWriter::Step& before_replacing_;
   const std::string parent_ = io::ParentOf(name_);
 };
 
@@ -210,7 +218,8 @@ Status RemoveLeftover(io::FileSystem& files, const std::string& draft, const std
 }
 
 // `name`: where `db` leads to. `replaces`: a file is there.
-OpenedSink OpenDraft(io::FileSystem& files, const std::string& db, const std::string& name, bool replaces) {
+OpenedSink OpenDraft(io::FileSystem& files, const std::string& db, const std::string& name, bool replaces,
+                     const BackupWriter::Step& before_replacing) {
   const std::string draft = name + kDraftSuffix;
   RETURN_IF_ERROR(RemoveLeftover(files, draft, db));
   auto file =
@@ -221,7 +230,7 @@ OpenedSink OpenDraft(io::FileSystem& files, const std::string& db, const std::st
   if (replaces) {
     if (auto copied = (*file)->CopyAccessFrom(name); !copied) return CanNot("set the mode of " + draft, copied.error());
   }
-  return std::make_unique<DraftSink>(files, *std::move(file), draft, name);
+  return std::make_unique<DraftSink>(files, *std::move(file), draft, name, before_replacing);
 }
 
 OpenedSink OpenStandardOutput(const Terminal& terminal) {
@@ -230,7 +239,8 @@ OpenedSink OpenStandardOutput(const Terminal& terminal) {
   return EndWithinLines(std::make_unique<StreamSink>(terminal.files, terminal.out));
 }
 
-OpenedSink OpenSink(io::FileSystem& files, const std::string& db, std::string* partial_name) {
+OpenedSink OpenSink(io::FileSystem& files, const std::string& db, const BackupWriter::Step& before_replacing,
+                    std::string* partial_name) {
   const auto info = files.Stat(db, io::Links::kFollow);
   if (!info) return CanNot("write to " + db, info.error());
   const bool replaces = info->kind == io::FileKind::kFile;
@@ -240,7 +250,7 @@ OpenedSink OpenSink(io::FileSystem& files, const std::string& db, std::string* p
   const auto has_draft = replaces ? files.MayCreateIn(io::ParentOf(*name)) : true;
   if (!has_draft) return CanNot("write to " + db, has_draft.error());
   *partial_name = *has_draft ? *name + kDraftSuffix : *name;
-  return *has_draft ? OpenDraft(files, db, *name, replaces) : OpenInPlace(files, *name);
+  return *has_draft ? OpenDraft(files, db, *name, replaces, before_replacing) : OpenInPlace(files, *name);
 }
 
 }  // namespace
@@ -248,8 +258,9 @@ OpenedSink OpenSink(io::FileSystem& files, const std::string& db, std::string* p
 std::expected<std::unique_ptr<BackupWriter>, std::string> BackupWriter::Open(const Terminal& terminal,
                                                                              const std::string& db) {
   std::unique_ptr<BackupWriter> writer(new BackupWriter);
-  ASSIGN_OR_RETURN(auto sink,
-                   db.empty() ? OpenStandardOutput(terminal) : OpenSink(terminal.files, db, &writer->partial_name_));
+  ASSIGN_OR_RETURN(auto sink, db.empty()
+                                  ? OpenStandardOutput(terminal)
+                                  : OpenSink(terminal.files, db, writer->before_replacing_, &writer->partial_name_));
   writer->sink_ = Pack(PackingOfName(db), std::move(sink));
   return writer;
 }
@@ -293,7 +304,8 @@ std::expected<void, std::string> BackupWriter::Write(std::string_view line) {
   return block_.size() < knobs.file_block_bytes ? Status() : Flush();
 }
 
-std::expected<void, std::string> BackupWriter::Finish() {
+std::expected<void, std::string> BackupWriter::Finish(Step before_replacing) {
+  before_replacing_ = std::move(before_replacing);
   finished_ = true;
   RETURN_IF_ERROR(Flush());
   return sink_->Finish();

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <expected>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -33,8 +34,10 @@ class BackupWriter {
 
   // Adds the "\n".
   [[nodiscard]] std::expected<void, std::string> Write(std::string_view line);
-  // Must be called once, after the last line.
-  [[nodiscard]] std::expected<void, std::string> Finish();
+  // Must be called once, after the last line. `before_replacing` runs when "<db>.partial" is complete and durable, and
+  // its error leaves the old file in place.
+  using Step = std::function<std::expected<void, std::string>()>;
+  [[nodiscard]] std::expected<void, std::string> Finish(Step before_replacing = {});
 
   // Returns the file that holds the lines of a failed export, or an empty string for a stream.
   [[nodiscard]] const std::string& partial_name() const { return partial_name_; }
@@ -44,6 +47,7 @@ class BackupWriter {
   [[nodiscard]] std::expected<void, std::string> Flush();
 
   std::string partial_name_;
+  Step before_replacing_;
   std::unique_ptr<ByteSink> sink_;
   std::string block_;
   bool finished_ = false;

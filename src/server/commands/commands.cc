@@ -4,6 +4,7 @@
 #include <iostream>
 
 #include "common/escape.h"
+#include "common/result.h"
 #include "common/terminal_text.h"
 #include "server/api/version.h"
 #include "server/config/access.h"
@@ -49,7 +50,7 @@ client::Access LoginOfCommand(const Config& config) {
   return access;
 }
 
-std::expected<void, std::string> RunCommand(const Config& config) {
+std::expected<int, std::string> RunCommand(const Config& config) {
   if (config.cmd == "ver") {
     std::cout << "version: " << kProductVersion << "\n"
               << "min-compatible-client-version: " << kMinClientVersion << "\n"
@@ -61,16 +62,18 @@ std::expected<void, std::string> RunCommand(const Config& config) {
       PrintOneLine(std::cerr, "Note: " + NameOf(config, key) + " is accepted for upstream's sake, and has no effect");
     PrintValueWarnings(config);
     // Programs ask for the defaults, too: an empty directory needs neither `single` nor `join` here.
-    if (auto valid = CheckStart(config, true); !valid) return valid;
+    RETURN_IF_ERROR(CheckStart(config, true));
     const bool is_new_node = config.raft.leave_via.empty() && !MayHoldNode(config.raft.raft_dir);
-    if (is_new_node && (config.raft.single || !config.raft.join.empty())) return ValidateRaft(config, false);
+    if (is_new_node && (config.raft.single || !config.raft.join.empty())) RETURN_IF_ERROR(ValidateRaft(config, false));
   } else if (config.cmd.starts_with(kKvApiPrefix)) {
-    return RunKvApi(config, config.cmd.substr(kKvApiPrefix.size()), std::cout);
+    const auto done = RunKvApi(config, config.cmd.substr(kKvApiPrefix.size()), std::cout);
+    if (!done) PrintOneLine(std::cerr, done.error());
+    return done ? 0 : 1;
   } else {
     PrintUsage(config.cmd);
-    return std::unexpected("name one of these commands with --cmd");
+    return 1;
   }
-  return {};
+  return 0;
 }
 
 }  // namespace metasrv::server

@@ -14,9 +14,9 @@ namespace metasrv::server {
 // The three lines of `--version` (config-and-cli.md §3).
 [[nodiscard]] std::string VersionLines();
 
-// Runs `--cmd` (§6.6, §6.7) with its output on stdout and stderr. Errors: why a node could not start with the
-// configuration that was shown; scripts of old rely on the exit code 0 of every other command.
-[[nodiscard]] std::expected<void, std::string> RunCommand(const Config& config);
+// Runs `--cmd` (§6.6, §6.7) with its output on stdout and stderr, and returns the exit status. Errors: why a node could
+// not start with the configuration that was shown.
+[[nodiscard]] std::expected<int, std::string> RunCommand(const Config& config);
 
 // `--cmd kvapi::<op>`: a one-shot client of `grpc_api_address`, which prints JSON. Errors: text for stderr.
 [[nodiscard]] std::expected<void, std::string> RunKvApi(const Config& config, const std::string& operation,
