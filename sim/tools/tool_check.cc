@@ -134,11 +134,11 @@ class ToolSession {
     return result ? target.Finish() : result;
   }
 
-  [[nodiscard]] ctl::CommandResult ExportFrom(const std::string& raft_dir) const {
+  [[nodiscard]] ctl::CommandResult ExportFrom(const std::string& raft_dir, bool insists) const {
     ctl::ExportCommand command;
     command.raft_dir = raft_dir;
     command.db = db_;
-    command.allow_stale = IsBlank();
+    command.allow_stale = insists;
     return ctl::ExportFromDirectory(command, machine_.open_directory(), terminal_);
   }
 
@@ -148,7 +148,7 @@ class ToolSession {
 
   void ExportDirectory() {
     Export(ExportLines(directories_.at(kRaftDir)), {kExportCallsMax, kBackupsDir},
-           [this] { return ExportFrom(kRaftDir); });
+           [this] { return ExportFrom(kRaftDir, /*insists=*/IsBlank()); });
     CheckDirectories(directories_, false);
   }
 
@@ -163,10 +163,7 @@ class ToolSession {
     const BackupLines newer = ExportLines(member);
     removed.log.node_id = NodeId(4242);
     CHECK(WriteLines(newer).has_value() && ImportImage(machine_.backend(), removed).has_value());
-    const auto is_newer = [&](const std::string& name) {
-      return name.contains(".kept-") && ReadBackupFile(io::JoinPath(kBackupsDir, name)) == newer;
-    };
-    if (!ExportFrom(kRaftDir) || std::ranges::none_of(files_.List(kBackupsDir).value(), is_newer)) {
+    if (!ExportFrom(kRaftDir, /*insists=*/false) || !IsKept(newer)) {
       verdict_.Broken(kBackupFileIsAtomic, "the export of a removed member has not kept the newer " + db_);
     }
   }
@@ -180,7 +177,7 @@ class ToolSession {
     image.log.purged = image.log.committed = LogId{last->term, last->leader, last->index.Next()};
     image.log.entries.clear();
     CHECK(ImportImage(machine_.backend(), image).has_value());
-    if (ExportFrom(kRaftDir) || ReadBackupFile() != before) {
+    if (ExportFrom(kRaftDir, /*insists=*/false) || ReadBackupFile() != before) {
       verdict_.Broken(kBackupFileIsAtomic, "an export with a gap has replaced " + db_);
     }
   }
@@ -198,12 +195,20 @@ class ToolSession {
       verdict_.Broken(kBackupFileIsAtomic, "the mounted " + db_ + " is incomplete");
   }
 
-  // Exports a mistyped directory, which holds no records. The export must fail, and keep the old backup.
+  // Exports a mistyped directory, which holds no records. The export must fail, and if the operator insists on it, keep
+  // the old backup under another name.
   void ExportNothing() {
     if (!HasLineWith(R"({"GenericKV":)")) return;
-    if (ExportFrom(kBackupsDir) || ReadBackupFile() != lines_) {
-      verdict_.Broken(kBackupFileIsAtomic, "an export without records has replaced " + db_);
-    }
+    const bool is_refused = !ExportFrom(kBackupsDir, /*insists=*/false) && ReadBackupFile() == lines_;
+    if (!is_refused || !ExportFrom(kBackupsDir, /*insists=*/true) || !IsKept(lines_))
+      return verdict_.Broken(kBackupFileIsAtomic, "an export without records has replaced " + db_);
+    CHECK(WriteLines(lines_).has_value());
+  }
+
+  [[nodiscard]] bool IsKept(const BackupLines& lines) const {
+    return std::ranges::any_of(files_.List(kBackupsDir).value(), [&](const std::string& name) {
+      return name.contains(".kept-") && ReadBackupFile(io::JoinPath(kBackupsDir, name)) == lines;
+    });
   }
 
   // --- Data directories

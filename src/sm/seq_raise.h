@@ -11,7 +11,7 @@
 // have issued seqs since the backup, and Databend names a table's directory in its bucket after one.
 namespace metasrv::sm {
 
-// The greatest seq that a raise or a bump may reach. It leaves room for every later write, also in a signed integer.
+// The greatest seq that a raise or a bump may reach. The seqs of all later writes then fit into a signed integer.
 inline constexpr std::uint64_t kRaisedSeqMax = std::uint64_t{1} << 62U;
 
 // Returns the command that raises `last_seq` at the log time `now`: to that time in microseconds, which no cluster

@@ -129,6 +129,7 @@ describe('configurations that can not work', () => {
     'a certificate that is none': [() => tlsOf('server.key', 'server.key'), /holds no certificate/],
     'a key that is none': [() => tlsOf('server.crt', 'server.crt'), /holds no private key/],
     'a key of another certificate': [() => tlsOf('server.crt', 'client.key'), /does not belong to/],
+    'a certificate without its key': [() => `grpc_tls_server_cert = "${certificates.file('server.crt')}"\n`, /grpc_tls_server_key/],
     'an authority without TLS': [() => 'grpc_tls_client_ca = "ca.crt"\n', /grpc_tls_client_ca/],
     'a user without a password': [() => 'grpc_api_user = "admin"\n', /grpc_api_password/],
   };
@@ -142,11 +143,6 @@ describe('configurations that can not work', () => {
       fs.rmSync(directory, {recursive: true});
     });
   }
-});
-
-describe('half of a TLS configuration is none', () => {
-  const node = singleNode(() => `grpc_tls_server_cert = "${certificates.file('server.crt')}"\n`);
-  test('clients without TLS are served', async () => assert.equal(await tryHandshake(node().address), status.OK));
 });
 
 describe('a configured login', () => {

@@ -92,7 +92,8 @@ class DebTest(ClusterTest):
             apt-get remove -q -y databend-meta >/dev/null
             echo "after the removal: $(ls -d /var/lib/databend/raft/df_meta $config /usr/bin/databend-meta 2>/dev/null | xargs)"
             apt-get purge -q -y databend-meta 2>&1
-            echo "after the purge: $(ls -d /var/lib/databend/raft/df_meta /var/log/databend /etc/databend /etc/default/databend-meta 2>/dev/null | xargs)"
+            left=$(ls -d /var/lib/databend/raft/df_meta /var/log/databend /etc/databend /etc/default/databend-meta 2>/dev/null | xargs)
+            echo "after the purge: $left"
         """)
         self.assertIn("after the installation: \n", output)
         self.assertIn("edited: 1\n", output)
@@ -128,7 +129,8 @@ class DebTest(ClusterTest):
     def check_content(self):
         """Checks that the package has manual pages and completions, and that its only conffile exempts the unit from needrestart."""
         conffile = self.path("content" + read(self.path("content/DEBIAN/conffiles")).strip())
-        verdict = f'do "{conffile}"; print map {{ $nrconf{{override_rc}}{{$_}} }} grep {{ "databend-meta.service" =~ $_ }} keys %{{$nrconf{{override_rc}}}}'
+        verdict = f'do "{conffile}"; print map {{ $nrconf{{override_rc}}{{$_}} }} ' \
+                  'grep { "databend-meta.service" =~ $_ } keys %{$nrconf{override_rc}}'
         self.assertEqual("0", subprocess.run(["perl", "-e", verdict], capture_output=True, text=True, check=True).stdout)
         self.assertIn("\nopenssl ", read(self.path("content/usr/share/doc/databend-meta/libraries.txt")))
         for program in ("databend-meta", "databend-metactl", "databend-metabench"):

@@ -1,4 +1,4 @@
-"""A node without any optional setting serves no empty store beside its data, and gives a stranger no more than upstream's does."""
+"""A node without any optional setting serves no empty store beside its data, and gives an anonymous caller no more than upstream's does."""
 
 import http.client
 import os
@@ -69,7 +69,7 @@ class EmptyStores(ClusterTest):
         self.assertEqual(1, len(first.members()))
 
 
-class Strangers(ClusterTest):
+class AnonymousCallers(ClusterTest):
     def open_admin_port(self, raft_host: str) -> Node:
         template = TEMPLATE.replace("127.0.0.1:{admin}", "0.0.0.0:{admin}").replace('listen_host = "127.0.0.1"', f'listen_host = "{raft_host}"')
         return self.node(len(self.nodes) + 1, single=True, template=template).start().wait_started()

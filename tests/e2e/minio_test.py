@@ -21,7 +21,7 @@ class OnMinio(ClusterTest):
         self.url = self.server.url("bucket", "meta")
 
     def start(self, **settings):
-        node, = self.form_cluster(1, archives.template(url=self.url, upload_interval="100ms", **settings))
+        node, = self.form_cluster(1, archives.template(url=self.url, upload_interval="100ms", allow_unencrypted=True, **settings))
         archives.archived_write([node], self.url, "early")
         return node
 

@@ -31,7 +31,8 @@ class Settings(ClusterTest):
         weak = Certificates(self.path("weak"))
         weak.run("req", "-x509", "-newkey", "rsa:512", "-nodes", "-subj", "/CN=weak", "-keyout", "key", "-out", "crt")
         for text, flags, variables in (
-                ("AWS_REGION", ("--backup-url", "s3://bucket?endpoint=http://127.0.0.1:1"), {"AWS_REGION": "no region", "METASRV_BACKUP_ALLOW_UNENCRYPTED": "true"}),
+                ("AWS_REGION", ("--backup-url", "s3://bucket?endpoint=http://127.0.0.1:1"),
+                 {"AWS_REGION": "no region", "METASRV_BACKUP_ALLOW_UNENCRYPTED": "true"}),
                 ("log files' names", ("--cluster-name", "a/b"), {}),
                 ("is a file", ("--log-dir", self.path("file/logs")), {}),
                 ("TLS: ", ("--grpc-tls-server-cert", weak.file("crt"), "--grpc-tls-server-key", weak.file("key")), {})):

@@ -93,7 +93,7 @@ TEST(Policy, AllowsEverythingToACallerThatHasProvedEverything) {
   });
 }
 
-TEST(Policy, LetsAStrangerChangeTheVotersOnlyIfTheRaftPortWould) {
+TEST(Policy, LetsAnAnonymousCallerChangeTheVotersOnlyIfTheRaftPortWould) {
   const Rule& forward = *FindRule(Port::kRaft, "/meta.RaftService/Forward");
   for (const NodeSetup& setup : AllSetups()) {
     const bool is_open = Allows(setup, forward, {}) && !setup.demands_node_certificates;

@@ -65,7 +65,8 @@ std::expected<backup::ImportReport, std::string> ImportBackup(BackupReader& line
   if (auto fed = FeedLines(lines, verifier, import.allows_incomplete, terminal); !fed) return refused(fed.error());
   auto report = verifier.Finish(import.cluster, import.seqs);
   if (!report) return refused(Printable(ToString(report.error())) + kRemedy);
-  if (auto judged = JudgeBackup(*report, import.allows_incomplete, terminal); !judged) return refused(judged.error());
+  if (auto accepted = JudgeBackup(*report, import.allows_incomplete, terminal); !accepted)
+    return refused(accepted.error());
   return std::move(report->import);
 }
 

@@ -20,7 +20,7 @@ using Status = std::expected<void, std::string>;
 using OpenedSink = std::expected<std::unique_ptr<ByteSink>, std::string>;
 
 constexpr const char* kStandardOutput = "/dev/stdout";
-constexpr const char* kDraftSuffix = ".partial";
+constexpr const char* kPartialSuffix = ".partial";
 // Linux follows no longer chain of symbolic links.
 constexpr int kLinksMax = 40;
 
@@ -143,14 +143,14 @@ bool ForbidsReplacing(int code) {
 }
 
 // A file under a provisional name until it is complete.
-class DraftSink final : public ByteSink {
+class PartialFileSink final : public ByteSink {
  public:
   // `before_replacing` must outlive this object.
-  DraftSink(io::FileSystem& files, std::unique_ptr<io::File> file, std::string draft, std::string name,
-            const BackupWriter::Step& before_replacing)
+  PartialFileSink(io::FileSystem& files, std::unique_ptr<io::File> file, std::string partial, std::string name,
+                  const BackupWriter::Step& before_replacing)
       : files_(files),
-        sink_(files, std::move(file), draft),
-        draft_(std::move(draft)),
+        sink_(files, std::move(file), partial),
+        partial_(std::move(partial)),
         name_(std::move(name)),
         before_replacing_(before_replacing) {}
 
@@ -158,21 +158,21 @@ class DraftSink final : public ByteSink {
   Status Finish() override {
     RETURN_IF_ERROR(sink_.Finish());
     if (before_replacing_) RETURN_IF_ERROR(before_replacing_());
-    const auto renamed = files_.Rename(draft_, name_);
+    const auto renamed = files_.Rename(partial_, name_);
     if (renamed) {
       const auto synced = io::SyncPath(files_, parent_);
       return synced ? Status() : CanNot("write to " + parent_, synced.error());
     }
     const Status copied =
         ForbidsReplacing(renamed.error().code) ? CopyOver() : CanNot("replace " + name_, renamed.error());
-    if (!copied) return std::unexpected(copied.error() + "; the complete backup is in " + draft_);
-    const auto removed = files_.Remove(draft_);
-    return removed ? Status() : CanNot("remove " + draft_, removed.error());
+    if (!copied) return std::unexpected(copied.error() + "; the complete backup is in " + partial_);
+    const auto removed = files_.Remove(partial_);
+    return removed ? Status() : CanNot("remove " + partial_, removed.error());
   }
 
  private:
-  // The draft is the only whole backup while the target is overwritten, so its name is made durable first. A directory
-  // that this user may not read cannot be synced.
+  // The partial file is the only whole backup while the target is overwritten, so its name is made durable first. A
+  // directory that this user may not read cannot be synced.
   Status CopyOver() {
     if (const auto synced = io::SyncPath(files_, parent_); !synced && synced.error().code != EACCES) {
       return CanNot("write to " + parent_, synced.error());
@@ -181,7 +181,7 @@ class DraftSink final : public ByteSink {
     std::vector<char> block(knobs.file_block_bytes);
     for (std::uint64_t offset = 0;;) {
       const auto count = sink_.file().ReadSome(offset, block);
-      if (!count) return CanNot("read the draft", count.error());
+      if (!count) return CanNot("read " + partial_, count.error());
       if (*count == 0) return target->Finish();
       RETURN_IF_ERROR(target->Write({block.data(), *count}));
       offset += *count;
@@ -190,7 +190,7 @@ class DraftSink final : public ByteSink {
 
   io::FileSystem& files_;
   RegularFileSink sink_;
-  const std::string draft_;
+  const std::string partial_;
   const std::string name_;
   const BackupWriter::Step& before_replacing_;
   const std::string parent_ = io::ParentOf(name_);
@@ -208,29 +208,30 @@ io::Result<std::string> Resolve(io::FileSystem& files, std::string name) {
 }
 
 // Removes what a failed export left: a user who may read that file, or has it open, must not read the next backup.
-Status RemoveLeftover(io::FileSystem& files, const std::string& draft, const std::string& db) {
-  const auto file = files.Open(draft, {.write = true, .sequential = true});
+Status RemoveLeftover(io::FileSystem& files, const std::string& partial, const std::string& db) {
+  const auto file = files.Open(partial, {.write = true, .sequential = true});
   if (!file)
-    return file.error().kind == io::ErrorKind::kNotFound ? Status() : CanNot("write to " + draft, file.error());
-  RETURN_IF_ERROR(Claim(**file, draft, db));
-  const auto removed = files.Remove(draft);
-  return removed ? Status() : CanNot("remove " + draft, removed.error());
+    return file.error().kind == io::ErrorKind::kNotFound ? Status() : CanNot("write to " + partial, file.error());
+  RETURN_IF_ERROR(Claim(**file, partial, db));
+  const auto removed = files.Remove(partial);
+  return removed ? Status() : CanNot("remove " + partial, removed.error());
 }
 
 // `name`: where `db` leads to. `replaces`: a file is there.
-OpenedSink OpenDraft(io::FileSystem& files, const std::string& db, const std::string& name, bool replaces,
-                     const BackupWriter::Step& before_replacing) {
-  const std::string draft = name + kDraftSuffix;
-  RETURN_IF_ERROR(RemoveLeftover(files, draft, db));
+OpenedSink OpenPartialFile(io::FileSystem& files, const std::string& db, const std::string& name, bool replaces,
+                           const BackupWriter::Step& before_replacing) {
+  const std::string partial = name + kPartialSuffix;
+  RETURN_IF_ERROR(RemoveLeftover(files, partial, db));
   auto file =
-      files.Open(draft, {.write = true, .create = true, .exclusive = true, .permissions = replaces ? 0600U : 0666U});
+      files.Open(partial, {.write = true, .create = true, .exclusive = true, .permissions = replaces ? 0600U : 0666U});
   if (!file && file.error().code == EEXIST) return Busy(db);
-  if (!file) return NotWritten(files, file.error().code, draft, io::ParentOf(name), knobs.file_block_bytes);
-  RETURN_IF_ERROR(Claim(**file, draft, db));
+  if (!file) return NotWritten(files, file.error().code, partial, io::ParentOf(name), knobs.file_block_bytes);
+  RETURN_IF_ERROR(Claim(**file, partial, db));
   if (replaces) {
-    if (auto copied = (*file)->CopyAccessFrom(name); !copied) return CanNot("set the mode of " + draft, copied.error());
+    if (auto copied = (*file)->CopyAccessFrom(name); !copied)
+      return CanNot("set the mode of " + partial, copied.error());
   }
-  return std::make_unique<DraftSink>(files, *std::move(file), draft, name, before_replacing);
+  return std::make_unique<PartialFileSink>(files, *std::move(file), partial, name, before_replacing);
 }
 
 OpenedSink OpenStandardOutput(const Terminal& terminal) {
@@ -247,10 +248,10 @@ OpenedSink OpenSink(io::FileSystem& files, const std::string& db, const BackupWr
   if (!replaces && info->kind != io::FileKind::kAbsent) return OpenDevice(files, db);
   const auto name = Resolve(files, db);
   if (!name) return CanNot("write to " + db, name.error());
-  const auto has_draft = replaces ? files.MayCreateIn(io::ParentOf(*name)) : true;
-  if (!has_draft) return CanNot("write to " + db, has_draft.error());
-  *partial_name = *has_draft ? *name + kDraftSuffix : *name;
-  return *has_draft ? OpenDraft(files, db, *name, replaces, before_replacing) : OpenInPlace(files, *name);
+  const auto has_partial = replaces ? files.MayCreateIn(io::ParentOf(*name)) : true;
+  if (!has_partial) return CanNot("write to " + db, has_partial.error());
+  *partial_name = *has_partial ? *name + kPartialSuffix : *name;
+  return *has_partial ? OpenPartialFile(files, db, *name, replaces, before_replacing) : OpenInPlace(files, *name);
 }
 
 }  // namespace
@@ -269,7 +270,7 @@ std::expected<std::string, std::string> BackupWriter::SetAside(io::FileSystem& f
   const auto name = Resolve(files, db);
   if (!name) return CanNot("rename " + db, name.error());
   for (std::uint64_t number = 1;; ++number) {
-    const std::string kept = *name + ".kept-" + std::to_string(number);
+    std::string kept = *name + ".kept-" + std::to_string(number);
     const auto info = files.Stat(kept, io::Links::kDoNotFollow);
     if (info && info->kind != io::FileKind::kAbsent) continue;
     io::Result<void> done = info ? files.Rename(*name, kept) : std::unexpected(info.error());

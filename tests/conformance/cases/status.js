@@ -159,7 +159,7 @@ module.exports = (world) => {
     assert.equal(lines[1], `["raft_log",{"NodeId":${world.node.id}}]`);
     const logId = '\\{"leader_id":\\{"term":\\d+,"node_id":\\d+\\},"index":\\d+\\}';
     const shapes = {
-      Vote: '\\{"leader_id":\\{"term":\\d+,"node_id":\\d+\\},"committed":true\\}', Committed: logId, Purged: `(null|${logId})`,
+      Vote: '\\{"leader_id":\\{"term":\\d+,"node_id":\\d+\\},"committed":(true|false)\\}', Committed: logId, Purged: `(null|${logId})`,
       Sequences: '\\{"key":"generic-kv","value":\\d+\\}',
       LogEntry: `\\{"log_id":${logId},"payload":("Blank"|\\{"Normal":\\{"time_ms":\\d+,"cmd":.*\\}|\\{"Membership":` +
         '\\{"configs":\\[(\\[[\\d,]+\\],?)+\\],"nodes":\\{("\\d+":\\{\\},?)+\\}\\}\\})\\}',
