@@ -33,7 +33,7 @@ void CorruptUpstreamFile(io::FileSystem& files, Prng& random) {
 bool IsPrefixOf(const DiskImage& found, const DiskImage& whole) {
   auto entries = found.log.entries;
   while (!entries.empty() && entries.back().kind == EntryKind::kBlank) entries.pop_back();
-  // The record of the import names the end of the log.
+  // The record of the import names the highest term, which may be that of the lost end.
   sm::PersistentMap state = found.state;
   state.Put(std::string(sm::kImportRow), *whole.state.Find(sm::kImportRow));
   return HasSameContent({whole.log, state}, whole) &&

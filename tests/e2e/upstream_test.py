@@ -169,6 +169,7 @@ class UpstreamTest(ClusterTest):
         finding, = wait_for("both nodes", findings_with_both_nodes)
         self.assertIn("Upstream's majority may be serving", finding)
         self.assertNotIn("nothing can be written", one.retried_ctl("status").stdout)
+        self.assertIn("Error: the node at", one.ctl("export").stderr, "upstream's majority may have taken more writes")
         refused = metactl("member", "force-quorum", "1", "--yes", "--endpoints", one.grpc_address)
         self.assertEqual(1, refused.returncode)
         self.assertIn("upstream still runs on nodes 2, 3", refused.stderr)

@@ -14,7 +14,7 @@ namespace metasrv::ctl {
 namespace {
 
 // Reads the backup file `db` into `summary`. Stops at the first key-value record, because the backup's log position is
-// known by then.
+// known by then. The partial last line of an interrupted export is no error.
 CommandResult ReadSummary(const Terminal& terminal, const std::string& db, backup::Summary& summary) {
   ASSIGN_OR_RETURN(const auto lines, BackupReader::Open(terminal.files, db, terminal.in, terminal.memory));
   lines->AcceptUnfinished();

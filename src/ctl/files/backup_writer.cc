@@ -80,7 +80,7 @@ class DirectSink final : public ByteSink {
 class RegularFileSink final : public ByteSink {
  public:
   RegularFileSink(io::FileSystem& files, std::unique_ptr<io::File> file, const std::string& name)
-      : files_(files), sink_(files, std::move(file), name), name_(name) {}
+      : sink_(files, std::move(file), name), name_(name) {}
 
   Status Write(std::string_view bytes) override {
     if (std::exchange(is_empty_, false) && bytes.starts_with(kFinishedStart)) {
@@ -93,14 +93,16 @@ class RegularFileSink final : public ByteSink {
   Status Finish() override {
     RETURN_IF_ERROR(sink_.Finish());
     if (!is_marked_) return {};
-    const auto written = io::WriteAll(file(), 0, kFinishedStart);
-    return written ? sink_.Finish() : NotWritten(files_, written.error().code, name_, name_, 1);
+    if (const auto written = io::WriteAll(file(), 0, kFinishedStart); !written) {
+      return std::unexpected(CanNot("mark " + name_ + " as complete", written.error()).error() +
+                             ". If its file system only appends, export to a compressed file or into a pipe");
+    }
+    return sink_.Finish();
   }
 
   [[nodiscard]] io::File& file() { return sink_.file(); }
 
  private:
-  io::FileSystem& files_;
   DirectSink sink_;
   const std::string name_;
   bool is_empty_ = true;

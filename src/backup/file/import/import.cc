@@ -336,7 +336,8 @@ Importer::Status Importer::Recluster(NewCluster new_cluster, std::uint64_t seq_b
 Importer::Status Importer::RecordImport() {
   const std::optional<LogId> last = std::max({log_.last, log_.purged, state_.last_applied});
   pb::Import import;
-  import.set_log_end(EndOf(last).value());
+  // A takeover neither makes a cluster nor raises the seq. Its log proves nothing, because upstream's nodes may go on.
+  if (report_.is_seq_raise_due || report_.cluster != ClusterId()) import.set_log_end(EndOf(last).value());
   import.set_term(std::max(last.value_or(LogId()).term, vote_.value_or(Vote()).term).value());
   import.set_is_seq_raise_due(report_.is_seq_raise_due);
   return PutRow(std::string(sm::kImportRow), import.SerializeAsString());
