@@ -91,7 +91,7 @@ TEST(FinishedExport, IsAcceptedByEveryReader) {
     const TestTerminal tool(files);
     Export(tool.terminal, db, BackupWith({1, 5000}), /*finishes=*/true);
     const std::string bytes = db.empty() ? tool.out.str() : io::ReadFile(files, db, kFileBytesMax).value();
-    EXPECT_THAT(ReadersAccepting(bytes), testing::SizeIs(5)) << db;
+    EXPECT_THAT(ReadersAccepting(bytes), ::testing::SizeIs(5)) << db;
   }
 }
 
