@@ -151,7 +151,7 @@ class Bucket(Release):
         self.addCleanup(bucket.shutdown)
         self.create("Secret", "s3", stringData={"credentials": "[default]\naws_access_key_id = FROMSECRET\naws_secret_access_key = b\n"})
         backup = {"url": f"s3://bucket/meta?endpoint=http://{isolation.GATEWAY}:{bucket.server_port}", "credentialsSecretName": "s3",
-                  "allowUnencrypted": True}
+                  "allowUnencrypted": True, "ifEmpty": "start"}
         self.upgrade({"replicaCount": 1, "backup": backup, "serviceAccount": {"create": True}})
         self.assertIn("Credential=FROMSECRET/", authorizations.get(timeout=PATIENCE_SECONDS))
 
