@@ -177,9 +177,10 @@ TEST_P(EachFailingCall, OfATakeoverLosesNothingAndKeepsUpstreamsFiles) {
   files_.Load(nullptr);
   ASSERT_TRUE(WriteUpstreamDirectory(files_, BackupOf(60), random_));
   const auto names = io::ListIfPresent(files_, "/data/raft/df_meta/V004/log").value();
+  const DiskImage converted = TakeOverLines(BackupOf(60)).value();
   ForEachCall([this] { return StartAndStop(backend_); },
               [&](bool) {
-                EXPECT_TRUE(HasSameContent(Content(), new_));
+                EXPECT_TRUE(HasSameContent(Content(), converted));
                 EXPECT_EQ(io::ListIfPresent(files_, "/data/raft/df_meta.databend-meta/V004/log"), names);
               });
 }
