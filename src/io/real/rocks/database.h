@@ -97,6 +97,9 @@ struct StateDatabase {
   std::unique_ptr<BlockCache> block_cache;
   std::shared_ptr<IndexLayout> index_layout;
   mutable CompactionLock compaction_lock;
+  // Every thread but the compactor holds this while it may write the MANIFEST. With three writers RocksDB can commit a
+  // compaction on another's thread, and it then fails an assertion if the next write fails before the compactor wakes.
+  mutable std::mutex manifest_mutex;
   rocksdb::Options options;  // valid while `env` lives
   std::shared_ptr<rocksdb::DB> db;
   TombstoneHints hints;

@@ -6,6 +6,7 @@
 
 #include <cstdlib>
 #include <map>
+#include <mutex>
 #include <utility>
 
 #include "common/result.h"
@@ -87,12 +88,17 @@ class RocksEngine final : public StateEngine {
     const std::string upper = GenerationPrefix(generation + 1);
     const rocksdb::Slice begin(lower);
     const rocksdb::Slice end(upper);
+    std::unique_lock manifest(database_->manifest_mutex);
     const rocksdb::Status status =
         rocksdb::DeleteFilesInRange(&db_, db_.DefaultColumnFamily(), &begin, &end, /*include_end=*/false);
+    manifest.unlock();
     return status.ok() ? Drop(generation, generation + 1) : ToResult(status);
   }
 
-  Result<void> Flush() override { return ToResult(db_.Flush(rocksdb::FlushOptions())); }
+  Result<void> Flush() override {
+    const std::lock_guard manifest(database_->manifest_mutex);
+    return ToResult(db_.Flush(rocksdb::FlushOptions()));
+  }
 
   std::unique_ptr<BackgroundCompaction> StartCompaction(Generation generation, CompactionHooks hooks) override {
     return std::make_unique<Compactor>(*database_, generation,
@@ -130,10 +136,15 @@ class RocksEngine final : public StateEngine {
   [[nodiscard]] const std::string& directory() const override { return db_.GetName(); }
 
  private:
+  // A write that finds the memtable full starts a flush, which must end before the lock is released.
   Result<void> WriteToMemtable(rocksdb::WriteBatch& batch) {
     rocksdb::WriteOptions without_wal;
     without_wal.disableWAL = true;
-    return ToResult(db_.Write(without_wal, &batch));
+    const std::lock_guard manifest(database_->manifest_mutex);
+    RETURN_IF_ERROR(ToResult(db_.Write(without_wal, &batch)));
+    std::uint64_t flushing = 0;
+    db_.GetIntProperty(rocksdb::DB::Properties::kNumImmutableMemTable, &flushing);
+    return flushing > 0 ? ToResult(db_.Flush(rocksdb::FlushOptions())) : Result<void>();
   }
 
   const std::shared_ptr<StateDatabase> database_;

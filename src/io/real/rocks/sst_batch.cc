@@ -15,10 +15,9 @@ constexpr int kUncompressedFiles = 3;
 }  // namespace
 
 SstBatch::SstBatch(const StateDatabase& database, FileUse use)
-    : db_(*database.db),
-      compaction_lock_(database.compaction_lock),
+    : database_(database),
       env_(database.env),
-      directory_(db_.GetName()),
+      directory_(database.db->GetName()),
       use_(use),
       compression_(database.options.compression),
       options_(database.options) {}
@@ -59,8 +58,11 @@ void SstBatch::ChooseCompression(const std::string& path) {
 
 void SstBatch::Ingest() {
   FinishFile();
-  const auto lock = paths_.size() > 1 ? compaction_lock_.Acquire() : std::unique_lock<std::mutex>();
-  if (status_.ok()) status_ = IngestFiles(db_, paths_);
+  const auto lock = paths_.size() > 1 ? database_.compaction_lock.Acquire() : std::unique_lock<std::mutex>();
+  if (status_.ok()) {
+    const std::lock_guard manifest(database_.manifest_mutex);
+    status_ = IngestFiles(*database_.db, paths_);
+  }
   // Remove the files' old names. RocksDB ignores its own failure to do so, and the hard link would keep the space in
   // use.
   Discard();

@@ -35,8 +35,7 @@ class SstBatch final : public SortedFiles {
  private:
   void ChooseCompression(const std::string& path);
 
-  rocksdb::DB& db_;                  // only Ingest uses the database, which this object may outlive
-  CompactionLock& compaction_lock_;  // owned by the database, so only Ingest uses it
+  const StateDatabase& database_;  // only Ingest uses the database, which this object may outlive
   const std::shared_ptr<rocksdb::Env> env_;
   const std::string directory_;
   const FileUse use_;
