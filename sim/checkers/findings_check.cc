@@ -18,7 +18,8 @@ constexpr Property kFindingsEnd = {
 }  // namespace
 
 bool DescribesPresent(std::string_view code, std::string_view severity) {
-  const bool is_of_past = code == "repeated_corruption" || code == "states_differ" || code == "log_time_ahead";
+  const bool is_of_past =
+      code == "repeated_corruption" || code == "states_differ" || code == "log_time_ahead" || code == "at_limit";
   return severity != "notice" && !is_of_past && !code.starts_with("archive");
 }
 

@@ -20,6 +20,10 @@ inline constexpr Property kResentOnce = {
     "an ordinary event repeats no write",
     "A write that Databend's client resends without a request id enters the log once.",
     "sim/simulator.md, Ordinary events"};
+inline constexpr Property kResentOnlyAfterTimeout = {
+    "no answer makes a write count twice",
+    "Under any fault, a write of Databend's client enters the log twice only after that client's own timeout.",
+    "grpc-api.md §1.5"};
 inline constexpr Property kCacheBecomesReady = {
     "every cache becomes ready", "Databend's cache finds the leader and gets its initial flush within ten seconds.",
     "sim/simulator.md, Ordinary events"};

@@ -98,6 +98,8 @@ class Cluster : private io::NetworkObserver {
 
   // The packets that the present process has sent while it led or had a fresh leader.
   [[nodiscard]] std::uint64_t SentWithLeader(NodeId id) const { return At(id).process.sent_with_leader; }
+  // Returns how many bulk entries the running process has applied.
+  [[nodiscard]] std::uint64_t BulkEntries(NodeId id) const { return At(id).process.bulk_entries; }
 
   // --- The file of `cluster_size_file`, which running nodes read too ---
   void DeclareSize(std::uint64_t size) { declared_size_ = size; }
@@ -232,6 +234,7 @@ class Cluster : private io::NetworkObserver {
     EventCounts events;
     bool is_ready = false;
     std::uint64_t sent_with_leader = 0;
+    std::uint64_t bulk_entries = 0;
     bool asks_peers_first = false;  // before a bootstrap
     bool is_stopping = false;
   };

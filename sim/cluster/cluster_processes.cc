@@ -178,8 +178,11 @@ void Cluster::OnNodeStarted(Machine& machine) {
   const NodeId id = machine.id;
   node::Node& node = *machine.process.server->node();
   machine.process.node = &node;
-  node.SetChangeHook([this, id](const sm::Applied& applied) {
-    if (applied.bulk_changes) probes_.Hit(Probe::k_bulk_entry);
+  node.SetChangeHook([this, id, &machine](const sm::Applied& applied) {
+    if (applied.bulk_changes) {
+      probes_.Hit(Probe::k_bulk_entry);
+      ++machine.process.bulk_entries;
+    }
     world_.OffLoop([&] { ObserverOf(id).OnApplied(id, applied); });
   });
   node.SetInstallHook([this, &machine, &node](const LogId&) {

@@ -90,6 +90,25 @@ void Drill::HangLeaderDisk() {
     await_(has_exited, kRecoveryTimeout, Name(leader_) + " runs on with a disk that hangs");
 }
 
+// The disks of the leader and of so many followers hang that the others cannot elect a leader. Reads must go on, also
+// beyond the time after which a node with a hanging disk exits.
+void Drill::HangDisksWithoutSuccessor() {
+  NodeSet hanging = Followers();
+  hanging.resize(world_.draws().Between(kVariant, 0, hanging.size() / 2, hanging.size()));
+  hanging = With(hanging, leader_);
+  world_.Note("the disks of " + std::to_string(hanging.size()) + " voters hang, also the leader's");
+  const Term term = cluster_.Find(leader_)->raft().term();
+  if (!Write(leader_) || !Pause(kPollRound) || cluster_.Leader() != leader_) return Skip();
+  for (const NodeId id : hanging) cluster_.machine(id).disk().SetStalled(true, io::DiskPart::kLog);
+  static_cast<void>(BeginWrite(leader_));
+  const Duration span = Duration::Seconds(world_.draws().Chance(kVariant, 0, 150'000) ? 70 : 14);
+  if (!Pause(span)) return;
+  const bool leads_on = cluster_.Running(leader_) && cluster_.Find(leader_)->raft().leads();
+  if (!leads_on && cluster_.Running(leader_) && cluster_.Find(leader_)->raft().term() != term) return Skip();
+  const RequestOutcome read = BeginRead(leader_);
+  await_([&] { return *read == true; }, kStepTimeout, Name(leader_) + " gives up its reads without a successor");
+}
+
 // Corrupts a follower's record and then deletes it, which changes that node's state hash. Without scrubs, only the
 // comparison of the hashes can reveal the divergence.
 void Drill::DivergeFollowerState() {

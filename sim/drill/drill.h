@@ -158,6 +158,7 @@ class Drill {
   // degradation.cc
   void SlowLeaderDisk();
   void HangLeaderDisk();
+  void HangDisksWithoutSuccessor();
   void DivergeFollowerState();
   void FetchOverNarrowLink();
   void AlmostFillLeaderDisk();

@@ -11,11 +11,17 @@ constexpr io::DrawKind kOrdinarySubject("ordinary.hits_leader");
 constexpr io::DrawKind kOrdinaryPause("ordinary.pause");
 constexpr io::DrawKind kOrdinaryStall("ordinary.stall");
 constexpr io::DrawKind kOrdinaryWipe("ordinary.wipe");
+constexpr io::DrawKind kOrdinaryMass("ordinary.mass");
 constexpr Duration kOrdinaryPauseMax = Duration::Millis(1500);
 constexpr std::uint64_t kStallMinMs = 200;
 constexpr std::uint64_t kStallMaxMs = 10'000;
 
 enum class OrdinaryEvent : std::uint8_t { kRestart, kTransfer, kRemoval, kStall };
+// What removes many records at once during a stall.
+enum class MassDeletion : std::uint8_t { kNone, kExpiry, kPrefix };
+
+constexpr const char* kMassPrefix = "mass/";
+constexpr int kMassRecords = 120;
 
 }  // namespace
 
@@ -78,12 +84,27 @@ void Drill::RemoveAndAdd(NodeId machine) {
 void Drill::StallDisk(NodeId machine, OrdinaryCheck& check) {
   probes_.Hit(machine == leader_ ? Probe::k_ordinary_leader_stall : Probe::k_ordinary_follower_stall);
   const Duration span = Millis(world_.draws().Between(kOrdinaryStall, 0, kStallMinMs, kStallMaxMs));
+  const auto mass = static_cast<MassDeletion>(world_.draws().Between(kOrdinaryMass, 0, 0, 2));
+  const Duration delete_after = Millis(world_.draws().Between(kOrdinaryMass, 1, 50, 1500));
+  if (mass != MassDeletion::kNone) {
+    pb::Command fill;
+    const Duration ttl = mass == MassDeletion::kExpiry ? delete_after : Duration::Seconds(3600);
+    for (int i = 0; i < kMassRecords; ++i) fill = PutWithTtl(kMassPrefix + std::to_string(i), ttl, std::move(fill));
+    if (!Write(leader_, std::move(fill))) return;
+  }
   world_.Note("the disk of " + Name(machine) + " stalls for " + std::to_string(span.millis()) + " ms");
   io::SimDisk& disk = cluster_.machine(machine).disk();
   check.OnStall(machine, world_.now(), world_.now() + span);
   disk.SetStalled(true);
   world_.After(span, [&disk] { disk.SetStalled(false); });
-  Pause(span);
+  if (mass != MassDeletion::kNone && delete_after < span) probes_.Hit(Probe::k_ordinary_mass_deletion);
+  if (!Pause(std::min(delete_after, span))) return;
+  if (mass == MassDeletion::kPrefix) {
+    pb::Command deletion;
+    deletion.mutable_transaction()->add_if_then()->mutable_delete_by_prefix()->set_prefix(kMassPrefix);
+    static_cast<void>(BeginWrite(leader_, std::move(deletion)));
+  }
+  if (delete_after < span) Pause(span - delete_after);
 }
 
 }  // namespace metasrv::sim

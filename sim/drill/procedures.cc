@@ -80,6 +80,7 @@ void Drill::DrawProcedure() {
       // One member degrades, or all do.
       {k_drill_slow_leader, 2, InAnyRun, kAllNodesThreeVoters, &Drill::SlowLeaderDisk},
       {k_drill_hung_leader, 2, InAnyRun, kAllNodesThreeVoters, &Drill::HangLeaderDisk},
+      {k_drill_no_successor, 2, InAnyRun, kAllNodesThreeVoters, &Drill::HangDisksWithoutSuccessor},
       {k_drill_full_leader, 2, InAnyRun, kAllNodesThreeVoters, &Drill::AlmostFillLeaderDisk},
       {k_drill_full_follower, 4, InAnyRun, kAllNodesThreeVoters, &Drill::FillFollowerDisk},
       {k_drill_all_full, 2, InAnyRun, kAllNodesThreeVoters, &Drill::AlmostFillAllDisks},

@@ -43,12 +43,14 @@ Message Parsed(const std::string& bytes) {
   return message;
 }
 
-pb::ForwardError ErrorOf(const net::CallEnd& end) {
+// A client goes by the status code. So a write without a request id must not be in the log after a code that it
+// retries, whatever the text says.
+pb::ForwardError ErrorOf(const net::CallEnd& end, bool has_request_id) {
   if (!end.may_have_run) return pb::FORWARD_UNREACHABLE;
   const bool gave_up = end.status.code == net::Code::kDeadlineExceeded || end.status.code == net::Code::kCancelled;
   const bool lacks_reply = end.status.code == net::Code::kOutOfRange && end.status.text.contains("took effect");
-  const bool is_unknown =
-      !end.is_from_server || gave_up || lacks_reply || end.status.text.starts_with("unknown outcome");
+  const bool is_unknown = !end.is_from_server || gave_up || lacks_reply || end.status.code == net::Code::kUnknown ||
+                          (has_request_id && end.status.text.starts_with("unknown outcome"));
   return is_unknown ? pb::FORWARD_UNKNOWN : pb::FORWARD_REFUSED;
 }
 
@@ -132,7 +134,7 @@ ApiWriteEnd ToWriteEnd(const pb::Command& command, bool is_of_tool, const net::C
   ApiWriteEnd ended{.is_of_tool = is_of_tool};
   pb::ForwardReply& reply = ended.result.reply;
   if (!end.status.ok()) {
-    reply.set_error(ErrorOf(end));
+    reply.set_error(ErrorOf(end, !command.request_id().empty()));
     reply.set_detail(end.status.text);
     return ended;
   }

@@ -266,6 +266,7 @@ void Experiment::ReportToOrdinaryCheck() {
 }
 
 RunResult Experiment::Result() {
+  for (const auto& node : query_nodes_) node->CheckWrites(verdict_);
   RunResult result;
   result.failure = verdict_.failure();
   if (result.failure) {

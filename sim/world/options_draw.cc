@@ -170,6 +170,8 @@ void DeriveWork(OptionDraws& draw, RunOptions& o) {
   if (!draw.Chance("small_work", 200'000)) return;
   o.loop_rows = draw.Between("loop_rows", 0, 12);
   o.batch_rows = draw.Between("batch_rows", 1, 24);
+  // Few entries of a run exceed a row table, and only those reach the state through files.
+  if (draw.Chance("small_work.spills", 600'000)) o.knobs.at("io.bulk_table_bytes_max") = 1;
   o.mass_keys = draw.Maybe("mass_keys", 300'000, 60, 120);
   if (o.mass_keys == 0) return;
   o.weight_delete_prefix = 1;  // which also enables DeleteFirst

@@ -44,7 +44,7 @@ namespace metasrv::sim {
   X(restored_itself) X(restore_demanded) X(write_in_other_cluster) X(clone_served) X(disconnect_seen) X(reset_by_leader) \
   X(answer_of_other_disk) X(disks_recorded) X(disk_replaced_in_pair) X(foreign_cluster) \
   X(drill_transfer) X(drill_stop) X(drill_snapshot) X(drill_room) X(drill_remove_dead) X(drill_rejoin) \
-  X(peer_dialled) X(peer_message) X(peer_call_answered) X(peer_call_not_sent) X(peer_call_unanswered) \
+  X(peer_dialled) X(peer_message) X(peer_sent_ahead) X(peer_call_answered) X(peer_call_not_sent) X(peer_call_unanswered) \
   X(peer_sender_rejected) X(api_cancelled) X(api_deadline_exceeded) X(api_tool_call) X(backup_compared) \
   X(imported) X(taken_over) X(start_killed) X(start_failed) X(power_cut_after_start) X(bulk_entry) \
   X(drill_slow_leader) X(drill_full_leader) X(drill_clock) X(drill_dns) X(drill_link) X(drill_corruption) \
@@ -59,7 +59,7 @@ namespace metasrv::sim {
   X(drill_force_lagging) X(drill_stale_size) X(drill_hung_leader) X(drill_divergence) X(drill_quorum) X(drill_lonely_start) X(drill_stop_together) X(drill_automation) X(archive_expiry_awaited) X(archive_deleted_beside_damage) X(archive_deleted_early) X(archive_half_copied) X(archive_write_came_late) \
   X(databend_served) X(databend_failed) X(databend_retried) X(databend_followed_hint) X(databend_lock_rewatched) \
   X(databend_cache_ready) X(ordinary_restart) X(ordinary_transfer) X(ordinary_removal) X(ordinary_leader_stall) \
-  X(ordinary_follower_stall)
+  X(ordinary_follower_stall) X(ordinary_mass_deletion) X(drill_no_successor)
 // clang-format on
 
 enum class Probe : std::uint16_t {

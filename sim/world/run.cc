@@ -160,6 +160,8 @@ RunOptions ForOrdinaryEvents(const RunOptions& drawn) {
   options.databend_clients = 7;
   options.think_max_ms = std::max<std::uint64_t>(drawn.think_max_ms, 120);
   options.watchers = 4;
+  options.loop_rows = 100;
+  options.batch_rows = 200;  // so that the deletions during a stall are bulk entries
 
   const node::NodeOptions production;
   const auto millis = [](Duration span) { return static_cast<std::uint64_t>(span.millis()); };

@@ -65,8 +65,10 @@ class Use {
         [this](const Done&) { has_watch_ended_ = true; });
     while (flushing_ || !IsMyTurn()) {
       if (has_watch_ended_) return std::unexpected("the watch of the queue ended");
-      if (auto renewed = events_.RunOne(Duration::Micros(options_.ttl.micros() / 3)) ? Done() : Renew(); !renewed)
-        return renewed;
+      const auto wait =
+          std::chrono::ceil<std::chrono::microseconds>(std::min(renew_at_, deadline_) - SteadyClock::now());
+      events_.RunOne(Duration::Micros(wait.count()));
+      if (auto renewed = RenewIfDue(); !renewed) return renewed;
       if (SteadyClock::now() > deadline_) return std::unexpected("the semaphore was not acquired in time");
     }
     return {};
@@ -92,14 +94,17 @@ class Use {
   Done Hold() {
     const auto end = SteadyClock::now() + Micros(options_.hold);
     for (;;) {
-      std::this_thread::sleep_until(std::min(end, SteadyClock::now() + Micros(options_.ttl) / 3));
+      std::this_thread::sleep_until(std::min(end, renew_at_));
       if (SteadyClock::now() >= end) return {};
-      if (auto renewed = Renew(); !renewed) return renewed;
+      if (auto renewed = RenewIfDue(); !renewed) return renewed;
     }
   }
 
-  // Not when the place has expired already: others may have come after it.
-  Done Renew() {
+  // Renews the place after each third of its life, whatever happens in the queue. A place that has expired already is
+  // not renewed, because others may have come after it.
+  Done RenewIfDue() {
+    if (SteadyClock::now() < renew_at_) return {};
+    renew_at_ = SteadyClock::now() + Micros(options_.ttl) / 3;
     meta::TxnRequest request;
     auto& condition = *request.add_condition();
     condition.set_key(key_);
@@ -134,6 +139,7 @@ class Use {
   client::MetaClient& client_;
   const std::string queue_;
   const SteadyClock::time_point deadline_;
+  SteadyClock::time_point renew_at_ = SteadyClock::now() + Micros(options_.ttl) / 3;
   std::string key_;  // the own place
   std::set<std::string> places_;
   bool flushing_ = true;

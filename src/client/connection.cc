@@ -11,6 +11,7 @@
 
 #include "client/address.h"
 #include "client/tls.h"
+#include "common/refusals.h"
 #include "common/result.h"
 
 namespace metasrv::client {
@@ -138,6 +139,7 @@ Result<Connection> Connection::Open(const std::string& address, const Access& ac
   ASSIGN_OR_RETURN(const auto credentials, CredentialsOf(access));
   grpc::ChannelArguments arguments;
   arguments.SetMaxReceiveMessageSize(-1);
+  arguments.SetUserAgentPrefix(kToolUserAgent);
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveMillis);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveMillis);

@@ -22,7 +22,8 @@ bool IsConnectionLost(const net::Status& status) {
 }
 
 const char* AddressRemedy(const Failure& failure) {
-  const auto& [code, text] = failure.status;
+  const net::Code code = failure.status.code;
+  const std::string& text = failure.status.text;
   if (failure.address.contains("://")) return " (write <host>:<port>, without what stands before)";
   if (IsAdminPort(failure.status)) return " (is that an admin port? Clients use `grpc_api_address`)";
   if (code == net::Code::kUnimplemented)

@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 
 #include <array>
+#include <chrono>
 #include <memory>
 #include <string_view>
 
@@ -58,6 +59,7 @@ class Handshake {
       for (int size = 0; (size = BIO_read(SSL_get_wbio(tls_.get()), bytes.data(), bytes.size())) > 0;)
         send(socket_.descriptor(), bytes.data(), static_cast<std::size_t>(size), MSG_NOSIGNAL);
       if (result > 0 || SSL_get_error(tls_.get(), result) != SSL_ERROR_WANT_READ) return result > 0;
+      if (std::chrono::steady_clock::now() >= deadline_) return false;
       const ssize_t size = recv(socket_.descriptor(), bytes.data(), bytes.size(), 0);
       if (size <= 0) return false;
       BIO_write(SSL_get_rbio(tls_.get()), bytes.data(), static_cast<int>(size));
@@ -65,6 +67,9 @@ class Handshake {
   }
 
   const Socket& socket_;
+  // The socket's timeout applies to each read, so it would not end a handshake that trickles.
+  const std::chrono::steady_clock::time_point deadline_ =
+      std::chrono::steady_clock::now() + 2 * std::chrono::microseconds(kTimeout.micros());
   const std::unique_ptr<SSL, Freer<&SSL_free>> tls_;
   bool was_asked_for_certificate_ = false;
 };

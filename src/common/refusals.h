@@ -21,4 +21,7 @@ inline constexpr const char* kCallIsUnknown = "the call is unknown";
 inline constexpr const char* kRaftSecretErrorPrefix = "raft secret is ";
 inline constexpr const char* kNodeHasLogin = "this node has a login";
 
+// A port that turns new clients away still serves a connection whose user agent begins with this.
+inline constexpr const char* kToolUserAgent = "databend-metactl";
+
 }  // namespace metasrv

@@ -157,7 +157,15 @@ std::string AdviseOnData(const Remedy& remedy, const Site& site) {
   switch (remedy.action) {
     case kFreeSpace: return remedy.quote;
     case kRelieveDisk: return "Look for what else uses it. Another node leads meanwhile, if a quorum is faster.";
-    case kRepairStalledDisk: return "Repair or replace it. The process exits by itself after a minute.";
+    case kRepairStalledDisk:
+      return "Repair or replace it. The process exits after a minute, unless reads depend on it.";
+    case kRaiseConnectionLimit:
+      return "Stop the clients that are not needed, or raise `memory_budget`. For connections, also check its limit of "
+             "open files.";
+    case kRaiseWatchLimit:
+      return "Stop the clients that are not needed, or raise `watch.streams_max` or "
+             "`watch.streams_per_connection_max`.";
+    case kRelieveLoad: return "If that lasts, look for the cause of slow writes, or raise `memory_budget`.";
     case kCheckDisk:
       return "It repairs itself from the other voters. Its log names the file; check the disk of " + remedy.path + ".";
     case kReplaceDisk:

@@ -64,6 +64,10 @@ enum class Remedy::Action : std::uint8_t {
   kSalvage,
   kStartVotersOrSalvage,
   kSalvageSetAside,  // `path`: the corrupt data that was set aside
+  // Actions on the load of a node.
+  kRaiseConnectionLimit,
+  kRaiseWatchLimit,
+  kRelieveLoad,
   // Actions on clocks and certificates.
   kSynchroniseClocks,
   kAwaitLogTime,

@@ -196,6 +196,8 @@ class RaftCore {
   // transfer.cc
   void Handle(const TransferLeadership& transfer);
   void Handle(const DiskHealth& health);
+  // Requires: this node leads.
+  [[nodiscard]] bool CanOthersElect() const;
   void OnMessage(NodeId from, const TimeoutNow& message);
   [[nodiscard]] std::optional<TransferResult> RefuseTransfer(std::optional<NodeId> to) const;
   [[nodiscard]] bool MayTakeOver(NodeId id) const;

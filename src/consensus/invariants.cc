@@ -51,8 +51,6 @@ void CheckState(const RaftCore& core) {
       CHECK(leader->transfer->to != core.options().id);
       CHECK(core.membership().current().IsVoter(leader->transfer->to));
     }
-    // A node whose disk hangs does not lead.
-    CHECK(core.disk() != DiskLevel::kStalled);
     CheckChanges(core, *leader);
     const Membership& now = core.membership().current();
     // Nobody leads, and nobody is counted, with a disk that the membership does not know (docs/decisions/0013).
@@ -62,7 +60,10 @@ void CheckState(const RaftCore& core) {
       if (counted) CHECK(core.CountsDisk(id, progress.incarnation()));
     }
   }
-  if (std::holds_alternative<Candidate>(core.role())) CHECK(core.hard_state().voted_for == core.options().id);
+  if (std::holds_alternative<Candidate>(core.role())) {
+    CHECK(core.hard_state().voted_for == core.options().id);
+    CHECK(core.disk() != DiskLevel::kStalled);
+  }
 }
 
 void CheckTransition(const RaftCore& before, const RaftCore& after) {

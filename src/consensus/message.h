@@ -55,6 +55,11 @@ struct AppendRequest {
   Incarnation recorded{};  // the disk of the receiver that the leader's configuration records; 0: none
   LeaseKind lease = LeaseKind::kLong;
 
+  // Returns a heartbeat of the same round that says nothing about the log, and so may arrive in any order.
+  [[nodiscard]] AppendRequest WithoutLog() const {
+    return {term, std::nullopt, {}, LogIndex(0), round, recorded, lease};
+  }
+
   friend bool operator==(const AppendRequest&, const AppendRequest&) = default;
 };
 

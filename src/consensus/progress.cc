@@ -19,10 +19,14 @@ bool Progress::CanSend(std::size_t count_max, std::size_t bytes_max) const {
 void Progress::Answered(Instant now, const AppendResponse& response, const RaftOptions& options) {
   Heard(now);
   fitness_ = response.fitness;
-  if (response.round < round_) return;
-  round_ = response.round;
-  promise_ = response.promise;
-  if (!window_.is_timing() || round_ < timed_round_) return;
+  if (response.round >= round_) {
+    round_ = response.round;
+    promise_ = response.promise;
+  }
+  // A heartbeat without a log position may have overtaken the entries, so its round trip says nothing about them.
+  const bool may_have_overtaken =
+      mode_ == Mode::kReplicate && response.success && std::max(response.end, response.received_end) == LogIndex(0);
+  if (!window_.is_timing() || response.round < timed_round_ || may_have_overtaken) return;
   // An idle link tells nothing about its bandwidth.
   window_.EndRoundTrip(now, is_timed_under_load_ ? options.inflight_bytes_max : window_.bytes(), options);
 }

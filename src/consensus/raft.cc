@@ -62,6 +62,7 @@ RaftStatus Raft::status() const { return core_->status(); }
 
 Term Raft::term() const { return core_->hard_state().term; }
 bool Raft::leads() const { return std::holds_alternative<Leader>(core_->role()); }
+DiskLevel Raft::disk() const { return core_->disk(); }
 std::optional<NodeId> Raft::leader() const {
   if (leads()) return core_->options().id;
   const auto* follower = std::get_if<Follower>(&core_->role());

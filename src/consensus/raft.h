@@ -92,6 +92,7 @@ class Raft {
 
   [[nodiscard]] Term term() const;
   [[nodiscard]] bool leads() const;
+  [[nodiscard]] DiskLevel disk() const;
   // Of the present term, if known; this node itself when it leads.
   [[nodiscard]] std::optional<NodeId> leader() const;
   // Whom this leader hands over to.

@@ -172,13 +172,24 @@ Fitness RaftCore::fitness() const {
 }
 
 void RaftCore::Handle(const DiskHealth& health) {
+  const bool leads = std::holds_alternative<Leader>(role_);
   disk_.SetSyncLatency(health.sync_latency);
-  if (health.level == disk_.SetHealth(health.level)) return;
-  const bool led = std::holds_alternative<Leader>(role_);
-  Trace(TraceKind::kDiskHealth, static_cast<std::uint64_t>(health.level), led ? 1 : 0);
-  if (health.level != DiskLevel::kStalled) return;
-  // A leader would stop accepting writes once its log cache is full, and a candidate's own vote would never count.
-  if (!std::holds_alternative<Follower>(role_)) BecomeFollower(hard_state_.term, std::nullopt);
+  if (health.level != disk_.SetHealth(health.level))
+    Trace(TraceKind::kDiskHealth, static_cast<std::uint64_t>(health.level), leads ? 1 : 0);
+  // A candidate's own vote would never count. A leader would stop accepting writes once its log cache is full, but it
+  // still serves reads and watches, so it makes way only for a successor.
+  if (health.level != DiskLevel::kStalled || std::holds_alternative<Follower>(role_)) return;
+  if (!leads || CanOthersElect()) BecomeFollower(hard_state_.term, std::nullopt);
+}
+
+// An election needs a quorum of durable votes. A disk that is slow like this node's may be part of the same stall.
+bool RaftCore::CanOthersElect() const {
+  const auto can_vote = [this](NodeId id) {
+    if (!AbilitiesOf(id).acknowledges.yes()) return false;
+    const Fitness& reported = *std::get<Leader>(role_).tracker.Find(id)->fitness();
+    return reported.disk == DiskLevel::kOk || IsFaster(reported, fitness());
+  };
+  return HasQuorum(membership_.current(), can_vote) && BestSuccessor(can_vote).has_value();
 }
 
 }  // namespace metasrv

@@ -44,8 +44,17 @@ class Transport {
     Send(to, std::move(head += *rest));
   }
 
+  // Returns whether a message to `to` would wait behind much data.
+  [[nodiscard]] virtual bool IsBacklogged(const Endpoint& /*to*/) const { return false; }
+  // Sends a small message past that data, or drops it. Requires: IsBacklogged(to).
+  virtual void SendAhead(const Endpoint& to, std::string bytes) { Send(to, std::move(bytes)); }
+
   // Sends a request and reports exactly once: the reply, or that there is none after `timeout` at the latest.
   virtual void Call(const Endpoint& to, std::string request, Duration timeout, CallDone done) = 0;
+  // As Call, for a request or a reply that may be large. No Call waits behind it.
+  virtual void CallInBulk(const Endpoint& to, std::string request, Duration timeout, CallDone done) {
+    Call(to, std::move(request), timeout, std::move(done));
+  }
 
   // `on_disconnect` runs when the other side closes or resets an established connection to `peer`, as the kernel does
   // for a process that has exited. A hint: the peer may be alive, and a dead host gives none. Set before Start.

@@ -10,7 +10,7 @@
 namespace metasrv::net {
 namespace {
 
-// The connection is closed if the client sends nothing for this long, even in the middle of a request.
+// A client has this long to begin a request, and then as long again to complete it.
 constexpr Duration kIdleTimeout = Duration::Seconds(20);
 constexpr std::string_view kAnswerStart = "HTTP/1.1 ";
 
@@ -144,9 +144,11 @@ Http1Session::~Http1Session() { impl_->is_alive = false; }
 
 void Http1Session::Receive(std::string_view bytes, Instant now) {
   if (impl_->closes || impl_->account.aborted()) return;
+  const bool begins_request = !impl_->reader && impl_->in.empty();
+  if (begins_request) impl_->idle_deadline = now + kIdleTimeout;
   impl_->in.append(bytes);
   impl_->Parse();
-  impl_->idle_deadline = now + kIdleTimeout;
+  if (!impl_->idle_deadline) impl_->idle_deadline = now + kIdleTimeout;
   // Close the connection if too many pipelined requests wait behind the one that is being answered.
   if (impl_->in.size() > Http1Reader::kBodyBytesMax) impl_->closes = true;
 }

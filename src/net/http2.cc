@@ -206,6 +206,7 @@ int Http2::Impl::SendData(nghttp2_session* /*session*/, nghttp2_frame* /*frame*/
 ssize_t Http2::Impl::ReadBody(nghttp2_session* session, std::int32_t id, std::uint8_t* /*buffer*/, std::size_t size,
                               std::uint32_t* flags, nghttp2_data_source* source, void* /*user*/) {
   auto& stream = *static_cast<Http2Stream*>(source->ptr);
+  stream.FillBody(size);
   const std::size_t waiting = stream.body_waiting();
   if (waiting == 0 && !stream.body_ends()) {
     stream.is_deferred_ = true;
@@ -373,6 +374,11 @@ void Http2::AnnounceClose(bool is_final) {
   impl_->sent_final_goaway = true;
   const std::int32_t last = nghttp2_session_get_last_proc_stream_id(impl_->session);
   nghttp2_submit_goaway(impl_->session, NGHTTP2_FLAG_NONE, last, NGHTTP2_NO_ERROR, nullptr, 0);
+}
+
+void Http2::TurnAway(std::string_view reason) {
+  impl_->sent_final_goaway = true;
+  nghttp2_submit_goaway(impl_->session, NGHTTP2_FLAG_NONE, 0, NGHTTP2_NO_ERROR, BytesOf(reason), reason.size());
 }
 
 void Http2::Terminate(Http2Error error) {

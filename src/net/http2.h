@@ -39,6 +39,8 @@ class Http2Stream {
   // The stream is closed. No other callback follows.
   virtual void OnClosed(Http2Error error) = 0;
 
+  // The connection can send `bytes` of the outgoing body at once, so this is the moment to produce them.
+  virtual void FillBody(std::size_t /*bytes*/) {}
   // How many bytes of the outgoing body wait to be sent, and whether the body ends after them.
   [[nodiscard]] virtual std::size_t body_waiting() const = 0;
   [[nodiscard]] virtual bool body_ends() const = 0;
@@ -118,6 +120,9 @@ class Http2 {
   // Sends GOAWAY, which asks the peer to open no more streams. Streams that are already in flight are still served,
   // until a call with `is_final`.
   void AnnounceClose(bool is_final);
+  // Sends a GOAWAY with `reason`, which tells the client that none of its streams was processed. Requires: that is
+  // true.
+  void TurnAway(std::string_view reason);
   // Ends the connection and all its streams, with a final GOAWAY that carries `error`.
   void Terminate(Http2Error error);
   // Whether the peer has sent GOAWAY, and so opens or accepts no more streams.

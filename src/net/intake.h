@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "net/backlog.h"
+#include "net/limit.h"
 
 namespace metasrv::net {
 
@@ -36,8 +37,9 @@ struct PortLimits {
 // connection that holds the most has its largest request rejected; other connections are not affected.
 class Intake {
  public:
-  explicit Intake(std::size_t bytes_max, const PortLimits& limits = {})
-      : bytes_max_(bytes_max), limits_(limits), backlog_(limits.answers_bytes_max) {}
+  // `refusals` counts the calls that end because of a limit. It may be null, and must outlive the sessions.
+  explicit Intake(std::size_t bytes_max, const PortLimits& limits = {}, Refusals* refusals = nullptr)
+      : bytes_max_(bytes_max), limits_(limits), refusals_(refusals), backlog_(limits.answers_bytes_max) {}
 
   void Join(RequestHolder& holder) { holders_.push_back(&holder); }
   void Leave(RequestHolder& holder) { std::erase(holders_, &holder); }
@@ -64,8 +66,13 @@ class Intake {
   friend class ServerCall;
   friend class ServerSession;
 
+  void CountRefusal(Limit limit) {
+    if (refusals_ != nullptr) refusals_->Count(limit);
+  }
+
   const std::size_t bytes_max_;
   const PortLimits limits_;
+  Refusals* const refusals_;
   Backlog backlog_;
   std::size_t calls_ = 0;
   // The counter is shared, because a call may outlive its port.

@@ -13,6 +13,9 @@ namespace metasrv::net {
 
 class ServerCall;
 
+// Marks a call with a small response that must not wait behind bulk data.
+inline constexpr std::string_view kUrgentHeader = "x-databend-meta-urgent";
+
 // The implementation of one gRPC method. Exactly one of `answer` and `open` is set.
 struct Method {
   using CallRef = std::shared_ptr<ServerCall>;
@@ -25,6 +28,7 @@ struct Method {
   // next requests.
   bool streams_promptly = false;
   std::size_t message_bytes_max = SIZE_MAX;  // limits a request message, in addition to the port's limit
+  bool may_be_urgent = false;                // the method honours kUrgentHeader
 };
 
 // The gRPC methods that a port serves, and the request headers that they need.

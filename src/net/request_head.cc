@@ -27,6 +27,10 @@ void RequestHead::Add(std::string_view name, std::string_view value) {
     timeout_ = ParseTimeout(value);
   } else if (name == "grpc-encoding"sv) {
     if (value != "identity") encoding_ = value.substr(0, kQuotedBytesMax);
+  } else if (name == "user-agent"sv) {
+    is_from_tool_ = value.starts_with(kToolUserAgent);
+  } else if (name == kUrgentHeader) {
+    is_urgent_ = true;
   } else {
     Keep(methods_.FindKeptHeader(name), value);
   }

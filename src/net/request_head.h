@@ -27,6 +27,9 @@ class RequestHead {
   // http_refusal().
   [[nodiscard]] std::optional<Status> Refusal() const;
   [[nodiscard]] bool is_compressed() const { return !encoding_.empty(); }
+  [[nodiscard]] bool is_from_tool() const { return is_from_tool_; }
+  // Returns whether the call need not wait until its client has read earlier responses (Method::may_be_urgent).
+  [[nodiscard]] bool is_urgent() const { return is_urgent_ && method_ != nullptr && method_->may_be_urgent; }
   // Returns null if the path names no known method.
   [[nodiscard]] const Method* method() const { return method_; }
   [[nodiscard]] const std::optional<Duration>& timeout() const { return timeout_; }
@@ -58,6 +61,8 @@ class RequestHead {
   std::size_t memory_ = 0;
   bool is_post_ = false;
   bool is_grpc_ = false;
+  bool is_from_tool_ = false;
+  bool is_urgent_ = false;
 };
 
 }  // namespace metasrv::net

@@ -59,6 +59,10 @@ void ServerCall::OnFieldsEnd() {
   if (has_head_) return;  // request trailers, which gRPC does not use
   has_head_ = true;
   if (ended_) return;
+  if (!session_->Admit(head_)) {
+    ended_ = true;
+    return DropRequest();
+  }
   if (const char* http_status = head_.http_refusal()) {
     const std::array<Field, 1> fields = {Field{":status", http_status, true}};
     ended_ = true;
@@ -69,7 +73,7 @@ void ServerCall::OnFieldsEnd() {
   if (const auto refusal = is_over_limit_ ? session_->TooManyCalls() : head_.Refusal()) {
     if (head_.is_compressed()) AddHeader("grpc-accept-encoding", "identity");
     DropRequest();
-    return End(*refusal);
+    return Refuse(*refusal);
   }
   request_.LowerLimit(head_.method()->message_bytes_max);
   if (head_.timeout()) {
@@ -77,6 +81,7 @@ void ServerCall::OnFieldsEnd() {
     session_->NoteDeadline(deadline_);
   }
   if (!streams_requests()) return;
+  is_dispatched_ = true;
   head_.method()->open(shared_from_this());
   head_.DropExcess();
   CountRequest();
@@ -111,6 +116,7 @@ bool ServerCall::has_node_certificate() const { return session_ != nullptr && se
 
 void ServerCall::DispatchUnary() {
   const auto message = request_.Next();
+  is_dispatched_ = true;
   expected_bytes_ = session_->ExpectAnswer(head_.method());
   head_.method()->answer(shared_from_this(), *message);
   DropRequest();
@@ -244,6 +250,16 @@ void ServerCall::SendFramed(std::string messages) {
   OnAdded(size);
 }
 
+void ServerCall::RequestPull() {
+  if (!listening()) return;
+  session_->http2_->Resume(id_, *this);
+  session_->owner_.WantSend();
+}
+
+void ServerCall::FillBody(std::size_t bytes) {
+  if (handler_ && listening() && answer_.size() < bytes) handler_->OnPull(bytes - answer_.size());
+}
+
 void ServerCall::OnAdded(std::size_t bytes) {
   session_->answers_bytes_ += bytes;
   if (handler_) ReportAnswerSize(bytes);
@@ -282,9 +298,15 @@ void ServerCall::End(const Status& status) {
   SendStatus(status);
 }
 
+void ServerCall::Refuse(const Status& status) {
+  if (!head_sent_) AddHeader(kNotRunHeader, "1");
+  End(status);
+}
+
 void ServerCall::SendStatus(const Status& status) {
   if (const auto abandoned = std::exchange(abandoned_, nullptr)) --*abandoned;
   if (!listening()) return;
+  if (status.limit) session_->intake_.CountRefusal(*status.limit);
   ReportAnswerSize(answer_.size());
   if (!head_sent_ && status.ok()) SendHead();
   FillTrailers(status);

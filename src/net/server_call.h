@@ -38,6 +38,9 @@ class CallHandler {
   virtual void OnRequestEnd() {}
   // The send queue has drained enough for more messages. Called while the session produces output, so it must be quick.
   virtual void OnWritable() {}
+  // The connection is about to send all that is queued, and could send `bytes` more. A handler that sends only here
+  // queues at most one message for a client that stops reading. It must be quick, and must not end the call.
+  virtual void OnPull(std::size_t /*bytes*/) {}
   // The call is over: the whole response was sent, the client has gone, or the deadline has passed. No other callback
   // follows.
   virtual void OnOver(bool /*was_answered*/) {}
@@ -87,6 +90,8 @@ class ServerCall final : private Http2Stream, public std::enable_shared_from_thi
   void SendShared(std::shared_ptr<const std::string> message);
   // Sends messages that already have their gRPC prefixes (AppendMessageHead).
   void SendFramed(std::string messages);
+  // Asks for a call of CallHandler::OnPull, as soon as the connection can send for this call.
+  void RequestPull();
   // Whether the client has read enough of its other responses for this one to be built.
   [[nodiscard]] bool may_answer() const;
   // Runs `answer` once, when may_answer() becomes true or the call is over. Requires: this call has no other postponed
@@ -94,6 +99,8 @@ class ServerCall final : private Http2Stream, public std::enable_shared_from_thi
   void Postpone(std::move_only_function<void()> answer);
   // Ends the call with `status`. Only the first End has an effect.
   void End(const Status& status = {});
+  // Like End, and tells the client that no method has seen the request (kNotRunHeader).
+  void Refuse(const Status& status);
 
   // Sets the handler for all further events, and for request messages that arrived earlier. Requires: no handler was
   // set.
@@ -124,6 +131,7 @@ class ServerCall final : private Http2Stream, public std::enable_shared_from_thi
   void OnBody(std::string_view bytes) override;
   void OnEndStream() override;
   void OnClosed(Http2Error error) override;
+  void FillBody(std::size_t bytes) override;
   [[nodiscard]] std::size_t body_waiting() const override { return answer_.size(); }
   [[nodiscard]] bool body_ends() const override { return ended_; }
   void TakeBody(std::size_t count, std::string& out) override;
@@ -166,6 +174,7 @@ class ServerCall final : private Http2Stream, public std::enable_shared_from_thi
   std::size_t held_bytes_ = 0;        // the request's memory, as counted in the session
   std::size_t unconsumed_bytes_ = 0;  // received bytes not yet returned to the flow-control window
   bool request_ended_ = false;
+  bool is_dispatched_ = false;  // the method has seen the request
   bool is_over_limit_ = false;  // the port had too many calls when this one began
   std::size_t reserved_bytes_ = 0;
   std::shared_ptr<std::size_t> reserved_in_;  // the port's total of reserved bytes

@@ -123,13 +123,26 @@ Http2Stream* ServerSession::OnOpened(std::int32_t stream) {
   const bool is_over_limit = intake_.calls_ >= calls_max && calls_.size() >= knobs.guaranteed_calls;
   // Far over the limit, refuse the stream with a reset. A rejection with a status would keep its call open until the
   // client reads it.
-  if (is_over_limit && intake_.calls_ - calls_max > calls_max / 4) return nullptr;
+  if (is_over_limit && intake_.calls_ - calls_max > calls_max / 4) {
+    intake_.CountRefusal(Limit::kCalls);
+    return nullptr;
+  }
   ++intake_.calls_;
   auto call = std::make_shared<ServerCall>(*this, stream);
   call->is_over_limit_ = is_over_limit;
   call->index_ = calls_.size();
   calls_.push_back(std::move(call));
   return calls_.back().get();
+}
+
+// The GOAWAY says that no call was processed, so that a client may repeat even a write elsewhere.
+bool ServerSession::Admit(const RequestHead& head) {
+  if (is_admitted_) return *is_admitted_;
+  is_admitted_ = head.is_from_tool() || !owner_.IsBeyondLimit();
+  if (*is_admitted_) return true;
+  intake_.CountRefusal(Limit::kConnections);
+  http2_->TurnAway("this node has as many connections as it takes: use another node");
+  return false;
 }
 
 void ServerSession::Forget(ServerCall& call, bool was_reset) {
@@ -151,8 +164,10 @@ void ServerSession::Forget(ServerCall& call, bool was_reset) {
 }
 
 std::optional<Status> ServerSession::TooManyCalls() const {
-  return Status{Code::kUnavailable, "this port has " + std::to_string(intake_.limits_.calls_max) +
-                                        " calls open already: end some, or raise `memory_budget`"};
+  return Status{Code::kUnavailable,
+                "this port has " + std::to_string(intake_.limits_.calls_max) +
+                    " calls open already: end some, or raise `memory_budget`",
+                Limit::kCalls};
 }
 
 void ServerSession::NoteDeadline(Instant deadline) { next_deadline_ = std::min(next_deadline_, deadline); }
@@ -192,8 +207,11 @@ void ServerSession::Release(std::size_t bytes) {
 void ServerSession::RejectLargestRequest() {
   const auto largest = *std::ranges::max_element(calls_, {}, [](const auto& call) { return call->held_bytes_; });
   largest->DropRequest();
-  largest->End(
-      {Code::kUnavailable, "more requests are on their way to this node than it has memory for; try again later"});
+  const Status status{Code::kUnavailable,
+                      "more requests are on their way to this node than it has memory for; try again later",
+                      Limit::kRequests};
+  if (largest->is_dispatched_) return largest->End(status);
+  largest->Refuse(status);
 }
 
 // --- Unread responses
@@ -203,7 +221,7 @@ bool ServerSession::MayBegin() const {
 }
 
 void ServerSession::Begin(ServerCall& call) {
-  if (waiting_.empty() && MayBegin()) return call.DispatchUnary();
+  if (call.head().is_urgent() || (waiting_.empty() && MayBegin())) return call.DispatchUnary();
   waiting_.push_back(call.shared_from_this());
 }
 

@@ -82,6 +82,9 @@ class ServerSession final : public Session, private Http2Server, private Request
   void RejectLargestRequest() override;
 
   // --- For ServerCall
+  // Returns whether the connection is served, which its first call decides. Beyond the port's limit, only the
+  // operator's tool is.
+  [[nodiscard]] bool Admit(const RequestHead& head);
   void Forget(ServerCall& call, bool was_reset);
   [[nodiscard]] std::optional<Status> TooManyCalls() const;
   void NoteDeadline(Instant deadline);
@@ -109,6 +112,7 @@ class ServerSession final : public Session, private Http2Server, private Request
   std::size_t unsent_bytes_ = 0;      // bytes from the last Produce, which the socket may still hold
   std::size_t incomplete_bytes_ = 0;  // the size of the arriving frame, times kOverheadWeight
   std::optional<Http2> http2_;        // created at the first received byte, because many clients never send one
+  std::optional<bool> is_admitted_;
   bool has_announced_close_ = false;
   bool is_cut_off_ = false;              // the client has violated the protocol or flooded the connection
   bool received_after_cut_off_ = false;  // the client has kept sending after it was cut off

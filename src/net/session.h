@@ -43,6 +43,8 @@ class SessionOwner {
   // Closes the connection soon, and discards unsent output. May be called at any time, also from inside another
   // session. The session is over() from now on, so the default suffices for an owner whose sends never block.
   virtual void Abort() { WantSend(); }
+  // Returns whether the connection was accepted beyond its port's limit, and the port is still full.
+  [[nodiscard]] virtual bool IsBeyondLimit() const { return false; }
   // See the methods of the same names in io::Stream.
   [[nodiscard]] virtual std::string LocalAddress() const { return {}; }
   [[nodiscard]] virtual bool has_tls() const { return false; }

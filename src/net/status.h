@@ -1,7 +1,10 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
+
+#include "net/limit.h"
 
 namespace metasrv::net {
 
@@ -22,9 +25,14 @@ enum class Code : std::uint8_t {
   kUnauthenticated = 16,
 };
 
+// A server sends this header with the status of a call that it has not begun to process. A status code cannot tell
+// that, because a proxy sends the same codes for requests that it has passed on.
+inline constexpr const char* kNotRunHeader = "x-databend-meta-not-run";
+
 struct Status {
   Code code = Code::kOk;
-  std::string text = {};  // human-readable; empty on success
+  std::string text = {};            // human-readable; empty on success
+  std::optional<Limit> limit = {};  // the limit of the server that has caused this refusal; it is not sent
 
   [[nodiscard]] bool ok() const { return code == Code::kOk; }
 };

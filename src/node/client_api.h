@@ -47,6 +47,9 @@ enum class ReadStatus : std::uint8_t {
   kStopped
 };
 
+// Whether a reader can still send its client to the leader. A stream cannot, once it has sent its headers.
+enum class Redirect : std::uint8_t { kPossible, kTooLate };
+
 class FullView;
 
 // A linearizable view: it contains every write that was acknowledged anywhere before the read was asked for.

@@ -32,6 +32,8 @@ class Timer {
     if (id_ == 0 || at < at_) Set(at, std::move(task));
   }
 
+  [[nodiscard]] bool is_set() const { return id_ != 0; }
+
   void Cancel() {
     if (id_ != 0) loop_.Cancel(std::exchange(id_, 0));
   }

@@ -38,8 +38,8 @@ struct Knobs {
   std::size_t pins_max = 3;
   // The most distinct warnings about unknown senders that a node logs and remembers. The limit bounds their memory.
   std::size_t stranger_warnings_max = 64;
-  // The most change logs in a watcher's buffer. They are limited because each may keep a snapshot of the state alive.
-  std::size_t feed_logs_max = 32;
+  // A watch may lag by this many bulk entries. They are limited because each keeps a snapshot of the state alive.
+  std::size_t lagging_bulk_entries_max = 32;
   // An entry's payload of at least this size is shared with the outgoing message instead of being copied into it.
   std::size_t shared_payload_bytes_min = 65536;
   // Encoded entries of at least this size are shared by the messages to all peers.

@@ -110,7 +110,9 @@ class Node::Impl final : public DriverListener {
         health(
             context, driver, [this] { return requests.forwarder().pending(); },
             [this](std::uint64_t free_bytes) { snapshots.OnFreeSpace(free_bytes); }),
-        requests(context, driver, peers.addresses(), health.space(), [this] { return CanCatchUp(); }),
+        requests(
+            context, driver, peers.addresses(), health.space(), [this] { return CanCatchUp(); },
+            [this] { return health.IsApplyStalled(); }),
         watchers(context, driver, requests.reads()),
         integrity(context, driver, peers, requests.reads(), watchers),
         history(context, driver, peers, requests.reads(), std::move(found.epochs),
@@ -231,7 +233,7 @@ void Node::Impl::OnApplied(const Entry& entry, sm::Applied& applied) {
   snapshots.compaction().OnApplied(entry, applied);
   if (change_hook) change_hook(applied);
   requests.proposals().OnApplied(applied);
-  watchers.OnApplied(applied);
+  watchers.cursors().OnApplied(applied);
 }
 
 void Node::Impl::OnInstalled(const SnapshotMeta& meta) {
@@ -241,7 +243,7 @@ void Node::Impl::OnInstalled(const SnapshotMeta& meta) {
   snapshots.OnInstalled(meta);
   if (install_hook) install_hook(*meta.last);
   requests.proposals().OnInstalled(*meta.last);
-  watchers.EndAll(WatchEnd::kStateReplaced);
+  watchers.cursors().EndAll(WatchEnd::kStateReplaced);
   integrity.OnInstalled();
 }
 
@@ -360,6 +362,8 @@ void Node::Stop() {
   impl_->StopOwners({ExitReason::kStopped, "stopped"});
 }
 
+void Node::GiveUpWrites() { impl_->requests.GiveUpWrites(); }
+
 void Node::Write(pb::Command command, std::function<void(Outcome&&)> done) {
   impl_->requests.forwarder().Write(std::move(command), Forwarder::Reach::kAnywhere, std::move(done));
 }
@@ -376,8 +380,8 @@ void Node::ReadEarly(std::move_only_function<void(ReadResult&&)> done) {
   impl_->requests.reads().Add(Reads::View::kEarly, std::move(done));
 }
 
-void Node::AwaitFullView(const ReadResult& early, std::move_only_function<void(ReadResult&&)> done) {
-  impl_->requests.reads().Await(early, std::move(done));
+void Node::AwaitFullView(const ReadResult& early, Redirect redirect, std::move_only_function<void(ReadResult&&)> done) {
+  impl_->requests.reads().Await(early, redirect, std::move(done));
 }
 
 void Node::Forward(pb::ForwardRequest request, std::function<void(pb::ForwardReply)> done) {
@@ -391,7 +395,7 @@ NodeStatus Node::status() const {
   impl_->peers.FillStatus(status);
   impl_->health.FillStatus(status);
   impl_->requests.FillStatus(status);
-  status.watches = impl_->watchers.figures();
+  status.watches = impl_->watchers.cursors().figures();
   impl_->integrity.FillStatus(status);
   impl_->snapshots.FillStatus(status);
   impl_->startup.FillStatus(status);
@@ -430,8 +434,9 @@ std::expected<std::shared_ptr<const sm::Snapshot>, StateDefect> Node::LocalState
 void Node::Watch(WatchSpec spec, std::shared_ptr<Watcher> watcher, WatchDone done) {
   impl_->watchers.Begin(std::move(spec), std::move(watcher), std::move(done));
 }
-void Node::Unwatch(WatchId id) { impl_->watchers.Forget(id); }
-bool Node::IsFeedingWatchers() const { return impl_->watchers.is_feeding(); }
+void Node::Unwatch(WatchId id) { impl_->watchers.cursors().Remove(id); }
+void Node::FeedWatch(WatchId id) { impl_->watchers.cursors().Feed(id); }
+bool Node::IsFeedingWatchers() const { return impl_->watchers.cursors().is_feeding(); }
 void Node::StopWatches() { impl_->watchers.Stop(); }
 
 void Node::AskMembers(ReportDetail detail, std::function<void(std::vector<MemberReport>)> done) const {

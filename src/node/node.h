@@ -74,6 +74,9 @@ class Node {
   // Answers everything that waits with kStopped or kUnknown and does nothing more. Idempotent.
   void Stop();
 
+  // Answers the writes that wait, as Stop does, and keeps running: the last step before the client port closes.
+  void GiveUpWrites();
+
   // Replicates a command; followers pass it on to the leader. `time_ms` is set by the leader.
   void Write(pb::Command command, std::function<void(Outcome&&)> done);
 
@@ -82,11 +85,12 @@ class Node {
 
   // A linearizable view, from any node (thesis §6.4; a follower asks the leader for the index).
   void Read(std::move_only_function<void(ReadResult&&)> done);
-  // The same without waiting for entries that are still being applied: the view may have a lag.
+  // The same without waiting for entries that are still being applied: the view may have a lag. It is for clients, and
+  // a follower that cannot answer within about a second refuses it.
   void ReadEarly(std::move_only_function<void(ReadResult&&)> done);
   // The view right after the lag of `early`, or a later one if a snapshot has replaced the state. Requires: it has a
   // lag.
-  void AwaitFullView(const ReadResult& early, std::move_only_function<void(ReadResult&&)> done);
+  void AwaitFullView(const ReadResult& early, Redirect redirect, std::move_only_function<void(ReadResult&&)> done);
 
   // Watches a range of keys on this node, whatever its role (grpc-api.md §7). The watch begins at a confirmed read,
   // with the call of `done`; `watcher` then gets every change until its End is called or Unwatch. Requires: the range
@@ -94,7 +98,9 @@ class Node {
   void Watch(WatchSpec spec, std::shared_ptr<Watcher> watcher, WatchDone done);
   // `watcher` is not called any more. Unknown ids are ignored.
   void Unwatch(WatchId id);
-  // Some watcher has yet to be fed changes of a large entry that is readable already.
+  // Passes the waiting changes of a watch to Watcher::Take, for as long as that wants more. Unknown ids are ignored.
+  void FeedWatch(WatchId id);
+  // Some watcher has yet to take a change that is readable already.
   [[nodiscard]] bool IsFeedingWatchers() const;
   // Ends all watches with kStopped and lets none begin: what a stop does first, so that streams end in good order.
   void StopWatches();

@@ -46,17 +46,19 @@ struct NodeOptions {
   Duration bootstrap_delay;
   Site site;
 
-  // A write or read that finds no leader waits this long for one.
+  // A write or read that finds no leader waits this long for one. It is half of the shortest timeout that Databend
+  // ships with, so the other waits that a client must outlast are derived from it.
   Duration leader_wait = Duration::Seconds(2);
-  // An accepted write is answered "unknown" after this long. Databend's client resends such a write, so this is the
-  // longest timeout that Databend ships with.
+  // An accepted write is answered "unknown" after this long. It is the longest timeout that Databend ships with,
+  // so that no statement fails while its client would still wait.
   Duration write_timeout = Duration::Seconds(60);
   // A confirmed read waits at most this long for its entries.
   Duration catch_up_timeout = Duration::Seconds(20);
 
-  // A write to the log that hangs for this long makes a leader step down, and no node campaigns while it lasts.
+  // A write to the log that hangs for this long makes a leader step down if another node can follow it.
+  // No node campaigns while it lasts.
   Duration disk_step_down_after = Duration::Seconds(10);
-  // ... and after this long the node ends; 0: never.
+  // ... and after this long the node ends, unless the cluster needs it to serve reads.
   Duration disk_exit_after = Duration::Seconds(60);
   // A leader with a slow or almost full disk tries to hand over no more often than this.
   Duration disk_hand_over_pause = Duration::Seconds(5);

@@ -16,13 +16,4 @@ bool Passes(meta::WatchRequest::FilterType filter, bool leaves_record) {
   return true;
 }
 
-WatchMessage::WatchMessage(const google::protobuf::MessageLite& response, std::shared_ptr<WatchLedger> ledger)
-    : bytes_(response.SerializeAsString()), ledger_(std::move(ledger)) {
-  if (ledger_) ledger_->fetch_add(cost(), std::memory_order_relaxed);
-}
-
-WatchMessage::~WatchMessage() {
-  if (ledger_) ledger_->fetch_sub(cost(), std::memory_order_relaxed);
-}
-
 }  // namespace metasrv::node

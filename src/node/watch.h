@@ -1,7 +1,5 @@
 #pragma once
 
-#include <atomic>
-#include <cstddef>
 #include <cstdint>
 #include <expected>
 #include <functional>
@@ -27,13 +25,15 @@ struct KeyRange {
 
   [[nodiscard]] bool empty() const { return begin >= end; }
   [[nodiscard]] bool Contains(std::string_view key) const { return begin <= key && key < end; }
-  friend bool operator==(const KeyRange&, const KeyRange&) = default;
+  friend auto operator<=>(const KeyRange&, const KeyRange&) = default;
 };
 
 // What is watched (grpc-api.md §7.1, §7.2).
 struct WatchSpec {
   KeyRange range;
   meta::WatchRequest::FilterType filter = meta::WatchRequest::ALL;
+
+  friend auto operator<=>(const WatchSpec&, const WatchSpec&) = default;
 };
 
 // The range of a request may be empty, which is an error.
@@ -42,37 +42,14 @@ struct WatchSpec {
 // The filter lets changes through that leave a record, or that leave none. Unknown filters pass everything.
 [[nodiscard]] bool Passes(meta::WatchRequest::FilterType filter, bool leaves_record);
 
-// How many bytes of messages of one node are waiting for somebody.
-using WatchLedger = std::atomic<std::size_t>;
-
-// One message of a watch, encoded once for everybody who gets it. Immutable; may be released on any thread.
-class WatchMessage {
- public:
-  // `ledger` may be null.
-  WatchMessage(const google::protobuf::MessageLite& response, std::shared_ptr<WatchLedger> ledger);
-  ~WatchMessage();
-  WatchMessage(const WatchMessage&) = delete;
-  WatchMessage& operator=(const WatchMessage&) = delete;
-
-  // A serialized meta.WatchResponse.
-  [[nodiscard]] const std::string& bytes() const { return bytes_; }
-  // What it counts for in a watcher's buffer.
-  [[nodiscard]] std::size_t cost() const { return bytes_.size() + kOverhead; }
-
- private:
-  static constexpr std::size_t kOverhead = 64;
-
-  std::string bytes_;
-  std::shared_ptr<WatchLedger> ledger_;
-};
-
-using SharedWatchMessage = std::shared_ptr<const WatchMessage>;
+// A serialized meta.WatchResponse, which is encoded once for all watches that get it.
+using WatchMessage = std::shared_ptr<const std::string>;
 
 // Why a watch ended. Nothing was left out before the end; what comes after it is not told.
 enum class WatchEnd : std::uint8_t {
   kCancelled,      // by the watcher
-  kTooSlow,        // more bytes were waiting for it than its buffer holds
-  kNoMemory,       // more bytes were waiting for all watchers than the node holds, and most of them for this one
+  kTooSlow,        // it lags by more than its buffer, and does not catch up
+  kNoMemory,       // all watches together lag by more than the memory limit, and this one most
   kStateReplaced,  // a snapshot was installed: what it changed is not known one by one
   kStateWrong,     // the node's state is known to be wrong
   kOutOfTouch,     // no leader confirms the node's reads
@@ -84,12 +61,15 @@ enum class WatchEnd : std::uint8_t {
 class Watcher {
  public:
   virtual ~Watcher() = default;
-  // One change, after it became readable. False: the watcher has too much waiting already and is to be ended.
-  [[nodiscard]] virtual bool Push(const SharedWatchMessage& message) = 0;
+  // Changes wait for the watcher, which asks for them with Node::FeedWatch whenever it can send.
+  virtual void Wake() = 0;
+  // Takes the next change, during Node::FeedWatch. Returns false if it can send no more at present. The watcher must
+  // then ask again when it has sent this change, without a Wake.
+  [[nodiscard]] virtual bool Take(const WatchMessage& message) = 0;
   // The last call.
   virtual void End(WatchEnd reason) = 0;
-  // What waits for it, in bytes.
-  [[nodiscard]] virtual std::size_t backlog() const = 0;
+  // Returns whether the watcher is still sending its initial flush, during which it is never too slow.
+  [[nodiscard]] virtual bool is_flushing() const = 0;
 };
 
 // A watch that has begun: `state` is the node's state at that moment, and the watcher gets exactly the changes of the
@@ -98,7 +78,6 @@ struct WatchStart {
   WatchId id;
   std::shared_ptr<const sm::Snapshot> state;
   LogIndex applied_end;
-  std::size_t buffer_bytes = 0;  // what a watcher may let wait
 };
 
 enum class WatchRefusal : std::uint8_t {

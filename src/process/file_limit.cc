@@ -13,6 +13,10 @@ constexpr rlim_t kFilesMax = 1'000'000;
 constexpr std::size_t kLeftFreeByClients = 512;
 constexpr std::size_t kLeftFreeByPeers = 384;
 constexpr std::size_t kLeftFreeByOperators = 256;
+// A full client port takes this many more connections, out of those that it leaves to the peers.
+constexpr std::size_t kClientReserve = 32;
+// Databend's client replaces a connection after 20 s, so it does not return to one that was idle for this long.
+constexpr Duration kWorkingClientIdleMax = Duration::Seconds(30);
 // This many of the reserved descriptors are for the state store.
 constexpr std::size_t kStateFilesMin = 128;
 // If the state store's share reaches this value, enough for about 15 GiB, it keeps all its files open, which makes
@@ -43,10 +47,12 @@ std::optional<int> FilesForState() {
   return share < kStateFilesUnlimitedFrom ? std::optional(static_cast<int>(share)) : std::nullopt;
 }
 
-std::size_t ConnectionsMax(server::PortName port, std::size_t clients_max) {
+rpc::PortOptions ConnectionLimits(server::PortName port, std::size_t clients_max) {
   const std::size_t files =
       std::min(RaiseFileLimit() - (StateShare() - kStateFilesMin), clients_max + kLeftFreeByClients);
-  return files - std::min(FilesLeftFreeBy(port), files / 2);
+  const std::size_t connections_max = files - std::min(FilesLeftFreeBy(port), files / 2);
+  if (port != server::PortName::kClient) return {connections_max};
+  return {connections_max, kWorkingClientIdleMax, kClientReserve};
 }
 
 }  // namespace metasrv

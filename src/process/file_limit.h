@@ -15,8 +15,8 @@ std::size_t RaiseFileLimit();
 // free.
 [[nodiscard]] std::optional<int> FilesForState();
 
-// Returns the number of connections in the whole process at which `port` stops accepting more. The ports for peers and
-// operators may exceed `clients_max` a little.
-[[nodiscard]] std::size_t ConnectionsMax(server::PortName port, std::size_t clients_max);
+// Returns the limits of `port`, which count the connections of the whole process. The ports for peers and operators may
+// exceed `clients_max` a little.
+[[nodiscard]] rpc::PortOptions ConnectionLimits(server::PortName port, std::size_t clients_max);
 
 }  // namespace metasrv

@@ -181,7 +181,7 @@ Network::Result<BoundPort> Network::Listen(PortName port, const PortPlan& plan) 
   }
   const auto log = [address](const std::string& line) { LogWarn("port " + address + " " + line); };
   return BoundPort{std::make_unique<io::SocketListener>(sockets_, *std::move(files), *std::move(security), log),
-                   ConnectionsMax(port, clients_max_)};
+                   ConnectionLimits(port, clients_max_)};
 }
 
 // The raft ports of peers are dialled with mutual TLS, in plaintext, or, while TLS is optional, with both in turn.

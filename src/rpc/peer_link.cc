@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "peer.pb.h"
+#include "rpc/knobs.h"
 #include "rpc/peer_frame.h"
 
 namespace metasrv::rpc {
@@ -12,6 +13,8 @@ namespace {
 
 constexpr const char* kDeliver = "/metasrv.pb.PeerService/Deliver";
 constexpr const char* kCall = "/metasrv.pb.PeerService/Call";
+// SendAhead drops its message while this many earlier ones are unanswered.
+constexpr long kAheadMax = 16;
 // The allowance for a message's framing, on top of its payload.
 constexpr std::size_t kFrameOverhead = 64;
 // A stream that has lasted this long is stable. Losing a stable stream resets the backoff, and is reported again.
@@ -50,6 +53,11 @@ class PeerLink::StreamObserver final : public net::AnswerHandler {
   const io::Lifetime::Token alive_;
 };
 
+class PeerLink::IgnoredAnswer final : public net::AnswerHandler {
+  void OnMessage(std::string_view /*message*/) override {}
+  void OnEnd(const net::CallEnd& /*end*/) override {}
+};
+
 class PeerLink::PendingCall final : public net::AnswerHandler {
  public:
   PendingCall(PeerLink& link, io::Transport::CallDone done)
@@ -61,6 +69,7 @@ class PeerLink::PendingCall final : public net::AnswerHandler {
   PendingCall& operator=(const PendingCall&) = delete;
 
   void EndAfter(Duration timeout, const std::shared_ptr<net::ClientCall>& call) {
+    call_ = call.get();
     timer_ = link_.loop_.RunAt(link_.clock_.Now() + timeout, [this, call, alive = alive_] {
       if (alive.expired()) return;  // the link's destructor has ended the call and freed this handler
       timed_out_ = true;
@@ -81,8 +90,8 @@ class PeerLink::PendingCall final : public net::AnswerHandler {
       return done_(io::CallEnd::kAnswered, *std::move(reply_));
     }
     // A call that was cancelled while the connection was still being established has not reached the peer.
-    const bool may_have_run =
-        end.may_have_run && (end.status.code != net::Code::kCancelled || connection_.was_established());
+    const bool may_have_run = end.may_have_run && !(call_ != nullptr && call_->header(net::kNotRunHeader)) &&
+                              (end.status.code != net::Code::kCancelled || connection_.was_established());
     const io::CallEnd how = may_have_run                ? io::CallEnd::kUnanswered
                             : connection_.was_refused() ? io::CallEnd::kNobody
                                                         : io::CallEnd::kNotReached;
@@ -94,6 +103,7 @@ class PeerLink::PendingCall final : public net::AnswerHandler {
   const ClientConnection& connection_;
   const io::Lifetime::Token alive_;
   io::Transport::CallDone done_;
+  const net::ClientCall* call_ = nullptr;  // owns this handler
   io::TimerId timer_ = 0;
   bool timed_out_ = false;
   std::optional<std::string> reply_;
@@ -107,16 +117,12 @@ PeerLink::PeerLink(const Endpoint& to, const PeerTransportOptions& options, cons
       loop_(loop),
       clock_(clock),
       on_disconnect_(on_disconnect),
+      ahead_(std::make_shared<IgnoredAnswer>()),
       back_off_(options.reconnect_min) {}
 
 PeerLink::~PeerLink() {
   lifetime_.End();
   if (retry_ != 0) loop_.Cancel(retry_);
-}
-
-std::vector<net::Field> PeerLink::Headers() const {
-  if (options_.secret.empty()) return {};
-  return {{kSecretHeader, options_.secret}};
 }
 
 void PeerLink::Send(std::string bytes) {
@@ -149,6 +155,15 @@ void PeerLink::SendShared(std::string head, std::shared_ptr<const std::string> r
   stream_->SendShared(FrameHead(size) + head, std::move(rest));
 }
 
+bool PeerLink::is_backlogged() const { return stream_ != nullptr && stream_->waiting() >= knobs.backlog_bytes; }
+
+void PeerLink::SendAhead(std::string bytes) {
+  if (ahead_.use_count() > kAheadMax || HasReachedCallLimit()) return;
+  const auto call = Open(kDeliver, /*is_urgent=*/true, ahead_);
+  SendFrame(*call, std::move(bytes));
+  call->EndRequest();
+}
+
 void PeerLink::Connect() {
   if (retry_ != 0) loop_.Cancel(std::exchange(retry_, 0));
   if (IsRefusedForLong()) Reconnect();
@@ -157,7 +172,7 @@ void PeerLink::Connect() {
   if (stream_ != nullptr) return;
   auto observer = std::make_shared<StreamObserver>(*this);
   stream_observer_ = observer.get();
-  stream_ = Open(kDeliver, std::move(observer));
+  stream_ = Open(kDeliver, /*is_urgent=*/false, std::move(observer));
   if (traffic_.connected) stream_since_ = clock_.Now();
   queue_bytes_ = 0;
   for (std::string& bytes : std::exchange(queue_, {})) Write(std::move(bytes));
@@ -214,9 +229,13 @@ void PeerLink::DrainConnection() {
   draining_.emplace(connection_number_, std::move(connection_));
 }
 
-std::shared_ptr<net::ClientCall> PeerLink::Open(std::string_view path, std::shared_ptr<net::AnswerHandler> handler) {
+std::shared_ptr<net::ClientCall> PeerLink::Open(std::string_view path, bool is_urgent,
+                                                std::shared_ptr<net::AnswerHandler> handler) {
   ++calls_;
-  return connection_->session().Open(path, Headers(), std::move(handler));
+  std::vector<net::Field> headers;
+  if (!options_.secret.empty()) headers.push_back({kSecretHeader, options_.secret});
+  if (is_urgent) headers.push_back({net::kUrgentHeader, "1"});
+  return connection_->session().Open(path, headers, std::move(handler));
 }
 
 void PeerLink::OnConnected() {
@@ -297,7 +316,7 @@ void PeerLink::OnAnswered() {
   dialers_[dialer_index_]->Confirm(to_, connection_->address());
 }
 
-void PeerLink::Call(std::string request, Duration timeout, io::Transport::CallDone done) {
+void PeerLink::Call(std::string request, Duration timeout, bool is_urgent, io::Transport::CallDone done) {
   // Fail fast right after a failed dial. Otherwise each of many calls to a peer that is down would dial.
   if (connection_ == nullptr && retry_ != 0 && clock_.Now() - dialled_at_ < options_.reconnect_min) {
     const auto how = end_ == io::StreamEnd::kNobody ? io::CallEnd::kNobody : io::CallEnd::kNotReached;
@@ -306,7 +325,7 @@ void PeerLink::Call(std::string request, Duration timeout, io::Transport::CallDo
   }
   if (connection_ == nullptr || HasReachedCallLimit() || IsRefusedForLong()) Connect();
   const auto pending = std::make_shared<PendingCall>(*this, std::move(done));
-  const auto call = Open(kCall, pending);
+  const auto call = Open(kCall, is_urgent, pending);
   pending->EndAfter(timeout, call);
   SendFrame(*call, std::move(request));
   call->EndRequest();

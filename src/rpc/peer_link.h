@@ -38,7 +38,10 @@ class PeerLink {
 
   void Send(std::string bytes);
   void SendShared(std::string head, std::shared_ptr<const std::string> rest);
-  void Call(std::string request, Duration timeout, io::Transport::CallDone done);
+  [[nodiscard]] bool is_backlogged() const;
+  // Sends the message on a stream of its own, which HTTP/2 interleaves with the others. Requires: is_backlogged().
+  void SendAhead(std::string bytes);
+  void Call(std::string request, Duration timeout, bool is_urgent, io::Transport::CallDone done);
   // See io::Transport::Reconnect. Open calls finish on the old connection.
   void Reconnect();
   // Whether the link has no connection and has not needed one for a long time.
@@ -50,6 +53,7 @@ class PeerLink {
  private:
   class StreamObserver;
   class PendingCall;
+  class IgnoredAnswer;
 
   [[nodiscard]] bool CanQueue(std::size_t bytes) const;
   // Opens the connection and the message stream, whichever is missing.
@@ -62,7 +66,8 @@ class PeerLink {
   [[nodiscard]] bool HasDialerFailed() const;
   // Lets the open calls finish on the current connection. All new traffic needs another connection.
   void DrainConnection();
-  std::shared_ptr<net::ClientCall> Open(std::string_view path, std::shared_ptr<net::AnswerHandler> handler);
+  std::shared_ptr<net::ClientCall> Open(std::string_view path, bool is_urgent,
+                                        std::shared_ptr<net::AnswerHandler> handler);
   void Write(std::string bytes);
   void OnConnected();
   void OnAnswered();
@@ -73,7 +78,6 @@ class PeerLink {
   // Schedules the next attempt, which dials only if there is something to send or a dialer to try. Reports the peer as
   // unreachable, once.
   void BackOff(const std::string& reason, io::ConnectionFault fault);
-  [[nodiscard]] std::vector<net::Field> Headers() const;
 
   const Endpoint to_;
   const PeerTransportOptions& options_;
@@ -91,7 +95,9 @@ class PeerLink {
   std::map<std::uint64_t, std::unique_ptr<ClientConnection>> draining_;
   std::shared_ptr<net::ClientCall> stream_;
   const StreamObserver* stream_observer_ = nullptr;  // the handler of stream_
-  std::deque<std::string> queue_;                    // messages that wait while there is no stream
+  // The one handler of all streams of SendAhead, so that its use count tells how many are open.
+  const std::shared_ptr<IgnoredAnswer> ahead_;
+  std::deque<std::string> queue_;  // messages that wait while there is no stream
   std::size_t queue_bytes_ = 0;
   io::TimerId retry_ = 0;  // the backoff timer; 0 if the link is not backing off
   Duration back_off_;

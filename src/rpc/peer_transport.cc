@@ -66,13 +66,15 @@ PeerTransport::~PeerTransport() = default;
 // --- Incoming streams and calls
 
 void PeerTransport::AddTo(net::Methods& methods) {
-  methods.Add("/metasrv.pb.PeerService/Deliver", {.open = [this](const CallRef& call) { Deliver(call); }});
-  methods.Add("/metasrv.pb.PeerService/Call",
-              {.answer = [this](const CallRef& call, std::string_view bytes) { Answer(call, bytes); }});
+  methods.Add("/metasrv.pb.PeerService/Deliver",
+              {.open = [this](const CallRef& call) { Deliver(call); }, .may_be_urgent = true});
+  methods.Add(
+      "/metasrv.pb.PeerService/Call",
+      {.answer = [this](const CallRef& call, std::string_view bytes) { Answer(call, bytes); }, .may_be_urgent = true});
 }
 
 bool PeerTransport::Admit(net::ServerCall& call) const {
-  if (!on_message_) call.End(kNotRunning);
+  if (!on_message_) call.Refuse(kNotRunning);
   return static_cast<bool>(on_message_);
 }
 
@@ -125,7 +127,23 @@ void PeerTransport::SendShared(const Endpoint& to, std::string head, std::shared
 }
 
 void PeerTransport::Call(const Endpoint& to, std::string request, Duration timeout, CallDone done) {
-  if (!is_stopped_) return LinkTo(to).Call(std::move(request), timeout, std::move(done));
+  StartCall(to, std::move(request), timeout, /*is_urgent=*/true, std::move(done));
+}
+
+void PeerTransport::CallInBulk(const Endpoint& to, std::string request, Duration timeout, CallDone done) {
+  StartCall(to, std::move(request), timeout, /*is_urgent=*/false, std::move(done));
+}
+
+bool PeerTransport::IsBacklogged(const Endpoint& to) const {
+  const auto link = links_.find(to);
+  return link != links_.end() && link->second->is_backlogged();
+}
+
+void PeerTransport::SendAhead(const Endpoint& to, std::string bytes) { LinkTo(to).SendAhead(std::move(bytes)); }
+
+void PeerTransport::StartCall(const Endpoint& to, std::string request, Duration timeout, bool is_urgent,
+                              CallDone done) {
+  if (!is_stopped_) return LinkTo(to).Call(std::move(request), timeout, is_urgent, std::move(done));
   loop_.Post(
       lifetime_.Guard([done = std::move(done)]() mutable { done(io::CallEnd::kNotReached, "this node stops"); }));
 }

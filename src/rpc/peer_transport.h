@@ -78,6 +78,9 @@ class PeerTransport final : public io::Transport {
   void Send(const Endpoint& to, std::string bytes) override;
   void SendShared(const Endpoint& to, std::string head, std::shared_ptr<const std::string> rest) override;
   void Call(const Endpoint& to, std::string request, Duration timeout, CallDone done) override;
+  void CallInBulk(const Endpoint& to, std::string request, Duration timeout, CallDone done) override;
+  [[nodiscard]] bool IsBacklogged(const Endpoint& to) const override;
+  void SendAhead(const Endpoint& to, std::string bytes) override;
   void SetDisconnectHandler(DisconnectHandler on_disconnect) override;
   void RejectSender() override;
   void Reconnect(const Endpoint& to) override;
@@ -99,6 +102,7 @@ class PeerTransport final : public io::Transport {
   void Answer(const CallRef& call, std::string_view bytes);
   // Passes `message` to the message handler. Returns false if the handler has called RejectSender.
   [[nodiscard]] bool DeliverMessage(std::string_view message);
+  void StartCall(const Endpoint& to, std::string request, Duration timeout, bool is_urgent, CallDone done);
   PeerLink& LinkTo(const Endpoint& to);
 
   const PeerTransportOptions options_;

@@ -10,6 +10,8 @@ namespace {
 // A connection counts as idle only after this long without input, so that a new one has time to begin its first
 // request.
 constexpr Duration kFirstRequestGrace = Duration::Millis(100);
+// Input other than a request keeps a new connection from counting as idle for this long at most.
+constexpr Duration kOpeningMax = Duration::Seconds(2);
 // The time between the first and the final GOAWAY. Requests that are in flight at the first one are still served.
 constexpr Duration kCloseNoticeTime = Duration::Millis(50);
 // A client has this long to read the last bytes of a session that is over.
@@ -22,25 +24,25 @@ void Connections::Leave(Port& port) {
   idle_.clear();
 }
 
-bool Connections::EvictIdle() {
-  for (int looks = 0; looks < 2; ++looks) {
+bool Connections::EvictIdle(Duration working_idle_min) {
+  for (const bool is_last_look : {false, true}) {
     while (!idle_.empty()) {
       const Idle next = idle_.back();
       idle_.pop_back();
-      if (next.port->CloseIdle(next.connection, next.last_received)) return true;
+      if (next.port->CloseIdle(next.connection, next.since, working_idle_min)) return true;
     }
-    CollectIdle();
+    if (!is_last_look) CollectIdle(working_idle_min);
   }
   return false;
 }
 
-void Connections::CollectIdle() {
+void Connections::CollectIdle(Duration working_idle_min) {
   for (Port* port : ports_)
-    port->VisitIdle([&](std::uint64_t connection, Instant last_received) {
-      idle_.push_back({port, connection, last_received});
+    port->VisitIdle(working_idle_min, [&](std::uint64_t connection, Instant since) {
+      idle_.push_back({port, connection, since});
     });
   const std::size_t count = std::min(idle_.size(), knobs.idle_found_at_a_time);
-  std::ranges::partial_sort(idle_, idle_.begin() + static_cast<std::ptrdiff_t>(count), {}, &Idle::last_received);
+  std::ranges::partial_sort(idle_, idle_.begin() + static_cast<std::ptrdiff_t>(count), {}, &Idle::since);
   idle_.resize(count);
   std::ranges::reverse(idle_);
 }
@@ -48,12 +50,13 @@ void Connections::CollectIdle() {
 // One accepted connection. It joins a stream to its session, and runs the session's timer.
 class Port::Connection final : public io::StreamHandler, public net::SessionOwner {
  public:
-  Connection(Port& port, std::uint64_t id, std::unique_ptr<io::Stream> stream)
+  Connection(Port& port, std::uint64_t id, std::unique_ptr<io::Stream> stream, bool is_in_reserve)
       : port_(port),
         id_(id),
+        is_in_reserve_(is_in_reserve),
         stream_(std::move(stream)),
         session_(port.make_session_(*this, stream_->peer())),
-        last_received_(port.clock_.Now()) {
+        accepted_at_(port.clock_.Now()) {
     stream_->Start(*this);
     ++port_.all_.open_;
     SetTimer();
@@ -68,11 +71,19 @@ class Port::Connection final : public io::StreamHandler, public net::SessionOwne
   Connection& operator=(const Connection&) = delete;
 
   [[nodiscard]] net::Session& session() { return *session_; }
-  [[nodiscard]] Instant last_received() const { return last_received_; }
+  [[nodiscard]] Instant idle_since() const { return idle_since_; }
+  [[nodiscard]] bool MayBeEvicted(Instant now, Duration working_idle_min) const {
+    const bool is_protected = has_worked_ && !is_in_reserve_;
+    return session_->idle() &&
+           now >= idle_since_ + std::max(kFirstRequestGrace, is_protected ? working_idle_min : Duration());
+  }
   [[nodiscard]] bool finished() const { return finished_; }
 
   // net::SessionOwner
   void WantSend() override { stream_->WantSend(); }
+  [[nodiscard]] bool IsBeyondLimit() const override {
+    return is_in_reserve_ && port_.all_.open() > port_.options_.connections_max;
+  }
   [[nodiscard]] std::string LocalAddress() const override { return stream_->LocalAddress(); }
   [[nodiscard]] bool has_tls() const override { return stream_->has_tls(); }
   [[nodiscard]] bool has_node_certificate() const override { return stream_->has_node_certificate(); }
@@ -85,12 +96,16 @@ class Port::Connection final : public io::StreamHandler, public net::SessionOwne
  private:
   // io::StreamHandler
   void OnReceived(std::string_view bytes) override {
-    last_received_ = port_.clock_.Now();
-    session_->Receive(bytes, last_received_);
+    const Instant now = port_.clock_.Now();
+    session_->Receive(bytes, now);
+    // Pings and the bytes of an incomplete request are no work, so a trickle of them does not keep the connection.
+    has_worked_ |= !session_->idle();
+    if (!session_->idle() || now < accepted_at_ + kOpeningMax) idle_since_ = now;
     ScheduleNextStep();
   }
   [[nodiscard]] bool OnReceivedEnd() override { return session_->ReceiveEnd(); }
   void OnWritable(std::string& out) override {
+    if (!session_->idle()) idle_since_ = port_.clock_.Now();
     session_->Produce(knobs.reply_bytes_per_turn, out);
     ScheduleNextStep();
   }
@@ -144,11 +159,14 @@ class Port::Connection final : public io::StreamHandler, public net::SessionOwne
 
   Port& port_;
   const std::uint64_t id_;
+  const bool is_in_reserve_;
   io::TimerId close_timer_ = 0;
   bool is_aborted_ = false;
   const std::unique_ptr<io::Stream> stream_;
   const std::unique_ptr<net::Session> session_;
-  Instant last_received_;
+  const Instant accepted_at_;
+  Instant idle_since_ = accepted_at_;
+  bool has_worked_ = false;  // the connection has carried a request
   io::TimerId timer_ = 0;
   Instant timer_at_ = Instant::Never();
   Instant ticked_at_;  // the time of the last OnTime
@@ -174,24 +192,28 @@ Port::~Port() {
 }
 
 void Port::OnAccepted(std::unique_ptr<io::Stream> stream) {
-  if (all_.open() >= options_.connections_max && !all_.EvictIdle()) return;
+  const bool has_evicted = all_.open() >= options_.connections_max && all_.EvictIdle(options_.working_idle_min);
+  const bool is_full = all_.open() >= options_.connections_max;
+  if (is_full && !has_evicted && all_.open() - options_.connections_max >= options_.reserve) {
+    if (options_.refusals != nullptr) options_.refusals->Count(net::Limit::kConnections);
+    return;
+  }
   const std::uint64_t id = ++last_connection_;
-  connections_.emplace(id, std::make_unique<Connection>(*this, id, std::move(stream)));
+  connections_.emplace(id, std::make_unique<Connection>(*this, id, std::move(stream), is_full && options_.reserve > 0));
 }
 
-void Port::VisitIdle(const std::function<void(std::uint64_t connection, Instant last_received)>& visit) const {
-  // A client that was just accepted may be about to send its request, even while many others wait behind it.
-  const Instant received_before = clock_.Now() - kFirstRequestGrace;
+void Port::VisitIdle(Duration working_idle_min,
+                     const std::function<void(std::uint64_t connection, Instant since)>& visit) const {
+  const Instant now = clock_.Now();
   for (const auto& [id, connection] : connections_) {
-    const bool is_idle = connection->session().idle() && connection->last_received() <= received_before;
-    if (is_idle) visit(id, connection->last_received());
+    if (connection->MayBeEvicted(now, working_idle_min)) visit(id, connection->idle_since());
   }
 }
 
-bool Port::CloseIdle(std::uint64_t connection, Instant last_received) {
+bool Port::CloseIdle(std::uint64_t connection, Instant since, Duration working_idle_min) {
   const auto found = connections_.find(connection);
-  if (found == connections_.end() || found->second->last_received() != last_received) return false;
-  if (!found->second->session().idle()) return false;
+  if (found == connections_.end() || found->second->idle_since() != since) return false;
+  if (!found->second->MayBeEvicted(clock_.Now(), working_idle_min)) return false;
   Forget(connection);
   return true;
 }

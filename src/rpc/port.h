@@ -12,6 +12,7 @@
 #include "io/clock.h"
 #include "io/event_loop.h"
 #include "io/stream.h"
+#include "net/limit.h"
 #include "net/session.h"
 
 namespace metasrv::rpc {
@@ -22,8 +23,9 @@ class Port;
 // only on the event loop.
 class Connections {
  public:
-  // Closes the connection that has been idle for longest. Returns false if none is idle.
-  bool EvictIdle();
+  // Closes the connection that has been idle for longest. One that has carried a request must have been idle for
+  // `working_idle_min`. Returns false if there is no such connection.
+  bool EvictIdle(Duration working_idle_min = {});
   [[nodiscard]] std::size_t open() const { return open_; }
 
  private:
@@ -31,11 +33,11 @@ class Connections {
   struct Idle {
     Port* port;
     std::uint64_t connection;
-    Instant last_received;
+    Instant since;
   };
   void Join(Port& port) { ports_.push_back(&port); }
   void Leave(Port& port);
-  void CollectIdle();
+  void CollectIdle(Duration working_idle_min);
 
   std::vector<Port*> ports_;
   std::size_t open_ = 0;
@@ -43,8 +45,14 @@ class Connections {
 };
 
 struct PortOptions {
-  // When the process has this many connections, each new one evicts an idle one, or is dropped if none is idle.
+  // When the process has this many connections, each new one evicts an idle one, or is turned away.
   std::size_t connections_max = SIZE_MAX;
+  // A client that has made a request keeps its connection against a new one, unless it has been idle for this long.
+  Duration working_idle_min = {};
+  // This many more connections are accepted, so that their sessions can serve the operator's tool and refuse others
+  // in an orderly way (net::SessionOwner::IsBeyondLimit). Further ones are dropped.
+  std::size_t reserve = 0;
+  net::Refusals* refusals = nullptr;  // counts the dropped connections; may be null
 };
 
 // One listening port, which gives every accepted connection a net::Session. Used only on the event loop.
@@ -66,10 +74,11 @@ class Port {
   [[nodiscard]] std::size_t connections() const { return connections_.size(); }
 
   // --- For Connections
-  // Calls `visit(connection, last_received)` for each idle connection.
-  void VisitIdle(const std::function<void(std::uint64_t connection, Instant last_received)>& visit) const;
+  // Calls `visit(connection, since)` for each connection that may be evicted, with the time since when it is idle.
+  void VisitIdle(Duration working_idle_min,
+                 const std::function<void(std::uint64_t connection, Instant since)>& visit) const;
   // Closes a connection that VisitIdle has reported. Returns false if it has been active since, or is already closed.
-  bool CloseIdle(std::uint64_t connection, Instant last_received);
+  bool CloseIdle(std::uint64_t connection, Instant since, Duration working_idle_min);
 
  private:
   class Connection;

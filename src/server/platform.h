@@ -22,6 +22,7 @@
 #include "net/methods.h"
 #include "net/server_session.h"
 #include "rpc/peer_transport.h"
+#include "rpc/port.h"
 #include "server/access/certificate.h"
 #include "server/api/observer.h"
 #include "server/health/phase.h"
@@ -49,7 +50,7 @@ enum class PortName : std::uint8_t { kRaft, kRaftTls, kAdmin, kMetrics, kClient 
 
 struct BoundPort {
   std::unique_ptr<io::Listener> listener = nullptr;  // null: the port is not configured
-  std::size_t connections_max = SIZE_MAX;            // connection limit; see rpc::PortOptions
+  rpc::PortOptions limits = {};
 };
 
 // The dialers with which a node connects to its peers. They also resolve host names.

@@ -26,6 +26,8 @@ using Status = std::expected<void, StartError>;
 
 // How long running calls may take once their port closes.
 constexpr Duration kCallGrace = Duration::Seconds(1);
+// Writes that still wait at this point of the grace are answered, because a closed connection tells a client nothing.
+constexpr Duration kWriteGrace = kCallGrace * 3 / 4;
 // The ports that open together with the node.
 constexpr std::array kNodePorts = {PortName::kRaft, PortName::kRaftTls, PortName::kAdmin, PortName::kMetrics};
 
@@ -99,7 +101,7 @@ class Server::Impl {
   std::unique_ptr<PredecessorSearch> predecessor_;
   std::optional<SizeEnforcer> size_enforcer_;
   std::optional<StopGuard> stop_guard_;
-  Ports ports_{platform_};
+  Ports ports_{platform_, telemetry_.refusals()};
   node::Timer drain_timer_{platform_.loop()};
 };
 
@@ -380,8 +382,13 @@ void Server::Impl::Register() {
 // A client opens its next watch as soon as its last one ends, so the port stays open until the clients have moved to
 // other nodes. The node keeps running after the port has closed, so that pending calls can complete.
 void Server::Impl::CloseClientPort() {
-  const auto close = [this] { ports_.Close({PortName::kClient}, kCallGrace, Next()); };
-  if (node() == nullptr) return close();
+  if (node() == nullptr) return ports_.Close({PortName::kClient}, kCallGrace, Next());
+  const auto close = [this] {
+    drain_timer_.Set(platform_.clock().Now() + kWriteGrace, [this] {
+      if (step_ == Step::kCloseClientPort) node_->GiveUpWrites();
+    });
+    ports_.Close({PortName::kClient}, kCallGrace, Next());
+  };
   node_->StopWatches();
   const bool can_move_clients = is_graceful_ && ports_.HasConnections(PortName::kClient) && HasPeers(node_->status());
   if (!can_move_clients) return close();

@@ -10,11 +10,18 @@
 
 namespace metasrv::sm {
 
+[[nodiscard]] inline std::size_t MemoryOf(const SharedRecord& record) {
+  return record ? sizeof(Record) + record->stored().size() : 0;
+}
+
 // One record's change, as watchers see it (kv-semantics.md §11).
 struct Change {
   std::string key;
   SharedRecord before;
   SharedRecord after;
+
+  // Returns the memory of the key and the records.
+  [[nodiscard]] std::size_t memory() const { return key.size() + MemoryOf(before) + MemoryOf(after); }
 };
 
 class ChangeLog;

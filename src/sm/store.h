@@ -74,14 +74,15 @@ struct WriteBatch {
   void Delete(std::string key) { changes.push_back({std::move(key), std::nullopt}); }
 };
 
-// One atomic write that is too large for memory or for a turn of the event loop. Its parts go to the disk as they come.
-// Without Commit it has no effect. It may be destroyed on any thread, also after its store.
+// One atomic write that is too large for memory or for a turn of the event loop. Its parts go to the disk once they
+// exceed what the store keeps in memory. Without Commit it has no effect. It may be destroyed on any thread, also after
+// its store.
 class BulkWrite {
  public:
   virtual ~BulkWrite() = default;
   // On any thread, one call at a time; may block. A later change of a key wins. Commit reports a disk error.
   virtual void Add(WriteBatch part) = 0;
-  // Add for a write that has only this part, which the store may keep in memory.
+  // Add for a write that has only this part, which the store may keep in memory whatever its size.
   virtual void AddWhole(WriteBatch all) { Add(std::move(all)); }
   // On the loop. All parts become visible just before `done(true)` runs, and durable at the latest with the next Flush;
   // a crash leaves all or none. `done(false)` after a disk error, which poisons the store. If an installer commits

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "io/real/rocks/rocks_engine.h"
+#include "tests/io/small_bulk_table.h"
 #include "tests/io/state_world.h"
 #include "tests/support/lying_fs.h"
 #include "tests/support/pump_loop.h"
@@ -111,6 +112,7 @@ class CrashRun {
     return store_->Write(std::move(batch));
   }
   bool WriteBulk(std::uint64_t step) {
+    const SmallBulkTable small_table;
     const auto bulk = store_->NewBulkWrite();
     for (int parts = 0; parts < 3; ++parts) {
       sm::WriteBatch part;

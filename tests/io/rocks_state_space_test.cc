@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "io/real/rocks/rocks_engine.h"
+#include "tests/io/small_bulk_table.h"
 #include "tests/io/state_world.h"
 #include "tests/support/lying_fs.h"
 #include "tests/support/pump_loop.h"
@@ -179,6 +180,7 @@ TEST_F(StateSpace, IsReclaimedWhenTheSnapshotThatKeptTheRowsEnds) {
 TEST_F(StateSpace, IsReclaimedAfterABulkWriteOfManyPartsOnAnAlmostFullDisk) {
   Put("k", 4000, 1000);
   disk_->SetFreeSpace(33 * kMiB);
+  const SmallBulkTable small_table;
   const auto bulk = store_->NewBulkWrite();
   for (std::uint64_t first = 0; first < 75; ++first) {
     sm::WriteBatch part;
@@ -221,8 +223,11 @@ TEST_F(StateSpace, AnInstallCompressesAgainSoonAfterRowsThatDidNotCompress) {
 }
 
 TEST_F(StateSpace, TheFilesOfADroppedBulkWriteAreDeleted) {
+  const SmallBulkTable small_table;
   auto bulk = store_->NewBulkWrite();
   bulk->Add(Putting("a", "1"));
+  EXPECT_EQ(BytesOfFiles("rows.new"), 0U) << "what fits into memory needs no file";
+  bulk->Add(Putting("b", "1"));
   EXPECT_GT(BytesOfFiles("rows.new"), 0U);
   bulk.reset();
   EXPECT_TRUE(Eventually([this] { return BytesOfFiles("rows.new") == 0; }));

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "tests/io/small_bulk_table.h"
 #include "tests/io/state_store_contract.h"
 
 // The contract tests of sm::BulkWrite and of Store::IsBacklogged.
@@ -21,8 +22,10 @@ inline std::shared_ptr<std::optional<bool>> StartBulkCommit(sm::BulkWrite& bulk)
   return answer;
 }
 
-// Returns an uncommitted bulk write of two parts, which deletes "a" and puts "b".
+// Returns an uncommitted bulk write of two parts, which deletes "a" and puts "b". It exceeds what the store keeps in
+// memory.
 inline std::unique_ptr<sm::BulkWrite> ReplacingAByB(sm::Store& store) {
+  const SmallBulkTable small_table;
   auto bulk = store.NewBulkWrite();
   bulk->Add({{{"a", std::nullopt}}});
   bulk->Add(Putting("b", "2"));
@@ -30,6 +33,7 @@ inline std::unique_ptr<sm::BulkWrite> ReplacingAByB(sm::Store& store) {
 }
 
 TEST_P(StateStoreContract, TheLastChangeOfAKeyInABulkWriteWinsWithinAndAcrossParts) {
+  const SmallBulkTable small_table;
   Put("a", "0");
   Put("c", "0");
   const auto bulk = store().NewBulkWrite();
@@ -133,6 +137,7 @@ TEST_P(StateStoreContract, K6ABulkWriteReportsADiskErrorAndStaysInvisible) {
 TEST_P(StateStoreContract, SnapshotsOfEveryBatchStayFrozenThroughFlushesAndBulkWrites) {
   for (std::uint64_t seed = 1; seed <= 4; ++seed) {
     NewWorld(seed);
+    const auto small_table = seed % 2 == 0 ? std::make_unique<SmallBulkTable>() : nullptr;
     Prng prng(seed);
     std::map<std::string, std::string> model;
     std::vector<std::pair<std::shared_ptr<const sm::Snapshot>, std::string>> snapshots;

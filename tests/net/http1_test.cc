@@ -78,6 +78,17 @@ TEST_F(Http1Test, TheIdleTimeoutStartsAtTheResponseAndNotAtTheRequest) {
   EXPECT_EQ(session_->next_timeout(), now_ + Duration::Seconds(20));
 }
 
+TEST_F(Http1Test, ATrickleOfBytesDoesNotPostponeTheEndOfARequest) {
+  EXPECT_EQ(Ask("GET /a HTTP/1.1\r\nName: "), "");
+  for (int second = 0; second < 20; ++second) {
+    EXPECT_FALSE(session_->over());
+    now_ = now_ + Duration::Seconds(1);
+    EXPECT_EQ(Ask("x"), "");
+    session_->OnTime(now_);
+  }
+  EXPECT_TRUE(session_->over());
+}
+
 TEST_F(Http1Test, TheNextRequestWaitsForTheAnswerOfTheOneBefore) {
   EXPECT_EQ(Ask("GET /wait HTTP/1.1\r\n\r\nGET /b HTTP/1.1\r\n\r\n"), "");
   EXPECT_FALSE(session_->idle());

@@ -5,6 +5,7 @@
 #include <deque>
 
 #include "sm/read.h"
+#include "tests/support/collecting_watcher.h"
 #include "tests/support/node_world.h"
 
 namespace metasrv::node {
@@ -107,16 +108,7 @@ TEST(AHungApply, EndsTheWatchesOfItsNodeAlthoughReadsOfOtherKeysSucceed) {
   world[3].aside = &executor;
   world.Start(3);
   world.loop.RunFor(Duration::Seconds(2));
-  struct Ending final : Watcher {
-    bool Push(const SharedWatchMessage&) override { return true; }
-    [[nodiscard]] std::size_t backlog() const override { return 0; }
-    void End(WatchEnd reason) override { end = reason; }
-    std::optional<WatchEnd> end;
-  };
-  const auto watcher = std::make_shared<Ending>();
-  meta::WatchRequest request;
-  request.set_key("large");
-  world.node(3).Watch(ToWatchSpec(request), watcher, [](auto started) { EXPECT_TRUE(started.has_value()); });
+  const auto watcher = test::CollectingWatcher::Request(world.node(3), world.loop, {{"large", "larger"}});
   world.loop.RunFor(Duration::Seconds(1));
   ASSERT_TRUE(world.Put(1, "large", std::string(2000, 'x')).ok());
   world.loop.RunFor(Duration::Seconds(60));
@@ -147,7 +139,7 @@ TEST(AFollowersEarlyView, NamesThePendingKeysAndItsFullViewHasNoLaterWrite) {
   executor.DoNext();
   world.loop.RunReady();
   ASSERT_EQ(world.Get(2, "small"), "after");
-  world.node(2).AwaitFullView(views[0], keep);
+  world.node(2).AwaitFullView(views[0], Redirect::kPossible, keep);
   ASSERT_EQ(views.size(), 2);
   EXPECT_EQ(sm::GetRecord(*views[1].state, "small", views[1].now).value().data(), "before");
 }

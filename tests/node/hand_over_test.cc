@@ -226,25 +226,27 @@ class HangingDisk : public ::testing::Test {
   NodeWorld world;
 };
 
-TEST_F(HangingDisk, MakesALeaderStepDownAndLeadAgainOnceItAnswers) {
-  world.loop.RunFor(Duration::Seconds(9));
+TEST_F(HangingDisk, LeavesTheOnlyVoterInOfficeAndRunningUntilItAnswers) {
+  world.loop.RunFor(Duration::Seconds(100));
+  EXPECT_TRUE(world[1].fatal.empty());
   EXPECT_EQ(world.node(1).leader(), NodeId(1));
-  world.loop.RunFor(Duration::Seconds(3));
-  EXPECT_EQ(world.node(1).leader(), std::nullopt);
-  world.loop.RunFor(Duration::Seconds(10));
-  EXPECT_EQ(world.node(1).leader(), std::nullopt);
   world[1].log.Release();
-  EXPECT_EQ(world.AwaitLeader(), 1);
+  world.loop.RunReady();
   EXPECT_EQ(world.Get(1, "a"), "1");
 }
 
-TEST_F(HangingDisk, EndsTheNodeWhenItHangsForTooLong) {
+TEST(AFollowersHangingDisk, EndsTheNodeWhenItHangsForTooLong) {
+  NodeWorld world;
+  world.GrowTo(3);
+  world.loop.RunFor(Duration::Seconds(2));
+  world[3].log.hold = true;
+  ASSERT_TRUE(world.Put(1, "a", "1").ok());
   world.loop.RunFor(Duration::Seconds(59));
-  EXPECT_TRUE(world[1].fatal.empty());
+  EXPECT_TRUE(world[3].fatal.empty());
   world.loop.RunFor(Duration::Seconds(3));
-  ASSERT_EQ(world[1].fatal.size(), 1);
-  EXPECT_TRUE(world[1].fatal[0].starts_with("the disk of the log has not completed a write for 60s"))
-      << world[1].fatal[0];
+  ASSERT_EQ(world[3].fatal.size(), 1);
+  EXPECT_TRUE(world[3].fatal[0].starts_with("the disk of the log has not completed a write for 60"))
+      << world[3].fatal[0];
 }
 
 TEST_F(HangingDisk, IsNotBlamedForTimeInWhichTheWholeProcessStoodStill) {

@@ -5,31 +5,17 @@
 #include <string>
 #include <vector>
 
+#include "tests/support/collecting_watcher.h"
 #include "tests/support/node_world.h"
 
 namespace metasrv::node {
 namespace {
 
-// A watcher that records the keys of its events. While `is_stalled` is set, it reports them as an unread backlog.
-class Reader final : public Watcher {
- public:
-  [[nodiscard]] bool Push(const SharedWatchMessage& message) override {
-    meta::WatchResponse response;
-    EXPECT_TRUE(response.ParseFromString(message->bytes()));
-    keys.push_back(response.event().key());
-    if (is_stalled) unread_ += message->cost();
-    return true;
-  }
-  void End(WatchEnd reason) override { end = reason; }
-  [[nodiscard]] std::size_t backlog() const override { return is_stalled ? unread_ : 0; }
-
+std::vector<std::string> KeysOf(const test::CollectingWatcher& watcher) {
   std::vector<std::string> keys;
-  std::optional<WatchEnd> end;
-  bool is_stalled = false;
-
- private:
-  std::size_t unread_ = 0;
-};
+  for (const meta::WatchResponse& message : watcher.messages) keys.push_back(message.event().key());
+  return keys;
+}
 
 class LargeEntries : public ::testing::Test {
  protected:
@@ -68,11 +54,9 @@ class LargeEntries : public ::testing::Test {
     command.mutable_transaction()->add_if_then()->mutable_delete_by_prefix()->set_prefix("p/");
     Write(std::move(command));
   }
-  std::shared_ptr<Reader> Watch(const std::string& begin, const std::string& end) {
-    auto reader = std::make_shared<Reader>();
-    bool has_begun = false;
-    world_.node(1).Watch({{begin, end}}, reader, [&](const auto& started) { has_begun = started.has_value(); });
-    EXPECT_TRUE(world_.RunUntil([&] { return has_begun; }));
+  std::shared_ptr<test::CollectingWatcher> Watch(const std::string& begin, const std::string& end) {
+    auto reader = test::CollectingWatcher::Request(world_.node(1), world_.loop, {{begin, end}});
+    EXPECT_TRUE(world_.RunUntil([&] { return reader->start.has_value(); }));
     return reader;
   }
   void WriteLargeValues(int count) {
@@ -87,37 +71,53 @@ TEST_F(LargeEntries, ReachAWatcherInOrderAtItsOwnPaceAndHoldUpNoWrite) {
   std::vector<std::string> expected = Fill(kKeys);
   const auto reader = Watch("p/", "p0");
   const auto other = Watch("x", "y");
-  reader->is_stalled = true;
+  reader->Allow(25);
   DeleteAll();
   Write(test::PutCommand(expected.emplace_back("p/later"), "v"));
   Write(test::PutCommand("x", "v"));
   world_.loop.RunFor(Duration::Seconds(5));
-  EXPECT_LT(reader->keys.size(), 30U);
-  EXPECT_EQ(other->keys, std::vector<std::string>{"x"});
-  reader->is_stalled = false;
+  EXPECT_EQ(reader->messages.size(), 25U);
+  EXPECT_EQ(KeysOf(*other), std::vector<std::string>{"x"});
+  reader->Allow(SIZE_MAX);
   ASSERT_TRUE(world_.RunUntil([&] { return !world_.node(1).IsFeedingWatchers(); }));
-  EXPECT_EQ(reader->keys, expected);
+  EXPECT_EQ(KeysOf(*reader), expected);
   EXPECT_EQ(world_.node(1).status().watches.waiting_bytes, 0U);
 }
 
 TEST_F(LargeEntries, WithMoreMessagesThanATurnHoldsAreFedToTheirWatchersToo) {
   const auto reader = Watch("p/", "p0");
-  reader->is_stalled = true;
+  reader->Allow(25);
   const std::vector<std::string> expected = Fill(90);
-  EXPECT_LT(reader->keys.size(), 50U);
-  reader->is_stalled = false;
+  const auto late = Watch("p/", "p0");
+  EXPECT_LE(reader->messages.size(), 25U);
+  reader->Allow(SIZE_MAX);
   ASSERT_TRUE(world_.RunUntil([&] { return !world_.node(1).IsFeedingWatchers(); }));
-  EXPECT_EQ(reader->keys, expected);
+  EXPECT_EQ(KeysOf(*reader), expected);
+  EXPECT_TRUE(late->messages.empty());
+}
+
+TEST_F(LargeEntries, ReachEachOfSeveralEqualWatchesWhateverTheirPaces) {
+  const std::vector<std::string> expected = Fill(kKeys);
+  const std::vector readers = {Watch("p/", "p0"), Watch("p/", "p0"), Watch("p/", "p0")};
+  for (const auto& reader : readers) reader->Allow(0);
+  DeleteAll();
+  Prng prng(1);
+  while (world_.node(1).IsFeedingWatchers()) {
+    readers[prng.Below(readers.size())]->Allow(prng.Below(30));
+    world_.loop.RunFor(Duration::Millis(1));
+  }
+  for (const auto& reader : readers) EXPECT_EQ(KeysOf(*reader), expected);
 }
 
 TEST_F(LargeEntries, EndAStalledWatcherOnlyWhenLaterChangesOverflowItsBuffer) {
   Fill(kKeys);
   const auto reader = Watch("p/", "p0");
-  reader->is_stalled = true;
+  reader->Allow(25);
   DeleteAll();
   world_.loop.RunFor(Duration::Seconds(5));
   EXPECT_FALSE(reader->end);
   WriteLargeValues(1);
+  world_.loop.RunFor(Duration::Seconds(2));
   EXPECT_EQ(reader->end, WatchEnd::kTooSlow);
 }
 

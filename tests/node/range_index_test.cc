@@ -1,5 +1,6 @@
 // Which ranges contain a key, against the obvious way to find out.
 #include "node/watch/range_index.h"
+#include "node/watch/watch_cursors.h"
 #include "tests/support/sweep_stride.h"
 
 #include <gtest/gtest.h>
@@ -24,15 +25,16 @@ class RangeIndexTest : public testing::Test {
   void Add(const KeyRange& range) {
     const WatchId id(++last_id_);
     ranges_[id] = range;
-    index_.Add(range, {id, nullptr, nullptr});
+    groups_[id].size = id.value();
+    index_.Add(range, &groups_[id]);
   }
   void Remove(WatchId id) {
-    index_.Remove(ranges_.at(id), id);
+    index_.Remove(ranges_.at(id), &groups_.at(id));
     ranges_.erase(id);
   }
   [[nodiscard]] std::vector<WatchId> Found(const std::string& key) const {
     std::vector<WatchId> ids;
-    index_.ForEach(key, [&ids](const RangeIndex::Entry& entry) { ids.push_back(entry.id); });
+    index_.ForEach(key, [&ids](const WatchGroup* group) { ids.emplace_back(group->size); });
     std::ranges::sort(ids);
     return ids;
   }
@@ -46,6 +48,7 @@ class RangeIndexTest : public testing::Test {
 
   RangeIndex index_{1};
   std::map<WatchId, KeyRange> ranges_;
+  std::map<WatchId, WatchGroup> groups_;  // each has its id as its size
   std::uint64_t last_id_ = 0;
 };
 

@@ -383,7 +383,7 @@ TEST_F(SingleNode, AWriteThatAHangingDiskNeverGotToIsRefusedForSure) {
     world.loop.RunReady();
   }
   world.loop.RunFor(world[1].options.write_timeout + Duration::Seconds(1));
-  EXPECT_EQ(answers, (std::vector{pb::FORWARD_UNKNOWN, pb::FORWARD_NO_LEADER}));
+  EXPECT_EQ(answers, (std::vector{pb::FORWARD_UNKNOWN, pb::FORWARD_BUSY}));
 }
 
 TEST_F(SingleNode, FlushesAreAtLeastThePauseApartButNotForgotten) {

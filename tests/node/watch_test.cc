@@ -7,8 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "node/watch/watch_queue.h"
+#include "node/watch/watch_flush.h"
 #include "sm/read.h"
+#include "tests/support/collecting_watcher.h"
 #include "tests/support/node_world.h"
 
 namespace metasrv::node {
@@ -22,41 +23,21 @@ std::string Side(bool present, const meta::SeqV& record) {
   return present ? "#" + std::to_string(record.seq()) + "=" + record.data() : "-";
 }
 
-std::string Text(const SharedWatchMessage& message) {
-  meta::WatchResponse response;
-  EXPECT_TRUE(response.ParseFromString(message->bytes()));
+std::string Text(const meta::WatchResponse& response) {
   if (!response.has_event()) return response.is_initialization() ? "?" : "marker";
   const meta::Event& event = response.event();
   return (response.is_initialization() ? "init " : "") + event.key() + ": " + Side(event.has_prev(), event.prev()) +
          " -> " + Side(event.has_current(), event.current());
 }
 
-// Takes everything at once, unless told not to.
-class Collector final : public Watcher {
- public:
-  explicit Collector(const io::Clock& clock) : clock_(clock) {}
-  [[nodiscard]] bool Push(const SharedWatchMessage& message) override {
-    if (!queue.Push(message, clock_.Now())) return false;
-    if (!stalled) Take();
-    return true;
-  }
-  void End(WatchEnd reason) override { queue.End(reason); }
-  [[nodiscard]] std::size_t backlog() const override { return queue.bytes(); }
-
-  void Take() {
-    while (auto message = queue.Pop()) seen.push_back(Text(message));
-  }
-
-  WatchQueue queue;
-  std::vector<std::string> seen;
-  bool stalled = false;
-  std::optional<WatchStart> start;
-
- private:
-  const io::Clock& clock_;
-};
-
+using Collector = test::CollectingWatcher;
 using Texts = std::vector<std::string>;
+
+Texts Seen(const std::shared_ptr<Collector>& watch) {
+  Texts texts;
+  for (const meta::WatchResponse& message : watch->messages) texts.push_back(Text(message));
+  return texts;
+}
 
 class WatchTest : public testing::Test {
  protected:
@@ -86,18 +67,14 @@ class WatchTest : public testing::Test {
   }
 
   std::shared_ptr<Collector> Watch(const meta::WatchRequest& request, std::uint64_t node = 1) {
-    auto collector = std::make_shared<Collector>(world_.loop);
-    world_.node(node).Watch(ToWatchSpec(request), collector, [collector](auto started) {
-      collector->queue.SetLimit(started.value().buffer_bytes);
-      collector->start = *std::move(started);
-    });
+    auto collector = Collector::Request(world_.node(node), world_.loop, ToWatchSpec(request));
     EXPECT_TRUE(world_.RunUntil([&] { return collector->start.has_value(); }));
     return collector;
   }
   // None: the watch begins.
   std::optional<WatchRefusal> RefusalAt(std::uint64_t node) {
     std::optional<std::expected<WatchStart, WatchRefusal>> result;
-    world_.node(node).Watch(ToWatchSpec(Key("a")), std::make_shared<Collector>(world_.loop),
+    world_.node(node).Watch(ToWatchSpec(Key("a")), std::make_shared<Collector>(world_.node(node), world_.loop),
                             [&](auto started) { result = std::move(started); });
     EXPECT_TRUE(world_.RunUntil([&] { return result.has_value(); }));
     return result.value() ? std::nullopt : std::optional(result->error());
@@ -110,9 +87,9 @@ class WatchTest : public testing::Test {
       response.set_is_initialization(true);
       response.mutable_event()->mutable_key()->assign(record->key);
       EXPECT_TRUE(response.mutable_event()->mutable_current()->ParseFromString(std::string(record->value)));
-      texts.push_back(Text(std::make_shared<WatchMessage>(response, nullptr)));
+      texts.push_back(Text(response));
     }
-    texts.push_back(Text(std::make_shared<WatchMessage>(meta::WatchResponse(), nullptr)));
+    texts.push_back(Text({}));
     return texts;
   }
 
@@ -122,6 +99,7 @@ class WatchTest : public testing::Test {
         [&] { world_.node(via).Write(std::move(command), [&](Outcome result) { answer = std::move(result); }); });
     EXPECT_TRUE(world_.RunUntil([&] { return answer.has_value(); }));
     EXPECT_TRUE(answer->ok());
+    world_.loop.RunFor(Duration());
     return *answer;
   }
   void Put(const std::string& key, const std::string& value, std::optional<std::uint64_t> expire_at_ms = {}) {
@@ -152,7 +130,7 @@ TEST_F(WatchTest, AWatchOfOneKeyGetsItsChangesOnly) {
   Put("a", "1");
   Put("aa", "2");
   Put("a", "1");  // the same bytes are a change
-  EXPECT_EQ(watch->seen, (Texts{"a: - -> #1=1", "a: #1=1 -> #3=1"}));
+  EXPECT_EQ(Seen(watch), (Texts{"a: - -> #1=1", "a: #1=1 -> #3=1"}));
 }
 
 TEST_F(WatchTest, TheEndOfARangeIsExclusive) {
@@ -163,7 +141,7 @@ TEST_F(WatchTest, TheEndOfARangeIsExclusive) {
   Put("b", "b");
   Put("b", "new");
   Delete("b");
-  EXPECT_EQ(watch->seen, (Texts{"a: - -> #1=a", "b: - -> #3=b", "b: #3=b -> #4=new", "b: #4=new -> -"}));
+  EXPECT_EQ(Seen(watch), (Texts{"a: - -> #1=a", "b: - -> #3=b", "b: #3=b -> #4=new", "b: #4=new -> -"}));
 }
 
 TEST_F(WatchTest, FiltersTellUpdatesFromDeletions) {
@@ -174,9 +152,9 @@ TEST_F(WatchTest, FiltersTellUpdatesFromDeletions) {
   Put("1", "old");
   Delete("1");
   Put("1", "new");
-  EXPECT_EQ(deletions->seen, (Texts{"1: #1=old -> -"}));
-  EXPECT_EQ(updates->seen, (Texts{"1: - -> #1=old", "1: - -> #2=new"}));
-  EXPECT_EQ(unknown->seen.size(), 3U);
+  EXPECT_EQ(Seen(deletions), (Texts{"1: #1=old -> -"}));
+  EXPECT_EQ(Seen(updates), (Texts{"1: - -> #1=old", "1: - -> #2=new"}));
+  EXPECT_EQ(Seen(unknown).size(), 3U);
 }
 
 TEST_F(WatchTest, WhatChangesNothingIsNoEvent) {
@@ -192,7 +170,7 @@ TEST_F(WatchTest, WhatChangesNothingIsNoEvent) {
   upsert.mutable_seq()->set_exact(99);
   upsert.mutable_value()->set_update("2");
   Do(mismatch);
-  EXPECT_EQ(watch->seen, Texts());
+  EXPECT_EQ(Seen(watch), Texts());
 }
 
 TEST_F(WatchTest, TheFlushHasEverythingThatWasThereWhateverTheFilter) {
@@ -205,7 +183,7 @@ TEST_F(WatchTest, TheFlushHasEverythingThatWasThereWhateverTheFilter) {
   Put("a", "x");
   Delete("b");
   EXPECT_EQ(Flush(*watch, request), (Texts{"init a: - -> #1=1", "init b: - -> #2=2", "marker"}));
-  EXPECT_EQ(watch->seen, (Texts{"b: #2=2 -> -"}));
+  EXPECT_EQ(Seen(watch), (Texts{"b: #2=2 -> -"}));
 }
 
 TEST_F(WatchTest, TheFlushOfAnEmptyRangeIsItsMarker) {
@@ -224,7 +202,7 @@ TEST_F(WatchTest, ExpiredRecordsAreFlushedAndDeletedByTheNextEntry) {
   const auto watch = Watch(request);
   EXPECT_EQ(Flush(*watch, request), (Texts{"init a: - -> #1=1", "marker"}));
   Touch();
-  EXPECT_EQ(watch->seen, (Texts{"a: #1=1 -> -"}));
+  EXPECT_EQ(Seen(watch), (Texts{"a: #1=1 -> -"}));
 }
 
 TEST_F(WatchTest, ExpiryComesBeforeTheChangesOfTheEntryAndEachDeletedKeyOnce) {
@@ -244,7 +222,7 @@ TEST_F(WatchTest, ExpiryComesBeforeTheChangesOfTheEntryAndEachDeletedKeyOnce) {
   txn.add_if_then()->mutable_delete_()->set_key("w_b2");
   txn.add_if_then()->mutable_delete_by_prefix()->set_prefix("w_b3");
   Do(command);
-  EXPECT_EQ(watch->seen,
+  EXPECT_EQ(Seen(watch),
             (Texts{"w_b2: #2=2 -> -", "w_b3a: #3=3 -> -", "w_b1: #1=1 -> -", "w_b1: - -> #5=o", "w_b3b: #4=4 -> -"}));
 }
 
@@ -254,32 +232,16 @@ TEST_F(WatchTest, EveryNodeTellsItsWatchers) {
   for (const std::uint64_t node : {1, 2, 3}) watches.push_back(Watch(Key("a"), node));
   Put("a", "1");
   EXPECT_TRUE(world_.RunUntil([&] {
-    return std::ranges::all_of(watches, [](const auto& watch) { return watch->seen == Texts{"a: - -> #1=1"}; });
+    return std::ranges::all_of(watches, [](const auto& watch) { return Seen(watch) == Texts{"a: - -> #1=1"}; });
   }));
 }
 
 TEST_F(WatchTest, AnEventComesAfterItsChangeIsReadable) {
-  class Reader final : public Watcher {
-   public:
-    explicit Reader(Node& node) : node_(node) {}
-    [[nodiscard]] bool Push(const SharedWatchMessage&) override {
-      read = sm::GetRecord(*node_.LocalState().value(), "a", WallMillis(0)).has_value();
-      return true;
-    }
-    void End(WatchEnd) override {}
-    [[nodiscard]] std::size_t backlog() const override { return 0; }
-    std::optional<bool> read;
-
-   private:
-    Node& node_;
-  };
   Start();
-  const auto reader = std::make_shared<Reader>(world_.node(1));
-  bool has_begun = false;
-  world_.node(1).Watch(ToWatchSpec(Key("a")), reader, [&](const auto& started) { has_begun = started.has_value(); });
-  ASSERT_TRUE(world_.RunUntil([&] { return has_begun; }));
-  Put("a", "1");
-  EXPECT_EQ(reader->read, true);
+  const auto watch = Watch(Key("a"));
+  world_.node(1).Write(test::PutCommand("a", "1"), [](const Outcome&) {});
+  ASSERT_TRUE(world_.RunUntil([&] { return !watch->messages.empty(); }));
+  EXPECT_TRUE(sm::GetRecord(*world_.node(1).LocalState().value(), "a", WallMillis(0)));
 }
 
 TEST_F(WatchTest, AWatchBeginsWithEveryAcknowledgedWriteOnALaggingFollower) {
@@ -294,10 +256,10 @@ TEST_F(WatchTest, AFollowerWithAFullDiskEndsItsWatchesOnlyWhenItMissesAWrite) {
   const auto watch = Watch(Key("a"), 3);
   world_[3].log.free_bytes = 1;
   world_.loop.RunFor(Duration::Seconds(60));
-  EXPECT_FALSE(watch->queue.end());
+  EXPECT_FALSE(watch->end);
   world_.Put(1, "a", "1");
   world_.loop.RunFor(Duration::Seconds(2));
-  EXPECT_EQ(watch->queue.end(), WatchEnd::kBehind);
+  EXPECT_EQ(watch->end, WatchEnd::kBehind);
   const Instant asked = world_.loop.Now();
   EXPECT_EQ(RefusalAt(3), WatchRefusal::kBehind);
   EXPECT_LT(world_.loop.Now() - asked, Duration::Millis(500));
@@ -310,9 +272,9 @@ TEST_F(WatchTest, AWatchGetsItsChangesWhileTheDiskOfItsNodeStalls) {
   for (std::size_t writes = 1; writes <= 30; ++writes) {
     world_.Put(1, "a", "1");
     world_.loop.RunFor(Duration::Seconds(1));
-    ASSERT_EQ(watch->seen.size(), writes);
+    ASSERT_EQ(Seen(watch).size(), writes);
   }
-  EXPECT_FALSE(watch->queue.end());
+  EXPECT_FALSE(watch->end);
 }
 
 TEST_F(WatchTest, OneThatCannotKeepUpIsEndedAndNobodyElseNotices) {
@@ -320,16 +282,16 @@ TEST_F(WatchTest, OneThatCannotKeepUpIsEndedAndNobodyElseNotices) {
   limits.buffer_bytes = 1000;
   StartWith(limits);
   const auto slow = Watch(Key("a"));
-  slow->stalled = true;
+  slow->Allow(0);
   const auto quick = Watch(Key("a"));
   for (int i = 0; i < 19; ++i) Put("a", std::string(100, 'x'));
-  EXPECT_FALSE(slow->queue.end()) << "it may read them yet";
-  world_.loop.RunFor(WatchQueue::kBurstMax);
+  EXPECT_FALSE(slow->end) << "it may read them yet";
+  world_.loop.RunFor(Duration::Seconds(2));
   Put("a", "x");
-  EXPECT_EQ(slow->queue.end(), WatchEnd::kTooSlow);
-  EXPECT_TRUE(slow->queue.empty());
-  EXPECT_EQ(quick->seen.size(), 20U);
-  EXPECT_FALSE(quick->queue.end());
+  EXPECT_EQ(slow->end, WatchEnd::kTooSlow);
+  EXPECT_EQ(world_.node(1).status().watches.waiting_bytes, 0U);
+  EXPECT_EQ(Seen(quick).size(), 20U);
+  EXPECT_FALSE(quick->end);
   EXPECT_EQ(world_.node(1).status().watches.open, 1U);
   EXPECT_EQ(world_.node(1).status().watches.ended_too_slow, 1U);
 }
@@ -340,7 +302,7 @@ TEST_F(WatchTest, AMessageLargerThanTheBufferIsNoReasonToEnd) {
   StartWith(limits);
   const auto watch = Watch(Key("a"));
   Put("a", std::string(1000, 'x'));
-  EXPECT_EQ(watch->seen.size(), 1U);
+  EXPECT_EQ(Seen(watch).size(), 1U);
 }
 
 TEST_F(WatchTest, WhenAllTogetherHoldTooMuchTheOneWithTheMostIsEnded) {
@@ -349,14 +311,59 @@ TEST_F(WatchTest, WhenAllTogetherHoldTooMuchTheOneWithTheMostIsEnded) {
   StartWith(limits);
   const auto large = Watch(Range("a", "c"));
   const auto small = Watch(Key("b"));
-  large->stalled = small->stalled = true;
+  large->Allow(0);
+  small->Allow(0);
   Put("b", "small");
   for (int i = 0; i < 5; ++i) Put("a", std::string(1000, 'x'));
-  EXPECT_EQ(large->queue.end(), WatchEnd::kNoMemory);
-  EXPECT_FALSE(small->queue.end());
-  small->Take();
-  EXPECT_EQ(small->seen, (Texts{"b: - -> #1=small"}));
+  EXPECT_EQ(large->end, WatchEnd::kNoMemory);
+  EXPECT_FALSE(small->end);
+  small->Allow(2);
+  world_.loop.RunFor(Duration());
+  EXPECT_EQ(Seen(small), (Texts{"b: - -> #1=small"}));
   EXPECT_EQ(world_.node(1).status().watches.waiting_bytes, 0U);
+}
+
+TEST_F(WatchTest, APausedWatchIsNotEndedForTheChangesOfOtherRanges) {
+  StartWith({.buffer_bytes = 1000, .memory_bytes = 5000});
+  const auto paused = Watch(Key("a"));
+  const auto busy = Watch(Key("b"));
+  paused->Allow(0);
+  for (int i = 0; i < 100; ++i) {
+    Put(i % 50 == 0 ? "a" : "b", std::string(200, 'x'));
+    world_.loop.RunFor(Duration::Millis(100));
+    ASSERT_LT(world_.node(1).status().watches.waiting_bytes, 5000U);
+  }
+  paused->Allow(SIZE_MAX);
+  world_.loop.RunFor(Duration());
+  EXPECT_FALSE(paused->end);
+  EXPECT_EQ(paused->messages.size(), 2U);
+  EXPECT_EQ(busy->messages.size(), 98U);
+}
+
+TEST_F(WatchTest, AChangeTakesTheSameMemoryForAnyNumberOfPausedWatches) {
+  Start();
+  std::vector<std::shared_ptr<Collector>> watches;
+  std::vector<std::uint64_t> waiting = {0};
+  for (const int count : {1, 100}) {
+    for (int i = 0; i < count; ++i) watches.emplace_back(Watch(Range("a", "b" + std::to_string(i))))->Allow(0);
+    Put("a" + std::to_string(waiting.size()), "value");
+    waiting.push_back(world_.node(1).status().watches.waiting_bytes);
+  }
+  EXPECT_GT(waiting[1], 0U);
+  EXPECT_EQ(waiting[2], 2 * waiting[1]);
+}
+
+TEST_F(WatchTest, AWatchThatCatchesUpIsNotEndedHoweverFarItLags) {
+  StartWith({.buffer_bytes = 100});
+  const auto watch = Watch(Key("a"));
+  watch->Allow(0);
+  for (int i = 0; i < 20; ++i) Put("a", std::string(100, 'x'));
+  for (int i = 0; i < 20; ++i) {
+    watch->Allow(1);
+    world_.loop.RunFor(Duration::Millis(900));
+  }
+  EXPECT_FALSE(watch->end);
+  EXPECT_EQ(watch->messages.size(), 20U);
 }
 
 TEST_F(WatchTest, TheNumberOfWatchesHasALimit) {
@@ -382,15 +389,15 @@ TEST_F(WatchTest, ForgottenWatchesAreToldNothing) {
   world_.node(1).Unwatch(watch->start->id);
   world_.node(1).Unwatch(watch->start->id);
   Put("a", "1");
-  EXPECT_EQ(watch->seen, Texts());
-  EXPECT_FALSE(watch->queue.end());
+  EXPECT_EQ(Seen(watch), Texts());
+  EXPECT_FALSE(watch->end);
 }
 
 TEST_F(WatchTest, AStopEndsWatchesAndLetsNoneBegin) {
   Start();
   const auto watch = Watch(Key("a"));
   world_.node(1).StopWatches();
-  EXPECT_EQ(watch->queue.end(), WatchEnd::kStopped);
+  EXPECT_EQ(watch->end, WatchEnd::kStopped);
   EXPECT_EQ(RefusalAt(1), WatchRefusal::kStopped);
 }
 
@@ -402,7 +409,7 @@ TEST_F(WatchTest, ANodeThatHasLeftEndsItsWatchesAndLetsNoneBegin) {
   leave.mutable_leave()->set_node_id(3);
   ASSERT_EQ(world_.Ask(1, leave).error(), pb::FORWARD_OK);
   world_.loop.RunFor(Duration::Seconds(4));
-  EXPECT_EQ(watch->queue.end(), WatchEnd::kOutOfTouch);
+  EXPECT_EQ(watch->end, WatchEnd::kOutOfTouch);
   EXPECT_EQ(RefusalAt(3), WatchRefusal::kOutOfTouch);
 }
 
@@ -412,15 +419,15 @@ TEST_F(WatchTest, AWatchOutlivesAChangeOfTheLeaderButNotALongTimeWithoutOne) {
   world_.Crash(1);
   ASSERT_TRUE(world_.RunUntil([&] { return world_.node(3).leader() && world_.node(3).leader() != NodeId(1); }));
   ASSERT_TRUE(world_.Put(3, "a", "1").ok());
-  EXPECT_TRUE(world_.RunUntil([&] { return watch->seen == Texts{"a: - -> #1=1"}; }));
+  EXPECT_TRUE(world_.RunUntil([&] { return Seen(watch) == Texts{"a: - -> #1=1"}; }));
   world_.network.cut_off = {world_[3].endpoint};
   world_.loop.RunFor(Duration::Seconds(12));
-  EXPECT_FALSE(watch->queue.end());
+  EXPECT_FALSE(watch->end);
   world_.loop.RunFor(Duration::Seconds(12));
-  EXPECT_EQ(watch->queue.end(), WatchEnd::kOutOfTouch);
+  EXPECT_EQ(watch->end, WatchEnd::kOutOfTouch);
   world_.network.cut_off.clear();
   ASSERT_TRUE(world_.RunUntil([&] { return world_.node(3).leader().has_value(); }));
-  EXPECT_FALSE(Watch(Key("a"), 3)->queue.end());
+  EXPECT_FALSE(Watch(Key("a"), 3)->end);
 }
 
 TEST_F(WatchTest, AWatchOutlivesALongSuspensionOfItsProcess) {
@@ -429,7 +436,7 @@ TEST_F(WatchTest, AWatchOutlivesALongSuspensionOfItsProcess) {
   world_.loop.StandStill(Duration::Seconds(60));
   world_.loop.RunFor(Duration::Seconds(5));
   ASSERT_TRUE(world_.Put(2, "a", "1").ok());
-  EXPECT_TRUE(world_.RunUntil([&] { return watch->seen == Texts{"a: - -> #1=1"}; }));
+  EXPECT_TRUE(world_.RunUntil([&] { return Seen(watch) == Texts{"a: - -> #1=1"}; }));
 }
 
 TEST_F(WatchTest, AnInstalledSnapshotEndsWatchesInsteadOfLeavingAGap) {
@@ -447,16 +454,16 @@ TEST_F(WatchTest, AnInstalledSnapshotEndsWatchesInsteadOfLeavingAGap) {
   world_.loop.RunFor(Duration::Seconds(1));
   const auto watch = Watch(Range("a", "z"), 2);
   Put("a", "1");
-  ASSERT_TRUE(world_.RunUntil([&] { return watch->seen.size() == 1; }));
+  ASSERT_TRUE(world_.RunUntil([&] { return Seen(watch).size() == 1; }));
   world_.network.cut_off.insert(world_[2].endpoint);
   for (int i = 0; i < 50; ++i) Put("a", "2");
   world_.loop.RunFor(Duration::Seconds(3));
   for (int i = 0; i < 50; ++i) Put("a", "2");
   ASSERT_GT(world_.node(1).status().raft.purged->index, world_.node(2).status().last_applied->index);
   world_.network.cut_off.clear();
-  ASSERT_TRUE(world_.RunUntil([&] { return watch->queue.end().has_value(); }));
-  EXPECT_EQ(watch->queue.end(), WatchEnd::kStateReplaced);
-  EXPECT_EQ(watch->seen.size(), 1U);
+  ASSERT_TRUE(world_.RunUntil([&] { return watch->end.has_value(); }));
+  EXPECT_EQ(watch->end, WatchEnd::kStateReplaced);
+  EXPECT_EQ(Seen(watch).size(), 1U);
   const auto request = Range("a", "z");
   EXPECT_TRUE(Flush(*Watch(request, 2), request).front().starts_with("init a: "));
 }

@@ -1,6 +1,7 @@
 // Tests, in virtual time, how a node keeps a long-lived link to a peer working.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
@@ -117,6 +118,42 @@ TEST_F(PeerLinkTest, AConnectionIsReplacedAtItsCallLimit) {
   EXPECT_GT(here_.dialer.dialled, 10);
   EXPECT_EQ(port_->connections(), 1U);
   EXPECT_EQ(node->Stats().peers.at(kPort).failures, 0U);
+}
+
+TEST_F(PeerLinkTest, AMessageThatIsSentAheadOvertakesALargeOne) {
+  const auto node = MakeNode({});
+  node->Send(kPort, "first");
+  world_.RunFor(Duration::Seconds(1));
+  EXPECT_FALSE(node->IsBacklogged(kPort));
+  for (int i = 0; i < 20; ++i) node->Send(kPort, std::string(400'000, 'x'));
+  ASSERT_TRUE(node->IsBacklogged(kPort));
+  node->SendAhead(kPort, "heartbeat");
+  world_.RunFor(Duration::Seconds(3));
+  ASSERT_EQ(received_.size(), 22U);
+  EXPECT_LT(std::ranges::find(received_, "heartbeat") - received_.begin(), 5);
+}
+
+TEST_F(PeerLinkTest, ACallDoesNotWaitForTheLargeRepliesThatBulkCallsExpect) {
+  const auto node = MakeNode({});
+  const auto call_in_bulk = [&] {
+    node->CallInBulk(kPort, "slow", Duration::Seconds(20), [](io::CallEnd, const std::string&) {});
+  };
+  call_in_bulk();
+  world_.RunFor(Duration::Seconds(1));
+  slow_.at(0)(std::string(std::size_t{10} << 20U, 'x'));
+  world_.RunFor(Duration::Seconds(3));
+  for (int i = 0; i < 16; ++i) call_in_bulk();
+  const auto poll = StartCall(*node, "poll");
+  world_.RunFor(Duration::Seconds(1));
+  ASSERT_LT(slow_.size(), 17U) << "the bulk calls must be throttled";
+  EXPECT_EQ(poll->text, "re poll");
+}
+
+TEST_F(PeerLinkTest, ACallThatThePortHasNoMemoryForHasNotReachedThePeer) {
+  const auto node = MakeNode({});
+  const auto call = StartCall(*node, std::string(std::size_t{2} << 20U, 'x'));
+  world_.RunFor(Duration::Seconds(3));
+  EXPECT_EQ(call->how, io::CallEnd::kNotReached) << call->text;
 }
 
 TEST_F(PeerLinkTest, OneCallTriesEveryDialerOnce) {

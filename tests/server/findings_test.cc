@@ -92,6 +92,8 @@ std::vector<Fault> FaultsOfMembers() {
       {[](auto& m) { m[0].sync_ms = 400; }, "disk_slow:1", "an fsync takes 400 ms"},
       {[](auto& m) { m[1].disk = DiskLevel::kStalled; }, "last_quorum disk_stalled:2",
        "has not completed a write for ten seconds"},
+      {[](auto& m) { m[1].reached_limits = {0}; }, "at_limit:2", "has reached its limit of connections"},
+      {[](auto& m) { m[1].reached_limits = {3}; }, "busy:2", "has asked clients to try again"},
       {[](auto& m) { m[2].quarantined = true; }, "quarantined:3", "until a snapshot replaces it"},
       {[](auto& m) { m[1].space = SpaceLevel::kCritical, m[1].read = ReadOutcome::kTimedOut; },
        "last_quorum low_space:2", "space"},

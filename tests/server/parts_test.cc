@@ -238,17 +238,18 @@ TEST(RequestLimits, CutLongKeysBetweenTwoCharacters) {
   EXPECT_TRUE(WhyTooLarge(command, {.key_bytes_max = 4})->starts_with("the key '" + std::string(63, 'k') + "…' has"));
 }
 
-TEST(Errors, UnknownOutcomesAreRetryableAndSaySo) {
+TEST(Errors, AnUnknownOutcomeIsRetryableOnlyWithARequestId) {
   node::Outcome result;
   result.reply.set_error(pb::FORWARD_UNKNOWN);
   result.reply.set_detail("the leader changed");
   for (const Routing routing : {Routing::kForward, Routing::kRedirect}) {
-    const net::Status error = ErrorOfWrite(result, routing);
-    EXPECT_EQ(error.code, net::Code::kUnavailable);
+    const net::Status error = ErrorOfWrite(result, routing, /*has_request_id=*/false);
+    EXPECT_EQ(error.code, net::Code::kUnknown);
+    EXPECT_EQ(ErrorOfWrite(result, routing, /*has_request_id=*/true).code, net::Code::kUnavailable);
     EXPECT_EQ(error.text, "unknown outcome: the write may or may not take effect: the leader changed");
   }
   result.reply.set_error(pb::FORWARD_REFUSED);
-  EXPECT_EQ(ErrorOfWrite(result, Routing::kForward).code, net::Code::kResourceExhausted);
+  EXPECT_EQ(ErrorOfWrite(result, Routing::kForward, /*has_request_id=*/false).code, net::Code::kResourceExhausted);
 }
 
 TEST(Errors, AFullDiskIsARefusalOnTheRaftPortToo) {

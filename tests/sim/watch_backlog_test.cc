@@ -7,53 +7,39 @@
 namespace metasrv::sim {
 namespace {
 
-class AWatchBeyondItsBuffer : public testing::Test {
+class AWatchWithABufferOf100Bytes : public ::testing::Test {
  protected:
-  AWatchBeyondItsBuffer() { backlog_.OnPushed(101, Instant(), true); }
-
-  void PushAfter(std::int64_t millis, bool is_kept) {
-    backlog_.OnPushed(1, Instant() + Duration::Millis(millis), is_kept);
-  }
+  static Instant At(std::int64_t millis) { return Instant() + Duration::Millis(millis); }
 
   Verdict verdict_;
-  WatchBacklog backlog_{"the watch", 100, verdict_};
+  WatchBacklog backlog_{"the watch", 100, Instant(), Duration::Seconds(1), verdict_};
 };
 
-TEST_F(AWatchBeyondItsBuffer, HasASecondToCatchUp) {
-  PushAfter(999, false);
-  EXPECT_EQ(Broken(verdict_), kWatchEndsHaveCause.name);
-}
-
-TEST_F(AWatchBeyondItsBuffer, IsTooSlowAfterThatSecond) {
-  PushAfter(1000, true);
-  EXPECT_EQ(Broken(verdict_), kWatchEndsHaveCause.name);
-}
-
-TEST_F(AWatchBeyondItsBuffer, GetsAnotherSecondOnceItHasCaughtUp) {
-  backlog_.OnTaken(1);
-  PushAfter(1000, true);
-  PushAfter(1999, true);
+TEST_F(AWatchWithABufferOf100Bytes, MayEndASecondAfterItsLagLastFitted) {
+  backlog_.OnPoll(100, At(1000));
+  backlog_.OnEndedAsTooSlow(101, At(2000));
   EXPECT_EQ(Broken(verdict_), "");
 }
 
-TEST_F(AWatchBeyondItsBuffer, DeliversNothingOnceItIsTooSlow) {
-  PushAfter(1000, false);
-  EXPECT_EQ(Broken(verdict_), "");
-  backlog_.OnTaken(101);
+TEST_F(AWatchWithABufferOf100Bytes, HasASecondToCatchUp) {
+  backlog_.OnPoll(100, At(1000));
+  backlog_.OnEndedAsTooSlow(101, At(1999));
   EXPECT_EQ(Broken(verdict_), kWatchEndsHaveCause.name);
 }
 
-TEST(AWatchWithAnInitialFlush, MayKeepTheBacklogOfItsFlushButNoMore) {
-  Verdict verdict;
-  WatchBacklog backlog("the watch", 100, verdict);
-  backlog.OnFlushBegun();
-  backlog.OnPushed(500, Instant(), true);
-  backlog.OnPushed(500, Instant() + Duration::Seconds(2), true);
-  backlog.OnFlushEnded();
-  backlog.OnPushed(1, Instant() + Duration::Seconds(3), true);
-  EXPECT_EQ(Broken(verdict), "");
-  backlog.OnPushed(1, Instant() + Duration::Seconds(4), true);
-  EXPECT_EQ(Broken(verdict), kWatchEndsHaveCause.name);
+TEST_F(AWatchWithABufferOf100Bytes, IsNotTooSlowWhileItsLagFits) {
+  backlog_.OnEndedAsTooSlow(100, At(9000));
+  EXPECT_EQ(Broken(verdict_), kWatchEndsHaveCause.name);
+}
+
+TEST_F(AWatchWithABufferOf100Bytes, MustEndIfItLagsByMoreAndTakesNothing) {
+  for (int second = 1; second <= 9; ++second) {
+    backlog_.OnTaken();
+    backlog_.OnPoll(101, At(1000L * second));
+  }
+  EXPECT_EQ(Broken(verdict_), "");
+  for (int second = 10; second <= 14; ++second) backlog_.OnPoll(101, At(1000L * second));
+  EXPECT_EQ(Broken(verdict_), kWatchEndsHaveCause.name);
 }
 
 }  // namespace

@@ -61,9 +61,14 @@ void TransportContract::OnMessageSent(Link link, std::string_view bytes) {
   if (!may_be_dropped) state.last_kept = id;
 }
 
+void TransportContract::OnMessageSentAhead(std::string_view bytes) {
+  sent_.push_back({.hash = Hash64(bytes), .is_ahead = true});
+}
+
 bool TransportContract::OnMessageArrived(Id id, std::string_view bytes, Stream stream) {
   const Sent* const sent = Arrive(id, false, bytes);
   if (sent == nullptr) return false;
+  if (sent->is_ahead) return true;
   StreamState& carrier = streams_[stream];
   const Id last = std::exchange(carrier.last_arrived, id);
   if (id < last) return Broken(kStreamsKeepOrder, id, "arrives after " + std::to_string(last));

@@ -47,6 +47,8 @@ class TransportContract {
 
   // The functions that return bool return false if the contract is broken.
   void OnMessageSent(Link link, std::string_view bytes);
+  // A message that is sent ahead has no order, and may be dropped.
+  void OnMessageSentAhead(std::string_view bytes);
   [[nodiscard]] bool OnMessageArrived(Id id, std::string_view bytes, Stream stream);
 
   void OnCallSent(std::string_view request);
@@ -62,6 +64,7 @@ class TransportContract {
     std::uint64_t hash = 0;
     bool has_arrived = false;
     // The following fields are used for messages.
+    bool is_ahead = false;
     Link link = 0;
     Id previous = 0;                // The link's last earlier message that must not be dropped.
     std::uint64_t sent_end = 0;     // LinkState::sent_bytes, including this message.

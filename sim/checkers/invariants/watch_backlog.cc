@@ -2,19 +2,22 @@
 
 namespace metasrv::sim {
 
-void WatchBacklog::OnPushed(std::size_t bytes, Instant now, bool is_kept) {
-  bytes_ += bytes;
-  if (bytes_ > bytes_max_ && !exceeded_since_) exceeded_since_ = now;
-  is_too_slow_ = exceeded_since_ && now >= *exceeded_since_ + Duration::Seconds(1);
-  if (is_kept != is_too_slow_) return;
-  verdict_.Broken(kWatchEndsHaveCause, watch_name_ + (is_kept ? " is kept" : " is ended") + " with a backlog of " +
-                                           std::to_string(bytes_) + " bytes");
+// The node checks once a second and needs two checks, and a third if the watch has just taken something.
+void WatchBacklog::OnPoll(std::size_t lag_bytes, Instant now) {
+  if (lag_bytes <= buffer_bytes_) {
+    fitted_at_ = now;
+    stuck_polls_ = 0;
+  } else if (poll_interval_ * stuck_polls_++ > Duration::Seconds(4)) {
+    verdict_.Broken(kWatchEndsHaveCause,
+                    watch_name_ + " is kept with a lag of " + std::to_string(lag_bytes) + " bytes");
+  }
 }
 
-void WatchBacklog::OnTaken(std::size_t bytes) {
-  if (is_too_slow_) verdict_.Broken(kWatchEndsHaveCause, watch_name_ + " is too slow, and goes on");
-  bytes_ -= bytes;
-  if (bytes_ <= bytes_max_) exceeded_since_.reset();
+void WatchBacklog::OnEndedAsTooSlow(std::size_t lag_bytes, Instant now) {
+  if (lag_bytes > buffer_bytes_ && now - fitted_at_ >= Duration::Seconds(1)) return;
+  verdict_.Broken(kWatchEndsHaveCause, watch_name_ + " is ended with a lag of " + std::to_string(lag_bytes) +
+                                           " bytes, " + std::to_string((now - fitted_at_).millis()) +
+                                           " ms after its lag fitted");
 }
 
 }  // namespace metasrv::sim

@@ -1,9 +1,7 @@
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <utility>
 
@@ -14,34 +12,35 @@ namespace metasrv::sim {
 
 inline constexpr Property kWatchEndsHaveCause = {
     "a watch ends for a cause",
-    "A watch is too slow exactly when its backlog has exceeded the buffer for a second. Any other reason that a node "
-    "gives for an end is true.",
+    "A watch ends as too slow only after it has lagged by more than its buffer for a second, and does end if it takes "
+    "nothing meanwhile. Any other reason that a node gives for an end is true.",
     "docs/decisions/0023"};
 
-// Tracks the bytes that are queued for one watch, and checks that the node ends the watch as too slow exactly when they
-// have exceeded the buffer for a second.
+// Checks the end of one watch against its lag, which the caller derives from the model. It counts polls for the upper
+// bound, because a paused process cannot end a watch.
 class WatchBacklog {
  public:
-  WatchBacklog(std::string watch_name, std::size_t bytes_max, Verdict& verdict)
-      : watch_name_(std::move(watch_name)), buffer_bytes_(bytes_max), verdict_(verdict) {}
+  // `start` is when the watch begins, and `poll_interval` is the time between two calls of OnPoll.
+  WatchBacklog(std::string watch_name, std::size_t buffer_bytes, Instant start, Duration poll_interval,
+               Verdict& verdict)
+      : watch_name_(std::move(watch_name)),
+        buffer_bytes_(buffer_bytes),
+        poll_interval_(poll_interval),
+        verdict_(verdict),
+        fitted_at_(start) {}
 
-  // The backlog has no limit during an initial flush. Afterwards it may stay as large as it has become, but must not
-  // grow.
-  void OnFlushBegun() { bytes_max_ = SIZE_MAX; }
-  void OnFlushEnded() { bytes_max_ = std::max(buffer_bytes_, bytes_); }
-  // A message of `bytes` was queued. `is_kept` is false if the node's queue has declared the watch too slow.
-  void OnPushed(std::size_t bytes, Instant now, bool is_kept);
-  // The client has taken a message from the queue, which shows that the node has not ended the watch.
-  void OnTaken(std::size_t bytes);
+  // The watch has yet to take `lag_bytes`. The caller passes 0 during the initial flush, which has no limit.
+  void OnPoll(std::size_t lag_bytes, Instant now);
+  void OnTaken() { stuck_polls_ = 0; }
+  void OnEndedAsTooSlow(std::size_t lag_bytes, Instant now);
 
  private:
   const std::string watch_name_;
   const std::size_t buffer_bytes_;
+  const Duration poll_interval_;
   Verdict& verdict_;
-  std::size_t bytes_max_ = buffer_bytes_;
-  std::size_t bytes_ = 0;
-  std::optional<Instant> exceeded_since_;
-  bool is_too_slow_ = false;
+  Instant fitted_at_;             // the last poll at which the lag fitted into the buffer
+  std::int64_t stuck_polls_ = 0;  // consecutive polls above the buffer, with nothing taken
 };
 
 }  // namespace metasrv::sim

@@ -1,6 +1,7 @@
 #include "sim/checkers/invariants/watch_history.h"
 
 #include <algorithm>
+#include <span>
 
 namespace metasrv::sim {
 namespace {
@@ -66,6 +67,21 @@ const ModelChange* WatchJudge::Next(LogIndex end) {
     if (place_.change < changes.size()) return &changes[place_.change];
   }
   return nullptr;
+}
+
+std::size_t WatchJudge::LagBytes(LogIndex applied_end) const {
+  std::size_t bytes = 0;
+  for (Place place = place_; place.index < std::min(applied_end, reference_.end()); place = {place.index.Next(), 0}) {
+    for (const ModelChange& change : std::span(reference_.ChangesOf(place.index)).subspan(place.change)) {
+      if (!Wanted(change)) continue;
+      meta::WatchResponse message;
+      message.mutable_event()->set_key(change.key);
+      if (change.before) *message.mutable_event()->mutable_prev() = *change.before;
+      if (change.after) *message.mutable_event()->mutable_current() = *change.after;
+      bytes += message.ByteSizeLong();
+    }
+  }
+  return bytes;
 }
 
 void WatchJudge::OnChange(const meta::Event& event, LogIndex readable_end) {

@@ -65,6 +65,9 @@ class WatchJudge {
     return flushing_ || Next(std::min(applied_end, reference_.end())) != nullptr;
   }
 
+  // Returns the size of the messages that the watcher lacks, for the entries before `applied_end`.
+  [[nodiscard]] std::size_t LagBytes(LogIndex applied_end) const;
+
   [[nodiscard]] bool flushing() const { return flushing_; }
   // The entry of the change that OnMessage has just checked.
   [[nodiscard]] LogIndex last_entry() const { return place_.index; }

@@ -158,7 +158,24 @@ void ObservedTransport::SendShared(const Endpoint& to, std::string head, std::sh
   transport_.SendShared(to, wrapped.substr(0, head_size), std::move(rest));
 }
 
+void ObservedTransport::SendAhead(const Endpoint& to, std::string bytes) {
+  if (!IsAlive()) return;
+  peers_.probes_.Hit(Probe::k_peer_sent_ahead);
+  std::string wrapped = Wrap(io::PacketKind::kMessage, LinkTo(to), bytes);
+  peers_.contract_.OnMessageSentAhead(wrapped);
+  transport_.SendAhead(to, std::move(wrapped));
+}
+
 void ObservedTransport::Call(const Endpoint& to, std::string request, Duration timeout, CallDone done) {
+  StartCall(&io::Transport::Call, to, std::move(request), timeout, std::move(done));
+}
+
+void ObservedTransport::CallInBulk(const Endpoint& to, std::string request, Duration timeout, CallDone done) {
+  StartCall(&io::Transport::CallInBulk, to, std::move(request), timeout, std::move(done));
+}
+
+void ObservedTransport::StartCall(decltype(&io::Transport::Call) call, const Endpoint& to, std::string request,
+                                  Duration timeout, CallDone done) {
   if (!IsAlive()) return;
   // The raft port recognises this request by its exact bytes, and answers it before the transport sees it.
   if (request == server::top::SummaryRequest())
@@ -173,7 +190,7 @@ void ObservedTransport::Call(const Endpoint& to, std::string request, Duration t
   // While a link backs off, it fails calls with the refusal of its last dial.
   const bool backs_off = address.is_refused && machine_.clock().Now() - address.dialled_at < kDialPauseMin;
   const std::uint64_t old_refusals = address.refusals - (backs_off ? 1 : 0);
-  transport_.Call(
+  (transport_.*call)(
       to, std::move(wrapped), timeout,
       [this, id, timer, &address, old_refusals, done = std::move(done)](io::CallEnd end, std::string text) mutable {
         peers_.world_.Cancel(timer);

@@ -30,6 +30,9 @@ class ObservedTransport final : public io::Transport {
   void Send(const Endpoint& to, std::string bytes) override;
   void SendShared(const Endpoint& to, std::string head, std::shared_ptr<const std::string> rest) override;
   void Call(const Endpoint& to, std::string request, Duration timeout, CallDone done) override;
+  void CallInBulk(const Endpoint& to, std::string request, Duration timeout, CallDone done) override;
+  [[nodiscard]] bool IsBacklogged(const Endpoint& to) const override { return transport_.IsBacklogged(to); }
+  void SendAhead(const Endpoint& to, std::string bytes) override;
   void SetDisconnectHandler(DisconnectHandler on_disconnect) override;
   void RejectSender() override;
   void Reconnect(const Endpoint& to) override { transport_.Reconnect(to); }
@@ -52,6 +55,8 @@ class ObservedTransport final : public io::Transport {
   [[nodiscard]] std::string Wrap(io::PacketKind kind, const Link& link, std::string_view bytes);
   // Reports the transmission `id` as arrived, and returns `bytes` without id and padding.
   [[nodiscard]] std::string Unwrap(Id id, std::string_view bytes);
+  void StartCall(decltype(&io::Transport::Call) call, const Endpoint& to, std::string request, Duration timeout,
+                 CallDone done);
   void Pad(std::string& bytes);
   void Respond(Id id, std::string reply, Responder& respond);
   void EndCall(Id id, io::CallEnd end, std::string text, CallDone& done);

@@ -42,11 +42,8 @@ CheckedWatch::CheckedWatch(const ClientPortObserver::Context& context, NodeId ma
       operation_(operation),
       plan_(std::move(plan)),
       progress_(machine, checkers_.visible_end(), TimeoutsOf(context.options), context.verdict),
-      backlog_(plan_.who, context.options.watch_buffer_bytes, context.verdict),
       // The client checks the initial flush, which does not pass through here.
-      is_flushing_(std::exchange(plan_.flush, false)) {
-  if (is_flushing_) backlog_.OnFlushBegun();
-}
+      is_flushing_(std::exchange(plan_.flush, false)) {}
 
 void CheckedWatch::Refused(node::WatchRefusal refusal) {
   if (!context_.cluster.Running(machine_) || HasLeftMainHistory()) return;
@@ -70,30 +67,31 @@ void CheckedWatch::Began(LogIndex start) {
   plan_.start = start;
   if (!checkers_.history().IsImported(start)) change_checker_.emplace(plan_, checkers_.history(), context_.verdict);
   progress_.OnBegun(start, Now());
+  backlog_.emplace(plan_.who, context_.options.watch_buffer_bytes, Now(), PollInterval(), context_.verdict);
+  drained_bulk_entries_ = cluster.BulkEntries(machine_);
   Poll();
 }
 
 void CheckedWatch::Flushed() {
   context_.probes.Hit(Probe::k_watch_flushed);
   is_flushing_ = false;
-  backlog_.OnFlushEnded();
+  if (LagBytes() > 0U) context_.probes.Hit(Probe::k_watch_flush_overtaken);
 }
 
-void CheckedWatch::Pushed(const node::WatchMessage& message, bool is_kept) {
-  if (is_flushing_) context_.probes.Hit(Probe::k_watch_flush_overtaken);
-  backlog_.OnPushed(message.cost(), Now(), is_kept);
+void CheckedWatch::Sent(const std::string& message) {
   if (!IsTrusted()) return;
   meta::WatchResponse response;
-  CHECK(response.ParseFromString(message.bytes()));
+  CHECK(response.ParseFromString(message));
+  backlog_->OnTaken();
   change_checker_->OnMessage(response, context_.cluster.ReadableEnd(machine_));
 }
-
-void CheckedWatch::Sent(const node::WatchMessage& message) { backlog_.OnTaken(message.cost()); }
 
 void CheckedWatch::Ended(node::WatchEnd reason) {
   polls_.End();
   if (!context_.cluster.Running(machine_)) return;
   CountEnd(reason, context_.probes);
+  if (const auto lag = reason == node::WatchEnd::kTooSlow ? LagBytes() : std::nullopt)
+    backlog_->OnEndedAsTooSlow(*lag, Now());
   if (reason == node::WatchEnd::kOutOfTouch)
     progress_.OnEndedAsOutOfTouch(raft().membership().Contains(context_.cluster.NodeOf(machine_)), Now());
   if (!HasCause(reason)) context_.verdict.Broken(kWatchEndsHaveCause, Name(machine_) + " gives a false reason");
@@ -107,11 +105,20 @@ void CheckedWatch::Poll() {
   const bool had_leader = sent != sent_with_leader_ || raft().LeaderIsFresh();
   sent_with_leader_ = sent;
   progress_.OnPoll({had_leader, cluster.ReadableEnd(machine_), checkers_.visible_end()});
-  const Duration election = Millis(context_.options.election_max_ms) * context_.options.TimingSpread();
-  cluster.machine(machine_).loop().RunAt(Now() + election / WatchProgress::kPollsPerElection, polls_.Guard([this] {
+  backlog_->OnPoll(LagBytes().value_or(0), Now());
+  cluster.machine(machine_).loop().RunAt(Now() + PollInterval(), polls_.Guard([this] {
     CheckDrained();
     Poll();
   }));
+}
+
+Duration CheckedWatch::PollInterval() const {
+  return Millis(context_.options.election_max_ms) * context_.options.TimingSpread() / WatchProgress::kPollsPerElection;
+}
+
+std::optional<std::size_t> CheckedWatch::LagBytes() {
+  if (!IsTrusted() || context_.cluster.BulkEntries(machine_) != drained_bulk_entries_) return std::nullopt;
+  return is_flushing_ ? 0 : change_checker_->LagBytes(context_.cluster.ReadableEnd(machine_));
 }
 
 void CheckedWatch::CheckLimit(bool is_refused) const {
@@ -125,6 +132,7 @@ void CheckedWatch::CheckLimit(bool is_refused) const {
 
 void CheckedWatch::CheckDrained() {
   if (!IsTrusted() || context_.cluster.Find(machine_)->IsFeedingWatchers()) return;
+  drained_bulk_entries_ = context_.cluster.BulkEntries(machine_);
   change_checker_->OnDrained(context_.cluster.ReadableEnd(machine_));
 }
 

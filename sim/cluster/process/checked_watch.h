@@ -25,14 +25,17 @@ class CheckedWatch final : public server::WatchObserver {
   void Refused(node::WatchRefusal refusal) override;
   void Began(LogIndex start) override;
   void Flushed() override;
-  void Pushed(const node::WatchMessage& message, bool is_kept) override;
-  void Sent(const node::WatchMessage& message) override;
+  void Sent(const std::string& message) override;
   void Ended(node::WatchEnd reason) override;
 
  private:
   void Poll();
   void CheckLimit(bool is_refused) const;
   void CheckDrained();
+  // Returns what the watch has yet to take, or nullopt if that is unknown. A node counts a bulk entry by its memory,
+  // not by its messages, so the lag is unknown from such an entry until all watches of the node have caught up.
+  [[nodiscard]] std::optional<std::size_t> LagBytes();
+  [[nodiscard]] Duration PollInterval() const;
   [[nodiscard]] bool HasCause(node::WatchEnd reason) const;
   // Returns false once the node has left the main history or has had a corrupt state, because its changes then cannot
   // be checked.
@@ -48,9 +51,10 @@ class CheckedWatch final : public server::WatchObserver {
   const std::uint64_t operation_;
   WatchPlan plan_;
   WatchProgress progress_;
-  WatchBacklog backlog_;
+  std::optional<WatchBacklog> backlog_;       // set once the watch has begun
   std::optional<WatchJudge> change_checker_;  // empty while the watch is not trusted
   std::uint64_t sent_with_leader_ = 0;        // the value of Cluster::SentWithLeader at the last poll
+  std::uint64_t drained_bulk_entries_ = 0;    // the value of Cluster::BulkEntries when the watch last had caught up
   bool is_flushing_;
   io::Lifetime polls_;
 };

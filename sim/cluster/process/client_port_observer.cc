@@ -60,7 +60,8 @@ std::size_t ClientPortObserver::CallBytesMax() const {
 }
 
 server::CallId ClientPortObserver::CallStarted(const server::CallStart& start) {
-  if (port_->intake().bytes() > options_.intake_bytes || port_->connections() > connections_max_) {
+  if (port_->intake().bytes() > options_.intake_bytes ||
+      port_->connections() - std::min(port_->connections(), kClientReserve) > connections_max_) {
     context_.verdict.Broken(kPortsKeepBudgets, Name(machine_) + " has " + std::to_string(port_->connections()) +
                                                    " connections of clients, and " +
                                                    std::to_string(port_->intake().bytes()) +

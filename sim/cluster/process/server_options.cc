@@ -34,7 +34,7 @@ server::access::GateOptions GateOf(const RunOptions& options, Secrecy secrecy) {
 // The limit is low enough for connections to run out, except in runs with only ordinary events. The connections of
 // peers, and of their copies, count against it too.
 std::size_t ClientConnectionsMax(const RunOptions& options) {
-  if (options.ordinary_events != 0) return server::BoundPort().connections_max;
+  if (options.ordinary_events != 0) return rpc::PortOptions().connections_max;
   constexpr std::size_t kForClients = 6;
   const std::size_t copies = options.faults.all().at("copy_every_ms") != 0 ? kCopiesMax : 0;
   const auto one_if = [](std::uint64_t option) -> std::size_t { return option != 0 ? 1 : 0; };

@@ -19,5 +19,8 @@ enum class Secrecy : std::uint8_t { kNone, kSendsSecret, kDemandsSecret };
 
 [[nodiscard]] server::GrpcPortOptions ClientPortOf(const RunOptions& options);
 [[nodiscard]] std::size_t ClientConnectionsMax(const RunOptions& options);
+// These two are as small as the limit of connections, so that new clients get their turn within a run.
+inline constexpr Duration kWorkingClientIdleMax = Duration::Millis(200);
+inline constexpr std::size_t kClientReserve = 1;
 
 }  // namespace metasrv::sim

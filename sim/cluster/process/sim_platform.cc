@@ -111,7 +111,7 @@ SimPlatform::Result<server::BoundPort> SimPlatform::Bind(PortName port) {
     return server::BoundPort{context_.admin_streams.Listen(AdminEndpointOf(machine), actor())};
   if (port != PortName::kClient) return server::BoundPort();
   return server::BoundPort{context_.client_streams.Listen(ApiEndpointOf(machine), actor()),
-                           ClientConnectionsMax(context_.options)};
+                           {ClientConnectionsMax(context_.options), kWorkingClientIdleMax, kClientReserve}};
 }
 
 io::Transport& SimPlatform::Observe(rpc::PeerTransport& transport) {
@@ -134,7 +134,7 @@ std::unique_ptr<server::PortObserver> SimPlatform::Observe(PortName port, net::M
   if (port == PortName::kClient) return client_port_.Observe(methods, intake);
   auto& deliver = methods.all().at("/metasrv.pb.PeerService/Deliver").open;
   deliver = [this, open = deliver](const net::Method::CallRef& call) {
-    connections_->OnStreamOpened();
+    if (!call->head().is_urgent()) connections_->OnStreamOpened();
     open(call);
   };
   return std::make_unique<CheckedPort>("the raft port of " + Name(context_.machine.node()), intake,

@@ -21,6 +21,8 @@ class QueryNode {
   // Called periodically to report ongoing conditions, such as a cache that is not ready, to the checker of ordinary
   // events.
   virtual void Report(OrdinaryCheck& /*check*/) const {}
+  // Called at the end of a run, to check what holds under any fault.
+  virtual void CheckWrites(Verdict& /*verdict*/) const {}
   [[nodiscard]] virtual bool IsReady() const { return true; }
 
  protected:

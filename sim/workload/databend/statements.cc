@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "sim/checkers/histories.h"
@@ -40,11 +41,21 @@ class Statements final : public QueryNode {
     }
   }
 
+  void CheckWrites(Verdict& verdict) const override {
+    const Oracle& oracle = context_.cluster.histories().main().oracle;
+    for (const auto& write : resent_) {
+      const auto counts = [&](Oracle::Token one) { return oracle.HasEntry(one) && !write->timed_out.contains(one); };
+      if (std::ranges::count_if(write->tries, counts) <= 1) continue;
+      verdict.Broken(kResentOnlyAfterTimeout, "operation " + std::to_string(write->tries.front()) + " counts twice");
+    }
+  }
+
  private:
   struct Write {
     Prng prng;
     pb::Command command = {};
     std::vector<Oracle::Token> tries = {};
+    std::set<Oracle::Token> timed_out = {};
   };
 
   void Run() {
@@ -74,7 +85,10 @@ class Statements final : public QueryNode {
     write->tries.push_back(token);
     if (write->tries.size() == 2) resent_.push_back(write);
     workload_.SendWrite(route, write->command, token,
-                        [done = std::move(done)](const auto& end, bool /*served*/) { done(end); });
+                        [write, token, done = std::move(done)](const net::CallEnd& end, bool /*served*/) {
+                          if (end.status.code == net::Code::kCancelled) write->timed_out.insert(token);
+                          done(end);
+                        });
   }
 
   Workload& workload_;

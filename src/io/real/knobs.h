@@ -26,6 +26,8 @@ struct Knobs {
   std::size_t skips_without_hint_max = 1024;
   // A row table copies values up to this size next to their row, and takes over the buffer of larger ones.
   std::size_t copied_bytes_max = 4096;
+  // A bulk write stays in memory up to this size, or that of a row table if it is smaller.
+  std::size_t bulk_table_bytes_max = std::size_t{32} << 20U;
   // The limit of rows in a chunk of a non-blocking scan, because each row may follow many tombstones.
   std::size_t non_blocking_rows_max = 64;
   // A seek costs about as much as this many calls of a cursor's Next.

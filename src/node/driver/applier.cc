@@ -121,6 +121,11 @@ void Applier::Drop() {
   Cancel();
 }
 
+Duration Applier::DiskWait() const {
+  const bool waits = state_ == State::kAwaitingFlush || state_ == State::kCommitting;
+  return waits ? context_.Now() - disk_wait_since_ : Duration();
+}
+
 std::optional<LogIndex> Applier::applying_end() const {
   if (!is_busy()) return std::nullopt;
   return batch_->entries.back().id.index.Next();
@@ -165,6 +170,7 @@ std::shared_ptr<Applier::Batch> Applier::TakeBatch() {
 
 // Applies backpressure: until the store has flushed, entries wait in the log instead of becoming rows in memory.
 void Applier::AwaitFlush() {
+  disk_wait_since_ = context_.Now();
   context_.env.state_store.Flush(context_.lifetime.Guard([this, batch = batch_](bool ok) {
     if (!ok) return owner_.Fail({ExitReason::kStateFailed, "state store: a flush failed"});
     if (batch != batch_) return;
@@ -189,6 +195,7 @@ void Applier::OnExecuted(const std::shared_ptr<Batch>& batch) {
     owner_.Resume([this] { Finish(); });
   } else {
     state_ = State::kCommitting;
+    disk_wait_since_ = context_.Now();
     batch->pending->Commit(context_.lifetime.Guard([this, batch](bool ok) {
       if (!ok) return owner_.Fail({ExitReason::kStateFailed, "state store: a write failed"});
       if (batch == batch_) owner_.Resume([this] { Finish(); });

@@ -60,6 +60,8 @@ class Applier {
   [[nodiscard]] LogIndex applied_end() const { return EndOf(machine_.last_applied()); }
   // Returns whether a committed batch is being applied off the event loop.
   [[nodiscard]] bool is_busy() const { return state_ != State::kIdle && !is_speculating(); }
+  // Returns for how long the current batch has been waiting for a flush or an ingestion, or 0.
+  [[nodiscard]] Duration DiskWait() const;
   // Returns the index after the batch that is being applied off the loop, or nullopt if there is none.
   [[nodiscard]] std::optional<LogIndex> applying_end() const;
   // Returns whether the current batch is a large entry that is not committed yet.
@@ -87,6 +89,7 @@ class Applier {
   Owner& owner_;
   sm::Machine machine_;
   State state_ = State::kIdle;
+  Instant disk_wait_since_;                                 // when kAwaitingFlush or kCommitting was entered
   std::shared_ptr<Batch> batch_;                            // null in kIdle
   std::deque<Entry> waiting_;                               // committed entries that follow `batch_`
   std::set<LogIndex> batch_ends_;                           // the indexes that were passed to EndBatchAt

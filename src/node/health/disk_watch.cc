@@ -52,7 +52,7 @@ void DiskWatch::Look() {
   looked_at_ = now;
   timer_runs_ = !outstanding_.empty() || level_ != DiskLevel::kOk || sync_latency_ > Duration();
   if (timer_runs_) timer_.Set(now + Pause(), [this] { Look(); });
-  if (waited_ >= context_.options.disk_exit_after) {
+  if (waited_ >= context_.options.disk_exit_after && !IsNeededForReads()) {
     context_.Emit({TraceKind::kDiskGivenUp, static_cast<std::uint64_t>(waited_.millis()), 0, {}});
     return driver_.Fail(
         {ExitReason::kDiskStalled, "the disk of the log has not completed a write for " + DescribeDuration(waited_) +
@@ -60,6 +60,13 @@ void DiskWatch::Look() {
   }
   Refresh();
   transfer_.OnLogWaited(waited_);
+}
+
+// A leader that is still in office has no successor. If it has committed nothing beyond this follower's disk, it lacks
+// a quorum of working disks, and may need this follower to confirm its reads.
+bool DiskWatch::IsNeededForReads() const {
+  const Raft& raft = driver_.raft();
+  return raft.leads() || (raft.LeaderIsFresh() && raft.commit_end() <= raft.durable_end());
 }
 
 DiskLevel DiskWatch::Judge() const {

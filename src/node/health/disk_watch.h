@@ -13,7 +13,7 @@ namespace metasrv::node {
 //
 //   a write hangs, or writes take on average, longer than half an election timeout    kSlow
 //   a write hangs for longer than disk_step_down_after                                kStalled
-//   ... than disk_exit_after                                                          the node can not go on
+//   ... than disk_exit_after                                                          exit, unless reads need the node
 //
 // An average that was bad has to fall to half of that to be good again; it also falls while nothing is written.
 // It keeps looking until the latency of the last writes has aged.
@@ -33,6 +33,7 @@ class DiskWatch {
  private:
   [[nodiscard]] Duration SlowAfter() const { return context_.options.raft.election_timeout_min / 2; }
   [[nodiscard]] Duration Pause() const { return context_.options.raft.election_timeout_min / 4; }
+  [[nodiscard]] bool IsNeededForReads() const;
   [[nodiscard]] DiskLevel Judge() const;
   void AddSample(Duration latency);
   void Look();

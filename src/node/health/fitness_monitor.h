@@ -16,7 +16,9 @@ class FitnessMonitor {
  public:
   FitnessMonitor(Context& context, RaftDriver& driver, std::function<std::size_t()> pending_writes,
                  Space::OnFree on_free)
-      : transfer_(context, driver, std::move(pending_writes)),
+      : context_(context),
+        driver_(driver),
+        transfer_(context, driver, std::move(pending_writes)),
         space_(context, driver, transfer_, std::move(on_free)),
         disk_(context, driver, transfer_),
         event_logger_(context, driver, transfer_) {}
@@ -36,12 +38,20 @@ class FitnessMonitor {
     status.shortage = space_.Shortage().value_or("");
   }
 
+  // Returns whether committed entries wait for this node's disk, which has stopped answering.
+  [[nodiscard]] bool IsApplyStalled() const {
+    return driver_.applied_end() < driver_.raft().commit_end() &&
+           (disk_.write_hangs() || driver_.applier().DiskWait() >= context_.options.leader_wait);
+  }
+
   [[nodiscard]] LeadershipTransfer& transfer() { return transfer_; }
   [[nodiscard]] Space& space() { return space_; }
   [[nodiscard]] DiskWatch& disk() { return disk_; }
   [[nodiscard]] ClusterEventLogger& event_logger() { return event_logger_; }
 
  private:
+  Context& context_;
+  RaftDriver& driver_;
   LeadershipTransfer transfer_;
   Space space_;
   DiskWatch disk_;

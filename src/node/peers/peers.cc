@@ -52,7 +52,21 @@ void Peers::SendRaftMessage(NodeId to, const Message& message) {
   const bool is_vote_request = std::holds_alternative<VoteRequest>(message);
   if (is_vote_request) AddCandidateEpochs(own_epochs_(), parts.head);
   if (IsSilent(to) || is_vote_request) SendToRecordedAddress(to, parts);
+  SendAheadIfBacklogged(to, message, parts.head);
   SendEncoded(to, std::move(parts));
+}
+
+// One large entry can fill a slow link for longer than an election timeout, so a copy of each vote and heartbeat
+// overtakes it. The heartbeat's copy names no entry, because the follower would refuse one that it has yet to receive.
+void Peers::SendAheadIfBacklogged(NodeId to, const Message& message, const std::string& encoded) {
+  const auto* append = std::get_if<AppendRequest>(&message);
+  const bool is_heartbeat = append != nullptr && append->round != std::exchange(rounds_[to], append->round);
+  const bool is_vote = std::holds_alternative<VoteRequest>(message) || std::holds_alternative<VoteResponse>(message);
+  const auto there = (is_heartbeat || is_vote) && !muted_ ? addresses_.Find(to) : std::nullopt;
+  if (!there || !context_.env.transport.IsBacklogged(*there)) return;
+  std::string bytes = is_vote ? encoded : encoder_.Encode(to, Message(append->WithoutLog()));
+  AddDestination(*there, bytes);
+  context_.env.transport.SendAhead(*there, std::move(bytes));
 }
 
 // If the last message came from a copy of a member's directory, this node uses the copy's address for that member. So

@@ -48,6 +48,7 @@ class Peers {
  private:
   void SendRaftMessage(NodeId to, const Message& message);
   // Sends to the address of `to` in the node table, if its latest message came from a different address.
+  void SendAheadIfBacklogged(NodeId to, const Message& message, const std::string& encoded);
   void SendToRecordedAddress(NodeId to, MessageEncoder::Parts message);
   [[nodiscard]] bool IsSilent(NodeId node) const;
   [[nodiscard]] bool IsUsedByLiveMember(const Endpoint& address) const;
@@ -58,6 +59,7 @@ class Peers {
   Addresses addresses_;
   MessageEncoder encoder_;
   std::function<pb::Epochs()> own_epochs_;
+  std::map<NodeId, std::uint64_t> rounds_;  // the confirmation round of the last append to each peer
   Outbox outbox_;
   ReplicationTimes replication_times_{context_};
   std::map<NodeId, std::uint64_t> received_bytes_;

@@ -97,6 +97,10 @@ void Forwarder::Attempt(JobPtr job) {
     const Instant give_up = job->give_up;
     return Park(std::move(job), Failed(pb::FORWARD_NO_LEADER, "leadership is being handed over"), give_up);
   }
+  if (LeadsWithStalledDisk()) {
+    const Instant retry_at = context_.Now() + kRetryPause;
+    return Park(std::move(job), Failed(pb::FORWARD_BUSY, "the leader's disk has stalled"), retry_at);
+  }
   if (driver_.leads()) return RunHere(std::move(job));
   const std::optional<NodeId> leader = driver_.view().leader;
   const bool last_stop = job->request.hops() == 0 && job->reach == Reach::kAnywhere;
@@ -120,6 +124,9 @@ void Forwarder::Attempt(JobPtr job) {
   }
   PassOn(std::move(job), *leader);
 }
+
+// Such a leader only serves reads. Writes that it took would time out, be resent, and all take effect after the stall.
+bool Forwarder::LeadsWithStalledDisk() const { return driver_.leads() && driver_.raft().disk() == DiskLevel::kStalled; }
 
 void Forwarder::RunHere(JobPtr job) {
   if (!job->request.has_write()) {
@@ -161,7 +168,7 @@ void Forwarder::ProposeSoon() {
 // distant peers still overlap. After a batch of concurrent clients they also wait briefly for those clients' next
 // writes, which would otherwise cost a second batch.
 bool Forwarder::ShouldGather() const {
-  if (!driver_.leads()) return false;
+  if (!driver_.leads() || LeadsWithStalledDisk()) return false;
   if (driver_.raft().IsLogBacklogged()) return true;
   // More than consensus would take on must not pile up here: it refuses the rest at once.
   if (!driver_.HasRoomFor(queued_bytes_)) return false;
@@ -190,7 +197,7 @@ void Forwarder::ProposeQueued() {
   gather_until_ = context_.Now() + (has_concurrent_clients() ? kConcurrentGatherMax : kGatherMax);
   writers_ = pending_writes_;
   auto jobs = std::exchange(queued_, {});
-  if (!driver_.leads() || driver_.view().successor) {
+  if (!driver_.leads() || driver_.view().successor || LeadsWithStalledDisk()) {
     for (JobPtr& job : jobs) Attempt(std::move(job));
     return;
   }
@@ -222,7 +229,7 @@ void Forwarder::PassOn(JobPtr job, NodeId leader) {
   job->request.set_hops(hops);
   job->asked = leader;
   waiting_.Add(call, std::move(job), Instant::Never());  // the transport ends the call
-  context_.env.transport.Call(
+  context_.env.transport.CallInBulk(
       *endpoint, std::move(bytes), timeout,
       context_.lifetime.Guard([this, call](io::CallEnd end, const std::string& text) { OnReply(call, end, text); }));
 }

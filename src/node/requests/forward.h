@@ -79,6 +79,7 @@ class Forwarder {
 
   [[nodiscard]] std::optional<Outcome> Refuse(const pb::ForwardRequest& request, std::size_t bytes) const;
   void Attempt(JobPtr job);
+  [[nodiscard]] bool LeadsWithStalledDisk() const;
   void RunHere(JobPtr job);
   // Why the node that registers with this leader can not, if it can not.
   [[nodiscard]] std::optional<Outcome> RefuseStranger(const Job& job) const;

@@ -19,9 +19,10 @@ Outcome Replaced() { return Failed(pb::FORWARD_NO_LEADER, "another leader's entr
 
 }  // namespace
 
-Proposals::Proposals(Context& context, RaftDriver& driver)
+Proposals::Proposals(Context& context, RaftDriver& driver, std::function<bool()> is_apply_stalled)
     : context_(context),
       driver_(driver),
+      is_apply_stalled_(std::move(is_apply_stalled)),
       unplaced_(context),
       waiting_(
           context, [this](Waiter waiter) { Expire(std::move(waiter)); }, kExpiryStep) {}
@@ -44,6 +45,7 @@ void Proposals::Propose(std::vector<LocalWrite> writes) {
   }
   for (LocalWrite& write : writes) {
     const bool exempt = !sm::MayGrow(write.command);
+    const bool has_request_id = !write.command.request_id().empty();
     std::string payload = Serialize(write.command);
     if (payload.size() >= knobs.large_entry_bytes) large.push_back(std::move(write.command));
     if (payload.size() > context_.options.command_bytes_max) {
@@ -51,7 +53,8 @@ void Proposals::Propose(std::vector<LocalWrite> writes) {
       continue;
     }
     const RequestId id = driver_.NextRequestId();
-    unplaced_.Add(id, {now, driver_.commit_waits().Read(now), write.deadline, std::move(write.done)}, Instant::Never());
+    unplaced_.Add(id, {now, driver_.commit_waits().Read(now), write.deadline, std::move(write.done), has_request_id},
+                  Instant::Never());
     batch.proposals.push_back({id, std::move(payload), exempt});
   }
   if (!batch.proposals.empty()) driver_.Feed(std::move(batch));
@@ -105,6 +108,28 @@ void Proposals::Expire(Waiter waiter) const {
   Outcome outcome = Failed(pb::FORWARD_UNKNOWN, "no quorum confirmed the write in time");
   outcome.delay = ReportIfSlow(waiter);
   waiter.done(std::move(outcome));
+}
+
+void Proposals::OnQuiet() {
+  if (waiting_.empty() || driver_.applied_end() >= driver_.raft().commit_end() || stall_timer_.is_set()) return;
+  stall_timer_.Set(context_.Now() + context_.options.leader_wait / 8, [this] {
+    GiveUpIfStalled();
+    OnQuiet();
+  });
+}
+
+// Databend's client resends a write after its timeout, which may be as short as 4 s. A write that would then count
+// twice is given up before, with a status that the client does not retry.
+void Proposals::GiveUpIfStalled() {
+  if (!is_apply_stalled_()) return;
+  const Instant proposed_by = context_.Now() - context_.options.leader_wait;
+  const auto is_at_risk = [&](const Waiter& waiter, Instant) {
+    return !waiter.has_request_id && waiter.since <= proposed_by;
+  };
+  for (Waiter& waiter : waiting_.TakeIf(is_at_risk)) {
+    waiter.done(Failed(pb::FORWARD_UNKNOWN,
+                       "node " + std::to_string(context_.id().value()) + " needs its stalled disk to tell the result"));
+  }
 }
 
 void Proposals::OnApplied(sm::Applied& applied) {

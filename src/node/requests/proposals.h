@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -20,10 +21,11 @@ struct LocalWrite {
 
 // Writes that were proposed here and wait for their entry to be applied. They go on waiting when the
 // leadership ends, because the next leader's log decides them (decision 0030). A write is answered FORWARD_UNKNOWN only
-// at its deadline, when a snapshot covers it, or when the node stops.
+// at its deadline, when a snapshot covers it, when the node stops, or when a stalled disk holds back its result.
 class Proposals {
  public:
-  Proposals(Context& context, RaftDriver& driver);
+  // `is_apply_stalled`: see FitnessMonitor::IsApplyStalled.
+  Proposals(Context& context, RaftDriver& driver, std::function<bool()> is_apply_stalled);
 
   // Stamps the commands with the log time and proposes them as one batch. Requires: driver.leads() when it was asked
   // for.
@@ -35,6 +37,8 @@ class Proposals {
   void OnApplied(sm::Applied& applied);
   // The state was replaced: the results of what it contains can no longer be told.
   void OnInstalled(const LogId& last);
+  // Entries may have been committed.
+  void OnQuiet();
   void Stop();
 
  private:
@@ -43,6 +47,7 @@ class Proposals {
     CommitWaits::Reading waits;  // at that time
     Instant deadline;
     OutcomeDone done;
+    bool has_request_id = false;
     Term term{};  // of its entry
   };
   using Place = std::pair<LogIndex, Term>;  // two terms may have proposed at one index
@@ -53,10 +58,13 @@ class Proposals {
   // Traces the cause, and returns it.
   [[nodiscard]] std::optional<CommitDelay> ReportIfSlow(const Waiter& waiter) const;
   void Expire(Waiter waiter) const;
+  void GiveUpIfStalled();
   void FailEarlierTerms(Term term);
 
   Context& context_;
   RaftDriver& driver_;
+  const std::function<bool()> is_apply_stalled_;
+  Timer stall_timer_{context_.env.loop};
   Waiting<RequestId, Waiter> unplaced_;  // handed to consensus, which has not named their entries yet
   Waiting<Place, Waiter> waiting_;
   Term applied_term_;  // of the last entry that was applied or installed

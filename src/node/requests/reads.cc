@@ -25,11 +25,13 @@ std::optional<WallMillis> TimeOfLast(const Log& log, LogIndex begin, LogIndex en
 
 }  // namespace
 
-Reads::Reads(Context& context, RaftDriver& driver, std::function<bool()> can_catch_up)
+Reads::Reads(Context& context, RaftDriver& driver, std::function<bool()> can_catch_up,
+             std::function<bool()> is_apply_stalled)
     : context_(context),
       driver_(driver),
       applier_(driver.applier()),
       can_catch_up_(std::move(can_catch_up)),
+      is_apply_stalled_(std::move(is_apply_stalled)),
       batches_(context, [this](Batch batch) { GoOn(std::move(batch)); }),
       questions_(context),
       pending_(context, driver, [this] { ServeEarly(); }) {}
@@ -48,7 +50,7 @@ void Reads::Add(View view, ReadDone done) {
   (view == View::kEarly ? arriving_.early_readers : arriving_.readers).push_back(std::move(done));
 }
 
-void Reads::Await(const ReadResult& early, ReadDone done) {
+void Reads::Await(const ReadResult& early, Redirect redirect, ReadDone done) {
   ReadDone at_own_time = [time = early.now, done = std::move(done)](ReadResult full) mutable {
     full.now = std::max(full.now, time);
     done(std::move(full));
@@ -57,7 +59,7 @@ void Reads::Await(const ReadResult& early, ReadDone done) {
   if (view.result_) return at_own_time(*view.result_);
   if (Refuse(at_own_time)) return;
   ++readers_;
-  view.waiting_.push_back(std::move(at_own_time));
+  (redirect == Redirect::kPossible ? view.redirectable_ : view.waiting_).push_back(std::move(at_own_time));
 }
 
 void Reads::AskNew() {
@@ -87,11 +89,30 @@ void Reads::Keep(Batch&& batch) {
 
 void Reads::GoOn(Batch&& batch) {
   const Instant now = context_.Now();
+  if (ShouldRedirect(batch)) RedirectClients(batch);
+  if (batch.empty()) return Forget(batch);
   if (!batch.end) return now >= batch.give_up ? End(std::move(batch), ReadStatus::kNoLeader) : Ask(std::move(batch));
   const bool is_stuck = AvailableEnd() < *batch.end && AvailableEnd() == batch.available_end &&
                         (!can_catch_up_() || now >= batch.advanced_at + context_.options.leader_wait);
   if (!is_stuck && now < batch.give_up) return AwaitEntries(std::move(batch));
   End(std::move(batch), driver_.raft().LeaderIsFresh() ? ReadStatus::kBehind : ReadStatus::kNoLeader);
+}
+
+// A new leader has a moment to answer. A node that has had no leader for longer than an election takes may be the only
+// one without.
+bool Reads::ShouldRedirect(const Batch& batch) const {
+  const Instant now = context_.Now();
+  const Duration wait = context_.options.leader_wait;
+  if (driver_.leads() || now < batch.since + wait / 2) return false;
+  if (!leader_) return now >= leader_since_ + wait;
+  return driver_.raft().LeaderIsFresh() && now >= leader_since_ + wait / 4;
+}
+
+void Reads::RedirectClients(Batch& batch) {
+  const ReadResult refusal = ResultOf(batch.end && leader_ ? ReadStatus::kBehind : ReadStatus::kNoLeader);
+  if (batch.end) early_batches_.erase({*batch.end, batch.number});
+  if (batch.full_view) Tell(std::exchange(batch.full_view->redirectable_, {}), refusal);
+  Tell(std::exchange(batch.early_readers, {}), refusal);
 }
 
 // Applying needs the disk for a bulk entry and behind a backlog of rows, so committed entries on a disk that hangs
@@ -131,6 +152,7 @@ void Reads::OnReadReady(const ReadReady& ready) {
 }
 
 void Reads::OnView(const RaftView& view) {
+  if (std::exchange(leader_, view.leader) != view.leader) leader_since_ = context_.Now();
   if (!view.leader) return;
   batches_.CapDeadlines(context_.Now(), [](std::uint64_t, const Batch& batch) { return !batch.end; });
 }
@@ -152,7 +174,8 @@ void Reads::ServeApplied() {
 void Reads::ServeEarly() {
   // A follower that serves reads collects the keys of a large entry before that is committed.
   if (applier_.is_speculating() && !driver_.view().leads && std::exchange(had_early_reader_, false)) pending_.Extend();
-  if (early_batches_.empty() || !applier_.applying_end()) return;
+  // An early view could not be completed on a stalled disk, and a stream that has begun cannot be redirected.
+  if (early_batches_.empty() || !applier_.applying_end() || (!driver_.leads() && is_apply_stalled_())) return;
   pending_.Extend();
   const LogIndex end = std::min(pending_.end(), driver_.raft().published_end());
   if (end < std::max(*applier_.applying_end(), early_batches_.begin()->first)) return;
@@ -179,7 +202,7 @@ ReadResult Reads::EarlyView(LogIndex end, WallMillis time) {
   batch.number = ++last_batch_;
   batch.full_view = view.full_view = std::make_shared<FullView>();
   batch.end = end;
-  batch.advanced_at = context_.Now();
+  batch.since = batch.advanced_at = context_.Now();
   batch.give_up = context_.Now() + context_.options.catch_up_timeout;
   last_full_view_ = {end, view.full_view};
   applier_.EndBatchAt(end);
@@ -214,6 +237,7 @@ void Reads::End(Batch&& batch, ReadStatus status) {
   if (batch.full_view) {
     batch.full_view->result_ = result;
     Tell(std::move(batch.full_view->waiting_), result);
+    Tell(std::move(batch.full_view->redirectable_), result);
   }
   Tell(std::move(batch.readers), result);
   Tell(std::move(batch.early_readers), result);

@@ -23,6 +23,7 @@ class FullView {
   friend class Reads;
   std::optional<ReadResult> result_;
   std::vector<ReadDone> waiting_;
+  std::vector<ReadDone> redirectable_;
 };
 
 // The gate that every answer from the state passes. A read waits for a read index and a time from the leader, and until
@@ -31,16 +32,19 @@ class FullView {
 // Without a confirmation the question is repeated until leader_wait has passed; a repeated question can only name a
 // later index, so any answer will do. A confirmed read waits only while its entries arrive or are being applied. While
 // a batch is applied off the loop, a reader that accepts an early view gets the present state, with the keys that the
-// missing entries may write.
+// missing entries may write. Such a reader is a client that can ask the leader instead, so a node that does not lead
+// refuses it after half of leader_wait, unless an election is under way.
 class Reads {
  public:
   // `can_catch_up`: false while this node knows that it cannot store the next entries.
-  Reads(Context& context, RaftDriver& driver, std::function<bool()> can_catch_up);
+  // `is_apply_stalled`: see FitnessMonitor::IsApplyStalled.
+  Reads(Context& context, RaftDriver& driver, std::function<bool()> can_catch_up,
+        std::function<bool()> is_apply_stalled);
 
   enum class View : std::uint8_t { kFull, kEarly };
 
   void Add(View view, ReadDone done);
-  void Await(const ReadResult& early, ReadDone done);
+  void Await(const ReadResult& early, Redirect redirect, ReadDone done);
   void OnReadReady(const ReadReady& ready);
   // Leadership has changed.
   void OnView(const RaftView& view);
@@ -77,6 +81,8 @@ class Reads {
   void Ask(Batch&& batch);
   void Keep(Batch&& batch);
   void GoOn(Batch&& batch);
+  [[nodiscard]] bool ShouldRedirect(const Batch& batch) const;
+  void RedirectClients(Batch& batch);
   // The entries that this node has applied, or will apply without further input.
   [[nodiscard]] LogIndex AvailableEnd() const;
   void AwaitEntries(Batch&& batch);
@@ -92,6 +98,9 @@ class Reads {
   RaftDriver& driver_;
   Applier& applier_;
   const std::function<bool()> can_catch_up_;
+  const std::function<bool()> is_apply_stalled_;
+  std::optional<NodeId> leader_;
+  Instant leader_since_ = context_.Now();  // when `leader_` last changed
   Batch arriving_;
   std::size_t readers_ = 0;  // that are not answered, those that arrive included
   std::uint64_t last_batch_ = 0;

@@ -14,11 +14,11 @@ namespace metasrv::node {
 class Requests {
  public:
   Requests(Context& context, RaftDriver& driver, Addresses& addresses, const Space& space,
-           std::function<bool()> can_catch_up)
-      : proposals_(context, driver),
+           std::function<bool()> can_catch_up, const std::function<bool()>& is_apply_stalled)
+      : proposals_(context, driver, is_apply_stalled),
         members_(context, driver, addresses, forwarder_),
         forwarder_(context, driver, proposals_, members_, addresses, space),
-        reads_(context, driver, std::move(can_catch_up)) {}
+        reads_(context, driver, std::move(can_catch_up), is_apply_stalled) {}
 
   void OnView(const RaftView& view) {
     forwarder_.OnView(view);
@@ -28,14 +28,19 @@ class Requests {
   // Called when the driver has processed all pending inputs.
   void OnQuiet() {
     forwarder_.OnQuiet();
+    proposals_.OnQuiet();
     reads_.OnQuiet();
+  }
+
+  void GiveUpWrites() {
+    forwarder_.Stop();
+    proposals_.Stop();
   }
 
   // Requires: the driver has stopped, so that no request is accepted any more.
   void Stop() {
     members_.Stop();
-    forwarder_.Stop();
-    proposals_.Stop();
+    GiveUpWrites();
     reads_.Stop();
   }
 

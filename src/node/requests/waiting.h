@@ -70,6 +70,7 @@ class Waiting {
     }
   }
 
+  [[nodiscard]] bool empty() const { return entries_.empty(); }
   [[nodiscard]] bool contains(const Key& key) const { return entries_.contains(key); }
 
  private:

@@ -1,15 +1,8 @@
 #include "node/watch/range_index.h"
 
-#include <algorithm>
-
 #include "common/check.h"
 
 namespace metasrv::node {
-namespace {
-
-bool Before(const KeyRange& a, const KeyRange& b) { return a.begin != b.begin ? a.begin < b.begin : a.end < b.end; }
-
-}  // namespace
 
 void RangeIndex::Add(const KeyRange& range, Entry entry) {
   CHECK(!range.empty());
@@ -22,19 +15,18 @@ void RangeIndex::Add(const KeyRange& range, Entry entry) {
   root_ = Insert(std::move(root_), std::move(fresh));
 }
 
-void RangeIndex::Remove(const KeyRange& range, WatchId id) {
+void RangeIndex::Remove(const KeyRange& range, Entry entry) {
   Node* node = Find(range);
   CHECK(node != nullptr);
-  const auto found = std::ranges::lower_bound(node->entries, id, {}, &Entry::id);
-  CHECK(found != node->entries.end() && found->id == id);
-  node->entries.erase(found);
+  const std::size_t removed = std::erase(node->entries, entry);
+  CHECK_EQ(removed, 1U);
   if (node->entries.empty()) root_ = Erase(std::move(root_), range);
 }
 
 RangeIndex::Node* RangeIndex::Find(const KeyRange& range) const {
   Node* node = root_.get();
   while (node != nullptr && node->range != range) {
-    node = Before(range, node->range) ? node->left.get() : node->right.get();
+    node = range < node->range ? node->left.get() : node->right.get();
   }
   return node;
 }
@@ -53,7 +45,7 @@ RangeIndex::Link RangeIndex::Insert(Link tree, Link fresh) {
     Refresh(*fresh);
     return fresh;
   }
-  Link& child = Before(fresh->range, tree->range) ? tree->left : tree->right;
+  Link& child = fresh->range < tree->range ? tree->left : tree->right;
   child = Insert(std::move(child), std::move(fresh));
   Refresh(*tree);
   return tree;
@@ -61,7 +53,7 @@ RangeIndex::Link RangeIndex::Insert(Link tree, Link fresh) {
 
 RangeIndex::Link RangeIndex::Erase(Link tree, const KeyRange& range) {
   if (tree->range == range) return Merge(std::move(tree->left), std::move(tree->right));
-  Link& child = Before(range, tree->range) ? tree->left : tree->right;
+  Link& child = range < tree->range ? tree->left : tree->right;
   child = Erase(std::move(child), range);
   Refresh(*tree);
   return tree;
@@ -82,7 +74,7 @@ RangeIndex::Link RangeIndex::Merge(Link left, Link right) {
 
 void RangeIndex::Split(Link tree, const KeyRange& range, Link& left, Link& right) {
   if (!tree) return;
-  if (Before(tree->range, range)) {
+  if (tree->range < range) {
     Link rest = std::move(tree->right);
     Split(std::move(rest), range, tree->right, right);
     Refresh(*tree);

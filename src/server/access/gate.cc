@@ -212,7 +212,7 @@ bool Gate::Admit(const Rule& rule, net::ServerCall& call, std::size_t request_by
   if (is_raft && status.code == net::Code::kUnauthenticated) observer_.SecretRefused(SecretProblem(call));
   observer_.Refused(caller, rule.path, status.text);
   observer_.CallRefused(request_bytes);
-  call.End(status);
+  call.Refuse(status);
   return false;
 }
 

@@ -39,19 +39,21 @@ net::Status NoLeader(Routing routing) {
 
 }  // namespace
 
-net::Status ErrorOfWrite(const node::Outcome& result, Routing routing) {
+net::Status ErrorOfWrite(const node::Outcome& result, Routing routing, bool has_request_id) {
   const std::string& detail = result.reply.detail();
   if (result.stopped) return Stopped();
   if (result.lacks_leader()) return NoLeader(routing);
   switch (result.reply.error()) {
     case pb::FORWARD_UNREACHABLE: return {net::Code::kInternal, "ConnectionError: " + detail};
-    case pb::FORWARD_BUSY: return {net::Code::kUnavailable, WithDetail("busy, try again", detail)};
+    case pb::FORWARD_BUSY:
+      return {net::Code::kUnavailable, WithDetail("busy, try again", detail), net::Limit::kRequests};
     case pb::FORWARD_NO_SPACE: return {net::Code::kResourceExhausted, detail};
     // Not retryable: it would fail the same way on every node.
     case pb::FORWARD_REFUSED:
       return {net::Code::kResourceExhausted, WithDetail("the write can not be replicated", detail)};
     default:
-      return {net::Code::kUnavailable, WithDetail("unknown outcome: the write may or may not take effect", detail)};
+      return {has_request_id ? net::Code::kUnavailable : net::Code::kUnknown,
+              WithDetail("unknown outcome: the write may or may not take effect", detail)};
   }
 }
 
@@ -86,7 +88,7 @@ net::Status ErrorOfRead(node::ReadStatus status) {
   if (status == node::ReadStatus::kStopped) return Stopped();
   if (status == node::ReadStatus::kBehind) return Behind();
   if (status == node::ReadStatus::kBusy)
-    return {net::Code::kUnavailable, "busy, try again: too many reads are waiting"};
+    return {net::Code::kUnavailable, "busy, try again: too many reads are waiting", net::Limit::kRequests};
   return NoLeader(Routing::kRedirect);
 }
 
@@ -99,7 +101,8 @@ net::Status ErrorOfWatch(node::WatchRefusal refusal) {
   switch (refusal) {
     case node::WatchRefusal::kTooMany:
       return {net::Code::kResourceExhausted,
-              "too many watches are open on this node (`watch.streams_max`): close some, or watch another node"};
+              "too many watches are open on this node (`watch.streams_max`): close some, or watch another node",
+              net::Limit::kWatches};
     case node::WatchRefusal::kOff:
       return {net::Code::kUnavailable, "watches are switched off on this node (`watch.on`): watch another node"};
     case node::WatchRefusal::kStateWrong: return StateWrong();
@@ -112,9 +115,11 @@ net::Status ErrorOfWatch(node::WatchRefusal refusal) {
 }
 
 net::Status ErrorOfTooManyOnConnection(std::size_t watches_max) {
-  return {net::Code::kResourceExhausted, "this connection has " + std::to_string(watches_max) +
-                                             " watches open already (`watch.streams_per_connection_max`): close some, "
-                                             "or open another connection"};
+  return {net::Code::kResourceExhausted,
+          "this connection has " + std::to_string(watches_max) +
+              " watches open already (`watch.streams_per_connection_max`): close some, "
+              "or open another connection",
+          net::Limit::kWatches};
 }
 
 net::Status ErrorOfWatchEnd(node::WatchEnd end) {

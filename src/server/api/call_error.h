@@ -17,8 +17,9 @@ namespace metasrv::server {
 // §3).
 enum class Routing { kForward, kRedirect };
 
-// Requires: !result.ok().
-[[nodiscard]] net::Status ErrorOfWrite(const node::Outcome& result, Routing routing);
+// An unknown outcome has a status that clients retry only if the write has a request id, because the write would
+// otherwise count twice. Requires: !result.ok().
+[[nodiscard]] net::Status ErrorOfWrite(const node::Outcome& result, Routing routing, bool has_request_id);
 
 // The call did its work, and its answer has `bytes` where `bytes_max` are possible: what databend-meta says then.
 [[nodiscard]] net::Status ErrorOfLargeAnswer(std::uint64_t bytes, std::uint64_t bytes_max);

@@ -38,7 +38,7 @@ void GetManyCall::OnMessage(std::string_view message) {
 // does it agree with the answers so far and hide the writes since the call began.
 void GetManyCall::AwaitFullView() {
   awaits_view_ = true;
-  context_.node.AwaitFullView(view_, [self = shared_from_this()](node::ReadResult full) {
+  context_.node.AwaitFullView(view_, node::Redirect::kTooLate, [self = shared_from_this()](node::ReadResult full) {
     const bool is_ready = full.status == node::ReadStatus::kReady;
     if (!is_ready || full.applied_end != self->view_.lag->last.index.Next()) {
       self->context_.observer.ReadFailed();

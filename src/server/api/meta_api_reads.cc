@@ -64,7 +64,7 @@ void ReadThen(const ApiContext& context, const Reply& reply, json::ReadRequest r
     if (!view.lag || !std::visit(DependsOn{*view.lag}, read)) return answer(meter, view, std::move(read));
     auto on_full_view = [read = std::move(read), answer = std::move(answer)](
                             const CallMeter& same, const auto& full) mutable { answer(same, full, std::move(read)); };
-    context.node.AwaitFullView(view, IfReady(context, reply, std::move(on_full_view)));
+    context.node.AwaitFullView(view, node::Redirect::kPossible, IfReady(context, reply, std::move(on_full_view)));
   };
   context.node.ReadEarly(IfReady(context, reply, std::move(on_view)));
 }
@@ -159,7 +159,7 @@ void MetaApi::KvGetMany(const CallRef& call) {
   if (RefuseForDrain(reply)) return;
   context_.node.ReadEarly(IfReady(context_, reply, [this, call](const CallMeter& meter, const auto& view) {
     context_.observer.ReadServed(*call, view);
-    if (drain_.has_begun()) AddLeaderHint(context_, *call);
+    if (drain_.has_begun() || view.lag) AddLeaderHint(context_, *call);
     // The client sends no key before it has the response headers (grpc-api.md, rule R1).
     call->SendHead();
     call->SetHandler(std::make_shared<GetManyCall>(context_, call, meter, view));

@@ -92,9 +92,10 @@ void MetaApi::KvApi(const CallRef& call, std::string_view bytes) {
     *command.mutable_upsert_kv() = std::move(*upsert);
     if (auto allowed = AdmitWrite(reply.id(), std::move(id), std::move(origin), command); !allowed)
       return reply.Fail(allowed.error());
-    context_.node.Write(std::move(command), [this, reply](node::Outcome&& result) {
+    const bool has_request_id = !command.request_id().empty();
+    context_.node.Write(std::move(command), [this, reply, has_request_id](node::Outcome&& result) {
       context_.observer.WriteEnded(reply.id(), result);
-      if (!result.ok()) return reply.Fail(ErrorOfWrite(result, Routing::kForward));
+      if (!result.ok()) return reply.Fail(ErrorOfWrite(result, Routing::kForward, has_request_id));
       if (!result.reply.applied().has_kv()) return reply.Fail(ErrorOfReusedRequestId());
       reply.SucceedWithJson(std::move(result.reply), limits_.requests.request_bytes_max,
                             [](const pb::ForwardReply& done) { return json::UpsertReplyJson(done.applied().kv()); });
@@ -107,9 +108,10 @@ void MetaApi::KvApi(const CallRef& call, std::string_view bytes) {
 
 void MetaApi::Transaction(const CallRef& call, std::string_view bytes) {
   const auto write = [this](const Reply& reply, pb::Command command) {
-    context_.node.Write(std::move(command), [this, reply](node::Outcome&& result) {
+    const bool has_request_id = !command.request_id().empty();
+    context_.node.Write(std::move(command), [this, reply, has_request_id](node::Outcome&& result) {
       context_.observer.WriteEnded(reply.id(), result);
-      if (!result.ok()) return reply.Fail(ErrorOfWrite(result, Routing::kForward));
+      if (!result.ok()) return reply.Fail(ErrorOfWrite(result, Routing::kForward, has_request_id));
       if (!result.reply.applied().has_transaction()) return reply.Fail(ErrorOfReusedRequestId());
       if (sm::AreResponsesOmitted(result.reply.applied())) return reply.Fail(ErrorOfLeftOut(context_.reply_bytes_max));
       reply.SucceedWith(std::move(*result.reply.mutable_applied()->mutable_transaction()),
@@ -122,9 +124,11 @@ void MetaApi::Transaction(const CallRef& call, std::string_view bytes) {
 
 void MetaApi::KvTransaction(const CallRef& call, std::string_view bytes) {
   const auto write = [this](const Reply& reply, pb::Command command) {
-    context_.node.WriteHere(std::move(command), [this, reply](node::Outcome&& result) {
+    const bool has_request_id = !command.request_id().empty();
+    context_.node.WriteHere(std::move(command), [this, reply, has_request_id](node::Outcome&& result) {
       context_.observer.WriteEnded(reply.id(), result);
-      if (!result.ok()) return reply.Fail(ErrorOfWrite(result, Routing::kRedirect), LeaderHint(context_.node));
+      if (!result.ok())
+        return reply.Fail(ErrorOfWrite(result, Routing::kRedirect, has_request_id), LeaderHint(context_.node));
       if (!result.reply.applied().has_kv_transaction()) return reply.Fail(ErrorOfReusedRequestId());
       if (sm::AreResponsesOmitted(result.reply.applied())) return reply.Fail(ErrorOfLeftOut(context_.reply_bytes_max));
       reply.SucceedWith(std::move(*result.reply.mutable_applied()->mutable_kv_transaction()));

@@ -61,10 +61,8 @@ class WatchObserver {
   virtual void Began(LogIndex start) = 0;
   // The whole initial flush has been passed to the connection.
   virtual void Flushed() = 0;
-  // The node delivers a change. `is_kept` is false if the change was dropped because the client is too slow.
-  virtual void Pushed(const node::WatchMessage& message, bool is_kept) = 0;
-  // The oldest queued change has been passed to the connection.
-  virtual void Sent(const node::WatchMessage& message) = 0;
+  // The next change has been passed to the connection.
+  virtual void Sent(const std::string& message) = 0;
   virtual void Ended(node::WatchEnd reason) = 0;
 };
 

@@ -1,9 +1,9 @@
 #include "server/api/watch_call.h"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
+#include "node/watch/watch_flush.h"
 #include "server/api/leader_hint.h"
 #include "server/api/meta_api.h"
 
@@ -45,61 +45,46 @@ WatchCall::WatchCall(const ApiContext& context, CallRef call, std::unique_ptr<Wa
 void WatchCall::Begin(node::WatchStart start, const std::optional<node::KeyRange>& range) {
   if (observer_) observer_->Began(start.applied_end);
   id_ = start.id;
-  buffer_bytes_ = start.buffer_bytes;
-  // The queue has no limit during the initial flush, because the changes that arrive meanwhile may exceed the buffer
-  // size.
-  queue_.SetLimit(range ? std::numeric_limits<std::size_t>::max() : buffer_bytes_);
   if (range)
     initial_flush_.emplace(context_.lists, *call_, context_.batch_bytes,
                            MakeInitialFlush(std::move(start.state), *range));
   call_->SendHead();
   call_->SetHandler(shared_from_this());
-  SendMore();
+  MakeFlushBatch();
 }
 
 void WatchCall::OnRefused(node::WatchRefusal refusal) {
   if (observer_) observer_->Refused(refusal);
 }
 
-// A change bypasses the queue whenever possible, because most watchers keep up, and one entry may concern thousands of
-// them.
-bool WatchCall::Push(const node::SharedWatchMessage& message) {
-  if (queue_.empty() && !initial_flush_ && call_->has_capacity()) {
-    if (observer_) observer_->Pushed(*message, true);
-    Send(message);
-    return true;
-  }
-  const bool is_kept = queue_.Push(message, context_.clock.Now());
-  if (observer_) observer_->Pushed(*message, is_kept);
-  if (is_kept) SendMore();
-  return is_kept;
+void WatchCall::OnPull(std::size_t bytes) {
+  wanted_bytes_ = bytes;
+  if (!initial_flush_) context_.node.FeedWatch(id_);
 }
 
+bool WatchCall::Take(const node::WatchMessage& message) {
+  if (observer_) observer_->Sent(*message);
+  context_.observer.ItemsSent(ItemKind::kWatchChange, 1);
+  context_.observer.Sent({CallName::kWatch}, message->size());
+  call_->SendShared(message);
+  wanted_bytes_ -= std::min(wanted_bytes_, net::kMessageHead + message->size());
+  if (wanted_bytes_ == 0) last_message_ = message;
+  return wanted_bytes_ > 0;
+}
+
+// The node no longer counts a message that is half sent, so the port counts this call's share of it from now on.
 void WatchCall::End(node::WatchEnd reason) {
   if (observer_) observer_->Ended(reason);
-  queue_.End(reason);
+  if (const auto unsent = last_message_.lock())
+    call_->SetHandlerBytes(unsent->size() / static_cast<std::size_t>(std::max(unsent.use_count() - 2, 1L)));
   call_->End(ErrorOfWatchEnd(reason));
 }
 
-void WatchCall::SendMore() {
-  if (initial_flush_) {
-    if (!call_->has_capacity() || is_making_) return;
-    is_making_ = true;
-    return initial_flush_->Next(
-        [self = shared_from_this()](Batch batch, bool is_last) { self->OnFlushBatch(std::move(batch), is_last); });
-  }
-  while (call_->has_capacity()) {
-    const auto message = queue_.Pop();
-    if (message == nullptr) return;
-    Send(message);
-  }
-}
-
-void WatchCall::Send(const node::SharedWatchMessage& message) {
-  if (observer_) observer_->Sent(*message);
-  context_.observer.ItemsSent(ItemKind::kWatchChange, 1);
-  context_.observer.Sent({CallName::kWatch}, message->bytes().size());
-  call_->SendShared({message, &message->bytes()});
+void WatchCall::MakeFlushBatch() {
+  if (!initial_flush_ || !call_->has_capacity() || is_making_) return;
+  is_making_ = true;
+  initial_flush_->Next(
+      [self = shared_from_this()](Batch batch, bool is_last) { self->OnFlushBatch(std::move(batch), is_last); });
 }
 
 void WatchCall::OnFlushBatch(Batch batch, bool is_last) {
@@ -110,10 +95,8 @@ void WatchCall::OnFlushBatch(Batch batch, bool is_last) {
   if (is_last) {
     initial_flush_.reset();
     if (observer_) observer_->Flushed();
-    // The limit applies again. A backlog that already exceeds the buffer size is kept, but must not grow.
-    queue_.SetLimit(std::max(buffer_bytes_, queue_.bytes()));
   }
-  SendMore();
+  MakeFlushBatch();
 }
 
 void WatchCall::OnOver(bool /*was_answered*/) {

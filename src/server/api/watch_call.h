@@ -4,14 +4,14 @@
 #include <memory>
 #include <optional>
 
-#include "node/watch/watch_queue.h"
+#include "node/watch.h"
 #include "server/api/item_stream.h"
 #include "server/api/reply.h"
 
 namespace metasrv::server {
 
-// Serves one Watch stream (grpc-api.md §7). The node pushes changes into its queue, and the client consumes them at its
-// own pace.
+// Serves one Watch stream (grpc-api.md §7). It has no queue: it takes changes from the node when the connection can
+// send them.
 class WatchCall final : public net::CallHandler, public node::Watcher, public std::enable_shared_from_this<WatchCall> {
  public:
   // `on_over` runs when the client has disconnected or the watch has ended. `observer` may be null.
@@ -26,17 +26,18 @@ class WatchCall final : public net::CallHandler, public node::Watcher, public st
   void OnRefused(node::WatchRefusal refusal);
 
   // node::Watcher
-  [[nodiscard]] bool Push(const node::SharedWatchMessage& message) override;
+  void Wake() override { call_->RequestPull(); }
+  [[nodiscard]] bool Take(const node::WatchMessage& message) override;
   void End(node::WatchEnd reason) override;
-  [[nodiscard]] std::size_t backlog() const override { return queue_.bytes(); }
+  [[nodiscard]] bool is_flushing() const override { return initial_flush_.has_value(); }
 
  private:
   // net::CallHandler
-  void OnWritable() override { SendMore(); }
+  void OnWritable() override { MakeFlushBatch(); }
+  void OnPull(std::size_t bytes) override;
   void OnOver(bool was_answered) override;
 
-  void SendMore();
-  void Send(const node::SharedWatchMessage& message);
+  void MakeFlushBatch();
   void OnFlushBatch(Batch batch, bool is_last);
 
   const ApiContext& context_;
@@ -44,10 +45,10 @@ class WatchCall final : public net::CallHandler, public node::Watcher, public st
   std::unique_ptr<WatchObserver> observer_;
   const std::function<void()> on_over_;
   node::WatchId id_;
-  std::size_t buffer_bytes_ = 0;
-  node::WatchQueue queue_;
-  std::optional<BatchMaker> initial_flush_;  // builds the initial flush; empty once all of it is sent
-  bool is_making_ = false;                   // a batch is being built in the background
+  std::size_t wanted_bytes_ = 0;                   // what the current pull has left
+  std::weak_ptr<const std::string> last_message_;  // the message that has filled the connection last
+  std::optional<BatchMaker> initial_flush_;        // builds the initial flush; empty once all of it is sent
+  bool is_making_ = false;                         // a batch is being built in the background
 };
 
 }  // namespace metasrv::server

@@ -49,6 +49,8 @@ inline constexpr FindingCode kRepaired{"repaired", Severity::kNotice};
 inline constexpr FindingCode kRepeatedCorruption{"repeated_corruption", Severity::kUrgent};
 inline constexpr FindingCode kStatesDiffer{"states_differ", Severity::kUrgent};
 inline constexpr FindingCode kNoReads{"no_reads", Severity::kWarning};
+inline constexpr FindingCode kAtLimit{"at_limit", Severity::kWarning};
+inline constexpr FindingCode kBusy{"busy", Severity::kNotice};
 inline constexpr FindingCode kInstalling{"installing", Severity::kNotice};
 inline constexpr FindingCode kUnapplied{"unapplied", Severity::kNotice};
 inline constexpr FindingCode kFarBehind{"far_behind", Severity::kWarning};
@@ -100,7 +102,9 @@ inline constexpr std::array kAll = {kNoQuorum,
                                     kFilesLost,
                                     kCertificateExpires,
                                     kCertificateExpiresSoon,
-                                    kVersionsDiffer};
+                                    kVersionsDiffer,
+                                    kAtLimit,
+                                    kBusy};
 }  // namespace codes
 
 }  // namespace metasrv::server

@@ -99,6 +99,7 @@ void Health::PublishReadiness() {
 
 void Health::OnPolled() {
   file_probe_.Check(*stores_, platform_.loop());
+  limit_probe_.Check(platform_.clock().Now());
   join_probe_.Check(*node_, poller_.reports());
   // Findings are not logged during the start, which logs its own waits. Also, the members of a cluster do not all start
   // at the same moment.
@@ -164,6 +165,7 @@ HealthReport Health::OwnReport(const node::NodeStatus& status) const {
                       .installing = status.installing || (status.is_refilling && !status.quarantined),
                       .unreachable = poller_.Unreachable(),
                       .asked_by = Ids(node_->AskedWithin(Poller::kInterval * 3 / 2)),
+                      .reached_limits = limit_probe_.Reached(clock.Now()),
                       .directory = options_.site.directory,
                       .disk = status.disk,
                       .sync_ms = static_cast<std::uint64_t>(status.sync_latency.millis()),

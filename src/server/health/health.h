@@ -10,6 +10,7 @@
 #include "server/archive/service.h"
 #include "server/health/finding_log.h"
 #include "server/health/findings.h"
+#include "server/health/limit_probe.h"
 #include "server/health/poller.h"
 #include "server/health/probes.h"
 #include "server/health/readiness.h"
@@ -80,6 +81,7 @@ class Health {
   ReadProbe read_probe_;
   FileProbe file_probe_;
   JoinProbe join_probe_;
+  LimitProbe limit_probe_{metrics_.refusals()};
   FindingLog finding_log_;
   Poller poller_;
 };

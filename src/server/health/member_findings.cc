@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "common/remedy_action.h"
+#include "net/limit.h"
 #include "server/health/findings.h"
 #include "server/health/readiness.h"
 
@@ -18,6 +19,7 @@ class MemberChecker {
 
   std::vector<Finding> Run() {
     CheckLimitations();
+    CheckLimits();
     CheckPastCorruption();
     CheckCertificates();
     if (member_.foreign_join) {
@@ -63,6 +65,19 @@ class MemberChecker {
     const auto is_notice = [](const Finding& finding) { return finding.code.severity == Severity::kNotice; };
     if (abilities.IsReady() || !std::ranges::all_of(findings_, is_notice)) return;
     Add(codes::kNotReady, " is not ready: " + ChecksOf(member_).front().second, {Action::kWait});
+  }
+
+  void CheckLimits() {
+    for (const net::Limit limit : net::kLimits) {
+      if (!member_.reached_limits.contains(std::to_underlying(limit))) continue;
+      if (limit == net::Limit::kRequests) {
+        Add(codes::kBusy, " has asked clients to try again, because too many requests were in progress",
+            {Action::kRelieveLoad});
+        continue;
+      }
+      Add(codes::kAtLimit, std::string(" turns clients away, because it has reached its limit of ") + ToString(limit),
+          {limit == net::Limit::kWatches ? Action::kRaiseWatchLimit : Action::kRaiseConnectionLimit}, ToString(limit));
+    }
   }
 
   // Reports past corruption, and past disagreements between the voters' states.

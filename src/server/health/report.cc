@@ -34,6 +34,7 @@ void ForEachField(auto& report, const auto& visit) {
   visit("stop", report.stop);
   visit("unreachable", report.unreachable);
   visit("asked_by", report.asked_by);
+  visit("reached_limits", report.reached_limits);
   visit("directory", report.directory);
   visit("disk", report.disk);
   visit("sync_ms", report.sync_ms);

@@ -63,8 +63,9 @@ struct HealthReport {
   std::uint64_t applied = 0;
   bool installing = false;
 
-  std::set<std::uint64_t> unreachable = {};  // members that have not answered this member's last polls
-  std::set<std::uint64_t> asked_by = {};     // members that have recently polled this member
+  std::set<std::uint64_t> unreachable = {};     // members that have not answered this member's last polls
+  std::set<std::uint64_t> asked_by = {};        // members that have recently polled this member
+  std::set<std::uint64_t> reached_limits = {};  // the values of each net::Limit that has lately refused a client
 
   std::string directory = {};
   DiskLevel disk = {};

@@ -225,6 +225,17 @@ void NameSenders(const std::map<NodeId, meta::Node>& nodes, std::vector<MetricFa
   }
 }
 
+MetricFamily RefusalsFamily(const net::Refusals& refusals) {
+  MetricFamily family{
+      "metasrv_server_refusals", "Connections and calls that a limit has refused", MetricType::Counter, {}};
+  for (const net::Limit limit : net::kLimits) {
+    auto& metric = family.metric.emplace_back();
+    metric.label = {{"limit", ToString(limit)}};
+    metric.counter.value = static_cast<double>(refusals.count(limit));
+  }
+  return family;
+}
+
 MetricFamily PlainTextFamily(const std::array<Tally, access::kPorts.size()>& counts) {
   MetricFamily family{
       "metasrv_server_plaintext_requests", "Requests that arrived without TLS", MetricType::Counter, {}};
@@ -288,6 +299,7 @@ std::string Metrics::Render(const NodeFigures& figures, const TraceMetrics& even
       HistogramFamily("metasrv_server_loop_turn_ms", "Duration of turns of the event loop", figures.loop));
   families.push_back(FindingsFamily(figures.findings));
   families.push_back(CertificatesFamily(figures.certificates));
+  families.push_back(RefusalsFamily(refusals_));
   families.push_back(PlainTextFamily(plain_text_));
   AppendProcessFamilies(figures.process, families);
   if (figures.archive) AppendArchiveFamilies(*figures.archive, families);

@@ -13,6 +13,7 @@
 #include "common/ids.h"
 #include "common/tally.h"
 #include "io/real/state/engine.h"
+#include "net/limit.h"
 #include "node/client_api.h"
 #include "rpc/peer_transport.h"
 #include "server/access/exposure.h"
@@ -46,6 +47,8 @@ class Metrics {
   // Changed on the node's loop only.
   [[nodiscard]] CallCounts& calls() { return calls_; }
   [[nodiscard]] const CallCounts& calls() const { return calls_; }
+  [[nodiscard]] net::Refusals& refusals() { return refusals_; }
+  [[nodiscard]] const net::Refusals& refusals() const { return refusals_; }
   // `label`: the value of the counter's only label. A series exists from its first event on.
   void Count(AccessCounter counter, const std::string& label);
   // Called on the node's loop only.
@@ -59,6 +62,7 @@ class Metrics {
 
  private:
   CallCounts calls_;
+  net::Refusals refusals_;
   std::array<Tally, access::kPorts.size()> plain_text_;
   prometheus::Registry registry_;
 };

@@ -24,6 +24,7 @@ class Telemetry {
   }
 
   [[nodiscard]] const Metrics& metrics() const { return metrics_; }
+  [[nodiscard]] net::Refusals& refusals() { return metrics_.refusals(); }
   [[nodiscard]] CallRecorder& calls() { return calls_; }
   [[nodiscard]] TraceSink& trace() { return trace_; }
   [[nodiscard]] access::GateObserver& audit() { return audit_; }

@@ -55,8 +55,8 @@ GrpcServices::GrpcServices(const ServerOptions& options, Platform& platform, nod
       reflection_({"meta.MetaService"}),
       raft_api_(context_, options.client_limits.requests),
       top_(telemetry.calls().tracker(), node, peers.transport(), platform.loop(), platform.clock()),
-      client_(options.client_port),
-      raft_(WithKeepalive(options.raft_port)) {
+      client_(options.client_port, telemetry.refusals()),
+      raft_(WithKeepalive(options.raft_port), telemetry.refusals()) {
   meta_api_.AddTo(client_.methods);
   reflection_.AddTo(client_.methods);
   gate.Guard(access::Port::kClient, client_.methods);

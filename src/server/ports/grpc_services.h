@@ -30,7 +30,8 @@ class GrpcServices {
  private:
   // The state that all connections of one port share.
   struct Shared {
-    explicit Shared(const GrpcPortOptions& port) : options(port.session), intake(port.intake_bytes, port.limits) {}
+    Shared(const GrpcPortOptions& port, net::Refusals& refusals)
+        : options(port.session), intake(port.intake_bytes, port.limits, &refusals) {}
     [[nodiscard]] rpc::Port::MakeSession Sessions();
 
     const net::ServerOptions options;

@@ -20,8 +20,9 @@ std::expected<void, std::string> Ports::Bind(std::span<const PortName> names) {
 void Ports::Accept(PortName name, rpc::Port::MakeSession make_session) {
   Slot& slot = At(name);
   if (!slot.bound.listener) return;
-  slot.port = std::make_unique<rpc::Port>(rpc::PortOptions{slot.bound.connections_max}, std::move(slot.bound.listener),
-                                          platform_.loop(), platform_.clock(), connections_, std::move(make_session));
+  slot.bound.limits.refusals = &refusals_;
+  slot.port = std::make_unique<rpc::Port>(slot.bound.limits, std::move(slot.bound.listener), platform_.loop(),
+                                          platform_.clock(), connections_, std::move(make_session));
 }
 
 void Ports::Close(const std::vector<PortName>& names, Duration grace, const std::function<void()>& done) {

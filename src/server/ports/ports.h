@@ -16,8 +16,8 @@ namespace metasrv::server {
 // The listening ports of a server, with their connections. Lives on the loop, except for Bind.
 class Ports {
  public:
-  // `platform` outlives this object.
-  explicit Ports(Platform& platform) : platform_(platform) {}
+  // Both arguments outlive this object.
+  Ports(Platform& platform, net::Refusals& refusals) : platform_(platform), refusals_(refusals) {}
 
   // Binds the ports in `names` that were not bound before. Blocks. Errors: the error of the first port that fails.
   [[nodiscard]] std::expected<void, std::string> Bind(std::span<const PortName> names);
@@ -37,6 +37,7 @@ class Ports {
   [[nodiscard]] Slot& At(PortName name) { return slots_.at(static_cast<std::size_t>(name)); }
 
   Platform& platform_;
+  net::Refusals& refusals_;
   rpc::Connections connections_;
   std::array<Slot, static_cast<std::size_t>(PortName::kClient) + 1> slots_;
 };

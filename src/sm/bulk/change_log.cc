@@ -9,8 +9,6 @@
 namespace metasrv::sm {
 namespace {
 
-std::size_t BytesOf(const SharedRecord& record) { return record ? sizeof(Record) + record->stored().size() : 0; }
-
 Change DeletionOf(std::string_view row, std::string_view stored) {
   return {std::string(KeyOfRecordRow(row)), std::make_shared<const Record>(stored), nullptr};
 }
@@ -25,13 +23,13 @@ void ChangeLog::AddSweep(std::uint64_t from_ms, std::uint64_t time_ms) {
 
 void ChangeLog::Add(Change change) {
   NoteKey(change.key);
-  bytes_ += sizeof(Step) + change.key.size() + BytesOf(change.before) + BytesOf(change.after);
+  bytes_ += sizeof(Step) + change.memory();
   steps_.emplace_back(std::move(change));
 }
 
 void ChangeLog::Add(StoredChange change) {
   NoteKey(change.key);
-  bytes_ += sizeof(Step) + change.key.size() + BytesOf(change.after);
+  bytes_ += sizeof(Step) + change.key.size() + MemoryOf(change.after);
   steps_.emplace_back(std::move(change));
 }
 
@@ -46,8 +44,17 @@ void ChangeLog::NoteKey(std::string_view key) {
 }
 
 ChangeCursor::ChangeCursor(std::shared_ptr<const ChangeLog> log, std::string_view begin,
-                           std::optional<std::string_view> end)
-    : log_(std::move(log)), lower_(RecordRow(begin)), upper_(end ? RecordRow(*end) : PrefixEnd(RecordRow(""))) {}
+                           std::optional<std::string_view> end, Position from)
+    : log_(std::move(log)),
+      lower_(RecordRow(begin)),
+      upper_(end ? RecordRow(*end) : PrefixEnd(RecordRow(""))),
+      step_(from.step),
+      first_row_(std::move(from.row)) {}
+
+ChangeCursor::Position ChangeCursor::position() const {
+  if (rows_ == nullptr) return {step_, first_row_};
+  return rows_->Valid() ? Position{step_, std::string(rows_->key())} : Position{step_ + 1, {}};
+}
 
 std::vector<Change> ChangeCursor::Next(WorkLimit limit) {
   meter_ = WorkMeter(limit);
@@ -55,13 +62,14 @@ std::vector<Change> ChangeCursor::Next(WorkLimit limit) {
     meter_.Charge(1, 0);
     if (!std::visit([this](const auto& step) { return Advance(step); }, log_->steps_[step_])) continue;
     rows_.reset();
+    first_row_.clear();
     ++step_;
   }
   return std::exchange(slice_, {});
 }
 
 void ChangeCursor::Emit(Change change) {
-  meter_.Charge(kRowsPerChange, change.key.size() + BytesOf(change.before) + BytesOf(change.after));
+  meter_.Charge(kRowsPerChange, change.memory());
   slice_.push_back(std::move(change));
 }
 
@@ -81,7 +89,8 @@ bool ChangeCursor::Advance(const ChangeLog::StoredChange& change) {
 
 bool ChangeCursor::Advance(const ChangeLog::Sweep& sweep) {
   const Reader& before = *log_->before_;
-  if (rows_ == nullptr) rows_ = before.Scan(ExpireRow(sweep.from_ms, 0), ExpireRow(log_->time_ms_, 0));
+  if (rows_ == nullptr)
+    rows_ = before.Scan(std::max(ExpireRow(sweep.from_ms, 0), first_row_), ExpireRow(log_->time_ms_, 0));
   if (!rows_->Valid()) return true;
   const std::string row = RecordRowNamedBy(rows_->value());
   const auto stored = Contains(row) ? before.Get(row) : std::nullopt;
@@ -95,7 +104,7 @@ bool ChangeCursor::Advance(const ChangeLog::Erasure& erasure) {
   const std::string& lower = std::max(erasure.lower, lower_);
   const std::string& upper = std::min(erasure.upper, upper_);
   if (lower >= upper) return true;
-  if (rows_ == nullptr) rows_ = before.Scan(lower, upper);
+  if (rows_ == nullptr) rows_ = before.Scan(std::max(lower, first_row_), upper);
   if (!rows_->Valid()) return true;
   if (!IsSwept(before, rows_->key(), ParseRecordHead(rows_->value()), log_->time_ms_)) {
     Emit(DeletionOf(rows_->key(), rows_->value()));

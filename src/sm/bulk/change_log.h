@@ -37,8 +37,7 @@ class ChangeLog {
   };
   using Step = std::variant<Change, StoredChange, Sweep, Erasure>;
 
-  // `before` may be null when every step is a Change.
-  explicit ChangeLog(std::shared_ptr<const Snapshot> before = nullptr) : before_(std::move(before)) {}
+  explicit ChangeLog(std::shared_ptr<const Snapshot> before) : before_(std::move(before)) {}
 
   // `time_ms` is the entry's log time. Requires: no step has been added yet.
   void AddSweep(std::uint64_t from_ms, std::uint64_t time_ms);
@@ -70,8 +69,17 @@ class ChangeLog {
 // Reads the changes of a ChangeLog within a key range, in slices of bounded work. May block.
 class ChangeCursor {
  public:
+  // The point at which another cursor of the same range can go on.
+  struct Position {
+    std::size_t step;
+    std::string row;  // the next row of the step's scan, or empty for its first
+  };
+
   // Reads the keys in [begin, end), or all keys from `begin` on if `end` is nullopt.
-  ChangeCursor(std::shared_ptr<const ChangeLog> log, std::string_view begin, std::optional<std::string_view> end);
+  ChangeCursor(std::shared_ptr<const ChangeLog> log, std::string_view begin, std::optional<std::string_view> end,
+               Position from = {});
+
+  [[nodiscard]] Position position() const;
 
   [[nodiscard]] bool at_end() const { return step_ == log_->steps_.size(); }
   // Returns the next slice of changes, which may be empty. The slice ends after the row that exceeds `limit`.
@@ -89,7 +97,8 @@ class ChangeCursor {
   const std::shared_ptr<const ChangeLog> log_;
   const std::string lower_;
   const std::string upper_;
-  std::size_t step_ = 0;
+  std::size_t step_;
+  std::string first_row_;           // where the scan of the current step begins
   std::unique_ptr<Iterator> rows_;  // the scan of the current step
   WorkMeter meter_;                 // the work of the current slice
   std::vector<Change> slice_;

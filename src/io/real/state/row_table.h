@@ -25,6 +25,9 @@ class RowTable {
   // The new value of a row; nullopt is a tombstone.
   using Value = std::optional<std::string_view>;
 
+  // The usual memory of a row beside its key and its value.
+  static constexpr std::size_t kRowOverheadBytes = 80;
+
   // `bytes` is the expected size of the table's contents.
   explicit RowTable(std::size_t bytes);
   ~RowTable();

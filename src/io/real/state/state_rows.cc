@@ -18,6 +18,8 @@ std::size_t PutAll(sm::WriteBatch batch, RowTable::Version version, RowTable& ta
 
 }  // namespace
 
+void PreparedRows::Add(sm::WriteBatch batch) { tombstones += PutAll(std::move(batch), 0, *table); }
+
 StateRows::StateRows(std::size_t table_bytes, std::shared_ptr<const FrozenRows> base, std::shared_ptr<StateViews> views,
                      Cleanup cleanup)
     : table_bytes_(table_bytes),
@@ -46,12 +48,6 @@ void StateRows::Write(PreparedRows rows) {
   rows.table->AssignVersion(version_ + 1);
   Seal(std::move(rows));
   ++version_;
-}
-
-PreparedRows StateRows::Prepare(sm::WriteBatch batch, std::size_t table_bytes, const Cleanup& cleanup) {
-  std::shared_ptr<RowTable> table = cleanup.Share(std::make_unique<RowTable>(table_bytes));
-  const std::size_t tombstones = PutAll(std::move(batch), 0, *table);
-  return {std::move(table), tombstones};
 }
 
 bool StateRows::has_many_tombstones() const {

@@ -22,6 +22,9 @@ namespace metasrv::io {
 struct PreparedRows {
   std::shared_ptr<RowTable> table;
   std::size_t tombstones = 0;
+
+  // Requires: `table` is set. A later change of a key wins.
+  void Add(sm::WriteBatch batch);
 };
 
 // The current rows of the state store, in three layers: the row table that takes writes, the older sealed (read-only)
@@ -42,8 +45,6 @@ class StateRows {
   void Write(sm::WriteBatch batch);
   // Applies a prepared batch in constant time: its table takes the writes from now on. Requires: !has_changes().
   void Write(PreparedRows rows);
-  // Builds the table for a batch. Thread-safe.
-  [[nodiscard]] static PreparedRows Prepare(sm::WriteBatch batch, std::size_t table_bytes, const Cleanup& cleanup);
   [[nodiscard]] bool has_changes() const { return taken_ != version_; }
   // Returns whether enough was written since TakeChanges to flush, which bounds the replay after a crash.
   [[nodiscard]] bool is_flush_due() const { return is_full() || UntakenBytes() >= table_bytes_ / 4; }

@@ -68,7 +68,10 @@ class StateStore::Impl final : public InstallHost {
     loop_.Post(lifetime_.Guard([this, rows = std::move(rows), generation, done = std::move(done)]() mutable {
       if (!IsWritable() || generation != rows_.generation()) return Flush(std::move(done));
       FlushRows();
-      done(Change(std::move(rows)));
+      const bool is_mass_deletion = rows.tombstones > knobs.skips_without_hint_max;
+      const bool is_written = Change(std::move(rows));
+      if (is_mass_deletion) compaction_->ReclaimNow();
+      done(is_written);
     }));
   }
 
@@ -215,7 +218,8 @@ class StateStore::Impl final : public InstallHost {
   FlushQueue flushes_;  // declared last, because its jobs use the other members
 };
 
-// A bulk write. Each part from Add becomes one SST file, whereas a batch from AddWhole becomes a row table in memory.
+// A bulk write. It stays in a row table while it fits into one, so that its commit needs no disk (decision 0052).
+// Beyond that, each part becomes one SST file.
 class StateStore::Bulk final : public sm::BulkWrite {
  public:
   explicit Bulk(Impl& store)
@@ -227,6 +231,8 @@ class StateStore::Bulk final : public sm::BulkWrite {
 
   void Add(sm::WriteBatch part) override {
     CHECK(parts_ != nullptr);
+    if (!has_spilled_ && Fits(part)) return AddWhole(std::move(part));
+    if (!std::exchange(has_spilled_, true) && whole_.table) Spill(*std::exchange(whole_, {}).table);
     auto& changes = part.changes;
     constexpr auto kKey = &sm::WriteBatch::Change::key;
     if (!std::ranges::is_sorted(changes, {}, kKey)) std::ranges::stable_sort(changes, {}, kKey);
@@ -236,7 +242,10 @@ class StateStore::Bulk final : public sm::BulkWrite {
     }
     parts_->FinishFile();
   }
-  void AddWhole(sm::WriteBatch all) override { whole_ = StateRows::Prepare(std::move(all), table_bytes_, cleanup_); }
+  void AddWhole(sm::WriteBatch all) override {
+    if (!whole_.table) whole_.table = cleanup_.Share(std::make_unique<RowTable>(table_bytes_));
+    whole_.Add(std::move(all));
+  }
   void Commit(Impl::Done done) override {
     CHECK(parts_ != nullptr);
     if (whole_.table) return store_.CommitPrepared(std::move(whole_), generation_, std::move(done));
@@ -244,12 +253,27 @@ class StateStore::Bulk final : public sm::BulkWrite {
   }
 
  private:
+  [[nodiscard]] bool Fits(const sm::WriteBatch& part) const {
+    std::size_t bytes = whole_.table ? whole_.table->bytes() : 0;
+    for (const auto& [key, value] : part.changes)
+      bytes += RowTable::kRowOverheadBytes + key.size() + (value ? value->size() : 0);
+    return bytes <= std::min(table_bytes_, knobs.bulk_table_bytes_max);
+  }
+
+  void Spill(RowTable& table) {
+    table.AssignVersion(1);
+    for (RowTable::Cursor row(table, {}); row.Valid(); row.Next())
+      parts_->Add(generation_, row.key(), row.Find(0, 1).value());
+    parts_->FinishFile();
+  }
+
   Impl& store_;
   const Generation generation_;
   const std::size_t table_bytes_;
   const Cleanup cleanup_;
   std::shared_ptr<SortedFiles> parts_;  // null after the files were committed
   PreparedRows whole_;
+  bool has_spilled_ = false;
 };
 
 Result<std::unique_ptr<StateStore>> StateStore::Open(const StateOptions& options, std::shared_ptr<StateEngine> engine,

@@ -39,7 +39,8 @@ net::Status ErrorOfJson(const json::ParseError& error, net::Code malformed) {
 Decoded<void> Reserve(net::ServerCall& call, std::size_t bytes) {
   if (call.Reserve(bytes)) return {};
   return std::unexpected(net::Status{net::Code::kUnavailable,
-                                     "busy, try again: large requests have used up their share of `memory_budget`"});
+                                     "busy, try again: large requests have used up their share of `memory_budget`",
+                                     net::Limit::kRequests});
 }
 
 std::optional<net::Status> ErrorOfLargeRequest(std::size_t bytes, const RequestLimits& limits) {
