@@ -19,7 +19,8 @@ metasrv_layer(NAME client DEPS metasrv_backup_file metasrv_io_http metasrv_io_po
 metasrv_layer(NAME io DEPS metasrv_consensus)
 metasrv_layer(NAME sm FOLDERS bulk DEPS metasrv_common metasrv_proto)
 metasrv_layer(NAME rpc DEPS metasrv_io metasrv_net metasrv_proto)
-metasrv_layer(NAME lifecycle DIR "${CMAKE_CURRENT_SOURCE_DIR}/node/lifecycle" DEPS metasrv_consensus metasrv_io NO_EXCEPTIONS)
+metasrv_layer(NAME lifecycle DIR "${CMAKE_CURRENT_SOURCE_DIR}/node/lifecycle" FOLDERS admission admission/move base membership probes
+              DEPS metasrv_consensus metasrv_io NO_EXCEPTIONS)
 metasrv_layer(NAME node FOLDERS control driver health integrity peers requests snapshot startup watch
               DEPS metasrv_io metasrv_sm metasrv_consensus metasrv_lifecycle metasrv_proto)
 metasrv_layer(NAME json DEPS metasrv_sm simdjson::simdjson nlohmann_json::nlohmann_json)

@@ -16,7 +16,7 @@
 #include "io/log_store.h"
 #include "log.pb.h"
 #include "node/lag.h"
-#include "node/lifecycle/output.h"
+#include "node/lifecycle/base/output.h"
 #include "peer.pb.h"
 #include "sm/state_hash.h"
 #include "sm/store.h"

@@ -14,7 +14,7 @@
 #include "io/transport.h"
 #include "node/client_api.h"
 #include "node/exit.h"
-#include "node/lifecycle/input.h"
+#include "node/lifecycle/base/input.h"
 #include "node/options.h"
 #include "node/watch.h"
 #include "sm/applied.h"

@@ -11,7 +11,7 @@
 #include "io/posix/file_work.h"
 #include "io/posix/os_clock.h"
 #include "io/posix/thread_executor.h"
-#include "node/lifecycle/exit_reason.h"
+#include "node/lifecycle/base/exit_reason.h"
 #include "process/network.h"
 #include "process/resource_usage.h"
 #include "server/config/config.h"

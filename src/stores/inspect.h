@@ -4,7 +4,7 @@
 #include <string>
 
 #include "io/real/data_dir.h"
-#include "node/lifecycle/open_plan.h"
+#include "node/lifecycle/admission/open_plan.h"
 #include "stores/backend.h"
 #include "stores/outline.h"
 #include "stores/repair_record.h"

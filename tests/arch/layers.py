@@ -66,7 +66,7 @@ LAYERS = {
                 VALUES_OF_CONSENSUS, MESSAGES], {"protobuf"}),
     "io_store": ([r"src/common/", r"src/sm/\w+\.h", r"src/io/\w+\.h", STORES, VALUES_OF_CONSENSUS, MESSAGES], {"protobuf"}),
     "stores": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", STORES, BACKUP_FILES, r"src/stores/", VALUES_OF_CONSENSUS,
-                r"src/node/lifecycle/open_plan\.h", MESSAGES], {"protobuf", "nlohmann"}),
+                r"src/node/lifecycle/admission/open_plan\.h", MESSAGES], {"protobuf", "nlohmann"}),
     "restore": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", STORES, BACKUP_FILES, r"src/stores/", ARCHIVE, r"src/backup/restore/",
                 VALUES_OF_CONSENSUS, MESSAGES], {"protobuf"}),
     "io_posix": ([r"src/common/", r"src/io/\w+\.h", r"src/io/posix/", VALUES_OF_CONSENSUS], {"openssl"}),

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "node/lifecycle/directory.h"
+#include "node/lifecycle/base/directory.h"
 
 namespace metasrv::lifecycle {
 namespace {

@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "common/prng.h"
-#include "node/lifecycle/input.h"
-#include "node/lifecycle/output.h"
-#include "node/lifecycle/peer_classifier.h"
-#include "node/lifecycle/peer_prober.h"
+#include "node/lifecycle/base/input.h"
+#include "node/lifecycle/base/output.h"
+#include "node/lifecycle/probes/peer_classifier.h"
+#include "node/lifecycle/probes/peer_prober.h"
 #include "node/lifecycle/states.h"
 
 namespace metasrv::lifecycle {

@@ -7,7 +7,7 @@
 
 #include "common/ids.h"
 #include "common/time.h"
-#include "node/lifecycle/input.h"
+#include "node/lifecycle/base/input.h"
 
 // The states of a Lifecycle; docs/internals/start.md has their diagram.
 namespace metasrv::lifecycle {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "node/driver/raft_driver.h"
-#include "node/lifecycle/join_plan.h"
+#include "node/lifecycle/base/join_plan.h"
 #include "node/outcome.h"
 #include "node/peers/addresses.h"
 #include "node/requests/waiting.h"

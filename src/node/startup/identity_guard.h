@@ -9,7 +9,7 @@
 
 #include "node/context.h"
 #include "node/driver/raft_driver.h"
-#include "node/lifecycle/peer_classifier.h"
+#include "node/lifecycle/probes/peer_classifier.h"
 #include "node/wire.h"
 
 namespace metasrv::node {

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "node/exit.h"
-#include "node/lifecycle/input.h"
-#include "node/lifecycle/output.h"
+#include "node/lifecycle/base/input.h"
+#include "node/lifecycle/base/output.h"
 #include "node/options.h"
 
 // The texts that explain a start to the operator (config-and-cli.md §5.3, §6.2).

@@ -1,4 +1,4 @@
-#include "node/lifecycle/directory.h"
+#include "node/lifecycle/base/directory.h"
 
 #include <utility>
 

@@ -1,4 +1,4 @@
-#include "node/lifecycle/peer_prober.h"
+#include "node/lifecycle/probes/peer_prober.h"
 
 #include <utility>
 

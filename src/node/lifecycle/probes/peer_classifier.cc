@@ -1,4 +1,4 @@
-#include "node/lifecycle/peer_classifier.h"
+#include "node/lifecycle/probes/peer_classifier.h"
 
 namespace metasrv::lifecycle {
 

@@ -1,4 +1,4 @@
-#include "node/lifecycle/open_plan.h"
+#include "node/lifecycle/admission/open_plan.h"
 
 namespace metasrv::lifecycle {
 

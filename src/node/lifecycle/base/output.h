@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "common/remedy.h"
-#include "node/lifecycle/directory.h"
-#include "node/lifecycle/exit_reason.h"
-#include "node/lifecycle/join_plan.h"
-#include "node/lifecycle/profile.h"
+#include "node/lifecycle/base/directory.h"
+#include "node/lifecycle/base/exit_reason.h"
+#include "node/lifecycle/base/join_plan.h"
+#include "node/lifecycle/base/profile.h"
 
 namespace metasrv::lifecycle {
 

@@ -11,7 +11,7 @@
 #include "common/remedy.h"
 #include "consensus/raft.h"
 #include "io/directory_record.h"
-#include "node/lifecycle/profile.h"
+#include "node/lifecycle/base/profile.h"
 
 namespace metasrv::lifecycle {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "common/time.h"
-#include "node/lifecycle/profile.h"
+#include "node/lifecycle/base/profile.h"
 
 namespace metasrv::lifecycle {
 

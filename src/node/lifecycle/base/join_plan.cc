@@ -1,4 +1,4 @@
-#include "node/lifecycle/join_plan.h"
+#include "node/lifecycle/base/join_plan.h"
 
 #include "common/check.h"
 

@@ -2,7 +2,7 @@
 
 #include "consensus/raft.h"
 #include "io/directory_record.h"
-#include "node/lifecycle/profile.h"
+#include "node/lifecycle/base/profile.h"
 
 namespace metasrv::lifecycle {
 
