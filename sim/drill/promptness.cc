@@ -91,10 +91,13 @@ void Drill::ReadDuringApply(NodeId leader, NodeId machine) {
   cluster_.DelayNextApply(machine, kLongApply);
   static_cast<void>(BeginWrite(leader, LargeCommand()));
   static_cast<void>(TimeUntil([&] { return cluster_.Find(machine)->raft().commit_end() > index; }));
-  const RequestOutcome early = BeginRead(machine);
-  if (!await_([&] { return *early == true; }, kLongApply / 2,
-              "a read at " + Name(machine) + " waits for a large entry"))
-    return;
+  // A follower refuses a read while a slow thread collects the entry's keys, so the client asks again.
+  RequestOutcome early = BeginRead(machine);
+  const auto is_served = [&] {
+    if (*early == false) early = BeginRead(machine);
+    return *early == true;
+  };
+  if (!await_(is_served, kLongApply / 2, "a read at " + Name(machine) + " waits for a large entry")) return;
   // A watch begins with a read of the whole state. On a follower that read waits for the large entry, but for no later
   // one.
   const auto has_begun = std::make_shared<bool>();

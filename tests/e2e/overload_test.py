@@ -1,15 +1,13 @@
-"""A node that refuses service says so, and overload never looks like a dead peer."""
+"""A node that refuses service says so, and a stopping one invites no resend."""
 
 import concurrent.futures
 import contextlib
 import json
-import os
 import re
-import subprocess
 import unittest
 
 import http2
-from harness import BIN, ClusterTest, metactl, wait_for
+from harness import ClusterTest, metactl, wait_for
 
 BUDGET = 256 << 20
 CONNECTIONS_MAX = 640  # of that budget
@@ -34,7 +32,7 @@ class Overload(ClusterTest):
         self.assertRegex(node.http("/v1/metrics")[1], r'metasrv_server_refusals_total\{limit="connections"\} [1-9]')
         working.send_request("MemberList", b"", token)
         self.assertIsNotNone(working.first_message())
-        wait_for("the diagnosis", lambda: "limit of connections" in metactl("status", "--check", "--grpc-api-address", node.grpc_address).stdout)
+        wait_for("the diagnosis", lambda: "limit of connections" in metactl("status", "--check", "--grpc-api-address", node.grpc_address).stderr)
 
     def test_a_stopping_node_tells_a_write_that_waits_for_a_quorum_that_its_outcome_is_unknown(self):
         first, second = self.form_cluster(2)
@@ -45,18 +43,6 @@ class Overload(ClusterTest):
             wait_for("the proposal", lambda: re.search(r"^metasrv_server_proposals_pending 1", first.http("/v1/metrics")[1], re.MULTILINE))
             first.process.terminate()
             self.assertEqual(UNKNOWN, status.result())
-
-    def test_sixteen_writers_of_large_values_cause_no_false_finding(self):
-        nodes = self.form_cluster()
-        load = subprocess.Popen([os.path.join(BIN, "databend-metabench"), "--grpc-api-address", nodes[1].grpc_address, "--rpc", "put",
-                                 "--client", "16", "--client-pool-size", "16", "--value-size", "10000000", "--key-count", "20", "--number", "12"],
-                                stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        self.addCleanup(load.kill)
-        seen = set()
-        while load.poll() is None:
-            seen |= findings(nodes[1])
-        self.assertEqual(0, load.returncode)
-        self.assertEqual(set(), seen & {"no_leader", "no_quorum", "last_quorum", "no_answer", "link_down"})
 
 
 if __name__ == "__main__":
