@@ -20,8 +20,8 @@ namespace metasrv::io {
 struct LogBatch {
   std::optional<NodeId> node_id;
   std::optional<HardState> hard_state;
-  // The commit point known when the batch was made. Informational: it is written with other changes, never on its own,
-  // so that it may lag by one entry after a stop (export-format.md §10.4).
+  // The commit point known when the batch was made. It may lag behind after a crash, so nothing depends on it for
+  // safety (export-format.md §10.4).
   std::optional<LogId> committed;
   std::optional<LogId> reset_to;          // drop every entry; `purged` becomes this
   std::optional<LogIndex> truncate_from;  // drop entries at and after this index

@@ -9,9 +9,11 @@
 #include <unistd.h>
 
 #include <array>
+#include <atomic>
 #include <cerrno>
 #include <cstddef>
 #include <cstdlib>
+#include <fstream>
 #include <functional>
 #include <string>
 #include <thread>
@@ -70,12 +72,28 @@ TEST_F(EpollLoopTest, StoppingDropsAndDestroysWhatHasNotRun) {
   EXPECT_EQ(token.use_count(), 1);
 }
 
+bool IsAsleep(pid_t thread) {
+  std::string stat;
+  std::getline(std::ifstream("/proc/self/task/" + std::to_string(thread) + "/stat"), stat);
+  return stat.contains(") S ");
+}
+
+// The loop also wakes by itself once a second, so without the wake-up these posts would take an hour.
 TEST_F(EpollLoopTest, APostWakesALoopThatWaitsForAFarTimer) {
+  constexpr int kPosts = 3600;
+  std::atomic<pid_t> thread = 0;
+  std::atomic<int> ran = 0;
+  loop_.RunAt(clock_.Now() + Duration::Seconds(100000), [] {});
+  loop_.RunAt(Instant::Never(), [] {});
+  loop_.Post([&] { thread = gettid(); });
   std::thread runner([&] { loop_.Run(); });
-  loop_.Post([&] { loop_.RunAt(clock_.Now() + Duration::Seconds(100000), [] {}); });
-  loop_.Post([&] { loop_.RunAt(Instant::Never(), [] {}); });
-  std::thread([&] { loop_.Post([&] { loop_.Stop(); }); }).join();
+  for (int post = 0; post < kPosts; ++post) {
+    while (ran < post || !IsAsleep(thread)) std::this_thread::yield();
+    loop_.Post([&] { ++ran; });
+  }
+  loop_.Post([&] { loop_.Stop(); });
   runner.join();
+  EXPECT_EQ(ran, kPosts);
 }
 
 // A file that is ready as long as `value` says so.

@@ -221,10 +221,11 @@ TEST_F(Http1Test, TheConnectionThatHasNotReadForLongestIsAbortedWhenAllTogetherH
   EXPECT_EQ(backlog_.bytes(), 0U);
 }
 
-TEST_F(Http1Test, AnAnswerMayComeWhenTheClientHasGone) {
+TEST_F(Http1Test, AnAnswerForAClientThatHasGoneIsDropped) {
   Ask("GET /wait HTTP/1.1\r\n\r\n");
   session_.reset();
-  waiting_.front()({200, "nobody"});
+  waiting_.front()({200, std::string(100'000, 'x')});
+  EXPECT_EQ(backlog_.bytes(), 0U) << "an answer without a connection is not kept";
 }
 
 TEST_F(Http1Test, ARequestCountsAgainstTheBacklogUntilItIsAnswered) {
