@@ -1,6 +1,5 @@
 """Provides the released commits that the file RELEASE lists, and extracts and builds them below build/."""
 
-import os
 import re
 import subprocess
 import sys
@@ -29,6 +28,5 @@ def source_of(commit: str) -> Path:
 def programs_of(commit: str) -> str:
     """Builds the server of a released commit, and returns the directory that holds the program."""
     tree = source_of(commit)
-    # FROM_SCRATCH makes release b26aab3 compile in large unity batches.
-    subprocess.run([tree / "scripts/build", "release", "databend-meta"], check=True, stdout=sys.stderr, env=os.environ | {"FROM_SCRATCH": "1"})
+    subprocess.run([tree / "scripts/build", "release", "databend-meta"], check=True, stdout=sys.stderr)
     return str(tree / "build/release/src/bin")

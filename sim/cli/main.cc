@@ -151,13 +151,6 @@ int Complain(const std::string& what) {
   return kUsageError;
 }
 
-void WarnOfRetired(const std::vector<std::string>& overrides) {
-  for (const std::string& assignment : overrides) {
-    if (const std::string reason = WhyRetired(assignment); !reason.empty())
-      std::fprintf(stderr, "metasim: warning: %s has no effect, because %s\n", assignment.c_str(), reason.c_str());
-  }
-}
-
 SavedRun SituationOf(const Flags& flags) { return {*flags.seed, flags.plan.overrides, flags.schedule}; }
 
 RunExtras ExtrasOf(const Flags& flags) {
@@ -325,7 +318,6 @@ int FindMutants(const Flags& flags) {
 int RunRegressionFile(const Flags& flags) {
   const auto regressions = ReadRegressions(flags.regressions);
   if (!regressions) return Complain(regressions.error());
-  for (const Regression& regression : *regressions) WarnOfRetired(regression.run.overrides);
   if (!flags.mutants && !flags.renew) return WorstOf(RunRegressions(*regressions));
   if (KnownMutants().empty()) return Complain(kNoMutants);
   constexpr int kUnproven = static_cast<int>(FailureClass::kCorrectness);
@@ -354,7 +346,6 @@ int Main(const std::vector<std::string>& arguments) {
   if (!flags->worker.empty()) return Work(*flags);
   if (flags->faults) return std::printf("%s", FaultsText().c_str()) > 0 ? 0 : 1;
   if (flags->limits) return std::printf("%s", LimitsTable().c_str()) > 0 ? 0 : 1;
-  WarnOfRetired(flags->plan.overrides);
   if (!flags->regressions.empty()) return RunRegressionFile(*flags);
   if (flags->mutants) return FindMutants(*flags);
   if (flags->port) {

@@ -45,13 +45,6 @@ std::vector<std::string> Describe(const RunOptions& options) {
   return lines;
 }
 
-// Saved runs of earlier releases set these options.
-std::string WhyRetired(std::string_view assignment) {
-  if (assignment.starts_with("api=")) return "all clients use the client port";
-  if (assignment.starts_with("heal_ms=")) return "recovery is judged by its progress, and has no deadline";
-  return "";
-}
-
 std::expected<void, std::string> Override(RunOptions& options, std::string_view assignment) {
   const auto equals = assignment.find('=');
   if (equals == std::string_view::npos)
@@ -68,7 +61,6 @@ std::expected<void, std::string> Override(RunOptions& options, std::string_view 
   if (parsed.ec != std::errc() || parsed.ptr != text.data() + text.size()) {
     return std::unexpected("not a number: " + std::string(text));
   }
-  if (!WhyRetired(assignment).empty()) return {};
   for (const Field& field : kFields) {
     if (field.name != name) continue;
     options.*field.member = value;

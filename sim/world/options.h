@@ -66,9 +66,6 @@ struct RunOptions {
 // "name=value" of every option, in order.
 [[nodiscard]] std::vector<std::string> Describe(const RunOptions& options);
 
-// Says why the option in "name=value" has no effect any more; empty for every other option.
-[[nodiscard]] std::string WhyRetired(std::string_view assignment);
-
 // Sets one option from "name=value".
 // Errors: what is wrong with it.
 [[nodiscard]] std::expected<void, std::string> Override(RunOptions& options, std::string_view assignment);

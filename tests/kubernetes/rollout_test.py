@@ -1,10 +1,7 @@
 """Tests scaling and rollouts, including those of unhealthy clusters."""
 
 import json
-import os
 import re
-import subprocess
-import tarfile
 
 import helm
 import release
@@ -93,21 +90,6 @@ class Manifests(Release):
             self.expect_members(1)
         self.kubectl("scale", "statefulset", NAME, "--replicas=2")
         wait_for("the refusal", lambda: "instead of using kubectl scale" in read(self.pod(1).log))
-
-
-class EarlierChart(Release):
-    def test_a_release_of_b26aab3s_chart_is_upgraded_with_its_values_and_rolled_back(self):
-        archive = os.path.join(self.directory, "chart.tar")
-        subprocess.run(["git", "-C", os.path.join(helm.CHART, ".."), "archive", "--output", archive, "b26aab3", "helm", "monitoring"], check=True)
-        with tarfile.open(archive) as files:
-            files.extractall(self.directory)
-        self.client = self.make_secrets()
-        self.upgrade(helm.SECURED | {"monitoring": {}}, os.path.join(self.directory, "helm"))
-        with self.writes():
-            self.succeed("helm", "upgrade", RELEASE, helm.CHART, "--reuse-values")
-            self.expect_members(3)
-            self.succeed("helm", "rollback", RELEASE, "1")
-            self.expect_members(3)
 
 
 if __name__ == "__main__":

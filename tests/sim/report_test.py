@@ -33,11 +33,6 @@ class Report(unittest.TestCase):
         output = metasim("--seeds", "2", options=LOST_QUORUM).stdout
         self.assertRegex(output, r'(?m)^failed: ".*"; faults: none, in ordinary events; seeds: 1 2$')
 
-    def test_a_retired_option_is_accepted_with_a_warning(self):
-        run = metasim("--seed", "3", "--until-event", "10", options=["heal_ms=0"])
-        self.assertEqual(0, run.returncode)
-        self.assertIn("heal_ms=0 has no effect", run.stderr)
-
     def test_the_manual_has_the_table_of_limits_that_the_program_prints(self):
         self.assertTrue("\n\n" + metasim("--limits").stdout in MANUAL.read_text(encoding="utf-8"), "paste the output of `scripts/sim --limits`")
 

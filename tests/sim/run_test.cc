@@ -188,8 +188,6 @@ TEST(Options, AreDerivedBySeedAndOverriddenByName) {
   RunOptions options = DeriveOptions(7);
   EXPECT_TRUE(Override(options, "nodes=5"));
   EXPECT_EQ(options.nodes, 5U);
-  EXPECT_TRUE(Override(options, "api=1"));
-  EXPECT_TRUE(Override(options, "heal_ms=0"));
   EXPECT_FALSE(Override(options, "nodes"));
   EXPECT_FALSE(Override(options, "nodes=many"));
   EXPECT_FALSE(Override(options, "no_such_option=1"));
