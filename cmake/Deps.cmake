@@ -5,6 +5,7 @@ find_package(Protobuf REQUIRED)
 find_package(PkgConfig REQUIRED)
 find_package(gRPC CONFIG REQUIRED)
 include(RocksDb)
+find_package(fmt CONFIG REQUIRED)
 find_package(simdjson CONFIG REQUIRED)
 find_package(nlohmann_json CONFIG REQUIRED)
 find_package(CLI11 CONFIG REQUIRED)
@@ -25,6 +26,10 @@ add_library(httplib::httplib ALIAS PkgConfig::cpp_httplib)
 pkg_check_modules(nghttp2 REQUIRED IMPORTED_TARGET libnghttp2)
 add_library(nghttp2::nghttp2 ALIAS PkgConfig::nghttp2)
 find_package(Boost CONFIG REQUIRED)  # Beast's parser, which is headers only
+
+# CRC-32C, with the instructions of each processor.
+pkg_check_modules(isal REQUIRED IMPORTED_TARGET libisal)
+add_library(isal::isal ALIAS PkgConfig::isal)
 
 # The HTTP client, and S3's XML.
 find_package(CURL 7.87 REQUIRED)

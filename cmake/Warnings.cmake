@@ -9,4 +9,5 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
 else()
   # libstdc++ 12 uses what it deprecates itself; clang reports it at our instantiation.
   target_compile_options(metasrv_warnings INTERFACE -Wno-deprecated-declarations)
+  target_compile_options(metasrv_warnings INTERFACE -Wthread-safety)
 endif()

@@ -9,17 +9,17 @@ add_custom_target(write_version BYPRODUCTS "${version_source}" COMMENT "Reading 
 add_library(metasrv_version STATIC "${version_source}")
 target_include_directories(metasrv_version PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 
-metasrv_layer(NAME common NO_EXCEPTIONS)
+metasrv_layer(NAME common DEPS absl::strings fmt::fmt isal::isal simdjson::simdjson NO_EXCEPTIONS)
 metasrv_layer(NAME consensus DEPS metasrv_common NO_EXCEPTIONS)
-metasrv_layer(NAME net DEPS metasrv_common nghttp2::nghttp2 Boost::headers absl::strings)
+metasrv_layer(NAME net DEPS metasrv_common nghttp2::nghttp2 Boost::headers)
 # The bridge from Boost's error codes to std::error_code takes a mutex, which a pure layer must not.
 set_source_files_properties(net/http1_reader.cc PROPERTIES COMPILE_DEFINITIONS BOOST_NO_CXX11_HDR_SYSTEM_ERROR)
 metasrv_layer(NAME usage DEPS metasrv_common metasrv_version CLI11::CLI11)
 metasrv_layer(NAME client DEPS metasrv_backup_file metasrv_io_http metasrv_io_posix absl::strings gRPC::grpc++ OpenSSL::SSL)
-metasrv_layer(NAME io DEPS metasrv_consensus)
+metasrv_layer(NAME io DEPS metasrv_consensus Boost::headers)
 metasrv_layer(NAME sm FOLDERS bulk DEPS metasrv_common metasrv_proto)
 metasrv_layer(NAME rpc DEPS metasrv_io metasrv_net metasrv_proto)
-metasrv_layer(NAME lifecycle DIR "${CMAKE_CURRENT_SOURCE_DIR}/node/lifecycle" FOLDERS admission admission/move base membership probes
+metasrv_layer(NAME lifecycle DIR "${CMAKE_CURRENT_SOURCE_DIR}/node/lifecycle" FOLDERS admission admission/move base membership probes step
               DEPS metasrv_consensus metasrv_io NO_EXCEPTIONS)
 metasrv_layer(NAME node FOLDERS control driver health integrity peers requests snapshot startup watch
               DEPS metasrv_io metasrv_sm metasrv_consensus metasrv_lifecycle metasrv_proto)
@@ -35,7 +35,7 @@ metasrv_layer(NAME io_real DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/real/rocks" FOLDE
               DEPS metasrv_io_store metasrv_io_posix metasrv_rocksdb Threads::Threads)
 metasrv_layer(NAME io_http DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/http" DEPS absl::strings CURL::libcurl)
 metasrv_layer(NAME io_s3 DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/s3" FOLDERS credentials
-              DEPS metasrv_io metasrv_io_http OpenSSL::Crypto pugixml::pugixml nlohmann_json::nlohmann_json)
+              DEPS metasrv_io metasrv_io_http absl::time OpenSSL::Crypto pugixml::pugixml nlohmann_json::nlohmann_json)
 metasrv_layer(NAME io_objects DIR "${CMAKE_CURRENT_SOURCE_DIR}/io/objects" DEPS metasrv_io_store metasrv_io_s3)
 metasrv_layer(NAME stores DEPS metasrv_io_store metasrv_backup_file metasrv_lifecycle nlohmann_json::nlohmann_json)
 metasrv_layer(NAME restore DIR "${CMAKE_CURRENT_SOURCE_DIR}/backup/restore" DEPS metasrv_stores metasrv_archive)

@@ -99,9 +99,9 @@ BadInput DrawBadInput(const std::vector<std::string>& lines, Prng& prng) {
       {"", "no data found"},
       {text + lines.back().substr(0, lines.back().size() - 1), next_line},
       {header + R"(["raft_log",{"Purged":)" + id + "}]\n", "what is between them is lost"},
-      {utf16 + "[", "it was cut short (line 2, column 1)"},
+      {utf16 + "[", "it was cut short"},
       {utf16 + "[\0\0\xD8"s, "stands alone"},
-      {utf16 + "[\0\0\xDC[\0"s, "again as UTF-8 (line 2, column 2)"},
+      {utf16 + "[\0\0\xDC[\0"s, "again as UTF-8"},
       {.text = header, .error_text = "holds nothing"},
       {.text = header + R"(["raft_log",{"Committed":)" + id + "}]\n", .error_text = "the log ends before"},
   };
@@ -147,7 +147,7 @@ std::vector<std::string> WithOldExpiries(std::vector<std::string> lines, Prng& p
 std::string SavedText(const std::vector<std::string>& lines, Prng& prng) {
   const std::string line_end = prng.Below(2) == 0 ? "\n" : "\r\n";
   const std::uint64_t encoding = prng.Below(4);
-  std::string text = prng.Below(2) == 0 ? "\xEF\xBB\xBF" : "";
+  std::string text = prng.Below(2) == 0 || encoding >= 2 ? "\xEF\xBB\xBF" : "";
   for (const std::string& line : lines) text += line + line_end;
   const std::uint64_t ending = prng.Below(3);
   if (ending == 1) text.resize(text.size() - line_end.size());

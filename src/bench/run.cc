@@ -1,8 +1,8 @@
 #include "bench/run.h"
 
+#include <absl/strings/str_split.h>
 #include <algorithm>
 #include <iomanip>
-#include <sstream>
 #include <utility>
 
 #include "bench/command_line.h"
@@ -12,13 +12,6 @@
 
 namespace metasrv::bench {
 namespace {
-
-std::vector<std::string> SplitAtCommas(const std::string& text) {
-  std::vector<std::string> parts;
-  std::istringstream in(text);
-  for (std::string part; std::getline(in, part, ',');) parts.push_back(part);
-  return parts;
-}
 
 WorkloadOptions WorkloadOf(const CommandLine& line) {
   WorkloadOptions options;
@@ -35,7 +28,7 @@ WorkloadOptions WorkloadOf(const CommandLine& line) {
 
 LoadOptions LoadOf(const CommandLine& line, const Workload& workload) {
   LoadOptions options;
-  options.addresses = SplitAtCommas(line.grpc_api_address);
+  options.addresses = absl::StrSplit(line.grpc_api_address, ',', absl::SkipEmpty());
   options.clients = line.client;
   options.connections = line.client_pool_size;
   options.threads = line.threads;

@@ -25,22 +25,18 @@ std::optional<PortAccess>& AppliedAccess() {
   return access;
 }
 
-// `setting` names where `path` comes from. An editor's additions cannot be told from the password, so they get a
-// warning.
+// `setting` names where `path` comes from.
 std::expected<std::string, std::string> ReadPassword(const std::string& path, const std::string& setting) {
   const auto bytes = io::ReadSecretFile(io::PosixFileSystem(), path);
   if (!bytes) {
     return std::unexpected("failed to read gRPC authentication password from " + path + ": " +
                            std::generic_category().message(bytes.error().code) + "; correct " + setting);
   }
-  const io::Password password = io::ParsePassword(*bytes);
-  if (password.value.empty())
+  auto password = io::ParseSecret(*bytes);
+  if (!password) return std::unexpected("the password file " + path + ": " + password.error());
+  if (password->empty())
     return std::unexpected("gRPC authentication password must not be empty: write it into " + path);
-  if (!password.format_warning.empty()) {
-    std::cerr << "Warning: the password file " << path << " " << password.format_warning
-              << "; if the login fails, save the password alone on one line, as UTF-8 without a byte order mark\n";
-  }
-  return password.value;
+  return password;
 }
 
 }  // namespace

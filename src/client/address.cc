@@ -37,11 +37,9 @@ std::string NumericHost(const addrinfo& target) {
 void PreferSystemResolver() { static_cast<void>(setenv("GRPC_DNS_RESOLVER", "native", /*overwrite=*/0)); }
 
 std::optional<Endpoint> ParseAddress(std::string_view address) {
-  const std::size_t colon = address.rfind(':');
-  if (colon == std::string_view::npos || colon == 0) return std::nullopt;
-  Endpoint endpoint{std::string(WithoutBrackets(address.substr(0, colon)))};
-  const auto [end, error] = std::from_chars(address.begin() + colon + 1, address.end(), endpoint.port);
-  return error == std::errc() && end == address.end() ? std::optional(endpoint) : std::nullopt;
+  std::optional<Endpoint> endpoint = SplitHostPort(address);
+  if (endpoint) endpoint->host = std::string(WithoutBrackets(endpoint->host));
+  return endpoint;
 }
 
 std::optional<std::string> NormalIpv6(std::string_view host) {

@@ -14,25 +14,13 @@ using HttpFault = io::HttpFailure::Kind;
 
 constexpr std::size_t kAnswerBytesMax = std::size_t{64} << 20U;
 
-// Extracts OpenSSL's reason from libcurl's message and returns it as ": <reason>". Returns "" if there is none.
-std::string OpenSslReason(const std::string& cause) {
-  constexpr std::string_view kMarker = "SSL routines::";
-  const std::size_t found = cause.find(kMarker);
-  if (found == std::string::npos) return "";
-  const std::string rest = cause.substr(found + kMarker.size());
-  return ": " + rest.substr(0, rest.find(','));
-}
-
-// Describes a failed request: the name of the step that failed, as earlier releases print it, and a likely remedy.
+// Describes a failed request: libcurl's cause, and a likely remedy.
 std::string ReasonOf(const io::HttpFailure& failure, bool has_tls, const Access& access) {
-  if (failure.kind == HttpFault::kConnectTimeout) return "ConnectionTimeout";
-  if (failure.kind == HttpFault::kConnect) {
-    return has_tls ? "Connection" : "Connection (does databend-meta run there, and is this its `admin_api_address`?)";
-  }
-  if (failure.kind != HttpFault::kTlsHandshake && failure.kind != HttpFault::kTransfer) return failure.cause;
-  if (!has_tls) return "Read (is it the port for clients, or one with TLS, whose address begins with https://?)";
-  const std::string text =
-      (failure.kind == HttpFault::kTransfer ? "Read" : "SSLConnection") + OpenSslReason(failure.cause);
+  const std::string& text = failure.cause;
+  if (failure.kind == HttpFault::kConnect && !has_tls)
+    return text + " (does databend-meta run there, and is this its `admin_api_address`?)";
+  if (failure.kind != HttpFault::kTlsHandshake && failure.kind != HttpFault::kTransfer) return text;
+  if (!has_tls) return text + " (is it the port for clients, or one with TLS, whose address begins with https://?)";
   if (text.contains("wrong version number")) return text + " (is it a port without TLS?)";
   if (!access.tls_cert.empty()) return text + " (does the port refuse the certificate in METACTL_TLS_CERT?)";
   return text + " (does the port ask for a certificate? METACTL_TLS_CERT and METACTL_TLS_KEY name one)";

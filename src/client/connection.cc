@@ -6,13 +6,13 @@
 
 #include <chrono>
 #include <cstdlib>
-#include <mutex>
 #include <utility>
 
 #include "client/address.h"
 #include "client/tls.h"
 #include "common/refusals.h"
 #include "common/result.h"
+#include "io/mutex.h"
 
 namespace metasrv::client {
 namespace {
@@ -92,9 +92,9 @@ void SilenceGrpcLog() {
 
 struct CallQueue::Impl {
   grpc::CompletionQueue events;  // is shut down once the queue is closed and has no calls
-  std::mutex mutex;
-  std::map<void*, std::unique_ptr<RunningCall>> calls;
-  bool is_closed = false;
+  io::Mutex mutex;
+  std::map<void*, std::unique_ptr<RunningCall>> calls ABSL_GUARDED_BY(mutex);
+  bool is_closed ABSL_GUARDED_BY(mutex) = false;
 };
 
 CallQueue::CallQueue() : impl_(std::make_unique<Impl>()) {}
@@ -110,20 +110,20 @@ bool CallQueue::RunOne(std::optional<Duration> timeout) noexcept {
   bool ok = false;
   if (impl_->events.AsyncNext(&tag, &ok, DeadlineAfter(timeout)) != grpc::CompletionQueue::GOT_EVENT) return false;
   // The first event may arrive while Connection::Start still uses the call on another thread.
-  std::unique_lock lock(impl_->mutex);
+  io::MutexLock lock(impl_->mutex);
   RunningCall& call = *impl_->calls.at(tag);
-  lock.unlock();
+  lock.Unlock();
   if (call.Proceed(ok)) return true;
-  lock.lock();
+  lock.Lock();
   const std::unique_ptr<RunningCall> ended = std::move(impl_->calls.extract(tag).mapped());
   if (impl_->is_closed && impl_->calls.empty()) impl_->events.Shutdown();
-  lock.unlock();
+  lock.Unlock();
   ended->on_end({static_cast<net::Code>(ended->status.error_code()), ended->status.error_message()});
   return true;
 }
 
 void CallQueue::Close() {
-  const std::scoped_lock lock(impl_->mutex);
+  const io::MutexLock lock(impl_->mutex);
   if (impl_->is_closed) return;
   impl_->is_closed = true;
   for (const auto& [tag, call] : impl_->calls) call->context.TryCancel();
@@ -158,9 +158,9 @@ Result<Connection> Connection::Open(const std::string& address, const Access& ac
 void Connection::Start(CallQueue& queue, const Call& call, std::optional<Duration> timeout,
                        std::function<bool(std::string_view)> on_reply,
                        std::function<void(const net::Status&)> on_end) const {
-  std::unique_lock lock(queue.impl_->mutex);
+  io::MutexLock lock(queue.impl_->mutex);
   if (queue.impl_->is_closed) {
-    lock.unlock();
+    lock.Unlock();
     return on_end({net::Code::kCancelled, "the client was closed"});
   }
   auto running = std::make_unique<RunningCall>();

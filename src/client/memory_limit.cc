@@ -3,9 +3,9 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include <absl/strings/str_split.h>
 #include <algorithm>
 #include <charconv>
-#include <sstream>
 #include <utility>
 #include <vector>
 
@@ -13,13 +13,6 @@
 
 namespace metasrv::client {
 namespace {
-
-std::vector<std::string> Split(const std::string& text, char separator) {
-  std::vector<std::string> parts;
-  std::istringstream stream(text);
-  for (std::string part; std::getline(stream, part, separator);) parts.push_back(std::move(part));
-  return parts;
-}
 
 bool HasMemoryController(const std::string& names) { return ("," + names + ",").contains(",memory,"); }
 
@@ -37,7 +30,7 @@ struct Mount {
 // Parses a line of /proc/self/mountinfo: "36 27 0:32 ROOT POINT options [tags] - TYPE source OPTIONS" (proc(5)).
 std::optional<Mount> ParseMount(const std::string& line) {
   constexpr std::size_t kFieldsMin = 10;
-  const auto fields = Split(line, ' ');
+  const std::vector<std::string> fields = absl::StrSplit(line, ' ');
   if (fields.size() < kFieldsMin) return std::nullopt;
   const std::string& type = fields[fields.size() - 3];
   if (type != "cgroup2" && (type != "cgroup" || !HasMemoryController(fields.back()))) return std::nullopt;
@@ -47,8 +40,8 @@ std::optional<Mount> ParseMount(const std::string& line) {
 // Returns the path of this process's cgroup relative to the mount point. `cgroups` is the text of /proc/self/cgroup,
 // with lines such as "4:memory:/a/b" in v1 and "0::/a/b" in v2.
 std::string PathBelow(const Mount& mount, const std::string& cgroups) {
-  for (const std::string& line : Split(cgroups, '\n')) {
-    const auto fields = Split(line, ':');
+  for (const std::string& line : std::vector<std::string>(absl::StrSplit(cgroups, '\n'))) {
+    const std::vector<std::string> fields = absl::StrSplit(line, ':');
     if (fields.size() < 3 || (mount.is_v2 ? !fields[1].empty() : !HasMemoryController(fields[1]))) continue;
     const std::string path = line.substr(fields[0].size() + fields[1].size() + 2);
     const bool is_below = path != "/" && path.starts_with(mount.root + "/");
@@ -73,7 +66,8 @@ void ReadLimitsOf(const std::string& directory, bool is_v2, const FileReader& re
 std::optional<MemoryLimit> CgroupMemoryLimit(const FileReader& read) {
   const std::string cgroups = read("/proc/self/cgroup").value_or("");
   std::optional<MemoryLimit> smallest;
-  for (const std::string& line : Split(read("/proc/self/mountinfo").value_or(""), '\n')) {
+  for (const std::string& line :
+       std::vector<std::string>(absl::StrSplit(read("/proc/self/mountinfo").value_or(""), '\n'))) {
     const auto mount = ParseMount(line);
     if (!mount) continue;
     for (std::string path = PathBelow(*mount, cgroups); !path.empty(); path.erase(path.rfind('/'))) {

@@ -86,7 +86,7 @@ Done Session::Open() {
 }
 
 Session::Login Session::login() const {
-  const std::scoped_lock lock(mutex_);
+  const io::MutexLock lock(mutex_);
   return login_;
 }
 
@@ -115,16 +115,16 @@ void Session::Transmit(CallQueue& queue, const std::shared_ptr<PendingCall>& pen
     }
     pending->may_retry = false;
     // A new login is needed only if no other call has replaced the rejected token meanwhile.
-    if (const std::scoped_lock lock(mutex_); login_.headers == token) is_logged_in_ = false;
+    if (const io::MutexLock lock(mutex_); login_.headers == token) is_logged_in_ = false;
     Send(queue, pending);
   };
   connection_->Start(queue, pending->call, options_.timeout, on_reply, on_end);
 }
 
 void Session::WhenLoggedIn(CallQueue& queue, Callback<void> next) {
-  std::unique_lock lock(mutex_);
+  io::MutexLock lock(mutex_);
   if (is_logged_in_) {
-    lock.unlock();
+    lock.Unlock();
     return next({});
   }
   waiting_[&queue].push_back(std::move(next));
@@ -132,7 +132,7 @@ void Session::WhenLoggedIn(CallQueue& queue, Callback<void> next) {
   const auto opened =
       connection_ ? *connection_ : Connection::Open(address_, options_.access, options_.shares_connection);
   if (opened && !connection_) connection_ = *opened;
-  lock.unlock();
+  lock.Unlock();
   if (!opened) return EndLogin(queue, std::unexpected(opened.error()));
   if (options_.logs_in) {
     Handshake(queue);
@@ -167,11 +167,11 @@ void Session::Handshake(CallQueue& queue) {
 }
 
 void Session::EndLogin(CallQueue& queue, const Result<Login>& login) {
-  std::unique_lock lock(mutex_);
+  io::MutexLock lock(mutex_);
   is_logged_in_ = login.has_value();
   if (login) login_ = *login;
   const std::vector<Callback<void>> waiting = std::move(waiting_.extract(&queue).mapped());
-  lock.unlock();
+  lock.Unlock();
   for (const Callback<void>& next : waiting) next(login ? Done() : std::unexpected(login.error()));
 }
 

@@ -4,13 +4,13 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "client/connection.h"
+#include "io/mutex.h"
 
 namespace metasrv::client {
 
@@ -35,7 +35,7 @@ struct SessionOptions {
   Access access = Access::OfProcess();
   // The timeout of the login, and of each call that has a deadline.
   std::optional<Duration> timeout = {};
-  // Formats errors. Each program keeps the wording that its earlier releases printed.
+  // Formats errors. Each program keeps the wording of its upstream counterpart.
   std::function<std::string(const Failure&)> describe = &ErrorText;
   bool logs_in = true;                         // false for a port that has no handshake
   bool shares_connection = true;               // the TCP connection may be shared with other sessions
@@ -125,12 +125,12 @@ class Session {
 
   const std::string address_;
   const SessionOptions options_;
-  mutable std::mutex mutex_;
-  std::optional<Connection> connection_;  // never changes once it is set
-  Login login_;
-  bool is_logged_in_ = false;
+  mutable io::Mutex mutex_;
+  std::optional<Connection> connection_;  // set once, under the mutex; later reads need no lock
+  Login login_ ABSL_GUARDED_BY(mutex_);
+  bool is_logged_in_ ABSL_GUARDED_BY(mutex_) = false;
   // The callbacks that wait for a login. Each queue runs at most one login at a time.
-  std::map<CallQueue*, std::vector<Callback<void>>> waiting_;
+  std::map<CallQueue*, std::vector<Callback<void>>> waiting_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace metasrv::client

@@ -5,12 +5,12 @@
 #include <cerrno>
 #include <cstdio>
 #include <iostream>
-#include <mutex>
 #include <streambuf>
 #include <string>
 
 #include "common/escape.h"
 #include "common/terminal_text.h"
+#include "io/mutex.h"
 
 namespace metasrv::client {
 namespace {
@@ -23,7 +23,7 @@ class EscapingBuffer final : public std::streambuf {
 
  private:
   std::streamsize xsputn(const char* bytes, std::streamsize size) override {
-    const std::lock_guard lock(mutex_);
+    const io::MutexLock lock(mutex_);
     pending_.append(bytes, static_cast<std::size_t>(size));
     const std::size_t complete = pending_.size() - IncompleteUtf8Tail(pending_);
     const std::string escaped = EscapeControls(std::string_view(pending_).substr(0, complete), LineFeeds::kKept);
@@ -43,8 +43,8 @@ class EscapingBuffer final : public std::streambuf {
   }
 
   const int descriptor_;
-  std::mutex mutex_;
-  std::string pending_;
+  io::Mutex mutex_;
+  std::string pending_ ABSL_GUARDED_BY(mutex_);
 };
 
 // Installs an EscapingBuffer in `stream`, and redirects the C stream to it too, because Lua and libraries write there.

@@ -1,6 +1,10 @@
 #pragma once
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <functional>
+#include <ranges>
 #include <string>
 #include <string_view>
 
@@ -9,18 +13,12 @@ namespace metasrv {
 // Returns `text_of(item)` for each of `items`, with `separator` between them.
 template <class TextOf = std::identity>
 [[nodiscard]] std::string JoinTexts(const auto& items, std::string_view separator, TextOf text_of = {}) {
-  std::string text;
-  std::string_view before;
-  for (const auto& item : items) {
-    text.append(before).append(text_of(item));
-    before = separator;
-  }
-  return text;
+  return fmt::to_string(fmt::join(items | std::views::transform(text_of), separator));
 }
 
 // Returns the decimal values of `ids`, with `separator` between them.
 [[nodiscard]] std::string JoinIds(const auto& ids, std::string_view separator) {
-  return JoinTexts(ids, separator, [](const auto& id) { return std::to_string(id.value()); });
+  return JoinTexts(ids, separator, [](const auto& id) { return id.value(); });
 }
 
 }  // namespace metasrv

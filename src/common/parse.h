@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/strings/ascii.h>
+
 #include <algorithm>
 #include <charconv>
 #include <cstdint>
@@ -25,11 +27,17 @@ inline std::string_view TakeUntil(std::string_view& text, char separator) {
   return part;
 }
 
+// The next two functions adapt Abseil's, whose string_view is another type than the standard's in Debian 12.
+
 // Changes ASCII letters only, whatever the locale.
 [[nodiscard]] inline std::string Lowercase(std::string_view text) {
-  std::string lower(text);
-  for (char& c : lower) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return lower;
+  return absl::AsciiStrToLower({text.data(), text.size()});
+}
+
+// Returns `text` without leading and trailing ASCII white space.
+[[nodiscard]] inline std::string_view TrimSpace(std::string_view text) {
+  const absl::string_view trimmed = absl::StripAsciiWhitespace({text.data(), text.size()});
+  return {trimmed.data(), trimmed.size()};
 }
 
 }  // namespace metasrv

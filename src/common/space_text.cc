@@ -5,7 +5,7 @@
 namespace metasrv {
 
 std::string DescribeBytes(std::uint64_t bytes) {
-  constexpr std::array kUnits = {" bytes", " KiB", " MiB"};
+  constexpr std::array kUnits = {" bytes", " KiB", " MiB", " GiB", " TiB"};
   // A size below 10 of the next unit keeps its unit unless it converts exactly, because rounding could drop half of it.
   const auto fits_next_unit = [&bytes] {
     return bytes >= std::uint64_t{10} * 1024 || (bytes > 0 && bytes % 1024 == 0);

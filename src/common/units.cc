@@ -1,5 +1,6 @@
 #include "common/units.h"
 
+#include <fmt/format.h>
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -81,6 +82,14 @@ std::string FormatDuration(Duration duration) {
     millis %= unit.factor;
   }
   return text.empty() ? "0s" : text;
+}
+
+std::string UpstreamDurationText(std::uint64_t millis) {
+  if (millis < 1000) return millis == 0 ? "0ns" : fmt::format("{}ms", millis);
+  std::string text = fmt::format("{}.{:03}", millis / 1000, millis % 1000);
+  text.erase(text.find_last_not_of('0') + 1);
+  if (text.ends_with('.')) text.pop_back();
+  return text + "s";
 }
 
 }  // namespace metasrv

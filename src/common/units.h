@@ -19,5 +19,7 @@ namespace metasrv {
 
 // Formats `duration` so that ParseDuration can read it, for example as "1h30m".
 [[nodiscard]] std::string FormatDuration(Duration duration);
+// Formats a duration as upstream prints it, for example as "1.25s".
+[[nodiscard]] std::string UpstreamDurationText(std::uint64_t millis);
 
 }  // namespace metasrv

@@ -17,7 +17,8 @@ struct DirectoryRecord {
   Endpoint home;  // the Raft address at which the directory got its current id
   // The id under which the directory was last a member, before it moved; 0 if it has not moved.
   Incarnation former{};
-  // The former id of the only directory that may count this one towards the quorum for a fork; 0 if there is none.
+  // A *pledge* is a moved voter's durable vote for the directory that is to create a fork. It is that directory's
+  // former id, or 0 if there is none. Only that directory may count this one towards the fork's quorum.
   Incarnation pledge{};
   // The cluster id of the fork that the directory has chosen to join, even if its log still has another id; 0 if it has
   // chosen none.

@@ -14,19 +14,12 @@ namespace metasrv::io {
 // Errors: those of `files`, and the code EFBIG above 1 MiB.
 [[nodiscard]] Result<std::string> ReadSecretFile(FileSystem& files, const std::string& path);
 
-// Like ReadSecretFile, but decodes the bytes to UTF-8 without a byte order mark (common/text_encoding.h).
+// Like ReadSecretFile, but decodes the bytes to UTF-8 without a byte order mark (io/text_encoding.h).
 // Errors: the cause, without the path.
 [[nodiscard]] std::expected<std::string, std::string> ReadTextFile(FileSystem& files, const std::string& path);
 
-// The two possible readings of a password file: its *exact* bytes without one line ending, and its decoded and trimmed
-// *text*. Both are kept, because what an editor adds (a byte order mark, blanks) might also be part of the password.
-struct Password {
-  std::string value;      // the exact bytes, as in every release; the text if only the text is valid UTF-8
-  std::string alternate;  // the other reading; empty if both agree, or if the text is empty
-  // What is unusual about the file, such as "is UTF-16", for a warning that names the file. Empty if it has one plain
-  // line.
-  std::string format_warning;
-};
-[[nodiscard]] Password ParsePassword(std::string_view bytes);
+// Returns the password or secret in a file with these `bytes`: its text without the white space around it.
+// Errors: as for DecodeText.
+[[nodiscard]] std::expected<std::string, std::string> ParseSecret(std::string_view bytes);
 
 }  // namespace metasrv::io

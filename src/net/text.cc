@@ -38,18 +38,7 @@ std::string EncodePercent(std::string_view text) {
   return encoded;
 }
 
-std::string DecodePercent(std::string_view text) {
-  std::string decoded;
-  decoded.reserve(text.size());
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const char* const at = text.data() + i;
-    unsigned char byte = 0;
-    const bool is_escape = *at == '%' && i + 2 < text.size() && std::from_chars(at + 1, at + 3, byte, 16).ptr == at + 3;
-    decoded += is_escape ? static_cast<char>(byte) : *at;
-    if (is_escape) i += 2;
-  }
-  return decoded;
-}
+std::string DecodePercent(std::string_view text) { return PercentDecode(text).value_or(std::string(text)); }
 
 std::string EncodeBase64(std::string_view bytes) {
   const std::string padded = absl::Base64Escape({bytes.data(), bytes.size()});

@@ -13,7 +13,7 @@ namespace metasrv::net {
 // Encodes a `grpc-message`: writes '%' and every byte that is not printable ASCII as %XX. A space at either end is
 // encoded too, because no field may have one (RFC 9113 §8.2.1).
 [[nodiscard]] std::string EncodePercent(std::string_view text);
-// Leaves a '%' unchanged if two hexadecimal digits do not follow it.
+// Returns `text` unchanged if it has a '%' that two hexadecimal digits do not follow.
 [[nodiscard]] std::string DecodePercent(std::string_view text);
 
 // The encoding of headers whose name ends in "-bin". Decoding accepts the standard and the URL-safe alphabet, with or

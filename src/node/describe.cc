@@ -30,16 +30,8 @@ std::string DescribeMetrics(const RaftStatus& status, const std::optional<LogId>
          ", last_applied=" + Optional(last_applied) + ", membership=" + DescribeMembership(status);
 }
 
-std::string DescribeDuration(Duration duration) {
-  const std::int64_t millis = duration.millis();
-  if (millis < 1000) return std::to_string(millis) + "ms";
-  std::string text = std::to_string(millis / 1000);
-  if (millis % 1000 != 0) {
-    std::string fraction = std::to_string(1000 + millis % 1000).substr(1);
-    fraction.erase(fraction.find_last_not_of('0') + 1);
-    text += "." + fraction;
-  }
-  return text + "s";
+std::string DescribeOlderRelease(const std::string& peer) {
+  return peer + " runs a release before 6: upgrade all nodes to release 6 first, or stop them all and upgrade them";
 }
 
 }  // namespace metasrv::node

@@ -13,7 +13,7 @@ namespace metasrv::node {
 // learners:[…]}}"
 [[nodiscard]] std::string DescribeMetrics(const RaftStatus& status, const std::optional<LogId>& last_applied);
 
-// "180s", "1.5s", "250ms".
-[[nodiscard]] std::string DescribeDuration(Duration duration);
+// Tells the operator what to do about `peer`, whose release is too old to form a cluster with this one.
+[[nodiscard]] std::string DescribeOlderRelease(const std::string& peer);
 
 }  // namespace metasrv::node

@@ -211,14 +211,14 @@ Network::Result<io::SocketSecurity> Network::StartTlsWatch(const server::TlsFile
   ASSIGN_OR_RETURN(auto started,
                    TlsWatch::Start(files, side, protocol, server::NamesOfNode(config_), std::move(check)));
   const std::shared_ptr<TlsWatch> watch = std::move(started);
-  const std::lock_guard lock(mutex_);
+  const io::MutexLock lock(mutex_);
   watches_.push_back(watch);
   return io::SocketSecurity{.credentials = [watch] { return watch->CurrentCredentials(); }};
 }
 
 std::vector<std::string> Network::CertificateProblems() {
   std::set<std::string> problems;  // a set, because ports may share their files
-  const std::lock_guard lock(mutex_);
+  const io::MutexLock lock(mutex_);
   for (const auto& watch : watches_) {
     if (auto problem = watch->problem()) problems.insert(*std::move(problem));
   }
@@ -228,7 +228,7 @@ std::vector<std::string> Network::CertificateProblems() {
 std::vector<server::access::CertificateExpiry> Network::Certificates() {
   using End = server::access::CertificateExpiry;
   std::vector<End> expiries;
-  const std::lock_guard lock(mutex_);
+  const io::MutexLock lock(mutex_);
   for (const auto& watch : watches_) {
     for (const End& end : watch->expiries()) {
       const auto known = std::ranges::find(expiries, end.file, &End::file);

@@ -2,10 +2,10 @@
 
 #include <cstddef>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
+#include "io/mutex.h"
 #include "io/posix/socket.h"
 #include "process/tls_watch.h"
 #include "server/config/config.h"
@@ -53,9 +53,9 @@ class Network {
   const std::size_t clients_max_;
   io::Sockets sockets_;
   AdminSockets& admin_sockets_;
-  // Guards `watches_`, which the event loop reads while another thread binds the client port.
-  std::mutex mutex_;
-  std::vector<std::shared_ptr<TlsWatch>> watches_;
+  // The event loop reads `watches_` while another thread binds the client port.
+  io::Mutex mutex_;
+  std::vector<std::shared_ptr<TlsWatch>> watches_ ABSL_GUARDED_BY(mutex_);
   std::vector<std::unique_ptr<io::Dialer>> dialers_;
 };
 

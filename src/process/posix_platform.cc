@@ -6,7 +6,6 @@
 
 #include "common/parse.h"
 #include "common/result.h"
-#include "common/text_encoding.h"
 #include "common/units.h"
 #include "io/files.h"
 #include "io/objects/open.h"

@@ -2,11 +2,11 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <utility>
 #include <vector>
 
 #include "io/event_loop.h"
+#include "io/mutex.h"
 #include "io/posix/epoll_loop.h"
 #include "io/posix/file_work.h"
 #include "io/posix/os_clock.h"
@@ -27,13 +27,13 @@ class HeldLoop final : public io::EventLoop {
   explicit HeldLoop(io::EventLoop& loop) : loop_(loop) {}
 
   void Release() {
-    const std::lock_guard lock(mutex_);
+    const io::MutexLock lock(mutex_);
     is_held_ = false;
     for (io::Task& task : std::exchange(held_, {})) loop_.Post(std::move(task));
   }
 
   void Post(io::Task task) override {
-    if (const std::lock_guard lock(mutex_); is_held_) return held_.push_back(std::move(task));
+    if (const io::MutexLock lock(mutex_); is_held_) return held_.push_back(std::move(task));
     loop_.Post(std::move(task));
   }
   io::TimerId RunAt(Instant at, io::Task task) override { return loop_.RunAt(at, std::move(task)); }
@@ -41,9 +41,9 @@ class HeldLoop final : public io::EventLoop {
 
  private:
   io::EventLoop& loop_;
-  std::mutex mutex_;
-  bool is_held_ = true;
-  std::vector<io::Task> held_;
+  io::Mutex mutex_;
+  bool is_held_ ABSL_GUARDED_BY(mutex_) = true;
+  std::vector<io::Task> held_ ABSL_GUARDED_BY(mutex_);
 };
 
 // The production Platform of databend-meta. It uses epoll, threads, sockets with TLS, RocksDB, and spdlog.

@@ -7,11 +7,11 @@
 #include <chrono>
 #include <condition_variable>
 #include <filesystem>
-#include <mutex>
 #include <optional>
 #include <utility>
 
 #include "client/read_file.h"
+#include "io/mutex.h"
 #include "io/posix/thread_workers.h"
 #include "server/logging/log.h"
 
@@ -66,15 +66,15 @@ struct TlsWatch::Shared {
   const int inotify = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
   io::TlsPems pems_in_use;  // the file contents behind `credentials`; only the reload thread uses this
 
-  std::mutex mutex;
+  io::Mutex mutex;
   std::condition_variable changed;
-  Credentials credentials;
-  std::vector<server::access::CertificateExpiry> expiries;  // the expiry times of `credentials`
-  std::string problem;                                      // why the files on disk are unusable, or empty
-  std::optional<SteadyClock::time_point> requested_at;      // when the pending reload was requested
-  bool has_deferred = false;                                // CurrentCredentials last returned null
-  bool stopping = false;
-  bool ended = false;  // the reload thread has finished
+  Credentials credentials ABSL_GUARDED_BY(mutex);
+  std::vector<server::access::CertificateExpiry> expiries ABSL_GUARDED_BY(mutex);  // the expiry times of `credentials`
+  std::string problem ABSL_GUARDED_BY(mutex);  // why the files on disk are unusable, or empty
+  std::optional<SteadyClock::time_point> requested_at ABSL_GUARDED_BY(mutex);  // when the pending reload was requested
+  bool has_deferred ABSL_GUARDED_BY(mutex) = false;                            // CurrentCredentials last returned null
+  bool stopping ABSL_GUARDED_BY(mutex) = false;
+  bool ended ABSL_GUARDED_BY(mutex) = false;  // the reload thread has finished
 };
 
 TlsWatch::Shared::Shared(server::TlsFiles watched, Side of_side, std::string alpn_protocol,
@@ -98,10 +98,11 @@ TlsWatch::TlsWatch(std::shared_ptr<Shared> shared) : shared_(std::move(shared)) 
 }
 
 TlsWatch::~TlsWatch() {
-  std::unique_lock lock(shared_->mutex);
+  io::MutexLock lock(shared_->mutex);
   shared_->stopping = true;
   shared_->changed.notify_all();
-  shared_->changed.wait_for(lock, kReloadTimeout, [this] { return shared_->ended; });
+  shared_->changed.wait_for(lock, kReloadTimeout,
+                            [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(shared_->mutex) { return shared_->ended; });
 }
 
 std::expected<TlsWatch::Credentials, std::string> TlsWatch::Shared::MakeCredentials(const io::TlsPems& pems) const {
@@ -118,14 +119,17 @@ std::expected<std::unique_ptr<TlsWatch>, std::string> TlsWatch::Start(const serv
   auto credentials = watch->MakeCredentials(*pems);
   if (!credentials) return std::unexpected("TLS: " + credentials.error());
   watch->pems_in_use = std::move(*pems);
-  watch->credentials = std::move(*credentials);
-  watch->expiries = server::CertificateEnds(files, watch->pems_in_use.cert, watch->pems_in_use.ca);
+  {
+    const io::MutexLock lock(watch->mutex);
+    watch->credentials = std::move(*credentials);
+    watch->expiries = server::CertificateEnds(files, watch->pems_in_use.cert, watch->pems_in_use.ca);
+  }
   return std::unique_ptr<TlsWatch>(new TlsWatch(watch));
 }
 
 TlsWatch::Credentials TlsWatch::CurrentCredentials() {
   Shared& watch = *shared_;
-  const std::lock_guard lock(watch.mutex);
+  const io::MutexLock lock(watch.mutex);
   // Connections that have waited for one reload do not wait for the next, so a busy directory cannot starve them.
   if (!watch.requested_at && !watch.has_deferred && watch.HasFileEvents()) {
     watch.requested_at = SteadyClock::now();
@@ -137,12 +141,12 @@ TlsWatch::Credentials TlsWatch::CurrentCredentials() {
 }
 
 std::optional<std::string> TlsWatch::problem() {
-  const std::lock_guard lock(shared_->mutex);
+  const io::MutexLock lock(shared_->mutex);
   return shared_->problem.empty() ? std::nullopt : std::optional(shared_->problem);
 }
 
 std::vector<server::access::CertificateExpiry> TlsWatch::expiries() {
-  const std::lock_guard lock(shared_->mutex);
+  const io::MutexLock lock(shared_->mutex);
   return shared_->expiries;
 }
 
@@ -156,15 +160,16 @@ bool TlsWatch::Shared::HasFileEvents() const {
 void TlsWatch::Shared::Run() {
   std::string last_error;
   auto next_check = SteadyClock::now() + kPollInterval;
-  std::unique_lock lock(mutex);
+  io::MutexLock lock(mutex);
   while (true) {
-    const bool is_requested = changed.wait_until(lock, next_check, [this] { return stopping || requested_at; });
+    const bool is_requested = changed.wait_until(
+        lock, next_check, [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) { return stopping || requested_at; });
     if (stopping) break;
-    lock.unlock();
+    lock.Unlock();
     const auto reloaded = Reload();
     const std::string error = reloaded ? "" : reloaded.error();
     const auto now = SteadyClock::now();
-    lock.lock();
+    lock.Lock();
     if (is_requested) requested_at.reset();
     if (now < next_check) continue;
     next_check = now + kPollInterval;
@@ -196,7 +201,7 @@ std::expected<void, std::string> TlsWatch::Shared::Reload() {
   server::LogInfo("TLS: " + (files.cert.empty() ? files.ca : files.cert) + " was replaced and is used from now on");
   pems_in_use = std::move(*pems);
   auto new_expiries = server::CertificateEnds(files, pems_in_use.cert, pems_in_use.ca);
-  const std::lock_guard lock(mutex);
+  const io::MutexLock lock(mutex);
   credentials = std::move(*made);
   expiries = std::move(new_expiries);
   return {};

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "common/parse.h"
-#include "common/text_encoding.h"
 #include "sm/message_writer.h"
 #include "sm/row_codec.h"
 
@@ -119,6 +118,8 @@ std::string RunOperation(const EntryContext& entry, const meta::TxnOp& operation
 }
 
 std::uint64_t ParseJsonU64(std::string_view text) {
+  // TrimSpace also removes these two characters, which are no white space in JSON.
+  if (text.find_first_of("\v\f") != std::string_view::npos) return 0;
   const std::string_view digits = TrimSpace(text);
   return digits.starts_with('0') ? 0 : ParseNumber(digits).value_or(0);  // JSON has no leading zeros
 }

@@ -1,10 +1,9 @@
 #include "stores/corruption.h"
 
-#include <mutex>
-
 #include "common/remedy_action.h"
 #include "common/result.h"
 #include "io/files.h"
+#include "io/mutex.h"
 #include "sm/read.h"
 #include "stores/waiting_loop.h"
 
@@ -17,8 +16,8 @@ constexpr std::size_t kNoteBytesMax = 4096;
 
 Remedy NoteCorruption(io::FileSystem& files, const std::string& raft_dir, const std::string& corruption) {
   using enum Remedy::Action;
-  static std::mutex mutex;
-  const std::lock_guard lock(mutex);
+  static io::Mutex mutex;
+  const io::MutexLock lock(mutex);
   const std::string meta = io::JoinPath(raft_dir, io::kMetaDirName);
   const RepairRecord record = ReadRepairRecord(files, meta).value_or(RepairRecord());
   if (record.node && record.voters.empty()) return {kSalvage};

@@ -61,7 +61,11 @@ foreach(layer ${layers})
   endif()
   # The stores and the offline commands run in the simulator too, but their threads share data.
   if(layer MATCHES "^(io_store|stores|restore|ctl_offline)$")
-    arch_test(arch_symbols_${layer} ${PYTHON3} check_symbols.py --with-locks --with-json $<TARGET_FILE:metasrv_${layer}>
+    set(allowed --with-locks --with-json)
+    if(layer STREQUAL "ctl_offline")
+      list(APPEND allowed --with-time-zones)  # for the times that users type
+    endif()
+    arch_test(arch_symbols_${layer} ${PYTHON3} check_symbols.py ${allowed} $<TARGET_FILE:metasrv_${layer}>
               NEEDS metasrv_${layer})
   endif()
   if(layer IN_LIST file_system_layers)

@@ -30,7 +30,7 @@ def offences(archive):
 
 def main(archives):
     # nlohmann/json asks for the locale's decimal point only to replace it.
-    flags = {"--with-locks": "lock", "--with-json": "localeconv"}
+    flags = {"--with-locks": "lock", "--with-json": "localeconv", "--with-time-zones": "time zone"}
     allowed = {flags[flag] for flag in archives if flag in flags}
     found = [f"{archive}: reaches for a {what}: {name}" for archive in archives if archive not in flags
              for name, what in offences(archive) if not allowed & {what, name}]

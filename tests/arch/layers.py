@@ -8,7 +8,10 @@ THIRD_PARTY = {
     "grpc": r"/(grpc|grpcpp|grpc\+\+)/",
     "absl": r"/absl/",
     "rocksdb": r"/rocksdb/",
-    "spdlog": r"/spdlog/|/fmt/",
+    "spdlog": r"/spdlog/",
+    "fmt": r"/fmt/",
+    "isal": r"/isa-l/",
+    "boost_utf": r"/boost/locale/",
     "toml": r"/toml\+\+/|/toml\.hpp$",
     "simdjson": r"/simdjson\.h$|/simdjson/",
     "nlohmann": r"/nlohmann/",
@@ -42,13 +45,13 @@ OFFLINE_COMMANDS = r"src/ctl/(archive|backup|files|history|sources|tenant|termin
 
 # layer -> (own headers it may see, third-party families it may see). A layer always sees its own directory.
 LAYERS = {
-    "common": ([r"src/common/"], set()),
+    "common": ([r"src/common/"], {"isal", "simdjson"}),
     "consensus": ([r"src/common/", r"src/consensus/"], set()),
-    "net": ([r"src/common/", r"src/net/"], {"nghttp2", "beast", "absl"}),
+    "net": ([r"src/common/", r"src/net/"], {"nghttp2", "beast"}),
     "client": ([r"src/common/", r"src/client/", r"src/sm/", r"src/io/\w+\.h", r"src/io/(http/|posix/(cipher_suites|posix_file_system)\.h)",
-                BACKUP_FILES, NET_STATUS, VALUES_OF_CONSENSUS, MESSAGES], {"protobuf", "grpc", "absl", "openssl"}),
+                BACKUP_FILES, NET_STATUS, VALUES_OF_CONSENSUS, MESSAGES], {"protobuf", "grpc", "openssl"}),
     "usage": ([r"src/common/", r"src/usage/"], {"cli11"}),
-    "io": ([r"src/common/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS], set()),
+    "io": ([r"src/common/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS], {"boost_utf"}),
     "sm": ([r"src/common/", r"src/sm/", MESSAGES, WIRE_FORMAT], {"protobuf"}),
     "rpc": ([r"src/common/", r"src/io/\w+\.h", r"src/net/", r"src/rpc/", VALUES_OF_CONSENSUS, MESSAGES, WIRE_FORMAT],
             {"protobuf"}),
@@ -72,7 +75,7 @@ LAYERS = {
     "io_posix": ([r"src/common/", r"src/io/\w+\.h", r"src/io/posix/", VALUES_OF_CONSENSUS], {"openssl"}),
     "io_real": ([r"src/common/", r"src/sm/\w+\.h", r"src/io/\w+\.h", r"src/io/posix/", r"src/io/real/",
                  VALUES_OF_CONSENSUS, MESSAGES], {"protobuf", "rocksdb"}),
-    "io_http": ([r"src/io/http/"], {"absl", "curl"}),
+    "io_http": ([r"src/io/http/", r"src/io/mutex\.h"], {"curl"}),
     "io_s3": ([r"src/common/", r"src/io/\w+\.h", r"src/io/(http|s3)/"], {"openssl", "pugixml", "nlohmann"}),
     "io_objects": ([r"src/common/", r"src/io/\w+\.h", r"src/io/(http|objects|real/objects|s3)/"], set()),
     "server_access": ([r"src/common/", r"src/io/\w+\.h", r"src/net/", r"src/server/access/"], {"openssl"}),
@@ -84,27 +87,30 @@ LAYERS = {
     "server_config": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", BACKUP_FILES, r"src/net/",
                        r"src/client/", r"src/usage/", r"src/server/(access|api|config|logging|memory|top)/", ARCHIVE,
                        r"src/backup/writer/options\.h", r"src/io/posix/thread_workers\.h", START_CHECKS, MESSAGES],
-                      {"protobuf", "grpc", "absl", "spdlog", "toml", "cli11", "openssl", "nlohmann", "zlib"}),
+                      {"protobuf", "grpc", "spdlog", "toml", "cli11", "openssl", "nlohmann", "zlib"}),
     "server_commands": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", BACKUP_FILES,
                          r"src/net/", r"src/client/", r"src/server/", r"src/backup/(archive|writer)/", MESSAGES],
-                        {"protobuf", "absl", "nlohmann"}),
+                        {"protobuf", "nlohmann"}),
     "ctl_offline": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", STORES, BACKUP_FILES, r"src/stores/", MEMORY_LIMIT,
                      ARCHIVE, r"src/backup/restore/", OFFLINE_COMMANDS, VALUES_OF_CONSENSUS, MESSAGES],
-                    {"protobuf", "absl", "nlohmann", "zstd", "zlib"}),
+                    {"protobuf", "nlohmann", "zstd", "zlib"}),
     "ctl_init": ([r"src/common/", r"src/io/\w+\.h", r"src/io/(objects/url|s3/location)\.h", r"src/client/", r"src/ctl/init/",
                   r"src/ctl/(terminal/terminal|backup/configured_member)\.h", r"src/server/(config/|api/limits\.h)"],
-                 {"absl", "openssl", "toml"}),
+                 {"openssl", "toml"}),
     "ctl": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS, BACKUP_FILES, r"src/client/",
              r"src/usage/", r"src/ctl/", r"src/io/(http/|posix/thread_workers\.h)", NET_STATUS, ARCHIVE, STORES,
              r"src/stores/", r"src/backup/restore/", MESSAGES],
-            {"protobuf", "absl", "cli11", "lua", "simdjson", "nlohmann", "toml", "zlib"}),
+            {"protobuf", "cli11", "lua", "simdjson", "nlohmann", "toml", "zlib"}),
     "bench": ([r"src/common/", BACKUP_FILES, r"src/client/", r"src/usage/", r"src/bench/", r"src/sm/", r"src/io/\w+\.h",
                r"src/io/posix/", r"src/net/", r"src/rpc/", VALUES_OF_CONSENSUS, MESSAGES, WIRE_FORMAT],
-              {"protobuf", "absl", "cli11", "nlohmann"}),
+              {"protobuf", "cli11", "nlohmann"}),
     "simulation": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/io/sim/", r"src/node/",
                     BACKUP_FILES, r"src/net/", r"src/rpc/", SERVER, STORES, r"src/stores/",
                     r"src/backup/(archive|writer|restore)/", OFFLINE_COMMANDS, MEMORY_LIMIT, r"sim/", MESSAGES], {"protobuf", "nlohmann"}),
 }
+# Every layer may use fmt and Abseil. IMPURE_HEADERS and IMPURE_SYMBOLS name the parts that would make the simulator nondeterministic.
+for _, families in LAYERS.values():
+    families.update({"absl", "fmt"})
 
 # Layers that run the same in both worlds, or are the virtual one: time, randomness, threads and the outside are arguments.
 PURE = ["common", "consensus", "net", "sm", "rpc", "lifecycle", "node", "io_sim", "server_access", "server_api", "archive",
@@ -112,13 +118,15 @@ PURE = ["common", "consensus", "net", "sm", "rpc", "lifecycle", "node", "io_sim"
 
 # Standard and system headers that a pure layer's own files must not name.
 IMPURE_HEADERS = re.compile(
-    r"#include <(thread|mutex|shared_mutex|condition_variable|future|stop_token|semaphore|latch|barrier|random|chrono|ctime"
-    r"|time\.h|fstream|filesystem|locale|unistd\.h|fcntl\.h|pthread\.h|poll\.h|netdb\.h|netinet/.*|arpa/.*|sys/.*)>")
+    r"#include \"io/mutex\.h\"|#include <(thread|mutex|shared_mutex|condition_variable|future|stop_token|semaphore|latch|barrier|random|chrono|ctime"
+    r"|time\.h|fstream|filesystem|locale|unistd\.h|fcntl\.h|pthread\.h|poll\.h|netdb\.h|netinet/.*|arpa/.*|sys/.*"
+    r"|fmt/(os|chrono)\.h|absl/(?!base/|strings/|time/(civil_)?time\.h).*)>")
 
 # What a pure layer's object code must not ask of the outside: regular expressions on demangled undefined symbols.
 IMPURE_SYMBOLS = [
     ("clock", r"^std::chrono::_V2::(system|steady)_clock::now|^std::chrono::_V2::high_resolution"
               r"|^(clock_gettime|gettimeofday|time|ftime|clock|timespec_get|localtime(_r)?|gmtime(_r)?|mktime)$"),
+    ("time zone", r"^absl::.*(load_time_zone|local_time_zone)"),
     ("sleep", r"^(sleep|usleep|nanosleep|clock_nanosleep)$|^std::this_thread::"),
     ("random device", r"^std::random_device::|^(rand|srand|random|srandom|drand48|rand_r|getrandom|getentropy|arc4random)$"),
     ("thread", r"^std::thread::|^std::jthread|^(pthread_create|thrd_create|fork|vfork|clone|posix_spawnp?|system|popen)$"),

@@ -271,8 +271,7 @@ TEST(CommandLine, AContextSuppliesWhatNoFlagNames) {
   EXPECT_EQ("a:1,b:1", Parsed<StatusCommand>({"status"}, {}, context).grpc_address);
   EXPECT_EQ("c:1", Parsed<StatusCommand>({"status", "--endpoints", "c:1"}, {}, context).grpc_address);
   EXPECT_EQ(GrpcAddresses("a:1,b:1"), Parsed<MetricsCommand>({"metrics"}, {}, context).via.endpoints);
-  EXPECT_THAT(Parsed<MetricsCommand>({"metrics", "--endpoints", "c:2,http://d:2"}, {}, context).via.endpoints,
-              ElementsAre(Address{"c:2", "https://c:2"}, Address{"", "http://d:2"}));
+  EXPECT_EQ(GrpcAddresses("c:2"), Parsed<MetricsCommand>({"metrics", "--endpoints", "c:2"}, {}, context).via.endpoints);
   EXPECT_THAT(Parsed<BackupVerifyCommand>({"backup", "verify"}, {}, context).from.key_files, ElementsAre("k"));
   EXPECT_THAT(Parsed<BackupVerifyCommand>({"backup", "verify", "/other"}, {}, context).from.key_files, ElementsAre());
   EXPECT_EQ("/a", Parsed<ExportCommand>({"export", "--from", "--to-index", "7"}, {}, context).from.url);

@@ -100,7 +100,7 @@ class ClientErrors(Secure):
         at = self.silent_address(listens=False)
         refused = "failed to connect to all addresses…Connection refused"
         grpc = f"gRPC error: status: Unavailable, message: {refused} (does databend-meta run there, and is this its `grpc_api_address`?)"
-        http = "Connection (does databend-meta run there, and is this its `admin_api_address`?)"
+        http = "Failed to connect to … (does databend-meta run there, and is this its `admin_api_address`?)"
         self.expect((get(at), 1, f"Error: {grpc}"),
                     (get(f"{at}, {at}"), 1, f"Error: none of these nodes answers:\n  {at}: {grpc}\n  {at}: {grpc}"),
                     (lua("grpc", at, 'get("k")'), 0, grpc),
@@ -110,7 +110,7 @@ class ClientErrors(Secure):
                     (bench(at), 1, f"Error: {at}: {refused}"),
                     (leave(at), 1, not_left(at, f"{refused} (does that node run, and is this its `raft_api_port`?)")),
                     (admin(at), 1, not_sent(f"http://{at}", http)),
-                    (admin(f"https://{at}"), 1, not_sent(f"https://{at}", "Connection")),
+                    (admin(f"https://{at}"), 1, not_sent(f"https://{at}", "Failed to connect to …")),
                     (lua("admin", at, "list_features()"), 0, "Admin API error" + not_sent(f"http://{at}", http).removeprefix("Error")))
 
     def test_an_address_that_is_invalid(self):
@@ -139,10 +139,10 @@ class ClientErrors(Secure):
                                    "Clients use `grpc_api_address`)"),
                     (leave(node.grpc_address), 1,
                      not_left(node.grpc_address, "the call is unknown there (is that a port for clients? Name the node's `raft_api_port`)")),
-                    (admin(node.grpc_address), 1, not_sent(f"http://{node.grpc_address}", "Read (is it the port for clients, or one with TLS, "
+                    (admin(node.grpc_address), 1, not_sent(f"http://{node.grpc_address}", "… (is it the port for clients, or one with TLS, "
                                                                                           "whose address begins with https://?)")),
                     (admin(f"https://{node.admin_address}"), 1,
-                     not_sent(f"https://{node.admin_address}", "SSLConnection: wrong version number (is it a port without TLS?)")))
+                     not_sent(f"https://{node.admin_address}", "…wrong version number (is it a port without TLS?)")))
 
     def test_a_login_that_is_refused(self):
         node = self.node(1, single=True, template='admin_api_login = "all"\n' + TEMPLATE)
@@ -179,7 +179,7 @@ class ClientErrors(Secure):
                     (admin(answer("302 Found\r\nLocation: /", "")), 1, "Error: status code: 302 Found, msg: "),
                     (admin(answer("500 Oops", "no"), "metrics"), 1, "Error: Failed to get metrics: Admin API error: status code: 500 Oops, msg: no"),
                     (admin(answer("200 OK", "<html>")), 1, "Error: answer is not JSON: <html>"),
-                    *((admin(at), 1, not_sent(f"http://{at}", "Read (is it the port for clients…)")) for at in (cut, self.start_canned_server(b""))))
+                    *((admin(at), 1, not_sent(f"http://{at}", "… (is it the port for clients…)")) for at in (cut, self.start_canned_server(b""))))
 
     def test_tls_that_fails(self):
         node = self.secure_node(1).start().wait_started()
@@ -199,15 +199,15 @@ class ClientErrors(Secure):
             (kvapi(at), 1, f"status: {unreachable}Ssl handshake failed…", self.tls("other.crt", **client)),
             (leave(raft), 1, not_left(raft, f"{unreachable} (if that node has TLS between nodes, this one needs `raft_tls_cert`, …)")),
             (leave(raft, "-c", "stranger.toml"), 1, not_left(raft, f"{unreachable}Ssl handshake failed…")),
-            (admin(node.admin_address), 1, not_sent(f"http://{node.admin_address}", "Read (is it the port for clients, or one with TLS…)")),
+            (admin(node.admin_address), 1, not_sent(f"http://{node.admin_address}", "… (is it the port for clients, or one with TLS…)")),
             *((admin(url), 1, not_sent(url, reason), variables) for variables, reason in (
                 (self.tls("other.crt", **client), "the server's certificate is refused: unable to get local issuer certificate"),
                 (self.tls(domain="elsewhere", **client), "the server's certificate is refused: hostname mismatch"),
                 (self.tls(domain="127.0.0.2", **client), "the server's certificate is refused: IP address mismatch"),
-                (self.tls(), "Read… (does the port ask for a certificate? "
+                (self.tls(), "… (does the port ask for a certificate? "
                              "METACTL_TLS_CERT and METACTL_TLS_KEY name one)"),
                 (self.tls(cert="stranger.crt", key="stranger.key"),
-                 "Read… (does the port refuse the certificate in METACTL_TLS_CERT?)"),
+                 "… (does the port refuse the certificate in METACTL_TLS_CERT?)"),
                 (self.tls("absent"), f"TLS: cannot use {file('absent')} as authorities (METACTL_TLS_CA): …"),
                 (self.tls(cert="client.key"), f"TLS: cannot use {file('client.key')} as certificate (METACTL_TLS_CERT): …"),
                 (self.tls(cert="client.crt", key="node.key"),

@@ -199,7 +199,7 @@ class ToleratedValues(ClusterTest):
         node.put("k", "v")
         write(node.config, read(node.config).replace("single = true", ""))
         for key, value in (("join", "127.0.0.1:1,127.0.0.1:2"), ("join", "127.0.0.1:0"), ("grpc_api_advertise_host", ""),
-                           ("admin_api_address", f"::1:{node.admin}"), ("log.file.max_size", "0"), ("grpc_api_max_message_size", "2147483648"),
+                           ("log.file.max_size", "0"), ("grpc_api_max_message_size", "2147483648"),
                            ("raft_grpc_max_message_size", "4294967296"), ("cluster_name", "prod\r"), ("raft_secret", "schlüssel"),
                            ("raft_advertise_host", "localhost\r")):
             with self.subTest(key=key, value=value):

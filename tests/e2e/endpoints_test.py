@@ -177,7 +177,7 @@ class NamedCluster(WithContext):
         self.write_context(self.production)
 
     def features(self, node):
-        return json.loads(self.tool("list-features", "--json", "--endpoints", node.admin_address))["enabled"]
+        return json.loads(self.tool("list-features", "--json", "--admin-api-address", node.admin_address))["enabled"]
 
     def test_a_change_goes_to_the_cluster_that_the_command_line_names(self):
         self.tool("--endpoints", self.test.grpc_address, "set-feature", "--feature", "dummy", "--enable", "true")
@@ -250,7 +250,7 @@ class SecuredCluster(Secure):
         """Writes the context file from `self.settings` with `changes` applied. A value of None removes the key."""
         write(self.context_file, "".join(f"{key} = {json.dumps(value)}\n" for key, value in (self.settings | changes).items() if value))
 
-    def test_a_file_that_an_editor_has_changed_works_or_is_named(self):
+    def test_a_file_that_an_editor_has_changed_works(self):
         retried(lambda: metactl("-c", self.context_file, "backup", "now"))
         for name in "context.toml", "password", "backup.key", "ca.crt", "client.crt", "client.key":
             clean = read(self.folder / name)
@@ -261,10 +261,7 @@ class SecuredCluster(Secure):
                     write(self.folder / "other.toml", read(self.context_file).replace(f'"{name}"', f'"{copy.name}"'))
                     context = copy if name == "context.toml" else self.folder / "other.toml"
                     done = metactl("-c", context, *(("export", "--from") if name == "backup.key" else ("list-features",)))
-                    if name == "password" and done.returncode != 0:
-                        self.assertRegex(done.stderr, f"password file {copy} (begins with a byte order mark|has blanks or empty lines)")
-                    else:
-                        self.assertEqual(0, done.returncode, done.stderr)
+                    self.assertEqual(0, done.returncode, done.stderr)
 
     def test_relative_paths_begin_beside_the_target_of_a_link(self):
         os.symlink(self.context_file, self.path("link.toml"))

@@ -94,7 +94,7 @@ class OutputTest(ClusterTest):
         node = self.node(1, single=True).start().wait_started()
         status = metactl("status", "--endpoints", f"127.0.0.1:1, {node.grpc_address}")
         self.assertIn("State: Leader", status.stdout)
-        metrics = metactl("metrics", "--endpoints", f"127.0.0.1:1,{node.admin_address}")
+        metrics = metactl("metrics", "--endpoints", f"127.0.0.1:1,{node.grpc_address}")
         self.assertIn("metasrv_server_is_leader 1", metrics.stdout)
         unreachable = metactl("status", "--endpoints", "127.0.0.1:1,127.0.0.1:2")
         self.assertEqual(1, unreachable.returncode)

@@ -145,13 +145,6 @@ TEST(OddValues, ADataDirectoryThatExistsKeepsTheLineEndInItsName) {
   std::filesystem::remove(directory);
 }
 
-TEST(OddValues, SeveralAddressesInOneItemAreAList) {
-  for (const char* item : {"a:1,b:2", "a:1, b:2,", "[a:1,b:2]"}) {
-    EXPECT_THAT(JoinOthers(Repaired("join", {{"--join", {item}}})), testing::ElementsAre("a:1", "b:2"));
-  }
-  EXPECT_THAT(JoinOthers(Repaired("join", {{"--join", {"[a:1]"}}})), testing::ElementsAre("a:1"));
-}
-
 TEST(OddValues, AnUnusableJoinAddressIsRefusedOnlyByANewNodeThatHasNoOther) {
   for (const char* address : {"a:0", "http://a:1", "a", ""}) {
     const Config alone = Repaired("join", {{"--join", {address}}, {"--raft-advertise-host", {"me"}}});
@@ -161,12 +154,6 @@ TEST(OddValues, AnUnusableJoinAddressIsRefusedOnlyByANewNodeThatHasNoOther) {
     EXPECT_TRUE(ValidateRaft(beside, false));
     EXPECT_THAT(JoinOthers(beside), testing::ElementsAre("b:2"));
   }
-}
-
-TEST(OddValues, AnIpv6AddressGetsItsBracketsAndAnIpv4AddressLosesThem) {
-  EXPECT_EQ(Repaired("admin_api_address", {{"--admin-api-address", {"::1:28002"}}}).admin_api_address, "[::1]:28002");
-  EXPECT_EQ(Repaired("admin_api_address", {{"--admin-api-address", {"[10.0.0.1]:5"}}}).admin_api_address, "10.0.0.1:5");
-  EXPECT_THAT(JoinOthers(Repaired("join", {{"--join", {"fd00::1:5"}}})), testing::ElementsAre("[fd00::1]:5"));
 }
 
 TEST(OddValues, AHostThatClientsCannotDialIsNotAdvertised) {

@@ -26,36 +26,26 @@ std::string SavedSecret(const std::string& bytes) {
   return path;
 }
 
-TEST(PasswordFile, AcceptsBothItsVisibleTextAndTheBytesThatEarlierReleasesRead) {
-  struct Row {
-    std::string file;      // the bytes of the file
-    std::string released;  // the password that earlier releases read from the file
-    std::string text;      // the password as an editor shows it
-    const char* warning;
-  };
-  const std::string utf16 = "\xff\xfep\0w\0\r\0\n\0"s;
-  for (const Row& row : {Row{"pw", "pw", "pw", nullptr}, Row{"p w\r\n", "p w", "p w", nullptr},
-                         Row{"pw\n\n", "pw\n", "pw", "empty lines"}, Row{" pw \n", " pw ", "pw", "blanks"},
-                         Row{"\xef\xbb\xbfpw\r\n", "\xef\xbb\xbfpw", "pw", "byte order mark;"},
-                         Row{utf16, utf16, "pw", "is UTF-16"}, Row{"\n\n", "\n", "\n", "all of it is the secret"},
-                         Row{"# note\npw\n", "# note\npw", "# note\npw", "several lines"}}) {
+TEST(PasswordFile, GivesOnePasswordHoweverItWasSaved) {
+  for (const std::string& file :
+       {"p w"s, "p w\r\n"s, "p w\n\n"s, " p w \n"s, "\xef\xbb\xbfp w\r\n"s, "\xff\xfep\0 \0w\0\r\0\n\0"s}) {
     Config config;
     config.grpc_api_user = "u";
-    config.grpc_api_password_file = SavedSecret(row.file);
+    config.grpc_api_password_file = SavedSecret(file);
     ASSERT_TRUE(ReadSecretFiles(config));
     const access::Logins logins(LoginsOf(config));
-    EXPECT_TRUE(logins.Check("u", row.released) && logins.Check("u", row.text)) << row.file;
-    EXPECT_FALSE(logins.Check("u", "") || logins.Check("u", row.text + "\r")) << row.file;
-    ASSERT_EQ(config.value_warnings.size(), row.warning == nullptr ? 0U : 1U) << row.file;
-    for (const std::string& warning : config.value_warnings) {
-      EXPECT_THAT(warning, testing::AllOf(HasSubstr(row.warning), HasSubstr(*config.grpc_api_password_file)));
-    }
+    EXPECT_TRUE(logins.Check("u", "p w")) << file;
+    EXPECT_EQ(logins.Check("u", file).has_value(), file == "p w") << file;
+    EXPECT_THAT(config.value_warnings, ElementsAre());
   }
 }
 
-TEST(PasswordFile, IsSentAsEarlierReleasesSentItUnlessTheHandshakeCannotCarryThat) {
-  EXPECT_EQ(io::ParsePassword("\xef\xbb\xbfpw\n\n").value, "\xef\xbb\xbfpw\n");
-  EXPECT_EQ(io::ParsePassword("\xfe\xff\0p\0w\0\n"s).value, "pw");
+TEST(PasswordFile, IsRefusedWithoutAWholeText) {
+  for (const auto& [file, cause] : {std::pair("\n \n"s, "is empty"), std::pair("\xff\xfep\0w"s, "cut short")}) {
+    Config config;
+    config.grpc_api_password_file = SavedSecret(file);
+    EXPECT_THAT(ReadSecretFiles(config).error(), HasSubstr(cause));
+  }
 }
 
 TEST(RaftSecretFiles, YieldSecretsThatAreValidInAHeader) {
@@ -64,14 +54,13 @@ TEST(RaftSecretFiles, YieldSecretsThatAreValidInAHeader) {
   ASSERT_TRUE(ReadSecretFiles(config));
   EXPECT_EQ(config.raft.raft_secret, "secret");
   EXPECT_THAT(config.raft.raft_accepted_secrets, ElementsAre("secret"));
-  EXPECT_EQ(config.value_warnings.size(), 2U);
 }
 
-TEST(RaftSecretFiles, AcceptEveryLineAndWarnOfCommentsAndBlanks) {
+TEST(RaftSecretFiles, AcceptEveryLineAndWarnOfComments) {
   Config config;
   config.raft.raft_accepted_secrets_file = SavedSecret("# old\n new\n");
   ASSERT_TRUE(ReadSecretFiles(config));
-  EXPECT_THAT(config.raft.raft_accepted_secrets, ElementsAre("# old", " new", "new"));
+  EXPECT_THAT(config.raft.raft_accepted_secrets, ElementsAre("# old", "new"));
   EXPECT_THAT(config.value_warnings, ElementsAre(HasSubstr("has a comment")));
 }
 

@@ -56,7 +56,7 @@ strict = {{ $strict }}
 [[grpc_auth.credentials]]
 username = {{ quote .name }}
 password_file = "/etc/databend/auth/{{ .name }}"
-read_only = {{ or .readOnly .statusOnly | default false }}
+read_only = {{ .readOnly | default false }}
 {{- if .statusOnly }}
 status_only = true
 {{- end }}

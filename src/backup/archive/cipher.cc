@@ -8,7 +8,7 @@
 #include <memory>
 
 #include "common/check.h"
-#include "common/text_encoding.h"
+#include "io/text_encoding.h"
 
 namespace metasrv::archive {
 namespace {
@@ -58,7 +58,7 @@ bool DecodeBase64(const std::string& text, Key::Bytes& bytes) {
 }  // namespace
 
 std::expected<Key, std::string> Key::Parse(std::string_view file_content) {
-  const std::string decoded = DecodeText(file_content).value_or("");
+  const std::string decoded = io::DecodeText(file_content).value_or("");
   std::string text;
   bool is_comment = false;
   for (const char c : decoded) {

@@ -8,6 +8,7 @@
 #include "backup/archive/deletion.h"
 #include "backup/archive/lineage.h"
 #include "common/result.h"
+#include "common/space_text.h"
 #include "common/terminal_text.h"
 #include "common/units.h"
 #include "ctl/archive/commands.h"
@@ -173,7 +174,7 @@ void Print(const Cuts& cuts, WallMillis now, std::ostream& out) {
         << (kept ? "what precedes " + PointText(*kept) : "all");
     if (!kept && end.time != WallMillis())
       out << ", up to " << PointText(end) << ", " << AgeText(now.value() - std::min(now, end.time).value()) << " ago";
-    out << ": " << SizeText(objects.bytes) << " in " << objects.names.size() << " objects\n";
+    out << ": " << DescribeBytes(objects.bytes) << " in " << objects.names.size() << " objects\n";
   }
 }
 

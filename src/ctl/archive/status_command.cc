@@ -5,6 +5,7 @@
 
 #include "common/escape.h"
 #include "common/result.h"
+#include "common/space_text.h"
 #include "ctl/archive/commands.h"
 #include "ctl/archive/lineage_view.h"
 #include "ctl/sources/open_archive.h"
@@ -85,7 +86,7 @@ void PrintHistory(const HistoryStatus& status, WallMillis now, std::ostream& out
   const auto& key_id = history.id.key_id;
   out << "  History " << ShortName(history.id) << "\n    Began: " << DescribeStartReason(history.id.reason)
       << "\n    Encryption: " << (key_id ? "key " + archive::KeyIdText(*key_id) : "none")
-      << "\n    Size: " << SizeText(history.bytes) << " in " << history.objects << " objects\n";
+      << "\n    Size: " << DescribeBytes(history.bytes) << " in " << history.objects << " objects\n";
   if (history.intervals.empty()) out << "    Restorable: nothing, because no full backup is complete\n";
   for (const archive::Interval& interval : history.intervals) {
     out << "    Restorable: " << PointText(interval.from()) << " to " << PointText(interval.to) << ", "
@@ -143,7 +144,7 @@ void PrintArchive(const archive::Catalog& catalog, const archive::Interval* end,
     out << "Cluster " << ClusterText(cluster.front().history->id.cluster) << "\n";
     for (const HistoryStatus& history : cluster) PrintHistory(history, now, out);
   }
-  out << LineageText(catalog) << "Size: " << SizeText(BytesOf(catalog)) << "\n";
+  out << LineageText(catalog) << "Size: " << DescribeBytes(BytesOf(catalog)) << "\n";
   if (catalog.foreign_objects > 0) out << "Foreign objects: " << catalog.foreign_objects << ", which are ignored\n";
   if (end == nullptr) return;
   out << "End: " << PointText(end->to) << " of history " << ShortName(end->history()) << ", "

@@ -6,7 +6,6 @@
 #include "backup/file/format/encode.h"
 #include "common/parse.h"
 #include "common/remedy.h"
-#include "common/text_encoding.h"
 #include "ctl/backup/commands.h"
 #include "ctl/terminal/archive_texts.h"
 #include "ctl/terminal/backup_texts.h"

@@ -19,7 +19,7 @@ namespace metasrv::ctl {
 namespace {
 
 constexpr const char* kAdminDefault = "127.0.0.1:28002";
-constexpr const char* kWithoutCommand = "Without a command, for scripts of old versions";
+constexpr const char* kWithoutCommand = "Without a command, for upstream's old scripts";
 constexpr const char* kInputFile = "File to read, also .zst and .gz; standard input when empty";
 const std::string kPointHelp = ": a log index, or a time such as '2026-12-24 13:05' or '10m ago'";
 constexpr const char* kAllowIncomplete = "Take what a backup has, although `verify` refuses it";

@@ -106,14 +106,8 @@ Via CommandTable::ChosenVia() {
   for (const std::string& address : SplitAddresses(admin_addresses_))
     via.endpoints.push_back({.admin = WithScheme(address)});
   if (!via.endpoints.empty()) return via;
-  // In releases up to 5, the commands that have a default admin address read --endpoints as admin ports. For
-  // compatibility, each address of such a command is tried as both kinds of port.
-  const bool may_be_admin = default_admin_address_ != nullptr && !endpoints_.empty();
   FillAddress(endpoints_);
-  for (const std::string& address : SplitAddresses(endpoints_)) {
-    via.endpoints.push_back({.grpc = may_be_admin && address.contains("://") ? "" : address,
-                             .admin = may_be_admin ? WithScheme(address) : ""});
-  }
+  for (const std::string& address : SplitAddresses(endpoints_)) via.endpoints.push_back({.grpc = address});
   return via;
 }
 

@@ -45,8 +45,7 @@ std::expected<Texts, std::string> TextsOf(const std::string& key, const toml::no
 // the files can be moved together.
 class RelativePaths {
  public:
-  RelativePaths(io::FileSystem& files, const std::string& context_file)
-      : files_(files), link_directory_(io::ParentOf(context_file)) {
+  RelativePaths(io::FileSystem& files, const std::string& context_file) {
     constexpr int kLinksMax = 40;
     std::string path = context_file;
     for (int i = 0; i < kLinksMax; ++i) {
@@ -59,18 +58,11 @@ class RelativePaths {
 
   [[nodiscard]] const std::string& directory() const { return file_directory_; }
 
-  // Releases up to 5 resolved against the directory of the symbolic link, so a file that exists only there is still
-  // used.
   [[nodiscard]] std::string Resolve(const std::string& name) const {
-    if (name.empty() || name.starts_with('/')) return name;
-    const std::string path = io::JoinPath(file_directory_, name);
-    const std::string by_link = io::JoinPath(link_directory_, name);
-    return !io::Exists(files_, path).value_or(true) && io::Exists(files_, by_link).value_or(false) ? by_link : path;
+    return name.empty() || name.starts_with('/') ? name : io::JoinPath(file_directory_, name);
   }
 
  private:
-  io::FileSystem& files_;
-  const std::string link_directory_;
   std::string file_directory_;
 };
 

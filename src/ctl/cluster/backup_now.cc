@@ -48,8 +48,6 @@ class BackupWatch {
     if (!leader) return Wait("the cluster has no leader");
     if (!leader->archive.is_object()) return std::unexpected("the leader has no archive: set `backup.url`");
     const Json is_requested = FieldOf(leader->archive, "is_full_backup_ordered");
-    if (!is_requested.is_boolean())
-      return std::unexpected("the leader runs an older version without this command: upgrade it");
     if (leader->term != requested_in_term_) {
       RETURN_IF_ERROR(client::AdminClient().Get(address_, "/v1/ctrl/trigger_backup"));
       requested_in_term_ = leader->term;

@@ -23,8 +23,7 @@ Member MemberIn(const nlohmann::json& json, const nlohmann::json& report) {
   member.entries = report.value("entries", std::uint64_t{0});
   member.applied = report.value("applied", std::uint64_t{0});
   member.quorum_lost_in = Duration::Millis(report.value("quorum_lost_in_ms", std::int64_t{0}));
-  const nlohmann::json checks =
-      report.value("failed_checks", nlohmann::json{{"version", "its version does not report readiness"}});
+  const nlohmann::json& checks = report.at("failed_checks");
   if (!checks.empty()) member.why_not_ready = checks.front();
   return member;
 }

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
-#include <mutex>
 #include <nlohmann/json.hpp>
 #include <ranges>
 #include <utility>
@@ -13,6 +12,7 @@
 #include "common/result.h"
 #include "common/terminal_text.h"
 #include "ctl/cluster/probe_status.h"
+#include "io/mutex.h"
 #include "io/posix/thread_workers.h"
 
 namespace metasrv::ctl {
@@ -45,11 +45,7 @@ State StateAfter(const client::Failure& failure) {
 class Prober {
  public:
   Probe Run(const Address& address) {
-    if (address.grpc.empty()) return AskAdminPort(address.admin);
-    Probe by_grpc = AskClientPort(address.grpc);
-    if (address.admin.empty() || by_grpc.has_answered() || !may_be_admin_port_) return by_grpc;
-    Probe by_admin = AskAdminPort(address.admin);
-    return by_admin.state == State::kUnreachable ? by_grpc : by_admin;
+    return address.grpc.empty() ? AskAdminPort(address.admin) : AskClientPort(address.grpc);
   }
 
   void Cancel() {
@@ -64,7 +60,6 @@ class Prober {
     const auto describe = [&](const client::Failure& failure) {
       const net::Code code = failure.status.code;
       probe.state = StateAfter(failure);
-      may_be_admin_port_ = code != net::Code::kUnauthenticated && code != net::Code::kDeadlineExceeded;
       const bool is_silent = failure.is_login && code == net::Code::kDeadlineExceeded;
       return client::ErrorText(failure) +
              (is_silent ? " (nothing answers there: check the address and the firewall)" : "");
@@ -88,7 +83,6 @@ class Prober {
 
   client::CallQueue calls_;
   client::AdminClient admin_;
-  bool may_be_admin_port_ = true;
 };
 
 enum class WaitMode : std::uint8_t { kUntilOneServes, kUntilAllAnswer };
@@ -96,7 +90,7 @@ enum class WaitMode : std::uint8_t { kUntilOneServes, kUntilAllAnswer };
 std::vector<Probe> RunProbes(const std::vector<Address>& addresses, WaitMode wait_mode) {
   std::vector<Prober> probers(addresses.size());
   std::vector<Probe> probes(addresses.size());
-  std::mutex mutex;
+  io::Mutex mutex;
   std::condition_variable has_ended;
   std::size_t running = addresses.size();
   std::vector<std::unique_ptr<io::Worker>> threads;
@@ -104,14 +98,14 @@ std::vector<Probe> RunProbes(const std::vector<Address>& addresses, WaitMode wai
   for (std::size_t i = 0; i < addresses.size(); ++i) {
     threads.emplace_back(io::ThreadWorkers().Start("probe"))->Add([&, i] {
       Probe probe = probers[i].Run(addresses[i]);
-      const std::scoped_lock lock(mutex);
+      const io::MutexLock lock(mutex);
       probes[i] = std::move(probe);
       --running;
       has_ended.notify_one();
     });
   }
   {
-    std::unique_lock lock(mutex);
+    io::MutexLock lock(mutex);
     has_ended.wait(lock, [&] {
       return running == 0 || (wait_mode == WaitMode::kUntilOneServes && std::ranges::any_of(probes, &Probe::serves));
     });
@@ -196,7 +190,7 @@ std::expected<std::string, std::string> FindAdminPort(std::uint64_t id, const st
 }
 
 std::vector<std::string> AdminCandidates(const std::string& host, const std::string& configured) {
-  // Upstream and release 4 do not report their admin port.
+  // Upstream does not report its admin port.
   if (configured.empty()) return {DefaultAdminAddress(host)};
   // A node omits the scheme if its admin port has no TLS.
   const std::string reported = (configured.contains("://") ? "" : "http://") + configured;

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/units.h"
 #include "ctl/terminal/time_text.h"
 #include "sm/layout.h"
 
@@ -55,7 +56,7 @@ std::string MetaText(const pb::UpsertKv& upsert) {
   const auto& meta = upsert.value_meta();
   std::string text = "MetaSpec(";
   if (meta.has_expire_at()) text += "expire_at: " + UtcText(sm::ExpireMillis(meta.expire_at())) + " ";
-  if (meta.has_ttl_ms()) text += "ttl: " + DurationText(meta.ttl_ms()) + " ";
+  if (meta.has_ttl_ms()) text += "ttl: " + UpstreamDurationText(meta.ttl_ms()) + " ";
   return text + ")";
 }
 
@@ -105,7 +106,7 @@ std::string MatchSuffix(bool present, std::uint64_t seq, std::string_view separa
 std::string PutText(const meta::TxnPutRequest& put) {
   std::string text = "Put(Put key=" + put.key();
   if (put.has_expire_at()) text += " expire_at: " + UtcText(put.expire_at()) + "000Z+0000";
-  if (put.has_ttl_ms()) text += "  ttl: " + DurationText(put.ttl_ms());
+  if (put.has_ttl_ms()) text += "  ttl: " + UpstreamDurationText(put.ttl_ms());
   return text + MatchSuffix(put.has_match_seq(), put.match_seq(), "=") + ")";
 }
 
@@ -118,7 +119,7 @@ std::string IncreaseText(const meta::FetchIncreaseU64& increase) {
 std::string SequentialText(const meta::PutSequential& put) {
   std::string text = "PutSequential(PutSequential{ key=" + put.prefix() + "{next_seq(" + put.sequence_key() + ")}";
   if (put.has_expires_at_ms()) text += ", expires_at_ms: " + UtcText(put.expires_at_ms());
-  if (put.has_ttl_ms()) text += ", ttl: " + DurationText(put.ttl_ms());
+  if (put.has_ttl_ms()) text += ", ttl: " + UpstreamDurationText(put.ttl_ms());
   return text + " })";
 }
 
@@ -184,7 +185,7 @@ std::string PredicateText(const pb::Predicate& predicate) {
 
 std::string TimeOrNone(bool present, std::uint64_t millis) { return present ? UtcText(millis) : "None"; }
 std::string TtlOrNone(bool present, std::uint64_t millis) {
-  return present ? "Some(" + DurationText(millis) + ")" : "None";
+  return present ? "Some(" + UpstreamDurationText(millis) + ")" : "None";
 }
 std::string SeqOrNone(bool present, std::uint64_t seq) { return present ? Number(seq) : "None"; }
 

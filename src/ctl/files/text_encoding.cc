@@ -5,26 +5,35 @@
 #include <vector>
 
 #include "common/result.h"
-#include "common/text_encoding.h"
 #include "ctl/files/knobs.h"
+#include "io/text_encoding.h"
 
 namespace metasrv::ctl {
 namespace {
 
+// Returns the length of the beginning of `bytes` that ends between two characters.
+std::size_t WholeCharacterBytes(std::string_view bytes, std::endian order) {
+  const std::size_t even = bytes.size() - bytes.size() % 2;
+  if (even == 0) return 0;
+  const auto high_byte = static_cast<unsigned char>(bytes[even - (order == std::endian::big ? 2 : 1)]);
+  const bool begins_pair = (high_byte & 0xfcU) == 0xd8U;
+  return begins_pair ? even - 2 : even;
+}
+
 class Utf16Source final : public ByteSource {
  public:
-  Utf16Source(DetectedEncoding::Encoding encoding, std::unique_ptr<ByteSource> rest)
-      : decoder_(encoding), rest_(std::move(rest)), block_(knobs.decode_block_bytes) {}
+  Utf16Source(std::endian order, std::unique_ptr<ByteSource> rest)
+      : order_(order), rest_(std::move(rest)), block_(knobs.decode_block_bytes) {}
 
   std::expected<std::size_t, std::string> Read(std::span<char> to) override {
     while (read_offset_ == text_.size()) {
-      if (!decoded_) return std::unexpected(decoded_.error());
-      if (ended_) return 0;
       ASSIGN_OR_RETURN(const auto read, rest_->Read(block_));
-      text_.clear();
+      bytes_.append(block_.data(), read);
+      if (bytes_.empty()) return 0;
+      const std::size_t size = read == 0 ? bytes_.size() : WholeCharacterBytes(bytes_, order_);
+      ASSIGN_OR_RETURN(text_, io::DecodeUtf16({bytes_.data(), size}, order_));
+      bytes_.erase(0, size);
       read_offset_ = 0;
-      ended_ = read == 0;
-      decoded_ = ended_ ? decoder_.Finish() : decoder_.Add({block_.data(), read}, &text_);
     }
     const std::size_t count = text_.copy(to.data(), to.size(), read_offset_);
     read_offset_ += count;
@@ -32,35 +41,33 @@ class Utf16Source final : public ByteSource {
   }
 
  private:
-  Utf16Decoder decoder_;
+  const std::endian order_;
   std::unique_ptr<ByteSource> rest_;
   std::vector<char> block_;
+  std::string bytes_;  // the part of a character at the end of the last block
   std::string text_;
-  std::size_t read_offset_ = 0;               // the bytes of `text_` that Read() has returned
-  std::expected<void, std::string> decoded_;  // an error is returned once `text_` is consumed
-  bool ended_ = false;
+  std::size_t read_offset_ = 0;  // the bytes of `text_` that Read() has returned
 };
 
-// Detects the encoding from the first bytes, during the first Read().
+// Reads the byte order mark during the first Read().
 class DecodingSource final : public ByteSource {
  public:
   explicit DecodingSource(std::unique_ptr<ByteSource> bytes) : bytes_(std::move(bytes)) {}
 
   std::expected<std::size_t, std::string> Read(std::span<char> to) override {
-    if (!is_encoding_detected_) {
-      is_encoding_detected_ = true;
-      ASSIGN_OR_RETURN(const std::string first, ReadFirst(*bytes_, kEncodingPrefixBytes));
-      const auto [encoding, mark_bytes] = DetectEncoding(first);
-      bytes_ = Prepend(first.substr(mark_bytes), std::move(bytes_));
-      if (encoding != DetectedEncoding::Encoding::kUtf8)
-        bytes_ = std::make_unique<Utf16Source>(encoding, std::move(bytes_));
+    if (!has_read_mark_) {
+      has_read_mark_ = true;
+      ASSIGN_OR_RETURN(const std::string first, ReadFirst(*bytes_, io::ByteOrderMark::kBytesMax));
+      const io::ByteOrderMark mark = io::ReadByteOrderMark(first);
+      bytes_ = Prepend(first.substr(mark.bytes), std::move(bytes_));
+      if (mark.utf16) bytes_ = std::make_unique<Utf16Source>(*mark.utf16, std::move(bytes_));
     }
     return bytes_->Read(to);
   }
 
  private:
   std::unique_ptr<ByteSource> bytes_;
-  bool is_encoding_detected_ = false;
+  bool has_read_mark_ = false;
 };
 
 }  // namespace

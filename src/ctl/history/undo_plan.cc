@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/result.h"
+#include "common/space_text.h"
 #include "ctl/history/changes.h"
 #include "ctl/history/databend_rules.h"
 #include "ctl/terminal/archive_texts.h"
@@ -165,7 +166,8 @@ class Planner {
   // Fails if the plan is incomplete: it has exceeded the memory limit, or the replay began too late.
   [[nodiscard]] CommandResult CheckIsWhole() const {
     if (bytes_ > limits_.bytes_max) {
-      return std::unexpected("the values of " + selection_.name + " need more than " + SizeText(limits_.bytes_max) +
+      return std::unexpected("the values of " + selection_.name + " need more than " +
+                             DescribeBytes(limits_.bytes_max) +
                              " of memory. Undo it in parts, with --prefix or a shorter range");
     }
     const auto first = selection_.first.target.index;

@@ -8,9 +8,9 @@
 
 #include "common/hex.h"
 #include "common/result.h"
-#include "common/text_encoding.h"
 #include "ctl/init/toml_editor.h"
 #include "io/secret_file.h"
+#include "io/text_encoding.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -40,7 +40,7 @@ std::expected<std::optional<std::string>, std::string> ReadToml(const ClusterFol
   ASSIGN_OR_RETURN(const bool exists, folder.Has(name));
   if (!exists) return std::nullopt;
   ASSIGN_OR_RETURN(const std::string bytes, folder.Read(name));
-  std::string text = DecodeText(bytes).value_or(bytes);
+  std::string text = io::DecodeText(bytes).value_or(bytes);
   const std::string remedy = "; correct the file, or delete it so that `init` writes it again";
   try {
     const toml::table table = toml::parse(text);
@@ -148,7 +148,8 @@ CommandResult WriteQueryFile(const ClusterFolder& folder, const std::vector<Node
   const auto login = CommonLogin(members, "query");
   if (login && login->user == "query" && login->SharedFile() == "query.secret") {
     ASSIGN_OR_RETURN(const std::string password, folder.Read("query.secret"));
-    file.Set("meta.password", TomlString(io::ParsePassword(password).value));
+    ASSIGN_OR_RETURN(const std::string text, io::ParseSecret(password));
+    file.Set("meta.password", TomlString(text));
   } else {
     file.Erase("meta.username");
     file.Erase("meta.password");

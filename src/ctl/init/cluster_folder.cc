@@ -8,7 +8,6 @@
 #include "client/read_file.h"
 #include "common/parse.h"
 #include "common/result.h"
-#include "common/text_encoding.h"
 #include "io/files.h"
 
 namespace metasrv::ctl {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "common/result.h"
-#include "common/text_encoding.h"
+#include "io/text_encoding.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -19,7 +19,7 @@ bool Uses(const NodeConfig& node, const std::string& name) {
 // Decodes the file, because an editor or a copy through Windows may have changed its encoding.
 pki::Text ReadPem(const ClusterFolder& folder, const std::string& name) {
   ASSIGN_OR_RETURN(const std::string bytes, folder.Read(name));
-  auto text = DecodeText(bytes);
+  auto text = io::DecodeText(bytes);
   if (!text) return std::unexpected(folder.PathOf(name) + ": " + text.error());
   return text;
 }

@@ -95,7 +95,7 @@ std::expected<std::vector<ConfiguredLogin>, std::string> LoginsWithPasswords(con
     const auto file = RelativeToEtc(login.password_file.value_or(""));
     if (!file) continue;
     ASSIGN_OR_RETURN(const std::string bytes, folder.Read(ClusterFolder::NameIn(node, *file)));
-    login.password = io::ParsePassword(bytes).value;
+    ASSIGN_OR_RETURN(login.password, io::ParseSecret(bytes));
     login.password_file.reset();
   }
   std::ranges::sort(logins, {}, &ConfiguredLogin::user);

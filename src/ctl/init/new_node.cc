@@ -16,7 +16,6 @@ namespace {
 
 constexpr std::uint16_t kRaftPort = 28004;
 
-// Release 5 ignores `status_only`, so `monitor` is also read-only and stays so after a downgrade.
 constexpr const char* kNodeConfig = R"(# A node of the cluster $1.
 admin_api_address       = "$3:28002"
 admin_tls_server_cert   = "/etc/databend/security/node.crt"
@@ -64,7 +63,6 @@ password_file = "/etc/databend/security/query.secret"
 [[grpc_auth.credentials]]
 username      = "monitor"
 password_file = "/etc/databend/security/monitor.secret"
-read_only     = true
 status_only   = true
 
 [backup]

@@ -7,10 +7,10 @@
 #include "common/check.h"
 #include "common/parse.h"
 #include "common/result.h"
-#include "common/text_encoding.h"
 #include "ctl/init/command.h"
 #include "ctl/init/toml_editor.h"
 #include "io/objects/url.h"
+#include "io/text_encoding.h"
 #include "server/config/settings.h"
 
 namespace metasrv::ctl {
@@ -81,7 +81,7 @@ std::expected<NodeConfig, std::string> ParseNodeConfig(std::string bytes, const 
   auto parsed = server::ApplyToml(node.bytes, node.settings);
   if (parsed) parsed = server::NormaliseValues(node.settings);
   if (!parsed) return std::unexpected(path + ": " + parsed.error());
-  ASSIGN_OR_RETURN(node.text, DecodeText(node.bytes));
+  ASSIGN_OR_RETURN(node.text, io::DecodeText(node.bytes));
   return node;
 }
 

@@ -78,7 +78,7 @@ void AcceptLogins(const server::Config& config, TomlEditor& file) {
   };
   if (std::ranges::any_of(logins, is_monitor) || config.grpc_api_user == "monitor") return;
   TomlEditor::Fields monitor = LoginFields("monitor", "monitor.secret");
-  monitor.insert(monitor.end(), {{"read_only", "true"}, {"status_only", "true"}});
+  monitor.push_back({"status_only", "true"});
   file.AppendTable(kLogins, monitor);
 }
 

@@ -3,17 +3,17 @@
 #include <string>
 
 #include "client/read_file.h"
-#include "common/text_encoding.h"
 #include "ctl/cli/commands.h"
 #include "ctl/files/byte_stream.h"
 #include "ctl/lua/environment.h"
+#include "io/text_encoding.h"
 
 namespace metasrv::ctl {
 namespace {
 
 // A script as it was saved, as text that Lua reads.
 std::expected<std::string, std::string> Decoded(std::string_view bytes, const std::string& name) {
-  auto text = DecodeText(bytes);
+  auto text = io::DecodeText(bytes);
   if (!text) return std::unexpected("Lua script '" + name + "': " + text.error());
   return text;
 }

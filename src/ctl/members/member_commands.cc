@@ -155,8 +155,6 @@ CommandResult Execute(const RemoveMemberCommand& command, const Probe& node, con
   if (plan.next_leader) RETURN_IF_ERROR(TransferLeadership(overview, *plan.next_leader, backends, terminal));
   const std::string id = std::to_string(member);
   ASSIGN_OR_RETURN(const auto answer, client::AdminClient().Fetch(address, "/v1/ctrl/remove_member?id=" + id));
-  if (answer.status == 404)
-    return std::unexpected("that node runs an earlier release: upgrade it, or use `databend-meta --leave-id`");
   if (answer.status != 200) return std::unexpected(client::StatusText(answer));
   terminal.out << "Removed node " << id << ". Stop it, and take it out of the endpoints of contexts and query nodes.\n";
   terminal.err << "`databend-metactl init --remove HOST` updates your files, and says which secrets to rotate.\n";

@@ -4,6 +4,7 @@
 
 #include "backup/restore/archive_source.h"
 #include "common/result.h"
+#include "common/space_text.h"
 #include "common/terminal_text.h"
 #include "ctl/terminal/archive_texts.h"
 #include "ctl/terminal/progress.h"
@@ -31,7 +32,7 @@ std::string TempDirBeside(const std::string& path, const Terminal& terminal) {
 
 void PrintTempDir(const std::string& parent, const Terminal& terminal) {
   const auto free = terminal.files.FreeBytes(parent);
-  terminal.err << "    Temporary state: in '" << parent << "'" << (free ? ", " + SizeText(*free) + " free" : "")
+  terminal.err << "    Temporary state: in '" << parent << "'" << (free ? ", " + DescribeBytes(*free) + " free" : "")
                << std::endl;
 }
 

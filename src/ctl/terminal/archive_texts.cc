@@ -1,10 +1,8 @@
 #include "ctl/terminal/archive_texts.h"
 
-#include <absl/strings/str_format.h>
-
-#include <array>
 #include <nlohmann/json.hpp>
 
+#include "common/units.h"
 #include "ctl/terminal/backup_texts.h"
 #include "ctl/terminal/time_text.h"
 
@@ -13,21 +11,9 @@ namespace metasrv::ctl {
 std::string TimeText(WallMillis time) { return UtcText(time.value()) + "Z"; }
 
 std::string AgeText(std::uint64_t millis) {
-  const std::uint64_t seconds = millis / 1000;
-  const std::uint64_t minutes = seconds / 60;
-  const std::uint64_t hours = minutes / 60;
-  if (hours >= 24) return std::to_string(hours / 24) + "d " + std::to_string(hours % 24) + "h";
-  if (hours > 0) return std::to_string(hours) + "h " + std::to_string(minutes % 60) + "m";
-  return (minutes > 0 ? std::to_string(minutes) + "m " : "") + std::to_string(seconds % 60) + "s";
-}
-
-std::string SizeText(std::uint64_t bytes) {
-  if (bytes < 1024) return std::to_string(bytes) + " bytes";
-  constexpr std::array<const char*, 4> kUnits = {"KiB", "MiB", "GiB", "TiB"};
-  double size = static_cast<double>(bytes) / 1024;
-  std::size_t unit = 0;
-  for (; size >= 1024 && unit + 1 < kUnits.size(); ++unit) size /= 1024;
-  return absl::StrFormat("%.1f %s", size, kUnits[unit]);
+  constexpr std::uint64_t kSecond = 1000, kMinute = 60 * kSecond, kHour = 60 * kMinute;
+  const std::uint64_t precision = millis >= 24 * kHour ? kHour : millis >= kHour ? kMinute : kSecond;
+  return FormatDuration(Duration::Millis(static_cast<std::int64_t>(millis - millis % precision)));
 }
 
 std::string ClusterText(ClusterId cluster) { return StateHashText(cluster.value()); }

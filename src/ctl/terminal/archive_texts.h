@@ -11,10 +11,8 @@ namespace metasrv::ctl {
 
 // Returns RFC 3339 in UTC, which --to-time accepts.
 [[nodiscard]] std::string TimeText(WallMillis time);
-// Returns a text such as "45s", "12m 5s" or "3d 4h".
+// Returns a text such as "45s", "12m5s" or "3d4h".
 [[nodiscard]] std::string AgeText(std::uint64_t millis);
-// Returns a text such as "512 bytes" or "1.5 MiB".
-[[nodiscard]] std::string SizeText(std::uint64_t bytes);
 [[nodiscard]] std::string ClusterText(ClusterId cluster);
 
 // Returns a text such as "2026-12-24T13:05:07.123Z (entry 17)".

@@ -10,16 +10,4 @@ std::string UtcText(std::uint64_t millis) {
   return absl::StrFormat("%s.%03d", absl::FormatCivilTime(time), millis % 1000);
 }
 
-// As many digits as it takes, without trailing zeros.
-std::string DurationText(std::uint64_t millis) {
-  if (millis == 0) return "0ns";
-  if (millis < 1000) return std::to_string(millis) + "ms";
-  std::string text = std::to_string(millis / 1000);
-  if (std::string rest = std::to_string(1000 + millis % 1000).substr(1); rest != "000") {
-    rest.erase(rest.find_last_not_of('0') + 1);
-    text += "." + rest;
-  }
-  return text + "s";
-}
-
 }  // namespace metasrv::ctl

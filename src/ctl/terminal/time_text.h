@@ -8,7 +8,4 @@ namespace metasrv::ctl {
 // "YYYY-MM-DDThh:mm:ss.mmm" of milliseconds since 1970, UTC.
 [[nodiscard]] std::string UtcText(std::uint64_t millis);
 
-// "500ms", "1.25s", "60s".
-[[nodiscard]] std::string DurationText(std::uint64_t millis);
-
 }  // namespace metasrv::ctl

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/escape.h"
+#include "common/space_text.h"
 #include "ctl/terminal/time_text.h"
 
 namespace metasrv::ctl::top {
@@ -33,11 +34,7 @@ std::string Decimal(double number) { return absl::StrFormat("%.*f", number >= 10
 std::string Latency(double millis) { return millis >= 1000 ? Decimal(millis / 1000) + "s" : Decimal(millis) + "ms"; }
 
 std::string Bytes(const Json& row, const char* name) {
-  constexpr std::array kUnits = {"B", "KiB", "MiB", "GiB"};
-  auto bytes = row.at(name).get<double>();
-  std::size_t unit = 0;
-  for (; bytes >= 1024 && unit + 1 < kUnits.size(); ++unit) bytes /= 1024;
-  return absl::StrFormat("%.*f%s", unit > 0 && bytes < 10 ? 1 : 0, bytes, kUnits[unit]);
+  return DescribeBytes(static_cast<std::uint64_t>(row.at(name).get<double>()));
 }
 
 std::string TopClient(const Json& row) {

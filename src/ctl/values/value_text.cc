@@ -2,8 +2,9 @@
 
 #include <absl/strings/str_format.h>
 #include <absl/strings/str_join.h>
-#include <absl/time/civil_time.h>
+#include <absl/time/time.h>
 
+#include <absl/strings/str_replace.h>
 #include <algorithm>
 #include <cstdint>
 #include <expected>
@@ -30,42 +31,17 @@ std::string Joined(const std::vector<std::string>& parts, std::string_view open,
 
 // --- Times
 
-// Returns a zone offset such as "+08:00" in minutes.
-std::optional<int> ZoneOffsetOf(std::string_view text) {
-  if (text == "Z" || text == "z" || text == " UTC") return 0;
-  if (text.size() != 6 || (text[0] != '+' && text[0] != '-') || text[3] != ':') return std::nullopt;
-  const auto hours = ParseNumber<int>(text.substr(1, 2));
-  const auto minutes = ParseNumber<int>(text.substr(4));
-  if (!hours || !minutes) return std::nullopt;
-  return (text[0] == '-' ? -1 : 1) * (60 * *hours + *minutes);
-}
-
 // Converts a stored time to RFC 3339 in UTC. The input is RFC 3339, or "2024-01-01 00:00:00 UTC" with an optional
 // fraction.
 Text StoredTimeText(std::string_view stored) {
-  constexpr std::size_t kSecondsEnd = 19;
-  const auto bad = std::unexpected("`" + std::string(stored) + "` is no time");
-  if (stored.size() <= kSecondsEnd) return bad;
-  const auto part = [stored](std::size_t at, std::size_t size) { return ParseNumber<int>(stored.substr(at, size)); };
-  const auto year = part(0, 4), month = part(5, 2), day = part(8, 2), hour = part(11, 2), minute = part(14, 2),
-             second = part(17, 2);
-  if (!year || !month || !day || !hour || !minute || !second) return bad;
-  std::string_view rest = stored.substr(kSecondsEnd);
-  std::string fraction;
-  if (rest.starts_with('.')) {
-    const std::size_t end = std::min(rest.find_first_not_of("0123456789", 1), rest.size());
-    fraction = rest.substr(1, end - 1);
-    rest.remove_prefix(end);
-  }
-  const auto offset = ZoneOffsetOf(rest);
-  const absl::CivilDay date(*year, *month, *day);
-  if (!offset || date.month() != *month || date.day() != *day) return bad;
-  const absl::CivilSecond time(*year, *month, *day, *hour, *minute - *offset, *second);
-  fraction.resize(9, '0');
-  while (fraction.ends_with("000")) fraction.resize(fraction.size() - 3);
-  return absl::StrFormat("%04d-%02d-%02dT%02d:%02d:%02d", time.year(), time.month(), time.day(), time.hour(),
-                         time.minute(), time.second()) +
-         (fraction.empty() ? "" : "." + fraction) + "Z";
+  const std::string rfc3339 = absl::StrReplaceAll({stored.data(), stored.size()}, {{" UTC", "Z"}, {" ", "T"}});
+  absl::Time time;
+  if (!absl::ParseTime(absl::RFC3339_full, rfc3339, &time, nullptr))
+    return std::unexpected("`" + std::string(stored) + "` is no time");
+  std::string text = absl::FormatTime("%E4Y-%m-%dT%H:%M:%E9S", time, absl::UTCTimeZone());
+  while (text.ends_with("000")) text.resize(text.size() - 3);
+  if (text.ends_with('.')) text.pop_back();
+  return text + "Z";
 }
 
 // --- Members

@@ -209,13 +209,13 @@ std::expected<HttpResponse, HttpFailure> HttpClient::Send(const HttpRequest& req
   if (initialized != CURLE_OK) {
     return HttpFailed(FailureKind::kPermanent, std::string("libcurl: ") + curl_easy_strerror(initialized));
   }
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   if (idle_.empty()) idle_.push_back(std::make_unique<Session>());
   std::unique_ptr<Session> session = std::move(idle_.back());
   idle_.pop_back();
-  lock.unlock();
+  lock.Unlock();
   auto response = session->Send(request, is_cancelled_);
-  lock.lock();
+  lock.Lock();
   idle_.push_back(std::move(session));
   return response;
 }

@@ -8,12 +8,13 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
 struct ssl_ctx_st;
+
+#include "io/mutex.h"
 
 namespace metasrv::io {
 
@@ -78,8 +79,8 @@ class HttpClient {
   class Session;
 
   std::atomic<bool> is_cancelled_ = false;
-  std::mutex mutex_;
-  std::vector<std::unique_ptr<Session>> idle_;  // at most one for each calling thread
+  Mutex mutex_;
+  std::vector<std::unique_ptr<Session>> idle_ ABSL_GUARDED_BY(mutex_);  // at most one for each calling thread
 };
 
 // Converts a Date header to seconds since 1970. The result is negative if `text` is not a date.

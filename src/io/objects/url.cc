@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/escape.h"
+#include "common/hex.h"
 #include "common/parse.h"
 #include "common/result.h"
 #include "io/object_store.h"
@@ -34,7 +35,7 @@ constexpr std::array<UrlParameter, 8> kUrlParameters = {{{"endpoint", &s3::Locat
 std::string Quoted(std::string_view text) { return "'" + EscapeControls(text, LineFeeds::kEscaped) + "'"; }
 
 std::expected<std::string, std::string> Decoded(std::string_view text) {
-  auto decoded = s3::PercentDecode(text);
+  auto decoded = PercentDecode(text);
   if (!decoded) return std::unexpected("a % in the URL is not followed by two hexadecimal digits: write % as %25");
   if (std::ranges::any_of(*decoded, [](char c) { return static_cast<unsigned char>(c) < ' '; })) {
     return std::unexpected("the URL has a control character: remove it");

@@ -16,7 +16,7 @@ DiskPacer& DiskPacer::Get() {
 
 void DiskPacer::OnLogWritten(std::size_t bytes) {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     ++writes_;
     last_bytes_ = bytes;
     writer_ = std::this_thread::get_id();
@@ -30,14 +30,15 @@ bool DiskPacer::IsBusy() const {
 }
 
 bool DiskPacer::IsLogBusy() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return IsBusy();
 }
 
 std::size_t DiskPacer::AwaitTurn() {
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   if (!IsBusy()) return SIZE_MAX;
-  written_.wait_for(lock, kTurnWaitMax, [this, seen = writes_] { return writes_ != seen; });
+  written_.wait_for(lock, kTurnWaitMax,
+                    [this, seen = writes_]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return writes_ != seen; });
   return kStepBytesPerLogByte * last_bytes_;
 }
 

@@ -4,8 +4,9 @@
 #include <condition_variable>
 #include <cstddef>
 #include <cstdint>
-#include <mutex>
 #include <thread>
+
+#include "io/mutex.h"
 
 namespace metasrv::io {
 
@@ -27,14 +28,14 @@ class DiskPacer {
   std::size_t AwaitTurn();
 
  private:
-  [[nodiscard]] bool IsBusy() const;
+  [[nodiscard]] bool IsBusy() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
-  std::mutex mutex_;
+  Mutex mutex_;
   std::condition_variable written_;
-  std::uint64_t writes_ = 0;
-  std::size_t last_bytes_ = 0;
-  std::thread::id writer_;
-  std::chrono::steady_clock::time_point busy_until_;
+  std::uint64_t writes_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::size_t last_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::thread::id writer_ ABSL_GUARDED_BY(mutex_);
+  std::chrono::steady_clock::time_point busy_until_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace metasrv::io

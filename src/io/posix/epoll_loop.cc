@@ -73,7 +73,7 @@ void EpollLoop::Run() {
 }
 
 void EpollLoop::Stop() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   stopped_ = true;
   Wake();
 }
@@ -85,7 +85,7 @@ void EpollLoop::Post(Task task) {
   // A dropped task is destroyed after the lock is released, because its destructor may call Post again.
   bool wake = false;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (stopped_) return;
     mailbox_.push_back(std::move(task));
     wake = std::exchange(sleeping_, false);
@@ -175,14 +175,14 @@ void EpollLoop::WaitForWork() {
   std::array<epoll_event, kEventsPerTurn> ready;
   Duration timeout;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     timeout = WaitTimeout();
     sleeping_ = timeout > Duration();
   }
   const int count = WaitForFiles(ready, timeout);
   turn_began_ = clock_.Now();
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     sleeping_ = false;
   }
   for (int i = 0; i < count && !stopped_; ++i) {
@@ -197,7 +197,7 @@ void EpollLoop::WaitForWork() {
 // Runs the posted tasks, including those that the file handlers of this turn have posted.
 void EpollLoop::RunTasks() {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     batch_.swap(mailbox_);
   }
   for (Task& task : batch_) {
@@ -230,7 +230,7 @@ void EpollLoop::EndTurn() {
 void EpollLoop::DropEverything() {
   std::vector<Task> tasks;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     tasks.swap(mailbox_);
   }
   batch_.clear();

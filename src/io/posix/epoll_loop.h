@@ -6,7 +6,6 @@
 #include <expected>
 #include <functional>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <span>
 #include <system_error>
@@ -17,6 +16,7 @@
 #include "common/tally.h"
 #include "io/clock.h"
 #include "io/event_loop.h"
+#include "io/mutex.h"
 #include "io/posix/busy_poll.h"
 
 struct epoll_event;
@@ -91,7 +91,7 @@ class EpollLoop final : public EventLoop {
   // Waits for events, and calls the handlers of the files that are ready.
   void WaitForWork();
   // Returns how long the loop may sleep. Requires: `mutex_` is held.
-  [[nodiscard]] Duration WaitTimeout();
+  [[nodiscard]] Duration WaitTimeout() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Returns the number of events that were stored in `ready`.
   [[nodiscard]] int WaitForFiles(std::span<epoll_event> ready, Duration timeout);
   void RunTasks();
@@ -103,10 +103,10 @@ class EpollLoop final : public EventLoop {
   int epoll_ = -1;
   int event_ = -1;  // the eventfd that wakes the loop
 
-  std::mutex mutex_;
-  std::vector<Task> mailbox_;          // posted tasks, guarded by the mutex
-  bool sleeping_ = false;              // guarded by the mutex; true: Post must wake the loop
-  std::atomic<bool> stopped_ = false;  // written under the mutex, so that no wake-up is lost
+  Mutex mutex_;
+  std::vector<Task> mailbox_ ABSL_GUARDED_BY(mutex_);  // posted tasks
+  bool sleeping_ ABSL_GUARDED_BY(mutex_) = false;      // true: Post must wake the loop
+  std::atomic<bool> stopped_ = false;                  // written under the mutex, so that no wake-up is lost
 
   // Only the loop's thread uses the following members.
   std::vector<Task> batch_;          // the tasks of the current turn

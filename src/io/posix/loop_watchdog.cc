@@ -12,16 +12,18 @@ LoopWatchdog::LoopWatchdog(CountTurns count_turns, Duration tick, int ticks_max,
 }
 
 LoopWatchdog::~LoopWatchdog() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   is_ending_ = true;
   wake_.notify_one();
 }
 
 bool LoopWatchdog::AwaitStuckLoop(const CountTurns& count_turns, Duration tick, int ticks_max) {
   std::uint64_t seen = count_turns();
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   for (int silent_ticks = 0; silent_ticks < ticks_max;) {
-    if (wake_.wait_for(lock, std::chrono::microseconds(tick.micros()), [this] { return is_ending_; })) return false;
+    if (wake_.wait_for(lock, std::chrono::microseconds(tick.micros()),
+                       [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return is_ending_; }))
+      return false;
     const std::uint64_t turns = count_turns();
     silent_ticks = turns == seen ? silent_ticks + 1 : 0;
     seen = turns;

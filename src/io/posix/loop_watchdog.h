@@ -3,9 +3,9 @@
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
-#include <mutex>
 
 #include "common/time.h"
+#include "io/mutex.h"
 #include "io/posix/thread_workers.h"
 
 namespace metasrv::io {
@@ -30,9 +30,9 @@ class LoopWatchdog {
   // Blocks until the loop is stuck. Returns false if the watchdog is destroyed first.
   [[nodiscard]] bool AwaitStuckLoop(const CountTurns& count_turns, Duration tick, int ticks_max);
 
-  std::mutex mutex_;
+  Mutex mutex_;
   std::condition_variable wake_;
-  bool is_ending_ = false;
+  bool is_ending_ ABSL_GUARDED_BY(mutex_) = false;
   ThreadWorker worker_{{.name = "watchdog"}};  // declared last, because its job uses the other members
 };
 

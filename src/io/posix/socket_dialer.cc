@@ -8,10 +8,10 @@
 
 #include <cerrno>
 #include <cstring>
-#include <mutex>
 #include <system_error>
 #include <utility>
 
+#include "io/mutex.h"
 #include "io/posix/thread_workers.h"
 
 namespace metasrv::io {
@@ -141,11 +141,11 @@ class SocketDialer::Mailbox : public std::enable_shared_from_this<Mailbox> {
  public:
   explicit Mailbox(EpollLoop& loop) : loop_(&loop) {}
   void Close() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     loop_ = nullptr;
   }
   void Post(Task task) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (loop_ == nullptr) return;
     loop_->Post([self = shared_from_this(), task = std::move(task)]() mutable {
       if (self->is_open()) task();
@@ -154,12 +154,12 @@ class SocketDialer::Mailbox : public std::enable_shared_from_this<Mailbox> {
 
  private:
   [[nodiscard]] bool is_open() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return loop_ != nullptr;
   }
 
-  std::mutex mutex_;
-  EpollLoop* loop_;
+  Mutex mutex_;
+  EpollLoop* loop_ ABSL_GUARDED_BY(mutex_);
 };
 
 SocketDialer::SocketDialer(Sockets& shared, SocketSecurity security, DialerOptions options)

@@ -5,7 +5,7 @@
 namespace metasrv::io {
 
 ThreadExecutor::~ThreadExecutor() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   stopping_ = true;
   delivered_.notify_all();
 }
@@ -21,19 +21,19 @@ void ThreadExecutor::Run(Task work, Task then) {
 }
 
 void ThreadExecutor::WaitForLoop() {
-  std::unique_lock lock(mutex_);
-  delivered_.wait(lock, [this] { return stopping_ || !IsAheadOfLoop(); });
+  MutexLock lock(mutex_);
+  delivered_.wait(lock, [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return stopping_ || !IsAheadOfLoop(); });
 }
 
 void ThreadExecutor::Deliver(Task then, std::chrono::nanoseconds work_time) {
   if (!undelivered_max_) return loop_.Post(std::move(then));
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     undelivered_ += work_time;
   }
   loop_.Post([this, then = std::move(then), work_time]() mutable {
     then();
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     const bool was_ahead = IsAheadOfLoop();
     undelivered_ -= work_time;
     if (was_ahead && !IsAheadOfLoop()) delivered_.notify_all();

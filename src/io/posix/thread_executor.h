@@ -2,10 +2,10 @@
 
 #include <chrono>
 #include <condition_variable>
-#include <mutex>
 #include <optional>
 
 #include "io/executor.h"
+#include "io/mutex.h"
 #include "io/posix/thread_workers.h"
 
 namespace metasrv::io {
@@ -33,14 +33,17 @@ class ThreadExecutor final : public Executor {
   void WaitForLoop();
   // Posts `then` to the loop. `work_time` counts as undelivered until it runs.
   void Deliver(Task then, std::chrono::nanoseconds work_time);
-  [[nodiscard]] bool IsAheadOfLoop() const { return undelivered_max_ && undelivered_ > *undelivered_max_; }
+  [[nodiscard]] bool IsAheadOfLoop() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    return undelivered_max_ && undelivered_ > *undelivered_max_;
+  }
 
   EventLoop& loop_;
   const std::optional<std::chrono::microseconds> undelivered_max_;
-  std::mutex mutex_;
+  Mutex mutex_;
   std::condition_variable delivered_;
-  std::chrono::nanoseconds undelivered_{0};  // the total work time of the results that wait for the loop
-  bool stopping_ = false;
+  std::chrono::nanoseconds undelivered_ ABSL_GUARDED_BY(mutex_){
+      0};  // the total work time of the results that wait for the loop
+  bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
   ThreadWorker worker_;  // declared last, because its jobs use the other members
 };
 

@@ -77,7 +77,7 @@ ThreadWorker::ThreadWorker(const ThreadOptions& options) : options_(options) {
 
 ThreadWorker::~ThreadWorker() {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     stopping_ = true;
   }
   wake_.notify_all();
@@ -86,7 +86,7 @@ ThreadWorker::~ThreadWorker() {
 
 void ThreadWorker::Add(Task job) {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     jobs_.push_back(std::move(job));
     ++unfinished_;
     if (!stopping_ && unfinished_ > threads_.size() && threads_.size() < options_.threads_max) TryAddThread();
@@ -103,29 +103,30 @@ void ThreadWorker::TryAddThread() {
 }
 
 void ThreadWorker::WaitForJobs(std::size_t jobs_max) {
-  std::unique_lock lock(mutex_);
-  finished_.wait(lock, [this, jobs_max] { return unfinished_ <= jobs_max; });
+  MutexLock lock(mutex_);
+  finished_.wait(lock, [this, jobs_max]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return unfinished_ <= jobs_max; });
 }
 
 bool ThreadWorker::WaitIdle(Duration timeout) {
-  std::unique_lock lock(mutex_);
-  return finished_.wait_for(lock, std::chrono::microseconds(timeout.micros()), [this] { return unfinished_ == 0; });
+  MutexLock lock(mutex_);
+  return finished_.wait_for(lock, std::chrono::microseconds(timeout.micros()),
+                            [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return unfinished_ == 0; });
 }
 
 void ThreadWorker::Run() {
   NameThisThread(options_.name);
   SetPriority(options_.priority);
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   for (;;) {
-    wake_.wait(lock, [this] { return stopping_ || !jobs_.empty(); });
+    wake_.wait(lock, [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return stopping_ || !jobs_.empty(); });
     if (jobs_.empty()) return;
     Task job = std::move(jobs_.front());
     jobs_.pop_front();
-    lock.unlock();
+    lock.Unlock();
     job();
     job = nullptr;
     if (options_.yields) std::this_thread::yield();
-    lock.lock();
+    lock.Lock();
     --unfinished_;
     finished_.notify_all();
   }

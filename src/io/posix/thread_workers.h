@@ -4,11 +4,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <mutex>
 #include <thread>
 #include <vector>
 
 #include "common/time.h"
+#include "io/mutex.h"
 #include "io/worker.h"
 
 namespace metasrv::io {
@@ -47,12 +47,12 @@ class ThreadWorker final : public Worker {
   void Run();
 
   const ThreadOptions options_;
-  std::mutex mutex_;
+  Mutex mutex_;
   std::condition_variable wake_;
   std::condition_variable finished_;
-  std::deque<Task> jobs_;
-  std::size_t unfinished_ = 0;
-  bool stopping_ = false;
+  std::deque<Task> jobs_ ABSL_GUARDED_BY(mutex_);
+  std::size_t unfinished_ ABSL_GUARDED_BY(mutex_) = 0;
+  bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
   std::vector<std::thread> threads_;
 };
 

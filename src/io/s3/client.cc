@@ -9,7 +9,6 @@
 
 #include "common/escape.h"
 #include "common/parse.h"
-#include "common/text_encoding.h"
 #include "io/s3/text.h"
 #include "io/s3/xml.h"
 
@@ -189,7 +188,7 @@ bool Client::CorrectRegionOrClock(const HttpResponse& refusal, const std::string
   std::string named = refusal.Header("x-amz-bucket-region");
   if (named.empty()) named = ParseError(refusal.body).value_or(ErrorDocument()).region;
   if (named != region && IsRegionName(named)) {
-    const std::scoped_lock lock(mutex_);
+    const MutexLock lock(mutex_);
     region_ = named;
     has_learned = true;
   }
@@ -218,7 +217,7 @@ Failure Client::FailureOf(const Request& request, const HttpFailure& failure) {
   if (failure.is_retryable()) error.code = EAGAIN;
   if (failure.kind == HttpFailure::Kind::kTimeout || failure.kind == HttpFailure::Kind::kConnectTimeout) {
     const int multiplier = std::min(2 * TimeoutMultiplier(), kTimeoutMultiplierMax);
-    const std::scoped_lock lock(mutex_);
+    const MutexLock lock(mutex_);
     timeout_multiplier_ = multiplier;
     timed_out_at_ = SteadyNow();
   }
@@ -235,12 +234,12 @@ std::unexpected<Error> Client::ErrorOf(const Request& request, const std::string
 }
 
 int Client::TimeoutMultiplier() const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return SteadyNow() < timed_out_at_ + kTimeoutResetAfter ? timeout_multiplier_ : 1;
 }
 
 std::string Client::Region() const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return region_;
 }
 

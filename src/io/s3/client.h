@@ -4,12 +4,12 @@
 #include <chrono>
 #include <cstdint>
 #include <expected>
-#include <mutex>
 #include <string>
 #include <string_view>
 
 #include "io/error.h"
 #include "io/http/http_client.h"
+#include "io/mutex.h"
 #include "io/retrier.h"
 #include "io/s3/credentials/chain.h"
 #include "io/s3/location.h"
@@ -85,10 +85,10 @@ class Client {
   CredentialChain credentials_;
   Retrier retrier_;
   std::atomic<std::int64_t> clock_offset_seconds_ = 0;  // the server's clock minus the local clock
-  mutable std::mutex mutex_;
-  std::string region_;
-  int timeout_multiplier_ = 1;
-  Instant timed_out_at_;
+  mutable Mutex mutex_;
+  std::string region_ ABSL_GUARDED_BY(mutex_);
+  int timeout_multiplier_ ABSL_GUARDED_BY(mutex_) = 1;
+  Instant timed_out_at_ ABSL_GUARDED_BY(mutex_);
 };
 
 // Not reproducible: for jitter, and for names that no other process has.

@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <initializer_list>
 
+#include "common/ids.h"
 #include "common/parse.h"
 #include "common/result.h"
-#include "common/text_encoding.h"
 #include "io/files.h"
 #include "io/s3/text.h"
 
@@ -25,12 +25,8 @@ bool IsName(std::string_view text, const char* more) {
 }
 
 bool IsHostAndPort(std::string_view text) {
-  const std::size_t colon = text.rfind(':');
-  if (colon != std::string_view::npos && !text.ends_with(']')) {
-    std::uint16_t port = 0;
-    if (std::from_chars(text.begin() + colon + 1, text.end(), port).ptr != text.end() || port == 0) return false;
-    text = text.substr(0, colon);
-  }
+  if (const auto endpoint = SplitHostPort(text); endpoint && endpoint->port != 0)
+    text = text.substr(0, endpoint->host.size());
   if (text.starts_with('[') && text.ends_with(']')) return IsName(text.substr(1, text.size() - 2), ":.");
   return IsName(text, "._");
 }

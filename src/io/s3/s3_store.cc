@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <atomic>
-#include <mutex>
 #include <utility>
 
 #include "common/parse.h"
 #include "common/result.h"
+#include "io/mutex.h"
 #include "io/s3/credentials/profile_files.h"
 #include "io/s3/text.h"
 #include "io/s3/upload.h"
@@ -153,7 +153,7 @@ class S3Store final : public ObjectStore {
   [[nodiscard]] bool leaves_delete_markers() const override { return leaves_delete_markers_; }
 
   void Cancel() override {
-    const std::scoped_lock lock(mutex_);
+    const MutexLock lock(mutex_);
     is_cancelled_ = true;
     if (client_) client_->Cancel();
   }
@@ -162,11 +162,11 @@ class S3Store final : public ObjectStore {
   // Creates the client on first use. The AWS profile is read only now, because a file on a hung mount must not block
   // startup.
   Result<void> Connect() {
-    if (const std::scoped_lock lock(mutex_); client_) return {};
+    if (const MutexLock lock(mutex_); client_) return {};
     ASSIGN_OR_RETURN(const auto profiles, ProfileFiles::Read(files_, location_, environment_));
     auto complete = WithDefaults(location_, environment_, profiles.Settings());
     if (!complete) return std::unexpected(Error{ErrorKind::kIo, complete.error()});
-    const std::scoped_lock lock(mutex_);
+    const MutexLock lock(mutex_);
     if (!client_)
       client_ = std::make_unique<Client>(files_, *std::move(complete), environment_, timeouts_,
                                          access_ == ObjectAccess::kWrite);
@@ -207,9 +207,9 @@ class S3Store final : public ObjectStore {
   const ObjectAccess access_;
   const Environment environment_;
   const Timeouts timeouts_;
-  std::mutex mutex_;
-  bool is_cancelled_ = false;
-  std::unique_ptr<Client> client_;  // never changes once it is set
+  Mutex mutex_;
+  bool is_cancelled_ ABSL_GUARDED_BY(mutex_) = false;
+  std::unique_ptr<Client> client_;  // set once, under the mutex; later reads need no lock
   std::atomic<bool> leaves_delete_markers_ = false;
 };
 

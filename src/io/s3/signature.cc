@@ -4,6 +4,7 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
+#include <absl/time/time.h>
 #include <array>
 #include <ctime>
 
@@ -39,10 +40,7 @@ std::string Hmac(std::string_view key, std::string_view text) {
 }
 
 std::string Timestamp(std::time_t seconds) {
-  std::tm parts{};
-  std::array<char, 32> text{};
-  if (gmtime_r(&seconds, &parts) == nullptr) return "";
-  return {text.data(), std::strftime(text.data(), text.size(), "%Y%m%dT%H%M%SZ", &parts)};
+  return absl::FormatTime("%Y%m%dT%H%M%SZ", absl::FromTimeT(seconds), absl::UTCTimeZone());
 }
 
 }  // namespace

@@ -14,8 +14,6 @@ namespace metasrv::io::s3 {
 
 // Encodes all but RFC 3986's unreserved characters and those of `kept`, as Signature Version 4 requires.
 [[nodiscard]] std::string PercentEncode(std::string_view text, std::string_view kept = "");
-// Returns nullopt if a % is not followed by two hexadecimal digits.
-[[nodiscard]] std::optional<std::string> PercentDecode(std::string_view text);
 
 // RFC 3339, as in 2026-12-24T13:05:00.123Z or 2026-12-24T14:05:00+01:00.
 [[nodiscard]] std::optional<WallMillis> ParseTime(const std::string& text);

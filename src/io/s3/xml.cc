@@ -4,8 +4,8 @@
 #include <pugixml.hpp>
 #include <sstream>
 
+#include "common/hex.h"
 #include "common/parse.h"
-#include "common/text_encoding.h"
 #include "io/s3/text.h"
 
 namespace metasrv::io::s3 {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "common/units.h"
 #include "node/describe.h"
 
 namespace metasrv::node {
@@ -54,9 +55,9 @@ void DiskWatch::Look() {
   if (timer_runs_) timer_.Set(now + Pause(), [this] { Look(); });
   if (waited_ >= context_.options.disk_exit_after && !IsNeededForReads()) {
     context_.Emit({TraceKind::kDiskGivenUp, static_cast<std::uint64_t>(waited_.millis()), 0, {}});
-    return driver_.Fail(
-        {ExitReason::kDiskStalled, "the disk of the log has not completed a write for " + DescribeDuration(waited_) +
-                                       "; the node ends, so that it can be started again once the disk works"});
+    return driver_.Fail({ExitReason::kDiskStalled,
+                         "the disk of the log has not completed a write for " + UpstreamDurationText(waited_.millis()) +
+                             "; the node ends, so that it can be started again once the disk works"});
   }
   Refresh();
   transfer_.OnLogWaited(waited_);

@@ -1,6 +1,8 @@
 #include "node/startup/messages.h"
 
+#include "common/join.h"
 #include "common/remedy_action.h"
+#include "common/units.h"
 #include "consensus/quorum.h"
 #include "node/describe.h"
 #include "node/startup/identity_guard.h"
@@ -18,12 +20,6 @@ using lifecycle::Note;
 using lifecycle::Wait;
 
 std::string NameOf(const NodeOptions& options) { return "node " + std::to_string(options.raft.id.value()); }
-
-std::string Joined(const std::vector<std::string>& items, const char* separator) {
-  std::string text;
-  for (const std::string& item : items) text += (text.empty() ? "" : separator) + item;
-  return text;
-}
 
 Lines DescribeSkippedJoin(const Situation& situation) {
   const NodeOptions& options = situation.options;
@@ -95,7 +91,7 @@ Explanation ExplainSilence(const Situation& situation) {
     silent.push_back(std::to_string(id.value()) + " at " +
                      (is_known ? ToString(view.addresses.at(id)) : "an unknown address"));
   }
-  return {"A leader needs a majority of the voters, and these do not answer: " + Joined(silent, ", "),
+  return {"A leader needs a majority of the voters, and these do not answer: " + JoinTexts(silent, ", "),
           {Remedy::Action::kStartSilentVoters}};
 }
 
@@ -105,12 +101,13 @@ Explanation ExplainTimeout(const Failure& failure, const Situation& situation) {
   if (!failure.peer.host.empty()) {
     return {NameOf(options) + " was at " + ToString(failure.peer) + " and is started at " +
                 ToString(options.raft_advertise) + ", and no other member has answered for " +
-                DescribeDuration(options.wait_leader_timeout),
+                UpstreamDurationText(options.wait_leader_timeout.millis()),
             {Remedy::Action::kStartOrNameMovedVoters}};
   }
   const bool has_cause = failure.wait.reason != Wait::Reason::kNone;
   const Explanation silence = has_cause ? Explain(failure.wait, options) : ExplainSilence(situation);
-  return {"timeout after " + DescribeDuration(options.wait_leader_timeout) + " when receive an active leader latest: " +
+  return {"timeout after " + UpstreamDurationText(options.wait_leader_timeout.millis()) +
+              " when receive an active leader latest: " +
               DescribeMetrics(situation.view.raft.status(), situation.last_applied) + ". " + silence.cause,
           silence.remedy};
 }
@@ -134,8 +131,9 @@ Explanation ExplainFailedJoin(const Failure& failure, const NodeOptions& options
   std::vector<std::string> errors = failure.errors;
   const Explanation wait = Explain(Wait{failure.wait.reason, failure.wait.peer}, options);
   if (!wait.cause.empty()) errors.push_back(wait.cause);
-  return {"fail to join node-" + std::to_string(options.raft.id.value()) + " to cluster via [" + Joined(asked, ", ") +
-              "], errors: " + (errors.empty() ? "no member that answers has a leader" : Joined(errors, "; ")),
+  return {"fail to join node-" + std::to_string(options.raft.id.value()) + " to cluster via [" +
+              JoinTexts(asked, ", ") +
+              "], errors: " + (errors.empty() ? "no member that answers has a leader" : JoinTexts(errors, "; ")),
           wait.remedy};
 }
 
@@ -253,11 +251,13 @@ Lines Describe(const Note& note, const Situation& situation) {
     case Note::Kind::kSkipsJoin: return DescribeSkippedJoin(situation);
     case Note::Kind::kJoined: return {.info = {"Join result: Ok(())"}};
     case Note::Kind::kAwaitsLeader:
-      return {.terminal = {"Wait for " + DescribeDuration(options.wait_leader_timeout) + " for active leader..."}};
+      return {.terminal = {"Wait for " + UpstreamDurationText(options.wait_leader_timeout.millis()) +
+                           " for active leader..."}};
     case Note::Kind::kRegisters: return DescribeRegistration(situation);
     case Note::Kind::kRetriesRegistration: break;
   }
-  return {.terminal = {"    Error: " + note.detail, "    Sleep " + DescribeDuration(note.pause) + " and retry"},
+  return {.terminal = {"    Error: " + note.detail,
+                       "    Sleep " + UpstreamDurationText(note.pause.millis()) + " and retry"},
           .warnings = {"Error while registering node: " + note.detail}};
 }
 

@@ -19,9 +19,6 @@ struct Login {
   std::string password;
   bool is_read_only = false;
   Source source = Source::kApiUser;
-  // A second accepted password, for a password file that can be read in two ways (see io::Password). Empty if there is
-  // none.
-  std::string alternate_password = {};
   bool is_status_only = false;  // implies `is_read_only`
 
   [[nodiscard]] Role role() const {

@@ -27,9 +27,8 @@ std::string Hex(const Digest& digest, std::size_t chars) { return HexOf(digest.b
 Logins::Logins(const std::vector<Login>& logins) {
   // The salt must differ from that of release 0ca4326, which hands out the derived key itself as its token.
   for (const Login& login : logins) {
-    accounts_.push_back({login.user, Hex(Digest(login.user), kIdChars), Digest(login.password),
-                         Digest(login.alternate_password.empty() ? login.password : login.alternate_password),
-                         login.role(), login.source,
+    accounts_.push_back({login.user, Hex(Digest(login.user), kIdChars), Digest(login.password), login.role(),
+                         login.source,
                          Signer::FromPassword(login.password, "databend-meta signing key of " + login.user)});
   }
 }
@@ -43,8 +42,7 @@ std::expected<Identity, std::string> Logins::Check(std::string_view user, std::s
   if (accounts_.empty() && user == kDefaultUser) return Identity{kDefaultUser, Role::kReadWrite};
   const Account* const account = Find(&Account::user, user);
   if (account == nullptr) return std::unexpected("Unknown user: " + std::string(user));
-  const Digest given(password);
-  const bool is_right = given == account->password || given == account->alternate_password;
+  const bool is_right = Digest(password) == account->password;
   if (is_right || account->source == Login::Source::kLenientTable) {
     return Identity{account->user, account->role, is_right};
   }

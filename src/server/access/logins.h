@@ -51,7 +51,6 @@ class Logins {
     std::string user;
     std::string id;  // identifies the account in its tokens
     Digest password;
-    Digest alternate_password;  // equals `password` if the login has no alternate password
     Role role;
     Login::Source source;
     Signer signer;

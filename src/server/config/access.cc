@@ -82,20 +82,14 @@ access::Setup SetupOf(const Config& config) {
 
 std::vector<access::Login> LoginsOf(const Config& config) {
   using Source = access::Login::Source;
-  const auto alternate_in = [&config](const std::optional<std::string>& file) {
-    const auto found = config.alternate_passwords.find(file.value_or(""));
-    return found == config.alternate_passwords.end() ? "" : found->second;
-  };
   std::vector<access::Login> logins;
   if (config.grpc_api_user && config.grpc_api_password) {
-    logins.push_back({*config.grpc_api_user, *config.grpc_api_password, false, Source::kApiUser,
-                      alternate_in(config.grpc_api_password_file)});
+    logins.push_back({*config.grpc_api_user, *config.grpc_api_password, false, Source::kApiUser});
   }
   const Source source = config.grpc_auth.strict ? Source::kStrictTable : Source::kLenientTable;
   for (const Credential& credential : config.grpc_auth.credentials) {
     logins.push_back({credential.username, credential.password.value_or(""),
-                      credential.read_only || credential.status_only, source, alternate_in(credential.password_file),
-                      credential.status_only});
+                      credential.read_only || credential.status_only, source, credential.status_only});
   }
   return logins;
 }

@@ -189,7 +189,6 @@ struct Config {
   // The IP addresses of this machine that `raft_listen_host` stands for, or why there are none. The raft ports bind
   // exactly these. Empty until ResolveRaftHost has run.
   std::expected<std::vector<std::string>, std::string> raft_listen_addresses;
-  std::map<std::string, std::string> alternate_passwords;  // by the path of the password file (io/secret_file.h)
 };
 
 // A defaulted configuration; raft_advertise_host is the machine's host name.

@@ -1,13 +1,14 @@
 #include "server/config/rules.h"
 
+#include <absl/strings/str_split.h>
 #include <algorithm>
 #include <filesystem>
 #include <ranges>
 #include <utility>
 
 #include "common/escape.h"
+#include "common/parse.h"
 #include "common/result.h"
-#include "common/text_encoding.h"
 #include "common/units.h"
 #include "common/utf8.h"
 #include "server/config/config.h"
@@ -80,24 +81,14 @@ std::string FirstLine(const std::string& text) { return text.substr(0, text.find
 std::string Trimmed(const std::string& text) { return std::string(TrimSpace(text)); }
 
 std::vector<std::string> SplitList(const std::string& text) {
-  std::vector<std::string> items;
-  for (const auto part : std::views::split(text, ',')) {
-    if (std::string item = Trimmed({part.begin(), part.end()}); !item.empty()) items.push_back(std::move(item));
-  }
+  std::vector<std::string> items = absl::StrSplit(text, ',', absl::SkipWhitespace());
+  for (std::string& item : items) item = Trimmed(item);
   return items;
 }
 
 std::string RepairAdvertisedHost(const std::string& text) {
   const std::string host = Trimmed(text);
   return host.empty() ? DefaultConfig().raft.raft_advertise_host : host;
-}
-
-std::string RepairAddress(const std::string& text) {
-  const std::string address = Trimmed(text);
-  const std::size_t colon = address.rfind(':');
-  if (colon == std::string::npos) return text;
-  const std::string host(WithoutBrackets(std::string_view(address).substr(0, colon)));
-  return (host.contains(':') ? "[" + host + "]" : host) + address.substr(colon);
 }
 
 }  // namespace metasrv::server

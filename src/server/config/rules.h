@@ -23,7 +23,7 @@ struct TextRule {
     kKept,     // the value stays, with a warning; the code that needs it refuses it later
   };
   CheckedText (*check)(const std::string& text);
-  // Set for a key that earlier releases accepted in more forms. It converts a text that fails `check` into its harmless
+  // Set for a key that upstream accepts in more forms. It converts a text that fails `check` into its harmless
   // meaning, which is used with a warning.
   std::string (*repair)(const std::string& text) = nullptr;
   Unusable otherwise = Unusable::kRefused;  // applies if neither `check` nor `repair` succeeds
@@ -77,13 +77,11 @@ struct Bounds {
 [[nodiscard]] std::vector<std::string> SplitList(const std::string& text);
 // Trims the host. An empty host becomes the machine's host name, which is also the default.
 [[nodiscard]] std::string RepairAdvertisedHost(const std::string& text);
-// Trims a "host:port", adds brackets around an IPv6 address, and removes them around any other host.
-[[nodiscard]] std::string RepairAddress(const std::string& text);
 
 inline constexpr TextRule kLine{LineText, FirstLine};
-inline constexpr TextRule kAdminAddress{NormalListenAddress, RepairAddress};
-inline constexpr TextRule kMetricAddress{NormalListenAddress, RepairAddress, TextRule::Unusable::kKept};
-inline constexpr TextRule kPeerAddress{NormalTarget, RepairAddress, TextRule::Unusable::kKept};
+inline constexpr TextRule kAdminAddress{NormalListenAddress, Trimmed};
+inline constexpr TextRule kMetricAddress{NormalListenAddress, Trimmed, TextRule::Unusable::kKept};
+inline constexpr TextRule kPeerAddress{NormalTarget, Trimmed, TextRule::Unusable::kKept};
 inline constexpr TextRule kHostForClients{NormalHost, Trimmed, TextRule::Unusable::kIgnored};
 inline constexpr TextRule kHostForPeers{NormalHost, RepairAdvertisedHost, TextRule::Unusable::kKept};
 inline constexpr TextRule kRaftSecret{HeaderText, FirstLine, TextRule::Unusable::kKept};

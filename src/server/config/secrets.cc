@@ -1,10 +1,11 @@
 #include "server/config/secrets.h"
 
+#include <absl/strings/str_split.h>
+
+#include <algorithm>
 #include <cstring>
-#include <sstream>
 
 #include "common/result.h"
-#include "common/text_encoding.h"
 #include "io/posix/posix_file_system.h"
 #include "io/secret_file.h"
 #include "server/config/rules.h"
@@ -14,38 +15,26 @@ namespace {
 
 using Result = std::expected<void, std::string>;
 
-// Reads the secret for the setting `key` from the file that `<key>_file` names. If the file can be read in two ways, a
-// warning is added, in which `effect` states the consequence.
-std::expected<io::Password, std::string> ReadSecret(Config& config, const std::string& key, const std::string& path,
-                                                    bool is_also_set, const std::string& effect) {
-  const std::string name = "`" + key + "_file`";
-  if (is_also_set) return std::unexpected("`" + key + "` and " + name + " are both set: remove one of them");
+// Returns the trimmed text of the file `path`, which the setting `name` names.
+std::expected<std::string, std::string> ReadSecretText(const std::string& name, const std::string& path) {
   ASSIGN_OR_RETURN(const auto bytes, ReadNamedSecretFile(name, path));
-  io::Password secret = io::ParsePassword(bytes);
-  if (secret.value.empty()) return std::unexpected(name + ": " + Shown(path) + " is empty; write the secret into it");
-  if (secret.format_warning.empty()) return secret;
-  config.value_warnings.push_back(name + ": " + Shown(path) + " " + secret.format_warning + "; " +
-                                  (secret.alternate.empty() ? "all of it is the secret" : effect) +
-                                  ": save the secret alone on one line, as UTF-8 without a byte order mark");
-  return secret;
+  auto text = io::ParseSecret(bytes);
+  if (!text) return std::unexpected(name + ": " + Shown(path) + ": " + text.error());
+  if (text->empty()) return std::unexpected(name + ": " + Shown(path) + " is empty; write the secret into it");
+  return text;
 }
 
-Result ReadPassword(Config& config, const std::string& key, const std::optional<std::string>& path,
-                    std::optional<std::string>& password) {
+// Reads the setting `key` from the file that `<key>_file` names.
+Result ReadSecret(Config& config, const std::string& key, const std::optional<std::string>& path,
+                  std::optional<std::string>& secret) {
   if (!path) return {};
-  ASSIGN_OR_RETURN(const auto secret,
-                   ReadSecret(config, key, *path, password.has_value(), "both its bytes and its plain text log in"));
-  password = secret.value;
-  config.alternate_passwords[*path] = secret.alternate;
-  return {};
-}
-
-Result ReadRaftSecret(Config& config, RaftConfig& raft) {
-  if (!raft.raft_secret_file) return {};
-  ASSIGN_OR_RETURN(const auto secret,
-                   ReadSecret(config, "raft_secret", *raft.raft_secret_file, raft.raft_secret.has_value(),
-                              "the node sends its plain text only if a header cannot carry its bytes"));
-  raft.raft_secret = HeaderText(secret.value) || secret.alternate.empty() ? secret.value : secret.alternate;
+  const std::string name = "`" + key + "_file`";
+  if (secret) return std::unexpected("`" + key + "` and " + name + " are both set: remove one of them");
+  ASSIGN_OR_RETURN(secret, ReadSecretText(name, *path));
+  if (secret->contains('\n')) {
+    config.value_warnings.push_back(name + ": " + Shown(*path) +
+                                    " has several lines; all of it is the secret: save the secret alone on one line");
+  }
   return {};
 }
 
@@ -53,22 +42,13 @@ Result ReadRaftSecret(Config& config, RaftConfig& raft) {
 Result ReadAcceptedSecrets(Config& config, RaftConfig& raft) {
   if (!raft.raft_accepted_secrets_file) return {};
   const std::string name = "`raft_accepted_secrets_file`";
-  ASSIGN_OR_RETURN(const auto bytes, ReadNamedSecretFile(name, *raft.raft_accepted_secrets_file));
-  const std::string file = name + ": " + Shown(*raft.raft_accepted_secrets_file);
-  if (io::ParsePassword(bytes).value.empty()) return std::unexpected(file + " is empty; write the secret into it");
-  std::istringstream lines(DecodeText(bytes).value_or(bytes));
-  bool is_ambiguous = lines.view() != bytes;
-  for (std::string line; std::getline(lines, line);) {
-    const io::Password secret = io::ParsePassword(line + "\n");
-    is_ambiguous |= !secret.format_warning.empty() || line.starts_with('#');
-    for (const std::string& each : {secret.value, secret.alternate}) {
-      if (!each.empty()) raft.raft_accepted_secrets.push_back(each);
-    }
+  ASSIGN_OR_RETURN(const std::string text, ReadSecretText(name, *raft.raft_accepted_secrets_file));
+  const std::vector<std::string> lines = absl::StrSplit(text, '\n', absl::SkipWhitespace());
+  for (const std::string& line : lines) raft.raft_accepted_secrets.push_back(Trimmed(line));
+  if (std::ranges::any_of(lines, [](const std::string& line) { return line.starts_with('#'); })) {
+    config.value_warnings.push_back(name + ": " + Shown(*raft.raft_accepted_secrets_file) +
+                                    " has a comment, and every line is accepted as a secret: save only the secrets");
   }
-  if (!is_ambiguous) return {};
-  config.value_warnings.push_back(file +
-                                  " has a comment, blanks around a line, or is not plain UTF-8; every line is "
-                                  "accepted as a secret, also without its blanks: save only the secrets, as UTF-8");
   return {};
 }
 
@@ -82,11 +62,11 @@ std::expected<std::string, std::string> ReadNamedSecretFile(const std::string& n
 }
 
 Result ReadSecretFiles(Config& config) {
-  auto read = ReadPassword(config, "grpc_api_password", config.grpc_api_password_file, config.grpc_api_password);
+  auto read = ReadSecret(config, "grpc_api_password", config.grpc_api_password_file, config.grpc_api_password);
   for (Credential& login : config.grpc_auth.credentials) {
-    if (read) read = ReadPassword(config, "grpc_auth.credentials.password", login.password_file, login.password);
+    if (read) read = ReadSecret(config, "grpc_auth.credentials.password", login.password_file, login.password);
   }
-  if (read) read = ReadRaftSecret(config, config.raft);
+  if (read) read = ReadSecret(config, "raft_secret", config.raft.raft_secret_file, config.raft.raft_secret);
   return read ? ReadAcceptedSecrets(config, config.raft) : read;
 }
 

@@ -4,6 +4,7 @@
 #include <openssl/x509_vfy.h>
 #include <openssl/x509v3.h>
 
+#include <fmt/chrono.h>
 #include <algorithm>
 #include <array>
 #include <ctime>
@@ -113,11 +114,9 @@ std::uint64_t NotAfter(const Certificate& certificate) {
 }
 
 access::CertificateExpiry ExpiryOf(const Named& file, const Certificate& certificate) {
-  std::tm utc{};
-  ASN1_TIME_to_tm(X509_get0_notAfter(certificate.get()), &utc);
-  std::array<char, 32> date{};
-  std::strftime(date.data(), date.size(), "%Y-%m-%d %H:%M:%S UTC", &utc);
-  return {file.path, file.setting, NotAfter(certificate), date.data()};
+  const std::uint64_t not_after = NotAfter(certificate);
+  return {file.path, file.setting, not_after,
+          fmt::format("{:%Y-%m-%d %H:%M:%S} UTC", fmt::gmtime(static_cast<std::time_t>(not_after)))};
 }
 
 bool IsCurrent(const Certificate& certificate) {

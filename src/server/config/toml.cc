@@ -8,8 +8,8 @@
 #include <sstream>
 
 #include "common/result.h"
-#include "common/text_encoding.h"
 #include "common/utf8.h"
+#include "io/text_encoding.h"
 #include "server/config/settings.h"
 #include "server/config/unknown_keys.h"
 
@@ -194,7 +194,7 @@ Result ApplyTable(const toml::table& root, Config& config) {
 }  // namespace
 
 std::expected<void, std::string> ApplyToml(std::string_view text, Config& config) {
-  ASSIGN_OR_RETURN(const auto decoded, DecodeText(text));
+  ASSIGN_OR_RETURN(const auto decoded, io::DecodeText(text));
   RETURN_IF_ERROR(CheckSize(decoded));
   try {
     return ApplyTable(toml::parse(decoded), config);

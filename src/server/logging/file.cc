@@ -1,5 +1,6 @@
 #include "server/logging/file.h"
 
+#include <fmt/chrono.h>
 #include <algorithm>
 #include <array>
 #include <cerrno>
@@ -20,13 +21,7 @@ namespace fs = std::filesystem;
 constexpr std::time_t kPauseSeconds = 5;
 constexpr const char* kAuditEnding = ".audit.log";
 
-std::string HourOf(std::time_t now) {
-  std::tm local{};
-  localtime_r(&now, &local);
-  std::array<char, 32> text{};
-  std::strftime(text.data(), text.size(), "%Y-%m-%d-%H", &local);
-  return text.data();
-}
+std::string HourOf(std::time_t now) { return fmt::format("{:%Y-%m-%d-%H}", fmt::localtime(now)); }
 
 // Those that can be read: a range-for over the directory itself throws when the disk fails.
 std::vector<fs::directory_entry> EntriesOf(const std::string& directory) {

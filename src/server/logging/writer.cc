@@ -2,12 +2,12 @@
 
 #include <atomic>
 #include <condition_variable>
-#include <mutex>
 #include <optional>
 #include <thread>
 #include <utility>
 #include <vector>
 
+#include "io/mutex.h"
 #include "io/posix/thread_workers.h"
 
 namespace metasrv::server {
@@ -43,28 +43,28 @@ struct LogWriter::Shared {
 
   std::unique_ptr<LogTarget> target;  // used only by the writer thread
   std::function<std::string(std::uint64_t)> format_lost;
-  std::mutex mutex;
+  io::Mutex mutex;
   std::condition_variable changed;
-  Work work;
-  bool closing = false;
-  bool ended = false;
+  Work work ABSL_GUARDED_BY(mutex);
+  bool closing ABSL_GUARDED_BY(mutex) = false;
+  bool ended ABSL_GUARDED_BY(mutex) = false;
 };
 
 void LogWriter::Shared::Run() {
   std::uint64_t lost = 0;
-  std::unique_lock lock(mutex);
+  io::MutexLock lock(mutex);
   while (true) {
-    changed.wait(lock, [this] { return closing || !work.empty(); });
+    changed.wait(lock, [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) { return closing || !work.empty(); });
     if (work.empty()) break;
     Work todo = std::exchange(work, {});
-    lock.unlock();
+    lock.Unlock();
     lost = WriteOut(std::move(todo), lost);
-    lock.lock();
-    changed.wait_for(lock, kWriterPause, [this] { return closing; });
+    lock.Lock();
+    changed.wait_for(lock, kWriterPause, [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) { return closing; });
   }
-  lock.unlock();
+  lock.Unlock();
   target.reset();
-  lock.lock();
+  lock.Lock();
   ended = true;
   changed.notify_all();
 }
@@ -89,7 +89,7 @@ LogWriter::LogWriter(std::unique_ptr<LogTarget> target, std::function<std::strin
 LogWriter::~LogWriter() { Close({}); }
 
 void LogWriter::Add(std::string line, std::time_t now) {
-  const std::lock_guard lock(shared_->mutex);
+  const io::MutexLock lock(shared_->mutex);
   if (shared_->closing) return;
   Work& work = shared_->work;
   if (work.bytes >= kBytesMax) {
@@ -103,16 +103,17 @@ void LogWriter::Add(std::string line, std::time_t now) {
 }
 
 void LogWriter::Reopen(std::time_t now) {
-  const std::lock_guard lock(shared_->mutex);
+  const io::MutexLock lock(shared_->mutex);
   shared_->work.reopen = now;
   shared_->changed.notify_all();
 }
 
 void LogWriter::Close(std::chrono::steady_clock::time_point deadline) {
-  std::unique_lock lock(shared_->mutex);
+  io::MutexLock lock(shared_->mutex);
   shared_->closing = true;
   shared_->changed.notify_all();
-  shared_->changed.wait_until(lock, deadline, [this] { return shared_->ended; });
+  shared_->changed.wait_until(lock, deadline,
+                              [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(shared_->mutex) { return shared_->ended; });
 }
 
 void LogWriter::WaitForAll(std::chrono::milliseconds timeout) {

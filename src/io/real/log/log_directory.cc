@@ -4,11 +4,11 @@
 #include <cerrno>
 #include <charconv>
 #include <map>
-#include <mutex>
 #include <utility>
 
 #include "common/result.h"
 #include "io/files.h"
+#include "io/mutex.h"
 #include "io/real/disk_space.h"
 #include "io/real/knobs.h"
 #include "io/real/log/log_sectors.h"
@@ -74,8 +74,8 @@ std::optional<LogMark> ParseLogMark(std::string_view name) {
 
 // The files that CheckFiles verifies. A file stays in the map until its removal begins.
 struct LogDirectory::OpenFiles {
-  std::mutex mutex;
-  std::map<std::string, std::weak_ptr<const File>> by_path;
+  Mutex mutex;
+  std::map<std::string, std::weak_ptr<const File>> by_path ABSL_GUARDED_BY(mutex);
 };
 
 LogDirectory::LogDirectory(FileSystem& files, std::string path)
@@ -145,14 +145,14 @@ Result<std::shared_ptr<const StoredFile>> LogDirectory::Create(const std::string
 
 std::shared_ptr<const StoredFile> LogDirectory::Track(std::shared_ptr<const File> file, const std::string& path,
                                                       std::uint64_t bytes) const {
-  const std::lock_guard lock(open_->mutex);
+  const MutexLock lock(open_->mutex);
   open_->by_path[path] = file;
   return AsStoredFile(std::move(file), path, bytes);
 }
 
 Result<void> LogDirectory::CheckFiles() const {
   const auto open_files = [this] {
-    const std::lock_guard lock(open_->mutex);
+    const MutexLock lock(open_->mutex);
     return open_->by_path;
   };
   for (const auto& [path, tracked] : open_files()) {
@@ -167,7 +167,7 @@ Result<void> LogDirectory::CheckFiles() const {
 
 Result<void> LogDirectory::Remove(const std::string& name) const {
   {
-    const std::lock_guard lock(open_->mutex);
+    const MutexLock lock(open_->mutex);
     open_->by_path.erase(JoinPath(path_, name));
   }
   RETURN_IF_ERROR(RemoveIfPresent(files_, JoinPath(path_, name)));

@@ -99,7 +99,7 @@ void LogTail::MakeSpare() {
   awaits_spare_ = true;
   file_worker_->Add([this, number = ++last_file_number_, mean_bytes] {
     auto made = CreateSegment(number, options_.segment_bytes, mean_bytes);
-    const std::lock_guard lock(spare_mutex_);
+    const MutexLock lock(spare_mutex_);
     spare_ = std::move(made);
   });
 }
@@ -107,7 +107,7 @@ void LogTail::MakeSpare() {
 // Failing to create the spare file is no error, because the write that needs a file tries again.
 void LogTail::TakeSpare() {
   if (!awaits_spare_) return;
-  const std::lock_guard lock(spare_mutex_);
+  const MutexLock lock(spare_mutex_);
   if (!spare_) return;
   if (*spare_) log_.free.push_back(**std::move(spare_));
   spare_.reset();

@@ -2,11 +2,11 @@
 
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "io/mutex.h"
 #include "io/real/log/stored_log.h"
 #include "io/worker.h"
 
@@ -62,9 +62,10 @@ class LogTail {
   std::uint64_t sector_ = 0;
 
   bool awaits_spare_ = false;
-  std::mutex spare_mutex_;
-  std::optional<Result<SharedSegment>> spare_;  // a file that the worker has created in advance
-  const std::unique_ptr<Worker> file_worker_;   // declared last, because its jobs use the other members
+  Mutex spare_mutex_;
+  std::optional<Result<SharedSegment>> spare_
+      ABSL_GUARDED_BY(spare_mutex_);           // a file that the worker has created in advance
+  const std::unique_ptr<Worker> file_worker_;  // declared last, because its jobs use the other members
 };
 
 }  // namespace metasrv::io

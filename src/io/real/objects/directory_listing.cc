@@ -143,7 +143,7 @@ Result<std::vector<ObjectInfo>> DirectoryListing::Page(const std::string& prefix
 }
 
 DirectoryListing::Cursor DirectoryListing::Exchange(Cursor cursor) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return std::exchange(cursor_, std::move(cursor));
 }
 

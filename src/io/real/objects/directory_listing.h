@@ -3,12 +3,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "io/file_system.h"
+#include "io/mutex.h"
 #include "io/object_store.h"
 
 // Finds the files of a directory store. Names are relative to its root.
@@ -42,8 +42,8 @@ class DirectoryListing {
 
   FileSystem& files_;
   const std::string root_;
-  std::mutex mutex_;
-  Cursor cursor_;
+  Mutex mutex_;
+  Cursor cursor_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace metasrv::io

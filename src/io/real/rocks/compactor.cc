@@ -46,7 +46,7 @@ Compactor::Compactor(StateDatabase& database, Generation generation, Options opt
 
 Compactor::~Compactor() {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     stopping_ = true;
   }
   changed_.notify_all();
@@ -54,36 +54,38 @@ Compactor::~Compactor() {
 }
 
 void Compactor::OnFlushed() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   has_new_files_ = true;
   changed_.notify_all();
 }
 
 void Compactor::ReclaimNow() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   next_round_ = Clock::now();
   changed_.notify_all();
 }
 
 void Compactor::WaitForBacklog() {
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   while (throttles_flushes_ && is_working_) {
     const std::size_t seen = steps_;
-    lock.unlock();
+    lock.Unlock();
     if (Level0Files(*database_.db) < kLevel0RunsMax * level0_files_per_run_) return;
-    lock.lock();
-    changed_.wait(lock, [this, seen] { return !throttles_flushes_ || !is_working_ || steps_ != seen; });
+    lock.Lock();
+    changed_.wait(lock, [this, seen]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+      return !throttles_flushes_ || !is_working_ || steps_ != seen;
+    });
   }
 }
 
 void Compactor::ReleaseWaiters() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   throttles_flushes_ = false;
   changed_.notify_all();
 }
 
 void Compactor::Run() {
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   rocksdb::Status status;
   while (status.ok() && !stopping_) {
     const bool is_round_due = Clock::now() >= next_round_;
@@ -94,20 +96,20 @@ void Compactor::Run() {
     if (!is_round_due) has_new_files_ = false;
     is_working_ = true;
     if (is_round_due) next_round_ = Clock::now() + options_.reclaim_interval;
-    lock.unlock();
+    lock.Unlock();
     status = is_round_due ? Reclaim() : RunSteps({.is_busy = true}, {});
-    lock.lock();
+    lock.Lock();
     is_working_ = false;
     changed_.notify_all();
   }
   if (stopping_) return;
-  lock.unlock();
+  lock.Unlock();
   options_.hooks.on_failure(ToError(status));
 }
 
 bool Compactor::Pause(Clock::duration duration) {
-  std::unique_lock lock(mutex_);
-  return !changed_.wait_for(lock, duration, [this] { return stopping_; });
+  MutexLock lock(mutex_);
+  return !changed_.wait_for(lock, duration, [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return stopping_; });
 }
 
 rocksdb::Status Compactor::Reclaim() {
@@ -145,7 +147,7 @@ rocksdb::Status Compactor::RunSteps(CompactionInput input, const GarbageEstimate
     // An installer has deleted an input file meanwhile. The next flush or round plans again.
     if (status.IsAborted() || status.IsInvalidArgument()) return {};
     if (!status.ok()) return status;
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     ++steps_;
     changed_.notify_all();
     // Under constant writes another compaction for reads is always due, so interrupt them when a round is due.

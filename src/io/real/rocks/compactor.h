@@ -8,10 +8,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <expected>
-#include <mutex>
 #include <string>
 #include <vector>
 
+#include "io/mutex.h"
 #include "io/posix/thread_workers.h"
 #include "io/real/rocks/cache_warmer.h"
 #include "io/real/rocks/compaction_plan.h"
@@ -70,14 +70,14 @@ class Compactor final : public BackgroundCompaction {
   std::uint64_t new_bytes_ = 0;       // the size of the files that were added since the last round
   std::uint64_t counted_sequence_;    // `new_bytes_` includes the files up to this sequence number
 
-  std::mutex mutex_;
+  Mutex mutex_;
   std::condition_variable changed_;
-  Clock::time_point next_round_;
-  std::size_t steps_ = 0;  // the number of completed steps
-  bool has_new_files_ = true;
-  bool is_working_ = false;
-  bool throttles_flushes_ = true;  // false after ReleaseWaiters
-  bool stopping_ = false;
+  Clock::time_point next_round_ ABSL_GUARDED_BY(mutex_);
+  std::size_t steps_ ABSL_GUARDED_BY(mutex_) = 0;  // the number of completed steps
+  bool has_new_files_ ABSL_GUARDED_BY(mutex_) = true;
+  bool is_working_ ABSL_GUARDED_BY(mutex_) = false;
+  bool throttles_flushes_ ABSL_GUARDED_BY(mutex_) = true;  // false after ReleaseWaiters
+  bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
   // Declared last, because its job uses the other members. Writers cannot starve this low-priority thread, because they
   // wait for it in WaitForBacklog.
   ThreadWorker worker_{{.name = "state-compact", .priority = ThreadPriority::kCompaction}};

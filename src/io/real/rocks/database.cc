@@ -100,12 +100,12 @@ void StateDatabase::FailRead(const rocksdb::Status& status) const {
 }
 
 SpareCursor::Loan SpareCursor::Take(std::uint64_t owner) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return {owner == owner_ ? std::move(cursor_) : nullptr, epoch_};
 }
 
 void SpareCursor::Return(std::uint64_t owner, Loan loan) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (loan.epoch != epoch_ || loan.cursor->blocked()) return;
   cursor_.swap(loan.cursor);
   owner_ = owner;
@@ -113,7 +113,7 @@ void SpareCursor::Return(std::uint64_t owner, Loan loan) {
 
 void SpareCursor::Drop() {
   std::unique_ptr<DbCursor> dropped;  // destroyed after the unlock
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   dropped.swap(cursor_);
   ++epoch_;
 }

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "io/error.h"
+#include "io/mutex.h"
 #include "io/real/rocks/block_cache.h"
 #include "io/real/rocks/db_cursor.h"
 #include "io/real/rocks/file_cutter.h"
@@ -27,13 +28,13 @@ namespace metasrv::io {
 class TombstoneHints {
  public:
   void Add(std::string row_key) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (keys_.size() < kKeysMax && std::ranges::find(keys_, row_key) == keys_.end())
       keys_.push_back(std::move(row_key));
   }
 
   [[nodiscard]] std::vector<std::string> Take() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return std::exchange(keys_, {});
   }
 
@@ -41,8 +42,8 @@ class TombstoneHints {
   // Further hints are dropped; the next scan of that range reports them again.
   static constexpr std::size_t kKeysMax = 64;
 
-  std::mutex mutex_;
-  std::vector<std::string> keys_;
+  Mutex mutex_;
+  std::vector<std::string> keys_ ABSL_GUARDED_BY(mutex_);
 };
 
 // Prevents a compaction from running during an ingestion of several files. RocksDB 9.10 checks each ingested file
@@ -52,12 +53,13 @@ class CompactionLock {
  public:
   [[nodiscard]] std::unique_lock<std::mutex> Acquire() {
     if (ROCKSDB_MAJOR == 7 && ROCKSDB_MINOR == 8) return {};
-    const std::lock_guard next(turnstile_);
+    const MutexLock next(turnstile_);
     return std::unique_lock(mutex_);
   }
 
  private:
-  std::mutex turnstile_;  // held while waiting, so that consecutive compactions cannot starve an ingestion
+  Mutex turnstile_;  // held while waiting, so that consecutive compactions cannot starve an ingestion
+  // This mutex guards no field, and its lock is optional, which the annotations cannot express.
   std::mutex mutex_;
 };
 
@@ -77,10 +79,10 @@ class SpareCursor {
   void Drop();
 
  private:
-  std::mutex mutex_;
-  std::unique_ptr<DbCursor> cursor_;
-  std::uint64_t owner_ = 0;
-  std::uint64_t epoch_ = 0;
+  Mutex mutex_;
+  std::unique_ptr<DbCursor> cursor_ ABSL_GUARDED_BY(mutex_);
+  std::uint64_t owner_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::uint64_t epoch_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 // The RocksDB of a state, and what its readers, its writers and its compactor share. Thread-safe.
@@ -99,7 +101,7 @@ struct StateDatabase {
   mutable CompactionLock compaction_lock;
   // Every thread but the compactor holds this while it may write the MANIFEST. With three writers RocksDB can commit a
   // compaction on another's thread, and it then fails an assertion if the next write fails before the compactor wakes.
-  mutable std::mutex manifest_mutex;
+  mutable Mutex manifest_mutex;
   rocksdb::Options options;  // valid while `env` lives
   std::shared_ptr<rocksdb::DB> db;
   TombstoneHints hints;

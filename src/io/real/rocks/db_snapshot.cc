@@ -89,7 +89,7 @@ std::unique_ptr<RowCursor> DbSnapshot::TryScan(std::string_view lower, std::stri
   const bool is_narrow = !lower.empty() && lower < upper && lower[0] == upper[0];
   bool extends_gap = false;
   if (is_narrow) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     const auto known = gaps_.find(lower[0]);
     extends_gap = known != gaps_.end() && known->second.lower <= lower && lower <= known->second.upper;
     if (extends_gap && upper <= known->second.upper) return nullptr;
@@ -114,7 +114,7 @@ void DbSnapshot::RememberGap(Gap gap, bool look_ahead, DbCursor& cursor) const {
       gap.upper = cursor.blocked() ? cursor.skipped_to().value_or(gap.upper) : end;
     }
   }
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   gaps_.insert_or_assign(first, std::move(gap));
 }
 

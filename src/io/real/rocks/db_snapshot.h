@@ -6,11 +6,11 @@
 #include <expected>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "io/mutex.h"
 #include "io/real/rocks/database.h"
 #include "io/real/rocks/db_cursor.h"
 #include "io/real/state/engine.h"
@@ -49,8 +49,8 @@ class DbSnapshot final : public FrozenRows {
 
   // Caches the last empty range that a non-blocking scan has found, for each first byte of a key. This pays off because
   // the state machine scans the next slice of its expiry index with most writes.
-  mutable std::mutex mutex_;
-  mutable std::map<char, Gap> gaps_;
+  mutable Mutex mutex_;
+  mutable std::map<char, Gap> gaps_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace metasrv::io

@@ -6,10 +6,10 @@
 
 #include <cstdlib>
 #include <map>
-#include <mutex>
 #include <utility>
 
 #include "common/result.h"
+#include "io/mutex.h"
 #include "io/posix/os_clock.h"
 #include "io/posix/posix_file_system.h"
 #include "io/posix/thread_workers.h"
@@ -88,15 +88,15 @@ class RocksEngine final : public StateEngine {
     const std::string upper = GenerationPrefix(generation + 1);
     const rocksdb::Slice begin(lower);
     const rocksdb::Slice end(upper);
-    std::unique_lock manifest(database_->manifest_mutex);
+    MutexLock manifest(database_->manifest_mutex);
     const rocksdb::Status status =
         rocksdb::DeleteFilesInRange(&db_, db_.DefaultColumnFamily(), &begin, &end, /*include_end=*/false);
-    manifest.unlock();
+    manifest.Unlock();
     return status.ok() ? Drop(generation, generation + 1) : ToResult(status);
   }
 
   Result<void> Flush() override {
-    const std::lock_guard manifest(database_->manifest_mutex);
+    const MutexLock manifest(database_->manifest_mutex);
     return ToResult(db_.Flush(rocksdb::FlushOptions()));
   }
 
@@ -140,7 +140,7 @@ class RocksEngine final : public StateEngine {
   Result<void> WriteToMemtable(rocksdb::WriteBatch& batch) {
     rocksdb::WriteOptions without_wal;
     without_wal.disableWAL = true;
-    const std::lock_guard manifest(database_->manifest_mutex);
+    const MutexLock manifest(database_->manifest_mutex);
     RETURN_IF_ERROR(ToResult(db_.Write(without_wal, &batch)));
     std::uint64_t flushing = 0;
     db_.GetIntProperty(rocksdb::DB::Properties::kNumImmutableMemTable, &flushing);

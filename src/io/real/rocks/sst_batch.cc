@@ -2,6 +2,7 @@
 
 #include <rocksdb/file_system.h>
 
+#include <mutex>
 #include <utility>
 
 namespace metasrv::io {
@@ -60,7 +61,7 @@ void SstBatch::Ingest() {
   FinishFile();
   const auto lock = paths_.size() > 1 ? database_.compaction_lock.Acquire() : std::unique_lock<std::mutex>();
   if (status_.ok()) {
-    const std::lock_guard manifest(database_.manifest_mutex);
+    const MutexLock manifest(database_.manifest_mutex);
     status_ = IngestFiles(*database_.db, paths_);
   }
   // Remove the files' old names. RocksDB ignores its own failure to do so, and the hard link would keep the space in

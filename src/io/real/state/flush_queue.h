@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
-#include <mutex>
 #include <utility>
 
+#include "io/mutex.h"
 #include "io/worker.h"
 
 namespace metasrv::io {
@@ -24,13 +24,13 @@ class FlushQueue {
   void Add(Task job) { Release(Hold(std::move(job))); }
 
   [[nodiscard]] Ticket Hold(Task job) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     held_.push_back({std::move(job)});
     return first_ticket_ + held_.size() - 1;
   }
 
   void Release(Ticket ticket) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     held_.at(ticket - first_ticket_).is_released = true;
     for (; !held_.empty() && held_.front().is_released; ++first_ticket_) {
       worker_->Add(std::move(held_.front().job));
@@ -47,9 +47,9 @@ class FlushQueue {
     bool is_released = false;
   };
 
-  std::mutex mutex_;
-  std::deque<HeldJob> held_;
-  Ticket first_ticket_ = 0;  // the ticket of the first job in `held_`
+  Mutex mutex_;
+  std::deque<HeldJob> held_ ABSL_GUARDED_BY(mutex_);
+  Ticket first_ticket_ ABSL_GUARDED_BY(mutex_) = 0;  // the ticket of the first job in `held_`
   const std::unique_ptr<Worker> worker_;
 };
 

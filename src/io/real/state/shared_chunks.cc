@@ -28,7 +28,7 @@ bool IsSame(const std::weak_ptr<const FrozenRows>& one, const std::shared_ptr<co
 
 std::optional<SharedChunks::Position> SharedChunks::Find(const StateLayers& layers, std::string_view lower,
                                                          std::string_view upper) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const Offered& offered : offered_) {
     if (!IsSame(offered.base, layers.base) || offered.upper != upper || lower < offered.lower) continue;
     std::shared_ptr<const StateChunk> chunk = offered.chunk.lock();
@@ -44,7 +44,7 @@ std::optional<SharedChunks::Position> SharedChunks::Find(const StateLayers& laye
 void SharedChunks::Offer(const StateLayers& layers, std::string_view lower, std::string_view upper,
                          const std::shared_ptr<const StateChunk>& chunk) {
   if (chunk->count() == 0 || !IsOnlyInBase(layers, lower, upper, *chunk)) return;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   std::erase_if(offered_, [](const Offered& offered) { return offered.chunk.expired(); });
   offered_.push_front({layers.base, std::string(lower), std::string(upper), chunk});
   if (offered_.size() > knobs.shared_chunks_max) offered_.pop_back();

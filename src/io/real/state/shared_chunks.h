@@ -3,11 +3,11 @@
 #include <cstddef>
 #include <deque>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "io/mutex.h"
 #include "io/real/state/state_layers.h"
 
 namespace metasrv::io {
@@ -38,8 +38,8 @@ class SharedChunks {
     std::weak_ptr<const StateChunk> chunk;
   };
 
-  mutable std::mutex mutex_;
-  std::deque<Offered> offered_;  // the newest first
+  mutable Mutex mutex_;
+  std::deque<Offered> offered_ ABSL_GUARDED_BY(mutex_);  // the newest first
 };
 
 }  // namespace metasrv::io

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <atomic>
-#include <mutex>
 #include <utility>
 
 #include "common/check.h"
 #include "common/result.h"
 #include "io/lifetime.h"
+#include "io/mutex.h"
 #include "io/real/disk_space.h"
 #include "io/real/knobs.h"
 #include "io/real/state/flush_queue.h"
@@ -114,12 +114,12 @@ class StateStore::Impl final : public InstallHost {
   void Poison(Error error, std::string_view what) override {
     error.detail = std::string(what) + " in " + engine_->directory() + ": " + error.detail;
     error = ExplainSpace(file_system_, std::move(error), engine_->directory(), kFreeBytesMin);
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (!failure_) failure_ = std::move(error);
   }
 
   [[nodiscard]] std::optional<Error> failure() const override {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return failure_;
   }
 
@@ -202,8 +202,8 @@ class StateStore::Impl final : public InstallHost {
   const std::shared_ptr<StateEngine> engine_;
   Lifetime lifetime_;
 
-  mutable std::mutex mutex_;
-  std::optional<Error> failure_;
+  mutable Mutex mutex_;
+  std::optional<Error> failure_ ABSL_GUARDED_BY(mutex_);
 
   const std::shared_ptr<Worker> cleaner_;
   const Cleanup cleanup_{cleaner_};

@@ -58,22 +58,22 @@ StateView::StateView(std::shared_ptr<StateViews> views, std::shared_ptr<const St
     : views_(std::move(views)), version_(version), target_(target) {
   held_.hold = std::make_shared<const RowTable::Hold>(layers->tables.front());
   held_.layers = std::move(layers);
-  const std::lock_guard lock(views_->mutex_);
+  const MutexLock lock(views_->mutex_);
   waiting_position_ = views_->waiting_.insert(views_->waiting_.end(), this);
 }
 
 StateView::~StateView() {
-  const std::lock_guard lock(views_->mutex_);
+  const MutexLock lock(views_->mutex_);
   if (waiting_position_) views_->waiting_.erase(*waiting_position_);
 }
 
 StateView::HeldLayers StateView::held() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return held_;
 }
 
 void StateView::Rebase(std::shared_ptr<const FrozenRows> base) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   auto tables = held_.layers->tables;
   tables.resize(target_.kept_tables);
   if (tables.empty()) held_.hold.reset();
@@ -100,7 +100,7 @@ std::unique_ptr<sm::Iterator> StateView::TryScan(std::string_view lower, std::st
 
 std::vector<RowTable::Version> StateViews::Between(RowTable::Version after, RowTable::Version before) const {
   std::vector<RowTable::Version> versions;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const StateView* view : waiting_) {
     if (view->target_.version >= before) break;
     if (view->target_.version <= after) continue;
@@ -111,7 +111,7 @@ std::vector<RowTable::Version> StateViews::Between(RowTable::Version after, RowT
 }
 
 void StateViews::Rebase(RowTable::Version version, const std::shared_ptr<const FrozenRows>& base) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (auto position = waiting_.begin(); position != waiting_.end() && (*position)->target_.version <= version;) {
     StateView& view = **position;
     const bool is_match = view.target_.version == version;

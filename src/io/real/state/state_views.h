@@ -4,13 +4,13 @@
 #include <expected>
 #include <list>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "io/mutex.h"
 #include "io/real/state/shared_chunks.h"
 #include "io/real/state/state_layers.h"
 
@@ -34,8 +34,8 @@ class StateViews {
  private:
   friend class StateView;
 
-  mutable std::mutex mutex_;
-  std::list<StateView*> waiting_;  // by ascending version
+  mutable Mutex mutex_;
+  std::list<StateView*> waiting_ ABSL_GUARDED_BY(mutex_);  // by ascending version
   SharedChunks chunks_;
 };
 
@@ -80,8 +80,8 @@ class StateView final : public sm::Snapshot, public std::enable_shared_from_this
   const std::shared_ptr<StateViews> views_;
   const RowTable::Version version_;
   const RebaseTarget target_;
-  mutable std::mutex mutex_;  // guards `held_`
-  HeldLayers held_;
+  mutable Mutex mutex_;
+  HeldLayers held_ ABSL_GUARDED_BY(mutex_);
   // This view's position in StateViews::waiting_. Guarded by StateViews::mutex_.
   std::optional<std::list<StateView*>::iterator> waiting_position_;
 };

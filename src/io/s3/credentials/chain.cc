@@ -132,17 +132,19 @@ class ChainSearch {
 }  // namespace
 
 Result<FoundCredentials> CredentialChain::Load(WallMillis now) {
-  std::unique_lock lock(mutex_);
-  const auto is_valid = [&] { return temporary_ && now < temporary_->keys.expires_at; };
-  renewed_.wait(lock, [&] { return !is_renewing_ || is_valid(); });
+  MutexLock lock(mutex_);
+  const auto is_valid = [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    return temporary_ && now < temporary_->keys.expires_at;
+  };
+  renewed_.wait(lock, [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return !is_renewing_ || is_valid(); });
   if (temporary_ && (is_renewing_ || now < renew_at_)) return *temporary_;
   is_renewing_ = true;
-  lock.unlock();
+  lock.Unlock();
   const auto began = std::chrono::steady_clock::now();
   auto found = ChainSearch(context_).Run();
   const auto took = std::chrono::floor<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began);
   now = WallMillis(now.value() + static_cast<std::uint64_t>(took.count()));
-  lock.lock();
+  lock.Lock();
   is_renewing_ = false;
   renewed_.notify_all();
   if (found) temporary_ = found->keys.expires_at ? std::optional(*found) : std::nullopt;
@@ -157,7 +159,7 @@ Result<FoundCredentials> CredentialChain::Load(WallMillis now) {
 }
 
 void CredentialChain::OnRefused() {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   renew_at_ = WallMillis();
 }
 

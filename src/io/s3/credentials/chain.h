@@ -1,11 +1,11 @@
 #pragma once
 
 #include <condition_variable>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
 
+#include "io/mutex.h"
 #include "io/s3/credentials/issuers.h"
 
 namespace metasrv::io::s3 {
@@ -29,11 +29,11 @@ class CredentialChain {
 
  private:
   const IssuerContext context_;
-  std::mutex mutex_;
+  Mutex mutex_;
   std::condition_variable renewed_;
-  bool is_renewing_ = false;
-  std::optional<FoundCredentials> temporary_;  // the cached credentials, if they are temporary
-  WallMillis renew_at_;
+  bool is_renewing_ ABSL_GUARDED_BY(mutex_) = false;
+  std::optional<FoundCredentials> temporary_ ABSL_GUARDED_BY(mutex_);  // the cached credentials, if they are temporary
+  WallMillis renew_at_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace metasrv::io::s3

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "common/parse.h"
-#include "common/text_encoding.h"
 #include "io/s3/text.h"
 #include "io/s3/xml.h"
 #include "io/secret_file.h"

@@ -5,7 +5,6 @@
 
 #include "common/parse.h"
 #include "common/result.h"
-#include "common/text_encoding.h"
 #include "io/s3/credentials/issuers.h"
 #include "io/s3/text.h"
 

@@ -4,9 +4,9 @@
 
 #include "common/parse.h"
 #include "common/result.h"
-#include "common/text_encoding.h"
 #include "io/s3/credentials/issuers.h"
 #include "io/secret_file.h"
+#include "io/text_encoding.h"
 
 namespace metasrv::io::s3 {
 

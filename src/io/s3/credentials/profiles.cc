@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "common/parse.h"
-#include "common/text_encoding.h"
 #include "io/s3/text.h"
 
 namespace metasrv::io::s3 {
