@@ -15,7 +15,6 @@ Abilities Assess(const Condition& condition) {
     if (abilities.leads.yes()) abilities.leads = {leads, cause};
   };
   rule(kSilent, condition.contact == Condition::Contact::kSilent, kUnknown, kUnknown, kUnknown);
-  rule(kUnreported, condition.contact == Condition::Contact::kUnreported, kUnknown, kUnknown, kUnknown);
   if (condition.contact != Condition::Contact::kReported) return abilities;
   rule(kNotMember, !condition.is_member, kNo, kNo, kNo);
   rule(kDiskFull, condition.space == SpaceLevel::kCritical, kNo, kYes, kNo);

@@ -12,7 +12,7 @@ namespace metasrv {
 // What is known about the health of one member. It is the input of Assess.
 struct Condition {
   // Whether the member does not answer, answers without a health report, or has sent a report.
-  enum class Contact : std::uint8_t { kSilent, kUnreported, kReported };
+  enum class Contact : std::uint8_t { kSilent, kReported };
   enum class Read : std::uint8_t { kUnknown, kFailed, kServed };
 
   Contact contact = Contact::kSilent;  // the other fields are valid only with kReported
@@ -31,8 +31,7 @@ struct Condition {
 
 // A reason why a member cannot do everything. The values are ordered by severity, the worst first, and may be compared.
 enum class Limitation : std::uint8_t {
-  kSilent,      // the member does not answer
-  kUnreported,  // the member answers, but has sent no health report
+  kSilent,  // the member does not answer
   kNotMember,
   kDiskFull,
   kDiskStalled,

@@ -46,7 +46,7 @@ RaftCore::RaftCore(const RaftOptions& options, Recovered recovered, Instant now,
   }
   SetCommitEnd(recovered.committed_end);
   if (recovered.is_quarantined) commit_.Quarantine();
-  if (MayOweLoyalty()) election_.StickAfterRestartUntil(now + options_.LeasePeriod(LeaseKind::kLong));
+  if (MayOweLoyalty()) election_.StickAfterRestartUntil(now + options_.LongestLeasePeriod());
   ResetElectionTimer();
   if (recovered.is_converted) BeginTakeover();
   // A single voter has nobody to wait for.

@@ -56,7 +56,7 @@ bool RaftCore::MayVote(const VoteRequest& request) {
 
 // A vote goes from one disk to one disk. A late one for another disk of this node was given for that disk's log.
 bool RaftCore::AdmitVote(const Received& received, const VoteResponse& vote) {
-  if (vote.candidate != Incarnation() && vote.candidate != disk_.name()) return false;
+  if (vote.candidate != disk_.name()) return false;
   if (IsIndispensable() || CountsDisk(received.from, received.incarnation)) return true;
   Trace(TraceKind::kForeignDisk, received.from.value(), received.incarnation.value());
   return false;

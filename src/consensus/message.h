@@ -41,7 +41,6 @@ struct VoteResponse {
 enum class LeaseKind : std::uint8_t {
   kNone,   // The leader serves no lease reads.
   kShort,  // They depend on it for AppendResponse::promise.
-  kLong,   // They depend on it for an election timeout, because leaders of releases up to 5 ignore the promise.
 };
 
 // Replicates `entries`, which follow `prev`; with no entries a heartbeat. `round` numbers the leader's confirmation
@@ -53,7 +52,7 @@ struct AppendRequest {
   LogIndex commit_end;  // so many entries are committed; the leader may know of more
   std::uint64_t round = 0;
   Incarnation recorded{};  // the disk of the receiver that the leader's configuration records; 0: none
-  LeaseKind lease = LeaseKind::kLong;
+  LeaseKind lease = LeaseKind::kShort;
 
   // Returns a heartbeat of the same round that says nothing about the log, and so may arrive in any order.
   [[nodiscard]] AppendRequest WithoutLog() const {
@@ -97,7 +96,7 @@ struct ReadIndexResponse {
   Term term;
   RequestId id;
   std::optional<LogIndex> end;
-  WallMillis time{};  // Read::time at the leader; 0: an older version, which does not tell
+  WallMillis time{};  // Read::time at the leader
 
   friend bool operator==(const ReadIndexResponse&, const ReadIndexResponse&) = default;
 };

@@ -60,6 +60,8 @@ struct RaftOptions {
   // Returns the longest time for which a lease of that kind can depend on an answer of this node, or of its previous
   // process.
   [[nodiscard]] Duration LeasePeriod(LeaseKind kind) const;
+  // How long a node waits for a lease whose kind it cannot know, such as one from before its restart.
+  [[nodiscard]] Duration LongestLeasePeriod() const;
   // Returns how long a round keeps the leader's right to answer reads, if a quorum has answered it with at least
   // `promise`. The span counts from when the round was sent, on the leader's clock. It is the promise less twice the
   // drift bound, and less a margin of a quarter of Promise(). Zero or less gives no lease.

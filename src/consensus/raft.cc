@@ -14,14 +14,9 @@ bool RaftOptions::Validate() const {
          inflight_bytes_max > 0 && LeaseSpan(Promise()) > Duration() && promote_rounds_max > 0 && changes_max > 0;
 }
 
-Duration RaftOptions::LeasePeriod(LeaseKind kind) const {
-  switch (kind) {
-    case LeaseKind::kNone: return {};
-    case LeaseKind::kShort: return promise_max;
-    case LeaseKind::kLong: break;
-  }
-  return std::max(election_timeout_min, promise_max);
-}
+Duration RaftOptions::LeasePeriod(LeaseKind kind) const { return kind == LeaseKind::kNone ? Duration() : promise_max; }
+
+Duration RaftOptions::LongestLeasePeriod() const { return std::max(election_timeout_min, promise_max); }
 
 Duration RaftOptions::LeaseSpan(Duration promise) const {
   const Duration drift = Duration::Micros(promise.micros() * 2 * clock_drift_bound_ppm / 1'000'000);

@@ -98,7 +98,7 @@ void RaftCore::Handle(const ClockJumped& jump) {
     return;
   }
   if (jump.kind == ClockJumped::Kind::kPause || !MayOweLoyalty()) return;
-  election_.StickToLeaderUntil(step_.now + options_.LeasePeriod(LeaseKind::kLong));
+  election_.StickToLeaderUntil(step_.now + options_.LongestLeasePeriod());
   election_.SetLeasedUntil(election_.sticky_until());
   if (std::holds_alternative<Follower>(role_)) {
     ResetElectionTimer();

@@ -20,18 +20,9 @@ constexpr std::size_t kHeaderBufferBytes = std::size_t{128} << 10U;
 // The opaque data of a keepalive ping. Part of the protocol between peers.
 constexpr std::array<std::uint8_t, 8> kKeepaliveData = {'m', 'e', 't', 'a', 's', 'r', 'v', '1'};
 
-// The id of the private setting that announces keepalive pings. A receiver ignores an unknown setting (RFC 9113,
-// §6.5.2).
+// The id of the private setting that announces keepalive pings. Without it, release 6 waits a minute for a silent
+// peer. Other receivers ignore an unknown setting (RFC 9113, §6.5.2).
 constexpr std::int32_t kKeepaliveSetting = 0xf6d5;
-
-bool ShowsKeepalive(const nghttp2_frame& frame) {
-  if (frame.hd.type == NGHTTP2_SETTINGS) {
-    const std::span settings(frame.settings.iv, frame.settings.niv);
-    return std::ranges::count(settings, kKeepaliveSetting, &nghttp2_settings_entry::settings_id) > 0;
-  }
-  return frame.hd.type == NGHTTP2_PING && (frame.hd.flags & NGHTTP2_FLAG_ACK) == 0 &&
-         std::ranges::equal(frame.ping.opaque_data, kKeepaliveData);
-}
 
 std::string_view ViewOf(const std::uint8_t* bytes, std::size_t size) {
   return {reinterpret_cast<const char*>(bytes), size};
@@ -77,7 +68,6 @@ struct Http2::Impl {
   bool has_received_frame = false;  // a valid frame has arrived
   bool sent_final_goaway = false;
   bool received_goaway = false;
-  bool has_keepalive = false;
   std::uint64_t received_bytes = 0;
   std::size_t incomplete_bytes = 0;
   // Caches the stream of the last callback, because most callbacks are for the same stream as the one before.
@@ -156,7 +146,6 @@ int Http2::Impl::OnFrame(nghttp2_session* /*session*/, const nghttp2_frame* fram
   Of(user).has_received_frame = true;
   Of(user).incomplete_bytes = 0;
   if (frame->hd.type == NGHTTP2_GOAWAY) Of(user).received_goaway = true;
-  if (ShowsKeepalive(*frame)) Of(user).has_keepalive = true;
   if (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA) return 0;
   Http2Stream* const stream = Of(user).StreamOf(frame->hd.stream_id);
   if (stream == nullptr) return 0;
@@ -325,8 +314,6 @@ bool Http2::is_broken() const {
 bool Http2::has_received_frame() const { return impl_->has_received_frame; }
 
 void Http2::SendKeepalivePing() { nghttp2_submit_ping(impl_->session, NGHTTP2_FLAG_NONE, kKeepaliveData.data()); }
-
-bool Http2::has_keepalive() const { return impl_->has_keepalive; }
 
 std::uint64_t Http2::received_bytes() const { return impl_->received_bytes; }
 

@@ -71,7 +71,7 @@ struct Http2Options {
   std::uint32_t stream_window = 4U << 20U;
   std::uint32_t connection_window = 64U << 20U;
   std::uint32_t frame_max = 1U << 20U;
-  bool announces_keepalive = false;  // announces keepalive pings in the first frame; see Http2::has_keepalive
+  bool announces_keepalive = false;  // announces keepalive pings in the first frame
 };
 
 // The protocol state of one side of an HTTP/2 connection, without any I/O: bytes in, bytes out. A thin layer over
@@ -112,9 +112,6 @@ class Http2 {
   void Consume(std::int32_t stream, std::size_t bytes);
 
   void SendKeepalivePing();
-  // Whether the peer has announced keepalive pings, or has sent one. Other pings, such as gRPC's bandwidth probes, do
-  // not count.
-  [[nodiscard]] bool has_keepalive() const;
   [[nodiscard]] std::uint64_t received_bytes() const;
 
   // Sends GOAWAY, which asks the peer to open no more streams. Streams that are already in flight are still served,

@@ -16,9 +16,6 @@ class Keepalive {
  public:
   static constexpr Duration kInterval = Duration::Seconds(1);
   static constexpr int kSilentTicksMax = 5;
-  // The limit for a peer that speaks HTTP/2, but has neither announced nor sent a keepalive ping. Releases 1 and 2 send
-  // none, so they are silent while they receive a large message.
-  static constexpr int kSilentTicksMaxWithoutPings = 60;
 
   // Sends a ping; called every kInterval. Returns false instead if the peer has been silent for too long.
   [[nodiscard]] bool Tick(Http2& connection);

@@ -87,11 +87,6 @@ std::optional<Message> ToMessage(const pb::RaftVoteResponse& m) {
   return VoteResponse{Term(m.term()), m.pre_vote(), m.granted(), Incarnation(m.candidate())};
 }
 
-LeaseKind LeaseKindOf(const pb::RaftAppendRequest& m) {
-  if (m.without_lease()) return LeaseKind::kNone;
-  return m.short_lease() ? LeaseKind::kShort : LeaseKind::kLong;
-}
-
 std::optional<Message> ToMessage(pb::RaftAppendRequest& m) {
   AppendRequest request{Term(m.term()),
                         MaybeId(m.has_prev(), m.prev()),
@@ -99,7 +94,7 @@ std::optional<Message> ToMessage(pb::RaftAppendRequest& m) {
                         LogIndex(m.commit_end()),
                         m.round(),
                         Incarnation(m.recorded()),
-                        LeaseKindOf(m)};
+                        m.without_lease() ? LeaseKind::kNone : LeaseKind::kShort};
   request.entries.reserve(static_cast<std::size_t>(m.entries_size()));
   for (pb::RaftEntry& bytes : *m.mutable_entries()) {
     auto entry = ToEntry(bytes);
@@ -113,15 +108,13 @@ std::optional<Message> ToMessage(pb::RaftAppendRequest& m) {
 std::optional<Message> ToMessage(const pb::RaftAppendResponse& m) {
   if (m.disk() > static_cast<std::uint32_t>(DiskLevel::kStalled)) return std::nullopt;
   const auto disk = static_cast<DiskLevel>(m.disk());
-  // Earlier releases report only `disk`.
-  const bool may_lead = !m.cannot_lead() && disk != DiskLevel::kStalled;
   AppendResponse response{Term(m.term()),
                           m.success(),
                           LogIndex(m.end()),
                           std::nullopt,
                           std::nullopt,
                           m.round(),
-                          {disk, may_lead, m.is_short_of_space(), Duration::Micros(m.sync_micros())},
+                          {disk, !m.cannot_lead(), m.is_short_of_space(), Duration::Micros(m.sync_micros())},
                           m.no_space(),
                           LogIndex(m.received_end()),
                           Duration::Micros(m.promise_micros())};
@@ -452,6 +445,8 @@ std::optional<Decoded> Decode(std::string_view bytes) {
               message.to_address(),
               {WallMillis(message.log_time_ms()), message.log_time_lags()},
               message.life()};
+  const pb::RaftAppendRequest& append = message.append_request();
+  out.is_older_leader = message.has_append_request() && !append.without_lease() && !append.short_lease();
   if (message.has_candidate_epochs()) out.candidate_epochs = std::move(*message.mutable_candidate_epochs());
   if (message.has_checkpoint_report()) {
     out.body = std::move(*message.mutable_checkpoint_report());

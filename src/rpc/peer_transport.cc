@@ -46,7 +46,7 @@ class PeerTransport::Receiver final : public net::CallHandler {
   void DeliverMessage(std::string_view message) {
     if (!call_->listening() || transport_.DeliverMessage(message)) return;
     call_->End(kWrongNode);
-    call_->DrainConnection();  // earlier releases do not know the status, but dial again after GOAWAY
+    call_->DrainConnection();  // the sender dials again after GOAWAY, and so resolves the name again
   }
   void OnRequestEnd() override {
     AnswerWithFrame(*call_, {});

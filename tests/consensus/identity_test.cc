@@ -356,18 +356,6 @@ TEST(OldDisk, IsNotElectedByLateVotesForTheDiskThatReplacedIt) {
   EXPECT_EQ(cluster.applied(kTwo), (std::vector<std::string>{"a"}));
 }
 
-// Voters of version bacb2e8 do not say which disk asked.
-TEST(Votes, ThatNameNoDiskElectAnyDiskOfTheCandidate) {
-  RaftCluster cluster;
-  cluster.CreateRecorded({kOne, kTwo, kThree});
-  cluster.Step(kOne, Campaign{});
-  for (const bool pre_vote : {true, false}) {
-    const VoteResponse vote{.term = Term(1), .pre_vote = pre_vote, .granted = true};
-    cluster.Step(kOne, Received{kTwo, vote, cluster.disk(kTwo).incarnation});
-  }
-  EXPECT_EQ(cluster.leader(), kOne);
-}
-
 TEST(OldDisk, OfAPairIsNotElectedAfterBothDisksWereReplaced) {
   RaftCluster cluster = Pair();
   Disk old = cluster.Wipe(kTwo);

@@ -274,8 +274,7 @@ TEST(Stickiness, SurvivesARestartOfTheVoter) {
 }
 
 TEST(Stickiness, OutlastsADisconnectOnlyAsLongAsTheLeaseOfThatLeaderCan) {
-  for (const auto& [kind, period] : {std::pair(LeaseKind::kNone, Ms(0)), std::pair(LeaseKind::kShort, Ms(200)),
-                                     std::pair(LeaseKind::kLong, Ms(1000))}) {
+  for (const auto& [kind, period] : {std::pair(LeaseKind::kNone, Ms(0)), std::pair(LeaseKind::kShort, Ms(200))}) {
     RaftCluster cluster = Led();
     Raft voter = cluster.raft(kThree);
     const AppendRequest heartbeat{.term = voter.term(), .prev = {}, .entries = {}, .commit_end = {}, .lease = kind};
@@ -390,7 +389,6 @@ Instant LeaseAfterPromiseOf(Duration promise) {
 TEST(Lease, LastsNoLongerThanTheQuorumHasPromised) {
   EXPECT_EQ(LeaseAfterPromiseOf(Ms(1000)), At(1146));
   EXPECT_EQ(LeaseAfterPromiseOf(Ms(100)), At(1048));
-  EXPECT_LT(LeaseAfterPromiseOf(Duration()), At(1000)) << "a follower of release 5 states no promise";
 }
 
 TEST(Lease, ANodeThatRestartsWithAShorterTimeoutKeepsThePromiseOfItsPreviousProcess) {

@@ -289,5 +289,23 @@ TEST(SecondImport, UnderTheIdOfAVoterGetsNoVote) {
   EXPECT_EQ(world.node(2).status().raft.hard_state, before);
 }
 
+TEST(OlderRelease, ItsLeaderIsIgnoredAndTheLogSaysWhichReleaseToGoThrough) {
+  NodeWorld world;
+  world.GrowTo(3);
+  world.Crash(3);
+  const Term before = world.node(2).raft().term();
+  const Raft& leader = world.node(1).raft();
+  MessageEncoder encoder(
+      {NodeId(3), world[3].endpoint, leader.membership().identity.Recorded(NodeId(3)), leader.cluster()});
+  pb::PeerMessage message;
+  ASSERT_TRUE(message.ParseFromString(encoder.Encode(NodeId(2), AppendRequest{.term = Term(100)})));
+  message.mutable_append_request()->clear_short_lease();
+  test::FakeTransport older(world.network, world[3].endpoint);
+  older.Send(world[2].endpoint, message.SerializeAsString());
+  world.loop.RunFor(Duration::Millis(100));
+  EXPECT_EQ(world.node(2).raft().term(), before);
+  EXPECT_TRUE(world[2].trace.Has("node 3 runs a release before 6: upgrade all nodes to release 6 first"));
+}
+
 }  // namespace
 }  // namespace metasrv::node

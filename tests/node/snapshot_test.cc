@@ -180,15 +180,15 @@ class Stranger {
         [this](std::string_view bytes) {
           auto decoded = Decode(bytes);
           if (auto* ack = std::get_if<pb::SnapshotAck>(&decoded->body)) acks.push_back(*ack);
+          if (std::holds_alternative<pb::HistoryQuery>(decoded->body)) AcceptHistory(*decoded);
         },
         [](const std::string&, const io::Transport::Responder&) {});
   }
-  void Offer(std::uint64_t to, std::uint64_t term, std::uint64_t index, std::uint64_t state_hash = 0,
-             bool short_hash = false) {
+  void Offer(std::uint64_t to, std::uint64_t term, std::uint64_t index, std::uint64_t state_hash = 0) {
+    term_ = term;
     pb::SnapshotOffer offer;
     offer.set_term(term);
     offer.set_transfer(transfer);
-    offer.set_short_hash(short_hash);
     *offer.mutable_snapshot() = IdOf({Term(term), NodeId(8), LogIndex(index)}, state_hash);
     Send(to, offer);
   }
@@ -202,6 +202,14 @@ class Stranger {
   std::vector<pb::SnapshotAck> acks;
 
  private:
+  void AcceptHistory(const Decoded& query) {
+    pb::HistoryAnswer answer;
+    answer.set_term(term_);
+    answer.set_asker_life(query.life);
+    transport_.Send(query.sender, test::Encoded(encoder_, query.from, answer));
+  }
+
+  std::uint64_t term_ = 0;  // of the latest offer
   NodeWorld& world_;
   test::FakeTransport transport_;
   const MessageEncoder encoder_;
@@ -221,6 +229,7 @@ pb::SnapshotChunk PieceOf(std::uint64_t term, const std::string& key) {
 TEST_F(Snapshots, AnOfferOfAnEarlierTermIsRefusedAndAPieceOfNoTransferIsUnknown) {
   Prepare();
   Stranger stranger(world);
+  stranger.Offer(1, 0, 1000);  // the node drops this offer, and compares the histories
   stranger.Offer(1, 0, 1000);
   stranger.Send(1, PieceOf(1, "kx"));
   ASSERT_EQ(stranger.acks.size(), 2);
@@ -266,7 +275,7 @@ TEST_F(Snapshots, APieceWithAWrongChecksumIsDroppedAndAskedForAgain) {
   stranger.Send(3, PieceOf(4, "kx"));
   ASSERT_EQ(stranger.acks.size(), 2);
   EXPECT_EQ(stranger.acks[1].next(), 1);
-  EXPECT_EQ(stranger.acks[1].rows_hash(), HashRow(0, "kx", "", /*short_hash=*/false));
+  EXPECT_EQ(stranger.acks[1].rows_hash(), HashRow(0, "kx", ""));
 }
 
 TEST_F(Snapshots, ASnapshotWhoseRowsAreNotWhatWasAnnouncedIsNotInstalled) {
@@ -279,7 +288,7 @@ TEST_F(Snapshots, ASnapshotWhoseRowsAreNotWhatWasAnnouncedIsNotInstalled) {
     stranger.Offer(id, 4, 9, rows_differ ? sm::RowHash("kx", "") : 77);
     pb::SnapshotChunk piece = PieceOf(4, "kx");
     *piece.mutable_done()->mutable_last() = IdOf({Term(4), NodeId(8), LogIndex(9)}, 0).last();
-    piece.mutable_done()->set_rows_hash(rows_differ ? 1 : HashRow(0, "kx", "", /*short_hash=*/false));
+    piece.mutable_done()->set_rows_hash(rows_differ ? 1 : HashRow(0, "kx", ""));
     piece.set_crc(ChecksumOf(piece));
     stranger.Send(id, piece);
     EXPECT_TRUE(fresh.trace.Has("snapshot from node 8 is corrupt"));
@@ -289,36 +298,9 @@ TEST_F(Snapshots, ASnapshotWhoseRowsAreNotWhatWasAnnouncedIsNotInstalled) {
   }
 }
 
-TEST_F(Snapshots, ASenderWithoutTheShortHashDoesNotResumeWhatWasStagedWithIt) {
-  Prepare();
-  world.Add(3);
-  Stranger stranger(world);
-  const auto offer_after_restart = [&](bool short_hash) {
-    world.Crash(3);
-    world.StartBare(3);
-    stranger.Offer(3, 4, 9, 0, short_hash);
-    return stranger.acks.back();
-  };
-  world.StartBare(3);
-  stranger.Offer(3, 4, 9, 0, /*short_hash=*/true);
-  stranger.Send(3, PieceOf(4, "kx"));
-  const pb::SnapshotAck resumed = offer_after_restart(true);
-  EXPECT_EQ(resumed.next(), 1);
-  EXPECT_TRUE(resumed.short_hash());
-  const pb::SnapshotAck restarted = offer_after_restart(false);
-  EXPECT_EQ(restarted.next(), 0);
-  EXPECT_FALSE(restarted.short_hash());
-  // The other way round the staged rows keep their kind of hash.
-  stranger.Send(3, PieceOf(4, "kx"));
-  const pb::SnapshotAck upgraded = offer_after_restart(true);
-  EXPECT_EQ(upgraded.next(), 1);
-  EXPECT_FALSE(upgraded.short_hash());
-}
-
-TEST(SnapshotHash, TheShortOneCoversEveryValueThatTheStateHashDoesNot) {
+TEST(SnapshotHash, CoversEveryValueThatTheStateHashDoesNot) {
   for (const std::string_view key : {std::string_view("kx"), sm::kLastAppliedRow, sm::kLastMembershipRow}) {
-    EXPECT_EQ(HashRow(0, key, "a", true) == HashRow(0, key, "b", true), sm::IsHashed(key)) << key;
-    EXPECT_NE(HashRow(0, key, "a", false), HashRow(0, key, "b", false)) << key;
+    EXPECT_EQ(HashRow(0, key, "a") == HashRow(0, key, "b"), sm::IsHashed(key)) << key;
   }
 }
 

@@ -46,7 +46,7 @@ AppendRequest AnyAppend() {
   request.term = Term(term);
   request.commit_end = LogIndex(AnyNumber());
   request.round = AnyNumber();
-  request.lease = *rc::gen::element(LeaseKind::kNone, LeaseKind::kShort, LeaseKind::kLong);
+  request.lease = *rc::gen::element(LeaseKind::kNone, LeaseKind::kShort);
   return request;
 }
 

@@ -100,13 +100,6 @@ class Process final : public io::Dialer {
   std::unique_ptr<rpc::Port> port;
 };
 
-// Receives messages as release 0ca4326 does, which sends no pings of its own.
-class OldVersionReceiver final : public net::CallHandler {
- public:
-  void OnMessage(std::string_view /*frame*/) override { ++frames; }
-  int frames = 0;
-};
-
 class PeerReconnectTest : public testing::Test {
  protected:
   PeerReconnectTest() { node_.resolves_to = peer_.address; }
@@ -129,12 +122,6 @@ class PeerReconnectTest : public testing::Test {
     const auto reply = Call();
     world_.RunFor(span);
     return *reply;
-  }
-  std::shared_ptr<OldVersionReceiver> DowngradePeer() {
-    auto receiver = std::make_shared<OldVersionReceiver>();
-    peer_.limits.announces_keepalive = false;
-    peer_.methods.Add(kDeliver, {.open = [receiver](const auto& call) { call->SetHandler(receiver); }});
-    return receiver;
   }
 
   io::World world_{1};
@@ -321,23 +308,6 @@ TEST_F(PeerReconnectTest, ASlowLinkDeliversALargeMessage) {
   world_.RunFor(Duration::Seconds(90));
   EXPECT_EQ(peer_.received.size(), 1U);
   EXPECT_EQ(node_.transport.Stats().peers.at(kName).failures, 0U);
-}
-
-TEST_F(PeerReconnectTest, ASlowLinkDeliversALargeMessageToAnOlderPeer) {
-  const auto receiver = DowngradePeer();
-  node_.sends_slowly = true;
-  node_.transport.Send(kName, std::string(8'000'000, 'x'));
-  world_.RunFor(Duration::Seconds(90));
-  EXPECT_EQ(receiver->frames, 1);
-  EXPECT_EQ(node_.transport.Stats().peers.at(kName).failures, 0U);
-}
-
-TEST_F(PeerReconnectTest, ASilentOlderPeerIsGivenUpAfterAMinute) {
-  DowngradePeer();
-  SendHeartbeatsFor(Duration::Seconds(2));
-  world_.Pause(peer_.id);
-  SendHeartbeatsFor(Duration::Seconds(62));
-  EXPECT_EQ(node_.dials, 2);
 }
 
 TEST_F(PeerReconnectTest, ThePortClosesTheConnectionOfAVanishedPeer) {

@@ -116,7 +116,6 @@ std::vector<Fault> FaultsOfMembers() {
       {[](auto& m) { m[2].applied -= 7, m[2].read = ReadOutcome::kTimedOut; }, "no_reads:3 unapplied:3", "7 committed"},
       {[](auto& m) { m[0].clock_ms += 61'000; }, "clocks_differ:1", "is 61 s ahead of that of node 3"},
       {[](auto& m) { m[1].clock_ms -= 61'000; }, "clocks_differ:2", "61 s behind"},
-      {[](auto& m) { m[2].contact = Condition::Contact::kUnreported; }, "versions_differ:3", "runs an earlier version"},
   };
 }
 
@@ -225,13 +224,8 @@ RC_GTEST_PROP(Findings, AMemberThatIsNotReadyFailsAProbeAndTheCheckAndIsNoSucces
   RC_ASSERT(!member.abilities().CanLeadDespite(Limitation::kDiskSlow));
 }
 
-TEST(Findings, AMemberOfRelease4ServesUnlessItReportsAProblem) {
-  const auto serves = [](const char* json) {
-    return ReportsOf({{NodeId(1), "a:1", json}}).front().abilities().Serves();
-  };
-  EXPECT_TRUE(serves(R"({"state":"Follower","shortage":"","read_error":"","disk":"ok"})"));
-  for (const char* json : {R"({"shortage":"x"})", R"({"read_error":"x"})", R"({"waiting":"x"})", ""})
-    EXPECT_FALSE(serves(json)) << json;
+TEST(Findings, AnUnreadableReportCountsAsSilence) {
+  EXPECT_TRUE(ReportsOf({{NodeId(1), "a:1", "not JSON"}}).front().abilities().Has(Limitation::kSilent));
 }
 
 TEST(Findings, DisksThatAreEquallySlowAreNoFinding) {

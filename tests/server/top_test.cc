@@ -219,14 +219,14 @@ TEST(Top, CountsCallsBeyondItsSlotsAndIgnoresALateEventForAReusedSlot) {
   EXPECT_EQ(summary.calls.at("get").count, 5U);
 }
 
-TEST(Top, TakesNoSummaryFromAnOlderVersionAnotherNodeOrAMalformedReply) {
+TEST(Top, TakesNoSummaryFromAnotherNodeOrAMalformedReply) {
   const auto error_of = [](const std::string& report) {
     pb::ForwardReply reply;
     reply.set_report(report);
     return ParseSummaryReply(kCluster, NodeId(1), reply.SerializeAsString()).error();
   };
-  EXPECT_TRUE(error_of("").contains("older version"));
-  EXPECT_TRUE(error_of(R"({"version":"1"})").contains("older version"));
+  EXPECT_TRUE(error_of("").contains("malformed"));
+  EXPECT_TRUE(error_of(R"({"version":"1"})").contains("malformed"));
   EXPECT_TRUE(error_of(R"({"top":{"cluster":8,"node":1}})").contains("another node"));
   EXPECT_TRUE(error_of(R"({"top":{"cluster":7,"node":1,"span_us":"x"}})").contains("malformed"));
   pb::ForwardRequest request;

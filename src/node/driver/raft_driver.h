@@ -137,10 +137,11 @@ class RaftDriver : private Applier::Owner {
   [[nodiscard]] const CommitWaits& commit_waits() const { return commit_waits_; }
   // The log time of an entry that is proposed now.
   [[nodiscard]] WallMillis IssueTime() { return log_clock_.Issue(raft_.membership()); }
-  // The time of a read that begins now (decision 0006). A follower needs it only under a leader of an older version.
-  [[nodiscard]] WallMillis ReadTime();
 
  private:
+  // The time of a read that begins now (decision 0006).
+  [[nodiscard]] WallMillis ReadTime();
+
   // Applier::Owner
   [[nodiscard]] bool IsAwaited(const LogId& entry) override { return listener_.IsAwaited(entry); }
   void OnApplied(std::span<const Entry> entries, std::span<sm::Applied> results) override;

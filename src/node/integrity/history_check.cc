@@ -66,9 +66,8 @@ void HistoryCheck::OnMessage(Decoded message) {
   if (const auto* request = std::get_if<VoteRequest>(std::get_if<Message>(&message.body))) {
     if (const auto missing = FindMissingEntry(*request, message)) return RefuseCandidate(message.from, *missing);
   }
-  // A leader of release 4 sends no instance id, and does not answer history queries.
   const std::optional<Term> term = LeadersTerm(message);
-  if (!term || message.life == 0) return deliver_(std::move(message));
+  if (!term) return deliver_(std::move(message));
   const Leadership leadership{*term, message.life};
   if (std::ranges::find(accepted_, leadership) != accepted_.end()) return deliver_(std::move(message));
   if (!driver_.raft().log().last()) {
@@ -152,7 +151,7 @@ void HistoryCheck::OnAnswer(const Leadership& leadership, const pb::HistoryAnswe
     for (const pb::RaftAddress& voter : answer.voters()) voters.push_back(FromProto(voter));
     return Exit(leadership.term, FromProto(answer.diverged()), std::move(voters));
   }
-  // A leader of release 5 ignores the contradiction in a query.
+  // The answer may be to a query from before the contradiction.
   if (contradiction_ && contradiction_->term == leadership.term)
     return Exit(leadership.term, contradiction_->entry, {});
   Accept(leadership);

@@ -141,7 +141,7 @@ void Reads::OnReadReady(const ReadReady& ready) {
     return Keep(*std::move(batch));
   }
   batch->end = ready.end;
-  batch->time = ready.time != WallMillis() ? ready.time : driver_.ReadTime();
+  batch->time = ready.time;
   context_.Measure(Stage::kConfirmRead, batch->since);
   if (applier_.applied_end() >= *ready.end) return End(*std::move(batch), ReadStatus::kReady);
   // A leader answered; from here on it is a matter of catching up.

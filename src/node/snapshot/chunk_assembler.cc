@@ -31,7 +31,7 @@ std::optional<ChunkAssembler::Chunk> ChunkAssembler::Complete(const pb::Snapshot
   state_hash.Add(*batch);
   std::uint64_t bytes = place_.bytes();
   for (const auto& [key, value] : batch->rows) {
-    rows_hash = HashRow(rows_hash, key, value, place_.short_hash());
+    rows_hash = HashRow(rows_hash, key, value);
     bytes += key.size() + value.size();
   }
   place_.set_rows_hash(rows_hash);

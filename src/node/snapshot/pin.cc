@@ -11,9 +11,9 @@
 
 namespace metasrv::node {
 
-std::uint64_t HashRow(std::uint64_t hash, std::string_view key, std::string_view value, bool short_hash) {
+std::uint64_t HashRow(std::uint64_t hash, std::string_view key, std::string_view value) {
   hash = Hash64(key, hash);
-  return short_hash && sm::IsHashed(key) ? hash : Hash64(value, hash);
+  return sm::IsHashed(key) ? hash : Hash64(value, hash);
 }
 
 std::uint32_t ChecksumOf(const pb::SnapshotChunk& chunk) {
@@ -69,7 +69,7 @@ pb::SnapshotChunk SnapshotPin::Cut() {
     const std::string_view key = rows_->key();
     const std::string_view value = rows_->value();
     AppendRow(key, value, rows);
-    hash_ = HashRow(hash_, key, value, short_hash_);
+    hash_ = HashRow(hash_, key, value);
     bytes += key.size() + value.size();
   }
   chunk.set_number(next_++);
@@ -84,10 +84,6 @@ pb::SnapshotChunk SnapshotPin::Cut() {
   }
   chunk.set_crc(ChecksumOf(chunk));
   return chunk;
-}
-
-void SnapshotPin::SetShortHash(bool short_hash) {
-  if (std::exchange(short_hash_, short_hash) != short_hash) places_.resize(1);
 }
 
 bool SnapshotPin::Seek(std::uint64_t number) {

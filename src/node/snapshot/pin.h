@@ -14,9 +14,9 @@
 
 namespace metasrv::node {
 
-// Folds one row into the hash that both ends compute over all rows in order. A `short_hash` leaves out the values
+// Folds one row into the hash that both ends compute over all rows in order. It leaves out the values
 // that the state hash covers, which saves a pass over nearly all bytes at each end.
-[[nodiscard]] std::uint64_t HashRow(std::uint64_t hash, std::string_view key, std::string_view value, bool short_hash);
+[[nodiscard]] std::uint64_t HashRow(std::uint64_t hash, std::string_view key, std::string_view value);
 
 // The checksum of a chunk: over its number, its rows and what it says about the end.
 [[nodiscard]] std::uint32_t ChecksumOf(const pb::SnapshotChunk& chunk);
@@ -48,9 +48,6 @@ class SnapshotPin {
   // take more than `bytes_max` comes in parts, one at a time. Requires: Seek() has succeeded; !at_end().
   [[nodiscard]] pb::SnapshotChunk Next(std::size_t bytes_max = SIZE_MAX);
 
-  // Chooses the kind of hash. Another kind than before forgets where chunks begin. Requires: a Seek() follows.
-  void SetShortHash(bool short_hash);
-
   // Moves to the beginning of chunk `number` if that was cut before, or is the next one.
   [[nodiscard]] bool Seek(std::uint64_t number);
 
@@ -71,7 +68,6 @@ class SnapshotPin {
   std::vector<Place> places_;  // of chunks 0 .. the furthest that was ever reached
   std::uint64_t next_ = 0;
   std::uint64_t hash_ = 0;
-  bool short_hash_ = false;
   bool at_end_ = false;
   std::optional<pb::SnapshotChunk> chunk_;  // that comes in parts, and ...
   std::size_t taken_ = 0;                   // ... how much of its rows was taken

@@ -201,8 +201,7 @@ void SnapshotSender::GoOnAt(Position peer) {
 
 // The peer may have chunks that this pin never cut: another leader sent them, or this node before a restart.
 void SnapshotSender::Skip(Position peer, bool seek) {
-  const auto step = [pin = transfer_->pin, short_hash = transfer_->short_hash, peer, seek] {
-    pin->SetShortHash(short_hash);
+  const auto step = [pin = transfer_->pin, peer, seek] {
     if (seek && !pin->Seek(peer.next)) CHECK(pin->Seek(0));
     for (int i = 0; i < kSkipAtOnce && pin->next() < peer.next && !pin->at_end(); ++i) static_cast<void>(pin->Next());
     return Position{pin->next(), pin->hash(), pin->at_end()};
@@ -277,11 +276,8 @@ void SnapshotSender::CutAhead() {
   // A chunk ends with the row that fills it, which may be larger than any message, so a large one goes in parts. A
   // narrowed window holds two parts.
   const std::size_t window = transfer.limit.bytes();
-  const std::size_t part_bytes = window < WindowBytesMax() ? (window + 1) / 2 : window;
-  const std::size_t bytes_max = transfer.takes_parts ? part_bytes : SIZE_MAX;
-  // A whole chunk may be as large as a message.
-  const std::size_t ahead = transfer.takes_parts ? knobs.ahead_chunks : 1;
-  for (; !transfer.chunks && transfer.cutting + transfer.ready.size() < ahead; ++transfer.cutting) {
+  const std::size_t bytes_max = window < WindowBytesMax() ? (window + 1) / 2 : window;
+  for (; !transfer.chunks && transfer.cutting + transfer.ready.size() < knobs.ahead_chunks; ++transfer.cutting) {
     io::Offload(
         thread_,
         [pin = transfer.pin, bytes_max] { return pin->at_end() ? std::nullopt : std::optional(pin->Next(bytes_max)); },
@@ -378,8 +374,6 @@ void SnapshotSender::OnAck(NodeId from, Incarnation disk, const pb::SnapshotAck&
     Offer();
   } else if (transfer_->stage == Stage::kOffering) {
     Watch();
-    transfer_->takes_parts = ack.has_part_end();
-    transfer_->short_hash = ack.short_hash();
     GoOnAt({ack.next(), ack.rows_hash()});
   } else if (transfer_->stage == Stage::kSending) {
     Acknowledge(ack);

@@ -59,9 +59,7 @@ class SnapshotSender {
     NodeId to;
     Term term;
     Stage stage = Stage::kOffering;
-    bool afresh = false;       // the peer is asked to forget what it has
-    bool takes_parts = false;  // the peer can join the parts of a chunk
-    bool short_hash = false;   // as the peer has chosen
+    bool afresh = false;  // the peer is asked to forget what it has
     std::shared_ptr<SnapshotPin> pin;
     std::map<Place, MessageEncoder::Parts> window;  // encoded chunks, or parts of them, that are not acknowledged
     std::size_t window_bytes = 0;

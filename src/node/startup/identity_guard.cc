@@ -2,6 +2,7 @@
 
 #include "common/remedy_action.h"
 #include "common/trace.h"
+#include "node/describe.h"
 #include "node/knobs.h"
 
 namespace metasrv::node {
@@ -45,6 +46,10 @@ IdentityGuard::Verdict IdentityGuard::Check(const Decoded& message, const lifecy
                                  std::to_string(message.from.value()) + ", at " + ToString(message.sender) +
                                  "; every node needs an id of its own");
     }
+    return Verdict::kMisrouted;
+  }
+  if (message.is_older_leader) {
+    WarnOnce(message.from, DescribeOlderRelease("node " + std::to_string(message.from.value())));
     return Verdict::kMisrouted;
   }
   // An unbound directory would take the log of any cluster, and a stale DNS record can lead another leader here.

@@ -139,7 +139,7 @@ void RaftApi::AddTo(net::Methods& methods) {
               }});
 }
 
-// The leader checks the limits again, because a follower of an earlier release forwards commands without checking them.
+// The leader checks the limits again, because a follower may have other limits.
 bool RaftApi::AdmitPeerCall(net::ServerCall& call, std::string_view bytes) const {
   const auto cost = Measure(bytes, pb::PeerFrame::descriptor(), limits_, kPeerCallDepthMax);
   if (cost && call.Reserve(cost->bytes)) return true;

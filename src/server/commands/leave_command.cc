@@ -44,7 +44,7 @@ client::Access RaftAccessOf(const Config& config) {
   return {login.user, login.password, raft.raft_tls_ca, raft.raft_tls_domain, raft.raft_tls_cert, raft.raft_tls_key};
 }
 
-// Returns whether the node was a member. A leader of release 5 or earlier does not tell, and that counts as yes.
+// Returns whether the node was a member. Upstream's leader does not tell, and that counts as yes.
 client::Result<bool> LeaveVia(const RaftConfig& config, const client::Access& access, const std::string& address) {
   meta::RaftRequest request;
   request.set_data(json::LeaveRequestJson(1, NodeId(*config.leave_id)));

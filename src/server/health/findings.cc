@@ -29,7 +29,6 @@ std::string IdList(const std::vector<std::uint64_t>& ids) {
 
 std::string MemberName(const HealthReport& member) { return "Node " + std::to_string(member.id); }
 
-bool HasReported(const HealthReport& member) { return member.contact == Condition::Contact::kReported; }
 bool IsSilent(const HealthReport& member) { return member.contact == Condition::Contact::kSilent; }
 
 // Returns the cluster in which most of `members` are voters. A tie goes to the cluster that lists more of them as
@@ -59,7 +58,7 @@ bool IsForeign(const HealthReport& member, ClusterId cluster) {
 const HealthReport* BestInformed(const std::vector<HealthReport>& members, ClusterId cluster) {
   const HealthReport* best = nullptr;
   for (const HealthReport& member : members) {
-    if (!HasReported(member) || IsForeign(member, cluster)) continue;
+    if (IsSilent(member) || IsForeign(member, cluster)) continue;
     const bool is_better = best == nullptr || member.leads() || (!best->leads() && member.term > best->term);
     if (is_better) best = &member;
   }
@@ -95,7 +94,7 @@ class ClusterChecker {
     findings_.push_back({code, node, std::move(text), std::move(remedy), std::move(topic)});
   }
 
-  // Adds a finding if `member` is unreachable, too old to send a report, or in another cluster. Returns whether it has
+  // Adds a finding if `member` is unreachable or in another cluster. Returns whether it has
   // reported as a member of this cluster.
   bool CheckPresence(const HealthReport& member, bool has_outage) {
     const std::string located = MemberName(member) + " at " + member.address;
@@ -105,9 +104,6 @@ class ClusterChecker {
           can_remove ? Remedy{.action = Action::kStartOrRemoveMember, .node = NodeId(member.id)}
                      : Remedy{Action::kStartMember},
           member.id);
-    } else if (!HasReported(member)) {
-      Add(codes::kVersionsDiffer, MemberName(member) + " runs an earlier version, which does not tell how it is.",
-          {Action::kFinishUpgrade}, member.id);
     } else if (IsForeign(member, cluster_) && member.membership_state != MembershipState::kMember) {
       findings_.push_back(DiagnoseMember(member).front());
     } else if (IsForeign(member, cluster_)) {
@@ -115,7 +111,7 @@ class ClusterChecker {
           located + " runs as another cluster: it does not have this one's data, and has no vote here.",
           {Action::kBackUpAndJoin}, member.id);
     }
-    return HasReported(member) && !IsForeign(member, cluster_);
+    return !IsSilent(member) && !IsForeign(member, cluster_);
   }
 
   // Adds the findings about the quorum. Returns whether the cluster has a quorum and a leader.
@@ -239,7 +235,7 @@ class ClusterChecker {
   void CheckArchiveSettings() {
     std::map<std::string, std::vector<std::uint64_t>> ids;
     for (const HealthReport& member : members_) {
-      if (!HasReported(member)) continue;
+      if (IsSilent(member)) continue;
       const std::string key = member.archive_key_id.empty() ? " without a key" : " with key " + member.archive_key_id;
       ids[member.archive_url.empty() ? "off" : member.archive_url + key].push_back(member.id);
     }
@@ -255,7 +251,7 @@ class ClusterChecker {
   void CheckVersions() {
     std::set<std::string> versions;
     for (const HealthReport& member : members_) {
-      if (HasReported(member)) versions.insert(member.version + (member.revision.empty() ? "" : "-" + member.revision));
+      if (!IsSilent(member)) versions.insert(member.version + (member.revision.empty() ? "" : "-" + member.revision));
     }
     if (versions.size() < 2) return;
     std::string list;

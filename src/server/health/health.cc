@@ -227,7 +227,7 @@ void Health::AddPageFields(const node::NodeStatus& status, const HealthReport& r
 std::string Health::Report(node::ReportDetail detail) {
   const node::NodeStatus status = node_->status();
   HealthReport report = OwnReport(status);
-  // Only brief reports carry the password digests, because in every release the overview route shows full reports
+  // Only brief reports carry the password digests, because the overview route shows full reports
   // verbatim.
   if (detail == node::ReportDetail::kBrief) report.access_settings.password_digests = password_digests_;
   Json json = ToJson(report);

@@ -163,15 +163,6 @@ void ReadField(const Json& json, std::vector<Item>& items) {
   for (const Json& item : json) ForEachItemField(items.emplace_back(), FieldReader(item));
 }
 
-// Releases 2 to 4 send only a text for these three conditions. A non-empty text is mapped to the worse of the states
-// that it can mean.
-void ReadLegacyFields(const Json& json, HealthReport& report) {
-  const auto has = [&json](const char* name) { return json.contains(name) && !TextIn(json.at(name)).empty(); };
-  if (has("waiting")) report.membership_state = MembershipState::kWaiting;
-  if (has("shortage")) report.space = SpaceLevel::kCritical;
-  if (has("read_error")) report.read = ReadOutcome::kUnconfirmed;
-}
-
 }  // namespace
 
 Abilities HealthReport::abilities() const {
@@ -207,7 +198,6 @@ const char* ReadErrorText(ReadOutcome outcome) {
 Json ToJson(const HealthReport& report) {
   Json json;
   ForEachField(report, FieldWriter(json));
-  json["read_error"] = ReadErrorText(report.read);
   // These fields are omitted when they do not apply, because the cluster page and scripts test for their presence.
   if (report.membership_state == MembershipState::kMember) json.erase("waiting");
   if (report.stop == StopState::kNone) json.erase("stop");
@@ -219,9 +209,10 @@ Json ToJson(const HealthReport& report) {
 
 HealthReport ReportOf(const node::MemberReport& member, const Json& json) {
   HealthReport report{.id = member.id.value(), .address = member.address, .runs_upstream = member.runs_upstream};
-  if (!json.is_object()) report.contact = member.report ? Condition::Contact::kUnreported : Condition::Contact::kSilent;
-  if (!member.report) report.no_answer_reason = member.report.error();
-  ReadLegacyFields(json, report);
+  if (!json.is_object()) {
+    report.contact = Condition::Contact::kSilent;
+    report.no_answer_reason = member.report ? "its report cannot be read" : member.report.error();
+  }
   ForEachField(report, FieldReader(json));
   if (json.contains("archive")) ForEachArchiveField(report, FieldReader(json.at("archive")));
   return report;

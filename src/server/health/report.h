@@ -33,15 +33,15 @@ enum class ReadOutcome : std::uint8_t {
   kTimedOut = 6
 };
 
-// A member's description of its own health, which is the only input of Diagnose. A field that an earlier release does
+// A member's description of its own health, which is the only input of Diagnose. A field that the previous release does
 // not send is 0 or empty. The texts are only shown to the operator, and never parsed.
 struct HealthReport {
   // The polling node fills in this first group of fields. They are all that is known of a member that does not answer.
   std::uint64_t id = 0;
   std::string address = {};
-  Condition::Contact contact = Condition::Contact::kReported;  // release 1 answers without a report
-  std::string no_answer_reason = {};                           // why the member does not answer
-  bool runs_upstream = false;                                  // not yet migrated; counts as not answering
+  Condition::Contact contact = Condition::Contact::kReported;
+  std::string no_answer_reason = {};  // why the member does not answer
+  bool runs_upstream = false;         // not yet migrated; counts as not answering
 
   std::string version = {};
   std::string revision = {};

@@ -65,7 +65,7 @@ SlowCall DecodeSlowCall(const WireJson& json) {
           .ok = json.at("ok").get<bool>(),
           .took = Duration::Micros(json.at("took_us").get<std::int64_t>()),
           .ended = WallMillis(json.at("ended_ms").get<std::uint64_t>()),
-          .cause = json.value("cause", "")};  // release 4 does not send this field
+          .cause = json.at("cause").get<std::string>()};
 }
 
 Summary DecodeSummary(const WireJson& json) {
@@ -108,7 +108,6 @@ std::expected<Summary, std::string> ParseSummaryReply(ClusterId cluster, NodeId 
   pb::ForwardReply reply;
   if (!reply.ParseFromString(bytes)) return std::unexpected("its reply is malformed");
   const WireJson report = WireJson::parse(reply.report(), nullptr, false);
-  if (!report.contains("top")) return std::unexpected("it runs an older version");
   try {
     const WireJson& json = report.at("top");
     if (json.at("cluster") != cluster.value() || json.at("node") != node.value()) {

@@ -9,9 +9,8 @@
 // The messages with which a member fetches another member's summary through PeerService.Call.
 namespace metasrv::server::top {
 
-// Returns a serialized ForwardRequest that holds a ReportRequest with `top` set. A node of an older release ignores
-// that field, and answers with its health report. The summary must never be part of the health report, because older
-// releases show the reports of all members to callers without a login.
+// Returns a serialized ForwardRequest that holds a ReportRequest with `top` set. The summary is not part of the health
+// report, because callers without a login see the reports of all members.
 [[nodiscard]] std::string SummaryRequest();
 
 // Returns a serialized ForwardReply that carries `summary`.
