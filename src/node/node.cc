@@ -212,7 +212,7 @@ void Node::Impl::StopOwners(const Exit& exit) {
 // complete. Only a leader sends snapshots, and it has no defect.
 std::optional<StateDefect> Node::Impl::FindStateDefect() const {
   if (integrity.quarantined()) return StateDefect::kCorrupt;
-  if (startup.lifecycle().IsDiverged()) return StateDefect::kDiverged;
+  if (startup.lifecycle().state() == lifecycle::StateName::kDiverged) return StateDefect::kDiverged;
   if (startup.is_filling()) return StateDefect::kNotFilled;
   return std::nullopt;
 }
@@ -472,8 +472,8 @@ void Node::JoinAndRegister(std::function<void(const std::string& line)> progress
 }
 
 bool Node::is_joining() const { return impl_->startup.is_running(); }
-bool Node::has_joined() const { return impl_->startup.lifecycle().IsServing(); }
-bool Node::MayBootstrap() const { return impl_->startup.lifecycle().IsListening(); }
+bool Node::has_joined() const { return impl_->startup.lifecycle().state() == lifecycle::StateName::kServing; }
+bool Node::MayBootstrap() const { return impl_->startup.lifecycle().state() == lifecycle::StateName::kEmpty; }
 void Node::AfterBootstrap(std::function<void()> done) { impl_->startup.AfterBootstrap(std::move(done)); }
 
 const Raft& Node::raft() const { return impl_->driver.raft(); }

@@ -1,12 +1,14 @@
 // A model checker that injects faults after every durable write of small clusters of Raft and Lifecycle. See README.md.
 //   lifecycle_exhaustive [--large] [--bounds NAME] [--mutant NAME]
-// Exits with status 0 if every property holds, 1 if one is violated, 2 if a search that must fork never did, and 64
-// after a usage error.
+// Exits with status 0 if every property holds, 1 if one is violated, 2 if a search that must fork never did or a
+// state was never reached, and 64 after a usage error.
 #include <array>
+#include <bitset>
 #include <cstdio>
 #include <cstdlib>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "common/check.h"
@@ -66,6 +68,22 @@ constexpr std::array kBounds = {
     Bounds{"twins", 3, {0, 0, 0, 0, 0, 1, 2, 0}, true, true, 2},
 };
 
+// The lifecycle's states in which any search has seen a process between two actions.
+std::bitset<kStateNames.size()> reached_states;
+
+// Returns whether each state was reached in which a process can wait. It leaves the others within one action.
+bool HasReachedEveryState() {
+  using enum lifecycle::StateName;
+  bool has_reached = true;
+  for (const auto state :
+       {kEmpty, kCorrupt, kDiverged, kImported, kMoved, kForking, kJoining, kRegistering, kServing}) {
+    if (reached_states.test(std::to_underlying(state))) continue;
+    std::printf("no run reaches the state %s\n", kStateNames.at(std::to_underlying(state)));
+    has_reached = false;
+  }
+  return has_reached;
+}
+
 struct State {
   World world;
   Properties properties;
@@ -84,6 +102,9 @@ class Search {
     for (const std::uint8_t left : state.left) digest.Add(left);
     if (!visited_.Insert(digest.value())) return;
     has_fork_ |= state.properties.has_fork();
+    for (const Machine& machine : state.world.machines()) {
+      if (machine.process) reached_states.set(std::to_underlying(machine.process->lifecycle().state()));
+    }
     for (auto kind = static_cast<int>(Kind::kRun); kind >= 0; --kind) {
       for (std::size_t at = 0; at < state.world.machines().size(); ++at) Try(state, {static_cast<Kind>(kind), at});
     }
@@ -162,7 +183,7 @@ int Main(const std::vector<std::string_view>& arguments) {
     const bool reached = Explore(bounds);
     status = reached && status != 2 ? 0 : 2;
   }
-  return status;
+  return status == 0 && only.empty() && !HasReachedEveryState() ? 2 : status;
 }
 
 }  // namespace

@@ -36,11 +36,11 @@ std::string Classified(const Case& given) {
   }
   const io::DirectoryRecord record{.follows = given.own == OwnDirectory::kFollower ? kOwn : ClusterId()};
   ProbeResponse answer{{.node = kPeer, .instance_id = 1, .cluster = given.cluster, .status = MemberStatus::kMember}};
+  answer.claims = given.claims;
   if (given.parent) answer.profile.fork = Fork{*given.parent, {}};
   if (given.continues) answer.holds_end = LogIndex(1);
   const Endpoint address{"peer", 1};
-  const ProbeResult seen =
-      PeerClassifier(record, nodes.raft(kSelf)).Classify(address, answer, given.claims, given.is_configured);
+  const ProbeResult seen = PeerClassifier(record, nodes.raft(kSelf)).Classify(address, answer, given.is_configured);
   return std::string(seen.is_own_cluster ? "ours" : "foreign") + (seen.is_fork ? ", fork" : "") +
          (seen.endangers_import ? ", unproven" : "");
 }

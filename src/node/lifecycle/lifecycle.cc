@@ -1,185 +1,199 @@
-// Lifecycle::Step, and the transitions that several states share.
 #include "node/lifecycle/lifecycle.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "common/check.h"
+#include "node/lifecycle/probes/evidence.h"
 
 namespace metasrv::lifecycle {
-namespace {
-
-// Returns whether the node asks to be a voter. An existing learner does so only if `join` or `single` is set, or if a
-// move or a repair has demoted it.
-bool WantsVote(const Setup& setup, const Directory& directory, const Membership& membership) {
-  if (membership.IsVoter(setup.node)) return true;
-  const bool has_moved = directory.record.former != Incarnation() || directory.record.follows != ClusterId();
-  const bool asks = !setup.join.empty() || setup.mode != StartMode::kJoin;
-  return !setup.learner && (asks || has_moved || !membership.IsLearner(setup.node));
-}
-
-// Only the operator undoes a removal: with a plain `join`, or by emptying the directory. A repair or an import does not
-// count as emptying it, and nor does a directory that stayed empty because the leader never reached it.
-bool MayUndoRemoval(const Setup& setup, const Raft& raft) {
-  const bool is_new = setup.is_first_start && !raft.log().last() && setup.mode != StartMode::kRejoin;
-  return !setup.join.empty() && (setup.has_plain_join || is_new);
-}
-
-}  // namespace
 
 Lifecycle::Lifecycle(Setup setup, Directory directory, const Raft& raft, Instant now, Prng random)
     : setup_(std::move(setup)),
       random_(random),
-      wants_vote_(WantsVote(setup_, directory, raft.membership())),
-      may_undo_removal_(MayUndoRemoval(setup_, raft)),
       directory_(std::move(directory)),
-      state_(Idle{}),
       now_(now),
-      deadline_(now + setup_.timeout),
-      leader_seen_at_(now) {
+      leader_seen_at_(now),
+      joins_(setup_, directory_, raft) {
   CHECK(directory_.id == raft.incarnation());
   CHECK(directory_.record.home == setup_.address);
   CHECK_NE(setup_.instance_id, 0U);
-  if (IsBootstrapCandidate(raft)) state_ = Listening{now + setup_.bootstrap_delay};
-  if (IsUnrecordedImport(raft)) state_ = Idle{.must_seek_survivor = true};
-  if (!setup_.repair.verdict.empty() && raft.log().last()) state_ = Diverged{};
-  if (setup_.repair.corruption == io::Corruption::kLog) state_ = Corrupt{};
+  part_ = Admission::AtStart(FactsOf({raft}));
 }
 
 Output Lifecycle::Step(Instant now, Input input) {
   CHECK_GE(now, now_);
   now_ = now;
-  if (std::holds_alternative<Failed>(state_)) return {};
+  Output out;
+  if (has_failed()) return out;
   const View& view = input.view;
   if (HasLeader(view.raft)) leader_seen_at_ = now;
-  std::visit([&](auto& event) { Handle(std::move(event), view); }, input.event);
-  if (!is_storing_ && !out_.exit) Advance(view);
-  if (!is_storing_ && !out_.exit && HasCorruptState()) WatchStateRepair(view);
-  if (!is_storing_ && !out_.exit) ProbePeers(view);
-  return std::exchange(out_, {});
+  Effects effects{out, random_, joins_, registration_};
+  const Facts facts = FactsOf(view);
+  Follow(std::visit([&](auto& event) { return Handle(std::move(event), facts, effects); }, input.event), facts, out);
+  if (!is_storing_ && !has_failed()) Advance(view, effects);
+  if (!is_storing_ && !has_failed()) ProbePeers(FactsOf(view), out);
+  return out;
 }
 
-// A newly entered state is advanced in the same step, unless a pending write or fork has made the view outdated.
-void Lifecycle::Advance(const View& view) {
+// A newly entered state is stepped at once, unless a pending write has made the facts outdated.
+void Lifecycle::Advance(const View& view, Effects& effects) {
   CHECK(directory_.id == view.raft.incarnation());
-  if (const auto original = FindOriginal(view)) return Fail({ExitReason::kCopy, *original});
-  std::size_t before = 0;
-  do {
-    before = state_.index();
-    wait_ = {};
-    std::visit([&](auto& state) { Advance(state, view); }, state_);
-  } while (state_.index() != before && !is_storing_ && !out_.fork);
+  const auto moved_from = admission() != nullptr ? admission()->moved_from() : std::nullopt;
+  if (const auto original = FindOriginal(FactsOf(view), state() == StateName::kServing, moved_from))
+    return Follow(Failure{ExitReason::kCopy, *original}, FactsOf(view), effects.out);
+  for (bool stays = false; !stays && !is_storing_ && !has_failed();) {
+    if (has_begun_ && state() == StateName::kUndecided) leader_seen_at_ = now_;
+    const Facts facts = FactsOf(view);
+    auto* joiner = std::get_if<Joiner>(&part_);
+    Next next = joiner != nullptr ? joiner->Step(facts, effects) : std::get<Admission>(part_).Step(facts, effects);
+    if (auto* wait = std::get_if<Wait>(&next); wait != nullptr && setup_.HasCorruptState() && !effects.out.store)
+      next = WatchStateRepair(facts, *wait);
+    stays = std::holds_alternative<Wait>(next);
+    if (stays) wait_ = std::get<Wait>(next);
+    Follow(std::move(next), facts, effects.out);
+  }
 }
 
-void Lifecycle::Handle(const Begin&, const View&) {
+void Lifecycle::Follow(Next next, const Facts& facts, Output& out) {
+  if (const auto* undecided = std::get_if<ToUndecided>(&next)) part_ = Admission(Undecided{*undecided});
+  if (const auto* imported = std::get_if<ToImported>(&next)) part_ = Admission(Imported(facts, *imported));
+  if (std::holds_alternative<ToMoved>(next)) part_ = Admission(Moved(facts));
+  if (const auto* joining = std::get_if<ToJoining>(&next)) part_ = Joiner(Joining(facts, *joining));
+  if (const auto* registering = std::get_if<ToRegistering>(&next)) {
+    out.notes.push_back({Note::Kind::kAwaitsLeader});
+    part_ = Joiner(Registering(facts, *registering));
+  }
+  if (std::holds_alternative<ToServing>(next)) part_ = Joiner(Serving());
+  if (auto* failure = std::get_if<Failure>(&next)) {
+    out.exit = std::move(*failure);
+    part_ = Failed();
+  }
+  if (out.store) {
+    CHECK(!is_storing_);
+    CHECK(out.store->record.home == setup_.address);
+    is_storing_ = true;
+    directory_ = *out.store;
+  }
+  if (out.store || out.exit) wait_ = {};
+}
+
+void Lifecycle::ProbePeers(const Facts& facts, Output& out) {
+  const Search search = SearchOf(facts);
+  for (Endpoint& address : prober_.StartDueProbes(now_, ProbeTargetsOf(facts, search), !search.is_steady)) {
+    const std::optional<NodeId> expected = prober_.Find(address)->expected;
+    out.probes.emplace_back(std::move(address), ProbeRequest{ProfileOf(facts, StandingOf(facts)), expected});
+  }
+}
+
+// --- events
+
+Next Lifecycle::Handle(const Begin&, const Facts&, Effects&) {
   CHECK(!has_begun_);
   has_begun_ = true;
   // The node probes its own address, because a cloned machine may have the host name of its original.
   prober_.AddHint(setup_.address);
+  return Wait();
 }
 
-void Lifecycle::Handle(const DirectoryStored&, const View&) {
+Next Lifecycle::Handle(const DirectoryStored&, const Facts&, Effects&) {
   CHECK(is_storing_);
   is_storing_ = false;
+  return Wait();
 }
 
-// A node that is still joining ignores the report, because its directory is not expected to count yet. So does an
-// unbound node, because the report may come from another cluster that has a member with the same id.
-void Lifecycle::Handle(const Displaced& displaced, const View& view) {
-  const bool was_member = std::holds_alternative<Registering>(state_) || std::holds_alternative<Serving>(state_);
-  if (was_member && cluster(view.raft) != ClusterId()) Fail({ExitReason::kCopy, displaced.address});
+Next Lifecycle::Handle(const Bootstrapped&, const Facts& facts, Effects&) {
+  return std::get<Admission>(part_).OnBootstrapped(facts);
 }
 
-void Lifecycle::Handle(const Confirmed&, const View& view) {
+Next Lifecycle::Handle(const StateInstalled&, const Facts&, Effects&) const {
+  if (setup_.HasCorruptState()) return Failure{ExitReason::kReopen};
+  return Wait();
+}
+
+Next Lifecycle::Handle(ProbeEnded ended, const Facts& facts, Effects& effects) {
+  OnProbeEnded(std::move(ended), facts, SearchOf(facts), prober_, effects.out);
+  return Wait();
+}
+
+Next Lifecycle::Handle(const ProbeReceived& received, const Facts& facts, Effects& effects) {
+  OnProbeReceived(received.question, facts, SearchOf(facts), prober_, effects.out);
+  return Wait();
+}
+
+Next Lifecycle::Handle(const Contacted& contacted, const Facts&, Effects&) {
+  prober_.AddHint(contacted.address, true);
+  return Wait();
+}
+
+Next Lifecycle::Handle(const Displaced& displaced, const Facts& facts, Effects&) const {
+  const auto* joiner = std::get_if<Joiner>(&part_);
+  return joiner != nullptr ? joiner->OnDisplaced(facts, displaced) : Wait();
+}
+
+Next Lifecycle::Handle(const JoinEnded& ended, const Facts& facts, Effects& effects) {
+  const std::optional<Endpoint> asked = joins_.OnEnded(facts, ended);
+  if (!asked) return Wait();
+  if (ended.result == JoinEnded::Result::kRemoved && state() != StateName::kServing) {
+    if (joins_.may_undo_removal()) return ToJoining{.was_removed = true};
+    return Failure{ExitReason::kRemoved};
+  }
+  auto* joiner = std::get_if<Joiner>(&part_);
+  return joiner != nullptr ? joiner->OnJoinEnded(*asked, ended, effects.out) : admission()->OnJoinEnded(facts, ended);
+}
+
+Next Lifecycle::Handle(const RegistrationEnded& ended, const Facts& facts, Effects& effects) {
+  const Registration call = std::exchange(registration_, Registration::kNone);
+  CHECK(call != Registration::kNone);
+  auto* joiner = std::get_if<Joiner>(&part_);
+  return joiner != nullptr ? joiner->OnRegistrationEnded(facts, call, ended, effects) : Wait();
+}
+
+Next Lifecycle::Handle(ArchiveRead read, const Facts& facts, Effects&) {
+  auto* current = std::get_if<Admission>(&part_);
+  return current != nullptr ? current->OnArchiveRead(facts, std::move(read)) : Wait();
+}
+
+Next Lifecycle::Handle(const Confirmed&, const Facts& facts, Effects& effects) const {
   CHECK(wait_.is_confirmable());
-  const Wait wait = wait_;
-  if (wait.reason != Wait::Reason::kLeftBehind) return TakeFormerId();
-  // An imported directory is discarded and refilled from the fork, as it would be from any surviving member.
-  if (IsUnrecordedImport(view.raft)) {
-    Fail({ExitReason::kDiscard, wait.peer});
-  } else {
-    FollowFork(wait.peer, DrawDirectoryId(random_));
-  }
+  if (state() == StateName::kMoved) return Moved::TakeFormerId(facts, effects.out);
+  return std::get<Joiner>(part_).OnForkConfirmed(facts, wait_.peer, effects);
 }
 
-void Lifecycle::Advance(Idle& idle, const View& view) {
-  if (!has_begun_) return;
-  leader_seen_at_ = now_;
-  if (idle.must_seek_survivor) return Enter(Imported{now_ + setup_.bootstrap_delay});
-  if (HasMoved(view)) {
-    Moved moved{.from = RecordedAddress(view), .since = now_, .fork_possible_at = now_, .no_quorum_at = now_};
-    AddNote({Note::Kind::kMoved, moved.from});
-    return Enter(std::move(moved));
-  }
-  if (NeedsJoin(view.raft)) return Enter(Joining{});
-  AddNote({Note::Kind::kSkipsJoin});
-  StartRegistering(idle.must_register);
+// --- queries
+
+Facts Lifecycle::FactsOf(const View& view) const {
+  return {now_, setup_, directory_, view, view.raft, prober_, has_begun_, now_ >= leader_seen_at_ + setup_.grace};
 }
 
-void Lifecycle::Enter(State state) {
-  state_ = std::move(state);
-  ExtendDeadline();
+Search Lifecycle::SearchOf(const Facts& facts) const {
+  if (admission() != nullptr) return admission()->search();
+  return {.is_steady = std::get<Joiner>(part_).IsSteady(facts, joins_)};
 }
 
-void Lifecycle::ExtendDeadlineOnProgress(std::uint64_t progress) {
-  if (std::exchange(progress_, progress) != progress) ExtendDeadline();
+Standing Lifecycle::StandingOf(const Facts& facts) const {
+  if (is_storing_ || has_failed()) return {MemberStatus::kOutside};
+  if (const auto standing = admission() != nullptr ? admission()->standing() : std::nullopt) return *standing;
+  return {facts.IsMember() && !facts.HasMoved() ? MemberStatus::kMember : MemberStatus::kOutside};
 }
 
-void Lifecycle::Store(Directory directory) {
-  CHECK(!is_storing_);
-  CHECK(directory.record.home == setup_.address);
-  is_storing_ = true;
-  wait_ = {};
-  out_.store = directory_ = std::move(directory);
+ProbeResponse Lifecycle::AnswerTo(const ProbeRequest& question, const View& view) const {
+  const Facts facts = FactsOf(view);
+  return AnswerProbe(question.asker, facts, StandingOf(facts));
 }
 
-void Lifecycle::Fail(Failure failure) {
-  out_.exit = std::move(failure);
-  wait_ = {};
-  state_ = Failed{};
+StateName Lifecycle::state() const {
+  if (const auto* joiner = std::get_if<Joiner>(&part_)) return joiner->name();
+  return has_failed() ? StateName::kFailed : admission()->name();
 }
 
-bool Lifecycle::HasNewId() const {
-  return directory_.record.former != Incarnation() && directory_.record.former != directory_.id;
-}
-
-// Returns whether the directory has moved, and its cluster has not accepted the move yet. A voter's move ends when its
-// log records the new directory id. A learner has no recorded id, so its address is compared instead.
-bool Lifecycle::HasMoved(const View& view) const {
-  const Membership& membership = view.raft.membership();
-  if (!HasNewId()) return false;
-  if (membership.IsVoter(setup_.node)) return membership.identity.Recorded(setup_.node) != directory_.id;
-  const auto address = view.addresses.find(setup_.node);
-  if (membership.Contains(setup_.node) && address != view.addresses.end() && address->second != setup_.address)
-    return true;
-  // The cluster may need the former directory id for its quorum, because of a promotion that this log does not have.
-  const std::vector<ProbeResult> peers = ProbeResults(view.raft);
-  const auto has_leader = [](const ProbeResult& peer) { return peer.profile().has_leader; };
-  const auto records_it = [&](const ProbeResult& peer) { return peer.answer.recorded == directory_.record.former; };
-  return !HasLeader(view.raft) && std::ranges::none_of(peers, has_leader) && std::ranges::any_of(peers, records_it);
-}
-
-// Membership is read from the log, not from the state. After a power loss the state may be far behind, and it catches
-// up only under a leader, whose election may need this node.
-bool Lifecycle::IsMember(const Raft& raft) const {
-  const Membership& membership = raft.membership();
-  if (cluster(raft) != raft.cluster()) return false;
-  return membership.IsVoter(setup_.node) ? raft.CountsDisk(setup_.node, directory_.id)
-                                         : membership.Contains(setup_.node);
+bool Lifecycle::IgnoresRaftMessages() const {
+  return is_storing_ || has_failed() || (admission() != nullptr && admission()->IgnoresRaftMessages(directory_));
 }
 
 // A directory that has moved has a new id too, but has kept its data.
 bool Lifecycle::ReplacesLostDirectory(const Raft& raft) const {
   const bool began_empty = StartedEmpty(directory_.id) && directory_.record.former == Incarnation();
   return began_empty && raft.membership().IsVoter(setup_.node) && !raft.CountsDisk(setup_.node, directory_.id);
-}
-
-bool Lifecycle::IgnoresRaftMessages() const {
-  const bool has_no_cluster = std::holds_alternative<Listening>(state_) ||
-                              std::holds_alternative<Bootstrapping>(state_) || std::holds_alternative<Corrupt>(state_);
-  if (is_storing_ || has_no_cluster || std::holds_alternative<Failed>(state_)) return true;
-  if (const auto* moved = std::get_if<Moved>(&state_)) return !moved->accepts_messages;
-  return IsSeekingSurvivor() || ((std::holds_alternative<Idle>(state_) || IsDiverged()) && HasNewId());
 }
 
 }  // namespace metasrv::lifecycle

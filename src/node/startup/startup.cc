@@ -120,7 +120,7 @@ void Startup::OnQuiet() {
   peers_.encoder().SetIdentity(raft.incarnation(), context_.cluster, lifecycle_.classifier(raft).is_forked());
   if (raft.leads()) is_filling_ = false;
   // The repair record of a diverged directory lists the voters of the other history, and must not be overwritten.
-  if (!has_outline_changed_ || lifecycle_.IsDiverged()) return;
+  if (!has_outline_changed_ || lifecycle_.state() == lifecycle::StateName::kDiverged) return;
   has_outline_changed_ = false;
   Place place = CurrentPlace();
   // A learner is excluded because it has no recorded directory id, so the membership of its lost directory would count
@@ -164,11 +164,11 @@ std::expected<void, std::string> Startup::ConfirmMove() {
 }
 
 void Startup::ForceSingleVoter(std::function<void(std::expected<void, std::string>)> done) {
-  if (std::holds_alternative<lifecycle::Moved>(lifecycle_.state())) {
+  if (lifecycle_.state() == lifecycle::StateName::kMoved) {
     return done(std::unexpected("this node is not a voter yet: " +
                                 Explain(lifecycle_.wait(), context_.options).Text(context_.options)));
   }
-  if (lifecycle_.IsDiverged())
+  if (lifecycle_.state() == lifecycle::StateName::kDiverged)
     return done(std::unexpected(Explain(lifecycle_.wait(), context_.options).Text(context_.options)));
   // Upstream's nodes may be a majority that serves clients, and this node would never receive a message from their
   // leader.
@@ -301,7 +301,8 @@ void Startup::CarryOut(lifecycle::Output out) {
   if (out.join) Join(out.join->first, out.join->second);
   if (out.registration != lifecycle::Registration::kNone) Register(out.registration);
   is_bootstrapping_ = (is_bootstrapping_ || out.bootstrap) && !out.has_started;
-  if (after_bootstrap_ && !is_bootstrapping_ && !lifecycle_.IsListening()) std::exchange(after_bootstrap_, nullptr)();
+  if (after_bootstrap_ && !is_bootstrapping_ && lifecycle_.state() != lifecycle::StateName::kEmpty)
+    std::exchange(after_bootstrap_, nullptr)();
   if (!out.has_started || !done_) return;
   Print({.terminal = {"    Register-node: Ok"}, .info = {"Register-node Ok"}});
   std::exchange(done_, nullptr)({});

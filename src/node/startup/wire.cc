@@ -1,7 +1,9 @@
 #include "node/startup/wire.h"
 
 #include <cstdint>
+#include <utility>
 
+#include "node/describe.h"
 #include "node/peers/addresses.h"
 #include "node/wire.h"
 
@@ -11,7 +13,7 @@ namespace {
 using lifecycle::MemberStatus;
 using lifecycle::Profile;
 
-// Sent as a moved directory's former id. For a leader of an older version, it matches whichever id is recorded.
+// A moved directory sends this as its former id. The leader tests only that the field is set.
 constexpr std::uint64_t kAnyFormerId = UINT64_MAX;
 
 pb::ProcessIdentity Encode(const Profile& profile) {
@@ -39,7 +41,8 @@ pb::ProcessIdentity Encode(const Profile& profile) {
 }
 
 Profile Decode(const pb::ProcessIdentity& in) {
-  const bool is_known = in.standing() <= static_cast<std::uint32_t>(MemberStatus::kMoved) && in.incarnation() != 0;
+  const bool is_known = in.standing() >= std::to_underlying(MemberStatus::kOutside) &&
+                        in.standing() <= std::to_underlying(MemberStatus::kMoved) && in.incarnation() != 0;
   Profile profile{.node = NodeId(in.node_id()),
                   .directory = Incarnation(in.incarnation()),
                   .instance_id = in.life(),
@@ -94,7 +97,7 @@ pb::ForwardReply EncodeProbeResponse(const lifecycle::ProbeResponse& answer) {
   out.set_recorded(answer.recorded.value());
   out.set_has_purged_end(answer.has_purged_end);
   out.set_wall_ms(answer.wall.value());
-  if (answer.can_refill) out.set_can_refill(*answer.can_refill);
+  out.set_can_refill(answer.can_refill);
   if (answer.voter_address) *out.mutable_voter_address() = ToProto(*answer.voter_address);
   if (answer.holds_end) out.set_holds_end(answer.holds_end->value());
   for (const Endpoint& peer : answer.peers) *out.add_peers() = ToProto(peer);
@@ -105,15 +108,15 @@ std::expected<lifecycle::ProbeResponse, std::string> DecodeProbeResponse(const E
                                                                          const std::string& bytes) {
   const auto reply = ReplyOf(address, end, bytes);
   if (!reply) return std::unexpected(reply.error());
-  // Release bacb2e8 refuses a probe as an unknown request, but still accepts a join request.
-  if (reply->error() == pb::FORWARD_REFUSED) return lifecycle::ProbeResponse{};
+  if (reply->error() == pb::FORWARD_REFUSED || (reply->has_process() && reply->process().standing() == 0))
+    return std::unexpected(DescribeOlderRelease("the node at " + ToString(address)));
   if (!reply->has_process()) return std::unexpected(reply->detail());
   const pb::SurveyAnswer& in = reply->survey();
   lifecycle::ProbeResponse answer{Decode(reply->process()), in.claims(), in.left_behind(), Incarnation(in.recorded())};
   answer.has_no_vote = in.has_no_vote();
   answer.has_purged_end = in.has_purged_end();
   answer.wall = WallMillis(in.wall_ms());
-  if (in.has_can_refill()) answer.can_refill = in.can_refill();
+  answer.can_refill = in.can_refill();
   if (in.has_voter_address()) answer.voter_address = FromProto(in.voter_address());
   if (in.has_holds_end()) answer.holds_end = LogIndex(in.holds_end());
   for (const pb::RaftAddress& peer : in.peers()) answer.peers.push_back(FromProto(peer));
@@ -142,8 +145,6 @@ pb::ForwardRequest EncodeJoin(const lifecycle::JoinRequest& request, const Adver
 
 lifecycle::JoinRequest DecodeJoin(const pb::ForwardRequest& request) {
   const pb::JoinRequest& join = request.join();
-  // Release 0ca4326 sends the actual former directory id, and relies on the leader not to undo a removal.
-  const bool names_former_id = join.former_incarnation() != 0 && join.former_incarnation() != kAnyFormerId;
   return {.node = NodeId(join.node_id()),
           .address = EndpointOf(join),
           .directory = Incarnation(join.incarnation()),
@@ -151,7 +152,7 @@ lifecycle::JoinRequest DecodeJoin(const pb::ForwardRequest& request) {
           .learner = join.learner(),
           .has_moved = join.former_incarnation() != 0,
           .owns_former_address = join.owns_former_address(),
-          .must_be_listed = request.registers() || names_former_id,
+          .must_be_listed = request.registers(),
           .last_removal = join.has_last_removal() ? std::optional(LogIndex(join.last_removal())) : std::nullopt,
           .asks_last_removal = join.asks_last_removal()};
 }

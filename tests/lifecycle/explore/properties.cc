@@ -20,7 +20,7 @@ std::optional<std::string> CheckVoters(const World& world) {
 
 bool Serves(const Process& process) {
   const Raft& raft = process.raft();
-  return std::holds_alternative<lifecycle::Serving>(process.lifecycle().state()) && lifecycle::HasLeader(raft) &&
+  return process.lifecycle().state() == lifecycle::StateName::kServing && lifecycle::HasLeader(raft) &&
          raft.membership().identity.Recorded(raft.status().id) == raft.incarnation();
 }
 

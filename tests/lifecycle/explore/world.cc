@@ -310,7 +310,7 @@ Digest World::digest() const {
     for (const bool flag : {machine.volume.has_value(), machine.is_isolated, machine.may_follow}) digest.Add(flag);
     digest.Add(machine.is_declared_gone);
     digest.Add(machine.exit);
-    digest.Add(machine.process ? machine.process->lifecycle().state().index() + 1 : 0);
+    digest.Add(machine.process ? std::to_underlying(machine.process->lifecycle().state()) + 1 : 0);
     digest.Add(machine.process && machine.process->raft().leads());
     digest.Add(machine.process ? machine.process->lifecycle().wait().needs_operator() : false);
     if (!machine.volume) continue;
@@ -352,14 +352,12 @@ std::string World::Describe(const Action& action) const {
 }
 
 std::string World::DescribeMachines() const {
-  constexpr std::array kStates = {"listening", "bootstrapping", "damaged", "diverged",    "idle",    "imported",
-                                  "moved",     "forking",       "joining", "registering", "serving", "failed"};
   std::string text;
   for (const Machine& machine : machines_) {
     if (!machine.volume) continue;
     const std::optional<Process>& process = machine.process;
     text += "  " + machine.address.host + ": ";
-    text += process ? kStates[process->lifecycle().state().index()] : machine.exit ? "exited" : "down";
+    text += process ? kStateNames[std::to_underlying(process->lifecycle().state())] : machine.exit ? "exited" : "down";
     if (process && process->raft().leads()) text += " leads " + ToString(process->raft().membership());
     text += " term " + std::to_string(machine.volume->hard_state.term.value()) + " log " +
             std::to_string(machine.volume->log.size());

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <deque>
 #include <optional>
@@ -10,6 +11,10 @@
 #include "tests/lifecycle/explore/process.h"
 
 namespace metasrv::test {
+
+// The names of lifecycle::StateName, indexed by value.
+inline constexpr std::array kStateNames = {"empty", "bootstrapping", "corrupt", "diverged",    "undecided", "imported",
+                                           "moved", "forking",       "joining", "registering", "serving",   "failed"};
 
 // An address, with the directory and the process that are there. Each node has several addresses, and the cluster
 // formed at the first of them.

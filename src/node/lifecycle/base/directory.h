@@ -8,10 +8,14 @@
 
 namespace metasrv::lifecycle {
 
-// The identity of a data directory: its directory id and its record. Both are stored in one atomic write.
+// The identity of a data directory: its directory id and its record. Both are stored in one atomic write. A directory
+// *counts* if the membership accepts its id for its node's votes and acknowledgements (docs/decisions/0013).
 struct Directory {
   Incarnation id;
   io::DirectoryRecord record;
+
+  // Returns whether the directory has moved, and the operator has not restored its former id with `confirm-move`.
+  [[nodiscard]] bool HasNewId() const { return record.former != Incarnation() && record.former != id; }
 
   friend bool operator==(const Directory&, const Directory&) = default;
 };
@@ -20,7 +24,7 @@ struct Directory {
 struct Stored {
   NodeId node;
   std::optional<Incarnation> id;  // nullopt if the directory is new, or imported and never started
-  // Nullopt if `id` is, and also if an older version assigned the id.
+  // Nullopt if `id` is, and also if release 1 or 2 has stored the id.
   std::optional<io::DirectoryRecord> record;
   bool is_empty = false;            // it has no term, entry or state, so it has promised nothing
   const Membership& membership;     // the newest membership in the log

@@ -15,8 +15,7 @@
 
 namespace metasrv::lifecycle {
 
-// How a node with an empty directory finds or creates its cluster. A cluster *claims* a node by listing that node's id
-// at its address.
+// How a node with an empty directory finds or creates its cluster.
 enum class StartMode : std::uint8_t {
   kJoin,           // the node joins an existing cluster
   kSingle,         // the node bootstraps a cluster, unless an existing one claims it
@@ -42,6 +41,10 @@ struct Setup {
   Duration timeout{};          // how long a start may make no progress
   io::Repair repair{};
   bool asks_archive = false;  // the node checks the backup archive before it bootstraps
+
+  [[nodiscard]] bool HasCorruptState() const {
+    return repair.corruption == io::Corruption::kState || repair.corruption == io::Corruption::kSuspectState;
+  }
 };
 
 // The current state of the node, which Startup passes to each step of the Lifecycle.
@@ -61,6 +64,12 @@ struct View {
   std::optional<Endpoint> other_history{};
   std::uint64_t snapshot_progress = 0;  // changes while this node sends, receives or installs a snapshot
 };
+
+// Returns whether `addresses` has `node` at `address`.
+[[nodiscard]] inline bool Lists(const std::map<NodeId, Endpoint>& addresses, NodeId node, const Endpoint& address) {
+  const auto found = addresses.find(node);
+  return found != addresses.end() && found->second == address;
+}
 
 // Time has passed, or the view has changed.
 struct Tick {};

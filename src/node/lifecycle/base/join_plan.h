@@ -21,7 +21,7 @@ struct JoinRequest {
   bool owns_former_address = false;
   bool must_be_listed = false;  // the node must still be a member: the request undoes no removal
   // A fencing token: the request may undo the node's removals up to this index, and no later one (decision 0053).
-  // Upstream's requests and those of releases 1 to 5 have none, and may undo any removal.
+  // Upstream's requests have none, and may undo any removal.
   std::optional<LogIndex> last_removal{};
   bool asks_last_removal = false;  // the leader only returns the fencing token, and changes nothing
 };

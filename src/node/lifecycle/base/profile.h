@@ -13,9 +13,6 @@ namespace metasrv::lifecycle {
 
 // Whether a process is a member of its cluster, according to its own log. The numbers are part of the peer protocol.
 enum class MemberStatus : std::uint8_t {
-  // The process runs an older version, which reports only its node, directory, instance and cluster ids. Release
-  // bacb2e8 reports nothing.
-  kUnknown = 0,
   kOutside = 1,  // the log does not list the node, or records another directory id for it
   kMember = 2,
   kMoved = 3,  // the log lists the node at another address
@@ -26,9 +23,9 @@ enum class MemberStatus : std::uint8_t {
 struct Profile {
   NodeId node;
   Incarnation directory{};
-  std::uint64_t instance_id = 0;  // drawn at random by each process; 0 if the process did not identify itself
+  std::uint64_t instance_id = 0;  // drawn at random by each process
   ClusterId cluster{};            // the cluster that the directory is bound to; 0 if none yet
-  MemberStatus status{};
+  MemberStatus status = MemberStatus::kOutside;
   Endpoint address{};
   std::optional<std::string> client_address{};
   std::string cluster_name{};  // as in Setup
@@ -42,8 +39,10 @@ struct Profile {
   bool has_corrupt_copy = false;  // the node has set corrupt data aside, so it must not be taken for empty
   // The remaining fields are set only with MemberStatus::kMoved.
   Incarnation former{};           // the directory id before the move
-  Incarnation pledge{};           // the former id of the directory that may count this one for a fork; 0 if none
+  Incarnation pledge{};           // as in io::DirectoryRecord
   bool collects_pledges = false;  // the node has the best log of a quorum of moved voters, and asks for their pledges
+
+  [[nodiscard]] bool IsEmpty() const { return status == MemberStatus::kOutside && !last && !has_corrupt_copy; }
 };
 
 // A probe: a read-only request that asks a peer for its profile, and for what it knows about the asker.
@@ -55,7 +54,9 @@ struct ProbeRequest {
 // The response to a probe: the responder's profile, and what it knows about the asker.
 struct ProbeResponse {
   Profile profile;
-  bool claims = false;  // the responder's cluster lists the asker's node at the asker's address
+  // A cluster *claims* a node if it lists that node's id at that node's address. The responder's cluster claims the
+  // asker.
+  bool claims = false;
   // The responder's cluster is a fork. The asker's node was a member of the parent, and is not yet a voter of the fork.
   bool left_behind = false;
   Incarnation recorded{};  // the directory id that is recorded for the asker's node; 0 if none
@@ -66,11 +67,11 @@ struct ProbeResponse {
   // `holds_end` is only assumed, because the responder has purged the asker's last committed entry.
   bool has_purged_end = false;
   // Whether the responder's cluster has every committed entry without the asker's directory, and can record a new
-  // directory for the asker. Nullopt if the responder runs an older version.
-  std::optional<bool> can_refill{};
+  // directory for the asker.
+  bool can_refill = false;
   // The address at which the responder's cluster lists the asker's node as a voter.
   std::optional<Endpoint> voter_address{};
-  WallMillis wall{};  // the responder's wall clock; 0 if it runs an older version
+  WallMillis wall{};  // the responder's wall clock
 };
 
 }  // namespace metasrv::lifecycle

@@ -30,8 +30,7 @@ bool PeerClassifier::IsOtherImport(const Origin& sender) const {
 }
 
 bool PeerClassifier::IsOwnCluster(const Profile& profile) const {
-  return profile.instance_id == 0 ||
-         Admits({profile.node, profile.directory, profile.cluster, profile.fork.has_value(), profile.has_leader});
+  return Admits({profile.node, profile.directory, profile.cluster, profile.fork.has_value(), profile.has_leader});
 }
 
 // The log of a directory that follows a fork names the parent cluster until the fork's first entry arrives. If that log
@@ -49,17 +48,16 @@ bool PeerClassifier::IsFormerCluster(const ProbeResult& probe) const {
 bool PeerClassifier::EndangersImport(const ProbeResult& probe) const {
   const Profile& peer = probe.profile();
   const bool is_import = cluster() == ClusterId() && raft_.log().last();
-  if (!is_import || peer.cluster == ClusterId() || peer.status == MemberStatus::kUnknown || probe.claims) return false;
+  if (!is_import || peer.cluster == ClusterId() || probe.claims()) return false;
   const ClusterId uncommitted = raft_.membership().identity.cluster;
   if (uncommitted != ClusterId()) return uncommitted != peer.cluster;
   const bool is_confirmed = probe.answer.holds_end > LogIndex(0) && !probe.answer.has_purged_end;
   return !probe.is_configured || !is_confirmed;
 }
 
-ProbeResult PeerClassifier::Classify(const Endpoint& address, const ProbeResponse& answer, bool claims,
-                                     bool is_configured) const {
+ProbeResult PeerClassifier::Classify(const Endpoint& address, const ProbeResponse& answer, bool is_configured) const {
   const Profile& peer = answer.profile;
-  ProbeResult probe{address, answer, claims, is_configured, IsOwnCluster(peer)};
+  ProbeResult probe{address, answer, is_configured, IsOwnCluster(peer)};
   probe.is_fork = peer.fork && peer.cluster != cluster() && Admits(peer.fork->parent, false);
   probe.is_former_cluster = IsFormerCluster(probe);
   probe.endangers_import = EndangersImport(probe);

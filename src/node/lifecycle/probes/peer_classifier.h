@@ -19,7 +19,6 @@ struct Origin {
 struct ProbeResult {
   const Endpoint& address;
   const ProbeResponse& answer;
-  bool claims = false;          // the peer's cluster lists this node at this node's address
   bool is_configured = false;   // `join` names the peer's address
   bool is_own_cluster = false;  // the peer may belong to this node's cluster
   bool is_fork = false;         // the peer has the log of a fork of this node's cluster
@@ -29,6 +28,9 @@ struct ProbeResult {
   bool endangers_import = false;
 
   [[nodiscard]] const Profile& profile() const { return answer.profile; }
+  [[nodiscard]] bool claims() const { return answer.claims; }
+  // Returns whether the peer's cluster can send its data to an emptied directory of this node.
+  [[nodiscard]] bool offers_refill() const { return answer.profile.has_leader || answer.can_refill; }
 };
 
 // Decides which processes belong to the same cluster as this node's directory. The Lifecycle uses it to classify probe
@@ -49,8 +51,7 @@ class PeerClassifier {
   [[nodiscard]] bool Admits(ClusterId sender, bool sender_is_forked) const;
   [[nodiscard]] bool Admits(const Origin& sender) const;
   [[nodiscard]] bool IsOwnCluster(const Profile& profile) const;
-  [[nodiscard]] ProbeResult Classify(const Endpoint& address, const ProbeResponse& answer, bool claims,
-                                     bool is_configured) const;
+  [[nodiscard]] ProbeResult Classify(const Endpoint& address, const ProbeResponse& answer, bool is_configured) const;
 
  private:
   [[nodiscard]] bool IsOtherImport(const Origin& sender) const;

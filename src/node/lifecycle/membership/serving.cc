@@ -1,0 +1,44 @@
+#include "node/lifecycle/membership/serving.h"
+
+#include <optional>
+#include <utility>
+
+#include "node/lifecycle/membership/left_behind.h"
+#include "node/lifecycle/probes/evidence.h"
+
+namespace metasrv::lifecycle {
+namespace {
+
+// A node gives up the cluster that it has bootstrapped, and that has no other member, if another cluster claims it.
+// That cluster is either older than this directory or a restored copy. Without client data nothing is lost, so the node
+// discards its directory for both. With data it stops only for an older cluster, and keeps that data.
+std::optional<Failure> YieldToOlderCluster(const Facts& facts) {
+  const Raft& raft = facts.raft;
+  if (raft.cluster() == ClusterId() || raft.cluster() != facts.directory.record.bootstrapped) return std::nullopt;
+  if (raft.membership().nodes.size() > 1) return std::nullopt;
+  for (const ProbeResult& probe : facts.Peers()) {
+    if (!probe.claims() || probe.is_own_cluster) continue;
+    if (!facts.view.has_client_data) return Failure{ExitReason::kDiscard, probe.address};
+    if (!facts.view.has_removed_member && RecordsLostDirectory(facts, probe))
+      return Failure{ExitReason::kContradicted, probe.address};
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+Next Serving::Step(const Facts& facts, Effects& effects) {
+  if (was_removed_ && facts.IsMember() && HasLeader(facts.raft)) was_removed_ = false;
+  if (was_removed_) return Wait{Wait::Reason::kRemoved};
+  if (const std::optional<Wait> fork = FindLeftBehind(facts, effects.joins)) return *fork;
+  // A learner can complete its start before it has received any entry.
+  if (!facts.raft.log().last() && facts.is_grace_expired && ChooseFork(facts, effects.out)) return Wait();
+  if (effects.joins.IsNeeded(facts) || facts.is_grace_expired)
+    effects.joins.Ask(facts, {.is_serving = true}, effects.out);
+  if (std::optional<Failure> failure = YieldToOlderCluster(facts)) return *std::move(failure);
+  if (facts.is_grace_expired && facts.view.other_history)
+    return Wait{Wait::Reason::kDiverged, *facts.view.other_history};
+  return Wait();
+}
+
+}  // namespace metasrv::lifecycle

@@ -1,0 +1,140 @@
+#include "node/lifecycle/probes/evidence.h"
+
+#include <map>
+
+namespace metasrv::lifecycle {
+namespace {
+
+// Returns the first address that has not answered as a distinct empty node. A wrong host name may lead to this node
+// itself, or to the node of another address, and such an answer says nothing about the intended node.
+std::optional<Endpoint> FindNotProvenEmpty(const PeerProber& prober, const Endpoint& own,
+                                           const std::vector<Endpoint>& addresses) {
+  // The map leads from the address that a process reports to the address that was probed.
+  std::map<Endpoint, Endpoint> asked_at = {{own, own}};
+  for (const Endpoint& address : addresses) {
+    if (address == own) continue;
+    const PeerProber::Peer* peer = prober.Find(address);
+    if (peer == nullptr || !peer->answer || !peer->answer->profile.IsEmpty()) return address;
+    if (asked_at.emplace(peer->answer->profile.address, address).first->second != address) return address;
+  }
+  return std::nullopt;
+}
+
+// The advice for an obstacle discards the directory. So if the directory has entries, a member must have shown that its
+// cluster can do without them.
+Wait ObstacleAt(const Facts& facts, const ProbeResult& peer) {
+  using enum Wait::Reason;
+  const ProbeResponse& answer = peer.answer;
+  const Directory& directory = facts.directory;
+  const std::optional<LogId> last = facts.raft.log().last();
+  const bool is_bound = last || facts.classifier().is_forked();
+  if (peer.endangers_import) return {answer.profile.has_leader ? kUnprovenImport : kNone, peer.address};
+  if (is_bound && !peer.is_own_cluster)
+    return {answer.profile.status == MemberStatus::kMember ? kOtherCluster : kNone, peer.address};
+  const bool counts = Counts(answer.recorded, directory.id) ||
+                      (directory.HasNewId() && Counts(answer.recorded, directory.record.former));
+  const bool is_elsewhere = answer.voter_address != facts.setup.address;
+  // An imported peer has recorded no directory ids, so it is no evidence that another directory has replaced this one.
+  const bool is_replaced = is_elsewhere && answer.recorded != Incarnation() && answer.profile.last >= last;
+  const bool is_superseded = answer.can_refill && (facts.IsUnrecordedImport() || is_replaced);
+  if (answer.voter_address && !counts && (last ? is_superseded : is_elsewhere))
+    return {kNotCounted, *answer.voter_address};
+  return {!last && answer.profile.has_corrupt_copy ? kCorruptPeer : kNone, peer.address};
+}
+
+// Returns whether `other` is the original from which this directory has moved. Without a cluster id, only the address
+// distinguishes the original from a node with the same id in another cluster.
+bool HoldsFormerIdentity(const Facts& facts, const Profile& other, const Endpoint& moved_from) {
+  if (other.directory == facts.directory.record.former) return true;
+  const bool may_be_foreign = facts.cluster() == ClusterId() && other.cluster != ClusterId();
+  return other.status == MemberStatus::kMember && (!may_be_foreign || other.address == moved_from);
+}
+
+}  // namespace
+
+std::optional<Endpoint> FindPeerWithData(const Facts& facts, const std::vector<Endpoint>& voters) {
+  for (const auto* addresses : {&voters, &facts.setup.join}) {
+    if (auto unproven = FindNotProvenEmpty(facts.prober, facts.setup.address, *addresses)) return unproven;
+  }
+  if (voters.empty()) return std::nullopt;
+  // The archive lags behind its cluster, so it may not list voters that were added recently.
+  for (const ProbeResult& probe : facts.Peers()) {
+    if (probe.profile().last || probe.profile().has_corrupt_copy) return probe.address;
+  }
+  return std::nullopt;
+}
+
+bool RecordsLostDirectory(const Facts& facts, const ProbeResult& peer) {
+  const Incarnation recorded = peer.answer.recorded;
+  return peer.claims() && !peer.is_own_cluster && recorded != Incarnation() && recorded != facts.directory.id;
+}
+
+// A member that can refill this node is preferred, because any other may be a removed node that has not learned of its
+// removal.
+std::optional<ProbeResult> FindSurvivor(const Facts& facts) {
+  const Membership& membership = facts.raft.membership();
+  // A member may report that this node is no voter there. That shows a stale import only if the import lists this node
+  // as a voter and has no cluster id yet. With a cluster id the node has run since, and may be an ordinary learner.
+  const bool was_voter = membership.IsVoter(facts.setup.node) && membership.identity.cluster == ClusterId();
+  std::optional<ProbeResult> survivor;
+  for (const ProbeResult& peer : facts.Peers(true)) {
+    const bool does_not_count =
+        (was_voter && peer.answer.has_no_vote) || !Counts(peer.answer.recorded, facts.directory.id);
+    const bool has_all = peer.answer.holds_end && peer.profile().last >= facts.raft.log().last();
+    // An export has no cluster id, and does not show that its cluster is a fork.
+    const bool is_own_cluster = peer.is_own_cluster || (peer.profile().fork && facts.cluster() == ClusterId());
+    if (!peer.claims() || !does_not_count || !has_all || !is_own_cluster) continue;
+    if (!survivor || peer.offers_refill()) survivor.emplace(peer);
+  }
+  return survivor;
+}
+
+std::optional<Wait> FindFork(const Facts& facts) {
+  std::optional<Wait> found;
+  for (const ProbeResult& fork : facts.Peers(true)) {
+    const bool is_voter = fork.answer.recorded == facts.directory.id;
+    if (!fork.is_fork || (!is_voter && !fork.answer.left_behind)) continue;
+    const bool fits = CanRepair(fork.answer, facts.raft);
+    if (fits && is_voter) return Wait{Wait::Reason::kLeftBehind, fork.address};
+    // The operator is shown the fork's own address rather than a stale name that leads there.
+    const bool is_better = fits && (fork.address == fork.profile().address || !found || !found->is_confirmable());
+    if (is_better || !found) found = {fits ? Wait::Reason::kLeftBehind : Wait::Reason::kDivergedFromFork, fork.address};
+  }
+  return found;
+}
+
+// A repair requires that the fork keeps every committed entry of this log, and that no entry id stands for two
+// different entries. Either can fail only if the parent cluster kept running after the fork's directories were copied.
+bool CanRepair(const ProbeResponse& fork, const Raft& raft) {
+  const LogId& first = fork.profile.fork->entry;
+  return raft.log().last_term() < first.term && raft.commit_end() <= first.index && fork.holds_end == raft.commit_end();
+}
+
+// A node of `join` ranks highest, because any other node may belong to a cloned cluster.
+std::optional<Wait> FindObstacle(const Facts& facts) {
+  std::optional<Wait> found;
+  int best = 0;
+  for (const ProbeResult& peer : facts.Peers()) {
+    const Wait wait = ObstacleAt(facts, peer);
+    const int rank = 1 + (peer.is_configured ? 2 : 0) + (wait.reason == Wait::Reason::kNotCounted ? 1 : 0);
+    if (wait.reason == Wait::Reason::kNone || rank <= best) continue;
+    found = wait;
+    best = rank;
+  }
+  return found;
+}
+
+std::optional<Endpoint> FindOriginal(const Facts& facts, bool is_serving, const std::optional<Endpoint>& moved_from) {
+  for (const ProbeResult& probe : facts.Peers()) {
+    const Profile& other = probe.profile();
+    if (other.node != facts.setup.node || !probe.is_own_cluster) continue;
+    const bool has_own_name =
+        probe.address == facts.setup.address && other.cluster != ClusterId() && other.cluster == facts.cluster();
+    const bool has_own_id = other.directory == facts.directory.id && !is_serving;
+    if (has_own_name || has_own_id || (moved_from && HoldsFormerIdentity(facts, other, *moved_from)))
+      return probe.address;
+  }
+  return std::nullopt;
+}
+
+}  // namespace metasrv::lifecycle

@@ -1,0 +1,17 @@
+#pragma once
+
+#include "node/lifecycle/probes/facts.h"
+
+// What a process tells its peers, in its probes and in its responses to theirs.
+namespace metasrv::lifecycle {
+
+// The part of a Profile that only the current state knows.
+struct Standing {
+  MemberStatus status = MemberStatus::kOutside;
+  bool collects_pledges = false;
+};
+
+[[nodiscard]] Profile ProfileOf(const Facts& facts, const Standing& standing);
+[[nodiscard]] ProbeResponse AnswerProbe(const Profile& asker, const Facts& facts, const Standing& standing);
+
+}  // namespace metasrv::lifecycle
