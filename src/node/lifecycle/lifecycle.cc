@@ -81,7 +81,7 @@ void Lifecycle::ProbePeers(const Facts& facts, Output& out) {
   const Search search = SearchOf(facts);
   for (Endpoint& address : prober_.StartDueProbes(now_, ProbeTargetsOf(facts, search), !search.is_steady)) {
     const std::optional<NodeId> expected = prober_.Find(address)->expected;
-    out.probes.emplace_back(std::move(address), ProbeRequest{ProfileOf(facts, StandingOf(facts)), expected});
+    out.probes.emplace_back(std::move(address), ProbeRequest{ProfileOf(facts, OwnStatusOf(facts)), expected});
   }
 }
 
@@ -170,15 +170,15 @@ Search Lifecycle::SearchOf(const Facts& facts) const {
   return {.is_steady = std::get<Joiner>(part_).IsSteady(facts, joins_)};
 }
 
-Standing Lifecycle::StandingOf(const Facts& facts) const {
+OwnStatus Lifecycle::OwnStatusOf(const Facts& facts) const {
   if (is_storing_ || has_failed()) return {MemberStatus::kOutside};
-  if (const auto standing = admission() != nullptr ? admission()->standing() : std::nullopt) return *standing;
+  if (const auto own = admission() != nullptr ? admission()->own_status() : std::nullopt) return *own;
   return {facts.IsMember() && !facts.HasMoved() ? MemberStatus::kMember : MemberStatus::kOutside};
 }
 
 ProbeResponse Lifecycle::AnswerTo(const ProbeRequest& question, const View& view) const {
   const Facts facts = FactsOf(view);
-  return AnswerProbe(question.asker, facts, StandingOf(facts));
+  return AnswerProbe(question.asker, facts, OwnStatusOf(facts));
 }
 
 StateName Lifecycle::state() const {

@@ -67,7 +67,7 @@ class Lifecycle {
 
   [[nodiscard]] Facts FactsOf(const View& view) const;
   [[nodiscard]] Search SearchOf(const Facts& facts) const;
-  [[nodiscard]] Standing StandingOf(const Facts& facts) const;
+  [[nodiscard]] OwnStatus OwnStatusOf(const Facts& facts) const;
   [[nodiscard]] const Admission* admission() const { return std::get_if<Admission>(&part_); }
   [[nodiscard]] bool has_failed() const { return std::holds_alternative<Failed>(part_); }
 

@@ -61,9 +61,10 @@ Search Admission::search() const {
   return {.seeks_refill = name() == StateName::kCorrupt};
 }
 
-std::optional<Standing> Admission::standing() const {
-  if (const auto* moved = std::get_if<Moved>(&state_)) return Standing{MemberStatus::kMoved, moved->collects_pledges()};
-  return name() == StateName::kForking ? std::optional(Standing{MemberStatus::kOutside}) : std::nullopt;
+std::optional<OwnStatus> Admission::own_status() const {
+  if (const auto* moved = std::get_if<Moved>(&state_))
+    return OwnStatus{MemberStatus::kMoved, moved->collects_pledges()};
+  return name() == StateName::kForking ? std::optional(OwnStatus{MemberStatus::kOutside}) : std::nullopt;
 }
 
 std::optional<Endpoint> Admission::moved_from() const {

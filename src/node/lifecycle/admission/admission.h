@@ -40,8 +40,8 @@ class Admission {
 
   [[nodiscard]] StateName name() const;
   [[nodiscard]] Search search() const;
-  // Returns nullopt if the state has no standing of its own, so that the log decides.
-  [[nodiscard]] std::optional<Standing> standing() const;
+  // Returns nullopt if the state has no status of its own, so that the log decides.
+  [[nodiscard]] std::optional<OwnStatus> own_status() const;
   // Returns the directory's former address while the node is in Moved.
   [[nodiscard]] std::optional<Endpoint> moved_from() const;
   [[nodiscard]] bool IgnoresRaftMessages(const Directory& directory) const;

@@ -52,14 +52,14 @@ std::vector<Endpoint> PeersFor(const Profile& asker, const Facts& facts) {
 
 }  // namespace
 
-Profile ProfileOf(const Facts& facts, const Standing& standing) {
+Profile ProfileOf(const Facts& facts, const OwnStatus& own) {
   const Raft& raft = facts.raft;
   const Setup& setup = facts.setup;
   Profile profile{.node = setup.node,
                   .directory = facts.directory.id,
                   .instance_id = setup.instance_id,
                   .cluster = facts.cluster(),
-                  .status = standing.status,
+                  .status = own.status,
                   .address = setup.address,
                   .client_address = setup.client_address,
                   .cluster_name = setup.cluster_name,
@@ -77,17 +77,17 @@ Profile ProfileOf(const Facts& facts, const Standing& standing) {
   } else if (profile.status == MemberStatus::kMoved) {
     profile.former = facts.directory.record.former;
     profile.pledge = facts.directory.record.pledge;
-    profile.collects_pledges = standing.collects_pledges;
+    profile.collects_pledges = own.collects_pledges;
     CHECK(!profile.collects_pledges || profile.pledge == Incarnation());
   }
   return profile;
 }
 
-ProbeResponse AnswerProbe(const Profile& asker, const Facts& facts, const Standing& standing) {
+ProbeResponse AnswerProbe(const Profile& asker, const Facts& facts, const OwnStatus& own) {
   const Raft& raft = facts.raft;
   const View& view = facts.view;
-  const bool is_member = standing.status == MemberStatus::kMember;
-  ProbeResponse answer{.profile = ProfileOf(facts, standing), .peers = PeersFor(asker, facts)};
+  const bool is_member = own.status == MemberStatus::kMember;
+  ProbeResponse answer{.profile = ProfileOf(facts, own), .peers = PeersFor(asker, facts)};
   // A moved directory of a fork answers too, because it may be the only one that can tell a voter what became of its
   // pledge.
   if (!is_member && !answer.profile.fork) return answer;

@@ -6,12 +6,12 @@
 namespace metasrv::lifecycle {
 
 // The part of a Profile that only the current state knows.
-struct Standing {
+struct OwnStatus {
   MemberStatus status = MemberStatus::kOutside;
   bool collects_pledges = false;
 };
 
-[[nodiscard]] Profile ProfileOf(const Facts& facts, const Standing& standing);
-[[nodiscard]] ProbeResponse AnswerProbe(const Profile& asker, const Facts& facts, const Standing& standing);
+[[nodiscard]] Profile ProfileOf(const Facts& facts, const OwnStatus& own);
+[[nodiscard]] ProbeResponse AnswerProbe(const Profile& asker, const Facts& facts, const OwnStatus& own);
 
 }  // namespace metasrv::lifecycle
