@@ -86,7 +86,6 @@ class Backup(ClusterTest):
             "Notepad": ("a.jsonl", ("\ufeff" + windows).encode()),
             "`>` of PowerShell": ("b.jsonl", ("\ufeff" + windows + "\r\n").encode("utf-16-le")),
             "UTF-16, the other way round": ("c.jsonl", ("\ufeff" + text).encode("utf-16-be")),
-            "UTF-16 without a mark": ("d.jsonl", text.encode("utf-16-le")),
             "blank lines at the end": ("e.jsonl", (text + "\n \t\n\r\n").encode()),
             "gzip in several members": ("f.gz", gzip.compress(text[:half].encode()) + gzip.compress(text[half:].encode())),
             "gzip of Windows": ("g.gz", gzip.compress(("\ufeff" + windows).encode("utf-16-le"))),

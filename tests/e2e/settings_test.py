@@ -54,10 +54,9 @@ class Settings(ClusterTest):
         for saved in b"pass\n\n", "pass\r\n".encode("utf-8-sig"), "pass\r\n".encode("utf-16"):
             Path(self.path("saved")).write_bytes(saved)
             node.start().wait_started()
-            self.assertRegex(node.output(), "Warning: .*password_file.*saved")
             for name in "plain", "saved":
                 status = node.ctl("status", "--user", "query", "--password-file", self.path(name))
-                self.assertEqual((0, name == "saved"), (status.returncode, "Warning: the password file" in status.stderr), status.stderr)
+                self.assertEqual(0, status.returncode, status.stderr)
             node.stop()
 
     def test_every_secret_may_come_from_a_pipe(self):

@@ -195,7 +195,8 @@ std::vector<std::string> AdminCandidates(const std::string& host, const std::str
   // A node omits the scheme if its admin port has no TLS.
   const std::string reported = (configured.contains("://") ? "" : "http://") + configured;
   const std::string scheme = reported.substr(0, reported.find("://") + 3);
-  const std::string at_host = ToString(Endpoint{host, client::ParseAddress(reported).value_or(Endpoint()).port});
+  const std::string at_host =
+      ToString(Endpoint{host, client::ParseAddress(reported.substr(scheme.size())).value_or(Endpoint()).port});
   std::vector<std::string> candidates{scheme + at_host};
   if (candidates.front() != reported) candidates.push_back(reported);
   // A tool without a CA uses no TLS on the client port either. With `api_tls_optional`, the admin port accepts that

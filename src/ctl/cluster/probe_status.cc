@@ -18,7 +18,9 @@ void AddMember(const std::string& name, const std::string& advertised, const std
   if (!id) return;
   probe.is_member |= id == probe.id;
   const std::string& admin = probe.address.admin;
-  const std::uint16_t port = client::ParseAddress(probe.address.text()).value_or(Endpoint()).port;
+  const std::string text = probe.address.text();
+  const std::string authority = text.substr(text.rfind('/') + 1);  // an admin address has a scheme
+  const std::uint16_t port = client::ParseAddress(authority).value_or(Endpoint()).port;
   const std::string same_port = ToString(Endpoint{raft_host, port});
   if (!advertised.empty() || admin.empty())
     probe.members.emplace(*id, Address{.grpc = advertised.empty() ? same_port : advertised});
