@@ -212,6 +212,10 @@ class ToleratedValues(ClusterTest):
                 self.assertEqual(b"v", node.get("k"))
                 wait_for("the warning in the log", lambda key=key: f"`{key}` (flag" in node.logged())
 
+    def test_a_new_node_joins_through_two_addresses_in_one_item(self):
+        first = self.node(1, single=True).start().wait_started()
+        self.node(2, join=[f"localhost:{first.raft},localhost:{free_port()}"]).start().wait_started()
+
     def test_a_member_with_peers_refuses_a_host_that_they_cannot_dial(self):
         first = self.node(1, single=True).start().wait_started()
         second = self.node(2, join=[f"localhost:{first.raft}"]).start().wait_started()

@@ -145,6 +145,13 @@ TEST(OddValues, ADataDirectoryThatExistsKeepsTheLineEndInItsName) {
   std::filesystem::remove(directory);
 }
 
+TEST(OddValues, SeveralAddressesInOneItemAreAList) {
+  for (const char* item : {"a:1,b:2", "a:1, b:2,", "[a:1,b:2]"}) {
+    EXPECT_THAT(JoinOthers(Repaired("join", {{"--join", {item}}})), testing::ElementsAre("a:1", "b:2"));
+  }
+  EXPECT_THAT(JoinOthers(Repaired("join", {{"--join", {"[a:1]"}}})), testing::ElementsAre("a:1"));
+}
+
 TEST(OddValues, AnUnusableJoinAddressIsRefusedOnlyByANewNodeThatHasNoOther) {
   for (const char* address : {"a:0", "http://a:1", "a", ""}) {
     const Config alone = Repaired("join", {{"--join", {address}}, {"--raft-advertise-host", {"me"}}});

@@ -106,6 +106,23 @@ struct ValueCheck {
   const Setting& setting;
 };
 
+// Splits list items that hold several addresses, such as "a:1,b:2" or "[a:1,b:2]", and warns about each.
+void SplitAddresses(Config& config, const char* key, std::vector<std::string>& list) {
+  std::vector<std::string> addresses;
+  for (const std::string& item : list) {
+    std::vector<std::string> parts = SplitList(std::string(WithoutBrackets(item)));
+    const bool is_list = item.contains(',') || WithoutBrackets(item) != item;
+    if (is_list && std::ranges::any_of(parts, [](const auto& part) { return NormalTarget(part).has_value(); })) {
+      config.value_warnings.push_back(NameOf(config, key) + " has the item " + Shown(item) +
+                                      ", which is taken as a list: write each address as an item of its own");
+    } else {
+      parts = {item};
+    }
+    addresses.insert(addresses.end(), parts.begin(), parts.end());
+  }
+  list = std::move(addresses);
+}
+
 // Warns if other machines cannot use the advertised address. A wildcard host would connect them to themselves, and for
 // port 0 the port that the system chooses is not advertised.
 void WarnOfUnreachable(Config& config, const char* host_key, const char* port_key, const Endpoint& advertised) {
@@ -188,6 +205,8 @@ std::string NameOf(const Config& config, std::string_view key) {
 
 Result NormaliseValues(Config& config) {
   RaftConfig& raft = config.raft;
+  SplitAddresses(config, "raft_config.join", raft.join);
+  SplitAddresses(config, "raft_config.leave_via", raft.leave_via);
   for (const Setting& setting : SettingsOf(config)) {
     if (!config.sources.contains(setting.key)) continue;
     RETURN_IF_ERROR(std::visit(ValueCheck{config, setting}, setting.field));
