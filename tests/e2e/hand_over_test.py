@@ -65,6 +65,17 @@ class HandOver(ClusterTest):
             leader.put("k", "v")
             leader = self.wait_for_leader(self.nodes, not_id=leader.id)
 
+    def test_a_transfer_succeeds_only_if_the_chosen_node_leads_afterwards(self):
+        first, second, third = self.form_cluster()
+        third.stop()
+        refused = metactl("transfer-leader", "--admin-api-address", first.admin_address, "--to", "3")
+        self.assertEqual((1, ""), (refused.returncode, refused.stdout))
+        self.assertIn("node 3 cannot lead, because it does not answer", refused.stderr)
+        for leader, target in (first, first), (first, second):
+            done = metactl("transfer-leader", "--admin-api-address", leader.admin_address, "--to", str(target.id))
+            self.assertEqual(0, done.returncode, done.stderr)
+            self.assertTrue(target.cluster_status()["is_leader"])
+
     def test_wrong_requests_are_refused_and_say_what_would_be_right(self):
         leader = self.wait_for_leader(self.form_cluster())
         follower = next(node for node in self.nodes if node is not leader)

@@ -18,7 +18,7 @@ namespace metasrv::ctl {
 [[nodiscard]] CommandResult Execute(const KeysLayoutCommand& command, const Terminal& terminal);
 
 [[nodiscard]] CommandResult Execute(const TransferLeaderCommand& command, const std::string& admin_address,
-                                    const Terminal& terminal);
+                                    const Backends& backends, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const TriggerSnapshotCommand& command, const std::string& admin_address,
                                     const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const BackupNowCommand& command, const std::string& admin_address,

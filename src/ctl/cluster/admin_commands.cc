@@ -5,7 +5,9 @@
 #include "client/admin_client.h"
 #include "common/result.h"
 #include "ctl/cli/commands.h"
+#include "ctl/cluster/overview.h"
 #include "ctl/cluster/result_json.h"
+#include "ctl/cluster/transfer.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -25,13 +27,30 @@ bool IsTransfer(const Json& json) {
          json["to"].is_number_unsigned() && json.contains("voter_ids") && json["voter_ids"].is_array();
 }
 
+// A transfer holds up writes until the leader gives up, so none is begun to a member that does not answer. Upstream's
+// server has no overview to tell that.
+CommandResult CheckSuccessor(const std::string& admin_address, std::uint64_t to) {
+  const auto overview = ReadOverview(admin_address);
+  const Member* const member = overview ? overview->Find(to) : nullptr;
+  if (member == nullptr || member->answers || member->runs_upstream) return {};
+  return std::unexpected("node " + std::to_string(to) + " cannot lead, because it does not answer: " +
+                         member->why_not_ready + "; start it, or choose another voter");
+}
+
 }  // namespace
 
-CommandResult Execute(const TransferLeaderCommand& command, const std::string& admin_address,
+CommandResult Execute(const TransferLeaderCommand& command, const std::string& admin_address, const Backends& backends,
                       const Terminal& terminal) {
+  if (command.to) RETURN_IF_ERROR(CheckSuccessor(admin_address, *command.to));
   const std::string query = command.to ? "?to=" + std::to_string(*command.to) : "";
   ASSIGN_OR_RETURN(const auto json, AdminJson(admin_address, "/v1/ctrl/trigger_transfer_leader" + query));
   if (!IsTransfer(json)) return std::unexpected("unexpected answer: " + json.dump());
+  if (json["from"] != json["to"]) {
+    ASSIGN_OR_RETURN(const std::uint64_t leader, AwaitNewLeader(admin_address, json["from"], backends, terminal));
+    if (json["to"] != leader)
+      return std::unexpected("node " + std::to_string(leader) + " has become the leader, not node " +
+                             json["to"].dump());
+  }
   if (command.json) {
     terminal.out << json.dump() << '\n';
     return {};

@@ -12,6 +12,7 @@
 #include "common/units.h"
 #include "ctl/backup/commands.h"
 #include "ctl/cluster/probe.h"
+#include "ctl/cluster/transfer.h"
 #include "ctl/members/commands.h"
 #include "ctl/members/plans.h"
 #include "ctl/terminal/confirm.h"
@@ -21,7 +22,6 @@ namespace metasrv::ctl {
 namespace {
 
 constexpr Duration kMemberPollInterval = Duration::Millis(200);
-constexpr Duration kTransferTimeout = Duration::Seconds(30);
 
 const char* RoleOf(const Member& member, const Overview& overview) {
   return overview.leader == member.id ? "leader" : overview.voters.contains(member.id) ? "follower" : "learner";
@@ -77,13 +77,9 @@ CommandResult TransferLeadership(const Overview& before, std::uint64_t to, const
                                  const Terminal& terminal) {
   ASSIGN_OR_RETURN(const std::string leader, AdminAddressOfLeader(before));
   RETURN_IF_ERROR(client::AdminClient().Get(leader, "/v1/ctrl/trigger_transfer_leader?to=" + std::to_string(to)));
-  for (const Instant end = terminal.clock.Now() + kTransferTimeout; terminal.clock.Now() < end;
-       backends.sleep(kMemberPollInterval)) {
-    ASSIGN_OR_RETURN(const Overview now, ReadOverview(leader));
-    if (now.leader && now.leader != before.leader) return {};
-  }
-  return std::unexpected("node " + std::to_string(to) +
-                         " has not become the leader, and no member was removed; try again");
+  const auto successor = AwaitNewLeader(leader, *before.leader, backends, terminal);
+  if (!successor) return std::unexpected("no member was removed: " + successor.error());
+  return {};
 }
 
 // Returns the admin address that gets the removal request. It is never that of the removed member, which may learn of
