@@ -223,6 +223,23 @@ TEST_F(Init, ARepeatedAdoptionKeepsTheCaAndEveryArchiveKeyAndRefusesAnotherClust
   EXPECT_THAT(Adopt({UpstreamConfig(5)}), HasSubstr("holds another cluster"));
 }
 
+TEST_F(Init, TheClientFilesFollowAReplacedLoginAndNeverTakeThatOfTheOtherRole) {
+  const auto adopt_with = [this](const std::vector<std::string>& users) {
+    std::string logins;
+    for (const std::string& user : users)
+      logins += absl::Substitute("[[grpc_auth.credentials]]\nusername = \"$0\"\npassword = \"of-$0\"\n", user);
+    return Adopt({UpstreamConfig(0, "", logins)});
+  };
+  adopt_with({"query", "admin"});
+  adopt_with({"query2", "admin"});
+  EXPECT_THAT(File("query.toml"), ::testing::AllOf(HasSubstr("\"query2\""), HasSubstr("\"of-query2\"")));
+  adopt_with({"query2", "admin2"});
+  EXPECT_THAT(File("context.toml"), HasSubstr("\"admin2\""));
+  EXPECT_THAT(adopt_with({"query3", "admin3"}), HasSubstr("set `user` there to your own"));
+  adopt_with({"admin2"});
+  EXPECT_THAT(File("query.toml"), ::testing::AllOf(StartsWith("# Fill in"), Not(HasSubstr("of-admin2"))));
+}
+
 TEST_F(Init, AdoptionCorrectsAFolderThatWasWrittenAsForANewCluster) {
   Add({"m0", "m1", "m2"});
   AdoptUpstream();

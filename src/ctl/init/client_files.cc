@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "common/hex.h"
+#include "common/join.h"
 #include "common/result.h"
 #include "ctl/init/toml_editor.h"
 #include "io/secret_file.h"
@@ -52,16 +53,55 @@ std::expected<std::optional<std::string>, std::string> ReadToml(const ClusterFol
   }
 }
 
-// Returns a read-write login that all members have: the user `preferred` if possible, or else the first such login.
-std::optional<ConfiguredLogin> CommonLogin(const std::vector<NodeConfig>& members, const std::string& preferred) {
+// Returns the read-write logins that all members have.
+std::vector<ConfiguredLogin> CommonLogins(const std::vector<NodeConfig>& members) {
   std::vector<ConfiguredLogin> logins = LoginsIn(members.front());
   std::erase_if(logins, [&members](const ConfiguredLogin& login) {
     const auto lacks_it = [&login](const NodeConfig& node) { return std::ranges::count(LoginsIn(node), login) == 0; };
     return !login.may_write || std::ranges::any_of(members, lacks_it);
   });
+  return logins;
+}
+
+// Returns the text at the dotted `key` of a client file, or "" if the file or the key is absent.
+std::expected<std::string, std::string> ReadUser(const ClusterFolder& folder, const char* name, const char* key) {
+  ASSIGN_OR_RETURN(const auto text, ReadToml(folder, name));
+  return toml::parse(text.value_or("")).at_path(key).value_or("");
+}
+
+// Returns the login of `user`. If the operator has removed it, its successor is the only login that the other client
+// file does not use. Among several, any choice might be that of another role.
+std::optional<ConfiguredLogin> FollowLogin(std::vector<ConfiguredLogin> logins, const std::string& user,
+                                           const std::string& other_user) {
+  if (const auto same = std::ranges::find(logins, user, &ConfiguredLogin::user); same != logins.end()) return *same;
+  std::erase_if(logins, [&other_user](const ConfiguredLogin& login) { return login.user == other_user; });
+  return logins.size() == 1 ? std::optional(logins.front()) : std::nullopt;
+}
+
+// Returns nullopt if the members have no login in common.
+std::expected<std::optional<ConfiguredLogin>, std::string> OperatorsLogin(const ClusterFolder& folder,
+                                                                          const std::vector<NodeConfig>& members,
+                                                                          const std::string& user) {
+  const std::vector<ConfiguredLogin> logins = CommonLogins(members);
   if (logins.empty()) return std::nullopt;
-  const auto found = std::ranges::find(logins, preferred, &ConfiguredLogin::user);
-  return found != logins.end() ? *found : logins.front();
+  if (user.empty()) return logins.front().user == "query" ? logins.back() : logins.front();
+  ASSIGN_OR_RETURN(const std::string query_user, ReadUser(folder, kQueryFile, "meta.username"));
+  if (auto login = FollowLogin(logins, user, query_user)) return login;
+  return std::unexpected(folder.PathOf(kContextFile) + " has the user " + TomlString(user) +
+                         ", which is no read-write login of all members: set `user` there to your own, among " +
+                         JoinTexts(logins, ", ", [](const ConfiguredLogin& login) { return TomlString(login.user); }) +
+                         ", and run this again");
+}
+
+// Only a login that query.toml has had is followed, because a first choice might give away the operator's password.
+std::expected<std::optional<ConfiguredLogin>, std::string> QueryNodesLogin(const ClusterFolder& folder,
+                                                                           std::vector<ConfiguredLogin> logins) {
+  ASSIGN_OR_RETURN(const std::string user, ReadUser(folder, kQueryFile, "meta.username"));
+  ASSIGN_OR_RETURN(const std::string operators_user, ReadUser(folder, kContextFile, "user"));
+  const bool may_follow = !user.empty() && !operators_user.empty();
+  const std::string wanted = user.empty() ? "query" : user;
+  if (!may_follow) std::erase_if(logins, [&wanted](const ConfiguredLogin& login) { return login.user != wanted; });
+  return FollowLogin(std::move(logins), wanted, operators_user);
 }
 
 bool AllHaveClientTls(const std::vector<NodeConfig>& members) {
@@ -126,7 +166,8 @@ std::expected<ContextFile, std::string> ContextFor(const ClusterFolder& folder,
   } else {
     file.Erase("tls_ca");
   }
-  if (const auto login = CommonLogin(members, before["user"].value_or(""))) {
+  ASSIGN_OR_RETURN(const auto login, OperatorsLogin(folder, members, before["user"].value_or("")));
+  if (login) {
     needs.push_back(login->SharedFile());
     file.Set("user", TomlString(login->user));
     file.Set("password_file", TomlString(login->SharedFile()));
@@ -145,20 +186,26 @@ std::expected<ContextFile, std::string> ContextFor(const ClusterFolder& folder,
 
 CommandResult WriteQueryFile(const ClusterFolder& folder, const std::vector<NodeConfig>& members) {
   TomlEditor file(absl::Substitute(kQueryTemplate, EndpointList(members), pki::kSharedName));
-  const auto login = CommonLogin(members, "query");
-  if (login && login->user == "query" && login->SharedFile() == "query.secret") {
-    ASSIGN_OR_RETURN(const std::string password, folder.Read("query.secret"));
-    ASSIGN_OR_RETURN(const std::string text, io::ParseSecret(password));
-    file.Set("meta.password", TomlString(text));
-  } else {
+  const std::vector<ConfiguredLogin> logins = CommonLogins(members);
+  ASSIGN_OR_RETURN(const auto login, QueryNodesLogin(folder, logins));
+  ASSIGN_OR_RETURN(const bool has_password, login ? folder.Has(login->SharedFile()) : false);
+  if (has_password) {
+    ASSIGN_OR_RETURN(const std::string bytes, folder.Read(login->SharedFile()));
+    ASSIGN_OR_RETURN(const std::string password, io::ParseSecret(bytes));
+    file.Set("meta.username", TomlString(login->user));
+    file.Set("meta.password", TomlString(password));
+  } else if (logins.empty()) {
     file.Erase("meta.username");
     file.Erase("meta.password");
+  } else {
+    file.Set("meta.username", TomlString(login ? login->user : ""));
   }
   if (!HasIssuedCertificate(members.front())) {
     file.Erase("meta.rpc_tls_meta_server_root_ca_cert");
     file.Erase("meta.rpc_tls_meta_service_domain_name");
   }
-  return folder.Write(kQueryFile, file.text());
+  const char* const request = "# Fill in the `username` and `password` of the query nodes' login.\n";
+  return folder.Write(kQueryFile, (has_password || logins.empty() ? "" : request) + file.text());
 }
 
 CommandResult UpdateEndpoints(const ClusterFolder& folder, const std::vector<NodeConfig>& members) {

@@ -40,7 +40,8 @@ struct ContextFile {
 [[nodiscard]] std::expected<ContextFile, std::string> ContextFor(const ClusterFolder& folder,
                                                                  const std::vector<NodeConfig>& members);
 
-// Writes query.toml. It names the login and the CA of `init` only if the members use them.
+// Writes query.toml. It keeps or follows its login, or else asks the operator to fill one in. It names the CA of `init`
+// only if the members use it.
 [[nodiscard]] CommandResult WriteQueryFile(const ClusterFolder& folder, const std::vector<NodeConfig>& members);
 
 // Updates only the endpoints in context.toml and query.toml. A file that is absent is written in full.
