@@ -155,6 +155,11 @@ TEST_F(S3Client, PermanentErrorsAreNotRetried) {
   EXPECT_EQ(RequestCount(), 3U);
 }
 
+TEST_F(S3Client, AProxysLimitOnUploadsIsNamed) {
+  Serve({Reply(413, "<html/>")});
+  EXPECT_TRUE(FailsWith(store_->Put("a", "x"), ErrorKind::kIo, "too large for a proxy"));
+}
+
 TEST_F(S3Client, AWebServerThatAcceptsEverythingIsNoBucket) {
   Serve({Reply(200, "<html/>")});
   EXPECT_TRUE(FailsWith(store_->Put("a", "x"), ErrorKind::kIo, "S3 API"));

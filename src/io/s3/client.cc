@@ -88,6 +88,8 @@ std::string RemedyFor(const Request& request, const ErrorDocument& said, long st
   if (code == "RequestTimeTooSkewed") return "set the clock of this machine";
   if (code == "AuthorizationHeaderMalformed" || status / 100 == 3)
     return "give the bucket's region and endpoint in the URL";
+  if (code.empty() && status == 413)
+    return "the upload is too large for a proxy in front of the store: raise its limit on the size of a request's body";
   if (code.empty() && status < 500 && status != 429) return "check that the endpoint is the S3 API, and its scheme";
   return "";
 }
