@@ -70,12 +70,13 @@ class Advice(Secure):
         self.assertEqual(b"v", keys_of(read(self.path("shell/rescued.jsonl")))["k"][1])
 
     def test_an_expiring_certificate_is_a_finding_until_it_is_renewed(self):
-        self.certificates.issue("node", "ca", days=2)
+        self.certificates.issue("node", "ca")
+        self.certificates.age("node", "ca", days_left=2)
         node = self.start(1)
         self.assertEqual(1, len(findings(node, "certificate_expires_soon")))
-        self.certificates.issue("node", "ca", days=20)
+        self.certificates.age("node", "ca", days_left=20)
         self.await_finding(node, "certificate_expires", "node.crt")
-        self.certificates.issue("node", "ca")
+        self.certificates.issue("node", "ca", days=1)
         wait_for("the check", lambda: node.ctl("status", "--check").returncode == 0)
 
     def test_a_join_that_names_another_cluster_is_a_finding(self):

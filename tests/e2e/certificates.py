@@ -3,6 +3,7 @@
 import os
 import shutil
 import subprocess
+import time
 
 KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes")
 
@@ -33,6 +34,15 @@ class Certificates:
         self.run("req", *KEY, "-subj", f"/CN={name}", "-keyout", f"{name}.key", "-out", f"{name}.csr")
         self.run("x509", "-req", "-in", f"{name}.csr", "-CA", f"{authority}.crt", "-CAkey", f"{authority}.key", "-CAcreateserial",
                  "-days", str(days), "-extfile", f"{name}.ext", "-out", f"{name}.crt")
+
+    def age(self, name, authority, days_left):
+        """Signs an issued certificate again, as one that is a year old and has `days_left`."""
+        with open(self.file("ca.cnf"), "w", encoding="utf-8") as config, open(self.file("issued"), "w", encoding="utf-8"):
+            config.write("[ca]\ndefault_ca=it\n[it]\ndatabase=issued\nserial=serial\npolicy=any\n[any]\ncommonName=supplied\n")
+        year_ago = time.strftime("%Y%m%d%H%M%SZ", time.gmtime(time.time() - 365 * 86400))
+        self.run("ca", "-batch", "-notext", "-config", "ca.cnf", "-rand_serial", "-md", "sha256", "-outdir", ".", "-cert", f"{authority}.crt",
+                 "-keyfile", f"{authority}.key", "-startdate", year_ago, "-days", str(days_left), "-extfile", f"{name}.ext",
+                 "-in", f"{name}.csr", "-out", f"{name}.crt")
 
     def replace(self, name, by):
         """Puts other files in the place of a certificate and its key, each at once."""

@@ -228,6 +228,18 @@ TEST(Findings, AnUnreadableReportCountsAsSilence) {
   EXPECT_TRUE(ReportsOf({{NodeId(1), "a:1", "not JSON"}}).front().abilities().Has(Limitation::kSilent));
 }
 
+TEST(Findings, AShortLivedCertificateIsReportedOnlyInTheLastPartOfItsLifetime) {
+  const auto codes_with_hours_left = [](std::uint64_t hours) {
+    Members members = HealthyCluster();
+    const std::uint64_t end = kNowMs / 1000 + hours * 3600;
+    members[1].certificates = {{"node.crt", "`raft_tls_cert`", end, "a date", end - std::uint64_t{24} * 3600}};
+    return CodesOf(members);
+  };
+  EXPECT_EQ(codes_with_hours_left(7), "");
+  EXPECT_EQ(codes_with_hours_left(6), "certificate_expires:2");
+  EXPECT_EQ(codes_with_hours_left(2), "certificate_expires_soon:2");
+}
+
 TEST(Findings, DisksThatAreEquallySlowAreNoFinding) {
   Members members = HealthyCluster();
   for (HealthReport& member : members) member.sync_ms = 400;

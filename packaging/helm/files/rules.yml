@@ -133,19 +133,19 @@ groups:
           action: 'Finish the upgrade, one node after the other.'
           runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metaversionsdiffer'
       - alert: MetaCertificateExpires
-        expr: 'metasrv_server_certificate_expiry_timestamp_seconds{job="databend-meta"} - time() <= 30 * 86400 > 7 * 86400'
+        expr: 'max by (job, namespace, node) (metasrv_server_findings{job="databend-meta", code="certificate_expires"}) > 0'
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: 'The certificate {{ $labels.file }} of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.'
-          action: 'Renew it. The node loads a replaced file without a restart.'
+          summary: 'A certificate of node {{ $labels.node }} nears its expiry.'
+          action: 'Renew it; `databend-metactl status` names the file. The node loads a replaced file without a restart.'
           runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metacertificateexpires'
       - alert: MetaCertificateExpiresSoon
-        expr: 'metasrv_server_certificate_expiry_timestamp_seconds{job="databend-meta"} - time() <= 7 * 86400'
+        expr: 'max by (job, namespace, node) (metasrv_server_findings{job="databend-meta", code="certificate_expires_soon"}) > 0'
         for: 0m
         labels: {severity: critical}
         annotations:
-          summary: 'The certificate {{ $labels.file }} of {{ $labels.instance }} expires within a week, or has expired.'
+          summary: 'A certificate of node {{ $labels.node }} is about to expire, or has expired.'
           action: 'Renew it now. After its expiry no new connection succeeds.'
           runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metacertificateexpiressoon'
       # Every other finding (docs/reference/findings.md). The excluded codes have an alert of their own in this file.

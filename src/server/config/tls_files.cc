@@ -107,16 +107,19 @@ Checked Verify(const TlsFiles& files, const std::vector<Certificate>& chain,
                          " to those who trust the authorities in " + files.ca + ": " + reason);
 }
 
-std::uint64_t NotAfter(const Certificate& certificate) {
+std::uint64_t SecondsOf(const ASN1_TIME* time) {
   std::tm utc{};
-  ASN1_TIME_to_tm(X509_get0_notAfter(certificate.get()), &utc);
+  ASN1_TIME_to_tm(time, &utc);
   return static_cast<std::uint64_t>(std::max<std::time_t>(timegm(&utc), 0));
 }
+
+std::uint64_t NotAfter(const Certificate& certificate) { return SecondsOf(X509_get0_notAfter(certificate.get())); }
 
 access::CertificateExpiry ExpiryOf(const Named& file, const Certificate& certificate) {
   const std::uint64_t not_after = NotAfter(certificate);
   return {file.path, file.setting, not_after,
-          fmt::format("{:%Y-%m-%d %H:%M:%S} UTC", fmt::gmtime(static_cast<std::time_t>(not_after)))};
+          fmt::format("{:%Y-%m-%d %H:%M:%S} UTC", fmt::gmtime(static_cast<std::time_t>(not_after))),
+          SecondsOf(X509_get0_notBefore(certificate.get()))};
 }
 
 bool IsCurrent(const Certificate& certificate) {

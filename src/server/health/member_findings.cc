@@ -10,7 +10,11 @@ namespace metasrv::server {
 namespace {
 
 constexpr std::uint64_t kDaySeconds = std::uint64_t{24} * 3600;
+// A certificate is reported in the last part of its lifetime, and at most for a fixed time. Agents renew it when a
+// third is left, so a short-lived certificate that is renewed in time is never reported.
+constexpr std::uint64_t kExpiryWarningDivisor = 4;
 constexpr std::uint64_t kExpiryWarningDays = 30;
+constexpr std::uint64_t kExpiryUrgentDivisor = 12;
 constexpr std::uint64_t kExpiryUrgentDays = 7;
 
 class MemberChecker {
@@ -97,10 +101,12 @@ class MemberChecker {
 
   void CheckCertificates() {
     const std::uint64_t now = member_.clock_ms / 1000;
-    for (const auto& [file, setting, not_after, date] : member_.certificates) {
-      if (not_after > now + kExpiryWarningDays * kDaySeconds) continue;
-      Add(not_after > now + kExpiryUrgentDays * kDaySeconds ? codes::kCertificateExpires
-                                                            : codes::kCertificateExpiresSoon,
+    for (const auto& [file, setting, not_after, date, not_before] : member_.certificates) {
+      const std::uint64_t lifetime = not_after - std::min(not_before, not_after);
+      const std::uint64_t left = not_after - std::min(now, not_after);
+      if (left > std::min(lifetime / kExpiryWarningDivisor, kExpiryWarningDays * kDaySeconds)) continue;
+      const bool is_urgent = left <= std::min(lifetime / kExpiryUrgentDivisor, kExpiryUrgentDays * kDaySeconds);
+      Add(is_urgent ? codes::kCertificateExpiresSoon : codes::kCertificateExpires,
           ", TLS: the certificate " + file + (now < not_after ? " expires on " : " expired on ") + date,
           {.action = Action::kRenewCertificate, .setting = setting}, file);
     }

@@ -72,6 +72,7 @@ void ForEachItemField(Item& item, const auto& visit) {
   } else {
     visit("file", item.file);
     visit("setting", item.setting);
+    visit("not_before", item.not_before);
     visit("not_after", item.not_after);
     visit("date", item.date);
   }
