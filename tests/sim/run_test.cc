@@ -135,25 +135,30 @@ TEST(Run, OfAScenarioPerformsAProcedureAndInspectsTheNodes) {
 TEST(Run, DrillsAHealedClusterInEveryOrder) {
   Probes probes;
   std::uint64_t seed = 0;
-  for (const auto& overrides : std::vector<std::vector<const char*>>{{"peer_streams=1", "archive=1"},
-                                                                     {"learners=1"},
-                                                                     {"healing=1"},
-                                                                     {"peer_streams=1", "stop_wait_ms=2000"},
-                                                                     {"peer_streams=0", "start_timeout_ms=15000"},
-                                                                     {"nodes=5"}}) {
+  const std::vector<std::vector<const char*>> variants = {{"peer_streams=1", "archive=1"},
+                                                          {"learners=1"},
+                                                          {"healing=1"},
+                                                          {"peer_streams=1", "stop_wait_ms=2000"},
+                                                          {"peer_streams=0", "start_timeout_ms=15000"},
+                                                          {"nodes=5"}};
+  const std::set<std::string_view> others = {"drill_abandoned",       "drill_automation", "drill_stale_size",
+                                             "drill_cut_from_leader", "drill_lost_votes", "drill_oldest_lost",
+                                             "drill_narrow_fetch"};
+  const auto is_done = [&](std::string_view name) {
+    return !name.starts_with("drill_") || others.contains(name) || probes[name] > 0;
+  };
+  // The orders are drawn, so one round of the variants may miss one.
+  for (std::size_t run = 0; run < 4 * variants.size(); ++run) {
+    if (run >= variants.size() && std::ranges::all_of(ProbeNames(), is_done)) break;
     RunOptions options;
-    for (const char* assignment : overrides) ASSERT_TRUE(Override(options, assignment));
+    for (const char* assignment : variants[run % variants.size()]) ASSERT_TRUE(Override(options, assignment));
     options.seed = ++seed;
     options.drill_orders = 60;
     const RunResult result = sim::Run(options);
     ASSERT_FALSE(result.failure) << result.failure->detail;
     probes.Add(result.probes.counts());
   }
-  const std::set<std::string_view> others = {"drill_abandoned",       "drill_automation", "drill_stale_size",
-                                             "drill_cut_from_leader", "drill_lost_votes", "drill_oldest_lost",
-                                             "drill_narrow_fetch"};
-  for (const std::string_view name : ProbeNames())
-    EXPECT_TRUE(!name.starts_with("drill_") || others.contains(name) || probes[name] > 0) << name;
+  for (const std::string_view name : ProbeNames()) EXPECT_TRUE(is_done(name)) << name;
 }
 
 TEST(Run, OfOrdinaryEventsHasEveryEventAndEveryPartOfDatabend) {
