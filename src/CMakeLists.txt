@@ -24,6 +24,7 @@ metasrv_layer(NAME lifecycle DIR "${CMAKE_CURRENT_SOURCE_DIR}/node/lifecycle" FO
 metasrv_layer(NAME node FOLDERS control driver health integrity peers requests snapshot startup watch
               DEPS metasrv_io metasrv_sm metasrv_consensus metasrv_lifecycle metasrv_proto)
 metasrv_layer(NAME json DEPS metasrv_sm simdjson::simdjson nlohmann_json::nlohmann_json)
+metasrv_layer(NAME report DEPS metasrv_consensus metasrv_json)
 metasrv_layer(NAME backup_file DIR "${CMAKE_CURRENT_SOURCE_DIR}/backup/file" FOLDERS export format import upstream
               DEPS metasrv_io metasrv_json ZLIB::ZLIB)
 metasrv_layer(NAME archive DIR "${CMAKE_CURRENT_SOURCE_DIR}/backup/archive" DEPS metasrv_backup_file zstd::zstd OpenSSL::Crypto)
@@ -44,22 +45,27 @@ metasrv_layer(NAME server_api DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/api"
               FOLDERS input
               DEPS metasrv_node metasrv_backup_file metasrv_net metasrv_server_access metasrv_version nlohmann_json::nlohmann_json)
 metasrv_layer(NAME server FOLDERS admin archive health metrics orchestration peers ports top
-              DEPS metasrv_server_api metasrv_archive_writer metasrv_rpc metasrv_restore prometheus-cpp::core)
+              DEPS metasrv_server_api metasrv_archive_writer metasrv_report metasrv_rpc metasrv_restore prometheus-cpp::core)
 metasrv_layer(NAME server_config DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/config" FOLDERS ../logging ../memory
-              DEPS metasrv_server_api metasrv_archive metasrv_client metasrv_io_objects metasrv_usage spdlog::spdlog tomlplusplus::tomlplusplus
+              DEPS metasrv_server_api metasrv_archive metasrv_client metasrv_io_objects metasrv_usage absl::time spdlog::spdlog tomlplusplus::tomlplusplus
               CLI11::CLI11 OpenSSL::Crypto Threads::Threads)
-file(READ server/admin/cluster.html CLUSTER_PAGE)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS server/admin/cluster.html)
-configure_file(server/admin/cluster_page.cc.in cluster_page.cc @ONLY)
-target_sources(metasrv_server PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/cluster_page.cc")
+# The admin port serves its page, and the pages of the manual that findings refer to.
+file(GLOB runbooks CONFIGURE_DEPENDS RELATIVE "${PROJECT_SOURCE_DIR}" ../docs/SECURITY.md ../docs/deploy/migrate.md ../docs/operate/*.md
+     ../docs/recover/*.md ../docs/reference/findings.md)
+set(embedded src/server/admin/cluster.html ${runbooks})
+list(TRANSFORM embedded PREPEND "${PROJECT_SOURCE_DIR}/" OUTPUT_VARIABLE embedded_paths)
+add_custom_command(OUTPUT embedded_files.cc DEPENDS ${embedded_paths} ../cmake/EmbedFiles.cmake VERBATIM
+                   COMMAND "${CMAKE_COMMAND}" "-DSOURCE=${PROJECT_SOURCE_DIR}" "-DFILES=${embedded}" -DOUTPUT=embedded_files.cc
+                           -P "${PROJECT_SOURCE_DIR}/cmake/EmbedFiles.cmake")
+target_sources(metasrv_server PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/embedded_files.cc")
 metasrv_layer(NAME server_commands DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/commands" DEPS metasrv_server_config)
 metasrv_layer(NAME ctl_offline DIR "${CMAKE_CURRENT_SOURCE_DIR}/ctl/backup"
               FOLDERS ../archive ../files ../history ../sources ../tenant ../terminal ../values
               DEPS metasrv_restore zstd::zstd ZLIB::ZLIB nlohmann_json::nlohmann_json absl::str_format absl::strings absl::time)
 metasrv_layer(NAME ctl_init DIR "${CMAKE_CURRENT_SOURCE_DIR}/ctl/init"
-              DEPS metasrv_server_config absl::strings OpenSSL::Crypto tomlplusplus::tomlplusplus)
+              DEPS metasrv_server_config absl::strings nlohmann_json::nlohmann_json OpenSSL::Crypto tomlplusplus::tomlplusplus)
 metasrv_layer(NAME ctl DIR "${CMAKE_CURRENT_SOURCE_DIR}/ctl/cli" FOLDERS ../bucket ../cluster ../dump ../kv ../lua ../members ../top
-              DEPS metasrv_ctl_offline metasrv_ctl_init metasrv_io_posix metasrv_client metasrv_usage CLI11::CLI11 lua::lua
+              DEPS metasrv_ctl_offline metasrv_ctl_init metasrv_io_posix metasrv_client metasrv_report metasrv_usage CLI11::CLI11 lua::lua
               tomlplusplus::tomlplusplus Threads::Threads)
 metasrv_layer(NAME bench FOLDERS catalog DEPS metasrv_backup_file metasrv_client metasrv_usage metasrv_rpc metasrv_io_posix
               absl::str_format absl::time nlohmann_json::nlohmann_json CLI11::CLI11 Threads::Threads)

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "report/json.h"
 #include "sim/cluster/cluster.h"
 
 namespace metasrv::sim {
@@ -25,7 +26,7 @@ bool DescribesPresent(std::string_view code, std::string_view severity) {
 
 Goal OutageIsUrgent(Cluster& cluster) {
   const auto missing = [&cluster] {
-    const auto is_urgent = [](const auto& finding) { return finding.code.severity == server::Severity::kUrgent; };
+    const auto is_urgent = [](const auto& finding) { return finding.code.severity == pb::SEVERITY_URGENT; };
     const auto runs = [&cluster](NodeId node) { return cluster.Running(node); };
     std::string silent;
     for (const NodeId id : cluster.ids()) {
@@ -46,7 +47,7 @@ Goal FindingsEnd(Cluster& cluster) {
     for (const NodeId id : cluster.ids()) {
       if (!cluster.Running(id)) return Name(id) + " does not run";
       for (const server::Finding& finding : cluster.FindingsOf(id)) {
-        if (DescribesPresent(finding.code.name, ToString(finding.code.severity)))
+        if (DescribesPresent(finding.code.name, report::NameOf(finding.code.severity)))
           return Name(id) + " shows " + std::string(finding.code.name);
       }
     }

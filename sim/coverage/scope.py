@@ -9,7 +9,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 CORE = ("consensus/**", "node/**", "sm/**")
 OTHER = ("backup/archive", "backup/file/**", "backup/restore", "backup/writer", "common", "ctl/backup", "ctl/files", "ctl/history", "ctl/sources",
          "io", "io/real", "io/real/directory", "io/real/log", "io/real/objects", "io/real/state",
-         "json", "net", "rpc", "server", "server/access", "server/admin", "server/api/**", "server/archive", "server/health",
+         "json", "net", "report", "rpc", "server", "server/access", "server/admin", "server/api/**", "server/archive", "server/health",
          "server/metrics", "server/orchestration", "server/peers", "server/ports", "server/top", "stores")
 
 # Functions that only print a value or report a failed assertion.

@@ -5,6 +5,7 @@
 #include <csignal>
 #include <iostream>
 #include <sstream>
+#include <utility>
 
 #include "client/address.h"
 #include "client/terminal.h"
@@ -76,7 +77,7 @@ int LeaveCluster(server::Config config) {
   return left ? 0 : Fail(left.error());
 }
 
-int Run(const server::Config& config, mode_t log_umask) {
+int Run(const server::Config& config, metasrv::ConfigLoader load, mode_t log_umask) {
   if (auto valid = ValidateLogFormats(config); !valid) return Fail(valid.error());
   if (auto valid = ValidateAddresses(config); !valid) return Fail(valid.error());
   if (!config.cmd.empty()) {
@@ -91,7 +92,7 @@ int Run(const server::Config& config, mode_t log_umask) {
   if (auto valid = server::CheckStart(config, has_data); !valid) return Fail(valid.error());
   server::PrintValueWarnings(config);
   LogAccess(config);
-  return metasrv::Serve(config);
+  return metasrv::Serve(config, std::move(load));
 }
 
 }  // namespace
@@ -116,9 +117,10 @@ int main(int argc, char** argv) {
     std::cout << (command_line->help ? *command_line->help : server::VersionLines());
     return 0;
   }
-  auto config = server::LoadConfig(*command_line, server::ReadProcessEnvironment);
+  const auto load = [given = *command_line] { return server::LoadConfig(given, server::ReadProcessEnvironment); };
+  auto config = load();
   if (!config) return Fail(config.error());
   metasrv::BlockSignals();
   server::ResolveRaftHost(*config);
-  return Run(*config, log_umask);
+  return Run(*config, load, log_umask);
 }

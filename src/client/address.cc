@@ -6,11 +6,19 @@
 #include <sys/time.h>
 #include <unistd.h>
 
+#include <fcntl.h>
+#include <poll.h>
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <charconv>
+#include <chrono>
 #include <cstdlib>
+#include <future>
 #include <memory>
+#include <span>
+#include <thread>
+#include <vector>
 
 namespace metasrv::client {
 namespace {
@@ -29,6 +37,56 @@ std::string NumericHost(const addrinfo& target) {
   std::array<char, NI_MAXHOST> host{};
   getnameinfo(target.ai_addr, target.ai_addrlen, host.data(), host.size(), nullptr, 0, NI_NUMERICHOST);
   return host.data();
+}
+
+// Connects to the addresses of a name in turn, without waiting for the earlier ones to fail (RFC 8305).
+class Race {
+ public:
+  // Returns the index of the first address that accepts within `timeout`.
+  std::optional<std::size_t> Run(const addrinfo* next, Duration timeout) {
+    using Clock = std::chrono::steady_clock;
+    constexpr int kHeadStartMillis = 100;
+    const auto end = Clock::now() + std::chrono::milliseconds(timeout.millis());
+    while ((next != nullptr || IsAnyPending(attempts_.size())) && Clock::now() < end) {
+      if (next != nullptr) Start(*std::exchange(next, next->ai_next));
+      if (!IsAnyPending(attempts_.size())) continue;
+      poll(attempts_.data(), attempts_.size(), kHeadStartMillis);
+      for (std::size_t i = 0; i < attempts_.size(); ++i) {
+        if (attempts_[i].revents == POLLOUT) return i;
+        if (attempts_[i].revents != 0) attempts_[i].fd = -1;
+      }
+    }
+    return std::nullopt;
+  }
+
+  // Returns whether one of the first `count` addresses has neither accepted nor failed.
+  [[nodiscard]] bool IsAnyPending(std::size_t count) const {
+    return std::ranges::any_of(std::span(attempts_).first(count),
+                               [](const pollfd& attempt) { return attempt.fd >= 0; });
+  }
+  [[nodiscard]] Socket Take(std::size_t index) { return std::move(sockets_[index]); }
+
+ private:
+  void Start(const addrinfo& target) {
+    const int file =
+        sockets_.emplace_back(socket(target.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)).descriptor();
+    const bool has_begun = connect(file, target.ai_addr, target.ai_addrlen) == 0 || errno == EINPROGRESS;
+    attempts_.push_back({.fd = has_begun ? file : -1, .events = POLLOUT, .revents = 0});
+  }
+
+  std::vector<Socket> sockets_;
+  std::vector<pollfd> attempts_;  // `fd` is negative after a failure
+};
+
+std::optional<std::string> RaceForTarget(const Endpoint& name, Duration timeout) {
+  const auto all = Resolve(name);
+  if (!all || (*all)->ai_next == nullptr) return std::nullopt;
+  Race race;
+  const auto winner = race.Run(all->get(), timeout);
+  if (!winner || !race.IsAnyPending(*winner)) return std::nullopt;
+  const addrinfo* address = all->get();
+  for (std::size_t i = 0; i < *winner; ++i) address = address->ai_next;
+  return (address->ai_family == AF_INET6 ? "ipv6:" : "ipv4:") + ToString(Endpoint{NumericHost(*address), name.port});
 }
 
 }  // namespace
@@ -66,26 +124,34 @@ std::expected<void, std::string> CheckGrpcAddress(const std::string& address) {
   return {};
 }
 
-std::optional<Socket> Socket::Dial(const addrinfo& target, Duration timeout) {
-  Socket dialled(socket(target.ai_family, target.ai_socktype, target.ai_protocol));
-  const timeval limit{timeout.millis() / 1000, 0};
-  // The send timeout also limits `connect`.
-  for (const int option : {SO_SNDTIMEO, SO_RCVTIMEO})
-    setsockopt(dialled.descriptor_, SOL_SOCKET, option, &limit, sizeof limit);
-  if (connect(dialled.descriptor_, target.ai_addr, target.ai_addrlen) != 0) return std::nullopt;
-  return dialled;
-}
-
 std::optional<Socket> Socket::Dial(const Endpoint& target, Duration timeout) {
   const auto all = Resolve(target);
-  for (const addrinfo* one = all ? all->get() : nullptr; one != nullptr; one = one->ai_next) {
-    if (auto dialled = Dial(*one, timeout)) return dialled;
-  }
-  return std::nullopt;
+  Race race;
+  const auto winner = all ? race.Run(all->get(), timeout) : std::nullopt;
+  if (!winner) return std::nullopt;
+  Socket dialled = race.Take(*winner);
+  fcntl(dialled.descriptor_, F_SETFL, 0);
+  const timeval limit{timeout.millis() / 1000, 0};
+  for (const int option : {SO_SNDTIMEO, SO_RCVTIMEO})
+    setsockopt(dialled.descriptor_, SOL_SOCKET, option, &limit, sizeof limit);
+  return dialled;
 }
 
 Socket::~Socket() {
   if (descriptor_ >= 0) close(descriptor_);
+}
+
+// The thread is detached, because a lookup cannot be cancelled, and may take longer than the command may.
+std::optional<std::string> TargetBehindSilentAddress(const std::string& address) {
+  constexpr Duration kTimeout = Duration::Seconds(1);
+  const auto name = ParseAddress(address);
+  if (!name || name->host.contains(':') || name->host.find_first_not_of("0123456789.") == std::string::npos)
+    return std::nullopt;
+  std::packaged_task task([=] { return RaceForTarget(*name, kTimeout); });
+  auto target = task.get_future();
+  std::thread(std::move(task)).detach();
+  const bool is_ready = target.wait_for(std::chrono::milliseconds(kTimeout.millis())) == std::future_status::ready;
+  return is_ready ? target.get() : std::nullopt;
 }
 
 std::expected<void, std::string> ProbeServer(const std::string& address, std::ostream& warnings) {
@@ -93,8 +159,10 @@ std::expected<void, std::string> ProbeServer(const std::string& address, std::os
   if (!target) return std::unexpected("invalid address: " + address);
   const auto all = Resolve(*target);
   if (!all) return std::unexpected("failed to resolve " + address + ": " + all.error());
+  const auto winner = Race().Run(all->get(), kConnectTimeout);
+  std::size_t index = 0;
   for (const addrinfo* one = all->get(); one != nullptr; one = one->ai_next) {
-    if (Socket::Dial(*one, kConnectTimeout)) return {};
+    if (winner == index++) return {};
     warnings << "WARN: " << ToString(Endpoint{NumericHost(*one), target->port}) << " is not available\n";
   }
   return std::unexpected("no metasrv running on: " + address);

@@ -10,8 +10,6 @@
 #include "common/ids.h"
 #include "common/time.h"
 
-struct addrinfo;
-
 namespace metasrv::client {
 
 // The timeout for connecting to one address. gRPC has the same value built in.
@@ -35,19 +33,22 @@ void PreferSystemResolver();
 // A blocking TCP connection.
 class Socket {
  public:
-  // Connects to the first IP address of `target` that accepts. `timeout` also limits each later send and receive.
+  // Connects to the first IP address of `target` that accepts. `timeout` limits all attempts together, and each later
+  // send and receive.
   [[nodiscard]] static std::optional<Socket> Dial(const Endpoint& target, Duration timeout);
-  [[nodiscard]] static std::optional<Socket> Dial(const addrinfo& target, Duration timeout);
+  explicit Socket(int descriptor) : descriptor_(descriptor) {}
   Socket(Socket&& other) noexcept : descriptor_(std::exchange(other.descriptor_, -1)) {}
   ~Socket();
 
   [[nodiscard]] int descriptor() const { return descriptor_; }
 
  private:
-  explicit Socket(int descriptor) : descriptor_(descriptor) {}
-
   int descriptor_;
 };
+
+// Returns a gRPC target with an IP address of `address` that accepts connections, if an earlier one is silent. gRPC
+// tries the addresses of a name in turn, and waits longer for each than a command does. Blocks for at most a second.
+[[nodiscard]] std::optional<std::string> TargetBehindSilentAddress(const std::string& address);
 
 // Succeeds if any IP address of `address` accepts a TCP connection. Writes a warning for each one that was tried in
 // vain (metactl.md §1.3).

@@ -148,7 +148,11 @@ Result<Connection> Connection::Open(const std::string& address, const Access& ac
   // gRPC compares the IP addresses in a certificate as text, so an IPv6 host must be given in its normal form.
   if (!access.tls_domain.empty()) arguments.SetSslTargetNameOverride(NormalHost(access.tls_domain));
   const auto ipv6 = address.starts_with('[') ? ParseAddress(address) : std::nullopt;
-  const std::string target = ipv6 ? ToString(Endpoint{NormalHost(ipv6->host), ipv6->port}) : address;
+  std::string target = ipv6 ? ToString(Endpoint{NormalHost(ipv6->host), ipv6->port}) : address;
+  if (auto reachable = TargetBehindSilentAddress(address)) {
+    if (access.tls_domain.empty()) arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, address);
+    target = *std::move(reachable);
+  }
   Connection connection;
   connection.stub_ =
       std::make_shared<Stub>(Stub{grpc::GenericStub(grpc::CreateCustomChannel(target, credentials, arguments))});

@@ -88,8 +88,8 @@ std::string AdviseOnMembers(const Remedy& remedy, const Site& site) {
       return "Convert the remaining nodes, all at once. On each, stop upstream and start this program with the same "
              "configuration.";
     case kAlignAccess:
-      return "Finish the rolling change: give all members the same settings and password files, and restart those that "
-             "you change.";
+      return "Finish the rolling change: give all members the same settings and password files. Only logins and raft "
+             "secrets take effect without a restart.";
     case kSynchroniseClocks: return "Synchronise the clocks of all machines. Expiry follows the majority's.";
     case kAwaitLogTime:
       return "A clock was ahead, or is behind now. A TTL still lasts as long as it says, but an absolute expiry comes "

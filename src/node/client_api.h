@@ -99,10 +99,11 @@ struct WatchFigures {
   std::uint64_t ended_no_memory = 0;
 };
 
-enum class ReportDetail : std::uint8_t { kBrief, kFull };  // the latter for the cluster page
+// Which fields a member's report has (admin.proto): those for a poll, for the cluster page, or for a bug report.
+enum class ReportDetail : std::uint8_t { kBrief, kFull, kWithDiagnostics };
 
 // What a member says about itself, or why it does not.
-struct MemberReport {
+struct MemberAnswer {
   NodeId id;
   std::string address;                             // of its raft port; empty: not known
   std::expected<std::string, std::string> report;  // Environment::report of that node; empty: its version has none

@@ -320,8 +320,11 @@ void Node::Impl::OnCall(const std::string& bytes, io::Transport::Responder respo
   const bool leads_unbound = driver.raft().leads() && driver.raft().cluster() == ClusterId();
   const bool is_foreign =
       sender != ClusterId() && (leads_unbound || !startup.lifecycle().classifier(driver.raft()).Admits(sender, false));
-  if (const auto reply = is_foreign ? std::nullopt : operator_calls.Answer(request))
-    return respond(reply->SerializeAsString());
+  if (!is_foreign && (request.has_report() || request.has_control())) {
+    return operator_calls.Answer(request, [respond = std::move(respond)](const pb::ForwardReply& reply) mutable {
+      respond(reply.SerializeAsString());
+    });
+  }
   if (is_foreign || startup.lifecycle().IgnoresRaftMessages()) {
     return respond(
         Failed(pb::FORWARD_NO_LEADER, "the node that was asked is not in this cluster").reply.SerializeAsString());
@@ -385,6 +388,7 @@ void Node::AwaitFullView(const ReadResult& early, Redirect redirect, std::move_o
 }
 
 void Node::Forward(pb::ForwardRequest request, std::function<void(pb::ForwardReply)> done) {
+  if (request.has_control()) return impl_->operator_calls.Route(std::move(request), std::move(done));
   impl_->requests.forwarder().Route(std::move(request), Forwarder::Reach::kAnywhere,
                                     [done = std::move(done)](Outcome outcome) { done(std::move(outcome.reply)); });
 }
@@ -439,19 +443,15 @@ void Node::FeedWatch(WatchId id) { impl_->watchers.cursors().Feed(id); }
 bool Node::IsFeedingWatchers() const { return impl_->watchers.cursors().is_feeding(); }
 void Node::StopWatches() { impl_->watchers.Stop(); }
 
-void Node::AskMembers(ReportDetail detail, std::function<void(std::vector<MemberReport>)> done) const {
+void Node::AskMembers(ReportDetail detail, std::function<void(std::vector<MemberAnswer>)> done) const {
   impl_->operator_calls.AskMembers(detail, std::move(done));
 }
 
-void Node::AskAt(const Endpoint& address, std::function<void(MemberReport)> done) const {
+void Node::AskAt(const Endpoint& address, std::function<void(MemberAnswer)> done) const {
   impl_->operator_calls.AskAt(address, std::move(done));
 }
 
 NodeSet Node::AskedWithin(Duration span) const { return impl_->operator_calls.AskedWithin(span); }
-
-void Node::Order(NodeId at, pb::OrderRequest order, std::function<void(std::expected<void, std::string>)> done) {
-  impl_->operator_calls.Order(at, std::move(order), std::move(done));
-}
 
 void Node::TriggerSnapshot() { impl_->snapshots.Trigger(); }
 

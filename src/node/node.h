@@ -36,7 +36,7 @@ struct Environment {
   // Called once when the node can not go on (disk error): nothing is acknowledged any more. The process should exit.
   std::function<void(const Exit& exit)> on_fatal;
   // What this node tells others about itself, for people (Node::AskMembers). On the loop. Empty: nothing.
-  std::function<std::string(ReportDetail detail)> report = {};
+  std::function<void(ReportDetail detail, std::move_only_function<void(std::string)> done)> report = {};
   // Called at the start of a node that has a membership, and when that, an address or the leader epochs may have
   // changed. May be empty.
   std::function<void(Place place)> on_place = {};
@@ -105,8 +105,8 @@ class Node {
   // Ends all watches with kStopped and lets none begin: what a stop does first, so that streams end in good order.
   void StopWatches();
 
-  // Serves Join, Leave and Write that came from another node or from the control tool; passes them on at most
-  // `request.hops()` times (administration.md §2.2, §2.4).
+  // Runs a join, a leave, a write or a control request here, or relays it to the member that must run it. It is relayed
+  // at most `request.hops()` times (administration.md §2.2, §2.4).
   void Forward(pb::ForwardRequest request, std::function<void(pb::ForwardReply)> done);
 
   [[nodiscard]] NodeStatus status() const;
@@ -149,13 +149,11 @@ class Node {
 
   // Asks every member how it is, this one included. `done` gets them in the order of their ids, after a second at most.
   // It is dropped when the node stops.
-  void AskMembers(ReportDetail detail, std::function<void(std::vector<MemberReport>)> done) const;
+  void AskMembers(ReportDetail detail, std::function<void(std::vector<MemberAnswer>)> done) const;
   // The same for the node at `address`, of any cluster. `done` gets no report if it does not answer.
-  void AskAt(const Endpoint& address, std::function<void(MemberReport)> done) const;
+  void AskAt(const Endpoint& address, std::function<void(MemberAnswer)> done) const;
   // The members that have asked this node.
   [[nodiscard]] NodeSet AskedWithin(Duration span) const;
-  // Passes an operator's order on to member `at`. `done` is told that it has begun, or why not.
-  void Order(NodeId at, pb::OrderRequest order, std::function<void(std::expected<void, std::string>)> done);
 
   // Flushes the state and purges the log behind it, as is done by itself every snapshot_logs_since_last entries.
   void TriggerSnapshot();

@@ -75,9 +75,10 @@ void LogArchive(const server::BackupConfig& backup, const std::optional<archive:
 }  // namespace
 
 PosixPlatform::PosixPlatform(const server::Config& config, const server::MemoryPlan& memory,
-                             AdminSockets& admin_sockets)
+                             AdminSockets& admin_sockets, CredentialWatch& credentials)
     : config_(config),
       memory_(memory),
+      credentials_(credentials),
       trace_(server::MakeLogTraceSink()),
       network_(config, memory.connections, loop_, clock_, admin_sockets) {
   if (config.raft.busy_poll) loop_.AllowBusyPoll();
@@ -106,6 +107,14 @@ PosixPlatform::Result<std::uint64_t> PosixPlatform::ReadClusterSize() {
   if (const auto size = ParseNumber(TrimSpace(*text)); size > 0U) return *size;
   return std::unexpected("`raft_config.cluster_size_file`: " + path + " does not hold a positive number");
 }
+
+std::vector<std::string> PosixPlatform::ReloadProblems() {
+  std::vector<std::string> problems = network_.CertificateProblems();
+  if (auto problem = credentials_.problem()) problems.push_back(*std::move(problem));
+  return problems;
+}
+
+std::vector<std::string> PosixPlatform::RecentLog() { return server::RecentLog(); }
 
 bool PosixPlatform::StopLanes() {
   const auto hangs = [this](Lane lane) { return lanes_.contains(lane) && !lanes_.at(lane).WaitIdle(kLaneTimeout); };

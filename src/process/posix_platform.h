@@ -12,6 +12,7 @@
 #include "io/posix/os_clock.h"
 #include "io/posix/thread_executor.h"
 #include "node/lifecycle/base/exit_reason.h"
+#include "process/credential_watch.h"
 #include "process/network.h"
 #include "process/resource_usage.h"
 #include "server/config/config.h"
@@ -50,7 +51,8 @@ class HeldLoop final : public io::EventLoop {
 class PosixPlatform final : public server::Platform {
  public:
   // All references must outlive this object.
-  PosixPlatform(const server::Config& config, const server::MemoryPlan& memory, AdminSockets& admin_sockets);
+  PosixPlatform(const server::Config& config, const server::MemoryPlan& memory, AdminSockets& admin_sockets,
+                CredentialWatch& credentials);
 
   // Records `corruption` in this node's data directory, as stores::NoteCorruption does. Returns the text with the
   // remedy appended.
@@ -71,7 +73,8 @@ class PosixPlatform final : public server::Platform {
   [[nodiscard]] Result<server::Dialers> MakeDialers() override { return network_.MakeDialers(); }
   [[nodiscard]] Result<archive::Bucket> OpenBucket() override;
   [[nodiscard]] Result<server::BoundPort> Bind(server::PortName port) override { return network_.Bind(port); }
-  [[nodiscard]] std::vector<std::string> CertificateProblems() override { return network_.CertificateProblems(); }
+  [[nodiscard]] std::vector<std::string> ReloadProblems() override;
+  [[nodiscard]] std::vector<std::string> RecentLog() override;
   [[nodiscard]] std::vector<server::access::CertificateExpiry> Certificates() override {
     return network_.Certificates();
   }
@@ -88,6 +91,7 @@ class PosixPlatform final : public server::Platform {
 
   const server::Config& config_;
   const server::MemoryPlan& memory_;
+  CredentialWatch& credentials_;
   io::OsClock clock_;
   io::EpollLoop loop_{clock_};
   // The stores post to this loop, which holds their tasks back until the recovery has finished reading them.

@@ -112,9 +112,16 @@ server::MemoryPlan PlanAndLogMemory(const server::Config& config) {
 class ServerRun {
  public:
   ServerRun(const server::Config& config, const server::MemoryPlan& memory, AdminSockets& admin_sockets,
-            Process& process)
-      : config_(config), process_(process), platform_(config, memory, admin_sockets) {
-    server::ServerOptions options = ToServerOptions(config, memory);
+            CredentialWatch& credentials, Process& process)
+      : config_(config),
+        credentials_(credentials),
+        process_(process),
+        platform_(config, memory, admin_sockets, credentials) {
+    const auto on_update = [this](server::AccessUpdate update) {
+      platform_.loop().Post(
+          [this, update = std::move(update)]() mutable { server_->ReplaceCredentials(std::move(update)); });
+    };
+    server::ServerOptions options = ToServerOptions(credentials.Subscribe(on_update), memory);
     site_ = options.node.site;
     server_.emplace(std::move(options), platform_,
                     server::Server::Events{.on_step = [this](Step step) { OnStepOnLoop(step); },
@@ -129,6 +136,7 @@ class ServerRun {
   // thread hangs.
   std::optional<node::Exit> Run() {
     RunLoop();
+    credentials_.Subscribe({});
     // A thread may also be busy with a conversion or a recovery, which cannot be interrupted. Exiting is safe, because
     // both survive a crash at any moment.
     if (!platform_.StopLanes()) {
@@ -212,6 +220,7 @@ class ServerRun {
   }
 
   const server::Config& config_;
+  CredentialWatch& credentials_;
   Process& process_;
   PosixPlatform platform_;
   Site site_;
@@ -239,16 +248,17 @@ void BlockSignals() {
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
 }
 
-int Serve(const server::Config& config) {
+int Serve(const server::Config& config, ConfigLoader load) {
   if (const auto enough = CheckResourceLimits(); !enough) return Fail(enough.error());
   const server::MemoryPlan memory = PlanAndLogMemory(config);
   FitAllocatorTo(memory.budget);
   static Process& process = *new Process;  // never destroyed: the signal thread runs until the process exits
   io::RunDetached("signals", [] { ReceiveSignals(process); });
   AdminSockets admin_sockets;
+  CredentialWatch credentials(config, std::move(load));
   process.Print(server::BannerStart());
   while (!process.is_signalled) {
-    const auto failure = ServerRun(config, memory, admin_sockets, process).Run();
+    const auto failure = ServerRun(config, memory, admin_sockets, credentials, process).Run();
     if (!failure) break;
     if (!failure->restarts()) return kFailure;
   }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "process/credential_watch.h"
 #include "server/config/config.h"
 
 namespace metasrv {
@@ -9,7 +10,7 @@ namespace metasrv {
 void BlockSignals();
 
 // Runs a server until a signal or a failure (config-and-cli.md §5.1), and returns the exit status. Requires: the
-// configuration is valid, and the log is open.
-[[nodiscard]] int Serve(const server::Config& config);
+// configuration is valid, and the log is open. `load` reads the configuration again, for its credentials.
+[[nodiscard]] int Serve(const server::Config& config, ConfigLoader load);
 
 }  // namespace metasrv

@@ -96,7 +96,6 @@ rpc::PeerTransportOptions ToPeerOptions(const server::RaftConfig& raft, const se
   peers.message_bytes_max = raft.raft_grpc_max_message_size.value_or(peers.message_bytes_max);
   peers.queue_bytes_max = memory.peer_queue;
   peers.explain = std::bind_front(server::ExplainUnreachable, raft);
-  peers.secret = raft.raft_secret.value_or("");
   return peers;
 }
 

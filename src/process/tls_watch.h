@@ -7,13 +7,14 @@
 #include <string>
 
 #include "io/posix/tls.h"
+#include "process/file_watch.h"
 #include "server/config/tls_files.h"
 
 namespace metasrv {
 
 // Watches the certificate files of one listener or dialer, which may be replaced at any time. It provides the
 // credentials from the latest files that have passed the checks of a start, and can serve the callers of the files
-// before. After Start, only its own thread reads the files, so a hanging disk delays no caller.
+// before.
 class TlsWatch {
  public:
   enum class Side : unsigned char { kServer, kClient };
@@ -29,15 +30,12 @@ class TlsWatch {
                                                                                    const std::string& protocol,
                                                                                    std::vector<std::string> hosts,
                                                                                    Check check);
-  ~TlsWatch();
-  TlsWatch(const TlsWatch&) = delete;
-  TlsWatch& operator=(const TlsWatch&) = delete;
 
   // Returns the credentials for a new connection, without blocking. On the server side, it returns null for up to 250
   // ms after the files have changed, so that the next connection waits for the new certificate. Thread-safe.
   [[nodiscard]] Credentials CurrentCredentials();
   // Returns why the files on disk have been unusable for some seconds, or nullopt if they are in use. Thread-safe.
-  [[nodiscard]] std::optional<std::string> problem();
+  [[nodiscard]] std::optional<std::string> problem() { return files_.problem(); }
   // Returns the expiry times of the certificates in use. Thread-safe.
   [[nodiscard]] std::vector<server::access::CertificateExpiry> expiries();
 
@@ -47,6 +45,7 @@ class TlsWatch {
 
   // The reload thread shares this state, because a hanging disk may keep that thread alive after this object is gone.
   const std::shared_ptr<Shared> shared_;
+  FileWatch files_;
 };
 
 }  // namespace metasrv

@@ -1,10 +1,10 @@
 # metasrv_proto: the messages, without gRPC. metasrv_grpc: the services on top of them.
-set(protos meta archive auth log peer profile reflection)
+set(protos meta admin archive auth log peer profile reflection)
 set(generated "${CMAKE_CURRENT_BINARY_DIR}")
 foreach(name ${protos})
   add_custom_command(
     OUTPUT "${generated}/${name}.pb.cc" "${generated}/${name}.pb.h"
-    COMMAND protobuf::protoc --cpp_out=${generated} -I ${CMAKE_CURRENT_SOURCE_DIR} ${name}.proto
+    COMMAND protobuf::protoc --cpp_out=${generated} -I ${CMAKE_CURRENT_SOURCE_DIR} -I ${Protobuf_INCLUDE_DIR} ${name}.proto
     DEPENDS ${name}.proto
     VERBATIM)
   list(APPEND message_sources "${generated}/${name}.pb.cc")

@@ -233,7 +233,7 @@ std::shared_ptr<net::ClientCall> PeerLink::Open(std::string_view path, bool is_u
                                                 std::shared_ptr<net::AnswerHandler> handler) {
   ++calls_;
   std::vector<net::Field> headers;
-  if (!options_.secret.empty()) headers.push_back({kSecretHeader, options_.secret});
+  if (options_.add_credentials) options_.add_credentials(headers);
   if (is_urgent) headers.push_back({net::kUrgentHeader, "1"});
   return connection_->session().Open(path, headers, std::move(handler));
 }

@@ -20,7 +20,6 @@
 
 namespace metasrv::rpc {
 
-inline constexpr const char* kSecretHeader = "x-databend-meta-raft-secret";
 // The status with which a receiver ends a stream whose messages were meant for another node.
 inline constexpr net::Code kMisrouted = net::Code::kFailedPrecondition;
 

@@ -30,7 +30,8 @@ struct PeerTransportOptions {
   std::uint64_t calls_max = 1'000'000'000;
   Duration reconnect_min = Duration::Millis(50);  // grows by half after each failure (administration.md §6.2)
   Duration reconnect_max = Duration::Seconds(1);
-  std::string secret = {};  // sent with every stream and call unless empty
+  // Appends the headers that authenticate a stream or a call. May be empty.
+  std::function<void(std::vector<net::Field>& headers)> add_credentials = {};
   // Adds hints for the operator to the reason for a failure. `has_worked` says whether this process has reached the
   // peer before.
   std::function<std::string(std::string reason, io::ConnectionFault fault, bool has_worked)> explain = {};

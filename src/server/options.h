@@ -57,9 +57,18 @@ struct ServerOptions {
   std::string cluster_name = {};
   access::Report access = {};
   std::string config_dump = {};
-  // Why the admin port refuses control requests that target other members. Empty if it accepts them.
+  // Not empty if anybody on the network may send control requests to the admin port. It then says why the cluster page
+  // may send none.
   std::string control_refusal = {};
   std::uint64_t memory_budget = 0;
+};
+
+// Other credentials for a running Server, with the options that display them.
+struct AccessUpdate {
+  access::Logins logins;
+  access::RaftSecrets secrets;
+  access::Settings settings;
+  std::string config_dump;
 };
 
 }  // namespace metasrv::server

@@ -137,8 +137,10 @@ class Platform {
   [[nodiscard]] virtual Result<BoundPort> Bind(PortName port) = 0;
 
   // --- For operators
-  // Returns an error message for each changed certificate file that could not be put into use.
-  [[nodiscard]] virtual std::vector<std::string> CertificateProblems() { return {}; }
+  // Returns an error message for each changed certificate or credential that could not be put into use.
+  [[nodiscard]] virtual std::vector<std::string> ReloadProblems() { return {}; }
+  // Returns the last lines of the log, without the texts of clients.
+  [[nodiscard]] virtual std::vector<std::string> RecentLog() { return {}; }
   // Returns the expiry of each certificate file in use, without duplicates.
   [[nodiscard]] virtual std::vector<access::CertificateExpiry> Certificates() { return {}; }
   // Returns a histogram of the durations of the event loop's iterations.

@@ -8,6 +8,7 @@
 #include "common/remedy_action.h"
 #include "common/result.h"
 #include "io/snapshot_id.h"
+#include "server/admin/diagnostics.h"
 #include "server/admin/service.h"
 #include "server/archive/predecessor.h"
 #include "server/archive/service.h"
@@ -43,6 +44,7 @@ class Server::Impl {
   ~Impl() { health_.DetachArchive(); }
 
   void Stop();
+  void ReplaceCredentials(AccessUpdate update);
   [[nodiscard]] node::Node* node() { return grpc_ ? node_.get() : nullptr; }
   [[nodiscard]] std::optional<ArchiveReport> archive() { return health_.Archive(); }
   [[nodiscard]] std::vector<Finding> findings() const { return health_.PolledFindings(); }
@@ -77,7 +79,7 @@ class Server::Impl {
   [[nodiscard]] node::NodeOptions NodeOptions() const;
   [[nodiscard]] node::Environment NodeEnvironment();
 
-  const ServerOptions options_;
+  ServerOptions options_;  // only ReplaceCredentials changes them
   Platform& platform_;
   const Events events_;
   Step step_ = Step::kOpenAdminPort;
@@ -119,13 +121,20 @@ access::GateOptions Server::Impl::GateOptions() {
   return options;
 }
 
+void Server::Impl::ReplaceCredentials(AccessUpdate update) {
+  gate_.Replace(std::move(update.logins), std::move(update.secrets));
+  options_.access.settings = std::move(update.settings);
+  options_.config_dump = std::move(update.config_dump);
+  platform_.log().Info("The logins and raft secrets were reloaded");
+}
+
 // --- Sequencing of the steps
 
 // Each step runs in a task of its own, because Enter may be called from inside the node.
 void Server::Impl::Enter(Step step) {
   step_ = step;
   health_.SetPhase(PhaseAt(step));
-  if (IsStopStep(step)) health_.SetStop(StopState::kStopping);
+  if (IsStopStep(step)) health_.SetStop(pb::STOP_STOPPING);
   events_.on_step(step);
   platform_.loop().Post([this, step] {
     if (step_ == step) Run();
@@ -286,26 +295,27 @@ node::NodeOptions Server::Impl::NodeOptions() const {
 }
 
 node::Environment Server::Impl::NodeEnvironment() {
-  node::Environment environment{.clock = platform_.clock(),
-                                .loop = platform_.loop(),
-                                .transport = peers_->transport(),
-                                .log_store = stores_->log,
-                                .state_store = stores_->state,
-                                .trace = telemetry_.trace(),
-                                .aside = platform_.lane(Lane::kApply),
-                                .background = platform_.lane(Lane::kBackground),
-                                .short_reads = platform_.lane(Lane::kShortReads),
-                                .random_seed = platform_.RandomSeed(),
-                                .on_fatal = [this](const node::Exit& exit) { Fail(exit); },
-                                .report = [this](node::ReportDetail detail) { return health_.Report(detail); },
-                                .on_place =
-                                    [this](node::Place place) {
-                                      stores_->directory.RecordMembership(node_->id(), place.cluster,
-                                                                          std::move(place.voters), place.is_committed,
-                                                                          stores_->offline);
-                                    },
-                                .on_verdict_ended = [this] { stores_->directory.EndVerdict(); },
-                                .file_work = [this](Duration span) { return platform_.RecentFileWork(span); }};
+  node::Environment environment{
+      .clock = platform_.clock(),
+      .loop = platform_.loop(),
+      .transport = peers_->transport(),
+      .log_store = stores_->log,
+      .state_store = stores_->state,
+      .trace = telemetry_.trace(),
+      .aside = platform_.lane(Lane::kApply),
+      .background = platform_.lane(Lane::kBackground),
+      .short_reads = platform_.lane(Lane::kShortReads),
+      .random_seed = platform_.RandomSeed(),
+      .on_fatal = [this](const node::Exit& exit) { Fail(exit); },
+      .report = [this](node::ReportDetail detail,
+                       auto done) { RenderReport(admin_.context(), detail, std::move(done)); },
+      .on_place =
+          [this](node::Place place) {
+            stores_->directory.RecordMembership(node_->id(), place.cluster, std::move(place.voters), place.is_committed,
+                                                stores_->offline);
+          },
+      .on_verdict_ended = [this] { stores_->directory.EndVerdict(); },
+      .file_work = [this](Duration span) { return platform_.RecentFileWork(span); }};
   if (!options_.archive || options_.archive->if_empty == IfEmpty::kStart) return environment;
   environment.read_archive = [this](PredecessorSearch::Report report) {
     replacement_lane_ = Lane::kArchiveFull;
@@ -318,7 +328,9 @@ node::Environment Server::Impl::NodeEnvironment() {
 
 Status Server::Impl::Recover() {
   ASSIGN_OR_RETURN(const auto dialers, platform_.MakeDialers());
-  peers_ = std::make_unique<PeerConnections>(options_.peers, platform_, dialers,
+  rpc::PeerTransportOptions peers = options_.peers;
+  peers.add_credentials = std::bind_front(&access::Gate::AddPeerHeaders, &gate_);
+  peers_ = std::make_unique<PeerConnections>(std::move(peers), platform_, dialers,
                                              [this]() -> const NodeTable& { return node_->nodes(); });
   platform_.log().Info(std::string("Starting MetaNode, is-single: ") + (options_.node.single ? "true" : "false"));
   auto created = node::Node::Create(NodeOptions(), NodeEnvironment());
@@ -441,6 +453,7 @@ Server::Server(ServerOptions options, Platform& platform, Events events)
 Server::~Server() = default;
 
 void Server::Stop() { impl_->Stop(); }
+void Server::ReplaceCredentials(AccessUpdate update) { impl_->ReplaceCredentials(std::move(update)); }
 node::Node* Server::node() { return impl_->node(); }
 std::optional<ArchiveReport> Server::archive() { return impl_->archive(); }
 std::vector<Finding> Server::findings() const { return impl_->findings(); }

@@ -40,6 +40,8 @@ class Server {
   // Begins a graceful stop, unless the server is stopping already; it may first wait for ServerOptions::stop_wait.
   // After Step::kEnd the caller stops the loop.
   void Stop();
+  // Requires: the update leaves GateOptions::setup as it is.
+  void ReplaceCredentials(AccessUpdate update);
 
   // Null before Step::kStartNode.
   [[nodiscard]] node::Node* node();

@@ -59,6 +59,7 @@ LAYERS = {
     "node": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", MESSAGES, WIRE_FORMAT],
              {"protobuf"}),
     "json": ([r"src/common/", r"src/sm/", r"src/json/", MESSAGES], {"protobuf", "simdjson", "nlohmann"}),
+    "report": ([r"src/common/", r"src/consensus/", r"src/json/json_write\.h", r"src/report/", MESSAGES], {"protobuf", "simdjson"}),
     "backup_file": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS, BACKUP_FILES, MESSAGES],
                     {"protobuf", "simdjson", "nlohmann", "msgpack", "zlib"}),
     "archive": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS, BACKUP_FILES, ARCHIVE, MESSAGES],
@@ -82,30 +83,30 @@ LAYERS = {
     "server_api": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", BACKUP_FILES,
                     r"src/net/", r"src/server/(access|api)/", MESSAGES, WIRE_FORMAT], {"protobuf", "nlohmann"}),
     "server": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", BACKUP_FILES, r"src/net/",
-                r"src/rpc/", r"src/backup/(archive|writer|restore)/", STORES, r"src/stores/", SERVER, MESSAGES],
+                r"src/rpc/", r"src/report/", r"src/backup/(archive|writer|restore)/", STORES, r"src/stores/", SERVER, MESSAGES],
                {"protobuf", "prometheus", "nlohmann"}),
     "server_config": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", BACKUP_FILES, r"src/net/",
                        r"src/client/", r"src/usage/", r"src/server/(access|api|config|logging|memory|top)/", ARCHIVE,
                        r"src/backup/writer/options\.h", r"src/io/posix/thread_workers\.h", START_CHECKS, MESSAGES],
                       {"protobuf", "grpc", "spdlog", "toml", "cli11", "openssl", "nlohmann", "zlib"}),
     "server_commands": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/node/", BACKUP_FILES,
-                         r"src/net/", r"src/client/", r"src/server/", r"src/backup/(archive|writer)/", MESSAGES],
+                         r"src/net/", r"src/client/", r"src/report/", r"src/server/", r"src/backup/(archive|writer)/", MESSAGES],
                         {"protobuf", "nlohmann"}),
     "ctl_offline": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", STORES, BACKUP_FILES, r"src/stores/", MEMORY_LIMIT,
                      ARCHIVE, r"src/backup/restore/", OFFLINE_COMMANDS, VALUES_OF_CONSENSUS, MESSAGES],
                     {"protobuf", "nlohmann", "zstd", "zlib"}),
     "ctl_init": ([r"src/common/", r"src/io/\w+\.h", r"src/io/(objects/url|s3/location)\.h", r"src/client/", r"src/ctl/init/",
                   r"src/ctl/(terminal/terminal|backup/configured_member)\.h", r"src/server/(config/|api/limits\.h)"],
-                 {"openssl", "toml"}),
+                 {"nlohmann", "openssl", "toml"}),
     "ctl": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS, BACKUP_FILES, r"src/client/",
              r"src/usage/", r"src/ctl/", r"src/io/(http/|posix/thread_workers\.h)", NET_STATUS, ARCHIVE, STORES,
-             r"src/stores/", r"src/backup/restore/", MESSAGES],
+             r"src/stores/", r"src/backup/restore/", r"src/report/", r"src/consensus/abilities\.h", MESSAGES],
             {"protobuf", "cli11", "lua", "simdjson", "nlohmann", "toml", "zlib"}),
     "bench": ([r"src/common/", BACKUP_FILES, r"src/client/", r"src/usage/", r"src/bench/", r"src/sm/", r"src/io/\w+\.h",
                r"src/io/posix/", r"src/net/", r"src/rpc/", VALUES_OF_CONSENSUS, MESSAGES, WIRE_FORMAT],
               {"protobuf", "cli11", "nlohmann"}),
     "simulation": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/io/sim/", r"src/node/",
-                    BACKUP_FILES, r"src/net/", r"src/rpc/", SERVER, STORES, r"src/stores/",
+                    BACKUP_FILES, r"src/net/", r"src/report/", r"src/rpc/", SERVER, STORES, r"src/stores/",
                     r"src/backup/(archive|writer|restore)/", OFFLINE_COMMANDS, MEMORY_LIMIT, r"sim/", MESSAGES], {"protobuf", "nlohmann"}),
 }
 # Every layer may use fmt and Abseil. IMPURE_HEADERS and IMPURE_SYMBOLS name the parts that would make the simulator nondeterministic.
@@ -113,7 +114,7 @@ for _, families in LAYERS.values():
     families.update({"absl", "fmt"})
 
 # Layers that run the same in both worlds, or are the virtual one: time, randomness, threads and the outside are arguments.
-PURE = ["common", "consensus", "net", "sm", "rpc", "lifecycle", "node", "io_sim", "server_access", "server_api", "archive",
+PURE = ["common", "consensus", "net", "sm", "report", "rpc", "lifecycle", "node", "io_sim", "server_access", "server_api", "archive",
         "archive_writer", "server", "simulation"]
 
 # Standard and system headers that a pure layer's own files must not name.

@@ -87,6 +87,8 @@ class FirstEndpoint(WithContext):
         expect("status", r"(?s)Node: id=[234] .*Leader: id=[234] ")
         expect("member-list", self.nodes[3].grpc_address)
         expect("member list", r" [234] +\S+ +leader ")
+        expect("member can-stop", "(?i)node 5", "5")
+        expect("bug-report", state, self.path(f"report-{state}.json"))
         expect("member remove", "Plan: .*remove node 5", "5", run=self.refusal)
         expect("member force-quorum", "has a leader", "1", "--yes", run=self.refusal)
         expect("metrics", "metasrv_server_current_leader_id [234]")

@@ -1,12 +1,13 @@
 """Tests host names that are stale, resolve late, or resolve to several nodes. Needs a mount namespace for a private /etc/hosts."""
 
 import os
+import socket
 import subprocess
 import sys
 import tempfile
 import unittest
 
-from harness import TEMPLATE, Node, free_port, wait_for, write
+from harness import TEMPLATE, Node, free_port, metactl, wait_for, write
 from starts_test import StartTest
 
 # This environment variable holds the path of the file that is mounted over /etc/hosts. It is set only inside the mount namespace.
@@ -44,6 +45,18 @@ class Names(StartTest):
         for node in nodes:
             node.wait_ready()
         self.expect_served(nodes, expected | self.write(nodes[1], 3, "after"))
+
+    def test_the_tool_reaches_a_node_behind_a_silent_address_of_its_name(self) -> None:
+        node = self.node(1, single=True, template=TEMPLATE.replace('address = "127.0.0.1', 'address = "127.0.1.1')).start().wait_started()
+        # A listener with a full queue drops further connection requests, as a firewall does.
+        for port in node.grpc, node.admin:
+            self.enterContext(socket.create_server(("127.0.1.2", port), backlog=0))
+            self.enterContext(socket.create_connection(("127.0.1.2", port)))
+        for hosts in [1, 2], [2, 1]:
+            self.resolve({"meta-1": [1], "both": hosts})
+            for command in ("get", "--key", "k"), ("kv", "list"), ("member", "list"), ("export",):
+                done = metactl(*command, "--endpoints", f"both:{node.grpc}")
+                self.assertEqual(0, done.returncode, (hosts, command, done.stderr))
 
     def test_a_join_waits_for_a_name_that_resolves_late(self) -> None:
         first = self.pod(1).start().wait_ready()

@@ -1,10 +1,16 @@
 """Tests the cluster page, which the admin port serves at `/`, in a real browser."""
 
+import os
 import re
 import unittest
 
-from browser import Browser
-from harness import TEMPLATE, ClusterTest, wait_for
+from volumes import ISOLATED, Volume, isolate
+
+if __name__ == "__main__" and ISOLATED not in os.environ:
+    isolate()
+
+from browser import Browser  # noqa: E402
+from harness import TEMPLATE, ClusterTest, metactl, read, wait_for, write  # noqa: E402
 
 
 class PageTest(ClusterTest):
@@ -31,11 +37,53 @@ class PageTest(ClusterTest):
 
         wait_for(f"the question about `{text}`", opens_dialog)
 
+    def expect_verdict(self, browser, node, verdict, exit_status):
+        """Waits until the page and `status --check` begin with `verdict`."""
+        def agree():
+            check = node.ctl("status", "--check")
+            return check.stdout.startswith(verdict + ": ") and (check.stdout, check.returncode) == (self.health(browser) + "\n", exit_status)
+
+        wait_for(f"the verdict `{verdict}`", agree)
+
+    @unittest.skipUnless(ISOLATED in os.environ, "needs the right to mount a file system")
+    def test_the_page_and_the_tool_agree_on_each_verdict_and_it_says_what_clients_can_do(self):
+        volume = Volume(self.path("volume"))
+        self.addCleanup(volume.unmount)
+        node, second, third = self.form_cluster(template=TEMPLATE.replace("./_meta", f"{volume.path}/_meta"))
+        browser = self.open_page(node)
+
+        def kv(*arguments):
+            return metactl("kv", *arguments, "--endpoints", node.grpc_address)
+
+        self.expect_verdict(browser, node, "Serving", 0)
+        third.kill()
+        self.expect_verdict(browser, node, "At risk", 4)
+        node.put("k", "v")
+        volume.set_free_bytes(400 << 20)
+        self.expect_verdict(browser, node, "Reads only", 4)
+        self.assertEqual("v", kv("get", "k").stdout)
+        self.assertIn("Reads only: ", kv("put", "k", "more").stderr)
+        second.kill()
+        self.expect_verdict(browser, node, "Down", 4)
+        self.assertIn("Down: ", kv("get", "k").stderr)
+        links = browser.run("return [...document.querySelectorAll('.finding')].map(card => card.querySelector('a').href)")
+        browser.open(links[0])
+        self.assertIn("# When the quorum is lost", browser.run("return document.body.innerText"))
+
+    def test_it_opens_with_the_login_in_its_address(self):
+        node = self.node(1, single=True, template='admin_api_login = "all"\n' + TEMPLATE)
+        write(node.config, read(node.config) + '[[grpc_auth.credentials]]\nusername = "me"\npassword = "mine"\n')
+        node.start().wait_started()
+        browser = Browser(self.directory)
+        self.addCleanup(browser.close)
+        browser.open(f"http://me:mine@{node.admin_address}/")
+        wait_for("the cluster on the page", lambda: self.states(browser) == ["Leader"])
+
     def test_it_shows_a_killed_leader(self):
         leader, watched, third = self.form_cluster()
         browser = self.open_page(watched)
         wait_for("the cluster on the page", lambda: self.states(browser) == ["Leader", "Follower", "Follower"])
-        wait_for("the findings of the formation to pass", lambda: self.health(browser) == "Healthy")
+        wait_for("the findings of the formation to pass", lambda: self.health(browser).startswith("Serving"))
         facts = "return [...document.querySelectorAll('.member dl')].map(list => list.textContent)"
         wait_for("readiness", lambda: all(text.startswith("Readyyes") for text in browser.run(facts)))
         self.assertIn("ArchiveoffOpen without loginclient, raft, admin", browser.run(facts)[0])
@@ -87,6 +135,9 @@ class PageTest(ClusterTest):
         self.assertIn(self.path("archive"), browser.run(row))
         wait_for("the uploading member", lambda: "Archiveuploading" in browser.run("return document.getElementById('members').textContent"))
         node.put("<b>hot</b>", "value")
+        wait_for("the restorable window", lambda: re.search(r"Restorablefrom .*\d.* to now", browser.run(row)))
+        node.retried_ctl("trigger-snapshot")
+        wait_for("the size", lambda: re.search(r"State on disk[1-9]", browser.run("return document.getElementById('members').textContent")))
         keys = "return document.getElementById('top-keys')?.textContent ?? ''"
         wait_for("the key and its client", lambda: re.search(r"<b>hot</b>.*root@127.0.0.1 \(100 %\)", browser.run(keys)))
 

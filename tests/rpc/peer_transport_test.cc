@@ -30,7 +30,7 @@ class Peer {
         plain_dialer_(loop.sockets(), {}),
         transport(std::move(options), Ways(plain_text_too), loop.loop(), loop.clock()) {
     transport.AddTo(methods_);
-    methods_.KeepHeader(rpc::kSecretHeader);
+    methods_.KeepHeader("secret");
     RefuseWhen(methods_, [this](const net::ServerCall& call) { return refusal(call); });
     transport.SetDisconnectHandler([this](const Endpoint& peer) { disconnects.push_back(peer); });
     transport.Start([this](std::string_view bytes) { heard.emplace_back(bytes); },
@@ -198,13 +198,13 @@ TEST_F(PeerTransportTest, TheSecretDecidesWhoIsHeard) {
   std::vector<std::optional<std::string>> seen;
   Peer target(loop_, {});
   target.refusal = [&](const net::ServerCall& call) {
-    const auto& secret = seen.emplace_back(call.head().Find(rpc::kSecretHeader));
+    const auto& secret = seen.emplace_back(call.head().Find("secret"));
     return secret == "right" ? std::nullopt : std::optional<std::string>("raft secret is unaccepted");
   };
   PeerTransportOptions right;
-  right.secret = "right";
+  right.add_credentials = [](auto& headers) { headers.push_back({"secret", "right"}); };
   PeerTransportOptions wrong;
-  wrong.secret = "wrong";
+  wrong.add_credentials = [](auto& headers) { headers.push_back({"secret", "wrong"}); };
   Peer friendly(loop_, right);
   Peer hostile(loop_, wrong);
   Peer nameless(loop_, {});

@@ -3,33 +3,37 @@
 
 #include <gtest/gtest.h>
 
-#include <nlohmann/json.hpp>
-
+#include "server/access/exposure.h"
 #include "server/access/logins.h"
+#include "server/access/settings.h"
 
 namespace metasrv::server {
 namespace {
 
 constexpr access::Setup kStrictSetup{.has_logins = true, .checks_passwords = true, .demands_secret = true};
 
-// Returns a member's health report after a round trip through JSON, as another member receives it.
-HealthReport ReportWith(std::uint64_t id, const std::vector<access::Login>& logins,
-                        const access::Setup& setup = kStrictSetup, access::Tls client_tls = access::Tls::kRequired) {
-  HealthReport own{.access_settings = SettingsOf(setup, {access::Reach{.tls = client_tls}, {}, {}}, logins)};
-  own.access_settings.password_digests = access::Logins(logins).PasswordDigests();
-  return ReportOf({NodeId(id), "", ""}, ToJson(own));
+pb::Member ReportWith(std::uint64_t id, const std::vector<access::Login>& logins,
+                      const access::Setup& setup = kStrictSetup, access::Tls client_tls = access::Tls::kRequired) {
+  const access::Settings settings = SettingsOf(setup, {access::Reach{.tls = client_tls}, {}, {}}, logins);
+  const auto digests = access::Logins(logins).PasswordDigests();
+  pb::Member member;
+  member.set_id(id);
+  member.mutable_report()->mutable_access_options()->insert(settings.options.begin(), settings.options.end());
+  member.mutable_report()->mutable_logins()->insert(settings.roles.begin(), settings.roles.end());
+  member.mutable_report()->mutable_password_digests()->insert(digests.begin(), digests.end());
+  return member;
 }
 
-std::string DifferencesOf(const std::vector<HealthReport>& members) {
+std::string DifferencesOf(const std::vector<pb::Member>& members) {
   const auto finding = CompareAccess(members);
   return finding ? finding->text : "";
 }
 
 TEST(AccessFindings, EqualSettingsAndMembersThatReportNoneAreNoDifference) {
-  HealthReport without_digests = ReportWith(3, {{"query", "a"}});
-  without_digests.access_settings.password_digests.clear();
+  pb::Member without_digests = ReportWith(3, {{"query", "a"}});
+  without_digests.mutable_report()->clear_password_digests();
   EXPECT_EQ(
-      DifferencesOf({ReportWith(1, {{"query", "a"}}), ReportWith(2, {{"query", "a"}}), without_digests, {.id = 4}}),
+      DifferencesOf({ReportWith(1, {{"query", "a"}}), ReportWith(2, {{"query", "a"}}), without_digests, pb::Member()}),
       "");
 }
 
@@ -49,14 +53,25 @@ TEST(AccessFindings, OneFindingNamesEachDifferenceAndItsMembers) {
 
 TEST(AccessFindings, FullReportsTakeTheDigestsOfThePollUnlessTheMemberHasRestarted) {
   std::vector polled{ReportWith(1, {{"query", "a"}}), ReportWith(2, {{"query", "b"}})};
-  polled[1].uptime_ms = 5000;
+  polled[1].mutable_report()->set_uptime_ms(5000);
   for (const std::uint64_t uptime_ms : {6000U, 100U}) {
     std::vector full = polled;
-    for (HealthReport& report : full) report.access_settings.password_digests.clear();
-    full[1].uptime_ms = uptime_ms;
+    for (pb::Member& report : full) report.mutable_report()->clear_password_digests();
+    full[1].mutable_report()->set_uptime_ms(uptime_ms);
     AddPasswordDigests(polled, full);
     EXPECT_EQ(CompareAccess(full).has_value(), uptime_ms > 5000);
   }
+}
+
+TEST(AccessFindings, AReplacedSecretIsNeededUntilEveryMemberSendsAnotherOrIsUnreachable) {
+  report::Members members(3);
+  for (std::size_t id = 0; id < members.size(); ++id) members[id].set_id(id);
+  members[0].mutable_report()->set_secret_digest("new");
+  members[1].mutable_report()->set_secret_digest("old");
+  EXPECT_TRUE(MaySendSecret("old", members, {2}));
+  members[1].mutable_report()->set_secret_digest("new");
+  EXPECT_TRUE(MaySendSecret("old", members, {})) << "one missed poll";
+  EXPECT_FALSE(MaySendSecret("old", members, {2}));
 }
 
 }  // namespace

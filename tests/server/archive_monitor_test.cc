@@ -2,8 +2,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <nlohmann/json.hpp>
-
 #include "server/archive/monitor.h"
 #include "server/archive/render.h"
 
@@ -37,10 +35,10 @@ class ArchiveMonitorTest : public testing::Test {
 
 TEST_F(ArchiveMonitorTest, AnIdleClusterHasAnOldEntryAndNoWarning) {
   status_.end = archive::Mark{LogIndex(7), Term(1), WallMillis(kBeginMillis + 5000), 0};
-  const auto json = ArchiveJson(ReportAt(3600));
-  EXPECT_EQ(json["last_entry_age_seconds"], 3595);
-  EXPECT_EQ(json["full_backup_age_seconds"], 3600);
-  EXPECT_TRUE(json["warnings"].empty());
+  const auto message = ToMessage(ReportAt(3600));
+  EXPECT_EQ(message.last_entry_age_seconds(), 3595);
+  EXPECT_EQ(message.full_backup_age_seconds(), 3600);
+  EXPECT_TRUE(message.warnings().empty());
   EXPECT_EQ(ReportAt(1).entry_age, Duration()) << "the writer's clock was ahead";
 }
 

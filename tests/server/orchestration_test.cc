@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
-#include "server/orchestration/decisions.h"
+#include "report/decisions.h"
 
-namespace metasrv::server {
+namespace metasrv::report {
 namespace {
 
 // Builds a membership and its health reports from one letter for each voter:
@@ -21,15 +21,15 @@ struct Voters {
     NodeSet ids;
     for (const char state : states) {
       ids.emplace_back(reports.size());
-      HealthReport& report = reports.emplace_back();
-      report.id = ids.back().value();
-      if (state == 'd') report.contact = Condition::Contact::kSilent;
-      if (state == 'f') report.membership_state = MembershipState::kWaiting;
-      if (state == 'w' || state == 's') report.stop = state == 'w' ? StopState::kWaiting : StopState::kStopping;
-      if (state == 'F' || state == 'L') report.space = state == 'F' ? SpaceLevel::kCritical : SpaceLevel::kLow;
-      if (state == 'B' || state == 'U') report.read = state == 'B' ? ReadOutcome::kTimedOut : ReadOutcome::kUnknown;
-      report.write_hangs = state == 'H';
-      if (state == 'X') report.file_error = "deleted";
+      reports.emplace_back().set_id(ids.back().value());
+      if (state == 'd') continue;
+      pb::MemberReport& report = *reports.back().mutable_report();
+      if (state == 'f') report.set_membership(pb::MEMBERSHIP_WAITING);
+      if (state == 'w' || state == 's') report.set_stop(state == 'w' ? pb::STOP_WAITING : pb::STOP_STOPPING);
+      if (state == 'F' || state == 'L') report.set_space(state == 'F' ? pb::SPACE_CRITICAL : pb::SPACE_LOW);
+      if (state == 'B' || state == 'U') report.set_read(state == 'B' ? pb::READ_TIMED_OUT : pb::READ_UNKNOWN);
+      report.set_write_hangs(state == 'H');
+      if (state == 'X') report.set_file_error("deleted");
     }
     membership = UniformMembership(ids);
   }
@@ -37,7 +37,7 @@ struct Voters {
   // Returns the decision on whether the last voter may stop.
   [[nodiscard]] StopVerdict Verdict() const { return DecideStop(NodeId(reports.size() - 1), membership, reports); }
 
-  std::vector<HealthReport> reports;
+  std::vector<pb::Member> reports;
   Membership membership;
 };
 
@@ -60,23 +60,26 @@ TEST(StopGuard, WaitingCannotHelpWithoutAQuorumOrIfAllStop) {
 
 TEST(StopGuard, ANodeStopsIfTheLeaderHasRemovedIt) {
   Voters voters("rs");
-  voters.reports[0].role = RoleName::kLeader;
-  voters.reports[0].voters = {0};
+  voters.reports[0].mutable_report()->set_role(pb::ROLE_LEADER);
+  voters.reports[0].mutable_report()->add_voters(0);
   EXPECT_EQ(voters.Verdict(), StopVerdict::kSafe);
 }
 
 TEST(StopGuard, ALeaderWaitsWhileEverySuccessorWouldRefuseWrites) {
   Voters voters("LLs");
-  voters.reports[2].role = RoleName::kLeader;
+  voters.reports[2].mutable_report()->set_role(pb::ROLE_LEADER);
   EXPECT_EQ(voters.Verdict(), StopVerdict::kNeeded);
-  voters.reports[2].space = SpaceLevel::kLow;
+  voters.reports[2].mutable_report()->set_space(pb::SPACE_LOW);
   EXPECT_EQ(voters.Verdict(), StopVerdict::kSafe);
 }
 
 TEST(StopGuard, TheLeaderOfAnotherClusterAtAMembersAddressDoesNotCount) {
   Voters voters("rrs");
   voters.membership.identity.cluster = ClusterId(5);
-  voters.reports[0] = {.role = RoleName::kLeader, .voters = {0}, .cluster = ClusterId(7)};
+  pb::MemberReport& other = *voters.reports[0].mutable_report();
+  other.set_role(pb::ROLE_LEADER);
+  other.add_voters(0);
+  other.set_cluster(7);
   EXPECT_EQ(voters.Verdict(), StopVerdict::kNeeded);
 }
 
@@ -84,21 +87,20 @@ TEST(StopGuard, TheLeaderOfAnotherClusterAtAMembersAddressDoesNotCount) {
 RC_GTEST_PROP(StopGuard, NoInterleavingOfStopsLosesTheQuorum, ()) {
   Voters voters(*rc::gen::element<std::string>("rww", "rwwww", "rrwww"));
   const std::size_t size = voters.reports.size();
-  std::map<std::size_t, std::vector<HealthReport>> collected;
+  std::map<std::size_t, std::vector<pb::Member>> collected;
   for (int step = 0; step < 200; ++step) {
     const std::size_t node = *rc::gen::resize(100, rc::gen::inRange<std::size_t>(1, size));
-    HealthReport& own = voters.reports[node];
-    if (own.stop == StopState::kNone || own.contact == Condition::Contact::kSilent) continue;
-    own.stop = StopState::kStopping;
-    std::vector<HealthReport>& reports = collected[node];
+    pb::Member& own = voters.reports[node];
+    if (own.report().stop() == pb::STOP_NONE) continue;
+    own.mutable_report()->set_stop(pb::STOP_STOPPING);
+    std::vector<pb::Member>& reports = collected[node];
     reports.push_back(voters.reports[reports.size()]);
     if (reports.size() < size) continue;
     const StopVerdict verdict = DecideStop(NodeId(node), voters.membership, std::exchange(reports, {}));
-    own.stop = StopState::kWaiting;
-    if (verdict != StopVerdict::kNeeded) own.contact = Condition::Contact::kSilent;
+    own.mutable_report()->set_stop(pb::STOP_WAITING);
+    if (verdict != StopVerdict::kNeeded) own.clear_report();
   }
-  RC_ASSERT(2 * std::ranges::count(voters.reports, Condition::Contact::kReported, &HealthReport::contact) >
-            std::ssize(voters.reports));
+  RC_ASSERT(2 * std::ranges::count_if(voters.reports, &pb::Member::has_report) > std::ssize(voters.reports));
 }
 
 TEST(SizeEnforcer, RemovesSurplusMembersThatStopAndThoseThatAreDownFirst) {
@@ -127,4 +129,4 @@ TEST(SizeEnforcer, LeavesNoQuorumThatNeedsAStoppingMember) {
 }
 
 }  // namespace
-}  // namespace metasrv::server
+}  // namespace metasrv::report

@@ -133,7 +133,7 @@ class Guides(MachineTest):
         self.put("secured")
         self.assertEqual(counters, self.follow(page, 3))
         self.follow(page, 0, 4)
-        self.assertNotIn("WARN", self.attempt_tool("status", "--check").stderr)
+        self.assertEqual("", self.attempt_tool("status", "--check").stderr)
         self.assertIn("# Edited after the adoption.", self.machines[2].path(CONFIG).read_text())
         self.assertNotEqual(0, self.operator.attempt("METACTL_CONTEXT= databend-metactl --endpoints meta-1:9191 kv get kept").returncode)
         for machine, old in zip(self.machines.values(), before):
@@ -159,6 +159,9 @@ class Guides(MachineTest):
         for host in HOSTS:
             renewed = Path(f"meta-cluster/nodes/{host}/security/node.crt").read_text()
             wait_for(f"{host} to load its certificate", lambda: ssl.get_server_certificate((host, 28002)) == renewed)
+        self.follow("operate/passwords.md")
+        wait_for("the new secrets on all nodes", lambda: self.attempt(self.script("operate/monitoring.md")).returncode == 0)
+        self.follow("operate/bug-report.md")
         self.expect_keys()
 
     def replace_the_ca(self):

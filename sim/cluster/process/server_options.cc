@@ -74,7 +74,6 @@ server::ServerOptions ServerOptionsOf(const RunOptions& options, node::NodeOptio
   server.access = Describe(server.gate.setup, {});
   server.node.site.archive_url = "sim://bucket";
   if (options.archive != 0) server.archive = {ArchiverOptionsOf(options), if_empty};
-  if (secrecy != Secrecy::kNone) server.peers.secret = kRaftSecret;
   return server;
 }
 

@@ -219,6 +219,7 @@ ArchiveStatus Archiver::status() const {
   status.restorable = auditor_.restorable();
   status.is_full_requested = backup_request_.IsPending(node.backup_orders);
   status.early_deletions = context_.early_deletions;
+  status.restorable_since = watch_.restorable_since();
   status.shortfalls = watch_.shortfalls();
   status.failures = context_.failures;
   status.gaps = writer_.gap_count();

@@ -24,6 +24,7 @@ void CatalogWatch::Poll(const std::optional<HistoryId>& history) {
   if (history_ != history) {
     history_ = history;
     shortfalls_ = {};
+    restorable_since_.reset();
     due_at_ = Instant();
   }
   const Instant began = context_.env.clock.Now();
@@ -59,6 +60,13 @@ void CatalogWatch::Compare(const Catalog& catalog, const HistoryId& history) {
   shortfalls_.blocks_self_restore = catalog.HoldsData() && !FindUnambiguousEnd(catalog);
   const auto own = std::ranges::find(catalog.histories, history, &History::id);
   shortfalls_.has_clock_skew = own != catalog.histories.end() && HasClockSkew(*own, context_.env.clock.WallNow());
+  restorable_since_.reset();
+  if (own == catalog.histories.end()) return;
+  // An interval that begins beyond the uploaded log is a new full backup, which the previous interval will reach.
+  for (const Interval& interval : own->intervals) {
+    const bool is_passed = own->log_end && own->log_end->index >= interval.from().index;
+    if (is_passed || !restorable_since_) restorable_since_ = interval.from().time;
+  }
 }
 
 void CatalogWatch::CompareLineage(const std::optional<LeftBehind>& left) {

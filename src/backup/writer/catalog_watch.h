@@ -19,6 +19,7 @@ class CatalogWatch {
   void Poll(const std::optional<HistoryId>& history);
 
   [[nodiscard]] const Shortfalls& shortfalls() const { return shortfalls_; }
+  [[nodiscard]] std::optional<WallMillis> restorable_since() const { return restorable_since_; }
 
  private:
   struct Span {
@@ -38,6 +39,7 @@ class CatalogWatch {
   std::optional<HistoryId> history_;
   std::optional<bool> is_restored_to_end_;
   Shortfalls shortfalls_;
+  std::optional<WallMillis> restorable_since_;
   std::map<HistoryId, Span> restorable_spans_;  // the times that have been restorable, within the retention period
   std::map<Loss, Instant> losses_;              // each loss, with the time of its discovery
   std::optional<Instant> foreign_write_at_;

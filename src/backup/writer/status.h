@@ -26,6 +26,8 @@ struct ArchiveStatus {
   std::optional<WallMillis> full_time;  // the time of its newest full backup; nullopt if it cannot be restored yet
   Shortfalls shortfalls;                // known only on the writer
   std::optional<Mark> restorable;       // the newest point that the Auditor has verified; known only on the writer
+  // The begin of the interval that reaches the end of `history`; known only on the writer.
+  std::optional<WallMillis> restorable_since;
   bool is_full_running = false;
   bool is_full_requested = false;  // an operator has requested a full backup, which is not yet written and read back
   Duration lag;                    // how long an applied command has been waiting to become restorable; 0 if none waits

@@ -37,6 +37,7 @@ struct ImportCommand {
   std::vector<std::string> initial_cluster;
   std::uint64_t id = 0;
   bool allow_incomplete = false;
+  bool json = false;
 };
 struct RestoreCommand {
   std::string db;  // file to read; empty: standard input

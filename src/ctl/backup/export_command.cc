@@ -108,6 +108,7 @@ CommandResult ExportFromDirectory(const ExportCommand& command, const OpenDirect
   ASSIGN_OR_RETURN(const auto count, target.WriteAll(std::move(from.source), from.lines_estimate));
   RETURN_IF_ERROR(target.Finish());
   terminal.err << "Exported " << count << " records" << std::endl;
+  target.ReportJson();
   if (losses.empty()) return {};
   for (const std::string& loss : losses) PrintOneLine(terminal.err, "Missing: " + loss);
   return std::unexpected(

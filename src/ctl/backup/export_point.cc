@@ -10,9 +10,6 @@
 namespace metasrv::ctl {
 
 CommandResult ExportFromPoint(const ExportCommand& command, const Backends& backends, const Terminal& terminal) {
-  if (command.json && command.db.empty()) {
-    return std::unexpected("--output json needs --db: without it the backup goes to standard output");
-  }
   ASSIGN_OR_RETURN(const auto selected,
                    SelectedPoint::Open({command.from, backends, terminal, TempDirBeside(command.db, terminal)}));
   terminal.err << "\nExport:\n"

@@ -32,12 +32,15 @@ CommandResult ReadSummary(const Terminal& terminal, const std::string& db, backu
 }  // namespace
 
 CommandResult ExportTarget::Open() {
+  if (command_.json && command_.db.empty())
+    return std::unexpected("--output json needs --db: without it the backup goes to standard output");
   if (BackupWriter::EmptiesAtOnce(terminal_.files, command_.db)) return {};
   ASSIGN_OR_RETURN(writer_, BackupWriter::Open(terminal_, command_.db));
   return {};
 }
 
 CommandResult ExportTarget::Write(const backup::Record& record, std::string_view line) {
+  ++lines_;
   if (!is_decided_) {
     summary_.See(record);
     if (std::holds_alternative<backup::KvLine>(record)) RETURN_IF_ERROR(Decide());
@@ -65,6 +68,10 @@ CommandResult ExportTarget::Finish() {
     if (auto allowed = Decide(); !allowed) return Failed(allowed.error());
   }
   return writer_->Finish([this] { return KeepOldFile(); });
+}
+
+void ExportTarget::ReportJson() const {
+  if (command_.json) terminal_.out << R"({"records":)" << lines_ << "}\n";
 }
 
 CommandResult ExportTarget::Decide() {

@@ -27,6 +27,8 @@ class ExportTarget {
   [[nodiscard]] std::expected<std::uint64_t, std::string> WriteAll(backup::Source source, std::uint64_t lines_estimate);
   // Must be called once, after the last line.
   [[nodiscard]] CommandResult Finish();
+  // Prints the number of lines if the command asks for JSON.
+  void ReportJson() const;
 
   // Returns `error`, extended by the name of the partial file that holds the lines written so far.
   [[nodiscard]] std::unexpected<std::string> Failed(std::string error) const;
@@ -46,6 +48,7 @@ class ExportTarget {
   // If opening the output would truncate the existing file, the lines are buffered here until Decide() has allowed
   // that.
   std::string held_;
+  std::uint64_t lines_ = 0;
   bool is_decided_ = false;
   std::string surplus_;  // the result of SurplusOfOldFile()
 };

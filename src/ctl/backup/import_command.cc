@@ -1,3 +1,4 @@
+#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "backup/file/format/version.h"
@@ -8,6 +9,7 @@
 #include "ctl/backup/feed.h"
 #include "ctl/backup/threaded_sink.h"
 #include "ctl/files/backup_file.h"
+#include "ctl/terminal/archive_texts.h"
 #include "ctl/terminal/backup_texts.h"
 #include "io/snapshot_id.h"
 #include "stores/new_content.h"
@@ -92,6 +94,9 @@ CommandResult ImportIntoDirectory(const ImportCommand& command, const OpenDirect
   const auto imported = Import(**lines, command, cluster, open_directory, terminal);
   if (!imported) return std::unexpected(imported.error());
   SayImported(*imported, command, terminal);
+  const backup::ImportReport& report = imported->report;
+  if (command.json)
+    terminal.out << JsonLine({{"records", report.record_count}, {"state_hash", StateHashText(report.state_hash)}});
   return {};
 }
 

@@ -21,7 +21,6 @@ namespace {
 constexpr const char* kAdminDefault = "127.0.0.1:28002";
 constexpr const char* kWithoutCommand = "Without a command, for upstream's old scripts";
 constexpr const char* kInputFile = "File to read, also .zst and .gz; standard input when empty";
-const std::string kPointHelp = ": a log index, or a time such as '2026-12-24 13:05' or '10m ago'";
 constexpr const char* kAllowIncomplete = "Take what a backup has, although `verify` refuses it";
 constexpr const char* kSeqBumpDefault = "1000000000000";
 constexpr const char* kSnapshotAdminDefault = "127.0.0.1:28101";  // differs upstream, too (metactl.md §2)
@@ -32,7 +31,7 @@ const std::vector<usage::ExitStatus> kExitStatuses = {
      "The command failed. With --output json, an absent key and a failed --if-seq also print an object with `error`"},
     {2, "Wrong usage"},
     {3, "status --check: the worst finding is a warning"},
-    {4, "status --check: the worst finding is urgent"}};
+    {4, "status --check: the cluster is at risk, serves only reads, or is down"}};
 
 std::string IndexOrRange(std::string& text) { return text.contains("..") ? "" : usage::Decimal()(text); }
 
@@ -160,12 +159,12 @@ class Parser {
     auto* status = table_.Add("status", "Print the cluster as one node sees it", StatusCommand{});
     table_.AddGrpcAddress(status);
     status->app->add_flag("--check", status->command.check,
-                          "Exit with 3 on a warning, and with 4 on an urgent finding");
+                          "Print only the verdict and the findings; exit with 3 on a warning, and 4 unless serving");
     auto* get = table_.Add("get", "Print one key as JSON", GetCommand{});
     table_.AddGrpcAddress(get);
     get->app->add_option("--key", get->command.key, "Key to read")->required()->check(TextOnly);
     get->app->add_flag("--decode", get->command.decode, "Print what Databend has stored there as text");
-    auto* at = get->app->add_option("--at", get->command.at, "Read the past" + kPointHelp);
+    auto* at = get->app->add_option("--at", get->command.at, PointHelp("Read the past"));
     for (CLI::Option* option : AddTimeline(get->app, get->command.source)) option->needs(at);
     auto* upsert = table_.Add("upsert", "Write one key", UpsertCommand{});
     table_.AddGrpcAddress(upsert);
@@ -214,7 +213,6 @@ class Parser {
     auto* from = AddSourcePoint(backup->app, backup->command.from, context_.archive,
                                 "the directory of --db, $TMPDIR or /var/tmp");
     from->excludes("--grpc-api-address", "--raft-dir", "--chunk-size", "--id", "--require-confirmed", "--allow-stale");
-    for (const char* format : {"--output", "--json"}) backup->app->get_option(format)->needs(from);
     auto* import = table_.Add("import", "Replace a data directory by a backup", ImportCommand{});
     import->app->add_option("--raft-dir", import->command.raft_dir, "Data directory to replace")
         ->required()
@@ -224,6 +222,7 @@ class Parser {
     import->app->add_option("--id", import->command.id, "This node's id in the new cluster")
         ->transform(usage::Decimal());
     import->app->add_flag("--allow-incomplete", import->command.allow_incomplete, kAllowIncomplete);
+    CommandTable::AddOutput(import);
     DeclareRestore();
     auto* verify = table_.Add("verify", "Check a backup without importing it", VerifyCommand{});
     verify->app->add_option("--db", verify->command.db, kInputFile);
@@ -301,12 +300,12 @@ class Parser {
     auto* keys = history->app->add_option_group("keys")->require_option(1);
     keys->add_option("KEY,--key", history->command.key, "Key to follow")->check(TextOnly);
     keys->add_option("--prefix", history->command.prefix, "Follow all keys that begin with this")->check(TextOnly);
-    history->app->add_option("--since", history->command.since, "First entry" + kPointHelp);
-    history->app->add_option("--until", history->command.until, "Last entry" + kPointHelp);
+    history->app->add_option("--since", history->command.since, PointHelp("First entry"));
+    history->app->add_option("--until", history->command.until, PointHelp("Last entry"));
     AddTimeline(history->app, history->command.source);
     AddClusterAddress(history);
     auto* diff = table_.Add("diff", "Print the keys that differ between two points of the past", DiffCommand{});
-    diff->app->add_option("--from", diff->command.from, "The old state" + kPointHelp)->required();
+    diff->app->add_option("--from", diff->command.from, PointHelp("The old state"))->required();
     diff->app->add_option("--to", diff->command.to, "The new state, likewise; by default the end");
     diff->app->add_option("--prefix", diff->command.prefix, "Only keys that begin with this")->check(TextOnly);
     AddTimeline(diff->app, diff->command.source);
@@ -394,6 +393,11 @@ class Parser {
         table_.Add("top", "Show the cluster's busiest calls, keys and clients of the last minute", TopCommand{});
     table_.AddVia(top, kAdminDefault);
     top->app->add_flag("--once", top->command.once, "Print one report, also in a terminal");
+    auto* bug = table_.Add("bug-report", "Collect versions, settings, metrics and logs of all members into one file",
+                           BugReportCommand{});
+    bug->app->add_option("FILE", bug->command.file, "New file to write [default: databend-meta-report-TIME.json]")
+        ->check(NotEmpty);
+    table_.AddVia(bug);
   }
 
   void DeclareTools() {

@@ -74,6 +74,7 @@ struct TransferLeaderCommand {
   Via via;
   std::optional<std::uint64_t> to;
   bool json = false;
+  bool relays = false;  // a follower may pass the request on, which upstream's does not
 };
 struct TriggerSnapshotCommand {
   Via via;
@@ -93,6 +94,7 @@ struct SetFeatureCommand {
   std::string feature;
   bool enable = false;
   bool json = false;
+  bool relays = false;  // as for a transfer
 };
 struct ListFeaturesCommand {
   Via via;
@@ -100,6 +102,11 @@ struct ListFeaturesCommand {
 };
 struct MetricsCommand {
   Via via;
+  bool json = false;
+};
+struct BugReportCommand {
+  Via via;
+  std::optional<std::string> file = {};
   bool json = false;
 };
 struct TopCommand {
@@ -133,7 +140,7 @@ using Command =
                  DumpLogCommand, BackupStatusCommand, BackupVerifyCommand, BackupPruneCommand, BackupNowCommand,
                  HistoryCommand, DiffCommand, UndoCommand, InitCommand, KvGetCommand, KvPutCommand, KvListCommand,
                  KvDeleteCommand, KvWatchCommand, ListMembersCommand, RemoveMemberCommand, ForceQuorumCommand,
-                 WaitReadyCommand, RaftDirCommand>;
+                 CanStopCommand, WaitReadyCommand, RaftDirCommand, BugReportCommand>;
 
 // The command line asked for a text instead of an action: help, version or a usage error.
 struct Message {

@@ -31,6 +31,8 @@ namespace metasrv::ctl {
                                     const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const MetricsCommand& command, const std::string& admin_address,
                                     const Terminal& terminal);
+[[nodiscard]] CommandResult Execute(const BugReportCommand& command, const std::string& admin_address,
+                                    const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const TopCommand& command, const std::string& admin_address,
                                     const Terminal& terminal);
 

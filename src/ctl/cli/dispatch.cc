@@ -4,8 +4,8 @@
 #include <variant>
 
 #include "common/result.h"
+#include "common/terminal_text.h"
 #include "ctl/cli/commands.h"
-#include "ctl/cluster/overview.h"
 #include "ctl/cluster/probe.h"
 
 namespace metasrv::ctl {
@@ -19,8 +19,15 @@ constexpr Purpose kPurposeOf = {
     .changes = kIsOneOf<T, UpsertCommand, DeleteCommand, UndoCommand, KvPutCommand, KvDeleteCommand,
                         TransferLeaderCommand, SetFeatureCommand, TriggerSnapshotCommand, BackupNowCommand,
                         ConfirmMoveCommand, RemoveMemberCommand, ForceQuorumCommand>,
-    .needs_leader = kIsOneOf<T, TransferLeaderCommand, SetFeatureCommand>,
-    .needs_overview = kIsOneOf<T, ListMembersCommand, RemoveMemberCommand, ForceQuorumCommand, BackupNowCommand>};
+    .needs_leader = kIsOneOf<T, TransferLeaderCommand, SetFeatureCommand, RemoveMemberCommand>,
+    .needs_overview =
+        kIsOneOf<T, ListMembersCommand, RemoveMemberCommand, ForceQuorumCommand, CanStopCommand, BackupNowCommand>};
+
+// Most commands are about the cluster, so any member may answer them.
+template <class T>
+constexpr Substitute kSubstituteOf = std::is_same_v<T, ConfirmMoveCommand>                 ? Substitute::kNever
+                                     : kIsOneOf<T, MetricsCommand, TriggerSnapshotCommand> ? Substitute::kAsLastResort
+                                                                                           : Substitute::kAlways;
 
 class Dispatcher {
  public:
@@ -38,6 +45,11 @@ class Dispatcher {
     if (!command.at) return this->operator()<GetCommand>(command);
     AskForCluster(command.source, terminal_);
     return Call(GetAtCommand{command.source, command.key, *command.at, command.json});
+  }
+  CommandResult operator()(KvGetCommand& command) const {
+    if (!command.at) return this->operator()<KvGetCommand>(command);
+    AskForCluster(command.source, terminal_);
+    return GetFromPast(command, backends_, terminal_);
   }
   CommandResult operator()(StatusCommand& command) const {
     RETURN_IF_ERROR(ChooseClientPort(command));
@@ -59,13 +71,14 @@ class Dispatcher {
 
   template <class T>
   CommandResult operator()(T& command) const {
-    if constexpr (kIsOneOf<T, ListMembersCommand, RemoveMemberCommand, ForceQuorumCommand>) {
+    if constexpr (kIsOneOf<T, ListMembersCommand, RemoveMemberCommand, ForceQuorumCommand, CanStopCommand>) {
       ASSIGN_OR_RETURN(const Probe node, Choose<T>(command.via));
       return Call(command, node);
     } else if constexpr (kIsOneOf<T, KvGetCommand, KvPutCommand, KvListCommand, KvDeleteCommand, KvWatchCommand>) {
       ASSIGN_OR_RETURN(const Probe node, Choose<T>({GrpcAddresses(command.grpc_address)}));
       return Call(command, node);
     } else if constexpr (requires { command.via; }) {
+      if constexpr (requires { command.relays; }) command.relays = !IsUpstreamForm(command.via);
       ASSIGN_OR_RETURN(const std::string admin_address, ChooseAdminPort<T>(command.via));
       return Call(command, admin_address);
     } else {
@@ -102,6 +115,9 @@ class Dispatcher {
   // Without a context, the commands that upstream also has call a single address directly, without a probe, so that
   // scripts get upstream's error messages.
   [[nodiscard]] bool has_context() const { return !context_.file.empty() || !context_.endpoints.empty(); }
+  [[nodiscard]] bool IsUpstreamForm(const Via& via) const {
+    return via.endpoints.size() == 1 && via.endpoints.front().grpc.empty() && !has_context();
+  }
 
   template <class T>
   [[nodiscard]] CommandResult ChooseClientPort(T& command) const {
@@ -115,14 +131,14 @@ class Dispatcher {
 
   template <class T>
   [[nodiscard]] std::expected<std::string, std::string> ChooseAdminPort(const Via& via) const {
-    const bool is_single = via.endpoints.size() == 1 && !has_context();
-    if (is_single && via.endpoints.front().grpc.empty()) return via.endpoints.front().admin;
+    if (IsUpstreamForm(via)) return via.endpoints.front().admin;
     ASSIGN_OR_RETURN(const Probe node, Choose<T>(via));
-    ASSIGN_OR_RETURN(std::string address, WithContextHint(AdminAddressOf(node)));
+    ASSIGN_OR_RETURN(const Probe port, WithContextHint(FindAdminPortOf(node, kSubstituteOf<T>)));
+    const std::string& address = port.address.admin;
+    if (kSubstituteOf<T> == Substitute::kAsLastResort && port.id != node.id)
+      PrintOneLine(terminal_.err, "Warning: " + address + " leads to another member than " + node.address.text());
     if (kPurposeOf<T>.changes && has_context()) PrintTargetCluster(node, address, terminal_);
-    if (!kPurposeOf<T>.needs_leader || node.leads) return address;
-    ASSIGN_OR_RETURN(const Overview overview, ReadOverview(address));
-    return AdminAddressOfLeader(overview);
+    return address;
   }
 
   const client::Context& context_;
@@ -139,7 +155,7 @@ bool CallsNodes(const Command& command) {
       return one.from.url.empty() && !one.raft_dir;
     } else if constexpr (kIsOneOf<T, HistoryCommand, DiffCommand>) {
       return !one.source.cluster_address.empty();
-    } else if constexpr (std::is_same_v<T, GetCommand>) {
+    } else if constexpr (kIsOneOf<T, GetCommand, KvGetCommand>) {
       return !one.at || !one.source.cluster_address.empty();
     } else {
       return std::is_same_v<T, LuaCommand> || requires { one.via; }

@@ -30,16 +30,22 @@ void DeclareInit(CommandTable& table) {
                     ->excludes(hosts, name, url, adopt, remove);
   app.add_flag("--new-ca", command.new_ca, "Make a new CA, and trust it beside the old one")
       ->excludes(hosts, name, url, adopt, remove, renew);
+  CommandTable::AddOutput(init);
 }
 
 void DeclareRaftDir(CommandTable& table) {
   auto* show = table.Add("raft-dir", "Print the data directory that a node's configuration names", RaftDirCommand{});
   show->app->add_option("FILE", show->command.config_file, "The node's configuration")->capture_default_str();
+  CommandTable::AddOutput(show);
 }
 
 void DeclareMembers(CommandTable& table) {
-  CLI::App* group = table.AddGroup("member", "List and remove members, or force a quorum");
+  CLI::App* group = table.AddGroup("member", "List members, check a stop, remove a member, or force a quorum");
   table.AddVia(table.Add("list", "Print each member's role, health, lag and version", ListMembersCommand{}, group));
+  auto* stop =
+      table.Add("can-stop", "Succeed only if the others keep serving without this member", CanStopCommand{}, group);
+  stop->app->add_option("MEMBER", stop->command.member, "Id or host of the member")->required();
+  table.AddVia(stop);
   auto* remove = table.Add("remove", "Remove a member, running or not", RemoveMemberCommand{}, group);
   remove->app->add_option("MEMBER", remove->command.member, "Id or host of the member")->required();
   AddYes(remove->app, remove->command.yes);
@@ -74,6 +80,9 @@ void DeclareKeys(CommandTable& table) {
   auto* raw = get->app->add_flag("--raw", get->command.raw, "Write the stored bytes, also to a terminal");
   table.AddGrpcAddress(get);
   raw->excludes("--output", "--json");
+  auto* at = get->app->add_option("--at", get->command.at, PointHelp("Read the past"));
+  for (CLI::Option* option : AddTimeline(get->app, get->command.source)) option->needs(at);
+  get->app->remove_option(get->app->get_option("--show-secrets"));  // `--raw` has that job here
   auto* put = table.Add("put", "Write a key", KvPutCommand{}, group);
   put->app->add_option("KEY", put->command.key, "Key to write")->required()->check(TextOnly);
   put->app->add_option("VALUE", put->command.value, "Its value; without one, standard input");

@@ -22,13 +22,14 @@ constexpr const char* kKeys = "Keys";
 constexpr const char* kBackups = "Backup and restore";
 constexpr const char* kPast = "Past changes";
 constexpr const char* kTools = "Diagnosis and tools";
-constexpr const char* kScripts = "For scripts, with upstream's output";
+constexpr const char* kScripts = "Only for upstream's scripts";
 
 const std::vector<CommandHelp>& CommandHelps() {
   static const std::vector<CommandHelp> kHelps = {
       {kCluster, "init meta-1 meta-2 meta-3 --backup-url s3://bucket/meta"},
       {"", "init --adopt members/*/databend-meta.toml"},
       {kCluster, "member list"},
+      {"", "member can-stop meta-2"},
       {"", "member remove meta-3"},
       {"", "member force-quorum meta-1"},
       {kCluster, "wait-ready --timeout 10m"},
@@ -38,6 +39,7 @@ const std::vector<CommandHelp>& CommandHelps() {
       {kCluster, "set-feature --feature delete_first --enable true"},
       {kCluster, "list-features"},
       {kKeys, "kv get __fd_database/default/sales"},
+      {"", "kv get app/a --at '10m ago'"},
       {"", "kv put locks/nightly host-7 --ttl 30s --if-seq 0"},
       {"", "kv list __fd_users/ --limit 10"},
       {"", "kv delete tmp/ --prefix"},
@@ -57,12 +59,11 @@ const std::vector<CommandHelp>& CommandHelps() {
       {kPast, "diff --from 48212 --prefix __fd_roles/"},
       {kPast, "undo 48213 --apply"},
       {kTools, "top --once"},
+      {kTools, "bug-report"},
       {kTools, "metrics"},
       {kTools, "raft-dir"},
-      {kTools, "trigger-snapshot --admin-api-address meta-1:28002"},
       {kTools, "dump-raft-log-wal --raft-dir /var/lib/databend/raft"},
       {kTools, "lua --file script.lua"},
-      {kTools, "bench-client-num-conn --num 100"},
       {kScripts, "get --key app/a"},
       {kScripts, "upsert --key app/a --value 1"},
       {kScripts, "list --prefix app/"},
@@ -70,6 +71,8 @@ const std::vector<CommandHelp>& CommandHelps() {
       {kScripts, "watch --prefix app"},
       {kScripts, "member-list"},
       {kScripts, "import --raft-dir /var/lib/databend/raft --db backup.jsonl"},
+      {kScripts, "trigger-snapshot --admin-api-address meta-1:28002"},
+      {kScripts, "bench-client-num-conn --num 100"},
   };
   return kHelps;
 }

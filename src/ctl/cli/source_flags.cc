@@ -27,6 +27,10 @@ CLI::Option* AddPath(CLI::App* app, const char* name, SourceOptions& source, Sou
 
 }  // namespace
 
+std::string PointHelp(const std::string& meaning) {
+  return meaning + ": a log index, or a time such as '2026-12-24 13:05' or '10m ago'";
+}
+
 std::string NotEmpty(const std::string& text) { return text.empty() ? "the value is empty" : ""; }
 
 std::string TextOnly(const std::string& text) {

@@ -14,6 +14,9 @@ namespace metasrv::ctl {
 inline constexpr const char* kArchiveUrl =
     "URL of the archive, as in backup.url: s3://bucket/prefix or file:///directory";
 
+// Returns the help of an option whose value is a point of the past.
+[[nodiscard]] std::string PointHelp(const std::string& meaning);
+
 // A CLI11 validator that refuses an empty value, so that an unset shell variable does not select another source.
 [[nodiscard]] std::string NotEmpty(const std::string& text);
 // A CLI11 validator for arguments that must be UTF-8, such as keys. Stored values and file names may be any bytes.

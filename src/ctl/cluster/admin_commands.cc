@@ -1,4 +1,4 @@
-#include <absl/strings/str_replace.h>
+#include <absl/strings/str_join.h>
 
 #include <nlohmann/json.hpp>
 
@@ -8,6 +8,7 @@
 #include "ctl/cluster/overview.h"
 #include "ctl/cluster/result_json.h"
 #include "ctl/cluster/transfer.h"
+#include "report/json.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -22,19 +23,14 @@ std::expected<Json, std::string> AdminJson(const std::string& address, const std
   return json;
 }
 
-bool IsTransfer(const Json& json) {
-  return json.is_object() && json.contains("from") && json["from"].is_number_unsigned() && json.contains("to") &&
-         json["to"].is_number_unsigned() && json.contains("voter_ids") && json["voter_ids"].is_array();
-}
-
 // A transfer holds up writes until the leader gives up, so none is begun to a member that does not answer. Upstream's
 // server has no overview to tell that.
 CommandResult CheckSuccessor(const std::string& admin_address, std::uint64_t to) {
   const auto overview = ReadOverview(admin_address);
-  const Member* const member = overview ? overview->Find(to) : nullptr;
-  if (member == nullptr || member->answers || member->runs_upstream) return {};
+  const pb::Member* const member = overview ? overview->Find(to) : nullptr;
+  if (member == nullptr || member->has_report() || member->runs_upstream()) return {};
   return std::unexpected("node " + std::to_string(to) + " cannot lead, because it does not answer: " +
-                         member->why_not_ready + "; start it, or choose another voter");
+                         member->silence() + "; start it, or choose another voter");
 }
 
 }  // namespace
@@ -42,27 +38,20 @@ CommandResult CheckSuccessor(const std::string& admin_address, std::uint64_t to)
 CommandResult Execute(const TransferLeaderCommand& command, const std::string& admin_address, const Backends& backends,
                       const Terminal& terminal) {
   if (command.to) RETURN_IF_ERROR(CheckSuccessor(admin_address, *command.to));
-  const std::string query = command.to ? "?to=" + std::to_string(*command.to) : "";
-  ASSIGN_OR_RETURN(const auto json, AdminJson(admin_address, "/v1/ctrl/trigger_transfer_leader" + query));
-  if (!IsTransfer(json)) return std::unexpected("unexpected answer: " + json.dump());
-  if (json["from"] != json["to"]) {
-    ASSIGN_OR_RETURN(const std::uint64_t leader, AwaitNewLeader(admin_address, json["from"], backends, terminal));
-    if (json["to"] != leader)
-      return std::unexpected("node " + std::to_string(leader) + " has become the leader, not node " +
-                             json["to"].dump());
-  }
+  ASSIGN_OR_RETURN(const auto transfer,
+                   TransferLeadership(admin_address, command.to, command.relays, backends, terminal));
   if (command.json) {
-    terminal.out << json.dump() << '\n';
+    terminal.out << report::ToJson(transfer) << '\n';
     return {};
   }
-  terminal.out << "triggered leader transfer from " << json["from"] << " to " << json["to"] << ".\n"
-               << "voter ids: " << absl::StrReplaceAll(json["voter_ids"].dump(), {{",", ", "}}) << '\n';
+  terminal.out << "triggered leader transfer from " << transfer.from() << " to " << transfer.to() << ".\n"
+               << "voter ids: [" << absl::StrJoin(transfer.voter_ids(), ", ") << "]\n";
   return {};
 }
 
 CommandResult Execute(const TriggerSnapshotCommand& command, const std::string& admin_address,
                       const Terminal& terminal) {
-  RETURN_IF_ERROR(client::AdminClient().Get(admin_address, "/v1/ctrl/trigger_snapshot"));
+  RETURN_IF_ERROR(client::AdminClient().Get(admin_address, "/v1/ctrl/trigger_snapshot?wait=true"));
   terminal.out << (command.json ? "{\"triggered\":true}\n" : "triggered snapshot successfully.\n");
   return {};
 }
@@ -74,7 +63,8 @@ CommandResult Execute(const ConfirmMoveCommand& command, const std::string& admi
 }
 
 CommandResult Execute(const SetFeatureCommand& command, const std::string& admin_address, const Terminal& terminal) {
-  ASSIGN_OR_RETURN(const auto json, AdminJson(admin_address, client::SetFeaturePath(command.feature, command.enable)));
+  const std::string path = client::SetFeaturePath(command.feature, command.enable);
+  ASSIGN_OR_RETURN(const auto json, AdminJson(admin_address, command.relays ? path + "&" + kForwardParameter : path));
   terminal.out << (command.json ? json.dump() : "set-feature: Done; features:\n" + json.dump(2)) << '\n';
   return {};
 }

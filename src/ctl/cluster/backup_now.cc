@@ -8,33 +8,13 @@
 #include "common/terminal_text.h"
 #include "common/units.h"
 #include "ctl/cli/commands.h"
+#include "ctl/cluster/overview.h"
+#include "ctl/terminal/archive_texts.h"
 
 namespace metasrv::ctl {
 namespace {
 
-using Json = nlohmann::ordered_json;
-
 constexpr Duration kPollInterval = Duration::Millis(200);
-
-Json FieldOf(const Json& object, const char* name) { return object.contains(name) ? object[name] : Json(); }
-
-struct Leader {
-  Json term;
-  Json archive;  // the `archive` object of the leader's /v1/cluster/status
-};
-
-// Returns the leader with the highest term in the overview of the node at `address`, or nullopt if no leader answers.
-std::expected<std::optional<Leader>, std::string> AskLeader(const std::string& address) {
-  ASSIGN_OR_RETURN(const std::string body, client::AdminClient().Get(address, "/v1/cluster/overview"));
-  std::optional<Leader> leader;
-  for (const Json& member : FieldOf(Json::parse(body, nullptr, /*allow_exceptions=*/false), "members")) {
-    const Json report = FieldOf(member, "report");
-    const bool leads = report.is_object() && FieldOf(report, "leader") == FieldOf(member, "id");
-    if (leads && (!leader || leader->term < FieldOf(report, "term")))
-      leader = {FieldOf(report, "term"), FieldOf(report, "archive")};
-  }
-  return leader;
-}
 
 // Requests one full backup and follows its progress. A new leader does not know of the request, so the request is
 // repeated in each new term.
@@ -43,26 +23,25 @@ class BackupWatch {
   BackupWatch(const std::string& address, const Terminal& terminal) : address_(address), err_(terminal.err) {}
 
   // Returns the leader's archive status once the backup is restorable, and nullopt until then.
-  std::expected<std::optional<Json>, std::string> Poll() {
-    ASSIGN_OR_RETURN(const auto leader, AskLeader(address_));
-    if (!leader) return Wait("the cluster has no leader");
-    if (!leader->archive.is_object()) return std::unexpected("the leader has no archive: set `backup.url`");
-    const Json is_requested = FieldOf(leader->archive, "is_full_backup_ordered");
-    if (leader->term != requested_in_term_) {
+  std::expected<std::optional<pb::ArchiveReport>, std::string> Poll() {
+    ASSIGN_OR_RETURN(const Overview overview, ReadOverview(address_));
+    if (!overview.leader) return Wait("the cluster has no leader");
+    const pb::MemberReport& leader = overview.Find(*overview.leader)->report();
+    if (!leader.has_archive()) return std::unexpected("the leader has no archive: set `backup.url`");
+    if (leader.term() != requested_in_term_) {
       RETURN_IF_ERROR(client::AdminClient().Get(address_, "/v1/ctrl/trigger_backup"));
-      requested_in_term_ = leader->term;
+      requested_in_term_ = leader.term();
       return std::nullopt;
     }
-    if (is_requested == false && FieldOf(leader->archive, "is_writer") == true)
-      return std::optional<Json>(leader->archive);
-    const Json error = FieldOf(leader->archive, "error");
-    return Wait(error.is_string() ? error.get<std::string>() : "the leader is writing and reading back the backup");
+    const pb::ArchiveReport& archive = leader.archive();
+    if (!archive.is_full_backup_requested() && archive.is_writer()) return archive;
+    return Wait(archive.has_error() ? archive.error() : "the leader is writing and reading back the backup");
   }
 
   [[nodiscard]] const std::string& state() const { return state_; }
 
  private:
-  std::optional<Json> Wait(const std::string& state) {
+  std::nullopt_t Wait(const std::string& state) {
     const bool has_changed = state_ != state;
     state_ = state;
     if (has_changed) PrintOneLine(err_, "waiting: " + state);
@@ -71,7 +50,7 @@ class BackupWatch {
 
   const std::string& address_;
   std::ostream& err_;
-  Json requested_in_term_;  // the term in which the backup was last requested
+  std::optional<std::uint64_t> requested_in_term_;  // the term in which the backup was last requested
   std::string state_ = "the leader has accepted the request";
 };
 
@@ -85,10 +64,10 @@ CommandResult Execute(const BackupNowCommand& command, const std::string& admin_
   for (const Instant end = terminal.clock.Now() + *timeout; terminal.clock.Now() < end; backends.sleep(kPollInterval)) {
     ASSIGN_OR_RETURN(const auto archive, watch.Poll());
     if (!archive) continue;
-    const Json result = {{"history", FieldOf(*archive, "history")}, {"index", FieldOf(*archive, "restorable_index")}};
-    if (command.json) terminal.out << result.dump() << '\n';
-    if (!command.json) {
-      terminal.out << "Restorable: history " << archive->value("history", "") << ", up to entry " << result["index"]
+    if (command.json) {
+      terminal.out << JsonLine({{"history", archive->history()}, {"index", archive->restorable_index()}});
+    } else {
+      terminal.out << "Restorable: history " << archive->history() << ", up to entry " << archive->restorable_index()
                    << '\n';
     }
     return {};

@@ -49,7 +49,7 @@ struct Probe {
 // What a command needs from the node that it calls.
 struct Purpose {
   bool changes = false;         // the command writes, so it must be clear which cluster is meant
-  bool needs_leader = false;    // the command is sent on to the leader
+  bool needs_leader = false;    // the leader runs the command, so it is the best node to ask
   bool needs_overview = false;  // the command needs the cluster overview, which upstream nodes lack
 };
 

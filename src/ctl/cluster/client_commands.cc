@@ -9,6 +9,7 @@
 #include "common/terminal_text.h"
 #include "ctl/cli/commands.h"
 #include "ctl/cluster/print.h"
+#include "ctl/cluster/probe_status.h"
 #include "ctl/cluster/result_json.h"
 #include "ctl/values/value_text.h"
 
@@ -57,9 +58,17 @@ std::expected<int, std::string> ExitStatusOf(const meta::ClusterStatus& status) 
   constexpr int kUrgent = 4;
   if (!status.has_diagnosis())
     return std::unexpected("--check needs a later release of the server: upgrade it, or ask another node");
+  if (HasUrgentVerdict(status)) return kUrgent;
   const auto& findings = status.diagnosis().findings();
   if (findings.empty() || findings[0].severity() == "notice") return 0;
   return findings[0].severity() == "warning" ? kWarning : kUrgent;
+}
+
+void PrintDiagnosis(const meta::Diagnosis& diagnosis, const Terminal& terminal) {
+  if (!diagnosis.summary().empty()) PrintOneLine(terminal.out, diagnosis.summary());
+  terminal.out.flush();
+  for (const auto& finding : diagnosis.findings())
+    PrintOneLine(terminal.err, finding.severity() + ": " + finding.text() + " " + finding.remedy());
 }
 
 }  // namespace
@@ -67,6 +76,10 @@ std::expected<int, std::string> ExitStatusOf(const meta::ClusterStatus& status) 
 std::expected<int, std::string> ShowStatus(const StatusCommand& command, const Terminal& terminal) {
   ASSIGN_OR_RETURN(auto client, client::MetaClient::Connect(command.grpc_address, std::nullopt));
   ASSIGN_OR_RETURN(const auto status, client->Status());
+  if (command.check && !command.json) {
+    PrintDiagnosis(status.diagnosis(), terminal);
+    return ExitStatusOf(status);
+  }
   const std::vector<std::string> findings = FindingLines(status);
   command.json ? void(terminal.out << StatusJson(status, findings)) : PrintStatus(status, terminal.out);
   terminal.out.flush();

@@ -105,7 +105,10 @@ CommandResult ExportFromServer(ExportCommand command, const std::string& endpoin
     }
   }
   if (received && !has_begun) return std::unexpected("the node has sent no line");
-  return received ? target.Finish() : target.Failed(received.error());
+  if (!received) return target.Failed(received.error());
+  RETURN_IF_ERROR(target.Finish());
+  target.ReportJson();
+  return {};
 }
 
 }  // namespace metasrv::ctl

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
-#include <nlohmann/json.hpp>
 #include <ranges>
 #include <utility>
 
@@ -14,6 +13,7 @@
 #include "ctl/cluster/probe_status.h"
 #include "io/mutex.h"
 #include "io/posix/thread_workers.h"
+#include "report/json.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -129,11 +129,13 @@ void ExplainClosedPort(Probe& probe) {
                    ". If the node has exited, `journalctl -u databend-meta` on its host says why";
     return;
   }
-  const auto json = nlohmann::ordered_json::parse(answer->body, nullptr, /*allow_exceptions=*/false);
-  if (!json.contains("failed") || json["failed"].empty()) return;
-  const auto& checks = json["failed"];
-  const auto& cause = checks.contains("member") ? checks["member"] : checks.front();
-  if (cause.is_string()) probe.error = "the node serves no clients yet: " + cause.get<std::string>();
+  pb::Readiness readiness;
+  if (!report::ParseJson(answer->body, readiness) || readiness.failed().empty()) return;
+  // The check `member` has the remedy, and `started` the phase.
+  std::map<std::string, std::string> checks(readiness.failed().begin(), readiness.failed().end());
+  auto cause = checks.contains("member") ? checks.find("member") : checks.find("started");
+  if (cause == checks.end()) cause = checks.begin();
+  probe.error = "the node serves no clients yet: " + cause->second;
 }
 
 // Returns the addresses that are not probed yet: those of the context, and the members that the answers list.
@@ -146,6 +148,14 @@ std::vector<Address> FurtherAddresses(const Via& via, const std::vector<Probe>& 
   std::ranges::for_each(via.others, add);
   for (const Probe& probe : probes) std::ranges::for_each(probe.members | std::views::values, add);
   return further;
+}
+
+std::string DescribeWithVerdict(const client::Failure& failure) {
+  std::string text = client::ErrorText(failure);
+  if (failure.is_login || failure.is_permanent() || failure.status.code == net::Code::kPermissionDenied) return text;
+  const auto status = client::MetaClient(failure.address, {.timeout = kProbeTimeout}).Status();
+  if (!status || !HasUrgentVerdict(*status)) return text;
+  return text + "\n" + status->diagnosis().summary() + " `databend-metactl status --check` says why.";
 }
 
 }  // namespace
@@ -175,18 +185,22 @@ std::expected<Probe, std::string> ChooseNode(const Via& via, Purpose purpose, co
   return further[better.index];
 }
 
-std::expected<std::string, std::string> FindAdminPort(std::uint64_t id, const std::string& cluster_id,
-                                                      const std::vector<std::string>& candidates) {
-  std::string first_error;
+std::expected<Probe, std::string> FindAdminPort(const Probe& node, const std::vector<std::string>& candidates,
+                                                Substitute substitute) {
+  std::optional<Probe> other_member;
+  std::string errors;
   for (const std::string& address : candidates) {
     const Probe found = Prober().Run({.admin = address});
-    const bool is_other_cluster = !cluster_id.empty() && !found.cluster_id.empty() && found.cluster_id != cluster_id;
-    if (found.id == id && !is_other_cluster) return address;
-    if (!first_error.empty()) continue;
-    first_error = found.has_answered() ? address + " leads to another node from here" : found.error;
+    const bool knows_clusters = !node.cluster_id.empty() && !found.cluster_id.empty();
+    if (found.id == node.id && (!knows_clusters || found.cluster_id == node.cluster_id)) return found;
+    if (!other_member && knows_clusters && found.cluster_id == node.cluster_id && found.is_member) other_member = found;
+    if (other_member && substitute == Substitute::kAlways) break;
+    if (errors.empty() || substitute == Substitute::kNever)
+      errors += (found.has_answered() ? address + " leads to another node from here" : found.error) + "; ";
   }
-  return std::unexpected("the admin port of node " + std::to_string(id) + ": " + first_error +
-                         "; --admin-api-address names another address");
+  if (other_member && substitute != Substitute::kNever) return *other_member;
+  return std::unexpected("the admin port of node " + std::to_string(*node.id) + ": " + errors +
+                         "--admin-api-address names another address");
 }
 
 std::vector<std::string> AdminCandidates(const std::string& host, const std::string& configured) {
@@ -207,16 +221,18 @@ std::vector<std::string> AdminCandidates(const std::string& host, const std::str
 
 // Tries the host at which the client port has answered, because that host also reaches the admin port, even through a
 // tunnel.
-std::expected<std::string, std::string> AdminAddressOf(const Probe& node) {
-  if (!node.address.admin.empty()) return node.address.admin;
+std::expected<Probe, std::string> FindAdminPortOf(const Probe& node, Substitute substitute) {
+  if (!node.address.admin.empty()) return node;
   if (!node.id) return std::unexpected(node.error);
   const std::string host = client::ParseAddress(node.address.grpc).value_or(Endpoint()).host;
-  return FindAdminPort(*node.id, node.cluster_id, AdminCandidates(host, node.admin_address));
+  return FindAdminPort(node, AdminCandidates(host, node.admin_address), substitute);
 }
 
 std::expected<std::unique_ptr<client::MetaClient>, std::string> Connect(const Probe& node) {
-  auto client = std::make_unique<client::MetaClient>(
-      node.address.grpc, client::SessionOptions{.timeout = kAnswerTimeout, .login_timeout = kProbeTimeout});
+  auto client =
+      std::make_unique<client::MetaClient>(node.address.grpc, client::SessionOptions{.timeout = kAnswerTimeout,
+                                                                                     .describe = &DescribeWithVerdict,
+                                                                                     .login_timeout = kProbeTimeout});
   RETURN_IF_ERROR(client->Open());
   return client;
 }

@@ -23,17 +23,23 @@ namespace metasrv::ctl {
 // and `purpose` needs a leader or an overview, the other known addresses of the cluster are probed too.
 [[nodiscard]] std::expected<Probe, std::string> ChooseNode(const Via& via, Purpose purpose, const Terminal& terminal);
 
-// Returns the first of `candidates` at which node `id` of the cluster `cluster_id` answers. The check is needed
-// because, from this machine, a loopback address or a tunnel can lead to another node.
-[[nodiscard]] std::expected<std::string, std::string> FindAdminPort(std::uint64_t id, const std::string& cluster_id,
-                                                                    const std::vector<std::string>& candidates);
+// Whether another member of its cluster may answer in place of a node, as it does behind a balancer.
+enum class Substitute : std::uint8_t { kAlways, kAsLastResort, kNever };
+
+// Returns the probe of the first of `candidates` at which `node` or a substitute answers. The check is needed because,
+// from this machine, a loopback address or a tunnel can lead to another cluster.
+[[nodiscard]] std::expected<Probe, std::string> FindAdminPort(const Probe& node,
+                                                              const std::vector<std::string>& candidates,
+                                                              Substitute substitute);
 // Returns the addresses at which a node's admin port may be reachable: the configured port at `host`, and the
 // configured address itself.
 [[nodiscard]] std::vector<std::string> AdminCandidates(const std::string& host, const std::string& configured);
 // Requires: `node` has answered.
-[[nodiscard]] std::expected<std::string, std::string> AdminAddressOf(const Probe& node);
+[[nodiscard]] std::expected<Probe, std::string> FindAdminPortOf(const Probe& node,
+                                                                Substitute substitute = Substitute::kAlways);
 
-// Logs in at the client port of `node`. Requires: that port has answered.
+// Logs in at the client port of `node`. A call that fails there also reports the verdict on the cluster. Requires: that
+// port has answered.
 [[nodiscard]] std::expected<std::unique_ptr<client::MetaClient>, std::string> Connect(const Probe& node);
 
 // Prints which cluster a command is about to change.

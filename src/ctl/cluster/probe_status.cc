@@ -3,10 +3,10 @@
 #include <absl/strings/str_split.h>
 
 #include <map>
-#include <nlohmann/json.hpp>
 
 #include "client/address.h"
 #include "common/parse.h"
+#include "report/json.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -36,11 +36,6 @@ void AddMember(const std::string& node, Probe& probe) {
   AddMember(fields["id"], fields["grpc"], client::ParseAddress(fields["raft"]).value_or(Endpoint()).host, probe);
 }
 
-void AddMember(const nlohmann::json& node, Probe& probe) {
-  const nlohmann::json advertised = node.value("grpc_api_advertise_address", nlohmann::json());
-  AddMember(node.at("name"), advertised.is_string() ? advertised : "", node.at("endpoint").at("addr"), probe);
-}
-
 }  // namespace
 
 Probe ProbeOf(const std::string& grpc_address, const meta::ClusterStatus& status) {
@@ -65,27 +60,29 @@ Probe ProbeOf(const std::string& grpc_address, const meta::ClusterStatus& status
 }
 
 Probe ProbeOfAdminPort(const std::string& admin_address, const std::string& body) {
-  try {
-    const auto status = nlohmann::json::parse(body);
-    Probe probe{.address = {.admin = admin_address},
-                .state = Probe::State::kAnswered,
-                .id = status.at("id").get<std::uint64_t>(),
-                .cluster_id = status.value("cluster", ""),
-                .cluster_name = status.value("cluster_name", ""),
-                .term = status.at("current_term"),
-                .has_leader = status.value("hears_leader", !status.at("leader").is_null()),
-                .leads = status.at("is_leader"),
-                .lacks_state = status.value("lacks_state", false),
-                .runs_upstream = !status.value("binary_version", "").contains("-cpp."),
-                .has_archive = status.contains("archive")};
-    for (const char* nodes : {"voters", "non_voters"}) {
-      for (const nlohmann::json& node : status.at(nodes)) AddMember(node, probe);
-    }
-    probe.is_member &= !status.contains("waiting");
-    return probe;
-  } catch (const nlohmann::json::exception&) {
-    return {.address = {.admin = admin_address}, .state = Probe::State::kAnswered};
+  Probe probe{.address = {.admin = admin_address}, .state = Probe::State::kAnswered};
+  pb::StatusProbe status;
+  if (!report::ParseJson(body, status) || !status.has_id()) return probe;
+  probe.id = status.id();
+  probe.cluster_id = status.cluster();
+  probe.cluster_name = status.cluster_name();
+  probe.term = status.current_term();
+  probe.has_leader = status.has_hears_leader() ? status.hears_leader() : status.has_leader();
+  probe.leads = status.is_leader();
+  probe.lacks_state = status.lacks_state();
+  probe.runs_upstream = !status.binary_version().contains("-cpp.");
+  probe.has_archive = status.has_archive();
+  for (const auto* nodes : {&status.voters(), &status.non_voters()}) {
+    for (const pb::StatusProbe::Node& node : *nodes)
+      AddMember(node.name(), node.grpc_api_advertise_address(), node.endpoint().addr(), probe);
   }
+  probe.is_member &= status.waiting().empty();
+  return probe;
+}
+
+bool HasUrgentVerdict(const meta::ClusterStatus& status) {
+  const std::string& verdict = status.diagnosis().verdict();
+  return !verdict.empty() && verdict != report::NameOf(pb::VERDICT_SERVING);
 }
 
 }  // namespace metasrv::ctl

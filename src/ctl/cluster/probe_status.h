@@ -12,4 +12,7 @@ namespace metasrv::ctl {
 // `body` is the response to /v1/cluster/status. Any other text gives a probe in state kAnswered without an id.
 [[nodiscard]] Probe ProbeOfAdminPort(const std::string& admin_address, const std::string& body);
 
+// Returns whether the node has a verdict on its cluster, and it is worse than "serving".
+[[nodiscard]] bool HasUrgentVerdict(const meta::ClusterStatus& status);
+
 }  // namespace metasrv::ctl

@@ -108,6 +108,7 @@ std::string StatusJson(const meta::ClusterStatus& status, const std::vector<std:
   json["non_voters"] = status.non_voters();
   if (status.has_build()) json["build"] = status.build();
   if (!status.access().empty()) json["access"] = status.access();
+  if (!status.diagnosis().verdict().empty()) json["verdict"] = status.diagnosis().verdict();
   json["findings"] = findings;
   if (status.has_diagnosis()) json["diagnosis"] = Json::array();
   for (const auto& finding : status.diagnosis().findings()) {

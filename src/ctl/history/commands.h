@@ -61,6 +61,10 @@ struct UndoCommand {
   bool json = false;
 };
 
+// Returns the record that the key had at the point of the command, or nullopt if it had none.
+[[nodiscard]] std::expected<std::optional<meta::SeqV>, std::string> ReadPastRecord(const GetAtCommand& command,
+                                                                                   const Backends& backends,
+                                                                                   const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const HistoryCommand& command, const Backends& backends, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const DiffCommand& command, const Backends& backends, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const GetAtCommand& command, const Backends& backends, const Terminal& terminal);

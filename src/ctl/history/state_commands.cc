@@ -35,12 +35,18 @@ void ReportDifferences(sm::PrefixScan& old_scan, sm::PrefixScan& new_scan, Chang
 
 }  // namespace
 
-CommandResult Execute(const GetAtCommand& command, const Backends& backends, const Terminal& terminal) {
+std::expected<std::optional<meta::SeqV>, std::string> ReadPastRecord(const GetAtCommand& command,
+                                                                     const Backends& backends,
+                                                                     const Terminal& terminal) {
   ASSIGN_OR_RETURN(const auto point, Point::Parse(command.at, "--at", terminal));
   ASSIGN_OR_RETURN(const auto timeline, Timeline::Open({command.source.from, backends, terminal}));
   RETURN_IF_ERROR(timeline->Announce(point));
   ASSIGN_OR_RETURN(const auto past, timeline->StateAt(point));
-  const auto record = sm::GetRecord(*past.state->Snapshot(), command.key, past.now);
+  return sm::GetRecord(*past.state->Snapshot(), command.key, past.now);
+}
+
+CommandResult Execute(const GetAtCommand& command, const Backends& backends, const Terminal& terminal) {
+  ASSIGN_OR_RETURN(const auto record, ReadPastRecord(command, backends, terminal));
   ChangeReport(command.json, command.source.show_secrets, terminal).AddRecord(command.key, record ? &*record : nullptr);
   return {};
 }

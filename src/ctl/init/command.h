@@ -25,10 +25,12 @@ struct InitCommand {
   std::optional<std::string> remove = {};          // the host to take out of the folder
   bool renew = false;
   bool new_ca = false;
+  bool json = false;
 };
 
 struct RaftDirCommand {
   std::string config_file = kPackagedConfig;
+  bool json = false;
 };
 
 // Requires: the umask keeps new files private.

@@ -1,6 +1,7 @@
 #include <absl/strings/ascii.h>
 
 #include <algorithm>
+#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "common/parse.h"
@@ -221,7 +222,19 @@ Report Run(const InitCommand& command, const Terminal& terminal) {
 
 CommandResult Execute(const InitCommand& command, const Terminal& terminal) {
   ASSIGN_OR_RETURN(const std::string report, Run(command, terminal));
-  terminal.out << report;
+  // With JSON the text still reaches the operator, because it has the next steps.
+  (command.json ? terminal.err : terminal.out) << report;
+  if (!command.json) return {};
+  using Json = nlohmann::ordered_json;
+  ASSIGN_OR_RETURN(const Members members, ClusterFolder(terminal.files, command.directory).ReadMembers());
+  Json json = {{"directory", command.directory}, {"members", Json::array()}};
+  for (const NodeConfig& member : members) {
+    json["members"].push_back({{"id", member.id()},
+                               {"name", member.name},
+                               {"address", ToString(member.raft_address())},
+                               {"endpoint", ToString(member.client_address())}});
+  }
+  terminal.out << json.dump(-1, ' ', false, Json::error_handler_t::replace) << '\n';
   return {};
 }
 

@@ -1,6 +1,7 @@
 #include "ctl/init/node_config.h"
 
 #include <algorithm>
+#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "client/read_file.h"
@@ -141,7 +142,7 @@ CommandResult Execute(const RaftDirCommand& command, const Terminal& terminal) {
     return std::unexpected(command.config_file + ": `raft_dir` is the relative path " + server::Shown(directory) +
                            "; write the absolute path of the node's data there");
   }
-  terminal.out << directory << '\n';
+  terminal.out << (command.json ? nlohmann::json{{"raft_dir", directory}}.dump() : directory) << '\n';
   return {};
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "ctl/cluster/choice.h"
+#include "ctl/history/commands.h"
 #include "ctl/terminal/terminal.h"
 
 // The `kv` commands, for interactive work with keys (metactl.md §5.1). In each Execute function, `node` is the node
@@ -16,6 +17,8 @@ struct KvGetCommand {
   std::string key;
   bool raw = false;
   bool json = false;
+  std::optional<std::string> at = {};  // if set, the record comes from `source` instead of a node
+  TimelineSource source = {};
 };
 struct KvPutCommand {
   std::string grpc_address;
@@ -48,6 +51,9 @@ struct KvWatchCommand {
 };
 
 [[nodiscard]] CommandResult Execute(const KvGetCommand& command, const Probe& node, const Terminal& terminal);
+// Requires: `command.at` is set.
+[[nodiscard]] CommandResult GetFromPast(const KvGetCommand& command, const Backends& backends,
+                                        const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const KvPutCommand& command, const Probe& node, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const KvListCommand& command, const Probe& node, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const KvDeleteCommand& command, const Probe& node, const Terminal& terminal);

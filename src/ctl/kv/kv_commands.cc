@@ -134,18 +134,30 @@ std::string EventLine(const meta::Event& event, const Terminal& terminal) {
          "\n";
 }
 
-}  // namespace
-
-CommandResult Execute(const KvGetCommand& command, const Probe& node, const Terminal& terminal) {
-  ASSIGN_OR_RETURN(const auto client, Connect(node));
-  ASSIGN_OR_RETURN(const auto record, client->Get(command.key));
+CommandResult PrintRecord(const KvGetCommand& command, const std::optional<meta::SeqV>& record,
+                          const Terminal& terminal) {
   if (!record && command.json) terminal.out << R"({"error":"not_found"})" << '\n';
-  if (!record) return std::unexpected("the key " + QuotedText(command.key) + " does not exist");
+  if (!record)
+    return std::unexpected("the key " + QuotedText(command.key) +
+                           (command.at ? " did not exist then" : " does not exist"));
   const std::string& value = record->data();
   if (command.json) return Print(RecordJson(record, TextOf(command.key, value)), terminal);
   if (command.raw || !terminal.out_is_terminal) return Print(value, terminal);
   const std::string text = TextForTerminal(command.key, value);
   return Print(text + (text.ends_with('\n') ? "" : "\n"), terminal);
+}
+
+}  // namespace
+
+CommandResult Execute(const KvGetCommand& command, const Probe& node, const Terminal& terminal) {
+  ASSIGN_OR_RETURN(const auto client, Connect(node));
+  ASSIGN_OR_RETURN(const auto record, client->Get(command.key));
+  return PrintRecord(command, record, terminal);
+}
+
+CommandResult GetFromPast(const KvGetCommand& command, const Backends& backends, const Terminal& terminal) {
+  ASSIGN_OR_RETURN(const auto record, ReadPastRecord({command.source, command.key, *command.at}, backends, terminal));
+  return PrintRecord(command, record, terminal);
 }
 
 CommandResult Execute(const KvPutCommand& command, const Probe& node, const Terminal& terminal) {

@@ -1,5 +1,8 @@
 #include "node/control/operator_calls.h"
+#include "common/join.h"
+#include "node/outcome.h"
 
+#include <fmt/format.h>
 #include <algorithm>
 #include <memory>
 #include <utility>
@@ -9,12 +12,9 @@ namespace {
 
 // The timeout is short because an operator is waiting, and a member that hangs can be reported as down.
 constexpr Duration kCallTimeout = Duration::Seconds(1);
+// A member renders its metrics for a bug report, which may wait for the disk.
+constexpr Duration kDiagnosticsTimeout = Duration::Seconds(5);
 constexpr const char* kRunsUpstream = "it still runs upstream";
-
-std::expected<void, std::string> ResultOf(const pb::ForwardReply& reply) {
-  if (reply.error() == pb::FORWARD_OK) return {};
-  return std::unexpected(reply.detail());
-}
 
 }  // namespace
 
@@ -22,47 +22,58 @@ OperatorCalls::OperatorCalls(Context& context, const RaftDriver& driver, const A
                              LeadershipTransfer& transfer, Snapshots& snapshots)
     : context_(context), driver_(driver), addresses_(addresses), transfer_(transfer), snapshots_(snapshots) {}
 
-std::optional<pb::ForwardReply> OperatorCalls::Answer(const pb::ForwardRequest& request) {
+void OperatorCalls::Answer(const pb::ForwardRequest& request, std::move_only_function<void(pb::ForwardReply)> done) {
+  if (request.has_control()) return done(Execute(request.control()));
+  const pb::ReportRequest& asks = request.report();
+  const bool is_of_member = asks.has_asker() && ClusterId(asks.asker_cluster()) == context_.cluster &&
+                            driver_.raft().membership().Contains(NodeId(asks.asker()));
+  if (is_of_member) asked_at_[NodeId(asks.asker())] = context_.Now();
+  auto answer = [id = context_.id(), done = std::move(done)](std::string report) mutable {
+    pb::ForwardReply reply;
+    reply.mutable_process()->set_node_id(id.value());
+    reply.set_report(std::move(report));
+    done(std::move(reply));
+  };
+  if (!context_.env.report) return answer("");
+  const ReportDetail detail = asks.is_brief() ? ReportDetail::kBrief : ReportDetail::kFull;
+  context_.env.report(asks.has_diagnostics() ? ReportDetail::kWithDiagnostics : detail, std::move(answer));
+}
+
+pb::ForwardReply OperatorCalls::Execute(const pb::Control& control) {
+  switch (control.action_case()) {
+    case pb::Control::kTakeSnapshot: snapshots_.Trigger(); return {};
+    case pb::Control::kTakeFullBackup: ++backup_requests_; return {};
+    case pb::Control::kTransferTo: return Transfer(NodeId(control.transfer_to()));
+    case pb::Control::kTransferToNext: return Transfer(std::nullopt);
+    case pb::Control::ACTION_NOT_SET: break;
+  }
+  return Failed(pb::FORWARD_REFUSED, "this release does not know the request").reply;
+}
+
+pb::ForwardReply OperatorCalls::Transfer(std::optional<NodeId> to) {
+  const TransferReply transfer = transfer_.Trigger(to);
+  switch (transfer.status) {
+    case TransferStatus::kStarted: break;
+    case TransferStatus::kNotLeader: return Failed(pb::FORWARD_NO_LEADER, "the leader has changed; try again").reply;
+    case TransferStatus::kNotVoter:
+      return Failed(pb::FORWARD_REFUSED,
+                    fmt::format(
+                        "node {} can not lead: it is not a voter, or about to be removed; choose one of voter_ids=[{}]",
+                        transfer.to->value(), JoinIds(transfer.voters, ", ")))
+          .reply;
+    case TransferStatus::kInProgress:
+      return Failed(pb::FORWARD_IN_PROGRESS,
+                    "leadership is being handed to another node; look at /v1/cluster/status and try again")
+          .reply;
+  }
+  context_.Info("Begin to transfer leadership to node: " + std::to_string(transfer.to->value()));
   pb::ForwardReply reply;
-  if (request.has_report()) {
-    reply.mutable_process()->set_node_id(context_.id().value());
-    const pb::ReportRequest& asks = request.report();
-    const bool is_of_member = asks.has_asker() && ClusterId(asks.asker_cluster()) == context_.cluster &&
-                              driver_.raft().membership().Contains(NodeId(asks.asker()));
-    if (is_of_member) asked_at_[NodeId(asks.asker())] = context_.Now();
-    if (context_.env.report)
-      reply.set_report(context_.env.report(asks.is_brief() ? ReportDetail::kBrief : ReportDetail::kFull));
-    return reply;
-  }
-  if (!request.has_order()) return std::nullopt;
-  if (const auto done = Execute(request.order()); !done) {
-    reply.set_error(pb::FORWARD_REFUSED);
-    reply.set_detail(done.error());
-  }
+  reply.set_successor(transfer.to->value());
   return reply;
 }
 
-std::expected<void, std::string> OperatorCalls::Execute(const pb::OrderRequest& order) {
-  if (order.take_full_backup()) {
-    ++backup_requests_;
-    return {};
-  }
-  if (order.take_snapshot()) {
-    snapshots_.Trigger();
-    return {};
-  }
-  const std::string next = std::to_string(order.hand_over_to());
-  switch (transfer_.Trigger(NodeId(order.hand_over_to())).status) {
-    case TransferStatus::kStarted: return {};
-    case TransferStatus::kNotLeader: return std::unexpected("this node does not lead any more; try again");
-    case TransferStatus::kNotVoter: return std::unexpected("node " + next + " can not lead: it is not a voter");
-    case TransferStatus::kInProgress: break;
-  }
-  return std::unexpected("leadership is being handed over already");
-}
-
 void OperatorCalls::Ask(NodeId member, const pb::ForwardRequest& request, std::function<void(Reply)> done) {
-  if (member == context_.id()) return done(*Answer(request));
+  if (member == context_.id()) return Answer(request, std::move(done));
   const auto there = addresses_.Find(member);
   if (!there) return done(std::unexpected("its address is not known"));
   Call(*there, request, [this, member, there, done = std::move(done)](Reply reply) {
@@ -77,7 +88,7 @@ void OperatorCalls::Ask(NodeId member, const pb::ForwardRequest& request, std::f
 void OperatorCalls::Call(const Endpoint& address, const pb::ForwardRequest& request, std::function<void(Reply)> done) {
   if (context_.env.transport.IsUpstream(address)) return done(std::unexpected(kRunsUpstream));
   context_.env.transport.Call(
-      address, request.SerializeAsString(), kCallTimeout,
+      address, request.SerializeAsString(), request.report().has_diagnostics() ? kDiagnosticsTimeout : kCallTimeout,
       context_.lifetime.Guard([done = std::move(done)](io::CallEnd end, const std::string& bytes) {
         pb::ForwardReply reply;
         if (end != io::CallEnd::kAnswered) return done(std::unexpected(bytes.empty() ? "no answer" : bytes));
@@ -86,7 +97,7 @@ void OperatorCalls::Call(const Endpoint& address, const pb::ForwardRequest& requ
       }));
 }
 
-void OperatorCalls::AskAt(const Endpoint& address, std::function<void(MemberReport)> done) {
+void OperatorCalls::AskAt(const Endpoint& address, std::function<void(MemberAnswer)> done) {
   pb::ForwardRequest request;
   request.mutable_report()->set_is_brief(true);
   Call(address, request, [address, done = std::move(done)](const Reply& reply) {
@@ -103,11 +114,11 @@ NodeSet OperatorCalls::AskedWithin(Duration span) const {
   return askers;
 }
 
-void OperatorCalls::AskMembers(ReportDetail detail, std::function<void(std::vector<MemberReport>)> done) {
+void OperatorCalls::AskMembers(ReportDetail detail, std::function<void(std::vector<MemberAnswer>)> done) {
   struct Round {
-    std::vector<MemberReport> reports;
+    std::vector<MemberAnswer> reports;
     std::size_t missing = 0;
-    std::function<void(std::vector<MemberReport>)> done;
+    std::function<void(std::vector<MemberAnswer>)> done;
   };
   const auto round = std::make_shared<Round>();
   round->done = std::move(done);
@@ -120,11 +131,12 @@ void OperatorCalls::AskMembers(ReportDetail detail, std::function<void(std::vect
   pb::ForwardRequest request;
   pb::ReportRequest& asks = *request.mutable_report();
   asks.set_is_brief(detail == ReportDetail::kBrief);
+  asks.set_has_diagnostics(detail == ReportDetail::kWithDiagnostics);
   asks.set_asker(context_.id().value());
   asks.set_asker_cluster(context_.cluster.value());
   for (std::size_t i = 0; i < round->reports.size(); ++i) {
     Ask(round->reports[i].id, request, [this, round, i](const Reply& reply) {
-      MemberReport& member = round->reports[i];
+      MemberAnswer& member = round->reports[i];
       const auto address = addresses_.Find(member.id);
       member.runs_upstream = !reply && address && context_.env.transport.IsUpstream(*address);
       if (reply) {
@@ -137,13 +149,15 @@ void OperatorCalls::AskMembers(ReportDetail detail, std::function<void(std::vect
   }
 }
 
-void OperatorCalls::Order(NodeId at, pb::OrderRequest order,
-                          std::function<void(std::expected<void, std::string>)> done) {
-  pb::ForwardRequest request;
-  *request.mutable_order() = std::move(order);
+void OperatorCalls::Route(pb::ForwardRequest request, std::function<void(pb::ForwardReply)> done) {
+  const pb::Control& control = request.control();
+  const std::optional<NodeId> member = control.has_member() ? NodeId(control.member()) : driver_.view().leader;
+  if (!member) return done(Failed(pb::FORWARD_NO_LEADER, "the cluster has no leader").reply);
+  if (member != context_.id() && request.hops() == 0)
+    return done(Failed(pb::FORWARD_TOO_MANY_HOPS, "another node must run this request").reply);
   request.set_cluster_id(context_.cluster.value());
-  Ask(at, request, [done = std::move(done)](const Reply& reply) {
-    done(reply ? ResultOf(*reply) : std::unexpected(reply.error()));
+  Ask(*member, request, [name = "node " + std::to_string(member->value()), done = std::move(done)](Reply reply) {
+    done(reply ? *std::move(reply) : Failed(pb::FORWARD_UNKNOWN, name + " does not answer: " + reply.error()).reply);
   });
 }
 

@@ -76,7 +76,7 @@ void AddPort(const Setup& setup, Port port, const Reach& reach, Report& report) 
     if (callers.empty()) continue;
     Append(abilities, callers + " can " + ability.description, ", ");
     const bool is_open = !reach.needs_certificate && IsAllowedAnonymously(setup, port, ability.action);
-    report.exposures.push_back({name, ability.label, is_open});
+    report.exposures.push_back({port, ability.label, is_open});
     if (is_open) Append(open, ability.description, " and ");
   }
   report.lines.push_back(std::string(name) + " port: " + abilities);

@@ -33,7 +33,7 @@ struct Warning {
 
 // Says whether one kind of access through one port is open to unauthenticated callers.
 struct Exposure {
-  const char* port;     // "client", "raft" or "admin"
+  Port port;
   const char* ability;  // "read", "write" or "order"
   bool is_open;         // a caller without credentials has this ability
 };

@@ -85,9 +85,33 @@ std::string TargetOf(const net::HttpRequest& request) {
 }  // namespace
 
 Gate::Gate(GateOptions options, const io::Clock& clock, GateObserver& observer)
-    : options_(std::move(options)), logins_(options_.logins), clock_(clock), observer_(observer) {
-  for (const std::string& secret : options_.accepted_secrets) secrets_.emplace_back(secret);
-  if (secrets_.empty() && options_.own_secret) secrets_.emplace_back(*options_.own_secret);
+    : options_(std::move(options)),
+      logins_(options_.logins),
+      secrets_(options_.own_secret, options_.accepted_secrets),
+      clock_(clock),
+      observer_(observer) {}
+
+void Gate::Replace(Logins logins, RaftSecrets secrets) {
+  if (options_.setup.demands_secret) secrets.KeepPrevious(secrets_);
+  secrets_ = std::move(secrets);
+  logins_ = std::move(logins);
+  known_tokens_ = {};
+  EndRevokedCalls();
+}
+
+void Gate::DropPreviousSecret() {
+  secrets_.DropPrevious();
+  EndRevokedCalls();
+}
+
+void Gate::EndRevokedCalls() {
+  streams_.EndUnless(
+      [this](const Digest& credential) { return logins_.Has(credential) || secrets_.Accepts(credential); });
+}
+
+void Gate::AddPeerHeaders(std::vector<net::Field>& headers) const {
+  if (secrets_.own()) headers.push_back({kSecretHeader, *secrets_.own()});
+  if (secrets_.previous()) headers.push_back({kPreviousSecretHeader, *secrets_.previous()});
 }
 
 std::expected<std::string, net::Status> Gate::LogIn(std::string_view user, std::string_view password,
@@ -107,10 +131,9 @@ std::expected<std::string, net::Status> Gate::LogIn(std::string_view user, std::
   return logins_.IssueToken(*identity, cluster != 0 ? cluster : options_.process_id, clock_.WallNow().value());
 }
 
-std::map<std::string, std::string> Gate::PasswordDigestsForPeers() const {
+bool Gate::AdmitsOnlyNodes() const {
   const Rule members_call{Port::kRaft, "", Action::kReplicate};
-  if (Decide(options_.setup, members_call, {.login = Role::kReadWrite}) == Verdict::kAllowed) return {};
-  return logins_.PasswordDigests();
+  return Decide(options_.setup, members_call, {.login = Role::kReadWrite}) != Verdict::kAllowed;
 }
 
 // --- Authentication
@@ -139,7 +162,9 @@ Gate::Authentication Gate::AuthenticateToken(const net::ServerCall& call) {
   if (options_.token_ttl_ms && known.identity.IsOlderThan(*options_.token_ttl_ms, clock_.WallNow().value())) {
     return {.why_no_login = "token verify failed: it has expired (`grpc_api_token_ttl_secs`); log in again"};
   }
-  return {.proof = {.login = known.identity.role}, .user = std::string(known.identity.user)};
+  Authentication auth{.proof = {.login = known.identity.role}, .user = std::string(known.identity.user)};
+  if (options_.setup.has_logins) auth.credential = known.identity.account;
+  return auth;
 }
 
 Gate::Authentication Gate::AuthenticatePassword(std::optional<std::string_view> authorization) const {
@@ -163,11 +188,12 @@ Gate::Authentication Gate::AuthenticatePassword(std::optional<std::string_view> 
 Gate::Authentication Gate::AuthenticatePeer(const net::ServerCall& call) const {
   Authentication auth = AuthenticatePassword(call.head().Find(kAuthorizationHeader));
   auth.proof.has_node_certificate = call.has_node_certificate();
-  if (const auto secret = call.head().Find(kSecretHeader)) {
-    const Digest given(*secret);
-    // The loop compares with every secret, so that the timing does not reveal which one matches.
-    for (const Digest& accepted : secrets_) auth.proof.has_secret |= given == accepted;
+  for (const char* header : {kSecretHeader, kPreviousSecretHeader}) {
+    const auto secret = call.head().Find(header);
+    if (!secret || auth.credential) continue;
+    if (const Digest given(*secret); secrets_.Accepts(given)) auth.credential = given;
   }
+  auth.proof.has_secret = auth.credential.has_value();
   return auth;
 }
 
@@ -177,7 +203,7 @@ void Gate::Guard(Port port, net::Methods& methods) {
   if (port == Port::kClient) {
     methods.KeepHeader(kTokenHeader);
   } else {
-    for (const char* header : {kSecretHeader, kAuthorizationHeader}) methods.KeepHeader(header);
+    for (const char* header : {kSecretHeader, kPreviousSecretHeader, kAuthorizationHeader}) methods.KeepHeader(header);
   }
   using CallRef = net::Method::CallRef;
   for (auto& [path, method] : methods.all()) {
@@ -185,26 +211,28 @@ void Gate::Guard(Port port, net::Methods& methods) {
     CHECK(rule != nullptr);
     if (method.open) {
       method.open = [this, rule, open = std::move(method.open)](const CallRef& call) {
-        if (Admit(*rule, *call, 0)) open(call);
+        if (Admit(*rule, call, 0)) open(call);
       };
     } else {
       method.answer = [this, rule, answer = std::move(method.answer)](const CallRef& call, std::string_view request) {
-        if (Admit(*rule, *call, request.size())) answer(call, request);
+        if (Admit(*rule, call, request.size())) answer(call, request);
       };
     }
   }
 }
 
-bool Gate::Admit(const Rule& rule, net::ServerCall& call, std::size_t request_bytes) {
+bool Gate::Admit(const Rule& rule, const net::Method::CallRef& shared_call, std::size_t request_bytes) {
+  net::ServerCall& call = *shared_call;
   if (!call.has_tls()) observer_.PlainTextRequest(rule.port);
   const bool is_raft = rule.port == Port::kRaft;
   Authentication auth = is_raft ? AuthenticatePeer(call) : AuthenticateToken(call);
   const Caller caller{auth.user, call.peer()};
   const Verdict verdict = Decide(options_.setup, rule, auth.proof);
   if (verdict == Verdict::kAllowed) {
-    const bool lacks_secret = is_raft && !auth.proof.has_secret && !options_.accepted_secrets.empty();
+    const bool lacks_secret = is_raft && !auth.proof.has_secret && secrets_.has_accepted_list();
     if (lacks_secret) observer_.SecretWaived(caller, SecretProblem(call));
     if (rule.is_audited) observer_.Audit(caller, rule.path);
+    if (rule.is_long_lived && auth.credential) streams_.Add(shared_call, *auth.credential);
     admitted_user_ = auth.proof.login == Role::kNone ? std::string() : std::move(auth.user);
     return true;
   }
@@ -246,6 +274,7 @@ std::optional<net::HttpReply> Gate::Refusal(const Rule& rule, const net::HttpReq
     if (auth.proof.login == Role::kNone) auth.user.clear();  // the name is not authenticated
     if (rule.is_audited) observer_.Audit({auth.user, request.peer}, TargetOf(request));
     admitted_role_ = auth.proof.login;
+    admitted_user_ = std::move(auth.user);
     return std::nullopt;
   }
   net::HttpReply reply = ReplyOf(verdict, auth.user, auth.why_no_login);

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,12 +15,15 @@
 #include "net/server_call.h"
 #include "server/access/listen_addresses.h"
 #include "server/access/logins.h"
+#include "server/access/open_streams.h"
 #include "server/access/policy.h"
+#include "server/access/raft_secrets.h"
 
 namespace metasrv::server::access {
 
 inline constexpr const char* kTokenHeader = "auth-token-bin";
 inline constexpr const char* kSecretHeader = "x-databend-meta-raft-secret";
+inline constexpr const char* kPreviousSecretHeader = "x-databend-meta-previous-raft-secret";
 inline constexpr const char* kAuthorizationHeader = "authorization";
 
 // Identifies a caller in the audit trail. The views are valid only during the function call that receives them.
@@ -63,8 +65,8 @@ struct GateOptions {
   std::uint64_t process_id = 0;  // a random number that replaces the cluster id in tokens while there is none
 };
 
-// Authenticates the caller and applies the access policy before every gRPC and HTTP handler. A stream is checked once,
-// when it opens. Lives on the node's loop.
+// Authenticates the caller and applies the access policy before every gRPC and HTTP handler. A stream is checked when
+// it opens, and when the credentials are replaced. Lives on the node's loop.
 class Gate {
  public:
   // `clock` and `observer` outlive the gate, and the gate outlives what it guards.
@@ -84,11 +86,17 @@ class Gate {
   [[nodiscard]] std::expected<std::string, net::Status> LogIn(std::string_view user, std::string_view password,
                                                               std::string_view address);
 
-  // Returns Logins::PasswordDigests for this node's health report. The result is empty if callers other than nodes may
-  // make the peer calls that fetch that report.
-  [[nodiscard]] std::map<std::string, std::string> PasswordDigestsForPeers() const;
+  // Switches to other credentials, and ends the long-lived calls that they would not admit.
+  void Replace(Logins logins, RaftSecrets secrets);
+  void DropPreviousSecret();
+  [[nodiscard]] const Logins& logins() const { return logins_; }
+  [[nodiscard]] const RaftSecrets& secrets() const { return secrets_; }
+  // Appends the headers with which this node authenticates at its peers. They are valid until the next change.
+  void AddPeerHeaders(std::vector<net::Field>& headers) const;
+  // Returns whether only nodes may make the peer calls, so that their answers may have digests of credentials.
+  [[nodiscard]] bool AdmitsOnlyNodes() const;
 
-  // Returns the authenticated user of the gRPC call whose handler is running. It is empty if there is none.
+  // Returns the authenticated user of the call or request whose handler is running. It is empty if there is none.
   [[nodiscard]] const std::string& admitted_user() const { return admitted_user_; }
   // Returns the authenticated role of the HTTP request whose handler is running.
   [[nodiscard]] Role admitted_role() const { return admitted_role_; }
@@ -102,7 +110,8 @@ class Gate {
   struct Authentication {
     Proof proof = {};
     std::string user = {};
-    std::string why_no_login = {};  // why the login failed; empty if it succeeded or was not attempted
+    std::string why_no_login = {};          // why the login failed; empty if it succeeded or was not attempted
+    std::optional<Digest> credential = {};  // the account of a token, or the accepted raft secret
   };
 
   // A cached token header whose signature has been verified. Verifying it again would add a tenth to the cost of a
@@ -114,7 +123,8 @@ class Gate {
   };
 
   // Returns false if the call is refused, in which case it has been ended.
-  [[nodiscard]] bool Admit(const Rule& rule, net::ServerCall& call, std::size_t request_bytes);
+  [[nodiscard]] bool Admit(const Rule& rule, const net::Method::CallRef& shared_call, std::size_t request_bytes);
+  void EndRevokedCalls();
   [[nodiscard]] Authentication AuthenticateToken(const net::ServerCall& call);
   [[nodiscard]] std::expected<Identity, const char*> VerifyHeader(std::string_view header, std::uint64_t cluster) const;
   [[nodiscard]] Authentication AuthenticatePeer(const net::ServerCall& call) const;
@@ -123,8 +133,9 @@ class Gate {
   [[nodiscard]] std::optional<net::HttpReply> Refusal(const Rule& rule, const net::HttpRequest& request);
 
   const GateOptions options_;
-  const Logins logins_;
-  std::vector<Digest> secrets_;
+  Logins logins_;
+  RaftSecrets secrets_;
+  OpenStreams streams_;
   std::array<KnownToken, 256> known_tokens_;  // a direct-mapped cache
   std::string admitted_user_;
   Role admitted_role_ = Role::kNone;

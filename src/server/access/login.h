@@ -25,6 +25,7 @@ struct Login {
     if (is_status_only) return Role::kStatusOnly;
     return is_read_only ? Role::kReadOnly : Role::kReadWrite;
   }
+  friend bool operator==(const Login&, const Login&) = default;
 };
 
 }  // namespace metasrv::server::access

@@ -1,7 +1,9 @@
 #include "server/access/logins.h"
 
+#include <fmt/format.h>
 #include <algorithm>
 #include <charconv>
+#include <utility>
 
 #include "common/check.h"
 #include "common/hex.h"
@@ -27,9 +29,10 @@ std::string Hex(const Digest& digest, std::size_t chars) { return HexOf(digest.b
 Logins::Logins(const std::vector<Login>& logins) {
   // The salt must differ from that of release 0ca4326, which hands out the derived key itself as its token.
   for (const Login& login : logins) {
-    accounts_.push_back({login.user, Hex(Digest(login.user), kIdChars), Digest(login.password), login.role(),
-                         login.source,
-                         Signer::FromPassword(login.password, "databend-meta signing key of " + login.user)});
+    accounts_.push_back(
+        {login.user, Hex(Digest(login.user), kIdChars), Digest(login.password), login.role(), login.source,
+         Signer::FromPassword(login.password, "databend-meta signing key of " + login.user),
+         Digest(fmt::format("{:?} {:?} {}", login.user, login.password, std::to_underlying(login.role())))});
   }
 }
 
@@ -76,8 +79,10 @@ std::expected<Identity, const char*> Logins::VerifyToken(std::string_view token,
   }
   std::uint64_t issued_ms = 0;
   std::from_chars(claims.data() + kTimeOffset, claims.data() + claims.size(), issued_ms);
-  return Identity{account->user, account->role, is_verified, issued_ms};
+  return Identity{account->user, account->role, is_verified, issued_ms, account->version};
 }
+
+bool Logins::Has(const Digest& account) const { return std::ranges::count(accounts_, account, &Account::version) > 0; }
 
 std::map<std::string, std::string> Logins::PasswordDigests() const {
   std::map<std::string, std::string> digests;

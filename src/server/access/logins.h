@@ -19,6 +19,7 @@ struct Identity {
   Role role = Role::kNone;
   bool is_verified = false;     // the caller gave the correct password
   std::uint64_t issued_ms = 0;  // when the token was issued, in wall-clock time
+  Digest account = {};          // changes with the user's password and role
 
   // Returns whether the token has expired. `issued_ms` may be in the future, because the issuing node's clock may be
   // ahead.
@@ -42,6 +43,8 @@ class Logins {
   // Returns the identity in a token that was issued for `scope`. Errors: the message for the caller.
   [[nodiscard]] std::expected<Identity, const char*> VerifyToken(std::string_view token, std::uint64_t scope) const;
 
+  // Returns whether `account`, from an Identity of any Logins object, is unchanged in this one.
+  [[nodiscard]] bool Has(const Digest& account) const;
   // Returns a digest of each user's password, by user name. Nodes with the same login and password have the same
   // digest. A digest cannot be used to sign a token.
   [[nodiscard]] std::map<std::string, std::string> PasswordDigests() const;
@@ -54,6 +57,7 @@ class Logins {
     Role role;
     Login::Source source;
     Signer signer;
+    Digest version;  // Identity::account
   };
 
   [[nodiscard]] const Account* Find(std::string Account::*field, std::string_view value) const;
@@ -63,7 +67,7 @@ class Logins {
   std::vector<Account> accounts_;
   // Signs the tokens of callers that did not give the correct password. Its key is public, so that such a token does
   // not help to guess passwords offline.
-  const Signer public_signer_{Digest()};
+  Signer public_signer_{Digest()};
 };
 
 }  // namespace metasrv::server::access

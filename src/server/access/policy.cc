@@ -14,6 +14,10 @@ constexpr Rule Audited(Rule rule) {
   rule.is_audited = true;
   return rule;
 }
+constexpr Rule LongLived(Rule rule) {
+  rule.is_long_lived = true;
+  return rule;
+}
 
 constexpr std::array kRules{
     Client("/meta.MetaService/Handshake", Action::kProbe),
@@ -23,29 +27,31 @@ constexpr std::array kRules{
     Client("/grpc.reflection.v1.ServerReflection/ServerReflectionInfo", Action::kStatus),
     WithToken("/meta.MetaService/KvReadV1", Action::kRead),
     WithToken("/meta.MetaService/KvList", Action::kRead),
-    WithToken("/meta.MetaService/KvGetMany", Action::kRead),
-    Client("/meta.MetaService/Watch", Action::kRead),
+    LongLived(WithToken("/meta.MetaService/KvGetMany", Action::kRead)),
+    LongLived(Client("/meta.MetaService/Watch", Action::kRead)),
     Client("/meta.MetaService/SnapshotKeysLayout", Action::kRead),
-    Audited(Client("/meta.MetaService/Export", Action::kRead)),
-    Audited(Client("/meta.MetaService/ExportV1", Action::kRead)),
+    LongLived(Audited(Client("/meta.MetaService/Export", Action::kRead))),
+    LongLived(Audited(Client("/meta.MetaService/ExportV1", Action::kRead))),
     WithToken("/meta.MetaService/KvApi", Action::kWrite),
     WithToken("/meta.MetaService/Transaction", Action::kWrite),
     WithToken("/meta.MetaService/KvTransaction", Action::kWrite),
 
     Raft("/meta.RaftService/KvReadV1", Action::kRead),
     Raft("/meta.RaftService/Forward", Action::kForward),
-    Raft("/metasrv.pb.PeerService/Deliver", Action::kReplicate),
+    LongLived(Raft("/metasrv.pb.PeerService/Deliver", Action::kReplicate)),
     Raft("/metasrv.pb.PeerService/Call", Action::kReplicate),
 
     Admin("/v1/health", Action::kProbe),
     Admin("/v1/ready", Action::kProbe),
     Admin("/", Action::kStatus),
+    Admin("/manual", Action::kStatus),
     Admin("/v1/config", Action::kStatus),
     Admin("/v1/cluster/nodes", Action::kStatus),
     Admin("/v1/cluster/status", Action::kStatus),
     Admin("/v1/cluster/state", Action::kStatus),
     Admin("/v1/cluster/state_hash", Action::kStatus),
     Admin("/v1/cluster/overview", Action::kStatus),
+    Admin("/v1/cluster/bug_report", Action::kStatus),
     Admin("/v1/cluster/top", Action::kStatus),
     Admin("/v1/cluster/top/keys", Action::kKeyNames),
     Admin("/v1/features/list", Action::kStatus),

@@ -36,6 +36,7 @@ struct Rule {
   Action action;
   bool always_needs_token = false;  // needs a token even if no login is configured, as in upstream
   bool is_audited = false;
+  bool is_long_lived = false;  // the call ends when its login or secret is changed
 };
 
 // Which requests to the admin port need a login (`admin_api_login`).
@@ -52,6 +53,8 @@ struct Setup {
   bool admin_callers_reach_clients = false;
   // The admin port listens only on loopback, or demands a certificate.
   bool is_admin_port_private = false;
+
+  friend bool operator==(const Setup&, const Setup&) = default;
 };
 
 // The roles are ordered and may be compared: a later role has more permissions.

@@ -16,11 +16,9 @@ struct Reach;
 struct Settings {
   std::map<std::string, std::string> options = {};  // setting name to value; empty if the member reports none
   std::map<std::string, std::string> roles = {};    // user name to role
-  // User name to password digest. The holder of a digest can guess passwords offline, so only nodes may receive one.
-  std::map<std::string, std::string> password_digests = {};
 };
 
-// Returns this node's settings, without password digests. `reach` is indexed by Port.
+// Returns this node's settings. `reach` is indexed by Port.
 [[nodiscard]] Settings SettingsOf(const Setup& setup, const std::array<Reach, 3>& reach,
                                   const std::vector<Login>& logins);
 

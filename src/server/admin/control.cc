@@ -1,4 +1,5 @@
 // The admin routes that act on the cluster. Runbooks search for their log lines (administration.md §5.2).
+#include <absl/strings/str_replace.h>
 #include <algorithm>
 #include <expected>
 #include <iterator>
@@ -7,6 +8,7 @@
 
 #include "common/join.h"
 #include "common/refusals.h"
+#include "report/json.h"
 #include "server/admin/routes.h"
 #include "server/api/call_error.h"
 #include "server/archive/service.h"
@@ -20,6 +22,8 @@ using Json = nlohmann::ordered_json;
 using net::HttpReply;
 using net::JsonReply;
 using Accepted = std::expected<void, std::string>;
+
+constexpr Duration kFlushPollInterval = Duration::Millis(10);
 
 std::vector<std::string> Features() {
   std::vector<std::string> names = {"dummy", "dummy_feature2"};
@@ -42,52 +46,88 @@ std::string IdField(const AdminCall& call) { return "id=" + std::to_string(call.
 
 // Returns an error message, with the remedy, if some member may lack the operation `name`. Returns nullopt if all
 // members support it.
-std::optional<std::string> WhyUnsupported(const std::vector<node::MemberReport>& members, const std::string& name) {
-  for (const node::MemberReport& member : members) {
-    const Json report = Json::parse(member.report.value_or(""), nullptr, false);
-    if (report.is_object() && report.contains("operations") && Has(report["operations"], name)) continue;
-    return "node " + std::to_string(member.id.value()) + " at " + member.address +
-           (member.report ? " does not have the operation `" + name + "`: upgrade it first"
-                          : " does not say whether it has the operation `" + name + "`: " + member.report.error());
+std::optional<std::string> WhyUnsupported(const report::Members& members, const std::string& name) {
+  for (const pb::Member& member : members) {
+    if (Has(member.report().operations(), name)) continue;
+    return "node " + std::to_string(member.id()) + " at " + member.address() +
+           (member.has_report() ? " does not have the operation `" + name + "`: upgrade it first"
+                                : " does not say whether it has the operation `" + name + "`: " + member.silence());
   }
   return std::nullopt;
 }
 
+enum class Relay : std::uint8_t { kNever, kIfNeeded };
+
+// Upstream's routes answer 404 at a follower, unless the caller asks for more.
+Relay RelayOf(const AdminCall& call) { return call.Text("forward") == "true" ? Relay::kIfNeeded : Relay::kNever; }
+
+// The one path of a request that the gate has authorized and audited: it runs here, or at the member that must run it.
+// That member authorizes and audits it again, by its caller.
+void Submit(const AdminCall& call, pb::ForwardRequest request, Relay relay,
+            std::function<void(pb::ForwardReply)> done) {
+  request.set_hops(relay == Relay::kIfNeeded ? 1 : 0);
+  pb::Caller& caller = *request.mutable_caller();
+  caller.set_login(call.user);
+  caller.set_address(call.request.peer);
+  // The gate admits a removal only from a caller that the raft port would serve.
+  caller.set_is_anonymous(!request.has_leave() && call.role != access::Role::kReadWrite &&
+                          !call.server.options.control_refusal.empty());
+  call.server.node.Forward(std::move(request), std::move(done));
+}
+
+bool LacksLeader(const pb::ForwardReply& reply) {
+  return reply.error() == pb::FORWARD_NO_LEADER || reply.error() == pb::FORWARD_TOO_MANY_HOPS;
+}
+
 void WriteFeature(const AdminCall& call, const std::string& feature, bool enable) {
-  pb::Command command;
-  command.mutable_set_feature()->set_feature(feature);
-  command.mutable_set_feature()->set_enable(enable);
-  call.server.node.WriteHere(std::move(command), [call](const node::Outcome& result) {
-    if (result.ok()) return ListFeatures(call);
-    if (!result.lacks_leader()) return call.answer({500, "Failed to set feature: " + result.reply.detail()});
+  pb::ForwardRequest request;
+  request.mutable_write()->mutable_set_feature()->set_feature(feature);
+  request.mutable_write()->mutable_set_feature()->set_enable(enable);
+  Submit(call, std::move(request), RelayOf(call), [call](const pb::ForwardReply& reply) {
+    // The read makes a follower list what the leader has just applied.
+    if (reply.error() == pb::FORWARD_OK)
+      return call.server.node.Read([call](const auto& /*view*/) { ListFeatures(call); });
+    if (!LacksLeader(reply)) return call.answer({500, "Failed to set feature: " + reply.detail()});
     call.answer({404, "This node is not leader, cannot set feature; " + IdField(call) +
                           "; current_leader=" + RustOption(call.server.node.leader())});
   });
 }
 
-HttpReply ToHttp(const node::TransferReply& reply) {
-  const std::string to = reply.to ? std::to_string(reply.to->value()) : "";
-  switch (reply.status) {
-    case node::TransferStatus::kStarted: break;
-    case node::TransferStatus::kNotLeader:
-      return {404, std::string(kTransferNeedsLeader) + "id=" + std::to_string(reply.from.value()) +
-                       "\ncurrent_leader=" + RustOption(reply.leader) + "\nvoter_ids=" + RustList(reply.voters)};
-    case node::TransferStatus::kNotVoter:
-      return {400, "node " + to + " can not lead: it is not a voter, or about to be removed; choose one of voter_ids=" +
-                       RustList(reply.voters)};
-    case node::TransferStatus::kInProgress:
-      return {500, "leadership is being handed to another node; look at /v1/cluster/status and try again"};
+HttpReply TransferReply(const AdminCall& call, NodeId from, std::optional<std::uint64_t> to,
+                        const pb::ForwardReply& reply) {
+  const node::Node& node = call.server.node;
+  const NodeSet voters = node.raft().membership().Voters();
+  if (LacksLeader(reply) && RelayOf(call) == Relay::kNever) {
+    return {404, kTransferNeedsLeader + IdField(call) + "\ncurrent_leader=" + RustOption(node.leader()) +
+                     "\nvoter_ids=" + RustList(voters)};
   }
-  Json voters = Json::array();
-  for (const NodeId id : reply.voters) voters.push_back(id.value());
-  return JsonReply(Json{{"from", reply.from.value()}, {"to", reply.to->value()}, {"voter_ids", voters}}.dump());
+  if (reply.error() == pb::FORWARD_REFUSED) return {400, reply.detail()};
+  if (reply.error() != pb::FORWARD_OK) return {reply.error() == pb::FORWARD_IN_PROGRESS ? 500 : 503, reply.detail()};
+  pb::Transfer transfer;
+  transfer.set_from(from.value());
+  if (to || reply.has_successor()) transfer.set_to(to.value_or(reply.successor()));
+  for (const NodeId id : voters) transfer.add_voter_ids(id.value());
+  return JsonReply(report::ToJson(transfer));
+}
+
+void AnswerWhenDurable(const AdminCall& call, LogIndex end) {
+  const node::NodeStatus status = call.server.node.status();
+  if (EndOf(status.snapshot) >= end) return call.answer(JsonReply("null"));
+  if (!status.flushing || status.stopped)
+    return call.answer({409, "this node cannot take a snapshot now; `databend-metactl status --check` says why"});
+  Platform& platform = call.server.platform;
+  platform.loop().RunAt(platform.clock().Now() + kFlushPollInterval, [call, end] { AnswerWhenDurable(call, end); });
 }
 
 }  // namespace
 
 void TriggerSnapshot(const AdminCall& call) {
-  call.server.node.TriggerSnapshot();
-  call.answer(JsonReply("null"));
+  node::Node& node = call.server.node;
+  const LogIndex end = call.Text("wait") == "true" ? EndOf(node.status().last_applied) : LogIndex();
+  pb::ForwardRequest request;
+  request.mutable_control()->set_take_snapshot(true);
+  request.mutable_control()->set_member(node.id().value());
+  Submit(call, std::move(request), Relay::kNever, [call, end](const auto& /*reply*/) { AnswerWhenDurable(call, end); });
 }
 
 // Answers when the leader has accepted the request. The leader's `is_full_backup_ordered` shows when the backup is
@@ -96,33 +136,31 @@ void TriggerBackup(const AdminCall& call) {
   if (call.server.archive == nullptr) return call.answer({409, "this node has no archive: set `backup.url`"});
   const std::optional<NodeId> leader = call.server.node.leader();
   if (!leader) return call.answer({409, "the cluster has no leader, and only a leader takes backups"});
-  pb::OrderRequest request;
-  request.set_take_full_backup(true);
-  call.server.node.Order(*leader, request, [answer = call.answer, leader](const Accepted& accepted) {
-    if (accepted) return answer(JsonReply(Json{{"leader", leader->value()}}.dump()));
-    answer({409, "node " + std::to_string(leader->value()) + " has not accepted the request: " + accepted.error()});
+  pb::ForwardRequest request;
+  request.mutable_control()->set_take_full_backup(true);
+  Submit(call, std::move(request), Relay::kIfNeeded, [answer = call.answer, leader](const pb::ForwardReply& reply) {
+    if (reply.error() == pb::FORWARD_OK) return answer(JsonReply(Json{{"leader", leader->value()}}.dump()));
+    answer({409, "the leader has not accepted the request: " + reply.detail()});
   });
 }
 
 // Answers when the transfer has begun, not when it is done (administration.md §2.5).
 void TransferLeader(const AdminCall& call) {
   Logger& log = call.server.platform.log();
-  const auto number = call.Number("to");
-  const auto to = number ? std::optional(NodeId(*number)) : std::nullopt;
+  const auto to = call.Number("to");
   if (const auto text = call.Text("to"); text && !to) {
     log.Warn("trigger_transfer_leader: `to=" + *text + "` is not the id of a node and was ignored");
   }
-  log.Info(IdField(call) + " Received trigger_transfer_leader request: to=" + RustOption(to));
-  const node::TransferReply reply = call.server.node.TransferLeadership(to);
-  const HttpReply http = ToHttp(reply);
-  if (reply.status == node::TransferStatus::kStarted) {
-    log.Info(IdField(call) + " Begin to transfer leadership to node: " + std::to_string(reply.to->value()));
-  } else {
-    std::string line = http.body;
-    std::ranges::replace(line, '\n', ' ');
-    log.Warn(IdField(call) + " " + line);
-  }
-  call.answer(http);
+  log.Info(IdField(call) + " Received trigger_transfer_leader request: to=" +
+           RustOption(to ? std::optional(NodeId(*to)) : std::nullopt));
+  pb::ForwardRequest request;
+  to ? request.mutable_control()->set_transfer_to(*to) : request.mutable_control()->set_transfer_to_next(true);
+  const NodeId from = call.server.node.leader().value_or(NodeId());
+  Submit(call, std::move(request), RelayOf(call), [call, from, to, &log](const pb::ForwardReply& reply) {
+    const HttpReply http = TransferReply(call, from, to, reply);
+    if (reply.error() != pb::FORWARD_OK) log.Warn(IdField(call) + " " + absl::StrReplaceAll(http.body, {{"\n", " "}}));
+    call.answer(http);
+  });
 }
 
 // Serves the buttons of the cluster page: member `id` takes a snapshot, or becomes the leader.
@@ -133,17 +171,16 @@ void ControlMember(const AdminCall& call) {
   if (!id || (what != "snapshot" && what != "lead")) {
     return call.answer({400, "the query needs id=<node id> and order=snapshot or order=lead"});
   }
-  pb::OrderRequest request;
+  pb::ForwardRequest request;
   if (what == "lead") {
-    request.set_hand_over_to(*id);
+    request.mutable_control()->set_transfer_to(*id);
   } else {
-    request.set_take_snapshot(true);
+    request.mutable_control()->set_take_snapshot(true);
+    request.mutable_control()->set_member(*id);
   }
-  const std::optional<NodeId> at = what == "lead" ? call.server.node.leader() : NodeId(*id);
-  if (!at) return call.answer({409, "there is no leader that could transfer leadership"});
   const std::string line = "Received order for node " + std::to_string(*id) + " through the page: " + *what;
-  call.server.node.Order(*at, request, [call, line](const Accepted& accepted) {
-    if (!accepted) return call.answer({409, accepted.error()});
+  Submit(call, std::move(request), Relay::kIfNeeded, [call, line](const pb::ForwardReply& reply) {
+    if (reply.error() != pb::FORWARD_OK) return call.answer({409, reply.detail()});
     call.server.platform.log().Info(line);
     call.answer(JsonReply("null"));
   });
@@ -155,8 +192,7 @@ void RemoveMember(const AdminCall& call) {
   if (!id) return call.answer({400, "the query needs id=<node id>"});
   pb::ForwardRequest request;
   request.mutable_leave()->set_node_id(*id);
-  request.set_hops(1);
-  call.server.node.Forward(std::move(request), [answer = call.answer, id](const pb::ForwardReply& reply) {
+  Submit(call, std::move(request), Relay::kIfNeeded, [answer = call.answer, id](const pb::ForwardReply& reply) {
     if (reply.error() != pb::FORWARD_OK)
       return answer({reply.error() == pb::FORWARD_REFUSED ? 409 : 503, reply.detail()});
     Json result = {{"removed", *id}};
@@ -219,8 +255,8 @@ void SetFeature(const AdminCall& call) {
   log.Info(IdField(call) + " Received set_feature request: feature=" + feature + ", enable=" + enable);
   if (node.leader() == node.id()) log.Info(IdField(call) + " Begin to set feature: " + feature + " to " + enable);
   if (enable == "false" || !Has(sm::LaterOperations(), feature)) return WriteFeature(call, feature, enable == "true");
-  node.AskMembers(node::ReportDetail::kFull, [call, feature](const std::vector<node::MemberReport>& members) {
-    if (auto reason = WhyUnsupported(members, feature)) return call.answer({409, *std::move(reason)});
+  node.AskMembers(node::ReportDetail::kFull, [call, feature](const std::vector<node::MemberAnswer>& answers) {
+    if (auto reason = WhyUnsupported(MembersOf(answers), feature)) return call.answer({409, *std::move(reason)});
     WriteFeature(call, feature, true);
   });
 }

@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "common/parse.h"
-#include "server/admin/cluster_page.h"
+#include "report/json.h"
+#include "server/admin/diagnostics.h"
+#include "server/admin/embedded_files.h"
 #include "server/api/status_text.h"
 #include "server/archive/render.h"
 #include "server/health/overview.h"
@@ -50,7 +52,8 @@ void FromStatus(const AdminCall& call) {
 void StatusRoute(const AdminCall& call) {
   const node::NodeStatus status = call.server.node.status();
   Json more = Json::object();
-  if (const auto report = call.server.health.Archive()) more["archive"] = ArchiveJson(*report);
+  if (const auto report = call.server.health.Archive())
+    more["archive"] = Json::parse(report::ToJson(ToMessage(*report)));
   // The tool chooses a node by these members. Other callers get upstream's shape.
   if (call.Text("probe") == "true") {
     more["cluster"] = status.cluster == ClusterId() ? "" : std::to_string(status.cluster.value());
@@ -61,13 +64,18 @@ void StatusRoute(const AdminCall& call) {
   call.answer(JsonReply(StatusJson(status, &more)));
 }
 
+template <node::ReportDetail Detail>
 void OverviewRoute(const AdminCall& call) {
-  call.server.node.AskMembers(node::ReportDetail::kFull, [call](const std::vector<node::MemberReport>& members) {
+  call.server.node.AskMembers(Detail, [call](const std::vector<node::MemberAnswer>& answers) {
     const AdminContext& server = call.server;
-    Overview overview{server.node.id(), server.node.cluster(), members, server.health.poller().Silences(),
-                      server.health.FindingsOf(ReportsOf(members))};
-    call.AnswerInBackground(
-        [overview = std::move(overview), &server] { return JsonReply(OverviewJson(overview, server.options)); });
+    const report::Members members = MembersOf(answers);
+    pb::Overview overview = OverviewOf({server.node.id(), server.node.cluster(), members,
+                                        server.health.poller().Silences(), server.health.DiagnosisOf(members)},
+                                       server.options);
+    call.AnswerInBackground([overview = std::move(overview)] {
+      const std::string json = report::ToJson(overview);
+      return JsonReply(Detail == node::ReportDetail::kWithDiagnostics ? WithoutSecretsInUrls(json) : json);
+    });
   });
 }
 
@@ -81,27 +89,21 @@ void TopRoute(const AdminCall& call) {
 }
 
 void MetricsRoute(const AdminCall& call) {
-  const AdminContext& server = call.server;
-  NodeFigures figures{.status = server.node.status(),
-                      .peers = server.peers.Stats(),
-                      .tls_addresses = server.peers.dialers().tls_addresses(),
-                      .loop = server.platform.MeasureLoop(),
-                      .archive = server.health.Archive(),
-                      .findings = server.health.PolledFindings(),
-                      .certificates = server.platform.Certificates()};
-  call.AnswerInBackground(
-      [&server, is_open_metrics = call.accepts_open_metrics, figures = std::move(figures)]() mutable {
-        figures.state = server.state.FileStats();
-        figures.process = server.platform.MeasureProcess();
-        if (is_open_metrics)
-          return net::HttpReply{200, server.telemetry.Render(figures, MetricsFormat::kOpenMetrics), kOpenMetricsType};
-        return net::HttpReply{200, server.telemetry.Render(figures, MetricsFormat::kPlainText)};
-      });
+  const MetricsFormat format = call.accepts_open_metrics ? MetricsFormat::kOpenMetrics : MetricsFormat::kPlainText;
+  call.AnswerInBackground([format, render = MetricsJob(call.server, format)]() mutable {
+    return format == MetricsFormat::kOpenMetrics ? net::HttpReply{200, render(), kOpenMetricsType}
+                                                 : net::HttpReply{200, render()};
+  });
 }
 
 void ConfigRoute(const AdminCall& call) { call.answer({200, call.server.options.config_dump}); }
 
-void PageRoute(const AdminCall& call) { call.answer(HtmlReply(kClusterPage)); }
+void PageRoute(const AdminCall& call) { call.answer(HtmlReply(EmbeddedFile("src/server/admin/cluster.html").value())); }
+
+void ManualRoute(const AdminCall& call) {
+  const auto page = EmbeddedFile("docs/" + call.Text("page").value_or(""));
+  call.answer(page ? net::HttpReply{200, std::string(*page)} : net::HttpReply{404, "this node has no such page"});
+}
 
 void DebugHomeRoute(const AdminCall& call) {
   call.answer(HtmlReply(R"(<a href="/debug/pprof/profile?seconds=5">CPU profile of 5 seconds</a>)"));
@@ -130,6 +132,7 @@ void AdminCall::AnswerInBackground(std::move_only_function<net::HttpReply()> mak
 const Routes& AdminRoutes() {
   static const Routes kRoutes = {
       {"/", PageRoute},
+      {"/manual", ManualRoute},
       {"/v1/health", HealthRoute},
       {"/v1/ready", ReadyRoute},
       {"/v1/config", ConfigRoute},
@@ -138,7 +141,8 @@ const Routes& AdminRoutes() {
       {"/v1/cluster/status", StatusRoute},
       {"/v1/cluster/state", FromStatus<StateJson>},
       {"/v1/cluster/state_hash", FromStatus<StateHashJson>},
-      {"/v1/cluster/overview", OverviewRoute},
+      {"/v1/cluster/overview", OverviewRoute<node::ReportDetail::kFull>},
+      {"/v1/cluster/bug_report", OverviewRoute<node::ReportDetail::kWithDiagnostics>},
       {"/v1/cluster/top", TopRoute<top::KeyNames::kHidden>},
       {"/v1/cluster/top/keys", TopRoute<top::KeyNames::kShown>},
       {"/v1/ctrl/member", ControlMember},

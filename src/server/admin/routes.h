@@ -43,6 +43,7 @@ struct AdminCall {
   net::HttpAnswer answer;
   bool accepts_open_metrics = false;
   access::Role role = access::Role::kNone;
+  std::string user = {};  // empty if the caller proved no login
 };
 
 using Route = void (*)(const AdminCall& call);

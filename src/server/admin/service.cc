@@ -26,7 +26,8 @@ net::HttpHandler AdminService::Dispatch(const Routes& routes, const access::Gate
     if (route == routes.end()) return answer({404, "not found"});
     const bool accepts_open_metrics = request.Header("accept").value_or("").contains("application/openmetrics-text");
     request.headers.clear();  // a waiting call must not hold memory that no limit of the port accounts for
-    route->second({*context_, std::move(request), std::move(answer), accepts_open_metrics, gate.admitted_role()});
+    route->second({*context_, std::move(request), std::move(answer), accepts_open_metrics, gate.admitted_role(),
+                   gate.admitted_user()});
   };
 }
 

@@ -18,6 +18,9 @@ class AdminService {
   // Serves all routes from now on, also on connections that are already open. `gate` outlives this object.
   void Serve(const AdminContext& context, access::Gate& gate);
 
+  // Requires: Serve has been called.
+  [[nodiscard]] const AdminContext& context() const { return context_.value(); }
+
   [[nodiscard]] rpc::Port::MakeSession AdminSessions() { return Sessions(admin_); }
   [[nodiscard]] rpc::Port::MakeSession MetricSessions() { return Sessions(metrics_); }
 

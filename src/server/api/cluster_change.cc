@@ -2,7 +2,6 @@
 
 #include <variant>
 
-#include "peer.pb.h"
 #include "sm/message_fields.h"
 
 namespace metasrv::server {
@@ -22,6 +21,21 @@ std::optional<std::string> ChangeIn(const pb::Command& command) {
          " feature=" + command.set_feature().feature();
 }
 
+std::string ControlText(const pb::Control& control) {
+  if (control.has_take_snapshot()) return "trigger-snapshot";
+  if (control.has_take_full_backup()) return "trigger-backup";
+  return control.has_transfer_to() ? "transfer-leader to=" + std::to_string(control.transfer_to()) : "transfer-leader";
+}
+
+std::optional<std::string> ChangeIn(const pb::ForwardRequest& request) {
+  if (request.has_control()) return ControlText(request.control());
+  if (request.has_leave()) return LeaveText(request.leave().node_id());
+  if (!request.has_join()) return ChangeIn(request.write());
+  const pb::JoinRequest& join = request.join();
+  if (join.asks_last_removal()) return std::nullopt;
+  return JoinText(join.node_id(), {join.host(), static_cast<std::uint16_t>(join.port())});
+}
+
 // Returns whether `is_match(field, bytes)` holds for any length-delimited field of `message`.
 template <class IsMatch>
 bool AnyField(std::string_view message, IsMatch is_match) {
@@ -36,7 +50,9 @@ bool AnyField(std::string_view message, IsMatch is_match) {
 // A cheap filter on the wire format. Nearly all calls are writes of keys, and parsing those twice would be too costly.
 bool MayChangeCluster(std::string_view request) {
   return AnyField(request, [](int field, std::string_view body) {
-    if (field == pb::ForwardRequest::kJoinFieldNumber || field == pb::ForwardRequest::kLeaveFieldNumber) return true;
+    if (field == pb::ForwardRequest::kJoinFieldNumber || field == pb::ForwardRequest::kLeaveFieldNumber ||
+        field == pb::ForwardRequest::kControlFieldNumber)
+      return true;
     return field == pb::ForwardRequest::kWriteFieldNumber && AnyField(body, [](int command, std::string_view) {
              return command == pb::Command::kAddNodeFieldNumber || command == pb::Command::kRemoveNodeFieldNumber ||
                     command == pb::Command::kSetFeatureFieldNumber;
@@ -53,7 +69,7 @@ std::optional<std::string> ClusterChangeIn(const json::ForwardRequest& request) 
   return command == nullptr ? std::nullopt : ChangeIn(*command);
 }
 
-std::optional<std::string> ClusterChangeIn(std::string_view peer_frame) {
+std::optional<PeerChange> ClusterChangeIn(std::string_view peer_frame) {
   const auto may_change_cluster = [](int field, std::string_view data) {
     return field == pb::PeerFrame::kDataFieldNumber && MayChangeCluster(data);
   };
@@ -62,12 +78,10 @@ std::optional<std::string> ClusterChangeIn(std::string_view peer_frame) {
   pb::ForwardRequest request;
   const bool is_parsed = frame.ParseFromArray(peer_frame.data(), static_cast<int>(peer_frame.size())) &&
                          request.ParseFromString(frame.data());
-  if (!is_parsed) return std::nullopt;
-  if (request.has_leave()) return LeaveText(request.leave().node_id());
-  if (!request.has_join()) return ChangeIn(request.write());
-  const pb::JoinRequest& join = request.join();
-  if (join.asks_last_removal()) return std::nullopt;
-  return JoinText(join.node_id(), {join.host(), static_cast<std::uint16_t>(join.port())});
+  const auto text = is_parsed ? ChangeIn(request) : std::nullopt;
+  if (!text) return std::nullopt;
+  const pb::Caller& caller = request.caller();
+  return PeerChange{*text + (request.has_caller() ? " caller=" + caller.address() : ""), caller};
 }
 
 }  // namespace metasrv::server

@@ -35,10 +35,11 @@ struct ApiContext {
   std::string cluster_name = {};
   std::string admin_address = {};
   std::size_t command_bytes_max = 0;
-  bool archives = false;  // whether continuous backup is on
+  bool archives = false;            // whether continuous backup is on
+  bool is_admin_port_open = false;  // anybody on the network may send it control requests
   std::function<access::Report()> access = [] { return access::Report(); };
   // Derives the cluster's health findings from the answers to Node::AskMembers.
-  std::function<meta::Diagnosis(const std::vector<node::MemberReport>& answers)> diagnose = {};
+  std::function<meta::Diagnosis(const std::vector<node::MemberAnswer>& answers)> diagnose = {};
 };
 
 }  // namespace metasrv::server

@@ -122,6 +122,16 @@ pb::AppliedState AsKvTransactionReply(const pb::AppliedState& applied, std::uint
   return answer;
 }
 
+void RefusePeer(net::ServerCall& call, pb::ForwardError error, std::string detail) {
+  pb::ForwardReply refusal;
+  refusal.set_error(error);
+  refusal.set_detail(std::move(detail));
+  pb::PeerFrame frame;
+  frame.set_data(refusal.SerializeAsString());
+  SendMessage(call, frame);
+  call.End();
+}
+
 }  // namespace
 
 void RaftApi::AddTo(net::Methods& methods) {
@@ -133,9 +143,7 @@ void RaftApi::AddTo(net::Methods& methods) {
   if (peer_call == nullptr) return;
   methods.Add(kPeerCallPath,
               {.answer = [this, answer = peer_call->answer](const CallRef& call, std::string_view bytes) {
-                if (!AdmitPeerCall(*call, bytes)) return;
-                if (const auto change = ClusterChangeIn(bytes)) context_.gate.Audit(*call, "", *change);
-                answer(call, bytes);
+                if (AdmitPeerCall(*call, bytes) && AdmitPeerChange(*call, bytes)) answer(call, bytes);
               }});
 }
 
@@ -147,15 +155,23 @@ bool RaftApi::AdmitPeerCall(net::ServerCall& call, std::string_view bytes) const
     call.End(cost.error());
     return false;
   }
-  pb::ForwardReply refusal;
-  refusal.set_error(cost ? pb::FORWARD_BUSY : pb::FORWARD_REFUSED);
-  refusal.set_detail(cost ? "large requests have used up their share of the leader's `memory_budget`"
-                          : cost.error().text);
-  pb::PeerFrame frame;
-  frame.set_data(refusal.SerializeAsString());
-  SendMessage(call, frame);
-  call.End();
+  RefusePeer(call, cost ? pb::FORWARD_BUSY : pb::FORWARD_REFUSED,
+             cost ? "large requests have used up their share of the leader's `memory_budget`" : cost.error().text);
   return false;
+}
+
+// A member with an open admin port must not become a way around this node's protected one.
+bool RaftApi::AdmitPeerChange(net::ServerCall& call, std::string_view bytes) const {
+  const auto change = ClusterChangeIn(bytes);
+  if (!change) return true;
+  if (change->caller.is_anonymous() && !context_.is_admin_port_open) {
+    RefusePeer(call, pb::FORWARD_REFUSED,
+               "node " + std::to_string(context_.node.id().value()) +
+                   " protects its admin port, and takes no request through an open one: log in, or ask that node");
+    return false;
+  }
+  context_.gate.Audit(call, change->caller.login(), change->text);
+  return true;
 }
 
 void RaftApi::Admit(const Reply& reply, net::ServerCall& call, std::string_view bytes,

@@ -36,6 +36,8 @@ class RaftApi {
              std::function<void(json::ForwardRequest request)> serve) const;
   // Returns false if a peer's call exceeds a limit, in which case it has been answered.
   [[nodiscard]] bool AdmitPeerCall(net::ServerCall& call, std::string_view bytes) const;
+  // Authorizes and audits a peer call that changes or controls the cluster. Returns false if it has refused the call.
+  [[nodiscard]] bool AdmitPeerChange(net::ServerCall& call, std::string_view bytes) const;
 
   void Serve(const Reply& reply, std::uint32_t hops, const json::Ping& ping);
   void Serve(const Reply& reply, std::uint32_t hops, json::ReadRequest read);

@@ -1,7 +1,5 @@
 #include "server/archive/render.h"
 
-#include <nlohmann/json.hpp>
-
 #include "server/metrics/open_metrics.h"
 
 namespace metasrv::server {
@@ -11,30 +9,32 @@ double InSeconds(Duration duration) { return static_cast<double>(duration.millis
 
 }  // namespace
 
-nlohmann::ordered_json ArchiveJson(const ArchiveReport& report) {
-  using Value = nlohmann::ordered_json;
+pb::ArchiveReport ToMessage(const ArchiveReport& report) {
   const archive::ArchiveStatus& status = report.status;
-  Value json = {{"url", report.url},
-                {"key_id", report.key_id.empty() ? Value() : Value(report.key_id)},
-                {"is_writer", status.is_writer},
-                {"history", status.history ? Value(ShortName(*status.history)) : Value()},
-                {"last_index", status.end ? Value(status.end->index.value()) : Value()},
-                {"last_entry_age_seconds", report.entry_age ? Value(InSeconds(*report.entry_age)) : Value()},
-                {"full_backup_age_seconds", report.full_age ? Value(InSeconds(*report.full_age)) : Value()},
-                {"is_full_backup_running", status.is_full_running},
-                {"is_full_backup_ordered", status.is_full_requested},
-                {"restorable_index", status.restorable ? Value(status.restorable->index.value()) : Value()},
-                {"restorable_age_seconds", report.restorable_age ? Value(InSeconds(*report.restorable_age)) : Value()},
-                {"lag_seconds", InSeconds(status.lag)},
-                {"error", status.error.empty() ? Value() : Value(status.error)},
-                {"failures", status.failures},
-                {"gaps", status.gaps},
-                {"uploaded_bytes", status.uploaded_bytes},
-                {"warnings", Value::array()}};
+  pb::ArchiveReport message;
+  message.set_url(report.url);
+  if (!report.key_id.empty()) message.set_key_id(report.key_id);
+  message.set_is_writer(status.is_writer);
+  if (status.history) message.set_history(ShortName(*status.history));
+  if (status.end) message.set_last_index(status.end->index.value());
+  if (report.entry_age) message.set_last_entry_age_seconds(InSeconds(*report.entry_age));
+  if (report.full_age) message.set_full_backup_age_seconds(InSeconds(*report.full_age));
+  message.set_is_full_backup_running(status.is_full_running);
+  message.set_is_full_backup_requested(status.is_full_requested);
+  if (status.restorable) message.set_restorable_index(status.restorable->index.value());
+  if (report.restorable_age) message.set_restorable_age_seconds(InSeconds(*report.restorable_age));
+  if (status.restorable_since) message.set_restorable_since_ms(status.restorable_since->value());
+  message.set_lag_seconds(InSeconds(status.lag));
+  if (!status.error.empty()) message.set_error(status.error);
+  message.set_failures(status.failures);
+  message.set_gaps(status.gaps);
+  message.set_uploaded_bytes(status.uploaded_bytes);
   for (const access::Warning& warning : report.warnings) {
-    json["warnings"].push_back({{"text", warning.text}, {"remedy", warning.remedy}});
+    pb::Warning& added = *message.add_warnings();
+    added.set_text(warning.text);
+    added.set_remedy(warning.remedy);
   }
-  return json;
+  return message;
 }
 
 void AppendArchiveFamilies(const ArchiveReport& report, std::vector<prometheus::MetricFamily>& out) {

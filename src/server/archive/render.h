@@ -2,15 +2,15 @@
 
 #include <prometheus/metric_family.h>
 
-#include <nlohmann/json_fwd.hpp>
 #include <vector>
 
+#include "admin.pb.h"
 #include "server/archive/monitor.h"
 
 namespace metasrv::server {
 
-// Returns the JSON member "archive" of the status and of the self report (administration.md §3.2).
-[[nodiscard]] nlohmann::ordered_json ArchiveJson(const ArchiveReport& report);
+// Returns the part `archive` of the status and of the member's report, without the writes that are left behind.
+[[nodiscard]] pb::ArchiveReport ToMessage(const ArchiveReport& report);
 
 // Appends the metric families metasrv_archive_* to `out` (administration.md §4).
 void AppendArchiveFamilies(const ArchiveReport& report, std::vector<prometheus::MetricFamily>& out);

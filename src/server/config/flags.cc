@@ -11,6 +11,7 @@ namespace metasrv::server {
 namespace {
 
 constexpr int kListMax = 1'000'000;  // items after one flag
+constexpr const char* kUpstreamGroup = "For upstream's scripts, without effect";
 
 std::string HelpOf(const Setting& setting) {
   std::string help = setting.help;
@@ -20,6 +21,7 @@ std::string HelpOf(const Setting& setting) {
 
 const char* GroupOf(const Setting& setting) {
   const std::string& key = setting.key;
+  if (setting.help == std::string_view(kNoEffect)) return kUpstreamGroup;
   if (setting.is_argument() || key == "cmd" || key.contains("leave")) return "Commands that run instead of a node";
   if (key.contains("tls") || key.contains("secret") || key.contains("password") || key.contains("user") ||
       key.contains("login"))
@@ -93,10 +95,13 @@ std::expected<CommandLine, std::string> ParseCommandLine(int argc, const char* c
   const usage::HelpAs help_as(app, {{0, "The node has stopped on request, or the command has run"},
                                     {1, "The start or the node has failed"},
                                     {2, "Wrong usage"}});
-  for (const Setting& setting : settings) {
-    if (setting.sources.flag == FlagShape::kNone) continue;
-    AddFlag(app, setting, result.flags);
-    app.get_option(setting.FlagName())->group(GroupOf(setting));
+  // The help lists the groups in the order of their first flags.
+  for (const bool is_last : {false, true}) {
+    for (const Setting& setting : settings) {
+      if (setting.sources.flag == FlagShape::kNone || (GroupOf(setting) == kUpstreamGroup) != is_last) continue;
+      AddFlag(app, setting, result.flags);
+      app.get_option(setting.FlagName())->group(GroupOf(setting));
+    }
   }
   try {
     app.parse(Normalize(app, argc, argv));

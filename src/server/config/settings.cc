@@ -28,8 +28,6 @@ constexpr Display Always(const char* path = nullptr) { return {Display::When::kA
 constexpr Display IfSet(const char* path = nullptr) { return {Display::When::kIfSet, path}; }
 constexpr Display Through(const char* path) { return {Display::When::kIndirectly, path}; }
 
-constexpr const char* kNoEffect = "Accepted, no effect";
-
 // Protobuf's and gRPC's sizes are `int`; below the minimum not even the messages of an idle cluster fit.
 constexpr Bounds kMessageBytes{4096, INT32_MAX};
 constexpr Bounds kSignedMax{0, INT64_MAX, Bounds::Outside::kClampedSilently};

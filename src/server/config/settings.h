@@ -89,6 +89,9 @@ struct Setting {
 // Returns the settings of one [[grpc_auth.credentials]] table. Their JSON paths are relative to that table.
 [[nodiscard]] std::vector<Setting> SettingsOf(Credential& credential);
 
+// The help of a setting that only upstream uses.
+inline constexpr const char* kNoEffect = "Accepted, no effect";
+
 // Returns the paths of the certificates, keys and secret files that the settings name.
 [[nodiscard]] std::vector<std::string> NamedFiles(Config config);
 

@@ -56,19 +56,22 @@ class ValueGroups {
 
 }  // namespace
 
-std::optional<Finding> CompareAccess(const std::vector<HealthReport>& members) {
+std::optional<Finding> CompareAccess(const report::Members& members) {
   std::map<std::string, ValueGroups> options;
   std::map<std::string, ValueGroups> roles;
   std::map<std::string, ValueGroups> passwords;
-  for (const HealthReport& member : members) {
-    for (const auto& [user, role] : member.access_settings.roles) roles.try_emplace(user);
+  ValueGroups secrets;
+  for (const pb::Member& member : members) {
+    for (const auto& [user, role] : member.report().logins()) roles.try_emplace(user);
   }
-  for (const HealthReport& member : members) {
-    const access::Settings& own = member.access_settings;
-    if (own.options.empty()) continue;
-    for (const auto& [name, value] : own.options) options[name].Add(value, member.id);
-    for (auto& [user, groups] : roles) groups.Add(own.roles.contains(user) ? own.roles.at(user) : "missing", member.id);
-    for (const auto& [user, digest] : own.password_digests) passwords[user].Add(digest, member.id);
+  for (const pb::Member& member : members) {
+    const pb::MemberReport& own = member.report();
+    if (own.access_options().empty()) continue;
+    for (const auto& [name, value] : own.access_options()) options[name].Add(value, member.id());
+    for (auto& [user, groups] : roles)
+      groups.Add(own.logins().contains(user) ? own.logins().at(user) : "missing", member.id());
+    for (const auto& [user, digest] : own.password_digests()) passwords[user].Add(digest, member.id());
+    secrets.Add(own.accepts_previous_secret() ? "replaced" : "not replaced yet", member.id());
   }
   std::string text;
   const auto add = [&text](const std::string& part) { text += (text.empty() ? "" : "; ") + part; };
@@ -78,6 +81,7 @@ std::optional<Finding> CompareAccess(const std::vector<HealthReport>& members) {
   for (const auto& [user, groups] : passwords) {
     if (groups.differ()) add("the password of " + user + " differs between " + groups.WithoutValues());
   }
+  if (secrets.differ()) add("the raft secret is " + secrets.WithValues());
   for (const auto& [name, groups] : options) {
     if (groups.differ()) add(name + " is " + groups.WithValues());
   }
@@ -88,14 +92,23 @@ std::optional<Finding> CompareAccess(const std::vector<HealthReport>& members) {
                  {Remedy::Action::kAlignAccess}};
 }
 
-void AddPasswordDigests(const std::vector<HealthReport>& polled, std::vector<HealthReport>& reports) {
-  for (HealthReport& report : reports) {
-    const auto earlier = std::ranges::find(polled, report.id, &HealthReport::id);
+void AddPasswordDigests(const report::Members& polled, report::Members& members) {
+  for (pb::Member& member : members) {
+    const auto earlier = std::ranges::find(polled, member.id(), &pb::Member::id);
     // A member that has restarted since the poll may have other passwords.
-    if (earlier == polled.end() || earlier->uptime_ms > report.uptime_ms) continue;
-    auto& digests = report.access_settings.password_digests;
-    if (digests.empty()) digests = earlier->access_settings.password_digests;
+    if (!member.has_report() || earlier == polled.end() || earlier->report().uptime_ms() > member.report().uptime_ms())
+      continue;
+    auto& digests = *member.mutable_report()->mutable_password_digests();
+    if (digests.empty()) digests = earlier->report().password_digests();
   }
+}
+
+bool MaySendSecret(const std::string& digest, const report::Members& members,
+                   const std::set<std::uint64_t>& unreachable) {
+  return std::ranges::any_of(members, [&](const pb::Member& member) {
+    const std::string& sent = member.report().secret_digest();
+    return sent == digest || (sent.empty() && !unreachable.contains(member.id()));
+  });
 }
 
 }  // namespace metasrv::server

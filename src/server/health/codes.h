@@ -1,71 +1,70 @@
 #pragma once
 
 #include <array>
-#include <cstdint>
+#include <string>
 #include <string_view>
+
+#include "admin.pb.h"
 
 namespace metasrv::server {
 
-// The severities are ordered and may be compared: a later one is worse.
-enum class Severity : std::uint8_t {
-  kNotice,   // a deliberate choice of the operator, or a transient state
-  kWarning,  // the operator has to act
-  kUrgent,   // clients are affected, or soon will be
-};
-
-[[nodiscard]] constexpr const char* ToString(Severity severity) {
-  if (severity == Severity::kNotice) return "notice";
-  return severity == Severity::kWarning ? "warning" : "urgent";
-}
-
-// The kind of a health finding: its released name and its severity.
+// The kind of a health finding.
 struct FindingCode {
-  std::string_view name;
-  Severity severity;
+  std::string_view name;  // released
+  pb::Severity severity;
+  // The page of the manual that says what to do, and after a `#` its section. By default it is the code's row.
+  std::string_view runbook = {};
 
   friend bool operator==(const FindingCode&, const FindingCode&) = default;
 };
 
+[[nodiscard]] inline std::string RunbookOf(const FindingCode& code) {
+  return code.runbook.empty() ? "reference/findings.md#`" + std::string(code.name) + "`" : std::string(code.runbook);
+}
+
 // Each code has a row in docs/reference/findings.md, which tests/e2e/findings_test.py checks.
 namespace codes {
-inline constexpr FindingCode kNoQuorum{"no_quorum", Severity::kUrgent};
-inline constexpr FindingCode kNoLeader{"no_leader", Severity::kUrgent};
-inline constexpr FindingCode kLastQuorum{"last_quorum", Severity::kUrgent};
-inline constexpr FindingCode kHalfMigrated{"half_migrated", Severity::kUrgent};
-inline constexpr FindingCode kTwoVoters{"two_voters", Severity::kNotice};
-inline constexpr FindingCode kNoAnswer{"no_answer", Severity::kWarning};
-inline constexpr FindingCode kLinkDown{"link_down", Severity::kWarning};
-inline constexpr FindingCode kNotMember{"not_member", Severity::kUrgent};
-inline constexpr FindingCode kRemoved{"removed", Severity::kUrgent};
-inline constexpr FindingCode kNotReady{"not_ready", Severity::kWarning};
-inline constexpr FindingCode kOtherCluster{"other_cluster", Severity::kUrgent};
-inline constexpr FindingCode kForeignJoin{"foreign_join", Severity::kUrgent};
-inline constexpr FindingCode kFilesLost{"files_lost", Severity::kUrgent};
-inline constexpr FindingCode kLowSpace{"low_space", Severity::kUrgent};
-inline constexpr FindingCode kDiskStalled{"disk_stalled", Severity::kUrgent};
-inline constexpr FindingCode kDiskSlow{"disk_slow", Severity::kWarning};
-inline constexpr FindingCode kQuarantined{"quarantined", Severity::kWarning};
-inline constexpr FindingCode kRepaired{"repaired", Severity::kNotice};
-inline constexpr FindingCode kRepeatedCorruption{"repeated_corruption", Severity::kUrgent};
-inline constexpr FindingCode kStatesDiffer{"states_differ", Severity::kUrgent};
-inline constexpr FindingCode kNoReads{"no_reads", Severity::kWarning};
-inline constexpr FindingCode kAtLimit{"at_limit", Severity::kWarning};
-inline constexpr FindingCode kBusy{"busy", Severity::kNotice};
-inline constexpr FindingCode kInstalling{"installing", Severity::kNotice};
-inline constexpr FindingCode kUnapplied{"unapplied", Severity::kNotice};
-inline constexpr FindingCode kFarBehind{"far_behind", Severity::kWarning};
-inline constexpr FindingCode kClocksDiffer{"clocks_differ", Severity::kWarning};
-inline constexpr FindingCode kLogTimeAhead{"log_time_ahead", Severity::kWarning};
-inline constexpr FindingCode kConfiguration{"configuration", Severity::kNotice};
-inline constexpr FindingCode kAccessDiffers{"access_differs", Severity::kWarning};
-inline constexpr FindingCode kCertificate{"certificate", Severity::kWarning};
-inline constexpr FindingCode kCertificateExpires{"certificate_expires", Severity::kWarning};
-inline constexpr FindingCode kCertificateExpiresSoon{"certificate_expires_soon", Severity::kUrgent};
-inline constexpr FindingCode kArchive{"archive", Severity::kWarning};
-inline constexpr FindingCode kArchivePredecessor{"archive_predecessor", Severity::kUrgent};
-inline constexpr FindingCode kArchiveAhead{"archive_ahead", Severity::kWarning};
-inline constexpr FindingCode kArchivesDiffer{"archives_differ", Severity::kWarning};
-inline constexpr FindingCode kVersionsDiffer{"versions_differ", Severity::kNotice};
+inline constexpr FindingCode kNoQuorum{"no_quorum", pb::SEVERITY_URGENT, "recover/lost-quorum.md"};
+inline constexpr FindingCode kNoLeader{"no_leader", pb::SEVERITY_URGENT, "recover/runbooks.md#MetaNoLeader"};
+inline constexpr FindingCode kLastQuorum{"last_quorum", pb::SEVERITY_URGENT, "recover/runbooks.md#MetaMemberMissing"};
+inline constexpr FindingCode kHalfMigrated{"half_migrated", pb::SEVERITY_URGENT, "deploy/migrate.md"};
+inline constexpr FindingCode kTwoVoters{"two_voters", pb::SEVERITY_NOTICE, "operate/add-node.md"};
+inline constexpr FindingCode kNoAnswer{"no_answer", pb::SEVERITY_WARNING, "recover/runbooks.md#MetaMemberMissing"};
+inline constexpr FindingCode kLinkDown{"link_down", pb::SEVERITY_WARNING};
+inline constexpr FindingCode kNotMember{"not_member", pb::SEVERITY_URGENT, "recover/runbooks.md#MetaNodeNotServing"};
+inline constexpr FindingCode kRemoved{"removed", pb::SEVERITY_URGENT, "operate/remove-node.md"};
+inline constexpr FindingCode kNotReady{"not_ready", pb::SEVERITY_WARNING};
+inline constexpr FindingCode kOtherCluster{"other_cluster", pb::SEVERITY_URGENT};
+inline constexpr FindingCode kForeignJoin{"foreign_join", pb::SEVERITY_URGENT};
+inline constexpr FindingCode kFilesLost{"files_lost", pb::SEVERITY_URGENT, "recover/export.md"};
+inline constexpr FindingCode kLowSpace{"low_space", pb::SEVERITY_URGENT, "recover/runbooks.md#MetaDiskFull"};
+inline constexpr FindingCode kDiskStalled{"disk_stalled", pb::SEVERITY_URGENT, "recover/runbooks.md#MetaDiskSlow"};
+inline constexpr FindingCode kDiskSlow{"disk_slow", pb::SEVERITY_WARNING, "recover/runbooks.md#MetaDiskSlow"};
+inline constexpr FindingCode kQuarantined{"quarantined", pb::SEVERITY_WARNING, "recover/runbooks.md#MetaStateWrong"};
+inline constexpr FindingCode kRepaired{"repaired", pb::SEVERITY_NOTICE, "recover/corrupt-data.md"};
+inline constexpr FindingCode kRepeatedCorruption{"repeated_corruption", pb::SEVERITY_URGENT, "recover/corrupt-data.md"};
+inline constexpr FindingCode kStatesDiffer{"states_differ", pb::SEVERITY_URGENT,
+                                           "recover/runbooks.md#MetaStateDisputed"};
+inline constexpr FindingCode kNoReads{"no_reads", pb::SEVERITY_WARNING};
+inline constexpr FindingCode kAtLimit{"at_limit", pb::SEVERITY_WARNING};
+inline constexpr FindingCode kBusy{"busy", pb::SEVERITY_NOTICE, "operate/slow.md"};
+inline constexpr FindingCode kInstalling{"installing", pb::SEVERITY_NOTICE};
+inline constexpr FindingCode kUnapplied{"unapplied", pb::SEVERITY_NOTICE};
+inline constexpr FindingCode kFarBehind{"far_behind", pb::SEVERITY_WARNING, "recover/runbooks.md#MetaMemberFarBehind"};
+inline constexpr FindingCode kClocksDiffer{"clocks_differ", pb::SEVERITY_WARNING};
+inline constexpr FindingCode kLogTimeAhead{"log_time_ahead", pb::SEVERITY_WARNING};
+inline constexpr FindingCode kConfiguration{"configuration", pb::SEVERITY_NOTICE, "SECURITY.md"};
+inline constexpr FindingCode kAccessDiffers{"access_differs", pb::SEVERITY_WARNING, "operate/passwords.md"};
+inline constexpr FindingCode kCertificate{"certificate", pb::SEVERITY_WARNING};
+inline constexpr FindingCode kCertificateExpires{"certificate_expires", pb::SEVERITY_WARNING,
+                                                 "operate/certificates.md"};
+inline constexpr FindingCode kCertificateExpiresSoon{"certificate_expires_soon", pb::SEVERITY_URGENT,
+                                                     "operate/certificates.md"};
+inline constexpr FindingCode kArchive{"archive", pb::SEVERITY_WARNING, "recover/runbooks.md#MetaArchiveBehind"};
+inline constexpr FindingCode kArchivePredecessor{"archive_predecessor", pb::SEVERITY_URGENT, "recover/restore.md"};
+inline constexpr FindingCode kArchiveAhead{"archive_ahead", pb::SEVERITY_WARNING, "recover/restore.md"};
+inline constexpr FindingCode kArchivesDiffer{"archives_differ", pb::SEVERITY_WARNING, "recover/backup.md"};
+inline constexpr FindingCode kVersionsDiffer{"versions_differ", pb::SEVERITY_NOTICE, "operate/upgrade.md"};
 
 inline constexpr std::array kAll = {kNoQuorum,
                                     kNoLeader,

@@ -40,11 +40,8 @@ void FindingLog::OnPoll(const std::vector<Finding>& findings, Instant now) {
 
 void FindingLog::Write(const FindingCode& code, const std::string& rest) {
   const std::string line = "Finding " + std::string(code.name) + " " + rest;
-  switch (code.severity) {
-    case Severity::kNotice: return log_.Info(line);
-    case Severity::kWarning: return log_.Warn(line);
-    case Severity::kUrgent: return log_.Error(line);
-  }
+  if (code.severity == pb::SEVERITY_NOTICE) return log_.Info(line);
+  code.severity == pb::SEVERITY_WARNING ? log_.Warn(line) : log_.Error(line);
 }
 
 }  // namespace metasrv::server

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "common/remedy.h"
+#include "report/member.h"
 #include "server/health/codes.h"
-#include "server/health/report.h"
 
 // Derives findings, which are the problems that an operator must know about, from the members' health reports
 // (docs/decisions/0046). The cluster page, `status`, the log and the metrics all show these findings.
@@ -24,10 +24,17 @@ struct Finding {
   friend bool operator==(const Finding&, const Finding&) = default;
 };
 
-// Returns the findings for the cluster, the most severe first. The result is empty if the cluster is healthy.
-[[nodiscard]] std::vector<Finding> Diagnose(const std::vector<HealthReport>& members);
+struct Diagnosis {
+  pb::Verdict verdict;
+  std::vector<Finding> findings;  // the most severe first; empty if the cluster is healthy
+};
+
+// The verdict is that of the node that has collected `members`: it is "down" unless they show a working leader.
+[[nodiscard]] Diagnosis Diagnose(const report::Members& members);
+// Returns the verdict as a sentence for the operator.
+[[nodiscard]] const char* SummaryOf(pb::Verdict verdict);
 
 // Returns the findings that follow from one member's report alone. A member that is not ready gets at least a warning.
-[[nodiscard]] std::vector<Finding> DiagnoseMember(const HealthReport& member);
+[[nodiscard]] std::vector<Finding> DiagnoseMember(const pb::Member& member);
 
 }  // namespace metasrv::server

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -26,11 +25,11 @@ namespace metasrv::server {
 class Health {
  public:
   // All arguments outlive this object.
-  Health(const ServerOptions& options, Platform& platform, const Metrics& metrics, const access::Gate& gate);
+  Health(const ServerOptions& options, Platform& platform, const Metrics& metrics, access::Gate& gate);
 
   [[nodiscard]] Phase phase() const { return phase_; }
   void SetPhase(Phase phase);
-  void SetStop(StopState stop) { stop_ = stop; }
+  void SetStop(pb::StopState stop) { stop_ = stop; }
   // Records that the start has failed. `text` says why the node is not a member, and what to do.
   void SetRefusal(std::string text) { refusal_ = std::move(text); }
   [[nodiscard]] const Poller& poller() const { return poller_; }
@@ -48,30 +47,32 @@ class Health {
 
   // --- The following methods require that Attach has been called
   void CheckReadiness(std::function<void(const FailedChecks& failed)> done);
-  // Returns this node's health report as JSON (report.h), to answer a member's Node::AskMembers.
-  [[nodiscard]] std::string Report(node::ReportDetail detail);
-  // Runs Diagnose on `reports`, after adding this node's report if it is missing.
-  [[nodiscard]] std::vector<Finding> FindingsOf(std::vector<HealthReport> reports) const;
-  [[nodiscard]] std::vector<Finding> PolledFindings() const { return FindingsOf(poller_.reports()); }
+  // Returns this node's report, without diagnostics.
+  [[nodiscard]] pb::MemberReport Report(node::ReportDetail detail) const;
+  // Runs Diagnose on `members`, after adding this node if it is missing.
+  [[nodiscard]] Diagnosis DiagnosisOf(report::Members members) const;
+  [[nodiscard]] std::vector<Finding> PolledFindings() const { return DiagnosisOf(poller_.members()).findings; }
 
  private:
   [[nodiscard]] access::Report Access() const;
-  [[nodiscard]] HealthReport OwnReport(const node::NodeStatus& status) const;
-  void AddPageFields(const node::NodeStatus& status, const HealthReport& report, nlohmann::ordered_json& json);
+  [[nodiscard]] pb::MemberReport OwnReport(const node::NodeStatus& status) const;
+  void AddAccess(pb::MemberReport& report) const;
+  void AddArchive(pb::MemberReport& report) const;
+  void AddFullFields(const node::NodeStatus& status, pb::MemberReport& report) const;
   void CountCalls();
   void OnPolled();
   void PublishReadiness();
 
   const node::NodeOptions& options_;
   const access::Report& configured_access_;
-  const std::map<std::string, std::string> password_digests_;
+  access::Gate& gate_;
   Platform& platform_;
   const Metrics& metrics_;
   node::Node* node_ = nullptr;
   stores::NodeStores* stores_ = nullptr;
   ArchiveService* archive_ = nullptr;
   Phase phase_ = Phase::kOpening;
-  StopState stop_ = StopState::kNone;
+  pb::StopState stop_ = pb::STOP_NONE;
   std::optional<std::string> refusal_;
   node::Timer timer_;
   Instant counted_at_;
@@ -80,6 +81,7 @@ class Health {
   node::Timer readiness_timer_;
   ReadProbe read_probe_;
   FileProbe file_probe_;
+  SizeProbe size_probe_;
   JoinProbe join_probe_;
   LimitProbe limit_probe_{metrics_.refusals()};
   FindingLog finding_log_;

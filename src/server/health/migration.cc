@@ -8,13 +8,13 @@
 
 namespace metasrv::server {
 
-std::vector<Finding> FoldMigration(const std::vector<HealthReport>& members, std::vector<Finding> findings) {
+std::vector<Finding> FoldMigration(const report::Members& members, std::vector<Finding> findings) {
   std::set<std::uint64_t> upstream;
   std::string list;
-  for (const HealthReport& member : members) {
-    if (!member.runs_upstream) continue;
-    upstream.insert(member.id);
-    list += (list.empty() ? "" : ", ") + std::to_string(member.id) + " at " + member.address;
+  for (const pb::Member& member : members) {
+    if (!member.runs_upstream()) continue;
+    upstream.insert(member.id());
+    list += (list.empty() ? "" : ", ") + std::to_string(member.id()) + " at " + member.address();
   }
   if (upstream.empty()) return findings;
 
@@ -26,7 +26,7 @@ std::vector<Finding> FoldMigration(const std::vector<HealthReport>& members, std
     if (finding.code == codes::kNoAnswer) return upstream.contains(finding.node.value());
     if (finding.code == codes::kNotReady) return awaits_majority;
     return is_lack_of_voters(finding) || finding.code == codes::kLastQuorum ||
-           finding.code.severity == Severity::kNotice;
+           finding.code.severity == pb::SEVERITY_NOTICE;
   });
 
   const std::string who = upstream.size() == 1 ? "node " + list + " still runs" : "nodes " + list + " still run";

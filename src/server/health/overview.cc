@@ -1,39 +1,42 @@
 #include "server/health/overview.h"
 
-#include <nlohmann/json.hpp>
+#include <utility>
 
 namespace metasrv::server {
+namespace {
 
-std::string OverviewJson(const Overview& overview, const ServerOptions& options) {
-  const auto& [self, cluster, members, silences, findings] = overview;
-  using Json = nlohmann::ordered_json;
-  Json json = {{"self", self.value()},
-               {"orders_refused", options.control_refusal},
-               {"members", Json::array()},
-               {"findings", Json::array()},
-               {"cluster", cluster == ClusterId() ? "" : std::to_string(cluster.value())},
-               {"cluster_name", options.cluster_name}};
-  for (const node::MemberReport& member : members) {
-    json["members"].push_back({{"id", member.id.value()},
-                               {"address", member.address},
-                               {"silence", member.report ? "" : member.report.error()},
-                               {"report", ParseAnswer(member)}});
-    if (member.runs_upstream) json["members"].back()["upstream"] = true;
-    if (!member.report)
-      json["members"].back()["silent_ms"] = silences.contains(member.id) ? silences.at(member.id).millis() : 0;
+pb::Finding ToMessage(const Finding& finding, Site site) {
+  pb::Finding message;
+  message.set_code(std::string(finding.code.name));
+  message.set_severity(finding.code.severity);
+  message.set_urgent(finding.code.severity == pb::SEVERITY_URGENT);
+  if (finding.node) message.set_node(*finding.node);
+  message.set_text(finding.text);
+  message.set_remedy(Advise(finding.remedy, site));
+  site.has_context = true;
+  message.set_remedy_with_context(Advise(finding.remedy, site));
+  message.set_runbook(RunbookOf(finding.code));
+  return message;
+}
+
+}  // namespace
+
+pb::Overview OverviewOf(ClusterView view, const ServerOptions& options) {
+  pb::Overview overview;
+  overview.set_verdict(view.diagnosis.verdict);
+  overview.set_summary(SummaryOf(view.diagnosis.verdict));
+  overview.set_self(view.self.value());
+  overview.set_control_refusal(options.control_refusal);
+  overview.set_cluster(view.cluster.value());
+  overview.set_cluster_name(options.cluster_name);
+  for (pb::Member& member : view.members) {
+    if (!member.has_report())
+      member.set_silent_ms(static_cast<std::uint64_t>(view.silences[NodeId(member.id())].millis()));
+    *overview.add_members() = std::move(member);
   }
-  Site with_context = options.node.site;
-  with_context.has_context = true;
-  for (const Finding& finding : findings) {
-    json["findings"].push_back({{"code", finding.code.name},
-                                {"severity", ToString(finding.code.severity)},
-                                {"urgent", finding.code.severity == Severity::kUrgent},
-                                {"node", finding.node ? Json(*finding.node) : Json()},
-                                {"text", finding.text},
-                                {"remedy", Advise(finding.remedy, options.node.site)},
-                                {"remedy_with_context", Advise(finding.remedy, with_context)}});
-  }
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace);
+  for (const Finding& finding : view.diagnosis.findings)
+    *overview.add_findings() = ToMessage(finding, options.node.site);
+  return overview;
 }
 
 }  // namespace metasrv::server

@@ -1,23 +1,21 @@
 #pragma once
 
 #include <map>
-#include <string>
-#include <vector>
 
 #include "server/health/findings.h"
 #include "server/options.h"
 
 namespace metasrv::server {
 
-// The state of the whole cluster, for the page at `/` of the admin port.
-struct Overview {
-  NodeId self;  // the node that was asked
+// What the node that is asked knows of its cluster.
+struct ClusterView {
+  NodeId self;
   ClusterId cluster;
-  std::vector<node::MemberReport> members;
+  report::Members members;
   std::map<NodeId, Duration> silences;  // how long each unresponsive member has not answered polls
-  std::vector<Finding> findings;
+  Diagnosis diagnosis;
 };
 
-[[nodiscard]] std::string OverviewJson(const Overview& overview, const ServerOptions& options);
+[[nodiscard]] pb::Overview OverviewOf(ClusterView view, const ServerOptions& options);
 
 }  // namespace metasrv::server

@@ -1,4 +1,5 @@
 #include "server/health/poller.h"
+#include "report/json.h"
 
 #include <algorithm>
 #include <utility>
@@ -9,6 +10,20 @@ namespace {
 constexpr int kMissedRounds = 3;
 
 }  // namespace
+
+report::Members MembersOf(const std::vector<node::MemberAnswer>& answers) {
+  report::Members members;
+  for (const node::MemberAnswer& answer : answers) {
+    pb::Member& member = members.emplace_back();
+    member.set_id(answer.id.value());
+    member.set_address(answer.address);
+    member.set_runs_upstream(answer.runs_upstream);
+    if (answer.report && report::ParseJson(*answer.report, *member.mutable_report())) continue;
+    member.clear_report();
+    member.set_silence(answer.report ? "its report cannot be read" : answer.report.error());
+  }
+  return members;
+}
 
 void Poller::Start(node::Node& node) {
   timer_.Set(clock_.Now() + kInterval, [this, &node] { Poll(node); });
@@ -21,10 +36,10 @@ void Poller::Poll(node::Node& node) {
   node.AskMembers(node::ReportDetail::kBrief, [this](const auto& answers) { OnAnswers(answers); });
 }
 
-void Poller::OnAnswers(const std::vector<node::MemberReport>& answers) {
-  reports_ = ReportsOf(answers);
+void Poller::OnAnswers(const std::vector<node::MemberAnswer>& answers) {
+  members_ = MembersOf(answers);
   auto earlier = std::exchange(silent_, {});
-  for (const node::MemberReport& answer : answers) {
+  for (const node::MemberAnswer& answer : answers) {
     if (answer.report) continue;
     const MissedPolls& before = earlier.try_emplace(answer.id, MissedPolls{clock_.Now()}).first->second;
     silent_[answer.id] = {before.since, std::min(before.rounds + 1, kMissedRounds)};

@@ -8,9 +8,12 @@
 #include <vector>
 
 #include "node/context.h"
-#include "server/health/report.h"
+#include "report/member.h"
 
 namespace metasrv::server {
+
+// Parses the answers to Node::AskMembers. A member whose answer is no report counts as silent.
+[[nodiscard]] report::Members MembersOf(const std::vector<node::MemberAnswer>& answers);
 
 // Periodically asks every member for its health report. The polls also keep a connection to each member open, so that
 // an election does not have to wait for one. Lives on the loop.
@@ -25,8 +28,9 @@ class Poller {
   // Schedules the next round. `node` must exist for as long as the loop runs.
   void Start(node::Node& node);
 
-  // Returns the reports of the last round. There are none before the first round, and while this node is not a member.
-  [[nodiscard]] const std::vector<HealthReport>& reports() const { return reports_; }
+  // Returns the members as of the last round. There are none before the first round, and while this node is not a
+  // member.
+  [[nodiscard]] const report::Members& members() const { return members_; }
   // Returns the members that have missed several rounds in a row.
   [[nodiscard]] std::set<std::uint64_t> Unreachable() const;
   // Returns, for each member that has missed the last round, the time since the first round that it missed.
@@ -40,12 +44,12 @@ class Poller {
   };
 
   void Poll(node::Node& node);
-  void OnAnswers(const std::vector<node::MemberReport>& answers);
+  void OnAnswers(const std::vector<node::MemberAnswer>& answers);
 
   const io::Clock& clock_;
   const std::function<void()> on_round_;
   node::Timer timer_;
-  std::vector<HealthReport> reports_;
+  report::Members members_;
   std::map<NodeId, MissedPolls> silent_;
 };
 

@@ -1,4 +1,5 @@
 #include "server/health/probes.h"
+#include "server/health/poller.h"
 
 #include <algorithm>
 #include <memory>
@@ -12,23 +13,24 @@ constexpr Duration kReadRetry = Duration::Millis(100);
 constexpr Duration kReadValidity = Duration::Seconds(5);
 // A file check counts as hanging after this many polls, which is one minute.
 constexpr int kFileChecksOverdueMax = 30;
+constexpr std::uint64_t kPollsPerSizeCheck = 5;
 
-ReadOutcome OutcomeOf(node::ReadStatus status) {
+pb::ReadOutcome OutcomeOf(node::ReadStatus status) {
   switch (status) {
     case node::ReadStatus::kReady: break;
-    case node::ReadStatus::kNoLeader: return ReadOutcome::kUnconfirmed;
-    case node::ReadStatus::kBehind: return ReadOutcome::kTimedOut;
-    case node::ReadStatus::kBusy: return ReadOutcome::kBusy;
-    case node::ReadStatus::kStopped: return ReadOutcome::kStopped;
+    case node::ReadStatus::kNoLeader: return pb::READ_UNCONFIRMED;
+    case node::ReadStatus::kBehind: return pb::READ_TIMED_OUT;
+    case node::ReadStatus::kBusy: return pb::READ_BUSY;
+    case node::ReadStatus::kStopped: return pb::READ_STOPPED;
   }
-  return ReadOutcome::kServed;
+  return pb::READ_SERVED;
 }
 
 }  // namespace
 
 void ReadProbe::Start(node::Node& node) {
   read_at_ = clock_.Now();
-  outcome_ = ReadOutcome::kServed;
+  outcome_ = pb::READ_SERVED;
   Schedule(node, Duration());
 }
 
@@ -37,27 +39,27 @@ void ReadProbe::Schedule(node::Node& node, Duration pause) {
 }
 
 void ReadProbe::Read(node::Node& node, std::function<void()> done) {
-  const auto end = [this, waiting = std::make_shared<std::function<void()>>(std::move(done))](ReadOutcome outcome) {
+  const auto end = [this, waiting = std::make_shared<std::function<void()>>(std::move(done))](pb::ReadOutcome outcome) {
     if (!*waiting) return;
     read_at_ = clock_.Now();
     outcome_ = outcome;
     on_outcome_();
     std::exchange(*waiting, nullptr)();
   };
-  const io::TimerId timeout = loop_.RunAt(clock_.Now() + kReadTimeout, [end] { end(ReadOutcome::kTimedOut); });
+  const io::TimerId timeout = loop_.RunAt(clock_.Now() + kReadTimeout, [end] { end(pb::READ_TIMED_OUT); });
   node.Read([this, &node, end, timeout](const node::ReadResult& result) {
     loop_.Cancel(timeout);
     // After a failed read, the first successful one is followed by another at once, whose heartbeat round tells the
     // leader that this node has recovered.
-    const Duration pause = outcome_ == ReadOutcome::kServed ? kReadInterval : Duration();
+    const Duration pause = outcome_ == pb::READ_SERVED ? kReadInterval : Duration();
     end(OutcomeOf(result.status));
     Schedule(node, result.status == node::ReadStatus::kReady ? pause : kReadRetry);
   });
 }
 
-ReadOutcome ReadProbe::outcome() const {
-  const bool has_aged = outcome_ == ReadOutcome::kServed && clock_.Now() - read_at_ > kReadValidity;
-  return has_aged ? ReadOutcome::kUnknown : outcome_;
+pb::ReadOutcome ReadProbe::outcome() const {
+  const bool has_aged = outcome_ == pb::READ_SERVED && clock_.Now() - read_at_ > kReadValidity;
+  return has_aged ? pb::READ_UNKNOWN : outcome_;
 }
 
 void FileProbe::Check(stores::NodeStores& stores, io::EventLoop& loop) {
@@ -71,27 +73,37 @@ void FileProbe::Check(stores::NodeStores& stores, io::EventLoop& loop) {
       [&loop, on_checked](const io::Result<void>& checked) { loop.Post(std::bind_front(on_checked, checked)); });
 }
 
-void JoinProbe::Check(node::Node& node, const std::vector<HealthReport>& members) {
-  const auto own = std::ranges::find(members, node.id().value(), &HealthReport::id);
-  if (own == members.end() || own->starting) return;
+void SizeProbe::Check(const io::StateStore& state, io::Executor& executor) {
+  if (polls_++ % kPollsPerSizeCheck != 0 || std::exchange(is_running_, true)) return;
+  io::Offload(
+      executor, [&state] { return state.FileStats(); }, lifetime_.Guard([this](const io::StateFileStats& stats) {
+        is_running_ = false;
+        bytes_ = stats.data_bytes + stats.index_bytes;
+      }));
+}
+
+void JoinProbe::Check(node::Node& node, const report::Members& members) {
+  const auto own = std::ranges::find(members, node.id().value(), &pb::Member::id);
+  if (own == members.end() || own->report().starting()) return;
   for (const Endpoint& address : join_) {
-    const auto member = std::ranges::find(members, ToString(address), &HealthReport::address);
+    const auto member = std::ranges::find(members, ToString(address), &pb::Member::address);
     has_found_own_cluster_ |= member != members.end() && member != own;
   }
   has_leader_ = node.leader().has_value();
   if (IsSettled()) return foreign_.reset();
   for (const Endpoint& address : join_) {
-    node.AskAt(address,
-               [this, id = own->id, cluster = own->cluster, voters = own->voters](const node::MemberReport& answer) {
-                 const HealthReport other = ReportsOf({answer}).front();
-                 if (other.voters.empty() || other.membership_state != MembershipState::kMember) return;
-                 // An imported cluster may have no id yet, in which case the voters are compared instead.
-                 const bool is_same = cluster != ClusterId() && other.cluster != ClusterId() ? other.cluster == cluster
-                                                                                             : other.voters == voters;
-                 if (!is_same) foreign_ = other.address;
-                 if (is_same && foreign_ == other.address) foreign_.reset();
-                 has_found_own_cluster_ |= is_same && other.id != id;
-               });
+    node.AskAt(
+        address, [this, id = own->id(), mine = report::MembershipOf(own->report())](const node::MemberAnswer& answer) {
+          const pb::Member other = MembersOf({answer}).front();
+          if (other.report().voters().empty() || other.report().membership() != pb::MEMBERSHIP_MEMBER) return;
+          const Membership theirs = report::MembershipOf(other.report());
+          // An imported cluster may have no id yet, in which case the voters are compared instead.
+          const bool have_ids = mine.identity.cluster != ClusterId() && theirs.identity.cluster != ClusterId();
+          const bool is_same = have_ids ? theirs.identity.cluster == mine.identity.cluster : theirs.nodes == mine.nodes;
+          if (!is_same) foreign_ = other.address();
+          if (is_same && foreign_ == other.address()) foreign_.reset();
+          has_found_own_cluster_ |= is_same && other.id() != id;
+        });
   }
 }
 

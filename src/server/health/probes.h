@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "node/context.h"
-#include "server/health/report.h"
+#include "report/member.h"
 #include "stores/node_stores.h"
 
 // Probes with which a node tests itself, so that its reported health does not depend on client traffic. All of them
@@ -27,7 +27,7 @@ class ReadProbe {
   // Reads immediately. Calls `done` within Kubernetes' default probe timeout of one second, after which outcome() has
   // the result.
   void Read(node::Node& node, std::function<void()> done);
-  [[nodiscard]] ReadOutcome outcome() const;
+  [[nodiscard]] pb::ReadOutcome outcome() const;
 
  private:
   void Schedule(node::Node& node, Duration pause);
@@ -37,7 +37,7 @@ class ReadProbe {
   const std::function<void()> on_outcome_;
   node::Timer timer_;
   Instant read_at_;
-  ReadOutcome outcome_ = ReadOutcome::kUnknown;
+  pb::ReadOutcome outcome_ = pb::READ_UNKNOWN;
 };
 
 // Checks that the files of the stores are still at their paths.
@@ -53,6 +53,20 @@ class FileProbe {
   io::Lifetime lifetime_;
 };
 
+// Measures the size of the durable state in the background, because that may read every table file.
+class SizeProbe {
+ public:
+  // Called at every poll. `state` outlives `executor`.
+  void Check(const io::StateStore& state, io::Executor& executor);
+  [[nodiscard]] std::optional<std::uint64_t> bytes() const { return bytes_; }
+
+ private:
+  std::uint64_t polls_ = 0;
+  bool is_running_ = false;
+  std::optional<std::uint64_t> bytes_;
+  io::Lifetime lifetime_;
+};
+
 // Detects a node that belongs to a different cluster from the nodes in its `join` setting. It asks those nodes for
 // their cluster until one of them is in this node's cluster, and again while this node has no leader, because the
 // operator may have moved that member to the other cluster. Outlives the node.
@@ -61,7 +75,7 @@ class JoinProbe {
   explicit JoinProbe(std::vector<Endpoint> join) : join_(std::move(join)) {}
 
   // `members` are the reports of the last poll.
-  void Check(node::Node& node, const std::vector<HealthReport>& members);
+  void Check(node::Node& node, const report::Members& members);
   // Returns an address in `join` that leads to another cluster.
   [[nodiscard]] std::optional<std::string> foreign() const { return IsSettled() ? std::nullopt : foreign_; }
 

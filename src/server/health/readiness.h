@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "report/member.h"
 #include "server/health/phase.h"
-#include "server/health/report.h"
 
 namespace metasrv::server {
 
@@ -18,10 +18,11 @@ using FailedChecks = std::vector<std::pair<std::string, std::string>>;
 // Returns the failed checks that follow from the phase alone, for use before the node exists.
 [[nodiscard]] FailedChecks CheckPhase(Phase phase);
 
-// Returns the failed checks of `member`. The result is empty if and only if Abilities::IsReady holds. Requires: the
-// member has sent a report.
-[[nodiscard]] FailedChecks ChecksOf(const HealthReport& member);
+// Returns the failed checks of `member`. The result is empty if and only if Abilities::IsReady holds.
+[[nodiscard]] FailedChecks ChecksOf(const pb::MemberReport& member);
+// Returns why a read has failed, or an empty string if it has not.
+[[nodiscard]] const char* ReadErrorText(pb::ReadOutcome outcome);
 // Returns a text such as "7 committed entries are not applied yet".
-[[nodiscard]] std::string DescribeLag(const HealthReport& member);
+[[nodiscard]] std::string DescribeLag(const pb::MemberReport& member);
 
 }  // namespace metasrv::server

@@ -20,6 +20,7 @@
 #include "server/config/start_check.h"
 #include "server/logging/file.h"
 #include "server/logging/format.h"
+#include "server/logging/recent.h"
 #include "server/logging/writer.h"
 
 namespace metasrv::server {
@@ -97,6 +98,11 @@ std::shared_ptr<Loggers> loggers;
 std::mutex loggers_mutex;
 std::atomic<LogLevel> taken{LogLevel::kOff};  // their `least`, without the mutex
 
+RecentRecords& Recent() {
+  static RecentRecords& records = *new RecentRecords;  // never destroyed: threads may log until the process exits
+  return records;
+}
+
 std::shared_ptr<Loggers> CurrentLoggers() {
   const std::lock_guard lock(loggers_mutex);
   return loggers;
@@ -129,7 +135,7 @@ class LogTraceSink final : public TraceSink {
     const auto current = CurrentLoggers();
     const LogLevel level = LevelOf(event.kind);
     const auto takes = [level](const spdlog::logger& output) { return output.should_log(ToSpdlog(level)); };
-    if (current == nullptr || std::ranges::none_of(current->engine, takes)) return;
+    if (current == nullptr || (level < LogLevel::kInfo && std::ranges::none_of(current->engine, takes))) return;
     std::string text = "id=" + std::to_string(node.value()) + " ";
     if (event.kind == TraceKind::kInfo || event.kind == TraceKind::kWarning) {
       text += event.text;
@@ -146,6 +152,7 @@ class LogTraceSink final : public TraceSink {
       text += " " + std::to_string(event.a) + " " + std::to_string(event.b);
       if (!event.text.empty()) text += ": " + event.text;
     }
+    Recent().Add(level, text);
     LogTo(current->engine, level, text, {});
   }
 
@@ -210,8 +217,11 @@ void AwaitLog() { LogWriter::WaitForAll(kPatience); }
 bool LogTakes(LogLevel level) { return level >= taken.load(std::memory_order_relaxed); }
 
 void Log(LogLevel level, std::string_view message, std::source_location where) {
+  Recent().Add(level, message);
   if (const auto current = CurrentLoggers()) LogTo(current->own, level, message, where);
 }
+
+std::vector<std::string> RecentLog() { return Recent().Lines(); }
 
 void LogAudit(LogLevel level, std::string_view message, std::source_location where) {
   if (const auto current = CurrentLoggers()) LogTo(current->audit, level, message, where);

@@ -5,6 +5,7 @@
 #include <source_location>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "common/trace.h"
 #include "server/config/config.h"
@@ -28,6 +29,9 @@ void AwaitLog();
 
 // Has one record of this program written in the background. Thread-safe, and never waits for a sink.
 void Log(LogLevel level, std::string_view message, std::source_location where = std::source_location::current());
+
+// Returns the last records from `INFO` up, whatever the sinks take, without the audit trail and the texts of clients.
+[[nodiscard]] std::vector<std::string> RecentLog();
 
 // Whether any sink takes such records of this program. Thread-safe, and costs nothing.
 [[nodiscard]] bool LogTakes(LogLevel level);

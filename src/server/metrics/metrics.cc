@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "node/peers/addresses.h"
+#include "report/json.h"
 #include "server/api/status_text.h"
 #include "server/api/version.h"
 #include "server/archive/render.h"
@@ -168,9 +169,9 @@ void AppendTransferFamilies(const node::SnapshotFigures& transfers, std::vector<
 // Ours. `node` is empty for a finding about the cluster. That series always exists, so that 0 differs from absent.
 MetricFamily FindingsFamily(const std::vector<Finding>& findings) {
   std::map<std::array<std::string, 3>, double> counts;
-  for (const FindingCode& code : codes::kAll) counts[{std::string(code.name), ToString(code.severity), ""}] = 0;
+  for (const FindingCode& code : codes::kAll) counts[{std::string(code.name), report::NameOf(code.severity), ""}] = 0;
   for (const Finding& finding : findings) {
-    ++counts[{std::string(finding.code.name), ToString(finding.code.severity),
+    ++counts[{std::string(finding.code.name), report::NameOf(finding.code.severity),
               finding.node ? std::to_string(*finding.node) : ""}];
   }
   MetricFamily family{
@@ -274,7 +275,7 @@ void Metrics::SetExposures(const std::vector<access::Exposure>& exposures) {
           .Help("1 when a caller without credentials can read, write or send control requests through the port")
           .Register(registry_);
   for (const access::Exposure& exposure : exposures) {
-    family.Add({{"port", exposure.port}, {"action", exposure.ability}}).Set(exposure.is_open ? 1 : 0);
+    family.Add({{"port", ToString(exposure.port)}, {"action", exposure.ability}}).Set(exposure.is_open ? 1 : 0);
   }
 }
 

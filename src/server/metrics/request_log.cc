@@ -38,7 +38,7 @@ std::string Describe(const node::Outcome& result) {
   return "raft.client_write res ok: forwarded to node " + leader;
 }
 
-// A client's texts are quoted, so that they cannot pass for another field.
+// A client's texts are quoted, so that they cannot pass for another field, and so that bug reports omit them.
 std::string Describe(const top::SlowCall& call) {
   std::ostringstream out;
   out << "call=" << call.name << " key=" << std::quoted(call.key) << " user=" << std::quoted(call.login)

@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "server/orchestration/decisions.h"
+#include "report/decisions.h"
 
 namespace metasrv::server {
 namespace {
@@ -39,7 +39,7 @@ void SizeEnforcer::Enforce(std::uint64_t size) {
     Warn("The cluster has no leader, and members beyond its declared size of " + std::to_string(size) +
          " are down. Only a quorum can remove them: go back to the former size, then shrink again");
   }
-  const auto member = NextToRemove(size, membership, health_.poller().reports(), unreachable);
+  const auto member = report::NextToRemove(size, membership, health_.poller().members(), unreachable);
   if (member && node_.raft().leads()) return Remove(*member, size);
   ReadLater();
 }

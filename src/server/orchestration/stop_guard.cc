@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/orchestration/decisions.h"
+#include "report/decisions.h"
 
 namespace metasrv::server {
 namespace {
+
+using report::StopVerdict;
 
 // The node gives up waiting only after this many consecutive rounds in which waiting could not help, so that one late
 // report does not cost the quorum.
@@ -26,7 +28,7 @@ StopGuard::StopGuard(Platform& platform, node::Node& node, Health& health, Durat
       stop_(std::move(stop)),
       random_(platform.RandomSeed()),
       timer_(platform.loop()) {
-  health_.SetStop(StopState::kWaiting);
+  health_.SetStop(pb::STOP_WAITING);
   timer_.Set(platform_.clock().Now(), [this] { PollMembers(); });
 }
 
@@ -35,17 +37,17 @@ void StopGuard::PollMembers() {
     platform_.log().Warn("`raft_config.stop_wait` has passed: stopping, although the cluster may lose its quorum");
     return stop_();
   }
-  health_.SetStop(StopState::kStopping);
+  health_.SetStop(pb::STOP_STOPPING);
   node_.AskMembers(node::ReportDetail::kBrief,
-                   lifetime_.Guard([this](const auto& answers) { OnReports(ReportsOf(answers)); }));
+                   lifetime_.Guard([this](const auto& answers) { OnReports(MembersOf(answers)); }));
 }
 
-void StopGuard::OnReports(const std::vector<HealthReport>& members) {
+void StopGuard::OnReports(const report::Members& members) {
   const Membership& membership = node_.raft().membership();
-  const StopVerdict verdict = DecideStop(node_.id(), membership, members);
+  const StopVerdict verdict = report::DecideStop(node_.id(), membership, members);
   useless_rounds_ = verdict == StopVerdict::kWaitingCannotHelp ? useless_rounds_ + 1 : 0;
   if (verdict == StopVerdict::kSafe || useless_rounds_ == kUselessRoundsMax) return stop_();
-  health_.SetStop(StopState::kWaiting);
+  health_.SetStop(pb::STOP_WAITING);
   const Instant now = platform_.clock().Now();
   if (verdict == StopVerdict::kNeeded && !has_warned_) {
     has_warned_ = true;
@@ -54,7 +56,7 @@ void StopGuard::OnReports(const std::vector<HealthReport>& members) {
         "removed from the cluster; a second signal stops it now");
   }
   // A leader that waits to stop transfers its leadership, because a leader cannot remove itself from the cluster.
-  if (const auto next = NextLeader(membership, members); next && node_.raft().leads()) {
+  if (const auto next = report::NextLeader(membership, members); next && node_.raft().leads()) {
     static_cast<void>(node_.TransferLeadership(next));
   }
   const auto pause = Duration::Millis(static_cast<std::int64_t>(random_.Between(kPauseMinMillis, kPauseMaxMillis)));

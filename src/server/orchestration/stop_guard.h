@@ -1,7 +1,6 @@
 #pragma once
 
 #include <functional>
-#include <vector>
 
 #include "common/prng.h"
 #include "node/context.h"
@@ -18,7 +17,7 @@ class StopGuard {
 
  private:
   void PollMembers();
-  void OnReports(const std::vector<HealthReport>& members);
+  void OnReports(const report::Members& members);
 
   Platform& platform_;
   node::Node& node_;

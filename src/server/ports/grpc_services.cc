@@ -4,17 +4,20 @@
 #include <utility>
 
 #include "common/escape.h"
+#include "report/json.h"
 
 namespace metasrv::server {
 namespace {
 
 // The texts are escaped, because they may quote a path or a peer, and protobuf strings must be valid UTF-8.
-meta::Diagnosis DiagnosisOf(const std::vector<Finding>& findings, const Site& site) {
+meta::Diagnosis ToMessage(const Diagnosis& found, const Site& site) {
   meta::Diagnosis diagnosis;
-  for (const Finding& finding : findings) {
+  diagnosis.set_verdict(report::NameOf(found.verdict));
+  diagnosis.set_summary(SummaryOf(found.verdict));
+  for (const Finding& finding : found.findings) {
     meta::Diagnosis::Finding& added = *diagnosis.add_findings();
     added.set_code(std::string(finding.code.name));
-    added.set_severity(ToString(finding.code.severity));
+    added.set_severity(report::NameOf(finding.code.severity));
     if (finding.node) added.set_node(*finding.node);
     added.set_text(EscapeControls(finding.text, LineFeeds::kEscaped));
     added.set_remedy(EscapeControls(Advise(finding.remedy, site), LineFeeds::kEscaped));
@@ -46,10 +49,11 @@ GrpcServices::GrpcServices(const ServerOptions& options, Platform& platform, nod
                .admin_address = EscapeControls(options.node.site.admin.address, LineFeeds::kEscaped),
                .command_bytes_max = options.node.command_bytes_max,
                .archives = options.archive.has_value(),
+               .is_admin_port_open = !options.control_refusal.empty(),
                .access = [&health] { return health.Warnings(); },
                .diagnose =
                    [&health, &options](const auto& answers) {
-                     return DiagnosisOf(health.FindingsOf(ReportsOf(answers)), options.node.site);
+                     return ToMessage(health.DiagnosisOf(MembersOf(answers)), options.node.site);
                    }},
       meta_api_(context_, options.client_limits),
       reflection_({"meta.MetaService"}),

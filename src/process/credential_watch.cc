@@ -1,0 +1,99 @@
+#include "process/credential_watch.h"
+
+#include <filesystem>
+#include <utility>
+
+#include "common/result.h"
+#include "io/mutex.h"
+#include "server/config/access.h"
+#include "server/config/protections.h"
+
+namespace metasrv {
+namespace {
+
+using server::Config;
+
+Config WithCredentialsOf(const Config& source, Config config) {
+  config.grpc_api_user = source.grpc_api_user;
+  config.grpc_api_password = source.grpc_api_password;
+  config.grpc_api_password_file = source.grpc_api_password_file;
+  config.grpc_auth = source.grpc_auth;
+  config.raft.raft_secret = source.raft.raft_secret;
+  config.raft.raft_secret_file = source.raft.raft_secret_file;
+  config.raft.raft_accepted_secrets = source.raft.raft_accepted_secrets;
+  config.raft.raft_accepted_secrets_file = source.raft.raft_accepted_secrets_file;
+  return config;
+}
+
+bool HaveSameCredentials(const Config& a, const Config& b) {
+  return LoginsOf(a) == LoginsOf(b) && a.raft.raft_secret == b.raft.raft_secret &&
+         a.raft.raft_accepted_secrets == b.raft.raft_accepted_secrets;
+}
+
+// Makes the checks of a start. A misspelt `read_only` would otherwise let a login write, and a truncated file would
+// open the ports.
+std::expected<void, std::string> CheckReplacement(const Config& in_use, const Config& loaded) {
+  Config next = WithCredentialsOf(loaded, in_use);
+  next.ineffective_keys = loaded.ineffective_keys;
+  RETURN_IF_ERROR(ValidateAddresses(next));
+  RETURN_IF_ERROR(ValidateRaft(next, /*initialised=*/true));
+  RETURN_IF_ERROR(ValidateForPeers(next));
+  RETURN_IF_ERROR(CheckProtections(next));
+  if (GateOptionsOf(next).setup == GateOptionsOf(in_use).setup) return {};
+  return std::unexpected("it turns a protection on or off, which needs a restart");
+}
+
+}  // namespace
+
+struct CredentialWatch::Shared {
+  Shared(Config config, ConfigLoader with_load) : load(std::move(with_load)), in_use(std::move(config)) {}
+
+  [[nodiscard]] Config InUse() {
+    const io::MutexLock lock(mutex);
+    return in_use;
+  }
+  std::expected<void, std::string> Reload();
+
+  const ConfigLoader load;
+  io::Mutex mutex;
+  Config in_use ABSL_GUARDED_BY(mutex);
+  Listener listener ABSL_GUARDED_BY(mutex);
+};
+
+// A node without credentials has nothing to reload, and a pipe cannot be read again.
+CredentialWatch::CredentialWatch(const Config& config, ConfigLoader load)
+    : shared_(std::make_shared<Shared>(config, std::move(load))) {
+  std::error_code error;
+  if (HaveSameCredentials(config, Config()) || !std::filesystem::is_regular_file(config.config_file, error)) return;
+  files_.emplace("Logins and raft secrets", std::vector<std::string>(), [shared = shared_] {
+    const auto reloaded = shared->Reload();
+    return reloaded ? reloaded : std::unexpected("the changed configuration cannot be used: " + reloaded.error());
+  });
+}
+
+Config CredentialWatch::Subscribe(Listener listener) {
+  const io::MutexLock lock(shared_->mutex);
+  shared_->listener = std::move(listener);
+  return shared_->in_use;
+}
+
+std::expected<void, std::string> CredentialWatch::Shared::Reload() {
+  const Config before = InUse();
+  ASSIGN_OR_RETURN(const Config loaded, load());
+  if (HaveSameCredentials(loaded, before)) return {};
+  RETURN_IF_ERROR(CheckReplacement(before, loaded));
+  Config next = WithCredentialsOf(loaded, before);
+  server::AccessUpdate update{server::access::Logins(LoginsOf(next)),
+                              {next.raft.raft_secret, next.raft.raft_accepted_secrets},
+                              DescribeAccess(next).settings,
+                              ShowConfig(next)};
+  // The derivation of the keys has taken long enough to reveal a file that was only half written.
+  ASSIGN_OR_RETURN(const Config again, load());
+  if (!HaveSameCredentials(again, loaded)) return std::unexpected("it is being written");
+  const io::MutexLock lock(mutex);
+  in_use = std::move(next);
+  if (listener) listener(std::move(update));
+  return {};
+}
+
+}  // namespace metasrv

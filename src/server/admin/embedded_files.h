@@ -1,0 +1,12 @@
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+namespace metasrv::server {
+
+// Returns the text of a file of the source tree that the program carries: the cluster page, or a runbook. `path` begins
+// at the root of the tree. src/CMakeLists.txt lists the files.
+[[nodiscard]] std::optional<std::string_view> EmbeddedFile(std::string_view path);
+
+}  // namespace metasrv::server
