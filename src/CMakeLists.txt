@@ -60,11 +60,11 @@ add_custom_command(OUTPUT embedded_files.cc DEPENDS ${embedded_paths} ../cmake/E
 target_sources(metasrv_server PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/embedded_files.cc")
 metasrv_layer(NAME server_commands DIR "${CMAKE_CURRENT_SOURCE_DIR}/server/commands" DEPS metasrv_server_config)
 metasrv_layer(NAME ctl_offline DIR "${CMAKE_CURRENT_SOURCE_DIR}/ctl/backup"
-              FOLDERS ../archive ../files ../history ../sources ../tenant ../terminal ../values
+              FOLDERS ../archive ../catalog ../files ../history ../sources ../tenant ../terminal ../values
               DEPS metasrv_restore zstd::zstd ZLIB::ZLIB nlohmann_json::nlohmann_json absl::str_format absl::strings absl::time)
 metasrv_layer(NAME ctl_init DIR "${CMAKE_CURRENT_SOURCE_DIR}/ctl/init"
               DEPS metasrv_server_config absl::strings nlohmann_json::nlohmann_json OpenSSL::Crypto tomlplusplus::tomlplusplus)
-metasrv_layer(NAME ctl DIR "${CMAKE_CURRENT_SOURCE_DIR}/ctl/cli" FOLDERS ../bucket ../cluster ../dump ../kv ../lua ../members ../top
+metasrv_layer(NAME ctl DIR "${CMAKE_CURRENT_SOURCE_DIR}/ctl/cli" FOLDERS ../bucket ../cluster ../dump ../kv ../lua ../members ../sizes ../top
               DEPS metasrv_ctl_offline metasrv_ctl_init metasrv_io_posix metasrv_client metasrv_report metasrv_usage CLI11::CLI11 lua::lua
               tomlplusplus::tomlplusplus Threads::Threads)
 metasrv_layer(NAME bench FOLDERS catalog DEPS metasrv_backup_file metasrv_client metasrv_usage metasrv_rpc metasrv_io_posix

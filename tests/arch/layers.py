@@ -41,7 +41,7 @@ MEMORY_LIMIT = r"src/client/memory_limit\.h"  # for its structs
 START_CHECKS = r"src/io/(objects/\w+|s3/location|posix/(bind_port|posix_file_system|socket_address|tls))\.h"  # what server/config asks before a start
 SERVER = r"src/server/(?!config/|memory/|commands/|logging/(?!logger|filter))"  # what runs on every platform
 STORES = r"src/io/real/((directory|log|objects|state)/)?\w+\.h"  # without RocksDB
-OFFLINE_COMMANDS = r"src/ctl/(archive|backup|files|history|sources|tenant|terminal|values)/"
+OFFLINE_COMMANDS = r"src/ctl/(archive|backup|catalog|files|history|sources|tenant|terminal|values)/"
 
 # layer -> (own headers it may see, third-party families it may see). A layer always sees its own directory.
 LAYERS = {

@@ -6,6 +6,7 @@
 
 #include <map>
 #include <nlohmann/json.hpp>
+#include <ranges>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -18,6 +19,7 @@
 #include "sm/operation_traits.h"
 #include "sm/operations.h"
 #include "tests/archive/recording.h"
+#include "tests/ctl/stored_message.h"
 #include "tests/ctl/tool_backends.h"
 #include "tests/sm/random_commands.h"
 #include "tests/sm/scanner.h"
@@ -25,6 +27,7 @@
 namespace metasrv::ctl {
 namespace {
 
+using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using Arguments = std::vector<std::string>;
 using Lines = std::vector<nlohmann::json>;
@@ -301,6 +304,11 @@ pb::Command DeleteAt(std::uint64_t time_ms, const std::string& key) {
   return command;
 }
 
+Arguments KeysIn(const UndoPlan& plan) {
+  const auto keys = std::views::keys(plan.keys);
+  return {keys.begin(), keys.end()};
+}
+
 // In this fixture, entries 2 and 3 set the keys "a" and "b" to "old".
 class Undoing : public ::testing::Test {
  protected:
@@ -367,13 +375,103 @@ TEST_F(Undoing, ARangeTakesOnlyTheClientAndThePrefixOfItsFilter) {
   EXPECT_THAT(Plan("4..5", {.login = "nobody"}).error(), HasSubstr("has changed no key"));
 }
 
-TEST_F(Undoing, ThePlanForOneEntryListsTheOtherEntriesOfItsStatementOrConnection) {
+TEST_F(Undoing, ThePlanForOneEntryListsTheOtherEntriesWithItsQueryId) {
   Write("q", "a", "1");
   Write("", "c", "1");
   Write("q", "b", "1");
-  Write("", "d", "1");
-  EXPECT_THAT(Plan("6").value().siblings, HasSubstr("(1):\n  entry 4: a\nRevert all with `undo --query q`"));
-  EXPECT_THAT(Plan("5").value().siblings, HasSubstr("entry 7: d\nRevert all with `undo 5..7 --client 10.0.0.1:5`"));
+  EXPECT_THAT(Plan("6").value().statement_text, HasSubstr("(1):\n  entry 4: a\nRevert all with `undo --query q`"));
+}
+
+TEST_F(Undoing, ADropWithoutQueryIdIsGroupedWithItsOwnershipAndWithNoOtherWrite) {
+  const std::string owner = "__fd_object_owners/t/table-by-id/7";
+  for (const char* key : {"__fd_table_by_id/7", "__fd_table_by_id/8"})
+    Write("setup", key, StoredMessage({{22, "empty"}}));
+  Write("setup", owner, StoredMessage({{1, "dev"}}));
+  Write("", "__fd_table_by_id/7", StoredMessage({{22, "one row"}}));
+  Write("", "__fd_table_by_id/7", StoredMessage({{22, "one row"}, {24, "2027"}}));  // entry 8
+  Write("", "__fd_table_by_id/8", StoredMessage({{22, "one row"}}));
+  past_.Add(DeleteAt(1000, owner));
+  for (const char* entry : {"8", "10"}) {
+    const UndoPlan plan = Plan(entry).value();
+    EXPECT_THAT(KeysIn(plan), ElementsAre(owner, "__fd_table_by_id/7"));
+    EXPECT_THAT(plan.keys.at("__fd_table_by_id/7").old->data(), HasSubstr("one row"));
+    EXPECT_THAT(plan.statement_text, HasSubstr("grouped by the object"));
+  }
+  EXPECT_THAT(KeysIn(Plan("9").value()), ElementsAre("__fd_table_by_id/8"));
+  EXPECT_THAT(KeysIn(Plan("8..8").value()), ElementsAre("__fd_table_by_id/7"));
+}
+
+TEST_F(Undoing, ADroppedRoleIsGroupedWithWhatItLeftToTheAdministrator) {
+  const std::string owners = "__fd_object_owners/t/table-by-id/";
+  Write("setup", "__fd_roles/t/dev", StoredMessage({{1, "dev"}}));
+  for (const char* id : {"7", "8"}) Write("setup", owners + id, StoredMessage({{1, "dev"}}));
+  Write("", owners + "7", StoredMessage({{1, "ops"}}));
+  Write("", owners + "8", StoredMessage({{1, "account_admin"}}));
+  past_.Add(DeleteAt(1000, "__fd_roles/t/dev"));
+  EXPECT_THAT(KeysIn(Plan("9").value()), ElementsAre(owners + "8", "__fd_roles/t/dev"));
+}
+
+TEST_F(Undoing, AnObjectThatWasDroppedTwiceIsGroupedOnlyWithItsOwnDrop) {
+  const std::string owner = "__fd_object_owners/t/udf-by-name/f";
+  for (const char* version : {"first", "second"}) {
+    for (const std::string& key : {std::string("__fd_udfs/t/f"), owner}) Write("", key, version);
+    for (const std::string& key : {std::string("__fd_udfs/t/f"), owner}) past_.Add(DeleteAt(1000, key));
+  }
+  const UndoPlan plan = Plan("10").value();
+  EXPECT_EQ(plan.entry_count, 2U);
+  EXPECT_EQ(plan.keys.at(owner).old->data(), "second");
+}
+
+TEST_F(Undoing, AKeySpaceOfALaterDatabendIsRefused) {
+  Write("q", "a", "1");
+  Write("q", "__fd_never_seen/t/x", "1");
+  EXPECT_THAT(Plan("4..5").error(), HasSubstr("does not know Databend's key __fd_never_seen/t/x"));
+}
+
+// In this fixture, the tenants `default` and `acme` each have a table sales.orders, and entry 10 renames the first.
+class NamedTables : public Undoing {
+ protected:
+  NamedTables() {
+    Write("", "__fd_database_id_to_name/1", StoredMessage({{1, "default"}, {2, "sales"}}));
+    Write("", "__fd_database_id_to_name/2", StoredMessage({{1, "acme"}, {2, "sales"}}));
+    Write("", "__fd_table_id_to_name/7", "\x08\x01" + StoredMessage({{2, "orders"}}));
+    Write("", "__fd_table_id_to_name/8", "\x08\x02" + StoredMessage({{2, "orders"}}));
+    Write("", "__fd_table_by_id/7", "before");
+    Write("", "__fd_table_by_id/8", "other tenant");
+    Write("", "__fd_table_id_to_name/7", "\x08\x01" + StoredMessage({{2, "old"}}));
+    Write("", "__fd_table_by_id/7", "after");
+    past_.Add(DeleteAt(1000, "__fd_table_by_id/7"));
+    past_.WriteWholeArchive();
+  }
+
+  // Returns "INDEX OBJECT" for each line.
+  Arguments Objects(const Arguments& arguments) {
+    Arguments texts;
+    for (const nlohmann::json& row : past_.Run(arguments).value_or(Lines()))
+      texts.push_back(std::to_string(row.value("index", 0)) + " " + row["object"]["text"].get<std::string>());
+    return texts;
+  }
+};
+
+TEST_F(NamedTables, HistoryShowsAndSelectsTheNameOfTheMoment) {
+  EXPECT_THAT(Objects({"history", "__fd_table_by_id/7"}),
+              ElementsAre("8 table sales.orders", "11 table sales.old", "12 table sales.old"));
+  EXPECT_THAT(Objects({"history", "--table", "sales.orders", "--since", "8"}),
+              ElementsAre("8 table sales.orders", "9 table sales.orders of tenant acme"));
+  EXPECT_THAT(Objects({"history", "--database", "sales", "--tenant", "acme", "--since", "8"}),
+              ElementsAre("9 table sales.orders of tenant acme"));
+  EXPECT_THAT(Objects({"history", "--deleted"}), ElementsAre("12 table sales.old"));
+}
+
+TEST_F(NamedTables, DiffSelectsByTheNameOnEitherSide) {
+  EXPECT_THAT(Objects({"diff", "--from", "9", "--table", "orders"}),
+              ElementsAre("0 table sales.orders", "0 table sales.old"));
+}
+
+TEST_F(NamedTables, UndoRefusesANameThatFitsTwoObjects) {
+  EXPECT_THAT(past_.PlanUndo("8..9", {.object = {kTableKind, "sales.orders"}}).error(), HasSubstr("add --tenant"));
+  EXPECT_THAT(KeysIn(past_.PlanUndo("8..9", {.object = {kTableKind, "sales.orders", "acme"}}).value()),
+              ElementsAre("__fd_table_by_id/8"));
 }
 
 TEST_F(Undoing, SkipsIdGeneratorsAndWarnsOfAVacuum) {
@@ -560,7 +658,7 @@ TEST_F(Undoing, LaterWritesToItsLeasesAndGeneratorsAreNoConflictAndNoPartOfTheSt
   EXPECT_EQ(plan.keys.size(), 1U);
   EXPECT_EQ(plan.kept_writes, 2U);
   EXPECT_EQ(plan.later_count, 0U);
-  EXPECT_EQ(Plan("5").value().siblings, "");
+  EXPECT_EQ(Plan("5").value().statement_text, "");
 }
 
 TEST(PurgedBackup, HasRequestsBeforeItsStateAndChangesAfterIt) {

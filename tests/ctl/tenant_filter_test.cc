@@ -230,6 +230,26 @@ TEST(TenantFilter, LeasesGeneratorsAndLabelsNeedNoFlagUnderAnyName) {
   }
 }
 
+TEST(TenantFilter, ALabelThatMayBeAnotherTenantsIsKeptOnlyOnRequest) {
+  const Lines tenants = {"__fd_settings/ta/x = -", "__fd_settings/tb/x = -"};
+  for (const char* label : {"load-1 ~ label", "tb/load-1 ~ label"}) {
+    EXPECT_THAT(Filter(tenants + Lines{label}, {.tenant = "ta"}).error, HasSubstr("choose with --unmarked")) << label;
+    EXPECT_EQ(Filter(tenants + Lines{label}, {.tenant = "ta", .unmarked = Unmarked::kKeep}).kept, "1 3") << label;
+  }
+  EXPECT_EQ(Filter(tenants + Lines{"ta/load-1 ~ label"}, {.tenant = "ta"}).kept, "1 3");
+}
+
+TEST(TenantFilter, SharesClonesAndNetworkRulesGoWithTheirTenant) {
+  const Lines own = kDatabase + kTable +
+                    Lines{"__fd_table/11/t1 = 101", "__fd_table_clone_by_group/5/101 = 100", "__fd_data_share/ta/s = 7",
+                          "__fd_data_share_by_id/7 = -", "__fd_network_rule/ta/r = -"};
+  const Lines foreign = {"__fd_data_share/tb/s = 8", "__fd_data_share_by_id/8 = -",
+                         "__fd_external_access_integration/tb/i = -", "__fd_table_clone_by_group/5/202 = 101"};
+  const Outcome outcome = Filter(own + foreign, {.tenant = "ta"});
+  EXPECT_EQ(outcome.error, "");
+  EXPECT_EQ(outcome.kept, "1 2 3 4 5 6 7 8 9 10");
+}
+
 TEST(TenantFilter, APermanentRecordOfAnUnknownKindIsAnError) {
   for (const char* record : {"load-1 = label", "__fd_never_seen/ta/1 = 7", "__fd_never_seen = -"}) {
     EXPECT_THAT(Filter({record}, {.tenant = "ta"}).error, HasSubstr("did not mark all")) << record;

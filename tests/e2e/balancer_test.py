@@ -105,6 +105,7 @@ class Balancer(ClusterTest):
         self.assertEqual("app/a\napp/b\n", self.tool("list", "--prefix", "app/"))
         self.assertEqual("PUT\tapp/a\t1\n", self.first_line("kv watch", "app/", "--initial"))
         self.assertIn("app/a", self.first_line("watch", "--prefix", "app"))
+        self.assertEqual(2, self.json("sizes")["all"]["records"])
         self.assertIn("app 2\n", self.tool("keys-layout", "--live"))
         self.assertIn("49", self.tool("lua", "--script", f"print(metactl.to_string(metactl.new_grpc_client('{self.address}'):get('app/a').data[1]))"))
         self.assertIn("2 connections created", self.tool("bench-client-num-conn", "--num", "2"))

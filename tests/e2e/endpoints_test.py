@@ -80,6 +80,7 @@ class FirstEndpoint(WithContext):
         expect("list", state, "--prefix", key)
         expect("watch", "INIT", "--prefix", "app", run=self.first_line)
         expect("export", key, "--require-confirmed")
+        expect("sizes", "app/")
         expect("keys-layout", "app", "--live")
         expect("bench-client-num-conn", r"Ok\(None\)", "--num", "1")
         expect("upsert", "result", "--key", "other", "--value", "1")

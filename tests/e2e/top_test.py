@@ -65,7 +65,8 @@ class Top(ClusterTest):
         self.assertRegex(shown, r"\nFAILED CONDITION .*\ncontended +3 +root@127.0.0.201 100%\n\n")
         self.assertRegex(shown, rf"\nSLOWEST .*\n *[\d.]+s .* transaction.* \(cause: peer\) +slow/key +root@127.0.0.1:\d+ +{QUERY_ID}\n")
         calls = json.loads(top(follower, "--output", "json"))["calls"]
-        self.assertEqual([("mget", 10_400)], [(call["name"], call["count"]) for call in calls[:1]])
+        name_lookups = 3  # Each `top` so far has made one.
+        self.assertEqual([("mget", 10_400 + name_lookups)], [(call["name"], call["count"]) for call in calls[:1]])
         wait_for("the slow call in the log", lambda: QUERY_ID in leader.logged())
         self.assertRegex(leader.logged().replace('\\"', '"'),
                          rf'Elapsed: total: \d+ms; write; .*key="slow/key" user="root" address=127.0.0.1:\d+ '

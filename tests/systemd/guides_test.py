@@ -207,7 +207,7 @@ class Guides(MachineTest):
         wait_for("the deletion in the archive", lambda: query in self.follow("recover/undo.md", 0))
         self.assertNotIn(ROLE, self.tool("kv", "list"))
         self.follow("recover/undo.md", 1)
-        self.assertRegex(self.follow("operate/dropped-tables.md"), r"__fd_roles +1 +\d+")
+        self.assertRegex(self.follow("operate/dropped-tables.md"), r"__fd_roles/ +default +\d+ bytes +1 ")
         self.expect_keys()
 
     def back_up(self):

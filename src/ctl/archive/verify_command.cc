@@ -173,8 +173,9 @@ class ArchiveVerifier {
   std::expected<std::size_t, std::string> ReplayFrom(const archive::Interval& interval,
                                                      std::span<const archive::FullBackup> fulls) {
     const archive::FullBackup& base = fulls.front();
-    const auto state = ReplayPlan(archive_, PlanFrom(interval, base, {}), temp_dir_,
-                                  [this](const archive::TimedEntry&, const sm::Applied&) { ++entries_; });
+    const auto state =
+        ReplayPlan(archive_, PlanFrom(interval, base, {}), temp_dir_,
+                   {.on_applied = [this](const archive::TimedEntry&, const sm::Applied&) { ++entries_; }});
     if (state) {
       const restore::Replayed& replayed = (*state)->replayed();
       ++valid_full_backups_;

@@ -296,10 +296,16 @@ class Parser {
   }
 
   void DeclareHistoryCommands() {
-    auto* history = table_.Add("history", "Print each change of a key or a prefix, with its origin", HistoryCommand{});
-    auto* keys = history->app->add_option_group("keys")->require_option(1);
-    keys->add_option("KEY,--key", history->command.key, "Key to follow")->check(TextOnly);
-    keys->add_option("--prefix", history->command.prefix, "Follow all keys that begin with this")->check(TextOnly);
+    auto* history =
+        table_.Add("history", "Print each change of a table, a user or a key, with its origin", HistoryCommand{});
+    auto* keys = history->app->add_option_group("what")->require_option();
+    auto* key = keys->add_option("KEY,--key", history->command.key, "Key to follow")->check(TextOnly);
+    keys->add_option("--prefix", history->command.prefix, "Follow all keys that begin with this")
+        ->check(TextOnly)
+        ->excludes(key);
+    AddObjectFilter(keys, history->command.object);
+    keys->add_flag("--deleted", history->command.only_deletions, "Only deleted records and dropped columns");
+    history->app->add_flag("--brief", history->command.is_brief, "Print one line for each change, without values");
     history->app->add_option("--since", history->command.since, PointHelp("First entry"));
     history->app->add_option("--until", history->command.until, PointHelp("Last entry"));
     AddTimeline(history->app, history->command.source);
@@ -308,6 +314,7 @@ class Parser {
     diff->app->add_option("--from", diff->command.from, PointHelp("The old state"))->required();
     diff->app->add_option("--to", diff->command.to, "The new state, likewise; by default the end");
     diff->app->add_option("--prefix", diff->command.prefix, "Only keys that begin with this")->check(TextOnly);
+    AddObjectFilter(diff->app, diff->command.object);
     AddTimeline(diff->app, diff->command.source);
     AddClusterAddress(diff);
     DeclareUndo();
@@ -335,6 +342,7 @@ class Parser {
     undo->app->add_option("--prefix", filter.prefix, "Only keys that begin with this")
         ->check(NotEmpty)
         ->check(TextOnly);
+    AddObjectFilter(undo->app, filter.object);
     undo->app->add_flag("--apply", undo->command.apply, "Carry the plan out; without it, only print it");
     undo->app->add_flag("--in-steps", undo->command.in_steps, "Use several transactions; can be resumed, not atomic");
     undo->app->add_flag("--any-cluster", undo->command.any_cluster, "Do not check that the history is this cluster's");
@@ -352,6 +360,8 @@ class Parser {
                                 "the directory of --output, $TMPDIR or /var/tmp");
     filter->app->get_option("--temp-dir")->remove_needs(from->excludes("--input"));
     filter->app->add_flag("--dry-run", filter->command.dry_run, "Only check, and name every problem");
+    filter->app->add_flag("--json", filter->command.json, "With --dry-run: print the counts as JSON lines")
+        ->needs("--dry-run");
     AddChoice<Unmarked>(filter->app, "--unmarked", filter->command.unmarked,
                         {{"fail", Unmarked::kFail}, {"drop", Unmarked::kDrop}, {"keep", Unmarked::kKeep}},
                         "What becomes of records that no tenant claims");
@@ -393,6 +403,11 @@ class Parser {
         table_.Add("top", "Show the cluster's busiest calls, keys and clients of the last minute", TopCommand{});
     table_.AddVia(top, kAdminDefault);
     top->app->add_flag("--once", top->command.once, "Print one report, also in a terminal");
+    auto* sizes = table_.Add("sizes", "Print which tables, databases and tenants take the space", SizesCommand{});
+    table_.AddGrpcAddress(sizes);
+    AddSourcePoint(sizes->app, sizes->command.from, context_.archive, "$TMPDIR or /var/tmp")
+        ->excludes("--grpc-api-address");
+    AddBackupFile(sizes->app, sizes->command.from);
     auto* bug = table_.Add("bug-report", "Collect versions, settings, metrics and logs of all members into one file",
                            BugReportCommand{});
     bug->app->add_option("FILE", bug->command.file, "New file to write [default: databend-meta-report-TIME.json]")

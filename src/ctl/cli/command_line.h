@@ -16,6 +16,7 @@
 #include "ctl/init/command.h"
 #include "ctl/kv/commands.h"
 #include "ctl/members/commands.h"
+#include "ctl/sizes/command.h"
 #include "ctl/tenant/command.h"
 
 namespace metasrv::ctl {
@@ -113,6 +114,7 @@ struct TopCommand {
   Via via;
   bool once = false;  // no live view, even in a terminal
   bool json = false;
+  std::string client_port = {};  // that of the chosen node; empty if the tool has reached only its admin port
 };
 struct BenchConnectionsCommand {
   std::string grpc_address;
@@ -140,7 +142,7 @@ using Command =
                  DumpLogCommand, BackupStatusCommand, BackupVerifyCommand, BackupPruneCommand, BackupNowCommand,
                  HistoryCommand, DiffCommand, UndoCommand, InitCommand, KvGetCommand, KvPutCommand, KvListCommand,
                  KvDeleteCommand, KvWatchCommand, ListMembersCommand, RemoveMemberCommand, ForceQuorumCommand,
-                 CanStopCommand, WaitReadyCommand, RaftDirCommand, BugReportCommand>;
+                 CanStopCommand, WaitReadyCommand, RaftDirCommand, BugReportCommand, SizesCommand>;
 
 // The command line asked for a text instead of an action: help, version or a usage error.
 struct Message {

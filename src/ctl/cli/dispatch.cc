@@ -51,6 +51,11 @@ class Dispatcher {
     AskForCluster(command.source, terminal_);
     return GetFromPast(command, backends_, terminal_);
   }
+  CommandResult operator()(SizesCommand& command) const {
+    if (!command.from.url.empty()) return Call(command);
+    ASSIGN_OR_RETURN(const Probe node, Choose<SizesCommand>({GrpcAddresses(command.grpc_address)}));
+    return Call(command, node);
+  }
   CommandResult operator()(StatusCommand& command) const {
     RETURN_IF_ERROR(ChooseClientPort(command));
     ASSIGN_OR_RETURN(exit_status_, ShowStatus(command, terminal_));
@@ -79,7 +84,7 @@ class Dispatcher {
       return Call(command, node);
     } else if constexpr (requires { command.via; }) {
       if constexpr (requires { command.relays; }) command.relays = !IsUpstreamForm(command.via);
-      ASSIGN_OR_RETURN(const std::string admin_address, ChooseAdminPort<T>(command.via));
+      ASSIGN_OR_RETURN(const std::string admin_address, ChooseAdminPort(command));
       return Call(command, admin_address);
     } else {
       if constexpr (kIsOneOf<T, HistoryCommand, DiffCommand>) AskForCluster(command.source, terminal_);
@@ -130,10 +135,12 @@ class Dispatcher {
   }
 
   template <class T>
-  [[nodiscard]] std::expected<std::string, std::string> ChooseAdminPort(const Via& via) const {
+  [[nodiscard]] std::expected<std::string, std::string> ChooseAdminPort(T& command) const {
+    const Via& via = command.via;
     if (IsUpstreamForm(via)) return via.endpoints.front().admin;
     ASSIGN_OR_RETURN(const Probe node, Choose<T>(via));
     ASSIGN_OR_RETURN(const Probe port, WithContextHint(FindAdminPortOf(node, kSubstituteOf<T>)));
+    if constexpr (requires { command.client_port; }) command.client_port = node.address.grpc;
     const std::string& address = port.address.admin;
     if (kSubstituteOf<T> == Substitute::kAsLastResort && port.id != node.id)
       PrintOneLine(terminal_.err, "Warning: " + address + " leads to another member than " + node.address.text());
@@ -153,6 +160,8 @@ bool CallsNodes(const Command& command) {
   const auto calls = []<class T>(const T& one) {
     if constexpr (std::is_same_v<T, ExportCommand>) {
       return one.from.url.empty() && !one.raft_dir;
+    } else if constexpr (std::is_same_v<T, SizesCommand>) {
+      return one.from.url.empty();
     } else if constexpr (kIsOneOf<T, HistoryCommand, DiffCommand>) {
       return !one.source.cluster_address.empty();
     } else if constexpr (kIsOneOf<T, GetCommand, KvGetCommand>) {

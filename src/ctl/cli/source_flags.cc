@@ -94,4 +94,26 @@ std::vector<CLI::Option*> AddTimeline(CLI::App* app, TimelineSource& source) {
   return options;
 }
 
+void AddObjectFilter(CLI::App* app, ObjectFilter& filter) {
+  std::vector<CLI::Option*> kinds;
+  const auto add = [&](const char* name, std::string_view kind, const char* help) {
+    const auto take = [&filter, kind](const std::string& text) {
+      filter.kind = kind;
+      filter.name = text;
+    };
+    CLI::Option* const option = app->add_option_function<std::string>(name, take, help)->check(NotEmpty);
+    for (CLI::Option* other : kinds) option->excludes(other);
+    kinds.push_back(option);
+  };
+  add("--table", kTableKind, "Only this table or view, as in sales.orders");
+  add("--database", kDatabaseKind, "Only this database and its tables");
+  add("--sql-user", kUserKind, "Only this user of Databend; --user is your own login");
+  add("--role", kRoleKind, "Only this role and what it owns");
+  app->add_option("--tenant", filter.tenant, "Only objects of this tenant")->check(NotEmpty);
+}
+
+void AddBackupFile(CLI::App* app, SourceOptions& source) {
+  AddPath(app, "--db", source, SourceOptions::Kind::kFile, "Backup file to read")->excludes("--from");
+}
+
 }  // namespace metasrv::ctl

@@ -32,5 +32,9 @@ CLI::Option* AddSourcePoint(CLI::App* app, SourceOptions& source, const std::str
                             const std::string& temp_dir);
 // Adds the source options of the commands that read a cluster's past: `history`, `get --at`, `diff` and `undo`.
 std::vector<CLI::Option*> AddTimeline(CLI::App* app, TimelineSource& source);
+// Adds the options that select records by the name of their object.
+void AddObjectFilter(CLI::App* app, ObjectFilter& filter);
+// Adds --db to the options of AddSourcePoint.
+void AddBackupFile(CLI::App* app, SourceOptions& source);
 
 }  // namespace metasrv::ctl

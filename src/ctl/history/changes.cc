@@ -45,6 +45,20 @@ void VisitChanges(const sm::Applied& applied, const KeyFilter& keys,
   }
 }
 
+void FollowNames(const sm::Applied& applied, Names& names) {
+  for (const std::string_view prefix : Names::kPrefixes) {
+    VisitChanges(applied, {std::string(prefix)}, [&names](const KeyChange& change) {
+      if (change.after != nullptr) names.Add(change.key, change.after->data());
+    });
+  }
+}
+
+std::optional<ObjectName> SelectedObject(const ObjectFilter& filter, const KeyChange& change, const Names& names) {
+  return filter.Select(change.key, change.before.get(), names).or_else([&] {
+    return filter.Select(change.key, change.after.get(), names);
+  });
+}
+
 void VisitRequestedWrites(const pb::Command& command, const KeyFilter& keys, const WriteVisitor& visit) {
   const WriteVisitor filtered = [&](const KeyFilter& target, bool is_delete, const std::string* value) {
     if (keys.Overlaps(target)) visit(target, is_delete, value);
@@ -58,6 +72,12 @@ void VisitRequestedWrites(const pb::Command& command, const KeyFilter& keys, con
     VisitOperation(operation, filtered);
     return false;
   });
+}
+
+bool IsSameValue(const meta::SeqV* a, const meta::SeqV* b) {
+  if (a == nullptr || b == nullptr) return a == b;
+  return a->data() == b->data() && a->meta().has_expire_at() == b->meta().has_expire_at() &&
+         sm::ExpireMillis(a->meta().expire_at()) == sm::ExpireMillis(b->meta().expire_at());
 }
 
 bool HasExpired(const meta::SeqV& record, WallMillis now) {

@@ -2,11 +2,13 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "common/time.h"
 #include "consensus/types.h"
+#include "ctl/catalog/object_filter.h"
 #include "log.pb.h"
 #include "sm/applied.h"
 
@@ -36,11 +38,19 @@ struct KeyChange {
 void VisitChanges(const sm::Applied& applied, const KeyFilter& keys,
                   const std::function<void(const KeyChange&)>& visit);
 
+// Moves the moment of `names` to the end of this entry.
+void FollowNames(const sm::Applied& applied, Names& names);
+// Returns the object that `filter` selects in the old or the new record of a change, or nullopt.
+[[nodiscard]] std::optional<ObjectName> SelectedObject(const ObjectFilter& filter, const KeyChange& change,
+                                                       const Names& names);
+
 // Visits the writes that `command` requests in any of its branches. `value` is null for a deletion, or if the command
 // does not contain the value.
 using WriteVisitor = std::function<void(const KeyFilter& target, bool is_delete, const std::string* value)>;
 void VisitRequestedWrites(const pb::Command& command, const KeyFilter& keys, const WriteVisitor& visit);
 
+// Compares the data and the expiry, and ignores the seq.
+[[nodiscard]] bool IsSameValue(const meta::SeqV* a, const meta::SeqV* b);
 [[nodiscard]] bool HasExpired(const meta::SeqV& record, WallMillis now);
 // Returns whether the change only removes a record that had expired before `time`, the time of its entry.
 [[nodiscard]] bool IsExpiry(const KeyChange& change, WallMillis time);

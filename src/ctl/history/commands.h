@@ -3,6 +3,7 @@
 #include <optional>
 #include <string>
 
+#include "ctl/catalog/object_filter.h"
 #include "ctl/history/live_cluster.h"
 #include "ctl/sources/backends.h"
 #include "ctl/sources/options.h"
@@ -25,6 +26,9 @@ struct HistoryCommand {
   std::optional<std::string> since;
   std::optional<std::string> until;
   bool json = false;
+  ObjectFilter object = {};
+  bool only_deletions = false;
+  bool is_brief = false;
 };
 
 struct DiffCommand {
@@ -33,6 +37,7 @@ struct DiffCommand {
   std::optional<std::string> to;
   std::string prefix;
   bool json = false;
+  ObjectFilter object = {};
 };
 
 struct GetAtCommand {
@@ -48,6 +53,7 @@ struct UndoFilter {
   std::string client = {};  // "host" or "host:port"
   std::string login = {};
   std::string prefix = {};
+  ObjectFilter object = {};  // selects whole entries, so that a transaction is never reverted in part
 };
 
 struct UndoCommand {

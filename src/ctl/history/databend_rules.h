@@ -10,7 +10,7 @@
 #include "meta.pb.h"
 #include "sm/read.h"
 
-// What `undo` knows about Databend's keys (history.md). A null record means that the key is absent.
+// What a change of one of Databend's records means for `undo` (history.md). A null record means that the key is absent.
 namespace metasrv::ctl {
 
 // What the operations that wrote a key reveal about its record.
@@ -45,6 +45,8 @@ class EntryOperations {
 [[nodiscard]] bool BeginsObject(std::string_view key, const meta::SeqV* before, const meta::SeqV* after);
 // Returns the keys of the objects that `record` belongs to or refers to.
 [[nodiscard]] std::vector<std::string> NeededKeys(std::string_view key, const meta::SeqV* record);
+// Returns whether the key is Databend's, but of a kind that this version does not know.
+[[nodiscard]] bool IsInUnknownKeySpace(std::string_view key);
 
 // Returns a sentence about the data files that Databend deletes together with this change, or "" if there are none.
 [[nodiscard]] std::string DeletedFilesText(std::string_view key, const meta::SeqV* before, const meta::SeqV* after);
@@ -52,8 +54,8 @@ class EntryOperations {
 // If a write of `key` means that a vacuum has run over a table, returns the key of that table.
 [[nodiscard]] std::optional<std::string> VacuumedTable(std::string_view key);
 // Returns a warning if the change drops a table or a database, and the tenant's vacuum watermark in `state` has passed
-// the time of the drop. Otherwise returns "".
+// the time of the drop. Otherwise returns "". `tenant` is empty if it is unknown.
 [[nodiscard]] std::string WatermarkText(std::string_view key, const meta::SeqV* before, const meta::SeqV* after,
-                                        const sm::Reader& state);
+                                        const std::string& tenant, const sm::Reader& state);
 
 }  // namespace metasrv::ctl

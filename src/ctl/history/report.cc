@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "common/escape.h"
+#include "common/remedy.h"
 #include "ctl/history/changes.h"
 #include "ctl/terminal/archive_texts.h"
 #include "ctl/terminal/progress.h"
@@ -42,6 +43,12 @@ std::vector<FieldChange> ChangedFieldsOf(const ChangeRow& row) {
   return ChangedFields(row.key, row.before->data(), row.after->data());
 }
 
+std::string FieldNames(const ChangeRow& row) {
+  std::string names;
+  for (const FieldChange& field : ChangedFieldsOf(row)) names += (names.empty() ? "  " : ", ") + field.name;
+  return names;
+}
+
 nlohmann::ordered_json FieldsJson(const ChangeRow& row) {
   using Value = nlohmann::ordered_json;
   const auto text_or_null = [](const std::optional<std::string>& text) { return text ? Value(*text) : Value(nullptr); };
@@ -60,6 +67,10 @@ EntryStamp EntryStamp::Of(const archive::TimedEntry& entry) {
 }
 
 std::string EntryStamp::Text() const { return PointText(index, time) + (origin ? ", by " + OriginText(*origin) : ""); }
+
+std::string EntryStamp::UndoArguments() const {
+  return "undo " + (query_id().empty() ? std::to_string(index.value()) : "--query " + Printable(ShellWord(query_id())));
+}
 
 std::string_view ChangeKind(const meta::SeqV* before, const meta::SeqV* after) {
   if (after == nullptr) return "delete";
@@ -96,7 +107,10 @@ void ChangeReport::AddText(const ChangeRow& row) const {
     out << Padded(row.entry->time == WallMillis() ? "-" : TimeText(row.entry->time), kTimeWidth)
         << Padded(std::to_string(row.entry->index.value()), kIndexWidth);
   }
-  out << Padded(row.kind, kKindWidth) << Printable(row.key) << (row.is_prefix ? "*\n" : "\n");
+  out << Padded(row.kind, kKindWidth)
+      << Printable(row.is_prefix ? std::string(row.key) + "*" : KeyWithName(row.key, row.object))
+      << (is_brief_ ? Printable(FieldNames(row)) : "") << "\n";
+  if (is_brief_) return;
   if (row.entry != nullptr && row.entry->origin) out << "    by:  " << OriginText(*row.entry->origin) << "\n";
   for (const auto& [name, before, after] : ChangedFieldsOf(row)) {
     out << "    changed: " << Printable(name + ": " + before.value_or("absent") + " -> " + after.value_or("absent"))
@@ -135,6 +149,7 @@ nlohmann::ordered_json ChangeReport::RowJson(const ChangeRow& row) const {
   }
   json["change"] = row.kind;
   json[row.is_prefix ? "prefix" : "key"] = row.key;
+  json["object"] = ObjectJson(row.object);
   json["old"] = RecordJson(row.key, row.before);
   json["new"] = RecordJson(row.key, row.after);
   json["fields"] = FieldsJson(row);

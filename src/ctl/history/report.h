@@ -1,11 +1,13 @@
 #pragma once
 
+#include <cstdint>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "backup/archive/log_object.h"
+#include "ctl/catalog/names.h"
 #include "ctl/terminal/terminal.h"
 #include "log.pb.h"
 
@@ -20,12 +22,17 @@ struct EntryStamp {
   [[nodiscard]] static EntryStamp Of(const archive::TimedEntry& entry);
   // Returns a text such as "2026-12-24T13:05:07.123Z (entry 17), by root at 10.0.0.1:5, query q".
   [[nodiscard]] std::string Text() const;
+  // Returns "" if the client sent none.
+  [[nodiscard]] std::string query_id() const { return origin ? origin->query_id() : ""; }
+  // Returns the arguments of the tool that revert the entry's statement.
+  [[nodiscard]] std::string UndoArguments() const;
 };
 
 // The change of one key. A null record means that the key is absent.
 struct ChangeRow {
   std::string_view kind;
   std::string_view key;
+  std::optional<ObjectName> object;
   const meta::SeqV* before = nullptr;
   const meta::SeqV* after = nullptr;
   const EntryStamp* entry = nullptr;  // must be set in all rows of a report, or in none
@@ -38,8 +45,8 @@ struct ChangeRow {
 // Streams records and changes to standard output, as a table or as one JSON line each (history.md).
 class ChangeReport {
  public:
-  ChangeReport(bool json, bool show_secrets, const Terminal& terminal)
-      : json_(json), show_secrets_(show_secrets), terminal_(terminal) {}
+  ChangeReport(bool json, bool show_secrets, const Terminal& terminal, bool is_brief = false)
+      : json_(json), show_secrets_(show_secrets), is_brief_(is_brief), terminal_(terminal) {}
 
   void Add(const ChangeRow& row);
   void AddRecord(std::string_view key, const meta::SeqV* record) const;
@@ -53,6 +60,7 @@ class ChangeReport {
 
   const bool json_;
   const bool show_secrets_;
+  const bool is_brief_;  // each change takes one line, without its values
   const Terminal& terminal_;
   std::uint64_t rows_ = 0;
 };

@@ -16,19 +16,36 @@ bool IsSameRecord(const meta::SeqV& a, const meta::SeqV& b) {
   return a.seq() == b.seq() && a.data() == b.data() && a.meta().expire_at() == b.meta().expire_at();
 }
 
-void ReportDifferences(sm::PrefixScan& old_scan, sm::PrefixScan& new_scan, ChangeReport& report, Progress& progress) {
-  std::optional<meta::StreamItem> old_item = old_scan.Next();
-  std::optional<meta::StreamItem> new_item = new_scan.Next();
+// One of the two states that `diff` compares.
+struct DiffSide {
+  DiffSide(const sm::Reader& state, const std::string& prefix, WallMillis now)
+      : names(Names::Of(state)), scan(state, prefix, now) {}
+
+  [[nodiscard]] bool Selects(const ObjectFilter& filter, const std::string& key, const meta::SeqV* record) const {
+    return filter.is_empty() || (record != nullptr && filter.Select(key, record, names));
+  }
+
+  const Names names;
+  sm::PrefixScan scan;
+};
+
+void ReportDifferences(DiffSide& old_side, DiffSide& new_side, const ObjectFilter& filter, ChangeReport& report,
+                       Progress& progress) {
+  std::optional<meta::StreamItem> old_item = old_side.scan.Next();
+  std::optional<meta::StreamItem> new_item = new_side.scan.Next();
   while (old_item || new_item) {
     const meta::SeqV* before =
         old_item && (!new_item || old_item->key() <= new_item->key()) ? &old_item->value() : nullptr;
     const meta::SeqV* after =
         new_item && (!old_item || new_item->key() <= old_item->key()) ? &new_item->value() : nullptr;
-    if (before == nullptr || after == nullptr || !IsSameRecord(*before, *after)) {
-      report.Add({ChangeKind(before, after), before != nullptr ? old_item->key() : new_item->key(), before, after});
+    const std::string& key = before != nullptr ? old_item->key() : new_item->key();
+    const bool differs = before == nullptr || after == nullptr || !IsSameRecord(*before, *after);
+    if (differs && (old_side.Selects(filter, key, before) || new_side.Selects(filter, key, after))) {
+      const Names& names = after != nullptr ? new_side.names : old_side.names;
+      report.Add({ChangeKind(before, after), key, names.ObjectOf(key), before, after});
     }
-    if (before != nullptr) old_item = old_scan.Next();
-    if (after != nullptr) new_item = new_scan.Next();
+    if (before != nullptr) old_item = old_side.scan.Next();
+    if (after != nullptr) new_item = new_side.scan.Next();
     progress.Advance([] { return std::nullopt; });
   }
 }
@@ -63,12 +80,12 @@ CommandResult Execute(const DiffCommand& command, const Backends& backends, cons
 
   const auto old_rows = before.state->Snapshot();
   const auto new_rows = after.state->Snapshot();
-  sm::PrefixScan old_scan(*old_rows, command.prefix, before.now);
-  sm::PrefixScan new_scan(*new_rows, command.prefix, command.to ? after.now : std::max(after.now, before.now));
+  DiffSide old_side(*old_rows, command.prefix, before.now);
+  DiffSide new_side(*new_rows, command.prefix, command.to ? after.now : std::max(after.now, before.now));
   ChangeReport report(command.json, command.source.show_secrets, terminal);
   {
     Progress progress(terminal, "Comparing: ", "keys");
-    ReportDifferences(old_scan, new_scan, report, progress);
+    ReportDifferences(old_side, new_side, command.object, report, progress);
   }
   terminal.out.flush();
   terminal.err << "Differences: " << report.rows() << std::endl;

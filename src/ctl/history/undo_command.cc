@@ -91,7 +91,7 @@ class Undoer {
     if (plan_.entry_count > plan_.entries.size()) err << "    ... " << plan_.entry_count << " entries in all\n";
     if (plan_.kept_writes > 0)
       err << "NOTE: locks, leases and id generators stay as they are: " << KeyCount(plan_.kept_writes) << "\n";
-    err << plan_.siblings << std::flush;
+    err << plan_.statement_text << std::flush;
   }
 
   // Checks that the running cluster is the one that wrote this history. The transaction's conditions cannot do so,
@@ -159,21 +159,21 @@ class Undoer {
                        " changed since. Nothing was changed.";
     for (const LiveKey& key : conflicts_ | std::views::take(kConflictsNamedMax)) {
       const auto& later = key.undo->later;
-      text += "\n  " + Printable(*key.key) +
+      text += "\n  " + Printable(KeyWithName(*key.key, key.undo->object)) +
               (later ? ": by entry " + std::to_string(later->value()) : ": after the end of the history");
     }
     if (plan_.later_count > 0)
       text += "\nLater entries that wrote its keys (" + std::to_string(plan_.later_count) + "):";
     for (const EntryStamp& entry : plan_.later_entries) text += "\n  " + entry.Text();
-    return text + "\nUndo those too, with FROM..TO. Or read the old values with `get --at " +
+    return text + "\nUndo those too, with FROM..TO. Or read the old values with `kv get --at " +
            std::to_string(first() - 1) + "`, and write what is still wanted.";
   }
 
   [[nodiscard]] std::string DependentsText() const {
     std::string text = selection_.name + " cannot be undone, because that would orphan " +
                        KeyCount(plan_.dependents.size()) + " written since. Nothing was changed.";
-    for (const auto& [key, needs, entry] : plan_.dependents | std::views::take(kConflictsNamedMax))
-      text += "\n  " + Printable(key) + " needs " + Printable(needs) + ": " + entry.Text();
+    for (const auto& [key, object, needs, entry] : plan_.dependents | std::views::take(kConflictsNamedMax))
+      text += "\n  " + Printable(KeyWithName(key, object)) + " needs " + Printable(needs) + ": " + entry.Text();
     return text + "\nUndo those entries first, or too, with FROM..TO.";
   }
 
@@ -190,7 +190,7 @@ class Undoer {
       std::optional<meta::SeqV> restored;
       if (key.undo->old != nullptr) restored.emplace(*key.undo->old).clear_seq();
       const meta::SeqV* const after = restored ? &*restored : nullptr;
-      report.Add({ChangeKind(live, after), *key.key, live, after});
+      report.Add({ChangeKind(live, after), *key.key, key.undo->object, live, after});
     }
     terminal_.out.flush();
     for (const auto& [key, text] : plan_.warnings)

@@ -1,12 +1,15 @@
 #include "ctl/history/undo_plan.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
+#include "common/escape.h"
 #include "common/result.h"
 #include "common/space_text.h"
 #include "ctl/history/changes.h"
 #include "ctl/history/databend_rules.h"
+#include "ctl/history/statement.h"
 #include "ctl/terminal/archive_texts.h"
 #include "sm/layout.h"
 #include "sm/read.h"
@@ -22,25 +25,19 @@ const meta::SeqV* Visible(const DecodedRecord& record, WallMillis now) {
   return record == nullptr || HasExpired(*record, now) ? nullptr : record.get();
 }
 
-// Compares the data and the expiry, and ignores the seq.
-bool IsSameValue(const meta::SeqV* a, const meta::SeqV* b) {
-  if (a == nullptr || b == nullptr) return a == b;
-  return a->data() == b->data() && a->meta().has_expire_at() == b->meta().has_expire_at() &&
-         sm::ExpireMillis(a->meta().expire_at()) == sm::ExpireMillis(b->meta().expire_at());
-}
-
 // Builds an UndoPlan during a replay. The removal of an expired record is not a client's write, so it is neither undone
 // nor a conflict.
 class Planner {
  public:
-  Planner(const UndoSelection& selection, const UndoPlan::Limits& limits) : selection_(selection), limits_(limits) {
-    if (selection.single) siblings_.emplace(*selection.single);
-  }
+  Planner(const UndoSelection& selection, const UndoPlan::Limits& limits) : selection_(selection), limits_(limits) {}
+
+  void OnBase(const sm::Reader& state) { names_ = Names::Of(state); }
 
   void OnApplied(const archive::TimedEntry& entry, const sm::Applied& applied) {
     if (!oldest_) oldest_ = applied.id.index;
     if (bytes_ > limits_.bytes_max) return;
-    if (selection_.Matches(entry)) {
+    FollowNames(applied, names_);
+    if (selection_.Matches(entry) && ChangesSelectedObject(applied)) {
       TakeSelected(entry, applied);
     } else {
       TakeOther(entry, applied);
@@ -55,19 +52,46 @@ class Planner {
                              (plan_.kept_writes > 0 ? "locks, leases and id generators" : "records that have expired") +
                              "; `history` lists the changes");
     }
+    RETURN_IF_ERROR(CheckIsUnambiguous());
     for (auto& [key, undo] : plan_.keys) {
+      if (IsInUnknownKeySpace(key) && !undo.IsRewrite()) return std::unexpected(UnknownKeySpaceText(key));
       AddWarning(key, undo, state);
       if (IsFence(key) && BeginsObject(key, undo.old.get(), undo.written.get()))
         undo.fence_seq = sm::GetRecord(state, key, WallMillis()).value_or(meta::SeqV()).seq();
     }
     TakeDependents();
-    if (siblings_) plan_.siblings = siblings_->Text(plan_.entries.front());
     TakeSamples(state);
     plan_.nodes = sm::ReadNodes(state);
     return std::move(plan_);
   }
 
  private:
+  // A rewrite with the same value does not count, because it accompanies the change of another object.
+  bool ChangesSelectedObject(const sm::Applied& applied) {
+    if (selection_.filter.object.is_empty()) return true;
+    bool is_changed = false;
+    VisitChanges(applied, {}, [&](const KeyChange& change) {
+      if (IsSameValue(change.before.get(), change.after.get())) return;
+      const auto object = SelectedObject(selection_.filter.object, change, names_);
+      if (object && selected_objects_.size() < 2) selected_objects_.insert(*object);
+      is_changed |= object.has_value();
+    });
+    return is_changed;
+  }
+
+  [[nodiscard]] CommandResult CheckIsUnambiguous() const {
+    if (selected_objects_.size() < 2) return {};
+    return std::unexpected(Printable("the name fits both " + selected_objects_.begin()->Text() + " and " +
+                                     selected_objects_.rbegin()->Text()) +
+                           ". Write a table as DATABASE.TABLE, and add --tenant");
+  }
+
+  [[nodiscard]] std::string UnknownKeySpaceText(const std::string& key) const {
+    return selection_.name + " cannot be undone, because this version does not know Databend's key " + Printable(key) +
+           ", and so not whether its old value is safe. Nothing was changed. Use a newer databend-metactl; `history` "
+           "shows the old values";
+  }
+
   void TakeSelected(const archive::TimedEntry& entry, const sm::Applied& applied) {
     const EntryOperations operations(CommandIn(entry.entry));
     bool has_written = false;
@@ -90,6 +114,7 @@ class Planner {
     if (!undo.is_revertible) undo.old = Visible(change.before, limits_.now) == nullptr ? nullptr : change.before;
     undo.is_interleaved |= undo.later && !IsSameValue(Visible(undo.written, time), Visible(change.before, time));
     undo.written = change.after;
+    undo.object = names_.ObjectOf(change.key);
     undo.is_counter |= traits.is_counter;
     traits.is_counter = undo.is_counter;
     undo.is_revertible = IsRevertible(change.key, undo.old.get(), undo.written.get(), traits);
@@ -97,10 +122,8 @@ class Planner {
   }
 
   void TakeOther(const archive::TimedEntry& entry, const sm::Applied& applied) {
-    if (plan_.keys.empty() && !siblings_) return;
+    if (plan_.keys.empty()) return;
     bool has_changed_a_key = false;
-    std::optional<std::string> first_key;
-    const EntryOperations operations(siblings_ ? CommandIn(entry.entry) : pb::Command());
     VisitChanges(applied, {}, [&](const KeyChange& change) {
       if (IsExpiry(change, entry.time)) return;
       const auto found = plan_.keys.find(change.key);
@@ -109,20 +132,16 @@ class Planner {
       if (IsSameValue(change.before.get(), change.after.get())) return;
       NoteVacuum(change.key, applied.id.index);
       NoteNeeds(change, entry);
-      if (!first_key && IsRevertible(change.key, change.before.get(), change.after.get(), operations.TraitsOf(change)))
-        first_key = change.key;
       if (!is_planned) return;
       has_changed_a_key = true;
       if (!found->second.later) found->second.later = applied.id.index;
     });
-    if (siblings_ && first_key) siblings_->Add(entry, *first_key);
     if (has_changed_a_key && ++plan_.later_count <= kEntriesNamedMax)
       plan_.later_entries.push_back(EntryStamp::Of(entry));
   }
 
   // Updates `needs_` with the dependencies that `change` adds or removes on objects that the undo would remove.
   void NoteNeeds(const KeyChange& change, const archive::TimedEntry& entry) {
-    if (plan_.keys.empty()) return;
     const std::vector<std::string> before = NeededKeys(change.key, change.before.get());
     const std::vector<std::string> after = NeededKeys(change.key, change.after.get());
     for (const std::string& needed : before) {
@@ -142,14 +161,16 @@ class Planner {
       const auto& [key, needed] = need;
       const auto own = plan_.keys.find(key);
       if (own == plan_.keys.end() || std::ranges::count(NeededKeys(key, own->second.old.get()), needed) > 0)
-        plan_.dependents.push_back({key, needed, entry});
+        plan_.dependents.push_back({key, names_.ObjectOf(key), needed, entry});
     }
     std::ranges::stable_sort(plan_.dependents, {}, [](const UndoPlan::Dependent& one) { return one.entry.index; });
   }
 
   void AddWarning(const std::string& key, const KeyUndo& undo, const sm::Reader& state) {
     std::string warning = DeletedFilesText(key, undo.old.get(), undo.written.get());
-    if (warning.empty()) warning = WatermarkText(key, undo.old.get(), undo.written.get(), state);
+    if (warning.empty())
+      warning =
+          WatermarkText(key, undo.old.get(), undo.written.get(), undo.object.value_or(ObjectName()).tenant, state);
     if (!warning.empty()) plan_.warnings[key] = std::move(warning);
     if (!undo.repeated || undo.IsRewrite() || IsFence(key)) return;
     plan_.warnings.try_emplace(key, "entry " + std::to_string(undo.repeated->value()) +
@@ -196,12 +217,45 @@ class Planner {
   const UndoSelection& selection_;
   const UndoPlan::Limits limits_;
   UndoPlan plan_;
-  std::optional<Siblings> siblings_;
+  Names names_;
+  std::set<ObjectName> selected_objects_;  // the first two that UndoFilter::object has selected
   // The entry that added each dependency, by the pair of the dependent key and the key that it needs.
   std::map<std::pair<std::string, std::string>, EntryStamp> needs_;
   std::optional<LogIndex> oldest_;  // the first entry that was replayed
   std::uint64_t bytes_ = 0;
 };
+
+// `statement` may be null.
+std::expected<UndoPlan, std::string> ReplayInto(Planner planner, StatementFinder* statement, Timeline& timeline,
+                                                const Point& base) {
+  const auto on_applied = [&](const archive::TimedEntry& entry, const sm::Applied& applied) {
+    planner.OnApplied(entry, applied);
+    if (statement != nullptr) statement->Add(entry, applied);
+  };
+  ASSIGN_OR_RETURN(
+      const auto state,
+      timeline.Replay(base, {}, {.on_base = std::bind_front(&Planner::OnBase, &planner), .on_applied = on_applied}));
+  return std::move(planner).Finish(*state->Snapshot());
+}
+
+// The first replay finds the entry's statement, and plans for the entry alone. Only a group needs a second replay,
+// because its other entries may come first.
+std::expected<UndoPlan, std::string> PlanStatement(Timeline& timeline, UndoSelection selection,
+                                                   const UndoPlan::Limits& limits) {
+  const std::uint64_t index = selection.single.value().value();
+  const Point base{{.index = LogIndex(index - std::min(index, StatementFinder::kSearchDistance + 1))},
+                   selection.first.flag};
+  StatementFinder statement{LogIndex(index)};
+  auto plan = ReplayInto(Planner(selection, limits), &statement, timeline, base);
+  selection.only = statement.Group();
+  if (selection.only.size() > 1) {
+    selection.first.target.index = *selection.only.begin();
+    selection.last.target.index = *selection.only.rbegin();
+    plan = ReplayInto(Planner(selection, limits), nullptr, timeline, selection.first.JustBefore());
+  }
+  if (plan) plan->statement_text = statement.Text();
+  return plan;
+}
 
 }  // namespace
 
@@ -230,15 +284,10 @@ std::expected<UndoPlan, std::string> UndoPlan::Make(Timeline& timeline, const Un
   if (selection.first.target.index == LogIndex()) {
     return std::unexpected("entry 0 forms the cluster and changes no key; `history` lists those that do");
   }
-  Point base = selection.first.JustBefore();
+  const Point base = selection.first.JustBefore();
   if (!selection.first.is_end()) RETURN_IF_ERROR(timeline.CheckHasState(base));
-  if (const auto index = selection.single) {
-    base.target.index = LogIndex(index->value() - std::min(index->value(), Siblings::kSearchDistance + 1));
-  }
-  Planner planner(selection, limits);
-  ASSIGN_OR_RETURN(const auto state,
-                   timeline.Replay(base, {}, {.on_applied = std::bind_front(&Planner::OnApplied, &planner)}));
-  return std::move(planner).Finish(*state->Snapshot());
+  if (selection.single) return PlanStatement(timeline, selection, limits);
+  return ReplayInto(Planner(selection, limits), nullptr, timeline, base);
 }
 
 }  // namespace metasrv::ctl

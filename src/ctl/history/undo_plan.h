@@ -29,9 +29,10 @@ struct KeyUndo {
   // For a fence record (see IsFence) of an object that the undo removes: its seq at the end of the timeline. Another
   // seq in the running cluster means that the object's content has changed since.
   std::optional<std::uint64_t> fence_seq = {};
-  bool is_interleaved = false;  // A selected entry has built on the change by entry `later`.
-  bool is_counter = false;      // A selected entry has incremented the key.
-  bool is_revertible = false;   // A finished plan has only revertible keys.
+  std::optional<ObjectName> object = {};  // with its name after the last selected entry that wrote the key
+  bool is_interleaved = false;            // A selected entry has built on the change by entry `later`.
+  bool is_counter = false;                // A selected entry has incremented the key.
+  bool is_revertible = false;             // A finished plan has only revertible keys.
 
   // Returns whether the selected entries have left the old value, so that only the seq has changed.
   [[nodiscard]] bool IsRewrite() const;
@@ -59,12 +60,13 @@ struct UndoPlan {
   std::map<std::string, KeyUndo> keys = {};
   std::uint64_t kept_writes = 0;                     // the number of written keys that are not revertible
   std::map<std::string, std::string> warnings = {};  // by key
-  std::string siblings = {};                         // the result of Siblings::Text
+  std::string statement_text = {};                   // the result of StatementFinder::Text
   std::vector<EntryStamp> later_entries = {};        // the first few unselected entries that changed one of `keys`
   std::uint64_t later_count = 0;
   // A record that an unselected entry has written since, and that depends on an object which the undo would remove.
   struct Dependent {
     std::string key;
+    std::optional<ObjectName> object;
     std::string needs;
     EntryStamp entry;
   };

@@ -58,7 +58,7 @@ class ArchiveTimeline final : public Timeline {
     const auto replay = [&](const archive::FullBackup& full) {
       const archive::Plan plan = PlanFrom(joined_interval_, full, until.target);
       terminal.err << "    Full backup: " << PointText(full.at) << "; log objects: " << plan.logs.size() << std::endl;
-      return ReplayPlan(*archive_, plan, context().TempDir(), observer.on_applied);
+      return ReplayPlan(*archive_, plan, context().TempDir(), observer);
     };
     restore::TempStateResult state = restore::ReplayFromAny(bases, replay, WarningsTo(terminal));
     if (!state) return std::unexpected(WithRemedy(state.error()));

@@ -47,28 +47,31 @@ std::string Explain(const restore::Failure& failure) {
 
 std::expected<void, restore::Failure> ReplayWithProgress(restore::TempState& state, restore::Source& source,
                                                          const archive::Target& until, std::uint64_t entries,
-                                                         const restore::ScratchState::OnApplied& on_applied,
-                                                         const Terminal& terminal) {
+                                                         const Timeline::Observer& observer, const Terminal& terminal) {
   std::optional<Progress> progress(std::in_place, terminal, "Full backup: ", "lines");
   const auto done = [&] {
     return std::optional(static_cast<double>(progress->lines()) / static_cast<double>(entries));
   };
   const auto on_entry = [&](const archive::TimedEntry& entry, const sm::Applied& applied) {
     progress->Advance(done);
-    if (on_applied) on_applied(entry, applied);
+    if (observer.on_applied) observer.on_applied(entry, applied);
+  };
+  const auto on_loaded = [&] {
+    if (observer.on_base) observer.on_base(*state.Snapshot());
+    progress.emplace(terminal, "Replay: ", "entries");
   };
   return state.Replay(source, until,
                       {.on_row = [&] { progress->Advance([] { return std::nullopt; }); },
-                       .on_loaded = [&] { progress.emplace(terminal, "Replay: ", "entries"); },
+                       .on_loaded = on_loaded,
                        .on_applied = on_entry});
 }
 
 restore::TempStateResult ReplayPlan(const OpenArchive& from, const archive::Plan& plan, const std::string& parent,
-                                    const restore::ScratchState::OnApplied& on_applied) {
+                                    const Timeline::Observer& observer) {
   ASSIGN_OR_RETURN(auto state,
                    restore::TempState::Create(from.backends().scratch, parent, WarningsTo(from.terminal())));
   restore::ArchiveSource source(from.bucket(), plan);
-  RETURN_IF_ERROR(ReplayWithProgress(*state, source, plan.target, EntriesOf(plan), on_applied, from.terminal()));
+  RETURN_IF_ERROR(ReplayWithProgress(*state, source, plan.target, EntriesOf(plan), observer, from.terminal()));
   return state;
 }
 

@@ -5,6 +5,7 @@
 
 #include "backup/restore/restore.h"
 #include "ctl/sources/open_archive.h"
+#include "ctl/sources/timeline.h"
 
 // Runs replays of the log, and prints their progress and warnings for the operator.
 namespace metasrv::ctl {
@@ -22,14 +23,13 @@ void PrintTempDir(const std::string& parent, const Terminal& terminal);
 // Returns the failure's message, with a hint at --temp-dir if the temporary state has failed.
 [[nodiscard]] std::string Explain(const restore::Failure& failure);
 
-// Calls TempState::Replay and shows its progress. `entries` estimates the number of entries. `on_applied` may be empty.
+// Calls TempState::Replay and shows its progress. `entries` estimates the number of entries.
 [[nodiscard]] std::expected<void, restore::Failure> ReplayWithProgress(
     restore::TempState& state, restore::Source& source, const archive::Target& until, std::uint64_t entries,
-    const restore::ScratchState::OnApplied& on_applied, const Terminal& terminal);
+    const Timeline::Observer& observer, const Terminal& terminal);
 
 // Replays `plan` into a temporary state in a new directory below `parent`.
 [[nodiscard]] restore::TempStateResult ReplayPlan(const OpenArchive& from, const archive::Plan& plan,
-                                                  const std::string& parent,
-                                                  const restore::ScratchState::OnApplied& on_applied);
+                                                  const std::string& parent, const Timeline::Observer& observer);
 
 }  // namespace metasrv::ctl

@@ -138,6 +138,7 @@ class SavedTimeline final : public Timeline {
 
   CommandResult ApplyLog(restore::TempState& state, LogIndex begin, const Point& until, const Observer& observer) {
     ASSIGN_OR_RETURN(const restore::EntryReader entries, saved_->Entries(extent_));
+    if (observer.on_base) observer.on_base(*state.Snapshot());
     io::Result<std::optional<Entry>> next = entries();
     for (; next && *next && (*next)->id.index < begin; next = entries()) {
       if (!observer.on_unreplayable) continue;
@@ -146,7 +147,7 @@ class SavedTimeline final : public Timeline {
     restore::LogSource source([&] { return next && *next ? std::exchange(next, entries()) : next; });
     const std::uint64_t count = extent_.log_end.value() - std::min(begin, extent_.log_end).value();
     const auto replayed =
-        ReplayWithProgress(state, source, until.target, count, observer.on_applied, context().terminal);
+        ReplayWithProgress(state, source, until.target, count, {.on_applied = observer.on_applied}, context().terminal);
     return replayed ? CommandResult() : std::unexpected(Explain(replayed.error()));
   }
 

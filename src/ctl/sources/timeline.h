@@ -40,6 +40,8 @@ class Timeline {
  public:
   // The callbacks of a replay. Each may be empty.
   struct Observer {
+    // Called with the state from which the replay begins, before any entry. A second call replaces the first.
+    std::function<void(const sm::Reader& state)> on_base = {};
     restore::ScratchState::OnApplied on_applied = {};
     // Called for an entry that is older than every state of the timeline, so that its effects are unknown.
     std::function<void(const archive::TimedEntry&)> on_unreplayable = {};

@@ -102,7 +102,7 @@ class FilterRun {
     RETURN_IF_ERROR(CheckTable());
     filter_.notes().ForEach([&](std::uint64_t, std::string_view note) { PrintOneLine(err, std::string(note)); });
     if (command_.dry_run) {
-      filter_.PrintOverview(terminal_.out);
+      filter_.PrintOverview(terminal_.out, command_.json);
       RETURN_IF_ERROR(CheckTable());
       filter_.problems().ForEach([&](std::uint64_t, std::string_view problem) {
         PrintOneLine(err, "filter-tenant: problem: " + std::string(problem));

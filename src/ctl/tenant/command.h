@@ -17,6 +17,7 @@ struct FilterTenantCommand {
   Unmarked unmarked = Unmarked::kFail;
   Missing missing = Missing::kFail;
   SourceOptions from = {};  // a source to replay instead of reading `input`
+  bool json = false;
 };
 
 [[nodiscard]] CommandResult Execute(const FilterTenantCommand& command, const Backends& backends,

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <array>
+#include <nlohmann/json.hpp>
 #include <utility>
 #include <variant>
 
 #include "common/escape.h"
+#include "ctl/terminal/archive_texts.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -117,9 +119,10 @@ void TenantFilter::Set(std::string_view key, TenantRecord record, Mark mark, std
 void TenantFilter::MarkByKeys() {
   bool is_known = false;
   records_.ForEach([&](std::string_view key, TenantRecord record) {
-    const Mark mark = tenant_.Classify(key);
-    if (mark != Mark::kNone) Set(key, std::move(record), mark, {});
-    is_known = is_known || tenant_.Is(TenantSegmentOf(key));
+    const auto parsed = DatabendKey::Parse(key);
+    if (!parsed) return;
+    if (parsed->tenant) (tenant_.Is(*parsed->tenant) ? is_known : has_other_tenants_) = true;
+    if (const Mark mark = tenant_.Classify(*parsed); mark != Mark::kNone) Set(key, std::move(record), mark, {});
   });
   if (!is_known) notes_.Append("filter-tenant: tenant \"" + tenant_.name() + "\" has no key in the input");
 }
@@ -133,13 +136,23 @@ void TenantFilter::PropagateMarks() {
 }
 
 void TenantFilter::MarkReferencedRecords(const std::string& key, const TenantRecord& record) {
-  const TenantValue value = ReadTenantValue(key, record.value);
-  if (!value.error.empty()) {
-    const std::string what = At(record.line, key) + ": its value can not be read: " + value.error;
+  const DatabendKey parsed = DatabendKey::Parse(key).value();
+  auto references = TenantRecords::ReferencesOf(parsed, record);
+  if (!references) {
+    const std::string what = At(record.line, key) + ": its value can not be read: " + references.error();
     if (record.mark == Mark::kKeep) return problems_.Append(what);
-    notes_.Append("filter-tenant: " + what + "; it is dropped");
+    return notes_.Append("filter-tenant: " + what + "; it is dropped");
   }
-  records_.ForEachReference(key, value, [&](const std::string& named, bool is_required) {
+  // A table is named by its name, its id list, its owner and each grant. Only the first of them visits its keys.
+  std::erase_if(references->objects, [&](const ObjectRef& object) {
+    if (!object.is_id || (object.kind != kTableKind && object.kind != kDatabaseKind)) return false;
+    std::string row = RowOf(SpillKeySpace::kFollowed, object.kind) + "/" + object.segment + "/";
+    row += MarkText(record.mark);
+    if (table_.Get(row)) return true;
+    table_.Put(std::move(row), "");
+    return false;
+  });
+  records_.ForEachKey(*references, parsed.tenant.value_or(""), [&](const std::string& named, bool is_required) {
     if (auto target = records_.Find(named)) {
       Set(named, *std::move(target), record.mark, key);
     } else if (record.mark == Mark::kKeep && is_required) {
@@ -166,7 +179,8 @@ void TenantFilter::DropOrphans() {
 void TenantFilter::MarkByDefaults() {
   records_.ForEach([this](std::string_view key, TenantRecord record) {
     if (record.mark != Mark::kNone || record.default_mark == Mark::kNone) return;
-    record.mark = record.default_mark;
+    if (record.default_mark == Mark::kKeepIfAlone && has_other_tenants_) return;
+    record.mark = record.default_mark == Mark::kDrop ? Mark::kDrop : Mark::kKeep;
     records_.Update(key, record);
     notes_.Append(UnclaimedNote(record.mark, record.line, key));
   });
@@ -198,7 +212,7 @@ void TenantFilter::ReportUnmarked() {
     if (named < kKeysListedMax) problem += (named++ == 0 ? "" : "; ") + At(line, key);
   });
   if (unmarked_.size() > named) problem += "; and " + std::to_string(unmarked_.size() - named) + " more";
-  problems_.Append(problem);
+  problems_.Append(problem + ". No tenant claims them: choose with --unmarked drop or --unmarked keep");
 }
 
 std::string TenantFilter::Summary(std::uint64_t log_lines) const {
@@ -209,7 +223,7 @@ std::string TenantFilter::Summary(std::uint64_t log_lines) const {
          ", dropped=" + std::to_string(dropped_);
 }
 
-void TenantFilter::PrintOverview(std::ostream& out) {
+void TenantFilter::PrintOverview(std::ostream& out, bool json) {
   const auto count = [this](const std::string& row, Mark mark) {
     Counts counts = DecodeCounts(table_.Get(row).value_or(""));
     ++counts[static_cast<std::size_t>(mark)];
@@ -220,15 +234,22 @@ void TenantFilter::PrintOverview(std::ostream& out) {
   records_.ForEach([&](std::string_view key, const TenantRecord& record) {
     count(RowOf(SpillKeySpace::kSegments, key.substr(0, key.find('/'))),
           record.mark == Mark::kNone ? MarkOf(options_.unmarked) : record.mark);
-    if (const std::string_view tenant = TenantSegmentOf(key); !tenant.empty())
-      count(RowOf(SpillKeySpace::kTenants, tenant), Mark::kNone);
+    if (const auto tenant = DatabendKey::Parse(key).value_or(DatabendKey()).tenant)
+      count(RowOf(SpillKeySpace::kTenants, *tenant), Mark::kNone);
   });
   table_.ForEach(RowOf(SpillKeySpace::kSegments), [&](std::string_view segment, std::string_view row) {
     const Counts counts = DecodeCounts(row);
-    out << Printable(segment) << " kept=" << counts[1] << " dropped=" << counts[2] << " unmarked=" << counts[0] << "\n";
+    if (json) {
+      out << JsonLine({{"segment", segment}, {"kept", counts[1]}, {"dropped", counts[2]}, {"unmarked", counts[0]}});
+    } else {
+      out << Printable(segment) << " kept=" << counts[1] << " dropped=" << counts[2] << " unmarked=" << counts[0]
+          << "\n";
+    }
   });
   table_.ForEach(RowOf(SpillKeySpace::kTenants), [&](std::string_view tenant, std::string_view row) {
-    out << "tenant " << Printable(tenant) << ": " << DecodeCounts(row)[0] << " keys\n";
+    const std::uint64_t keys = DecodeCounts(row)[0];
+    out << (json ? JsonLine({{"tenant", tenant}, {"keys", keys}})
+                 : "tenant " + Printable(tenant) + ": " + std::to_string(keys) + " keys\n");
   });
 }
 

@@ -56,7 +56,7 @@ class TenantFilter {
   [[nodiscard]] std::string Summary(std::uint64_t log_lines) const;
   // Prints the numbers of kept, dropped and unmarked keys for each first key segment, and the number of keys per
   // tenant.
-  void PrintOverview(std::ostream& out);
+  void PrintOverview(std::ostream& out, bool json);
 
  private:
   std::expected<void, std::string> AddState(std::uint64_t number, backup::Line line);
@@ -84,6 +84,7 @@ class TenantFilter {
   std::vector<bool> keeps_;  // whether each line is kept, by line number
   std::vector<std::string> headers_;
   std::string duplicate_;
+  bool has_other_tenants_ = false;
   std::optional<LogId> last_command_;
   std::optional<LogId> last_applied_;
   std::uint64_t total_ = 0;

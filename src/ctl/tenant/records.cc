@@ -1,31 +1,29 @@
 #include "ctl/tenant/records.h"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
+#include <iterator>
 #include <map>
 #include <utility>
 
 #include "common/big_endian.h"
+#include "common/parse.h"
+#include "common/result.h"
 #include "ctl/tenant/spill_list.h"
 
 namespace metasrv::ctl {
 namespace {
 
-// Ids from this one on belong to Databend's built-in databases and tables, which have no records.
-constexpr std::uint64_t kFirstBuiltInId = std::uint64_t{1} << 62U;
-constexpr std::string_view kDefaultCatalog = "default";
-
-std::string Key(std::initializer_list<std::string_view> segments) {
-  std::string key;
-  for (const std::string_view segment : segments) key.append(key.empty() ? "__fd_" : "/").append(segment);
-  return key;
+// Returns the prefix of the rows that list those records of an object which KeysOf does not reach.
+std::string PartsRowOf(const ObjectRef& object) {
+  return RowOf(SpillKeySpace::kParts, object.kind) + "/" + object.segment + "/";
 }
 
-bool IsBuiltIn(std::string_view id) {
-  std::uint64_t number = 0;
-  std::from_chars(id.data(), id.data() + id.size(), number);
-  return number >= kFirstBuiltInId;
+std::vector<ObjectRef> ParentsIn(const DatabendKey& key, std::string_view value) {
+  return ReferencesIn(key, value).value_or(References()).objects;
+}
+
+bool NeedsNoRecord(const ObjectRef& object) {
+  return object.kind == kRoleKind && (object.segment == kAdminRole || object.segment == "public");
 }
 
 // A row holds, in order: the line number, the size of the cause, the mark, the default mark, the cause and the value.
@@ -39,183 +37,17 @@ TenantRecord DecodeRecord(std::string_view row) {
 
 }  // namespace
 
-// Collects the keys that one record refers to.
-class TenantRecords::Collector {
- public:
-  explicit Collector(const TenantRecords& records) : records_(records) {}
-
-  void Visit(const ReferenceVisitor& visit) const {
-    for (const auto& [key, need] : found_) {
-      if (need != Need::kAllBelow) {
-        visit(key, need == Need::kRequired);
-        continue;
-      }
-      records_.table_.ForEach(RowOf(SpillKeySpace::kRecords, key),
-                              [&](std::string_view rest, std::string_view) { visit(key + std::string(rest), false); });
-    }
-  }
-
-  void AddIds(std::string_view key, const TenantValue& value) {
-    const std::vector<std::string_view> segments = SegmentsOf(key);
-    const std::string_view kind = segments.front().substr(std::min<std::size_t>(5, segments.front().size()));
-    const std::string_view tenant = segments.size() > 1 ? segments[1] : std::string_view();
-    for (const std::uint64_t number : value.ids) {
-      const std::string id = std::to_string(number);
-      if (kind == "database" || kind == "db_id_list") AddDatabase(id);
-      if (kind == "table" || kind == "table_id_list" || kind == "datamask_id_list") AddTable(id);
-      if (kind == "index_by_id") {
-        AddIndex(segments[1]);
-        AddTable(id);
-      }
-      if (kind == "index") AddIndex(id);
-      if (kind == "datamask") AddMask(tenant, id);
-      if (kind == "row_access_policy") AddRowPolicy(tenant, id);
-      if (kind == "catalog") AddByIdAndName("catalog", id);
-      if (kind == "procedure") AddByIdAndName("procedure", id);
-      if (kind == "background_job") Require(Key({"background_job_by_id", id}));
-      if (kind == "share") {
-        Require(Key({"share_id", id}));
-        Require(Key({"share_id_to_name", id}));
-      }
-      if (kind == "dictionaries") Require(Key({"dictionary_by_id", id}));
-    }
-    if (value.grants) AddGrants(tenant, *value.grants);
-    if (kind == "object_owners" && segments.size() > 3) AddOwned(tenant, segments);
-  }
-
- private:
-  enum class Need : std::uint8_t { kOptional, kAllBelow, kRequired };
-
-  void Add(std::string key, bool is_required) {
-    Need& known = found_[std::move(key)];
-    if (is_required) known = Need::kRequired;
-  }
-  void Require(std::string key) { Add(std::move(key), true); }
-  // Refers to every key that begins with `prefix`.
-  void AddBelow(const std::string& prefix) { found_[prefix] = Need::kAllBelow; }
-
-  void AddByIdAndName(const std::string& kind, std::string_view id) {
-    Require(Key({kind + "_by_id", id}));
-    Require(Key({kind + "_id_to_name", id}));
-  }
-
-  void AddDatabase(std::string_view id) {
-    if (IsBuiltIn(id)) return;
-    AddByIdAndName("database", id);
-    for (const char* const kind : {"table", "table_id_list", "dictionaries_by_database", "share_by/db"}) {
-      AddBelow(Key({kind, id, ""}));
-    }
-  }
-  void AddTable(std::string_view id) {
-    if (IsBuiltIn(id)) return;
-    AddByIdAndName("table", id);
-    Add(Key({"table_lvt", id}), false);
-    Add(Key({"table_copied_file_lock", id}), false);
-    for (const char* const kind :
-         {"table_copied_files", "table_tag", "marked_deleted_table_index", "marked_deleted_index"}) {
-      AddBelow(Key({kind, id, ""}));
-    }
-    records_.table_.ForEach(RowOf(SpillKeySpace::kIndexesOfTables, id) + "/",
-                            [this](std::string_view index, std::string_view) { AddIndex(index); });
-  }
-  void AddIndex(std::string_view id) {
-    AddByIdAndName("index", id);
-    records_.table_.ForEach(RowOf(SpillKeySpace::kDeletedIndexes, id) + "/",
-                            [this](std::string_view key, std::string_view) { Add(std::string(key), false); });
-  }
-  void AddMask(std::string_view tenant, std::string_view id) {
-    Require(Key({"datamask_by_id", id}));
-    Require(Key({"datamask_id_to_name", tenant, id}));
-    AddBelow(Key({"mask_policy_apply_table_id", tenant, id, ""}));
-  }
-  void AddRowPolicy(std::string_view tenant, std::string_view id) {
-    Require(Key({"row_access_policy_by_id", tenant, id}));
-    Require(Key({"row_access_policy_id_to_name", tenant, id}));
-    AddBelow(Key({"row_access_policy_apply_table_id", tenant, id, ""}));
-  }
-  void AddWarehouse(std::string_view tenant, std::string_view id) {
-    Require(Key({"warehouses/v1", tenant, id}));
-    AddBelow(Key({"clusters_v6", tenant, "online_clusters", id, ""}));
-  }
-
-  void AddGrants(std::string_view tenant, const Grants& grants) {
-    for (const std::string& role : grants.roles) {
-      Add(Key({"roles", tenant, EscapeSegment(role)}), role != "account_admin" && role != "public");
-    }
-    for (const Grant& grant : grants.entries) AddGranted(tenant, grant);
-  }
-
-  void AddGranted(std::string_view tenant, const Grant& grant) {
-    const std::vector<std::string>& names = grant.names;
-    const bool has_catalog = grant.object.starts_with("Database") || grant.object.starts_with("Table");
-    if (has_catalog && names.front() != kDefaultCatalog) return;  // an external catalog has its own ids
-    const auto id = [&grant](std::size_t at) { return std::to_string(grant.ids[at]); };
-    if (grant.object == "Database" || grant.object == "Table") return AddByName(tenant, names);
-    if (grant.object == "DatabaseById") return AddDatabase(id(0));
-    if (grant.object == "TableById") {
-      AddDatabase(id(0));
-      AddTable(id(1));
-      return;
-    }
-    if (grant.object == "UDF") return Require(Key({"udfs", tenant, EscapeSegment(names[0])}));
-    if (grant.object == "Stage") {
-      Require(Key({"stages", tenant, EscapeSegment(names[0])}));
-      return AddBelow(Key({"stage_files", tenant, EscapeSegment(names[0]), ""}));
-    }
-    if (grant.object == "Warehouse") return AddWarehouse(tenant, EscapeSegment(names[0]));
-    if (grant.object == "Connection") return Require(Key({"connection", tenant, EscapeSegment(names[0])}));
-    if (grant.object == "Sequence") return Require(Key({"sequence", tenant, EscapeSegment(names[0])}));
-    if (grant.object == "Procedure") return AddByIdAndName("procedure", id(0));
-    if (grant.object == "MaskingPolicy") return AddMask(tenant, id(0));
-    if (grant.object == "RowAccessPolicy") return AddRowPolicy(tenant, id(0));
-  }
-
-  // Adds an object that an old grant identifies by name. `names` holds the catalog, the database, and possibly the
-  // table.
-  void AddByName(std::string_view tenant, const std::vector<std::string>& names) {
-    if (names[1] == "system" || names[1] == "information_schema") return;
-    const std::string database = Key({"database", tenant, EscapeSegment(names[1])});
-    Require(database);
-    Require(Key({"db_id_list", tenant, EscapeSegment(names[1])}));
-    const auto found = records_.Find(database);
-    const TenantValue value = found ? ReadTenantValue(database, found->value) : TenantValue();
-    if (names.size() < 3 || value.ids.empty()) return;
-    const std::string id = std::to_string(value.ids.front());
-    Require(Key({"table", id, EscapeSegment(names[2])}));
-    Require(Key({"table_id_list", id, EscapeSegment(names[2])}));
-  }
-
-  // Adds the object of an ownership key, which has the form __fd_object_owners/<tenant>/<kind>/<what>.
-  void AddOwned(std::string_view tenant, const std::vector<std::string_view>& segments) {
-    const std::string_view kind = segments[2];
-    const std::string_view what = segments[3];
-    if (kind == "database-by-id") return AddDatabase(what);
-    if (kind == "table-by-id") return AddTable(what);
-    if (kind == "stage-by-name") return Require(Key({"stages", tenant, what}));
-    if (kind == "udf-by-name") return Require(Key({"udfs", tenant, what}));
-    if (kind == "connection-by-name") return Require(Key({"connection", tenant, what}));
-    if (kind == "sequence-by-name") return Require(Key({"sequence", tenant, what}));
-    if (kind == "warehouse-by-id") return AddWarehouse(tenant, what);
-    if (kind == "procedure-by-id") return AddByIdAndName("procedure", what);
-    if (kind == "masking-policy-by-id") return AddMask(tenant, what);
-    if (kind == "row-access-policy-by-id") return AddRowPolicy(tenant, what);
-  }
-
-  const TenantRecords& records_;
-  std::map<std::string, Need> found_;
-};
-
 void TenantRecords::Add(std::string_view key, std::uint64_t line, std::string_view value, Mark default_mark) {
-  const std::vector<std::string_view> segments = SegmentsOf(key);
-  if (segments.front() == "__fd_index_by_id" && segments.size() == 2) {
-    for (const std::uint64_t table : ReadTenantValue(key, value).ids) {
-      table_.Put(RowOf(SpillKeySpace::kIndexesOfTables, std::to_string(table) + "/").append(segments[1]), "");
+  const auto parsed = DatabendKey::Parse(key);
+  if (parsed && !parsed->tenant) {
+    std::vector<ObjectRef> owners(parsed->objects.begin() + (parsed->begins_with_object ? 1 : 0),
+                                  parsed->objects.end());
+    if (NamesItsParent(*parsed)) owners = ParentsIn(*parsed, value);
+    for (const ObjectRef& owner : owners) {
+      if (owner.is_id) table_.Put(PartsRowOf(owner).append(key), "");
     }
   }
-  if (segments.front() == "__fd_marked_deleted_index" && segments.size() == 3) {
-    table_.Put(RowOf(SpillKeySpace::kDeletedIndexes, segments[2]).append("/").append(key), "");
-  }
-  Update(key, {line, std::string(HasTenantValue(key) ? value : ""), Mark::kNone, default_mark});
+  Update(key, {line, std::string(parsed && HasReferences(*parsed) ? value : ""), Mark::kNone, default_mark});
 }
 
 void TenantRecords::Update(std::string_view key, const TenantRecord& record) {
@@ -237,41 +69,64 @@ void TenantRecords::ForEach(const Visitor& visit) const {
 }
 
 bool TenantRecords::MayReferToOthers(std::string_view key) {
-  return HasTenantValue(key) || key.starts_with("__fd_object_owners/");
+  const auto parsed = DatabendKey::Parse(key);
+  return parsed && (HasReferences(*parsed) || parsed->space->role == KeySpace::Role::kOwnership);
 }
 
-void TenantRecords::ForEachReference(std::string_view key, const TenantValue& value,
-                                     const ReferenceVisitor& visit) const {
-  Collector collector(*this);
-  collector.AddIds(key, value);
-  collector.Visit(visit);
+std::expected<References, std::string> TenantRecords::ReferencesOf(const DatabendKey& key, const TenantRecord& record) {
+  ASSIGN_OR_RETURN(References references, ReferencesIn(key, record.value));
+  if (key.space->role == KeySpace::Role::kOwnership || NamesItsParent(key))
+    std::ranges::remove_copy_if(key.objects, std::back_inserter(references.objects), IsBuiltIn);
+  return references;
 }
 
-bool TenantRecords::HasObject(std::string_view kind, std::string_view id) const {
-  const std::string name(kind);
-  return Find(Key({name + "_by_id", id})) || Find(Key({name + "_id_to_name", id}));
+void TenantRecords::ForEachKey(const References& references, std::string_view tenant,
+                               const ReferenceVisitor& visit) const {
+  std::map<std::string, ObjectKey> keys;
+  const auto add = [&keys](ObjectKey key) {
+    const auto [known, is_new] = keys.try_emplace(key.text, key);
+    known->second.is_record |= key.is_record;
+  };
+  for (const ObjectRef& object : references.objects) {
+    for (ObjectKey& key : KeysOf(object, tenant)) {
+      key.is_record &= !NeedsNoRecord(object);
+      add(std::move(key));
+    }
+    table_.ForEach(PartsRowOf(object), [&](std::string_view key, std::string_view) { add({std::string(key)}); });
+  }
+  for (const References::NamedTable& named : references.named_tables)
+    std::ranges::for_each(KeysOfTable(named, tenant), add);
+  for (const auto& [text, key] : keys) {
+    if (!key.is_prefix) {
+      visit(text, key.is_record);
+      continue;
+    }
+    table_.ForEach(RowOf(SpillKeySpace::kRecords, text),
+                   [&visit, &prefix = text](std::string_view rest, std::string_view) {
+                     visit(prefix + std::string(rest), false);
+                   });
+  }
+}
+
+std::vector<ObjectKey> TenantRecords::KeysOfTable(const References::NamedTable& named, std::string_view tenant) const {
+  const auto database = Find(MainKeyOf(named.database, tenant).value_or(""));
+  if (!database || !ParseNumber(database->value)) return {};
+  const std::string rest = database->value + "/" + named.table;
+  return {{"__fd_table/" + rest, true}, {"__fd_table_id_list/" + rest, true}};
+}
+
+bool TenantRecords::Exists(const ObjectRef& object) const {
+  return std::ranges::any_of(KeysOf(object, ""),
+                             [this](const ObjectKey& key) { return key.is_record && Find(key.text); });
 }
 
 std::string TenantRecords::WhyOrphan(std::string_view key, const TenantRecord& record) const {
-  constexpr std::array<std::string_view, 4> kTableKeyKinds = {
-      "__fd_marked_deleted_table_index", "__fd_table_copied_files", "__fd_table_tag", "__fd_marked_deleted_index"};
-  const std::vector<std::string_view> segments = SegmentsOf(key);
-  const std::string_view first = segments.front();
-  const auto gone = [this](std::string_view kind, std::string_view id) {
-    return HasObject(kind, id) ? "" : std::string(kind) + " " + std::string(id) + " is gone";
-  };
-  if (segments.size() == 3 && (first == "__fd_table" || first == "__fd_table_id_list"))
-    return gone("database", segments[1]);
-  if (segments.size() == 2 && first == "__fd_index_by_id") {
-    const TenantValue value = ReadTenantValue(key, record.value);
-    return value.ids.empty() ? "" : gone("table", std::to_string(value.ids.front()));
-  }
-  if (segments.size() == 2 && (first == "__fd_table_copied_file_lock" || first == "__fd_table_lvt")) {
-    return gone("table", segments[1]);
-  }
-  if (segments.size() < 3 || std::ranges::find(kTableKeyKinds, first) == kTableKeyKinds.end()) return "";
-  const bool keeps_index = first == "__fd_marked_deleted_index" && HasObject("index", segments[2]);
-  return keeps_index ? "" : gone("table", segments[1]);
+  const auto parsed = DatabendKey::Parse(key);
+  if (!parsed || !parsed->is_whole) return "";
+  std::vector<ObjectRef> owners = NamesItsParent(*parsed) ? ParentsIn(*parsed, record.value) : parsed->objects;
+  std::erase_if(owners, [](const ObjectRef& owner) { return !owner.is_id; });
+  if (owners.empty() || std::ranges::any_of(owners, std::bind_front(&TenantRecords::Exists, this))) return "";
+  return std::string(owners.front().kind) + " " + owners.front().segment + " is gone";
 }
 
 }  // namespace metasrv::ctl

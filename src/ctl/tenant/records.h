@@ -1,21 +1,23 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
-#include "ctl/tenant/keys.h"
+#include "ctl/catalog/references.h"
 #include "ctl/tenant/spill_table.h"
-#include "ctl/tenant/values.h"
+#include "ctl/tenant/tenant.h"
 
 namespace metasrv::ctl {
 
 // One record of a backup.
 struct TenantRecord {
   std::uint64_t line = 0;
-  std::string value = {};  // stored only if HasTenantValue(key)
+  std::string value = {};  // stored only if it refers to objects
   Mark mark = Mark::kNone;
   Mark default_mark = Mark::kNone;  // the mark if no tenant claims the record (Tenant::DefaultMark)
   std::string cause = {};           // the key that passed its mark on; empty if the own key decided
@@ -38,14 +40,18 @@ class TenantRecords {
   void ForEach(const Visitor& visit) const;
 
   [[nodiscard]] static bool MayReferToOthers(std::string_view key);
-  // Visits the keys that the record refers to, in ascending order.
-  void ForEachReference(std::string_view key, const TenantValue& value, const ReferenceVisitor& visit) const;
+  // Returns the objects that take the mark of a record. Errors: why its value is unreadable. Requires:
+  // MayReferToOthers(key).
+  [[nodiscard]] static std::expected<References, std::string> ReferencesOf(const DatabendKey& key,
+                                                                           const TenantRecord& record);
+  // Visits the keys of these objects, in ascending order. `tenant` is escaped.
+  void ForEachKey(const References& references, std::string_view tenant, const ReferenceVisitor& visit) const;
   // Returns why the record is a leftover of a deleted object, or "" if it is not.
   [[nodiscard]] std::string WhyOrphan(std::string_view key, const TenantRecord& record) const;
 
  private:
-  class Collector;
-  [[nodiscard]] bool HasObject(std::string_view kind, std::string_view id) const;
+  [[nodiscard]] bool Exists(const ObjectRef& object) const;
+  [[nodiscard]] std::vector<ObjectKey> KeysOfTable(const References::NamedTable& named, std::string_view tenant) const;
 
   SpillTable& table_;
 };

@@ -14,8 +14,8 @@ namespace metasrv::ctl {
 // The tenant filter keeps several collections in one SpillTable. The first byte of each key identifies the collection.
 enum class SpillKeySpace : char {
   kRecords = 'r',
-  kIndexesOfTables = 'i',
-  kDeletedIndexes = 'd',
+  kParts = 'i',
+  kFollowed = 'f',
   kExpiries = 'x',
   kQueue = 'q',
   kUnmarked = 'u',

@@ -51,8 +51,13 @@ std::string TimeOfDay(const Json& call) {
   return time.substr(time.find('T') + 1, std::string_view("hh:mm:ss").size());
 }
 
+std::string FieldWithObject(const Json& row, const char* name) {
+  const Json object = row.value("object", Json());
+  return Field(row, name) + (object.is_null() ? "" : " (" + Field(object, "text") + ")");
+}
+
 Column NameColumn(const char* title) {
-  return {title, [](const Json& row) { return Field(row, "name"); }};
+  return {title, [](const Json& row) { return FieldWithObject(row, "name"); }};
 }
 
 std::vector<Column> LoadColumns(const char* title, const Column& last) {
@@ -77,7 +82,7 @@ std::vector<Column> SlowestColumns(bool has_keys) {
       {"UTC", TimeOfDay},
       {"NODE", [](const Json& call) { return Count(call, "node"); }, true},
       {"CALL", CallWithResult}};
-  if (has_keys) columns.push_back({"KEY", [](const Json& call) { return Field(call, "key"); }});
+  if (has_keys) columns.push_back({"KEY", [](const Json& call) { return FieldWithObject(call, "key"); }});
   columns.push_back({"CLIENT", Caller});
   columns.push_back({"QUERY ID", [](const Json& call) { return Field(call, "query_id"); }});
   return columns;
@@ -110,6 +115,8 @@ std::vector<std::string> NotesOf(const Json& top) {
   if (top.at("key_access") == "login")
     notes.emplace_back("Note: key names need a login: use --user and --password-file");
   if (top.at("key_access") == "denied") notes.push_back("Note: " + Field(top, "key_access_reason"));
+  if (top.contains("names_error"))
+    notes.push_back("Note: cannot read the names of tables: " + Field(top, "names_error"));
   return notes;
 }
 

@@ -8,6 +8,7 @@
 #include "client/admin_client.h"
 #include "common/escape.h"
 #include "ctl/cli/commands.h"
+#include "ctl/top/key_names.h"
 #include "ctl/top/keyboard.h"
 #include "ctl/top/report.h"
 
@@ -22,7 +23,8 @@ constexpr std::chrono::seconds kRefreshPause{1};
 // report, because a refused request for the keys would be written to the audit log.
 class TopSource {
  public:
-  explicit TopSource(std::string address) : address_(std::move(address)) {}
+  TopSource(const TopCommand& command, const std::string& address, const io::Clock& clock)
+      : address_(address), names_(command.client_port, address, clock) {}
 
   std::expected<Json, std::string> Fetch() {
     if (!wants_keys_) {
@@ -37,7 +39,10 @@ class TopSource {
     // If the port serves the status without a login, this request is the first to reveal that the login is
     // `status_only`.
     is_login_refused_ = answer && answer->status == 403;
-    return is_login_refused_ ? Get("/v1/cluster/top") : Parse(answer);
+    if (is_login_refused_) return Get("/v1/cluster/top");
+    ASSIGN_OR_RETURN(Json top, Parse(answer));
+    names_.AddTo(top);
+    return top;
   }
 
  private:
@@ -57,6 +62,7 @@ class TopSource {
   }
 
   const std::string address_;
+  top::KeyNames names_;
   bool wants_keys_ = false;
   bool is_login_refused_ = false;
 };
@@ -100,7 +106,7 @@ CommandResult ShowLive(TopSource& source, top::Report report, std::ostream& scre
 }  // namespace
 
 CommandResult Execute(const TopCommand& command, const std::string& admin_address, const Terminal& terminal) {
-  TopSource source(admin_address);
+  TopSource source(command, admin_address, terminal.clock);
   ASSIGN_OR_RETURN(const auto json, source.Fetch());
   if (command.json) {
     terminal.out << json.dump() << '\n';

@@ -55,7 +55,7 @@ std::optional<Decoded> Decode(std::string_view key, std::string_view value) {
   if (brief == nullptr && detailed == nullptr) return std::nullopt;
   const StoredType& type = brief != nullptr ? *brief : *detailed;
   const auto message = ReadStoredValue(value);
-  if (!message || type.name.empty() || (type.has_version && !CheckVersion(*message))) return std::nullopt;
+  if (!message || !type.shows_name || (type.has_version && !CheckVersion(*message))) return std::nullopt;
   std::vector<Field> fields;
   for (std::string_view members = type.members; !members.empty();) {
     auto field = ReadField(*message, TakeUntil(members, ' '));

@@ -226,7 +226,8 @@ Text MessageText(std::string_view name, std::string_view members, const WireFiel
 Text Decode(const StoredType& type, std::string_view value) {
   ASSIGN_OR_RETURN(const auto message, ReadStoredValue(value));
   const auto version = type.has_version ? CheckVersion(message) : std::expected<void, std::string>();
-  return version ? MessageText(type.name, type.members, message) : std::unexpected(version.error());
+  return version ? MessageText(type.shows_name ? type.name : "", type.members, message)
+                 : std::unexpected(version.error());
 }
 
 }  // namespace

@@ -4,8 +4,8 @@
 
 namespace metasrv::ctl {
 
-// Describes the protobuf message that Databend stores under keys that begin with "__fd_<segment>/". `members` lists the
-// fields to show, separated by spaces. Each item is "<name>:<field number><type>", with one of these types:
+// Describes one of Databend's protobuf messages. KeySpace::value says under which keys it is stored. `members` lists
+// the fields to show, separated by spaces. Each item is "<name>:<field number><type>", with one of these types:
 //
 //   s  string      u  unsigned integer      i  signed integer      b  bool      t  time
 //   m  map of strings                       x  map of strings whose values are masked
@@ -19,10 +19,10 @@ namespace metasrv::ctl {
 //
 // A suffix may follow the type: "?" for optional, "[]" for a list, "{}" for a set.
 struct StoredType {
-  std::string_view segment;
   std::string_view name;
   std::string_view members;
   bool has_version = true;
+  bool shows_name = true;  // if false, the text is that of the only member
 };
 
 // Returns null if the type of this key is unknown.
