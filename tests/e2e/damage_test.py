@@ -186,7 +186,7 @@ class Follower(InACluster):
             victim.kill()
             flip_a_bit(Path(victim.raft_dir, "df_meta", "V004", "state", "CURRENT"))
         self.assertEqual(4, status.returncode)
-        self.assertRegex(status.stderr, rf"Node {victim.id} has met corrupt data 3 times in 24 hours. Replace the disk of")
+        self.assertRegex(status.stderr, rf"node {victim.id} has met corrupt data 3 times in 24 hours: replace the disk of")
         self.assertEqual(1, victim.start().wait_exit())
         self.assertIn("3 times in 24 hours: replace the disk of", victim.error())
 

@@ -42,7 +42,7 @@ class Findings(ClusterTest):
         follower, *others = (self.node(number, join=[f"localhost:{first.raft}"]).start().wait_ready() for number in range(2, 6))
         self.expect(follower, set(), 0)
         others[0].kill()
-        self.assertRegex(self.expect(follower, {("no_answer", "3")}, 3), r"warning: Node 3 at \S+ does not answer")
+        self.assertRegex(self.expect(follower, {("no_answer", "3")}, 3), r"WARN: node 3 at \S+ does not answer")
         others[1].kill()
         self.expect(follower, {("last_quorum", ""), ("no_answer", "3"), ("no_answer", "4")}, 4)
         for node in others[:2]:

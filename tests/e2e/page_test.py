@@ -41,7 +41,7 @@ class PageTest(ClusterTest):
         """Waits until the page and `status --check` begin with `verdict`."""
         def agree():
             check = node.ctl("status", "--check")
-            return check.stdout.startswith(verdict + ": ") and (check.stdout, check.returncode) == (self.health(browser) + "\n", exit_status)
+            return check.stdout.startswith(verdict + ": ") and (check.stdout.splitlines()[0], check.returncode) == (self.health(browser), exit_status)
 
         wait_for(f"the verdict `{verdict}`", agree)
 

@@ -159,7 +159,7 @@ class Parser {
     auto* status = table_.Add("status", "Print the cluster as one node sees it", StatusCommand{});
     table_.AddGrpcAddress(status);
     status->app->add_flag("--check", status->command.check,
-                          "Print only the verdict and the findings; exit with 3 on a warning, and 4 unless serving");
+                          "Begin with the verdict; exit with 3 on a warning, and 4 unless serving");
     auto* get = table_.Add("get", "Print one key as JSON", GetCommand{});
     table_.AddGrpcAddress(get);
     get->app->add_option("--key", get->command.key, "Key to read")->required()->check(TextOnly);

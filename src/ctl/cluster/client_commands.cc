@@ -64,22 +64,13 @@ std::expected<int, std::string> ExitStatusOf(const meta::ClusterStatus& status) 
   return findings[0].severity() == "warning" ? kWarning : kUrgent;
 }
 
-void PrintDiagnosis(const meta::Diagnosis& diagnosis, const Terminal& terminal) {
-  if (!diagnosis.summary().empty()) PrintOneLine(terminal.out, diagnosis.summary());
-  terminal.out.flush();
-  for (const auto& finding : diagnosis.findings())
-    PrintOneLine(terminal.err, finding.severity() + ": " + finding.text() + " " + finding.remedy());
-}
-
 }  // namespace
 
 std::expected<int, std::string> ShowStatus(const StatusCommand& command, const Terminal& terminal) {
   ASSIGN_OR_RETURN(auto client, client::MetaClient::Connect(command.grpc_address, std::nullopt));
   ASSIGN_OR_RETURN(const auto status, client->Status());
-  if (command.check && !command.json) {
-    PrintDiagnosis(status.diagnosis(), terminal);
-    return ExitStatusOf(status);
-  }
+  const std::string& verdict = status.diagnosis().summary();
+  if (command.check && !command.json && !verdict.empty()) PrintOneLine(terminal.out, verdict);
   const std::vector<std::string> findings = FindingLines(status);
   command.json ? void(terminal.out << StatusJson(status, findings)) : PrintStatus(status, terminal.out);
   terminal.out.flush();
