@@ -1,4 +1,5 @@
 #include "client/address.h"
+#include "io/posix/thread_workers.h"
 
 #include <arpa/inet.h>
 #include <netdb.h>
@@ -17,7 +18,6 @@
 #include <future>
 #include <memory>
 #include <span>
-#include <thread>
 #include <vector>
 
 namespace metasrv::client {
@@ -141,15 +141,17 @@ Socket::~Socket() {
   if (descriptor_ >= 0) close(descriptor_);
 }
 
-// The thread is detached, because a lookup cannot be cancelled, and may take longer than the command may.
+// The threads are never joined, because a lookup cannot be cancelled, and may take longer than the command may.
 std::optional<std::string> TargetBehindSilentAddress(const std::string& address) {
   constexpr Duration kTimeout = Duration::Seconds(1);
+  constexpr std::size_t kLookupsMax = 16;
   const auto name = ParseAddress(address);
   if (!name || name->host.contains(':') || name->host.find_first_not_of("0123456789.") == std::string::npos)
     return std::nullopt;
   std::packaged_task task([=] { return RaceForTarget(*name, kTimeout); });
   auto target = task.get_future();
-  std::thread(std::move(task)).detach();
+  static auto* const kLookups = new io::ThreadWorker({.name = "lookup", .threads_max = kLookupsMax});
+  kLookups->Add(std::move(task));
   const bool is_ready = target.wait_for(std::chrono::milliseconds(kTimeout.millis())) == std::future_status::ready;
   return is_ready ? target.get() : std::nullopt;
 }

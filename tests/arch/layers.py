@@ -48,7 +48,7 @@ LAYERS = {
     "common": ([r"src/common/"], {"isal", "simdjson"}),
     "consensus": ([r"src/common/", r"src/consensus/"], set()),
     "net": ([r"src/common/", r"src/net/"], {"nghttp2", "beast"}),
-    "client": ([r"src/common/", r"src/client/", r"src/sm/", r"src/io/\w+\.h", r"src/io/(http/|posix/(cipher_suites|posix_file_system)\.h)",
+    "client": ([r"src/common/", r"src/client/", r"src/sm/", r"src/io/\w+\.h", r"src/io/(http/|posix/(cipher_suites|posix_file_system|thread_workers)\.h)",
                 BACKUP_FILES, NET_STATUS, VALUES_OF_CONSENSUS, MESSAGES], {"protobuf", "grpc", "openssl"}),
     "usage": ([r"src/common/", r"src/usage/"], {"cli11"}),
     "io": ([r"src/common/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS], {"boost_utf"}),

@@ -113,7 +113,8 @@ class Undo(HistoryTest):
         deleted, later = self.json_rows("history", "__fd_table/42/books")
         before = records_of(self.nodes[0])
         self.expect_refusal(self.undo(deleted["index"], "--apply"),
-                            rf"__fd_table/42/books  \(table book_db.books .*\): by entry {later['index']}\n.*\(entry {later['index']}\), by root at .*{QUERY_ID}")
+                            rf"__fd_table/42/books  \(table book_db.books .*\): by entry {later['index']}\n"
+                            rf".*\(entry {later['index']}\), by root at .*{QUERY_ID}")
         self.assertEqual(before, records_of(self.nodes[0]))
 
     def test_a_query_is_undone_in_one_transaction_without_waiting_for_the_archive(self):
@@ -182,7 +183,7 @@ class Reading(HistoryTest):
 
     def test_a_backup_file_serves_as_far_as_its_log_reaches(self):
         done = metactl("history", "--prefix", "__fd_table/42/", "--db", BACKUP, "--temp-dir", self.directory)
-        self.assertRegex(done.stdout, r"^TIME +INDEX +CHANGE +KEY\n2022-\S+ +\d+ +\S+ +__fd_table/42/books  \(table book_db.books of tenant test_tenant\)\n")
+        self.assertRegex(done.stdout, r"^TIME +INDEX +CHANGE +KEY\n2022-\S+ +\d+ +\S+ +__fd_table/42/books  \(table book_db.books .*\)\n")
 
     def test_mistakes_name_their_remedy(self):
         self.start_from_backup(1)

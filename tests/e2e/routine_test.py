@@ -96,7 +96,8 @@ class Reload(Access):
         token = http2.log_in(node.grpc, b"query", b"query-password")
         watches = {}
         for user in "query", "backup":
-            watch = subprocess.Popen([os.path.join(BIN, "databend-metactl"), "kv", "watch", "--endpoints", node.grpc_address, *self.login_flags(user)],
+            watch = subprocess.Popen([os.path.join(BIN, "databend-metactl"), "kv", "watch", "--endpoints", node.grpc_address,
+                                      *self.login_flags(user)],
                                      stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
             self.addCleanup(watch.communicate)
             self.addCleanup(watch.kill)
@@ -162,8 +163,10 @@ class BugReport(Access):
     def test_it_has_the_parts_of_all_members_and_none_of_the_planted_secrets(self):
         write(self.path("backup.key"), "5ec2e7" * 10 + "abcd")
         write(self.path("credentials"), "[default]\naws_access_key_id = PLANTEDACCESS\naws_secret_access_key = planted-aws-secret\n")
-        url = f"s3://bucket/meta?endpoint=http://127.0.0.1:{free_port()}&credentials_file={self.path('credentials')}&sse=aws:kms&sse_kms_key_id=planted-in-url"
-        tail = (STRICT.replace("backup-password", "planted-password") + '[log.file]\nlevel = "debug"\n[log.otlp]\nendpoint = "http://me:planted@host"\n' +
+        url = (f"s3://bucket/meta?endpoint=http://127.0.0.1:{free_port()}&credentials_file={self.path('credentials')}"
+               "&sse=aws:kms&sse_kms_key_id=planted-in-url")
+        tail = (STRICT.replace("backup-password", "planted-password") +
+                '[log.file]\nlevel = "debug"\n[log.otlp]\nendpoint = "http://me:planted@host"\n' +
                 f'[backup]\nurl = "{url}"\nkey_file = "backup.key"\nif_empty = "start"\n')
         secret = SECRET.replace("between-nodes", "planted-raft-secret")
         first = self.start(raft=STABLE_LEADER + secret, tail=tail)

@@ -53,8 +53,8 @@ class Top(ClusterTest):
         with http2.Connection(leader.grpc) as slow:
             with follower.frozen():
                 slow.send_request(*put_if_seq("slow/key", 0), token, queryid=QUERY_ID.encode())
-                for _ in range(2):  # Each `top` waits one second for the frozen follower, which makes the write slow.
-                    self.assertIn("WARN: without node 2: ", top(leader))
+                for _ in range(2):  # Each report waits one second for the frozen follower, which makes the write slow.
+                    self.assertEqual([2], [missing["node"] for missing in json.loads(leader.http("/v1/cluster/top")[1])["missing"]])
             slow.wait_for_calls_to_end(1)
 
         shown = top(leader)
@@ -65,13 +65,15 @@ class Top(ClusterTest):
         self.assertRegex(shown, r"\nFAILED CONDITION .*\ncontended +3 +root@127.0.0.201 100%\n\n")
         self.assertRegex(shown, rf"\nSLOWEST .*\n *[\d.]+s .* transaction.* \(cause: peer\) +slow/key +root@127.0.0.1:\d+ +{QUERY_ID}\n")
         calls = json.loads(top(follower, "--output", "json"))["calls"]
-        name_lookups = 3  # Each `top` so far has made one.
+        name_lookups = 1  # The first `top` has made it.
         self.assertEqual([("mget", 10_400 + name_lookups)], [(call["name"], call["count"]) for call in calls[:1]])
         wait_for("the slow call in the log", lambda: QUERY_ID in leader.logged())
         self.assertRegex(leader.logged().replace('\\"', '"'),
                          rf'Elapsed: total: \d+ms; write; .*key="slow/key" user="root" address=127.0.0.1:\d+ '
                          rf'query_id="{QUERY_ID}" cause=peer')
         self.assertRegex(leader.http("/v1/metrics")[1], r'metasrv_raft_slow_commits_total\{cause="peer"\} [1-9]')
+        with follower.frozen():
+            self.assertRegex(top(leader), r"WARN: without node 2: .*\nNote: cannot read the names of tables")
 
     def test_key_names_need_the_login_that_the_client_port_needs(self):
         node = self.node(1, single=True)
