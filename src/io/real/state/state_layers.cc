@@ -18,13 +18,10 @@ std::optional<RowTable::Value> FindInTables(const StateLayers& layers, std::stri
 // A merging iterator over all layers. At each key it yields the value of the topmost layer that has the key.
 class MergedWalk {
  public:
+  // `engine_rows` is at the engine's first row from `lower` on, and may be null if there is none.
   MergedWalk(const StateLayers& layers, RowTable::Version version, std::string_view lower, std::string_view upper,
-             ReadMode mode)
-      : base_(*layers.base),
-        version_(version),
-        mode_(mode),
-        upper_(upper),
-        engine_rows_(base_.Scan(lower, upper, mode)) {
+             ReadMode mode, std::unique_ptr<RowCursor> engine_rows)
+      : base_(*layers.base), version_(version), mode_(mode), upper_(upper), engine_rows_(std::move(engine_rows)) {
     for (const auto& table : layers.tables) {
       const RowTable::Cursor rows(*table, lower);
       if (rows.Valid() && (upper.empty() || rows.key() < upper)) table_rows_.push_back(rows);
@@ -36,6 +33,10 @@ class MergedWalk {
   [[nodiscard]] bool blocked() const { return blocked_; }
   [[nodiscard]] std::string_view key() const { return key_; }
   [[nodiscard]] std::string_view value() const { return value_; }
+  // Returns the engine's first key from key() on, or nullopt if it has none in the range.
+  [[nodiscard]] std::optional<std::string> engine_key() const {
+    return HasEngineRow() ? std::optional<std::string>(engine_rows_->key()) : std::nullopt;
+  }
   void Next() {
     StepPastKey();
     SkipToVisibleRow();
@@ -192,11 +193,20 @@ void StateLayers::GetMany(std::span<const std::string> keys, RowTable::Version v
 }
 
 StateChunk::StateChunk(const StateLayers& layers, RowTable::Version version, std::string_view lower,
-                       std::string_view upper, std::size_t bytes, ReadMode mode) {
-  MergedWalk rows(layers, version, lower, upper, mode);
+                       std::string_view upper, std::size_t bytes, ReadMode mode, const StateChunk* previous)
+    : base_(layers.base) {
+  const bool resumes =
+      previous != nullptr && !previous->base_.owner_before(base_) && !base_.owner_before(previous->base_);
+  const std::optional<std::string_view> from =
+      resumes ? std::optional<std::string_view>(previous->engine_next_) : lower;
+  const bool has_engine_rows = from && (upper.empty() || *from < upper);
+  MergedWalk rows(layers, version, lower, upper, mode,
+                  has_engine_rows ? layers.base->Scan(*from, upper, mode) : nullptr);
   for (; rows.Valid(); rows.Next()) {
     if (bytes_.size() >= bytes || (mode == ReadMode::kNonBlocking && count() == knobs.non_blocking_rows_max)) {
       next_ = rows.key();
+      engine_next_ = rows.engine_key();
+      if (!engine_next_ && !upper.empty()) engine_next_ = upper;  // a scan that shares this chunk may reach further
       break;
     }
     if (offsets_.empty()) bytes_.reserve(bytes + bytes / 4);

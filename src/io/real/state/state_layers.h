@@ -32,9 +32,9 @@ struct StateLayers {
 class StateChunk {
  public:
   // Copies the rows at `version` with lower <= key < upper, until their size reaches `bytes`. An empty `upper` means no
-  // upper bound.
+  // upper bound. `previous` is the chunk whose next() is `lower`, or null.
   StateChunk(const StateLayers& layers, RowTable::Version version, std::string_view lower, std::string_view upper,
-             std::size_t bytes, ReadMode mode);
+             std::size_t bytes, ReadMode mode, const StateChunk* previous = nullptr);
 
   [[nodiscard]] std::size_t count() const { return offsets_.size(); }
   [[nodiscard]] std::size_t bytes() const { return bytes_.size(); }
@@ -57,6 +57,10 @@ class StateChunk {
   std::string bytes_;
   std::vector<RowOffsets> offsets_;
   std::optional<std::string> next_;
+  // The snapshot `base_` has no row from `next_` to before `engine_next_`, or to its end if that is nullopt. The next
+  // chunk seeks there, because a seek to `next_` would skip the same tombstones and newer rows again for each chunk.
+  std::weak_ptr<const FrozenRows> base_;
+  std::optional<std::string> engine_next_;
   bool blocked_ = false;
 };
 

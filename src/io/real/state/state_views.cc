@@ -31,14 +31,15 @@ class StateView::ChunkIterator final : public sm::Iterator {
   // chunks.
   void Load(std::string_view lower) {
     if (mode_ == ReadMode::kBlocking && scanned_ >= knobs.cached_bytes_max) mode_ = ReadMode::kUncached;
-    at_ = {};
+    const std::shared_ptr<const StateChunk> previous = std::exchange(at_, {}).chunk;
     const HeldLayers held = view_->held();
     SharedChunks& shared = view_->views_->chunks_;
     const bool shares = scanned_ > 0 && mode_ != ReadMode::kNonBlocking && !upper_.empty();
     if (auto found = shares ? shared.Find(*held.layers, lower, upper_) : std::nullopt) {
       at_ = *std::move(found);
     } else {
-      at_.chunk = std::make_shared<const StateChunk>(*held.layers, view_->version_, lower, upper_, chunk_bytes_, mode_);
+      at_.chunk = std::make_shared<const StateChunk>(*held.layers, view_->version_, lower, upper_, chunk_bytes_, mode_,
+                                                     previous.get());
       if (shares) shared.Offer(*held.layers, lower, upper_, at_.chunk);
     }
     scanned_ += at_.chunk->bytes();
