@@ -11,6 +11,7 @@
 #include "backup/file/upstream/snapshot.h"
 #include "backup/file/upstream/upstream.h"
 #include "sim/upstream/upstream_writer.h"
+#include "sm/read.h"
 #include "tests/backup/document.h"
 #include "tests/backup/upstream_lines.h"
 
@@ -61,6 +62,31 @@ std::string WithFlippedBit(std::string bytes, std::size_t at) {
 }
 
 TEST(Upstream, ADirectoryExportsAsTheBackupThatItWasBuiltFrom) { EXPECT_EQ(LinesOf(SmallDirectory()), SmallBackup()); }
+
+class CountedFile final : public io::StoredFile {
+ public:
+  explicit CountedFile(std::string bytes) : bytes_(std::move(bytes)) {}
+  [[nodiscard]] std::uint64_t size() const override { return bytes_.size(); }
+  [[nodiscard]] std::expected<std::string, io::Error> Read(std::uint64_t at, std::size_t bytes) const override {
+    ++reads_;
+    return bytes_.substr(at, bytes);
+  }
+  [[nodiscard]] int reads() const { return reads_; }
+
+ private:
+  const std::string bytes_;
+  mutable int reads_ = 0;
+};
+
+TEST(Upstream, TheScalarsOfAnOpenSnapshotNeedNoReadOfItsFile) {
+  const auto file = std::make_shared<CountedFile>(SmallDirectory().snapshots.begin()->second);
+  const auto snapshot = UpstreamSnapshot::Open("snapshot", file, io::DieOfFailedRead).value();
+  const int reads = file->reads();
+  EXPECT_EQ(sm::ReadLastSeq(*snapshot), 9U);
+  EXPECT_TRUE(sm::ReadFeatures(*snapshot).empty());
+  EXPECT_EQ(file->reads(), reads);
+  EXPECT_TRUE(sm::GetRecord(*snapshot, "a", WallMillis()));
+}
 
 TEST(Upstream, AnEmptyDirectoryExportsNoData) { EXPECT_EQ(LinesOf({}).size(), 5U); }
 

@@ -395,6 +395,11 @@ std::optional<std::string> UpstreamSnapshot::Get(std::string_view key) const {
 }
 
 std::unique_ptr<sm::Iterator> UpstreamSnapshot::Scan(std::string_view lower, std::string_view upper) const {
+  // A range without records and expiry entries skips the file, which can only be read from its beginning.
+  const auto overlaps = [&](char table) {
+    return lower < sm::PrefixEnd({&table, 1}) && (upper.empty() || upper > std::string_view(&table, 1));
+  };
+  if (!overlaps(sm::kExpireTable) && !overlaps(sm::kRecordTable)) return sm::ScanOf(system_rows_, lower, upper);
   return std::make_unique<MergedRows>(shared_from_this(), lower, upper);
 }
 
