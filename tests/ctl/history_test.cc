@@ -86,8 +86,9 @@ class RecordedHistory {
     source_.url = "memory://";
   }
 
-  void WriteWholeArchive() {
+  void WriteWholeArchive(std::initializer_list<std::size_t> later_fulls = {}) {
     recording_.WriteFull(archive_, 1);
+    for (const std::size_t index : later_fulls) recording_.WriteFull(archive_, index);
     recording_.WriteLog(archive_, 2, last());
     source_.url = "memory://";
   }
@@ -420,6 +421,37 @@ TEST_F(Undoing, AnObjectThatWasDroppedTwiceIsGroupedOnlyWithItsOwnDrop) {
   const UndoPlan plan = Plan("10").value();
   EXPECT_EQ(plan.entry_count, 2U);
   EXPECT_EQ(plan.keys.at(owner).old->data(), "second");
+}
+
+// Returns the entry of each full backup that a replay has loaded.
+Arguments LoadedBackups(const RecordedHistory& past) {
+  Arguments entries;
+  std::istringstream errors(past.errors());
+  for (std::string line; std::getline(errors, line);) {
+    const std::size_t begin = line.find("entry ");
+    if (line.contains("Full backup:")) entries.push_back(line.substr(begin, line.find_first_of(");", begin) - begin));
+  }
+  return entries;
+}
+
+TEST_F(Undoing, AQueryIsReplayedFromTheLastFullBackupBeforeIt) {
+  for (const char* query : {"earlier", "earlier", "q", "later", "q", "later"})
+    Write(query, std::string("k/") + query, std::to_string(past_.last()));
+  past_.WriteWholeArchive({4, 5, 7});
+  const UndoPlan plan = past_.PlanUndo("", {.query = "q"}).value();
+  EXPECT_EQ(plan.entry_count, 2U);
+  EXPECT_EQ(plan.keys.at("k/q").old, nullptr);
+  EXPECT_THAT(past_.PlanUndo("", {.query = "unknown"}).error(), HasSubstr("has changed no key"));
+  EXPECT_THAT(LoadedBackups(past_), ElementsAre("entry 5", "entry 7"));
+}
+
+TEST_F(Undoing, ADiffLoadsASecondFullBackupOnlyIfOneLiesBetweenItsPoints) {
+  for (const char* key : {"c", "d", "e"}) Write("q", key, "1");
+  past_.WriteWholeArchive({6});
+  EXPECT_EQ(past_.Run({"diff", "--from", "3", "--to", "5"}).value().size(), 2U);
+  EXPECT_THAT(LoadedBackups(past_), ElementsAre("entry 1"));
+  EXPECT_EQ(past_.Run({"diff", "--from", "3"}).value().size(), 3U);
+  EXPECT_THAT(LoadedBackups(past_), ElementsAre("entry 1", "entry 1", "entry 6"));
 }
 
 TEST_F(Undoing, AKeySpaceOfALaterDatabendIsRefused) {

@@ -7,11 +7,12 @@
 
 namespace metasrv::restore {
 
-ArchiveSource::ArchiveSource(const archive::Bucket& bucket, const archive::Plan& plan) : bucket_(bucket), plan_(plan) {}
+ArchiveSource::ArchiveSource(const archive::Bucket& bucket, const archive::Plan& plan, bool has_base)
+    : bucket_(bucket), plan_(plan), has_base_(has_base) {}
 
 io::Result<void> ArchiveSource::LoadBase(ScratchState& state, io::Worker& reader, const std::function<void()>& on_row) {
   logs_.Prefetch();
-  return ReadFull(bucket_, plan_.base, &state, reader, on_row);
+  return has_base_ ? io::Result<void>() : ReadFull(bucket_, plan_.base, &state, reader, on_row);
 }
 
 io::Result<Chunk> ArchiveSource::Next() {

@@ -13,8 +13,8 @@ namespace metasrv::restore {
 // Errors: those of ObjectReader and LogReader.
 class ArchiveSource final : public Source {
  public:
-  // `bucket` and `plan` must outlive the source.
-  ArchiveSource(const archive::Bucket& bucket, const archive::Plan& plan);
+  // `bucket` and `plan` must outlive the source. With `has_base`, the state is at the plan's base already.
+  ArchiveSource(const archive::Bucket& bucket, const archive::Plan& plan, bool has_base = false);
 
   io::Result<void> LoadBase(ScratchState& state, io::Worker& reader, const std::function<void()>& on_row) override;
   io::Result<Chunk> Next() override;
@@ -22,6 +22,7 @@ class ArchiveSource final : public Source {
  private:
   const archive::Bucket& bucket_;
   const archive::Plan& plan_;
+  const bool has_base_;
   archive::LogReader logs_{bucket_, plan_.logs, plan_.base.at.index, plan_.base.at.term};
   std::span<const archive::FullBackup> checkpoints_ = plan_.checkpoints;  // those that the replay has not reached
 };

@@ -75,13 +75,16 @@ CommandResult Execute(const DiffCommand& command, const Backends& backends, cons
   ASSIGN_OR_RETURN(const auto timeline, Timeline::Open({command.source.from, backends, terminal}));
   RETURN_IF_ERROR(timeline->Announce(from));
   ASSIGN_OR_RETURN(const auto before, timeline->StateAt(from));
-  RETURN_IF_ERROR(timeline->Announce(to));
-  ASSIGN_OR_RETURN(const auto after, timeline->StateAt(to));
-
   const auto old_rows = before.state->Snapshot();
-  const auto new_rows = after.state->Snapshot();
+  RETURN_IF_ERROR(timeline->Announce(to));
+  RETURN_IF_ERROR(timeline->CheckHasState(to));
+  ASSIGN_OR_RETURN(const bool has_continued, timeline->Continue(*before.state, to));
+  ASSIGN_OR_RETURN(const auto second, has_continued ? TempStateOrError() : timeline->Replay(to, to, {}));
+  const restore::TempState& after = has_continued ? *before.state : *second;
+  const WallMillis now = to.TimeIn(after.replayed());
+  const auto new_rows = after.Snapshot();
   DiffSide old_side(*old_rows, command.prefix, before.now);
-  DiffSide new_side(*new_rows, command.prefix, command.to ? after.now : std::max(after.now, before.now));
+  DiffSide new_side(*new_rows, command.prefix, command.to ? now : std::max(now, before.now));
   ChangeReport report(command.json, command.source.show_secrets, terminal);
   {
     Progress progress(terminal, "Comparing: ", "keys");

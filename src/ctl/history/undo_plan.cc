@@ -287,7 +287,12 @@ std::expected<UndoPlan, std::string> UndoPlan::Make(Timeline& timeline, const Un
   const Point base = selection.first.JustBefore();
   if (!selection.first.is_end()) RETURN_IF_ERROR(timeline.CheckHasState(base));
   if (selection.single) return PlanStatement(timeline, selection, limits);
-  return ReplayInto(Planner(selection, limits), nullptr, timeline, base);
+  const bool base_is_named = selection.first.target.index.has_value();
+  if (selection.filter.query.empty() || base_is_named)
+    return ReplayInto(Planner(selection, limits), nullptr, timeline, base);
+  ASSIGN_OR_RETURN(const Point later_base,
+                   timeline.SkipUntil(base, std::bind_front(&UndoSelection::Matches, &selection)));
+  return ReplayInto(Planner(selection, limits), nullptr, timeline, later_base);
 }
 
 }  // namespace metasrv::ctl

@@ -42,6 +42,8 @@ bool UndoSelection::Matches(const archive::TimedEntry& entry) const {
   if (first.IsAfter(entry) || last.IsBefore(entry)) return false;
   if (!only.empty() && !only.contains(entry.entry.id.index)) return false;
   if (filter.query.empty() && filter.client.empty() && filter.login.empty()) return true;
+  // The search for the id's bytes spares most entries the parsing of their command.
+  if (entry.entry.kind != EntryKind::kNormal || !entry.entry.payload->contains(filter.query)) return false;
   const pb::Origin origin = EntryStamp::Of(entry).origin.value_or(pb::Origin());
   return (filter.query.empty() || origin.query_id() == filter.query) &&
          (filter.client.empty() || IsFrom(origin.address(), filter.client)) &&

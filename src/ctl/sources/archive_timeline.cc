@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "backup/archive/lineage.h"
+#include "backup/archive/log_reader.h"
 #include "common/escape.h"
 #include "common/result.h"
 #include "ctl/sources/clock_check.h"
@@ -11,6 +12,7 @@
 #include "ctl/sources/timeline.h"
 #include "ctl/terminal/archive_texts.h"
 #include "ctl/terminal/backup_texts.h"
+#include "ctl/terminal/progress.h"
 
 namespace metasrv::ctl {
 
@@ -51,19 +53,53 @@ class ArchiveTimeline final : public Timeline {
   }
 
   TempStateOrError Replay(const Point& base, const Point& until, const Observer& observer) override {
-    std::vector<archive::FullBackup> bases = BasesFor(joined_interval_, base.target);
-    if (bases.empty()) bases = {joined_interval_.fulls.front()};
+    const std::vector<archive::FullBackup> bases = BasesAt(base);
     const Terminal& terminal = context().terminal;
     PrintTempDir(context().TempDir(), terminal);
     const auto replay = [&](const archive::FullBackup& full) {
       const archive::Plan plan = PlanFrom(joined_interval_, full, until.target);
       terminal.err << "    Full backup: " << PointText(full.at) << "; log objects: " << plan.logs.size() << std::endl;
+      last_base_ = NameOf(full);
       return ReplayPlan(*archive_, plan, context().TempDir(), observer);
     };
     restore::TempStateResult state = restore::ReplayFromAny(bases, replay, WarningsTo(terminal));
     if (!state) return std::unexpected(WithRemedy(state.error()));
     RETURN_IF_ERROR(CheckHashes((*state)->replayed()));
     return *std::move(state);
+  }
+
+  std::expected<bool, std::string> Continue(restore::TempState& state, const Point& until) override {
+    archive::FullBackup reached = BasesAt(until).front();
+    if (NameOf(reached) != last_base_ || until.IsBefore(state.replayed())) return false;
+    const LogId last = state.scratch().machine().last_applied().value_or(LogId());
+    reached.at.index = last.index;
+    reached.at.term = last.term;
+    const auto replayed = ContinuePlan(*archive_, PlanFrom(joined_interval_, reached, until.target), state);
+    if (!replayed) return std::unexpected(WithRemedy(replayed.error()));
+    RETURN_IF_ERROR(CheckHashes(state.replayed()));
+    return true;
+  }
+
+  // The entries after the newest full backup are replayed in any case, so the search ends there.
+  std::expected<Point, std::string> SkipUntil(
+      const Point& base, const std::function<bool(const archive::TimedEntry&)>& is_wanted) override {
+    const LogIndex newest = joined_interval_.fulls.back().at.index;
+    const archive::Plan plan = PlanFrom(joined_interval_, BasesAt(base).front(), {.index = newest});
+    archive::LogReader logs(archive_->bucket(), plan.logs, plan.base.at.index, plan.base.at.term);
+    logs.Prefetch();
+    Progress progress(context().terminal, "Searching: ", "entries");
+    const auto done = [&progress, all = static_cast<double>(newest.value() - plan.base.at.index.value())] {
+      return std::optional(static_cast<double>(progress.lines()) / all);
+    };
+    while (true) {
+      const auto loaded = logs.Next();
+      if (!loaded) return std::unexpected(loaded.error().detail + ". Begin the range after that object");
+      if (!*loaded) return Point{{.index = newest}, base.flag};
+      for (const archive::TimedEntry& entry : (*loaded)->content.entries) {
+        if (is_wanted(entry)) return Point{{.index = entry.entry.id.index.Prev()}, base.flag};
+        progress.Advance(done);
+      }
+    }
   }
 
   // `seq_used` covers only the restored history, because the archive may already hold a history of the new cluster.
@@ -105,6 +141,12 @@ class ArchiveTimeline final : public Timeline {
   }
   [[nodiscard]] std::vector<const archive::Interval*> Intervals() const {
     return IntervalsOf(archive_->catalog(), tag_);
+  }
+
+  // Returns the full backups at or before `point`, newest first, or else the oldest one.
+  [[nodiscard]] std::vector<archive::FullBackup> BasesAt(const Point& point) const {
+    std::vector<archive::FullBackup> bases = BasesFor(joined_interval_, point.target);
+    return bases.empty() ? std::vector{joined_interval_.fulls.front()} : bases;
   }
 
   [[nodiscard]] std::string RestoreLines() const {
@@ -157,6 +199,7 @@ class ArchiveTimeline final : public Timeline {
   Point point_;                                  // the point that Select() has chosen
   const archive::Interval* interval_ = nullptr;  // holds `point_`; points into the archive's catalog
   archive::Interval joined_interval_;            // `interval_`, extended across changes of the encryption key
+  std::string last_base_;                        // the name of the full backup from which the last replay began
 };
 
 }  // namespace

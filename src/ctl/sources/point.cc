@@ -56,6 +56,10 @@ bool Point::IsBefore(const archive::TimedEntry& entry) const {
   return (target.time && *target.time < entry.time) || (target.index && *target.index < entry.entry.id.index);
 }
 
+bool Point::IsBefore(const restore::Replayed& state) const {
+  return (target.time && *target.time < state.time) || (target.index && *target.index < state.index);
+}
+
 bool Point::IsAfter(const archive::TimedEntry& entry) const {
   return (target.time && *target.time > entry.time) || (target.index && *target.index > entry.entry.id.index);
 }

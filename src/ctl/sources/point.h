@@ -6,6 +6,7 @@
 
 #include "backup/archive/catalog.h"
 #include "backup/archive/log_object.h"
+#include "backup/restore/replay.h"
 #include "ctl/sources/options.h"
 #include "ctl/terminal/terminal.h"
 
@@ -28,12 +29,15 @@ struct Point {
   [[nodiscard]] bool is_end() const { return !target.time && !target.index; }
   // Returns "entry 17", "the end of the archive", or the time with its zone.
   [[nodiscard]] std::string Text() const;
+  // Returns the time that decides which records of `state`, the state at this point, have expired.
+  [[nodiscard]] WallMillis TimeIn(const restore::Replayed& state) const { return target.time.value_or(state.time); }
   // Returns the point one entry or one millisecond earlier. For a point with neither an index nor a time, returns entry
   // 0, because a range without a start begins there.
   [[nodiscard]] Point JustBefore() const;
 
   [[nodiscard]] bool IsBefore(const archive::TimedEntry& entry) const;
   [[nodiscard]] bool IsAfter(const archive::TimedEntry& entry) const;
+  [[nodiscard]] bool IsBefore(const restore::Replayed& state) const;
   // Returns false if one point is a time and the other an index.
   [[nodiscard]] bool IsBefore(const Point& other) const;
 };

@@ -75,4 +75,10 @@ restore::TempStateResult ReplayPlan(const OpenArchive& from, const archive::Plan
   return state;
 }
 
+std::expected<void, restore::Failure> ContinuePlan(const OpenArchive& from, const archive::Plan& plan,
+                                                   restore::TempState& state) {
+  restore::ArchiveSource source(from.bucket(), plan, /*has_base=*/true);
+  return ReplayWithProgress(state, source, plan.target, EntriesOf(plan), {}, from.terminal());
+}
+
 }  // namespace metasrv::ctl

@@ -31,5 +31,8 @@ void PrintTempDir(const std::string& parent, const Terminal& terminal);
 // Replays `plan` into a temporary state in a new directory below `parent`.
 [[nodiscard]] restore::TempStateResult ReplayPlan(const OpenArchive& from, const archive::Plan& plan,
                                                   const std::string& parent, const Timeline::Observer& observer);
+// Replays the log of `plan` into `state`, which is at the plan's base.
+[[nodiscard]] std::expected<void, restore::Failure> ContinuePlan(const OpenArchive& from, const archive::Plan& plan,
+                                                                 restore::TempState& state);
 
 }  // namespace metasrv::ctl

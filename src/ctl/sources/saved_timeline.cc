@@ -75,6 +75,12 @@ class SavedTimeline final : public Timeline {
     return state;
   }
 
+  std::expected<bool, std::string> Continue(restore::TempState& state, const Point& until) override {
+    if (until.IsBefore(state.replayed())) return false;
+    RETURN_IF_ERROR(ApplyLog(state, EndOf(state.scratch().machine().last_applied()), until, {}));
+    return true;
+  }
+
   Provenance ProvenanceOf(const restore::Replayed& replayed) const override {
     Provenance provenance{{}, replayed.seq, archive::SeqAfterRestore(replayed.seq), {}};
     provenance.parent.set_cluster_id(extent_.cluster.value());

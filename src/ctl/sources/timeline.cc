@@ -37,7 +37,7 @@ CommandResult Timeline::Announce(const Point& point) {
 std::expected<PastState, std::string> Timeline::StateAt(const Point& point) {
   RETURN_IF_ERROR(CheckHasState(point));
   ASSIGN_OR_RETURN(auto state, Replay(point, point, {}));
-  const WallMillis now = point.target.time.value_or(state->replayed().time);
+  const WallMillis now = point.TimeIn(state->replayed());
   return PastState{std::move(state), now};
 }
 

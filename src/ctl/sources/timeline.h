@@ -72,6 +72,16 @@ class Timeline {
   // oldest state if there is none that early.
   [[nodiscard]] virtual TempStateOrError Replay(const Point& base, const Point& until, const Observer& observer) = 0;
 
+  // Replays `state` further, up to `until`. Returns false, without a change, if `until` is before the state, or if a
+  // replay of its own would begin elsewhere. Requires: the last Replay() has returned `state`.
+  [[nodiscard]] virtual std::expected<bool, std::string> Continue(restore::TempState& state, const Point& until) = 0;
+  // Returns a base for Replay() that is not before `base`, and before the first later entry that `is_wanted`. It reads
+  // entries without applying them, and only where that can save a part of the replay.
+  [[nodiscard]] virtual std::expected<Point, std::string> SkipUntil(
+      const Point& base, const std::function<bool(const archive::TimedEntry&)>& /*is_wanted*/) {
+    return base;
+  }
+
   // These describe the point that a replay has reached: as data, as lines of text, and for --output json.
   [[nodiscard]] virtual Provenance ProvenanceOf(const restore::Replayed& replayed) const = 0;
   [[nodiscard]] virtual std::string Text(const restore::Replayed& replayed) const = 0;
