@@ -20,7 +20,7 @@ ToolMachine::ToolMachine(const RunOptions& options, const io::Clock& clock, std:
       files_(random_.Next()),
       backend_(MakeBackend({options.segment_bytes, options.table_bytes, images_}, files_, workers_, clock, random_)),
       terminal_{files_, workers_, clock, {kToolMemoryBytes, {}}, in_, out_, err_},
-      backends_{ctl::DirectoryOpener(backend_), backend_, backend_, {}, [](Duration) {}} {
+      backends_{ctl::DirectoryOpener(backend_), backend_, {}, [](Duration) {}} {
   CHECK(io::CreateDirectories(files_, terminal_.temp_dir).has_value());
 }
 

@@ -34,7 +34,11 @@ void AppendHex(const char* prefix, char32_t number, unsigned digits, std::string
 std::string EscapeControls(std::string_view text, LineFeeds line_feeds) {
   std::string out;
   out.reserve(text.size());
-  while (!text.empty()) {
+  while (true) {
+    const auto plain = std::ranges::find_if(text, [](char c) { return c < ' ' || c > '~'; });
+    out.append(text.begin(), plain);
+    text = {plain, text.end()};
+    if (text.empty()) return out;
     const auto byte = static_cast<unsigned char>(text[0]);
     std::string_view character = text.substr(0, LengthOf(text[0]));
     if (byte == '\n') {
@@ -49,7 +53,6 @@ std::string EscapeControls(std::string_view text, LineFeeds line_feeds) {
     }
     text.remove_prefix(character.size());
   }
-  return out;
 }
 
 std::size_t IncompleteUtf8Tail(std::string_view text) {

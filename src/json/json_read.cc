@@ -5,6 +5,7 @@
 #include <cstring>
 #include <limits>
 
+#include "common/check.h"
 #include "json/knobs.h"
 #include "sm/validate.h"
 
@@ -63,6 +64,18 @@ char* ScanBytes(const char* text, char* to) {
     if (*text == ']') return to;
     if (*text++ != ',') return nullptr;
   }
+}
+
+// `end` is the first closing bracket from `begin` on.
+bool ScanBytesInto(std::string& out, const char* begin, const char* end) {
+  bool is_plain = false;
+  // A byte takes at least two characters.
+  out.resize_and_overwrite(static_cast<std::size_t>(end - begin) / 2 + 1, [&](char* to, std::size_t) {
+    const char* const last = ScanBytes(begin, to);
+    is_plain = last != nullptr;
+    return is_plain ? static_cast<std::size_t>(last - to) : 0;
+  });
+  return is_plain;
 }
 
 // How many bytes `text` begins with that are whole characters in UTF-8.
@@ -328,14 +341,11 @@ bool Cursor::PlainBytes(std::string* out) {
   if (context_->document->current_location().get(begin) != simdjson::SUCCESS || *begin != '[') return false;
   const char* const end = std::strchr(begin, ']');
   if (end == nullptr) return false;
-  // A byte takes at least two characters.
-  bool plain = false;
-  out->resize_and_overwrite(static_cast<std::size_t>(end - begin) / 2 + 1, [&](char* to, std::size_t) {
-    const char* const last = ScanBytes(begin + 1, to);
-    plain = last != nullptr;
-    return plain ? static_cast<std::size_t>(last - to) : 0;
-  });
-  if (!plain) return false;
+  if (!ScanBytesInto(*out, begin + 1, end)) return false;
+  if (begin == context_->cut_at) {
+    *out = std::move(*context_->cut_bytes);
+    context_->cut_at = nullptr;
+  }
   simdjson::ondemand::array array;
   std::string_view text;
   return !GetArray().get(array) && !array.raw_json().get(text);
@@ -399,23 +409,51 @@ void JsonParser::MakeRoom(std::size_t size) {
   padded_.resize(size + simdjson::SIMDJSON_PADDING);
 }
 
+void JsonParser::Pad(std::string_view head, std::string_view tail) {
+  MakeRoom(head.size() + tail.size());
+  const auto end = std::ranges::copy(tail, std::ranges::copy(head, padded_.begin()).out).out;
+  std::fill_n(end, simdjson::SIMDJSON_PADDING, '\0');
+}
+
 std::optional<ParseError> JsonParser::Parse(std::string_view text, const ReadFn& read, const CountElement& count) {
-  MakeRoom(text.size());
-  std::copy(text.begin(), text.end(), padded_.begin());
-  std::fill_n(padded_.begin() + static_cast<std::ptrdiff_t>(text.size()), simdjson::SIMDJSON_PADDING, '\0');
+  Pad(text, {});
+  ReadContext context{.count = count ? &count : nullptr};
+  return ReadPadded(context, read);
+}
+
+bool JsonParser::ParseEndingInBytes(std::string_view text, std::string_view after, const ReadFn& read) {
+  constexpr std::size_t kListCharactersMin = 64;
+  constexpr std::size_t kReadAhead = 3;  // of ScanBytes
+  CHECK(after.size() >= kReadAhead);
+  if (text.size() <= after.size() || !text.ends_with(after)) return false;
+  const std::size_t close = text.size() - after.size() - 1;
+  const auto* const open = static_cast<const char*>(memrchr(text.data(), '[', close));
+  if (open == nullptr) return false;
+  const auto head = static_cast<std::size_t>(open + 1 - text.data());
+  std::string bytes;
+  if (close - head < kListCharactersMin || text.find(']', head) != close ||
+      !ScanBytesInto(bytes, open + 1, &text[close]))
+    return false;
+  Pad(text.substr(0, head), text.substr(close));
+  ReadContext context{.cut_at = &padded_[head - 1], .cut_bytes = &bytes};
+  return !ReadPadded(context, read) && context.cut_at == nullptr;
+}
+
+std::optional<ParseError> JsonParser::ReadPadded(ReadContext& context, const ReadFn& read) {
+  context.text = std::string_view(padded_).substr(0, padded_.size() - simdjson::SIMDJSON_PADDING);
   simdjson::ondemand::document document;
-  simdjson::padded_string_view padded(padded_.data(), text.size(), padded_.size());
+  simdjson::padded_string_view padded(padded_.data(), context.text.size(), padded_.size());
   if (auto error = parser_.iterate(padded).get(document)) {
-    return ParseError{simdjson::error_message(error), FirstFault(text, error) + 1};
+    return ParseError{simdjson::error_message(error), FirstFault(context.text, error) + 1};
   }
-  ReadContext context{&document, std::string_view(padded_).substr(0, text.size())};
-  if (count) context.count = &count;
+  context.document = &document;
   Cursor root(&context);
   if (document.is_scalar().value_unsafe()) {
     root.Fail("expected an array or an object");
   } else if (read(root) && document.current_location().error() != simdjson::OUT_OF_BOUNDS) {
     root.Fail("trailing characters");
   }
+  context.document = nullptr;
   return std::move(context.error);
 }
 

@@ -81,11 +81,14 @@ using ReadNth = std::function<bool(std::size_t place, Cursor c)>;
 // What all cursors of one text share.
 struct ReadContext {
   simdjson::ondemand::document* document = nullptr;
-  std::string_view text;
+  std::string_view text = {};
   int depth = 0;
   int predicates = 0;  // around what is being read
-  std::optional<ParseError> error;
+  std::optional<ParseError> error = {};
   const CountElement* count = nullptr;  // null: elements are not counted
+  // The empty array at `cut_at` stands for `*cut_bytes`. Reading it as bytes sets `cut_at` to null.
+  const char* cut_at = nullptr;
+  std::string* cut_bytes = nullptr;
 };
 
 // A value that has not been read yet. Every value must be read at most once, in the order of the text.
@@ -198,8 +201,14 @@ class JsonParser {
   // Requires: the whole text is an array or an object, otherwise it is refused.
   [[nodiscard]] std::optional<ParseError> Parse(std::string_view text, const ReadFn& read,
                                                 const CountElement& count = {});
+  // Reads a text whose last array has long contents, with `after` following it. The JSON library does not see those
+  // contents, which halves the time. Returns false unless the text is valid and `read` has taken that array as plain
+  // bytes; the caller then discards the result, and calls Parse.
+  [[nodiscard]] bool ParseEndingInBytes(std::string_view text, std::string_view after, const ReadFn& read);
 
  private:
+  [[nodiscard]] std::optional<ParseError> ReadPadded(ReadContext& context, const ReadFn& read);
+  void Pad(std::string_view head, std::string_view tail);
   void MakeRoom(std::size_t size);
 
   simdjson::ondemand::parser parser_;

@@ -21,7 +21,6 @@ constexpr std::uint64_t kScratchTableBytesMax = std::uint64_t{128} << 20U;
 constexpr std::uint64_t kScratchMemoryShare = 16;  // a row table gets 1/16 of the available memory
 
 constexpr std::size_t kScratchCacheBytes = std::size_t{32} << 20U;
-constexpr std::size_t kSmallScratchBytes = std::size_t{4} << 20U;
 
 // Returns the row table size for the temporary state of a replay. A replay looks up every record that it replaces, and
 // larger row tables produce fewer files for each lookup to search.
@@ -32,11 +31,13 @@ std::size_t ScratchTableBytes() {
                                    kScratchTableBytesMax);
 }
 
-stores::Backend ScratchBackend(std::size_t table_bytes, std::size_t cache_bytes) {
+stores::Backend ScratchBackend() {
+  const std::size_t table_bytes = ScratchTableBytes();
   stores::Backend backend = RealBackend();
   backend.table_bytes = table_bytes;
-  backend.open_engine = [table_bytes, cache_bytes](const std::string& directory, bool /*read_only*/) {
-    return io::OpenRocksEngine({.directory = directory, .block_cache_bytes = cache_bytes, .table_bytes = table_bytes});
+  backend.open_engine = [table_bytes](const std::string& directory, bool /*read_only*/) {
+    return io::OpenRocksEngine(
+        {.directory = directory, .block_cache_bytes = kScratchCacheBytes, .table_bytes = table_bytes});
   };
   return backend;
 }
@@ -51,8 +52,7 @@ std::expected<std::unique_ptr<io::ObjectStore>, std::string> OpenToolStore(const
 
 ctl::Backends RealBackends() {
   return {.open_directory = ctl::DirectoryOpener(RealBackend()),
-          .scratch = ScratchBackend(ScratchTableBytes(), kScratchCacheBytes),
-          .small_scratch = ScratchBackend(kSmallScratchBytes, kSmallScratchBytes),
+          .scratch = ScratchBackend(),
           .open_store = OpenToolStore,
           .sleep = [](Duration span) { std::this_thread::sleep_for(std::chrono::microseconds(span.micros())); }};
 }

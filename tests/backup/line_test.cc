@@ -254,5 +254,22 @@ TEST(LineWriter, SaysOfALeafWithoutATargetThatItNeverHolds) {
                         R"({"key":"a","target":{"Seq":0},"op":"Lt"}},"operations":[]}]}}}})"));
 }
 
+// A blank at the end of the line keeps the parser from cutting the list out.
+TEST(LongListAtTheEnd, ReadsAsAnyOtherList) {
+  std::string bytes = "0";
+  for (int i = 1; i < 256; ++i) bytes += "," + std::to_string(i);
+  const std::string kv = R"(["state_machine/0",{"GenericKV":{"key":"k","value":{"seq":1,)";
+  for (const std::string& head :
+       {kv + R"("data":[)", kv + R"("data":[],"other":[)", kv + R"("data":[7]},"other":{"data":[)", kv + R"("data":"[)",
+        kv + R"("data":[[)", kv + R"("data":[1],"data":[)", kv + R"("meta":[)",
+        std::string(R"(["raft_log",{"LogEntry":{"payload":{"Membership":[)")}) {
+    for (const char* end : {"", ",256", ",07", ",", ", 1", ",-1", "],[1", "]"}) {
+      const std::string line = head + bytes + end + "]}}}]";
+      EXPECT_EQ(Rewritten(line), Rewritten(line + " ")) << head << end;
+    }
+  }
+  EXPECT_TRUE(Rewritten(kv + R"("data":[)" + bytes + "]}}}]").contains(bytes));
+}
+
 }  // namespace
 }  // namespace metasrv::backup

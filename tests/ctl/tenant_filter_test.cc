@@ -83,7 +83,8 @@ Outcome Filter(const Lines& lines, const TenantFilterOptions& options) {
   SmallTable table;
   TenantFilter filter(options, table.rows);
   for (std::size_t i = 0; i < lines.size(); ++i) {
-    if (const auto added = filter.Add(i + 1, LineOf(lines[i])); !added) return {.error = added.error()};
+    if (const auto added = filter.Add({i + 1, backup::LineParser().Parse(LineOf(lines[i]))}); !added)
+      return {.error = added.error()};
   }
   filter.Finish();
   Outcome outcome{.summary = filter.Summary(filter.log_lines())};
@@ -191,12 +192,13 @@ TEST(TenantFilter, TheCompleteRunOfTheSpecificationKeepsItsLines) {
   TenantFilter filter({.tenant = "ta"}, table.rows);
   std::string kept;
   for (std::size_t i = 0; i < lines.size(); ++i) {
-    ASSERT_TRUE(filter.Add(i + 1, lines[i] == "[]" ? "" : LineOf(lines[i])).has_value());
+    const bool is_blank = lines[i] == "[]";
+    ASSERT_TRUE(is_blank || filter.Add({i + 1, backup::LineParser().Parse(LineOf(lines[i]))}).has_value());
   }
   filter.Finish();
   for (std::size_t i = 1; i <= lines.size(); ++i) kept += filter.Keeps(i) ? std::to_string(i) + " " : "";
   EXPECT_EQ("5 7 9 10 11 ", kept);
-  EXPECT_EQ(Lines{lines.front()}, filter.headers());
+  EXPECT_THAT(filter.headers(), ::testing::ElementsAre(1));
   EXPECT_EQ("filter-tenant: total=11, header=1, raft_log_skipped=2, state_machine=8, kept=5, dropped=3",
             filter.Summary(filter.log_lines()));
 }

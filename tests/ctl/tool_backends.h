@@ -24,7 +24,7 @@ struct ToolBackends {
       .random = [this] { return random.Next(); },
       .open_log = [](const auto& options, const auto& env) { return io::OpenSegmentLog(options, env); },
       .open_engine = io::SimEngineOpener({}, images, files)};
-  Backends backends{DirectoryOpener(stores), stores, stores, {}, {}};
+  Backends backends{DirectoryOpener(stores), stores, {}, {}};
 };
 
 }  // namespace metasrv::ctl

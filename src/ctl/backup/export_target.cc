@@ -13,7 +13,7 @@
 namespace metasrv::ctl {
 namespace {
 
-// Reads the backup file `db` into `summary`. Stops at the first key-value record, because the backup's log position is
+// Reads the backup file `db` into `summary`. Stops at the first row of the state, because the backup's log position is
 // known by then. The partial last line of an interrupted export is no error.
 CommandResult ReadSummary(const Terminal& terminal, const std::string& db, backup::Summary& summary) {
   ASSIGN_OR_RETURN(const auto lines, BackupReader::Open(terminal.files, db, terminal.in, terminal.memory));
@@ -25,7 +25,7 @@ CommandResult ReadSummary(const Terminal& terminal, const std::string& db, backu
     const auto line = parser.Parse(*text);
     if (!line) return lines->ends_within_a_line() && !is_first ? CommandResult() : std::unexpected(line.error().reason);
     summary.See(line->record);
-    if (std::holds_alternative<backup::KvLine>(line->record)) return {};
+    if (summary.HasSeenRows()) return {};
   }
 }
 
@@ -40,11 +40,15 @@ CommandResult ExportTarget::Open() {
 }
 
 CommandResult ExportTarget::Write(const backup::Record& record, std::string_view line) {
-  ++lines_;
-  if (!is_decided_) {
+  if (needs_records()) {
     summary_.See(record);
-    if (std::holds_alternative<backup::KvLine>(record)) RETURN_IF_ERROR(Decide());
+    if (summary_.HasSeenRows()) RETURN_IF_ERROR(Decide());
   }
+  return Write(line);
+}
+
+CommandResult ExportTarget::Write(std::string_view line) {
+  ++lines_;
   if (writer_) return writer_->Write(line);
   held_.append(line).push_back('\n');
   return held_.size() < knobs.held_bytes_max ? CommandResult() : Decide();

@@ -23,6 +23,10 @@ class ExportTarget {
   [[nodiscard]] CommandResult Open();
   // Writes one line. `line` is the serialized form of `record`.
   [[nodiscard]] CommandResult Write(const backup::Record& record, std::string_view line);
+  // Requires: !needs_records().
+  [[nodiscard]] CommandResult Write(std::string_view line);
+  // Returns false once the records so far have shown what the backup holds.
+  [[nodiscard]] bool needs_records() const { return !is_decided_; }
   // Writes every line of `source`, and shows progress. Returns the number of lines.
   [[nodiscard]] std::expected<std::uint64_t, std::string> WriteAll(backup::Source source, std::uint64_t lines_estimate);
   // Must be called once, after the last line.

@@ -5,6 +5,7 @@
 #include "common/escape.h"
 #include "common/result.h"
 #include "common/terminal_text.h"
+#include "ctl/files/line_pipeline.h"
 #include "ctl/terminal/progress.h"
 
 namespace metasrv::ctl {
@@ -22,19 +23,26 @@ std::string TextOf(const backup::Anomaly& anomaly) {
 CommandResult FeedLines(BackupReader& lines, backup::Verifier& verifier, bool allows_incomplete,
                         const Terminal& terminal) {
   if (allows_incomplete) lines.AcceptUnfinished();
+  LinePipeline pipeline(terminal.workers, [&verifier](ParsedLine&& parsed) -> CommandResult {
+    const auto added = verifier.Add(std::move(parsed.line));
+    return added ? CommandResult() : std::unexpected(Printable(ToString(added.error())) + kRemedy);
+  });
   for (Progress progress(terminal);; progress.Advance([&lines] { return lines.share_read(); })) {
-    ASSIGN_OR_RETURN(const auto line, lines.Next());
-    if (!line) break;
-    const bool is_partial = lines.ends_within_a_line() && !backup::LineParser().Parse(*line);
-    if (is_partial && allows_incomplete) {
+    const auto line = lines.Next();
+    const bool is_partial = line && *line && lines.ends_within_a_line() && !backup::LineParser().Parse(**line);
+    if (line && *line && !is_partial) {
+      RETURN_IF_ERROR(pipeline.Add(progress.lines() + 1, **line));
+      continue;
+    }
+    RETURN_IF_ERROR(pipeline.Drain());
+    if (!line) return std::unexpected(line.error());
+    if (!is_partial) break;
+    if (allows_incomplete) {
       terminal.err << "WARN: the last line of the backup is incomplete, and was left out" << std::endl;
       return {};
     }
-    if (const auto added = verifier.Add(*line); !added) {
-      const std::string reason = Printable(ToString(added.error()));
-      if (!is_partial) return std::unexpected(reason + kRemedy);
-      return std::unexpected("the backup is cut short within its last line: " + reason + kRemedy + kWaiver);
-    }
+    const std::string reason = Printable(ToString(verifier.Add(**line).error()));
+    return std::unexpected("the backup is cut short within its last line: " + reason + kRemedy + kWaiver);
   }
   // Editors and a shell's $(...) drop the last line feed, and no interrupted export ends there.
   if (lines.ends_within_a_line()) {

@@ -1,22 +1,19 @@
 #pragma once
 
-#include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "backup/file/import/import.h"
-#include "io/worker.h"
+#include "ctl/files/write_queue.h"
 
 namespace metasrv::ctl {
 
-// Writes on a background thread, so that parsing and writing use two cores. The caller blocks while a few batches are
-// queued. An error of the target is returned by a later call, at the latest by Drain().
+// An import sink that writes through a WriteQueue.
 class ThreadedSink final : public backup::ImportSink {
  public:
   // `target` must outlive the sink, and belongs to it until Drain() has returned.
-  ThreadedSink(backup::ImportSink& target, io::Workers& workers) : target_(target), worker_(workers.Start("import")) {}
+  ThreadedSink(backup::ImportSink& target, io::Workers& workers) : target_(target), queue_(workers, "import") {}
 
   std::expected<void, std::string> WriteLog(io::LogBatch batch) override;
   std::expected<void, std::string> WriteState(std::vector<sm::Row> rows) override;
@@ -24,18 +21,11 @@ class ThreadedSink final : public backup::ImportSink {
   bool HasRow(std::string_view key) const override;
 
   // Waits until everything is written.
-  [[nodiscard]] std::expected<void, std::string> Drain() const;
+  [[nodiscard]] std::expected<void, std::string> Drain() const { return queue_.Drain(); }
 
  private:
-  using Status = std::expected<void, std::string>;
-
-  Status Add(std::move_only_function<Status()> write);
-  [[nodiscard]] Status status() const;
-
   backup::ImportSink& target_;
-  mutable std::mutex mutex_;
-  Status status_;                             // the first error
-  const std::unique_ptr<io::Worker> worker_;  // last: its jobs use the rest
+  WriteQueue queue_;
 };
 
 }  // namespace metasrv::ctl

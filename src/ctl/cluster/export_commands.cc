@@ -29,10 +29,11 @@ void SayOnlineExport(const ExportCommand& command, const Terminal& terminal) {
                << std::endl;
 }
 
-// An export from a running node often shares the machine with it, and has time.
+// An export from a running node often shares the machine with it. At this priority it still gets a third of a core that
+// another process keeps busy.
 void GiveWay() {
-  constexpr int kNice = 19;
-  static_cast<void>(setpriority(PRIO_PROCESS, 0, kNice));
+  constexpr int kNice = 3;
+  static_cast<void>(setpriority(PRIO_PROCESS, 0, std::max(getpriority(PRIO_PROCESS, 0), kNice)));
 }
 
 // Refuses an export that may lack acknowledged writes. Upstream's servers cannot confirm one, and upstream's own
@@ -54,7 +55,9 @@ CommandResult JudgeCoverage(std::string_view coverage, const ExportCommand& comm
   return {};
 }
 
-// Checks each line before it is written. Sets `has_begun` at the first line.
+// Checks each line of another implementation before it is written. Our own servers confirm their exports, and encode
+// them with this program's code, so their lines are parsed only as far as the target needs. Sets `has_begun` at the
+// first line.
 CommandResult ReceiveLines(const ExportCommand& command, ExportTarget& target, bool& has_begun,
                            const Terminal& terminal) {
   SayOnlineExport(command, terminal);
@@ -62,16 +65,21 @@ CommandResult ReceiveLines(const ExportCommand& command, ExportTarget& target, b
   ASSIGN_OR_RETURN(const auto client, client::MetaClient::Connect(command.grpc_address, std::nullopt));
   backup::LineParser parser;
   Progress progress(terminal);
-  const auto judge = [&](std::string_view coverage) { return JudgeCoverage(coverage, command, terminal); };
+  bool is_own_server = false;
+  const auto judge = [&](std::string_view coverage) {
+    is_own_server = !coverage.empty();
+    return JudgeCoverage(coverage, command, terminal);
+  };
   return client->Export(command.chunk_size, judge, [&](const std::string& line) -> CommandResult {
     if (!std::exchange(has_begun, true)) RETURN_IF_ERROR(target.Open());
+    progress.Advance([] { return std::nullopt; });
+    if (is_own_server && !target.needs_records()) return target.Write(line);
     const auto parsed = parser.Parse(line);
     if (!parsed) {
       terminal.err << "Invalid json string: " << Printable(Quoted(line))
                    << "\n              Error: " << Printable(parsed.error().reason) << std::endl;
       return std::unexpected(parsed.error().reason);
     }
-    progress.Advance([] { return std::nullopt; });
     return target.Write(parsed->record, line);
   });
 }

@@ -260,7 +260,7 @@ OpenedSink OpenSink(io::FileSystem& files, const std::string& db, const BackupWr
 
 std::expected<std::unique_ptr<BackupWriter>, std::string> BackupWriter::Open(const Terminal& terminal,
                                                                              const std::string& db) {
-  std::unique_ptr<BackupWriter> writer(new BackupWriter);
+  std::unique_ptr<BackupWriter> writer(new BackupWriter(terminal.workers));
   ASSIGN_OR_RETURN(auto sink, db.empty()
                                   ? OpenStandardOutput(terminal)
                                   : OpenSink(terminal.files, db, writer->before_replacing_, &writer->partial_name_));
@@ -296,9 +296,9 @@ BackupWriter::~BackupWriter() {
 }
 
 std::expected<void, std::string> BackupWriter::Flush() {
-  auto written = sink_->Write(block_);
-  block_.clear();
-  return written;
+  std::string block = std::exchange(block_, {});
+  block_.reserve(knobs.file_block_bytes + knobs.file_block_bytes / 4);
+  return queue_.Add([this, block = std::move(block)] { return sink_->Write(block); });
 }
 
 std::expected<void, std::string> BackupWriter::Write(std::string_view line) {
@@ -311,6 +311,7 @@ std::expected<void, std::string> BackupWriter::Finish(Step before_replacing) {
   before_replacing_ = std::move(before_replacing);
   finished_ = true;
   RETURN_IF_ERROR(Flush());
+  RETURN_IF_ERROR(queue_.Drain());
   return sink_->Finish();
 }
 

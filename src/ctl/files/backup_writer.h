@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "ctl/files/byte_stream.h"
+#include "ctl/files/write_queue.h"
 #include "ctl/terminal/terminal.h"
 #include "io/file_system.h"
 
@@ -43,7 +44,7 @@ class BackupWriter {
   [[nodiscard]] const std::string& partial_name() const { return partial_name_; }
 
  private:
-  BackupWriter() = default;
+  explicit BackupWriter(io::Workers& workers) : queue_(workers, "export") {}
   [[nodiscard]] std::expected<void, std::string> Flush();
 
   std::string partial_name_;
@@ -51,6 +52,7 @@ class BackupWriter {
   std::unique_ptr<ByteSink> sink_;
   std::string block_;
   bool finished_ = false;
+  WriteQueue queue_;  // compresses and writes the blocks; last, because its jobs use `sink_`
 };
 
 }  // namespace metasrv::ctl

@@ -17,7 +17,7 @@ struct Knobs {
   std::size_t compression_block_bytes = std::size_t{256} * 1024;
   // UTF-16 is decoded in blocks of this size.
   std::size_t decode_block_bytes = std::size_t{64} * 1024;
-  // The maximum number of batches that an import queues for the disk.
+  // The maximum number of batches that an import or an export queues for the disk.
   std::size_t sink_batches_max = 4;
 };
 inline constinit Knobs knobs;

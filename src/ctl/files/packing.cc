@@ -16,7 +16,7 @@ namespace {
 
 using Status = std::expected<void, std::string>;
 
-constexpr int kZstdLevel = 3;
+constexpr int kZstdLevel = 1;         // level 3 takes more than twice as long, for 3 % fewer bytes
 constexpr int kZstdWindowLog = 31;    // the largest one
 constexpr int kGzipLevel = 4;         // on JSON byte arrays level 6 takes up to six times as long
 constexpr int kGzipWindow = 15 + 16;  // the largest one, in a gzip frame

@@ -17,8 +17,6 @@ struct Backends {
   OpenDirectory open_directory;
   // The storage for the temporary states of a replay.
   stores::Backend scratch;
-  // Like `scratch`, but with small buffers, for a command whose memory must not grow with its input.
-  stores::Backend small_scratch;
   // Errors do not repeat the URL, which may contain a secret. A URL that opens successfully contains none.
   std::function<std::expected<std::unique_ptr<io::ObjectStore>, std::string>(const std::string& url, io::ObjectAccess)>
       open_store;

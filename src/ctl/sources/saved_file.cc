@@ -5,6 +5,7 @@
 #include "common/escape.h"
 #include "common/result.h"
 #include "ctl/files/backup_file.h"
+#include "ctl/files/line_pipeline.h"
 #include "ctl/sources/replaying.h"
 #include "ctl/sources/saved_log.h"
 #include "ctl/terminal/progress.h"
@@ -48,11 +49,16 @@ class SavedFile final : public SavedLog {
       return std::unexpected(sink.has_failed() ? Explain(state.failure())
                                                : "'" + source_.url + "': " + Printable(error));
     };
+    LinePipeline pipeline(terminal_.workers, [&](ParsedLine&& parsed) -> CommandResult {
+      const auto added = verifier.Add(std::move(parsed.line));
+      return added ? CommandResult() : refused(ToString(added.error()));
+    });
     for (Progress progress(terminal_);; progress.Advance([this] { return lines_->share_read(); })) {
       ASSIGN_OR_RETURN(const auto line, NextLine());
       if (!line) break;
-      if (const auto added = verifier.Add(*line); !added) return refused(ToString(added.error()));
+      RETURN_IF_ERROR(pipeline.Add(progress.lines() + 1, *line));
     }
+    RETURN_IF_ERROR(pipeline.Drain());
     const auto verified = verifier.Finish();
     if (!verified) return refused(ToString(verified.error()));
     const backup::ImportReport& report = verified->import;

@@ -1,8 +1,10 @@
 #include "ctl/tenant/command.h"
 
+#include <algorithm>
 #include <array>
 #include <cstring>
 #include <functional>
+#include <ranges>
 
 #include "backup/archive/full_upload.h"
 #include "common/escape.h"
@@ -23,9 +25,6 @@ std::unexpected<std::string> SpoolError(const std::string& name, const io::Error
   return std::unexpected("can not keep standard input in " + name + ": " +
                          (error.kind == io::ErrorKind::kNoSpace ? "is its disk full?" : std::strerror(error.code)));
 }
-
-// The filter's table stays in memory up to this size.
-constexpr std::size_t kTableMemoryBytes = std::size_t{4} << 20U;
 
 // A ReadLines function passes every line of a backup to `take`, without the line ending. It can be called repeatedly.
 using TakeLine = std::function<CommandResult(std::uint64_t number, std::string_view line)>;
@@ -83,14 +82,19 @@ class FilterRun {
               return restore::TempState::Create(context.backends.scratch, context.TempDir(),
                                                 WarningsTo(context.terminal));
             },
-            kTableMemoryBytes),
+            2 * context.backends.scratch.table_bytes),
         filter_({command.tenant, command.unmarked, command.missing}, table_) {}
 
   CommandResult Read() {
-    return read_([this](std::uint64_t number, std::string_view line) {
-      const CommandResult added = filter_.Add(number, line);
+    LinePipeline pipeline(terminal_.workers, [this](ParsedLine&& line) {
+      const CommandResult added = filter_.Add(std::move(line));
       return added ? CheckTable() : added;
     });
+    const CommandResult read = read_([&pipeline](std::uint64_t number, std::string_view line) {
+      return line.empty() ? CommandResult() : pipeline.Add(number, line);
+    });
+    RETURN_IF_ERROR(pipeline.Drain());
+    return read;
   }
 
   [[nodiscard]] const TenantFilter& filter() const { return filter_; }
@@ -98,7 +102,10 @@ class FilterRun {
   // Reports the result and writes the kept lines. Requires: Read() has succeeded.
   CommandResult Finish(std::uint64_t log_lines) {
     std::ostream& err = terminal_.err;
-    filter_.Finish();
+    {
+      Progress progress(terminal_, "Following references: ", "steps");
+      filter_.Finish([&progress] { progress.Advance([] { return std::nullopt; }); });
+    }
     RETURN_IF_ERROR(CheckTable());
     filter_.notes().ForEach([&](std::uint64_t, std::string_view note) { PrintOneLine(err, std::string(note)); });
     if (command_.dry_run) {
@@ -122,9 +129,21 @@ class FilterRun {
 
   [[nodiscard]] CommandResult WriteKept() const {
     ASSIGN_OR_RETURN(auto output, BackupWriter::Open(terminal_, command_.output));
-    for (const std::string& header : filter_.headers()) RETURN_IF_ERROR(output->Write(header));
+    // Header lines come first in the output. If the input has one behind a kept line, they need a pass of their own.
+    const auto is_header = [this](std::uint64_t number) {
+      return std::ranges::binary_search(filter_.headers(), number);
+    };
+    const auto before_last_header =
+        std::views::iota(std::uint64_t{0}, filter_.headers().empty() ? 0 : filter_.headers().back());
+    const bool has_late_header =
+        std::ranges::any_of(before_last_header, [this](auto number) { return filter_.Keeps(number); });
+    if (has_late_header) {
+      RETURN_IF_ERROR(read_([&](std::uint64_t number, std::string_view line) {
+        return is_header(number) ? output->Write(line) : CommandResult();
+      }));
+    }
     RETURN_IF_ERROR(read_([&](std::uint64_t number, std::string_view line) {
-      return filter_.Keeps(number) ? output->Write(line) : CommandResult();
+      return filter_.Keeps(number) || (!has_late_header && is_header(number)) ? output->Write(line) : CommandResult();
     }));
     return output->Finish();
   }
@@ -179,9 +198,7 @@ CommandResult FilterStandardInput(const FilterTenantCommand& command, const Time
 }  // namespace
 
 CommandResult Execute(const FilterTenantCommand& command, const Backends& backends, const Terminal& terminal) {
-  const Backends small{backends.open_directory, backends.small_scratch, backends.small_scratch, backends.open_store,
-                       backends.sleep};
-  const Timeline::Context context{command.from, small, terminal, TempDirBeside(command.output, terminal)};
+  const Timeline::Context context{command.from, backends, terminal, TempDirBeside(command.output, terminal)};
   if (command.from.url.empty()) {
     return command.input.empty() ? FilterStandardInput(command, context) : FilterFile(command, context, command.input);
   }

@@ -44,13 +44,12 @@ Counts DecodeCounts(std::string_view row) {
 
 }  // namespace
 
-std::expected<void, std::string> TenantFilter::Add(std::uint64_t number, std::string_view text) {
-  if (text.empty()) return {};
+std::expected<void, std::string> TenantFilter::Add(ParsedLine&& parsed) {
+  auto& [number, line] = parsed;
   ++total_;
-  auto line = parser_.Parse(text);
   if (!line) return std::unexpected(At(number, line.error().reason));
   if (line->tree == "header") {
-    headers_.emplace_back(text);
+    headers_.push_back(number);
     return {};
   }
   if (!line->tree.starts_with("state_machine/")) {
@@ -90,7 +89,15 @@ void TenantFilter::CountLine(std::uint64_t line, Mark mark) {
   ++(mark == Mark::kKeep ? kept_ : dropped_);
 }
 
-void TenantFilter::Finish() {
+void TenantFilter::ForEachRecord(const TenantRecords::Visitor& visit) const {
+  records_.ForEach([&](std::string_view key, TenantRecord record) {
+    on_step_();
+    visit(key, std::move(record));
+  });
+}
+
+void TenantFilter::Finish(std::function<void()> on_step) {
+  on_step_ = std::move(on_step);
   if (total_ == 0) problems_.Append("no data found");
   if (!duplicate_.empty()) problems_.Append(duplicate_);
   MarkByKeys();
@@ -100,6 +107,7 @@ void TenantFilter::Finish() {
   if (options_.unmarked == Unmarked::kFail) MarkByDefaults();
   CountLines();
   ReportUnmarked();
+  on_step_ = [] {};
 }
 
 void TenantFilter::Set(std::string_view key, TenantRecord record, Mark mark, std::string_view cause) {
@@ -118,7 +126,7 @@ void TenantFilter::Set(std::string_view key, TenantRecord record, Mark mark, std
 
 void TenantFilter::MarkByKeys() {
   bool is_known = false;
-  records_.ForEach([&](std::string_view key, TenantRecord record) {
+  ForEachRecord([&](std::string_view key, TenantRecord record) {
     const auto parsed = DatabendKey::Parse(key);
     if (!parsed) return;
     if (parsed->tenant) (tenant_.Is(*parsed->tenant) ? is_known : has_other_tenants_) = true;
@@ -130,6 +138,7 @@ void TenantFilter::MarkByKeys() {
 // Passes the mark of each queued record on to the records that it refers to, until the queue is empty.
 void TenantFilter::PropagateMarks() {
   for (; followed_ < marked_.size() && !table_.failure(); ++followed_) {
+    on_step_();
     const std::string key = marked_.At(followed_);
     if (const auto record = records_.Find(key)) MarkReferencedRecords(key, *record);
   }
@@ -168,7 +177,7 @@ void TenantFilter::MarkReferencedRecords(const std::string& key, const TenantRec
 
 // All orphans are found before their marks propagate, so that two orphans that refer to each other are both reported.
 void TenantFilter::DropOrphans() {
-  records_.ForEach([this](std::string_view key, TenantRecord record) {
+  ForEachRecord([this](std::string_view key, TenantRecord record) {
     const std::string why = record.mark == Mark::kNone ? records_.WhyOrphan(key, record) : "";
     if (why.empty()) return;
     notes_.Append("filter-tenant: drop snapshot orphan at " + At(record.line, key) + ": " + why);
@@ -177,7 +186,7 @@ void TenantFilter::DropOrphans() {
 }
 
 void TenantFilter::MarkByDefaults() {
-  records_.ForEach([this](std::string_view key, TenantRecord record) {
+  ForEachRecord([this](std::string_view key, TenantRecord record) {
     if (record.mark != Mark::kNone || record.default_mark == Mark::kNone) return;
     if (record.default_mark == Mark::kKeepIfAlone && has_other_tenants_) return;
     record.mark = record.default_mark == Mark::kDrop ? Mark::kDrop : Mark::kKeep;
@@ -193,7 +202,7 @@ void TenantFilter::CountLines() {
     if (mark != Mark::kNone || unclaimed_mark != Mark::kNone)
       CountLine(line, mark == Mark::kNone ? unclaimed_mark : mark);
   };
-  records_.ForEach([&](std::string_view key, const TenantRecord& record) { count(record.line, record.mark, "", key); });
+  ForEachRecord([&](std::string_view key, const TenantRecord& record) { count(record.line, record.mark, "", key); });
   expiries_.ForEach([&](std::uint64_t line, std::string_view key) {
     count(line, records_.Find(key).value_or(TenantRecord()).mark, "expire:", key);
   });
@@ -231,7 +240,7 @@ void TenantFilter::PrintOverview(std::ostream& out, bool json) {
     for (const std::uint64_t one : counts) AppendBigEndian(value, one);
     table_.Put(row, std::move(value));
   };
-  records_.ForEach([&](std::string_view key, const TenantRecord& record) {
+  ForEachRecord([&](std::string_view key, const TenantRecord& record) {
     count(RowOf(SpillKeySpace::kSegments, key.substr(0, key.find('/'))),
           record.mark == Mark::kNone ? MarkOf(options_.unmarked) : record.mark);
     if (const auto tenant = DatabendKey::Parse(key).value_or(DatabendKey()).tenant)

@@ -2,13 +2,14 @@
 
 #include <cstdint>
 #include <expected>
+#include <functional>
 #include <optional>
 #include <ostream>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "backup/file/format/parse.h"
+#include "ctl/files/line_pipeline.h"
 #include "ctl/tenant/records.h"
 #include "ctl/tenant/spill_list.h"
 
@@ -33,22 +34,24 @@ class TenantFilter {
   TenantFilter(TenantFilterOptions options, SpillTable& table)
       : options_(std::move(options)), tenant_(options_.tenant), table_(table) {}
 
-  // Adds the next line. Line numbers start at 1. Errors: the line is malformed.
-  [[nodiscard]] std::expected<void, std::string> Add(std::uint64_t number, std::string_view line);
+  // Adds the next line that is not empty. Line numbers start at 1. Errors: the line is malformed.
+  [[nodiscard]] std::expected<void, std::string> Add(ParsedLine&& parsed);
 
   // Returns whether the log has commands that the state has not applied. Requires: all lines have been added.
   [[nodiscard]] bool IsStateBehind() const { return last_command_ > last_applied_; }
 
-  // Decides for every line whether it is kept. Must be called once, after the last line.
-  void Finish();
+  // Decides for every line whether it is kept. Must be called once, after the last line. `on_step` is called
+  // a few times for each record.
+  void Finish(std::function<void()> on_step = [] {});
 
   // The errors that prevent the output, in the order in which they were found.
   [[nodiscard]] const SpillList& problems() const { return problems_; }
   // Messages for the operator, which are printed whether or not there are problems.
   [[nodiscard]] const SpillList& notes() const { return notes_; }
 
-  [[nodiscard]] const std::vector<std::string>& headers() const { return headers_; }
-  // Returns false for header lines, which headers() provides. Requires: Finish() has found no problem.
+  // The numbers of the header lines.
+  [[nodiscard]] const std::vector<std::uint64_t>& headers() const { return headers_; }
+  // Returns false for header lines. Requires: Finish() has found no problem.
   [[nodiscard]] bool Keeps(std::uint64_t line) const { return line < keeps_.size() && keeps_[line]; }
 
   [[nodiscard]] std::uint64_t log_lines() const { return log_lines_; }
@@ -61,6 +64,7 @@ class TenantFilter {
  private:
   std::expected<void, std::string> AddState(std::uint64_t number, backup::Line line);
   void Set(std::string_view key, TenantRecord record, Mark mark, std::string_view cause);
+  void ForEachRecord(const TenantRecords::Visitor& visit) const;
   void MarkByKeys();
   void PropagateMarks();
   void MarkReferencedRecords(const std::string& key, const TenantRecord& record);
@@ -72,7 +76,6 @@ class TenantFilter {
 
   const TenantFilterOptions options_;
   const Tenant tenant_;
-  backup::LineParser parser_;
   SpillTable& table_;
   TenantRecords records_{table_};
   SpillList expiries_{table_, SpillKeySpace::kExpiries};  // the key of each expiry record, by line number
@@ -82,7 +85,8 @@ class TenantFilter {
   SpillList problems_{table_, SpillKeySpace::kProblems};
   SpillList notes_{table_, SpillKeySpace::kNotes};
   std::vector<bool> keeps_;  // whether each line is kept, by line number
-  std::vector<std::string> headers_;
+  std::vector<std::uint64_t> headers_;
+  std::function<void()> on_step_;
   std::string duplicate_;
   bool has_other_tenants_ = false;
   std::optional<LogId> last_command_;

@@ -1,62 +1,68 @@
 #include "ctl/tenant/spill_table.h"
 
-#include <vector>
-
-#include "backup/restore/log_source.h"
-#include "common/check.h"
 #include "sm/layout.h"
 
 namespace metasrv::ctl {
 namespace {
 
 constexpr std::size_t kRowOverheadBytes = 128;
-constexpr std::size_t kPageBytes = std::size_t{256} << 10U;
+constexpr std::size_t kPageRows = 256;
 
 }  // namespace
 
 void SpillTable::Put(std::string key, std::string value) {
   if (failure_) return;
-  written_bytes_ += kRowOverheadBytes + key.size() + value.size();
-  sm::WriteBatch batch;
-  batch.Put(std::move(key), std::move(value));
-  if (memory_) {
-    CHECK(memory_->Write(std::move(batch)));
-    if (written_bytes_ > memory_bytes_) Spill();
-  } else if (!disk_->scratch().Write(std::move(batch))) {
-    failure_ = disk_->failure();
+  if (disk_) {
+    sm::WriteBatch batch;
+    batch.Put(std::move(key), std::move(value));
+    if (!disk_->scratch().Write(std::move(batch))) failure_ = disk_->failure();
+    return;
   }
+  const auto [row, is_new] = memory_.try_emplace(std::move(key));
+  held_bytes_ += (is_new ? kRowOverheadBytes + row->first.size() : 0) + value.size() - row->second.size();
+  row->second = std::move(value);
+  if (held_bytes_ > memory_bytes_) Spill();
 }
 
+std::optional<std::string> SpillTable::Get(std::string_view key) const {
+  if (disk_) return disk_->scratch().store().Get(key);
+  const auto row = memory_.find(key);
+  return row == memory_.end() ? std::nullopt : std::optional(row->second);
+}
+
+// The rows are copied a page at a time, because a write of `visit` may move the table to the disk.
 void SpillTable::ForEach(const std::string& prefix, const Visitor& visit) const {
   const std::string end = sm::PrefixEnd(prefix);
-  for (std::optional<std::string> from = prefix; from;) {
-    std::vector<std::pair<std::string, std::string>> page;
-    std::size_t bytes = 0;
-    auto row = rows().Scan(*from, end);
-    for (; row->Valid() && bytes < kPageBytes; row->Next()) {
-      page.emplace_back(row->key().substr(prefix.size()), row->value());
-      bytes += kRowOverheadBytes + row->key().size() + row->value().size();
-    }
-    from = row->Valid() ? std::optional<std::string>(row->key()) : std::nullopt;
-    row.reset();
-    for (const auto& [key, value] : page) visit(key, value);
+  Page page;
+  for (std::optional<std::string> from = prefix; from; page.clear()) {
+    from = ReadPage(*from, end, page);
+    for (const auto& [key, value] : page) visit(std::string_view(key).substr(prefix.size()), value);
   }
 }
 
-const sm::Reader& SpillTable::rows() const {
-  if (memory_) return *memory_;
-  return disk_->scratch().store();
+std::optional<std::string> SpillTable::ReadPage(const std::string& from, const std::string& end, Page& page) const {
+  if (disk_) {
+    const auto row = disk_->scratch().store().Scan(from, end);
+    for (; row->Valid() && page.size() < kPageRows; row->Next()) page.emplace_back(row->key(), row->value());
+    return row->Valid() ? std::optional<std::string>(row->key()) : std::nullopt;
+  }
+  for (auto row = memory_.lower_bound(from); row != memory_.end() && row->first < end; ++row) {
+    if (page.size() == kPageRows) return row->first;
+    page.emplace_back(*row);
+  }
+  return std::nullopt;
 }
 
 void SpillTable::Spill() {
   auto opened = open_();
   if (!opened) {
     failure_ = opened.error();
-  } else if (!restore::CopyRows(rows(), (*opened)->scratch(), [] {})) {
-    failure_ = (*opened)->failure();
-  } else {
-    disk_ = *std::move(opened);
-    memory_.reset();
+    return;
+  }
+  disk_ = *std::move(opened);
+  while (!memory_.empty()) {
+    auto row = memory_.extract(memory_.begin());
+    Put(std::move(row.key()), std::move(row.mapped()));
   }
 }
 

@@ -3,14 +3,15 @@
 #include <cstddef>
 #include <expected>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "backup/restore/temp_state.h"
-#include "sm/mem_store.h"
 
 namespace metasrv::ctl {
 
@@ -23,7 +24,7 @@ class SpillTable {
   SpillTable(Open open, std::size_t memory_bytes) : open_(std::move(open)), memory_bytes_(memory_bytes) {}
 
   void Put(std::string key, std::string value);
-  [[nodiscard]] std::optional<std::string> Get(std::string_view key) const { return rows().Get(key); }
+  [[nodiscard]] std::optional<std::string> Get(std::string_view key) const;
   // Visits the keys with `prefix` in ascending order. `visit` may write, but may or may not see its own writes.
   void ForEach(const std::string& prefix, const Visitor& visit) const;
 
@@ -31,13 +32,16 @@ class SpillTable {
   [[nodiscard]] const std::optional<restore::Failure>& failure() const { return failure_; }
 
  private:
-  [[nodiscard]] const sm::Reader& rows() const;
+  using Page = std::vector<std::pair<std::string, std::string>>;
+
+  // Appends some of the rows in [from, end) to `page`, and returns the key of the next one.
+  [[nodiscard]] std::optional<std::string> ReadPage(const std::string& from, const std::string& end, Page& page) const;
   void Spill();
 
   const Open open_;
   const std::size_t memory_bytes_;
-  std::size_t written_bytes_ = 0;
-  std::optional<sm::MemStore> memory_{std::in_place};
+  std::size_t held_bytes_ = 0;
+  std::map<std::string, std::string, std::less<>> memory_;  // empty once `disk_` is set
   std::unique_ptr<restore::TempState> disk_;
   std::optional<restore::Failure> failure_;
 };

@@ -32,6 +32,11 @@ class Progress {
     ++lines_;
     if (terminal_ != nullptr && lines_ % kLinesBetweenLooks == 0 && clock_.Now() >= next_) Show(done());
   }
+  // For work that another process does: `lines` are done so far.
+  void Report(std::uint64_t lines) {
+    lines_ = lines;
+    if (terminal_ != nullptr && clock_.Now() >= next_) Show(std::nullopt);
+  }
   [[nodiscard]] std::uint64_t lines() const { return lines_; }
 
  private:

@@ -230,6 +230,8 @@ std::expected<Line, ParseError> LineParser::Parse(std::string_view text) {
                                           std::to_string(kLineBytesMax) + " are read: is this a backup?",
                                       kLineBytesMax + 1});
   }
+  // Most of a backup consists of the values at the end of its records' lines.
+  if (Line line; buffers_->parser.ParseEndingInBytes(text, "}}}]", As(ReadLine, &line))) return line;
   Line line;
   if (auto error = buffers_->parser.Parse(text, As(ReadLine, &line))) return std::unexpected(std::move(*error));
   return line;

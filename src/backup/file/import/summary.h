@@ -16,11 +16,13 @@ class Summary {
 
   // Returns true if the backup has neither log nor state, like the export of an empty directory.
   [[nodiscard]] bool IsBlank() const { return !position_ && !greatest_key_ && last_seq_.value_or(0) == 0; }
+  // Returns true from the first expiry entry or record on. An export has its log and its position before those.
+  [[nodiscard]] bool HasSeenRows() const { return greatest_key_ || greatest_expiring_key_; }
   // Returns true if the state has records, or the log has writes that the state has not applied.
-  [[nodiscard]] bool HasRecords() const { return greatest_key_ || HasUnappliedWrites(); }
+  [[nodiscard]] bool HasRecords() const { return HasSeenRows() || HasUnappliedWrites(); }
   [[nodiscard]] bool HasUnappliedWrites() const { return last_write_ > applied_; }
   // Returns what this backup has beyond `other`, as in "reaches entry 7", or "" if it has nothing. Both need only their
-  // lines up to the first record.
+  // lines until HasSeenRows().
   [[nodiscard]] std::string SurplusOver(const Summary& other) const;
   // Returns true if the backup's newest membership lacks the node that the backup was taken from.
   [[nodiscard]] bool IsFromNonMember() const;

@@ -60,6 +60,10 @@ class Verifier {
 
   // Takes the next line, without "\n". Errors: those of Importer::Add; the backup can not be imported.
   [[nodiscard]] std::expected<void, ImportError> Add(std::string_view line) { return importer_.Add(line); }
+  // The same for a line that the caller has parsed.
+  [[nodiscard]] std::expected<void, ImportError> Add(std::expected<Line, ParseError>&& line) {
+    return importer_.Add(std::move(line));
+  }
 
   // Called once, last. The arguments and errors are those of Importer::Finish.
   [[nodiscard]] std::expected<VerifyReport, ImportError> Finish(const std::optional<NewCluster>& new_cluster = {},
