@@ -1,5 +1,6 @@
 """Downloads the newest etcd that Debian packages and unpacks it into build/bench, without installing anything."""
 
+import functools
 import hashlib
 import lzma
 import os
@@ -11,22 +12,23 @@ MIRROR = "http://deb.debian.org/debian"
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 
 
-def newest_package(architecture: str) -> dict[str, str]:
-    """Returns the fields of the package etcd-server in the index of Debian's unstable suite."""
+def newest_package(name: str, architecture: str) -> dict[str, str]:
+    """Returns the fields of a package in the index of Debian's unstable suite."""
     url = f"{MIRROR}/dists/sid/main/binary-{architecture}/Packages.xz"
     with urllib.request.urlopen(url, timeout=60) as answer:
         index = lzma.decompress(answer.read()).decode()
     for paragraph in index.split("\n\n"):
-        if paragraph.startswith("Package: etcd-server\n"):
+        if paragraph.startswith(f"Package: {name}\n"):
             return dict(line.split(": ", 1) for line in paragraph.splitlines() if ": " in line and not line.startswith(" "))
-    raise SystemExit(f"{url} has no package etcd-server")
+    raise SystemExit(f"{url} has no package {name}")
 
 
-def unpacked(directory: str) -> str:
-    """Downloads and unpacks the package into `directory` unless it is there already. Returns the path of the etcd program."""
-    package = newest_package(ARCHITECTURES[platform.machine()])
+@functools.cache
+def unpacked(directory: str, name: str = "etcd") -> str:
+    """Returns the path of etcd, etcdctl or etcdutl. Downloads and unpacks its package into `directory` unless it is there already."""
+    package = newest_package("etcd-server" if name == "etcd" else "etcd-client", ARCHITECTURES[platform.machine()])
     target = os.path.join(directory, "etcd-" + package["Version"])
-    program = os.path.join(target, "usr", "bin", "etcd")
+    program = os.path.join(target, "usr", "bin", name)
     if not os.path.exists(program):
         with urllib.request.urlopen(f"{MIRROR}/{package['Filename']}", timeout=600) as answer:
             content = answer.read()

@@ -125,28 +125,34 @@ def caught_up(nodes):
 
 
 class Etcd:
-    """Three etcd processes with default settings, but for a larger quota and `flags`."""
+    """etcd processes, three of them unless told otherwise, with default settings, but for a larger quota and `flags`."""
 
-    def __init__(self, directory, flags=(), build=RELEASE):
+    def __init__(self, directory, flags=(), build=RELEASE, count=3):
         self.client = [os.path.join(build, "bench", "etcd-bench")]
         self.flags = flags
         self.directory = directory
         self.processes = []
-        self.client_ports = [harness.free_port() for _ in range(3)]
-        self.peer_ports = [harness.free_port() for _ in range(3)]
+        self.client_ports = [harness.free_port() for _ in range(count)]
+        self.peer_ports = [harness.free_port() for _ in range(count)]
 
-    def start(self):
+    def identity(self, i: int) -> list[str]:
+        """Returns the flags that a member's start and its restore have in common."""
+        members = ",".join(f"n{j}=http://127.0.0.1:{port}" for j, port in enumerate(self.peer_ports))
+        return ["--name", f"n{i}", "--data-dir", os.path.join(self.directory, f"etcd{i}"), "--initial-cluster", members,
+                "--initial-advertise-peer-urls", f"http://127.0.0.1:{self.peer_ports[i]}"]
+
+    def launch(self) -> None:
         program = etcd_package.unpacked(os.path.join(ROOT, "build", "bench"))
-        members = ",".join(f"n{i}=http://127.0.0.1:{port}" for i, port in enumerate(self.peer_ports))
-        for i in range(3):
-            client, peer = f"http://127.0.0.1:{self.client_ports[i]}", f"http://127.0.0.1:{self.peer_ports[i]}"
+        for i, port in enumerate(self.client_ports):
+            client, peer = f"http://127.0.0.1:{port}", f"http://127.0.0.1:{self.peer_ports[i]}"
             with open(os.path.join(self.directory, f"etcd{i}.log"), "wb") as log:
                 self.processes.append(subprocess.Popen(
-                    [program, "--name", f"n{i}", "--data-dir", os.path.join(self.directory, f"etcd{i}"),
-                     "--listen-client-urls", client, "--advertise-client-urls", client, "--listen-peer-urls", peer,
-                     "--initial-advertise-peer-urls", peer, "--initial-cluster", members, "--initial-cluster-state", "new",
-                     "--logger", "zap", "--log-level", "error", "--quota-backend-bytes", str(8 << 30), *self.flags],
+                    [program, *self.identity(i), "--listen-client-urls", client, "--advertise-client-urls", client, "--listen-peer-urls", peer,
+                     "--initial-cluster-state", "new", "--logger", "zap", "--log-level", "error", "--quota-backend-bytes", str(8 << 30), *self.flags],
                     stdout=log, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL))
+
+    def start(self):
+        self.launch()
         self.leader_address()
         return self
 
