@@ -76,7 +76,7 @@ TEST(TimeInput, AnErrorNamesTheInputAndTheRemedy) {
            {"24.12.2026", "write it like"},
            {std::string(100'000, '1') + "s ago", "write it like"},
            {"", "write it like"}}) {
-    EXPECT_THAT(ParsedAsUtc(text), testing::AllOf(HasSubstr("`" + text + "`"), HasSubstr(remedy)));
+    EXPECT_THAT(ParsedAsUtc(text), ::testing::AllOf(HasSubstr("`" + text + "`"), HasSubstr(remedy)));
   }
 }
 

@@ -190,7 +190,7 @@ std::expected<Probe, std::string> FindAdminPort(const Probe& node, const std::ve
   std::optional<Probe> other_member;
   std::string errors;
   for (const std::string& address : candidates) {
-    const Probe found = Prober().Run({.admin = address});
+    Probe found = Prober().Run({.admin = address});
     const bool knows_clusters = !node.cluster_id.empty() && !found.cluster_id.empty();
     if (found.id == node.id && (!knows_clusters || found.cluster_id == node.cluster_id)) return found;
     if (!other_member && knows_clusters && found.cluster_id == node.cluster_id && found.is_member) other_member = found;

@@ -16,6 +16,7 @@
 #include "net/limit.h"
 #include "node/client_api.h"
 #include "rpc/peer_transport.h"
+#include "server/access/certificate.h"
 #include "server/access/exposure.h"
 #include "server/archive/monitor.h"
 #include "server/health/findings.h"
