@@ -427,6 +427,28 @@ TEST(UnmovedLearner, ThatServesWithoutAnEntryFollowsTheMovedVoter) {
   EXPECT_TRUE(world.RunUntil([&] { return world.node(2).cluster() == world.node(11).cluster(); }));
 }
 
+TEST(MovedLearner, ThatALaterCopyHasDisplacedStops) {
+  NodeWorld world;
+  GrowWithData(world, 1);
+  Machine& learner = world.Add(2);
+  learner.options.learner = true;
+  learner.options.join = {world[1].endpoint};
+  StartAll(world, {2});
+  world.Crash(2);
+  for (const std::uint64_t copy : {12, 22}) {
+    Machine& machine = CopyOf(world, 2, copy);
+    machine.options.learner = true;
+    machine.options.join = learner.options.join;
+  }
+  StartAll(world, {12});
+  world.network.cut_off = {world[12].endpoint};
+  StartAll(world, {22});
+  world.network.cut_off.clear();
+  ASSERT_TRUE(world.RunUntil([&] { return world[12].exit.has_value(); })) << world.node(12).status().waiting;
+  EXPECT_EQ(world[12].exit->reason, ExitReason::kCopy);
+  EXPECT_EQ(world.Get(22, "k"), "v");
+}
+
 TEST(ColdClone, AndProductionEachKeepTheirOwnWrites) {
   NodeWorld world;
   GrowWithData(world, 3);

@@ -138,7 +138,8 @@ Next Lifecycle::Handle(const JoinEnded& ended, const Facts& facts, Effects& effe
     return Failure{ExitReason::kRemoved};
   }
   auto* joiner = std::get_if<Joiner>(&part_);
-  return joiner != nullptr ? joiner->OnJoinEnded(*asked, ended, effects.out) : admission()->OnJoinEnded(facts, ended);
+  return joiner != nullptr ? joiner->OnJoinEnded(facts, *asked, ended, effects.out)
+                           : admission()->OnJoinEnded(facts, ended);
 }
 
 Next Lifecycle::Handle(const RegistrationEnded& ended, const Facts& facts, Effects& effects) {

@@ -52,6 +52,12 @@ Lines DescribeFork(const Situation& situation) {
 }
 
 Explanation ExplainCopy(const NodeOptions& options, const Endpoint& there) {
+  if (there.host.empty()) {
+    return {"the leader hears another process as " + NameOf(options) + ", and this one at " +
+                ToString(options.raft_advertise) +
+                " has a copy of its data directory: two processes can not be one node",
+            {Remedy::Action::kStopDuplicate}};
+  }
   if (there == options.raft_advertise) {
     return {"another process runs as " + NameOf(options) + " at " + ToString(there) +
                 ", where this one says that it is reached: this one has a copy of the other's data directory, or the "

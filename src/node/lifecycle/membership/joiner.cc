@@ -6,8 +6,8 @@ Next Joiner::Step(const Facts& facts, Effects& effects) {
   return std::visit([&](auto& state) { return state.Step(facts, effects); }, state_);
 }
 
-Next Joiner::OnJoinEnded(const Endpoint& asked, const JoinEnded& ended, Output& out) {
-  if (auto* serving = std::get_if<Serving>(&state_)) serving->OnJoinEnded(ended);
+Next Joiner::OnJoinEnded(const Facts& facts, const Endpoint& asked, const JoinEnded& ended, Output& out) {
+  if (auto* serving = std::get_if<Serving>(&state_)) return serving->OnJoinEnded(facts, ended);
   auto* joining = std::get_if<Joining>(&state_);
   return joining != nullptr ? joining->OnJoinEnded(asked, ended, out) : Wait();
 }

@@ -18,7 +18,7 @@ class Joiner {
   explicit Joiner(State state) : state_(std::move(state)) {}
 
   [[nodiscard]] Next Step(const Facts& facts, Effects& effects);
-  [[nodiscard]] Next OnJoinEnded(const Endpoint& asked, const JoinEnded& ended, Output& out);
+  [[nodiscard]] Next OnJoinEnded(const Facts& facts, const Endpoint& asked, const JoinEnded& ended, Output& out);
   [[nodiscard]] Next OnRegistrationEnded(const Facts& facts, Registration call, const RegistrationEnded& ended,
                                          Effects& effects);
   [[nodiscard]] Next OnDisplaced(const Facts& facts, const Displaced& displaced) const;

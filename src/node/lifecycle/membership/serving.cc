@@ -41,4 +41,14 @@ Next Serving::Step(const Facts& facts, Effects& effects) {
   return Wait();
 }
 
+// A displaced learner learns it only from this refusal, because the leader no longer sends it anything. A voter waits
+// for the committed membership instead, because its directory may still hold the vote.
+Next Serving::OnJoinEnded(const Facts& facts, const JoinEnded& ended) {
+  was_removed_ = ended.result == JoinEnded::Result::kRemoved;
+  const bool is_displaced =
+      ended.result == JoinEnded::Result::kCopy && !facts.raft.membership().IsVoter(facts.setup.node);
+  if (is_displaced) return Failure{ExitReason::kCopy};
+  return Wait();
+}
+
 }  // namespace metasrv::lifecycle

@@ -13,7 +13,7 @@ class Serving {
   static constexpr StateName kName = StateName::kServing;
 
   [[nodiscard]] Next Step(const Facts& facts, Effects& effects);
-  void OnJoinEnded(const JoinEnded& ended) { was_removed_ = ended.result == JoinEnded::Result::kRemoved; }
+  [[nodiscard]] Next OnJoinEnded(const Facts& facts, const JoinEnded& ended);
 
   [[nodiscard]] bool was_removed() const { return was_removed_; }
 
