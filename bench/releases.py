@@ -25,8 +25,8 @@ def source_of(commit: str) -> Path:
     return tree
 
 
-def programs_of(commit: str) -> str:
-    """Builds the server of a released commit, and returns the directory that holds the program."""
+def programs_of(commit: str, *more: str) -> str:
+    """Builds the server of a released commit and `more` targets, and returns the directory that holds the programs."""
     tree = source_of(commit)
-    subprocess.run([tree / "scripts/build", "release", "databend-meta"], check=True, stdout=sys.stderr)
+    subprocess.run([tree / "scripts/build", "release", "databend-meta", *more], check=True, stdout=sys.stderr)
     return str(tree / "build/release/src/bin")

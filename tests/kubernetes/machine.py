@@ -28,11 +28,17 @@ class Machine:
         self.honours_fs_group = True
         self.resolves = True  # set to False to make all DNS lookups fail
         self.is_stopped = threading.Event()
-        self.image = os.path.join(self.directory, "image")
-        subprocess.run([sys.executable, MAKE_ROOT, BIN, self.image], check=True)
+        self.images: dict[str, str] = {}  # the root of each image by its tag; any other tag has today's programs
+        self.image = self.add_image("today", BIN)
         self.serve_dns()
         for kind in KINDS:
             plane.watch(kind, self.on_event)
+
+    def add_image(self, tag: str, programs: str) -> str:
+        root = self.images[tag] = os.path.join(self.directory, f"image-{tag}")
+        subprocess.run([sys.executable, MAKE_ROOT, programs, root], check=True)
+        write(os.path.join(root, "etc/resolv.conf"), f"nameserver {isolation.GATEWAY}\n")
+        return root
 
     def stop(self) -> None:
         self.is_stopped.set()
@@ -83,7 +89,6 @@ class Machine:
     def serve_dns(self) -> None:
         """Starts a DNS server for the pods and for the test itself. Replacing resolv.conf is safe, because the mount namespace is private."""
         configuration = os.path.join(self.image, "etc/resolv.conf")
-        write(configuration, f"nameserver {isolation.GATEWAY}\n")
         subprocess.run(["mount", "--bind", configuration, "/etc/resolv.conf"], check=True)
         server = socket.socket(type=socket.SOCK_DGRAM)
         server.bind((isolation.GATEWAY, 53))

@@ -135,7 +135,7 @@ class Pod:
         self.reported = phase, is_ready
 
     def start(self, container: Object) -> subprocess.Popen[bytes]:
-        root = self.machine.image
+        root = self.machine.images.get(container["image"].rpartition(":")[2], self.machine.image)
         user = {"runAsUser": 0, "runAsGroup": 0, "fsGroup": 0} | self.manifest["spec"]["securityContext"] | container.get("securityContext", {})
         variables = {"PATH": "/usr/bin", "AWS_EC2_METADATA_DISABLED": "true"}
         variables |= {item["name"]: self.value_of(item, container) for item in container.get("env", [])}

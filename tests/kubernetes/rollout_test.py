@@ -1,13 +1,18 @@
 """Tests scaling and rollouts, including those of unhealthy clusters."""
 
 import json
+import os
 import re
+import sys
 
 import helm
 import release
 from harness import read, wait_for
 from helm import NAME, RELEASE
 from release import VALUES, Release
+
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "bench"))
+import releases  # noqa: E402
 
 
 class Scaling(Release):
@@ -90,6 +95,22 @@ class Manifests(Release):
             self.expect_members(1)
         self.kubectl("scale", "statefulset", NAME, "--replicas=2")
         wait_for("the refusal", lambda: "instead of using kubectl scale" in read(self.pod(1).log))
+
+
+class PreviousRelease(Release):
+    def builds(self):
+        return {json.loads(self.ctl(ordinal, "status", "--json").stdout)["build"] for ordinal in range(3)}
+
+    def test_a_rolling_upgrade_of_its_chart_and_programs_fails_no_write(self):
+        commit = releases.RELEASES[-1]
+        self.machine.add_image("previous", releases.programs_of(commit, "databend-metactl"))
+        chart = releases.source_of(commit) / os.path.relpath(helm.CHART, releases.ROOT)
+        self.upgrade({"image": VALUES["image"] | {"tag": "previous"}}, str(chart))
+        before = self.builds()
+        self.make_leader(1)
+        with self.writes():
+            self.upgrade({})
+        self.assertTrue(before.isdisjoint(self.builds()))
 
 
 if __name__ == "__main__":
