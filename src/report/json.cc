@@ -73,6 +73,12 @@ class Writer {
     json_.EndObject();
   }
 
+  // A whole number keeps its ".0", so that a reader gets one type for the field.
+  void Double(double number) {
+    const std::string text = fmt::to_string(number);
+    json_.Raw(text.find_first_of(".e") == std::string::npos ? text + ".0" : text);
+  }
+
   void Value(const Message& message, const Field& field, int index) {
     const auto& values = *message.GetReflection();
     const bool is_one = index == kSingular;
@@ -82,8 +88,7 @@ class Writer {
       case Field::CPPTYPE_STRING:
         return Text(is_one ? values.GetString(message, &field) : values.GetRepeatedString(message, &field, index));
       case Field::CPPTYPE_DOUBLE:
-        return json_.Raw(fmt::to_string(is_one ? values.GetDouble(message, &field)
-                                               : values.GetRepeatedDouble(message, &field, index)));
+        return Double(is_one ? values.GetDouble(message, &field) : values.GetRepeatedDouble(message, &field, index));
       case Field::CPPTYPE_BOOL: return json_.Bool(values.GetBool(message, &field));
       case Field::CPPTYPE_ENUM: return Enumerator(*values.GetEnum(message, &field));
       default: break;
