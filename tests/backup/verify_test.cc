@@ -1,5 +1,6 @@
 #include "backup/file/import/verify.h"
 
+#include <absl/strings/str_replace.h>
 #include <gtest/gtest.h>
 
 #include "sm/state_hash.h"
@@ -106,6 +107,14 @@ TEST(Verify, FindsASequenceNumberAboveTheLastOne) {
   ExpectFinding(R"("key":"generic-kv","value":5)", R"("key":"generic-kv","value":4)",
                 "seq 5, above the last sequence number 4");
   ExpectFinding(R"({"seq":5,)", R"({"seq":0,)", "has seq 0");
+}
+
+TEST(Verify, OnlyWarnsOfASoleVoterThatTookWritesBeforeItHadRegistered) {
+  Lines lines = Healthy();
+  std::erase(lines, LineWith(R"("Nodes":{"key":2)"));
+  EXPECT_EQ(Verify(lines).value().findings.size(), 1U);
+  for (std::string& line : lines) absl::StrReplaceAll({{R"("configs":[[1,2]])", R"("configs":[[2]])"}}, &line);
+  EXPECT_TRUE(Verify(lines).value().findings.empty());
 }
 
 TEST(Verify, FindsMembersWithoutAnAddressAndVotersThatAreNoMembers) {

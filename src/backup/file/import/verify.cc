@@ -147,9 +147,11 @@ void Verifier::Look::CheckMembership() {
   }
   for (const NodeId id : membership.nodes) {
     if (report_.nodes.contains(id)) continue;
-    // A node that joins or bootstraps is a member before the state has its address, but then is no voter over records.
+    // A node that joins or bootstraps is a member before the state has its address. The one that bootstraps may also
+    // have taken writes by then, but a sole voter needs no record of its own address.
     std::string text = "member " + Text(id.value()) + " is not in `Nodes`: the others do not know its address";
-    membership.IsVoter(id) && report_.records > 0 ? Find(0, std::move(text)) : Warn(0, std::move(text));
+    membership.IsVoter(id) && membership.Voters().size() > 1 && report_.records > 0 ? Find(0, std::move(text))
+                                                                                    : Warn(0, std::move(text));
   }
   const auto& applied = applied_;
   if (report_.membership_id && (!applied || *applied < *report_.membership_id)) {
