@@ -53,7 +53,11 @@ void CheckTakeover(const std::vector<std::string>& lines, ToolMachine& machine, 
     command.raft_dir = kRaftDir;
     const auto exported = ctl::ExportFromDirectory(command, machine.open_directory(), machine.terminal());
     if (!exported) return verdict.Broken(kTakeoverKeepsData, exported.error());
-    if (machine.TakeOutput() != lines) return verdict.Broken(kTakeoverKeepsData, "the export differs");
+    const std::vector<std::string> output = machine.TakeOutput();
+    if (const auto [found, expected] = std::ranges::mismatch(output, lines); output != lines) {
+      return verdict.Broken(kTakeoverKeepsData, "the export has " + (found == output.end() ? "nothing" : *found) +
+                                                    " for " + (expected == lines.end() ? "nothing" : *expected));
+    }
   }
   const auto start = [&] {
     const auto started = StartAndStop(machine.backend());

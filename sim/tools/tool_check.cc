@@ -346,11 +346,20 @@ class ToolSession {
   DirectoryImages directories_;  // What each data directory must hold.
 };
 
+// Upstream's log has no place for the floor of a seq raise, so it holds such an entry as a blank one.
+std::vector<std::string> WithoutSeqFloors(std::vector<std::string> lines) {
+  for (std::string& line : lines) {
+    const std::size_t floor = line.find(R"(,"seq_floor":)");
+    if (floor != std::string::npos) line.erase(floor, line.find('}', floor) - floor);
+  }
+  return lines;
+}
+
 }  // namespace
 
 void CheckTools(const std::vector<std::string>& lines, ToolMachine& machine, Verdict& verdict, Probes& probes) {
   if (machine.random().Below(4) == 0) {
-    return CheckTakeover(WithOldExpiries(lines, machine.random()), machine, verdict, probes);
+    return CheckTakeover(WithOldExpiries(WithoutSeqFloors(lines), machine.random()), machine, verdict, probes);
   }
   ToolSession(lines, machine, verdict, probes).Run();
 }
