@@ -1,4 +1,6 @@
-set(directories archive world disaster drill cluster cluster/peers cluster/process storage tools workload workload/databend faults faults/framework checkers checkers/invariants model)
+set(directories model base storage cluster cluster/peers cluster/process checkers checkers/archive checkers/backups checkers/disaster
+                checkers/invariants checkers/process checkers/reports checkers/tools checkers/truth actors actors/drill actors/faults
+                actors/faults/framework actors/operator actors/workload actors/workload/databend runs)
 list(TRANSFORM directories PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/")
 list(TRANSFORM directories APPEND "/*.cc" OUTPUT_VARIABLE patterns)
 file(GLOB sources CONFIGURE_DEPENDS ${patterns})
@@ -15,14 +17,14 @@ target_include_directories(metasrv_upstream_writer PUBLIC "${PROJECT_SOURCE_DIR}
 target_link_libraries(metasrv_upstream_writer PUBLIC metasrv_io PRIVATE metasrv_warnings nlohmann_json::nlohmann_json ZLIB::ZLIB)
 
 # Every file of faults/ defines one fault, named as the file; the list of all is in the order of their names.
-file(GLOB fault_sources CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/faults/*.cc")
+file(GLOB fault_sources CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/actors/faults/*.cc")
 list(SORT fault_sources)
 foreach(source ${fault_sources})
   get_filename_component(fault "${source}" NAME_WE)
   string(APPEND FAULT_DECLARATIONS "extern const FaultKind k_${fault};\n")
   string(APPEND FAULT_ADDRESSES "&k_${fault}, ")
 endforeach()
-configure_file(faults/framework/all_faults.cc.in all_faults.cc @ONLY)
+configure_file(actors/faults/framework/all_faults.cc.in all_faults.cc @ONLY)
 
 add_library(metasrv_simulation STATIC ${sources} "${CMAKE_CURRENT_BINARY_DIR}/all_faults.cc")
 target_include_directories(metasrv_simulation PUBLIC "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/src")

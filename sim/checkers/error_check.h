@@ -4,8 +4,8 @@
 
 #include "net/status.h"
 #include "node/client_api.h"
-#include "sim/checkers/verdict.h"
-#include "sim/world/options.h"
+#include "sim/base/options.h"
+#include "sim/base/verdict.h"
 
 namespace metasrv::sim {
 

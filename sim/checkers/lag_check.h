@@ -1,8 +1,8 @@
 #pragma once
 
 #include "node/lag.h"
-#include "sim/checkers/history.h"
-#include "sim/checkers/verdict.h"
+#include "sim/base/verdict.h"
+#include "sim/checkers/truth/history.h"
 
 namespace metasrv::sim {
 

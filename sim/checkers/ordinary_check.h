@@ -7,7 +7,7 @@
 #include "common/ids.h"
 #include "common/time.h"
 #include "net/status.h"
-#include "sim/checkers/verdict.h"
+#include "sim/base/verdict.h"
 
 namespace metasrv::sim {
 

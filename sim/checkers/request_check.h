@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "sim/checkers/verdict.h"
+#include "sim/base/verdict.h"
 #include "sim/model/model.h"
 
 namespace metasrv::sim {

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "sim/checkers/verdict.h"
+#include "sim/base/verdict.h"
 #include "sim/model/model.h"
 #include "sm/store.h"
 

@@ -5,7 +5,7 @@
 
 #include "common/ids.h"
 #include "log.pb.h"
-#include "sim/checkers/verdict.h"
+#include "sim/base/verdict.h"
 
 namespace metasrv::sim {
 

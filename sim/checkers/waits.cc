@@ -3,7 +3,7 @@
 #include <array>
 #include <utility>
 
-#include "sim/checkers/histories.h"
+#include "sim/checkers/truth/histories.h"
 #include "sim/cluster/cluster.h"
 
 namespace metasrv::sim {

@@ -24,7 +24,7 @@
 #include "sim/cli/serve.h"
 #include "sim/cli/shrink.h"
 #include "sim/cli/sweep.h"
-#include "sim/world/run.h"
+#include "sim/runs/run.h"
 
 namespace metasrv::sim {
 namespace {

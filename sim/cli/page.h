@@ -6,7 +6,7 @@
 
 #include "sim/cli/saved_run.h"
 
-#include "sim/world/run.h"
+#include "sim/runs/run.h"
 
 namespace metasrv::sim {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "sim/world/story_summary.h"
+#include "sim/base/story_summary.h"
 
 namespace metasrv::sim {
 namespace {

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "sim/world/run.h"
+#include "sim/runs/run.h"
 
 namespace metasrv::sim {
 

@@ -4,7 +4,7 @@
 #include <initializer_list>
 
 #include "consensus/raft.h"
-#include "sim/faults/framework/fault_kind.h"
+#include "sim/base/fault_kind.h"
 
 namespace metasrv::sim {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "common/check.h"
 #include "sim/cli/sweep.h"
-#include "sim/world/run.h"
+#include "sim/runs/run.h"
 
 namespace metasrv::sim {
 namespace {

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "sim/checkers/verdict.h"
-#include "sim/world/probes.h"
-#include "sim/world/recovery_times.h"
-#include "sim/world/run.h"
+#include "sim/base/probes.h"
+#include "sim/base/verdict.h"
+#include "sim/runs/recovery_times.h"
+#include "sim/runs/run.h"
 
 namespace metasrv::sim {
 

@@ -8,8 +8,8 @@
 
 #include "net/server_session.h"
 #include "server/api/limits.h"
-#include "sim/checkers/expected_backup.h"
-#include "sim/world/options.h"
+#include "sim/base/options.h"
+#include "sim/checkers/backups/expected_backup.h"
 
 namespace metasrv::sim {
 

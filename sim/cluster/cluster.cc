@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "sim/checkers/histories.h"
+#include "sim/checkers/truth/histories.h"
 #include "sim/cluster/restore.h"
 
 namespace metasrv::sim {

@@ -11,18 +11,18 @@
 #include "io/sim/sim_machine.h"
 #include "io/sim/trace_ring.h"
 #include "server/server.h"
-#include "sim/archive/archive_site.h"
-#include "sim/checkers/log_retention.h"
-#include "sim/checkers/verdict.h"
+#include "sim/base/options.h"
+#include "sim/base/probes.h"
+#include "sim/base/verdict.h"
+#include "sim/checkers/process/log_retention.h"
 #include "sim/cluster/admin_client.h"
 #include "sim/cluster/api_port.h"
+#include "sim/cluster/archive_site.h"
 #include "sim/cluster/process/server_options.h"
 #include "sim/cluster/process/sim_platform.h"
 #include "sim/cluster/restore.h"
 #include "sim/model/fault_model.h"
 #include "sim/storage/storage.h"
-#include "sim/world/options.h"
-#include "sim/world/probes.h"
 
 namespace metasrv::sim {
 

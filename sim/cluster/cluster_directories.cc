@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "common/check.h"
-#include "sim/checkers/histories.h"
+#include "sim/checkers/truth/histories.h"
 #include "sim/cluster/cluster.h"
 #include "sm/layout.h"
 #include "sm/mem_store.h"

@@ -4,8 +4,8 @@
 
 #include "common/check.h"
 #include "node/wire.h"
-#include "sim/checkers/histories.h"
 #include "sim/checkers/invariants/recorded_disks.h"
+#include "sim/checkers/truth/histories.h"
 #include "sim/cluster/cluster.h"
 
 namespace metasrv::sim {

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "consensus/core.h"
-#include "sim/checkers/exit_check.h"
-#include "sim/checkers/histories.h"
-#include "sim/checkers/status_check.h"
+#include "sim/checkers/process/exit_check.h"
+#include "sim/checkers/process/status_check.h"
+#include "sim/checkers/truth/histories.h"
 #include "sim/cluster/cluster.h"
 #include "sm/read.h"
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "peer.pb.h"
-#include "sim/checkers/histories.h"
+#include "sim/checkers/truth/histories.h"
 #include "sim/cluster/cluster.h"
 
 namespace metasrv::sim {

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "node/node.h"
+#include "sim/base/verdict.h"
 #include "sim/checkers/seq_reuse.h"
-#include "sim/checkers/verdict.h"
 #include "sim/storage/disk_image.h"
 
 namespace metasrv::sim {

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "sim/base/options.h"
 #include "sim/cluster/restore.h"
-#include "sim/world/options.h"
 
 namespace metasrv::sim {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <array>
 
-#include "sim/checkers/exit_check.h"
 #include "sim/checkers/invariants/ttl_duration.h"
+#include "sim/checkers/process/exit_check.h"
 
 namespace metasrv::sim {
 namespace {

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "sim/checkers/verdict.h"
+#include "sim/base/verdict.h"
 
 namespace metasrv::sim {
 

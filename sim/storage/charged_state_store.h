@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "io/sim/world.h"
-#include "sim/checkers/verdict.h"
+#include "sim/base/verdict.h"
 #include "sm/store.h"
 
 namespace metasrv::sim {

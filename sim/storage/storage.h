@@ -8,12 +8,12 @@
 #include <utility>
 
 #include "io/sim/sim_machine.h"
-#include "sim/checkers/verdict.h"
+#include "sim/base/probes.h"
+#include "sim/base/verdict.h"
 #include "sim/storage/log_ledger.h"
 #include "sim/storage/observed_log_store.h"
 #include "sim/storage/observed_state_store.h"
 #include "sim/storage/offline.h"
-#include "sim/world/probes.h"
 #include "sm/mem_store.h"
 #include "stores/node_stores.h"
 

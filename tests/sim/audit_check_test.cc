@@ -1,4 +1,4 @@
-#include "sim/checkers/audit_check.h"
+#include "sim/checkers/process/audit_check.h"
 
 #include <gtest/gtest.h>
 

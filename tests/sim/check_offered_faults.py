@@ -1,6 +1,6 @@
 """Checks that the simulator uses every fault that the simulated world offers, and every knob that the layers declare.
 
-faults_test.cc shows that each fault in sim/faults is drawn and injected, and knobs_test.cc that each listed knob is shrunk.
+faults_test.cc shows that each fault in sim/actors/faults is drawn and injected, and knobs_test.cc that each listed knob is shrunk.
 """
 
 import pathlib
@@ -42,7 +42,7 @@ class Offers(unittest.TestCase):
     def test_the_simulator_lists_every_knob(self):
         knobs = fields_of(code_of("src/**/knobs.h"), "Knobs")
         self.assertGreater(len(knobs), 80)
-        self.assertEqual(set(), knobs - set(re.findall(r"\w+", code_of("sim/world/knobs.cc"))))
+        self.assertEqual(set(), knobs - set(re.findall(r"\w+", code_of("sim/base/knobs.cc"))))
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-#include "sim/checkers/disk_ledger.h"
+#include "sim/checkers/truth/disk_ledger.h"
 
 #include <gtest/gtest.h>
 

@@ -4,7 +4,7 @@
 
 #include "node/wire.h"
 #include "sim/checkers/invariants/durable_end.h"
-#include "sim/checkers/status_check.h"
+#include "sim/checkers/process/status_check.h"
 #include "sm/layout.h"
 #include "sm/mem_store.h"
 #include "sm/row_codec.h"

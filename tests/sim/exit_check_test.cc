@@ -1,4 +1,4 @@
-#include "sim/checkers/exit_check.h"
+#include "sim/checkers/process/exit_check.h"
 
 #include <gtest/gtest.h>
 

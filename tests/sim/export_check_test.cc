@@ -1,10 +1,10 @@
-#include "sim/checkers/export_check.h"
+#include "sim/checkers/backups/export_check.h"
 
 #include <gtest/gtest.h>
 
 #include <utility>
 
-#include "sim/workload/command_maker.h"
+#include "sim/actors/workload/command_maker.h"
 #include "sm/machine.h"
 #include "sm/mem_store.h"
 #include "tests/sim/judge_support.h"

@@ -1,11 +1,11 @@
-// Tests every fault in sim/faults against its own description. A new fault file is covered automatically.
+// Tests every fault in sim/actors/faults against its own description. A new fault file is covered automatically.
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <set>
 
-#include "sim/faults/framework/fault_kind.h"
-#include "sim/world/run.h"
+#include "sim/base/fault_kind.h"
+#include "sim/runs/run.h"
 
 namespace metasrv::sim {
 namespace {

@@ -1,7 +1,7 @@
 // Tests that a client that floods a node is limited, and that other clients are not affected.
 #include <gtest/gtest.h>
 
-#include "sim/world/run.h"
+#include "sim/runs/run.h"
 
 namespace metasrv::sim {
 namespace {

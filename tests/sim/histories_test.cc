@@ -1,4 +1,4 @@
-#include "sim/checkers/histories.h"
+#include "sim/checkers/truth/histories.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "sim/checkers/judges.h"
+#include "sim/checkers/truth/judges.h"
 
 #include <gtest/gtest.h>
 

@@ -1,11 +1,11 @@
-#include "sim/world/knobs.h"
+#include "sim/base/knobs.h"
 
 #include <gtest/gtest.h>
 
 #include <set>
 
 #include "node/knobs.h"
-#include "sim/world/options.h"
+#include "sim/base/options.h"
 
 namespace metasrv::sim {
 namespace {

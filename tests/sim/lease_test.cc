@@ -6,8 +6,8 @@
 #include "sim/checkers/invariants/election_safety.h"
 #include "sim/checkers/invariants/leader_stickiness.h"
 #include "sim/checkers/invariants/read_rounds.h"
-#include "sim/checkers/oracle.h"
-#include "sim/world/run.h"
+#include "sim/checkers/truth/oracle.h"
+#include "sim/runs/run.h"
 
 namespace metasrv::sim {
 namespace {

@@ -1,4 +1,4 @@
-#include "sim/disaster/log_chains.h"
+#include "sim/checkers/disaster/log_chains.h"
 
 #include <gtest/gtest.h>
 

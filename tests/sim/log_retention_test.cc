@@ -1,4 +1,4 @@
-#include "sim/checkers/log_retention.h"
+#include "sim/checkers/process/log_retention.h"
 
 #include <gtest/gtest.h>
 

@@ -1,10 +1,10 @@
 // The oracle against hand-made histories: a small log is built from real commands, and clients are told true and false
 // things.
-#include "sim/checkers/oracle.h"
+#include "sim/checkers/truth/oracle.h"
 
 #include <gtest/gtest.h>
 
-#include "sim/workload/command_maker.h"
+#include "sim/actors/workload/command_maker.h"
 #include "tests/sim/judge_support.h"
 
 namespace metasrv::sim {

@@ -1,4 +1,4 @@
-#include "sim/checkers/port_check.h"
+#include "sim/checkers/process/port_check.h"
 
 #include <gtest/gtest.h>
 

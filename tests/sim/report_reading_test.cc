@@ -1,4 +1,4 @@
-#include "sim/checkers/report_reading.h"
+#include "sim/checkers/reports/report_reading.h"
 
 #include <gtest/gtest.h>
 

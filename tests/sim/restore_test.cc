@@ -5,11 +5,11 @@
 #include <algorithm>
 
 #include "io/sim/sim_clock.h"
-#include "sim/checkers/expected_backup.h"
-#include "sim/checkers/history.h"
-#include "sim/checkers/import_check.h"
-#include "sim/tools/past_check.h"
-#include "sim/world/run.h"
+#include "sim/checkers/backups/expected_backup.h"
+#include "sim/checkers/backups/import_check.h"
+#include "sim/checkers/tools/past_check.h"
+#include "sim/checkers/truth/history.h"
+#include "sim/runs/run.h"
 #include "sm/mem_store.h"
 #include "sm/read.h"
 

@@ -1,8 +1,8 @@
 // The judges of wrong states: what they forgive, and what they do not.
 #include <gtest/gtest.h>
 
-#include "sim/checkers/judges.h"
-#include "sim/workload/command_maker.h"
+#include "sim/actors/workload/command_maker.h"
+#include "sim/checkers/truth/judges.h"
 #include "tests/sim/judge_support.h"
 
 namespace metasrv::sim {

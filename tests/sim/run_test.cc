@@ -1,14 +1,14 @@
-#include "sim/world/run.h"
+#include "sim/runs/run.h"
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <set>
 
-#include "sim/checkers/liveness.h"
+#include "sim/actors/liveness.h"
+#include "sim/actors/workload/command_maker.h"
 #include "sim/checkers/ordinary_check.h"
 #include "sim/checkers/progress.h"
-#include "sim/workload/command_maker.h"
 
 namespace metasrv::sim {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "sim/workload/command_maker.h"
+#include "sim/actors/workload/command_maker.h"
 #include "tests/sim/judge_support.h"
 
 namespace metasrv::sim {

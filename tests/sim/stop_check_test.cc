@@ -1,4 +1,4 @@
-#include "sim/checkers/stop_check.h"
+#include "sim/checkers/process/stop_check.h"
 
 #include <gtest/gtest.h>
 

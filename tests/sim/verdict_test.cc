@@ -5,13 +5,13 @@
 #include <string>
 #include <vector>
 
-#include "sim/checkers/exit_check.h"
-#include "sim/checkers/findings_check.h"
+#include "sim/base/probes.h"
+#include "sim/base/story_summary.h"
 #include "sim/checkers/invariants/ttl_duration.h"
+#include "sim/checkers/process/exit_check.h"
 #include "sim/checkers/progress.h"
-#include "sim/world/probes.h"
-#include "sim/world/recovery_times.h"
-#include "sim/world/story_summary.h"
+#include "sim/checkers/reports/findings_check.h"
+#include "sim/runs/recovery_times.h"
 
 namespace metasrv::sim {
 namespace {

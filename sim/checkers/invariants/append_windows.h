@@ -5,7 +5,7 @@
 #include <map>
 
 #include "consensus/core.h"
-#include "sim/checkers/verdict.h"
+#include "sim/base/verdict.h"
 
 namespace metasrv::sim {
 

@@ -3,9 +3,9 @@
 #include <functional>
 #include <span>
 
-#include "sim/checkers/disk_ledger.h"
+#include "sim/base/verdict.h"
 #include "sim/checkers/invariants/node_view.h"
-#include "sim/checkers/verdict.h"
+#include "sim/checkers/truth/disk_ledger.h"
 
 namespace metasrv::sim {
 

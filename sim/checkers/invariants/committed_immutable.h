@@ -1,8 +1,8 @@
 #pragma once
 
-#include "sim/checkers/disk_ledger.h"
+#include "sim/base/verdict.h"
 #include "sim/checkers/invariants/commit_history.h"
-#include "sim/checkers/verdict.h"
+#include "sim/checkers/truth/disk_ledger.h"
 
 namespace metasrv::sim {
 

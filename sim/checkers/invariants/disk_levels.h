@@ -4,7 +4,7 @@
 
 #include "common/time.h"
 #include "consensus/types.h"
-#include "sim/checkers/verdict.h"
+#include "sim/base/verdict.h"
 
 namespace metasrv::sim {
 

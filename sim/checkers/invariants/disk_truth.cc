@@ -7,7 +7,7 @@
 
 #include "common/join.h"
 #include "node/wire.h"
-#include "sim/checkers/disk_ledger.h"
+#include "sim/checkers/truth/disk_ledger.h"
 #include "sm/read.h"
 
 namespace metasrv::sim {

@@ -5,8 +5,8 @@
 #include <map>
 
 #include "consensus/membership_history.h"
+#include "sim/base/verdict.h"
 #include "sim/checkers/invariants/node_view.h"
-#include "sim/checkers/verdict.h"
 #include "sim/storage/log_image.h"
 #include "sm/store.h"
 

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "sim/base/verdict.h"
 #include "sim/checkers/invariants/node_view.h"
-#include "sim/checkers/verdict.h"
 #include "sim/storage/log_image.h"
 
 namespace metasrv::sim {

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "common/ids.h"
-#include "sim/checkers/verdict.h"
+#include "sim/base/verdict.h"
 
 namespace metasrv::sim {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "peer.pb.h"
-#include "sim/checkers/verdict.h"
+#include "sim/base/verdict.h"
 
 namespace metasrv::sim {
 

@@ -1,8 +1,8 @@
 #pragma once
 
+#include "sim/base/verdict.h"
 #include "sim/checkers/invariants/commit_history.h"
 #include "sim/checkers/invariants/node_view.h"
-#include "sim/checkers/verdict.h"
 
 namespace metasrv::sim {
 

@@ -9,8 +9,8 @@
 #include "common/ids.h"
 #include "common/time.h"
 #include "peer.pb.h"
+#include "sim/base/verdict.h"
 #include "sim/checkers/invariants/route.h"
-#include "sim/checkers/verdict.h"
 
 namespace metasrv::sim {
 

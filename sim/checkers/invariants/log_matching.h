@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "consensus/types.h"
-#include "sim/checkers/verdict.h"
+#include "sim/base/verdict.h"
 
 namespace metasrv::sim {
 

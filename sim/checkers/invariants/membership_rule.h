@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "consensus/types.h"
+#include "sim/base/verdict.h"
 #include "sim/checkers/invariants/node_view.h"
-#include "sim/checkers/verdict.h"
 
 namespace metasrv::sim {
 

@@ -1,6 +1,6 @@
 #include "sim/checkers/invariants/monotonic.h"
 
-#include "sim/checkers/disk_ledger.h"
+#include "sim/checkers/truth/disk_ledger.h"
 
 namespace metasrv::sim {
 

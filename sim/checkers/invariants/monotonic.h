@@ -4,8 +4,8 @@
 #include <optional>
 
 #include "io/log_store.h"
+#include "sim/base/verdict.h"
 #include "sim/checkers/invariants/node_view.h"
-#include "sim/checkers/verdict.h"
 
 namespace metasrv::sim {
 

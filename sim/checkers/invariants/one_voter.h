@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "consensus/membership.h"
-#include "sim/checkers/verdict.h"
+#include "sim/base/verdict.h"
 
 namespace metasrv::sim {
 

@@ -5,8 +5,8 @@
 
 #include "consensus/log.h"
 #include "peer.pb.h"
-#include "sim/checkers/disk_ledger.h"
-#include "sim/checkers/verdict.h"
+#include "sim/base/verdict.h"
+#include "sim/checkers/truth/disk_ledger.h"
 
 namespace metasrv::sim {
 

@@ -6,8 +6,8 @@
 #include "common/time.h"
 #include "consensus/membership.h"
 #include "peer.pb.h"
+#include "sim/base/verdict.h"
 #include "sim/checkers/invariants/route.h"
-#include "sim/checkers/verdict.h"
 
 namespace metasrv::sim {
 

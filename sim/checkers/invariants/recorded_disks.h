@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "peer.pb.h"
+#include "sim/base/verdict.h"
 #include "sim/checkers/invariants/node_view.h"
-#include "sim/checkers/verdict.h"
 
 namespace metasrv::sim {
 

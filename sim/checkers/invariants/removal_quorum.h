@@ -3,8 +3,8 @@
 #include <map>
 
 #include "common/time.h"
+#include "sim/base/verdict.h"
 #include "sim/checkers/invariants/node_view.h"
-#include "sim/checkers/verdict.h"
 
 namespace metasrv::sim {
 

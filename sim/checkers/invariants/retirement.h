@@ -2,8 +2,8 @@
 
 #include <optional>
 
+#include "sim/base/verdict.h"
 #include "sim/checkers/invariants/node_view.h"
-#include "sim/checkers/verdict.h"
 
 namespace metasrv::sim {
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "sim/checkers/history.h"
-#include "sim/checkers/verdict.h"
+#include "sim/base/verdict.h"
+#include "sim/checkers/truth/history.h"
 
 namespace metasrv::sim {
 

@@ -6,7 +6,7 @@
 #include "common/ids.h"
 #include "common/time.h"
 #include "consensus/options.h"
-#include "sim/checkers/verdict.h"
+#include "sim/base/verdict.h"
 
 namespace metasrv::sim {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "io/transport.h"
-#include "sim/checkers/verdict.h"
+#include "sim/base/verdict.h"
 
 namespace metasrv::sim {
 

@@ -6,7 +6,7 @@
 
 #include "common/time.h"
 #include "consensus/membership.h"
-#include "sim/checkers/verdict.h"
+#include "sim/base/verdict.h"
 
 namespace metasrv::sim {
 

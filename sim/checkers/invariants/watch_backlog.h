@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "common/time.h"
-#include "sim/checkers/verdict.h"
+#include "sim/base/verdict.h"
 
 namespace metasrv::sim {
 

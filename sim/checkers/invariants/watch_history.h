@@ -10,7 +10,7 @@
 
 #include "common/ids.h"
 #include "meta.pb.h"
-#include "sim/checkers/verdict.h"
+#include "sim/base/verdict.h"
 #include "sim/model/model.h"
 
 namespace metasrv::sim {

@@ -4,7 +4,7 @@
 
 #include "common/ids.h"
 #include "common/time.h"
-#include "sim/checkers/verdict.h"
+#include "sim/base/verdict.h"
 
 namespace metasrv::sim {
 

@@ -8,7 +8,7 @@
 
 #include "common/check.h"
 #include "io/sim/sim_pipe.h"
-#include "sim/checkers/verdict.h"
+#include "sim/base/verdict.h"
 
 namespace metasrv::sim {
 namespace {

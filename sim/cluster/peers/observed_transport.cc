@@ -4,7 +4,7 @@
 
 #include "common/prng.h"
 #include "server/top/wire.h"
-#include "sim/checkers/verdict.h"
+#include "sim/base/verdict.h"
 
 namespace metasrv::sim {
 namespace {

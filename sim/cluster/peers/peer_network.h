@@ -8,9 +8,9 @@
 
 #include "io/sim/sim_network.h"
 #include "io/sim/sim_streams.h"
+#include "sim/base/options.h"
+#include "sim/base/probes.h"
 #include "sim/checkers/invariants/transport_contract.h"
-#include "sim/world/options.h"
-#include "sim/world/probes.h"
 
 namespace metasrv::sim {
 

@@ -2,7 +2,7 @@
 
 #include <string_view>
 
-#include "sim/checkers/port_check.h"
+#include "sim/checkers/process/port_check.h"
 
 namespace metasrv::sim {
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "server/platform.h"
-#include "sim/checkers/verdict.h"
+#include "sim/base/verdict.h"
 
 namespace metasrv::sim {
 

@@ -4,13 +4,13 @@
 #include <charconv>
 #include <utility>
 
+#include "sim/checkers/backups/export_check.h"
 #include "sim/checkers/error_check.h"
-#include "sim/checkers/expected_status.h"
-#include "sim/checkers/export_check.h"
-#include "sim/checkers/histories.h"
-#include "sim/checkers/port_check.h"
+#include "sim/checkers/process/checked_watch.h"
+#include "sim/checkers/process/expected_status.h"
+#include "sim/checkers/process/port_check.h"
+#include "sim/checkers/truth/histories.h"
 #include "sim/cluster/cluster.h"
-#include "sim/cluster/process/checked_watch.h"
 #include "sm/read.h"
 
 namespace metasrv::sim {

@@ -10,12 +10,12 @@
 #include "io/sim/world.h"
 #include "server/options.h"
 #include "server/platform.h"
-#include "sim/checkers/audit_check.h"
+#include "sim/base/probes.h"
 #include "sim/checkers/invariants/read_time.h"
-#include "sim/checkers/stop_check.h"
+#include "sim/checkers/process/audit_check.h"
+#include "sim/checkers/process/stop_check.h"
 #include "sim/cluster/api_port.h"
 #include "sim/cluster/process/checked_port.h"
-#include "sim/world/probes.h"
 
 namespace metasrv::sim {
 

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "server/platform.h"
-#include "sim/archive/archive_site.h"
 #include "sim/cluster/api_port.h"
+#include "sim/cluster/archive_site.h"
 #include "sim/cluster/peers/peer_network.h"
 
 namespace metasrv::sim {

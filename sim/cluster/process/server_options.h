@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "server/options.h"
-#include "sim/world/options.h"
+#include "sim/base/options.h"
 
 namespace metasrv::sim {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "sim/checkers/verdict.h"
+#include "sim/base/verdict.h"
 #include "sim/cluster/admin_client.h"
 #include "sim/cluster/process/server_options.h"
 

@@ -10,7 +10,7 @@
 #include "io/sim/sim_streams.h"
 #include "server/options.h"
 #include "server/platform.h"
-#include "sim/archive/archive_site.h"
+#include "sim/cluster/archive_site.h"
 #include "sim/cluster/peers/observed_transport.h"
 #include "sim/cluster/process/client_port_observer.h"
 #include "sim/storage/charged_state_store.h"

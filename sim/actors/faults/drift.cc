@@ -1,0 +1,23 @@
+#include <algorithm>
+
+#include "sim/base/fault_kind.h"
+#include "sim/base/options.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr FaultOption kRate = {"drift_max_ppm", "how much at most, either way", SometimesWide(300'000, 100, 50'000)};
+
+}  // namespace
+
+extern const FaultKind k_drift = {
+    .name = "drift",
+    .group = FaultGroup::kMachines,
+    .line = "monotonic clocks run fast or slow",
+    .options = {kRate},
+    .prepare = [](OptionDraws&, RunOptions& o) { o.lease_drift_ppm = std::max(o.lease_drift_ppm, o.faults[kRate]); },
+    .shape = [](const FaultValues& values,
+                io::Faults& world) { world.clock.drift_ppm = static_cast<std::int32_t>(values[kRate]); },
+};
+
+}  // namespace metasrv::sim

@@ -1,0 +1,57 @@
+#include <algorithm>
+
+#include "sim/actors/faults/framework/fault.h"
+#include "sim/checkers/truth/histories.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr std::uint64_t kExportAgeMaxMs = 1500;
+
+class RestoreMember final : public Fault {
+ public:
+  using Fault::Fault;
+
+  void Strike() override {
+    const NodeId machine = tools_.DrawNode();
+    if (!tools_.IsExportable(machine) || !cluster_.Ready(machine)) return;
+    tools_.Later(tools_.DrawDuration("age", kExportAgeMaxMs), [this, machine, address = cluster_.EndpointOf(machine),
+                                                               backup = ExportLines(*cluster_.Find(machine))] {
+      if (cluster_.EndpointOf(machine) == address) Import(machine, backup);
+    });
+  }
+
+ private:
+  void Import(NodeId machine, const std::vector<std::string>& backup) {
+    // Until the directory ids are recorded in a committed membership, no node can tell two imports apart (decision
+    // 0013).
+    const auto is_recorded = [&](const Membership& membership) {
+      return RecordOf(membership, cluster_.NodeOf(machine)) != Incarnation();
+    };
+    if (!tools_.MayLoseDisk(machine) || !std::ranges::all_of(roster_.situation().memberships, is_recorded)) return;
+    if (cluster_.machine(machine).disk().free_bytes() != UINT64_MAX) return;  // an import refuses a full disk
+    tools_.Hit();
+    cluster_.Crash(machine);
+    cluster_.ImportOwnExport(machine, backup);
+    tools_.StartAfter(machine, tools_.DrawDowntime());
+  }
+};
+
+}  // namespace
+
+extern const FaultKind k_restore_member = {
+    .name = "restore_member",
+    .group = FaultGroup::kRecurring,
+    .line =
+        "the directory of a node is replaced by an import of its own earlier export at the same address, and the node "
+        "joins again",
+    .options = {EveryMs("restore_member_every_ms", 60'000, 1000, 4000)},
+    // Some runs get two nodes, because two voters follow special rules for imports.
+    .prepare =
+        [](OptionDraws& draw, RunOptions& o) {
+          if (o.learners == 0 && draw.Chance("restore_member.pair", 300'000)) o.nodes = 2;
+        },
+    .make = Make<RestoreMember>,
+};
+
+}  // namespace metasrv::sim

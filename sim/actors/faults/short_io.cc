@@ -1,0 +1,18 @@
+#include "sim/base/fault_kind.h"
+
+namespace metasrv::sim {
+namespace {
+
+constexpr FaultOption kRate = {"short_io_ppm", "of the reads and writes", SometimesWide(300'000, 5'000, 300'000)};
+
+}  // namespace
+
+extern const FaultKind k_short_io = {
+    .name = "short_io",
+    .group = FaultGroup::kMachines,
+    .line = "a read or a write of a file transfers only a part",
+    .options = {kRate},
+    .shape = [](const FaultValues& values, io::Faults& world) { world.disk.short_ppm = values.Ppm(kRate); },
+};
+
+}  // namespace metasrv::sim

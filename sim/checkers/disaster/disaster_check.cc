@@ -1,0 +1,141 @@
+#include "sim/checkers/disaster/disaster_check.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "common/check.h"
+#include "peer.pb.h"
+#include "sim/base/verdict.h"
+#include "sm/read.h"
+
+namespace metasrv::sim {
+namespace {
+
+bool HasCommittedInTerm(const Raft& raft) {
+  const std::optional<LogId> committed = raft.log().IdBefore(raft.commit_end());
+  return committed && committed->term == raft.term();
+}
+
+}  // namespace
+
+// Rebuilds the hash chain of `node` from `state` and the later entries of its log. A log that does not continue the
+// state is ignored, because the node is about to reset it.
+void DisasterCheck::Reset(NodeId node, const std::optional<LogChains::State>& state) {
+  const LogImage& log = cluster_.storage(node).IssuedLog();
+  const Entry* last = state ? log.Find(state->first.index) : nullptr;
+  const bool continues =
+      !state || (last != nullptr ? last->id == state->first : log.Find(state->first.index.Next()) != nullptr);
+  std::vector<Entry> later_entries;
+  for (const Entry& entry : log.entries) {
+    if (continues && (!state || entry.id.index > state->first.index)) later_entries.push_back(entry);
+  }
+  chains_.Reset(node, state, later_entries);
+}
+
+void DisasterCheck::OnExit(NodeId machine, const node::Exit& exit) {
+  if (exit.reason == ExitReason::kContradicted && Contains(majority_, machine))
+    verdict_.Broken(kMajorityServesOn, Name(machine) + ": " + exit.text);
+}
+
+void DisasterCheck::OnImported(const DiskImage& image) {
+  const sm::MapReader state(image.state);
+  if (const auto last = sm::ReadLastApplied(state)) chains_.BeginWith({*last, SumOfRows(state)});
+}
+
+void DisasterCheck::OnOpened(NodeId node, std::uint32_t /*incarnation*/, const io::LogContents& /*log*/,
+                             const std::optional<StateSeen>& state) {
+  served_ends_.erase(node);
+  if (state) chains_.OnFound({state->last, state->row_sum});
+  Reset(node, state ? std::optional(LogChains::State(state->last, state->row_sum)) : std::nullopt);
+}
+
+void DisasterCheck::OnOpenedOutline(NodeId node, std::uint32_t /*incarnation*/, const io::LogContents& log,
+                                    const std::optional<StateSeen>& /*outline*/, const sm::Reader& lost) {
+  served_ends_.erase(node);
+  auto last = sm::ReadLastApplied(lost);
+  // The node may have purged its log up to a fetched snapshot, and crashed before that snapshot replaced the corrupt
+  // state.
+  if (EndOf(log.purged) > EndOf(last)) last = log.purged;
+  if (last) chains_.OnFound({*last, SumOfRows(lost)});
+  Reset(node, last ? std::optional(LogChains::State(*last, SumOfRows(lost))) : std::nullopt);
+}
+
+void DisasterCheck::OnLogIssued(NodeId node, const io::LogBatch& batch) {
+  for (const Entry& entry : batch.append) {
+    chains_.OnAppended(node, entry);
+    if (entry.kind != EntryKind::kMembership) continue;
+    const ClusterId cluster = entry.membership->identity.cluster;
+    if (entry.id.index == LogIndex(0) && cluster != ClusterId()) has_had_peers_.try_emplace(cluster, false);
+    if (entry.membership->nodes.size() > 1 && has_had_peers_.contains(cluster)) has_had_peers_[cluster] = true;
+  }
+}
+
+void DisasterCheck::OnState(NodeId node, LogId last, std::uint64_t row_sum, bool installed) {
+  const LogChains::State state(last, row_sum);
+  if (installed) {
+    Reset(node, state);
+  } else {
+    chains_.OnApplied(node, state);
+  }
+}
+
+void DisasterCheck::OnTrace(NodeId node, const TraceEvent& event) {
+  const bool is_elected = event.kind == TraceKind::kRoleChanged && static_cast<RoleName>(event.b) == RoleName::kLeader;
+  if (is_elected && !leaderships_.emplace(node, Term(event.a)).second)
+    probes_.Hit(Probe::k_leader_returned_in_own_term);
+}
+
+bool DisasterCheck::Follows(NodeId node, NodeId leader, Term term) const {
+  if (!cluster_.Running(node) || !cluster_.Running(leader)) return false;
+  const Raft& raft = cluster_.Find(leader)->raft();
+  const Raft& own = cluster_.Find(node)->raft();
+  // A term identifies a leader only within one cluster, and an unbound directory may belong to any.
+  const bool is_bound = own.cluster() != ClusterId() && raft.cluster() != ClusterId();
+  return raft.leads() && raft.term() == term && own.term() == term && (!is_bound || own.cluster() == raft.cluster());
+}
+
+void DisasterCheck::CheckNotClaimed(NodeId node) {
+  const ClusterId own = cluster_.Find(node)->cluster();
+  if (!has_had_peers_.contains(own) || has_had_peers_.at(own)) return;
+  for (const NodeId other : Without(cluster_.ids(), node)) {
+    const node::Node* claimant = cluster_.Find(other);
+    if (claimant == nullptr || claimant->cluster() == own || claimant->cluster() == ClusterId()) continue;
+    const Raft& raft = claimant->raft();
+    const bool is_member = raft.membership().IsVoter(other) && raft.CountsDisk(other, raft.incarnation());
+    if (is_member && claimant->nodes().contains(node) && raft.membership().identity.Recorded(node) != Incarnation())
+      verdict_.Broken(kEmptyStoreYields, Name(node) + " serves a read, although " + Name(other) + " lists it");
+  }
+}
+
+void DisasterCheck::OnView(NodeId node, const node::ReadResult& view) {
+  if (view.status != node::ReadStatus::kReady) return;
+  if (view.leader && Follows(node, *view.leader, cluster_.Find(node)->raft().term())) {
+    chains_.ExpectPrefix(kOneHistoryIsServed, node, view.applied_end, *view.leader);
+  }
+  if (!expects_one_history_) return;
+  CheckNotClaimed(node);
+  served_ends_[node] = view.applied_end;
+  for (const auto& [other, end] : served_ends_) {
+    // Nodes of different clusters are not compared, because empty nodes may form a second one (Limit::kNoMajority).
+    if (!cluster_.Running(other) || cluster_.Find(other)->cluster() != cluster_.Find(node)->cluster()) continue;
+    probes_.Hit(Probe::k_disaster_survived, other != node ? 1 : 0);
+    chains_.ExpectPrefix(kOneHistoryIsServed, node, std::min(view.applied_end, end), other);
+  }
+}
+
+void DisasterCheck::OnLeave(const io::Packet& packet) {
+  if (packet.kind != io::PacketKind::kMessage) return;
+  pb::PeerMessage message;
+  CHECK(message.ParseFromArray(packet.bytes.data(), static_cast<int>(packet.bytes.size())));
+  if (message.history_answer().has_diverged() && !HasCommittedInTerm(cluster_.Find(packet.from)->raft()))
+    verdict_.Broken(kMajorityServesOn, Name(packet.from) + " convicts " + Name(packet.to) + " before its first commit");
+  const auto& append = message.append_response();
+  const auto& snapshot = message.snapshot_ack();
+  if (append.success() && Follows(packet.from, packet.to, Term(append.term()))) {
+    chains_.ExpectPrefix(kAcknowledgedIsStored, packet.from, LogIndex(append.end()), packet.to);
+  } else if (snapshot.installed() && Follows(packet.from, packet.to, Term(snapshot.term()))) {
+    chains_.ExpectPrefix(kAcknowledgedIsStored, packet.from, LogIndex(snapshot.last().index() + 1), packet.to);
+  }
+}
+
+}  // namespace metasrv::sim

@@ -1,0 +1,71 @@
+#pragma once
+
+#include <map>
+#include <set>
+#include <utility>
+
+#include "sim/checkers/disaster/log_chains.h"
+#include "sim/checkers/node_observer.h"
+#include "sim/cluster/cluster.h"
+
+namespace metasrv::sim {
+
+inline constexpr Property kMajorityServesOn = {
+    "a serving majority goes on serving",
+    "Whichever minority starts, no node of a serving majority is convicted of another history. Only a leader that has "
+    "committed in its term convicts.",
+    "docs/decisions/0051"};
+
+inline constexpr Property kEmptyStoreYields = {
+    "an empty store yields to its cluster",
+    "A node that has bootstrapped itself, and never had a peer, serves nothing while it is connected to a cluster that "
+    "records another directory for it.",
+    "docs/recover/lost-node.md"};
+
+// The checker of disaster runs. It verifies only what holds after any loss, corruption or rollback of directories.
+class DisasterCheck final : public NodeObserver {
+ public:
+  // All reference arguments must outlive this object.
+  DisasterCheck(Cluster& cluster, Verdict& verdict, Probes& probes)
+      : cluster_(cluster), verdict_(verdict), probes_(probes), chains_(verdict) {}
+
+  // From now on, all nodes of a cluster must serve one history. Requires: they have been connected for long enough to
+  // notice any divergence.
+  void ExpectOneHistory() { expects_one_history_ = true; }
+
+  // From now on, no node of `majority` may exit as diverged. Requires: these machines are a serving majority, each has
+  // stored a commit of the leader's term, and no disaster strikes until the next call.
+  void ExpectMajorityToServe(NodeSet majority) { majority_ = std::move(majority); }
+  void OnExit(NodeId machine, const node::Exit& exit);
+
+  // Registers the state of `image`, which a restore has produced and which therefore follows from no known log.
+  void OnImported(const DiskImage& image);
+
+  void OnOpened(NodeId node, std::uint32_t incarnation, const io::LogContents& log,
+                const std::optional<StateSeen>& state) override;
+  void OnOpenedOutline(NodeId node, std::uint32_t incarnation, const io::LogContents& log,
+                       const std::optional<StateSeen>& outline, const sm::Reader& lost) override;
+  void OnLogIssued(NodeId node, const io::LogBatch& batch) override;
+  void OnState(NodeId node, LogId last, std::uint64_t row_sum, bool installed) override;
+  void OnTrace(NodeId node, const TraceEvent& event) override;
+  void OnView(NodeId node, const node::ReadResult& view) override;
+  void OnLeave(const io::Packet& packet) override;
+
+ private:
+  void Reset(NodeId node, const std::optional<LogChains::State>& state);
+  void CheckNotClaimed(NodeId node);
+  // Returns whether `leader` leads in `term`, and `node` is running in that term too.
+  [[nodiscard]] bool Follows(NodeId node, NodeId leader, Term term) const;
+
+  Cluster& cluster_;
+  Verdict& verdict_;
+  Probes& probes_;
+  LogChains chains_;
+  std::set<std::pair<NodeId, Term>> leaderships_;  // Each node with the terms that it has led.
+  std::map<ClusterId, bool> has_had_peers_;        // The keys are the clusters that a node has bootstrapped.
+  NodeSet majority_;
+  bool expects_one_history_ = false;
+  std::map<NodeId, LogIndex> served_ends_;  // The applied end of each node's last read since ExpectOneHistory.
+};
+
+}  // namespace metasrv::sim
