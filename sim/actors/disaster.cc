@@ -84,7 +84,7 @@ void Disaster::RepeatTerm(NodeId leader, const Volumes& before, const RunFor& ru
   run_for(election * 2);
   cluster_.Start(leader);
   run_for(election);
-  const NodeId successor = cluster_.Leader().value_or(leader);
+  const NodeId successor = truth_.Leader().value_or(leader);
   const NodeSet others = Without(cluster_.ids(), leader);
   cluster_.Crash(leader);
   RollBack(others, before);
@@ -114,7 +114,7 @@ void Disaster::CorruptLastCopy(NodeId holder, const Volumes& before, const RunFo
 }
 
 bool Disaster::IsServingQuorum(const NodeSet& machines) const {
-  const std::optional<NodeId> leader = cluster_.Leader();
+  const std::optional<NodeId> leader = truth_.Leader();
   if (!leader || !Contains(machines, *leader)) return false;
   const Raft& lead = cluster_.Find(*leader)->raft();
   const auto follows = [&](NodeId machine) {
@@ -130,7 +130,7 @@ bool Disaster::IsServingQuorum(const NodeSet& machines) const {
 void Disaster::StartMinorityLate(NodeId late, const Volumes& before, const RunFor& run_for) {
   const Duration election = Millis(options_.election_max_ms) * options_.TimingSpread();
   for (int round = 0; round < 2; ++round) {
-    const NodeId leader = cluster_.Leader().value_or(late);
+    const NodeId leader = truth_.Leader().value_or(late);
     cluster_.Crash(leader);
     run_for(election * 2);
     cluster_.Start(leader);
@@ -151,7 +151,7 @@ void Disaster::StartMinorityLate(NodeId late, const Volumes& before, const RunFo
 
 void Disaster::RunRollbackScenario(const RunFor& run_for) {
   const std::uint64_t scenario = world_.draws().Between(kRollbackScenario, 0, 0, 7);
-  const std::optional<NodeId> leader = cluster_.Leader();
+  const std::optional<NodeId> leader = truth_.Leader();
   if (scenario > 3 || !leader || cluster_.ids().size() < 2) return;
   Volumes before;
   for (const NodeId machine : cluster_.ids()) before.emplace(machine, cluster_.storage(machine).TakeVolume());
@@ -172,7 +172,7 @@ void Disaster::Strike(const RunFor& run_for) {
   probes_.Hit(Probe::k_disaster);
   copies_.Audit();
   bool has_rollback = false;
-  const auto has_joined = [this](NodeId id) { return cluster_.EverJoined(id); };
+  const auto has_joined = [this](NodeId id) { return truth_.EverJoined(id); };
   if (touched_.empty() && !std::ranges::all_of(cluster_.ids(), has_joined)) touched_ = cluster_.ids();
   for (const NodeId machine : cluster_.ids()) {
     // Fates: 0 and 1 spare the machine, 2 corrupts it, 3 wipes it, 4 only crashes it, and higher ones roll it back.

@@ -9,6 +9,7 @@
 #include "sim/actors/workload/simple_client.h"
 #include "sim/checkers/disaster/disaster_check.h"
 #include "sim/checkers/disaster/write_copies.h"
+#include "sim/checkers/truth/ground_truth.h"
 #include "sim/cluster/cluster.h"
 
 namespace metasrv::sim {
@@ -18,9 +19,15 @@ namespace metasrv::sim {
 class Disaster {
  public:
   // All reference arguments must outlive this object.
-  Disaster(io::World& world, const RunOptions& options, Cluster& cluster, DisasterCheck& check, WriteCopies& copies,
-           Probes& probes)
-      : world_(world), options_(options), cluster_(cluster), check_(check), copies_(copies), probes_(probes) {}
+  Disaster(io::World& world, const RunOptions& options, Cluster& cluster, GroundTruth& truth, DisasterCheck& check,
+           WriteCopies& copies, Probes& probes)
+      : world_(world),
+        options_(options),
+        cluster_(cluster),
+        truth_(truth),
+        check_(check),
+        copies_(copies),
+        probes_(probes) {}
 
   // Starts the clients and the periodic snapshots of the volumes.
   void Start();
@@ -50,6 +57,7 @@ class Disaster {
   io::World& world_;
   const RunOptions& options_;
   Cluster& cluster_;
+  GroundTruth& truth_;
   DisasterCheck& check_;
   WriteCopies& copies_;
   Probes& probes_;

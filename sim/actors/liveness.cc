@@ -28,13 +28,13 @@ bool LeaksWindow(const RaftCore& leader, NodeId peer) {
 
 }  // namespace
 
-Liveness::Liveness(io::World& world, const RunOptions& options, Cluster& cluster, Operator& operator_in_charge,
-                   Workload& workload, Verdict& verdict, Probes& probes)
+Liveness::Liveness(io::World& world, const RunOptions& options, Cluster& cluster, Checkers& checkers,
+                   Operator& operator_in_charge, Workload& workload, Verdict& verdict, Probes& probes)
     : world_(world),
       options_(options),
       cluster_(cluster),
+      checkers_(checkers),
       operator_(operator_in_charge),
-      judges_(cluster.histories().main().checkers),
       workload_(workload),
       verdict_(verdict),
       probes_(probes) {}
@@ -43,7 +43,7 @@ std::vector<NodeId> Liveness::Core() const {
   std::vector<NodeId> machines;
   for (const NodeId node : core_) machines.push_back(roster_.MemberOf(node));
   // The operator has asked to remove every node. The cluster keeps its last voter, which must lead and serve.
-  if (const auto leader = cluster_.Leader(); leader && core_.empty()) machines.push_back(*leader);
+  if (const auto leader = truth_.Leader(); leader && core_.empty()) machines.push_back(*leader);
   return machines;
 }
 
@@ -55,11 +55,11 @@ NodeSet Liveness::Alive() const {
 
 std::vector<NodeSet> Liveness::Clones() const {
   std::vector<NodeSet> clones;
-  for (const Branch& branch : cluster_.histories().all()) {
+  for (const Branch& branch : truth_.histories().all()) {
     if (branch.parent == nullptr) continue;
     NodeSet machines = Alive();
-    std::erase_if(machines, [&](NodeId id) { return &cluster_.histories().Of(id) != &branch; });
-    if (MustRecoverOn(cluster_.SituationOf(branch), machines)) clones.push_back(std::move(machines));
+    std::erase_if(machines, [&](NodeId id) { return &truth_.histories().Of(id) != &branch; });
+    if (MustRecoverOn(truth_.SituationOf(branch), machines)) clones.push_back(std::move(machines));
   }
   return clones;
 }
@@ -68,10 +68,10 @@ std::vector<NodeSet> Liveness::Clones() const {
 std::set<NodeId> Liveness::Diverged() const {
   std::set<NodeId> diverged;
   const auto last_of = [&](NodeId id) {
-    const DiskLedger* disk = judges_.DiskOf(id);
-    const LogIndex end = disk == nullptr ? LogIndex(0) : disk->issued().end();
+    const Replica* replica = replicas_.Find(id);
+    const LogIndex end = replica == nullptr ? LogIndex(0) : replica->disk.issued().end();
     if (end == LogIndex(0)) return LogId{};
-    const LeaderId leader = disk->issued().LeaderAt(end.Prev()).value_or(LeaderId{});
+    const LeaderId leader = replica->disk.issued().LeaderAt(end.Prev()).value_or(LeaderId{});
     return LogId{leader.term, leader.node_id, end.Prev()};
   };
   for (const NodeId a : cluster_.ids()) {
@@ -89,7 +89,7 @@ void Liveness::ChooseCore() {
   const std::set<NodeId> diverged = keep_diverged ? Diverged() : std::set<NodeId>();
   std::vector<NodeId> order = roster_.Members();
   std::ranges::sort(order, {}, [&](NodeId id) {
-    return std::tuple(!roster_.Leaving(id), cluster_.EverJoined(id), diverged.contains(id),
+    return std::tuple(!roster_.Leaving(id), truth_.EverJoined(id), diverged.contains(id),
                       world_.draws().RawAt(kCore, io::ActorOf(id), 0), id);
   });
   const Situation situation = roster_.situation();
@@ -178,7 +178,7 @@ void Liveness::AskNode(NodeId id) {
   }
   if (cluster_.Running(id) && !served_reads_.contains(life)) {
     workload_.ReadOnce(id, ReadPlan{.keys = {}, .lists = {{}}}, [this, life] {
-      if (cluster_.histories().Of(life.first).parent != nullptr) probes_.Hit(Probe::k_clone_served);
+      if (truth_.histories().Of(life.first).parent != nullptr) probes_.Hit(Probe::k_clone_served);
       served_reads_.insert(life);
     });
   }
@@ -192,12 +192,13 @@ bool Liveness::HasServed(NodeId machine) const {
 std::string Liveness::MissingService(NodeId id) const {
   if (!cluster_.Running(id)) return " does not run";
   if (cluster_.Stopping(id)) return " is about to stop";
-  if (!cluster_.histories().InMain(id)) return " belongs to another cluster";
+  if (!truth_.histories().InMain(id)) return " belongs to another cluster";
   if (!cluster_.Ready(id)) return " has not finished its start";
   if (!HasServed(id)) return " does not serve a write and a read";
-  if (judges_.Rotten(id)) return " still holds a damaged state";
+  if (replicas_.IsCorrupt(id)) return " still holds a damaged state";
   // A process that need not serve may ask to join for as long as it likes.
-  if (Core() == cluster_.ids() && judges_.OwesAnswer(id)) return " does not answer the call of another node";
+  if (Core() == cluster_.ids() && replicas_.Find(id)->open_calls > 0)
+    return " does not answer the call of another node";
   return "";
 }
 
@@ -223,7 +224,7 @@ std::string Liveness::MissingAgreement(NodeId leader, NodeId id) const {
   const Raft& own = cluster_.Find(id)->raft();
   const NodeId node = cluster_.NodeOf(id);
   if (!lead.membership().Contains(node)) return " is no member";
-  if (!cluster_.LearnsOnly(id) && !HoldsVote(cluster_.DirectoryOf(id), lead.membership())) return " has no vote";
+  if (!cluster_.LearnsOnly(id) && !HoldsVote(truth_.DirectoryOf(id), lead.membership())) return " has no vote";
   const bool agrees = own.log().last() == lead.log().last() && own.commit_end() == lead.log().end() &&
                       cluster_.ReadableEnd(id) == own.commit_end();
   if (!agrees) return " does not agree with the leader";
@@ -232,14 +233,14 @@ std::string Liveness::MissingAgreement(NodeId leader, NodeId id) const {
 
 // Clients find their nodes in the node table.
 bool Liveness::LeadsToParent(const NodeSet& clone) const {
-  const Judges& checkers = cluster_.histories().Of(clone.front()).checkers;
-  const Membership members = checkers.Memberships().front();
+  const Replicas& replicas = truth_.histories().Of(clone.front()).replicas;
+  const Membership members = replicas.Memberships().front();
   const auto is_stranger = [&](const auto& record) { return !members.Contains(record.first); };
-  return members.identity.fork && std::ranges::any_of(checkers.history().Nodes(), is_stranger);
+  return members.identity.fork && std::ranges::any_of(replicas.history().Nodes(), is_stranger);
 }
 
 std::string Liveness::Missing() const {
-  const auto leader = cluster_.Leader();
+  const auto leader = truth_.Leader();
   if (!leader) return "no node leads";
   for (const NodeId id : Core()) {
     if (const std::string missing = MissingService(id); !missing.empty()) return Name(id) + missing;
@@ -266,7 +267,7 @@ std::pair<std::optional<NodeId>, Term> Liveness::Leadership() const {
   for (const NodeId id : Core()) {
     if (cluster_.Running(id)) highest = std::max(highest, cluster_.Find(id)->raft().term());
   }
-  return {cluster_.Leader(), highest};
+  return {truth_.Leader(), highest};
 }
 
 void Liveness::CheckAtRest() {

@@ -12,6 +12,7 @@
 #include "sim/actors/workload/workload.h"
 #include "sim/base/options.h"
 #include "sim/base/verdict.h"
+#include "sim/checkers/checkers.h"
 
 namespace metasrv::sim {
 
@@ -30,8 +31,8 @@ inline constexpr Property kComesToRest = {
 class Liveness {
  public:
   // Everything borrowed outlives it.
-  Liveness(io::World& world, const RunOptions& options, Cluster& cluster, Operator& operator_in_charge,
-           Workload& workload, Verdict& verdict, Probes& probes);
+  Liveness(io::World& world, const RunOptions& options, Cluster& cluster, Checkers& checkers,
+           Operator& operator_in_charge, Workload& workload, Verdict& verdict, Probes& probes);
 
   // Heals as the options say. Requires: the nemesis has ended its faults.
   void Heal();
@@ -74,9 +75,11 @@ class Liveness {
   io::World& world_;
   const RunOptions& options_;
   Cluster& cluster_;
+  Checkers& checkers_;
+  GroundTruth& truth_ = checkers_.truth();
   Operator& operator_;
   Roster& roster_ = operator_.roster();
-  Judges& judges_;
+  const Replicas& replicas_ = truth_.histories().main().replicas;
   Workload& workload_;
   Verdict& verdict_;
   Probes& probes_;

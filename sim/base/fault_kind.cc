@@ -4,21 +4,23 @@
 
 namespace metasrv::sim {
 
-FaultValues::FaultValues() {
-  for (const FaultKind* kind : AllFaults()) {
+FaultValues::FaultValues(std::span<const FaultKind* const> kinds) : kinds_(kinds) {
+  for (const FaultKind* kind : kinds_) {
     for (const FaultOption& option : kind->options) {
       if (!option.name.empty()) values_[option.name] = option.default_value;
     }
   }
 }
 
-std::uint64_t FaultValues::RateOf(const FaultKind& kind) const {
-  const auto found = values_.find(kind.rate().name);
-  return found == values_.end() ? 0 : found->second;
+std::uint64_t FaultValues::operator[](const FaultOption& option) const {
+  const auto found = values_.find(option.name);
+  return found == values_.end() ? option.default_value : found->second;
 }
 
+std::uint64_t FaultValues::RateOf(const FaultKind& kind) const { return (*this)[kind.rate()]; }
+
 void FaultValues::SwitchOff(FaultGroup group) {
-  for (const FaultKind* kind : AllFaults()) {
+  for (const FaultKind* kind : kinds_) {
     if (kind->group == group) values_[kind->rate().name] = 0;
   }
 }

@@ -64,19 +64,23 @@ enum class Carrier : std::uint8_t { kAny, kPackets, kStreams };
 // The options of all faults of one run.
 class FaultValues {
  public:
-  // Initializes every option to its value in a run without faults.
-  FaultValues();
+  // Creates the values of a run without faults, in which none can be set.
+  FaultValues() = default;
+  // Gives every option of `kinds` its value in a run without faults. `kinds` must outlive this object.
+  explicit FaultValues(std::span<const FaultKind* const> kinds);
 
-  [[nodiscard]] std::uint64_t operator[](const FaultOption& option) const { return values_.at(option.name); }
+  [[nodiscard]] std::span<const FaultKind* const> kinds() const { return kinds_; }
+  [[nodiscard]] std::uint64_t operator[](const FaultOption& option) const;
   [[nodiscard]] std::uint32_t Ppm(const FaultOption& option) const {
     return static_cast<std::uint32_t>((*this)[option]);
   }
   [[nodiscard]] Duration Millis(const FaultOption& option) const {
     return Duration::Millis(static_cast<std::int64_t>((*this)[option]));
   }
-  // Returns the value of the fault's first option, or 0 for a kind that is not in AllFaults().
+  // Returns the value of the fault's first option.
   [[nodiscard]] std::uint64_t RateOf(const FaultKind& kind) const;
   [[nodiscard]] bool IsOn(const FaultKind& kind) const { return RateOf(kind) != 0; }
+  [[nodiscard]] bool IsSet(std::string_view name) const { return Has(name) && values_.at(name) != 0; }
 
   [[nodiscard]] bool Has(std::string_view name) const { return values_.contains(name); }
   // Requires: Has(name).
@@ -85,6 +89,7 @@ class FaultValues {
   [[nodiscard]] const std::map<std::string_view, std::uint64_t>& all() const { return values_; }
 
  private:
+  std::span<const FaultKind* const> kinds_;
   std::map<std::string_view, std::uint64_t> values_;
 };
 
@@ -116,9 +121,5 @@ struct FaultKind {
   [[nodiscard]] const FaultOption& rate() const { return options.front(); }
   [[nodiscard]] bool BelongsTo(Theme theme) const;
 };
-
-// Returns all faults, sorted by name. Every file of sim/actors/faults defines one, `k_<name of the file>`, and the
-// build generates the list. The rest come from triggered_faults.h.
-[[nodiscard]] std::span<const FaultKind* const> AllFaults();
 
 }  // namespace metasrv::sim

@@ -144,7 +144,7 @@ io::Faults RunOptions::ToWorldFaults() const {
   world.disk.sync_min = Duration::Micros(static_cast<std::int64_t>(sync_min_us));
   world.disk.sync_max = Duration::Micros(static_cast<std::int64_t>(sync_max_us));
   world.disk.flush_max = Duration::Micros(static_cast<std::int64_t>(flush_max_us));
-  for (const FaultKind* kind : AllFaults()) {
+  for (const FaultKind* kind : faults.kinds()) {
     if (kind->shape != nullptr && faults.IsOn(*kind)) kind->shape(faults, world);
   }
   return world;

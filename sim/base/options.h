@@ -60,9 +60,6 @@ struct RunOptions {
   [[nodiscard]] io::Faults ToWorldFaults() const;
 };
 
-// All options of a seed: a swarm, in which every fault kind is off in some runs and mild or wild in others.
-[[nodiscard]] RunOptions DeriveOptions(std::uint64_t seed);
-
 // "name=value" of every option, in order.
 [[nodiscard]] std::vector<std::string> Describe(const RunOptions& options);
 

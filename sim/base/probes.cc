@@ -1,52 +1,45 @@
 #include "sim/base/probes.h"
 
-#include <map>
-
-#include "common/check.h"
-#include "sim/base/fault_kind.h"
+#include <optional>
 
 namespace metasrv::sim {
+namespace {
 
-const std::vector<std::string_view>& ProbeNames() {
-  static const std::vector<std::string_view> kNames = [] {
-    std::vector<std::string_view> names = {
-#define X(name) #name,
-        METASIM_PROBES(X)
+std::optional<Probe> FindSituation(std::string_view name) {
+  static const std::map<std::string_view, Probe> kByName = {
+#define X(situation) {#situation, Probe::k_##situation},
+      METASIM_PROBES(X)
 #undef X
-    };
-    for (const LimitRow& row : Limits()) names.push_back(row.name);
-    for (const FaultKind* kind : AllFaults()) {
-      names.push_back(kind->name);
-      for (const std::string_view more : kind->more_probes) {
-        if (!more.empty()) names.push_back(more);
-      }
-    }
-    return names;
-  }();
+  };
+  const auto found = kByName.find(name);
+  return found == kByName.end() ? std::nullopt : std::optional(found->second);
+}
+
+}  // namespace
+
+std::span<const std::string_view> SituationNames() {
+  static constexpr std::array<std::string_view, static_cast<std::size_t>(Probe::kCount)> kNames = {
+#define X(name) #name,
+      METASIM_PROBES(X)
+#undef X
+  };
   return kNames;
 }
 
-bool IsLimit(std::size_t index) {
-  constexpr auto kFirst = static_cast<std::size_t>(Probe::kCount);
-  return index >= kFirst && index < kFirst + Limits().size();
+void Probes::Hit(std::string_view name, std::uint64_t count) {
+  if (const auto situation = FindSituation(name)) return Hit(*situation, count);
+  others_[name] += count;
 }
 
-const LimitRow* Probes::FindExcuse(const Failure& failure) const {
-  for (const LimitRow& row : Limits()) {
-    if ((*this)[row.limit] > 0 && row.excuses != nullptr && row.excuses(failure)) return &row;
-  }
-  return nullptr;
+void Probes::Add(const Probes& other) {
+  for (std::size_t i = 0; i < situations_.size(); ++i) situations_[i] += other.situations_[i];
+  for (const auto& [name, count] : other.others_) others_[name] += count;
 }
 
-std::size_t Probes::PlaceOf(std::string_view name) {
-  static const std::map<std::string_view, std::size_t> kIndexByName = [] {
-    std::map<std::string_view, std::size_t> indexes;
-    for (std::size_t i = 0; i < ProbeNames().size(); ++i) CHECK(indexes.emplace(ProbeNames()[i], i).second);
-    return indexes;
-  }();
-  const auto found = kIndexByName.find(name);
-  CHECK(found != kIndexByName.end());
-  return found->second;
+std::uint64_t Probes::operator[](std::string_view name) const {
+  if (const auto situation = FindSituation(name)) return (*this)[*situation];
+  const auto found = others_.find(name);
+  return found == others_.end() ? 0 : found->second;
 }
 
 }  // namespace metasrv::sim

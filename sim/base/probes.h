@@ -1,9 +1,11 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <span>
 #include <string_view>
-#include <vector>
 
 #include "sim/model/limits.h"
 
@@ -69,41 +71,28 @@ enum class Probe : std::uint16_t {
       kCount
 };
 
-// Of all situations: those above, then the limits, then every fault and what else its file counts.
-[[nodiscard]] const std::vector<std::string_view>& ProbeNames();
+// Returns the names of the situations above, in their order.
+[[nodiscard]] std::span<const std::string_view> SituationNames();
 
-// Whether the name at `place` is that of a limit.
-[[nodiscard]] bool IsLimit(std::size_t place);
-
-// Hit counters of one run or of a whole sweep, in the order of ProbeNames.
+// Hit counters of one run or of a whole sweep: of the situations above, of the limits, and of what the faults count.
 class Probes {
  public:
-  Probes() : counts_(ProbeNames().size()) {}
-
-  void Hit(Probe probe, std::uint64_t count = 1) { counts_[static_cast<std::size_t>(probe)] += count; }
+  void Hit(Probe probe, std::uint64_t count = 1) { situations_[static_cast<std::size_t>(probe)] += count; }
   // The run has met the limit: a fault was withheld because of it, or the situation has come about.
-  void Hit(Limit limit) { ++counts_[PlaceOf(limit)]; }
-  [[nodiscard]] std::uint64_t operator[](Limit limit) const { return counts_[PlaceOf(limit)]; }
-  // Returns the first limit that the run has met and that excuses `failure`, or null.
-  [[nodiscard]] const LimitRow* FindExcuse(const Failure& failure) const;
-  // Requires: a name of ProbeNames.
-  void Hit(std::string_view name) { ++counts_[PlaceOf(name)]; }
-  [[nodiscard]] std::uint64_t operator[](Probe probe) const { return counts_[static_cast<std::size_t>(probe)]; }
-  [[nodiscard]] std::uint64_t operator[](std::string_view name) const { return counts_[PlaceOf(name)]; }
+  void Hit(Limit limit) { Hit(Limits()[static_cast<std::size_t>(limit)].name); }
+  // Requires: `name` outlives this object.
+  void Hit(std::string_view name, std::uint64_t count = 1);
+  void Add(const Probes& other);
 
-  using Counts = std::vector<std::uint64_t>;
-  [[nodiscard]] const Counts& counts() const { return counts_; }
-  void Add(const Counts& other) {
-    for (std::size_t i = 0; i < counts_.size(); ++i) counts_[i] += other[i];
+  [[nodiscard]] std::uint64_t operator[](Probe probe) const { return situations_[static_cast<std::size_t>(probe)]; }
+  [[nodiscard]] std::uint64_t operator[](Limit limit) const {
+    return (*this)[Limits()[static_cast<std::size_t>(limit)].name];
   }
+  [[nodiscard]] std::uint64_t operator[](std::string_view name) const;
 
  private:
-  [[nodiscard]] static std::size_t PlaceOf(std::string_view name);
-  [[nodiscard]] static std::size_t PlaceOf(Limit limit) {
-    return static_cast<std::size_t>(Probe::kCount) + static_cast<std::size_t>(limit);
-  }
-
-  Counts counts_;
+  std::array<std::uint64_t, static_cast<std::size_t>(Probe::kCount)> situations_{};
+  std::map<std::string_view, std::uint64_t> others_;
 };
 
 }  // namespace metasrv::sim

@@ -6,6 +6,7 @@
 #include "common/ids.h"
 #include "log.pb.h"
 #include "sim/base/verdict.h"
+#include "sim/model/issued_seqs.h"
 
 namespace metasrv::sim {
 
@@ -14,15 +15,6 @@ inline constexpr Property kNoSeqReuse = {
     "A cluster that starts from a backup raises its seq before it issues one, above every seq of the original. If the "
     "original has itself raised its seq by a later clock, the restored one need only stay clear of that range.",
     "export-format.md §12.3"};
-
-// The seqs that a history has issued: none above `last`, and since its latest raise none up to `floor`.
-struct IssuedSeqs {
-  std::uint64_t floor = 0;
-  std::uint64_t last = 0;
-
-  // Returns whether `seq` is above all of them, or below a raise that its source has not seen.
-  [[nodiscard]] bool AreClearOf(std::uint64_t seq) const { return seq > last || seq <= floor; }
-};
 
 // Follows the seqs of one history, and compares them with those of the cluster whose backup it has started from.
 class SeqReuse {

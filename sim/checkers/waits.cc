@@ -3,7 +3,6 @@
 #include <array>
 #include <utility>
 
-#include "sim/checkers/truth/histories.h"
 #include "sim/cluster/cluster.h"
 
 namespace metasrv::sim {
@@ -43,12 +42,11 @@ std::string AwaitedByLeader(const RaftStatus& status) {
   return "a quorum for " + EntryText(status.commit_end) + ", which these voters have not acknowledged: " + silent;
 }
 
-std::string AwaitedByFollower(Cluster& cluster, const RaftStatus& status) {
+std::string AwaitedByFollower(Cluster& cluster, std::optional<NodeId> leader, const RaftStatus& status) {
   const std::string term = "term " + std::to_string(status.hard_state.term.value());
   if (status.role == RoleName::kCandidate) return "votes in " + term;
   if (!status.leader)
     return "a leader; it is in " + term + ", and its log ends before " + EntryText(EndOf(status.last));
-  const auto leader = cluster.Leader();
   if (!leader || cluster.NodeOf(*leader) != status.leader)
     return "a message from " + Name(*status.leader) + ", which no longer leads";
   const Raft& lead = cluster.Find(*leader)->raft();
@@ -57,7 +55,7 @@ std::string AwaitedByFollower(Cluster& cluster, const RaftStatus& status) {
   return status.commit_end < EndOf(status.last) ? "the commit of " + EntryText(status.commit_end) : "";
 }
 
-std::string AwaitedByNode(Cluster& cluster, NodeId machine) {
+std::string AwaitedByNode(Cluster& cluster, std::optional<NodeId> leader, NodeId machine) {
   const node::NodeStatus status = cluster.Find(machine)->status();
   const RaftStatus& raft = status.raft;
   if (!status.waiting.empty()) return "a place in a cluster: " + status.waiting;
@@ -66,14 +64,15 @@ std::string AwaitedByNode(Cluster& cluster, NodeId machine) {
   if (raft.durable_end < EndOf(raft.last)) return "the fsync of " + EntryText(raft.durable_end);
   const LogIndex applied_end = cluster.ReadableEnd(machine);
   if (applied_end < raft.commit_end) return "its state machine to apply " + EntryText(applied_end);
-  return raft.role == RoleName::kLeader ? AwaitedByLeader(raft) : AwaitedByFollower(cluster, raft);
+  return raft.role == RoleName::kLeader ? AwaitedByLeader(raft) : AwaitedByFollower(cluster, leader, raft);
 }
 
-Wait WaitOf(Cluster& cluster, NodeId machine) {
+Wait WaitOf(Cluster& cluster, std::optional<NodeId> leader, NodeId machine) {
   const auto step = cluster.StepOf(machine);
   if (!step) return {machine, Name(machine) + " is down"};
   std::string awaited = kAwaitedInStep.at(std::to_underlying(*step));
-  if (const std::string of_node = cluster.Running(machine) ? AwaitedByNode(cluster, machine) : ""; !of_node.empty()) {
+  if (const std::string of_node = cluster.Running(machine) ? AwaitedByNode(cluster, leader, machine) : "";
+      !of_node.empty()) {
     awaited += (awaited.empty() ? "" : ", and for ") + of_node;
   }
   return {machine, Name(machine) + " waits for " + (awaited.empty() ? "nothing" : awaited), !awaited.empty()};
@@ -81,9 +80,9 @@ Wait WaitOf(Cluster& cluster, NodeId machine) {
 
 }  // namespace
 
-std::vector<Wait> WaitsIn(Cluster& cluster) {
+std::vector<Wait> WaitsIn(Cluster& cluster, std::optional<NodeId> leader) {
   std::vector<Wait> waits;
-  for (const NodeId machine : cluster.ids()) waits.push_back(WaitOf(cluster, machine));
+  for (const NodeId machine : cluster.ids()) waits.push_back(WaitOf(cluster, leader, machine));
   return waits;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,7 +17,7 @@ struct Wait {
   bool is_stalled = false;  // The machine runs and is waiting for something.
 };
 
-// Describes what each machine is waiting for, to explain a liveness failure.
-[[nodiscard]] std::vector<Wait> WaitsIn(Cluster& cluster);
+// Describes what each machine is waiting for, to explain a liveness failure. `leader` is the real one.
+[[nodiscard]] std::vector<Wait> WaitsIn(Cluster& cluster, std::optional<NodeId> leader);
 
 }  // namespace metasrv::sim

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "sim/actors/faults/framework/all_faults.h"
 #include "sim/base/story_summary.h"
 
 namespace metasrv::sim {
@@ -123,7 +124,7 @@ std::string ProbesText(const Probes& probes) {
   std::vector<std::string> missed;
   for (std::size_t i = 0; i < ProbeNames().size(); ++i) {
     if (IsLimit(i)) continue;
-    const std::uint64_t count = probes.counts()[i];
+    const std::uint64_t count = probes[ProbeNames()[i]];
     if (count > 0) {
       hit.push_back(std::string(ProbeNames()[i]) + " " + std::to_string(count));
     } else {

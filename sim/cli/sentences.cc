@@ -4,6 +4,7 @@
 #include <initializer_list>
 
 #include "consensus/raft.h"
+#include "sim/actors/faults/framework/all_faults.h"
 #include "sim/base/fault_kind.h"
 
 namespace metasrv::sim {

@@ -54,7 +54,7 @@ void PrintOutcome(std::uint64_t seed, const RunResult& result) {
   line << "D " << seed << ' ' << code << ' ' << result.digest << ' ' << result.events << ' '
        << result.simulated.millis() << ' ' << (result.recovery ? result.recovery->millis() : -1) << ' '
        << (result.limit != nullptr ? result.limit->name : kNoLimit);
-  for (const std::uint64_t count : result.probes.counts()) line << ' ' << count;
+  for (const std::string_view name : ProbeNames()) line << ' ' << result.probes[name];
   if (result.failure) line << ' ' << result.failure->property.name << '|' << OneLine(result.failure->detail);
   std::printf("%s\n", line.str().c_str());
   std::fflush(stdout);
@@ -179,12 +179,12 @@ class SweepRun {
       words >> outcome.seed >> outcome.exit_code >> outcome.digest >> outcome.events >> outcome.simulated_ms >>
           outcome.recovery_ms >> outcome.limit;
       if (outcome.limit == kNoLimit) outcome.limit.clear();
-      Probes::Counts counts(ProbeNames().size());
-      for (std::uint64_t& count : counts) words >> count;
-      result_.probes.Add(counts);
-      for (std::size_t i = 0; i < counts.size(); ++i) {
+      for (std::size_t i = 0; i < ProbeNames().size(); ++i) {
+        std::uint64_t count = 0;
+        words >> count;
+        result_.probes.Hit(ProbeNames()[i], count);
         auto& seeds = result_.reached_by[i];
-        if (counts[i] > 0 && seeds.size() <= kRareMax) seeds.push_back(outcome.seed);
+        if (count > 0 && seeds.size() <= kRareMax) seeds.push_back(outcome.seed);
       }
       std::getline(words >> std::ws, outcome.property, '|');
       std::getline(words, outcome.detail);

@@ -32,11 +32,8 @@ archive::ArchiverOptions ArchiverOptionsOf(const RunOptions& options) {
           .merge_objects = options.archive_merge_objects};
 }
 
-ArchiveSite::ArchiveSite(io::World& world, const RunOptions& options, Histories& histories, Verdict& verdict,
-                         Probes& probes)
-    : keys_(MakeKeys(options.archive != 0 ? options.archive_keys : 0)),
-      bucket_(world),
-      check_(world, options, bucket_, keys_, histories, verdict, probes) {
+ArchiveSite::ArchiveSite(io::World& world, const RunOptions& options)
+    : keys_(MakeKeys(options.archive != 0 ? options.archive_keys : 0)), bucket_(world) {
   bucket_.SetVersioned(options.archive_versioned != 0);
 }
 

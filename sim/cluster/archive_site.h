@@ -5,10 +5,11 @@
 #include <string>
 #include <vector>
 
+#include "backup/archive/bucket.h"
 #include "backup/writer/options.h"
 #include "io/sim/bucket/sim_bucket.h"
 #include "io/sim/sim_machine.h"
-#include "sim/checkers/archive/archive_check.h"
+#include "sim/base/options.h"
 
 namespace metasrv::sim {
 
@@ -17,12 +18,12 @@ namespace metasrv::sim {
 // Returns the text of the simulated encryption key `number`, as a key file holds it.
 [[nodiscard]] std::string KeyText(std::size_t number);
 
-// Owns the simulated bucket, its encryption keys and its checker. All machines of a run share the bucket, including
+// Owns the simulated bucket and its encryption keys. All machines of a run share the bucket, including
 // those of other clusters.
 class ArchiveSite {
  public:
   // All reference arguments must outlive this object.
-  ArchiveSite(io::World& world, const RunOptions& options, Histories& histories, Verdict& verdict, Probes& probes);
+  ArchiveSite(io::World& world, const RunOptions& options);
 
   // Returns a connection to the bucket, with the configured key, for the process that is starting on `machine`.
   [[nodiscard]] archive::Bucket Connect(io::SimMachine& machine);
@@ -32,7 +33,7 @@ class ArchiveSite {
   void SetKeyless(std::optional<NodeId> machine) { keyless_machine_ = machine; }
 
   [[nodiscard]] io::SimBucket& bucket() { return bucket_; }
-  [[nodiscard]] ArchiveCheck& check() { return check_; }
+  [[nodiscard]] const std::vector<archive::Key>& keys() const { return keys_; }
 
  private:
   const std::vector<archive::Key> keys_;
@@ -40,7 +41,6 @@ class ArchiveSite {
   io::SimBucket bucket_;
   // Kept until the run ends, because background jobs of a crashed process may still use their connection.
   std::vector<std::unique_ptr<io::ObjectStore>> connections_;
-  ArchiveCheck check_;
 };
 
 }  // namespace metasrv::sim

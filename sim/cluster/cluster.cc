@@ -3,8 +3,7 @@
 
 #include <utility>
 
-#include "sim/checkers/truth/histories.h"
-#include "sim/cluster/restore.h"
+#include "common/check.h"
 
 namespace metasrv::sim {
 namespace {
@@ -22,38 +21,26 @@ std::int64_t Symmetric(io::Draws& draws, const io::DrawKind& kind, NodeId id, st
 
 Endpoint FirstEndpointOf(NodeId id) { return {"n" + std::to_string(id.value()), 28004}; }
 
-Cluster::Cluster(io::World& world, const RunOptions& options, Histories& histories, Verdict& verdict, Probes& probes,
-                 const Restored* restored)
+Cluster::Cluster(io::World& world, const RunOptions& options, Verdict& verdict, Probes& probes)
     : world_(world),
       options_(options),
-      histories_(histories),
       verdict_(verdict),
       probes_(probes),
-      is_imported_(restored != nullptr || options.import_like != 0),
       network_(world),
       streams_(world, options.ToWorldFaults().streams),
       admin_(world),
       peers_(world, network_, options, verdict, probes),
-      archive_(world, options, histories, verdict, probes),
+      archive_(world, options),
       trace_(world) {
   network_.SetObserver(this);
   trace_.SetObserver([this](NodeId id, const TraceEvent& event) { OnTrace(At(id), event); });
   for (std::uint64_t i = 0; i < options.nodes; ++i) nodes_.emplace_back(options.first_id + i);
-  for (const NodeId id : nodes_) AddMachine(id, id).volume.directory.is_imported = is_imported_;
-  if (restored != nullptr) {
-    histories_.main().checkers.OnRestored(*restored);
-    histories_.Register(restored->membership.identity.cluster, histories_.main());
-  }
-  for (auto& [id, machine] : machines_) {
-    if (restored != nullptr) {
-      machine.storage->Import(restored->disks.at(id));
-    } else if (is_imported_) {
-      Import(machine);
-    }
-  }
+  for (const NodeId id : nodes_) AddMachine(id, id);
 }
 
-Cluster::~Cluster() {
+void Cluster::Dismantle() {
+  observers_.Clear();
+  peers_.observers().Clear();
   for (auto& [id, machine] : machines_) {
     if (machine.process.step) machine.hardware->Crash();
     machine.process.node = nullptr;
@@ -70,22 +57,19 @@ Cluster::Machine& Cluster::AddMachine(NodeId id, NodeId node) {
   Machine& machine = machines_[id];
   machine.id = id;
   machine.secrecy = options_.peer_secret != 0 ? Secrecy::kDemandsSecret : Secrecy::kNone;
-  machine.volume.directory = {.machine = id, .node = node};
+  machine.node = node;
   machine.hardware = std::make_unique<io::SimMachine>(world_, network_, id, FirstEndpointOf(id), faults);
-  const auto on_step = [this, id](DiskStep step) {
-    if (on_disk_step_) on_disk_step_(id, step);
+  const auto report = [this, id](auto event) {
+    return [this, id, event](const auto&... arguments) { observers_.Notify(event, id, arguments...); };
   };
+  using O = ClusterObserver;
   machine.storage = std::make_unique<Storage>(
       StorageContext{world_, {options_.segment_bytes, options_.table_bytes, engine_images_}, verdict_, probes_},
       *machine.hardware,
-      Storage::Listener{
-          on_step,
-          {[this, &machine](const io::LogBatch& batch) { OnLogIssued(machine, batch); },
-           [this, id] { ObserverOf(id).OnLogDurable(id); }, [this, id] { ObserverOf(id).OnLogFailed(id); }},
-          [this, id](LogId last, std::uint64_t sum, bool installed) {
-            ObserverOf(id).OnState(id, last, sum, installed);
-          },
-          [this, &machine] { OnSetAside(machine); }});
+      Storage::Listener{report(&O::OnDiskStep),
+                        {report(&O::OnLogIssued), report(&O::OnLogDurable), report(&O::OnLogFailed)},
+                        report(&O::OnState),
+                        [this, &machine] { OnEmptied(machine, Emptying::kSetAside); }});
   ids_.push_back(id);
   return machine;
 }
@@ -95,17 +79,12 @@ bool Cluster::LearnsOnly(NodeId id) const {
          !Contains(former_learners_, NodeOf(id));
 }
 
-std::optional<NodeId> Cluster::Leader() const {
-  std::optional<NodeId> leader;
-  Term highest;
+NodeSet Cluster::UsedWithin(Duration span) const {
+  NodeSet used;
   for (const auto& [id, machine] : machines_) {
-    if (!machine.process.node || !machine.process.node->raft().leads() || !histories_.InMain(id)) continue;
-    const Term term = machine.process.node->raft().term();
-    if (leader && term < highest) continue;
-    leader = id;
-    highest = term;
+    if (Contains(ids_, id) || world_.now() - machine.down_since <= span) used.push_back(id);
   }
-  return leader;
+  return used;
 }
 
 std::vector<Advice> Cluster::AdviceOf(NodeId id) const {
@@ -118,5 +97,19 @@ std::vector<Advice> Cluster::AdviceOf(NodeId id) const {
 }
 
 LogIndex Cluster::ReadableEnd(NodeId id) const { return EndOf(At(id).storage->state().last_applied()); }
+
+void Cluster::OnLeave(const io::Packet& packet) {
+  if (Process& sender = At(packet.from).process; sender.node != nullptr && sender.node->raft().LeaderIsFresh()) {
+    ++sender.sent_with_leader;
+  }
+  observers_.Notify(&ClusterObserver::OnPacketSent, packet);
+  if (packet.kind != io::PacketKind::kMessage) return;
+  CHECK(message_.ParseFromArray(packet.bytes.data(), static_cast<int>(packet.bytes.size())));
+  if (message_.cluster_id() != kForeignClusterId) observers_.Notify(&ClusterObserver::OnMessageSent, packet, message_);
+}
+
+void Cluster::OnArrive(const io::Packet& packet) { observers_.Notify(&ClusterObserver::OnPacketArrived, packet); }
+
+void Cluster::OnDisconnect(NodeId node, NodeId peer) { observers_.Notify(&ClusterObserver::OnDisconnect, node, peer); }
 
 }  // namespace metasrv::sim

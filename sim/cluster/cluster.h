@@ -1,33 +1,28 @@
 #pragma once
 
 #include <functional>
-#include <list>
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <vector>
 
 #include "io/sim/sim_machine.h"
 #include "io/sim/trace_ring.h"
 #include "server/server.h"
+#include "sim/base/observer_list.h"
 #include "sim/base/options.h"
 #include "sim/base/probes.h"
 #include "sim/base/verdict.h"
-#include "sim/checkers/process/log_retention.h"
 #include "sim/cluster/admin_client.h"
 #include "sim/cluster/api_port.h"
 #include "sim/cluster/archive_site.h"
+#include "sim/cluster/observer.h"
 #include "sim/cluster/process/server_options.h"
 #include "sim/cluster/process/sim_platform.h"
 #include "sim/cluster/restore.h"
-#include "sim/model/fault_model.h"
 #include "sim/storage/storage.h"
 
 namespace metasrv::sim {
-
-class Judges;
-class NodeObserver;
 
 // The remedy of a wait, an exit or a finding.
 struct Advice {
@@ -49,20 +44,21 @@ class Supervisor {
 
 // The machines of one run. Each has an address, a data directory, and at most one process with production's Server. The
 // first machine of a node has that node's id, and a copy of its directory gets a machine of its own. A `NodeId id`
-// below names a machine. All calls come from events of the harness.
+// below names a machine. All calls come from events of the harness. The cluster checks nothing: it reports what happens
+// to its observers.
 class Cluster : private io::NetworkObserver {
  public:
-  // Everything borrowed outlives the cluster. `restored`: the disks that its machines start with, if not null.
-  Cluster(io::World& world, const RunOptions& options, Histories& histories, Verdict& verdict, Probes& probes,
-          const Restored* restored = nullptr);
-  ~Cluster() override;
+  // Everything borrowed outlives the cluster. All machines are down and empty.
+  Cluster(io::World& world, const RunOptions& options, Verdict& verdict, Probes& probes);
+  ~Cluster() override = default;
   Cluster(const Cluster&) = delete;
   Cluster& operator=(const Cluster&) = delete;
 
   // Before the first Start. Not owned.
   void SetSupervisor(Supervisor& supervisor) { supervisor_ = &supervisor; }
-  // Likewise. Takes the place of the checkers of histories, which hold only within the fault model.
-  void SetObserver(NodeObserver& observer) { observer_ = &observer; }
+  [[nodiscard]] ObserverList<ClusterObserver>& observers() { return observers_; }
+  // Removes all observers, and destroys all processes. Must be the last call.
+  void Dismantle();
 
   // --- Processes ---
   // Powers the machine on and starts a server. Nothing when it has a process, or is to stay down.
@@ -79,12 +75,6 @@ class Cluster : private io::NetworkObserver {
   void Orchestrate() { is_orchestrated_ = true; }
   // Puts all starts off until then.
   void HoldStartsUntil(Instant end) { starts_held_until_ = end; }
-  // Told of every trace event, inside the node's step.
-  void SetTraceListener(io::SimTrace::Observer listener) { on_trace_ = std::move(listener); }
-  using DiskListener = std::function<void(NodeId id, DiskStep step)>;
-  void SetDiskListener(DiskListener listener) { on_disk_step_ = std::move(listener); }
-  using StepListener = std::function<void(NodeId id, server::Step step)>;
-  void SetStepListener(StepListener listener) { on_step_ = std::move(listener); }
 
   using JobListener = std::function<Duration(NodeId id, server::Lane lane)>;  // as SimExecutor::OnJob
   void SetJobListener(JobListener listener) { on_job_ = std::move(listener); }
@@ -105,12 +95,15 @@ class Cluster : private io::NetworkObserver {
   void DeclareSize(std::uint64_t size) { declared_size_ = size; }
   [[nodiscard]] std::uint64_t declared_size() const { return declared_size_; }
 
-  // --- Directories. All but Copy, Delete and Rot require that the machine is down. ---
-  // Puts an empty disk into the machine, and keeps the old one if it is sound.
+  // --- Directories. All but Copy, Delete and CorruptRecord require that the machine is down. ---
+  // Gives all machines their first disks: those of `restored`, or a log that lists all nodes as members, as after an
+  // import. Before the first Start.
+  void Import(const Restored& restored);
+  void ImportMembers();
+  // Puts an empty disk into the machine, and keeps the old one.
   void WipeDisk(NodeId id);
-  // Puts the disk that was taken out last back in. Requires: HasOldDisk(id).
+  // Puts the disk that was taken out last back in. Requires: the machine has had one.
   void ReturnOldDisk(NodeId id);
-  [[nodiscard]] bool HasOldDisk(NodeId id) const { return At(id).old_disk.has_value(); }
   // The disk is as it was when `image` was taken of it.
   void PutBack(NodeId id, const Storage::Volume& image);
   // The directory gets a new address.
@@ -123,8 +116,6 @@ class Cluster : private io::NetworkObserver {
   NodeSet AddRestoredCluster(const std::vector<std::string>& backup, const NodeSet& nodes);
   // The directory is replaced by a plain import of an export of its node.
   void ImportOwnExport(NodeId id, const std::vector<std::string>& backup);
-  // All directories are lost, and the end of the archive has `records`. Before the first Start.
-  void ExpectRestore(std::map<std::string, meta::SeqV> records) { archived_records_ = std::move(records); }
   // The empty directory has heard of a leader, but has got no entry. Before the first Start.
   void LeaveTerm(NodeId id, Term term);
   // Gives what is durable on `id` to a new machine at a new address, which is down. Returns that machine.
@@ -132,15 +123,17 @@ class Cluster : private io::NetworkObserver {
   // The machine is switched off for good, and leaves ids().
   void Delete(NodeId id);
   // Changes a record of the node's state behind its back; `which` picks it. False when there is none.
-  bool Rot(NodeId id, std::uint64_t which);
+  bool CorruptRecord(NodeId id, std::uint64_t which);
 
   // --- What there is ---
   // The node ids, which also name the first machines.
   [[nodiscard]] const NodeSet& nodes() const { return nodes_; }
   // The machines in use. Copy and Delete change the set.
   [[nodiscard]] const NodeSet& ids() const { return ids_; }
+  // Returns the machines in use, and those that were deleted at most `span` ago.
+  [[nodiscard]] NodeSet UsedWithin(Duration span) const;
   [[nodiscard]] std::size_t copy_count() const { return machines_.size() - nodes_.size(); }
-  [[nodiscard]] NodeId NodeOf(NodeId id) const { return At(id).volume.directory.node; }
+  [[nodiscard]] NodeId NodeOf(NodeId id) const { return At(id).node; }
   [[nodiscard]] bool LearnsOnly(NodeId id) const;
   [[nodiscard]] bool IsNeighbour(NodeId id) const { return At(id).is_neighbour; }
   // The process has started its node. A failed or stopped node counts until the process ends.
@@ -157,8 +150,6 @@ class Cluster : private io::NetworkObserver {
   [[nodiscard]] std::vector<Advice> AdviceOf(NodeId id) const;
   // Returns the findings of its last poll. Requires: Running(id).
   [[nodiscard]] std::vector<server::Finding> FindingsOf(NodeId id) const { return At(id).process.server->findings(); }
-  // Some process has completed a start with this directory.
-  [[nodiscard]] bool EverJoined(NodeId id) const { return At(id).volume.has_served; }
   // Null when it does not run.
   [[nodiscard]] node::Node* Find(NodeId id) { return At(id).process.node; }
   [[nodiscard]] std::uint32_t Incarnation(NodeId id) const { return world_.Incarnation(id); }
@@ -167,25 +158,15 @@ class Cluster : private io::NetworkObserver {
   [[nodiscard]] io::SimMachine& machine(NodeId id) { return *At(id).hardware; }
   [[nodiscard]] Storage& storage(NodeId id) { return *At(id).storage; }
   [[nodiscard]] const Endpoint& EndpointOf(NodeId id) const { return At(id).hardware->endpoint(); }
-  [[nodiscard]] Directory DirectoryOf(NodeId id) const;
-  // For the fault model; without the removals, which the operator knows.
-  [[nodiscard]] Situation SituationOf(const Branch& branch) const;
   // A directory of the node `node` has been copied.
   [[nodiscard]] bool WasCopied(NodeId node) const;
-  // The directory was put back, or its node has been copied. So it may not be the node's latest state.
-  [[nodiscard]] bool HasOtherDirectory(NodeId id) const { return At(id).volume.was_put_back || WasCopied(NodeOf(id)); }
-  // The machine of the running leader with the highest term, in the main history.
-  [[nodiscard]] std::optional<NodeId> Leader() const;
-  [[nodiscard]] Histories& histories() const { return histories_; }
-  // The checkers that see what the machine does.
-  NodeObserver& ObserverOf(NodeId id);
   [[nodiscard]] io::SimNetwork& network() { return network_; }
   // Connections with the nodes' raft ports, when RunOptions::peer_streams is set.
   [[nodiscard]] PeerNetwork& peers() { return peers_; }
   // What the node sends with. Requires: Running(id).
   [[nodiscard]] io::Transport& transport(NodeId id) { return At(id).process.platform->transport(); }
   // Requires: Running(id).
-  [[nodiscard]] const ClientPortObserver::Tally& CallsOf(NodeId id) const {
+  [[nodiscard]] const ClientPortTap::Tally& CallsOf(NodeId id) const {
     return At(id).process.platform->client_port().tally();
   }
   // Of the present process: when it began by its own clock, and the numbers of its trace events.
@@ -195,15 +176,18 @@ class Cluster : private io::NetworkObserver {
   [[nodiscard]] std::uint64_t CountOf(NodeId id, TraceKind kind) const {
     return EventsOf(id).contains(kind) ? EventsOf(id).at(kind) : 0;
   }
-  // Requires: the machine has a process.
-  [[nodiscard]] AuditCheck& AuditOf(NodeId id) { return *At(id).process.audit; }
   // Connections with the nodes' client ports.
   [[nodiscard]] io::SimStreams& streams() { return streams_; }
   [[nodiscard]] AdminClient& admin() { return admin_; }
-  [[nodiscard]] ApiLedger& api_ledger() { return api_ledger_; }
+  // Returns a unique operation number for a call that the oracle does not track.
+  [[nodiscard]] std::uint64_t NewOperation() { return ++last_operation_; }
   [[nodiscard]] ArchiveSite& archive() { return archive_; }
+  // Returns nullopt if the server has no archive at present. Requires: the machine has a process.
+  [[nodiscard]] std::optional<server::ArchiveReport> FindArchiveReport(NodeId id) {
+    return At(id).process.server->archive();
+  }
   // Requires: it runs, with an archive.
-  [[nodiscard]] server::ArchiveReport ArchiveReportOf(NodeId id) { return At(id).process.server->archive().value(); }
+  [[nodiscard]] server::ArchiveReport ArchiveReportOf(NodeId id) { return FindArchiveReport(id).value(); }
   [[nodiscard]] archive::ArchiveStatus ArchiveStatusOf(NodeId id) { return ArchiveReportOf(id).status; }
 
  private:
@@ -219,9 +203,6 @@ class Cluster : private io::NetworkObserver {
   };
   struct Process {
     std::unique_ptr<Trace> trace;
-    std::unique_ptr<AuditCheck> audit;
-    std::unique_ptr<LogRetention> retention;
-    std::unique_ptr<StopCheck> stop_check;
     std::unique_ptr<SimPlatform> platform;
     std::unique_ptr<server::Server> server;
     std::optional<server::Step> step;
@@ -235,37 +216,19 @@ class Cluster : private io::NetworkObserver {
     bool is_ready = false;
     std::uint64_t sent_with_leader = 0;
     std::uint64_t bulk_entries = 0;
-    bool asks_peers_first = false;  // before a bootstrap
     bool is_stopping = false;
-  };
-  // What the simulator knows of a directory besides its contents.
-  struct Volume {
-    Directory directory;  // without its health
-    bool has_served = false;
-    bool is_unrecorded_import = false;                // see Limit::kUnrecordedImport
-    bool was_put_back = false;                        // and has not completed a start since
-    std::optional<metasrv::Incarnation> inherited{};  // by a copy
-    LogIndex forgotten_end{};                         // of its log before it was rolled back
-    std::optional<LogIndex> frozen_end{};             // of the committed entries when it stopped following
   };
   struct OldDisk {
     Storage::Volume image;
-    Volume volume;
     Endpoint address;
-  };
-  // Corrupt data that the node keeps.
-  struct SetAside {
-    Directory directory;
-    bool is_replaced = false;  // a membership has counted the refilled directory
   };
   struct Machine {
     NodeId id;
+    NodeId node;
     std::unique_ptr<io::SimMachine> hardware;
     std::unique_ptr<Storage> storage;
-    Volume volume;
     Process process;
     std::optional<OldDisk> old_disk;
-    std::optional<SetAside> set_aside;
     Instant down_since;
     std::vector<std::string> errors;
     Secrecy secrecy{};
@@ -275,11 +238,12 @@ class Cluster : private io::NetworkObserver {
 
   [[nodiscard]] Machine& At(NodeId id) { return machines_.at(id); }
   [[nodiscard]] const Machine& At(NodeId id) const { return machines_.at(id); }
-  // The checkers of the history that the directory is bound to now.
-  Judges& JudgesOf(NodeId id);
 
   // cluster.cc
   Machine& AddMachine(NodeId id, NodeId node);
+  void OnLeave(const io::Packet& packet) override;
+  void OnArrive(const io::Packet& packet) override;
+  void OnDisconnect(NodeId node, NodeId peer) override;
 
   // cluster_processes.cc
   void Launch(Machine& machine, node::NodeOptions options);
@@ -287,61 +251,28 @@ class Cluster : private io::NetworkObserver {
   void OnTrace(Machine& machine, const TraceEvent& event);
   void OnStoresOpened(Machine& machine);
   void OnNodeStarted(Machine& machine);
-  void OnStarted(Machine& machine);
   void OnFailure(Machine& machine, const node::Exit& exit);
-  void CheckExitOf(const Machine& machine);
-  void AwaitEnd(Machine& machine, int seconds_left);
   void EndProcess(Machine& machine);
   void TakeDown(Machine& machine);
 
   // cluster_directories.cc
-  // Every node starts with the same entry, as after an import: all are members and no disk is recorded.
-  void Import(Machine& machine);
-  void Freeze(Volume& volume);
   void MoveTo(NodeId id, const Endpoint& address);
-  // What the checkers and the fault model must know of a directory that is about to be emptied.
-  void NoteEmptied(Machine& machine);
+  void OnEmptied(Machine& machine, Emptying how);
   void OnReplaced(Machine& machine, ExitReason reason);
-  void OnSetAside(Machine& machine);
-  void CheckSetAside(Machine& machine);
-  void CheckRetention(Machine& machine, const TraceEvent& event);
-  [[nodiscard]] bool IsEmpty(const Machine& machine) const;
-  [[nodiscard]] DirectoryHealth HealthOf(const Machine& machine) const;
-
-  // cluster_restores.cc
-  void OnRestoredItself(Machine& machine);
-  [[nodiscard]] bool ArchiveShowsOneVoter();
-  // The durable log of `holder` has `node` as a voter, but not the record of its directory.
-  [[nodiscard]] bool LacksRecord(NodeId holder, NodeId node) const;
-  void CheckContact(const io::Packet& packet);
-  // cluster_lineage.cc
-  void OnLogIssued(Machine& machine, const io::LogBatch& batch);
-  void NoteMembership(const Entry& entry);
-  void OnBootstrap(const Machine& machine);
-  void OnFork(const Machine& founder, const Entry& entry);
-  void OnLeave(const io::Packet& packet) override;
-  void OnArrive(const io::Packet& packet) override;
-  void OnDisconnect(NodeId node, NodeId peer) override;
 
   io::World& world_;
   const RunOptions& options_;
-  Histories& histories_;
   Verdict& verdict_;
   Probes& probes_;
-  bool is_imported_;
   std::uint64_t declared_size_ = UINT64_MAX;
   server::IfEmpty if_empty_ = static_cast<server::IfEmpty>(options_.if_empty);
-  std::optional<std::map<std::string, meta::SeqV>> archived_records_;  // until a node has restored them
-  std::list<Restored> imports_;                                        // of this run
-  std::set<const Branch*> called_;                                     // by a machine that is no neighbour
   Supervisor* supervisor_ = nullptr;
-  NodeObserver* observer_ = nullptr;
+  ObserverList<ClusterObserver> observers_;
   io::SimEngineImages engine_images_;
   io::SimNetwork network_;
   io::SimStreams streams_;
   AdminClient admin_;
   PeerNetwork peers_;
-  ApiLedger api_ledger_;
   ArchiveSite archive_;
   io::SimTrace trace_;
   NodeSet nodes_;
@@ -349,12 +280,10 @@ class Cluster : private io::NetworkObserver {
   std::map<NodeId, Machine> machines_;
   std::uint32_t move_count_ = 0;
   bool is_orchestrated_ = false;
-  std::map<LogId, Membership> stored_memberships_;  // by any machine, without joint ones
   NodeSet former_learners_;
   Instant starts_held_until_;
-  io::SimTrace::Observer on_trace_;
-  DiskListener on_disk_step_;
-  StepListener on_step_;
+  std::uint64_t last_operation_ = std::uint64_t{1} << 32U;  // above the oracle's tokens
+  pb::PeerMessage message_;                                 // reused for parsing
   JobListener on_job_;
 };
 

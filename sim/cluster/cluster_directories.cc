@@ -1,10 +1,9 @@
-// Imports, wipes, replaces, moves, copies and corrupts data directories, and describes them to the fault model.
+// Imports, wipes, replaces, moves, copies and corrupts data directories.
 #include <algorithm>
 #include <ranges>
 #include <utility>
 
 #include "common/check.h"
-#include "sim/checkers/truth/histories.h"
 #include "sim/cluster/cluster.h"
 #include "sm/layout.h"
 #include "sm/mem_store.h"
@@ -13,15 +12,9 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr Property kExchangePrecedesDiscard = {
-    "corrupt data outlives its vote",
-    "A node removes its corrupt data only when a committed membership has replaced it by the refilled directory.",
-    "docs/decisions/0045"};
 constexpr std::uint64_t kFirstCopyId = 100;  // the machine id of the first copy, above every node id
 constexpr io::DrawKind kCopyIsSynced("copy.is_synced");
 constexpr std::uint32_t kCopyIsSyncedPpm = 300'000;
-// For this long after a copy is deleted, a leader may still act on the copy's last request.
-constexpr Duration kLateRequestDelayMax = Duration::Seconds(5);
 
 // Returns the command that records the address of node `id`, as it appears in a backup.
 pb::Command AddNodeCommandOf(NodeId id) {
@@ -34,32 +27,47 @@ pb::Command AddNodeCommandOf(NodeId id) {
   return command;
 }
 
-// If `node` is one of exactly two voters in one of the `memberships`, returns the other voter.
-std::optional<NodeId> PartnerOf(NodeId node, const std::vector<Membership>& memberships) {
-  for (const Membership& membership : memberships) {
-    const NodeSet voters = membership.Voters();
-    if (voters.size() == 2 && Contains(voters, node)) return Without(voters, node).front();
-  }
-  return std::nullopt;
-}
-
 }  // namespace
 
-void Cluster::Import(Machine& machine) {
+void Cluster::Import(const Restored& restored) {
+  observers_.Notify(&ClusterObserver::OnRestored, restored);
+  for (const NodeId id : nodes_) storage(id).Import(restored.disks.at(id));
+}
+
+void Cluster::ImportMembers() {
   NodeSet voters;
   NodeSet learners;
   for (const NodeId id : nodes_) (LearnsOnly(id) ? learners : voters).push_back(id);
-  DiskImage disk;
   io::LogBatch batch;
-  batch.node_id = machine.id;
   batch.append = {Entry::OfMembership({Term(0), NodeId(1), LogIndex(0)}, UniformMembership(voters, learners))};
   for (const NodeId id : nodes_) {
     const LogId entry{Term(0), NodeId(1), LogIndex(batch.append.size())};
     batch.append.push_back(Entry::Normal(entry, AddNodeCommandOf(id).SerializeAsString()));
   }
-  histories_.main().checkers.OnImported(machine.id, batch.append);
-  disk.log.Apply(batch);
-  machine.storage->Import(disk);
+  for (const NodeId id : nodes_) {
+    observers_.Notify(&ClusterObserver::OnMembersImported, id, batch.append);
+    batch.node_id = id;
+    DiskImage disk;
+    disk.log.Apply(batch);
+    storage(id).Import(disk);
+  }
+}
+
+NodeSet Cluster::AddRestoredCluster(const std::vector<std::string>& backup, const NodeSet& nodes) {
+  NodeSet machines;
+  std::map<NodeId, Endpoint> members;
+  for (const NodeId node : nodes) members[node] = EndpointOf(machines.emplace_back(AddNeighbour(node, std::nullopt)));
+  const Restored restored = Restore(backup, members);
+  observers_.Notify(&ClusterObserver::OnRestoredBeside, machines, restored);
+  for (const NodeId id : machines) storage(id).Import(restored.disks.at(NodeOf(id)));
+  return machines;
+}
+
+void Cluster::ImportOwnExport(NodeId id, const std::vector<std::string>& backup) {
+  WipeDisk(id);
+  const Restored restored = OldMemberOn(NodeOf(id), ImportLines(backup).value());
+  observers_.Notify(&ClusterObserver::OnOwnExportImported, id, restored);
+  storage(id).Import(restored.disks.begin()->second);
 }
 
 void Cluster::LeaveTerm(NodeId id, Term term) {
@@ -68,84 +76,42 @@ void Cluster::LeaveTerm(NodeId id, Term term) {
   disk.log.hard_state = {.term = term};
   disk.log.incarnation = MakeIncarnation(MixHash(options_.seed, id.value()), true);
   disk.log.record = {.home = EndpointOf(id)};
-  At(id).volume.directory.ids.push_back(*disk.log.incarnation);
+  observers_.Notify(&ClusterObserver::OnTermLeft, id, *disk.log.incarnation);
   storage(id).Import(disk);
-}
-
-void Cluster::Freeze(Volume& volume) {
-  if (!volume.frozen_end) volume.frozen_end = histories_.main().checkers.committed_end();
 }
 
 void Cluster::WipeDisk(NodeId id) {
   CHECK(!StepOf(id));
   world_.Narrate(Name(id) + " gets an empty disk");
-  NoteEmptied(At(id));
+  OnEmptied(At(id), Emptying::kWiped);
   storage(id).Wipe();
 }
 
-void Cluster::NoteEmptied(Machine& machine) {
-  const NodeId id = machine.id;
-  Freeze(machine.volume);
-  machine.old_disk.reset();
-  machine.set_aside.reset();
-  if (HealthOf(machine) == DirectoryHealth::kSound && histories_.InMain(id)) {
-    auto& partner = machine.volume.directory.partner;
-    if (!partner) partner = PartnerOf(NodeOf(id), histories_.main().checkers.Memberships());
-    machine.old_disk = {machine.storage->TakeVolume(), machine.volume, EndpointOf(id)};
-  }
-  machine.volume = {.directory = {.machine = id, .node = NodeOf(id)}};
-  ObserverOf(id).OnDiskReplaced(id);
-  histories_.Assign(id, histories_.main());
+void Cluster::OnEmptied(Machine& machine, Emptying how) {
+  machine.old_disk = {machine.storage->TakeVolume(), EndpointOf(machine.id)};
+  observers_.Notify(&ClusterObserver::OnEmptying, machine.id, how);
+  observers_.Notify(&ClusterObserver::OnEmptied, machine.id, how);
 }
 
 void Cluster::OnReplaced(Machine& machine, ExitReason reason) {
-  if (reason == ExitReason::kRestore) return OnRestoredItself(machine);
-  if (reason == ExitReason::kSetAside) return OnSetAside(machine);
+  if (reason == ExitReason::kRestore) return observers_.Notify(&ClusterObserver::OnRestoredItself, machine.id);
+  if (reason == ExitReason::kSetAside) return OnEmptied(machine, Emptying::kSetAside);
   probes_.Hit(Probe::k_bootstrap_discarded);
-  NoteEmptied(machine);
-}
-
-void Cluster::OnSetAside(Machine& machine) {
-  const Directory corrupt = machine.set_aside ? machine.set_aside->directory : machine.volume.directory;
-  const bool was_in_main = histories_.InMain(machine.id);
-  const bool is_moved = machine.volume.directory.is_moved;
-  NoteEmptied(machine);
-  machine.volume.directory.is_moved = is_moved;
-  if (was_in_main) machine.set_aside = {corrupt};
-}
-
-void Cluster::CheckSetAside(Machine& machine) {
-  if (!machine.set_aside || observer_ != nullptr) return;
-  const std::vector<Membership> memberships = JudgesOf(machine.id).Memberships();
-  const auto counts_refill = [&](const Membership& one) { return HoldsVote(DirectoryOf(machine.id), one); };
-  machine.set_aside->is_replaced |= LearnsOnly(machine.id) || std::ranges::any_of(memberships, counts_refill);
-  if (machine.storage->directory().record().is_refilling()) return;
-  const SetAside corrupt = *std::exchange(machine.set_aside, std::nullopt);
-  probes_.Hit(Probe::k_corrupt_data_replaced);
-  if (!corrupt.is_replaced || memberships.empty() || HoldsVote(corrupt.directory, memberships.front()))
-    verdict_.Broken(kExchangePrecedesDiscard, Name(machine.id));
+  OnEmptied(machine, Emptying::kDiscarded);
 }
 
 void Cluster::ReturnOldDisk(NodeId id) {
   CHECK(!StepOf(id));
-  Machine& machine = At(id);
   world_.Narrate(Name(id) + " gets its old disk back");
-  OldDisk old = std::exchange(machine.old_disk, std::nullopt).value();
-  machine.storage->Load(old.image, true);
-  machine.volume = std::move(old.volume);
-  machine.volume.has_served = false;
-  machine.volume.was_put_back = true;
-  if (old.address != EndpointOf(id)) machine.volume.directory.is_moved = true;
-  ObserverOf(id).OnDiskReplaced(id);
-  histories_.Assign(id, histories_.main());
+  const OldDisk old = std::exchange(At(id).old_disk, std::nullopt).value();
+  storage(id).Load(old.image, true);
+  observers_.Notify(&ClusterObserver::OnOldDiskReturned, id, old.address != EndpointOf(id));
 }
 
 void Cluster::PutBack(NodeId id, const Storage::Volume& image) {
   CHECK(!StepOf(id));
-  Machine& machine = At(id);
-  machine.volume.forgotten_end = std::max(machine.volume.forgotten_end, machine.storage->IssuedLog().end());
-  machine.storage->Load(image, true);
-  ObserverOf(id).OnDiskWentBack(id);
+  observers_.Notify(&ClusterObserver::OnRolledBack, id);
+  storage(id).Load(image, true);
 }
 
 void Cluster::Move(NodeId id) {
@@ -165,8 +131,7 @@ void Cluster::MoveTo(NodeId id, const Endpoint& address) {
   probes_.Hit(Probe::k_node_moved);
   world_.Note(Name(id) + " moves to " + address.host);
   machine.hardware->MoveTo(address);
-  machine.volume.directory.is_moved = true;
-  Freeze(machine.volume);
+  observers_.Notify(&ClusterObserver::OnMoved, id);
 }
 
 NodeId Cluster::Copy(NodeId id) {
@@ -174,21 +139,14 @@ NodeId Cluster::Copy(NodeId id) {
   Machine& copy = AddMachine(NodeId(kFirstCopyId + copy_count()), NodeOf(id));
   world_.Note(Name(id) + " is copied to " + EndpointOf(copy.id).host);
   copy.storage->Load(storage(id).TakeVolume(), world_.draws().Chance(kCopyIsSynced, io::ActorOf(id), kCopyIsSyncedPpm));
-  copy.volume.directory.is_moved = copy.volume.directory.is_copy = true;
-  copy.volume.inherited = copy.storage->IssuedLog().incarnation;
-  copy.volume.frozen_end = At(id).volume.frozen_end;
-  Freeze(copy.volume);
-  Judges& checkers = JudgesOf(copy.id);
-  checkers.OnCopied(copy.id, NodeOf(id), copy.volume.inherited.value_or(metasrv::Incarnation()));
-  if (JudgesOf(id).Rotten(id)) checkers.OnRotted(copy.id);
+  observers_.Notify(&ClusterObserver::OnCopied, id, copy.id);
   return copy.id;
 }
 
 NodeId Cluster::AddNeighbour(NodeId node, std::optional<NodeId> beside) {
   Machine& machine = AddMachine(NodeId(kFirstCopyId + copy_count()), node);
   machine.is_neighbour = true;
-  JudgesOf(machine.id).OnCopied(machine.id, node, metasrv::Incarnation());
-  if (beside) histories_.Assign(machine.id, histories_.Of(*beside));
+  observers_.Notify(&ClusterObserver::OnNeighbourAdded, machine.id, beside);
   return machine.id;
 }
 
@@ -199,7 +157,7 @@ void Cluster::Delete(NodeId id) {
   std::erase(ids_, id);
 }
 
-bool Cluster::Rot(NodeId id, std::uint64_t which) {
+bool Cluster::CorruptRecord(NodeId id, std::uint64_t which) {
   // Entries that the apply thread is working on could overwrite the corrupt record with its earlier value.
   if (Running(id) && Find(id)->raft().emitted_end() > ReadableEnd(id)) return false;
   std::vector<sm::Row> rows;
@@ -215,42 +173,8 @@ bool Cluster::Rot(NodeId id, std::uint64_t which) {
   record.set_data(record.data() + static_cast<char>('A' + (NodeOf(id).value() % 26)));
   if (!storage(id).CorruptRow(key, record.SerializeAsString())) return false;
   world_.Narrate("a record of " + Name(id) + " is corrupt");
-  JudgesOf(id).OnRotted(id);
+  observers_.Notify(&ClusterObserver::OnRecordCorrupted, id);
   return true;
-}
-
-bool Cluster::IsEmpty(const Machine& machine) const {
-  const Storage& disk = *machine.storage;
-  return !disk.IssuedLog().last() && !sm::ReadLastApplied(disk.IssuedState());
-}
-
-DirectoryHealth Cluster::HealthOf(const Machine& machine) const {
-  const Storage& disk = *machine.storage;
-  if (histories_.Of(machine.id).checkers.Rotten(machine.id)) return DirectoryHealth::kCorruptState;
-  if (disk.is_corrupt()) return DirectoryHealth::kCorruptLog;
-  if (disk.lost_state()) return DirectoryHealth::kCorruptState;
-  if (!Contains(ids_, machine.id) || disk.DurableLog().end() < machine.volume.forgotten_end)
-    return DirectoryHealth::kLost;
-  return IsEmpty(machine) ? DirectoryHealth::kEmpty : DirectoryHealth::kSound;
-}
-
-Directory Cluster::DirectoryOf(NodeId id) const {
-  Directory directory = At(id).volume.directory;
-  directory.health = HealthOf(At(id));
-  if (At(id).old_disk) directory.old_partner = At(id).old_disk->volume.directory.partner;
-  return directory;
-}
-
-Situation Cluster::SituationOf(const Branch& branch) const {
-  Situation situation{.memberships = branch.checkers.Memberships(), .directories = {}, .candidates = nodes_};
-  std::erase_if(situation.candidates, [this](NodeId id) { return LearnsOnly(id); });
-  for (const auto& [id, machine] : machines_) {
-    if (!Contains(ids_, id) && world_.now() - machine.down_since > kLateRequestDelayMax) continue;
-    const Branch& own = histories_.Of(id);
-    if (&own == &branch) situation.directories.push_back(DirectoryOf(id));
-    if (own.parent == &branch) situation.has_clone = true;
-  }
-  return situation;
 }
 
 bool Cluster::WasCopied(NodeId node) const {

@@ -3,18 +3,8 @@
 #include <algorithm>
 #include <array>
 
-#include "sim/checkers/invariants/ttl_duration.h"
-#include "sim/checkers/process/exit_check.h"
-
 namespace metasrv::sim {
 namespace {
-
-bool IsAnyFailure(const Failure& /*failure*/) { return true; }
-bool IsLivenessFailure(const Failure& failure) { return failure.failure_class == FailureClass::kLiveness; }
-bool IsEarlyExpiry(const Failure& failure) { return std::string_view(failure.property.name) == kTtlIsDuration.name; }
-bool IsRejectedVoter(const Failure& failure) {
-  return std::string_view(failure.property.name) == kVoterIsNotRejected.name;
-}
 
 constexpr auto kLimitRows = std::to_array<LimitRow>({
     {Limit::kNoMajority, "no_majority",
@@ -69,21 +59,21 @@ constexpr auto kLimitRows = std::to_array<LimitRow>({
      "while a fork has left it behind.",
      "No member lists it at its address, so none claims it. The simulated operator replaces `single` by `join`, as the "
      "manual says, but may come too late.",
-     "No: it begins a second cluster.", IsLivenessFailure},
+     "No: it begins a second cluster.", Excuse::kLivenessFailure},
     {Limit::kUnrecordedImport, "unrecorded_import",
      "A member is imported before every voter has stored the record of the directory that it had, and is elected.",
      "Such a voter cannot tell the two directories apart (decision 0013).", "As for a disk that is rolled back.",
-     IsAnyFailure},
+     Excuse::kAnyFailure},
     {Limit::kUnarchivedPeers, "unarchived_peers",
      "A node with `single` and `backup.if_empty = \"restore\"` loses its volume before the archive shows its peers.",
      "The node knows the voters only from the archive (decision 0047).",
-     "No: it restores a second cluster. `bootstrap_if_empty` prevents it.", IsAnyFailure},
+     "No: it restores a second cluster. `bootstrap_if_empty` prevents it.", Excuse::kAnyFailure},
     {Limit::kRestartWhileLagging, "restart_while_lagging",
      "A majority restarts while log time catches up with the wall clocks.",
      "A node remembers only in memory that log time lags, so log time may then leap (decision 0006).",
-     "Yes, but a time to live can end early by the lag.", IsEarlyExpiry},
+     "Yes, but a time to live can end early by the lag.", Excuse::kEarlyExpiry},
     {Limit::kMovedAsCopy, "moved_as_copy", "A moved voter's copy runs, or its old process's message arrives late.",
-     "Either looks like a running original.", "Yes, but the voter exits as a copy.", IsRejectedVoter},
+     "Either looks like a running original.", "Yes, but the voter exits as a copy.", Excuse::kRejectedVoter},
 });
 static_assert(std::ranges::is_sorted(kLimitRows, {}, &LimitRow::limit));
 static_assert(kLimitRows.size() == static_cast<std::size_t>(kLimitRows.back().limit) + 1);
@@ -96,7 +86,7 @@ std::string LimitsTable() {
   std::string table =
       "| limit | situation | why the cluster cannot survive it | ends without a wrong answer |\n|---|---|---|---|\n";
   for (const LimitRow& row : kLimitRows) {
-    table.append("| `").append(row.name).append(row.excuses != nullptr ? "` (excuses)" : "`");
+    table.append("| `").append(row.name).append(row.excuse != Excuse::kNothing ? "` (excuses)" : "`");
     for (const std::string_view cell : {row.situation, row.cause, row.outcome}) table.append(" | ").append(cell);
     table += " |\n";
   }

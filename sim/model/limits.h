@@ -8,8 +8,6 @@
 #include <string>
 #include <string_view>
 
-#include "sim/base/verdict.h"
-
 namespace metasrv::sim {
 
 // limits.cc describes each situation in full.
@@ -34,15 +32,17 @@ enum class Limit : std::uint8_t {
   kMovedAsCopy,          // A running copy, or a delayed message, makes a moved voter look like a copy.
 };
 
+// The failures with which a run may end once it has reached a limit. Most limits excuse nothing, because the simulator
+// withholds the fault or checks only what still holds.
+enum class Excuse : std::uint8_t { kNothing, kAnyFailure, kLivenessFailure, kEarlyExpiry, kRejectedVoter };
+
 struct LimitRow {
   Limit limit;
   std::string_view name;
   std::string_view situation;
   std::string_view cause;    // Why the cluster cannot survive the situation.
   std::string_view outcome;  // Whether the nodes still avoid wrong answers.
-  // Returns whether a run that has reached the situation is allowed to end with `failure`. If null, the limit excuses
-  // no failure, because the simulator withholds the fault or checks only what still holds.
-  bool (*excuses)(const Failure& failure) = nullptr;
+  Excuse excuse = Excuse::kNothing;
 };
 
 // Returns one row for each Limit, in the order of the enum.

@@ -6,6 +6,8 @@
 
 #include "consensus/core.h"
 #include "sim/actors/workload/story.h"
+#include "sim/checkers/backups/backup_check.h"
+#include "sim/checkers/excuses.h"
 #include "sim/checkers/process/exit_check.h"
 #include "sim/checkers/reports/findings_check.h"
 #include "sim/checkers/rows_check.h"
@@ -59,21 +61,24 @@ Experiment::Experiment(const RunOptions& options, const RunExtras& extras, const
     : options_(options),
       extras_(extras),
       world_(options.seed),
-      histories_(
-          world_, [](const pb::Command& command) { return TokenOf(command); }, verdict_, probes_),
-      checkers_(histories_.main().checkers),
-      oracle_(histories_.main().oracle),
       restored_(FirstDisks(options_, backup)),
       ordinary_check_(options.ordinary_events != 0 ? std::make_unique<OrdinaryCheck>(verdict_) : nullptr),
-      cluster_(ConfiguredWorld(), options_, histories_, verdict_, probes_, restored_ ? &*restored_ : nullptr),
-      roster_(world_, cluster_, verdict_, probes_),
-      operator_(world_, options_, cluster_, roster_, probes_),
-      workload_(world_, options_, cluster_, verdict_, probes_, ordinary_check_.get()),
+      cluster_(ConfiguredWorld(), options_, verdict_, probes_),
+      checkers_(
+          world_, options_, cluster_, [](const pb::Command& command) { return TokenOf(command); }, verdict_, probes_),
+      roster_(world_, cluster_, truth_, verdict_, probes_),
+      operator_(world_, options_, cluster_, truth_, roster_, probes_),
+      workload_(world_, options_, cluster_, checkers_, verdict_, probes_, ordinary_check_.get()),
       api_watchers_(world_, options_, cluster_, checkers_, verdict_, probes_, ordinary_check_.get()),
       query_nodes_(MakeQueryNodes({world_, options_, cluster_, probes_, ordinary_check_.get()}, workload_)),
-      backups_(world_, options_, cluster_, verdict_, probes_),
-      nemesis_(world_, options_, cluster_, operator_, workload_, verdict_, probes_),
-      liveness_(world_, options_, cluster_, operator_, workload_, verdict_, probes_) {
+      backups_(world_, options_, cluster_, checkers_, verdict_, probes_),
+      nemesis_(world_, options_, cluster_, checkers_, operator_, workload_, verdict_, probes_),
+      liveness_(world_, options_, cluster_, checkers_, operator_, workload_, verdict_, probes_) {
+  if (restored_) {
+    cluster_.Import(*restored_);
+  } else if (options.import_like != 0) {
+    cluster_.ImportMembers();
+  }
   cluster_.network().SetDescriber(DescribePacket);
   oracle_.SetEndListener([this](Oracle::Token token, const char* outcome) {
     if (world_.trace().detailed()) world_.Remark(io::MarkKind::kAnswered, {}, {}, token, outcome);
@@ -96,8 +101,8 @@ RunResult Experiment::RunPhases(const io::SimBucket::Objects* later_bucket) {
   CheckArchive();
   CheckFindings();
   CountRestored();
-  CheckRowsAgree(checkers_.history().rows(), "at the end", verdict_);
-  CheckRowsHold(checkers_.history().rows(), checkers_.history().model(), "at the end", verdict_);
+  CheckRowsAgree(replicas_.history().rows(), "at the end", verdict_);
+  CheckRowsHold(replicas_.history().rows(), replicas_.history().model(), "at the end", verdict_);
   return Result();
 }
 
@@ -117,7 +122,7 @@ std::optional<Backup> Experiment::RunUntilBackup() {
   RunFor(Millis(options_.restore_lag_ms));
   if (IsOver()) return std::nullopt;
   backup.operations = oracle_.begun();
-  backup.seqs = checkers_.history().issued_seqs();
+  backup.seqs = replicas_.history().issued_seqs();
   return backup;
 }
 
@@ -125,7 +130,7 @@ io::SimBucket::Objects Experiment::RunUntilRollback() {
   FormCluster();
   BeginFaults();
   RunFor(Millis(options_.restore_after_ms + options_.restore_lag_ms));
-  return cluster_.archive().check().corrupter().IntactObjects();
+  return checkers_.archive().corrupter().IntactObjects();
 }
 
 LostCluster Experiment::RunUntilLoss() {
@@ -133,7 +138,7 @@ LostCluster Experiment::RunUntilLoss() {
   const archive::Catalog catalog = archive::ReadCatalog(*cluster_.archive().bucket().Connect()).value();
   const auto ends = archive::FindIntervals(catalog, {});
   if (IsOver() || ends.empty() || ends.back()->to.seq == 0) return lost;
-  const auto records = checkers_.history().ListAt("", ends.back()->to.index.Next());
+  const auto records = replicas_.history().ListAt("", ends.back()->to.index.Next());
   lost.records.emplace(records.begin(), records.end());
   io::SimBucket::Objects earlier = lost.bucket;
   std::erase_if(earlier, [&](const auto& object) {
@@ -152,7 +157,7 @@ LostCluster Experiment::RunUntilLoss() {
 void Experiment::LoadArchiveOf(const LostCluster& lost) {
   const auto load = [this](const io::SimBucket::Objects& objects) {
     cluster_.archive().bucket().Load(objects);
-    cluster_.archive().check().OnRollback();
+    checkers_.archive().OnRollback();
   };
   if (lost.records && world_.draws().Between(kLateUpload, 0, 0, 3) == 0) {
     probes_.Hit(Probe::k_archive_half_copied);
@@ -185,7 +190,7 @@ void Experiment::PruneIncomplete(const LostCluster& lost) {
   if (std::erase_if(objects, is_incomplete) == 0) return;
   world_.Note("the operator prunes the incomplete history");
   cluster_.archive().bucket().Load(std::move(objects));
-  cluster_.archive().check().OnRollback();
+  checkers_.archive().OnRollback();
 }
 
 RunResult Experiment::RunAfterLoss(const LostCluster& lost) {
@@ -193,7 +198,7 @@ RunResult Experiment::RunAfterLoss(const LostCluster& lost) {
   RunFor(lost.end - world_.now());
   LoadArchiveOf(lost);
   world_.After(kCopyTime + Millis(2 * options_.archive_upload_ms), [this, &lost] { PruneIncomplete(lost); });
-  if (lost.records) cluster_.ExpectRestore(*lost.records);
+  if (lost.records) checkers_.lineage().ExpectRestore(*lost.records);
   for (const NodeId id : cluster_.ids()) {
     // With `single` and nothing to restore, a stored term would correctly block the bootstrap, so no disk gets one.
     const bool may_have_term = options_.lost_term != 0 && (lost.records || options_.bootstrap_if_empty != 0);
@@ -211,10 +216,10 @@ RunResult Experiment::RunAfterLoss(const LostCluster& lost) {
 }
 
 RunResult Experiment::RunDisasters() {
-  cluster_.SetObserver(disaster_check_.emplace(cluster_, verdict_, probes_));
+  cluster_.observers().Add(disaster_check_.emplace(cluster_, verdict_, probes_));
   write_copies_.emplace(cluster_, verdict_, probes_);
   cluster_.SetSupervisor(rescue_.emplace(world_, options_, cluster_, *disaster_check_, *write_copies_, probes_));
-  disaster_.emplace(world_, options_, cluster_, *disaster_check_, *write_copies_, probes_);
+  disaster_.emplace(world_, options_, cluster_, truth_, *disaster_check_, *write_copies_, probes_);
   FormCluster();
   if (IsOver()) return Result();
   disaster_->Start();
@@ -260,7 +265,7 @@ RunResult Experiment::RunOrdinaryEvents() {
 }
 
 void Experiment::ReportToOrdinaryCheck() {
-  ordinary_check_->OnApplied(checkers_.visible_end(), world_.now());
+  ordinary_check_->OnApplied(replicas_.visible_end(), world_.now());
   for (const auto& node : query_nodes_) node->Report(*ordinary_check_);
   world_.After(kOrdinaryReportInterval, [this] { ReportToOrdinaryCheck(); });
 }
@@ -270,25 +275,25 @@ RunResult Experiment::Result() {
   RunResult result;
   result.failure = verdict_.failure();
   if (result.failure) {
-    if (result.failure->failure_class == FailureClass::kLiveness) result.waits = WaitsIn(cluster_);
+    if (result.failure->failure_class == FailureClass::kLiveness) result.waits = WaitsIn(cluster_, truth_.Leader());
     if (rescue_ ? rescue_->HasUnclaimedBootstrap() : roster_.HasUnclaimedBootstrap())
       probes_.Hit(Limit::kUnclaimedBootstrap);
-    result.limit = probes_.FindExcuse(*result.failure);
+    result.limit = FindExcuse(probes_, *result.failure);
   }
-  world_.Mix(checkers_.history().end().value());
-  if (checkers_.history().end() > LogIndex(0))
-    world_.Mix(checkers_.history().At(checkers_.history().end().Prev()).row_sum);
+  world_.Mix(replicas_.history().end().value());
+  if (replicas_.history().end() > LogIndex(0))
+    world_.Mix(replicas_.history().At(replicas_.history().end().Prev()).row_sum);
   result.digest = world_.digest();
   result.checkpoints = world_.checkpoints();
   result.events = world_.event_count();
   result.simulated = world_.now() - Instant();
   result.recovery = recovery_;
-  result.history_end = checkers_.history().end();
+  result.history_end = replicas_.history().end();
   result.operations = oracle_.counts();
   const auto& network = cluster_.network().counts();
   probes_.Hit(Probe::k_unknown_was_applied, result.operations.unknown_applied);
   probes_.Hit(Probe::k_repeat_recognized, result.operations.repeats_applied);
-  probes_.Hit(Probe::k_record_expired, checkers_.history().expired_count());
+  probes_.Hit(Probe::k_record_expired, replicas_.history().expired_count());
   probes_.Hit(Probe::k_messages_lost, network.lost);
   probes_.Hit(Probe::k_messages_duplicated, network.duplicated);
   probes_.Hit(Probe::k_ghosts, network.ghosts);
@@ -305,7 +310,7 @@ std::optional<NodeId> Experiment::DrawExportable(int attempt) {
   std::vector<NodeId> able;
   for (const NodeId id : cluster_.ids()) {
     // A backup with undetected corruption would make the restored run meaningless.
-    const bool is_sound = cluster_.Running(id) && histories_.InMain(id) && !checkers_.Rotten(id);
+    const bool is_sound = cluster_.Running(id) && histories_.InMain(id) && !replicas_.IsCorrupt(id);
     if (is_sound && !cluster_.Find(id)->status().state_defect) able.push_back(id);
   }
   if (able.empty()) return std::nullopt;
@@ -313,13 +318,13 @@ std::optional<NodeId> Experiment::DrawExportable(int attempt) {
 }
 
 std::optional<std::vector<std::string>> Experiment::TakeBackup(NodeId from) {
-  if (cluster_.Leader() == from) probes_.Hit(Probe::k_backup_of_leader);
+  if (truth_.Leader() == from) probes_.Hit(Probe::k_backup_of_leader);
   const RaftCore& core = cluster_.Find(from)->raft().core();
   if (core.commit_end() < core.log().end()) probes_.Hit(Probe::k_backup_with_uncommitted);
   if (options_.restore_offline != 0) {
     std::vector<std::string> lines = ExportLines(*cluster_.Find(from));
-    JudgeBackup(lines, checkers_.history(), verdict_);
-    ExpectedBackup(cluster_.Find(from)->Export().value(), checkers_.history()).Check(lines, verdict_);
+    CheckBackup(lines, replicas_.history(), verdict_);
+    ExpectedBackup(cluster_.Find(from)->Export().value(), replicas_.history()).Check(lines, verdict_);
     return lines;
   }
   const std::size_t epoch = histories_.Epoch(from);
@@ -466,7 +471,7 @@ void Experiment::RollBack(const io::SimBucket::Objects& later_bucket) {
     cluster_.Start(id);
   }
   cluster_.archive().bucket().Load(later_bucket);
-  cluster_.archive().check().OnRollback();
+  checkers_.archive().OnRollback();
   RunFor(Millis(options_.restore_lag_ms));
 }
 
@@ -480,7 +485,7 @@ void Experiment::EndWorkload() {
 
 void Experiment::Recover() {
   if (IsOver()) return;
-  cluster_.archive().check().RestoreDrawnPoints();
+  checkers_.archive().RestoreDrawnPoints();
   nemesis_.EndAll();
   liveness_.Heal();
   has_survivors_ = true;
@@ -507,7 +512,7 @@ void Experiment::RunQuietPhase() {
   RunFor(std::max(cluster_.network().LastArrival() - world_.now(), Duration()));
   if (!RunUntilGoal({kComesToRest, [this] { return FindUnsettledActivity(); }})) return;
   liveness_.CheckAtRest();
-  workload_.JudgeOverdue(timeout);
+  workload_.CheckOverdue(timeout);
   api_watchers_.CheckNoneAbandoned();
 }
 
@@ -527,7 +532,8 @@ Drill Experiment::MakeDrill() {
     world_.Note("the operator gives up: " + complaint);
     return false;
   };
-  return {world_, options_, cluster_, operator_, probes_, expect, std::bind_front(&Experiment::RunUntilGoal, this)};
+  return {world_,    options_, cluster_, checkers_,
+          operator_, probes_,  expect,   std::bind_front(&Experiment::RunUntilGoal, this)};
 }
 
 void Experiment::RunDrill() {

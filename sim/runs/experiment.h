@@ -18,9 +18,9 @@
 #include "sim/actors/workload/backups.h"
 #include "sim/actors/workload/databend/query_nodes.h"
 #include "sim/actors/workload/workload.h"
+#include "sim/checkers/checkers.h"
 #include "sim/checkers/disaster/disaster_check.h"
 #include "sim/checkers/progress.h"
-#include "sim/checkers/truth/histories.h"
 #include "sim/cluster/cluster.h"
 #include "sim/cluster/restore.h"
 #include "sim/runs/run.h"
@@ -138,16 +138,18 @@ class Experiment {
   Verdict verdict_;
   Probes probes_;
   io::World world_;
-  Histories histories_;
-  Judges& checkers_;  // the checkers of the main history, to which `oracle_` belongs too
-  Oracle& oracle_;
   const std::optional<Restored> restored_;
-  // These outlive the cluster, which reports its last events while it is destroyed.
+  const std::unique_ptr<OrdinaryCheck> ordinary_check_;  // null unless the run has only ordinary events
+  Cluster cluster_;
+  // These outlive the checkers, which remove all observers from the cluster.
   std::optional<WriteCopies> write_copies_;
   std::optional<Rescue> rescue_;
   std::optional<DisasterCheck> disaster_check_;
-  const std::unique_ptr<OrdinaryCheck> ordinary_check_;  // null unless the run has only ordinary events
-  Cluster cluster_;
+  Checkers checkers_;
+  GroundTruth& truth_ = checkers_.truth();
+  Histories& histories_ = checkers_.histories();
+  Replicas& replicas_ = histories_.main().replicas;
+  Oracle& oracle_ = histories_.main().oracle;
   Roster roster_;
   Operator operator_;
   Workload workload_;

@@ -11,9 +11,9 @@ Duration UploadInterval(const RunOptions& options) { return ArchiverOptionsOf(op
 }  // namespace
 
 void Experiment::AwaitRestorable() {
-  ArchiveCheck& check = cluster_.archive().check();
+  ArchiveCheck& check = checkers_.archive();
   const auto missing = [&]() -> std::string {
-    const auto leader = cluster_.Leader();
+    const auto leader = truth_.Leader();
     const archive::ArchiveStatus status = leader ? cluster_.ArchiveStatusOf(*leader) : archive::ArchiveStatus();
     if (!status.is_writer || !status.restorable) return "no leader vouches for any entry";
     const LogIndex claim = status.restorable->index;
@@ -32,7 +32,7 @@ void Experiment::AwaitRestorable() {
   // The leader's calls to the bucket count as progress. It finds corruption by rereading the archive, in steps that are
   // up to one listing interval apart.
   const auto reads = [&] {
-    const auto leader = cluster_.Leader();
+    const auto leader = truth_.Leader();
     return leader && check.expects_corruption() ? cluster_.archive().bucket().call_count(*leader) : 0;
   };
   RunUntilGoal({kArchiveCatchesUp, missing, UploadInterval(options_), reads});
@@ -40,13 +40,13 @@ void Experiment::AwaitRestorable() {
 
 void Experiment::CheckArchive() {
   if (IsOver() || options_.archive == 0) return;
-  ArchiveCheck& check = cluster_.archive().check();
+  ArchiveCheck& check = checkers_.archive();
   AwaitEarlyDeletionFindings();
   AwaitRestorable();
   if (IsOver()) return;
   if (check.expects_corruption()) {
     world_.Note("in the bucket, " +
-                check.corrupter().Strike(cluster_.ArchiveStatusOf(cluster_.Leader().value()).history));
+                check.corrupter().Strike(cluster_.ArchiveStatusOf(truth_.Leader().value()).history));
     AwaitRestorable();
     return probes_.Hit(Probe::k_archive_repaired);
   }
@@ -65,7 +65,7 @@ void Experiment::CheckArchive() {
 void Experiment::DeliverLateWrite() {
   io::SimBucket& bucket = cluster_.archive().bucket();
   const archive::Catalog catalog = archive::ReadCatalog(*bucket.Connect()).value();
-  const auto leader = cluster_.Leader();
+  const auto leader = truth_.Leader();
   const auto origin = leader ? catalog.origins.find(cluster_.Find(*leader)->cluster()) : catalog.origins.end();
   if (origin == catalog.origins.end() || !origin->second.parent) return;
   const auto is_source = [&parent = *origin->second.parent](const archive::History& history) {
@@ -94,7 +94,7 @@ void Experiment::AwaitEarlyDeletionFindings() {
     return world_.Alive(deleter.second) && cluster_.Running(deleter.first) &&
            std::ranges::none_of(cluster_.ArchiveReportOf(deleter.first).warnings, tells);
   };
-  const auto& deleters = cluster_.archive().check().early_deleters();
+  const auto& deleters = checkers_.archive().early_deleters();
   const auto missing = [&] {
     const auto silent = std::ranges::find_if(deleters, is_silent);
     return silent == deleters.end() ? "" : Name(silent->first) + " shows no finding";
@@ -107,8 +107,7 @@ void Experiment::AwaitExpiry() {
   AwaitArchive(kRetentionDeletes, [&](NodeId leader) {
     const auto history = cluster_.ArchiveStatusOf(leader).history;
     if (!history) return std::string("the leader has no history");
-    const auto expired =
-        cluster_.archive().check().FindExpiredFull(*history, cluster_.machine(leader).clock().WallNow());
+    const auto expired = checkers_.archive().FindExpiredFull(*history, cluster_.machine(leader).clock().WallNow());
     if (!awaited) awaited = expired;
     return expired && expired == awaited ? *expired + " stays" : "";
   });
@@ -117,7 +116,7 @@ void Experiment::AwaitExpiry() {
 
 void Experiment::AwaitArchive(const Property& property, const std::function<std::string(NodeId leader)>& complaint) {
   const auto missing = [&] {
-    const auto leader = cluster_.Leader();
+    const auto leader = truth_.Leader();
     return leader ? complaint(*leader) : "there is no leader";
   };
   RunUntilGoal({property, missing, UploadInterval(options_)});

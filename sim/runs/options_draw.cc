@@ -1,10 +1,11 @@
-// How a seed decides the options of its run.
+#include "sim/runs/options_draw.h"
+
 #include <algorithm>
 #include <array>
 #include <string>
 
+#include "sim/actors/faults/framework/all_faults.h"
 #include "sim/base/option_draws.h"
-#include "sim/base/options.h"
 
 namespace metasrv::sim {
 namespace {
@@ -300,6 +301,7 @@ RunOptions DeriveOptions(std::uint64_t seed) {
   OptionDraws draw(seed);
   RunOptions options;
   options.seed = seed;
+  options.faults = FaultValues(AllFaults());
   DeriveFromTable(draw, options);
   DeriveCluster(draw, options);
   DeriveLatencies(draw, options);

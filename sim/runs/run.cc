@@ -32,7 +32,7 @@ RunResult Joined(const RunResult& before, RunResult after) {
   after.checkpoints.insert(after.checkpoints.begin(), before.checkpoints.begin(), before.checkpoints.end());
   after.events += before.events;
   after.simulated = after.simulated + before.simulated;
-  after.probes.Add(before.probes.counts());
+  after.probes.Add(before.probes);
   return after;
 }
 
@@ -115,7 +115,7 @@ RunResult RunWithDisasters(RunOptions options, const RunExtras& extras) {
   options.restore = options.rollback = options.if_empty = 0;
   options.import_like = options.shared_terms = 0;
   const bool had_few_epochs = std::exchange(sm::knobs.epochs_max, sm::Knobs().epochs_max) < sm::Knobs().epochs_max;
-  for (const FaultKind* kind : AllFaults()) {
+  for (const FaultKind* kind : options.faults.kinds()) {
     if (std::ranges::count(kFaultsOfDisasters, kind->name) == 0) options.faults.Set(kind->rate().name, 0);
   }
   RunResult result = Experiment(options, extras).RunDisasters();

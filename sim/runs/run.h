@@ -14,6 +14,8 @@
 #include "sim/checkers/truth/oracle.h"
 #include "sim/checkers/waits.h"
 #include "sim/runs/node_states.h"
+#include "sim/runs/options_draw.h"
+#include "sim/runs/probe_names.h"
 
 namespace metasrv::sim {
 

@@ -56,7 +56,7 @@ foreach(layer ${layers})
   if(layer IN_LIST pure_layers)
     arch_test(arch_symbols_${layer} ${PYTHON3} check_symbols.py $<TARGET_FILE:metasrv_${layer}> NEEDS metasrv_${layer})
   endif()
-  if(layer STREQUAL "simulation")
+  if(layer MATCHES "^(model|sim_.*)$")
     arch_test(arch_symbols_${layer} ${PYTHON3} check_symbols.py --with-json $<TARGET_FILE:metasrv_${layer}> NEEDS metasrv_${layer})
   endif()
   # The stores and the offline commands run in the simulator too, but their threads share data.

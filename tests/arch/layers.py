@@ -105,17 +105,22 @@ LAYERS = {
     "bench": ([r"src/common/", BACKUP_FILES, r"src/client/", r"src/usage/", r"src/bench/", r"src/sm/", r"src/io/\w+\.h",
                r"src/io/posix/", r"src/net/", r"src/rpc/", VALUES_OF_CONSENSUS, MESSAGES, WIRE_FORMAT],
               {"protobuf", "cli11", "nlohmann"}),
-    "simulation": ([r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/io/sim/", r"src/node/",
-                    BACKUP_FILES, r"src/net/", r"src/report/", r"src/rpc/", SERVER, STORES, r"src/stores/",
-                    r"src/backup/(archive|writer|restore)/", OFFLINE_COMMANDS, MEMORY_LIMIT, r"sim/", MESSAGES], {"protobuf", "nlohmann"}),
+    "model": ([r"src/common/", VALUES_OF_CONSENSUS, MESSAGES, r"sim/model/"], {"protobuf"}),
 }
+# The simulator's layers above the model, in their order. Each sees the simulated product, its own folder and those before it.
+SIMULATOR = ["base", "storage", "cluster", "checkers", "actors", "runs"]
+SIMULATED = [r"src/common/", r"src/consensus/", r"src/sm/", r"src/io/\w+\.h", r"src/io/sim/", r"src/node/", BACKUP_FILES, r"src/net/", r"src/report/",
+             r"src/rpc/", SERVER, STORES, r"src/stores/", r"src/backup/(archive|writer|restore)/", OFFLINE_COMMANDS, MEMORY_LIMIT, MESSAGES,
+             r"sim/(model|upstream)/"]
+for position, folder in enumerate(SIMULATOR):
+    LAYERS[f"sim_{folder}"] = (SIMULATED + [f"sim/{lower}/" for lower in SIMULATOR[:position + 1]], {"protobuf", "nlohmann"})
 # Every layer may use fmt and Abseil. IMPURE_HEADERS and IMPURE_SYMBOLS name the parts that would make the simulator nondeterministic.
 for _, families in LAYERS.values():
     families.update({"absl", "fmt"})
 
 # Layers that run the same in both worlds, or are the virtual one: time, randomness, threads and the outside are arguments.
 PURE = ["common", "consensus", "net", "sm", "report", "rpc", "lifecycle", "node", "io_sim", "server_access", "server_api", "archive",
-        "archive_writer", "server", "simulation"]
+        "archive_writer", "server", "model", *(f"sim_{folder}" for folder in SIMULATOR)]
 
 # Standard and system headers that a pure layer's own files must not name.
 IMPURE_HEADERS = re.compile(

@@ -1,4 +1,4 @@
-metasrv_unit_tests(GROUP gate DEPS metasrv_simulation SHARDS 2)
+metasrv_unit_tests(GROUP gate DEPS metasrv_sim_runs SHARDS 2)
 
 # Whole runs, through the program. The gate has 300 fixed seeds; --twice repeats a tenth in another environment.
 set(regressions "${PROJECT_SOURCE_DIR}/sim/seeds/regressions.txt")

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <set>
 
-#include "sim/base/fault_kind.h"
+#include "sim/actors/faults/framework/all_faults.h"
 #include "sim/runs/run.h"
 
 namespace metasrv::sim {
@@ -59,6 +59,7 @@ TEST_P(EveryFault, SetsNoOptionThatAConfigurationCannotSet) {
   const FaultKind& kind = *GetParam();
   for (std::uint64_t seed = 1; seed <= 50 && kind.prepare != nullptr; ++seed) {
     RunOptions options;
+    options.faults = FaultValues(AllFaults());
     SwitchOn(kind, options);
     const std::vector<std::string> before = Describe(options);
     OptionDraws draw(seed);

@@ -23,7 +23,7 @@ TEST(Flood, IsCutOffWhileAllOthersAreServed) {
   for (std::uint64_t seed = 1; seed <= 30; ++seed) {
     const RunResult result = sim::Run(Flooded(seed));
     ASSERT_FALSE(result.failure) << seed << ": " << result.failure->detail;
-    probes.Add(result.probes.counts());
+    probes.Add(result.probes);
   }
   EXPECT_GT(probes["flood"], 60U);
   EXPECT_GT(probes["flood_cut_off"], 30U);

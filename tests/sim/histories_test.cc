@@ -17,10 +17,10 @@ class TwoHistories : public testing::Test {
   void Apply(NodeId machine, Oracle::Token token) {
     pb::Command command;
     command.mutable_remove_node()->set_node_id(9);
-    Judges& checkers = histories_.Of(machine).checkers;
+    Replicas& replicas = histories_.Of(machine).replicas;
     command.set_time_ms(token);
-    checkers.OnImported(machine, {Entry::Normal(Id(1, 0), command.SerializeAsString())});
-    checkers.history().AdvanceTo(Id(1, 0));
+    replicas.OnImported(machine, {Entry::Normal(Id(1, 0), command.SerializeAsString())});
+    replicas.history().AdvanceTo(Id(1, 0));
   }
   std::string Acknowledge(NodeId machine, Oracle::Token token) {
     histories_.End(token, histories_.Of(machine)).OnWriteDone(token, node::Outcome(), false);

@@ -1,4 +1,4 @@
-#include "sim/checkers/truth/judges.h"
+#include "sim/checkers/truth/replicas.h"
 
 #include <gtest/gtest.h>
 
@@ -17,14 +17,14 @@ TEST(Judges, AnEmptyDiskDoesNotStandInForTheOneThatWasTakenOut) {
   io::LogContents contents;
   contents.incarnation = kImported;
   contents.entries = Blanks({1, 1});
-  checkers.OnOpened(NodeId(4), 1, contents, std::nullopt);
-  checkers.OnDiskReplaced(NodeId(4));
+  replicas.OnOpened(NodeId(4), 1, contents, std::nullopt);
+  replicas.OnDiskReplaced(NodeId(4));
   for (const Incarnation recorded : {Incarnation(), kImported}) {
-    const DiskLedger* disk = checkers.DiskOf(NodeId(4), recorded);
+    const DiskLedger* disk = replicas.DiskOf(NodeId(4), recorded);
     ASSERT_NE(disk, nullptr);
     EXPECT_TRUE(disk->SurvivesCrash(Id(1, 1)));
   }
-  EXPECT_EQ(checkers.DiskOf(NodeId(4), Incarnation(3)), nullptr);
+  EXPECT_EQ(replicas.DiskOf(NodeId(4), Incarnation(3)), nullptr);
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "io/sim/sim_clock.h"
+#include "sim/checkers/backups/backup_check.h"
 #include "sim/checkers/backups/expected_backup.h"
 #include "sim/checkers/backups/import_check.h"
 #include "sim/checkers/tools/past_check.h"
@@ -66,13 +67,13 @@ std::string VerdictOn(const Lines& lines) {
   }
   History history(
       stored, [](const pb::Command&) { return 0; }, verdict);
-  JudgeBackup(lines, history, verdict);
+  CheckBackup(lines, history, verdict);
   return verdict.failed() ? verdict.failure()->property.name : "";
 }
 
-TEST(JudgeBackup, IsContentWithABackupOfItsHistory) { EXPECT_EQ(VerdictOn(BackupLines()), ""); }
+TEST(CheckBackup, IsContentWithABackupOfItsHistory) { EXPECT_EQ(VerdictOn(BackupLines()), ""); }
 
-TEST(JudgeBackup, FindsRecordsThatTheHistoryDoesNotHave) {
+TEST(CheckBackup, FindsRecordsThatTheHistoryDoesNotHave) {
   for (const auto& [line, instead] :
        std::vector<std::pair<std::string, std::string>>{{RecordLine("b", 2), RecordLine("b", 1)},
                                                         {RecordLine("b", 2), RecordLine("c", 2)},
@@ -84,7 +85,7 @@ TEST(JudgeBackup, FindsRecordsThatTheHistoryDoesNotHave) {
   }
 }
 
-TEST(JudgeBackup, FindsContradictions) {
+TEST(CheckBackup, FindsContradictions) {
   Lines lines = BackupLines();
   lines[9] = R"(["state_machine/0",{"Sequences":{"key":"generic-kv","value":1}}])";
   EXPECT_EQ(VerdictOn(lines), kBackupIsSound.name);
@@ -93,7 +94,7 @@ TEST(JudgeBackup, FindsContradictions) {
   EXPECT_EQ(VerdictOn(lines), kBackupIsSound.name);
 }
 
-TEST(JudgeBackup, FindsLinesThatAnImportWouldChange) {
+TEST(CheckBackup, FindsLinesThatAnImportWouldChange) {
   Lines lines = BackupLines();
   lines[1] = R"(["raft_log", {"NodeId":1}])";
   EXPECT_EQ(VerdictOn(lines), kBackupIsFixedPoint.name);
@@ -195,7 +196,7 @@ TEST(Run, WithARestorePassesAndReachesBothKindsOfMembers) {
     options.restore_after_ms = 300;
     const RunResult result = sim::Run(options);
     EXPECT_FALSE(result.failure) << seed << ": " << result.failure->property.name << ": " << result.failure->detail;
-    probes.Add(result.probes.counts());
+    probes.Add(result.probes);
   }
   EXPECT_GT(probes[Probe::k_backup_taken], 0U);
   EXPECT_GT(probes[Probe::k_restored_same_ids], 0U);

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "sim/actors/workload/command_maker.h"
-#include "sim/checkers/truth/judges.h"
+#include "sim/checkers/truth/replicas.h"
 #include "tests/sim/judge_support.h"
 
 namespace metasrv::sim {
@@ -24,7 +24,7 @@ class RotTest : public testing::Test {
 };
 
 TEST_F(RotTest, AQuarantineWithoutRotIsAFalseAlarm) {
-  judges_.OnRotted(NodeId(2));
+  judges_.OnRecordCorrupted(NodeId(2));
   Trace(2, TraceKind::kQuarantined);
   EXPECT_EQ(Broken(verdict_), "");
   Trace(1, TraceKind::kQuarantined);
@@ -33,8 +33,8 @@ TEST_F(RotTest, AQuarantineWithoutRotIsAFalseAlarm) {
 
 TEST_F(RotTest, ReadsOfARottenStateAreForgivenUntilItsNodeKnows) {
   EXPECT_TRUE(judges_.MayTrustRead(NodeId(1)));
-  judges_.OnRotted(NodeId(1));
-  EXPECT_TRUE(judges_.Rotten(NodeId(1)));
+  judges_.OnRecordCorrupted(NodeId(1));
+  EXPECT_TRUE(judges_.IsCorrupt(NodeId(1)));
   EXPECT_FALSE(judges_.MayTrustRead(NodeId(1)));
   EXPECT_TRUE(judges_.MayTrustRead(NodeId(2)));
   EXPECT_EQ(Broken(verdict_), "");
@@ -44,7 +44,7 @@ TEST_F(RotTest, ReadsOfARottenStateAreForgivenUntilItsNodeKnows) {
 }
 
 TEST_F(RotTest, ASnapshotThatIsNotWhatWasAnnouncedIsForgivenToARottenSenderOnly) {
-  judges_.OnRotted(NodeId(2));
+  judges_.OnRecordCorrupted(NodeId(2));
   Trace(1, TraceKind::kSnapshotDamaged, 2, 7);
   EXPECT_EQ(Broken(verdict_), "");
   Trace(2, TraceKind::kSnapshotDamaged, 1, 7);
@@ -52,17 +52,17 @@ TEST_F(RotTest, ASnapshotThatIsNotWhatWasAnnouncedIsForgivenToARottenSenderOnly)
 }
 
 TEST_F(RotTest, OnlyTheNodeAndTheSpanOfACorruptStateAreExcused) {
-  judges_.OnRotted(NodeId(1));
-  EXPECT_TRUE(judges_.WasRotten(NodeId(1)));
-  EXPECT_FALSE(judges_.WasRotten(NodeId(2)));
-  EXPECT_FALSE(judges_.WasRotten(NodeId(1), LogIndex(1)));
+  judges_.OnRecordCorrupted(NodeId(1));
+  EXPECT_TRUE(judges_.WasCorrupt(NodeId(1)));
+  EXPECT_FALSE(judges_.WasCorrupt(NodeId(2)));
+  EXPECT_FALSE(judges_.WasCorrupt(NodeId(1), LogIndex(1)));
 }
 
 TEST_F(RotTest, AWipedDiskIsNotRottenAnyMore) {
-  judges_.OnRotted(NodeId(1));
+  judges_.OnRecordCorrupted(NodeId(1));
   judges_.OnOpened(NodeId(1), 2, {}, std::nullopt);
-  EXPECT_FALSE(judges_.Rotten(NodeId(1)));
-  EXPECT_TRUE(judges_.WasRotten(std::nullopt));
+  EXPECT_FALSE(judges_.IsCorrupt(NodeId(1)));
+  EXPECT_TRUE(judges_.WasCorrupt(std::nullopt));
 }
 
 }  // namespace

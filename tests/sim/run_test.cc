@@ -108,7 +108,7 @@ TEST(Run, DoesSomethingWorthJudging) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     const RunResult result = sim::Run(DeriveOptions(seed));
     EXPECT_FALSE(result.failure) << seed;
-    probes.Add(result.probes.counts());
+    probes.Add(result.probes);
   }
   EXPECT_GT(probes[Probe::k_elections], 10U);
   EXPECT_GT(probes[Probe::k_node_crashed], 10U);
@@ -156,7 +156,7 @@ TEST(Run, DrillsAHealedClusterInEveryOrder) {
     options.drill_orders = 60;
     const RunResult result = sim::Run(options);
     ASSERT_FALSE(result.failure) << result.failure->detail;
-    probes.Add(result.probes.counts());
+    probes.Add(result.probes);
   }
   for (const std::string_view name : ProbeNames()) EXPECT_TRUE(is_done(name)) << name;
 }
@@ -168,7 +168,7 @@ TEST(Run, OfOrdinaryEventsHasEveryEventAndEveryPartOfDatabend) {
     options.ordinary_events = 12;
     const RunResult result = sim::Run(options);
     ASSERT_FALSE(result.failure) << result.failure->detail;
-    probes.Add(result.probes.counts());
+    probes.Add(result.probes);
   }
   for (const std::string_view name : ProbeNames()) {
     if (!name.starts_with("ordinary_") && !name.starts_with("databend_")) continue;

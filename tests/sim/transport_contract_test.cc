@@ -13,7 +13,7 @@ class TransportContractTest : public testing::Test {
   // Sends `count` messages of 100 bytes, and then delivers the messages with the ids in `arrivals` on `stream_`.
   void Carry(int count, const std::vector<TransportContract::Id>& arrivals) {
     while (count-- > 0) contract_.OnMessageSent(link_, BytesOf(contract_.next_id()));
-    for (const auto id : arrivals) static_cast<void>(contract_.OnMessageArrived(id, BytesOf(id), stream_));
+    for (const auto id : arrivals) contract_.OnMessageArrived(id, BytesOf(id), stream_);
   }
   static std::string BytesOf(TransportContract::Id id) { return std::string(100, static_cast<char>(id)); }
   [[nodiscard]] std::string Broken() const { return verdict_.failed() ? verdict_.failure()->property.name : ""; }

@@ -7,6 +7,7 @@
 
 #include "sim/base/probes.h"
 #include "sim/base/story_summary.h"
+#include "sim/checkers/excuses.h"
 #include "sim/checkers/invariants/ttl_duration.h"
 #include "sim/checkers/process/exit_check.h"
 #include "sim/checkers/progress.h"
@@ -35,21 +36,21 @@ TEST(ALimit, ExcusesOnlyItsKindOfFailureInARunThatHasReachedIt) {
   const Failure other{FailureClass::kCorrectness, {"another", "", ""}, ""};
   Probes probes;
   probes.Hit(Limit::kNoMajority);
-  EXPECT_EQ(probes.FindExcuse(early_expiry), nullptr);
+  EXPECT_EQ(FindExcuse(probes, early_expiry), nullptr);
   probes.Hit(Limit::kRestartWhileLagging);
-  ASSERT_NE(probes.FindExcuse(early_expiry), nullptr);
-  EXPECT_EQ(probes.FindExcuse(early_expiry)->name, "restart_while_lagging");
-  EXPECT_EQ(probes.FindExcuse(other), nullptr);
+  ASSERT_NE(FindExcuse(probes, early_expiry), nullptr);
+  EXPECT_EQ(FindExcuse(probes, early_expiry)->name, "restart_while_lagging");
+  EXPECT_EQ(FindExcuse(probes, other), nullptr);
 }
 
 TEST(ALimit, ExcusesARejectedVoterOnlyIfItHasMoved) {
   const Failure rejection = {FailureClass::kCorrectness, kVoterIsNotRejected, ""};
   Probes probes;
   probes.Hit(Limit::kRestartWhileLagging);
-  EXPECT_EQ(probes.FindExcuse(rejection), nullptr);
+  EXPECT_EQ(FindExcuse(probes, rejection), nullptr);
   probes.Hit(Limit::kMovedAsCopy);
-  ASSERT_NE(probes.FindExcuse(rejection), nullptr);
-  EXPECT_EQ(probes.FindExcuse(rejection)->name, "moved_as_copy");
+  ASSERT_NE(FindExcuse(probes, rejection), nullptr);
+  EXPECT_EQ(FindExcuse(probes, rejection)->name, "moved_as_copy");
 }
 
 TEST(RecoveryTimes, ExceedABoundOnlyIfManySeedsAreSlow) {

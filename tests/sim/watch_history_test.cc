@@ -44,8 +44,8 @@ class FixedReference final : public WatchReference {
 
 class WatchHistoryTest : public testing::Test {
  protected:
-  WatchJudge Watch(std::uint64_t start, bool flush = false,
-                   meta::WatchRequest::FilterType filter = meta::WatchRequest::ALL, const std::string& end = "y") {
+  WatchChecker Watch(std::uint64_t start, bool flush = false,
+                     meta::WatchRequest::FilterType filter = meta::WatchRequest::ALL, const std::string& end = "y") {
     return {{"watch", "a", end, filter, flush, LogIndex(start)}, reference_, verdict_};
   }
   static meta::WatchResponse Change(const std::string& key, const std::optional<meta::SeqV>& before,
@@ -180,7 +180,7 @@ TEST_F(WatchHistoryTest, AFlushThatEndsEarlyOrNeverIsNoticed) {
   early.OnMessage({}, all_);
   EXPECT_EQ(Broken(verdict_), kWatchFlush.name);
   Verdict verdict;
-  WatchJudge never({"watch", "a", "y", meta::WatchRequest::ALL, true, LogIndex(3)}, reference_, verdict);
+  WatchChecker never({"watch", "a", "y", meta::WatchRequest::ALL, true, LogIndex(3)}, reference_, verdict);
   never.OnDrained(all_);
   EXPECT_EQ(Broken(verdict), kWatchFlush.name);
 }

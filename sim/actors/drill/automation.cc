@@ -39,7 +39,7 @@ void Drill::CheckAutomation() {
   if (!KeepsRunningMember(voters.back())) return;
 
   const auto trigger = static_cast<Trigger>(world_.draws().Between(kTrigger, 0, 0, 3));
-  const NodeId leader = *cluster_.Leader();
+  const NodeId leader = *truth_.Leader();
   const NodeId subject =
       std::array{*DrawFrom(voters), survivors_.back(), leader, leader}.at(std::to_underlying(trigger));
   cluster_.HoldStartsUntil(Instant::Never());
@@ -73,7 +73,7 @@ void Drill::CheckAutomation() {
   Repair();
   const auto has_ended = [&] {
     return !cluster_.Stopping(subject) &&
-           !(shrinks && cluster_.histories().main().checkers.history().Nodes().contains(subject));
+           !(shrinks && truth_.histories().main().replicas.history().Nodes().contains(subject));
   };
   await_(has_ended, kRecoveryTimeout, Name(subject) + " stays although it is not needed");
   if (shrinks) {
@@ -93,7 +93,7 @@ bool Drill::KeepsRunningMember(NodeId member) {
   cluster_.DeclareSize(member.value());
   Pause(kPollRound);
   cluster_.DeclareSize(size);
-  const auto stays = [&] { return roster_.IsInAllMemberships(member) && cluster_.Leader(); };
+  const auto stays = [&] { return roster_.IsInAllMemberships(member) && truth_.Leader(); };
   return Pause(kPollInterval) && await_(stays, kStepTimeout, Name(member) + " is removed although it runs");
 }
 
@@ -106,7 +106,7 @@ bool Drill::ExpectWrites(Duration span, const std::string& when) {
   };
   const auto is_recent = [&] { return world_.now() - *written_at <= kStepTimeout; };
   for (const Instant end = world_.now() + span; world_.now() < end;) {
-    if (const auto leader = cluster_.Leader()) client_.Write(*leader, command, on_outcome);
+    if (const auto leader = truth_.Leader()) client_.Write(*leader, command, on_outcome);
     if (!Pause(kPollInterval) || !await_(is_recent, Duration(), "no write succeeds " + when)) return false;
   }
   return true;

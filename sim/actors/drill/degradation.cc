@@ -98,7 +98,7 @@ void Drill::HangDisksWithoutSuccessor() {
   hanging = With(hanging, leader_);
   world_.Note("the disks of " + std::to_string(hanging.size()) + " voters hang, also the leader's");
   const Term term = cluster_.Find(leader_)->raft().term();
-  if (!Write(leader_) || !Pause(kPollRound) || cluster_.Leader() != leader_) return Skip();
+  if (!Write(leader_) || !Pause(kPollRound) || truth_.Leader() != leader_) return Skip();
   for (const NodeId id : hanging) cluster_.machine(id).disk().SetStalled(true, io::DiskPart::kLog);
   static_cast<void>(BeginWrite(leader_));
   const Duration span = Duration::Seconds(world_.draws().Chance(kVariant, 0, 150'000) ? 70 : 14);
@@ -114,15 +114,15 @@ void Drill::HangDisksWithoutSuccessor() {
 void Drill::DivergeFollowerState() {
   const NodeId node = Followers().front();
   if (!roster_.Tolerates(Hazard::kCorruptState, {node}) ||
-      !cluster_.Rot(node, world_.draws().Between(kVariant, 0, 0, 999)))
+      !cluster_.CorruptRecord(node, world_.draws().Between(kVariant, 0, 0, 999)))
     return Skip();
   world_.Note("a client deletes all records");
   if (!DeleteAllRecords(leader_)) return;
   for (std::uint64_t count = 0; count < options_.checkpoint_interval; ++count) {
     if (!Write(leader_)) return;
   }
-  const Judges& checkers = cluster_.histories().main().checkers;
-  await_([&] { return !checkers.Rotten(node); }, kRecoveryTimeout, Name(node) + " keeps its wrong state");
+  const Replicas& replicas = truth_.histories().main().replicas;
+  await_([&] { return !replicas.IsCorrupt(node); }, kRecoveryTimeout, Name(node) + " keeps its wrong state");
 }
 
 // A follower with a corrupt state fetches a snapshot over a slow link, which takes seconds. Meanwhile as many other
@@ -136,7 +136,7 @@ void Drill::FetchOverNarrowLink() {
     if (!Write(leader_, PutWithTtl(std::to_string(count) + std::string(100, 'k'), Duration::Seconds(3600))))
       return Skip();
   }
-  if (!Pause(kPollInterval) || !roster_.Tolerates(Hazard::kCorruptState, {node}) || !cluster_.Rot(node, 0))
+  if (!Pause(kPollInterval) || !roster_.Tolerates(Hazard::kCorruptState, {node}) || !cluster_.CorruptRecord(node, 0))
     return Skip();
   const Term term = cluster_.Find(leader_)->raft().term();
   world_.Note("the link from " + Name(leader_) + " to " + Name(node) + " is narrow");
@@ -165,7 +165,7 @@ void Drill::AlmostFillLeaderDisk() {
   disk.SetFreeBytes(node::NodeOptions().disk_free_low - 1);
   if (!await_([this] { return HasNewLeader(); }, kStepTimeout * 2, Name(leader_) + " leads on, and refuses writes"))
     return;
-  if (!AwaitFinding(*cluster_.Leader(), "low_space", leader_)) return;
+  if (!AwaitFinding(*truth_.Leader(), "low_space", leader_)) return;
   disk.SetFreeBytes(UINT64_MAX);
   AwaitHealth(leader_);
 }
@@ -196,7 +196,7 @@ void Drill::AlmostFillAllDisks() {
     return;
   }
   for (const auto& [command, needs_space] : WritesOfEachKind()) {
-    const bool is_taken = Write(cluster_.Leader().value_or(leader_), command);
+    const bool is_taken = Write(truth_.Leader().value_or(leader_), command);
     const std::string complaint = (is_taken ? "the leader takes " : "the leader refuses ") + command.ShortDebugString();
     if (!Expect(is_taken != needs_space, complaint)) return;
   }
@@ -213,7 +213,7 @@ void Drill::FailOverOnSlowDisks() {
 
 void Drill::FailOverWithoutDns() {
   // A member that has just started, or has lost its connections, needs a poll to know every address.
-  if (!Pause(kPollRound) || cluster_.Leader() != leader_) return Skip();
+  if (!Pause(kPollRound) || truth_.Leader() != leader_) return Skip();
   world_.Note("DNS is down, and " + Name(leader_) + " dies");
   io::SimNames& names = cluster_.network().names();
   const std::vector<NodeId> others = Followers();

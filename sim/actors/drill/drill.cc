@@ -26,11 +26,12 @@ void CheckAudit(const std::string& target, AuditCheck& audit) {
 
 }  // namespace
 
-Drill::Drill(io::World& world, const RunOptions& options, Cluster& cluster, Operator& operator_in_charge,
-             Probes& probes, Await await, RunUntilGoal run_until_goal)
+Drill::Drill(io::World& world, const RunOptions& options, Cluster& cluster, Checkers& checkers,
+             Operator& operator_in_charge, Probes& probes, Await await, RunUntilGoal run_until_goal)
     : world_(world),
       options_(options),
       cluster_(cluster),
+      checkers_(checkers),
       operator_(operator_in_charge),
       probes_(probes),
       await_(std::move(await)),
@@ -41,13 +42,13 @@ void Drill::RunProcedure(std::vector<NodeId> survivors) {
   // Poll for readiness, because a probe between members that a fault has disrupted is repeated only in the next round.
   if (!PollUntilOk(DrawFrom(survivors_).value(), "/v1/ready", kPollRound)) return;
   if (!await_([this] { return IsServing(); }, Duration(), "the cluster does not stay ready")) return;
-  leader_ = *cluster_.Leader();
+  leader_ = *truth_.Leader();
   DrawProcedure();
   Repair();
 }
 
 bool Drill::IsServing() const {
-  return cluster_.Leader() && std::ranges::all_of(survivors_, std::bind_front(&Cluster::Ready, &cluster_));
+  return truth_.Leader() && std::ranges::all_of(survivors_, std::bind_front(&Cluster::Ready, &cluster_));
 }
 
 void Drill::Repair() {
@@ -78,7 +79,7 @@ std::optional<AdminReply> Drill::Ask(NodeId machine, const std::string& target) 
       await_([&] { return reply->status != 0; }, kStepTimeout, Name(machine) + " does not answer " + target);
   if (!is_answered) return std::nullopt;
   const bool is_same_process = cluster_.Running(machine) && cluster_.Incarnation(machine) == restart_count;
-  if (reply->status == 200 && is_same_process) CheckAudit(target, cluster_.AuditOf(machine));
+  if (reply->status == 200 && is_same_process) CheckAudit(target, checkers_.AuditOf(machine));
   return *reply;
 }
 
@@ -107,13 +108,13 @@ bool Drill::PollUntilOk(NodeId machine, const std::string& target, Duration time
 }
 
 bool Drill::AwaitLeader(Duration timeout, const std::string& complaint) {
-  return await_([this] { return cluster_.Leader().has_value(); }, timeout, complaint);
+  return await_([this] { return truth_.Leader().has_value(); }, timeout, complaint);
 }
 
 bool Drill::AwaitReady(const std::vector<NodeId>& machines, const std::string& complaint,
                        const std::function<bool()>& is_wrong) {
   const auto is_ready = [this](NodeId id) {
-    return cluster_.Ready(id) && !cluster_.Stopping(id) && cluster_.histories().InMain(id);
+    return cluster_.Ready(id) && !cluster_.Stopping(id) && truth_.histories().InMain(id);
   };
   bool was_wrong = false;
   const auto is_done = [&] {
@@ -143,7 +144,7 @@ void Drill::TransferTo(NodeId target) {
   const Term term = cluster_.Find(leader_)->raft().term();
   if (!SendControlRequest(leader_, target, "/v1/ctrl/trigger_transfer_leader?to=" + IdOf(target), "lead")) return;
   const auto is_elected = [&] {
-    return cluster_.Leader() == target && cluster_.Find(target)->raft().term().value() == term.value() + 1;
+    return truth_.Leader() == target && cluster_.Find(target)->raft().term().value() == term.value() + 1;
   };
   await_(is_elected, kStepTimeout, Name(target) + " does not lead in the next term");
 }
@@ -195,7 +196,7 @@ void Drill::TakeSnapshot() {
   if (options_.keep_for_peers_bytes != 0 || !cluster_.Running(*node)) return;
   // The log keeps the last archived entry, and a follower learns of that entry only when it next lists the bucket.
   const LogIndex held =
-      options_.archive != 0 ? cluster_.archive().check().LastWrite(cluster_.Find(*node)->cluster()) : applied;
+      options_.archive != 0 ? checkers_.archive().LastWrite(cluster_.Find(*node)->cluster()) : applied;
   const auto is_purged = [&] {
     const auto& entries = disk.DurableLog().entries;
     return entries.empty() || entries.front().id.index >= held ||
@@ -212,7 +213,7 @@ void Drill::FreeDiskSpace() {
        {node::NodeOptions().disk_free_low - 1, SpaceLevel::kLow},
        {UINT64_MAX, SpaceLevel::kEnough}}};
   const auto transfers = [&] { return cluster_.CountOf(*node, TraceKind::kHandOver); };
-  const std::uint64_t transfers_min = cluster_.Leader() == node ? transfers() + 1 : 0;
+  const std::uint64_t transfers_min = truth_.Leader() == node ? transfers() + 1 : 0;
   for (const auto& step : steps) {
     cluster_.machine(*node).disk().SetFreeBytes(step.first);
     const auto knows = [&] { return HasSpaceLevel(*node, step.second); };
@@ -225,7 +226,7 @@ void Drill::FreeDiskSpace() {
 
 void Drill::SetFeature() {
   world_.Note("the operator sets features at " + Name(leader_));
-  const auto& enabled = cluster_.histories().main().checkers.history().model().state().features;
+  const auto& enabled = truth_.histories().main().replicas.history().model().state().features;
   const std::string dummy = "/v1/features/set?feature=dummy&enable=";
   if (const auto follower = DrawFrom(Followers()); follower && !Get(*follower, dummy + "true", 404)) return;
   for (const bool enables : {true, false}) {
@@ -262,7 +263,7 @@ void Drill::LoseOldestBackup() {
   // The leader lists the whole archive at least once in this time.
   if (!Pause(kStepTimeout)) return;
   TakeBackup();
-  ArchiveCheck& check = cluster_.archive().check();
+  ArchiveCheck& check = checkers_.archive();
   check.ExpectCorruption();
   world_.Note("in the bucket, " + check.corrupter().DeleteOldestBackup(false));
   const auto shows_loss = [](const AdminReply& reply) { return reply.body.contains("have vanished"); };

@@ -14,6 +14,7 @@
 #include "sim/base/options.h"
 #include "sim/base/probes.h"
 #include "sim/base/verdict.h"
+#include "sim/checkers/checkers.h"
 #include "sim/checkers/ordinary_check.h"
 #include "sim/checkers/progress.h"
 #include "sim/cluster/admin_client.h"
@@ -47,8 +48,8 @@ class Drill {
   using RunUntilGoal = std::function<bool(const Goal& goal)>;
 
   // Everything borrowed outlives the drill.
-  Drill(io::World& world, const RunOptions& options, Cluster& cluster, Operator& operator_in_charge, Probes& probes,
-        Await await, RunUntilGoal run_until_goal);
+  Drill(io::World& world, const RunOptions& options, Cluster& cluster, Checkers& checkers, Operator& operator_in_charge,
+        Probes& probes, Await await, RunUntilGoal run_until_goal);
 
   // Draws one procedure, performs it, and repairs the machines that it has impaired. `survivors` are the machines that
   // must serve after the faults. Requires: they have a leader and agree on the log.
@@ -209,7 +210,7 @@ class Drill {
   [[nodiscard]] std::string IdOf(NodeId machine) const;
   // Returns whether every node is a survivor, and no copy of a directory has been made.
   [[nodiscard]] bool HasAllNodes() const;
-  [[nodiscard]] bool HasNewLeader() const { return cluster_.Leader().value_or(leader_) != leader_; }
+  [[nodiscard]] bool HasNewLeader() const { return truth_.Leader().value_or(leader_) != leader_; }
   [[nodiscard]] const Membership& MembershipAt(NodeId node) const;
   // Returns the survivors that are voters in the membership of `leader`, except `other`.
   [[nodiscard]] std::vector<NodeId> VotersExcept(NodeId leader, NodeId other) const;
@@ -222,6 +223,8 @@ class Drill {
   io::World& world_;
   const RunOptions& options_;
   Cluster& cluster_;
+  Checkers& checkers_;
+  GroundTruth& truth_ = checkers_.truth();
   Operator& operator_;
   Roster& roster_ = operator_.roster();
   std::vector<NodeId> survivors_;  // the machines that must serve during the current procedure

@@ -54,17 +54,17 @@ void Drill::Inspect(std::vector<NodeId> survivors, Verdict& verdict) {
   }
   if (options_.scrub_ms != 0 && !verdict.failed()) AwaitScrubs();
   if (options_.token_ttl_ms != 0 && !verdict.failed()) AwaitTokenExpiry(machine);
-  const auto leader = cluster_.Leader();
+  const auto leader = truth_.Leader();
   if (leader && HasAllNodes() && !verdict.failed()) TimeRequests(*leader);
 }
 
 // A gauge may change and change back during one request, so a page gets a second try.
 void Drill::InspectPage(NodeId machine, const std::string& target, Verdict& verdict) {
   const auto compare = [&](Verdict& result) {
-    const ExpectedReport before(cluster_, options_, survivors_, machine, target);
+    const ExpectedReport before(cluster_, truth_, options_, survivors_, machine, target);
     const auto reply = Ask(machine, target);
     if (!reply || (reply->status == 403 && options_.admin_apart != 0)) return;
-    ExpectedReport(cluster_, options_, survivors_, machine, target).Check(before, reply->body, result);
+    ExpectedReport(cluster_, truth_, options_, survivors_, machine, target).Check(before, reply->body, result);
   };
   Verdict first;
   compare(first);
@@ -153,7 +153,7 @@ void Drill::InspectDiagnosis(NodeId machine, Verdict& verdict) {
 }
 
 void Drill::InspectStatusCall(NodeId machine, Verdict& verdict) {
-  const ExpectedReport before(cluster_, options_, survivors_, machine, kStatusCall);
+  const ExpectedReport before(cluster_, truth_, options_, survivors_, machine, kStatusCall);
   const std::vector<std::string> answer = Call(machine, {.method = kStatusCall, .messages = {""}});
   meta::ClusterStatus status;
   if (answer.empty() || !status.ParseFromString(answer.front())) return;
@@ -161,7 +161,7 @@ void Drill::InspectStatusCall(NodeId machine, Verdict& verdict) {
   format.always_print_primitive_fields = format.preserve_proto_field_names = true;
   std::string json;
   CHECK(google::protobuf::util::MessageToJsonString(status, &json, format).ok());
-  ExpectedReport(cluster_, options_, survivors_, machine, kStatusCall).Check(before, json, verdict);
+  ExpectedReport(cluster_, truth_, options_, survivors_, machine, kStatusCall).Check(before, json, verdict);
 }
 
 }  // namespace metasrv::sim

@@ -61,8 +61,8 @@ void Drill::ForceSingleVoter() {
   const std::string target = "/v1/ctrl/force_single_voter?id=" + IdOf(survivor);
   Get(survivor, target, 409);
   if (!PollUntilOk(survivor, target, kRecoveryTimeout)) return;
-  const History& history = cluster_.histories().main().checkers.history();
-  const auto is_alone = [&] { return history.Nodes().size() == 1 && cluster_.Leader() == survivor; };
+  const History& history = truth_.histories().main().replicas.history();
+  const auto is_alone = [&] { return history.Nodes().size() == 1 && truth_.Leader() == survivor; };
   if (!await_(is_alone, kStepTimeout, Name(survivor) + " does not give the others up")) return;
   cluster_.HoldStartsUntil(Instant());
   for (const NodeId id : lost) cluster_.Start(id);
@@ -73,7 +73,7 @@ void Drill::ForceSingleVoter() {
 // voter.
 void Drill::ForceLaggingVoter() {
   const std::vector<NodeId> followers = Followers();
-  ArchiveCheck& archive = cluster_.archive().check();
+  ArchiveCheck& archive = checkers_.archive();
   if (archive.expects_corruption()) return Skip();
   const NodeId survivor = followers.front();
   const NodeSet others = Without(survivors_, survivor);
@@ -151,7 +151,7 @@ bool Drill::Remove(NodeId leader, NodeId node) {
   operator_.Leave(node, via);
   const auto is_gone = [&] {
     return roster_.Left(node) && cluster_.Running(leader) && !MembershipAt(leader).Contains(node) &&
-           !cluster_.histories().main().checkers.history().Nodes().contains(node);
+           !truth_.histories().main().replicas.history().Nodes().contains(node);
   };
   return await_(is_gone, kStepTimeout, Name(node) + " is not removed");
 }

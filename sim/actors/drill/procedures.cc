@@ -51,7 +51,7 @@ struct Procedure {
 void Drill::MaybePerform(NodeSet survivors, std::uint32_t ppm, std::size_t followers, void (Drill::*perform)()) {
   survivors_ = std::move(survivors);
   if (!HasAllNodes() || !IsServing() || !world_.draws().Chance(kExtraProcedure, 0, ppm)) return;
-  leader_ = *cluster_.Leader();
+  leader_ = *truth_.Leader();
   if (Followers().size() >= followers) (this->*perform)();
   Repair();
 }
@@ -110,7 +110,7 @@ void Drill::DrawProcedure() {
   is_skipped_ = false;
   (this->*drawn.perform)();
   probes_.Hit(is_skipped_ ? k_drill_skipped : drawn.name);
-  if (is_skipped_) world_.Note("the operator skips " + std::string(ProbeNames()[std::to_underlying(drawn.name)]));
+  if (is_skipped_) world_.Note("the operator skips " + std::string(SituationNames()[std::to_underlying(drawn.name)]));
 }
 
 }  // namespace metasrv::sim

@@ -10,8 +10,8 @@ namespace metasrv::sim {
 void Drill::StopLeader() {
   world_.Note("the operator restarts " + Name(leader_));
   const auto had_successor = std::make_shared<bool>(false);
-  cluster_.StopGracefully(leader_, [&cluster = cluster_, leader = leader_, had_successor] {
-    *had_successor = cluster.Leader().has_value();
+  cluster_.StopGracefully(leader_, [&cluster = cluster_, &truth = truth_, leader = leader_, had_successor] {
+    *had_successor = truth.Leader().has_value();
     cluster.Start(leader);
   });
   await_([&] { return *had_successor; }, kStepTimeout, Name(leader_) + " does not hand over before it stops");

@@ -7,7 +7,7 @@ namespace {
 class ScheduledBackup final : public Fault {
  public:
   ScheduledBackup(const FaultKind& kind, const FaultContext& context)
-      : Fault(kind, context), client_(world_, options_, cluster_, context.verdict, context.probes) {}
+      : Fault(kind, context), client_(world_, options_, cluster_, checkers_, context.verdict, context.probes) {}
 
   void Strike() override {
     const NodeId node = tools_.DrawNode();

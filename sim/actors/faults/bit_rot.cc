@@ -11,7 +11,7 @@ class RecordCorruptionFault final : public Fault {
   void Strike() override {
     const NodeId node = tools_.DrawNode();
     if (options_.scrub_ms == 0 || !roster_.Tolerates(Hazard::kCorruptState, {node})) return;
-    if (cluster_.Rot(node, tools_.Draw("record", 0, 1'000'000))) tools_.Hit();
+    if (cluster_.CorruptRecord(node, tools_.Draw("record", 0, 1'000'000))) tools_.Hit();
   }
 };
 

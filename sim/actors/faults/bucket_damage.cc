@@ -11,7 +11,7 @@ class BucketCorruptionFault final : public Fault {
 
   void Start() override {
     if (options_.archive == 0 || tools_.ReachesLimit(Limit::kCorruptArchive, options_.if_empty != 0)) return;
-    cluster_.archive().check().ExpectCorruption();
+    checkers_.archive().ExpectCorruption();
     Fault::Start();
     if (tools_.Draw("lifecycle_rule", 0, 2) != 0) return;
     tools_.Every(tools_.Rate() * 2, [this] {
@@ -31,7 +31,7 @@ class BucketCorruptionFault final : public Fault {
   }
 
  private:
-  BucketCorrupter& corrupter() { return cluster_.archive().check().corrupter(); }
+  BucketCorrupter& corrupter() { return checkers_.archive().corrupter(); }
 };
 
 // Usually makes scheduled full backups rare, because they would hide a missing repair.

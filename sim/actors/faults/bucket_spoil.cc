@@ -10,14 +10,14 @@ class UploadCorruptionFault final : public Fault {
   void Start() override {
     // A run with `if_empty` starts from the archive alone, so nothing could repair a corrupt object.
     if (options_.if_empty != 0 || options_.archive == 0) return;
-    cluster_.archive().check().ExpectCorruption();
-    cluster_.archive().check().SetUploadCorruption([this] {
+    checkers_.archive().ExpectCorruption();
+    checkers_.archive().SetUploadCorruption([this] {
       const bool spoils = tools_.Chance("chance", NodeId(), tools_.Rate());
       if (spoils) tools_.Hit();
       return spoils;
     });
   }
-  void End() override { cluster_.archive().check().SetUploadCorruption({}); }
+  void End() override { checkers_.archive().SetUploadCorruption({}); }
 };
 
 // Often adds a full bucket. Like a merge, it makes the leader delete old objects and rely on newer ones, which may be

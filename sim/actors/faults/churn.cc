@@ -28,8 +28,8 @@ class Churn final : public Fault {
  private:
   [[nodiscard]] std::vector<NodeId> Members() const {
     std::vector<NodeId> members = roster_.Members();
-    std::erase_if(
-        members, [&](NodeId id) { return roster_.Leaving(id) || !cluster_.EverJoined(id) || cluster_.LearnsOnly(id); });
+    std::erase_if(members,
+                  [&](NodeId id) { return roster_.Leaving(id) || !truth_.EverJoined(id) || cluster_.LearnsOnly(id); });
     return members;
   }
 

@@ -9,7 +9,7 @@ class ClockLeap final : public Fault {
   // Simulates a virtual machine that migrates to a host whose monotonic clock is ahead. The voter on it believes that
   // its leader has timed out, just when a candidate that is cut off from the leader asks for its vote.
   void Strike() override {
-    const auto leader = cluster_.Leader();
+    const auto leader = truth_.Leader();
     const NodeId candidate = tools_.DrawNode("asks");
     const NodeId voter = tools_.DrawNode("leaps");
     if (!leader || leader == candidate || leader == voter || candidate == voter) return;

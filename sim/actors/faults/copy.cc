@@ -38,7 +38,7 @@ class Copy final : public Fault {
  private:
   [[nodiscard]] bool MayCopy(const NodeSet& sources) const {
     const auto is_copyable = [this](NodeId id) {
-      const bool is_unused_import = cluster_.DirectoryOf(id).is_imported && cluster_.nodes().size() == 1 &&
+      const bool is_unused_import = truth_.DirectoryOf(id).is_imported && cluster_.nodes().size() == 1 &&
                                     !cluster_.storage(id).DurableLog().incarnation;
       return !tools_.ReachesLimit(Limit::kCopiedImport, is_unused_import) && !cluster_.storage(id).is_corrupt();
     };

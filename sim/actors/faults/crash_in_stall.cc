@@ -13,7 +13,7 @@ class CrashInStall final : public Fault {
   void Strike() override {
     if (is_stalled_) return;
     is_stalled_ = true;
-    const auto leader = cluster_.Leader();
+    const auto leader = truth_.Leader();
     const NodeId node = leader && tools_.Draw("leader", 0, 1) == 0 ? *leader : tools_.DrawNode();
     io::SimDisk& disk = cluster_.machine(node).disk();
     // In half of the cases only the log stalls, because the state can then overtake it.

@@ -1,7 +1,6 @@
 #include "consensus/core.h"
 #include "peer.pb.h"
 #include "sim/actors/faults/framework/fault.h"
-#include "sim/checkers/invariants/recorded_disks.h"
 
 namespace metasrv::sim {
 namespace {

@@ -10,7 +10,7 @@ class Freeze final : public Fault {
   // wall clock is right afterwards.
   void Strike() override {
     const bool hits_leader = tools_.Draw("leader", 0, 1) == 0;
-    const NodeId node = hits_leader ? cluster_.Leader().value_or(tools_.DrawNode()) : tools_.DrawNode();
+    const NodeId node = hits_leader ? truth_.Leader().value_or(tools_.DrawNode()) : tools_.DrawNode();
     if (!cluster_.Running(node) || world_.Paused(node)) return;
     const bool asleep = tools_.Draw("how", 0, 2) == 0;
     tools_.Hit(asleep ? "sleep" : "freeze");

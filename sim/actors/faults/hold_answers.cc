@@ -9,7 +9,7 @@ class HoldAnswers final : public Fault {
   // Delays the responses to a heartbeat round. The leader must count its lease from when it sent the round, not from
   // when the responses arrive (thesis §6.4.1).
   void Strike() override {
-    const auto leader = cluster_.Leader();
+    const auto leader = truth_.Leader();
     if (!leader) return;
     tools_.Hit();
     const NodeId node = *leader;

@@ -7,7 +7,7 @@ class IsolateLeader final : public Fault {
  public:
   using Fault::Fault;
   void Strike() override {
-    const auto leader = cluster_.Leader();
+    const auto leader = truth_.Leader();
     if (!leader) return;
     tools_.Hit();
     tools_.Isolate(*leader);

@@ -17,11 +17,11 @@ class LargeValue final : public Fault {
   LargeValue(const FaultKind& kind, const FaultContext& context)
       : Fault(kind, context),
         workload_(context.workload),
-        backups_(world_, options_, cluster_, context.verdict, context.probes) {}
+        backups_(world_, options_, cluster_, checkers_, context.verdict, context.probes) {}
 
   // Strikes once per run, at the leader, and only if a snapshot with the value can be sent in reasonable time.
   void Strike() override {
-    const std::optional<NodeId> leader = cluster_.Leader();
+    const std::optional<NodeId> leader = truth_.Leader();
     const bool are_snapshots_slow =
         options_.snapshot_chunk_bytes < kLargeValueBytes / 2 || options_.snapshot_rate_bytes != 0;
     if (has_struck_ || are_snapshots_slow || !leader || !cluster_.Ready(*leader)) return;

@@ -20,7 +20,7 @@ class LeaveWhileJoining final : public Fault {
 
  private:
   void Remove(NodeId joiner) {
-    const auto leader = cluster_.Leader();
+    const auto leader = truth_.Leader();
     if (!leader || *leader == joiner || !roster_.Tolerates(Hazard::kRemoval, {joiner})) return;
     operator_.Leave(joiner, *leader);
     if (tools_.Draw("for_good", 0, 1) == 0) return;

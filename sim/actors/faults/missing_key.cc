@@ -14,7 +14,7 @@ class MissingKey final : public Fault {
     const auto is_encrypted = [](const auto& object) { return object.first.ends_with(".enc"); };
     const bool shows_key = std::ranges::any_of(cluster_.archive().bucket().objects(), is_encrypted);
     if (keyless_ || !cluster_.Running(machine)) return;
-    if (tools_.ReachesLimit(Limit::kUnmarkedKey, !shows_key || cluster_.archive().check().expects_corruption())) return;
+    if (tools_.ReachesLimit(Limit::kUnmarkedKey, !shows_key || checkers_.archive().expects_corruption())) return;
     tools_.Hit();
     keyless_ = machine;
     cluster_.archive().SetKeyless(machine);

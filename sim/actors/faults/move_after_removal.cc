@@ -8,7 +8,7 @@ class MoveAfterRemoval final : public Fault {
   using Fault::Fault;
   void Strike() override {
     const NodeId leaving = tools_.DrawNode();
-    const auto leader = cluster_.Leader();
+    const auto leader = truth_.Leader();
     if (!leader || leaving == *leader || cluster_.copy_count() > 0 || !tools_.MayLeave(leaving)) return;
     tools_.Isolate(leaving, Duration::Seconds(60));
     operator_.Leave(leaving, *leader);

@@ -45,7 +45,7 @@ class OddCalls final : public Fault {
     ++open_;
     const OddCall& odd = calls_[tools_.Draw("which", 0, calls_.size() - 1)];
     ApiCall call = odd.call;
-    call.operation = last_operation_ = cluster_.api_ledger().NewOperation();
+    call.operation = last_operation_ = cluster_.NewOperation();
     // Adds a call with an earlier deadline. When that deadline passes, the node must not forget the later one.
     if (odd.code == Code::kDeadlineExceeded) {
       clients_.Ask(node, {.method = "GetClientInfo", .messages = {""}, .headers = {{"grpc-timeout", "20m"}}},
@@ -62,7 +62,7 @@ class OddCalls final : public Fault {
                if (IsOverloadOrOutage(odd, end)) return;
                Check(odd, end, messages, took);
                if (cluster_.Running(node) && cluster_.Incarnation(node) == restart_count)
-                 CheckAudit(odd, cluster_.AuditOf(node));
+                 CheckAudit(odd, checkers_.AuditOf(node));
              });
     awaits_deadline_ = odd.code == Code::kDeadlineExceeded;
   }
@@ -95,7 +95,7 @@ class OddCalls final : public Fault {
     if (!odd.answer.empty() && (messages.empty() || !messages.front().contains(odd.answer))) {
       return broken(" is answered without " + odd.answer);
     }
-    const auto expected = cluster_.api_ledger().status_answers.extract(last_operation_);
+    const auto expected = checkers_.ledger().status_answers.extract(last_operation_);
     if (end.status.ok() && !expected.empty() && expected.mapped() != messages)
       broken(" does not show the node's state");
   }

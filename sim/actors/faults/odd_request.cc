@@ -123,7 +123,7 @@ class OddRequests final : public Fault {
                         restart_count = cluster_.Incarnation(node)](const std::string& received) {
       const bool has_served = was_running && cluster_.Running(node) && !cluster_.Stopping(node);
       if (received.empty() || !has_served || cluster_.Incarnation(node) != restart_count) return;
-      if (StatusesIn(received) == "403 ") cluster_.AuditOf(node).ExpectRefused();
+      if (StatusesIn(received) == "403 ") checkers_.AuditOf(node).ExpectRefused();
       if (StatusesIn(received) == odd.statuses && received.ends_with(odd.ending)) return;
       tools_.Broken(kRequestsEndAsSpecified, Name(node) + " answers " + odd.bytes + " with " + received);
     };

@@ -15,7 +15,7 @@ class OldImage final : public Fault {
   void Strike() override {
     const NodeId node = tools_.DrawNode();
     // An image of a corrupt state would bring the corruption back after its repair.
-    if (cluster_.DirectoryOf(node).health == DirectoryHealth::kCorruptState) return;
+    if (truth_.DirectoryOf(node).health == DirectoryHealth::kCorruptState) return;
     const auto image = images_.find(node);
     if (image == images_.end() ||
         tools_.ReachesLimit(Limit::kRollback, !IsSafeToRollBack(node, image->second.ledger.acknowledged()))) {
@@ -32,7 +32,7 @@ class OldImage final : public Fault {
  private:
   [[nodiscard]] bool IsSafeToRollBack(NodeId node, const LogImage& old) const {
     const LogImage& now = cluster_.storage(node).IssuedLog();
-    const auto leader = cluster_.Leader();
+    const auto leader = truth_.Leader();
     // The node's whole log must be committed, so that no acknowledgement in flight can still commit an entry.
     if (!leader || cluster_.Find(*leader)->raft().core().commit_end() < now.end()) return false;
     if (!cluster_.Running(node) || !tools_.MayLoseDisk(node) || !now.last()) return false;

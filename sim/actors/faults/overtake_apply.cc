@@ -12,7 +12,7 @@ class OvertakeApply final : public Fault {
   using Fault::Fault;
   void Strike() override {
     const NodeId node = tools_.DrawNode();
-    const std::optional<NodeId> leader = cluster_.Leader();
+    const std::optional<NodeId> leader = truth_.Leader();
     if (!leader || leader == node || world_.Paused(*leader) || held_until_.contains(node)) return;
     tools_.Hit();
     held_until_[node] = tools_.Draw("until", 0, 2) == 0 ? DiskStep::kInstalled : DiskStep::kInstallBegun;

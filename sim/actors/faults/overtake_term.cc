@@ -11,7 +11,7 @@ class OvertakeTerm final : public Fault {
   using Fault::Fault;
   void Strike() override {
     const NodeId node = tools_.DrawNode();
-    const std::optional<NodeId> leader = cluster_.Leader();
+    const std::optional<NodeId> leader = truth_.Leader();
     if (stalled_ || !leader || leader == node || world_.Paused(*leader)) return;
     tools_.Hit();
     stalled_ = node;

@@ -11,7 +11,7 @@ class ReplacePreparedEntry final : public Fault {
  public:
   using Fault::Fault;
   void Strike() override {
-    const std::optional<NodeId> leader = cluster_.Leader();
+    const std::optional<NodeId> leader = truth_.Leader();
     if (deposed_ || !leader) return;
     tools_.Hit();
     deposed_ = leader;

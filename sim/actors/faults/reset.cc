@@ -7,7 +7,7 @@ class Reset final : public Fault {
  public:
   using Fault::Fault;
   void Strike() override {
-    const auto leader = cluster_.Leader();
+    const auto leader = truth_.Leader();
     if (!leader) return;
     tools_.Hit();
     for (const NodeId follower : tools_.DrawMembers()) cluster_.network().ResetConnection(follower, *leader);

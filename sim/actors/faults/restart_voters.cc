@@ -12,7 +12,7 @@ class RestartVoters final : public Fault {
   // because their last response to the leader still backs its lease. Usually clients stop writing, so that the
   // campaigner's log is not behind, and keep reading from the leader.
   void Strike() override {
-    const auto leader = cluster_.Leader();
+    const auto leader = truth_.Leader();
     if (!leader || cluster_.ids().size() < 3) return;
     const NodeId node = *leader;
     std::vector<NodeId> others = cluster_.ids();

@@ -10,7 +10,7 @@ class FreeSpaceInTransfer final : public Fault {
  public:
   using Fault::Fault;
   void Strike() override {
-    const std::optional<NodeId> leader = cluster_.Leader();
+    const std::optional<NodeId> leader = truth_.Leader();
     if (!leader || full_node_) return;
     full_node_ = leader;
     cluster_.machine(*leader).disk().SetFreeBytes(node::NodeOptions().disk_free_critical - 1);

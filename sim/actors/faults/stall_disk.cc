@@ -16,7 +16,7 @@ class StallDisk final : public Fault {
   using Fault::Fault;
   void Strike() override {
     NodeId node = tools_.DrawNode();
-    const auto leader = cluster_.Leader();
+    const auto leader = truth_.Leader();
     if (leader && tools_.Draw("leader", 0, 3) != 0) node = *leader;
     io::SimDisk& disk = cluster_.machine(node).disk();
     if (world_.now() < long_stall_end_) return;

@@ -9,7 +9,7 @@ class StopBusy final : public Fault {
   // The leader commits a forwarded write, but the follower stops before it learns that. The follower must not tell its
   // client that the write has failed.
   void Strike() override {
-    const auto leader = cluster_.Leader();
+    const auto leader = truth_.Leader();
     const NodeId node = tools_.DrawNode();
     if (!leader || leader == node || !cluster_.Running(node)) return;
     tools_.Hit();

@@ -16,7 +16,7 @@ class StrandInChange final : public Fault {
     tools_.Every(tools_.Rate(), [this] { RemoveBeforeCut(); });
   }
   void Strike() override {
-    const auto leader = cluster_.Leader();
+    const auto leader = truth_.Leader();
     const NodeId leaving = tools_.DrawNode("leaving");
     if (stranded_ || !leader || leaving == *leader || !tools_.MayLeave(leaving)) return;
     stranded_ = *leader;
@@ -47,7 +47,7 @@ class StrandInChange final : public Fault {
   // Requests a removal from a leader that is still connected. A leader begins a removal only after the other voters
   // have responded, so OnTrace isolates this leader once it appends the membership.
   void RemoveBeforeCut() {
-    const auto leader = cluster_.Leader();
+    const auto leader = truth_.Leader();
     const NodeId leaving = tools_.DrawNode("leaving_uncut");
     if (stranded_ || !leader || leaving == *leader || !tools_.MayLeave(leaving)) return;
     tools_.Hit();

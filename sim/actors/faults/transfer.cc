@@ -10,7 +10,7 @@ class Transfer final : public Fault {
   using Fault::Fault;
   void Strike() override {
     NodeId via = tools_.DrawNode("via");
-    const auto leader = cluster_.Leader();
+    const auto leader = truth_.Leader();
     if (leader && tools_.Draw("leader", 0, 9) != 0) via = *leader;
     if (!cluster_.Running(via) || world_.Paused(via)) return;
     std::string target = "/v1/ctrl/trigger_transfer_leader";

@@ -42,7 +42,7 @@ class TrialRestore final : public Fault {
     const NodeId machine = machines_[tools_.Draw("wiped", 1, machines_.size() - 1)];
     cluster_.Crash(machine);
     cluster_.WipeDisk(machine);
-    cluster_.histories().Assign(machine, cluster_.histories().Of(machines_.front()));
+    truth_.histories().Assign(machine, truth_.histories().Of(machines_.front()));
     cluster_.Start(machine);
     WhenReady([this] { tools_.Hit("trial_refilled"); });
   }

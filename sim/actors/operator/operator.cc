@@ -26,8 +26,9 @@ Duration CapByStartTimeout(const RunOptions& options, Duration span) {
 
 }  // namespace
 
-Operator::Operator(io::World& world, const RunOptions& options, Cluster& cluster, Roster& roster, Probes& probes)
-    : world_(world), options_(options), cluster_(cluster), roster_(roster), probes_(probes) {
+Operator::Operator(io::World& world, const RunOptions& options, Cluster& cluster, GroundTruth& truth, Roster& roster,
+                   Probes& probes)
+    : world_(world), options_(options), cluster_(cluster), truth_(truth), roster_(roster), probes_(probes) {
   for (const NodeId node : cluster.nodes()) members_[node] = {.has_single = node == NodeId(1)};
   if (options.disaster != 0) return;  // Disaster runs leave the fault model, so the roster is not valid in them.
   cluster_.SetSupervisor(*this);
@@ -53,7 +54,7 @@ std::vector<Endpoint> Operator::JoinOf(NodeId machine) {
   const bool is_in_group = !roster_.IsMember(machine) && join_groups_.contains(machine);
   std::vector<NodeId> peers = is_in_group ? join_groups_.at(machine) : roster_.Members();
   // A node keeps the `join` with which it has joined, even if the first node moves or leaves.
-  const bool is_as_joined = is_in_group || (cluster_.EverJoined(machine) && !Of(machine).join_names_all);
+  const bool is_as_joined = is_in_group || (truth_.EverJoined(machine) && !Of(machine).join_names_all);
   if (options_.join_first != 0 && is_as_joined && peers.front() != machine) peers.resize(1);
   std::vector<Endpoint> join;
   for (const NodeId peer : peers) {
@@ -66,7 +67,7 @@ node::NodeOptions Operator::Configure(NodeId machine) {
   const NodeId node = cluster_.NodeOf(machine);
   const bool is_member = roster_.IsMember(machine);
   Member& member = Of(machine);
-  has_formed_ |= cluster_.DirectoryOf(machine).is_imported;
+  has_formed_ |= truth_.DirectoryOf(machine).is_imported;
   // After a move, no member may claim an empty `single` node (docs/operate/move-node.md).
   const bool has_moved = std::ranges::any_of(roster_.Members(), [this](NodeId one) {
     return cluster_.EndpointOf(one) != FirstEndpointOf(cluster_.NodeOf(one));
@@ -80,7 +81,7 @@ node::NodeOptions Operator::Configure(NodeId machine) {
   options.single = is_neighbour ? join_groups_.at(machine).front() == machine : member.has_single;
   if (!options.single && (is_neighbour || !IsRemovalRequestedOrDone(machine))) options.join = JoinOf(machine);
   // With `bootstrap_if_empty` a removed node keeps its `join`, and stays out of the cluster while it keeps its data.
-  const bool has_data = cluster_.DirectoryOf(machine).health != DirectoryHealth::kEmpty;
+  const bool has_data = truth_.DirectoryOf(machine).health != DirectoryHealth::kEmpty;
   if (options_.bootstrap_if_empty != 0 && !is_neighbour &&
       (IsRemovalRequestedOrDone(machine) ? has_data : options.single)) {
     options.join = JoinOf(machine);
@@ -116,7 +117,7 @@ void Operator::OnExit(NodeId machine, const node::Exit& exit) {
 void Operator::PollMembers() {
   roster_.TrackReplacements();
   for (const NodeId machine : roster_.Members()) {
-    has_formed_ |= cluster_.EverJoined(machine);
+    has_formed_ |= truth_.EverJoined(machine);
     FinishRejoin(machine);
     if (!is_absent_ && cluster_.Running(machine) && world_.now() >= Of(machine).visit_at) Visit(machine);
   }
@@ -148,7 +149,7 @@ void Operator::FollowAdvice(NodeId machine, const Advice& advice) {
     case kStartFormerVoter:
       for (const NodeId voter : roster_.Members()) {
         const bool is_meant = FirstEndpointOf(cluster_.NodeOf(voter)) == advice.remedy.address;
-        if (is_meant && !other && cluster_.DirectoryOf(voter).health == DirectoryHealth::kEmpty)
+        if (is_meant && !other && truth_.DirectoryOf(voter).health == DirectoryHealth::kEmpty)
           WipeAndRestart(voter, advice.remedy.address);
       }
       [[fallthrough]];
@@ -164,7 +165,7 @@ void Operator::FollowAdvice(NodeId machine, const Advice& advice) {
       if (!UpdateJoin(machine)) UpdateJoin(subject);
       return;
     case kConfirmMove:
-      if (!UpdateJoin(machine) && (is_all_up || !cluster_.HasOtherDirectory(machine)))
+      if (!UpdateJoin(machine) && (is_all_up || !truth_.HasOtherDirectory(machine)))
         ConfirmMove(machine, Probe::k_move_confirmed);
       return;
     case kConfirmPledge: {
@@ -212,7 +213,7 @@ void Operator::FollowAdvice(NodeId machine, const Advice& advice) {
 // Given two histories, the operator discards that of a foreign cluster, or that of an old export.
 bool Operator::IsDispensable(NodeId machine) const {
   const bool is_unbound = !cluster_.Running(machine) || cluster_.Find(machine)->cluster() == ClusterId();
-  return !roster_.IsInMainHistory(machine) || (is_unbound && cluster_.DirectoryOf(machine).is_imported);
+  return !roster_.IsInMainHistory(machine) || (is_unbound && truth_.DirectoryOf(machine).is_imported);
 }
 
 std::optional<NodeId> Operator::MachineAt(const Endpoint& address) const {
@@ -231,7 +232,7 @@ bool Operator::UpdateJoin(NodeId machine) {
   };
   const bool is_well = cluster_.Ready(machine) && roster_.IsInMainHistory(machine);
   const bool must_bootstrap = member.has_single && member.join.empty() && !has_formed_;
-  if (is_well || must_bootstrap || (IsRemovalRequestedOrDone(machine) && cluster_.Leader())) return false;
+  if (is_well || must_bootstrap || (IsRemovalRequestedOrDone(machine) && truth_.Leader())) return false;
   if (!cluster_.Running(machine) || world_.now() < member.started_at + CapByStartTimeout(options_, kPeerSearchTimeout))
     return false;
   const bool is_foreign = cluster_.Ready(machine) && !member.join_names_all;

@@ -16,7 +16,8 @@ namespace metasrv::sim {
 class Operator final : public Supervisor {
  public:
   // Everything borrowed outlives the operator.
-  Operator(io::World& world, const RunOptions& options, Cluster& cluster, Roster& roster, Probes& probes);
+  Operator(io::World& world, const RunOptions& options, Cluster& cluster, GroundTruth& truth, Roster& roster,
+           Probes& probes);
 
   [[nodiscard]] Roster& roster() const { return roster_; }
 
@@ -93,6 +94,7 @@ class Operator final : public Supervisor {
   io::World& world_;
   const RunOptions& options_;
   Cluster& cluster_;
+  GroundTruth& truth_;
   Roster& roster_;
   Probes& probes_;
   std::map<NodeId, Member> members_;       // by node

@@ -40,7 +40,7 @@ void Operator::BeginRemoval(NodeId machine) {
 
 void Operator::Leave(NodeId machine, NodeId via) {
   // An empty node is not asked, because it may bootstrap and answer for a cluster of its own.
-  if (!roster_.IsInMainHistory(via) || cluster_.DirectoryOf(via).health == DirectoryHealth::kEmpty) return;
+  if (!roster_.IsInMainHistory(via) || truth_.DirectoryOf(via).health == DirectoryHealth::kEmpty) return;
   world_.Note("the operator asks " + Name(via) + " to remove " + Name(machine));
   Member& member = Of(machine);
   ++member.open_removals;

@@ -90,8 +90,6 @@ node::NodeOptions Rescue::Configure(NodeId machine) {
 }
 
 void Rescue::OnExit(NodeId machine, const node::Exit& exit) {
-  probes_.Hit(Probe::k_divergence_detected, exit.reason == ExitReason::kContradicted ? 1 : 0);
-  check_.OnExit(machine, exit);
   exit_remedies_[machine] = {exit.remedy};
   const auto pause = static_cast<std::int64_t>(world_.draws().Between(kRestart, io::ActorOf(machine), 100, 2000));
   world_.After(Duration::Millis(pause), [this, machine] { cluster_.Start(machine); });

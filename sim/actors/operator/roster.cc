@@ -12,7 +12,8 @@ namespace {
 
 // Returns whether the other voter of a two-voter cluster has replaced `directory` in its log. That voter is in every
 // quorum, so the replacement is final even before it is committed.
-bool IsReplacedInPair(Cluster& cluster, const Directory& directory, const std::vector<Membership>& memberships) {
+bool IsReplacedInPair(Cluster& cluster, const GroundTruth& truth, const Directory& directory,
+                      const std::vector<Membership>& memberships) {
   return std::ranges::any_of(cluster.ids(), [&](NodeId other) {
     if (cluster.NodeOf(other) == directory.node || !cluster.Running(other)) return false;
     const Membership& own = cluster.Find(other)->raft().membership();
@@ -21,7 +22,7 @@ bool IsReplacedInPair(Cluster& cluster, const Directory& directory, const std::v
     };
     const auto has_other = [&](const NodeSet& voters) { return Contains(voters, cluster.NodeOf(other)); };
     return own.Voters().size() == 2 && own.IsVoter(directory.node) && std::ranges::all_of(own.configs, has_other) &&
-           std::ranges::any_of(memberships, is_own) && HoldsVote(cluster.DirectoryOf(other), own) &&
+           std::ranges::any_of(memberships, is_own) && HoldsVote(truth.DirectoryOf(other), own) &&
            !HoldsVote(directory, own);
   });
 }
@@ -51,12 +52,12 @@ std::vector<Membership> WithoutForkParents(const std::vector<Membership>& member
 
 }  // namespace
 
-Roster::Roster(io::World& world, Cluster& cluster, Verdict& verdict, Probes& probes)
-    : world_(world), cluster_(cluster), verdict_(verdict), probes_(probes) {
+Roster::Roster(io::World& world, Cluster& cluster, GroundTruth& truth, Verdict& verdict, Probes& probes)
+    : world_(world), cluster_(cluster), truth_(truth), verdict_(verdict), probes_(probes) {
   for (const NodeId node : cluster.nodes()) members_[node] = {node};
 }
 
-Judges& Roster::checkers() const { return cluster_.histories().main().checkers; }
+Replicas& Roster::replicas() const { return truth_.histories().main().replicas; }
 
 std::vector<NodeId> Roster::Members() const {
   std::vector<NodeId> machines;
@@ -65,7 +66,7 @@ std::vector<NodeId> Roster::Members() const {
 }
 
 Situation Roster::situation() const {
-  Situation situation = cluster_.SituationOf(cluster_.histories().main());
+  Situation situation = truth_.SituationOf(truth_.histories().main());
   for (const auto& [node, member] : members_) {
     if (member.removal != Removal::kNone) situation.leaving.push_back(node);
   }
@@ -85,9 +86,9 @@ bool Roster::Tolerates(Hazard hazard, const NodeSet& machines) const {
 }
 
 bool Roster::HasUnclaimedBootstrap() const {
-  const auto table = checkers().history().Nodes();
+  const auto table = replicas().history().Nodes();
   return std::ranges::any_of(Members(), [&](NodeId machine) {
-    const Branch& branch = cluster_.histories().Of(machine);
+    const Branch& branch = truth_.histories().Of(machine);
     const NodeId node = cluster_.NodeOf(machine);
     const bool is_claimed = IsInAllMemberships(node) && table.contains(node) &&
                             node::EndpointOf(table.at(node)) == cluster_.EndpointOf(machine);
@@ -96,35 +97,35 @@ bool Roster::HasUnclaimedBootstrap() const {
 }
 
 bool Roster::IsInAllMemberships(NodeId node) const {
-  return std::ranges::all_of(checkers().Memberships(),
+  return std::ranges::all_of(replicas().Memberships(),
                              [&](const Membership& members) { return members.Contains(node); });
 }
 
-bool Roster::IsInMainHistory(NodeId machine) const { return cluster_.histories().InMain(machine); }
+bool Roster::IsInMainHistory(NodeId machine) const { return truth_.histories().InMain(machine); }
 
 bool Roster::IsInProduction(NodeId machine) const {
   if (!cluster_.Running(machine) || !IsInMainHistory(machine)) return false;
   const auto has_id = [&](const Membership& one) { return one.identity.cluster == cluster_.Find(machine)->cluster(); };
-  return std::ranges::any_of(WithoutForkParents(checkers().Memberships()), has_id);
+  return std::ranges::any_of(WithoutForkParents(replicas().Memberships()), has_id);
 }
 
 bool Roster::MayHoldVote(NodeId machine) const {
-  const Directory directory = cluster_.DirectoryOf(machine);
+  const Directory directory = truth_.DirectoryOf(machine);
   if (directory.health == DirectoryHealth::kEmpty) return false;
   const auto holds = [&](const Membership& membership) { return HoldsVote(directory, membership); };
-  const std::vector<Membership> memberships = checkers().Memberships();
+  const std::vector<Membership> memberships = replicas().Memberships();
   return IsInMainHistory(machine) && std::ranges::any_of(memberships, holds) &&
-         !IsReplacedInPair(cluster_, directory, memberships);
+         !IsReplacedInPair(cluster_, truth_, directory, memberships);
 }
 
 // A node's member is the machine that holds its vote. If none does, it is the machine at the node's recorded address.
 void Roster::TrackReplacements() {
   if (cluster_.copy_count() == 0) return;
-  const std::vector<Membership> memberships = checkers().Memberships();
+  const std::vector<Membership> memberships = replicas().Memberships();
   if (memberships.empty()) return;
-  const auto table = checkers().history().Nodes();
+  const auto table = replicas().history().Nodes();
   const auto holds_vote = [&](NodeId machine) {
-    return IsInMainHistory(machine) && HoldsVote(cluster_.DirectoryOf(machine), memberships.front());
+    return IsInMainHistory(machine) && HoldsVote(truth_.DirectoryOf(machine), memberships.front());
   };
   for (const NodeId machine : cluster_.ids()) {
     const NodeId node = cluster_.NodeOf(machine);
@@ -142,10 +143,10 @@ void Roster::Retire(NodeId machine) {
 }
 
 void Roster::CheckEmptying(NodeId machine) {
-  const Directory directory = cluster_.DirectoryOf(machine);
+  const Directory directory = truth_.DirectoryOf(machine);
   const auto holds = [&](const Membership& membership) { return HoldsVote(directory, membership); };
   const bool is_needed = MayHoldVote(machine) && directory.health == DirectoryHealth::kSound &&
-                         std::ranges::any_of(WithoutForkParents(checkers().Memberships()), holds);
+                         std::ranges::any_of(WithoutForkParents(replicas().Memberships()), holds);
   if (is_needed && !Tolerates(Hazard::kLoss, {machine}))
     verdict_.Broken(kAdviceIsSafe, Name(machine) + " holds a vote");
 }

@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include "sim/cluster/cluster.h"
+#include "sim/checkers/truth/ground_truth.h"
 
 namespace metasrv::sim {
 
@@ -20,7 +20,7 @@ class Roster {
   enum class Removal : std::uint8_t { kNone, kRequested, kDone, kRejoining };
 
   // Everything borrowed outlives the roster.
-  Roster(io::World& world, Cluster& cluster, Verdict& verdict, Probes& probes);
+  Roster(io::World& world, Cluster& cluster, GroundTruth& truth, Verdict& verdict, Probes& probes);
 
   [[nodiscard]] NodeId MemberOf(NodeId node) const { return members_.at(node).machine; }
   // Returns the member machine of each node, ordered by node id.
@@ -61,12 +61,13 @@ class Roster {
     Removal removal = Removal::kNone;
   };
 
-  [[nodiscard]] Judges& checkers() const;
+  [[nodiscard]] Replicas& replicas() const;
   // Returns whether the directory holds a vote in a membership that is committed or may still be.
   [[nodiscard]] bool MayHoldVote(NodeId machine) const;
 
   io::World& world_;
   Cluster& cluster_;
+  GroundTruth& truth_;
   Verdict& verdict_;
   Probes& probes_;
   std::map<NodeId, Member> members_;  // by node

@@ -9,6 +9,7 @@
 #include "node/client_api.h"
 #include "sim/actors/workload/api_clients.h"
 #include "sim/actors/workload/command_maker.h"
+#include "sim/checkers/truth/api_ledger.h"
 #include "sim/checkers/truth/oracle.h"
 #include "sim/cluster/api_port.h"
 

@@ -47,7 +47,7 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
       : owner_(owner),
         client_(client),
         node_(node),
-        epoch_(owner.cluster_.histories().Epoch(node)),
+        epoch_(owner.checkers_.histories().Epoch(node)),
         operation_(operation) {
     plan_.who = "watch " + std::to_string(owner.clients_[client].turns) + " of client " + std::to_string(client) +
                 " on n" + std::to_string(node.value());
@@ -78,24 +78,24 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
   // Once the response headers have arrived, the client must receive every later change (grpc-api.md §1.3).
   void OnHead() override {
     if (owner_.ordinary_ != nullptr) owner_.ordinary_->OnWaited(plan_.who, requested_at_, owner_.world_.now());
-    if (dropped_ || owner_.cluster_.histories().Epoch(node_) != epoch_) return;
-    const auto began = owner_.cluster_.api_ledger().watches.find(operation_);
-    if (began == owner_.cluster_.api_ledger().watches.end()) {
+    if (dropped_ || owner_.checkers_.histories().Epoch(node_) != epoch_) return;
+    const auto began = owner_.checkers_.ledger().watches.find(operation_);
+    if (began == owner_.checkers_.ledger().watches.end()) {
       // The node could not begin the watch, and will end it right after these headers.
       is_declined_ = true;
       if (plan_.flush) owner_.verdict_.Broken(kWatchFlush, plan_.who + " gets headers, and no initial flush");
       return;
     }
     plan_.start = began->second;
-    if (owner_.checkers_.history().IsImported(plan_.start)) return;
-    change_checker_.emplace(plan_, owner_.checkers_.history(), owner_.verdict_);
+    if (owner_.replicas_.history().IsImported(plan_.start)) return;
+    change_checker_.emplace(plan_, owner_.replicas_.history(), owner_.verdict_);
   }
   void OnMessage(std::string_view message) override {
     meta::WatchResponse response;
     CHECK(response.ParseFromArray(message.data(), static_cast<int>(message.size())));
     CHECK(!is_declined_);
     if (dropped_ || !change_checker_ || !IsTrusted()) return;
-    change_checker_->OnMessage(response, owner_.checkers_.history().end());
+    change_checker_->OnMessage(response, owner_.replicas_.history().end());
     if (!response.has_event() || response.is_initialization()) return;
     owner_.probes_.Hit(Probe::k_watch_event);
     if (owner_.ordinary_ != nullptr)
@@ -113,8 +113,8 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
   // Returns false if the node has left the main history, or a fault has corrupted its state. Its events cannot be
   // checked then.
   [[nodiscard]] bool IsTrusted() const {
-    return owner_.cluster_.histories().Epoch(node_) == epoch_ &&
-           !owner_.checkers_.WasRotten(owner_.cluster_.NodeOf(node_), plan_.start) && !owner_.verdict_.failed();
+    return owner_.checkers_.histories().Epoch(node_) == epoch_ &&
+           !owner_.replicas_.WasCorrupt(owner_.cluster_.NodeOf(node_), plan_.start) && !owner_.verdict_.failed();
   }
 
   ApiWatchers& owner_;
@@ -125,12 +125,12 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
   const Instant requested_at_ = owner_.world_.now();
   WatchPlan plan_;
   std::shared_ptr<net::ClientCall> call_;
-  std::optional<WatchJudge> change_checker_;  // set once the watch has begun
+  std::optional<WatchChecker> change_checker_;  // set once the watch has begun
   bool dropped_ = false;
   bool is_declined_ = false;
 };
 
-ApiWatchers::ApiWatchers(io::World& world, const RunOptions& options, Cluster& cluster, Judges& checkers,
+ApiWatchers::ApiWatchers(io::World& world, const RunOptions& options, Cluster& cluster, Checkers& checkers,
                          Verdict& verdict, Probes& probes, OrdinaryCheck* ordinary)
     : world_(world),
       options_(options),
@@ -172,7 +172,7 @@ void ApiWatchers::Open(std::size_t index) {
   const std::uint64_t turn = ++client.turns;
   const bool is_alike = options_.same_watches != 0;
   const NodeId node = cluster_.ids()[is_alike ? 0 : prng.Below(cluster_.ids().size())];
-  if (!cluster_.histories().InMain(node)) return ScheduleOpen(index);
+  if (!checkers_.histories().InMain(node)) return ScheduleOpen(index);
   node::KeyRange range = DrawWatchRange(prng, options_.keys);
   if (is_alike) range = {"k/", prng.Chance(300'000) ? "k/" + std::to_string(options_.keys / 2) : "k0"};
   meta::WatchRequest request;
@@ -182,7 +182,7 @@ void ApiWatchers::Open(std::size_t index) {
   request.set_initial_flush(is_alike || prng.Chance(500'000));
   const bool is_slow = prng.Chance(static_cast<std::uint32_t>(options_.watch_slow_ppm));
   const std::uint64_t lifetime_ms = options_.watch_life_max_ms == 0 ? 0 : prng.Between(1, options_.watch_life_max_ms);
-  const std::uint64_t operation = cluster_.api_ledger().NewOperation();
+  const std::uint64_t operation = cluster_.NewOperation();
   client.watch = std::make_shared<Watch>(*this, index, node, operation, request);
   ApiClients& connections = is_slow ? slow_api_ : api_;
   connections.Open(node, {.operation = operation, .method = "Watch", .messages = {request.SerializeAsString()}},

@@ -9,8 +9,8 @@
 #include "sim/base/options.h"
 #include "sim/base/probes.h"
 #include "sim/base/verdict.h"
+#include "sim/checkers/checkers.h"
 #include "sim/checkers/ordinary_check.h"
-#include "sim/checkers/truth/judges.h"
 #include "sim/cluster/cluster.h"
 
 namespace metasrv::sim {
@@ -20,7 +20,7 @@ namespace metasrv::sim {
 class ApiWatchers {
  public:
   // Everything borrowed outlives this. `ordinary` is null unless the run has only ordinary events.
-  ApiWatchers(io::World& world, const RunOptions& options, Cluster& cluster, Judges& checkers, Verdict& verdict,
+  ApiWatchers(io::World& world, const RunOptions& options, Cluster& cluster, Checkers& checkers, Verdict& verdict,
               Probes& probes, OrdinaryCheck* ordinary);
   ~ApiWatchers();
   ApiWatchers(const ApiWatchers&) = delete;
@@ -52,7 +52,8 @@ class ApiWatchers {
   io::World& world_;
   const RunOptions& options_;
   Cluster& cluster_;
-  Judges& checkers_;
+  Checkers& checkers_;
+  Replicas& replicas_ = checkers_.histories().main().replicas;
   Verdict& verdict_;
   Probes& probes_;
   OrdinaryCheck* const ordinary_;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "io/sim/sim_clock.h"
+#include "sim/checkers/backups/backup_check.h"
 #include "sim/checkers/backups/import_check.h"
 #include "sim/checkers/backups/line_check.h"
 #include "sim/checkers/tools/past_check.h"
@@ -29,11 +30,12 @@ constexpr std::uint64_t kLargeSampleRate = 8;
 
 }  // namespace
 
-BackupClient::BackupClient(io::World& world, const RunOptions& options, Cluster& cluster, Verdict& verdict,
-                           Probes& probes, Checks checks)
+BackupClient::BackupClient(io::World& world, const RunOptions& options, Cluster& cluster, Checkers& checkers,
+                           Verdict& verdict, Probes& probes, Checks checks)
     : world_(world),
       options_(options),
       cluster_(cluster),
+      checkers_(checkers),
       verdict_(verdict),
       probes_(probes),
       checks_(checks),
@@ -41,7 +43,7 @@ BackupClient::BackupClient(io::World& world, const RunOptions& options, Cluster&
 
 void BackupClient::Take(NodeId node, Done done) {
   constexpr std::array<std::uint64_t, 5> kChunkSizes = {0, 1, 3, 33, 1000};
-  const std::uint64_t operation = cluster_.api_ledger().NewOperation();
+  const std::uint64_t operation = cluster_.NewOperation();
   Prng prng(world_.draws().RawAt(kBackupPlan, 0, operation));
   const bool is_v1 = prng.Below(2) == 0;
   meta::ExportRequest request;
@@ -52,7 +54,7 @@ void BackupClient::Take(NodeId node, Done done) {
   MaybeCancelEarly(call, options_, prng);
   api_.Ask(node, std::move(call),
            [this, operation, chunk_lines, prng, done = std::move(done)](const auto& end, const auto& chunks) {
-             const auto began = cluster_.api_ledger().exports.extract(operation);
+             const auto began = checkers_.ledger().exports.extract(operation);
              if (!end.status.ok() || began.empty()) return done(std::nullopt);
              done(Check(chunks, chunk_lines, began.mapped(), prng));
            });
@@ -74,8 +76,8 @@ std::vector<std::string> BackupClient::Check(const std::vector<std::string>& chu
   probes_.Hit(Probe::k_backup_compared);
   began.expected.Check(lines, verdict_);
   if (checks_ == Checks::kLines) return lines;
-  History& history = began.branch->checkers.history();
-  if (!verdict_.failed()) JudgeBackup(lines, history, verdict_);
+  History& history = began.branch->replicas.history();
+  if (!verdict_.failed()) CheckBackup(lines, history, verdict_);
   if (verdict_.failed()) return lines;
   const bool replays = options_.named_ppm == 0 && prng.Below(2) == 0;
   if (replays) {

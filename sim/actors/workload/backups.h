@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "sim/actors/workload/api_clients.h"
+#include "sim/checkers/checkers.h"
 #include "sim/cluster/cluster.h"
 
 namespace metasrv::sim {
@@ -20,8 +21,8 @@ class BackupClient {
   enum class Checks : std::uint8_t { kLines, kLinesAndTools };
 
   // Everything borrowed outlives this.
-  BackupClient(io::World& world, const RunOptions& options, Cluster& cluster, Verdict& verdict, Probes& probes,
-               Checks checks = Checks::kLinesAndTools);
+  BackupClient(io::World& world, const RunOptions& options, Cluster& cluster, Checkers& checkers, Verdict& verdict,
+               Probes& probes, Checks checks = Checks::kLinesAndTools);
 
   // `lines` is nullopt if the call has failed, or the node's state is known to be corrupt.
   using Done = std::function<void(std::optional<std::vector<std::string>> lines)>;
@@ -35,6 +36,7 @@ class BackupClient {
   io::World& world_;
   const RunOptions& options_;
   Cluster& cluster_;
+  Checkers& checkers_;
   Verdict& verdict_;
   Probes& probes_;
   const Checks checks_;

@@ -53,7 +53,7 @@ void SimpleClient::BeginWatch(NodeId node, std::function<void()> done) {
 }
 
 void SimpleClient::Ask(NodeId node, ApiCall call, int tries_left, ApiClients::Answered done) {
-  call.operation = cluster_.api_ledger().NewOperation();
+  call.operation = cluster_.NewOperation();
   api_.Ask(node, call, [this, node, call, tries_left, done = std::move(done)](const auto& end, const auto& messages) {
     const bool is_answered = end.is_from_server && end.status.code != net::Code::kUnauthenticated;
     if (is_answered || tries_left == 1) return done(end, messages);

@@ -20,18 +20,19 @@ constexpr std::uint64_t kLullThinkMaxMs = 6;
 
 }  // namespace
 
-Workload::Workload(io::World& world, const RunOptions& options, Cluster& cluster, Verdict& verdict, Probes& probes,
-                   OrdinaryCheck* ordinary)
+Workload::Workload(io::World& world, const RunOptions& options, Cluster& cluster, Checkers& checkers, Verdict& verdict,
+                   Probes& probes, OrdinaryCheck* ordinary)
     : world_(world),
       options_(options),
       cluster_(cluster),
-      histories_(cluster.histories()),
+      checkers_(checkers),
+      histories_(checkers.histories()),
       verdict_(verdict),
       probes_(probes),
       ordinary_(ordinary),
       maker_(options),
       clients_(options.clients),
-      exports_(world, options, cluster, verdict, probes, BackupClient::Checks::kLines),
+      exports_(world, options, cluster, checkers, verdict, probes, BackupClient::Checks::kLines),
       api_(world, cluster.streams(), options) {
   if (options.peer_streams != 0) tools_.emplace(world, options, cluster);
 }
@@ -46,7 +47,7 @@ void Workload::Start() {
 void Workload::SwitchOn(const std::string& feature) {
   constexpr Duration kPause = Duration::Millis(300);
   if (stopped_ || switched_on_.contains(feature)) return;
-  if (const auto leader = cluster_.Leader()) {
+  if (const auto leader = checkers_.truth().Leader()) {
     cluster_.admin().Get(*leader, "/v1/features/set?enable=true&feature=" + feature,
                          [this, leader, feature](const AdminReply& reply) {
                            if (reply.status == 200 && histories_.InMain(*leader)) switched_on_.insert(feature);
@@ -160,10 +161,10 @@ void Workload::SendRead(NodeId node, const ReadPlan& plan, std::function<void(bo
 
 void Workload::FinishRead(Branch& branch, Oracle::Token token, const ReadPlan& plan, const ReadSeen& seen) {
   probes_.Hit(Probe::k_read_served);
-  if (plan.pause_max_ms > 0 && seen.applied_end < branch.checkers.history().end()) probes_.Hit(Probe::k_read_streamed);
+  if (plan.pause_max_ms > 0 && seen.applied_end < branch.replicas.history().end()) probes_.Hit(Probe::k_read_streamed);
   for (const auto& [key, record] : seen.gets) {
     maker_.Learn(key, record);
-    if (!record && branch.checkers.history().RecordAt(key, seen.applied_end)) probes_.Hit(Probe::k_read_hid_expired);
+    if (!record && branch.replicas.history().RecordAt(key, seen.applied_end)) probes_.Hit(Probe::k_read_hid_expired);
   }
   for (const ReadSeen::List& list : seen.lists) {
     if (list.limit > 0 && list.items.size() == list.limit) probes_.Hit(Probe::k_list_cut_short);
@@ -240,7 +241,7 @@ void Workload::ReadOnce(NodeId node, const ReadPlan& plan, std::function<void()>
   });
 }
 
-void Workload::JudgeOverdue(Duration limit) {
+void Workload::CheckOverdue(Duration limit) {
   for (const auto& [token, since] : pending_) {
     if (world_.now() - since > limit) histories_.main().oracle.OnOverdue(token);
   }

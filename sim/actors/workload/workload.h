@@ -11,6 +11,7 @@
 #include "sim/actors/workload/command_maker.h"
 #include "sim/base/options.h"
 #include "sim/base/probes.h"
+#include "sim/checkers/checkers.h"
 #include "sim/checkers/ordinary_check.h"
 #include "sim/checkers/truth/oracle.h"
 #include "sim/cluster/cluster.h"
@@ -25,8 +26,8 @@ struct ApiWriteEnd;
 class Workload {
  public:
   // Everything borrowed outlives the workload. `ordinary` is null unless the run has only ordinary events.
-  Workload(io::World& world, const RunOptions& options, Cluster& cluster, Verdict& verdict, Probes& probes,
-           OrdinaryCheck* ordinary);
+  Workload(io::World& world, const RunOptions& options, Cluster& cluster, Checkers& checkers, Verdict& verdict,
+           Probes& probes, OrdinaryCheck* ordinary);
 
   void Start();
   // No client asks anything more.
@@ -48,7 +49,9 @@ class Workload {
   void SendRead(const ApiRoute& route, const ReadPlan& plan, Oracle::Token token, Ended done);
 
   // Reports requests that a living node has kept for longer than `limit`.
-  void JudgeOverdue(Duration limit);
+  void CheckOverdue(Duration limit);
+  // Returns the oracle of the main history.
+  [[nodiscard]] const Oracle& oracle() const { return histories_.main().oracle; }
   [[nodiscard]] std::uint64_t pending_count() const { return pending_.size(); }
 
  private:
@@ -99,6 +102,7 @@ class Workload {
   io::World& world_;
   const RunOptions& options_;
   Cluster& cluster_;
+  Checkers& checkers_;
   Histories& histories_;
   Verdict& verdict_;
   Probes& probes_;

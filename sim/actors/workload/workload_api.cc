@@ -64,7 +64,7 @@ void Workload::SendWrite(const ApiRoute& route, const pb::Command& command, Orac
        [this, node, epoch = histories_.Epoch(node), token, command, as_tool, done = std::move(done)](
            const auto& end, const auto& messages) {
          ApiWriteEnd ended = ToWriteEnd(command, as_tool, end, messages);
-         if (const auto entry = cluster_.api_ledger().entries.extract(token)) ended.result.entry = entry.mapped();
+         if (const auto entry = checkers_.ledger().entries.extract(token)) ended.result.entry = entry.mapped();
          probes_.Hit(Probe::k_api_not_reached, end.may_have_run ? 0 : 1);
          EndApiWrite(histories_.OfWrite(token, node, epoch), token, command, ended);
          done(end, ended.result.ok());
@@ -105,7 +105,7 @@ void Workload::SendRead(const ApiRoute& route, const ReadPlan& plan, Oracle::Tok
 
 bool Workload::FinishApiRead(Oracle::Token token, const ReadPlan& plan, bool is_text,
                              const std::vector<std::string>& messages) {
-  const auto served = cluster_.api_ledger().reads.extract(token);
+  const auto served = checkers_.ledger().reads.extract(token);
   if (served.empty() || !served.mapped().is_trusted) return false;
   Branch& branch = *served.mapped().branch;
   ReadSeen seen = ToReadSeen(plan, served.mapped(), is_text ? std::vector<std::string>() : messages);

@@ -114,7 +114,7 @@ void ArchiveCheck::NoteAbandonedEntries(const archive::LogObject& log) {
 void ArchiveCheck::CheckOrigin(const archive::Origin& origin) {
   const Branch* const branch = histories_.Find(origin.cluster);
   if (branch == nullptr) return verdict_.Broken(kArchivedIsCommitted, NameOf(origin) + " belongs to no cluster");
-  const bool is_copy = branch->parent != nullptr || branch->checkers.history().IsImported(LogIndex());
+  const bool is_copy = branch->parent != nullptr || branch->replicas.history().IsImported(LogIndex());
   if (is_copy && !origin.parent) return verdict_.Broken(kOriginIsRecorded, NameOf(origin));
   // A cluster that was lost before this run is known only from its archive, so the origin must name its history.
   const bool is_of_lost = is_copy && options_.if_empty != 0 && origin.parent->cluster != ClusterId() &&
@@ -140,14 +140,14 @@ void ArchiveCheck::CheckParents(const archive::Catalog& catalog) {
 
 void ArchiveCheck::CheckLogObject(const archive::LogObject& log) {
   probes_.Hit(Probe::k_archive_log_object);
-  const Judges& checkers = histories_.Find(log.history.cluster)->checkers;
+  const Replicas& replicas = histories_.Find(log.history.cluster)->replicas;
   const auto content = archive::ReadLog(BucketOf(*store_, log.history), log);
   if (!content) return verdict_.Broken(kArchivedIsCommitted, content.error().detail);
   for (const auto& [entry, time] : content->entries) {
     const LogIndex index = entry.id.index;
     if (log.tier == archive::Tier::kMerged && abandoned_entries_.contains(entry.id)) continue;
-    if (index >= std::min(checkers.committed_end(), checkers.history().end()) ||
-        checkers.history().At(index).id != entry.id) {
+    if (index >= std::min(replicas.committed_end(), replicas.history().end()) ||
+        replicas.history().At(index).id != entry.id) {
       return verdict_.Broken(kArchivedIsCommitted, ToString(entry.id) + " in " + NameOf(log));
     }
   }
@@ -299,7 +299,7 @@ LogIndex ArchiveCheck::ArchivedEnd(const archive::HistoryId& history) const {
 LogIndex ArchiveCheck::LastWrite(ClusterId cluster) const {
   const Branch* branch = histories_.Find(cluster);
   if (branch == nullptr) return {};
-  const History& history = branch->checkers.history();
+  const History& history = branch->replicas.history();
   for (LogIndex end = history.end(); end > history.begin(); end = end.Prev()) {
     if (history.At(end.Prev()).reply.ByteSizeLong() > 0) return end.Prev();
   }

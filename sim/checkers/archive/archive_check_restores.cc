@@ -12,6 +12,7 @@
 #include "io/sim/sim_clock.h"
 #include "sim/checkers/archive/archive_check.h"
 #include "sim/checkers/archive/intervals.h"
+#include "sim/checkers/backups/backup_check.h"
 #include "sim/checkers/rows_check.h"
 #include "sim/checkers/tools/past_check.h"
 #include "sim/checkers/truth/histories.h"
@@ -54,7 +55,7 @@ LogIndex ExpectedIndex(const History& history, const archive::Interval& interval
 // Checks that a corrupt state has not become a full backup, because retention would delete good backups in its favour.
 void ArchiveCheck::CheckFullBackup(const archive::FullBackup& full) {
   probes_.Hit(Probe::k_archive_full);
-  if (!histories_.Find(full.history.cluster)->checkers.WasRotten(std::nullopt) || expects_corruption_) return;
+  if (!histories_.Find(full.history.cluster)->replicas.WasCorrupt(std::nullopt) || expects_corruption_) return;
   if (!bucket_.objects().contains(RequestsNameOf(full))) return;
   sm::MemStore rows;
   const auto replayed =
@@ -104,7 +105,7 @@ void ArchiveCheck::RestoreDespiteCorruption(const archive::HistoryId& history, L
       sm::MemStore rows;
       const auto replayed = ReplayInto(rows, BucketOf(*store_, history), archive::PlanFrom(*interval, base, target));
       if (replayed && replayed->index == index)
-        return JudgeBackup(LinesOf(rows), histories_.Find(history.cluster)->checkers.history(), verdict_);
+        return CheckBackup(LinesOf(rows), histories_.Find(history.cluster)->replicas.history(), verdict_);
       error = replayed ? "the replay ends elsewhere" : replayed.error().detail;
     }
   }
@@ -163,7 +164,7 @@ void ArchiveCheck::CheckIntervalChoice(const archive::Catalog& catalog, const ar
   named.history = interval.history().tag;
   const auto chosen = archive::FindIntervals(catalog, named);
   demand(chosen.size() == 1 && chosen.front()->history() == interval.history(), "--history chooses another history");
-  const IssuedSeqs& used = histories_.Find(interval.history().cluster)->checkers.history().issued_seqs();
+  const IssuedSeqs& used = histories_.Find(interval.history().cluster)->replicas.history().issued_seqs();
   demand(used.AreClearOf(archive::SeqAfterRestore(catalog).value()), "a restore would use a seq again");
 }
 
@@ -178,16 +179,16 @@ void ArchiveCheck::RunTools(const archive::Interval& interval) {
   io::SimBucket copy;
   copy.Load(std::move(objects));
   machine.backends().open_store = [&copy](const std::string& /*url*/, io::ObjectAccess) { return copy.Connect(); };
-  const Judges& checkers = histories_.Find(interval.history().cluster)->checkers;
-  ctl::SourceOptions source{
-      .url = "sim://bucket",
-      .history = ShortName(interval.history()),
-      .ignore_state_hash = checkers.WasRotten(std::nullopt, interval.fulls.front().at.index, interval.to.index.Next())};
+  const Replicas& replicas = histories_.Find(interval.history().cluster)->replicas;
+  ctl::SourceOptions source{.url = "sim://bucket",
+                            .history = ShortName(interval.history()),
+                            .ignore_state_hash = replicas.WasCorrupt(std::nullopt, interval.fulls.front().at.index,
+                                                                     interval.to.index.Next())};
   for (std::size_t i = 0; i < keys_.size(); ++i) {
     if (keys_[i].id() != interval.history().key_id) continue;
     CHECK(io::ReplaceFile(machine.files(), source.key_files.emplace_back("/var/key"), KeyText(i)).has_value());
   }
-  PastCheck(checkers.history(), machine, verdict_, probes_).Run(source, interval.from().index, interval.to.index);
+  PastCheck(replicas.history(), machine, verdict_, probes_).Run(source, interval.from().index, interval.to.index);
 }
 
 // Restores with a truncated, missing or changed object, or with a wrong key. The restore must fail or be correct.
@@ -215,7 +216,7 @@ void ArchiveCheck::RestoreFromCorruptCopy(const archive::Interval& interval) {
   // hold the same entries as the lost one.
   const bool may_pass = kind > 2 || (kind < 2 && archive::ParseLogName(name));
   if (!may_pass || replayed->index != interval.to.index) return verdict_.Broken(kCorruptArchiveIsRefused, name);
-  JudgeBackup(LinesOf(rows), histories_.Find(interval.history().cluster)->checkers.history(), verdict_);
+  CheckBackup(LinesOf(rows), histories_.Find(interval.history().cluster)->replicas.history(), verdict_);
 }
 
 archive::Target ArchiveCheck::DrawTarget(const archive::Interval& interval) {
@@ -225,13 +226,13 @@ archive::Target ArchiveCheck::DrawTarget(const archive::Interval& interval) {
   const LogIndex index(between(interval.from().index.value(), interval.to.index.value()));
   if (between(0, 2) == 0) return {.index = index};
   // Choose the log time of an entry, or a millisecond before or after it, to expose off-by-one errors.
-  const History& history = histories_.Find(interval.history().cluster)->checkers.history();
+  const History& history = histories_.Find(interval.history().cluster)->replicas.history();
   const WallMillis time(history.At(index).log_time + between(0, 2) - 1);
   return {.time = std::clamp(time, interval.from().time, interval.to.time)};
 }
 
 void ArchiveCheck::Restore(io::ObjectStore& objects, const archive::Interval& interval, const archive::Target& target) {
-  Judges& checkers = histories_.Find(interval.history().cluster)->checkers;
+  Replicas& replicas = histories_.Find(interval.history().cluster)->replicas;
   const auto bases = archive::BasesFor(interval, target);
   const archive::FullBackup& base = bases[world_.draws().Between(kArchivePoint, 0, 0, bases.size() - 1)];
   const auto broken = [&](const std::string& what) { verdict_.Broken(kArchiveRestores, NameOf(base) + ": " + what); };
@@ -240,16 +241,16 @@ void ArchiveCheck::Restore(io::ObjectStore& objects, const archive::Interval& in
   if (!replayed) return broken(replayed.error().detail);
   // A leader with a corrupt state archives a wrong state hash. The replay must still give the right records, which is
   // checked below.
-  if (!replayed->mismatches.empty() && !checkers.WasRotten(std::nullopt, base.at.index, replayed->index.Next()))
+  if (!replayed->mismatches.empty() && !replicas.WasCorrupt(std::nullopt, base.at.index, replayed->index.Next()))
     return broken("hash of " + replayed->mismatches.front());
-  const LogIndex expected = ExpectedIndex(checkers.history(), interval, target);
+  const LogIndex expected = ExpectedIndex(replicas.history(), interval, target);
   if (replayed->index != expected) {
     return broken("ends at " + std::to_string(replayed->index.value()) + ", not " + std::to_string(expected.value()));
   }
   if (replayed->seq > interval.to.seq) return broken("has used a seq that the names do not show");
-  JudgeBackup(LinesOf(store), checkers.history(), verdict_);
+  CheckBackup(LinesOf(store), replicas.history(), verdict_);
   CheckRowsAgree(store, "after the replay of " + NameOf(base), verdict_);
-  if (replayed->time.value() != checkers.history().At(expected).log_time) return broken("reports another time");
+  if (replayed->time.value() != replicas.history().At(expected).log_time) return broken("reports another time");
   if (replayed->seq != DecodeRows(store).state.last_seq) return broken("reports another seq");
   probes_.Hit(target.time ? Probe::k_archive_restored_to_time : Probe::k_archive_restored);
 }

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <vector>
 
-#include "common/check.h"
 #include "peer.pb.h"
 #include "sim/base/verdict.h"
 #include "sm/read.h"
@@ -32,9 +31,10 @@ void DisasterCheck::Reset(NodeId node, const std::optional<LogChains::State>& st
   chains_.Reset(node, state, later_entries);
 }
 
-void DisasterCheck::OnExit(NodeId machine, const node::Exit& exit) {
-  if (exit.reason == ExitReason::kContradicted && Contains(majority_, machine))
-    verdict_.Broken(kMajorityServesOn, Name(machine) + ": " + exit.text);
+void DisasterCheck::OnExiting(NodeId machine, const std::optional<node::Exit>& failure) {
+  if (!failure || failure->reason != ExitReason::kContradicted) return;
+  probes_.Hit(Probe::k_divergence_detected);
+  if (Contains(majority_, machine)) verdict_.Broken(kMajorityServesOn, Name(machine) + ": " + failure->text);
 }
 
 void DisasterCheck::OnImported(const DiskImage& image) {
@@ -42,16 +42,15 @@ void DisasterCheck::OnImported(const DiskImage& image) {
   if (const auto last = sm::ReadLastApplied(state)) chains_.BeginWith({*last, SumOfRows(state)});
 }
 
-void DisasterCheck::OnOpened(NodeId node, std::uint32_t /*incarnation*/, const io::LogContents& /*log*/,
-                             const std::optional<StateSeen>& state) {
+void DisasterCheck::OnOpened(NodeId node, const OpenedStores& stores) {
   served_ends_.erase(node);
+  if (stores.lost_state != nullptr) return OnOpenedOutline(node, stores.log, *stores.lost_state);
+  const std::optional<StateSummary>& state = stores.state;
   if (state) chains_.OnFound({state->last, state->row_sum});
   Reset(node, state ? std::optional(LogChains::State(state->last, state->row_sum)) : std::nullopt);
 }
 
-void DisasterCheck::OnOpenedOutline(NodeId node, std::uint32_t /*incarnation*/, const io::LogContents& log,
-                                    const std::optional<StateSeen>& /*outline*/, const sm::Reader& lost) {
-  served_ends_.erase(node);
+void DisasterCheck::OnOpenedOutline(NodeId node, const io::LogContents& log, const sm::Reader& lost) {
   auto last = sm::ReadLastApplied(lost);
   // The node may have purged its log up to a fetched snapshot, and crashed before that snapshot replaced the corrupt
   // state.
@@ -80,8 +79,7 @@ void DisasterCheck::OnState(NodeId node, LogId last, std::uint64_t row_sum, bool
 }
 
 void DisasterCheck::OnTrace(NodeId node, const TraceEvent& event) {
-  const bool is_elected = event.kind == TraceKind::kRoleChanged && static_cast<RoleName>(event.b) == RoleName::kLeader;
-  if (is_elected && !leaderships_.emplace(node, Term(event.a)).second)
+  if (IsElected(event) && !leaderships_.emplace(node, Term(event.a)).second)
     probes_.Hit(Probe::k_leader_returned_in_own_term);
 }
 
@@ -107,7 +105,7 @@ void DisasterCheck::CheckNotClaimed(NodeId node) {
   }
 }
 
-void DisasterCheck::OnView(NodeId node, const node::ReadResult& view) {
+void DisasterCheck::OnReadServed(NodeId node, std::uint64_t /*operation*/, const node::ReadResult& view) {
   if (view.status != node::ReadStatus::kReady) return;
   if (view.leader && Follows(node, *view.leader, cluster_.Find(node)->raft().term())) {
     chains_.ExpectPrefix(kOneHistoryIsServed, node, view.applied_end, *view.leader);
@@ -123,10 +121,7 @@ void DisasterCheck::OnView(NodeId node, const node::ReadResult& view) {
   }
 }
 
-void DisasterCheck::OnLeave(const io::Packet& packet) {
-  if (packet.kind != io::PacketKind::kMessage) return;
-  pb::PeerMessage message;
-  CHECK(message.ParseFromArray(packet.bytes.data(), static_cast<int>(packet.bytes.size())));
+void DisasterCheck::OnMessageSent(const io::Packet& packet, const pb::PeerMessage& message) {
   if (message.history_answer().has_diverged() && !HasCommittedInTerm(cluster_.Find(packet.from)->raft()))
     verdict_.Broken(kMajorityServesOn, Name(packet.from) + " convicts " + Name(packet.to) + " before its first commit");
   const auto& append = message.append_response();

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "sim/checkers/disaster/log_chains.h"
-#include "sim/checkers/node_observer.h"
 #include "sim/cluster/cluster.h"
 
 namespace metasrv::sim {
@@ -23,7 +22,7 @@ inline constexpr Property kEmptyStoreYields = {
     "docs/recover/lost-node.md"};
 
 // The checker of disaster runs. It verifies only what holds after any loss, corruption or rollback of directories.
-class DisasterCheck final : public NodeObserver {
+class DisasterCheck final : public ClusterObserver {
  public:
   // All reference arguments must outlive this object.
   DisasterCheck(Cluster& cluster, Verdict& verdict, Probes& probes)
@@ -36,23 +35,21 @@ class DisasterCheck final : public NodeObserver {
   // From now on, no node of `majority` may exit as diverged. Requires: these machines are a serving majority, each has
   // stored a commit of the leader's term, and no disaster strikes until the next call.
   void ExpectMajorityToServe(NodeSet majority) { majority_ = std::move(majority); }
-  void OnExit(NodeId machine, const node::Exit& exit);
 
   // Registers the state of `image`, which a restore has produced and which therefore follows from no known log.
   void OnImported(const DiskImage& image);
 
-  void OnOpened(NodeId node, std::uint32_t incarnation, const io::LogContents& log,
-                const std::optional<StateSeen>& state) override;
-  void OnOpenedOutline(NodeId node, std::uint32_t incarnation, const io::LogContents& log,
-                       const std::optional<StateSeen>& outline, const sm::Reader& lost) override;
+  void OnOpened(NodeId node, const OpenedStores& stores) override;
+  void OnExiting(NodeId machine, const std::optional<node::Exit>& failure) override;
   void OnLogIssued(NodeId node, const io::LogBatch& batch) override;
   void OnState(NodeId node, LogId last, std::uint64_t row_sum, bool installed) override;
   void OnTrace(NodeId node, const TraceEvent& event) override;
-  void OnView(NodeId node, const node::ReadResult& view) override;
-  void OnLeave(const io::Packet& packet) override;
+  void OnReadServed(NodeId node, std::uint64_t operation, const node::ReadResult& view) override;
+  void OnMessageSent(const io::Packet& packet, const pb::PeerMessage& message) override;
 
  private:
   void Reset(NodeId node, const std::optional<LogChains::State>& state);
+  void OnOpenedOutline(NodeId node, const io::LogContents& log, const sm::Reader& lost);
   void CheckNotClaimed(NodeId node);
   // Returns whether `leader` leads in `term`, and `node` is running in that term too.
   [[nodiscard]] bool Follows(NodeId node, NodeId leader, Term term) const;

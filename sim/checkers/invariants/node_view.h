@@ -21,6 +21,12 @@ struct NodeView {
   const Membership* membership = nullptr;  // effective
 };
 
+// Returns whether `leader` leads the first term of a fork, which has no election and no joint step.
+[[nodiscard]] inline bool HasForked(const NodeView& leader) {
+  const auto& fork = leader.membership->identity.fork;
+  return fork && fork->entry.leader_id() == LeaderId{leader.hard_state.term, leader.id};
+}
+
 [[nodiscard]] inline bool BeginsFork(const Entry& entry) {
   if (entry.kind != EntryKind::kMembership) return false;
   const auto& fork = entry.membership->identity.fork;

@@ -16,9 +16,6 @@ inline constexpr Property kRecordedDisks = {
     "or an old disk count for nothing. The exception are pairs of voters, in which every quorum contains the winner.",
     "docs/decisions/0013"};
 
-// Messages that the nemesis forges carry this name.
-inline constexpr std::uint64_t kForeignClusterId = 0xF0F0'F0F0'F0F0'F0F1;
-
 class RecordedDisks {
  public:
   explicit RecordedDisks(Verdict& verdict) : verdict_(verdict) {}

@@ -49,12 +49,12 @@ class TransportContract {
   void OnMessageSent(Link link, std::string_view bytes);
   // A message that is sent ahead has no order, and may be dropped.
   void OnMessageSentAhead(std::string_view bytes);
-  [[nodiscard]] bool OnMessageArrived(Id id, std::string_view bytes, Stream stream);
+  bool OnMessageArrived(Id id, std::string_view bytes, Stream stream);
 
   void OnCallSent(std::string_view request);
-  [[nodiscard]] bool OnRequestArrived(Id id, std::string_view request);
+  bool OnRequestArrived(Id id, std::string_view request);
   void OnReplySent(Id id, std::string_view reply);
-  [[nodiscard]] bool OnCallEnded(Id id, io::CallEnd end, std::string_view text);
+  bool OnCallEnded(Id id, io::CallEnd end, std::string_view text);
   // Checks that the call `id`, whose timeout has just passed, has ended.
   void OnCallDue(Id id);
 

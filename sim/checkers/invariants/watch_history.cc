@@ -16,7 +16,7 @@ std::string Text(const ModelChange& change) {
 
 }  // namespace
 
-WatchJudge::WatchJudge(WatchPlan plan, const WatchReference& reference, Verdict& verdict)
+WatchChecker::WatchChecker(WatchPlan plan, const WatchReference& reference, Verdict& verdict)
     : plan_(std::move(plan)), reference_(reference), verdict_(verdict), flushing_(plan_.flush), place_{plan_.start, 0} {
   if (!flushing_) return;
   to_flush_ = reference_.RecordsAt(plan_.start);
@@ -24,7 +24,7 @@ WatchJudge::WatchJudge(WatchPlan plan, const WatchReference& reference, Verdict&
                 [this](const auto& record) { return record.first < plan_.begin || record.first >= plan_.end; });
 }
 
-void WatchJudge::OnMessage(const meta::WatchResponse& message, LogIndex readable_end) {
+void WatchChecker::OnMessage(const meta::WatchResponse& message, LogIndex readable_end) {
   if (flushing_) return OnFlushed(message);
   if (!message.has_event() || message.is_initialization()) {
     return verdict_.Broken(kWatchIsHistory,
@@ -33,7 +33,7 @@ void WatchJudge::OnMessage(const meta::WatchResponse& message, LogIndex readable
   OnChange(message.event(), readable_end);
 }
 
-void WatchJudge::OnFlushed(const meta::WatchResponse& message) {
+void WatchChecker::OnFlushed(const meta::WatchResponse& message) {
   const bool at_end = flushed_ == to_flush_.size();
   const bool is_marker = !message.has_event() && !message.is_initialization();
   if (at_end && is_marker) {
@@ -53,14 +53,14 @@ void WatchJudge::OnFlushed(const meta::WatchResponse& message) {
   ++flushed_;
 }
 
-bool WatchJudge::Wanted(const ModelChange& change) const {
+bool WatchChecker::Wanted(const ModelChange& change) const {
   if (change.key < plan_.begin || change.key >= plan_.end) return false;
   if (plan_.filter == meta::WatchRequest::UPDATE) return change.after.has_value();
   if (plan_.filter == meta::WatchRequest::DELETE) return !change.after.has_value();
   return true;
 }
 
-const ModelChange* WatchJudge::Next(LogIndex end) {
+const ModelChange* WatchChecker::Next(LogIndex end) {
   for (; place_.index < end; place_ = {place_.index.Next(), 0}) {
     const auto& changes = reference_.ChangesOf(place_.index);
     while (place_.change < changes.size() && !Wanted(changes[place_.change])) ++place_.change;
@@ -69,7 +69,7 @@ const ModelChange* WatchJudge::Next(LogIndex end) {
   return nullptr;
 }
 
-std::size_t WatchJudge::LagBytes(LogIndex applied_end) const {
+std::size_t WatchChecker::LagBytes(LogIndex applied_end) const {
   std::size_t bytes = 0;
   for (Place place = place_; place.index < std::min(applied_end, reference_.end()); place = {place.index.Next(), 0}) {
     for (const ModelChange& change : std::span(reference_.ChangesOf(place.index)).subspan(place.change)) {
@@ -84,7 +84,7 @@ std::size_t WatchJudge::LagBytes(LogIndex applied_end) const {
   return bytes;
 }
 
-void WatchJudge::OnChange(const meta::Event& event, LogIndex readable_end) {
+void WatchChecker::OnChange(const meta::Event& event, LogIndex readable_end) {
   const ModelChange told{event.key(), Side(event.has_prev(), event.prev()), Side(event.has_current(), event.current())};
   const ModelChange* expected = Next(reference_.end());
   const bool right = expected != nullptr && expected->key == told.key && SameRecord(expected->before, told.before) &&
@@ -101,7 +101,7 @@ void WatchJudge::OnChange(const meta::Event& event, LogIndex readable_end) {
   ++place_.change;
 }
 
-void WatchJudge::OnDrained(LogIndex applied_end) {
+void WatchChecker::OnDrained(LogIndex applied_end) {
   if (flushing_) return verdict_.Broken(kWatchFlush, plan_.who + " was not told the end of its initial flush");
   const ModelChange* missed = Next(std::min(applied_end, reference_.end()));
   if (missed == nullptr) return;

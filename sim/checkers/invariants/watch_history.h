@@ -51,10 +51,10 @@ struct WatchPlan {
 };
 
 // Judges the messages of one watch, one by one.
-class WatchJudge {
+class WatchChecker {
  public:
   // Both outlive this.
-  WatchJudge(WatchPlan plan, const WatchReference& reference, Verdict& verdict);
+  WatchChecker(WatchPlan plan, const WatchReference& reference, Verdict& verdict);
 
   // `readable_end`: number of entries in the state of the node that told it.
   void OnMessage(const meta::WatchResponse& message, LogIndex readable_end);

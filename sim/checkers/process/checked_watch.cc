@@ -6,8 +6,6 @@
 #include "common/check.h"
 #include "consensus/core.h"
 #include "sim/checkers/process/port_check.h"
-#include "sim/checkers/truth/histories.h"
-#include "sim/cluster/cluster.h"
 
 namespace metasrv::sim {
 namespace {
@@ -33,22 +31,22 @@ void CountEnd(node::WatchEnd end, Probes& probes) {
 
 }  // namespace
 
-CheckedWatch::CheckedWatch(const ClientPortObserver::Context& context, NodeId machine, std::uint64_t operation,
+CheckedWatch::CheckedWatch(const ProcessChecker::Context& context, NodeId machine, std::uint64_t operation,
                            WatchPlan plan)
     : context_(context),
-      checkers_(context.histories.main().checkers),
+      replicas_(context.truth.histories().main().replicas),
       machine_(machine),
-      epoch_(context.histories.Epoch(machine)),
+      epoch_(context.truth.histories().Epoch(machine)),
       operation_(operation),
       plan_(std::move(plan)),
-      progress_(machine, checkers_.visible_end(), TimeoutsOf(context.options), context.verdict),
+      progress_(machine, replicas_.visible_end(), TimeoutsOf(context.options), context.verdict),
       // The client checks the initial flush, which does not pass through here.
       is_flushing_(std::exchange(plan_.flush, false)) {}
 
 void CheckedWatch::Refused(node::WatchRefusal refusal) {
   if (!context_.cluster.Running(machine_) || HasLeftMainHistory()) return;
   context_.probes.Hit(Probe::k_watch_refused);
-  if (refusal == node::WatchRefusal::kStateWrong && !checkers_.Rotten(machine_))
+  if (refusal == node::WatchRefusal::kStateWrong && !replicas_.IsCorrupt(machine_))
     context_.verdict.Broken(kNoFalseQuarantine, Name(machine_) + " refuses a watch");
   CheckLimit(refusal == node::WatchRefusal::kTooMany);
 }
@@ -59,13 +57,13 @@ void CheckedWatch::Began(LogIndex start) {
   Cluster& cluster = context_.cluster;
   context_.probes.Hit(Probe::k_watch_begun);
   if (plan_.end.ends_with('\0')) context_.probes.Hit(Probe::k_watch_of_one_key);
-  if (cluster.Leader() != machine_)
+  if (context_.truth.Leader() != machine_)
     context_.probes.Hit(cluster.LearnsOnly(machine_) ? Probe::k_watch_on_learner : Probe::k_watch_on_follower);
   CheckLimit(false);
   // Called for its check: a quarantined state must not serve a watch, just as it must not serve a read.
-  static_cast<void>(checkers_.MayTrustRead(machine_));
+  static_cast<void>(replicas_.MayTrustRead(machine_));
   plan_.start = start;
-  if (!checkers_.history().IsImported(start)) change_checker_.emplace(plan_, checkers_.history(), context_.verdict);
+  if (!replicas_.history().IsImported(start)) change_checker_.emplace(plan_, replicas_.history(), context_.verdict);
   progress_.OnBegun(start, Now());
   backlog_.emplace(plan_.who, context_.options.watch_buffer_bytes, Now(), PollInterval(), context_.verdict);
   drained_bulk_entries_ = cluster.BulkEntries(machine_);
@@ -104,7 +102,7 @@ void CheckedWatch::Poll() {
   const std::uint64_t sent = cluster.SentWithLeader(machine_);
   const bool had_leader = sent != sent_with_leader_ || raft().LeaderIsFresh();
   sent_with_leader_ = sent;
-  progress_.OnPoll({had_leader, cluster.ReadableEnd(machine_), checkers_.visible_end()});
+  progress_.OnPoll({had_leader, cluster.ReadableEnd(machine_), replicas_.visible_end()});
   backlog_->OnPoll(LagBytes().value_or(0), Now());
   cluster.machine(machine_).loop().RunAt(Now() + PollInterval(), polls_.Guard([this] {
     CheckDrained();
@@ -139,20 +137,20 @@ void CheckedWatch::CheckDrained() {
 bool CheckedWatch::HasCause(node::WatchEnd reason) const {
   if (reason == node::WatchEnd::kStateReplaced) return raft().core().installing();
   if (reason == node::WatchEnd::kBehind)
-    return HasLeftMainHistory() || context_.cluster.ReadableEnd(machine_) < checkers_.committed_end();
-  return reason != node::WatchEnd::kStateWrong || checkers_.WasRotten(std::nullopt) ||
+    return HasLeftMainHistory() || context_.cluster.ReadableEnd(machine_) < replicas_.committed_end();
+  return reason != node::WatchEnd::kStateWrong || replicas_.WasCorrupt(std::nullopt) ||
          context_.cluster.storage(machine_).is_corrupt() || context_.cluster.storage(machine_).lost_state();
 }
 
 bool CheckedWatch::IsTrusted() {
-  if (change_checker_ && (HasLeftMainHistory() || checkers_.Rotten(machine_))) {
+  if (change_checker_ && (HasLeftMainHistory() || replicas_.IsCorrupt(machine_))) {
     change_checker_.reset();
     context_.probes.Hit(Probe::k_watch_untrusted);
   }
   return change_checker_ && context_.cluster.Running(machine_) && !context_.verdict.failed();
 }
 
-bool CheckedWatch::HasLeftMainHistory() const { return context_.histories.Epoch(machine_) != epoch_; }
+bool CheckedWatch::HasLeftMainHistory() const { return context_.truth.histories().Epoch(machine_) != epoch_; }
 
 // This checker trusts the node's Raft state, because consensus has its own checkers.
 const Raft& CheckedWatch::raft() const { return context_.cluster.Find(machine_)->raft(); }

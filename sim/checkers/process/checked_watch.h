@@ -9,18 +9,16 @@
 #include "sim/checkers/invariants/watch_backlog.h"
 #include "sim/checkers/invariants/watch_history.h"
 #include "sim/checkers/invariants/watch_progress.h"
-#include "sim/cluster/process/client_port_observer.h"
+#include "sim/checkers/process/process_checkers.h"
 
 namespace metasrv::sim {
-
-class Judges;
 
 // Checks one watch of the main history from inside the node: the timing of each change, the backlog, and the cause of a
 // refusal or an end. A client cannot check these, because the connection delays what it sees.
 class CheckedWatch final : public server::WatchObserver {
  public:
   // `plan.start` is not set yet; Began sets it. Requires: `machine` runs in the main history.
-  CheckedWatch(const ClientPortObserver::Context& context, NodeId machine, std::uint64_t operation, WatchPlan plan);
+  CheckedWatch(const ProcessChecker::Context& context, NodeId machine, std::uint64_t operation, WatchPlan plan);
 
   void Refused(node::WatchRefusal refusal) override;
   void Began(LogIndex start) override;
@@ -44,17 +42,17 @@ class CheckedWatch final : public server::WatchObserver {
   [[nodiscard]] const Raft& raft() const;
   [[nodiscard]] Instant Now() const;
 
-  const ClientPortObserver::Context context_;
-  Judges& checkers_;
+  const ProcessChecker::Context context_;
+  Replicas& replicas_;
   const NodeId machine_;
   const std::size_t epoch_;  // Histories::Epoch of the machine when the watch was requested
   const std::uint64_t operation_;
   WatchPlan plan_;
   WatchProgress progress_;
-  std::optional<WatchBacklog> backlog_;       // set once the watch has begun
-  std::optional<WatchJudge> change_checker_;  // empty while the watch is not trusted
-  std::uint64_t sent_with_leader_ = 0;        // the value of Cluster::SentWithLeader at the last poll
-  std::uint64_t drained_bulk_entries_ = 0;    // the value of Cluster::BulkEntries when the watch last had caught up
+  std::optional<WatchBacklog> backlog_;         // set once the watch has begun
+  std::optional<WatchChecker> change_checker_;  // empty while the watch is not trusted
+  std::uint64_t sent_with_leader_ = 0;          // the value of Cluster::SentWithLeader at the last poll
+  std::uint64_t drained_bulk_entries_ = 0;      // the value of Cluster::BulkEntries when the watch last had caught up
   bool is_flushing_;
   io::Lifetime polls_;
 };

@@ -8,6 +8,7 @@
 #include "sim/checkers/reports/expected_json.h"
 #include "sim/checkers/reports/report_reading.h"
 #include "sim/checkers/rows_check.h"
+#include "sim/checkers/truth/ground_truth.h"
 #include "sim/checkers/truth/histories.h"
 #include "sim/cluster/cluster.h"
 
@@ -48,8 +49,9 @@ Json InStatusCall(Json value) {
 // Computes the expected values of each page. It trusts the node's Raft status, because consensus has its own checkers.
 class Reporter {
  public:
-  Reporter(Cluster& cluster, const RunOptions& options, const std::vector<NodeId>& survivors, NodeId machine)
-      : cluster_(cluster), options_(options), survivors_(survivors), machine_(machine) {}
+  Reporter(Cluster& cluster, const GroundTruth& truth, const RunOptions& options, const std::vector<NodeId>& survivors,
+           NodeId machine)
+      : cluster_(cluster), truth_(truth), options_(options), survivors_(survivors), machine_(machine) {}
 
   // Returns whether the node has applied all entries of the history, and knows its leader.
   [[nodiscard]] bool IsAtRest() const {
@@ -194,7 +196,7 @@ class Reporter {
     return voters == 2 ? Json("With two voters, the failure of either stops all writes.") : Json();
   }
 
-  static void AddCalls(ClientPortObserver::Tally calls, const auto& add) {
+  static void AddCalls(ClientPortTap::Tally calls, const auto& add) {
     using server::ItemKind;
     add("server_read_failed_total", calls.failed_reads);
     const std::array<std::pair<const char*, std::uint64_t>, 13> series = {{
@@ -262,12 +264,13 @@ class Reporter {
   }
 
   Cluster& cluster_;
+  const GroundTruth& truth_;
   const RunOptions& options_;
   const std::vector<NodeId>& survivors_;
   const NodeId machine_;
   const RaftStatus raft_ = cluster_.Find(machine_)->raft().status();
   const bool leads_ = raft_.role == RoleName::kLeader;
-  const History& history_ = cluster_.histories().main().checkers.history();
+  const History& history_ = truth_.histories().main().replicas.history();
   const ModelState& state_ = history_.model().state();
   const std::map<NodeId, meta::Node> nodes_ = history_.Nodes();
   const LogId last_ = history_.At(history_.end().Prev()).id;
@@ -305,10 +308,10 @@ std::vector<std::string> ReportedPages() {
   return pages;
 }
 
-ExpectedReport::ExpectedReport(Cluster& cluster, const RunOptions& options, const std::vector<NodeId>& survivors,
-                               NodeId machine, std::string page)
+ExpectedReport::ExpectedReport(Cluster& cluster, const GroundTruth& truth, const RunOptions& options,
+                               const std::vector<NodeId>& survivors, NodeId machine, std::string page)
     : machine_(machine), page_(std::move(page)) {
-  const Reporter reporter(cluster, options, survivors, machine);
+  const Reporter reporter(cluster, truth, options, survivors, machine);
   if (!reporter.IsAtRest()) return;
   for (const auto& [pointer, value] : (reporter.*Pages().at(page_).expect)()) values_[pointer] = value.dump();
 }

@@ -11,6 +11,7 @@
 namespace metasrv::sim {
 
 class Cluster;
+class GroundTruth;
 
 inline constexpr Property kReportsAreTrue = {"reports tell the truth",
                                              "Status pages, metrics, overview and `top` of a cluster without faults "
@@ -26,8 +27,8 @@ inline constexpr const char* kStatusCall = "GetClusterStatus";
 class ExpectedReport {
  public:
   // `survivors` lists the machines that serve, and includes `machine`.
-  ExpectedReport(Cluster& cluster, const RunOptions& options, const std::vector<NodeId>& survivors, NodeId machine,
-                 std::string page);
+  ExpectedReport(Cluster& cluster, const GroundTruth& truth, const RunOptions& options,
+                 const std::vector<NodeId>& survivors, NodeId machine, std::string page);
 
   // Checks `answer` against the expected values that have not changed since `earlier`, which was built before the
   // request was sent.

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "sim/checkers/request_check.h"
-#include "sim/cluster/restore.h"
 
 namespace metasrv::sim {
 namespace {
@@ -19,6 +18,16 @@ bool IsFromBackup(const Branch& branch, const History::Step& step) {
 
 }  // namespace
 
+Branch::Branch(const io::World& world, History::TokenOf token_of, Verdict& verdict, Probes& probes)
+    : replicas(std::move(token_of), verdict),
+      reads({world, replicas, verdict, probes}),
+      time({world, replicas, verdict, probes}),
+      oracle(replicas.history(), verdict) {
+  for (const auto make :
+       {MakeStorageChecker, MakeElectionChecker, MakeLeadershipChecker, MakeReplicationChecker, MakeCorruptionChecker})
+    checkers.push_back(make({world, replicas, verdict, probes}));
+}
+
 Histories::Histories(const io::World& world, History::TokenOf token_of, Verdict& verdict, Probes& probes)
     : world_(world), token_of_(std::move(token_of)), verdict_(verdict), probes_(probes) {
   Add();
@@ -27,8 +36,8 @@ Histories::Histories(const io::World& world, History::TokenOf token_of, Verdict&
 Branch& Histories::Add() {
   Branch& branch = branches_.emplace_back(world_, token_of_, verdict_, probes_);
   if (&branch != &main()) branch.oracle.StartBeside(main().oracle);
-  branch.checkers.history().SetListener([this, &branch](const History::Step& step) { OnStep(branch, step); });
-  branch.checkers.history().SetRequests([this, &branch](const History::Step& step) {
+  branch.replicas.history().SetListener([this, &branch](const History::Step& step) { OnStep(branch, step); });
+  branch.replicas.history().SetRequests([this, &branch](const History::Step& step) {
     const auto request = requests_.find(step.token);
     return request == requests_.end() || IsFromBackup(branch, step) ? nullptr : &request->second.command;
   });
@@ -36,7 +45,7 @@ Branch& Histories::Add() {
 }
 
 void Histories::OnStep(Branch& branch, const History::Step& step) {
-  TtlDuration& ttls = branch.checkers.ttl_duration();
+  TtlDuration& ttls = branch.time.ttls();
   ttls.OnLogTime(step.log_time);
   if (const auto request = requests_.find(step.token); request != requests_.end() && &branch == &main()) {
     const std::vector<std::uint64_t> sent = step.ttls.empty() ? step.ttls : TtlsOf(request->second.command);
@@ -78,14 +87,14 @@ void Histories::Bootstrap(NodeId machine) {
 void Histories::Clone(NodeId machine, const Entry& fork, LogIndex copied_end) {
   probes_.Hit(Probe::k_fork_of_copies);
   const Branch& parent = Of(machine);
-  if (const LogIndex shared = parent.checkers.SharedEnd(machine); shared < copied_end) {
+  if (const LogIndex shared = parent.replicas.SharedEnd(machine); shared < copied_end) {
     verdict_.Broken(kForkHasAllData, sim::Name(machine) + " forks with " + std::to_string(shared.value()) + " of " +
                                          std::to_string(copied_end.value()) + " committed entries");
   }
   Branch& clone = Add();
   clone.parent = &parent;
   clone.own_begin = fork.id.index;
-  clone.checkers.StartAsFork(parent.checkers, machine, fork);
+  clone.replicas.StartAsFork(parent.replicas, machine, fork);
   Assign(machine, clone);
 }
 
@@ -93,14 +102,14 @@ Branch& Histories::Import(const Restored& restored) {
   Branch& branch = Add();
   branch.is_import = true;
   branch.own_begin = restored.disks.begin()->second.log.end();
-  branch.checkers.OnRestored(restored);
+  branch.replicas.OnRestored(restored);
   Register(restored.membership.identity.cluster, branch);
   return branch;
 }
 
 void Histories::Assign(NodeId machine, Branch& branch) {
   if (&Of(machine) == &branch) return;
-  Of(machine).checkers.HandOver(machine, branch.checkers);
+  Of(machine).replicas.HandOver(machine, branch.replicas);
   trails_.try_emplace(machine, 1, &main()).first->second.push_back(&branch);
 }
 
@@ -113,7 +122,7 @@ void Histories::Follow(NodeId machine, Branch& branch, bool is_moved) {
 }
 
 Oracle::Token Histories::Begin(bool write) {
-  for (Branch& branch : branches_) branch.oracle.Begin(write, branch.checkers.visible_end());
+  for (Branch& branch : branches_) branch.oracle.Begin(write, branch.replicas.visible_end());
   return main().oracle.begun();
 }
 
@@ -141,7 +150,7 @@ Oracle& Histories::End(Oracle::Token token, Branch& branch) {
 }
 
 void Histories::AfterEvent() {
-  for (Branch& branch : branches_) branch.checkers.AfterEvent();
+  for (Branch& branch : branches_) branch.replicas.AfterEvent();
 }
 
 }  // namespace metasrv::sim

@@ -3,9 +3,11 @@
 #include <cstddef>
 #include <list>
 #include <map>
+#include <memory>
 #include <vector>
 
-#include "sim/checkers/truth/judges.h"
+#include "sim/checkers/consensus/read_checker.h"
+#include "sim/checkers/consensus/time_checker.h"
 #include "sim/checkers/truth/oracle.h"
 
 namespace metasrv::sim {
@@ -22,17 +24,20 @@ inline constexpr Property kForkHasAllData = {
 
 // One history of writes, with its own checkers and client oracle. Each cluster of a run has one.
 struct Branch {
-  Branch(const io::World& world, History::TokenOf token_of, Verdict& verdict, Probes& probes)
-      : checkers(world, std::move(token_of), verdict, probes), oracle(checkers.history(), verdict) {}
+  Branch(const io::World& world, History::TokenOf token_of, Verdict& verdict, Probes& probes);
 
   // Returns false if the leader answered `write` from a corrupt state. Such a reply may be wrong, although the
   // committed entry is right.
   [[nodiscard]] bool TrustsReply(Oracle::Token write) const {
     const std::optional<LogIndex> entry = oracle.EntryOf(write);
-    return !entry || !checkers.HasRottenReply(*entry);
+    return !entry || !replicas.HasCorruptReply(*entry);
   }
 
-  Judges checkers;
+  Replicas replicas;
+  std::vector<std::unique_ptr<ConsensusChecker>> checkers;
+  // The checker of client calls reports to these two directly.
+  ReadChecker reads;
+  TimeChecker time;
   Oracle oracle;
   const Branch* parent = nullptr;  // For a clone, the history that it has forked from.
   bool is_import = false;          // The history began with a backup of another history.
@@ -77,7 +82,7 @@ class Histories {
   // Records that the write `attempt` has the request id of the attempt `first`.
   void Name(Oracle::Token attempt, Oracle::Token first);
   void OnSent(Oracle::Token write, const pb::Command& command) {
-    requests_.emplace(write, Request{command, main().checkers.ttl_duration().now()});
+    requests_.emplace(write, Request{command, main().time.ttls().now()});
   }
   // Returns the history that must explain the reply to the write `token`. `machine` received that write when its
   // Epoch() was `epoch`.

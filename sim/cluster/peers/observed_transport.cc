@@ -4,7 +4,6 @@
 
 #include "common/prng.h"
 #include "server/top/wire.h"
-#include "sim/base/verdict.h"
 
 namespace metasrv::sim {
 namespace {
@@ -14,8 +13,6 @@ namespace {
 constexpr std::string_view kIdTag = "\x81\x7d";
 constexpr std::string_view kPaddingTag = "\x8a\x7d";
 constexpr std::size_t kIdFieldBytes = kIdTag.size() + 8;
-// Extra time that lets the transport's own timer fire first, even if the clock's speed changes meanwhile.
-constexpr Duration kTimeoutSlack = Duration::Millis(50);
 
 std::string IdField(std::uint64_t id) {
   std::string field(kIdTag);
@@ -33,20 +30,14 @@ std::uint64_t IdIn(std::string_view bytes) {
 
 }  // namespace
 
-ObservedTransport::ObservedTransport(PeerNetwork& peers, io::SimMachine& machine, ObservedConnections& connections,
-                                     io::Transport& transport)
-    : peers_(peers),
-      machine_(machine),
-      actor_(machine.loop().actor()),
-      connections_(connections),
-      transport_(transport) {}
+ObservedTransport::ObservedTransport(PeerNetwork& peers, io::SimMachine& machine, io::Transport& transport)
+    : peers_(peers), machine_(machine), actor_(machine.loop().actor()), transport_(transport) {}
 
 ObservedTransport::Link& ObservedTransport::LinkTo(const Endpoint& to) {
-  const auto [link, is_new] = links_.try_emplace(to);
-  if (is_new) link->second.id = peers_.contract_.AddLink();
+  Link& link = links_[to];
   const auto machine = peers_.network_.MachineAt(to);
-  if (machine && machine != link->second.machine) link->second.former = std::exchange(link->second.machine, machine);
-  return link->second;
+  if (machine && machine != link.machine) link.former = std::exchange(link.machine, machine);
+  return link;
 }
 
 // The padding varies with the offset, so that a part that is repeated or moved can be detected.
@@ -68,7 +59,7 @@ std::string ObservedTransport::Wrap(io::PacketKind kind, const Link& link, std::
   if (link.machine) peers_.network_.ReportSent(packet);
   packet.bytes = {};
   peers_.transmissions_.push_back({packet, bytes.size()});
-  std::string wrapped = IdField(peers_.contract_.next_id());
+  std::string wrapped = IdField(peers_.transmissions_.size());
   wrapped += bytes;
   Pad(wrapped);
   return wrapped;
@@ -89,13 +80,16 @@ void ObservedTransport::Start(MessageHandler on_message, CallHandler on_call) {
   transport_.Start(
       [this, on_message = std::move(on_message)](std::string_view bytes) {
         const Id id = IdIn(bytes);
-        if (!peers_.contract_.OnMessageArrived(id, bytes, connections_.OnMessage())) return;
+        peers_.observers_.Notify(&PeerObserver::OnMessageArrived, machine_.node(), id, bytes);
+        if (peers_.verdict_.failed()) return;  // The bytes may be garbled.
         peers_.probes_.Hit(Probe::k_peer_message);
         on_message(Unwrap(id, bytes));
       },
       [this, on_call = std::move(on_call)](const std::string& request, Responder respond) {
         const Id id = IdIn(request);
-        if (!IsAlive() || !peers_.contract_.OnRequestArrived(id, request)) return;
+        if (!IsAlive()) return;
+        peers_.observers_.Notify(&PeerObserver::OnRequestArrived, id, request);
+        if (peers_.verdict_.failed()) return;
         on_call(Unwrap(id, request), [this, id, respond = std::move(respond)](std::string reply) mutable {
           if (IsAlive()) Respond(id, std::move(reply), respond);
         });
@@ -110,7 +104,7 @@ void ObservedTransport::Respond(Id id, std::string reply, Responder& respond) {
   peers_.transmissions_[id - 1].reply = packet;
   peers_.transmissions_[id - 1].reply_size = reply.size();
   Pad(reply);
-  peers_.contract_.OnReplySent(id, reply);
+  peers_.observers_.Notify(&PeerObserver::OnReplySent, id, reply);
   respond(std::move(reply));
 }
 
@@ -121,10 +115,7 @@ void ObservedTransport::RejectSender() {
 
 void ObservedTransport::SetDisconnectHandler(DisconnectHandler on_disconnect) {
   transport_.SetDisconnectHandler([this, on_disconnect = std::move(on_disconnect)](const Endpoint& peer) {
-    if (!connections_.IsDisconnecting(peer)) {
-      return peers_.verdict_.Broken(kTransportReportsTruly,
-                                    Name(machine_.node()) + " gets a disconnect hint for " + ToString(peer));
-    }
+    peers_.observers_.Notify(&PeerObserver::OnDisconnectHint, machine_.node(), peer);
     if (!links_.contains(peer)) return on_disconnect(peer);  // only calls have used the connection
     Link& link = links_.at(peer);
     if (const auto former = std::exchange(link.former, {})) peers_.network_.ReportDisconnect(machine_.node(), *former);
@@ -139,7 +130,7 @@ void ObservedTransport::Send(const Endpoint& to, std::string bytes) {
   if (!IsAlive()) return;
   const Link& link = LinkTo(to);
   std::string wrapped = Wrap(io::PacketKind::kMessage, link, bytes);
-  peers_.contract_.OnMessageSent(link.id, wrapped);
+  peers_.observers_.Notify(&PeerObserver::OnMessageQueued, machine_.node(), to, wrapped);
   const bool is_padded = wrapped.size() > kIdFieldBytes + bytes.size();
   if (!is_padded || wrapped.size() % 2 == 0) return transport_.Send(to, std::move(wrapped));
   // A node calls SendShared only for large messages, which are rare in a run. So half of the padded ones take that
@@ -153,7 +144,7 @@ void ObservedTransport::SendShared(const Endpoint& to, std::string head, std::sh
   const Link& link = LinkTo(to);
   const std::size_t head_size = kIdFieldBytes + head.size();
   const std::string wrapped = Wrap(io::PacketKind::kMessage, link, head += *rest);
-  peers_.contract_.OnMessageSent(link.id, wrapped);
+  peers_.observers_.Notify(&PeerObserver::OnMessageQueued, machine_.node(), to, wrapped);
   if (wrapped.size() > head_size + rest->size()) rest = std::make_shared<const std::string>(wrapped, head_size);
   transport_.SendShared(to, wrapped.substr(0, head_size), std::move(rest));
 }
@@ -162,7 +153,7 @@ void ObservedTransport::SendAhead(const Endpoint& to, std::string bytes) {
   if (!IsAlive()) return;
   peers_.probes_.Hit(Probe::k_peer_sent_ahead);
   std::string wrapped = Wrap(io::PacketKind::kMessage, LinkTo(to), bytes);
-  peers_.contract_.OnMessageSentAhead(wrapped);
+  peers_.observers_.Notify(&PeerObserver::OnMessageSentAhead, wrapped);
   transport_.SendAhead(to, std::move(wrapped));
 }
 
@@ -180,32 +171,20 @@ void ObservedTransport::StartCall(decltype(&io::Transport::Call) call, const End
   // The raft port recognises this request by its exact bytes, and answers it before the transport sees it.
   if (request == server::top::SummaryRequest())
     return transport_.Call(to, std::move(request), timeout, std::move(done));
-  const Id id = peers_.contract_.next_id();
   std::string wrapped = Wrap(io::PacketKind::kRequest, LinkTo(to), request);
-  peers_.contract_.OnCallSent(wrapped);
-  const io::TimerId timer = machine_.loop().RunAt(machine_.clock().Now() + timeout + kTimeoutSlack, [this, id] {
-    if (!is_stopping_) peers_.contract_.OnCallDue(id);
-  });
-  ObservedConnections::Address& address = connections_.AddressOf(to);
-  // While a link backs off, it fails calls with the refusal of its last dial.
-  const bool backs_off = address.is_refused && machine_.clock().Now() - address.dialled_at < kDialPauseMin;
-  const std::uint64_t old_refusals = address.refusals - (backs_off ? 1 : 0);
-  (transport_.*call)(
-      to, std::move(wrapped), timeout,
-      [this, id, timer, &address, old_refusals, done = std::move(done)](io::CallEnd end, std::string text) mutable {
-        peers_.world_.Cancel(timer);
-        if (end == io::CallEnd::kAnswered) connections_.OnCallAnswered(address, id);
-        address.open_calls.erase(id);
-        if (end == io::CallEnd::kNobody && address.refusals == old_refusals) {
-          peers_.verdict_.Broken(kTransportReportsTruly, "no dial was refused for call " + std::to_string(id));
-        }
-        EndCall(id, end, std::move(text), done);
-      });
-  address.open_calls[id] = address.dials;
+  const Id id = peers_.transmissions_.size();
+  peers_.observers_.Notify(&PeerObserver::OnCallBegun, machine_.node(), id, to, wrapped, timeout);
+  (transport_.*call)(to, std::move(wrapped), timeout,
+                     [this, id, done = std::move(done)](io::CallEnd end, std::string text) mutable {
+                       EndCall(id, end, std::move(text), done);
+                     });
+  peers_.observers_.Notify(&PeerObserver::OnCallAccepted, machine_.node(), id);
 }
 
 void ObservedTransport::EndCall(Id id, io::CallEnd end, std::string text, CallDone& done) {
-  if (!IsAlive() || !peers_.contract_.OnCallEnded(id, end, text)) return;
+  if (!IsAlive()) return;
+  peers_.observers_.Notify(&PeerObserver::OnCallEnded, machine_.node(), id, end, text);
+  if (peers_.verdict_.failed()) return;
   if (end != io::CallEnd::kAnswered) {
     peers_.probes_.Hit(end == io::CallEnd::kUnanswered ? Probe::k_peer_call_unanswered : Probe::k_peer_call_not_sent);
     return done(end, std::move(text));

@@ -8,23 +8,16 @@
 
 #include "io/sim/sim_machine.h"
 #include "io/transport.h"
-#include "sim/cluster/peers/observed_connections.h"
 #include "sim/cluster/peers/peer_network.h"
 
 namespace metasrv::sim {
 
-inline constexpr Property kTransportReportsTruly = {
-    "the transport reports what it has seen",
-    "A disconnect hint follows a connection that the peer closed or reset, and \"nothing listens\" a refused dial.",
-    "src/io/transport.h"};
-
-// Sits between a node and production's transport. Reports all traffic to the checkers and faults, as the packet network
-// does, and to the TransportContract. Each message and request is prefixed with an id that identifies it on arrival.
+// Sits between a node and production's transport. Reports all traffic to the SimNetwork, as if it were packets, and to
+// the observers of the PeerNetwork. Each message and request is prefixed with an id that identifies it on arrival.
 class ObservedTransport final : public io::Transport {
  public:
   // Everything borrowed outlives this.
-  ObservedTransport(PeerNetwork& peers, io::SimMachine& machine, ObservedConnections& connections,
-                    io::Transport& transport);
+  ObservedTransport(PeerNetwork& peers, io::SimMachine& machine, io::Transport& transport);
 
   void Start(MessageHandler on_message, CallHandler on_call) override;
   void Send(const Endpoint& to, std::string bytes) override;
@@ -38,13 +31,9 @@ class ObservedTransport final : public io::Transport {
   void Reconnect(const Endpoint& to) override { transport_.Reconnect(to); }
   [[nodiscard]] bool IsUpstream(const Endpoint& to) const override { return transport_.IsUpstream(to); }
 
-  // Notifies this observer that the transport is about to stop, and will not complete its open calls.
-  void OnStopping() { is_stopping_ = true; }
-
  private:
-  using Id = TransportContract::Id;
+  using Id = PeerObserver::Id;
   struct Link {
-    TransportContract::Link id = 0;
     std::optional<NodeId> machine = {};  // the machine that most recently had the address
     std::optional<NodeId> former = {};   // the machine that had it before, to which the connection may still lead
   };
@@ -64,10 +53,8 @@ class ObservedTransport final : public io::Transport {
   PeerNetwork& peers_;
   io::SimMachine& machine_;
   const io::Actor actor_;
-  ObservedConnections& connections_;
   io::Transport& transport_;
   std::map<Endpoint, Link> links_;
-  bool is_stopping_ = false;
 };
 
 }  // namespace metasrv::sim

@@ -8,9 +8,11 @@
 
 #include "io/sim/sim_network.h"
 #include "io/sim/sim_streams.h"
+#include "sim/base/observer_list.h"
 #include "sim/base/options.h"
 #include "sim/base/probes.h"
-#include "sim/checkers/invariants/transport_contract.h"
+#include "sim/base/verdict.h"
+#include "sim/cluster/peers/peer_observer.h"
 
 namespace metasrv::sim {
 
@@ -26,6 +28,7 @@ class PeerNetwork {
   PeerNetwork& operator=(const PeerNetwork&) = delete;
 
   [[nodiscard]] io::SimStreams& streams() { return streams_; }
+  [[nodiscard]] ObserverList<PeerObserver>& observers() { return observers_; }
   // `padding` returns how many extra bytes the next message, request or reply of a machine carries. An empty function
   // disables padding.
   void SetPadding(std::function<std::size_t(NodeId from)> padding) { padding_ = std::move(padding); }
@@ -34,7 +37,7 @@ class PeerNetwork {
   friend class ObservedConnections;
   friend class ObservedTransport;
 
-  // The record of one message or call. Its TransportContract::Id, minus one, is its index in `transmissions_`.
+  // The record of one message or call. Its PeerObserver::Id, minus one, is its index in `transmissions_`.
   struct Transmission {
     io::Packet packet;     // without its bytes
     std::size_t size = 0;  // without id and padding
@@ -46,11 +49,9 @@ class PeerNetwork {
   io::SimNetwork& network_;
   Verdict& verdict_;
   Probes& probes_;
-  const std::uint64_t calls_max_;  // the limit of calls on one connection
   io::SimStreams streams_;
-  TransportContract contract_;
+  ObserverList<PeerObserver> observers_;
   std::vector<Transmission> transmissions_;
-  TransportContract::Stream last_stream_ = 0;
   std::function<std::size_t(NodeId from)> padding_;
 };
 

@@ -36,10 +36,10 @@ server::access::GateOptions GateOf(const RunOptions& options, Secrecy secrecy) {
 std::size_t ClientConnectionsMax(const RunOptions& options) {
   if (options.ordinary_events != 0) return rpc::PortOptions().connections_max;
   constexpr std::size_t kForClients = 6;
-  const std::size_t copies = options.faults.all().at("copy_every_ms") != 0 ? kCopiesMax : 0;
+  const std::size_t copies = options.faults.IsSet("copy_every_ms") ? kCopiesMax : 0;
   const auto one_if = [](std::uint64_t option) -> std::size_t { return option != 0 ? 1 : 0; };
-  const std::size_t optional_clients = one_if(options.watch_slow_ppm) + one_if(options.weight_export) +
-                                       one_if(options.faults.all().at("slow_apply_ppm"));
+  const std::size_t optional_clients =
+      one_if(options.watch_slow_ppm) + one_if(options.weight_export) + (options.faults.IsSet("slow_apply_ppm") ? 1 : 0);
   return kForClients + optional_clients + options.databend_clients +
          (options.peer_streams != 0 ? options.nodes - 1 + copies : 0);
 }

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "sim/base/verdict.h"
 #include "sim/cluster/admin_client.h"
 #include "sim/cluster/process/server_options.h"
 
@@ -10,9 +9,6 @@ namespace metasrv::sim {
 namespace {
 
 using server::PortName;
-
-constexpr Property kLogKeepsSecrets = {"the log reveals no secret", "No log line has a password or the raft secret.",
-                                       "docs/SECURITY.md"};
 
 constexpr io::DrawKind kSeed("node.seed");
 constexpr io::DrawKind kStartupWait("startup.wait");
@@ -45,14 +41,12 @@ class FailingDialer final : public io::Dialer {
 
 }  // namespace
 
-void SimPlatform::CheckedLog::Write(server::LogLevel /*level*/, std::string_view message, Where /*where*/) {
-  if (message.contains(kPassword) || message.contains(kRaftSecret))
-    verdict_.Broken(kLogKeepsSecrets, std::string(message));
+void SimPlatform::LogTap::Write(server::LogLevel /*level*/, std::string_view message, Where /*where*/) {
+  context_.observers.Notify(&ClusterObserver::OnLogLine, context_.machine.node(), message, false);
 }
 
-void SimPlatform::CheckedLog::WriteAudit(server::LogLevel /*level*/, std::string_view message, Where where) {
-  Write(server::LogLevel::kInfo, message, where);
-  audit_.OnLine(message);
+void SimPlatform::LogTap::WriteAudit(server::LogLevel /*level*/, std::string_view message, Where /*where*/) {
+  context_.observers.Notify(&ClusterObserver::OnLogLine, context_.machine.node(), message, true);
 }
 
 void SimPlatform::StartupLane::Run(io::Task work, io::Task then) {
@@ -67,9 +61,9 @@ void SimPlatform::StartupLane::Run(io::Task work, io::Task then) {
 
 SimPlatform::SimPlatform(const Context& context)
     : context_(context),
-      log_(context.options.debug_log != 0, context.checkers.audit, context.checkers.verdict),
+      log_(context_),
       startup_(world(), actor()),
-      client_port_(context.checkers, context.machine.node()) {
+      client_port_(context.world, context.observers, context.machine) {
   if (context.options.peer_streams != 0) connections_.emplace(context.peers, context.machine);
 }
 
@@ -90,8 +84,7 @@ std::expected<server::Stores, server::StartError> SimPlatform::OpenStores(std::v
   Storage& storage = context_.storage;
   if (!storage.Open(std::move(events.on_durable), context_.id, std::move(join)))
     return std::unexpected(server::StartError("the data directory cannot be opened", storage.refusal()));
-  state_.emplace(storage.state(), context_.machine.node(), CostsOf(context_.options), world(),
-                 context_.checkers.verdict);
+  state_.emplace(storage.state(), context_.machine.node(), CostsOf(context_.options), world(), context_.verdict);
   return server::Stores{
       storage.directory(),      storage.log(), *state_, [] {}, storage.ToolBackend(context_.machine.disk().files()),
       storage.TakeIsConverted()};
@@ -115,7 +108,7 @@ SimPlatform::Result<server::BoundPort> SimPlatform::Bind(PortName port) {
 }
 
 io::Transport& SimPlatform::Observe(rpc::PeerTransport& transport) {
-  if (connections_) transport_.emplace(context_.peers, context_.machine, *connections_, transport);
+  if (connections_) transport_.emplace(context_.peers, context_.machine, transport);
   return this->transport();
 }
 
@@ -124,21 +117,17 @@ io::Transport& SimPlatform::transport() {
   return context_.machine.transport();
 }
 
-void SimPlatform::OnTransportStopping() {
-  if (transport_) transport_->OnStopping();
-}
-
 std::unique_ptr<server::PortObserver> SimPlatform::Observe(PortName port, net::Methods& methods,
                                                            const net::Intake& intake) {
   methods.KeepHeader(kOperationHeader);
   if (port == PortName::kClient) return client_port_.Observe(methods, intake);
   auto& deliver = methods.all().at("/metasrv.pb.PeerService/Deliver").open;
   deliver = [this, open = deliver](const net::Method::CallRef& call) {
-    if (!call->head().is_urgent()) connections_->OnStreamOpened();
+    if (!call->head().is_urgent())
+      context_.peers.observers().Notify(&PeerObserver::OnStreamOpened, context_.machine.node());
     open(call);
   };
-  return std::make_unique<CheckedPort>("the raft port of " + Name(context_.machine.node()), intake,
-                                       context_.checkers.verdict, CheckedPort::Hooks());
+  return std::make_unique<PortTap>(context_.observers, context_.machine.node(), port, intake);
 }
 
 // Returns a fake profile whose text echoes the arguments.

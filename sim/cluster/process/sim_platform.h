@@ -11,8 +11,9 @@
 #include "server/options.h"
 #include "server/platform.h"
 #include "sim/cluster/archive_site.h"
+#include "sim/cluster/peers/observed_connections.h"
 #include "sim/cluster/peers/observed_transport.h"
-#include "sim/cluster/process/client_port_observer.h"
+#include "sim/cluster/process/client_port_tap.h"
 #include "sim/storage/charged_state_store.h"
 #include "sim/storage/storage.h"
 
@@ -23,7 +24,9 @@ class SimPlatform final : public server::Platform {
  public:
   // Everything referenced here outlives the platform.
   struct Context {
-    ClientPortObserver::Context checkers;
+    io::World& world;
+    const ObserverList<ClusterObserver>& observers;
+    Verdict& verdict;
     const RunOptions& options;
     io::SimMachine& machine;
     Storage& storage;
@@ -42,9 +45,7 @@ class SimPlatform final : public server::Platform {
 
   // Returns the transport that the node sends with. Requires: the transport has been created.
   [[nodiscard]] io::Transport& transport();
-  [[nodiscard]] const ClientPortObserver& client_port() const { return client_port_; }
-  // Notifies the observer that the transport is about to stop, and will not complete its open calls.
-  void OnTransportStopping();
+  [[nodiscard]] const ClientPortTap& client_port() const { return client_port_; }
 
   [[nodiscard]] io::Clock& clock() override { return context_.machine.clock(); }
   [[nodiscard]] io::EventLoop& loop() override { return context_.machine.loop(); }
@@ -77,32 +78,28 @@ class SimPlatform final : public server::Platform {
     io::World& world_;
     const io::Actor owner_;
   };
-  // Checks log lines for secrets and passes audit lines to the AuditCheck. It stores nothing, because the trace already
-  // records the run.
-  class CheckedLog final : public server::Logger {
+  // Passes log lines to the observers. It stores nothing, because the trace already records the run.
+  class LogTap final : public server::Logger {
    public:
-    CheckedLog(bool takes_all, AuditCheck& audit, Verdict& verdict)
-        : takes_all_(takes_all), audit_(audit), verdict_(verdict) {}
-    [[nodiscard]] bool IsEnabled(server::LogLevel /*level*/) const override { return takes_all_; }
+    explicit LogTap(const Context& context) : context_(context) {}
+    [[nodiscard]] bool IsEnabled(server::LogLevel /*level*/) const override { return context_.options.debug_log != 0; }
 
    private:
     void Write(server::LogLevel level, std::string_view message, Where where) override;
     void WriteAudit(server::LogLevel level, std::string_view message, Where where) override;
 
-    const bool takes_all_;
-    AuditCheck& audit_;
-    Verdict& verdict_;
+    const Context& context_;
   };
 
-  [[nodiscard]] io::World& world() const { return context_.checkers.world; }
+  [[nodiscard]] io::World& world() const { return context_.world; }
   [[nodiscard]] io::Actor actor() const { return context_.machine.loop().actor(); }
 
   const Context context_;
-  CheckedLog log_;
+  LogTap log_;
   StartupLane startup_;
   std::map<server::Lane, io::SimExecutor> lanes_;
   std::optional<ChargedStateStore> state_;
-  ClientPortObserver client_port_;
+  ClientPortTap client_port_;
   // These exist only in runs with `peer_streams`.
   std::optional<ObservedConnections> connections_;
   std::unique_ptr<io::Dialer> failing_dialer_;

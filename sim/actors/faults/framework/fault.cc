@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/check.h"
 #include "consensus/core.h"
 #include "sim/base/story_summary.h"
 #include "sim/checkers/reports/overview_check.h"
@@ -168,7 +169,7 @@ void FaultTools::LeaveBehind(NodeId node) {
   const Duration cut = FailoverTime() / 2;
   Isolate(node, cut);
   Later(cut / 2, [this] {
-    const std::optional<NodeId> leader = context_.cluster.Leader();
+    const std::optional<NodeId> leader = context_.checkers.truth().Leader();
     if (leader && !context_.world.Paused(*leader)) context_.cluster.Find(*leader)->TriggerSnapshot();
   });
 }
@@ -190,6 +191,7 @@ void FaultTools::ReadOverview(NodeId node) {
 }
 
 void FaultTools::Hit(std::string_view probe) {
+  CHECK(probe == kind_.name || std::ranges::count(kind_.more_probes, probe) > 0);
   context_.probes.Hit(probe);
   context_.world.Note(std::string(kFaultPrefix).append(probe));
 }
@@ -204,8 +206,8 @@ void Fault::Start() {
 }
 
 bool FaultTools::IsExportable(NodeId node) const {
-  Histories& histories = context_.cluster.histories();
-  return context_.cluster.Running(node) && histories.InMain(node) && !histories.main().checkers.Rotten(node) &&
+  Histories& histories = context_.checkers.histories();
+  return context_.cluster.Running(node) && histories.InMain(node) && !histories.main().replicas.IsCorrupt(node) &&
          !context_.cluster.Find(node)->status().state_defect;
 }
 

@@ -23,6 +23,7 @@ struct FaultContext {
   io::World& world;
   const RunOptions& options;
   Cluster& cluster;
+  Checkers& checkers;
   Operator& operator_in_charge;
   Workload& workload;
   Verdict& verdict;
@@ -141,6 +142,7 @@ class Fault {
       : world_(context.world),
         options_(context.options),
         cluster_(context.cluster),
+        checkers_(context.checkers),
         operator_(context.operator_in_charge),
         tools_(kind, context) {}
   virtual ~Fault() = default;
@@ -170,15 +172,12 @@ class Fault {
   io::World& world_;
   const RunOptions& options_;
   Cluster& cluster_;
+  Checkers& checkers_;
+  GroundTruth& truth_ = checkers_.truth();
   Operator& operator_;
   Roster& roster_ = operator_.roster();
   FaultTools tools_;
 };
-
-// Returns whether `event` reports that its node has become the leader.
-[[nodiscard]] inline bool IsElected(const TraceEvent& event) {
-  return event.kind == TraceKind::kRoleChanged && static_cast<RoleName>(event.b) == RoleName::kLeader;
-}
 
 // The factory function for FaultKind::make.
 template <class Kind>

@@ -7,11 +7,11 @@
 
 namespace metasrv::sim {
 
-Nemesis::Nemesis(io::World& world, const RunOptions& options, Cluster& cluster, Operator& operator_in_charge,
-                 Workload& workload, Verdict& verdict, Probes& probes)
+Nemesis::Nemesis(io::World& world, const RunOptions& options, Cluster& cluster, Checkers& checkers,
+                 Operator& operator_in_charge, Workload& workload, Verdict& verdict, Probes& probes)
     : world_(world), options_(options), cluster_(cluster) {
-  const FaultContext context{world, options, cluster, operator_in_charge, workload, verdict, probes, active_};
-  for (const FaultKind* kind : AllFaults()) {
+  const FaultContext context{world, options, cluster, checkers, operator_in_charge, workload, verdict, probes, active_};
+  for (const FaultKind* kind : options.faults.kinds()) {
     if (!options.faults.IsOn(*kind)) continue;
     if (kind->make == nullptr) {
       probes.Hit(kind->name);
@@ -20,24 +20,20 @@ Nemesis::Nemesis(io::World& world, const RunOptions& options, Cluster& cluster, 
     faults_.push_back({kind, kind->make(*kind, context)});
   }
   if (!options.orders.empty()) faults_.push_back({&kManualFaults, Make<ManualFaults>(kManualFaults, context)});
-  cluster_.SetTraceListener([this](NodeId node, const TraceEvent& event) { OnTrace(node, event); });
-  cluster_.SetDiskListener([this](NodeId node, DiskStep step) { OnDiskStep(node, step); });
-  cluster_.SetStepListener([this](NodeId node, server::Step step) { OnServerStep(node, step); });
+  cluster_.observers().Add(*this);
   cluster_.SetJobListener([this](NodeId node, server::Lane lane) { return OnJob(node, lane); });
 }
 
 // Nodes and disks outlive the faults, and have something to tell when they end.
 Nemesis::~Nemesis() {
-  cluster_.SetTraceListener(nullptr);
-  cluster_.SetDiskListener(nullptr);
-  cluster_.SetStepListener(nullptr);
+  cluster_.observers().Remove(*this);
   cluster_.SetJobListener(nullptr);
 }
 
 void Nemesis::Start() {
   active_ = true;
   std::string lasting;
-  for (const FaultKind* kind : AllFaults()) {
+  for (const FaultKind* kind : options_.faults.kinds()) {
     if (options_.faults.IsOn(*kind) && kind->make == nullptr) lasting.append(" ").append(kind->name);
   }
   world_.Note(lasting.empty() ? "the faults begin" : "the faults begin, with these all along:" + lasting);
@@ -77,7 +73,7 @@ void Nemesis::OnDiskStep(NodeId node, DiskStep step) {
   for (const Running& running : faults_) running.fault->OnDiskStep(node, step);
 }
 
-void Nemesis::OnServerStep(NodeId node, server::Step step) {
+void Nemesis::OnStep(NodeId node, server::Step step) {
   if (!active_) return;
   for (const Running& running : faults_) running.fault->OnServerStep(node, step);
 }

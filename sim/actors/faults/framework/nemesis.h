@@ -9,12 +9,12 @@
 namespace metasrv::sim {
 
 // Runs the faults of one run: those of sim/actors/faults whose rate is not 0, and what people ordered besides.
-class Nemesis {
+class Nemesis final : private ClusterObserver {
  public:
   // Everything borrowed outlives the nemesis.
-  Nemesis(io::World& world, const RunOptions& options, Cluster& cluster, Operator& operator_in_charge,
-          Workload& workload, Verdict& verdict, Probes& probes);
-  ~Nemesis();
+  Nemesis(io::World& world, const RunOptions& options, Cluster& cluster, Checkers& checkers,
+          Operator& operator_in_charge, Workload& workload, Verdict& verdict, Probes& probes);
+  ~Nemesis() override;
   Nemesis(const Nemesis&) = delete;
   Nemesis& operator=(const Nemesis&) = delete;
 
@@ -29,11 +29,11 @@ class Nemesis {
     std::unique_ptr<Fault> fault;
   };
 
-  void OnTrace(NodeId node, const TraceEvent& event);
-  void OnServerStep(NodeId node, server::Step step);
+  void OnTrace(NodeId node, const TraceEvent& event) override;
+  void OnStep(NodeId node, server::Step step) override;
   Duration OnJob(NodeId node, server::Lane lane);
   void OnPacket(const io::Packet& packet, std::string& bytes);
-  void OnDiskStep(NodeId node, DiskStep step);
+  void OnDiskStep(NodeId node, DiskStep step) override;
 
   io::World& world_;
   const RunOptions& options_;

@@ -99,7 +99,7 @@ void DatabendClient::Ask(const ApiCall& call,
   const auto answer = std::make_shared<std::vector<std::string>>();
   const auto make_try = [this, call, answer](const ApiRoute& route, auto on_end) {
     ApiCall next = call;
-    next.operation = context_.cluster.api_ledger().NewOperation();
+    next.operation = context_.cluster.NewOperation();
     route.prepare(next);
     route.clients.Ask(route.node, std::move(next), [answer, on_end](const auto& end, const auto& messages) {
       *answer = messages;
@@ -161,7 +161,7 @@ void DatabendClient::OpenWatch(const meta::WatchRequest& request, WatchEvents ev
     if (const auto watch = open.lock()) watch->OnTimeout();
   });
   api_.Open(node,
-            {.operation = context_.cluster.api_ledger().NewOperation(),
+            {.operation = context_.cluster.NewOperation(),
              .method = "Watch",
              .messages = {request.SerializeAsString()},
              .on_headers = [this, node](std::string_view hint, bool /*is_trailers_only*/) { OnHeaders(node, hint); }},

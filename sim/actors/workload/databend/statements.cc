@@ -34,7 +34,7 @@ class Statements final : public QueryNode {
   // The entries of each resent write are counted at every report, because an earlier try may enter the log after the
   // client has finished.
   void Report(OrdinaryCheck& check) const override {
-    const Oracle& oracle = context_.cluster.histories().main().oracle;
+    const Oracle& oracle = workload_.oracle();
     for (const auto& write : resent_) {
       const auto entries = std::ranges::count_if(write->tries, [&](Oracle::Token one) { return oracle.HasEntry(one); });
       check.OnResent("operation " + std::to_string(write->tries.front()), static_cast<std::size_t>(entries));
@@ -42,7 +42,7 @@ class Statements final : public QueryNode {
   }
 
   void CheckWrites(Verdict& verdict) const override {
-    const Oracle& oracle = context_.cluster.histories().main().oracle;
+    const Oracle& oracle = workload_.oracle();
     for (const auto& write : resent_) {
       const auto counts = [&](Oracle::Token one) { return oracle.HasEntry(one) && !write->timed_out.contains(one); };
       if (std::ranges::count_if(write->tries, counts) <= 1) continue;

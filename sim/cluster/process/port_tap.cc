@@ -1,28 +1,31 @@
-#include "sim/cluster/process/checked_port.h"
+#include "sim/cluster/process/port_tap.h"
 
 #include <string_view>
-
-#include "sim/checkers/process/port_check.h"
+#include <utility>
 
 namespace metasrv::sim {
 
-class CheckedPort::Session final : public net::Session {
+class PortTap::Session final : public net::Session {
  public:
-  Session(CheckedPort& port, std::unique_ptr<net::ServerSession> session) : port_(port), session_(std::move(session)) {
-    port_.hooks_.on_connections(++port_.connections_);
+  Session(PortTap& port, std::unique_ptr<net::ServerSession> session) : port_(port), session_(std::move(session)) {
+    ++port_.usage_.connections;
+    Report(&ClusterObserver::OnConnectionsChanged);
   }
-  ~Session() override { port_.hooks_.on_connections(--port_.connections_); }
+  ~Session() override {
+    --port_.usage_.connections;
+    Report(&ClusterObserver::OnConnectionsChanged);
+  }
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
   void Receive(std::string_view bytes, Instant now) override {
     session_->Receive(bytes, now);
-    port_.hooks_.check(*session_);
+    Report(&ClusterObserver::OnSessionActive, *session_);
   }
   [[nodiscard]] bool ReceiveEnd() override { return session_->ReceiveEnd(); }
   void Produce(std::size_t bytes_max, std::string& out) override {
     session_->Produce(bytes_max, out);
-    port_.hooks_.check(*session_);
+    Report(&ClusterObserver::OnSessionActive, *session_);
   }
   [[nodiscard]] bool wants_to_send() const override { return session_->wants_to_send(); }
   [[nodiscard]] bool over() const override { return session_->over(); }
@@ -32,13 +35,17 @@ class CheckedPort::Session final : public net::Session {
   void AnnounceClose(bool is_final) override { session_->AnnounceClose(is_final); }
 
  private:
-  CheckedPort& port_;
+  void Report(auto event, const auto&... arguments) const {
+    port_.observers_.Notify(event, port_.machine_, port_.usage_, arguments...);
+  }
+
+  PortTap& port_;
   const std::unique_ptr<net::ServerSession> session_;
 };
 
-CheckedPort::~CheckedPort() { CheckPortReleased(name_, intake_, connections_, verdict_); }
+PortTap::~PortTap() { observers_.Notify(&ClusterObserver::OnPortClosed, machine_, usage_); }
 
-std::unique_ptr<net::Session> CheckedPort::Wrap(std::unique_ptr<net::ServerSession> session) {
+std::unique_ptr<net::Session> PortTap::Wrap(std::unique_ptr<net::ServerSession> session) {
   return std::make_unique<Session>(*this, std::move(session));
 }
 

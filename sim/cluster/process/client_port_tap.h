@@ -2,42 +2,22 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <vector>
 
-#include "io/sim/world.h"
-#include "server/options.h"
+#include "io/sim/sim_machine.h"
 #include "server/platform.h"
-#include "sim/base/probes.h"
-#include "sim/checkers/invariants/read_time.h"
-#include "sim/checkers/process/audit_check.h"
-#include "sim/checkers/process/stop_check.h"
-#include "sim/cluster/api_port.h"
-#include "sim/cluster/process/checked_port.h"
+#include "sim/cluster/process/port_tap.h"
 
 namespace metasrv::sim {
 
-class Cluster;
-
-// Reports the client calls of one server to the checkers, and passes them on to production's recorder.
-class ClientPortObserver final : public server::CallObserver {
+// Reports the client calls of one server to the cluster's observers, and passes them on to production's recorder.
+class ClientPortTap final : public server::CallObserver {
  public:
-  // Everything referenced here outlives the observer.
-  struct Context {
-    io::World& world;
-    const RunOptions& options;
-    Cluster& cluster;
-    Histories& histories;
-    ApiLedger& ledger;
-    Verdict& verdict;
-    Probes& probes;
-    AuditCheck& audit;
-    StopCheck& stop_check;
-  };
-
-  ClientPortObserver(const Context& context, NodeId machine);
+  // All arguments outlive this.
+  ClientPortTap(io::World& world, const ObserverList<ClusterObserver>& observers, io::SimMachine& machine)
+      : world_(world), observers_(observers), machine_(machine) {}
 
   // These implement the overloads of server::Platform::Observe for the client port.
   [[nodiscard]] server::CallObserver& Observe(server::CallObserver& recorder);
@@ -79,40 +59,21 @@ class ClientPortObserver final : public server::CallObserver {
                                                                     bool has_initial_flush) override;
 
  private:
-  using CallHook = std::function<void(std::uint64_t operation, std::string_view request)>;
   // The generation in a call's server::CallId is its index in `calls_` plus one.
   struct Call {
     server::CallId recorded_id;
     std::uint64_t operation = 0;
     Instant write_began;  // by the node's clock
   };
-  // What the checkers knew when a call arrived.
-  struct Arrival {
-    std::size_t epoch = 0;
-    std::uint64_t moment = 0;
-    ReadTime::Floor floor;
-  };
 
   [[nodiscard]] server::CallId RecordedId(server::CallId id) const;
-  void CheckRead(std::uint64_t operation, const node::ReadResult& view);
-  [[nodiscard]] const node::Node& node() const;
 
-  // Runs `hook` with the operation number and the request of each call of `method`, right before the node serves it.
-  void AddCallHook(net::Methods& methods, const char* method, CallHook hook);
-  void HookExportCalls(net::Methods& methods);
-  void HookStatusCalls(net::Methods& methods);
-  void RecordExpectedExport(std::uint64_t operation, bool is_confirmed);
-  [[nodiscard]] std::size_t CallBytesMax() const;
-
-  const Context context_;
-  const NodeId machine_;
-  const server::GrpcPortOptions options_;
-  const std::size_t connections_max_;
+  io::World& world_;
+  const ObserverList<ClusterObserver>& observers_;
+  io::SimMachine& machine_;
   std::vector<Call> calls_;
-  std::map<std::uint64_t, Arrival> arrivals_;  // by operation
   server::CallObserver* recorder_ = nullptr;
-  const CheckedPort* port_ = nullptr;
-  std::size_t largest_sent_ = 0;  // the size of the largest reply so far, in bytes
+  const PortTap* port_ = nullptr;
   Tally tally_;
 };
 
