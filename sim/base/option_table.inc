@@ -30,7 +30,8 @@ OPTION(ordinary_events, 0, kElsewhere)
 // A server::IfEmpty. If above 0, the run begins with the archive of a cluster that has lost all volumes.
 OPTION(if_empty, 0, kElsewhere)
 OPTION(lost_term, 0, kElsewhere)  // with `if_empty`: the term that the lost leader has left on some empty disks
-OPTION(bootstrap_if_empty, 0, kElsewhere)  // 1: the first node has this option instead of `single`
+// 1: the first node has this option instead of `single`. 2: all voters have it.
+OPTION(bootstrap_if_empty, 0, kElsewhere)
 OPTION(declares_size, 0, kElsewhere)  // 1: all nodes have `cluster_size_file`
 OPTION(heartbeat_ms, 50, Between(40, 80))
 OPTION(election_min_ms, 200, kElsewhere)
@@ -143,6 +144,7 @@ OPTION(table_bytes, 65536, OneOf(4 << 10, 16 << 10, 64 << 10, 256 << 10))
 // Faults. The file of each fault in sim/actors/faults defines its frequency and strength.
 OPTION(theme, 0, kElsewhere)  // the Theme whose faults are likely
 OPTION(down_max_ms, 1500, OneOf(50, 300, 1000, 3000))  // how long a crashed node stays down
+OPTION(restart_spread_ms, 0, kElsewhere)  // the most that a supervisor adds to its pause before a restart
 OPTION(cut_max_ms, 2000, OneOf(200, 600, 1500, 4000))  // how long a partition, a pause or a slow disk lasts
 // The longest delay between a triggering event and its fault.
 OPTION(trigger_delay_max_us, 4000, OneOf(10, 500, 4000, 20000))

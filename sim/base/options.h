@@ -38,6 +38,9 @@ enum class Healing : std::uint64_t {
 // The value of RunOptions::scenario with which a run is nothing but a scenario.
 inline constexpr std::uint64_t kOnlyScenario = 2;
 
+// The value of RunOptions::bootstrap_if_empty with which all voters have that option, as `init` configures them.
+inline constexpr std::uint64_t kOnAllVoters = 2;
+
 // Every option of one run. All are plain numbers with the unit in the name, so that tables print, parse and override
 // them. Derived from the seed by name: overriding one changes no other.
 struct RunOptions {

@@ -116,6 +116,8 @@ class Cluster : private io::NetworkObserver {
   NodeSet AddRestoredCluster(const std::vector<std::string>& backup, const NodeSet& nodes);
   // The directory is replaced by a plain import of an export of its node.
   void ImportOwnExport(NodeId id, const std::vector<std::string>& backup);
+  // The directory is replaced by the import `image`, on a disk that has only the files of `kept`.
+  void ImportSalvaged(NodeId id, const DiskImage& image, const Storage::Volume& kept);
   // The empty directory has heard of a leader, but has got no entry. Before the first Start.
   void LeaveTerm(NodeId id, Term term);
   // Gives what is durable on `id` to a new machine at a new address, which is down. Returns that machine.

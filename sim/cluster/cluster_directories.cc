@@ -70,6 +70,13 @@ void Cluster::ImportOwnExport(NodeId id, const std::vector<std::string>& backup)
   storage(id).Import(restored.disks.begin()->second);
 }
 
+void Cluster::ImportSalvaged(NodeId id, const DiskImage& image, const Storage::Volume& kept) {
+  WipeDisk(id);
+  storage(id).Load(kept, true);
+  observers_.Notify(&ClusterObserver::OnSalvaged, image);
+  storage(id).Import(image);
+}
+
 void Cluster::LeaveTerm(NodeId id, Term term) {
   DiskImage disk;
   disk.log.node_id = id;

@@ -82,6 +82,8 @@ class ClusterObserver {
   virtual void OnRestoredBeside(const NodeSet& /*machines*/, const Restored& /*restored*/) {}
   // The empty directory gets a plain import of an export of its own node.
   virtual void OnOwnExportImported(NodeId /*machine*/, const Restored& /*restored*/) {}
+  // A machine gets `image`, which the operator has exported from what a disaster has left.
+  virtual void OnSalvaged(const DiskImage& /*image*/) {}
   // The empty directory gets an id and a term, but no entry.
   virtual void OnTermLeft(NodeId /*machine*/, Incarnation /*id*/) {}
   // OnEmptying precedes OnEmptied, for observers that need the ground truth about the old directory.

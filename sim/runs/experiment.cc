@@ -218,7 +218,8 @@ RunResult Experiment::RunAfterLoss(const LostCluster& lost) {
 RunResult Experiment::RunDisasters() {
   cluster_.observers().Add(disaster_check_.emplace(cluster_, verdict_, probes_));
   write_copies_.emplace(cluster_, verdict_, probes_);
-  cluster_.SetSupervisor(rescue_.emplace(world_, options_, cluster_, *disaster_check_, *write_copies_, probes_));
+  operator_.SetTriage(triage_.emplace(world_, cluster_, *write_copies_));
+  operator_.SetAbsent(true);
   disaster_.emplace(world_, options_, cluster_, truth_, *disaster_check_, *write_copies_, probes_);
   FormCluster();
   if (IsOver()) return Result();
@@ -239,11 +240,12 @@ RunResult Experiment::RunDisasters() {
   for (const auto& node : query_nodes_) node->Stop();
   if (options_.archive != 0) AwaitEarlyDeletionFindings();
   RunUntilGoal(OutageIsUrgent(cluster_));
-  rescue_->Begin();
+  triage_->Begin();
+  operator_.SetAbsent(false);
   if (!RunUntilGoal(
-          {kAdviceLeadsToService, [this] { return rescue_->IsOver() ? "" : "not all nodes serve one cluster"; }}))
+          {kAdviceLeadsToService, [this] { return triage_->IsOver() ? "" : "not all nodes serve one cluster"; }}))
     return Result();
-  if (rescue_->has_restored() && disaster_->HasSparedMajority())
+  if (triage_->has_restored() && disaster_->HasSparedMajority())
     verdict_.Broken(kQuorumStays, "the operator has restored");
   write_copies_->ExpectServed(cluster_.ids().front());
   return Result();
@@ -276,7 +278,8 @@ RunResult Experiment::Result() {
   result.failure = verdict_.failure();
   if (result.failure) {
     if (result.failure->failure_class == FailureClass::kLiveness) result.waits = WaitsIn(cluster_, truth_.Leader());
-    if (rescue_ ? rescue_->HasUnclaimedBootstrap() : roster_.HasUnclaimedBootstrap())
+    if (triage_ ? operator_.HasSingle(cluster_.ids().front()) && triage_->HasUnclaimedBootstrap()
+                : roster_.HasUnclaimedBootstrap())
       probes_.Hit(Limit::kUnclaimedBootstrap);
     result.limit = FindExcuse(probes_, *result.failure);
   }

@@ -12,8 +12,8 @@
 #include "sim/actors/drill/drill.h"
 #include "sim/actors/faults/framework/nemesis.h"
 #include "sim/actors/liveness.h"
+#include "sim/actors/operator/disaster_triage.h"
 #include "sim/actors/operator/operator.h"
-#include "sim/actors/operator/rescue.h"
 #include "sim/actors/workload/api_watchers.h"
 #include "sim/actors/workload/backups.h"
 #include "sim/actors/workload/databend/query_nodes.h"
@@ -143,7 +143,7 @@ class Experiment {
   Cluster cluster_;
   // These outlive the checkers, which remove all observers from the cluster.
   std::optional<WriteCopies> write_copies_;
-  std::optional<Rescue> rescue_;
+  std::optional<DisasterTriage> triage_;
   std::optional<DisasterCheck> disaster_check_;
   Checkers checkers_;
   GroundTruth& truth_ = checkers_.truth();

@@ -113,7 +113,9 @@ constexpr auto kFaultsOfDisasters = std::to_array<std::string_view>({"bridge",
 
 RunResult RunWithDisasters(RunOptions options, const RunExtras& extras) {
   options.restore = options.rollback = options.if_empty = 0;
-  options.import_like = options.shared_terms = 0;
+  options.import_like = options.shared_terms = options.join_first = 0;
+  options.restart_spread_ms = 1800;
+  if (options.bootstrap_if_empty != 0) options.bootstrap_if_empty = kOnAllVoters;
   const bool had_few_epochs = std::exchange(sm::knobs.epochs_max, sm::Knobs().epochs_max) < sm::Knobs().epochs_max;
   for (const FaultKind* kind : options.faults.kinds()) {
     if (std::ranges::count(kFaultsOfDisasters, kind->name) == 0) options.faults.Set(kind->rate().name, 0);

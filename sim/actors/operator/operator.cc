@@ -1,6 +1,7 @@
 #include "sim/actors/operator/operator.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "common/remedy_action.h"
@@ -10,12 +11,13 @@ namespace metasrv::sim {
 namespace {
 
 constexpr Duration kMemberPollInterval = Duration::Millis(250);
-constexpr Duration kRestartPause = Duration::Millis(200);
+constexpr std::uint64_t kRestartPauseMinMs = 200;
 constexpr Duration kVisitIntervalMax = Duration::Millis(2500);
 // The operator waits for this long before it helps a node that finds no peer.
 constexpr Duration kPeerSearchTimeout = Duration::Seconds(8);
 // The probability that the operator deletes a non-member machine that exits with an unusable directory.
 constexpr std::uint32_t kRetirePpm = 200'000;
+constexpr io::DrawKind kRestart("operator.restart");
 constexpr io::DrawKind kVisit("operator.visit");
 constexpr io::DrawKind kRetire("operator.retire");
 
@@ -24,13 +26,20 @@ Duration CapByStartTimeout(const RunOptions& options, Duration span) {
   return std::min(span, Millis(options.start_timeout_ms / 4));
 }
 
+// Each of these remedies ends with the restore of a backup if a majority is lost for good.
+bool CoversLostQuorum(Remedy::Action action) {
+  using enum Remedy::Action;
+  return std::ranges::count(std::array{kStartVoters, kStartSilentVoters, kStartOrNameMembers, kSalvage,
+                                       kStartVotersOrSalvage, kSalvageSetAside, kExportDirectory},
+                            action) > 0;
+}
+
 }  // namespace
 
 Operator::Operator(io::World& world, const RunOptions& options, Cluster& cluster, GroundTruth& truth, Roster& roster,
                    Probes& probes)
     : world_(world), options_(options), cluster_(cluster), truth_(truth), roster_(roster), probes_(probes) {
   for (const NodeId node : cluster.nodes()) members_[node] = {.has_single = node == NodeId(1)};
-  if (options.disaster != 0) return;  // Disaster runs leave the fault model, so the roster is not valid in them.
   cluster_.SetSupervisor(*this);
   world_.After(kMemberPollInterval, [this] { PollMembers(); });
 }
@@ -83,7 +92,7 @@ node::NodeOptions Operator::Configure(NodeId machine) {
   // With `bootstrap_if_empty` a removed node keeps its `join`, and stays out of the cluster while it keeps its data.
   const bool has_data = truth_.DirectoryOf(machine).health != DirectoryHealth::kEmpty;
   if (options_.bootstrap_if_empty != 0 && !is_neighbour &&
-      (IsRemovalRequestedOrDone(machine) ? has_data : options.single)) {
+      (IsRemovalRequestedOrDone(machine) ? has_data : options.single || options_.bootstrap_if_empty == kOnAllVoters)) {
     options.join = JoinOf(machine);
     options.bootstrap_if_empty =
         !options.join.empty() && !options.learner && roster_.removal(machine) != Removal::kRejoining;
@@ -92,7 +101,7 @@ node::NodeOptions Operator::Configure(NodeId machine) {
   }
   if (is_member) {
     const std::optional<NodeId> advised = member.advised_join ? MachineAt(*member.advised_join) : std::nullopt;
-    if (has_data || !advised || !roster_.IsInProduction(*advised)) member.advised_join.reset();
+    if (has_data || !advised || !triage_->IsInProduction(*advised)) member.advised_join.reset();
     if (member.advised_join && !options.join.empty()) options.join = {*member.advised_join};
     member.join = options.join;
     member.started_at = world_.now();
@@ -108,7 +117,7 @@ void Operator::OnExit(NodeId machine, const node::Exit& exit) {
   if (exit.reason == ExitReason::kJoinFailed) probes_.Hit(Probe::k_join_retried);
   if (exit.reason == ExitReason::kCopy) probes_.Hit(Probe::k_copy_refused);
   if (exit.reason == ExitReason::kDirectoryRefused) probes_.Hit(Probe::k_old_disk_refused);
-  world_.After(kRestartPause, [this, machine] { cluster_.Start(machine); });
+  StartSoon(machine);
   if (roster_.IsMember(machine)) return FollowAdvice(machine, {cluster_.NodeOf(machine), exit.remedy});
   const bool is_useless = RejectsDirectory(exit.reason) || exit.reason == ExitReason::kStartFailed;
   if (is_useless && world_.draws().Chance(kRetire, io::ActorOf(machine), kRetirePpm)) roster_.Retire(machine);
@@ -137,14 +146,14 @@ void Operator::Visit(NodeId machine) {
 
 // --- Following advice
 
-// Applies the remedy that `machine` advises. Only the operator knows which of two clusters is the real one.
+// Applies the remedy that `machine` advises.
 void Operator::FollowAdvice(NodeId machine, const Advice& advice) {
   using enum Remedy::Action;
   const NodeId subject = roster_.MemberOf(advice.node);
   const std::optional<NodeId> other = MachineAt(advice.remedy.address);
-  const bool other_is_real = other && roster_.IsInProduction(*other) && !roster_.IsInProduction(subject);
   const bool is_all_up = repaired_at_ && world_.now() >= std::max(*repaired_at_, Of(machine).started_at) +
                                                              CapByStartTimeout(options_, kPeerSearchTimeout);
+  if (CoversLostQuorum(advice.remedy.action) && triage_->IsQuorumLost()) return RestoreQuorum();
   switch (advice.remedy.action) {
     case kStartFormerVoter:
       for (const NodeId voter : roster_.Members()) {
@@ -182,23 +191,21 @@ void Operator::FollowAdvice(NodeId machine, const Advice& advice) {
     case kStartOwnClusterOrJoin:
     case kBackUpOrCorrectJoin:
     case kRestoreLikeOthers:
-      if (other_is_real && advice.remedy.action == kConfirmFork) return ConfirmMove(machine, Probe::k_fork_confirmed);
-      if (other_is_real && advice.remedy.action == kBackUpOrCorrectJoin)
-        Of(subject).advised_join = advice.remedy.address;
-      if (other_is_real) return WipeAndRestart(subject);
-      if (!other || UpdateJoin(subject) || roster_.IsInMainHistory(*other)) return;
-      if (roster_.IsMember(*other)) return WipeClusterOf(*other);
-      if (!cluster_.IsNeighbour(*other)) roster_.Retire(*other);
+      if (other) ChooseCluster(machine, advice, *other);
       return;
     case kBackUpAndJoin:
-      if (cluster_.Running(subject) && IsDispensable(subject)) WipeClusterOf(subject);
+      if (cluster_.Running(subject) && triage_->IsDispensable(subject)) WipeClusterOf(subject);
       return;
     case kExportDirectory:
-      if (IsDispensable(machine)) WipeAndRestart(machine);
+      if (triage_->IsDispensable(machine)) SaveAndWipe(machine);
+      return;
+    case kSalvage:
+      if (triage_->CanRefill(machine)) SaveAndWipe(machine);
       return;
     case kMoveDataAwayAndJoin:
-    case kSalvage:
-    case kReplaceDiskAndJoin: return WipeAndRestart(machine);
+    case kReplaceDiskAndJoin:
+      if (triage_->CanRefill(machine)) WipeAndRestart(machine);
+      return;
     case kReturnToAddress:
       if (!other) WipeAndRestart(machine, advice.remedy.address);
       return;
@@ -210,10 +217,18 @@ void Operator::FollowAdvice(NodeId machine, const Advice& advice) {
   }
 }
 
-// Given two histories, the operator discards that of a foreign cluster, or that of an old export.
-bool Operator::IsDispensable(NodeId machine) const {
-  const bool is_unbound = !cluster_.Running(machine) || cluster_.Find(machine)->cluster() == ClusterId();
-  return !roster_.IsInMainHistory(machine) || (is_unbound && truth_.DirectoryOf(machine).is_imported);
+// The subject of `advice` has met `other`, which belongs to another cluster. Only the operator knows which is real.
+void Operator::ChooseCluster(NodeId machine, const Advice& advice, NodeId other) {
+  using enum Remedy::Action;
+  const NodeId subject = roster_.MemberOf(advice.node);
+  if (triage_->IsInProduction(other) && !triage_->IsInProduction(subject)) {
+    if (advice.remedy.action == kConfirmFork) return ConfirmMove(machine, Probe::k_fork_confirmed);
+    if (advice.remedy.action == kBackUpOrCorrectJoin) Of(subject).advised_join = advice.remedy.address;
+    return SaveAndWipe(subject);
+  }
+  if (UpdateJoin(subject) || roster_.IsInMainHistory(other)) return;
+  if (roster_.IsMember(other)) return WipeClusterOf(other);
+  if (!cluster_.IsNeighbour(other)) roster_.Retire(other);
 }
 
 std::optional<NodeId> Operator::MachineAt(const Endpoint& address) const {
@@ -230,12 +245,12 @@ bool Operator::UpdateJoin(NodeId machine) {
     return peer != machine && std::ranges::count(member.join, address) == 0 &&
            address != FirstEndpointOf(cluster_.NodeOf(peer));
   };
-  const bool is_well = cluster_.Ready(machine) && roster_.IsInMainHistory(machine);
+  const bool is_well = cluster_.Ready(machine) && !triage_->IsDispensable(machine);
   const bool must_bootstrap = member.has_single && member.join.empty() && !has_formed_;
   if (is_well || must_bootstrap || (IsRemovalRequestedOrDone(machine) && truth_.Leader())) return false;
   if (!cluster_.Running(machine) || world_.now() < member.started_at + CapByStartTimeout(options_, kPeerSearchTimeout))
     return false;
-  const bool is_foreign = cluster_.Ready(machine) && !member.join_names_all;
+  const bool is_foreign = triage_->IsDispensable(machine) && !member.join_names_all;
   if (!is_foreign && std::ranges::none_of(roster_.Members(), is_unnamed)) return false;
   world_.Note("the operator gives " + Name(machine) + " the new addresses");
   NameAllInJoin(machine);
@@ -253,6 +268,12 @@ void Operator::Restart(NodeId machine) {
   cluster_.Start(machine);
 }
 
+void Operator::StartSoon(NodeId machine) {
+  const std::uint64_t pause =
+      kRestartPauseMinMs + world_.draws().Between(kRestart, io::ActorOf(machine), 0, options_.restart_spread_ms);
+  world_.After(Millis(pause), [this, machine] { cluster_.Start(machine); });
+}
+
 void Operator::ConfirmMove(NodeId machine, Probe probe) {
   world_.Note("the operator confirms a move to " + Name(machine));
   probes_.Hit(probe);
@@ -261,12 +282,17 @@ void Operator::ConfirmMove(NodeId machine, Probe probe) {
   cluster_.admin().Get(machine, "/v1/ctrl/confirm_move");
 }
 
+void Operator::SaveAndWipe(NodeId machine) {
+  triage_->OnSaved(machine);
+  WipeAndRestart(machine);
+}
+
 void Operator::WipeClusterOf(NodeId machine) {
   const ClusterId foreign = cluster_.Running(machine) ? cluster_.Find(machine)->cluster() : ClusterId();
   for (const NodeId other : roster_.Members()) {
     const bool has_joined =
         foreign != ClusterId() && cluster_.Running(other) && cluster_.Find(other)->cluster() == foreign;
-    if (other == machine || has_joined) WipeAndRestart(other);
+    if (other == machine || has_joined) SaveAndWipe(other);
   }
 }
 
@@ -274,12 +300,12 @@ void Operator::WipeAndRestart(NodeId machine, const std::optional<Endpoint>& add
   world_.Note("the operator empties the directory of " + Name(machine) +
               (address ? ", and starts it at " + ToString(*address) : ""));
   probes_.Hit(address ? Probe::k_returned_to_address : Probe::k_emptied_on_advice);
-  roster_.CheckEmptying(machine);
+  triage_->OnEmptying(machine);
   cluster_.Crash(machine);
   cluster_.WipeDisk(machine);
   if (has_formed_) NameAllInJoin(machine);
   if (address) cluster_.machine(machine).MoveTo({address->host, cluster_.EndpointOf(machine).port});
-  world_.After(kRestartPause, [this, machine] { cluster_.Start(machine); });
+  StartSoon(machine);
 }
 
 }  // namespace metasrv::sim

@@ -3,6 +3,8 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "sim/actors/operator/roster.h"
@@ -11,8 +13,7 @@ namespace metasrv::sim {
 
 // Simulates the human operator of the cluster under test, and the supervisor of its processes. It writes the nodes'
 // configurations, restarts them, and applies the remedies that their exits, waits and findings advise. If advice has a
-// condition, the operator decides from the roster and from what was done to the machines, never from the content of a
-// log.
+// condition, the operator decides by its Triage and by what was done to the machines.
 class Operator final : public Supervisor {
  public:
   // Everything borrowed outlives the operator.
@@ -20,6 +21,10 @@ class Operator final : public Supervisor {
            Probes& probes);
 
   [[nodiscard]] Roster& roster() const { return roster_; }
+  // Replaces the roster as the Triage. `triage` must outlive the operator's last action.
+  void SetTriage(Triage& triage) { triage_ = &triage; }
+  // Returns whether the node starts with `single`, and so bootstraps a cluster if it is empty.
+  [[nodiscard]] bool HasSingle(NodeId machine) { return Of(machine).has_single && options_.bootstrap_if_empty == 0; }
 
   // --- Removals. `machine` stands for the node that runs on it. ---
   // Asks `via` to remove the node. From now on the node may or may not be a member, and starts without a plain `join`.
@@ -72,17 +77,25 @@ class Operator final : public Supervisor {
   [[nodiscard]] std::vector<Endpoint> JoinOf(NodeId machine);
   void PollMembers();
   void Visit(NodeId machine);
-  // Returns whether the operator may discard the data on `machine`.
   void FollowAdvice(NodeId machine, const Advice& advice);
-  [[nodiscard]] bool IsDispensable(NodeId machine) const;
+  void ChooseCluster(NodeId machine, const Advice& advice, NodeId other);
   [[nodiscard]] std::optional<NodeId> MachineAt(const Endpoint& address) const;
   // Restarts the node with the current addresses in its `join`, if it needs them. Returns whether it did.
   bool UpdateJoin(NodeId machine);
   void Restart(NodeId machine);
+  void StartSoon(NodeId machine);
   void ConfirmMove(NodeId machine, Probe probe);
+  void SaveAndWipe(NodeId machine);
   void WipeClusterOf(NodeId machine);
   // Empties the directory and starts the node again, at `address` if there is one.
   void WipeAndRestart(NodeId machine, const std::optional<Endpoint>& address = {});
+
+  // operator_restore.cc
+  // Follows the procedure of docs/recover/lost-quorum.md.
+  void RestoreQuorum();
+  // Exports `directory`, and imports it on `machine` as a cluster of one. Returns false if it holds nothing that can be
+  // restored.
+  bool RestoreFrom(NodeId machine, const std::string& directory, bool salvages);
 
   // operator_removals.cc
   void SendMembershipRequest(NodeId via, pb::ForwardRequest request, std::function<void(const pb::ForwardReply&)> done);
@@ -96,6 +109,7 @@ class Operator final : public Supervisor {
   Cluster& cluster_;
   GroundTruth& truth_;
   Roster& roster_;
+  Triage* triage_ = &roster_;
   Probes& probes_;
   std::map<NodeId, Member> members_;       // by node
   std::map<NodeId, NodeSet> join_groups_;  // by machine: the copies that name each other in `join`

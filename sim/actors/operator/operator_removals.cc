@@ -79,6 +79,12 @@ void Operator::OnRemovalRefused(NodeId machine) {
 }
 
 void Operator::OnReportedRemoved(NodeId machine) {
+  const bool is_unwanted = !roster_.Leaving(machine) && triage_->IsDispensable(machine);
+  if (is_unwanted && options_.bootstrap_if_empty != 0) return SaveAndWipe(machine);
+  if (is_unwanted) {
+    NameAllInJoin(machine);
+    return Restart(machine);
+  }
   if (options_.bootstrap_if_empty == 0 || IsRemovalRequestedOrDone(machine)) Of(machine).has_single = false;
   // A deposed leader may have given the rejoining node an outdated fencing token. After a restart the node asks again.
   if (roster_.removal(machine) == Removal::kRejoining && cluster_.Running(machine)) Restart(machine);

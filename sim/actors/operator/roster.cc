@@ -109,6 +109,12 @@ bool Roster::IsInProduction(NodeId machine) const {
   return std::ranges::any_of(WithoutForkParents(replicas().Memberships()), has_id);
 }
 
+// Given two histories, the operator discards that of a foreign cluster, or that of an old export.
+bool Roster::IsDispensable(NodeId machine) const {
+  const bool is_unbound = !cluster_.Running(machine) || cluster_.Find(machine)->cluster() == ClusterId();
+  return !IsInMainHistory(machine) || (is_unbound && truth_.DirectoryOf(machine).is_imported);
+}
+
 bool Roster::MayHoldVote(NodeId machine) const {
   const Directory directory = truth_.DirectoryOf(machine);
   if (directory.health == DirectoryHealth::kEmpty) return false;
@@ -142,7 +148,7 @@ void Roster::Retire(NodeId machine) {
   if (Contains(cluster_.ids(), machine) && !IsMember(machine) && !MayHoldVote(machine)) cluster_.Delete(machine);
 }
 
-void Roster::CheckEmptying(NodeId machine) {
+void Roster::OnEmptying(NodeId machine) {
   const Directory directory = truth_.DirectoryOf(machine);
   const auto holds = [&](const Membership& membership) { return HoldsVote(directory, membership); };
   const bool is_needed = MayHoldVote(machine) && directory.health == DirectoryHealth::kSound &&

@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "sim/actors/operator/triage.h"
 #include "sim/checkers/truth/ground_truth.h"
 
 namespace metasrv::sim {
@@ -14,8 +15,9 @@ inline constexpr Property kAdviceIsSafe = {
 
 // The operator's inventory of the cluster under test: which machine acts as each node, and which nodes are being
 // removed. That machine is called the node's member; copies and displaced originals run beside it. Faults also use the
-// roster to ask the fault model whether they may strike.
-class Roster {
+// roster to ask the fault model whether they may strike. As the Triage of runs within the fault model, it decides by
+// the ground truth.
+class Roster final : public Triage {
  public:
   enum class Removal : std::uint8_t { kNone, kRequested, kDone, kRejoining };
 
@@ -31,8 +33,6 @@ class Roster {
   // Returns whether the machine's directory is empty, or belongs to the cluster that the clients use or to one of its
   // predecessors.
   [[nodiscard]] bool IsInMainHistory(NodeId machine) const;
-  // Returns whether the machine runs with the current id of the cluster that the clients use.
-  [[nodiscard]] bool IsInProduction(NodeId machine) const;
   // Makes a copy the member of its node once the cluster has accepted the copy in place of the original.
   void TrackReplacements();
 
@@ -52,8 +52,14 @@ class Roster {
   [[nodiscard]] bool HasUnclaimedBootstrap() const;
   // Deletes a machine that is not a member, unless the cluster may still need it.
   void Retire(NodeId machine);
-  // Called before the operator empties the directory on advice. Fails the run if the cluster needs that directory.
-  void CheckEmptying(NodeId machine);
+
+  // --- Triage ---
+  [[nodiscard]] bool IsInProduction(NodeId machine) const override;
+  [[nodiscard]] bool IsDispensable(NodeId machine) const override;
+  [[nodiscard]] bool CanRefill(NodeId /*machine*/) const override { return true; }
+  [[nodiscard]] bool IsQuorumLost() const override { return false; }
+  // Fails the run if the cluster needs the directory.
+  void OnEmptying(NodeId machine) override;
 
  private:
   struct Member {

@@ -37,7 +37,7 @@ void DisasterCheck::OnExiting(NodeId machine, const std::optional<node::Exit>& f
   if (Contains(majority_, machine)) verdict_.Broken(kMajorityServesOn, Name(machine) + ": " + failure->text);
 }
 
-void DisasterCheck::OnImported(const DiskImage& image) {
+void DisasterCheck::OnSalvaged(const DiskImage& image) {
   const sm::MapReader state(image.state);
   if (const auto last = sm::ReadLastApplied(state)) chains_.BeginWith({*last, SumOfRows(state)});
 }

@@ -36,9 +36,8 @@ class DisasterCheck final : public ClusterObserver {
   // stored a commit of the leader's term, and no disaster strikes until the next call.
   void ExpectMajorityToServe(NodeSet majority) { majority_ = std::move(majority); }
 
-  // Registers the state of `image`, which a restore has produced and which therefore follows from no known log.
-  void OnImported(const DiskImage& image);
-
+  // Registers the state of `image`, which follows from no known log.
+  void OnSalvaged(const DiskImage& image) override;
   void OnOpened(NodeId node, const OpenedStores& stores) override;
   void OnExiting(NodeId machine, const std::optional<node::Exit>& failure) override;
   void OnLogIssued(NodeId node, const io::LogBatch& batch) override;
