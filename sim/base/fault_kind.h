@@ -58,9 +58,6 @@ enum class Theme : std::uint8_t {
 };
 [[nodiscard]] std::string_view ToString(Theme theme);
 
-// The kind of transport between nodes that a fault requires (RunOptions::peer_streams).
-enum class Carrier : std::uint8_t { kAny, kPackets, kStreams };
-
 // The options of all faults of one run.
 class FaultValues {
  public:
@@ -105,7 +102,7 @@ struct FaultKind {
 
   std::array<Theme, 3> themes{};
 
-  Carrier needs = Carrier::kAny;
+  bool needs_streams = false;  // whether the fault works only with RunOptions::peer_streams
   bool sees_chunks = false;    // whether Fault::OnSnapshotChunk is called
   bool sees_messages = false;  // whether Fault::OnMessage and Fault::OnRequest are called
 

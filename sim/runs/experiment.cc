@@ -492,9 +492,10 @@ void Experiment::Recover() {
   nemesis_.EndAll();
   liveness_.Heal();
   has_survivors_ = true;
-  const Instant began = world_.now();
+  // A narrow link drains its queue at the old rate, which takes minutes for a large value. Its fault ends only then.
+  const Instant began = world_.now() + cluster_.network().Backlog();
   AwaitService();
-  if (!IsOver() && options_.ordinary_events == 0) recovery_ = world_.now() - began;
+  if (!IsOver() && options_.ordinary_events == 0) recovery_ = std::max(world_.now() - began, Duration());
 }
 
 std::string Experiment::FindUnsettledActivity() {

@@ -260,10 +260,9 @@ void PerhapsMostlyDrill(OptionDraws& draw, RunOptions& o) {
   o.inspection = 1;
 }
 
-void SwitchOffOtherCarrier(RunOptions& o) {
-  const Carrier other = o.peer_streams != 0 ? Carrier::kPackets : Carrier::kStreams;
+void SwitchOffStreamFaults(RunOptions& o) {
   for (const FaultKind* kind : AllFaults()) {
-    if (kind->needs == other) o.faults.Set(kind->rate().name, 0);
+    if (kind->needs_streams) o.faults.Set(kind->rate().name, 0);
   }
 }
 
@@ -320,7 +319,7 @@ RunOptions DeriveOptions(std::uint64_t seed) {
   MeetInExtremes(draw, options);
   Calm(draw, options);
   PerhapsMostlyDrill(draw, options);
-  SwitchOffOtherCarrier(options);
+  if (options.peer_streams == 0) SwitchOffStreamFaults(options);
   Prepare(draw, options);
   // Without an archive, the cluster cannot tell a rollback from a power cut.
   if (options.archive != 0 && options.restore == 0) options.rollback = draw.Maybe("rollback", 150'000, 1, 1);

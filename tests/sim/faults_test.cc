@@ -72,14 +72,14 @@ TEST_P(EveryFault, SetsNoOptionThatAConfigurationCannotSet) {
   }
 }
 
-// Seeds whose options give the fault no opportunity are skipped.
+// Every fault works on production's transport. Seeds whose options give the fault no opportunity are skipped.
 TEST_P(EveryFault, IsInjectedWhenItIsSwitchedOn) {
   const FaultKind& kind = *GetParam();
   std::uint64_t hits = 0;
   for (std::uint64_t seed = 1; seed <= 200 && hits == 0; ++seed) {
     RunOptions options = DeriveOptions(seed);
     if (options.restore != 0 || options.disaster != 0 || options.nodes < 3) continue;
-    if (kind.needs == (options.peer_streams != 0 ? Carrier::kPackets : Carrier::kStreams)) continue;
+    if (options.peer_streams == 0) continue;
     options.fault_ms = std::max<std::uint64_t>(options.fault_ms, 6000);
     options.scenario = 0;
     SwitchOn(kind, options);
@@ -93,6 +93,16 @@ TEST_P(EveryFault, IsInjectedWhenItIsSwitchedOn) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Faults, EveryFault, testing::ValuesIn(AllFaults().begin(), AllFaults().end()), NameOf);
+
+TEST(Faults, RepeatMessagesAboveProductionsTransport) {
+  RunOptions options;
+  options.peer_streams = 1;
+  options.fault_ms = 1000;
+  options.faults = FaultValues(AllFaults());
+  EXPECT_EQ(sim::Run(options).probes[Probe::k_messages_duplicated], 0U);
+  options.faults.Set("duplicate_ppm", 100'000);
+  EXPECT_GT(sim::Run(options).probes[Probe::k_messages_duplicated], 0U);
+}
 
 TEST(Faults, DoNotShareOptions) {
   std::set<std::string_view> names;

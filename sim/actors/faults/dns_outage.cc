@@ -32,7 +32,7 @@ extern const FaultKind k_dns_outage = {
     .line = "the name lookups of one node, of some or of all are slow or fail for a while",
     .options = {EveryMs("dns_outage_every_ms", 200'000, 500, 4000)},
     .more_probes = {"dns_down", "dns_slow"},
-    .needs = Carrier::kStreams,
+    .needs_streams = true,
     .make = Make<DnsOutage>,
 };
 

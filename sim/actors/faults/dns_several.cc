@@ -27,7 +27,7 @@ extern const FaultKind k_dns_several = {
     .group = FaultGroup::kInFlight,
     .line = "the name of a node yields the address of another node first; this outlasts the faults",
     .options = {kCount},
-    .needs = Carrier::kStreams,
+    .needs_streams = true,
     .make = Make<DnsSeveral>,
 };
 

@@ -30,7 +30,7 @@ extern const FaultKind k_dns_stale = {
     .group = FaultGroup::kRecurring,
     .line = "a node has cached an address that has passed to another process, also of another cluster, or to itself",
     .options = {EveryMs("dns_stale_every_ms", 200'000, 100, 1500)},
-    .needs = Carrier::kStreams,
+    .needs_streams = true,
     .make = Make<DnsStale>,
 };
 

@@ -17,7 +17,6 @@ extern const FaultKind k_duplicate = {
     .line = "messages between nodes arrive twice, the copy up to seconds late",
     .options = {kRate, kDelay},
     .themes = {Theme::kSnapshots},
-    .needs = Carrier::kPackets,
     .prepare =
         [](OptionDraws&, RunOptions& o) {
           // In runs that focus on snapshots, frequent and late duplicates make a whole snapshot arrive a second time.

@@ -64,7 +64,6 @@ extern const FaultKind k_echo = {
         "log, membership or state",
     .options = {PpmPerEvent("echo_ppm", 120'000, 5'000, 200'000)},
     .themes = {Theme::kSnapshots, Theme::kMemberships, Theme::kDisks},
-    .needs = Carrier::kPackets,
     .sees_messages = true,
     .make = Make<Echo>,
 };

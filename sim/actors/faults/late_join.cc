@@ -44,7 +44,6 @@ extern const FaultKind k_late_join = {
     .line = "a request to join arrives again, perhaps after a restart, a new disk or a removal",
     .options = {EveryMs("late_join_every_ms", 150'000, 200, 1500)},
     .themes = {Theme::kDisks, Theme::kMemberships},
-    .needs = Carrier::kPackets,
     .sees_messages = true,
     .make = Make<LateJoin>,
 };

@@ -38,7 +38,6 @@ extern const FaultKind k_leave_while_joining = {
     .line = "the operator removes a node whose join is under way",
     .options = {PpmPerEvent("leave_while_joining_ppm", 120'000, 50'000, 500'000)},
     .themes = {Theme::kMemberships},
-    .needs = Carrier::kPackets,
     .sees_messages = true,
     .make = Make<LeaveWhileJoining>,
 };

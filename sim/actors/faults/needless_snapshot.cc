@@ -49,7 +49,6 @@ extern const FaultKind k_needless_snapshot = {
         "that follower's log",
     .options = {PpmPerEvent("needless_snapshot_ppm", 100'000, 10'000, 100'000)},
     .themes = {Theme::kSnapshots, Theme::kMemberships},
-    .needs = Carrier::kPackets,
     .sees_messages = true,
     .make = Make<NeedlessSnapshot>,
 };

@@ -41,7 +41,7 @@ extern const FaultKind k_neighbour = {
         "an unrelated cluster with the same node ids, secret and bucket forms in the same network, and stale addresses "
         "lead from each into the other",
     .options = {kNodes},
-    .needs = Carrier::kStreams,
+    .needs_streams = true,
     .prepare = [](OptionDraws& /*draw*/, RunOptions& o) { o.faults.Set("dns_stale_every_ms", kStaleEveryMs); },
     .make = Make<Neighbour>,
 };

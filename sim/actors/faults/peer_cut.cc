@@ -27,7 +27,7 @@ extern const FaultKind k_peer_cut = {
     .group = FaultGroup::kInFlight,
     .line = "connections between nodes are reset at any byte",
     .options = {{{"peer_cut_ppm", "of the pieces in which bytes arrive", SometimesWide(500'000, 500, 30'000)}}},
-    .needs = Carrier::kStreams,
+    .needs_streams = true,
     .make = Make<PeerCut>,
 };
 

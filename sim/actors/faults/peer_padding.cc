@@ -43,7 +43,7 @@ extern const FaultKind k_peer_padding = {
     .group = FaultGroup::kInFlight,
     .line = "messages, requests and replies between nodes are up to megabytes longer, so that they span frames",
     .options = {PpmPerEvent("peer_padding_ppm", 300'000, 10'000, 100'000)},
-    .needs = Carrier::kStreams,
+    .needs_streams = true,
     .make = Make<PeerPadding>,
 };
 

@@ -24,7 +24,7 @@ extern const FaultKind k_peer_silence = {
     .group = FaultGroup::kRecurring,
     .line = "a relay swallows all bytes of a connection between nodes, for good; new connections work",
     .options = {EveryMs("peer_silence_every_ms", 150'000, 500, 3000)},
-    .needs = Carrier::kStreams,
+    .needs_streams = true,
     .make = Make<PeerSilence>,
 };
 

@@ -12,7 +12,6 @@ extern const FaultKind k_reorder = {
     .group = FaultGroup::kInFlight,
     .line = "messages between nodes overtake each other",
     .options = {kRate},
-    .needs = Carrier::kPackets,
     .shape = [](const FaultValues& values, io::Faults& world) { world.network.reorder_ppm = values.Ppm(kRate); },
 };
 

@@ -63,7 +63,6 @@ extern const FaultKind k_stale_answer = {
         "question arrives again before the true answer",
     .options = {PpmPerEvent("stale_answer_ppm", 150'000, 100'000, 900'000)},
     .themes = {Theme::kSnapshots, Theme::kLeaderships},
-    .needs = Carrier::kPackets,
     .sees_messages = true,
     .make = Make<StaleAnswer>,
 };

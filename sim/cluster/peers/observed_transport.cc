@@ -65,10 +65,14 @@ std::string ObservedTransport::Wrap(io::PacketKind kind, const Link& link, std::
   return wrapped;
 }
 
-std::string ObservedTransport::Unwrap(Id id, std::string_view bytes) {
+io::Packet ObservedTransport::Unwrap(Id id, std::string_view bytes) const {
   io::Packet packet = peers_.transmissions_[id - 1].packet;
   packet.to = machine_.node();
   packet.bytes = bytes.substr(kIdFieldBytes, peers_.transmissions_[id - 1].size);
+  return packet;
+}
+
+std::string ObservedTransport::Arrive(const io::Packet& packet) {
   std::string content(packet.bytes);
   peers_.network_.ReportArrived(packet, content);
   return content;
@@ -77,20 +81,25 @@ std::string ObservedTransport::Unwrap(Id id, std::string_view bytes) {
 // --- Receiving
 
 void ObservedTransport::Start(MessageHandler on_message, CallHandler on_call) {
+  machine_.transport().Start(on_message, on_call);
   transport_.Start(
       [this, on_message = std::move(on_message)](std::string_view bytes) {
         const Id id = IdIn(bytes);
         peers_.observers_.Notify(&PeerObserver::OnMessageArrived, machine_.node(), id, bytes);
         if (peers_.verdict_.failed()) return;  // The bytes may be garbled.
         peers_.probes_.Hit(Probe::k_peer_message);
-        on_message(Unwrap(id, bytes));
+        const io::Packet packet = Unwrap(id, bytes);
+        if (peers_.network_.Disorder(packet)) return;
+        is_in_stream_ = true;
+        on_message(Arrive(packet));
+        is_in_stream_ = false;
       },
       [this, on_call = std::move(on_call)](const std::string& request, Responder respond) {
         const Id id = IdIn(request);
         if (!IsAlive()) return;
         peers_.observers_.Notify(&PeerObserver::OnRequestArrived, id, request);
         if (peers_.verdict_.failed()) return;
-        on_call(Unwrap(id, request), [this, id, respond = std::move(respond)](std::string reply) mutable {
+        on_call(Arrive(Unwrap(id, request)), [this, id, respond = std::move(respond)](std::string reply) mutable {
           if (IsAlive()) Respond(id, std::move(reply), respond);
         });
       });
@@ -109,6 +118,7 @@ void ObservedTransport::Respond(Id id, std::string reply, Responder& respond) {
 }
 
 void ObservedTransport::RejectSender() {
+  if (!is_in_stream_) return;
   peers_.probes_.Hit(Probe::k_peer_sender_rejected);
   transport_.RejectSender();
 }

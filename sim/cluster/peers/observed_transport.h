@@ -13,7 +13,8 @@
 namespace metasrv::sim {
 
 // Sits between a node and production's transport. Reports all traffic to the SimNetwork, as if it were packets, and to
-// the observers of the PeerNetwork. Each message and request is prefixed with an id that identifies it on arrival.
+// the observers of the PeerNetwork. Each message and request is prefixed with an id that identifies it on arrival. What
+// the SimNetwork holds back or repeats reaches the node from here too.
 class ObservedTransport final : public io::Transport {
  public:
   // Everything borrowed outlives this.
@@ -42,8 +43,10 @@ class ObservedTransport final : public io::Transport {
   Link& LinkTo(const Endpoint& to);
   // Reports `bytes` as sent, and returns them with id and padding.
   [[nodiscard]] std::string Wrap(io::PacketKind kind, const Link& link, std::string_view bytes);
-  // Reports the transmission `id` as arrived, and returns `bytes` without id and padding.
-  [[nodiscard]] std::string Unwrap(Id id, std::string_view bytes);
+  // Returns the transmission `id` as it arrives here, with `bytes` without id and padding.
+  [[nodiscard]] io::Packet Unwrap(Id id, std::string_view bytes) const;
+  // Reports `packet` as arrived, and returns its bytes, which a fault may have changed.
+  [[nodiscard]] std::string Arrive(const io::Packet& packet);
   void StartCall(decltype(&io::Transport::Call) call, const Endpoint& to, std::string request, Duration timeout,
                  CallDone done);
   void Pad(std::string& bytes);
@@ -55,6 +58,7 @@ class ObservedTransport final : public io::Transport {
   const io::Actor actor_;
   io::Transport& transport_;
   std::map<Endpoint, Link> links_;
+  bool is_in_stream_ = false;  // The node is handling a message of a connection.
 };
 
 }  // namespace metasrv::sim

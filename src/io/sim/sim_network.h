@@ -136,6 +136,9 @@ class SimNetwork {
   // `bytes` are those of the packet. The mangler may change them.
   void ReportArrived(const Packet& packet, std::string& bytes);
   void ReportDisconnect(NodeId node, NodeId peer);
+  // Duplicates and reorders a message that has left its connection. Returns true if the message is held back. Held and
+  // repeated packets arrive at the receiver's SimTransport.
+  [[nodiscard]] bool Disorder(const Packet& packet);
 
  private:
   friend class SimTransport;
@@ -196,6 +199,7 @@ class SimNetwork {
   void Record(MarkKind kind, const Flight& flight) { Record(kind, PacketOf(flight)); }
   void ResetPacketConnection(NodeId from, NodeId to);
   [[nodiscard]] DrawActor ActorFor(const Flight& flight) const;
+  [[nodiscard]] Flight FlightOf(const Packet& packet) const;
   [[nodiscard]] Packet PacketOf(const Flight& flight) const;
   [[nodiscard]] bool IsGhost(const Flight& flight) const;
 

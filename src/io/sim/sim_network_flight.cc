@@ -13,6 +13,7 @@ namespace {
 constexpr DrawKind kLoss("net.loss");
 constexpr DrawKind kDelay("net.delay");
 constexpr DrawKind kReorder("net.reorder");
+constexpr DrawKind kHold("net.hold");
 constexpr DrawKind kTail("net.tail");
 constexpr DrawKind kTailDelay("net.tail_delay");
 constexpr DrawKind kDuplicate("net.duplicate");
@@ -112,7 +113,7 @@ void SimNetwork::MaybeDuplicate(const Flight& flight, std::uint64_t number) {
   Launch(flight, world_.now() + draws.BetweenAt(kDuplicateDelay, actor, number, low, faults_.duplicate_delay_max));
 }
 
-void SimNetwork::Repeat(const Packet& packet) {
+SimNetwork::Flight SimNetwork::FlightOf(const Packet& packet) const {
   CHECK(packet.kind == PacketKind::kMessage || packet.kind == PacketKind::kRequest);
   Flight flight;
   flight.id = packet.id;
@@ -122,8 +123,12 @@ void SimNetwork::Repeat(const Packet& packet) {
   flight.from_incarnation = packet.from_incarnation;
   flight.to_incarnation = world_.Incarnation(packet.to);
   flight.bytes = packet.bytes;
+  return flight;
+}
+
+void SimNetwork::Repeat(const Packet& packet) {
   ++counts_.duplicated;
-  Launch(std::move(flight), world_.now());
+  Launch(FlightOf(packet), world_.now());
 }
 
 void SimNetwork::Launch(Flight flight, Instant when) {
@@ -240,6 +245,17 @@ void SimNetwork::ReportArrived(const Packet& packet, std::string& bytes) {
   Record(MarkKind::kArrived, packet);
   if (observer_ != nullptr) observer_->OnArrive(packet);
   if (mangler_ && packet.kind != PacketKind::kReply) mangler_(packet, bytes);
+}
+
+bool SimNetwork::Disorder(const Packet& packet) {
+  if (faults_.duplicate_ppm == 0 && faults_.reorder_ppm == 0) return false;
+  Flight flight = FlightOf(packet);
+  const DrawActor actor = ActorFor(flight);
+  MaybeDuplicate(flight, packet.id);
+  if (!world_.draws().ChanceAt(kReorder, actor, packet.id, faults_.reorder_ppm)) return false;
+  const Duration delay = world_.draws().BetweenAt(kHold, actor, packet.id, faults_.delay_min, faults_.delay_max);
+  Launch(std::move(flight), world_.now() + delay);
+  return true;
 }
 
 void SimNetwork::ReportDisconnect(NodeId node, NodeId peer) {
