@@ -120,7 +120,9 @@ class Node::Impl final : public DriverListener {
         snapshots(context, driver, peers, health.space(), integrity),
         startup(context, driver, peers, requests, health.space(), snapshots, history, std::move(found.directory),
                 found.is_first_start),
-        operator_calls(context, driver, peers.addresses(), health.transfer(), snapshots) {}
+        operator_calls(context, driver, peers.addresses(), health.transfer(), snapshots) {
+    requests.members().SetExamine(std::bind_front(&HistoryCheck::Examine, &history));
+  }
 
   void Start();
   // Requires: the driver has just stopped.

@@ -147,5 +147,31 @@ TEST(Outline, IsRecordedAgainWhenAnEpochGetsItsMark) {
   EXPECT_EQ(recorded, follower.state.Get(sm::kEpochsRow));
 }
 
+TEST(RolledBackCluster, ConvictsALearnerThatItHasForgottenInsteadOfCallingItRemoved) {
+  test::NodeWorld world;
+  world.Add(1).options.single = true;
+  world.Start(1);
+  ASSERT_EQ(world.AwaitLeader(), 1U);
+  ASSERT_TRUE(world.Put(1, "k", "first").ok());
+  world.loop.RunFor(Duration::Seconds(3));
+  const auto log = world[1].log.contents;
+  const auto state = world[1].state;
+  test::Machine& learner = world.Add(2);
+  learner.options.learner = true;
+  learner.options.join = {world[1].endpoint};
+  world.Start(2);
+  ASSERT_TRUE(world.RunUntil([&] { return learner.started.has_value(); }));
+  ASSERT_TRUE(world.Put(1, "k", "lost").ok());
+  world.loop.RunFor(Duration::Seconds(3));
+
+  world.Crash(1);
+  world[1].log.contents = log;
+  world[1].state = state;
+  world.Start(1);
+  ASSERT_TRUE(world.RunUntil([&] { return learner.exit.has_value(); }));
+  EXPECT_EQ(learner.exit->reason, ExitReason::kContradicted);
+  EXPECT_EQ(sm::GetRecord(learner.state, "k", WallMillis()).value().data(), "lost");
+}
+
 }  // namespace
 }  // namespace metasrv::node

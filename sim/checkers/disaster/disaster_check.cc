@@ -1,6 +1,7 @@
 #include "sim/checkers/disaster/disaster_check.h"
 
 #include <algorithm>
+#include <string>
 #include <vector>
 
 #include "peer.pb.h"
@@ -119,6 +120,17 @@ void DisasterCheck::OnReadServed(NodeId node, std::uint64_t /*operation*/, const
     probes_.Hit(Probe::k_disaster_survived, other != node ? 1 : 0);
     chains_.ExpectPrefix(kOneHistoryIsServed, node, std::min(view.applied_end, end), other);
   }
+}
+
+// No operator removes a node in these runs. A node that has not applied its own membership cannot prove the loss.
+void DisasterCheck::OnPacketArrived(const io::Packet& packet) {
+  if (packet.kind != io::PacketKind::kReply || !cluster_.Running(packet.from) || !cluster_.Running(packet.to)) return;
+  const node::Node& asker = *cluster_.Find(packet.to);
+  const Raft& answering = cluster_.Find(packet.from)->raft();
+  if (!answering.leads() || answering.membership().Contains(packet.to) || !asker.nodes().contains(packet.to)) return;
+  pb::ForwardReply reply;
+  if (reply.ParseFromString(std::string(packet.bytes)) && reply.error() == pb::FORWARD_NOT_A_MEMBER)
+    verdict_.Broken(kRemovalIsReal, Name(packet.from) + " tells " + Name(packet.to) + ": " + reply.detail());
 }
 
 void DisasterCheck::OnMessageSent(const io::Packet& packet, const pb::PeerMessage& message) {

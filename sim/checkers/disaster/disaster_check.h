@@ -21,6 +21,11 @@ inline constexpr Property kEmptyStoreYields = {
     "records another directory for it.",
     "docs/recover/lost-node.md"};
 
+inline constexpr Property kRemovalIsReal = {
+    "only a removed node is called removed",
+    "A cluster that has lost the entry which added a node does not tell that node that it was removed.",
+    "docs/decisions/0053"};
+
 // The checker of disaster runs. It verifies only what holds after any loss, corruption or rollback of directories.
 class DisasterCheck final : public ClusterObserver {
  public:
@@ -44,6 +49,7 @@ class DisasterCheck final : public ClusterObserver {
   void OnState(NodeId node, LogId last, std::uint64_t row_sum, bool installed) override;
   void OnTrace(NodeId node, const TraceEvent& event) override;
   void OnReadServed(NodeId node, std::uint64_t operation, const node::ReadResult& view) override;
+  void OnPacketArrived(const io::Packet& packet) override;
   void OnMessageSent(const io::Packet& packet, const pb::PeerMessage& message) override;
 
  private:

@@ -111,16 +111,21 @@ std::optional<NodeId> HistoryCheck::RefusedCandidate() const {
 
 // --- the follower's side
 
-// Sends this node's epochs to the leader. The query needs no retry timer, because each message from the leader triggers
-// it again.
-void HistoryCheck::Ask(NodeId leader, const Leadership& leadership) {
+pb::HistoryQuery HistoryCheck::Query() const {
   const LogIndex commit_end = driver_.raft().commit_end();
   pb::HistoryQuery query;
-  query.set_term(leadership.term.value());
-  query.set_life(leadership.instance_id);
   query.set_asker_life(context_.life());
   query.set_commit_end(commit_end.value());
   *query.mutable_epochs() = epochs_.ToProto(commit_end == LogIndex(0) ? commit_end : commit_end.Prev());
+  return query;
+}
+
+// Sends this node's epochs to the leader. The query needs no retry timer, because each message from the leader triggers
+// it again.
+void HistoryCheck::Ask(NodeId leader, const Leadership& leadership) {
+  pb::HistoryQuery query = Query();
+  query.set_term(leadership.term.value());
+  query.set_life(leadership.instance_id);
   if (contradiction_ && contradiction_->term == leadership.term)
     *query.mutable_contradicted() = ToProto(contradiction_->entry);
   peers_.Send(leader, query);
@@ -196,6 +201,16 @@ void HistoryCheck::Answer(NodeId from, const pb::HistoryQuery& query) {
     confirming_.erase(from);
     if (read.status == ReadStatus::kReady && Leads(Term(answer.term()))) ReportDivergence(from, answer);
   });
+}
+
+bool HistoryCheck::Examine(NodeId node, const Endpoint& address, pb::HistoryQuery query) {
+  const auto theirs = sm::Epochs::FromProto(query.epochs());
+  if (!theirs || !epochs_.FindDivergence(*theirs, LogIndex(query.commit_end()))) return false;
+  query.set_term(driver_.raft().term().value());
+  query.set_life(context_.life());
+  peers_.addresses().Learn(node, address);
+  Answer(node, query);
+  return true;
 }
 
 void HistoryCheck::ReportDivergence(NodeId follower, pb::HistoryAnswer answer) {

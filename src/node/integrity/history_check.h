@@ -36,6 +36,12 @@ class HistoryCheck {
   // Called when Raft has ignored a message from the current leader because it contradicts the committed `entry`.
   void OnContradicted(const LogId& entry);
 
+  // Returns this node's epochs, for the comparison by any leader.
+  [[nodiscard]] pb::HistoryQuery Query() const;
+  // Compares the history of `node`, which is no member and so gets no message that would make it ask. Returns true if
+  // it has diverged, and then reports that as to a follower. Requires: this node leads.
+  bool Examine(NodeId node, const Endpoint& address, pb::HistoryQuery query);
+
   // Returns the candidate that this node has recently refused its vote because the candidate lacks a committed entry.
   [[nodiscard]] std::optional<NodeId> RefusedCandidate() const;
 

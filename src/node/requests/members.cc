@@ -140,6 +140,12 @@ void Members::StartJoin(const RequestPtr& request, bool table_is_current) {
   const lifecycle::JoinRequest join = DecodeJoin(request->body);
   const lifecycle::JoinFacts facts = FactsFor(join, table_is_current);
   const auto plan = PlanJoin(join, driver_.raft(), facts);
+  // A cluster whose volumes were rolled back lacks the nodes that had joined later, although it has removed none.
+  const bool is_unknown = !plan && plan.error() == lifecycle::JoinRefusal::kRemoved && facts.last_removal == LogIndex();
+  if (is_unknown && body.has_history() && examine_(join.node, join.address, body.history())) {
+    return Finish(request, Failed(pb::FORWARD_IN_PROGRESS,
+                                  "the leader lacks entries that node " + std::to_string(join.node.value()) + " has"));
+  }
   if (!plan) return Finish(request, Refusal(plan.error(), join, facts));
   if (ReplacesVoter(join, driver_.raft())) {
     context_.Info("node " + std::to_string(join.node.value()) +

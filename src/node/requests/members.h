@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "node/driver/raft_driver.h"
@@ -30,6 +31,10 @@ class Forwarder;
 class Members {
  public:
   Members(Context& context, RaftDriver& driver, Addresses& addresses, Forwarder& forwarder);
+
+  // `examine` is HistoryCheck::Examine. Must be set before the first request.
+  using Examine = std::function<bool(NodeId node, const Endpoint& address, const pb::HistoryQuery& query)>;
+  void SetExamine(Examine examine) { examine_ = std::move(examine); }
 
   void Serve(pb::ForwardRequest request, OutcomeDone done);
   // Removes the records of the parent's nodes that a fork has left behind. The founder appends these removals behind
@@ -84,6 +89,7 @@ class Members {
   RaftDriver& driver_;
   Addresses& addresses_;
   Forwarder& forwarder_;
+  Examine examine_;
   std::list<RequestPtr> requests_;  // in order of arrival
   Waiting<RequestId, ChangeDone> changes_;
 };

@@ -380,8 +380,9 @@ void Startup::Join(const Endpoint& address, const lifecycle::JoinRequest& reques
     }
     Post(std::move(ended));
   };
-  context_.env.transport.Call(address, EncodeJoin(request, AdvertisedAddressesOf(context_.options)).SerializeAsString(),
-                              kJoinTimeout, context_.lifetime.Guard(on_reply));
+  pb::ForwardRequest encoded = EncodeJoin(request, AdvertisedAddressesOf(context_.options));
+  if (request.must_be_listed) *encoded.mutable_join()->mutable_history() = history_.Query();
+  context_.env.transport.Call(address, encoded.SerializeAsString(), kJoinTimeout, context_.lifetime.Guard(on_reply));
 }
 
 void Startup::Register(lifecycle::Registration registration) {
