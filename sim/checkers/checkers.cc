@@ -19,7 +19,7 @@ Checkers::Checkers(io::World& world, const RunOptions& options, Cluster& cluster
   if (has_histories) cluster.observers().Add(lineage_);
   cluster.observers().Add(logs_);
   for (const auto make : {MakeSituationCounter, MakeExitChecker, MakeStopChecker, MakeRetentionChecker, MakePortChecker,
-                          MakeStatusChecker, MakeContactChecker, MakeTransportChecker})
+                          MakeStatusChecker, MakeContactChecker, MakeTransportChecker, MakeTransferChecker})
     add(make);
   if (!has_histories) return;
   for (const auto make : {MakeCallChecker, MakeSetAsideChecker, MakeDiskLevelChecker}) add(make);

@@ -82,6 +82,9 @@ class Cluster : private io::NetworkObserver {
   // The next job of the apply thread takes so much longer.
   void DelayNextApply(NodeId id, Duration delay) { At(id).process.apply_delay = delay; }
 
+  // Each upload of the present process takes so much longer.
+  void SlowUploads(NodeId id, Duration delay) { At(id).process.upload_delay = delay; }
+
   // --- Configurations, from the next start on ---
   void SetSecrecy(NodeId id, Secrecy secrecy) { At(id).secrecy = secrecy; }
   void RemoveLearnerKey(NodeId id) { former_learners_ = With(former_learners_, NodeOf(id)); }
@@ -214,6 +217,7 @@ class Cluster : private io::NetworkObserver {
     std::function<void()> after_stop;
     Instant started_at;
     Duration apply_delay;
+    Duration upload_delay;
     EventCounts events;
     bool is_ready = false;
     std::uint64_t sent_with_leader = 0;

@@ -47,7 +47,8 @@ void Cluster::Launch(Machine& machine, node::NodeOptions options) {
   process.trace = std::make_unique<Trace>(trace_, machine.id);
   observers_.Notify(&ClusterObserver::OnLaunched, machine.id, options);
   const auto on_job = [this, &machine](server::Lane lane) {
-    const Duration delay = lane == server::Lane::kApply ? std::exchange(machine.process.apply_delay, {}) : Duration();
+    Duration delay = lane == server::Lane::kArchiveLog ? machine.process.upload_delay : Duration();
+    if (lane == server::Lane::kApply) delay = std::exchange(machine.process.apply_delay, {});
     return delay + (on_job_ ? on_job_(machine.id, lane) : Duration());
   };
   process.platform = std::make_unique<SimPlatform>(

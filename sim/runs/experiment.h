@@ -125,6 +125,7 @@ class Experiment {
   void PruneIncomplete(const LostCluster& lost);
   // Checks that with a healthy bucket the archive reaches the end of the history, and that any point can be restored.
   void CheckArchive();
+  void CheckArchiveRepairs();
   // Waits until the leader reports the last write as restorable, and that is true.
   void AwaitRestorable();
   void AwaitEarlyDeletionFindings();

@@ -6,6 +6,8 @@
 namespace metasrv::sim {
 namespace {
 
+constexpr io::DrawKind kFailedRepair("archive.failed_repair");
+
 Duration UploadInterval(const RunOptions& options) { return ArchiverOptionsOf(options).upload_interval; }
 
 }  // namespace
@@ -38,18 +40,31 @@ void Experiment::AwaitRestorable() {
   RunUntilGoal({kArchiveCatchesUp, missing, UploadInterval(options_), reads});
 }
 
+// The second loss may precede the first in the log. The bucket may refuse uploads while the leader repairs either.
+void Experiment::CheckArchiveRepairs() {
+  io::SimBucket& bucket = cluster_.archive().bucket();
+  for (int loss = 0; loss < 2 && !IsOver(); ++loss) {
+    const auto history = cluster_.ArchiveStatusOf(truth_.Leader().value()).history;
+    world_.Note("in the bucket, " + checkers_.archive().corrupter().Strike(history));
+    if (world_.draws().Between(kFailedRepair, 0, 0, 2) == 0) {
+      world_.Note("the bucket refuses uploads");
+      probes_.Hit(Probe::k_archive_repair_failed);
+      bucket.SetSpace({.capacity = 0});
+      RunFor(Millis(options_.archive_survey_ms + 2 * options_.archive_upload_ms));
+      bucket.SetSpace({});
+    }
+    AwaitRestorable();
+    probes_.Hit(Probe::k_archive_repaired);
+  }
+}
+
 void Experiment::CheckArchive() {
   if (IsOver() || options_.archive == 0) return;
   ArchiveCheck& check = checkers_.archive();
   AwaitEarlyDeletionFindings();
   AwaitRestorable();
   if (IsOver()) return;
-  if (check.expects_corruption()) {
-    world_.Note("in the bucket, " +
-                check.corrupter().Strike(cluster_.ArchiveStatusOf(truth_.Leader().value()).history));
-    AwaitRestorable();
-    return probes_.Hit(Probe::k_archive_repaired);
-  }
+  if (check.expects_corruption()) return CheckArchiveRepairs();
   AwaitArchive(kArchiveCatchesUp, [&](NodeId leader) { return check.WhatIsMissing(cluster_.Find(leader)->cluster()); });
   if (IsOver()) return;
   probes_.Hit(Probe::k_archive_caught_up);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "common/remedy_action.h"
 #include "sim/storage/file_corruption.h"
 #include "sm/read.h"
 #include "stores/corruption.h"
@@ -227,6 +228,7 @@ bool Storage::Close() {
     is_corrupt_ = !is_sealed;
     if (is_corrupt_) CorruptFiles();
   }
+  if (std::exchange(has_misread_, false) && !is_sealed && !is_corrupt_ && !lost_state_) NoteMisread();
   ReadBackAndCheck();
   return is_sealed && !is_corrupt_;
 }
@@ -321,6 +323,22 @@ void Storage::CorruptFiles() {
   if (where == 0 || random_.Below(4) == 0)
     static_cast<void>(stores::NoteCorruption(corrupted, kRaftDir, "as a running node has found"));
   disk_.files().Load(corrupted);
+}
+
+void Storage::NoteMisread() {
+  disk_.files().CutPower();
+  io::SimFileSystem files(0);
+  files.Load(disk_.files());
+  const std::string meta = io::JoinPath(kRaftDir, io::kMetaDirName);
+  const auto record = stores::ReadRepairRecord(files, meta);
+  if (!record || !record->node || !record->voters.empty()) return;
+  const std::string text = "as one bad read has shown";
+  if (stores::NoteCorruption(files, kRaftDir, text).action != Remedy::Action::kSalvage)
+    Broken(kLastCopyIsSalvaged, "it does not");
+  // A process that could not read its record leaves the note anyway.
+  if (random_.Below(2) == 0)
+    CHECK(io::ReplaceFile(files, io::JoinPath(meta, io::kCorruptionMarkerName), text).has_value());
+  disk_.files().Load(files);
 }
 
 // Checks a corrupted log that still opens. `whole` is the content before the corruption, and `read` the content after

@@ -30,6 +30,10 @@ inline constexpr Property kRepairIsSmallest = {"a repair takes the smallest step
 inline constexpr Property kNotedCorruptionIsNotServed = {
     "noted corruption is not served",
     "The start after a failed read does not use that state, if other voters can help.", "docs/decisions/0045"};
+inline constexpr Property kLastCopyIsSalvaged = {
+    "a sole voter promises no refill",
+    "A sole voter that finds corruption advises a salvage, because no other node can refill it.",
+    "docs/decisions/0045"};
 inline constexpr Property kLogKeepsAcknowledged = {
     "a log keeps what it acknowledged",
     "After a crash the files of a log hold every acknowledged batch, and a prefix of the later ones.",
@@ -125,6 +129,9 @@ class Storage {
   // Makes reads of the log fail from now on. When the process has ended, a file of the log or the state is corrupted.
   // Requires: a process is running.
   void CorruptLog();
+  // Makes the process note corruption when it ends, although its files are intact. It does so only if the node has the
+  // only vote by then. Requires: a process is running.
+  void MisreadOnce() { has_misread_ = true; }
   [[nodiscard]] bool is_corrupt() const { return is_corrupt_; }
   // What the state held when it became corrupt or suspect. It is nullopt again once a start has a usable state.
   [[nodiscard]] const std::optional<sm::PersistentMap>& lost_state() const { return lost_state_; }
@@ -163,6 +170,7 @@ class Storage {
   void ReadBackAndCheck();
   void SetFound(DiskImage image);
   void CorruptFiles();
+  void NoteMisread();
   void CheckHarmless(io::SimFileSystem& corrupted, const DiskImage& whole, const DiskImage& read);
 
   // Defined in storage_attempts.cc.
@@ -191,6 +199,7 @@ class Storage {
   std::optional<io::Generation> durable_generation_;
   bool is_corrupt_ = false;             // The log is corrupt, or no start has shown yet that it is intact.
   bool is_corruption_pending_ = false;  // CorruptLog was called, and Close has yet to corrupt a file.
+  bool has_misread_ = false;            // MisreadOnce was called for the current process.
   bool is_converted_ = false;           // A takeover has filled the directory, and no start has followed.
   std::optional<sm::PersistentMap> lost_state_;
   bool follows_failed_call_ = false;        // The last process got an injected I/O error.

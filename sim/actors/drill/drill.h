@@ -182,6 +182,7 @@ class Drill {
 
   // restarts.cc
   void StopLeader();
+  void StopAll();
   bool Restart(NodeId machine);
   bool RollingRestart(const std::function<void(NodeId machine)>& reconfigure);
   void ChangeConfiguration();

@@ -6,6 +6,11 @@
 #include "sim/checkers/truth/histories.h"
 
 namespace metasrv::sim {
+namespace {
+
+constexpr io::DrawKind kStopMoment("drill.stop_moment");
+
+}  // namespace
 
 void Drill::StopLeader() {
   world_.Note("the operator restarts " + Name(leader_));
@@ -15,6 +20,33 @@ void Drill::StopLeader() {
     cluster.Start(leader);
   });
   await_([&] { return *had_successor; }, kStepTimeout, Name(leader_) + " does not hand over before it stops");
+}
+
+// Writes go on until the last client port closes, and the uploads are so slow that one is usually running then.
+void Drill::StopAll() {
+  const auto has_backup = [this] { return cluster_.ArchiveStatusOf(leader_).restorable.has_value(); };
+  if (!await_(has_backup, kRecoveryTimeout, "the archive has no first backup")) return;
+  const archive::HistoryId history = cluster_.ArchiveStatusOf(leader_).history.value();
+  if (!Pause(Millis(world_.draws().Between(kStopMoment, 0, 0, options_.archive_upload_ms)))) return;
+  world_.Note("the operator stops all nodes");
+  for (const NodeId machine : survivors_) {
+    cluster_.SlowUploads(machine, Millis(options_.archive_upload_ms / 4));
+    cluster_.StopGracefully(machine, [] {});
+  }
+  RequestOutcome write = BeginWrite(leader_);
+  const auto is_down = [&] {
+    if (write->has_value() && cluster_.Running(leader_)) write = BeginWrite(leader_);
+    return std::ranges::none_of(survivors_, [this](NodeId machine) { return cluster_.StepOf(machine).has_value(); });
+  };
+  if (!await_(is_down, kRecoveryTimeout, "the nodes do not stop")) return;
+  LogIndex acknowledged_end;
+  for (const auto& [operation, entry] : checkers_.ledger().entries)
+    acknowledged_end = std::max(acknowledged_end, entry.index.Next());
+  const LogIndex archived_end = checkers_.archive().ArchivedEnd(history);
+  for (const NodeId machine : survivors_) cluster_.Start(machine);
+  Expect(archived_end >= acknowledged_end, "the stopped cluster has acknowledged " +
+                                               std::to_string(acknowledged_end.value()) +
+                                               " entries, and the archive has " + std::to_string(archived_end.value()));
 }
 
 bool Drill::Restart(NodeId machine) {
