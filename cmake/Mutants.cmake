@@ -1,5 +1,4 @@
 # The preset `mutants`: each source that has a plant of sim/mutants is compiled from a planted copy in the build directory.
-# No flag changes, so all other sources hit the compiler cache of the release build.
 option(METASRV_MUTANTS "Compile the planted bugs in; never for a release" OFF)
 set(METASRV_PLANTS "${PROJECT_SOURCE_DIR}/sim/mutants" CACHE PATH "The directory of the planted bugs")
 

@@ -49,5 +49,5 @@ jobs:
           name: ${{ matrix.job }}
           path: |
             build/nightly
-            build/sweep
+            build/sweeps
             build/fuzz-findings

@@ -61,6 +61,7 @@ constexpr auto kKnobs = std::to_array<Knob>({
     {"io.zeroed_blocks", &io::knobs.zeroed_blocks, Shrunk(4, 16)},
     {"io.log_window_bytes", &io::knobs.log_window_bytes, OneOf(512, 1024, 4096)},
     {"io.reserve_from_bytes", &io::knobs.reserve_from_bytes, Shrunk(0, 8192)},
+    {"io.reserve_file_bytes", &io::knobs.reserve_file_bytes, Shrunk(1, 8192)},
     {"io.free_files_max", &io::knobs.free_files_max, Shrunk(1, 2)},
     {"io.large_folder_entries", &io::knobs.large_folder_entries, Shrunk(1, 4)},
     {"io.read_ahead_max", &io::knobs.read_ahead_max, Shrunk(4, 16)},

@@ -110,11 +110,12 @@ OPTION(archive_versioned, 0, Between(0, 1))  // 1: deletions in the bucket leave
 // Phases.
 OPTION(fault_ms, 8000, Between(1000, 8000))  // the length of the fault phase
 OPTION(healing, 0, Between(0, 3))  // a value of Healing: which nodes must serve after the faults
-OPTION(drill_orders, 0, Between(0, 3))  // how many procedures the operator runs after the recovery
+// The shares of the next three options follow the planted bugs found per CPU minute (docs/internals/simulation.md).
+OPTION(drill_orders, 0, Sometimes(200'000, 1, 3))  // how many procedures the operator runs after the recovery
 // 1: at the end, the operator corrects the clocks and waits for all findings to disappear.
-OPTION(inspection, 0, Sometimes(300'000, 1, 1))
+OPTION(inspection, 0, Sometimes(150'000, 1, 1))
 // 1: a scenario (one procedure on a fresh cluster) follows the run. 2: the scenario replaces the run.
-OPTION(scenario, 0, Sometimes(500'000, 1, 1))
+OPTION(scenario, 0, Sometimes(330'000, 1, 1))
 // 1: the faults end with a power cut of all nodes, and the survivors return in any order.
 OPTION(power_cut, 0, Sometimes(150'000, 1, 1))
 

@@ -26,6 +26,12 @@
 #include "sim/cli/sweep.h"
 #include "sim/runs/run.h"
 
+// Each run frees all of its memory, and the next one needs as much. So jemalloc keeps it, which saves most page faults.
+extern "C" {
+extern const char* malloc_conf;
+const char* malloc_conf = "dirty_decay_ms:-1,muzzy_decay_ms:-1,tcache_max:8388608";
+}
+
 namespace metasrv::sim {
 namespace {
 

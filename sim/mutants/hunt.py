@@ -8,7 +8,9 @@ import resource
 import subprocess
 import sys
 import tomllib
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from typing import NamedTuple
 
 JOBS = os.cpu_count() or 1
 CHUNK = 20  # seeds per job in one sweep
@@ -17,10 +19,15 @@ MEMORY_BYTES = 8 << 30
 USAGE_ERROR = 64
 
 
-def first_failure(metasim: str, names: list[str], first: int, count: int, jobs: int = 1) -> tuple[int, str] | None:
-    """Returns the first seed that fails with all these mutants enabled, and the property that it breaks."""
+class Kill(NamedTuple):
+    seed: int
+    property: str
+
+
+def first_failure(metasim: list[str], names: list[str], first: int, count: int, jobs: int = 1) -> Kill | None:
+    """Returns the first seed that fails with all these mutants enabled. `metasim` is the program with its arguments."""
     seconds = SEED_SECONDS + count // 2
-    command = ["prlimit", f"--cpu={seconds}", f"--as={MEMORY_BYTES}", metasim, "--first", str(first),
+    command = ["prlimit", f"--cpu={seconds}", f"--as={MEMORY_BYTES}", *metasim, "--first", str(first),
                "--seeds", str(count), "--jobs", str(jobs), "--fail-fast", *(["--mutant", ",".join(names)] if names else [])]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, errors="replace") as sweep:
         try:
@@ -31,49 +38,56 @@ def first_failure(metasim: str, names: list[str], first: int, count: int, jobs: 
     if sweep.returncode == USAGE_ERROR:
         sys.exit(errors)
     failure = re.search(r"^seed (\d+) FAILED \(\w+\): ([^:]+)", output, re.MULTILINE)
-    return (int(failure[1]), failure[2]) if failure else None
+    return Kill(int(failure[1]), failure[2]) if failure else None
 
 
-def bisect_mutants(metasim: str, names: list[str], seed: int, pool: ThreadPoolExecutor) -> list[str]:
-    """Bisects the mutants that together fail this seed. Prints and returns those that fail it alone."""
-    victims, groups = [], [names]
+def bisect_mutants(metasim: list[str], names: list[str], seed: int, pool: ThreadPoolExecutor) -> dict[str, Kill]:
+    """Bisects the mutants that together fail this seed. Returns those that fail it alone."""
+    kills, groups = {}, [names]
     while groups:
         failures = pool.map(lambda group: first_failure(metasim, group, seed, 1), groups)
         failed = [(group, failure) for group, failure in zip(groups, failures, strict=True) if failure]
-        groups = []
-        for group, (_, broken) in failed:
-            if len(group) > 1:
-                groups += [group[::2], group[1::2]]
-                continue
-            print(f'killed    {group[0]}: seed {seed}, "{broken}"', flush=True)
-            victims += group
-    return victims
+        kills |= {group[0]: failure for group, failure in failed if len(group) == 1}
+        groups = [half for group, _ in failed if len(group) > 1 for half in (group[::2], group[1::2])]
+    return kills
 
 
-def hunt(metasim: str, names: list[str], seeds: int) -> list[str]:
-    """Returns the mutants that no seed detects. The mutants run together, because a sweep for each would take hours.
+def hunt(metasim: list[str], names: list[str], seeds: range) -> Iterator[tuple[str, Kill]]:
+    """Yields each mutant that a seed detects. The mutants run together, because a sweep for each would take hours.
 
     A seed that fails without any mutant proves nothing.
     """
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
-    alive, first = names, 1
+    alive, first = names, seeds.start
     with ThreadPoolExecutor(JOBS) as pool:
-        while alive and first <= seeds:
-            count = min(CHUNK * JOBS, first, seeds + 1 - first)  # Start small, because the first seeds detect most mutants.
+        while alive and first < seeds.stop:
+            # The first seeds detect most mutants, so they run one by one.
+            count = min(CHUNK * JOBS, first - seeds.start + 1, seeds.stop - first)
             failure = first_failure(metasim, alive, first, count, JOBS)
-            if failure and not first_failure(metasim, [], failure[0], 1):
-                victims = bisect_mutants(metasim, alive, failure[0], pool)
-                alive = [name for name in alive if name not in victims]
-            first = failure[0] + 1 if failure else first + count
-    return alive
+            if failure and not first_failure(metasim, [], failure.seed, 1):
+                kills = bisect_mutants(metasim, alive, failure.seed, pool)
+                alive = [name for name in alive if name not in kills]
+                yield from kills.items()
+            first = failure.seed + 1 if failure else first + count
+
+
+def without_regression_seed(directory: pathlib.Path, regressions: pathlib.Path) -> list[str]:
+    proven = re.findall(r"plant=(\S+)", regressions.read_text(encoding="utf-8"))
+    return [name for file in sorted(directory.rglob("*.toml")) for name in tomllib.loads(file.read_text(encoding="utf-8")) if name not in proven]
+
+
+def survivors_of(metasim: str, names: list[str], seeds: int) -> list[str]:
+    killed = []
+    for name, kill in hunt([metasim], names, range(1, seeds + 1)):
+        print(f'killed    {name}: seed {kill.seed}, "{kill.property}"', flush=True)
+        killed.append(name)
+    return [name for name in names if name not in killed]
 
 
 def main(metasim: str, regressions: str, seeds: str) -> int:
-    proven = re.findall(r"plant=(\S+)", pathlib.Path(regressions).read_text(encoding="utf-8"))
-    files = sorted(pathlib.Path(__file__).parent.rglob("*.toml"))
-    names = [name for file in files for name in tomllib.loads(file.read_text(encoding="utf-8")) if name not in proven]
+    names = without_regression_seed(pathlib.Path(__file__).parent, pathlib.Path(regressions))
     # Mutants can mask each other, so each survivor gets a search of its own.
-    survivors = [name for name in hunt(metasim, names, int(seeds)) if hunt(metasim, [name], int(seeds))]
+    survivors = [name for name in survivors_of(metasim, names, int(seeds)) if survivors_of(metasim, [name], int(seeds))]
     for name in survivors:
         print(f"SURVIVED  {name}")
     print(f"{len(names) - len(survivors)} of {len(names)} planted bugs found by {seeds} seeds")

@@ -194,6 +194,9 @@ void DeriveLimits(OptionDraws& draw, RunOptions& o) {
   const auto ppm =
       static_cast<std::uint32_t>(draw.Pick("limits", std::array<std::uint64_t, 5>{0, 0, 100'000, 200'000, 600'000}));
   o.knobs = DrawKnobs(draw, ppm);
+  // Writing and tearing reserve files of production's size would take a fifth of a sweep's time.
+  if (draw.Chance("small_reserve", 980'000))
+    o.knobs.at("io.reserve_file_bytes") = draw.Between("small_reserve", 1, 8192);
   const auto shrink = [&](std::string_view name, std::uint64_t& option, std::uint64_t low, std::uint64_t high) {
     if (draw.Chance(name, ppm / 2)) option = draw.Take(name, SometimesWide(1'000'000, low, high));
   };
@@ -253,7 +256,7 @@ void Calm(OptionDraws& draw, RunOptions& o) {
 
 // Most orders need a whole cluster, which long faults seldom leave.
 void PerhapsMostlyDrill(OptionDraws& draw, RunOptions& o) {
-  if (!draw.Chance("mostly_drill", 80'000)) return;
+  if (!draw.Chance("mostly_drill", 20'000)) return;
   o.fault_ms = 300;
   o.healing = static_cast<std::uint64_t>(Healing::kAll);
   o.drill_orders = 7;
@@ -327,7 +330,7 @@ RunOptions DeriveOptions(std::uint64_t seed) {
   if (options.nodes > 1) {
     options.bootstrap_if_empty = draw.Maybe("bootstrap_if_empty", options.if_empty != 0 ? 500'000 : 150'000, 1, 1);
   }
-  if (options.disaster == 0) options.ordinary_events = draw.Maybe("ordinary_events", 100'000, 2, 4);
+  if (options.disaster == 0) options.ordinary_events = draw.Maybe("ordinary_events", 20'000, 2, 4);
   return options;
 }
 

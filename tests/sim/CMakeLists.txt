@@ -14,7 +14,7 @@ metasrv_add_test(sim_coverage_scripts GROUP gate COMMAND ${PYTHON3} coverage_tes
 if(METASRV_MUTANTS)
   metasrv_add_test(sim_regression_plants GROUP planted-bugs COMMAND metasim --mutants --regressions "${regressions}")
   metasrv_add_test(sim_mutants GROUP planted-bugs NEEDS metasim
-                   COMMAND ${PYTHON3} "${PROJECT_SOURCE_DIR}/sim/mutants/hunt.py" $<TARGET_FILE:metasim> "${regressions}" 2000
+                   COMMAND ${PYTHON3} "${PROJECT_SOURCE_DIR}/sim/mutants/hunt.py" $<TARGET_FILE:metasim> "${regressions}" 4000
                    PROPERTIES TIMEOUT 7200)
   metasrv_add_test(sim_renewal GROUP planted-bugs COMMAND ${PYTHON3} renewal_test.py $<TARGET_FILE:metasim> NEEDS metasim)
 else()

@@ -4,7 +4,7 @@
 
 namespace metasrv::io {
 
-// The internal limits of this layer. Only the simulator changes them (sim/world/knobs.cc).
+// The internal limits of this layer. Only the simulator changes them (sim/base/knobs.cc).
 struct Knobs {
   // The number of blocks that one write fills with zeros when a log file is created.
   std::size_t zeroed_blocks = 256;
@@ -13,6 +13,8 @@ struct Knobs {
   // From this write size on, new log files are only allocated, not zero-filled. For such writes a commit of the file
   // system's journal costs less than writing the zeros.
   std::size_t reserve_from_bytes = std::size_t{128} << 10U;
+  // The size of the reserve file of a data directory (directory/reserve.h).
+  std::size_t reserve_file_bytes = std::size_t{16} << 20U;
   // The limit of free log files that are kept for reuse. A purge frees several files at once, and a busy log needs as
   // many again before the next purge.
   std::size_t free_files_max = 6;

@@ -1,9 +1,11 @@
 #include "io/real/directory/reserve.h"
 
+#include <algorithm>
 #include <vector>
 #include "io/files.h"
 
 #include "common/prng.h"
+#include "io/real/knobs.h"
 
 namespace metasrv::io {
 namespace {
@@ -12,17 +14,19 @@ std::string ReserveIn(const std::string& meta_dir) { return JoinPath(meta_dir, "
 
 // The bytes are incompressible and never repeat, because ZFS stores no zeros, and may store equal blocks once.
 bool Fill(File& file) {
-  std::vector<std::uint64_t> words(std::size_t{8} << 10U);
+  std::vector<std::uint64_t> words(std::min(std::size_t{8} << 10U, knobs.reserve_file_bytes));
   const std::string_view block(reinterpret_cast<const char*>(words.data()), words.size() * sizeof(words[0]));
   std::uint64_t state = 0;
-  for (std::uint64_t at = 0; at < kReserveBytes; at += block.size()) {
+  for (std::uint64_t at = 0; at < knobs.reserve_file_bytes; at += block.size()) {
     for (std::uint64_t& word : words) word = state = Hash64("reserve", state);
-    if (!WriteAll(file, at, block)) return false;
+    if (!WriteAll(file, at, block.substr(0, knobs.reserve_file_bytes - at))) return false;
   }
   return true;
 }
 
-bool OccupiesReserve(const Result<FileInfo>& info) { return info && info->size == kReserveBytes && !info->is_sparse; }
+bool OccupiesReserve(const Result<FileInfo>& info) {
+  return info && info->size == knobs.reserve_file_bytes && !info->is_sparse;
+}
 
 }  // namespace
 
@@ -31,7 +35,8 @@ void KeepReserve(FileSystem& files, const std::string& meta_dir) {
   const auto info = files.Stat(path, Links::kFollow);
   if (!info || OccupiesReserve(info) || files.FreeBytes(meta_dir).value_or(0) < 16 * kReserveBytes) return;
   const auto file = files.Open(path, {.write = true, .create = true, .permissions = 0600});
-  if (!file || ((*file)->Allocate(kReserveBytes) && OccupiesReserve(files.Stat(path, Links::kFollow)))) return;
+  if (!file || ((*file)->Allocate(knobs.reserve_file_bytes) && OccupiesReserve(files.Stat(path, Links::kFollow))))
+    return;
   if (!Fill(**file)) static_cast<void>(files.Remove(path));
 }
 

@@ -7,8 +7,8 @@
 
 namespace metasrv::io {
 
-// The size of the reserve file, which only occupies disk space. A start on a full disk deletes the file, so that the
-// node can always open its stores and report the problem.
+// A start with less free space than this deletes the reserve file, which only occupies disk space. So the node can
+// always open its stores and report the problem.
 inline constexpr std::uint64_t kReserveBytes = std::uint64_t{16} << 20U;
 
 // Creates the reserve file in `meta_dir` if it is missing and the disk has ample free space. A failure changes nothing.
