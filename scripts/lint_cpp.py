@@ -125,6 +125,7 @@ def findings(build: str, file: str, flags: dict[str, Flags]) -> str:
 
 def main() -> int:
     build, files = sys.argv[1], [os.path.realpath(file) for file in sys.argv[2:]]
+    subprocess.run([ROOT / "scripts/install-deps", "--lint"], check=True)
     flags = flags_by_file(build)
     batches = make_batches(files, flags)
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
