@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Installs the manual: install_docs.py DIRECTORY. A link to a file that is not installed becomes plain text."""
+"""Installs the manual and the client's .proto files: install_docs.py DIRECTORY. A link to a file that is not installed becomes plain text."""
 
 import os
 import re
@@ -8,10 +8,8 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[1]
-# They stand beside their code in the source, and in the reference of the package.
-SPECIFICATIONS = ("src/backup/archive/archive-format.md", "src/backup/file/export-format.md", "src/bench/metabench.md", "src/ctl/json-output.md",
-                  "src/ctl/lua/lua.md", "src/io/real/data-directory.md", "src/proto/grpc-api.md", "src/server/admin/admin-json.md",
-                  "src/sm/kv-semantics.md")
+# What a client needs to speak the protocol.
+PROTOS = ("meta.proto", "auth.proto")
 LINK = re.compile(r"\[((?:[^\[\]]|\[[^\]]*\])*)\]\((?!\w+:)([^)#\s]+)(#[^)]*)?\)")
 
 
@@ -25,7 +23,7 @@ def relinked(page: Path, places: dict[Path, Path]) -> str:
 
 def main(directory: Path) -> None:
     places = {file: directory / file.relative_to(ROOT / "docs") for file in (ROOT / "docs").rglob("*") if file.is_file()}
-    places |= {ROOT / name: directory / "reference" / Path(name).name for name in SPECIFICATIONS}
+    places |= {ROOT / "src/proto" / name: directory / "proto" / name for name in PROTOS}
     os.umask(0o022)
     for file, place in places.items():
         place.parent.mkdir(parents=True, exist_ok=True)

@@ -1,4 +1,4 @@
-// Checks objects against src/backup/archive/archive-format.md with an independent reader. Covers newly written objects
+// Checks objects against docs/reference/archive-format.md with an independent reader. Covers newly written objects
 // and the archive that is stored in tests/data/archive.
 
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>

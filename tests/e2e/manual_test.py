@@ -74,7 +74,7 @@ class Links(unittest.TestCase):
     def test_every_link_in_the_package_leads_to_a_file_and_a_heading(self):
         directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
         subprocess.run([ROOT / "packaging/install_docs.py", directory], check=True)
-        self.assertIn("](export-format.md)", (directory / "reference/formats.md").read_text())
+        self.assertIn("](../proto/meta.proto)", (directory / "reference/grpc-api.md").read_text())
         self.assertEqual([], list(broken_links(directory.rglob("*.md"))))
 
     def test_a_missing_file_or_heading_is_reported(self):

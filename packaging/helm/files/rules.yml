@@ -74,7 +74,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The disk of node {{ $labels.node }} is almost full. When that holds for a majority, only deletions are accepted.'
-          action: 'Add space now, or delete keys. The node serves again by itself when it has free space.'
+          action: 'Add space now. The node serves again by itself when it has free space.'
           runbook_url: 'file:///usr/share/doc/databend-meta/recover/runbooks.md#metadiskfull'
       - alert: MetaDiskSlow
         expr: 'max by (job, namespace, node) (metasrv_server_findings{job="databend-meta", code=~"disk_slow|disk_stalled"}) > 0'
