@@ -19,7 +19,7 @@ class TwoHistories : public testing::Test {
     command.mutable_remove_node()->set_node_id(9);
     Replicas& replicas = histories_.Of(machine).replicas;
     command.set_time_ms(token);
-    replicas.OnImported(machine, {Entry::Normal(Id(1, 0), command.SerializeAsString())});
+    replicas.OnMembersImported(machine, {Entry::Normal(Id(1, 0), command.SerializeAsString())});
     replicas.history().AdvanceTo(Id(1, 0));
   }
   std::string Acknowledge(NodeId machine, Oracle::Token token) {

@@ -7,17 +7,14 @@
 namespace metasrv::sim {
 namespace {
 
-TEST(Judges, AnEmptyDiskDoesNotStandInForTheOneThatWasTakenOut) {
+TEST(Replicas, AnEmptyDiskDoesNotStandInForTheOneThatWasTakenOut) {
   constexpr Incarnation kImported(2);
   Verdict verdict;
-  Probes probes;
-  const io::World world(1);
-  Judges checkers(
-      world, [](const pb::Command&) { return std::uint64_t{0}; }, verdict, probes);
+  Replicas replicas([](const pb::Command&) { return std::uint64_t{0}; }, verdict);
   io::LogContents contents;
   contents.incarnation = kImported;
   contents.entries = Blanks({1, 1});
-  replicas.OnOpened(NodeId(4), 1, contents, std::nullopt);
+  replicas.OnOpened(NodeId(4), {1, contents});
   replicas.OnDiskReplaced(NodeId(4));
   for (const Incarnation recorded : {Incarnation(), kImported}) {
     const DiskLedger* disk = replicas.DiskOf(NodeId(4), recorded);
