@@ -4,7 +4,7 @@
 
 namespace metasrv::json {
 
-// The internal limits of this layer. Only the simulator changes them (sim/world/knobs.cc).
+// The internal limits of this layer. Only the simulator changes them (sim/base/knobs.cc).
 struct Knobs {
   // The parser frees its buffers after parsing a text that is larger than this.
   std::size_t kept_buffer_bytes = 8 * 1024 * 1024;

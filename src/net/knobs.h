@@ -4,7 +4,7 @@
 
 namespace metasrv::net {
 
-// The internal limits of this layer. Only the simulator changes them (sim/world/knobs.cc).
+// The internal limits of this layer. Only the simulator changes them (sim/base/knobs.cc).
 struct Knobs {
   // The next HTTP/1.1 request waits while this many bytes of responses are unsent.
   std::size_t http_unsent_bytes_max = std::size_t{64} << 10U;

@@ -4,7 +4,7 @@
 
 namespace metasrv::node {
 
-// The internal limits of this layer. Only the simulator changes them (sim/world/knobs.cc).
+// The internal limits of this layer. Only the simulator changes them (sim/base/knobs.cc).
 struct Knobs {
   // The most entries in one apply batch. Their clients are answered in one turn of the event loop.
   std::size_t apply_batch_entries = 1024;

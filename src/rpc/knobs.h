@@ -4,7 +4,7 @@
 
 namespace metasrv::rpc {
 
-// The internal limits of this layer. Only the simulator changes them (sim/world/knobs.cc).
+// The internal limits of this layer. Only the simulator changes them (sim/base/knobs.cc).
 struct Knobs {
   // The bytes that a dialled connection sends in one turn of the event loop.
   std::size_t request_bytes_per_turn = std::size_t{1} << 20U;

@@ -4,7 +4,7 @@
 
 namespace metasrv::server {
 
-// The internal limits of this layer. Only the simulator changes them (sim/world/knobs.cc).
+// The internal limits of this layer. Only the simulator changes them (sim/base/knobs.cc).
 struct Knobs {
   // A member that lags by more entries gets the finding `far_behind`. The value exceeds the number of entries that are
   // in flight to a healthy member.

@@ -4,7 +4,7 @@
 
 namespace metasrv::sm {
 
-// The internal limits of this layer. Only the simulator changes them (sim/world/knobs.cc).
+// The internal limits of this layer. Only the simulator changes them (sim/base/knobs.cc).
 struct Knobs {
   // The maximum number of prefixes that summarize the keys of a bulk entry (KeySummary).
   std::size_t summary_prefixes_max = 256;

@@ -4,7 +4,7 @@
 
 namespace metasrv::stores {
 
-// The internal limits of this layer. Only the simulator changes them (sim/world/knobs.cc).
+// The internal limits of this layer. Only the simulator changes them (sim/base/knobs.cc).
 struct Knobs {
   // The most log writes, of one batch each, that an import has in flight.
   std::size_t import_log_writes_max = 8;

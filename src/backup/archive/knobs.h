@@ -4,7 +4,7 @@
 
 namespace metasrv::archive {
 
-// The internal limits of this layer. Only the simulator changes them (sim/world/knobs.cc).
+// The internal limits of this layer. Only the simulator changes them (sim/base/knobs.cc).
 struct Knobs {
   // The number of names in one page of a listing.
   std::size_t page_objects = 1000;

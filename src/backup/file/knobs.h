@@ -4,7 +4,7 @@
 
 namespace metasrv::backup {
 
-// The internal limits of this layer. Only the simulator changes them (sim/world/knobs.cc).
+// The internal limits of this layer. Only the simulator changes them (sim/base/knobs.cc).
 struct Knobs {
   // An import collects this many bytes before it passes them to the sink.
   std::size_t import_batch_bytes = 1024 * 1024;

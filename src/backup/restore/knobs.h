@@ -4,7 +4,7 @@
 
 namespace metasrv::restore {
 
-// The internal limits of this layer. Only the simulator changes them (sim/world/knobs.cc).
+// The internal limits of this layer. Only the simulator changes them (sim/base/knobs.cc).
 struct Knobs {
   // The lines of a full backup are parsed in batches of this size.
   std::size_t parsed_batch_bytes = std::size_t{1} << 20U;

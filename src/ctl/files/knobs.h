@@ -4,7 +4,7 @@
 
 namespace metasrv::ctl {
 
-// The internal limits of this layer. Only the simulator changes them (sim/world/knobs.cc).
+// The internal limits of this layer. Only the simulator changes them (sim/base/knobs.cc).
 struct Knobs {
   // The size of one read or write of a backup file.
   std::size_t file_block_bytes = std::size_t{256} * 1024;

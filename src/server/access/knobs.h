@@ -4,7 +4,7 @@
 
 namespace metasrv::server::access {
 
-// The internal limits of this layer. Only the simulator changes them (sim/world/knobs.cc).
+// The internal limits of this layer. Only the simulator changes them (sim/base/knobs.cc).
 struct Knobs {
   // Iterations of PBKDF2, which derives the key that signs tokens.
   std::size_t password_rounds = 200'000;

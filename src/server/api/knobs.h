@@ -4,7 +4,7 @@
 
 namespace metasrv::server {
 
-// The internal limits of this layer. Only the simulator changes them (sim/world/knobs.cc).
+// The internal limits of this layer. Only the simulator changes them (sim/base/knobs.cc).
 struct ApiKnobs {
   // A request with more elements is decoded in the background. This many take about 5 ms.
   std::size_t slow_elements = 20'000;
