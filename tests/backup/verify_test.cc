@@ -117,6 +117,28 @@ TEST(Verify, OnlyWarnsOfASoleVoterThatTookWritesBeforeItHadRegistered) {
   EXPECT_TRUE(Verify(lines).value().findings.empty());
 }
 
+TEST(Verify, TellsAnEmptyStateBeforeTheFirstRegistrationFromATruncatedOne) {
+  const auto findings_after = [](const std::string& payload) {
+    const std::string first = R"("log_id":{"leader_id":{"term":0,"node_id":0},"index":0})";
+    const std::string second = R"({"leader_id":{"term":1,"node_id":1},"index":1})";
+    const std::string members = R"({"configs":[[1]],"nodes":{"1":{}}})";
+    const auto report = Verify({
+        LineWith("DataHeader"),
+        R"(["raft_log",{"LogEntry":{)" + first + R"(,"payload":{"Membership":)" + members + "}}}]",
+        R"(["raft_log",{"LogEntry":{"log_id":)" + second + R"(,"payload":)" + payload + "}}]",
+        LineWith("Sequences"),
+        R"(["state_machine/0",{"StateMachineMeta":{"key":"LastApplied","value":{"LogId":)" + second + "}}}]",
+        R"(["state_machine/0",{"StateMachineMeta":{"key":"LastMembership","value":{"Membership":{)" + first +
+            R"(,"membership":)" + members + "}}}}]",
+    });
+    return report.value().findings.size();
+  };
+  EXPECT_EQ(findings_after(R"("Blank")"), 0U);
+  EXPECT_EQ(findings_after(R"({"Normal":{"cmd":{"AddNode":{"node_id":1,"node":{"name":"1",)"
+                           R"("endpoint":{"addr":"a","port":1}},"overriding":true}}}})"),
+            1U);
+}
+
 TEST(Verify, FindsMembersWithoutAnAddressAndVotersThatAreNoMembers) {
   ExpectFinding(LineWith(R"("Nodes":{"key":2)"), "", "member 2 is not in `Nodes`");
   ExpectFinding(R"("configs":[[1,2]],"nodes":{"1":{},"2":{}})", R"("configs":[[1,2]],"nodes":{"1":{}})",

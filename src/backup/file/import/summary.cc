@@ -23,7 +23,10 @@ void Summary::See(const Record& record) {
 void Summary::ObserveEntry(const Entry& entry) {
   position_ = std::max(position_, std::optional(entry.id));
   if (entry.kind == EntryKind::kMembership) log_members_ = entry.membership->nodes;
-  if (entry.kind != EntryKind::kNormal || !sm::ParseCommand(*entry.payload, command_)) return;
+  const bool is_command = entry.kind == EntryKind::kNormal && sm::ParseCommand(*entry.payload, command_);
+  const bool registers = is_command && command_.has_add_node();
+  if (!registers && entry.id.index == EndOf(last_without_nodes_)) last_without_nodes_ = entry.id;
+  if (!is_command) return;
   if (command_.has_upsert_kv() || command_.has_transaction() || command_.has_kv_transaction()) last_write_ = entry.id;
 }
 
@@ -67,6 +70,8 @@ std::string Summary::StateTruncationEvidence() const {
   // Data versions before V004 write the `Sequences` line last.
   if (greatest_key_) return last_seq_ ? "" : "the state has records but no `Sequences` line";
   if (!state_members_) return last_seq_ || applied_ ? "the state ends before its `LastMembership` line" : "";
+  // A node that bootstraps can take writes before it has registered, and only its log shows that no line is missing.
+  if (applied_ && applied_ <= last_without_nodes_) return "";
   const auto has_address = [this](NodeId id) { return std::ranges::count(nodes_with_address_, id) > 0; };
   const bool lacks_nodes = last_seq_.value_or(0) > 0 && !std::ranges::all_of(*state_members_, has_address);
   return lacks_nodes ? "the state ends before the last of its `Nodes` lines" : "";

@@ -40,7 +40,8 @@ class Summary {
   std::optional<LogId> committed_;
   std::optional<LogId> position_;  // the newest entry in the log or the state
   std::optional<LogId> applied_;
-  std::optional<LogId> last_write_;  // the newest log entry that may write records
+  std::optional<LogId> last_write_;          // the newest log entry that may write records
+  std::optional<LogId> last_without_nodes_;  // no entry from the cluster's first to this one registers a node
   NodeSet log_members_;
   std::optional<NodeSet> state_members_;
   NodeSet nodes_with_address_;  // the members that have a `Nodes` line
