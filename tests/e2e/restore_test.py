@@ -43,6 +43,15 @@ class Restore(ClusterTest):
         wait_for("every node to export the same state",
                  lambda: len({json.dumps(sorted(keys_of(node.export()).items()), default=str) for node in nodes}) == 1)
 
+    def test_a_restore_warns_of_shared_table_files_only_at_new_addresses(self):
+        node = self.node(1, single=True).start("--backup-url", self.path("archive")).wait_ready()
+        node.retried_ctl("export", "--db", self.path("backup"))
+        self.assertEqual(0, metactl("backup", "now", "--endpoints", node.grpc_address).returncode)
+        for source in (("--db", self.path("backup")), ("--from", self.path("archive"))):
+            for host, is_new in (("localhost", False), ("rehearsal", True)):
+                done = metactl("restore", *source, "--raft-dir-root", self.path("restored"), "--overwrite", f"--initial-cluster=1={host}:{node.raft}")
+                self.assertEqual((0, is_new), (done.returncode, "read-only storage credentials" in done.stderr), done.stderr)
+
     def test_a_member_that_the_restore_left_out_does_not_serve_and_says_why(self):
         nodes = self.restored_cluster()
         for node in nodes:

@@ -114,6 +114,11 @@ void ReportRestore(const RestoreCommand& command, const Restored& restored, cons
   terminal.err
       << "NOTE: table files that a vacuum has removed since this point do not come back: queries of such tables fail."
       << std::endl;
+  if (report.has_new_address) {
+    terminal.err << "NOTE: the addresses are new. If the original cluster stays in use, a query node on this copy can "
+                    "delete its table files: give that node read-only storage credentials, or a copy of the bucket."
+                 << std::endl;
+  }
 }
 
 }  // namespace metasrv::ctl

@@ -314,6 +314,7 @@ Importer::Status Importer::Recluster(NewCluster new_cluster, std::uint64_t seq_b
   node_id_ = new_cluster.self;
   new_cluster.parent.set_index(base.value_or(LogId()).index.value());
   rows_.emplace_back(sm::kParentRow, new_cluster.parent.SerializeAsString());
+  report_.has_new_address = !new_cluster.StaysAt(state_.nodes);
   state_.nodes = new_cluster.Nodes();
   *state_.membership.mutable_membership() = ToProto(new_cluster.MembershipOf());
   state_.membership.mutable_identity()->set_cluster_id(new_cluster.name.value());

@@ -71,6 +71,7 @@ struct ImportReport {
   std::uint64_t last_seq = 0;
   bool is_seq_raise_due = false;  // SeqPlan::is_raised
   ClusterId cluster;              // the new cluster, if the import makes one
+  bool has_new_address = false;   // a member of the new cluster is at an address that the backup does not list
   std::string lost;  // what neither the state nor the log has, so that no node starts on them; empty: nothing
   bool may_be_incomplete = false;  // nothing of the log was purged or committed, so that it may begin anywhere (§11.4)
 

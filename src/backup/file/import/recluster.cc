@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdint>
+#include <set>
 
 #include "common/parse.h"
 
@@ -71,6 +72,12 @@ std::map<NodeId, meta::Node> NewCluster::Nodes() const {
     node.set_port(endpoint.port);
   }
   return nodes;
+}
+
+bool NewCluster::StaysAt(const std::map<NodeId, meta::Node>& nodes) const {
+  std::set<Endpoint> known;
+  for (const auto& [id, node] : nodes) known.insert({node.addr(), static_cast<std::uint16_t>(node.port())});
+  return std::ranges::all_of(members, [&known](const auto& member) { return known.contains(member.second); });
 }
 
 std::vector<Entry> NewCluster::EntriesAfter(const std::optional<LogId>& base) const {

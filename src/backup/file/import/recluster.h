@@ -27,6 +27,8 @@ struct NewCluster {
   [[nodiscard]] Membership MembershipOf() const;
   // One entry per member for the node table.
   [[nodiscard]] std::map<NodeId, meta::Node> Nodes() const;
+  // Returns true if every member has the raft address of one of `nodes`.
+  [[nodiscard]] bool StaysAt(const std::map<NodeId, meta::Node>& nodes) const;
   // The entries that take the new cluster into the log, from just after `base`, or from index 0 without one.
   [[nodiscard]] std::vector<Entry> EntriesAfter(const std::optional<LogId>& base) const;
 };
