@@ -2,6 +2,7 @@
 // TLS, mutual TLS, a configured login, and limits (grpc-api.md §1.2, config-and-cli.md §2.1): what is off by default.
 
 const assert = require('node:assert/strict');
+const {execFileSync} = require('node:child_process');
 const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
@@ -143,6 +144,19 @@ describe('configurations that can not work', () => {
       fs.rmSync(directory, {recursive: true});
     });
   }
+});
+
+describe('the client of the manual', () => {
+  const node = singleNode(() => `grpc_api_user = "admin"\ngrpc_api_password = "open sesame"\n${serverTls()}`);
+
+  test('prints what the manual shows', () => {
+    const page = fs.readFileSync(path.join(__dirname, '../../docs/reference/client.md'), 'utf8');
+    const block = (language) => page.split('```' + language + '\n')[1].split('```')[0];
+    fs.writeFileSync(certificates.file('admin.secret'), 'open sesame\n');
+    const program = block('js').replace('/usr/share/doc/databend-meta/proto', path.join(__dirname, '../../src/proto'))
+      .replace('meta-1:9191', `localhost:${node().grpc}`).replaceAll('meta-cluster', certificates.directory);
+    assert.equal(execFileSync(process.execPath, {input: program, encoding: 'utf8'}), block('text'));
+  });
 });
 
 describe('a configured login', () => {

@@ -233,10 +233,10 @@ class Guides(MachineTest):
         self.expect_keys()
 
     def restore_to_a_time(self):
-        moment = str(datetime.datetime.now())
+        moment = datetime.datetime.now(datetime.UTC).isoformat()
         self.tool("kv", "put", "later", "value")
         wait_for("the write in the archive", lambda: "later" in self.attempt_tool("history", "later").stdout)
-        self.follow("recover/restore.md", 0, instead=("2026-12-24 13:05", moment))
+        self.follow("recover/restore.md", 0, instead=("2026-12-24T13:05:00Z", moment))
         self.assertIn("do not serve the data", self.attempt(self.script("recover/restore.md", 5)).stderr)
         self.follow("recover/restore.md", 2, 3, 4, 5)
         self.expect_keys()
