@@ -13,10 +13,12 @@ import random
 import resource
 import shlex
 import subprocess
+import sys
 
-import hunt
+FOLDER = pathlib.Path(__file__).resolve().parent
+sys.path.insert(0, str(FOLDER.parents[1]))
+from sim.mutants import hunt  # noqa: E402
 
-FOLDER = pathlib.Path(__file__).parent
 TIMED_SEEDS = 300
 ROUND_SPACING = 1_000_000
 
@@ -48,7 +50,7 @@ def main() -> None:
         firsts = [number * ROUND_SPACING + 1 for number in range(1, options.rounds + 1)]
         rounds = [seeds_needed(metasim, names, range(first, first + int(options.seconds / price))) for first in firsts]
         missed = sum(len(names) - len(found) for found in rounds)
-        each = (price * sum(map(sum, rounds)) + options.seconds * missed) / (len(names) * options.rounds)
+        each = (price * sum(seeds for found in rounds for seeds in found) + options.seconds * missed) / (len(names) * options.rounds)
         last = sum(price * max(found) if len(found) == len(names) else options.seconds for found in rounds) / options.rounds
         print(f"{shlex.join(metasim)}: {1000 * price:.0f} ms a seed, {each:.1f} s a plant, {last:.0f} s for all, {missed} missed", flush=True)
 

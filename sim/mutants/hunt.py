@@ -43,7 +43,8 @@ def first_failure(metasim: list[str], names: list[str], first: int, count: int, 
 
 def bisect_mutants(metasim: list[str], names: list[str], seed: int, pool: ThreadPoolExecutor) -> dict[str, Kill]:
     """Bisects the mutants that together fail this seed. Returns those that fail it alone."""
-    kills, groups = {}, [names]
+    kills: dict[str, Kill] = {}
+    groups = [names]
     while groups:
         failures = pool.map(lambda group: first_failure(metasim, group, seed, 1), groups)
         failed = [(group, failure) for group, failure in zip(groups, failures, strict=True) if failure]
