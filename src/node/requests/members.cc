@@ -80,6 +80,7 @@ void Members::Serve(pb::ForwardRequest request, OutcomeDone done) {
   if (requests_.size() >= knobs.member_requests_max * (RepairsPair(request, driver_.raft()) ? 2 : 1)) {
     return done(Failed(pb::FORWARD_BUSY, "too many nodes are joining and leaving at once"));
   }
+  CompleteFork();  // The removals must precede the request's change of members in the log.
   const RequestPtr& added = requests_.emplace_back(std::make_shared<Request>());
   added->body = std::move(request);
   added->waiting.push_back(std::move(done));
@@ -208,17 +209,18 @@ void Members::OnJoinFailed(const RequestPtr& request, const MembershipDone& ende
 
 void Members::CompleteFork() {
   const Raft& raft = driver_.raft();
-  if (!driver_.leads() || !raft.membership().identity.fork || !requests_.empty()) return;
+  if (!driver_.leads() || !raft.membership().identity.fork) return;
   // After a later change of members, a record may be that of a node which is joining again.
   if (raft.membership_id() != raft.membership().identity.fork->entry) return;
+  NodeSet stale;
   for (const FormerAddress& former : raft.membership().identity.fork->former) {
-    if (raft.membership().Contains(former.node)) continue;
-    if (addresses_.Recorded(former.node, raft.log(), driver_.applied_end()) != former.address) continue;
-    Request& leave = *requests_.emplace_back(std::make_shared<Request>());
-    leave.body.mutable_leave()->set_node_id(former.node.value());
-    leave.is_removal = false;
-    return StartReady();
+    const auto is_for_node = [&](const RequestPtr& request) { return NodeOf(request->body) == former.node; };
+    if (raft.membership().Contains(former.node) || std::ranges::any_of(requests_, is_for_node)) continue;
+    const auto recorded = addresses_.Recorded(former.node, raft.log(), driver_.applied_end());
+    if (recorded == former.address && !addresses_.IsBeingRemoved(former.node)) stale.push_back(former.node);
   }
+  // These nodes may still follow the fork, so they are not fenced off.
+  for (const NodeId node : stale) RemoveRecord(node, /*is_removal=*/false, [](const Outcome&) {});
 }
 
 void Members::StartLeave(const RequestPtr& request) {
@@ -241,7 +243,7 @@ void Members::OnLeft(const RequestPtr& request, const MembershipDone& ended) {
   if (ended.result != MembershipResult::kDone) {
     return Finish(request, ToOutcome(ended, "node " + std::to_string(node.value()) + " can not leave"));
   }
-  RemoveRecord(node, request->is_removal, [this, request](const Outcome& removed) { Finish(request, removed); });
+  RemoveRecord(node, /*is_removal=*/true, [this, request](const Outcome& removed) { Finish(request, removed); });
 }
 
 void Members::RemoveRecord(NodeId node, bool is_removal, OutcomeDone done) {

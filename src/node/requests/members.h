@@ -43,7 +43,7 @@ class Members {
   void OnMembershipDone(const MembershipDone& done);
   void Stop();
 
-  // Makes this node the only voter and forgets all others (docs/recover/lost-quorum.md). `done` gets
+  // Makes this node the only voter and forgets all others (docs/recover/force-quorum.md). `done` gets
   // the reason why not, or nothing.
   void ForceSingleVoter(std::function<void(std::expected<void, std::string>)> done);
 
@@ -61,7 +61,6 @@ class Members {
     std::deque<lifecycle::JoinStep> steps;  // join: that are still to do
     bool added_record = false;              // join: the node table had none before
     bool was_no_member = false;             // leave
-    bool is_removal = true;                 // leave: false for a node that a fork has left behind, which may follow it
   };
   using RequestPtr = std::shared_ptr<Request>;
 
