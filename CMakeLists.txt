@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(databend-meta-cpp LANGUAGES CXX)
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_SOURCE_DIR}/cmake")
@@ -7,9 +7,11 @@ option(METASRV_TESTS "Declare the tests, fuzz targets and benchmark clients, whi
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 # No path of the building machine in a binary.
 add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
+include(Compiler)
 include(PrecompiledHeaders)
 find_program(CCACHE ccache)
 if(CCACHE)

@@ -1,8 +1,9 @@
 # The image of `scripts/package --image`, for a machine that is not Debian 12: podman build -t metasrv .
 FROM docker.io/library/debian:12 AS build
 WORKDIR /src
-COPY scripts/install-deps scripts/
-RUN scripts/install-deps --package
+COPY --from=docker.io/mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
+COPY scripts/install-conda scripts/install-deps scripts/install-toolchain scripts/
+RUN apt-get update && apt-get install -y ca-certificates && scripts/install-toolchain && scripts/install-deps --package
 COPY . .
 RUN METASRV_OPTIMIZED_ROCKSDB=ON scripts/build release databend-meta databend-metactl
 RUN packaging/image/make_root.py build/release/src/bin /image

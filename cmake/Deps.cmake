@@ -1,5 +1,5 @@
 # The only place that names third-party packages; layers link the targets listed in Layers.cmake calls.
-find_program(PYTHON3 NAMES python3 REQUIRED)
+find_package(Python3 3.15 REQUIRED)
 find_package(Threads REQUIRED)
 find_package(Protobuf REQUIRED)
 find_package(PkgConfig REQUIRED)

@@ -29,7 +29,7 @@ endfunction()
 function(metasrv_plant_mutants)
   set(script "${PROJECT_SOURCE_DIR}/sim/mutants/plant.py")
   set(copies "${PROJECT_BINARY_DIR}/planted")
-  execute_process(COMMAND "${PYTHON3}" "${script}" "${PROJECT_SOURCE_DIR}" "${copies}" "${METASRV_PLANTS}"
+  execute_process(COMMAND "${Python3_EXECUTABLE}" "${script}" "${PROJECT_SOURCE_DIR}" "${copies}" "${METASRV_PLANTS}"
                   OUTPUT_VARIABLE paths OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
   string(REPLACE "\n" ";" paths "${paths}")
   file(GLOB_RECURSE plants CONFIGURE_DEPENDS "${METASRV_PLANTS}/*.toml")

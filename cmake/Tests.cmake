@@ -50,7 +50,7 @@ endfunction()
 # metasrv_python_test(<name> <file> GROUP <group> [PYTHON <interpreter>] [ARGUMENTS <words>...] [NEEDS ...] [PROPERTIES ...])
 # A unittest program that drives the real programs. It counts as skipped if it exits with status 77 or skips any case.
 function(metasrv_python_test name file)
-  cmake_parse_arguments(ARG "" "GROUP;PYTHON" "ARGUMENTS;NEEDS;PROPERTIES" PYTHON "${PYTHON3}" ${ARGN})
+  cmake_parse_arguments(ARG "" "GROUP;PYTHON" "ARGUMENTS;NEEDS;PROPERTIES" PYTHON "${Python3_EXECUTABLE}" ${ARGN})
   metasrv_add_test(${name} GROUP ${ARG_GROUP} COMMAND "${ARG_PYTHON}" ${file} ${ARG_ARGUMENTS}
                    NEEDS databend-meta databend-metactl ${ARG_NEEDS}
                    PROPERTIES SKIP_RETURN_CODE 77 SKIP_REGULAR_EXPRESSION "\nOK .skipped=" ${ARG_PROPERTIES})
@@ -61,7 +61,7 @@ endfunction()
 
 # metasrv_python_tests(NAMES <names>... <arguments of metasrv_python_test>...): a test <directory>_<name> for each <name>_test.py.
 function(metasrv_python_tests)
-  cmake_parse_arguments(ARG "" "GROUP;PYTHON" "NAMES;NEEDS" PYTHON "${PYTHON3}" ${ARGN})
+  cmake_parse_arguments(ARG "" "GROUP;PYTHON" "NAMES;NEEDS" PYTHON "${Python3_EXECUTABLE}" ${ARGN})
   get_filename_component(directory "${CMAKE_CURRENT_SOURCE_DIR}" NAME)
   foreach(name ${ARG_NAMES})
     metasrv_python_test(${directory}_${name} ${name}_test.py GROUP ${ARG_GROUP} PYTHON "${ARG_PYTHON}" NEEDS ${ARG_NEEDS})

@@ -84,7 +84,7 @@ function(metasrv_make_unity_batches)
   set(script "${PROJECT_SOURCE_DIR}/cmake/unity_batches.py")
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${script}")
   file(WRITE "${PROJECT_BINARY_DIR}/unity_sources.txt" "${listing}")
-  execute_process(COMMAND "${PYTHON3}" "${script}" "${PROJECT_SOURCE_DIR}" INPUT_FILE "${PROJECT_BINARY_DIR}/unity_sources.txt"
+  execute_process(COMMAND "${Python3_EXECUTABLE}" "${script}" "${PROJECT_SOURCE_DIR}" INPUT_FILE "${PROJECT_BINARY_DIR}/unity_sources.txt"
                   OUTPUT_VARIABLE batches COMMAND_ERROR_IS_FATAL ANY)
   cmake_language(EVAL CODE "${batches}")
 endfunction()

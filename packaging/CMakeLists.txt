@@ -9,7 +9,7 @@ install(FILES etc/databend-meta.toml DESTINATION share/databend-meta COMPONENT s
 install(DIRECTORY DESTINATION /etc/databend COMPONENT system)
 install(DIRECTORY examples/ DESTINATION share/doc/databend-meta/examples COMPONENT system)
 install(FILES helm/files/rules.yml helm/files/grafana.json DESTINATION share/doc/databend-meta/monitoring COMPONENT system)
-install(CODE "execute_process(COMMAND \"${PYTHON3}\" \"${CMAKE_CURRENT_SOURCE_DIR}/install_docs.py\"
+install(CODE "execute_process(COMMAND \"${Python3_EXECUTABLE}\" \"${CMAKE_CURRENT_SOURCE_DIR}/install_docs.py\"
                 \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/share/doc/databend-meta\" COMMAND_ERROR_IS_FATAL ANY)" COMPONENT system)
 if(METASRV_OPTIMIZED_ROCKSDB)
   set(license /usr/share/doc/librocksdb-dev/copyright)

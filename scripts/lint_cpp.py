@@ -30,8 +30,10 @@ INCLUDE = re.compile(r'^#include (?!.*\.inc").+', re.MULTILINE)
 ERROR = re.compile(r"^(\S+):\d+:\d+: error: (.*)", re.MULTILINE)
 # The compile commands are GCC's. Clang cannot read GCC's precompiled header, and does not know all of its warning options.
 PRECOMPILED_HEADER = re.compile(r"-include \S+/cmake_pch\.hxx")
+# By itself, Debian's clang would take the standard library of Debian's older GCC.
+GCC_DIRECTORY = os.path.dirname(subprocess.check_output(["g++", "-print-libgcc-file-name"], text=True))
 CLANG_TIDY = ["clang-tidy-22", "--quiet", f"--config-file={ROOT}/.clang-tidy", "--extra-arg=-Wno-unknown-warning-option",
-              "--extra-arg=-Wno-deprecated-declarations", "--extra-arg=-Qunused-arguments"]
+              "--extra-arg=-Qunused-arguments", f"--extra-arg=--gcc-install-dir={GCC_DIRECTORY}"]
 
 Flags = tuple[str, ...]
 Source = unity_batches.Source

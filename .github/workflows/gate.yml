@@ -21,4 +21,5 @@ jobs:
         with:
           fetch-depth: 0 # the linters compare with the first release
       - uses: mamba-org/setup-micromamba@v2
+      - run: scripts/install-toolchain
       - run: .ci/run

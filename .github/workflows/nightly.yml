@@ -40,6 +40,7 @@ jobs:
         with:
           fetch-depth: 0 # some jobs build earlier releases
       - uses: mamba-org/setup-micromamba@v2
+      - run: scripts/install-toolchain
       - run: scripts/nightly "$JOB"
       - if: ${{ !cancelled() }}
         run: scripts/nightly --push "$JOB"

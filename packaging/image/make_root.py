@@ -19,6 +19,9 @@ PACKAGE_FILES = {
     "coreutils": r"(/usr)?/bin/.*",
     "tzdata": r"/usr/share/zoneinfo/(?!right/|posix/).*",
 }
+# These come with GCC 16, which is no Debian package. Debian's own GCC states the same license.
+COMPILER_LIBRARIES = {"libgcc_s.so.1", "libstdc++.so.6"}
+GCC_LICENSE = "/usr/share/doc/libgcc-s1/copyright"
 LINKS = {
     "bin": "usr/bin", "lib": "usr/lib", "lib64": "usr/lib64", "var/run": "../run", "usr/bin/sh": "bash",
     "etc/localtime": "../usr/share/zoneinfo/Etc/UTC",
@@ -121,8 +124,13 @@ def main() -> None:
         for path in files_of(package, pattern):
             copy(path, root / path[1:], follow_symlinks=False)
     libraries = libraries_of(list((root / "usr/bin").iterdir()))
+    of_compiler = {path for path in libraries if Path(path).name in COMPILER_LIBRARIES}
+    libraries -= of_compiler
     for path in libraries:
         copy(path, root / path[1:])
+    for path in of_compiler:
+        copy(path, root / f"usr/lib/{os.uname().machine}-linux-gnu" / Path(path).name)
+    copy(GCC_LICENSE, root / "usr/share/doc/gcc/copyright")
     add_certificates(root)
     packages = packages_of(libraries | {f"/usr/bin/{tool}" for tool in TOOLS})
     if "-optimized-" in output(options.programs / "databend-meta", "--version"):

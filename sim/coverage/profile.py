@@ -41,7 +41,7 @@ def short_name(demangled: str) -> str:
 def outermost_functions(exported: list[dict[str, Any]]) -> dict[str, list[Function]]:
     """Returns the functions of each file. `exported` is from the profile that counts seeds; a template gets its highest count."""
     symbols = "\n".join(record["name"].rpartition(":")[2] for record in exported)
-    names = subprocess.run(["llvm-cxxfilt-19"], input=symbols, capture_output=True, text=True, check=True).stdout.splitlines()
+    names = subprocess.run(["llvm-cxxfilt-22"], input=symbols, capture_output=True, text=True, check=True).stdout.splitlines()
     spans = sorted((record["filenames"][0], record["regions"][0][0], -record["regions"][0][2], -record["count"], len(name), name)
                    for record, name in zip(exported, names, strict=True))
     files: dict[str, list[Function]] = {}

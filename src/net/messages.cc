@@ -114,7 +114,7 @@ char* MessageQueue::Add(std::size_t size) {
   own.reserve(own.size() + kMessageHead + size);
   AppendMessageHead(size, own);
   const std::size_t at = own.size();
-  own.resize_and_overwrite(at + size, [end = at + size](char*, std::size_t /*capacity*/) { return end; });
+  own.resize_and_overwrite(at + size, [](char*, std::size_t end) { return end; });
   size_ += kMessageHead + size;
   return own.data() + at;
 }

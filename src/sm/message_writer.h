@@ -84,9 +84,7 @@ class Nested {
 
 void Append(std::string& bytes, const auto&... fields) {
   const std::size_t begin = bytes.size();
-  const std::size_t end = begin + SizeOf(fields...);
-  // The callback ignores its size argument, because GCC 12 passes the capacity instead of the requested size.
-  bytes.resize_and_overwrite(end, [&](char* all, std::size_t /*capacity*/) {
+  bytes.resize_and_overwrite(begin + SizeOf(fields...), [&](char* all, std::size_t end) {
     auto* to = reinterpret_cast<std::uint8_t*>(all + begin);
     ((to = fields.Write(to)), ...);
     return end;

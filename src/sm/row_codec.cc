@@ -23,10 +23,8 @@ constexpr std::string_view kLaterTag = "\xc2\x3e";
 }  // namespace
 
 std::string Serialize(const google::protobuf::MessageLite& message) {
-  const std::size_t size = message.ByteSizeLong();
   std::string bytes;
-  // GCC 12 tells the function about more room than was asked for.
-  bytes.resize_and_overwrite(size, [&](char* to, std::size_t /*room*/) {
+  bytes.resize_and_overwrite(message.ByteSizeLong(), [&](char* to, std::size_t size) {
     message.SerializeWithCachedSizesToArray(reinterpret_cast<std::uint8_t*>(to));
     return size;
   });

@@ -3,7 +3,6 @@
 #   symbol test    the object code of the pure layers asks for no clock, random device, thread, socket, file, environment
 #   include test   the compiler's own dependency information lists no forbidden header
 # Each has a negative twin that must fail, so that a blind test is noticed.
-find_program(PYTHON3 NAMES python3 REQUIRED)
 get_property(layers GLOBAL PROPERTY METASRV_LAYERS)
 # server_api and server are not among them: their JSON library asks for the locale.
 set(pure_layers common consensus net sm rpc lifecycle node io_sim server_access archive archive_writer)
@@ -50,14 +49,14 @@ foreach(layer ${layers})
   target_link_libraries(arch_link_${layer} PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,metasrv_${layer}>")
   arch_test(arch_link_${layer} arch_link_${layer})
   if(NOT METASRV_PRECOMPILE_FOR_LAYERS)
-    arch_test(arch_includes_${layer} ${PYTHON3} check_includes.py "${PROJECT_SOURCE_DIR}" "${PROJECT_BINARY_DIR}" ${layer}
+    arch_test(arch_includes_${layer} ${Python3_EXECUTABLE} check_includes.py "${PROJECT_SOURCE_DIR}" "${PROJECT_BINARY_DIR}" ${layer}
               metasrv_${layer} NEEDS metasrv_${layer})
   endif()
   if(layer IN_LIST pure_layers)
-    arch_test(arch_symbols_${layer} ${PYTHON3} check_symbols.py $<TARGET_FILE:metasrv_${layer}> NEEDS metasrv_${layer})
+    arch_test(arch_symbols_${layer} ${Python3_EXECUTABLE} check_symbols.py $<TARGET_FILE:metasrv_${layer}> NEEDS metasrv_${layer})
   endif()
   if(layer MATCHES "^(model|sim_.*)$")
-    arch_test(arch_symbols_${layer} ${PYTHON3} check_symbols.py --with-json $<TARGET_FILE:metasrv_${layer}> NEEDS metasrv_${layer})
+    arch_test(arch_symbols_${layer} ${Python3_EXECUTABLE} check_symbols.py --with-json $<TARGET_FILE:metasrv_${layer}> NEEDS metasrv_${layer})
   endif()
   # The stores and the offline commands run in the simulator too, but their threads share data.
   if(layer MATCHES "^(io_store|stores|restore|ctl_offline)$")
@@ -65,12 +64,12 @@ foreach(layer ${layers})
     if(layer STREQUAL "ctl_offline")
       list(APPEND allowed --with-time-zones)  # for the times that users type
     endif()
-    arch_test(arch_symbols_${layer} ${PYTHON3} check_symbols.py ${allowed} $<TARGET_FILE:metasrv_${layer}>
+    arch_test(arch_symbols_${layer} ${Python3_EXECUTABLE} check_symbols.py ${allowed} $<TARGET_FILE:metasrv_${layer}>
               NEEDS metasrv_${layer})
   endif()
   if(layer IN_LIST file_system_layers)
     get_property(directories GLOBAL PROPERTY METASRV_LAYER_DIRS_${layer})
-    arch_test(arch_files_${layer} ${PYTHON3} check_file_access.py $<TARGET_FILE:metasrv_${layer}> ${directories} NEEDS metasrv_${layer})
+    arch_test(arch_files_${layer} ${Python3_EXECUTABLE} check_file_access.py $<TARGET_FILE:metasrv_${layer}> ${directories} NEEDS metasrv_${layer})
   endif()
 endforeach()
 
@@ -79,8 +78,8 @@ add_library(arch_bad_symbols STATIC fixtures/bad_symbols.cc)
 add_library(arch_bad_include STATIC fixtures/bad_include.cc)
 target_include_directories(arch_bad_include PRIVATE "${PROJECT_SOURCE_DIR}/src")
 add_library(arch_bad_link STATIC fixtures/bad_link.cc)
-arch_test(arch_selftest ${PYTHON3} selftest.py "${PROJECT_SOURCE_DIR}" "${PROJECT_BINARY_DIR}" "${CMAKE_CXX_COMPILER}"
+arch_test(arch_selftest ${Python3_EXECUTABLE} selftest.py "${PROJECT_SOURCE_DIR}" "${PROJECT_BINARY_DIR}" "${CMAKE_CXX_COMPILER}"
           $<TARGET_FILE:arch_bad_symbols> $<TARGET_FILE:arch_bad_link> $<TARGET_FILE:metasrv_common>
           NEEDS arch_bad_symbols arch_bad_include arch_bad_link metasrv_common)
 
-arch_test(arch_unity_batches ${PYTHON3} unity_batches_test.py)
+arch_test(arch_unity_batches ${Python3_EXECUTABLE} unity_batches_test.py)

@@ -18,7 +18,7 @@ class Groups(unittest.TestCase):
         (root / "scripts/jobs/slow").write_text("PRESET=gate scripts/test -L job-slow\n")
         (root / "scripts/jobs/idle").write_text("# scripts/test -L job-idle\n")
         (root / "one_test.py").touch()
-        (root / "CMakeLists.txt").write_text(f'cmake_minimum_required(VERSION 3.25)\nproject(groups NONE)\ninclude("{MODULE}")\n'
+        (root / "CMakeLists.txt").write_text(f'cmake_minimum_required(VERSION 4.4)\nproject(groups NONE)\ninclude("{MODULE}")\n'
                                              f"{declaration}\nmetasrv_require_claimed_test_files()\n")
         done = subprocess.run([CMAKE, "-G", "Ninja", "-S", root, "-B", root / "build"], capture_output=True, text=True, check=False)
         return " ".join(done.stderr.split()) if done.returncode != 0 else None

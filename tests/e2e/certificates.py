@@ -6,6 +6,7 @@ import subprocess
 import time
 
 KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes")
+CA_USAGE = "keyUsage=critical,keyCertSign,cRLSign"  # Python refuses an authority without this extension.
 
 
 class Certificates:
@@ -20,12 +21,12 @@ class Certificates:
         subprocess.run(["openssl", *arguments], cwd=self.directory, check=True, capture_output=True)
 
     def authority(self, name, *extensions):
-        more = [word for extension in extensions for word in ("-addext", extension)]
+        more = [word for extension in (CA_USAGE, *extensions) for word in ("-addext", extension)]
         self.run("req", "-x509", *KEY, "-days", "365", "-subj", f"/CN={name}", *more, "-keyout", f"{name}.key", "-out", f"{name}.crt")
 
     def intermediate(self, name, authority):
         self.run("req", "-x509", *KEY, "-days", "365", "-subj", f"/CN={name}", "-CA", f"{authority}.crt", "-CAkey", f"{authority}.key",
-                 "-keyout", f"{name}.key", "-out", f"{name}.crt")
+                 "-addext", CA_USAGE, "-keyout", f"{name}.key", "-out", f"{name}.crt")
 
     def issue(self, name, authority, names="DNS:localhost,IP:127.0.0.1", usage=None, days=365):
         """`usage`: what alone the certificate may be used for; negative `days`: it has expired."""

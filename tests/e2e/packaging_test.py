@@ -106,7 +106,7 @@ class Archive(unittest.TestCase):
         self.assertIn("Type=notify", read(os.path.join(self.directory, "systemd/databend-meta.service")))
 
     def test_the_archive_brings_the_license_of_every_library_that_is_in_it(self):
-        self.assertLessEqual({"libc6-dev", "libstdc++-12-dev", "libgrpc-dev", "librocksdb-dev", "libssl-dev", "libspdlog-dev",
+        self.assertLessEqual({"libc6-dev", "gcc", "libgrpc-dev", "librocksdb-dev", "libssl-dev", "libspdlog-dev",
                               "libsimdjson-dev", "prometheus-cpp-dev", "libcurl4-openssl-dev"},
                              set(os.listdir(os.path.join(self.directory, "licenses"))))
 

@@ -92,8 +92,7 @@ struct Loggers {
   LogLevel least = LogLevel::kOff;  // the least severe level that one of `own` takes
 };
 
-// Replaced as a whole; a record that is being written keeps the old one alive. Under a mutex, because
-// std::atomic<std::shared_ptr> of libstdc++ 12 races on aarch64.
+// The loggers are replaced as a whole, together with `taken`. A record that is being written keeps the old ones alive.
 std::shared_ptr<Loggers> loggers;
 std::mutex loggers_mutex;
 std::atomic<LogLevel> taken{LogLevel::kOff};  // their `least`, without the mutex
