@@ -1,4 +1,4 @@
-// The operator's last resort: a survivor goes on alone when the quorum is lost for good (lost-quorum.md). Outside
+// The operator's last resort: a survivor goes on alone when the quorum is lost for good (force-quorum.md). Outside
 // of what Raft can promise: committed entries that are missing here are lost, and a member of the old configuration
 // that comes back with its disk may contradict this one.
 #include <algorithm>

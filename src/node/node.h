@@ -159,7 +159,7 @@ class Node {
   void TriggerSnapshot();
 
   // The last resort of a voter that has lost its quorum for good: makes it the only one, with everything in its log
-  // (docs/recover/lost-quorum.md). `done` gets the reason why not, or nothing.
+  // (docs/recover/force-quorum.md). `done` gets the reason why not, or nothing.
   void ForceSingleVoter(std::function<void(std::expected<void, std::string>)> done);
 
   // The operator states that the old processes are gone for good, which ends a wait that the status names

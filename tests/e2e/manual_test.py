@@ -8,9 +8,9 @@ import unittest
 from pathlib import Path
 
 from harness import BIN, ClusterTest, wait_for
+from manual import DOCS, shows
 
-ROOT = Path(__file__).resolve().parents[2]
-DOCS = ROOT / "docs"
+ROOT = DOCS.parent
 FLAG = r"(?<![\w-])--[a-z][\w-]*"
 
 
@@ -91,6 +91,17 @@ class Links(unittest.TestCase):
         alerts = [name.lower() for name in re.findall(r"- alert: (\w+)", rules)]
         self.assertEqual(alerts, re.findall(r"runbook_url: \S+/recover/runbooks\.md#(\w+)", rules))
         self.assertEqual({*alerts, "runbooks-of-the-alerts"}, anchors_of(DOCS / "recover/runbooks.md"))
+
+
+class ShownOutput(unittest.TestCase):
+    def test_ids_times_sizes_and_omitted_text_may_differ(self):
+        self.assertTrue(shows("Wrote 15 KiB at 2027-01-07T21:49:52.954Z.\n…\nhistory 91c1f2a5  by …\n",
+                              "Start\nWrote 6003 bytes at 2028-11-30T01:00:00.001Z.\nmore\nhistory abcdefab by root\n"))
+
+    def test_other_words_another_order_or_another_number_of_members_do_not_match(self):
+        for block in ("Ready: 2 members\n", "Ready: 3 nodes\n", "Ready:\n", "done\nReady: 3 members\n"):
+            with self.subTest(block):
+                self.assertFalse(shows(block, "Ready: 3 members\ndone\n"))
 
 
 class Commands(unittest.TestCase):

@@ -1,6 +1,5 @@
-"""Runs the code blocks of the guides in docs/ as a user without root, on a cluster from `init` and on a migrated cluster."""
+"""Runs the guides' commands as a user without root, on a cluster from `init` and on a migrated one, and compares the output that they show."""
 
-import base64
 import collections
 import datetime
 import os
@@ -8,8 +7,6 @@ import pty
 import re
 import shutil
 import ssl
-import subprocess
-import textwrap
 import tomllib
 import unittest
 from pathlib import Path
@@ -17,33 +14,16 @@ from pathlib import Path
 import isolation
 import upstream
 from harness import wait_for
-from http2 import field, message
 from machine import CONFIG, MachineTest
+from manual import DOCS, blocks_of, wrong_output
 
-DOCS = Path(__file__).resolve().parents[2] / "docs"
 GUIDES = [str(page.relative_to(DOCS)) for part in ("start", "deploy", "operate", "recover") for page in (DOCS / part).glob("*.md")]
 HOSTS = ("meta-1", "meta-2", "meta-3")
-ROLE = "__fd_roles/default/analyst"
+USER = "__fd_users/default/%27alice%27%40%27%25%27"
 EXAMPLE_ARCHIVE = "s3://bucket/meta"
-
-
-def blocks_of(page, language="sh"):
-    found = re.findall(rf"^( *)```{language}\n(.*?)^\1```$", (DOCS / page).read_text(), re.MULTILINE | re.DOTALL)
-    return [textwrap.dedent(block) for _, block in found]
-
-
-def expected_output(page):
-    """Returns the texts that `page` tells its reader to expect."""
-    return re.findall(r"Expect `([^`]+)`", (DOCS / page).read_text())
-
-
-def grpc(method, request, *headers):
-    """Makes a gRPC call over TLS, as a query node does, and returns the reply."""
-    curl = ["curl", "-fsS", "--http2", "--cacert", "meta-cluster/ca.crt", "--data-binary", "@-"]
-    for header in ("content-type: application/grpc", *headers):
-        curl += ["-H", header]
-    return subprocess.run([*curl, f"https://meta-1:9191/meta.MetaService/{method}"], input=message(request), stdout=subprocess.PIPE,
-                          check=True).stdout[5:]
+PROMPT = "Continue? [y/N] "  # A terminal also shows the answer.
+# These guides show records of Databend, so tests/databend/guides_test.py compares their output.
+GUIDES_WITH_ENGINE = {"operate/dropped-tables.md", "recover/undo.md"}
 
 
 class Guides(MachineTest):
@@ -75,10 +55,11 @@ class Guides(MachineTest):
         return "".join(blocks[number] for number in numbers).replace(EXAMPLE_ARCHIVE, self.archive_url)
 
     def follow(self, page, *numbers, instead=("", "")):
+        """Runs those blocks, which must succeed. Returns what a terminal would show."""
         script = self.script(page, *numbers).replace(*instead)
-        done = self.attempt(script)
-        self.assertEqual(0, done.returncode, f"{page}:\n{script}\n{done.stdout[-2000:]}{done.stderr}")
-        self.printed[page] += done.stdout + done.stderr
+        done = self.attempt(f"exec 2>&1\n{script}")
+        self.assertEqual(0, done.returncode, f"{page}:\n{script}\n{done.stdout[-3000:]}")
+        self.printed[page] += done.stdout
         return done.stdout
 
     def use_the_context(self):
@@ -114,8 +95,9 @@ class Guides(MachineTest):
             print(guide.__name__, flush=True)
             guide()
         self.assertEqual(guides_of_other_setups, {page for page, _ in self.unrun})
-        followed = set(GUIDES) - guides_of_other_setups
-        self.assertEqual([], [(page, text) for page in followed for text in expected_output(page) if text not in self.printed[page]])
+        compared = set(GUIDES) - guides_of_other_setups - GUIDES_WITH_ENGINE
+        wrong = [message for page in sorted(compared) for message in wrong_output(page, self.printed[page].replace(PROMPT, f"{PROMPT}yes\n"))]
+        self.assertFalse(wrong, "\n".join(wrong))
 
     def adopt_and_secure(self):
         page = "deploy/secure-running-cluster.md"
@@ -159,8 +141,9 @@ class Guides(MachineTest):
         for host in HOSTS:
             renewed = Path(f"meta-cluster/nodes/{host}/security/node.crt").read_text()
             wait_for(f"{host} to load its certificate", lambda: ssl.get_server_certificate((host, 28002)) == renewed)
-        self.follow("operate/passwords.md")
+        self.follow("operate/passwords.md", 0, 1, 2)
         wait_for("the new secrets on all nodes", lambda: self.attempt(self.script("operate/monitoring.md")).returncode == 0)
+        self.follow("operate/passwords.md", 3)
         self.follow("operate/bug-report.md")
         self.expect_keys()
 
@@ -176,8 +159,7 @@ class Guides(MachineTest):
         before = self.ids()
         trial = self.machine(5)
         shutil.copy(self.package, trial.path("/root"))
-        self.printed["start/quick-start.md"] = trial.run("cd /root\n" + self.script("start/quick-start.md"))
-        self.assertIn("leader", self.printed["start/quick-start.md"])
+        self.printed["start/quick-start.md"] = trial.run("cd /root\nexec 2>&1\n" + self.script("start/quick-start.md"))
         trial.destroy()
         fourth = self.machine(4)
         self.follow("operate/add-node.md")
@@ -199,15 +181,12 @@ class Guides(MachineTest):
         self.expect_keys()
 
     def undo(self):
-        self.put(ROLE)
-        login = field(2, b"query") + field(3, Path("meta-cluster/query.secret").read_bytes().strip())
-        token = re.fullmatch(rb"\x08[\x80-\xff]*[\0-\x7f]\x12[\x80-\xff]*[\0-\x7f](.+)", grpc("Handshake", field(2, login)), re.DOTALL)[1]
-        query = re.search(r"--query (\S+)", self.script("recover/undo.md"))[1]
-        grpc("Transaction", field(2, field(3, field(1, ROLE.encode()))), f"auth-token-bin: {base64.b64encode(token).decode()}", f"queryid: {query}")
-        wait_for("the deletion in the archive", lambda: query in self.follow("recover/undo.md", 0))
-        self.assertNotIn(ROLE, self.tool("kv", "list"))
-        self.follow("recover/undo.md", 1)
-        self.assertRegex(self.follow("operate/dropped-tables.md"), r"__fd_roles/ +default +\d+ bytes +1 ")
+        page = "recover/undo.md"
+        self.put(USER)
+        self.tool("kv", "delete", USER)
+        found = wait_for("the deletion in the archive", lambda: re.search(r"`databend-metactl (undo \d+)", self.follow(page, 0)))
+        self.follow(page, 1, 2, 3, instead=(re.search(r"undo \d+", self.script(page, 1))[0], found[1]))
+        self.assertRegex(self.follow("operate/dropped-tables.md"), r"__fd_users/ +default +\d+ bytes +1 ")
         self.expect_keys()
 
     def back_up(self):
@@ -225,8 +204,9 @@ class Guides(MachineTest):
         before = self.ids()
         self.lose(2, 3)
         # The surviving node refuses to force a quorum for some seconds after the last message from its leader.
-        page = "recover/lost-quorum.md"
-        self.printed[page] += wait_for("the forced quorum", lambda: (done := self.attempt(self.script(page, 1))).returncode == 0 and done.stdout)
+        page = "recover/force-quorum.md"
+        script = f"exec 2>&1\n{self.script(page)}"
+        self.printed[page] += wait_for("the forced quorum", lambda: (done := self.attempt(script)).returncode == 0 and done.stdout)
         self.deploy_replacements(2, 3)
         self.follow("recover/lost-node.md", 1)
         self.assertEqual(before, self.ids())
@@ -245,7 +225,7 @@ class Guides(MachineTest):
         self.put("survives")
         self.machines[1].run(f"databend-metactl -c {CONFIG} kv get survives")
         self.lose(2, 3)
-        self.follow("recover/lost-quorum.md", 0)
+        self.follow("recover/lost-quorum.md")
         self.deploy_replacements(2, 3)
         self.follow("recover/restore.md", 1, 2, 3, 4, 5)
         self.expect_keys()
@@ -290,10 +270,7 @@ class MigratedCluster(Guides):
         self.keys = set(upstream.KEYS)
         self.follow("deploy/migrate.md", 0, 1)
         self.follow("deploy/migrate.md", 2, 3, instead=("in meta-1 meta-2 meta-3", "in meta-3"))
-        listed = self.attempt_tool("member", "list", "--endpoints", "meta-3:9191")
-        *table, finding = blocks_of("deploy/migrate.md", "text")[0].splitlines()
-        self.assertEqual([row.split()[:5] for row in table], [row.split()[:5] for row in listed.stdout.splitlines()])
-        self.assertRegex(listed.stderr, rf"\A{re.escape(finding.rstrip('…'))}.*\n\Z")
+        self.assertEqual(1, len(self.attempt_tool("member", "list", "--endpoints", "meta-3:9191").stderr.splitlines()))
         self.assertIn("upstream", self.attempt_tool("member", "force-quorum", "meta-3", "--yes", "--endpoints", "meta-3:9191").stderr)
         self.follow("deploy/back-to-upstream.md", 0, 1, 3, instead=("meta-1 meta-2 meta-3", "meta-3"))
         wait_for("upstream", lambda: upstream.is_running(self.machines[3]))

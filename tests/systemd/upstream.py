@@ -44,7 +44,7 @@ TOOL = f"""\
 case "$*" in
   "export --grpc-api-address "*) cat {BACKUP} ;;
   "status --grpc-api-address "*) echo "Leader: id=0" ;;
-  "import --raft-dir . --db "*) mkdir df_meta && install -D /dev/null df_meta/V004/log/LOCK && cp "$5" {BACKUP} ;;
+  "import --raft-dir {RAFT_DIR} --db "*) mkdir "$3/df_meta" && install -D /dev/null "$3/df_meta/V004/log/LOCK" && cp "$5" {BACKUP} ;;
   *) exit 2 ;;
 esac
 """

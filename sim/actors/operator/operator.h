@@ -91,7 +91,7 @@ class Operator final : public Supervisor {
   void WipeAndRestart(NodeId machine, const std::optional<Endpoint>& address = {});
 
   // operator_restore.cc
-  // Follows the procedure of docs/recover/lost-quorum.md.
+  // Follows the procedure of docs/recover/force-quorum.md.
   void RestoreQuorum();
   // Exports `directory`, and imports it on `machine` as a cluster of one. Returns false if it holds nothing that can be
   // restored.

@@ -201,7 +201,7 @@ void RemoveMember(const AdminCall& call) {
   });
 }
 
-// Makes this node the only voter, as the last resort after a lost quorum (lost-quorum.md). The caller confirms by
+// Makes this node the only voter, as the last resort after a lost quorum (force-quorum.md). The caller confirms by
 // passing the node's own id.
 void ForceSingleVoter(const AdminCall& call) {
   const std::string id = std::to_string(call.server.node.id().value());
