@@ -168,6 +168,13 @@ class Undo(HistoryTest):
 
 
 class Reading(HistoryTest):
+    def test_history_and_diff_show_a_write_that_the_archive_lacks_when_they_begin(self):
+        node = self.node(1, single=True, template=archives.template(url=self.url))
+        self.start_all()
+        for key, command in (("first", ("history",)), ("second", ("diff", "--from", str(archives.last_applied(self.nodes))))):
+            self.assertEqual(0, metactl("kv", "put", key, "value", "--endpoints", node.grpc_address).returncode)
+            self.assertIn(key, self.run_on_archive(*command, "--prefix", key, "--grpc-api-address", node.grpc_address).stdout)
+
     def test_secrets_are_shown_only_when_asked_for(self):
         self.start_from_backup(1)
         key = "__fd_connection/test_tenant/s3"

@@ -42,7 +42,7 @@ namespace metasrv::ctl {
                                     const Terminal& terminal);
 
 [[nodiscard]] CommandResult Execute(const UndoCommand& command, const Backends& backends, const Terminal& terminal);
-// Sets the cluster of `source` if the operator has named a node. Warns if that does not answer.
+// Sets the cluster of `source`, and its last entry, if the operator has named a node. Warns if that does not answer.
 void AskForCluster(TimelineSource& source, const Terminal& terminal);
 // Exports the node at `command.grpc_address`, or else the first member among `endpoints` that begins an export.
 [[nodiscard]] CommandResult ExportFromServer(ExportCommand command, const std::string& endpoints,

@@ -30,6 +30,7 @@ struct Probe {
   std::string cluster_id = {};           // empty if unknown
   std::string cluster_name = {};
   std::uint64_t term = 0;
+  std::uint64_t last_log_index = 0;  // only the client port tells it
   bool is_member = false;
   bool has_leader = false;  // the node leads, or has heard from its leader within an election timeout
   bool leads = false;

@@ -39,6 +39,7 @@ void AskForCluster(TimelineSource& source, const Terminal& terminal) {
     terminal.err << "WARN: the cluster cannot say which history is its own: " << Printable(node.error()) << std::endl;
   } else if (const auto id = ParseNumber(node->cluster_id)) {
     source.from.cluster = ClusterId(*id);
+    source.from.last_entry = LogIndex(node->last_log_index);
   }
 }
 

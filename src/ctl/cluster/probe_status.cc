@@ -45,6 +45,7 @@ Probe ProbeOf(const std::string& grpc_address, const meta::ClusterStatus& status
               .cluster_id = status.cluster_id() == 0 ? "" : std::to_string(status.cluster_id()),
               .cluster_name = status.cluster_name(),
               .term = status.current_term(),
+              .last_log_index = status.last_log_index(),
               .has_leader = status.has_hears_leader() ? status.hears_leader() : status.has_leader(),
               .leads = status.is_leader(),
               .lacks_state = status.lacks_state(),

@@ -104,6 +104,7 @@ CommandResult Execute(const HistoryCommand& command, const Backends& backends, c
   ASSIGN_OR_RETURN(const auto until, Point::Parse(command.until, "--until", terminal));
   if (until.IsBefore(since)) return std::unexpected("--since is after --until; exchange them");
   ASSIGN_OR_RETURN(const auto timeline, Timeline::Open({command.source.from, backends, terminal}));
+  if (!command.until) RETURN_IF_ERROR(timeline->CatchUp());
   if (since.target.time) terminal.err << "    --since: " << since.Text() << std::endl;
   RETURN_IF_ERROR(timeline->Announce(until));
   HistoryPrinter printer(command, since, terminal);

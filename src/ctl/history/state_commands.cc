@@ -73,6 +73,7 @@ CommandResult Execute(const DiffCommand& command, const Backends& backends, cons
   ASSIGN_OR_RETURN(const auto from, Point::Parse(command.from, "--from", terminal));
   ASSIGN_OR_RETURN(const auto to, Point::Parse(command.to, "--to", terminal));
   ASSIGN_OR_RETURN(const auto timeline, Timeline::Open({command.source.from, backends, terminal}));
+  if (!command.to) RETURN_IF_ERROR(timeline->CatchUp());
   RETURN_IF_ERROR(timeline->Announce(from));
   ASSIGN_OR_RETURN(const auto before, timeline->StateAt(from));
   const auto old_rows = before.state->Snapshot();

@@ -271,11 +271,9 @@ CommandResult Undo(const UndoCommand& command, LiveCluster& cluster, const Backe
   ASSIGN_OR_RETURN(const auto status, cluster.Status());
   SourceOptions source = command.source.from;
   if (!command.any_cluster && status.cluster_id() != 0) source.cluster = ClusterId(status.cluster_id());
+  source.last_entry = LogIndex(status.last_log_index());
   ASSIGN_OR_RETURN(const auto timeline, Timeline::Open({source, backends, terminal}));
-  // Wait for the archive to catch up, because the last entries of a statement may not be uploaded yet.
-  ASSIGN_OR_RETURN(const bool is_current, timeline->Await(LogIndex(status.last_log_index())));
-  if (!is_current)
-    terminal.err << "WARN: the archive lacks the cluster's newest entries; this undo does not see them\n";
+  RETURN_IF_ERROR(timeline->CatchUp());
   if (selection.first.target.time) terminal.err << "    FROM: " << selection.first.Text() << "\n";
   RETURN_IF_ERROR(timeline->Announce(selection.last));
   ASSIGN_OR_RETURN(const auto plan,

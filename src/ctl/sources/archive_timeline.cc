@@ -23,13 +23,15 @@ class ArchiveTimeline final : public Timeline {
   ArchiveTimeline(const Context& context, std::optional<std::uint32_t> tag, std::unique_ptr<OpenArchive> opened)
       : Timeline(context), tag_(tag), archive_(std::move(opened)) {}
 
-  std::expected<bool, std::string> Await(LogIndex index) override {
+  CommandResult CatchUp() override {
+    const LogIndex index = source().last_entry;
     const auto ends = FindIntervals(archive_->catalog(), {.history = tag_, .cluster = source().cluster});
-    if (ends.empty() || ends.back()->history().cluster != source().cluster || ends.back()->to.index >= index)
-      return true;
+    if (ends.empty() || ends.back()->history().cluster != source().cluster || ends.back()->to.index >= index) return {};
     ASSIGN_OR_RETURN(const bool has_it, archive_->AwaitEntry(ends.back()->history(), index));
-    RETURN_IF_ERROR(archive_->List(source().url));
-    return has_it;
+    if (!has_it)
+      context().terminal.err
+          << "WARN: the archive lacks the cluster's newest entries; this command does not see them\n";
+    return archive_->List(source().url);
   }
 
   std::expected<std::string, std::string> Select(const Point& point) override {

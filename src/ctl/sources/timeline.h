@@ -60,9 +60,9 @@ class Timeline {
   [[nodiscard]] static std::expected<std::unique_ptr<Timeline>, std::string> Open(const Context& context);
   virtual ~Timeline() = default;
 
-  // Waits a few seconds for the source to receive the entry `index` of SourceOptions::cluster. Returns false if the
-  // entry has not arrived. Must be called before Select().
-  [[nodiscard]] virtual std::expected<bool, std::string> Await(LogIndex /*index*/) { return true; }
+  // Waits a few seconds for the source to receive SourceOptions::last_entry, and warns if it has not. A command that
+  // reads up to the present calls this before Select(), because the newest writes may not be uploaded yet.
+  [[nodiscard]] virtual CommandResult CatchUp() { return {}; }
   // Selects the contiguous part of the timeline that holds `point`, and returns lines that describe that part. A time
   // after the end means the end, except for --to-time on an archive.
   [[nodiscard]] virtual std::expected<std::string, std::string> Select(const Point& point) = 0;
