@@ -89,9 +89,9 @@ class Guides(MachineTest):
             self.follow("recover/lost-node.md", 0, instead=("host=meta-2", f"host=meta-{number}"))
 
     def run_every_guide(self, setup_steps, guides_of_other_setups):
-        for guide in (*setup_steps, self.operate, self.replace_the_ca, self.grow_and_shrink, self.downgrade_and_upgrade, self.undo, self.back_up,
-                      self.lose_a_node, self.force_a_quorum, self.restore_to_a_time, self.restore_a_survivor, self.restore_volume_snapshots,
-                      self.salvage):
+        for guide in (*setup_steps, self.operate, self.change_passwords, self.replace_the_ca, self.grow_and_shrink, self.downgrade_and_upgrade,
+                      self.undo, self.back_up, self.lose_a_node, self.force_a_quorum, self.restore_to_a_time, self.restore_a_survivor,
+                      self.restore_volume_snapshots, self.salvage):
             print(guide.__name__, flush=True)
             guide()
         self.assertEqual(guides_of_other_setups, {page for page, _ in self.unrun})
@@ -141,11 +141,22 @@ class Guides(MachineTest):
         for host in HOSTS:
             renewed = Path(f"meta-cluster/nodes/{host}/security/node.crt").read_text()
             wait_for(f"{host} to load its certificate", lambda: ssl.get_server_certificate((host, 28002)) == renewed)
-        self.follow("operate/passwords.md", 0, 1, 2)
-        wait_for("the new secrets on all nodes", lambda: self.attempt(self.script("operate/monitoring.md")).returncode == 0)
-        self.follow("operate/passwords.md", 3)
         self.follow("operate/bug-report.md")
         self.expect_keys()
+
+    def change_passwords(self):
+        page = "operate/passwords.md"
+        self.follow(page, 0, 1, 2)
+        wait_for("the new secrets on all nodes", lambda: self.attempt_tool("status", "--check").returncode == 0)
+        self.follow(page, 3)
+        self.follow(page, 0, 4)
+        wait_for("the second login on all nodes", lambda: self.attempt(self.script(page, 5)).returncode == 0)
+        for config in (machine.path(CONFIG) for machine in self.machines.values()):
+            config.write_text(re.sub(r'\[\[grpc_auth.credentials]]\nusername *= "query"\n.*\n', "", config.read_text()))
+        old_login = ("status", "--user", "query", "--password-file", "meta-cluster/query.secret")
+        wait_for("the end of the old login", lambda: "Unknown user" in self.attempt_tool(*old_login).stderr)
+        self.follow("deploy/adopt.md", instead=(f" --backup-url '{self.archive_url}' --s3-credentials s3-credentials", ""))
+        self.assertEqual("query2", tomllib.loads(Path("meta-cluster/query.toml").read_text())["meta"]["username"])
 
     def replace_the_ca(self):
         old = Path("meta-cluster/ca.crt").read_text()
@@ -184,7 +195,7 @@ class Guides(MachineTest):
         page = "recover/undo.md"
         self.put(USER)
         self.tool("kv", "delete", USER)
-        found = wait_for("the deletion in the archive", lambda: re.search(r"`databend-metactl (undo \d+)", self.follow(page, 0)))
+        found = re.search(r"`databend-metactl (undo \d+)", self.follow(page, 0))
         self.follow(page, 1, 2, 3, instead=(re.search(r"undo \d+", self.script(page, 1))[0], found[1]))
         self.assertRegex(self.follow("operate/dropped-tables.md"), r"__fd_users/ +default +\d+ bytes +1 ")
         self.expect_keys()
