@@ -181,7 +181,8 @@ void Drill::FillFollowerDisk() {
   if (!await_(knows, kStepTimeout, Name(node) + " misses its full disk")) return;
   if (!Write(leader_)) return;
   const RequestOutcome read = BeginRead(node);
-  const Duration at_once = options_.ToNodeOptions(node).leader_wait / 2 + Duration::Millis(20);
+  // At half of `leader_wait` a node redirects every read that it holds, so the limit must be below that.
+  const Duration at_once = options_.ToNodeOptions(node).leader_wait / 4 + Duration::Millis(20);
   if (await_([&] { return *read == false; }, at_once, Name(node) + " holds a read that it cannot serve"))
     Pause(kStepTimeout * 4);
 }
