@@ -23,7 +23,11 @@ std::optional<JoinRefusal> RefuseJoin(const JoinRequest& request, const RaftStat
   }
   const auto is_elsewhere = [&](const std::optional<Endpoint>& at) { return at && *at != request.address; };
   if (ReplacesVoter(request, raft) && is_elsewhere(facts.recorded)) return JoinRefusal::kIdRecordedElsewhere;
-  if (Contains(status.reachable, request.node) && is_elsewhere(facts.known)) return JoinRefusal::kIdAnswersElsewhere;
+  // A directory that does not count may be a stale copy, so it does not keep the voter from its recorded address.
+  const bool is_at_home = facts.recorded == request.address;
+  const bool has_rival =
+      is_at_home ? raft.HearsOtherDisk(request.node, request.directory) : Contains(status.reachable, request.node);
+  if (has_rival && is_elsewhere(facts.known)) return JoinRefusal::kIdAnswersElsewhere;
   return std::nullopt;
 }
 
