@@ -88,8 +88,8 @@ class Node {
   // The same without waiting for entries that are still being applied: the view may have a lag. It is for clients, and
   // a follower that cannot answer within about a second refuses it.
   void ReadEarly(std::move_only_function<void(ReadResult&&)> done);
-  // The view right after the lag of `early`, or a later one if a snapshot has replaced the state. Requires: it has a
-  // lag.
+  // The view right after the lag of `early`. If a snapshot has replaced the state, it is a later one, or a refusal with
+  // Redirect::kTooLate. Requires: `early` has a lag.
   void AwaitFullView(const ReadResult& early, Redirect redirect, std::move_only_function<void(ReadResult&&)> done);
 
   // Watches a range of keys on this node, whatever its role (grpc-api.md §7). The watch begins at a confirmed read,

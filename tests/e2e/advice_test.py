@@ -84,6 +84,16 @@ class Advice(Secure):
         self.start(2).stop()
         self.await_finding(self.start(2, first), "foreign_join", f"localhost:{first.raft}")
 
+    def test_a_node_that_loses_its_leader_asks_again_where_its_join_leads(self):
+        first, other = self.start(1), self.start(3)
+        other.stop()
+        second = self.start(2, first)
+        second.stop()
+        second.start("--join", f"localhost:{first.raft}", "--join", f"localhost:{other.raft}").wait_ready()
+        with first.frozen():
+            other.start().wait_ready()
+            self.await_finding(second, "foreign_join", f"localhost:{other.raft}")
+
     def test_a_healthy_start_and_restart_log_no_error(self):
         node = self.start(1)
         node.stop()

@@ -144,6 +144,36 @@ TEST(AFollowersEarlyView, NamesThePendingKeysAndItsFullViewHasNoLaterWrite) {
   EXPECT_EQ(sm::GetRecord(*views[1].state, "small", views[1].now).value().data(), "before");
 }
 
+TEST(AFollowersEarlyView, OfAStreamThatHasBegunDoesNotContinueOnALaterSnapshot) {
+  NodeWorld world;
+  ManualExecutor executor(world.loop);
+  for (std::uint64_t id = 1; id <= 3; ++id) {
+    NodeOptions& options = world.Add(id).options;
+    options.single = id == 1;
+    if (id != 1) options.join = {world[1].endpoint};
+    options.snapshot_logs_since_last = 50;
+    options.max_applied_log_to_keep = options.keep_for_peers_bytes = 0;
+    options.apply_aside_bytes = 1000;
+    if (id == 3) world[id].aside = &executor;
+    world.Start(id);
+    ASSERT_TRUE(world.RunUntil([&] { return world[id].started.has_value(); }));
+  }
+  ASSERT_TRUE(world.Put(1, "large", std::string(2000, 'x')).ok());
+  std::vector<ReadResult> views;
+  const auto keep = [&](ReadResult view) { views.push_back(std::move(view)); };
+  world.node(3).ReadEarly(keep);
+  ASSERT_TRUE(world.RunUntil([&] { return !views.empty(); }));
+  ASSERT_NE(views[0].lag, nullptr);
+  world.node(3).AwaitFullView(views[0], Redirect::kTooLate, keep);
+  world.network.cut_off.insert(world[3].endpoint);
+  for (int i = 0; i < 100; ++i) ASSERT_TRUE(world.Put(1, "later", "value").ok());
+  world.loop.RunFor(Duration::Seconds(2));
+  world.network.cut_off.clear();
+  ASSERT_TRUE(world.RunUntil([&] { return views.size() == 2; }));
+  EXPECT_EQ(world.Get(3, "later"), "value");
+  EXPECT_EQ(views[1].status, ReadStatus::kNoLeader);
+}
+
 TEST_F(BackgroundApply, AStopAnswersPendingWritesAndIgnoresTheRunningJob) {
   Write("large", std::string(2000, 'x'));
   world.node(1).Stop();

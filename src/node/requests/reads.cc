@@ -51,7 +51,11 @@ void Reads::Add(View view, ReadDone done) {
 }
 
 void Reads::Await(const ReadResult& early, Redirect redirect, ReadDone done) {
-  ReadDone at_own_time = [time = early.now, done = std::move(done)](ReadResult full) mutable {
+  ReadDone at_own_time = [time = early.now, end = early.lag->last.index.Next(), redirect,
+                          done = std::move(done)](ReadResult full) mutable {
+    // A stream has answered from the early view. Only the state at the end of the lag agrees with those answers.
+    if (redirect == Redirect::kTooLate && full.status == ReadStatus::kReady && full.applied_end != end)
+      return done({.status = ReadStatus::kNoLeader});
     full.now = std::max(full.now, time);
     done(std::move(full));
   };

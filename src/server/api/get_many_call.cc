@@ -34,15 +34,13 @@ void GetManyCall::OnMessage(std::string_view message) {
   MakeNext();
 }
 
-// Waits until the entries that `view_` lacks are applied. The new view must end exactly with those entries: only then
-// does it agree with the answers so far and hide the writes since the call began.
+// Waits until the entries that `view_` lacks are applied.
 void GetManyCall::AwaitFullView() {
   awaits_view_ = true;
   context_.node.AwaitFullView(view_, node::Redirect::kTooLate, [self = shared_from_this()](node::ReadResult full) {
-    const bool is_ready = full.status == node::ReadStatus::kReady;
-    if (!is_ready || full.applied_end != self->view_.lag->last.index.Next()) {
+    if (full.status != node::ReadStatus::kReady) {
       self->context_.observer.ReadFailed();
-      return self->call_->End(ErrorOfRead(is_ready ? node::ReadStatus::kNoLeader : full.status));
+      return self->call_->End(ErrorOfRead(full.status));
     }
     full.now = self->view_.now;
     self->view_ = std::move(full);
