@@ -7,7 +7,9 @@ class Channel {
   constructor(address, tls, options) {
     const credentials = tls ? grpc.credentials.createSsl(tls.authority, tls.key, tls.certificate)
       : grpc.credentials.createInsecure();
-    this.client = new grpc.Client(address, credentials, options);
+    // Node.js refuses an IP address as the server name of TLS.
+    const name = tls ? {'grpc.ssl_target_name_override': 'localhost'} : {};
+    this.client = new grpc.Client(address, credentials, {...name, ...options});
   }
 
   close() {
