@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "io/files.h"
+#include "io/real/log/recent_latencies.h"
 #include "sim/actors/drill/drill.h"
 #include "sim/checkers/reports/report_reading.h"
 #include "sim/checkers/reports/reports.h"
@@ -44,6 +45,12 @@ void Drill::Inspect(std::vector<NodeId> survivors, Verdict& verdict) {
   const NodeId machine = *DrawFrom(survivors_);
   probes_.Hit(Probe::k_inspected);
   if (HasAllNodes() && world_.draws().Chance(kIsEmptied, 0, kEmptiedPpm)) DeleteAllRecords(machine);
+  // A repaired disk keeps its slow samples until they expire, and gets its finding whenever its peers have samples too.
+  const auto has_slow_samples = [this](NodeId id) {
+    return cluster_.Running(id) &&
+           IsFaster({.sync_latency = Duration::Millis(1)}, {.sync_latency = cluster_.Find(id)->status().sync_latency});
+  };
+  if (std::ranges::any_of(survivors_, has_slow_samples)) Pause(io::RecentLatencies::kValidity);
   if (HasAllNodes()) std::ranges::for_each(survivors_, [this](NodeId id) { AwaitHealth(id); });
   for (const std::string& target : ReportedPages()) {
     if (!verdict.failed()) InspectPage(machine, target, verdict);
