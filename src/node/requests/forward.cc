@@ -136,7 +136,7 @@ void Forwarder::RunHere(JobPtr job) {
       Finish(std::move(job), std::move(outcome));
     });
   }
-  if (auto refusal = RefuseStranger(*job)) return Finish(std::move(job), std::move(*refusal));
+  if (auto refusal = RefuseOutdatedRecord(*job)) return Finish(std::move(job), std::move(*refusal));
   if (auto reason = space_.WhyRefused(job->request.write())) {
     return Finish(std::move(job), Failed(pb::FORWARD_NO_SPACE, std::move(*reason)));
   }
@@ -146,8 +146,15 @@ void Forwarder::RunHere(JobPtr job) {
   ProposeSoon();
 }
 
-// A node that has not heard of its removal would stand in the node table again, and nobody take it out.
-std::optional<Outcome> Forwarder::RefuseStranger(const Job& job) const {
+// The node table must follow the membership, which may have changed since a write to it was decided.
+std::optional<Outcome> Forwarder::RefuseOutdatedRecord(const Job& job) const {
+  // The removal of a record can outlast this leader's term, and the node may have joined again under another leader.
+  if (job.reach == Reach::kHere && job.request.write().has_remove_node()) {
+    const NodeId node(job.request.write().remove_node().node_id());
+    if (!driver_.raft().membership().Contains(node)) return std::nullopt;
+    return Failed(pb::FORWARD_IN_PROGRESS, "node " + std::to_string(node.value()) + " has joined again meanwhile");
+  }
+  // A node that has not heard of its removal would stand in the node table again, and nobody take it out.
   if (!job.request.registers()) return std::nullopt;
   const NodeId node(job.request.write().add_node().node_id());
   if (driver_.raft().membership().Contains(node)) return std::nullopt;

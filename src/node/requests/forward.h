@@ -81,8 +81,8 @@ class Forwarder {
   void Attempt(JobPtr job);
   [[nodiscard]] bool LeadsWithStalledDisk() const;
   void RunHere(JobPtr job);
-  // Why the node that registers with this leader can not, if it can not.
-  [[nodiscard]] std::optional<Outcome> RefuseStranger(const Job& job) const;
+  // Returns why this leader must not add or remove the job's node record, if it must not.
+  [[nodiscard]] std::optional<Outcome> RefuseOutdatedRecord(const Job& job) const;
   [[nodiscard]] bool has_concurrent_clients() const { return was_large_[0] && was_large_.count() > 1; }
   [[nodiscard]] bool ShouldGather() const;
   void ProposeSoon();
