@@ -6,7 +6,7 @@ import subprocess
 import time
 
 KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes")
-CA_USAGE = "keyUsage=critical,keyCertSign,cRLSign"  # Python refuses an authority without this extension.
+CA_USAGE = "keyUsage=critical,digitalSignature,keyCertSign,cRLSign"  # Python refuses an authority without this extension.
 
 
 class Certificates:

@@ -25,9 +25,9 @@ std::optional<JoinRefusal> RefuseJoin(const JoinRequest& request, const RaftStat
   if (ReplacesVoter(request, raft) && is_elsewhere(facts.recorded)) return JoinRefusal::kIdRecordedElsewhere;
   // A directory that does not count may be a stale copy, so it does not keep the voter from its recorded address.
   const bool is_at_home = facts.recorded == request.address;
-  const bool has_rival =
+  const bool is_answering =
       is_at_home ? raft.HearsOtherDisk(request.node, request.directory) : Contains(status.reachable, request.node);
-  if (has_rival && is_elsewhere(facts.known)) return JoinRefusal::kIdAnswersElsewhere;
+  if (is_answering && is_elsewhere(facts.known)) return JoinRefusal::kIdAnswersElsewhere;
   return std::nullopt;
 }
 
