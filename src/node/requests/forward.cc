@@ -154,7 +154,7 @@ std::optional<Outcome> Forwarder::RefuseOutdatedRecord(const Job& job) const {
     if (!driver_.raft().membership().Contains(node)) return std::nullopt;
     return Failed(pb::FORWARD_IN_PROGRESS, "node " + std::to_string(node.value()) + " has joined again meanwhile");
   }
-  // A node that has not heard of its removal would stand in the node table again, and nobody take it out.
+  // A node that has not heard of its removal must not register, because no leader would remove that record.
   if (!job.request.registers()) return std::nullopt;
   const NodeId node(job.request.write().add_node().node_id());
   if (driver_.raft().membership().Contains(node)) return std::nullopt;
