@@ -13,6 +13,7 @@ import unittest
 
 from certificates import Certificates
 from harness import PATIENCE_SECONDS, read, wait_for, write
+from manual import wrong_output
 
 PACKAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "scripts", "package")
 USER = "54321"  # A uid that is not in the image's /etc/passwd.
@@ -185,6 +186,7 @@ class Image(unittest.TestCase):
 
     def test_the_default_command_runs_one_node(self):
         self.wait_ready(0, self.start(0, [*PUBLISHED, *self.process["args"]], self.volumes("/var/lib/databend", "/var/log/databend")))
+        self.assertEqual([], wrong_output("deploy/container.md", self.metactl("wait-ready", "--grpc-api-address", f"{host(0)}:9191")))
         self.put(0, "greeting", "alone")
         self.assertEqual(b"alone", self.get(0, "greeting"))
 

@@ -12,6 +12,7 @@ import isolation
 import release
 from harness import PATIENCE_SECONDS, keys_of, metactl, read, wait_for, write
 from helm import NAME
+from manual import wrong_output
 from release import Release, host
 from upstream_test import UPSTREAM_FILES, log_id, log_line
 
@@ -22,6 +23,7 @@ class Securing(Release):
     def test_a_running_cluster_is_secured_in_two_upgrades_while_clients_write(self):
         credentials = self.make_secrets()
         self.upgrade({})
+        self.assertEqual([], wrong_output("deploy/kubernetes.md", self.ctl(0, "wait-ready").stdout))
         with self.writes():
             self.upgrade({name: SECURED[name] | {"strict": False} for name in ("auth", "tls")})
             self.client = credentials

@@ -22,8 +22,8 @@ HOSTS = ("meta-1", "meta-2", "meta-3")
 USER = "__fd_users/default/%27alice%27%40%27%25%27"
 EXAMPLE_ARCHIVE = "s3://bucket/meta"
 PROMPT = "Continue? [y/N] "  # A terminal also shows the answer.
-# These guides show records of Databend, so tests/databend/guides_test.py compares their output.
-GUIDES_WITH_ENGINE = {"operate/dropped-tables.md", "recover/undo.md"}
+# These guides need Databend's engine, Kubernetes or the image, so the tests of those compare their output.
+COMPARED_ELSEWHERE = {"operate/dropped-tables.md", "recover/undo.md", "deploy/kubernetes.md", "deploy/container.md"}
 
 
 class Guides(MachineTest):
@@ -95,7 +95,7 @@ class Guides(MachineTest):
             print(guide.__name__, flush=True)
             guide()
         self.assertEqual(guides_of_other_setups, {page for page, _ in self.unrun})
-        compared = set(GUIDES) - guides_of_other_setups - GUIDES_WITH_ENGINE
+        compared = set(GUIDES) - guides_of_other_setups - COMPARED_ELSEWHERE
         wrong = [message for page in sorted(compared) for message in wrong_output(page, self.printed[page].replace(PROMPT, f"{PROMPT}yes\n"))]
         self.assertFalse(wrong, "\n".join(wrong))
 
