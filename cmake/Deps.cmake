@@ -16,6 +16,8 @@ find_package(OpenSSL REQUIRED)
 if(METASRV_TESTS)
   find_package(GTest CONFIG REQUIRED)
   find_package(rapidcheck CONFIG REQUIRED)
+  # RapidCheck's templates use the deprecated std::aligned_storage, which clang reports at our instantiations.
+  target_compile_options(rapidcheck INTERFACE $<$<CXX_COMPILER_ID:Clang>:-Wno-deprecated-declarations>)
 endif()
 
 # An HTTP server for the simulator's page and for tests. Debian's has no CMake package.
