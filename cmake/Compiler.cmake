@@ -10,3 +10,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
 elseif(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16 AND NOT CMAKE_CROSSCOMPILING)
   message(FATAL_ERROR "${CMAKE_CXX_COMPILER} has version ${CMAKE_CXX_COMPILER_VERSION}, but the build needs GCC 16; scripts/install-toolchain installs it.")
 endif()
+
+# Timed waits must use the monotonic clock, or a step of the wall clock would prolong them. conda-forge's libstdc++ leaves
+# that out, because it is configured for an older C library than Debian's.
+add_compile_definitions(_GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT=1)
