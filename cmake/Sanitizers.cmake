@@ -3,7 +3,9 @@ set(METASRV_SANITIZE "" CACHE STRING "Sanitizers, comma-separated; empty for non
 if(METASRV_SANITIZE)
   add_compile_options(-fsanitize=${METASRV_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
   add_compile_options(-fsanitize-ignorelist=${CMAKE_CURRENT_LIST_DIR}/ubsan_ignore.txt)
-  # With this macro, protobuf's headers add members to a map field that Debian's compiled library lacks.
-  add_compile_options($<$<STREQUAL:${METASRV_SANITIZE},thread>:-U__SANITIZE_THREAD__>)
   add_link_options(-fsanitize=${METASRV_SANITIZE} -fuse-ld=lld)
+endif()
+if(METASRV_SANITIZE STREQUAL "thread")
+  # With this macro, protobuf's headers add members to a map field that Debian's compiled library lacks.
+  add_compile_options(-U__SANITIZE_THREAD__)
 endif()
