@@ -213,6 +213,23 @@ RC_GTEST_PROP(RandomHistory, DiffEqualsTheModel, ()) {
   RC_ASSERT(DescribeRows(lines.value()) == expected);
 }
 
+TEST(Diff, GoesBackFromTheStateOfABackupToAnEarlierTime) {
+  RecordedHistory past;
+  for (const std::uint64_t second : {1, 2}) {
+    pb::Command command;
+    command.set_time_ms(testing::kT0 + second * 1000);
+    command.mutable_upsert_kv()->set_key("key" + std::to_string(second));
+    command.mutable_upsert_kv()->mutable_seq()->mutable_any();
+    command.mutable_upsert_kv()->mutable_value()->set_update("value");
+    past.Add(command);
+  }
+  past.WriteBackup(0, past.last());
+  const auto lines = past.Run({"diff", "--from", "@1700000002", "--to", "@1700000001"});
+  ASSERT_TRUE(lines) << past.errors();
+  ASSERT_EQ(lines->size(), 1U);
+  EXPECT_EQ(lines->front().at("key"), "key2");
+}
+
 RC_GTEST_PROP(RandomHistory, HistoryListsTheChangesOfTheModel, ()) {
   RecordedHistory past;
   past.AddAnyCommands();

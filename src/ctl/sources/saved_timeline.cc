@@ -76,8 +76,11 @@ class SavedTimeline final : public Timeline {
   }
 
   std::expected<bool, std::string> Continue(restore::TempState& state, const Point& until) override {
-    if (until.IsBefore(state.replayed())) return false;
-    RETURN_IF_ERROR(ApplyLog(state, EndOf(state.scratch().machine().last_applied()), until, {}));
+    // A backup's state does not know its log time, so a point before that state is found in the log.
+    ASSIGN_OR_RETURN(const bool is_before_saved, IsBeforeState(until));
+    const LogIndex end = EndOf(state.scratch().machine().last_applied());
+    if (until.IsBefore(state.replayed()) || (is_before_saved && end >= extent_.state_end)) return false;
+    RETURN_IF_ERROR(ApplyLog(state, end, until, {}));
     return true;
   }
 
