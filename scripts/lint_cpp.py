@@ -33,7 +33,7 @@ PRECOMPILED_HEADER = re.compile(r"-include \S+/cmake_pch\.hxx")
 # By itself, Debian's clang would take the standard library of Debian's older GCC.
 GCC_DIRECTORY = os.path.dirname(subprocess.check_output(["g++", "-print-libgcc-file-name"], text=True))
 CLANG_TIDY = ["clang-tidy-22", "--quiet", f"--config-file={ROOT}/.clang-tidy", "--extra-arg=-Wno-unknown-warning-option",
-              "--extra-arg=-Qunused-arguments", f"--extra-arg=--gcc-install-dir={GCC_DIRECTORY}"]
+              "--extra-arg=-Wno-deprecated-declarations", "--extra-arg=-Qunused-arguments", f"--extra-arg=--gcc-install-dir={GCC_DIRECTORY}"]
 
 Flags = tuple[str, ...]
 Source = unity_batches.Source
