@@ -1,5 +1,6 @@
 """Checks that the manual's links, commands, metrics and runbooks agree with the source tree, the package and the programs."""
 
+import contextlib
 import functools
 import re
 import subprocess
@@ -7,8 +8,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from harness import BIN, ClusterTest, wait_for
-from manual import DOCS, shows
+from harness import BIN, ClusterTest, metactl, wait_for
+from manual import DOCS, blocks_of, shows
 
 ROOT = DOCS.parent
 FLAG = r"(?<![\w-])--[a-z][\w-]*"
@@ -109,6 +110,12 @@ class Commands(unittest.TestCase):
         for page in (ROOT / "README.md", *DOCS.rglob("*.md")):
             with self.subTest(page.name):
                 self.assertEqual([], list(unknown_words(code_of(page))))
+
+    def test_init_prints_the_commands_of_the_guide_for_each_host(self):
+        with tempfile.TemporaryDirectory() as directory, contextlib.chdir(directory):
+            printed = metactl("init", "meta-a", "meta-b").stdout
+        for_one_host = re.search(r"^ *tar .*enable --now databend-meta\n", blocks_of("deploy/cluster.md")[1], re.MULTILINE | re.DOTALL)[0]
+        self.assertTrue(shows(f"(\nset -e\n{for_one_host.replace('$host', 'meta-a')}{for_one_host.replace('$host', 'meta-b')})\n", printed), printed)
 
     def test_a_misspelt_command_or_flag_is_reported(self):
         text = "databend-metactl backup verify --max-ago 1h\ndatabend-metactl -c file member lost\ndatabend-meta --leave-by a:1"

@@ -1,5 +1,6 @@
 """Tests the package under systemd on Debian 12 and 13: the steps that `init` prints, upgrades, and the installation over upstream."""
 
+import re
 import unittest
 
 import isolation
@@ -41,10 +42,9 @@ def state_of(machine):
 
 class Deployment(MachineTest):
     def follow(self, steps):
-        copies = [line for line in steps.splitlines() if "| ssh " in line]
-        self.assertTrue(copies, steps)
-        for line in copies:
-            self.operator.run(line)
+        commands = re.findall(r"^ {5}.*\n", steps, re.MULTILINE)
+        self.assertTrue(commands, steps)
+        self.operator.run("".join(commands))
 
     def test_a_cluster_is_formed_rebooted_restarted_renewed_and_grown(self):
         first, second, third = self.machine(1), self.machine(2), self.machine(3, "trixie")

@@ -28,25 +28,36 @@ std::string MemberList(const std::vector<NodeConfig>& members, const std::vector
   return text;
 }
 
-// The commands use tar, because it sets the service's user as the owner and replaces each file as a whole.
-std::string CopyCommands(const std::vector<NodeConfig>& nodes, const std::string& directory, const char* files,
-                         const char* remote_command) {
+// In these commands $0 is a node's folder, and $1 the login on its machine. They use tar, because it sets the service's
+// user as the owner and replaces each file as a whole.
+constexpr const char* kDeployNode =
+    "       tar -c --owner databend --group databend -C $0 . | ssh $1 tar -x --keep-old-files -C /etc/databend\n"
+    "       dir=$$(ssh $1 databend-metactl raft-dir)\n"
+    "       ssh $1 install -d -m 0750 -o databend -g databend $$dir\n"
+    "       ssh $1 systemctl enable --now databend-meta\n";
+
+std::string ForEachNode(const std::string& commands, const std::vector<NodeConfig>& nodes,
+                        const std::string& directory) {
   std::string text;
   for (const NodeConfig& node : nodes) {
-    text += absl::Substitute("     tar -c --owner databend --group databend -C $0 $1 | ssh $2 '$3'\n",
-                             ShellWord(directory + "/nodes/" + node.name), files,
-                             ShellWord("root@" + node.Hosts().front()), remote_command);
+    text += absl::Substitute(commands, ShellWord(directory + "/nodes/" + node.name),
+                             ShellWord("root@" + node.Hosts().front()));
   }
   return text;
 }
 
+std::string CopyCommands(const std::vector<NodeConfig>& nodes, const std::string& directory, const std::string& files) {
+  return ForEachNode(
+      "     tar -c --owner databend --group databend -C $0 " + files + " | ssh $1 tar -x -C /etc/databend\n", nodes,
+      directory);
+}
+
 std::string DeploySteps(const std::vector<NodeConfig>& nodes, const std::string& directory) {
   return "1. Install the package on each new host: apt install ./databend-meta_*.deb\n"
-         "2. Copy each node's files, and start it. This fails on a machine that has a configuration:\n" +
-         CopyCommands(nodes, directory, ".",
-                      "tar -x --keep-old-files -C /etc/databend && "
-                      "install -d -m 0750 -o databend -g databend \"$(databend-metactl raft-dir)\" && "
-                      "systemctl enable --now databend-meta");
+         "2. Copy each node's files, and start it. The commands stop at a machine that has a configuration:\n"
+         "     (\n"
+         "       set -e\n" +
+         ForEachNode(kDeployNode, nodes, directory) + "     )\n";
 }
 
 std::string ContextCommand(const std::string& directory) {
@@ -121,13 +132,13 @@ std::string RemovalText(const std::vector<NodeConfig>& members, const NodeConfig
 
 std::string RenewalText(const std::vector<NodeConfig>& members, const std::string& directory) {
   return "Renewed the certificates for a year. Copy them; the nodes load them without a restart:\n" +
-         CopyCommands(members, directory, "security/ca.crt security/node.crt", "tar -x -C /etc/databend");
+         CopyCommands(members, directory, "security/ca.crt security/node.crt");
 }
 
 std::string NewAuthorityText(const std::vector<NodeConfig>& members, const std::string& directory) {
   return "Made a new CA. " + directory + "/ca.crt now trusts both, and new-ca.crt has the new one alone. Next:\n" +
          "1. Give ca.crt to the query nodes, to Prometheus, and to the nodes:\n" +
-         CopyCommands(members, directory, "security/ca.crt", "tar -x -C /etc/databend") +
+         CopyCommands(members, directory, "security/ca.crt") +
          "2. Run `init --renew`, and copy the certificates.\n"
          "3. Rename new-ca.crt to ca.crt, repeat step 2, and give the clients the new ca.crt.\n"
          "After each step, restart the nodes one at a time.\n";
