@@ -151,10 +151,11 @@ class Guides(MachineTest):
         self.follow(page, 3)
         self.follow(page, 0, 4)
         wait_for("the second login on all nodes", lambda: self.attempt(self.script(page, 5)).returncode == 0)
+        old_login = r"\s+".join(map(re.escape, blocks_of(page, "toml")[0].split()))
         for config in (machine.path(CONFIG) for machine in self.machines.values()):
-            config.write_text(re.sub(r'\[\[grpc_auth.credentials]]\nusername *= "query"\n.*\n', "", config.read_text()))
-        old_login = ("status", "--user", "query", "--password-file", "meta-cluster/query.secret")
-        wait_for("the end of the old login", lambda: "Unknown user" in self.attempt_tool(*old_login).stderr)
+            config.write_text(re.sub(old_login, "", config.read_text()))
+        check = self.script(page, 6)
+        self.printed[page] += wait_for("the end of the old login", lambda: "Unknown user" in (errors := self.attempt(check).stderr) and errors)
         self.follow("deploy/adopt.md", instead=(f" --backup-url '{self.archive_url}' --s3-credentials s3-credentials", ""))
         self.assertEqual("query2", tomllib.loads(Path("meta-cluster/query.toml").read_text())["meta"]["username"])
 
