@@ -26,12 +26,14 @@ class ChargedStateStore::Account {
   void Charge(std::uint64_t rows) {
     if (!world_.IsTurnOf(node_)) return;
     world_.Spend(costs_.per_row * static_cast<std::int64_t>(rows));
-    if (turn_ != world_.event_count()) rows_ = 0;
-    turn_ = world_.event_count();
-    rows_ += rows;
-    if (rows_ <= costs_.turn_rows_max) return;
-    verdict_.NotLive(kTurnBounded, Name() + " touches more than " + std::to_string(costs_.turn_rows_max) + " rows");
+    Turn& turn = PresentTurn();
+    turn.rows += rows;
+    const std::uint64_t limit = costs_.turn_rows_max + turn.reads * costs_.read_rows;
+    if (turn.rows > limit)
+      verdict_.NotLive(kTurnBounded, Name() + " touches more than " + std::to_string(limit) + " rows");
   }
+
+  void OnReadServed() { ++PresentTurn().reads; }
 
   void ChargeBlocking(std::string_view row) {
     Charge(1);
@@ -43,14 +45,23 @@ class ChargedStateStore::Account {
   void OnAppliedOverBacklog() { verdict_.NotLive(kBacklogStopsApplying, Name() + " applies entries"); }
 
  private:
+  struct Turn {
+    std::uint64_t event = 0;
+    std::uint64_t rows = 0;
+    std::uint64_t reads = 0;
+  };
+
+  Turn& PresentTurn() {
+    if (turn_.event != world_.event_count()) turn_ = {.event = world_.event_count()};
+    return turn_;
+  }
   [[nodiscard]] std::string Name() const { return "n" + std::to_string(node_.value()); }
 
   const NodeId node_;
   const WorkCosts costs_;
   io::World& world_;
   Verdict& verdict_;
-  std::uint64_t turn_ = 0;  // The event number of the last turn that was charged.
-  std::uint64_t rows_ = 0;  // The rows touched in `turn_`.
+  Turn turn_;  // The last turn that was charged.
 };
 
 class ChargedStateStore::ChargedIterator final : public sm::Iterator {
@@ -113,6 +124,8 @@ ChargedStateStore::ChargedStateStore(sm::Store& inner, NodeId node, const WorkCo
     : inner_(inner),
       account_(std::make_shared<Account>(node, costs, world, verdict)),
       rows_(std::make_unique<ChargedReader>(std::shared_ptr<const sm::Reader>(account_, &inner), account_)) {}
+
+void ChargedStateStore::OnReadServed() { account_->OnReadServed(); }
 
 bool ChargedStateStore::Write(sm::WriteBatch batch) {
   account_->Charge(batch.changes.size());

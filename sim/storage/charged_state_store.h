@@ -28,6 +28,7 @@ inline constexpr Property kBacklogStopsApplying = {
 struct WorkCosts {
   Duration per_row;                 // The virtual time that the event loop spends on each row.
   std::uint64_t turn_rows_max = 0;  // The most rows that one turn of the event loop may touch.
+  std::uint64_t read_rows = 0;      // What each read that a turn serves at a port adds to that limit.
 };
 
 // Wraps a node's state store. It delays the node's event loop by virtual time for each row that the loop touches, and
@@ -36,6 +37,10 @@ class ChargedStateStore final : public sm::Store {
  public:
   // `inner`, `world` and `verdict` must outlive this object. `world` and `verdict` must also outlive its snapshots.
   ChargedStateStore(sm::Store& inner, NodeId node, const WorkCosts& costs, io::World& world, Verdict& verdict);
+
+  // The present turn begins to answer a read. A client may send any number of reads, and one turn answers all that
+  // wait.
+  void OnReadServed();
 
   [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override { return rows_->Get(key); }
   [[nodiscard]] std::unique_ptr<sm::Iterator> Scan(std::string_view lower, std::string_view upper) const override {

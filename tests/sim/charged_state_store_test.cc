@@ -27,7 +27,7 @@ class ChargedStore : public ::testing::Test {
   io::Actor actor_ = world_.StartLife(NodeId(1));
   Verdict verdict_;
   sm::MemStore rows_;
-  ChargedStateStore store_{rows_, NodeId(1), {Duration::Millis(1), 10}, world_, verdict_};
+  ChargedStateStore store_{rows_, NodeId(1), {Duration::Millis(1), 10, 2}, world_, verdict_};
 };
 
 TEST_F(ChargedStore, DelaysTheNodesNextEventsAndKeepsTheirOrder) {
@@ -47,6 +47,17 @@ TEST_F(ChargedStore, BoundsEachLoopTurnSeparately) {
   for (int i = 0; i < 3; ++i) Turn(Duration(), [&] { TryGet(10); });
   EXPECT_EQ(Broken(), "");
   Turn(Duration(), [&] { TryGet(11); });
+  EXPECT_EQ(Broken(), kTurnBounded.name);
+}
+
+TEST_F(ChargedStore, RaisesTheBoundForEachReadOfThatTurnAlone) {
+  const auto serve = [&](int reads, int rows) {
+    for (int i = 0; i < reads; ++i) store_.OnReadServed();
+    TryGet(rows);
+  };
+  Turn(Duration(), [&] { serve(100, 210); });
+  EXPECT_EQ(Broken(), "");
+  Turn(Duration(), [&] { serve(1, 13); });
   EXPECT_EQ(Broken(), kTurnBounded.name);
 }
 

@@ -81,6 +81,7 @@ void ClientPortTap::WriteEnded(server::CallId id, const node::Outcome& result) {
 }
 
 void ClientPortTap::ReadServed(const net::ServerCall& call, const node::ReadResult& view) {
+  on_read_served_();
   world_.OffLoop([&] { observers_.Notify(&ClusterObserver::OnReadServed, machine_.node(), OperationOf(call), view); });
 }
 

@@ -2,8 +2,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "io/sim/sim_machine.h"
@@ -15,9 +17,10 @@ namespace metasrv::sim {
 // Reports the client calls of one server to the cluster's observers, and passes them on to production's recorder.
 class ClientPortTap final : public server::CallObserver {
  public:
-  // All arguments outlive this.
-  ClientPortTap(io::World& world, const ObserverList<ClusterObserver>& observers, io::SimMachine& machine)
-      : world_(world), observers_(observers), machine_(machine) {}
+  // Everything borrowed outlives this.
+  ClientPortTap(io::World& world, const ObserverList<ClusterObserver>& observers, io::SimMachine& machine,
+                std::function<void()> on_read_served)
+      : world_(world), observers_(observers), machine_(machine), on_read_served_(std::move(on_read_served)) {}
 
   // These implement the overloads of server::Platform::Observe for the client port.
   [[nodiscard]] server::CallObserver& Observe(server::CallObserver& recorder);
@@ -71,6 +74,7 @@ class ClientPortTap final : public server::CallObserver {
   io::World& world_;
   const ObserverList<ClusterObserver>& observers_;
   io::SimMachine& machine_;
+  const std::function<void()> on_read_served_;
   std::vector<Call> calls_;
   server::CallObserver* recorder_ = nullptr;
   const PortTap* port_ = nullptr;

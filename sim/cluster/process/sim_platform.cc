@@ -23,7 +23,8 @@ WorkCosts CostsOf(const RunOptions& options) {
   const std::uint64_t read_rows = options.api_room_bytes / 256 + 4;
   return {Duration::Micros(static_cast<std::int64_t>(options.row_cost_us)),
           kRowsOfBatch * (options.loop_rows + 4) + 2 * options.batch_rows +
-              kReadsPerClient * (options.clients + options.databend_clients) * read_rows};
+              kReadsPerClient * (options.clients + options.databend_clients) * read_rows,
+          read_rows};
 }
 
 // A dialer that never connects. It simulates TLS towards a plaintext port.
@@ -63,7 +64,7 @@ SimPlatform::SimPlatform(const Context& context)
     : context_(context),
       log_(context_),
       startup_(world(), actor()),
-      client_port_(context.world, context.observers, context.machine) {
+      client_port_(context.world, context.observers, context.machine, [this] { state_->OnReadServed(); }) {
   if (context.options.peer_streams != 0) connections_.emplace(context.peers, context.machine);
 }
 
