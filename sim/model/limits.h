@@ -21,6 +21,7 @@ enum class Limit : std::uint8_t {
   kForgottenEpochs,      // After a rollback, too many leaders pass before two histories meet.
   kWriteOnlyInLog,       // After a rollback, the last copy of a write is in a log and in no state.
   kStaleJoinAddress,     // A stale DNS name leads a joining node to another cluster.
+  kRemovalDuringStart,   // A starting node is removed before a leader has shown it that it is a member.
   kUnsyncedCopy,         // The power or an fsync fails before a copied directory is durable.
   kCopiedImport,         // A single node's import is copied before its first start.
   kUnmarkedKey,          // A node lacks the key before the archive has an encrypted object.

@@ -45,6 +45,17 @@ class Removal : public testing::Test {
     world_[4].log.Release();
   }
 
+  // The node is cut off during its removal, so it asks for its fencing token only afterwards.
+  void ExpectRemovalDuringStartToLast(std::uint64_t id) {
+    world_.network.cut_off = {world_[id].endpoint};
+    world_.network.refuses_calls.clear();
+    ASSERT_EQ(Remove(id).error(), pb::FORWARD_OK);
+    ASSERT_FALSE(world_[id].started.has_value());
+    world_.network.cut_off.clear();
+    EXPECT_FALSE(world_.RunUntil([&] { return IsListed(id); }, Duration::Seconds(60)));
+    EXPECT_TRUE(world_.node(id).status().waiting.contains("was removed from its cluster"));
+  }
+
   test::NodeWorld world_;
 };
 
@@ -56,6 +67,29 @@ TEST_F(Removal, EndsAJoinAtOnceAndTheJoinerKeepsRunningOutside) {
   ReleaseDisk();
   EXPECT_FALSE(world_.RunUntil([&] { return IsListed(4) || world_[4].started.has_value(); }, Duration::Seconds(300)));
   EXPECT_TRUE(world_.node(4).status().waiting.contains("node 4 was removed from its cluster"));
+}
+
+TEST_F(Removal, LastsForAStartingNodeWhoseProbeTheLeaderHadAnswered) {
+  world_.Crash(3);
+  world_.Start(3);
+  world_.loop.RunFor(Duration::Millis(3));
+  ExpectRemovalDuringStartToLast(3);
+}
+
+TEST_F(Removal, LastsForAStartingNodeThatWasReceivingASnapshot) {
+  for (const std::uint64_t id : {1, 2, 3}) {
+    world_.Crash(id);
+    world_[id].options.snapshot_logs_since_last = 20;
+    world_[id].options.max_applied_log_to_keep = 2;
+    world_[id].options.snapshot_chunk_bytes = 20;
+  }
+  for (const std::uint64_t id : {1, 2}) world_.Start(id);
+  const std::uint64_t leader = world_.AwaitLeader();
+  for (int i = 0; i < 60; ++i) world_.Put(leader, "key" + std::to_string(i), "value");
+  world_.network.refuses_calls = {world_[1].endpoint, world_[2].endpoint};
+  world_.Start(3);
+  ASSERT_TRUE(world_.RunUntil([&] { return world_.node(3).status().transfers.received_bytes > 0; }));
+  ExpectRemovalDuringStartToLast(3);
 }
 
 TEST_F(Removal, FencesOffADelayedJoinAlsoAtALeaderThatHasRestarted) {

@@ -19,6 +19,10 @@ class CancelTransfer final : public Fault {
     tools_.Later(Duration(), [this, leader, receiver = roster_.MemberOf(NodeId(event.b))] {
       if (!tools_.Leads(leader) || roster_.Leaving(receiver) || !roster_.Tolerates(Hazard::kRemoval, {receiver}))
         return;
+      const bool is_starting = cluster_.StepOf(receiver) && !cluster_.Ready(receiver);
+      const bool has_chunk =
+          cluster_.Running(receiver) && cluster_.Find(receiver)->status().transfers.received_bytes > 0;
+      if (tools_.ReachesLimit(Limit::kRemovalDuringStart, is_starting && !has_chunk)) return;
       tools_.Hit();
       operator_.Leave(receiver, leader);
     });

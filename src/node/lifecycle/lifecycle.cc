@@ -38,6 +38,7 @@ Output Lifecycle::Step(Instant now, Input input) {
 // A newly entered state is stepped at once, unless a pending write has made the facts outdated.
 void Lifecycle::Advance(const View& view, Effects& effects) {
   CHECK(directory_.id == view.raft.incarnation());
+  joins_.Observe(FactsOf(view));
   const auto moved_from = admission() != nullptr ? admission()->moved_from() : std::nullopt;
   if (const auto original = FindOriginal(FactsOf(view), state() == StateName::kServing, moved_from))
     return Follow(Failure{ExitReason::kCopy, *original}, FactsOf(view), effects.out);

@@ -62,7 +62,7 @@ struct View {
   bool hears_foreign_leader = false;  // the leader of another cluster sends its log to this node
   // The address of a candidate that lacks entries that this node has committed.
   std::optional<Endpoint> other_history{};
-  std::uint64_t snapshot_progress = 0;  // changes while this node sends, receives or installs a snapshot
+  std::uint64_t snapshot_progress = 0;  // leaves 0, and changes, while this node sends, receives or installs a snapshot
 };
 
 // Returns whether `addresses` has `node` at `address`.

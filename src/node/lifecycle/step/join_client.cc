@@ -1,5 +1,6 @@
 #include "node/lifecycle/step/join_client.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/check.h"
@@ -27,6 +28,15 @@ bool MayUndoRemoval(const Setup& setup, const Raft& raft) {
   return !setup.join.empty() && (setup.has_plain_join || is_new);
 }
 
+// Returns whether a leader treats this process as a member. An append does not show that, because a removed node gets
+// appends too, until it knows of its removal. It gets no snapshot.
+bool IsListedByLeader(const Facts& facts) {
+  const auto lists = [](const ProbeResult& peer) {
+    return peer.is_own_cluster && peer.profile().leads && peer.claims();
+  };
+  return facts.view.snapshot_progress != 0 || std::ranges::any_of(facts.Peers(), lists);
+}
+
 }  // namespace
 
 // The addresses in `join` take precedence. An empty directory asks other peers only if their cluster claims this node.
@@ -51,6 +61,10 @@ std::vector<Endpoint> JoinTargets(const Facts& facts, const Rejections* rejectio
 
 JoinClient::JoinClient(const Setup& setup, const Directory& directory, const Raft& raft)
     : wants_vote_(WantsVote(setup, directory, raft.membership())), may_undo_removal_(MayUndoRemoval(setup, raft)) {}
+
+void JoinClient::Observe(const Facts& facts) {
+  if (may_undo_removal_ && !was_listed_) was_listed_ = IsListedByLeader(facts);
+}
 
 bool JoinClient::IsNeeded(const Facts& facts) const {
   const Raft& raft = facts.raft;
@@ -94,7 +108,8 @@ std::optional<Endpoint> JoinClient::OnEnded(const Facts& facts, const JoinEnded&
   CHECK(target_.has_value());
   std::optional<Endpoint> asked = std::exchange(target_, std::nullopt);
   if (ended.last_removal) {
-    last_removal_ = ended.last_removal;
+    // The removal of a node that was listed after its start has followed that start, so the node must not undo it.
+    last_removal_ = was_listed_ ? LogIndex() : *ended.last_removal;
     return std::nullopt;
   }
   // The pause is randomised, so that two copies of one directory do not disrupt each other's join requests forever.

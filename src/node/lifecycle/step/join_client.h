@@ -29,6 +29,8 @@ class JoinClient {
 
   JoinClient(const Setup& setup, const Directory& directory, const Raft& raft);
 
+  // Must be called in every step, because later probe responses replace the evidence that it keeps.
+  void Observe(const Facts& facts);
   // Returns whether the log does not list this directory in the role that the node wants.
   [[nodiscard]] bool IsNeeded(const Facts& facts) const;
   // Sends a request, unless one is outstanding, the pause has not passed, or there is no target.
@@ -48,6 +50,7 @@ class JoinClient {
 
   bool wants_vote_;
   bool may_undo_removal_;
+  bool was_listed_ = false;               // a leader has treated this process as a member
   std::optional<LogIndex> last_removal_;  // the fencing token, once the leader has sent it
   std::optional<Endpoint> target_;        // where the outstanding request went
   Instant next_at_;
