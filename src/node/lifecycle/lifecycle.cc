@@ -192,6 +192,10 @@ bool Lifecycle::IgnoresRaftMessages() const {
   return is_storing_ || has_failed() || (admission() != nullptr && admission()->IgnoresRaftMessages(directory_));
 }
 
+// The client port stays open until a failed process has stopped, so the only voter would serve the data that it
+// refuses.
+bool Lifecycle::Abstains() const { return has_failed() || (admission() != nullptr && admission()->Abstains()); }
+
 // A directory that has moved has a new id too, but has kept its data.
 bool Lifecycle::ReplacesLostDirectory(const Raft& raft) const {
   const bool began_empty = StartedEmpty(directory_.id) && directory_.record.former == Incarnation();

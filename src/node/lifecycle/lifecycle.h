@@ -38,7 +38,7 @@ class Lifecycle {
     return !std::holds_alternative<VoteRequest>(message) || state() != StateName::kDiverged;
   }
   // Returns whether the node must not campaign, even as the only voter.
-  [[nodiscard]] bool Abstains() const { return admission() != nullptr && admission()->Abstains(); }
+  [[nodiscard]] bool Abstains() const;
   // Returns whether the directory began empty, while its log still records a lost directory as this voter. Such a
   // directory may lack any part of the data.
   [[nodiscard]] bool ReplacesLostDirectory(const Raft& raft) const;
