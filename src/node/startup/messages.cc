@@ -84,12 +84,9 @@ Explanation ExplainSilence(const Situation& situation) {
   const Membership& membership = view.raft.membership();
   if (membership.configs.empty()) return {"No member has sent its log to this node yet"};
   const auto answers = [&](NodeId id) { return id == situation.options.raft.id || Contains(situation.answering, id); };
-  if (HasQuorum(membership, answers)) {
-    return {
-        "A majority of the voters answers, but this node hears from no leader. Either they elect no leader, and their "
-        "logs say why; or they have a leader, and this node does not: it was removed from the cluster",
-        {Remedy::Action::kRejoin}};
-  }
+  // Silence proves no removal. A removed node asks the leader, and gets that verdict from it.
+  if (HasQuorum(membership, answers))
+    return {"A majority of the voters answers, but this node hears from no leader", {Remedy::Action::kAwaitElection}};
   std::vector<std::string> silent;
   for (const NodeId id : membership.Voters()) {
     if (answers(id)) continue;
