@@ -3,6 +3,7 @@
 #define MSGPACK_NO_BOOST
 #include <array>
 #include <charconv>
+#include <cstdint>  // The headers of msgpack use its types without including it.
 #include <msgpack/null_visitor.hpp>
 #include <msgpack/unpack.hpp>
 
