@@ -21,7 +21,6 @@ namespace metasrv::test {
 namespace {
 
 const Endpoint kName{.host = "peer", .port = 28004};
-constexpr const char* kDeliver = "/metasrv.pb.PeerService/Deliver";
 
 // One process with a transport and a port. As a dialer, it resolves every name to `resolves_to`.
 class Process final : public io::Dialer {
