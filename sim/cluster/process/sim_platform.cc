@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "sim/cluster/admin_client.h"
+#include "sim/cluster/api_port.h"
 #include "sim/cluster/process/server_options.h"
 
 namespace metasrv::sim {

@@ -4,6 +4,7 @@
 #include <tuple>
 #include <vector>
 
+#include "common/time.h"
 #include "server/health/findings.h"
 #include "server/logging/logger.h"
 
