@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "meta.pb.h"
 #include "net/text.h"
 #include "reflection.pb.h"
 
