@@ -13,9 +13,7 @@ namespace {
 // That cluster is either older than this directory or a restored copy. Without client data nothing is lost, so the node
 // discards its directory for both. With data it stops only for an older cluster, and keeps that data.
 std::optional<Failure> YieldToOlderCluster(const Facts& facts) {
-  const Raft& raft = facts.raft;
-  if (raft.cluster() == ClusterId() || raft.cluster() != facts.directory.record.bootstrapped) return std::nullopt;
-  if (raft.membership().nodes.size() > 1) return std::nullopt;
+  if (!facts.classifier().began_empty() || facts.raft.membership().nodes.size() > 1) return std::nullopt;
   for (const ProbeResult& probe : facts.Peers()) {
     if (!probe.claims() || probe.is_own_cluster) continue;
     if (!facts.view.has_client_data) return Failure{ExitReason::kDiscard, probe.address};

@@ -14,8 +14,7 @@ bool PeerClassifier::Admits(ClusterId sender, bool sender_is_forked) const {
 // foreign.
 bool PeerClassifier::Admits(const Origin& sender) const {
   if (sender.follows_or_leads && IsOtherImport(sender)) return false;
-  const bool began_empty = raft_.cluster() != ClusterId() && raft_.cluster() == record_.bootstrapped;
-  if (began_empty && sender.cluster == ClusterId() && !raft_.membership().Contains(sender.node)) return false;
+  if (began_empty() && sender.cluster == ClusterId() && !raft_.membership().Contains(sender.node)) return false;
   return Admits(sender.cluster, sender.is_forked);
 }
 

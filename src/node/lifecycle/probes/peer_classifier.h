@@ -43,6 +43,10 @@ class PeerClassifier {
   // Returns the cluster that the directory is bound to, or 0 if there is none yet.
   [[nodiscard]] ClusterId cluster() const { return record_.follows != ClusterId() ? record_.follows : raft_.cluster(); }
   [[nodiscard]] bool is_forked() const { return record_.follows != ClusterId() || raft_.membership().identity.fork; }
+  // Returns whether this directory has bootstrapped the cluster that it is bound to.
+  [[nodiscard]] bool began_empty() const {
+    return raft_.cluster() != ClusterId() && raft_.cluster() == record_.bootstrapped;
+  }
   // Returns whether the directory is bound to no cluster and has never moved. Its own cluster then knows it by its
   // current address.
   [[nodiscard]] bool is_unbound_at_home() const { return cluster() == ClusterId() && record_.former == Incarnation(); }
