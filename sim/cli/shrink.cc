@@ -9,6 +9,7 @@
 #include <map>
 
 #include "common/check.h"
+#include "sim/actors/faults/framework/all_faults.h"
 #include "sim/cli/sweep.h"
 #include "sim/runs/run.h"
 
