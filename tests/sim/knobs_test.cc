@@ -1,4 +1,5 @@
 #include "sim/base/knobs.h"
+#include "sim/runs/options_draw.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,5 @@
 #include "sim/runs/run.h"
+#include "sim/actors/faults/framework/all_faults.h"
 
 #include <gtest/gtest.h>
 
