@@ -1,5 +1,4 @@
 #include "sim/base/knobs.h"
-#include "sim/runs/options_draw.h"
 
 #include <gtest/gtest.h>
 
@@ -7,6 +6,7 @@
 
 #include "node/knobs.h"
 #include "sim/base/options.h"
+#include "sim/runs/options_draw.h"
 
 namespace metasrv::sim {
 namespace {

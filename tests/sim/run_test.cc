@@ -1,11 +1,11 @@
 #include "sim/runs/run.h"
-#include "sim/actors/faults/framework/all_faults.h"
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <set>
 
+#include "sim/actors/faults/framework/all_faults.h"
 #include "sim/actors/liveness.h"
 #include "sim/actors/workload/command_maker.h"
 #include "sim/checkers/ordinary_check.h"
