@@ -1,6 +1,7 @@
 #include "node/lifecycle/probes/evidence.h"
 
 #include <map>
+#include <tuple>
 
 namespace metasrv::lifecycle {
 namespace {
@@ -97,7 +98,7 @@ std::optional<Wait> FindFork(const Facts& facts) {
     const bool fits = CanRepair(fork.answer, facts.raft);
     if (fits && is_voter) return Wait{Wait::Reason::kLeftBehind, fork.address};
     // The operator is shown the fork's own address rather than a stale name that leads there.
-    const bool is_better = fits && (fork.address == fork.profile().address || !found || !found->is_confirmable());
+    const bool is_better = fits && (!fork.is_by_alias() || !found || !found->is_confirmable());
     if (is_better || !found) found = {fits ? Wait::Reason::kLeftBehind : Wait::Reason::kDivergedFromFork, fork.address};
   }
   return found;
@@ -110,14 +111,15 @@ bool CanRepair(const ProbeResponse& fork, const Raft& raft) {
   return raft.log().last_term() < first.term && raft.commit_end() <= first.index && fork.holds_end == raft.commit_end();
 }
 
-// A node of `join` ranks highest, because any other node may belong to a cloned cluster.
+// A node of `join` ranks highest, because any other node may belong to a cloned cluster. An alias ranks lowest, because
+// it may be a stale name that the operator cannot look up.
 std::optional<Wait> FindObstacle(const Facts& facts) {
   std::optional<Wait> found;
-  int best = 0;
+  std::tuple<bool, bool, bool> best;
   for (const ProbeResult& peer : facts.Peers()) {
     const Wait wait = ObstacleAt(facts, peer);
-    const int rank = 1 + (peer.is_configured ? 2 : 0) + (wait.reason == Wait::Reason::kNotCounted ? 1 : 0);
-    if (wait.reason == Wait::Reason::kNone || rank <= best) continue;
+    const std::tuple rank(peer.is_configured, wait.reason == Wait::Reason::kNotCounted, !peer.is_by_alias());
+    if (wait.reason == Wait::Reason::kNone || (found && rank <= best)) continue;
     found = wait;
     best = rank;
   }

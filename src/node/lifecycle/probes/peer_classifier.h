@@ -29,6 +29,8 @@ struct ProbeResult {
 
   [[nodiscard]] const Profile& profile() const { return answer.profile; }
   [[nodiscard]] bool claims() const { return answer.claims; }
+  // Returns whether the probed name differs from the address that the peer advertises.
+  [[nodiscard]] bool is_by_alias() const { return address != answer.profile.address; }
   // Returns whether the peer's cluster can send its data to an emptied directory of this node.
   [[nodiscard]] bool offers_refill() const { return answer.profile.has_leader || answer.can_refill; }
 };
