@@ -47,7 +47,8 @@ void Lifecycle::Advance(const View& view, Effects& effects) {
     const Facts facts = FactsOf(view);
     auto* joiner = std::get_if<Joiner>(&part_);
     Next next = joiner != nullptr ? joiner->Step(facts, effects) : std::get<Admission>(part_).Step(facts, effects);
-    if (auto* wait = std::get_if<Wait>(&next); wait != nullptr && setup_.HasCorruptState() && !effects.out.store)
+    const bool needs_state = setup_.HasCorruptState() || view.raft.quarantined();
+    if (auto* wait = std::get_if<Wait>(&next); wait != nullptr && needs_state && !effects.out.store)
       next = WatchStateRepair(facts, *wait);
     stays = std::holds_alternative<Wait>(next);
     if (stays) wait_ = std::get<Wait>(next);

@@ -38,7 +38,7 @@ Next Corrupt::Step(const Facts& facts, Effects& /*effects*/) const {
 Next WatchStateRepair(const Facts& facts, Wait wait) {
   const Raft& raft = facts.raft;
   if (!facts.has_begun || HasLeader(raft)) return wait;
-  const auto source = FindRepairSource(facts);
+  const auto source = facts.setup.HasCorruptState() ? FindRepairSource(facts) : std::nullopt;
   const bool is_partner = source && raft.membership().Voters() == With({facts.setup.node}, source->profile().node);
   if (is_partner && !source->profile().has_leader && source->profile().last < raft.log().last())
     return Failure{ExitReason::kSetAside, source->address};

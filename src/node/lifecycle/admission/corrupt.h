@@ -22,8 +22,8 @@ class Corrupt {
   Deadline deadline_;
 };
 
-// A node whose state alone is corrupt votes, and so passes through the ordinary states. This function is given each
-// `wait` of theirs, and returns that, a better reason, or the Failure that ends the node.
+// A node whose state alone is corrupt or quarantined votes, and so passes through the ordinary states. This function is
+// given each `wait` of theirs, and returns that, a better reason, or the Failure that ends the node.
 [[nodiscard]] Next WatchStateRepair(const Facts& facts, Wait wait);
 
 }  // namespace metasrv::lifecycle
