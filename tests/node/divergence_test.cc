@@ -1,6 +1,7 @@
 // A replica whose state is wrong notices, stops serving it, and is filled again (docs/decisions/0022).
 #include <gtest/gtest.h>
 
+#include "common/remedy_action.h"
 #include "consensus/core.h"
 #include "sm/layout.h"
 #include "sm/read.h"
@@ -112,6 +113,20 @@ TEST_F(Divergence, AQuarantinedNodeServesNoReadAndStaysSoAfterARestart) {
   world.network.cut_off.clear();
   ASSERT_TRUE(world.RunUntil([&] { return Count(3, TraceKind::kResynced) == 1; }));
   EXPECT_EQ(world.Get(3, "key3"), "v");
+}
+
+TEST_F(Divergence, AQuarantinedVoterAdvisesASalvageOnlyWhileItHasNoLeader) {
+  Grow(3, 0, Duration::Seconds(5));
+  Spoil(3, false);
+  world.network.cut_off = {world[3].endpoint};
+  const auto advises_salvage = [&] {
+    return world.node(3).status().remedy.action == Remedy::Action::kStartVotersOrSalvage;
+  };
+  ASSERT_TRUE(world.RunUntil(advises_salvage));
+  EXPECT_TRUE(world.node(3).status().quarantined);
+  world.network.cut_off.clear();
+  ASSERT_TRUE(world.RunUntil([&] { return Count(3, TraceKind::kResynced) == 1; }));
+  EXPECT_TRUE(world.RunUntil([&] { return !advises_salvage(); }));
 }
 
 TEST_F(Divergence, WithoutAMajorityNobodyActsAndTheOperatorIsTold) {
