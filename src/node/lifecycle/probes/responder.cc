@@ -19,15 +19,6 @@ bool Continues(const Log& log, const std::optional<LogId>& committed) {
   return !committed || log.IdAt(committed->index) == committed || committed->index.Next() < log.begin();
 }
 
-// Returns whether the asker is an unbound member of another cluster. A cluster that this directory has bootstrapped,
-// and that has removed nobody, still lists every member that it ever had. Equal entry ids are then a coincidence,
-// because every cluster of node 1 begins with the same ones.
-bool IsForeignImport(const Profile& asker, const Facts& facts) {
-  if (asker.cluster != ClusterId() || asker.status != MemberStatus::kMember) return false;
-  return facts.classifier().began_empty() && !facts.view.has_removed_member &&
-         !facts.raft.membership().Contains(asker.node);
-}
-
 // Returns whether this node's cluster can refill an emptied directory of `node`. That normally needs a leader with a
 // quorum without `node`. In a cluster of two voters this node is in every quorum, so it can record a new directory
 // without a leader (decision 0013).
@@ -101,8 +92,7 @@ ProbeResponse AnswerProbe(const Profile& asker, const Facts& facts, const OwnSta
   // pledge.
   if (!is_member && !answer.profile.fork) return answer;
   answer.recorded = raft.membership().identity.Recorded(asker.node);
-  if (Continues(raft.log(), asker.committed) && !IsForeignImport(asker, facts))
-    answer.holds_end = EndOf(asker.committed);
+  if (Continues(raft.log(), asker.committed)) answer.holds_end = EndOf(asker.committed);
   if (!is_member) return answer;
   answer.can_refill = CanRefill(facts, asker.node);
   // The node table keeps a node until its removal is applied.
