@@ -129,6 +129,14 @@ TEST_F(Divergence, AQuarantinedVoterAdvisesASalvageOnlyWhileItHasNoLeader) {
   EXPECT_TRUE(world.RunUntil([&] { return !advises_salvage(); }));
 }
 
+TEST_F(Divergence, AQuarantinedSoleVoterAdvisesASalvage) {
+  Grow(1, 0, Duration::Seconds(5));
+  Spoil(1, false);
+  ASSERT_TRUE(world.RunUntil([&] { return Count(1, TraceKind::kQuarantined) == 1; }));
+  const auto advice = [&] { return world.node(1).status().remedy.action; };
+  EXPECT_TRUE(world.RunUntil([&] { return advice() == Remedy::Action::kStartVotersOrSalvage; }));
+}
+
 TEST_F(Divergence, WithoutAMajorityNobodyActsAndTheOperatorIsTold) {
   Grow(2, 5, Duration());
   Spoil(2, true);
