@@ -177,6 +177,7 @@ class Node::Impl final : public DriverListener {
   void ListenToPeers();
   void OnMessage(std::string_view bytes);
   void Deliver(Decoded message);
+  [[nodiscard]] bool MayBeForeign(const pb::ForwardRequest& request) const;
   void OnCall(const std::string& bytes, io::Transport::Responder respond);
 };
 
@@ -309,6 +310,17 @@ void Node::Impl::Deliver(Decoded message) {
   }
 }
 
+// A stale address or name may lead to a copy of the node that was meant, or to its successor in another cluster.
+bool Node::Impl::MayBeForeign(const pb::ForwardRequest& request) const {
+  const ClusterId sender(request.cluster_id());
+  // A client's write needs equal cluster ids, because a sender without one may belong to any imported cluster. A member
+  // of this cluster learns the id with its next commit, and tries again.
+  if (sender == ClusterId()) return request.has_write() && !request.registers() && context.cluster != ClusterId();
+  // A leader without a cluster id has not given the sender its id: it may be an import of an old export.
+  const bool leads_unbound = driver.raft().leads() && driver.raft().cluster() == ClusterId();
+  return leads_unbound || !startup.lifecycle().classifier(driver.raft()).Admits(sender, false);
+}
+
 void Node::Impl::OnCall(const std::string& bytes, io::Transport::Responder respond) {
   pb::ForwardRequest request;
   if (!sm::ParseCommand(bytes, request)) {
@@ -316,12 +328,7 @@ void Node::Impl::OnCall(const std::string& bytes, io::Transport::Responder respo
     return respond(Failed(pb::FORWARD_REFUSED, "malformed request").reply.SerializeAsString());
   }
   if (request.has_identify()) return respond(startup.Answer(request.identify()).SerializeAsString());
-  // A stale address or name may lead to a copy of the node that was meant, or to its successor in another cluster.
-  const ClusterId sender(request.cluster_id());
-  // A leader without a cluster id has not given the sender its id: it may be an import of an old export.
-  const bool leads_unbound = driver.raft().leads() && driver.raft().cluster() == ClusterId();
-  const bool is_foreign =
-      sender != ClusterId() && (leads_unbound || !startup.lifecycle().classifier(driver.raft()).Admits(sender, false));
+  const bool is_foreign = MayBeForeign(request);
   if (!is_foreign && (request.has_report() || request.has_control())) {
     return operator_calls.Answer(request, [respond = std::move(respond)](const pb::ForwardReply& reply) mutable {
       respond(reply.SerializeAsString());
