@@ -1,6 +1,8 @@
 #include "node/lifecycle/admission/corrupt.h"
 
+#include <algorithm>
 #include <optional>
+#include <vector>
 
 namespace metasrv::lifecycle {
 namespace {
@@ -9,8 +11,15 @@ namespace {
 // because any other may be an empty cluster that was bootstrapped at the same addresses.
 std::optional<ProbeResult> FindRepairSource(const Facts& facts) {
   const ClusterId own = facts.setup.repair.cluster;
-  for (const ProbeResult& peer : facts.Peers()) {
-    const bool is_configured = peer.is_configured && (own == ClusterId() || own == peer.profile().cluster);
+  const std::vector<ProbeResult> peers = facts.Peers();
+  for (const ProbeResult& peer : peers) {
+    const ClusterId cluster = peer.profile().cluster;
+    // Only the leader offers a refill, and `join` may name just its followers.
+    const auto is_configured_member = [cluster](const ProbeResult& other) {
+      return other.is_configured && cluster != ClusterId() && other.profile().cluster == cluster;
+    };
+    const bool is_configured = (peer.is_configured || std::ranges::any_of(peers, is_configured_member)) &&
+                               (own == ClusterId() || own == cluster);
     if (peer.answer.can_refill && (peer.claims() || is_configured)) return peer;
   }
   return std::nullopt;
