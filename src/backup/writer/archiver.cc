@@ -165,8 +165,8 @@ void Archiver::HoldLog(const writer::LogHold& hold) {
   const std::uint64_t number = ++hold_count_;
   if (!hold.includes_last_command) return context_.env.node.HoldLog(hold.first);
   const LogIndex applied = context_.env.node.status().last_applied.value_or(LogId()).index;
-  shipper_.FindCommand(std::min(hold.first, applied), [this, number](LogIndex command, WallMillis) {
-    if (number == hold_count_) context_.env.node.HoldLog(command);
+  shipper_.FindCommand(std::min(hold.first, applied), [this, number](const LogShipper::LastCommand& command) {
+    if (number == hold_count_) context_.env.node.HoldLog(command.index);
   });
 }
 

@@ -18,6 +18,11 @@ WallMillis TimeOf(const Entry& entry) {
   return WallMillis(entry.kind == EntryKind::kNormal ? sm::PeekTime(*entry.payload).value_or(0) : 0);
 }
 
+std::uint64_t SeqFloorOf(const Entry& entry) {
+  pb::Command command;
+  return entry.kind == EntryKind::kNormal && sm::ParseCommand(*entry.payload, command) ? command.seq_floor() : 0;
+}
+
 // FindCommand gives up after this many entries. Entries without a command occur singly, or a few in a row after an
 // election.
 constexpr int kEntriesWithoutCommandMax = 64;
@@ -132,29 +137,35 @@ void LogShipper::MatchesNewestFull(const Head& head, const Attached& fail, const
 }
 
 // The log time is compared as well as the term, because terms repeat after all disks have been rolled back, but the
-// timestamps of commands do not.
+// timestamps of commands do not. A raise of the seq has no timestamp, and shows in the mark's seq instead.
 void LogShipper::Matches(const Mark& mark, bool is_exact, const std::function<void(bool)>& done) {
   if (mark.index >= EndOf(context_.env.node.status().last_applied)) return done(false);
   const auto on_read = [this, mark, is_exact, done](const std::vector<Entry>& own) {
     const std::optional<LogId> id = own.empty() ? context_.env.node.status().raft.purged : own.front().id;
     if (id && id->index == mark.index && id->term != mark.term) return done(false);
-    FindCommand(mark.index, [mark, is_exact, done](LogIndex, WallMillis time) {
+    FindCommand(mark.index, [mark, is_exact, done](const LastCommand& command) {
+      if (command.seq_floor > mark.seq) return done(false);
+      const WallMillis time = command.time;
       done(time == WallMillis() || mark.time == WallMillis() || (is_exact ? time == mark.time : time <= mark.time));
     });
   };
   context_.env.node.ReadApplied(mark.index, 1, 1, context_.lifetime.Guard(on_read));
 }
 
-void LogShipper::FindCommand(LogIndex index, const Found& done) { FindCommand(index, kEntriesWithoutCommandMax, done); }
+void LogShipper::FindCommand(LogIndex index, const Found& done) {
+  FindCommand({.index = index}, kEntriesWithoutCommandMax, done);
+}
 
-void LogShipper::FindCommand(LogIndex index, int count, const Found& done) {
-  const auto on_read = [this, index, count, done](const std::vector<Entry>& own) {
-    const WallMillis time = own.empty() ? WallMillis() : TimeOf(own.front());
-    const bool is_last = own.empty() || time != WallMillis() || count == 1 || index == LogIndex();
-    if (is_last) return done(index, time);
-    FindCommand(index.Prev(), count - 1, done);
+void LogShipper::FindCommand(LastCommand candidate, int count, const Found& done) {
+  const auto on_read = [this, candidate, count, done](const std::vector<Entry>& own) {
+    if (own.empty()) return done(candidate);
+    if (const WallMillis time = TimeOf(own.front()); time != WallMillis())
+      return done({candidate.index, time, candidate.seq_floor});
+    const std::uint64_t seq_floor = std::max(candidate.seq_floor, SeqFloorOf(own.front()));
+    if (count == 1 || candidate.index == LogIndex()) return done({.index = candidate.index, .seq_floor = seq_floor});
+    FindCommand({.index = candidate.index.Prev(), .seq_floor = seq_floor}, count - 1, done);
   };
-  context_.env.node.ReadApplied(index, 1, 1, context_.lifetime.Guard(on_read));
+  context_.env.node.ReadApplied(candidate.index, 1, 1, context_.lifetime.Guard(on_read));
 }
 
 // Handles an apparent gap after the newest history. A deposed leader's new history may appear after its successor has

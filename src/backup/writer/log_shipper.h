@@ -29,9 +29,14 @@ class LogShipper {
   // reason.
   void Ship(const Cursor& from, LogIndex needed, std::function<void(io::Result<Shipped>)> done);
 
-  using Found = std::function<void(LogIndex, WallMillis)>;
-  // Reports the index and the time of this node's last applied command at or before `index`. If the search stops
-  // without a command, for example at a purged entry, it reports the index where it stopped and the time 0.
+  struct LastCommand {
+    LogIndex index;
+    WallMillis time{};
+    std::uint64_t seq_floor = 0;  // of the raises of the seq that follow the command; they have no time
+  };
+  using Found = std::function<void(const LastCommand&)>;
+  // Reports this node's last applied command with a time, at or before `index`. If the search stops without one, for
+  // example at a purged entry, it reports the index where it stopped and the time 0.
   void FindCommand(LogIndex index, const Found& done);
 
  private:
@@ -45,7 +50,7 @@ class LogShipper {
   // Reports false if this node's log provably does not end the history of `head` with the same command. Requires: the
   // newest full backup contains that command.
   void MatchesNewestFull(const Head& head, const Attached& fail, const std::function<void(bool)>& done);
-  void FindCommand(LogIndex index, int count, const Found& done);
+  void FindCommand(LastCommand candidate, int count, const Found& done);
   // Reports false if this node's log provably does not contain `mark`. If `is_exact`, the mark's time is that of a
   // command and must match. Otherwise it is only an upper bound.
   void Matches(const Mark& mark, bool is_exact, const std::function<void(bool)>& done);
