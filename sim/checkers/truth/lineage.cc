@@ -36,6 +36,12 @@ bool CanReplaceLeader(const node::Decoded& message) {
   return raft != nullptr ? vote == nullptr || !vote->pre_vote : std::holds_alternative<pb::SnapshotOffer>(message.body);
 }
 
+bool LeadsOrCampaigns(const node::Decoded& message) {
+  const auto* raft = std::get_if<Message>(&message.body);
+  if (raft == nullptr) return std::holds_alternative<pb::SnapshotOffer>(message.body);
+  return std::holds_alternative<AppendRequest>(*raft) || std::holds_alternative<VoteRequest>(*raft);
+}
+
 }  // namespace
 
 Branch& Lineage::Update(NodeId machine) {
@@ -191,6 +197,8 @@ void Lineage::BindEmptyReceiver(const io::Packet& packet) {
       message->to == cluster_.NodeOf(packet.to) && !message->IsForOtherAddress(cluster_.EndpointOf(packet.to));
   if (!is_unbound || !is_addressee || (receiver.leader() && !CanReplaceLeader(*message))) return;
   Branch* sender = histories_.Find(message->cluster);
+  // A sender without a cluster id is an import of the main history, or is itself empty and has no log to send.
+  if (sender == nullptr && !LeadsOrCampaigns(*message)) return;
   histories_.Assign(packet.to, sender != nullptr ? *sender : histories_.main());
 }
 
