@@ -8,9 +8,6 @@
 namespace metasrv::sim {
 namespace {
 
-// Extra time that lets the transport's own timer fire first, even if the clock's speed changes meanwhile.
-constexpr Duration kTimeoutSlack = Duration::Millis(50);
-
 class TransportChecker final : public ProcessChecker, private PeerObserver {
  public:
   explicit TransportChecker(const Context& context) : ProcessChecker(context) {
@@ -69,15 +66,18 @@ class TransportChecker final : public ProcessChecker, private PeerObserver {
     contract_.OnMessageArrived(id, bytes, Of(machine).OnMessage());
   }
 
-  void OnCallBegun(NodeId machine, Id id, const Endpoint& to, std::string_view request, Duration timeout) override {
+  void OnCallBegun(NodeId machine, Id id, const Endpoint& to, std::string_view request) override {
     contract_.OnCallSent(request);
     Of(machine).OnCallBegun(id, to, NowOn(machine));
-    deadlines_[id] =
-        cluster_.machine(machine).loop().RunAt(NowOn(machine) + timeout + kTimeoutSlack, [this, machine, id] {
-          if (!processes_.at(machine).is_stopping) contract_.OnCallDue(id);
-        });
   }
-  void OnCallAccepted(NodeId machine, Id id) override { Of(machine).OnCallAccepted(id); }
+  // This timer has the deadline of the transport's own, and is set after it. So it fires right after that one, however
+  // the clock jumps meanwhile.
+  void OnCallAccepted(NodeId machine, Id id, Duration timeout) override {
+    Of(machine).OnCallAccepted(id);
+    deadlines_[id] = cluster_.machine(machine).loop().RunAt(NowOn(machine) + timeout, [this, machine, id] {
+      if (!processes_.at(machine).is_stopping) contract_.OnCallDue(id);
+    });
+  }
   void OnRequestArrived(Id id, std::string_view request) override { contract_.OnRequestArrived(id, request); }
   void OnReplySent(Id id, std::string_view reply) override { contract_.OnReplySent(id, reply); }
   void OnCallEnded(NodeId machine, Id id, io::CallEnd end, std::string_view text) override {

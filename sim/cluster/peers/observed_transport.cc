@@ -183,12 +183,12 @@ void ObservedTransport::StartCall(decltype(&io::Transport::Call) call, const End
     return transport_.Call(to, std::move(request), timeout, std::move(done));
   std::string wrapped = Wrap(io::PacketKind::kRequest, LinkTo(to), request);
   const Id id = peers_.transmissions_.size();
-  peers_.observers_.Notify(&PeerObserver::OnCallBegun, machine_.node(), id, to, wrapped, timeout);
+  peers_.observers_.Notify(&PeerObserver::OnCallBegun, machine_.node(), id, to, wrapped);
   (transport_.*call)(to, std::move(wrapped), timeout,
                      [this, id, done = std::move(done)](io::CallEnd end, std::string text) mutable {
                        EndCall(id, end, std::move(text), done);
                      });
-  peers_.observers_.Notify(&PeerObserver::OnCallAccepted, machine_.node(), id);
+  peers_.observers_.Notify(&PeerObserver::OnCallAccepted, machine_.node(), id, timeout);
 }
 
 void ObservedTransport::EndCall(Id id, io::CallEnd end, std::string text, CallDone& done) {

@@ -42,8 +42,8 @@ class PeerObserver {
   virtual void OnMessageSentAhead(std::string_view bytes) = 0;
   virtual void OnMessageArrived(NodeId machine, Id id, std::string_view bytes) = 0;
   // The transport gets the call between these two events, and may dial for it.
-  virtual void OnCallBegun(NodeId machine, Id id, const Endpoint& to, std::string_view request, Duration timeout) = 0;
-  virtual void OnCallAccepted(NodeId machine, Id id) = 0;
+  virtual void OnCallBegun(NodeId machine, Id id, const Endpoint& to, std::string_view request) = 0;
+  virtual void OnCallAccepted(NodeId machine, Id id, Duration timeout) = 0;
   virtual void OnRequestArrived(Id id, std::string_view request) = 0;
   virtual void OnReplySent(Id id, std::string_view reply) = 0;
   virtual void OnCallEnded(NodeId machine, Id id, io::CallEnd end, std::string_view text) = 0;
