@@ -19,13 +19,13 @@ class ARead : public testing::Test {
     message.mutable_append_request()->set_round(round);
     checker_.OnSend({NodeId(1), NodeId(2)}, message, Instant::FromMicros(micros));
   }
-  void Answer(std::uint64_t round, Incarnation disk) {
+  void Answer(std::uint64_t round, Incarnation disk, std::int64_t promise_micros = 50) {
     pb::PeerMessage message;
     message.set_from(2);
     message.set_to(1);
     message.set_incarnation(disk.value());
     message.mutable_append_response()->set_round(round);
-    message.mutable_append_response()->set_promise_micros(50);
+    message.mutable_append_response()->set_promise_micros(promise_micros);
     checker_.OnSend({NodeId(2), NodeId(1)}, message, Instant());
   }
   static Membership Trio() {
@@ -62,6 +62,15 @@ TEST_F(ARead, UnderALeaseIsConfirmedUntilThePromiseForTheAnsweredRoundExpires) {
   Send(3, 240);
   EXPECT_EQ(ServeUnderLease(249), "");
   EXPECT_EQ(ServeUnderLease(250), kReadsWaitForTheirRound.name);
+}
+
+TEST_F(ARead, UnderALeaseOutlastsALaterAnswerThatPromisesLess) {
+  Send(1, 100);
+  Answer(1, kRecorded);
+  Send(2, 110);
+  Answer(2, kRecorded, /*promise_micros=*/0);
+  EXPECT_EQ(ServeUnderLease(149), "");
+  EXPECT_EQ(ServeUnderLease(150), kReadsWaitForTheirRound.name);
 }
 
 TEST_F(ARead, IsNotConfirmedByAVoterWithAnUnrecordedDirectoryId) {

@@ -26,8 +26,12 @@ void ReadRounds::OnSend(Route route, const pb::PeerMessage& message, Instant tim
     Leadership& leadership = leaders_[route.to];
     if (leadership.term != Term(message.append_response().term())) return;
     const pb::RaftAppendResponse& response = message.append_response();
-    Answer& newest = leadership.answered[from][Incarnation(message.incarnation())];
-    if (response.round() > newest.round) newest = {response.round(), Duration::Micros(response.promise_micros())};
+    const auto round = leadership.begun.find(response.round());
+    if (round == leadership.begun.end()) return;
+    Answers& answers = leadership.answered[from][Incarnation(message.incarnation())];
+    answers.newest_moment = std::max(answers.newest_moment, round->second.moment);
+    answers.promised_until =
+        std::max(answers.promised_until, round->second.time + Duration::Micros(response.promise_micros()));
   }
 }
 
@@ -37,10 +41,8 @@ void ReadRounds::RequireQuorum(NodeId machine, NodeId leader, const Membership& 
     const auto answered = leadership.answered.find(id);
     if (id == leader || answered == leadership.answered.end()) return id == leader;
     return std::ranges::any_of(answered->second, [&](const auto& of_disk) {
-      const auto& [disk, answer] = of_disk;
-      const auto begun = leadership.begun.find(answer.round);
-      return MatchesRecord(RecordOf(membership, id), disk) && begun != leadership.begun.end() &&
-             confirms(begun->second, answer.promise);
+      const auto& [disk, answers] = of_disk;
+      return MatchesRecord(RecordOf(membership, id), disk) && confirms(answers);
     });
   };
   if (IsQuorum(membership, has_confirmed)) return;
@@ -50,12 +52,11 @@ void ReadRounds::RequireQuorum(NodeId machine, NodeId leader, const Membership& 
 }
 
 void ReadRounds::OnServed(NodeId machine, NodeId leader, std::uint64_t asked, const Membership& membership) {
-  RequireQuorum(machine, leader, membership, [&](const Round& round, Duration) { return round.moment > asked; });
+  RequireQuorum(machine, leader, membership, [&](const Answers& answers) { return answers.newest_moment > asked; });
 }
 
 void ReadRounds::OnLeaseRead(NodeId machine, NodeId leader, Instant time, const Membership& membership) {
-  RequireQuorum(machine, leader, membership,
-                [&](const Round& round, Duration promise) { return time < round.time + promise; });
+  RequireQuorum(machine, leader, membership, [&](const Answers& answers) { return time < answers.promised_until; });
 }
 
 }  // namespace metasrv::sim

@@ -41,18 +41,17 @@ class ReadRounds {
     std::uint64_t moment = 0;
     Instant time;
   };
-  struct Answer {
-    std::uint64_t round = 0;
-    Duration promise;
+  struct Answers {
+    std::uint64_t newest_moment = 0;  // When the newest answered round began.
+    Instant promised_until;           // A later answer with a shorter promise does not revoke an earlier one.
   };
   struct Leadership {
     Term term;
-    std::map<std::uint64_t, Round> begun;  // When the first message of each round was sent.
-    // Each member's answer to the newest round, by node id and directory id.
-    std::map<NodeId, std::map<Incarnation, Answer>> answered;
+    std::map<std::uint64_t, Round> begun;                       // When the first message of each round was sent.
+    std::map<NodeId, std::map<Incarnation, Answers>> answered;  // By node id and directory id.
   };
 
-  // Reports a failure unless a quorum has given an answer for which `confirms(round, promise)` holds.
+  // Reports a failure unless a quorum has given answers for which `confirms(answers)` holds.
   void RequireQuorum(NodeId machine, NodeId leader, const Membership& membership, const auto& confirms);
 
   Verdict& verdict_;
