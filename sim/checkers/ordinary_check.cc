@@ -28,9 +28,14 @@ void OrdinaryCheck::OnWaited(const std::string& what, Instant since, Instant now
   }
 }
 
-void OrdinaryCheck::OnWatchEvent(const std::string& watch, LogIndex index, Instant now) {
+void OrdinaryCheck::OnWatchEvent(const std::string& watch, LogIndex index, Instant now,
+                                 std::span<const io::SimExecutor::SlowJob> slow_jobs) {
   const auto applied = applied_at_.upper_bound(index);
-  if (applied != applied_at_.end()) OnWaited("an event of " + watch, applied->second, now);
+  if (applied == applied_at_.end()) return;
+  Duration slow;
+  for (const auto& [begin, end] : slow_jobs)
+    slow = slow + std::max(std::min(now, end) - std::max(applied->second, begin), Duration());
+  OnWaited("an event of " + watch, applied->second + slow, now);
 }
 
 }  // namespace metasrv::sim

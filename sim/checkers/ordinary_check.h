@@ -2,10 +2,12 @@
 
 #include <cstddef>
 #include <map>
+#include <span>
 #include <string>
 
 #include "common/ids.h"
 #include "common/time.h"
+#include "io/sim/sim_executor.h"
 #include "net/status.h"
 #include "sim/base/verdict.h"
 
@@ -53,8 +55,10 @@ class OrdinaryCheck {
   void OnWaited(const std::string& what, Instant since, Instant now);
   // Records that some node has applied the entries before `end` by `now`.
   void OnApplied(LogIndex end, Instant now) { applied_at_.emplace(end, now); }
-  // The client of `watch` has received a change that the entry `index` made.
-  void OnWatchEvent(const std::string& watch, LogIndex index, Instant now);
+  // The client of `watch` has received a change that the entry `index` made. The time of `slow_jobs` does not count,
+  // because a bulk entry reaches a watch in many jobs, and any of them may be slow without a stall.
+  void OnWatchEvent(const std::string& watch, LogIndex index, Instant now,
+                    std::span<const io::SimExecutor::SlowJob> slow_jobs = {});
 
  private:
   struct Stall {

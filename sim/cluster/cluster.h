@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "io/sim/sim_machine.h"
@@ -173,6 +174,11 @@ class Cluster : private io::NetworkObserver {
   // Requires: Running(id).
   [[nodiscard]] const ClientPortTap::Tally& CallsOf(NodeId id) const {
     return At(id).process.platform->client_port().tally();
+  }
+  // Returns the slow jobs of the present process's thread that feeds watches.
+  [[nodiscard]] std::span<const io::SimExecutor::SlowJob> SlowFeedJobsOf(NodeId id) const {
+    return Running(id) ? At(id).process.platform->SlowJobsOf(server::Lane::kBackground)
+                       : std::span<const io::SimExecutor::SlowJob>();
   }
   // Of the present process: when it began by its own clock, and the numbers of its trace events.
   [[nodiscard]] Instant StartOf(NodeId id) const { return At(id).process.started_at; }

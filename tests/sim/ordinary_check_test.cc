@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <vector>
+
 #include "tests/sim/judge_support.h"
 
 namespace metasrv::sim {
@@ -51,6 +53,15 @@ TEST_F(AnOrdinaryEvent, MustNotDelayAWatchEventDuringAStall) {
   check_.OnWatchEvent("a watch", LogIndex(7), At(8000));
   EXPECT_EQ(Broken(verdict_), "");
   check_.OnWatchEvent("a watch", LogIndex(6), At(8000));
+  EXPECT_EQ(Broken(verdict_), kStallDelaysNothing.name);
+}
+
+TEST_F(AnOrdinaryEvent, MayDelayAWatchEventByTheSlowJobsSinceItsEntry) {
+  const std::vector<io::SimExecutor::SlowJob> slow_jobs = {{At(5000), At(6100)}, {At(6500), At(6700)}};
+  check_.OnApplied(LogIndex(7), At(6000));
+  check_.OnWatchEvent("a watch", LogIndex(6), At(7300), slow_jobs);
+  EXPECT_EQ(Broken(verdict_), "");
+  check_.OnWatchEvent("a watch", LogIndex(6), At(7301), slow_jobs);
   EXPECT_EQ(Broken(verdict_), kStallDelaysNothing.name);
 }
 

@@ -98,8 +98,9 @@ class ApiWatchers::Watch final : public net::AnswerHandler {
     change_checker_->OnMessage(response, owner_.replicas_.history().end());
     if (!response.has_event() || response.is_initialization()) return;
     owner_.probes_.Hit(Probe::k_watch_event);
-    if (owner_.ordinary_ != nullptr)
-      owner_.ordinary_->OnWatchEvent(plan_.who, change_checker_->last_entry(), owner_.world_.now());
+    if (owner_.ordinary_ == nullptr) return;
+    owner_.ordinary_->OnWatchEvent(plan_.who, change_checker_->last_entry(), owner_.world_.now(),
+                                   owner_.cluster_.SlowFeedJobsOf(node_));
   }
   void OnEnd(const net::CallEnd& end) override {
     if (dropped_) return;

@@ -74,6 +74,11 @@ io::Executor& SimPlatform::lane(server::Lane lane) {
   return lanes_.try_emplace(lane, world(), actor(), std::bind_front(context_.on_job, lane)).first->second;
 }
 
+std::span<const io::SimExecutor::SlowJob> SimPlatform::SlowJobsOf(server::Lane lane) const {
+  const auto found = lanes_.find(lane);
+  return found == lanes_.end() ? std::span<const io::SimExecutor::SlowJob>() : found->second.slow_jobs();
+}
+
 // The seed includes the time, so that a process after a rollback does not repeat the random numbers of a process that
 // ran before the rollback.
 std::uint64_t SimPlatform::RandomSeed() {

@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 
 #include "io/sim/sim_executor.h"
 #include "io/sim/sim_machine.h"
@@ -45,6 +46,7 @@ class SimPlatform final : public server::Platform {
 
   // Returns the transport that the node sends with. Requires: the transport has been created.
   [[nodiscard]] io::Transport& transport();
+  [[nodiscard]] std::span<const io::SimExecutor::SlowJob> SlowJobsOf(server::Lane lane) const;
   [[nodiscard]] const ClientPortTap& client_port() const { return client_port_; }
 
   [[nodiscard]] io::Clock& clock() override { return context_.machine.clock(); }

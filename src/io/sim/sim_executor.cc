@@ -19,10 +19,12 @@ constexpr Duration kSlowJobDurationMax = Duration::Millis(200);
 void SimExecutor::Run(Task work, Task then) {
   const Instant begin = std::max(busy_until_, world_.now());
   Draws& draws = world_.draws();
-  const Duration longest = draws.Chance(kIsSlow, owner_.node, kSlowPpm) ? kSlowJobDurationMax : kJobDurationMax;
+  const bool is_slow = draws.Chance(kIsSlow, owner_.node, kSlowPpm);
+  const Duration longest = is_slow ? kSlowJobDurationMax : kJobDurationMax;
   busy_until_ = begin + on_job_() +
                 Duration::Micros(static_cast<std::int64_t>(
                     draws.Between(kJobDuration, owner_.node, 1, static_cast<std::uint64_t>(longest.micros()))));
+  if (is_slow) slow_jobs_.push_back({begin, busy_until_});
   const auto done_at = std::make_shared<Instant>();
   world_.At(begin, owner_, EventKind::kTask, 0, [this, done_at, work = std::move(work)]() mutable {
     *done_at = world_.now() + world_.RunJob(std::move(work));

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <functional>
+#include <span>
 #include <utility>
+#include <vector>
 
 #include "io/executor.h"
 #include "io/sim/world.h"
@@ -14,6 +16,11 @@ class SimExecutor final : public Executor {
  public:
   // Called for each submitted job. Returns the extra time that the job takes.
   using OnJob = std::function<Duration()>;
+  // A job for which the thread has drawn a long duration.
+  struct SlowJob {
+    Instant begin;
+    Instant end;
+  };
 
   // `world` must outlive this. `owner` is the process instance that the thread belongs to.
   SimExecutor(
@@ -21,12 +28,14 @@ class SimExecutor final : public Executor {
       : world_(world), owner_(owner), on_job_(std::move(on_job)) {}
 
   void Run(Task work, Task then) override;
+  [[nodiscard]] std::span<const SlowJob> slow_jobs() const { return slow_jobs_; }
 
  private:
   World& world_;
   const Actor owner_;
   const OnJob on_job_;
   Instant busy_until_;
+  std::vector<SlowJob> slow_jobs_;
 };
 
 }  // namespace metasrv::io
