@@ -248,6 +248,26 @@ TEST(Stranger, WithoutAClusterIdKeepsItsConnection) {
   }
 }
 
+TEST(Stranger, WithoutAClusterIdCannotForwardAWrite) {
+  NodeWorld world;
+  world.GrowTo(2);
+  const auto forward = [&](ClusterId cluster) {
+    pb::ForwardRequest request;
+    request.set_cluster_id(cluster.value());
+    *request.mutable_write() = test::PutCommand("k", "v");
+    pb::ForwardReply reply;
+    bool has_reply = false;
+    world[2].transport->Call(world[1].endpoint, request.SerializeAsString(), Duration::Seconds(1),
+                             [&](io::CallEnd end, const std::string& bytes) {
+                               has_reply = end == io::CallEnd::kAnswered && reply.ParseFromString(bytes);
+                             });
+    EXPECT_TRUE(world.RunUntil([&] { return has_reply; }));
+    return reply.error();
+  };
+  EXPECT_EQ(forward(ClusterId()), pb::FORWARD_NO_LEADER);
+  EXPECT_EQ(forward(world.node(1).cluster()), pb::FORWARD_OK);
+}
+
 TEST(Stranger, WhoMeansAnotherNodeIsNotAnswered) {
   NodeWorld world;
   world.GrowTo(2);
