@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "consensus/core.h"
-#include "sim/checkers/process/port_check.h"
 #include "sim/checkers/process/status_check.h"
 #include "sim/checkers/truth/histories.h"
 
@@ -272,12 +271,18 @@ std::pair<std::optional<NodeId>, Term> Liveness::Leadership() const {
 
 void Liveness::CheckAtRest() {
   for (const NodeId id : Core()) {
-    if (!cluster_.Running(id)) continue;
-    const node::NodeStatus status = cluster_.Find(id)->status();
-    CheckStatus(id, status, cluster_.storage(id).IssuedState(), verdict_);
-    if (status.watches.open == 0 && status.watches.waiting_bytes != 0)
-      verdict_.Broken(kPortsKeepBudgets, Name(id) + " has no watch, and counts bytes of watches");
+    if (cluster_.Running(id))
+      CheckStatus(id, cluster_.Find(id)->status(), cluster_.storage(id).IssuedState(), verdict_);
   }
+}
+
+std::string Liveness::FindUnfreedWatchMemory() const {
+  for (const NodeId id : Core()) {
+    if (!cluster_.Running(id)) continue;
+    const node::WatchFigures watches = cluster_.Find(id)->status().watches;
+    if (watches.open == 0 && watches.waiting_bytes != 0) return Name(id) + " has no watch, and counts bytes of watches";
+  }
+  return "";
 }
 
 std::uint64_t Liveness::QuietMessagesMax() const {

@@ -24,7 +24,8 @@ inline constexpr Property kConverges = {
 
 inline constexpr Property kComesToRest = {
     "a healed cluster comes to rest",
-    "Without clients, the survivors keep their leader and their term, and send a bounded number of messages.",
+    "Without clients, the survivors keep their leader and their term, send a bounded number of messages, and free "
+    "the memory of ended watches.",
     "Ongaro's thesis, §4.2.3 and §9.6"};
 
 // Phase two of a run: chooses who lives on, ends the faults for them, and then wants service and agreement.
@@ -48,6 +49,8 @@ class Liveness {
   [[nodiscard]] std::uint64_t QuietMessagesMax() const;
   // Checks the figures of each survivor that are exact only at rest.
   void CheckAtRest();
+  // Describes a survivor that still holds changes for watches that have ended. Returns an empty string if none does.
+  [[nodiscard]] std::string FindUnfreedWatchMemory() const;
 
   // The machines that have to serve.
   [[nodiscard]] std::vector<NodeId> Core() const;

@@ -504,6 +504,7 @@ std::string Experiment::FindUnsettledActivity() {
   const std::uint64_t sent = cluster_.network().counts().sent;
   RunFor(kQuietCheck);
   if (!leadership.first || liveness_.Leadership() != leadership) return "the leader or the term keeps changing";
+  if (std::string unfreed = liveness_.FindUnfreedWatchMemory(); !unfreed.empty()) return unfreed;
   const bool is_quiet = cluster_.network().counts().sent - sent <= liveness_.QuietMessagesMax();
   return is_quiet ? "" : "every second has more than " + std::to_string(liveness_.QuietMessagesMax()) + " messages";
 }
