@@ -31,8 +31,12 @@ read_only = true
 STRICT = "[grpc_auth]\nstrict = true\n" + LOGINS
 SECRET = 'raft_secret = "between-nodes"\nraft_accepted_secrets = ["between-nodes"]\nraft_secret_strict = true\n'
 LIST_REQUEST = json.dumps({"forward_to_leader": 1, "body": {"ListKV": {"prefix": ""}}}).encode()  # Body of a Forward request that lists all keys.
-# A PeerService/Call request, as members send it, that forwards a transaction with one get of the key "k".
-PEER_GET = field(1, b"\x08\x01" + field(2, field(14, field(2, field(1, field(1, b"k"))))))
+
+
+def peer_get(node):
+    """Returns a PeerService/Call request, as the peers of `node` send it, that forwards a transaction with one get of the key "k"."""
+    cluster = int(json.loads(node.http("/v1/cluster/overview")[1])["cluster"])
+    return field(1, b"\x08\x01" + field(2, field(14, field(2, field(1, field(1, b"k"))))) + b"\x49" + cluster.to_bytes(8, "little"))
 
 
 def basic_auth(user):
@@ -157,7 +161,7 @@ class RaftPort(Access):
         self.assertIn(b"grpc-status: 16", self.forward(first))
         self.assertIn(b"grpc-status: 7", self.forward(first, "-H", "authorization: " + basic_auth("backup")))
         self.assertIn(b'"k"', self.forward(first, "-H", "authorization: " + basic_auth("query")))
-        self.assertIn(b"hidden-value", self.call(first.raft, "/metasrv.pb.PeerService/Call", PEER_GET))
+        self.assertIn(b"hidden-value", self.call(first.raft, "/metasrv.pb.PeerService/Call", peer_get(first)))
         self.assertIn("raft port: any caller on this machine can read keys", first.output())
         self.assertIn("Nodes 1, 2: the raft port is open", self.findings(first))
         self.assertIn("WARN: the raft port is open", first.ctl("status", *self.login_flags("backup")).stderr)
@@ -173,8 +177,8 @@ class RaftPort(Access):
         self.put(node)
         # Deliver is sent without a body. The node rejects a stream as soon as it has the headers, and curl drops a reply that arrives before curl has
         # sent the body.
-        for path, request in (("/metasrv.pb.PeerService/Call", PEER_GET), ("/metasrv.pb.PeerService/Deliver", None),
-                              ("/meta.RaftService/KvReadV1", PEER_GET)):
+        for path, request in (("/metasrv.pb.PeerService/Call", peer_get(node)), ("/metasrv.pb.PeerService/Deliver", None),
+                              ("/meta.RaftService/KvReadV1", peer_get(node))):
             self.assertIn(b"raft secret is missing", self.call(node.raft, path, request, "-H", "authorization: " + basic_auth("query")))
         self.assertIn(b"raft secret is unaccepted", self.forward(node, "-H", "x-databend-meta-raft-secret: guess"))
         self.assertIn(b'"k"', self.forward(node, "-H", "x-databend-meta-raft-secret: between-nodes"))
@@ -195,7 +199,7 @@ class RaftPort(Access):
         for name, status in ("monitoring", b"grpc-status: 16"), ("node", b"grpc-status: 0"):
             options = self.files("--http2 --cacert {ca} --cert {crt} --key {key}", name).split()
             self.assertIn(status, self.forward(node, *options, scheme="https"))
-            self.assertIn(status, self.call(node.raft, "/metasrv.pb.PeerService/Call", PEER_GET, *options, scheme="https"))
+            self.assertIn(status, self.call(node.raft, "/metasrv.pb.PeerService/Call", peer_get(node), *options, scheme="https"))
 
     def test_an_emptied_ca_file_is_not_used_and_is_a_finding_until_it_is_repaired(self):
         node = self.start(raft=self.files(RAFT_PORT))
