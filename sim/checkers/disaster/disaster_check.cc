@@ -129,7 +129,9 @@ void DisasterCheck::OnPacketArrived(const io::Packet& packet) {
   const Raft& answering = cluster_.Find(packet.from)->raft();
   if (!answering.leads() || answering.membership().Contains(packet.to) || !asker.nodes().contains(packet.to)) return;
   pb::ForwardReply reply;
-  if (reply.ParseFromString(std::string(packet.bytes)) && reply.error() == pb::FORWARD_NOT_A_MEMBER)
+  // Only the reply to a join names the leader. A registration gets the same error, but its node then asks to join.
+  if (reply.ParseFromString(std::string(packet.bytes)) && reply.error() == pb::FORWARD_NOT_A_MEMBER &&
+      reply.has_leader())
     verdict_.Broken(kRemovalIsReal, Name(packet.from) + " tells " + Name(packet.to) + ": " + reply.detail());
 }
 
