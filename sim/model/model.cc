@@ -352,6 +352,8 @@ meta::TxnOpResponse Model::Run(const meta::TxnOp& operation) {
       break;
     case meta::TxnOp::kPutSequential: *response.mutable_put() = RunPutSequential(operation.put_sequential()); break;
     case meta::TxnOp::kGet:
+    case meta::TxnOp::kPutCascadeKey:
+    case meta::TxnOp::kEnableCascade:
     case meta::TxnOp::REQUEST_NOT_SET: {
       meta::TxnGetResponse* get = response.mutable_get();
       get->set_key(operation.get().key());

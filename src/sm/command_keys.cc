@@ -42,6 +42,8 @@ void AddWritten(const meta::TxnOp& operation, KeySet::Items& items) {
       items.push_back({operation.put_sequential().sequence_key()});
       return items.push_back({operation.put_sequential().prefix(), true});
     case meta::TxnOp::kGet:
+    case meta::TxnOp::kPutCascadeKey:
+    case meta::TxnOp::kEnableCascade:
     case meta::TxnOp::REQUEST_NOT_SET: return;
   }
 }

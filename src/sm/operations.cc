@@ -102,6 +102,8 @@ std::string RunOperation(const EntryContext& entry, const meta::TxnOp& operation
     case meta::TxnOp::kDelete: return Delete(entry, operation.delete_());
     case meta::TxnOp::kPutSequential: return PutSequential(entry, operation.put_sequential());
     case meta::TxnOp::kGet:
+    case meta::TxnOp::kPutCascadeKey:
+    case meta::TxnOp::kEnableCascade:
     case meta::TxnOp::REQUEST_NOT_SET:  // reads as Get of the empty key
       return Get(entry, operation.get().key());
     case meta::TxnOp::kDeleteByPrefix:
