@@ -20,10 +20,6 @@ constexpr std::size_t kHeaderBufferBytes = std::size_t{128} << 10U;
 // The opaque data of a keepalive ping. Part of the protocol between peers.
 constexpr std::array<std::uint8_t, 8> kKeepaliveData = {'m', 'e', 't', 'a', 's', 'r', 'v', '1'};
 
-// The id of the private setting that announces keepalive pings. Without it, release 6 waits a minute for a silent
-// peer. Other receivers ignore an unknown setting (RFC 9113, §6.5.2).
-constexpr std::int32_t kKeepaliveSetting = 0xf6d5;
-
 std::string_view ViewOf(const std::uint8_t* bytes, std::size_t size) {
   return {reinterpret_cast<const char*>(bytes), size};
 }
@@ -275,7 +271,6 @@ Http2::Http2(const Http2Options& options, Http2Server* server) : impl_(std::make
                                                   {NGHTTP2_SETTINGS_MAX_FRAME_SIZE, options.frame_max}};
   if (server == nullptr) settings.push_back({NGHTTP2_SETTINGS_ENABLE_PUSH, 0});
   if (options.streams_max > 0) settings.push_back({NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, options.streams_max});
-  if (options.announces_keepalive) settings.push_back({kKeepaliveSetting, 1});
   CHECK_EQ(nghttp2_submit_settings(session, NGHTTP2_FLAG_NONE, settings.data(), settings.size()), 0);
   const auto window = static_cast<std::int32_t>(options.connection_window);
   CHECK_EQ(nghttp2_session_set_local_window_size(session, NGHTTP2_FLAG_NONE, 0, window), 0);

@@ -71,7 +71,6 @@ struct Http2Options {
   std::uint32_t stream_window = 4U << 20U;
   std::uint32_t connection_window = 64U << 20U;
   std::uint32_t frame_max = 1U << 20U;
-  bool announces_keepalive = false;  // announces keepalive pings in the first frame
 };
 
 // The protocol state of one side of an HTTP/2 connection, without any I/O: bytes in, bytes out. A thin layer over

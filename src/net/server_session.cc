@@ -34,8 +34,7 @@ void ServerSession::Receive(std::string_view bytes, Instant now) {
   if (!http2_) {
     const Http2Options http2{.streams_max = options_.streams_max,
                              .stream_window = options_.stream_window,
-                             .connection_window = options_.connection_window,
-                             .announces_keepalive = options_.announces_keepalive};
+                             .connection_window = options_.connection_window};
     http2_.emplace(http2, static_cast<Http2Server*>(this));
     if (has_announced_close_) http2_->AnnounceClose(false);
   }

@@ -39,9 +39,6 @@ struct ServerOptions {
   std::size_t frames_max = 10'000;
   std::uint32_t stream_window = Http2Options().stream_window;
   std::uint32_t connection_window = Http2Options().connection_window;
-  // Set if the port's methods use ServerCall::StartKeepalive. A client can then rely on pings without waiting for the
-  // first one.
-  bool announces_keepalive = false;
 };
 
 // The server side of one gRPC connection. It dispatches calls to `Methods`, and enforces the limits on the client.

@@ -31,7 +31,7 @@ std::string DescribeMetrics(const RaftStatus& status, const std::optional<LogId>
 }
 
 std::string DescribeOlderRelease(const std::string& peer) {
-  return peer + " runs a release before 6: upgrade all nodes to release 6 first, or stop them all and upgrade them";
+  return peer + " runs a release before 6: upgrade all nodes one release at a time, or stop them all and upgrade them";
 }
 
 }  // namespace metasrv::node

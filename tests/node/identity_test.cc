@@ -324,7 +324,7 @@ TEST(OlderRelease, ItsLeaderIsIgnoredAndTheLogSaysWhichReleaseToGoThrough) {
   older.Send(world[2].endpoint, message.SerializeAsString());
   world.loop.RunFor(Duration::Millis(100));
   EXPECT_EQ(world.node(2).raft().term(), before);
-  EXPECT_TRUE(world[2].trace.Has("node 3 runs a release before 6: upgrade all nodes to release 6 first"));
+  EXPECT_TRUE(world[2].trace.Has("node 3 runs a release before 6: upgrade all nodes one release at a time"));
 }
 
 }  // namespace

@@ -60,7 +60,7 @@ class Process final : public io::Dialer {
   const NodeId id;
   const Endpoint address;
   Endpoint resolves_to;
-  net::ServerOptions limits{.announces_keepalive = true};
+  net::ServerOptions limits;
   bool sends_slowly = false;
   bool rejects = false;
   bool holds_calls = false;

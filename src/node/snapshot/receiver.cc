@@ -92,14 +92,13 @@ void SnapshotReceiver::Open(NodeId from, const pb::SnapshotOffer& offer) {
   transfer.number = offer.transfer();
   auto staged = ParseStaging(store.Staged());
   const bool is_same = staged && SameId(staged->snapshot(), offer.snapshot());
-  if (is_same && !offer.afresh() && staged->short_hash()) {
+  if (is_same && !offer.afresh()) {
     transfer.installer = store.ResumeInstaller();
     transfer.place = std::move(*staged);
     context_.Emit({TraceKind::kSnapshotReceiveResumed, from.value(), transfer.place.next(), {}});
   } else {
     transfer.installer = store.NewInstaller();
     *transfer.place.mutable_snapshot() = offer.snapshot();
-    transfer.place.set_short_hash(true);
   }
   transfer.assembler = std::make_shared<ChunkAssembler>(transfer.place);
 }
@@ -252,7 +251,6 @@ void SnapshotReceiver::Ack() {
   ack.set_next(transfer_->place.next());
   ack.set_part_end(transfer_->part_end);
   ack.set_rows_hash(transfer_->place.rows_hash());
-  ack.set_short_hash(true);
   ack.set_installed(transfer_->stage == Stage::kInstalled);
   ack.set_refused(transfer_->stage == Stage::kUseless);
   ack.set_damaged(transfer_->damaged);

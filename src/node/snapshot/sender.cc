@@ -176,7 +176,6 @@ void SnapshotSender::Offer() {
   offer.set_transfer(transfer.number);
   *offer.mutable_snapshot() = transfer.pin->id();
   offer.set_afresh(transfer.afresh);
-  offer.set_short_hash(true);
   peers_.Send(transfer.to, offer);
 }
 

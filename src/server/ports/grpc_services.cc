@@ -25,11 +25,6 @@ meta::Diagnosis ToMessage(const Diagnosis& found, const Site& site) {
   return diagnosis;
 }
 
-GrpcPortOptions WithKeepalive(GrpcPortOptions port) {
-  port.session.announces_keepalive = true;
-  return port;
-}
-
 }  // namespace
 
 GrpcServices::GrpcServices(const ServerOptions& options, Platform& platform, node::Node& node, access::Gate& gate,
@@ -60,7 +55,7 @@ GrpcServices::GrpcServices(const ServerOptions& options, Platform& platform, nod
       raft_api_(context_, options.client_limits.requests),
       top_(telemetry.calls().tracker(), node, peers.transport(), platform.loop(), platform.clock()),
       client_(options.client_port, telemetry.refusals()),
-      raft_(WithKeepalive(options.raft_port), telemetry.refusals()) {
+      raft_(options.raft_port, telemetry.refusals()) {
   meta_api_.AddTo(client_.methods);
   reflection_.AddTo(client_.methods);
   gate.Guard(access::Port::kClient, client_.methods);
