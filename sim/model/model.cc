@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sim/model/cascades.h"
+
 namespace metasrv::sim {
 namespace {
 
@@ -90,7 +92,8 @@ bool SameRecord(const std::optional<meta::SeqV>& a, const std::optional<meta::Se
   return a->seq() == b->seq() && a->data() == b->data() && a->has_meta() == b->has_meta() &&
          a->meta().has_expire_at() == b->meta().has_expire_at() && a->meta().expire_at() == b->meta().expire_at() &&
          a->meta().has_proposed_at_ms() == b->meta().has_proposed_at_ms() &&
-         a->meta().proposed_at_ms() == b->meta().proposed_at_ms();
+         a->meta().proposed_at_ms() == b->meta().proposed_at_ms() && OwnIdOf(a) == OwnIdOf(b) &&
+         OwnerIdOf(a) == OwnerIdOf(b);
 }
 
 Model::Model(ModelState state) : state_(std::move(state)) {
@@ -155,10 +158,11 @@ void Model::Run(const pb::Command& command) {
   }
 }
 
+// A sweep only deletes, so taking the first row each time equals fixing the list and skipping what a cascade has taken.
 void Model::Sweep() {
   while (!expiring_.empty() && std::get<0>(*expiring_.begin()) < time_ms_) {
     const std::string key = std::get<2>(*expiring_.begin());
-    Set(key, std::nullopt);
+    Write(key, std::nullopt);
   }
 }
 
@@ -202,20 +206,34 @@ void Model::Set(const std::string& key, std::optional<meta::SeqV> record) {
   if (before || record) step_.changes.push_back({key, std::move(before), std::move(record)});
 }
 
+std::vector<std::string> Model::KeysUnder(const std::string& prefix, std::size_t limit) const {
+  std::vector<std::string> keys;
+  for (auto it = state_.records.lower_bound(prefix);
+       it != state_.records.end() && it->first.starts_with(prefix) && keys.size() < limit; ++it) {
+    keys.push_back(it->first);
+  }
+  return keys;
+}
+
 std::optional<std::uint64_t> Model::Expiry(std::optional<std::uint64_t> at, std::optional<std::uint64_t> ttl) const {
   if (!ttl) return at;
   return *ttl > kNever - time_ms_ ? kNever : time_ms_ + *ttl;
 }
 
-Model::Upserted Model::Store(const std::string& key, std::string data, std::optional<std::uint64_t> expire_at) {
+Model::Upserted Model::Store(const std::string& key, std::string data, std::optional<std::uint64_t> expire_at,
+                             const NewIds& ids) {
   Upserted outcome{Find(key), std::nullopt};
   meta::SeqV record;
   record.set_seq(++state_.last_seq);
   record.set_data(std::move(data));
   if (expire_at) record.mutable_meta()->set_expire_at(*expire_at);
   record.mutable_meta()->set_proposed_at_ms(time_ms_);
+  if (const auto id = ids.becomes_owner ? record.seq() : OwnIdOf(outcome.prev))
+    record.mutable_meta()->set_cascade_id(*id);
+  if (const auto id = ids.owner_id ? ids.owner_id : OwnerIdOf(outcome.prev))
+    record.mutable_meta()->set_owner_cascade_id(*id);
   if (ModelExpiryMillis(record) >= time_ms_) outcome.result = record;
-  Set(key, outcome.result);
+  Write(key, outcome.result);
   return outcome;
 }
 
@@ -232,7 +250,7 @@ void Model::ApplyUpsert(const pb::UpsertKv& request) {
   } else if (matches && request.value().has_as_is() && outcome.prev) {
     outcome = Store(request.key(), outcome.prev->data(), expire_at);
   } else if (matches && request.value().has_delete_() && outcome.prev) {
-    Set(request.key(), std::nullopt);
+    Write(request.key(), std::nullopt);
     outcome.result.reset();
   }
   pb::UpsertReply* reply = step_.reply.mutable_kv();
@@ -339,7 +357,7 @@ meta::TxnOpResponse Model::Run(const meta::TxnOp& operation) {
       *response.mutable_put() =
           RunPut({put.key(), put.value(), Optional(put, &Request::has_expire_at, &Request::expire_at),
                   Optional(put, &Request::has_ttl_ms, &Request::ttl_ms),
-                  Optional(put, &Request::has_match_seq, &Request::match_seq)});
+                  Optional(put, &Request::has_match_seq, &Request::match_seq), std::nullopt});
       break;
     }
     case meta::TxnOp::kDelete: *response.mutable_delete_() = RunDelete(operation.delete_()); break;
@@ -351,9 +369,11 @@ meta::TxnOpResponse Model::Run(const meta::TxnOp& operation) {
       *response.mutable_fetch_increase_u64() = RunFetchIncrease(operation.fetch_increase_u64());
       break;
     case meta::TxnOp::kPutSequential: *response.mutable_put() = RunPutSequential(operation.put_sequential()); break;
-    case meta::TxnOp::kGet:
-    case meta::TxnOp::kPutCascadeKey:
+    case meta::TxnOp::kPutCascadeKey: *response.mutable_put() = RunPutCascadeKey(operation.put_cascade_key()); break;
     case meta::TxnOp::kEnableCascade:
+      *response.mutable_put() = RunEnableCascade(operation.enable_cascade().owner());
+      break;
+    case meta::TxnOp::kGet:
     case meta::TxnOp::REQUEST_NOT_SET: {
       meta::TxnGetResponse* get = response.mutable_get();
       get->set_key(operation.get().key());
@@ -369,7 +389,7 @@ meta::TxnPutResponse Model::RunPut(const Put& put) {
   response.set_key(put.key);
   Upserted outcome{Find(put.key), Find(put.key)};
   if (!put.match_seq || *put.match_seq == SeqOf(put.key)) {
-    outcome = Store(put.key, put.value, Expiry(put.expire_at, put.ttl_ms));
+    outcome = Store(put.key, put.value, Expiry(put.expire_at, put.ttl_ms), {false, put.owner_id});
   }
   if (outcome.prev) *response.mutable_prev_value() = *outcome.prev;
   if (outcome.result) *response.mutable_current() = *outcome.result;
@@ -383,17 +403,13 @@ meta::TxnDeleteResponse Model::RunDelete(const meta::TxnDeleteRequest& request) 
   const bool matches = !request.has_match_seq() || request.match_seq() == SeqOf(request.key());
   if (before) *response.mutable_prev_value() = *before;
   response.set_success(before && matches);
-  if (response.success()) Set(request.key(), std::nullopt);
+  if (response.success()) Write(request.key(), std::nullopt);
   return response;
 }
 
 meta::TxnDeleteByPrefixResponse Model::RunDeleteByPrefix(const std::string& prefix) {
-  std::vector<std::string> doomed;
-  for (auto it = state_.records.lower_bound(prefix); it != state_.records.end() && it->first.starts_with(prefix);
-       ++it) {
-    doomed.push_back(it->first);
-  }
-  for (const std::string& key : doomed) Set(key, std::nullopt);
+  const std::vector<std::string> doomed = KeysUnder(prefix);
+  for (const std::string& key : doomed) Write(key, std::nullopt);
   meta::TxnDeleteByPrefixResponse response;
   response.set_prefix(prefix);
   response.set_count(static_cast<std::uint32_t>(doomed.size()));
@@ -401,16 +417,12 @@ meta::TxnDeleteByPrefixResponse Model::RunDeleteByPrefix(const std::string& pref
 }
 
 meta::DeleteFirstResponse Model::RunDeleteFirst(const meta::DeleteFirst& request) {
+  const std::vector<std::string> doomed = KeysUnder(request.prefix(), request.limit());
+  for (const std::string& key : doomed) Write(key, std::nullopt);
   meta::DeleteFirstResponse response;
   response.set_prefix(request.prefix());
-  for (auto it = state_.records.lower_bound(request.prefix());
-       it != state_.records.end() && it->first.starts_with(request.prefix());
-       it = state_.records.lower_bound(request.prefix())) {
-    response.set_more(response.count() == request.limit());
-    if (response.more()) break;
-    Set(std::string(it->first), std::nullopt);
-    response.set_count(response.count() + 1);
-  }
+  response.set_count(static_cast<std::uint32_t>(doomed.size()));
+  response.set_more(!KeysUnder(request.prefix(), 1).empty());
   return response;
 }
 
@@ -435,14 +447,17 @@ meta::FetchIncreaseU64Response Model::RunFetchIncrease(const meta::FetchIncrease
 }
 
 meta::TxnPutResponse Model::RunPutSequential(const meta::PutSequential& request) {
+  // The owner is judged before the counter rises, because the counter may be the owner.
+  const auto owner_id = request.has_owner() ? IdOfUsableOwner(request.owner()) : std::nullopt;
+  if (request.has_owner() && !owner_id) return {};
   meta::FetchIncreaseU64 counter;
   counter.set_key(request.sequence_key());
   counter.set_delta(1);
-  const std::uint64_t number = RunFetchIncrease(counter).before();
+  const std::string key = request.prefix() + SequenceText(RunFetchIncrease(counter).before());
+  if (owner_id && key == request.owner().key()) return Unchanged(key);
   using Request = meta::PutSequential;
-  return RunPut({request.prefix() + SequenceText(number), request.value(),
-                 Optional(request, &Request::has_expires_at_ms, &Request::expires_at_ms),
-                 Optional(request, &Request::has_ttl_ms, &Request::ttl_ms), std::nullopt});
+  return RunPut({key, request.value(), Optional(request, &Request::has_expires_at_ms, &Request::expires_at_ms),
+                 Optional(request, &Request::has_ttl_ms, &Request::ttl_ms), std::nullopt, owner_id});
 }
 
 }  // namespace metasrv::sim

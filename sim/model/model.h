@@ -47,8 +47,8 @@ struct ModelState {
   std::set<std::string> features;
 };
 
-// The key-value semantics (kv-semantics.md §1-§10) once more, as literally as possible and sharing no code with src/sm:
-// the reference for the tests of src/sm, and for every reply and every read of a simulated run.
+// The key-value semantics (kv-semantics.md §1-§10, and cascades) once more, as literally as possible and sharing no
+// code with src/sm: the reference for the tests of src/sm, and for every reply and every read of a simulated run.
 class Model {
  public:
   Model() = default;
@@ -77,6 +77,12 @@ class Model {
     std::optional<std::uint64_t> expire_at;
     std::optional<std::uint64_t> ttl_ms;
     std::optional<std::uint64_t> match_seq;
+    std::optional<std::uint64_t> owner_id;  // The id to which the put binds the key.
+  };
+  // The ids that a write sets. The new record inherits the others.
+  struct NewIds {
+    bool becomes_owner;
+    std::optional<std::uint64_t> owner_id;
   };
 
   // A write that its client named.
@@ -90,11 +96,14 @@ class Model {
   void Sweep();
   void Run(const pb::Command& command);
   [[nodiscard]] const Known* FindKnown(const std::string& request_id) const;
+  // Changes one record and nothing else.
   void Set(const std::string& key, std::optional<meta::SeqV> record);
+  [[nodiscard]] std::vector<std::string> KeysUnder(const std::string& prefix, std::size_t limit = SIZE_MAX) const;
   [[nodiscard]] std::optional<meta::SeqV> Find(const std::string& key) const;
   [[nodiscard]] std::uint64_t SeqOf(const std::string& key) const;
   // Gives `data` a new sequence number and stores it, unless it is expired on arrival.
-  Upserted Store(const std::string& key, std::string data, std::optional<std::uint64_t> expire_at);
+  Upserted Store(const std::string& key, std::string data, std::optional<std::uint64_t> expire_at,
+                 const NewIds& ids = {false, std::nullopt});
   [[nodiscard]] std::optional<std::uint64_t> Expiry(std::optional<std::uint64_t> at,
                                                     std::optional<std::uint64_t> ttl) const;
 
@@ -117,6 +126,16 @@ class Model {
   meta::FetchIncreaseU64Response RunFetchIncrease(const meta::FetchIncreaseU64& request);
   meta::TxnPutResponse RunPutSequential(const meta::PutSequential& request);
 
+  // model_cascades.cc
+  // Changes a record, moves its link, and ends its cascade if it is gone.
+  void Write(const std::string& key, const std::optional<meta::SeqV>& record);
+  void EndCascade(std::uint64_t first_id);
+  [[nodiscard]] std::optional<std::uint64_t> IdOfUsableOwner(const meta::KeyLookup& owner) const;
+  // Returns the response of an operation on `key` that does nothing.
+  [[nodiscard]] meta::TxnPutResponse Unchanged(const std::string& key) const;
+  meta::TxnPutResponse RunEnableCascade(const meta::KeyLookup& owner);
+  meta::TxnPutResponse RunPutCascadeKey(const meta::PutCascadeKey& request);
+
   ModelState state_;
   std::set<std::tuple<std::uint64_t, std::uint64_t, std::string>> expiring_;  // (ms, seq, key)
   std::uint64_t time_ms_ = 0;
@@ -136,7 +155,7 @@ class Model {
 // The record is visible to a read whose clock shows `now_ms`.
 [[nodiscard]] bool ModelVisible(const meta::SeqV& record, std::uint64_t now_ms);
 
-// The same sequence number, data, expiry and proposal time.
+// The same sequence number, data, expiry, proposal time and cascade ids.
 [[nodiscard]] bool SameRecord(const std::optional<meta::SeqV>& a, const std::optional<meta::SeqV>& b);
 [[nodiscard]] inline std::string RecordText(const std::optional<meta::SeqV>& record) {
   return record ? record->ShortDebugString() : "none";
