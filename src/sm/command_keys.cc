@@ -2,6 +2,7 @@
 
 #include <tuple>
 
+#include "sm/later_operations.h"
 #include "sm/operation_traits.h"
 
 namespace metasrv::sm {
@@ -32,6 +33,8 @@ void AddKeys(const meta::TxnOp& operation, Keys& keys) {
 }
 
 void AddWritten(const meta::TxnOp& operation, KeySet::Items& items) {
+  // Later deletions and expiries may then take along keys that their own entries do not name.
+  if (IsCascadeOperation(operation)) return items.push_back({"", true});
   switch (operation.request_case()) {
     case meta::TxnOp::kPut: return items.push_back({operation.put().key()});
     case meta::TxnOp::kDelete: return items.push_back({operation.delete_().key()});
@@ -41,9 +44,9 @@ void AddWritten(const meta::TxnOp& operation, KeySet::Items& items) {
     case meta::TxnOp::kPutSequential:
       items.push_back({operation.put_sequential().sequence_key()});
       return items.push_back({operation.put_sequential().prefix(), true});
-    case meta::TxnOp::kGet:
     case meta::TxnOp::kPutCascadeKey:
     case meta::TxnOp::kEnableCascade:
+    case meta::TxnOp::kGet:
     case meta::TxnOp::REQUEST_NOT_SET: return;
   }
 }

@@ -13,7 +13,8 @@ namespace metasrv::sm {
 // Adds the keys that `command` looks up by name. The views point into `command`, and may repeat.
 void AddNamedKeys(const pb::Command& command, std::vector<std::string_view>& keys);
 
-// Adds every key whose record `command` may change. Records that merely expire are not included.
+// Adds every key whose record `command` may change in a state without cascade ids. Records that merely expire are not
+// included. A cascade operation counts as writing all keys.
 void AddWrittenKeys(const pb::Command& command, KeySet::Items& items);
 
 }  // namespace metasrv::sm

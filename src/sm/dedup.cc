@@ -6,6 +6,7 @@
 #include "common/check.h"
 #include "sm/knobs.h"
 #include "sm/layout.h"
+#include "sm/overlay.h"
 #include "sm/row_codec.h"
 
 namespace metasrv::sm {

@@ -8,10 +8,11 @@
 
 #include "log.pb.h"
 #include "sm/knobs.h"
-#include "sm/overlay.h"
 #include "sm/store.h"
 
 namespace metasrv::sm {
+
+class Overlay;
 
 inline constexpr std::size_t kRequestIdBytesMax = 64;
 inline constexpr std::uint64_t kKnownRequestCharge = 256;

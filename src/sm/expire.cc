@@ -4,6 +4,9 @@
 #include <string_view>
 #include <vector>
 
+#include "sm/bulk/mass_deletion.h"
+#include "sm/cascade.h"
+
 namespace metasrv::sm {
 namespace {
 
@@ -15,14 +18,14 @@ bool Names(const ExpireEntry& row, const SharedRecord& record) {
 }  // namespace
 
 void SweepExpired(const EntryContext& entry) {
-  entry.state.SweepInBulk(entry.time_ms);
+  if (entry.state.bulk() != nullptr) return SweepInBulk(entry.state, entry.time_ms);
   const std::vector<ExpireEntry> rows = entry.state.TakeExpiring(entry.time_ms);
   std::vector<std::string_view> keys(rows.size());
   std::ranges::transform(rows, keys.begin(), &ExpireEntry::key);
   entry.state.Preload(keys);
   for (const ExpireEntry& row : rows) {
     if (entry.state.meter().is_exhausted()) return;
-    if (Names(row, entry.state.FindRecord(row.key))) entry.state.ReplaceRecord(row.key, nullptr);
+    if (Names(row, entry.state.FindRecord(row.key))) DeleteAndCascade(entry.state, row.key);
   }
 }
 

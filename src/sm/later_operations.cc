@@ -4,46 +4,35 @@
 #include "sm/operation_traits.h"
 
 namespace metasrv::sm {
+namespace {
 
-std::vector<std::string> LaterOperations() {
-  std::vector<std::string> names;
-  const auto* type = meta::TxnOp::descriptor();
-  for (int i = 0; i < type->field_count(); ++i) {
-    if (type->field(i)->number() >= kFirstLaterFieldNumber) names.push_back(type->field(i)->name());
-  }
-  return names;
-}
+constexpr std::string_view kDeleteFirstFeature = "delete_first";
+
+}  // namespace
+
+std::vector<std::string> LaterOperations() { return {std::string(kCascadeFeature), std::string(kDeleteFirstFeature)}; }
 
 std::optional<std::string> DisabledOperationError(const pb::Command& command, const Reader& state) {
-  std::string missing;
-  const bool waits = AnyOperation(command, [&](const meta::TxnOp& operation) {
-    if (!IsLaterOperation(operation)) return false;
-    missing = meta::TxnOp::descriptor()->FindFieldByNumber(operation.request_case())->name();
-    return !state.Get(FeatureRow(missing)).has_value();
-  });
-  if (!waits) return std::nullopt;
-  return "the operation `" + missing +
-         "` is off, since nodes of earlier versions lack it: upgrade all nodes, then run " +
-         "`databend-metactl set-feature --feature " + missing + " --enable true` at the leader";
+  const auto lacks = [&](std::string_view feature, const auto& needs_it) {
+    return AnyOperation(command, needs_it) && !state.Get(FeatureRow(feature));
+  };
+  if (lacks(kCascadeFeature, IsCascadeOperation)) {
+    return "cascade operations need the state-machine feature `cascade_key`, which is off; enable it with the admin "
+           "API `/v1/features/set?feature=cascade_key&enable=true` after every node runs a version that has it";
+  }
+  if (lacks(kDeleteFirstFeature, [](const meta::TxnOp& operation) { return operation.has_delete_first(); })) {
+    return "the operation `delete_first` is off, since nodes of earlier versions lack it: upgrade all nodes, then run "
+           "`databend-metactl set-feature --feature delete_first --enable true` at the leader";
+  }
+  return std::nullopt;
 }
 
-void ClearLaterOperations(pb::Command& command) {
-  if (!AnyOperation(command, IsLaterOperation)) return;
-  const auto forget = [](auto& operations) {
-    for (meta::TxnOp& operation : operations) {
-      if (IsLaterOperation(operation)) operation.Clear();
-    }
-  };
-  if (command.has_kv_transaction()) {
-    for (pb::KvTxnBranch& branch : *command.mutable_kv_transaction()->mutable_branches()) {
-      forget(*branch.mutable_operations());
-    }
-    return;
-  }
-  meta::TxnRequest& txn = *command.mutable_transaction();
-  forget(*txn.mutable_if_then());
-  forget(*txn.mutable_else_then());
-  for (meta::ConditionalOperation& branch : *txn.mutable_operations()) forget(*branch.mutable_operations());
+void ClearOperations(pb::Command& command, bool (*is_unknown)(const meta::TxnOp&)) {
+  if (!AnyOperation(command, is_unknown)) return;
+  ChangeOperations(command, [is_unknown](meta::TxnOp& operation) {
+    if (!is_unknown(operation)) return;
+    operation.has_put_sequential() ? operation.mutable_put_sequential()->clear_owner() : operation.Clear();
+  });
 }
 
 }  // namespace metasrv::sm

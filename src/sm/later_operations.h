@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "log.pb.h"
@@ -9,27 +10,29 @@
 
 namespace metasrv::sm {
 
-// A "later operation" is a transaction operation that the first release does not have. Its field in meta::TxnOp is
-// numbered from kFirstLaterFieldNumber on, which upstream is unlikely to reach. An older version skips an unknown
-// field, and would diverge from its peers. Three rules prevent this:
+// A "later operation" is a transaction operation that the first release does not have. An older release skips its
+// unknown field, and would diverge from its peers. Three rules prevent this:
 //
-// - A feature with the operation's name (kv-semantics.md §9) stays off until an operator confirms that all nodes
-//   support it.
-// - An entry with such an operation is a pb::LaterCommand, at which an older version stops instead of diverging.
-// - In any other entry, an older version treats the operation as empty, so every version does the same.
-inline constexpr int kFirstLaterFieldNumber = 1000;
+// - The operation's feature (kv-semantics.md §9) stays off until all nodes support it and an operator switches it on.
+// - An entry with such an operation is a pb::LaterCommand, in a field at which an older release stops.
+// - In any other entry, an older release treats the operation as empty, so every release does the same.
+inline constexpr std::string_view kCascadeFeature = "cascade_key";
 
-[[nodiscard]] inline bool IsLaterOperation(const meta::TxnOp& operation) {
-  return operation.request_case() >= kFirstLaterFieldNumber;
+[[nodiscard]] inline bool IsCascadeOperation(const meta::TxnOp& operation) {
+  return operation.has_enable_cascade() || operation.has_put_cascade_key() || operation.put_sequential().has_owner();
 }
 
-// Returns the names of the later operations.
+[[nodiscard]] inline bool IsLaterOperation(const meta::TxnOp& operation) {
+  return operation.has_delete_first() || IsCascadeOperation(operation);
+}
+
+// Returns the names of the features that later operations need.
 [[nodiscard]] std::vector<std::string> LaterOperations();
 
 // Returns an error text with the remedy if `command` uses an operation whose feature is off, and nullopt otherwise.
 [[nodiscard]] std::optional<std::string> DisabledOperationError(const pb::Command& command, const Reader& state);
 
-// Replaces each later operation in `command` by an empty operation, which is how an older version reads it.
-void ClearLaterOperations(pb::Command& command);
+// Rewrites each operation for which `is_unknown` holds as a release without it reads it.
+void ClearOperations(pb::Command& command, bool (*is_unknown)(const meta::TxnOp&));
 
 }  // namespace metasrv::sm

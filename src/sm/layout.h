@@ -23,7 +23,8 @@ namespace metasrv::sm {
 //   's' "time"                       -> decimal text      newest time of an applied entry, ms; not part of a backup
 //   's' "hash"                       -> decimal text      the state hash (state_hash.h); not part of a backup
 //   's' "counts"                     -> decimal texts     the state hash, and how many rows of 'k' and 'e' there are at
-//                                                        that hash (state_hash.h); not part of a backup
+//                                                        that hash; marks a state with cascades (state_hash.h); not
+//                                                        part of a backup
 //   's' "requests"                   -> pb.RequestPlaces  the places in use; not part of a backup
 //   's' "oldexpiries"                -> decimal text      greatest seq of an expiry row whose value a backup gave the
 //                                                        seq 1 instead of the row's own; absent when there is none

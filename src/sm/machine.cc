@@ -1,6 +1,7 @@
 #include "sm/machine.h"
 
 #include <algorithm>
+#include <array>
 #include <string>
 #include <utility>
 
@@ -110,6 +111,14 @@ void TrackRemovals(const pb::Command& command, LogIndex index, std::shared_ptr<c
 }
 
 }  // namespace
+
+// What an attempt needs only while it runs.
+struct Machine::Scratch {
+  std::optional<Overlay> state;
+  // The arena holds the present entry's command. A small command fits into its first block, and allocates no other.
+  alignas(std::max_align_t) std::array<char, 2048> first_block;
+  google::protobuf::Arena arena{first_block.data(), first_block.size()};
+};
 
 Machine::Machine(Store& store) : store_(store) { Reload(); }
 

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -21,12 +20,15 @@
 #include "sm/dedup.h"
 #include "sm/epochs.h"
 #include "sm/knobs.h"
-#include "sm/overlay.h"
 #include "sm/reply_budget.h"
+#include "sm/state_hash.h"
 #include "sm/store.h"
 #include "sm/work_meter.h"
 
 namespace metasrv::sm {
+
+class BulkEntry;
+class Overlay;
 
 // One committed log entry as the state machine sees it. Exactly one of the three: a serialized pb::Command, a
 // membership, or neither (blank).
@@ -111,13 +113,7 @@ class Machine {
     std::vector<Applied> applied = {};
     WriteBatch changes = {};
   };
-  // What an attempt needs only while it runs.
-  struct Scratch {
-    std::optional<Overlay> state;
-    // The arena holds the present entry's command. A small command fits into its first block, and allocates no other.
-    alignas(std::max_align_t) std::array<char, 2048> first_block;
-    google::protobuf::Arena arena{first_block.data(), first_block.size()};
-  };
+  struct Scratch;
   // `facts` are those of `stored`. `bulk`: see Overlay.
   [[nodiscard]] static Outcome Run(const Reader& stored, const Facts& facts, std::span<const LogEntry> entries,
                                    WorkMeter& meter, Scratch& scratch, BulkEntry* bulk = nullptr);

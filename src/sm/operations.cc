@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/parse.h"
+#include "sm/cascade.h"
 #include "sm/message_writer.h"
 #include "sm/row_codec.h"
 
@@ -53,12 +54,12 @@ std::string Delete(const EntryContext& entry, const meta::TxnDeleteRequest& requ
 void DeleteByPrefix(const EntryContext& entry, const meta::TxnDeleteByPrefixRequest& request,
                     meta::TxnDeleteByPrefixResponse& response) {
   response.set_prefix(request.prefix());
-  response.set_count(static_cast<std::uint32_t>(entry.state.DeleteKeys(request.prefix())));
+  response.set_count(static_cast<std::uint32_t>(DeleteKeys(entry.state, request.prefix())));
 }
 
 void DeleteFirst(const EntryContext& entry, const meta::DeleteFirst& request, meta::DeleteFirstResponse& response) {
   response.set_prefix(request.prefix());
-  response.set_count(static_cast<std::uint32_t>(entry.state.DeleteKeys(request.prefix(), request.limit())));
+  response.set_count(static_cast<std::uint32_t>(DeleteKeys(entry.state, request.prefix(), request.limit())));
   response.set_more(entry.state.CountKeys(request.prefix(), 1) > 0);
 }
 
@@ -80,17 +81,49 @@ void FetchIncrease(const EntryContext& entry, const meta::FetchIncreaseU64& requ
   response.set_after(after);
 }
 
+// An operation that does nothing answers with the present record as both the old and the new one.
+std::string UnchangedResponse(const EntryContext& entry, std::string_view key) {
+  const SharedRecord& current = entry.state.FindRecord(key);
+  return PutResponse(entry, key, {current, current});
+}
+
+// Returns the id to which an operation may bind its key, or nullopt if `owner` is no owner or does not match.
+std::optional<std::uint64_t> UsableId(const EntryContext& entry, const meta::KeyLookup& owner) {
+  if (owner.key().empty()) return std::nullopt;
+  const SharedRecord& record = entry.state.FindRecord(owner.key());
+  return record != nullptr && MatchOr(owner, Match::Any()).Holds(record->seq()) ? record->ids().own : std::nullopt;
+}
+
+std::string EnableCascade(const EntryContext& entry, const meta::KeyLookup& owner) {
+  if (owner.key().empty()) return UnchangedResponse(entry, owner.key());
+  return PutResponse(entry, owner.key(), MakeOwner(entry, owner.key(), MatchOr(owner, Match::Any())));
+}
+
+std::string PutCascadeKey(const EntryContext& entry, const meta::PutCascadeKey& request) {
+  const std::string& key = request.target().key();
+  const auto id = key.empty() || key == request.owner().key() ? std::nullopt : UsableId(entry, request.owner());
+  if (!id) return UnchangedResponse(entry, key);
+  RequestedExpiry expiry;
+  if (request.meta().has_expire_at()) expiry.expire_at = request.meta().expire_at();
+  if (request.meta().has_ttl_ms()) expiry.ttl_ms = request.meta().ttl_ms();
+  const Match match = MatchOr(request.target(), Match::Any());
+  return PutResponse(entry, key, UpdateRecord(entry, key, match, request.value(), expiry, id));
+}
+
 std::string PutSequential(const EntryContext& entry, const meta::PutSequential& request) {
+  const auto id = request.has_owner() ? UsableId(entry, request.owner()) : std::nullopt;
+  if (request.has_owner() && !id) return PutResponse(entry, "", {});
   meta::FetchIncreaseU64 step;
   step.set_key(request.sequence_key());
   step.set_delta(1);
   meta::FetchIncreaseU64Response counter;
   FetchIncrease(entry, step, counter);
   const std::string key = request.prefix() + SequentialSuffix(counter.before());
+  if (id && key == request.owner().key()) return UnchangedResponse(entry, key);
   RequestedExpiry expiry;
   if (request.has_expires_at_ms()) expiry.expire_at = request.expires_at_ms();
   if (request.has_ttl_ms()) expiry.ttl_ms = request.ttl_ms();
-  return PutResponse(entry, key, UpdateRecord(entry, key, Match::Any(), request.value(), expiry));
+  return PutResponse(entry, key, UpdateRecord(entry, key, Match::Any(), request.value(), expiry, id));
 }
 
 }  // namespace
@@ -101,9 +134,9 @@ std::string RunOperation(const EntryContext& entry, const meta::TxnOp& operation
     case meta::TxnOp::kPut: return Put(entry, operation.put());
     case meta::TxnOp::kDelete: return Delete(entry, operation.delete_());
     case meta::TxnOp::kPutSequential: return PutSequential(entry, operation.put_sequential());
+    case meta::TxnOp::kPutCascadeKey: return PutCascadeKey(entry, operation.put_cascade_key());
+    case meta::TxnOp::kEnableCascade: return EnableCascade(entry, operation.enable_cascade().owner());
     case meta::TxnOp::kGet:
-    case meta::TxnOp::kPutCascadeKey:
-    case meta::TxnOp::kEnableCascade:
     case meta::TxnOp::REQUEST_NOT_SET:  // reads as Get of the empty key
       return Get(entry, operation.get().key());
     case meta::TxnOp::kDeleteByPrefix:

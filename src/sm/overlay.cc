@@ -25,7 +25,10 @@ Overlay::Overlay(const Reader& store, WorkMeter& meter, std::uint64_t last_seq, 
     : store_(store), meter_(meter), bulk_(bulk), last_seq_(last_seq), expire_floor_ms_(expire_floor_ms) {}
 
 Overlay::CachedRecord Overlay::Stored(std::string_view row, std::string_view value) {
-  return {.record = std::make_shared<const Record>(value), .in_store = true, .stored_hash = RowHash(row, value)};
+  return {.record = std::make_shared<const Record>(value),
+          .in_store = true,
+          .stored_has_ids = ParseCascadeIds(value).any(),
+          .stored_hash = RowHash(row, value)};
 }
 
 void Overlay::Preload(std::span<const std::string_view> keys) {
@@ -54,6 +57,7 @@ void Overlay::Preload(std::span<const std::string_view> keys) {
 }
 
 Overlay::Records::iterator Overlay::Load(std::string_view key) {
+  if (last_loaded_ && ((*last_loaded_)->first != key || loaded_after_ != bulk_->log()->count())) EvictUnchanged();
   const auto has_key = [&](Records::iterator record) { return record != records_.end() && record->first == key; };
   if (next_preloaded_ < preloaded_.size() && has_key(preloaded_[next_preloaded_])) {
     return last_used_ = preloaded_[next_preloaded_++];
@@ -65,16 +69,18 @@ Overlay::Records::iterator Overlay::Load(std::string_view key) {
   const auto stored = store_.Get(row);
   place = records_.emplace_hint(place, std::string(key), stored ? Stored(row, *stored) : CachedRecord());
   if (bulk_ != nullptr) {
-    EvictUnchanged();
     last_loaded_ = place;
+    loaded_after_ = bulk_->log()->count();
   }
   return last_used_ = place;
 }
 
+// A bulk entry caches a record that it has only read until the next change, because a mass deletion may remove it.
 void Overlay::EvictUnchanged() {
+  if (!last_loaded_) return;
   last_used_ = records_.end();
-  const auto loaded = std::exchange(last_loaded_, std::nullopt);
-  if (loaded && !(*loaded)->second.changed) records_.erase(*loaded);
+  if (!(*last_loaded_)->second.changed) records_.erase(*last_loaded_);
+  last_loaded_.reset();
 }
 
 // The caller may compare or copy the value, so each use is charged.
@@ -102,38 +108,25 @@ void Overlay::NoteChange(Change change, bool before_is_stored) {
   meter_.Charge(kRowsPerChange, 0);
   if (bulk_ == nullptr) return changes_.push_back(std::move(change));
   if (!before_is_stored) return bulk_->log()->Add(std::move(change));
+  bulk_->survivors().HandToOverlay(RecordRow(change.key));
   bulk_->log()->Add(ChangeLog::StoredChange{std::move(change.key), std::move(change.after)});
 }
 
-std::uint64_t Overlay::DeleteKeys(std::string_view prefix, std::uint64_t max) {
-  if (bulk_ != nullptr) return DeleteKeysInBulk(prefix, max);
-  const std::vector<std::string> keys = LoadKeys(prefix, max);
-  for (const std::string& key : keys) {
-    if (meter_.is_exhausted()) break;
-    ReplaceRecord(key, nullptr);
-  }
-  return keys.size();
+bool Overlay::IsChanged(std::string_view key) const {
+  const auto own = records_.find(key);
+  return own != records_.end() && own->second.changed;
 }
 
-// The keys that the command has written so far split the range of the stored ones.
-std::uint64_t Overlay::DeleteKeysInBulk(std::string_view prefix, std::uint64_t max) {
+std::optional<std::string_view> Overlay::FirstChangedKey(std::string_view lower) const {
+  const auto own = std::find_if(records_.lower_bound(lower), records_.end(),
+                                [](const auto& cached) { return cached.second.changed; });
+  return own == records_.end() ? std::nullopt : std::optional<std::string_view>(own->first);
+}
+
+void Overlay::VisitKeys(std::string_view prefix, std::string_view first, const KeyVisitor& visit) {
   EvictUnchanged();
-  std::uint64_t count = 0;
-  std::string lower = RecordRow(prefix);
-  const std::string upper = PrefixEnd(lower);
-  for (auto own = records_.lower_bound(prefix); own != records_.end() && own->first.starts_with(prefix); ++own) {
-    const std::string row = RecordRow(own->first);
-    count += bulk_->Erase({std::exchange(lower, row + '\0'), row}, max - count);
-    if (count == max || meter_.is_exhausted()) return count;
-    if (ReplaceRecord(own->first, nullptr) != nullptr) ++count;
-  }
-  return count + bulk_->Erase({lower, upper}, max - count);
-}
-
-void Overlay::VisitKeys(std::string_view prefix, const KeyVisitor& visit) const {
-  const std::string lower = RecordRow(prefix);
-  const auto rows = store_.Scan(lower, PrefixEnd(lower));
-  auto cached = records_.lower_bound(prefix);
+  const auto rows = store_.Scan(RecordRow(first), PrefixEnd(RecordRow(prefix)));
+  auto cached = records_.lower_bound(first);
   while (!meter_.is_exhausted()) {
     const bool more_cached = cached != records_.end() && cached->first.starts_with(prefix);
     if (!rows->Valid() && !more_cached) return;
@@ -156,7 +149,7 @@ void Overlay::VisitKeys(std::string_view prefix, const KeyVisitor& visit) const 
 std::vector<std::string> Overlay::LoadKeys(std::string_view prefix, std::uint64_t max) {
   std::vector<std::string> keys;
   if (max == 0) return keys;
-  VisitKeys(prefix, [&](std::string_view key, const std::string_view* stored) {
+  VisitKeys(prefix, prefix, [&](std::string_view key, const std::string_view* stored) {
     keys.emplace_back(key);
     // The walk has passed this key in the cache, so that adding it does not disturb the walk.
     if (stored != nullptr) records_.emplace(keys.back(), Stored(RecordRow(key), *stored));
@@ -165,10 +158,10 @@ std::vector<std::string> Overlay::LoadKeys(std::string_view prefix, std::uint64_
   return keys;
 }
 
-std::uint64_t Overlay::CountKeys(std::string_view prefix, std::uint64_t max) const {
+std::uint64_t Overlay::CountKeys(std::string_view prefix, std::uint64_t max) {
   std::uint64_t count = 0;
   if (max == 0) return count;
-  VisitKeys(prefix, [&](std::string_view, const std::string_view*) { return ++count < max; });
+  VisitKeys(prefix, prefix, [&](std::string_view, const std::string_view*) { return ++count < max; });
   return count;
 }
 
@@ -178,12 +171,6 @@ void Overlay::SkipChangedExpireRows() {
     if (!removed_expiries_.contains(row) && !added_expiries_.contains(row)) return;
     stored_expiries_->Next();
   }
-}
-
-void Overlay::SweepInBulk(std::uint64_t before_ms) {
-  if (bulk_ == nullptr) return;
-  bulk_->Sweep(expire_floor_ms_, before_ms);
-  expire_floor_ms_ = std::max(expire_floor_ms_, before_ms);
 }
 
 // The scan begins at the floor, so that it skips the tombstones of earlier sweeps.
@@ -274,6 +261,7 @@ WriteBatch Overlay::TakeChanges(std::uint64_t& state_hash, RowCounts& counts) {
     if (!cached.changed) continue;
     state_hash -= cached.stored_hash;
     counts.records += std::uint64_t{cached.record != nullptr} - std::uint64_t{cached.in_store};
+    if (cached.stored_has_ids) --counts.with_cascade_ids;
     if (cached.record != nullptr) {
       batch.Put(RecordRow(key), cached.record->stored());
     } else if (cached.in_store) {
@@ -284,6 +272,7 @@ WriteBatch Overlay::TakeChanges(std::uint64_t& state_hash, RowCounts& counts) {
   RowsHash written;
   written.AddPuts(batch);
   state_hash += written.value();
+  counts.with_cascade_ids += written.counts().with_cascade_ids;
   for (auto& [row, value] : rows_) batch.changes.push_back({row, std::move(value)});
   return batch;
 }

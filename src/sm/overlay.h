@@ -52,14 +52,21 @@ class Overlay {
   // that was there.
   SharedRecord ReplaceRecord(std::string_view key, SharedRecord record);
 
-  // Removes the first records whose key starts with `prefix`, ascending and at most `max`. Returns how many.
-  [[nodiscard]] std::uint64_t DeleteKeys(std::string_view prefix, std::uint64_t max = UINT64_MAX);
+  // Whether ReplaceRecord was called for `key`, and the first such key from `lower` on.
+  [[nodiscard]] bool IsChanged(std::string_view key) const;
+  [[nodiscard]] std::optional<std::string_view> FirstChangedKey(std::string_view lower) const;
+
+  // Visits the keys that start with `prefix`, from `first` on. `stored` is the row's value, or null for a record that
+  // this batch has read or written. False ends the walk.
+  using KeyVisitor = std::function<bool(std::string_view key, const std::string_view* stored)>;
+  void VisitKeys(std::string_view prefix, std::string_view first, const KeyVisitor& visit);
+
+  // The first keys that start with `prefix`; their records are cached afterwards. Requires: no BulkEntry.
+  [[nodiscard]] std::vector<std::string> LoadKeys(std::string_view prefix, std::uint64_t max);
 
   // The number of keys that start with `prefix`, but at most `max`.
-  [[nodiscard]] std::uint64_t CountKeys(std::string_view prefix, std::uint64_t max) const;
+  [[nodiscard]] std::uint64_t CountKeys(std::string_view prefix, std::uint64_t max);
 
-  // Lets the BulkEntry, if there is one, remove all that expires before `before_ms`. Requires: nothing has changed yet.
-  void SweepInBulk(std::uint64_t before_ms);
   // Removes the rows of the expiry index whose time is smaller than `before_ms`, and returns them in order.
   [[nodiscard]] std::vector<ExpireEntry> TakeExpiring(std::uint64_t before_ms);
 
@@ -75,8 +82,10 @@ class Overlay {
 
   // A lower bound of the expiry index with all changes, for the next overlay of the same store.
   [[nodiscard]] std::uint64_t expire_floor_ms() const { return expire_floor_ms_; }
+  void RaiseExpireFloor(std::uint64_t floor_ms) { expire_floor_ms_ = std::max(expire_floor_ms_, floor_ms); }
 
-  [[nodiscard]] const WorkMeter& meter() const { return meter_; }
+  [[nodiscard]] WorkMeter& meter() const { return meter_; }
+  [[nodiscard]] BulkEntry* bulk() const { return bulk_; }
 
   // The changes of records since the last call, in order. Those of a bulk entry are in its ChangeLog instead.
   [[nodiscard]] std::vector<Change> TakeRecordChanges() { return std::exchange(changes_, {}); }
@@ -90,21 +99,16 @@ class Overlay {
     SharedRecord record;
     bool in_store = false;
     bool changed = false;
+    bool stored_has_ids = false;
     std::uint64_t stored_hash = 0;  // of the row in the store
   };
   using Records = std::map<std::string, CachedRecord, std::less<>>;
   using TimeAndSeq = std::pair<std::uint64_t, std::uint64_t>;
-  // `stored` is the row's value, or null for a record that this batch has read or written. False ends the walk.
-  using KeyVisitor = std::function<bool(std::string_view key, const std::string_view* stored)>;
 
   [[nodiscard]] static CachedRecord Stored(std::string_view row, std::string_view value);
   Records::iterator Load(std::string_view key);
   void EvictUnchanged();
   void NoteChange(Change change, bool before_is_stored);
-  // The first keys that start with `prefix`; their records are cached afterwards.
-  [[nodiscard]] std::vector<std::string> LoadKeys(std::string_view prefix, std::uint64_t max);
-  [[nodiscard]] std::uint64_t DeleteKeysInBulk(std::string_view prefix, std::uint64_t max);
-  void VisitKeys(std::string_view prefix, const KeyVisitor& visit) const;
   // Returns the rows of the expiry index at `places`, and subtracts the stored ones from `state_hash` and `count`.
   [[nodiscard]] std::vector<std::string> DiscountExpireRows(auto&& places, std::uint64_t& state_hash,
                                                             std::uint64_t& count);
@@ -124,6 +128,7 @@ class Overlay {
   std::uint64_t expire_floor_ms_;
   Records records_;
   std::optional<Records::iterator> last_loaded_;  // in a bulk entry: the one cached record that may be unchanged
+  std::uint64_t loaded_after_ = 0;                // the number of changes before it was loaded
   Records::iterator last_used_ = records_.end();
   std::vector<Records::iterator> preloaded_;  // in the order in which they were named
   std::size_t next_preloaded_ = 0;

@@ -18,20 +18,37 @@ struct RecordHead {
   friend bool operator==(const RecordHead&, const RecordHead&) = default;
 };
 
-// Parses the head of a serialized meta.SeqV, and skips the value, which may be long.
-[[nodiscard]] RecordHead ParseRecordHead(std::string_view record);
+// The place of a record in cascades (cascade.h).
+struct CascadeIds {
+  std::optional<std::uint64_t> own = {};    // the record is an owner
+  std::optional<std::uint64_t> owner = {};  // the record is a target
+
+  [[nodiscard]] bool any() const { return own || owner; }
+};
+
+struct RecordOutline {
+  RecordHead head;
+  CascadeIds ids;
+};
+
+// These functions parse a serialized meta.SeqV, and skip the value, which may be long.
+[[nodiscard]] RecordOutline ParseRecordOutline(std::string_view record);
+[[nodiscard]] inline RecordHead ParseRecordHead(std::string_view record) { return ParseRecordOutline(record).head; }
+// This one accepts any bytes, because rows are also counted before their hash is checked.
+[[nodiscard]] CascadeIds ParseCascadeIds(std::string_view record);
 
 // An immutable record in its stored form, a serialized meta.SeqV. Rows and responses embed these bytes.
 class Record {
  public:
   explicit Record(std::string_view stored);
-  Record(std::uint64_t seq, std::string_view data, std::optional<std::uint64_t> expire_at,
-         std::uint64_t proposed_at_ms);
+  Record(std::uint64_t seq, std::string_view data, std::optional<std::uint64_t> expire_at, std::uint64_t proposed_at_ms,
+         const CascadeIds& ids = {});
   Record(const Record&) = delete;
   Record& operator=(const Record&) = delete;
 
   [[nodiscard]] const RecordHead& head() const { return head_; }
   [[nodiscard]] std::uint64_t seq() const { return head_.seq; }
+  [[nodiscard]] CascadeIds ids() const { return ParseCascadeIds(stored_); }
   [[nodiscard]] std::string_view data() const { return data_; }
   [[nodiscard]] const std::string& stored() const { return stored_; }
   [[nodiscard]] meta::SeqV Decode() const;
@@ -44,6 +61,8 @@ class Record {
 
 // Readers share a record, because its value may be large. Null means that the key has no record.
 using SharedRecord = std::shared_ptr<const Record>;
+
+[[nodiscard]] inline CascadeIds IdsOf(const SharedRecord& record) { return record ? record->ids() : CascadeIds(); }
 
 [[nodiscard]] inline std::optional<std::string_view> StoredFormOf(const SharedRecord& record) {
   return record == nullptr ? std::nullopt : std::optional<std::string_view>(record->stored());

@@ -17,8 +17,11 @@ namespace {
 // around it.
 constexpr int kCommandLevelsMax = 1000;
 
-// What a pb::LaterCommand begins with, and no pb::Command.
-constexpr std::string_view kLaterTag = "\xc2\x3e";
+// Whether `tag` is one that a pb::LaterCommand begins with, and no pb::Command.
+bool IsLaterTag(std::uint32_t tag) {
+  return tag == proto::DelimitedTagOf(pb::LaterCommand::kCommandFieldNumber) ||
+         tag == proto::DelimitedTagOf(pb::LaterCommand::kWithCascadesFieldNumber);
+}
 
 }  // namespace
 
@@ -35,7 +38,7 @@ std::string Serialize(const pb::Command& command) {
   const google::protobuf::MessageLite& message = command;
   if (!AnyOperation(command, IsLaterOperation)) return Serialize(message);
   pb::LaterCommand later;
-  *later.mutable_command() = command;
+  *(AnyOperation(command, IsCascadeOperation) ? later.mutable_with_cascades() : later.mutable_command()) = command;
   // Operations that this node does not know: nobody may run them because of those that it does.
   later.DiscardUnknownFields();
   return later.SerializeAsString();
@@ -51,17 +54,21 @@ meta::LogId ToProto(const LogId& id) {
 
 LogId FromProto(const meta::LogId& id) { return {Term(id.term()), NodeId(id.node_id()), LogIndex(id.index())}; }
 
-bool IsLaterCommand(std::string_view bytes) { return bytes.starts_with(kLaterTag); }
+bool IsLaterCommand(std::string_view bytes) {
+  return IsLaterTag(static_cast<std::uint32_t>(TakeVarint(bytes).value_or(0)));
+}
 
 bool ParseCommand(std::string_view bytes, pb::Command& command) {
   if (IsLaterCommand(bytes)) {
     pb::LaterCommand later;
     if (!ParseCommand(bytes, static_cast<google::protobuf::MessageLite&>(later))) return false;
-    command = std::move(*later.mutable_command());
+    const bool has_cascades = later.has_with_cascades();
+    command = std::move(*(has_cascades ? later.mutable_with_cascades() : later.mutable_command()));
+    if (!has_cascades) ClearOperations(command, IsCascadeOperation);
     return true;
   }
   if (!ParseCommand(bytes, static_cast<google::protobuf::MessageLite&>(command))) return false;
-  ClearLaterOperations(command);
+  ClearOperations(command, IsLaterOperation);
   return true;
 }
 
@@ -89,12 +96,11 @@ std::optional<std::string> WithoutNodeChange(std::string_view command) {
 std::optional<std::uint64_t> PeekTime(std::string_view command) {
   // Serialization writes fields in ascending order, so the time comes first when it is there.
   constexpr std::uint32_t kTimeTag = proto::TagOf(pb::Command::kTimeMsFieldNumber, proto::WireType::kVarint);
-  constexpr std::uint32_t kLaterTag = proto::DelimitedTagOf(pb::LaterCommand::kCommandFieldNumber);
   google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(command.data()),
                                             static_cast<int>(command.size()));
   std::uint32_t tag = in.ReadTag();
   std::uint32_t size = 0;
-  if (tag == kLaterTag && in.ReadVarint32(&size)) tag = in.ReadTag();
+  if (IsLaterTag(tag) && in.ReadVarint32(&size)) tag = in.ReadTag();
   std::uint64_t time = 0;
   return tag == kTimeTag && in.ReadVarint64(&time) ? std::optional(time) : std::nullopt;
 }

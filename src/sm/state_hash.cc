@@ -9,9 +9,12 @@
 #include "common/parse.h"
 #include "common/prng.h"
 #include "sm/layout.h"
+#include "sm/record.h"
 
 namespace metasrv::sm {
 namespace {
+
+constexpr std::string_view kCascadesWord = "cascades ";
 
 // Takes a number off the front of `text`, and the blank behind it.
 std::uint64_t TakeDecimal(std::string_view& text) {
@@ -35,6 +38,7 @@ std::uint64_t SeqHash(std::uint64_t last_seq) {
 
 bool RowsHash::Count(std::string_view row, std::string_view value) {
   if (row.starts_with(kRecordTable)) ++counts_.records;
+  if (row.starts_with(kRecordTable) && ParseCascadeIds(value).any()) ++counts_.with_cascade_ids;
   if (row.starts_with(kExpireTable)) ++counts_.expiries;
   const bool says_nothing = row == kLastSeqRow && value == "0";
   return IsHashed(row) && !says_nothing;
@@ -88,15 +92,22 @@ std::optional<RowCounts> ReadRowCounts(const Reader& state) {
   const std::optional<std::string> row = state.Get(kRowCountsRow);
   if (!row) return std::nullopt;
   std::string_view text = *row;
+  RowCounts counts;
+  if (text.starts_with(kCascadesWord)) {
+    text.remove_prefix(kCascadesWord.size());
+    counts.with_cascade_ids = TakeDecimal(text);
+  }
   if (TakeDecimal(text) != ReadStateHash(state)) return std::nullopt;
-  const std::uint64_t records = TakeDecimal(text);
-  return RowCounts{records, TakeDecimal(text)};
+  counts.records = TakeDecimal(text);
+  counts.expiries = TakeDecimal(text);
+  return counts;
 }
 
 std::string RowCountsText(const RowCounts& counts, std::uint64_t state_hash) {
   std::string text = std::to_string(state_hash);
   for (const std::uint64_t count : {counts.records, counts.expiries}) (text += ' ') += std::to_string(count);
-  return text;
+  if (counts.with_cascade_ids == 0) return text;
+  return std::string(kCascadesWord) + std::to_string(counts.with_cascade_ids) + ' ' + text;
 }
 
 }  // namespace metasrv::sm

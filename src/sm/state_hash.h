@@ -27,8 +27,9 @@ namespace metasrv::sm {
 
 // How many rows the tables that grow have.
 struct RowCounts {
-  std::uint64_t records = 0;   // key-value records
-  std::uint64_t expiries = 0;  // rows of the expiry index
+  std::uint64_t records = 0;           // key-value records
+  std::uint64_t expiries = 0;          // rows of the expiry index
+  std::uint64_t with_cascade_ids = 0;  // the records that are owners or targets
 
   [[nodiscard]] std::uint64_t total() const { return records + expiries; }
   friend bool operator==(const RowCounts&, const RowCounts&) = default;
@@ -65,7 +66,8 @@ class RowsHash {
 
 // The counts that were stored with the rows; none when somebody has changed rows since who did not know of them.
 [[nodiscard]] std::optional<RowCounts> ReadRowCounts(const Reader& state);
-// The value of their row. `state_hash`: which state they are of.
+// The value of their row. `state_hash`: which state they are of. While a record has a cascade id, the value begins with
+// a word. A release without cascades expects a number there, and so stops instead of dropping the ids.
 [[nodiscard]] std::string RowCountsText(const RowCounts& counts, std::uint64_t state_hash);
 
 }  // namespace metasrv::sm

@@ -32,7 +32,10 @@ pb::KvTxn FromRequest(const meta::KvTransactionRequest& request) {
     ConvertExpression(branch.predicate(), *converted.mutable_predicate());
     *converted.mutable_operations() = branch.operations();
     for (meta::TxnOp& operation : *converted.mutable_operations()) {
-      if (operation.request_case() == meta::TxnOp::REQUEST_NOT_SET) operation.mutable_get();
+      if (operation.has_enable_cascade()) operation.mutable_enable_cascade()->mutable_owner();
+      if (!operation.has_put_cascade_key()) continue;
+      operation.mutable_put_cascade_key()->mutable_target();
+      operation.mutable_put_cascade_key()->mutable_owner();
     }
   }
   return txn;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "sm/cascade.h"
 #include "sm/layout.h"
 #include "sm/row_codec.h"
 
@@ -16,16 +17,16 @@ std::optional<std::uint64_t> ExpireAt(std::uint64_t time_ms, const RequestedExpi
 }
 
 UpsertResult Replace(const EntryContext& entry, std::string_view key, SharedRecord next) {
-  return {entry.state.ReplaceRecord(key, next), std::move(next)};
+  return {ReplaceAndCascade(entry.state, key, next, entry.time_ms), std::move(next)};
 }
 
 // Takes a seq in every case; a value that has expired on arrival leaves nothing behind (§5.2, §5.3).
 UpsertResult StoreRecord(const EntryContext& entry, std::string_view key, std::string_view data,
-                         const RequestedExpiry& expiry) {
+                         const RequestedExpiry& expiry, const CascadeIds& ids) {
   const std::uint64_t seq = entry.state.NextSeq();
   const std::optional<std::uint64_t> expire_at = ExpireAt(entry.time_ms, expiry);
   if (expire_at && ExpireMillis(*expire_at) < entry.time_ms) return Replace(entry, key, nullptr);
-  return Replace(entry, key, std::make_shared<const Record>(seq, data, expire_at, entry.time_ms));
+  return Replace(entry, key, std::make_shared<const Record>(seq, data, expire_at, entry.time_ms, ids));
 }
 
 bool Accepts(Match match, const SharedRecord& current) { return match.Holds(current == nullptr ? 0 : current->seq()); }
@@ -62,10 +63,12 @@ UpsertResult Dispatch(const EntryContext& entry, const pb::UpsertKv& request) {
 }  // namespace
 
 UpsertResult UpdateRecord(const EntryContext& entry, std::string_view key, Match match, std::string_view value,
-                          const RequestedExpiry& expiry) {
+                          const RequestedExpiry& expiry, std::optional<std::uint64_t> owner) {
   const SharedRecord& current = entry.state.FindRecord(key);
   if (!Accepts(match, current)) return {current, current};
-  return StoreRecord(entry, key, value, expiry);
+  CascadeIds ids = IdsOf(current);
+  if (owner) ids.owner = owner;
+  return StoreRecord(entry, key, value, expiry, ids);
 }
 
 UpsertResult DeleteRecord(const EntryContext& entry, std::string_view key, Match match) {
@@ -77,7 +80,16 @@ UpsertResult DeleteRecord(const EntryContext& entry, std::string_view key, Match
 UpsertResult TouchRecord(const EntryContext& entry, std::string_view key, Match match, const RequestedExpiry& expiry) {
   const SharedRecord& current = entry.state.FindRecord(key);
   if (current == nullptr || !Accepts(match, current)) return {current, current};
-  return StoreRecord(entry, key, current->data(), expiry);
+  return StoreRecord(entry, key, current->data(), expiry, current->ids());
+}
+
+UpsertResult MakeOwner(const EntryContext& entry, std::string_view key, Match match) {
+  const SharedRecord& current = entry.state.FindRecord(key);
+  if (current == nullptr || !Accepts(match, current) || current->ids().own) return {current, current};
+  const meta::KVMeta meta = current->Decode().meta();
+  RequestedExpiry expiry;
+  if (meta.has_expire_at()) expiry.expire_at = meta.expire_at();
+  return StoreRecord(entry, key, current->data(), expiry, {entry.state.last_seq() + 1, current->ids().owner});
 }
 
 void RunUpsert(const EntryContext& entry, const pb::UpsertKv& request, pb::UpsertReply& reply) {

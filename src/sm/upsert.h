@@ -50,11 +50,14 @@ struct UpsertResult {
 };
 
 // The one way in which records change on request (§5): matches, takes a seq, stores or removes, notes the change.
+// A new record inherits the cascade ids of the one that it replaces, unless `owner` binds it to another one.
 UpsertResult UpdateRecord(const EntryContext& entry, std::string_view key, Match match, std::string_view value,
-                          const RequestedExpiry& expiry);
+                          const RequestedExpiry& expiry, std::optional<std::uint64_t> owner = std::nullopt);
 UpsertResult DeleteRecord(const EntryContext& entry, std::string_view key, Match match);
 // Keeps the data, replaces the meta; never creates a key.
 UpsertResult TouchRecord(const EntryContext& entry, std::string_view key, Match match, const RequestedExpiry& expiry);
+// Rewrites a record that is no owner yet, with its new seq as its cascade id.
+UpsertResult MakeOwner(const EntryContext& entry, std::string_view key, Match match);
 
 // Runs the UpsertKV command (§5.4).
 void RunUpsert(const EntryContext& entry, const pb::UpsertKv& request, pb::UpsertReply& reply);

@@ -64,5 +64,41 @@ TEST(LaterOperations, AreIgnoredInAnEntryFromANodeThatDidNotKnowThem) {
   }
 }
 
+// Returns one command for each cascade operation. All have a time, and `delete_first`, which release 7 knows.
+std::vector<pb::Command> WithCascadeOperations() {
+  std::vector<pb::Command> commands(3, WithLaterOperation());
+  commands[0].mutable_transaction()->add_else_then()->mutable_enable_cascade();
+  commands[1].mutable_transaction()->add_else_then()->mutable_put_cascade_key();
+  commands[2].mutable_transaction()->add_else_then()->mutable_put_sequential()->mutable_owner();
+  return commands;
+}
+
+TEST(CascadeOperations, MakeAnEntryThatRelease7StopsAt) {
+  for (const pb::Command& command : WithCascadeOperations()) {
+    const std::string payload = sm::Serialize(command);
+    EXPECT_FALSE(payload.starts_with(sm::Serialize(WithLaterOperation()).substr(0, 2))) << "the tag that it knows";
+    pb::Command read;
+    ASSERT_TRUE(read.ParseFromString(payload));
+    EXPECT_EQ(read.cmd_case(), pb::Command::CMD_NOT_SET);
+    ASSERT_TRUE(sm::ParseCommand(payload, read));
+    EXPECT_EQ(read.SerializeAsString(), command.SerializeAsString());
+    EXPECT_EQ(sm::PeekTime(payload), command.time_ms());
+  }
+}
+
+TEST(CascadeOperations, AreIgnoredInAnEntryFromANodeThatDidNotKnowThem) {
+  for (const pb::Command& command : WithCascadeOperations()) {
+    pb::LaterCommand of_release_7;
+    *of_release_7.mutable_command() = command;
+    for (const std::string& payload : {command.SerializeAsString(), of_release_7.SerializeAsString()}) {
+      pb::Command read;
+      ASSERT_TRUE(sm::ParseCommand(payload, read));
+      EXPECT_FALSE(sm::AnyOperation(read, sm::IsCascadeOperation));
+      EXPECT_EQ(read.transaction().else_then(0).has_put_sequential(),
+                command.transaction().else_then(0).has_put_sequential());
+    }
+  }
+}
+
 }  // namespace
 }  // namespace metasrv::testing

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "sm/bulk/change_log.h"
+#include "sm/cascade_keys.h"
 #include "sm/layout.h"
 #include "sm/machine.h"
 #include "sm/mem_store.h"
@@ -138,8 +139,11 @@ std::vector<sm::Change> ChangesIn(const sm::Applied& applied, const std::string&
   std::vector<sm::Change> changes = applied.changes;
   std::erase_if(changes, [&](const sm::Change& change) { return change.key < begin || change.key >= end; });
   if (!applied.bulk_changes) return changes;
-  for (sm::ChangeCursor cursor(applied.bulk_changes, begin, end); !cursor.at_end();) {
+  // Each slice has a cursor of its own, as in a watch.
+  for (std::optional<sm::ChangeCursor::Position> from = sm::ChangeCursor::Position(); from;) {
+    sm::ChangeCursor cursor(applied.bulk_changes, begin, end, *from);
     std::ranges::move(cursor.Next({.rows = 3}), std::back_inserter(changes));
+    from = cursor.at_end() ? std::nullopt : std::optional(cursor.position());
   }
   RC_ASSERT(changes.empty() || applied.bulk_changes->MayChange(begin, end));
   return changes;
@@ -164,22 +168,15 @@ std::vector<sm::Applied> ApplyWithinLimits(sm::Machine& machine, std::span<const
   return all;
 }
 
-RC_GTEST_PROP(LimitsOfWork, ChangeNeitherRepliesNorChangesNorRows, ()) {
-  sm::MemStore unlimited;
-  RC_ASSERT(unlimited.Write(AnyIrregularRecords()));
-  RC_ASSERT(unlimited.Write(AnyLeftovers()));
+// Applies `history` to `unlimited` in memory, and to a copy within random limits. `key` draws the bounds of a watch.
+void ExpectSameWithinLimits(sm::MemStore& unlimited, const History& history, const rc::Gen<std::string>& key) {
   sm::MemStore limited = unlimited;
-  History history = AnyHistory();
-  for (const pb::Command& command : AnyNamedCommands()) {
-    history.payloads.push_back(sm::Serialize(command));
-    history.memberships.emplace_back();
-  }
   const std::vector<sm::LogEntry> entries = history.Entries();
   const auto expected = ApplyInBatches(unlimited, entries, [] { return true; });
   sm::Machine machine(limited);
   const auto actual = ApplyWithinLimits(machine, entries);
-  const std::string begin = *AnyKey();
-  const std::string end = *AnyKey();
+  const std::string begin = *key;
+  const std::string end = *key;
   for (std::size_t i = 0; i < entries.size(); ++i) {
     RC_ASSERT(actual[i].reply.SerializeAsString() == expected[i].reply.SerializeAsString());
     RC_ASSERT(SameChanges(ChangesIn(actual[i], "", "\xff"), ChangesIn(expected[i], "", "\xff")));
@@ -187,7 +184,81 @@ RC_GTEST_PROP(LimitsOfWork, ChangeNeitherRepliesNorChangesNorRows, ()) {
   }
   RC_ASSERT(machine.state_hash() == sm::ComputeStateHash(limited));
   RC_ASSERT(machine.row_counts() == sm::SumRows(limited).counts());
+  RC_ASSERT(sm::Machine(unlimited).row_counts() == machine.row_counts());
   RC_ASSERT(machine.state_hash() == sm::ComputeStateHash(unlimited));
+}
+
+History HistoryOf(const std::vector<pb::Command>& commands) {
+  History history;
+  for (const pb::Command& command : commands) history.payloads.push_back(sm::Serialize(command));
+  history.memberships.resize(commands.size());
+  return history;
+}
+
+RC_GTEST_PROP(LimitsOfWork, ChangeNeitherRepliesNorChangesNorRows, ()) {
+  sm::MemStore store;
+  RC_ASSERT(store.Write(AnyIrregularRecords()));
+  RC_ASSERT(store.Write(AnyLeftovers()));
+  History history = AnyHistory();
+  for (const pb::Command& command : AnyNamedCommands()) {
+    history.payloads.push_back(sm::Serialize(command));
+    history.memberships.emplace_back();
+  }
+  ExpectSameWithinLimits(store, history, AnyKey());
+}
+
+// Some of the keys sort before the links.
+rc::Gen<std::string> AnyKeyOfCascades() {
+  return rc::gen::element<std::string>("A", "A/1", "a", "a/1", "a/2", "b", "n");
+}
+
+std::vector<pb::Command> AnyCascadeCommands(const rc::Gen<std::string>& key) {
+  return *rc::gen::scale(0.3, rc::gen::container<std::vector<pb::Command>>(AnyCascadeCommand(key)));
+}
+
+RC_GTEST_PROP(LimitsOfWork, ChangeNothingAboutCascades, ()) {
+  sm::MemStore store;
+  ExpectSameWithinLimits(store, HistoryOf(AnyCascadeCommands(AnyKeyOfCascades())), AnyKeyOfCascades());
+}
+
+// An import checks no invariant of cascades, and its log may write links. So ids repeat, links are missing or stale,
+// and a link may expire, own or be owned.
+RC_GTEST_PROP(LimitsOfWork, ChangeNothingAboutCascadesThatAnImportHasBroken, ()) {
+  const auto id = rc::gen::element<std::uint64_t>(1, 2, 10);
+  const auto plain = rc::gen::element<std::string>("", "A", "a", "a/1", "b");
+  const auto link = rc::gen::apply(sm::LinkKey, id, plain);
+  const auto key =
+      rc::gen::weightedOneOf<std::string>({{8, plain}, {3, link}, {1, rc::gen::apply(sm::LinkKey, id, link)}});
+  sm::WriteBatch rows;
+  for (std::uint64_t seq = 1000; seq < 1012; ++seq) {
+    const auto has = [](int in) { return *rc::gen::resize(rc::kNominalSize, rc::gen::inRange(0, in)) > 0; };
+    pb::ExpireValue index;
+    index.set_key(*key);
+    meta::SeqV record;
+    record.set_seq(seq);
+    if (has(2)) record.mutable_meta()->set_cascade_id(*id);
+    if (has(4)) record.mutable_meta()->set_owner_cascade_id(*id);
+    if (has(2)) record.mutable_meta()->set_expire_at(*AnyTime());
+    if (record.meta().has_expire_at() && has(6))
+      rows.Put(sm::ExpireRow(record.meta().expire_at(), seq), index.SerializeAsString());
+    rows.Put(sm::RecordRow(index.key()), record.SerializeAsString());
+    if (record.meta().has_owner_cascade_id() && has(6)) {
+      rows.Put(sm::RecordRow(sm::LinkKey(record.meta().owner_cascade_id(), index.key())), "\x08\x01");
+    }
+  }
+  sm::MemStore store;
+  RC_ASSERT(store.Write(std::move(rows)));
+  ExpectSameWithinLimits(store, HistoryOf(*rc::gen::container<std::vector<pb::Command>>(3, AnyCascadeCommand(key))),
+                         key);
+}
+
+RC_GTEST_PROP(MachineAndModel, AgreeOnCascades, ()) {
+  const auto commands = AnyCascadeCommands(AnyKeyOfCascades());
+  sm::MemStore store;
+  const auto applied = ApplyInBatches(store, HistoryOf(commands).Entries(), [] { return *rc::gen::arbitrary<bool>(); });
+  sim::Model model;
+  for (std::size_t i = 0; i < commands.size(); ++i) ExpectSame(applied[i], model.Apply(commands[i]));
+  RC_ASSERT(SameState(StateOf(store), model.state()));
 }
 
 RC_GTEST_PROP(KeySummary, NeverDeniesARangeThatHoldsAKey, (unsigned seed)) {
@@ -216,9 +287,7 @@ RC_GTEST_PROP(MachineAndModel, AgreeOnRepliesChangesAndStateAfterEveryCommand, (
 
 RC_GTEST_PROP(MachineAndModel, AgreeWhenManyCommandsShareOneBatch, ()) {
   const auto commands = *rc::gen::container<std::vector<pb::Command>>(AnyCommand());
-  History history;
-  for (const pb::Command& command : commands) history.payloads.push_back(sm::Serialize(command));
-  history.memberships.resize(commands.size());
+  const History history = HistoryOf(commands);
   sm::MemStore store;
   const auto applied = ApplyInBatches(store, history.Entries(), [] { return *rc::gen::inRange(0, 5) == 0; });
   sim::Model model;
@@ -228,9 +297,7 @@ RC_GTEST_PROP(MachineAndModel, AgreeWhenManyCommandsShareOneBatch, ()) {
 
 RC_GTEST_PROP(MachineAndModel, AgreeOnNamedWritesAcrossBatchesAndRestarts, ()) {
   const auto commands = AnyNamedCommands();
-  History history;
-  for (const pb::Command& command : commands) history.payloads.push_back(sm::Serialize(command));
-  history.memberships.resize(commands.size());
+  const History history = HistoryOf(commands);
   sm::MemStore batched;
   const auto applied = ApplyInBatches(batched, history.Entries(), [] { return *rc::gen::inRange(0, 3) == 0; });
   sim::Model model;

@@ -99,6 +99,11 @@ void Fill(google::protobuf::Message& request) {
       case google::protobuf::FieldDescriptor::CPPTYPE_INT64:
         reflection.SetInt64(&request, field, *gen::element<std::int64_t>(0, 1, -1, 5, -100, INT64_MAX, INT64_MIN));
         break;
+      case google::protobuf::FieldDescriptor::CPPTYPE_MESSAGE:
+        if (!OneIn(field->containing_type() == meta::PutSequential::descriptor() ? 2 : 12)) {
+          Fill(*reflection.MutableMessage(&request, field));
+        }
+        break;
       default: reflection.SetBool(&request, field, Flip()); break;
     }
   }
@@ -113,6 +118,35 @@ meta::TxnOp Operation() {
     Fill(*op.mutable_put());
   } else {
     Fill(*op.GetReflection()->MutableMessage(&op, meta::TxnOp::descriptor()->field(kind - 1)));
+  }
+  return op;
+}
+
+// Few keys and no conditions, so that most operations take effect and cascades grow.
+meta::TxnOp CascadeOperation(const rc::Gen<std::string>& key) {
+  meta::TxnOp op;
+  const int kind = Draw(0, 19);
+  if (kind < 5) {
+    op.mutable_enable_cascade()->mutable_owner()->set_key(*key);
+  } else if (kind < 13) {
+    meta::PutCascadeKey& put = *op.mutable_put_cascade_key();
+    put.mutable_target()->set_key(*key);
+    put.mutable_owner()->set_key(*key);
+    if (OneIn(4)) put.mutable_meta()->set_ttl_ms(Ttl());
+  } else if (kind < 16) {
+    op.mutable_put()->set_key(*key);
+    if (OneIn(3)) op.mutable_put()->set_ttl_ms(Ttl());
+  } else if (kind == 16) {
+    op.mutable_delete_()->set_key(*key);
+  } else if (kind == 17) {
+    op.mutable_delete_first()->set_prefix(Flip() ? *key : *AnyPrefix());
+    op.mutable_delete_first()->set_limit(static_cast<std::uint32_t>(Draw(1, 9)));
+  } else if (kind == 18) {
+    op.mutable_get()->set_key(*key);
+  } else {
+    op.mutable_put_sequential()->set_prefix("a/");
+    op.mutable_put_sequential()->set_sequence_key("n");
+    op.mutable_put_sequential()->mutable_owner()->set_key(*key);
   }
   return op;
 }
@@ -192,6 +226,16 @@ rc::Gen<std::uint64_t> AnyTime() {
 
 rc::Gen<meta::KvTransactionRequest> AnyKvTransaction() {
   return gen::exec([] { return KvTransaction(); });
+}
+
+rc::Gen<pb::Command> AnyCascadeCommand(const rc::Gen<std::string>& key) {
+  return gen::resize(rc::kNominalSize, gen::exec([key] {
+                       pb::Command command;
+                       command.set_time_ms(OneIn(4) ? *AnyTime() : kT0);
+                       meta::TxnRequest& txn = *command.mutable_transaction();
+                       for (int i = Draw(0, 9); i > 0; --i) *txn.add_if_then() = CascadeOperation(key);
+                       return command;
+                     }));
 }
 
 rc::Gen<pb::Command> AnyCommand() {

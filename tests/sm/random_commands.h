@@ -23,5 +23,7 @@ namespace metasrv::testing {
 [[nodiscard]] rc::Gen<std::uint64_t> AnyTime();
 [[nodiscard]] rc::Gen<pb::Command> AnyCommand();
 [[nodiscard]] rc::Gen<meta::KvTransactionRequest> AnyKvTransaction();
+// A transaction that mostly builds cascades among the given keys, and now and then deletes some.
+rc::Gen<pb::Command> AnyCascadeCommand(const rc::Gen<std::string>& key);
 
 }  // namespace metasrv::testing

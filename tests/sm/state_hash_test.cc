@@ -10,6 +10,7 @@
 #include "sm/layout.h"
 #include "sm/machine.h"
 #include "sm/mem_store.h"
+#include "sm/row_codec.h"
 #include "tests/sm/notation.h"
 
 namespace metasrv::testing {
@@ -79,6 +80,23 @@ TEST(StateHash, OfNothingIsZeroAndASequenceOfZeroIsNothing) {
   sm::RowsHash rows;
   rows.Add(sm::kLastSeqRow, "0");
   EXPECT_EQ(rows.value(), 0U);
+}
+
+TEST(RowCounts, BeginWithAWordThatRelease7StopsAtExactlyWhileARecordHasACascadeId) {
+  sm::MemStore store;
+  sm::Machine machine(store);
+  std::uint64_t index = 0;
+  const auto is_marked_after = [&](const char* entry) {
+    const std::string payload = sm::Serialize(*ParseEntry(entry).command);
+    const sm::LogEntry next{{Term(1), NodeId(1), LogIndex(index++)}, payload};
+    EXPECT_TRUE(machine.Apply({&next, 1}));
+    EXPECT_EQ(sm::ReadRowCounts(store), sm::SumRows(store).counts());
+    return store.Get(sm::kRowCountsRow).value().starts_with("cascades ");
+  };
+  EXPECT_FALSE(is_marked_after(R"(T0: Txn then [put o "x"])"));
+  EXPECT_TRUE(is_marked_after("T0: Txn then [enable o]"));
+  EXPECT_TRUE(is_marked_after(R"(T0: Txn then [put k "x"])"));
+  EXPECT_FALSE(is_marked_after("T0: Txn then [delete o]"));
 }
 
 TEST(StateHash, OfAnImportedStateIsFoundWithoutAStoredRow) {

@@ -60,13 +60,14 @@ TEST(FromRequest, AConditionWithoutTargetBecomesOneThatIsNeverTrue) {
   EXPECT_EQ(leaf.seq(), 0U);
 }
 
-TEST(FromRequest, AnOperationWithoutRequestBecomesGetOfTheEmptyKey) {
+TEST(FromRequest, AnAbsentOwnerOrTargetBecomesOneWithAnEmptyKey) {
   meta::KvTransactionRequest request;
-  request.add_branches()->add_operations();
-  request.mutable_branches(0)->add_operations()->mutable_put()->set_key("k");
+  request.add_branches()->add_operations()->mutable_enable_cascade();
+  request.mutable_branches(0)->add_operations()->mutable_put_cascade_key();
   const pb::KvTxn txn = sm::FromRequest(request);
-  EXPECT_TRUE(txn.branches(0).operations(0).has_get());
-  EXPECT_EQ(txn.branches(0).operations(1).put().key(), "k");
+  EXPECT_TRUE(txn.branches(0).operations(0).enable_cascade().has_owner());
+  EXPECT_TRUE(txn.branches(0).operations(1).put_cascade_key().has_target());
+  EXPECT_TRUE(txn.branches(0).operations(1).put_cascade_key().has_owner());
 }
 
 }  // namespace

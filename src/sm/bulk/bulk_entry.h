@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "sm/bulk/change_log.h"
+#include "sm/bulk/read_ahead.h"
 #include "sm/bulk/survivors.h"
 #include "sm/record.h"
 #include "sm/state_hash.h"
@@ -16,23 +17,37 @@
 
 namespace metasrv::sm {
 
-// Performs the mass deletions of one entry that touches more rows than fit into memory (decision 0041). It streams the
-// deletions into one BulkWrite, a chunk at a time, and presents the surviving rows to the Overlay above it. It blocks,
-// so it must not run on the event loop.
+// What the deletion of a stored record needs to know of it.
+struct StoredOutline : RecordOutline {
+  StoredOutline(std::string_view row, std::string_view value)
+      : RecordOutline(ParseRecordOutline(value)), hash(RowHash(row, value)) {}
+
+  std::uint64_t hash;
+};
+
+// Holds the mass deletions (mass_deletion.h) of one entry that touches more rows than fit into memory (decision 0041).
+// It streams them into one BulkWrite, a chunk at a time, and presents the surviving rows to the Overlay above it. It
+// blocks, so it must not run on the event loop.
 class BulkEntry {
  public:
   // `chunk` limits the records and the key bytes that are held in memory at a time. Cancelling `meter` ends the work.
   // `write` and `meter` must outlive this object.
   BulkEntry(std::shared_ptr<const Snapshot> stored, BulkWrite& write, WorkLimit chunk, WorkMeter& meter);
 
-  [[nodiscard]] const Reader& survivors() const { return survivors_; }
+  // These three read the state before the entry. Its scans end when the entry is cancelled.
+  [[nodiscard]] const Reader& stored() const { return cancellable_; }
+  [[nodiscard]] ReadAhead& links() { return links_; }
+  [[nodiscard]] ReadAhead& targets() { return targets_; }
+  [[nodiscard]] Survivors& survivors() { return survivors_; }
   [[nodiscard]] const std::shared_ptr<ChangeLog>& log() const { return log_; }
 
-  // Deletes the records that expired before `time_ms`. Requires: this is the entry's first change; no row of the expiry
-  // index is older than `floor_ms`.
-  void Sweep(std::uint64_t floor_ms, std::uint64_t time_ms);
-  // Deletes the first `max` surviving records in `range`, or all if there are fewer. Returns the number deleted.
-  [[nodiscard]] std::uint64_t Erase(Survivors::Range range, std::uint64_t max);
+  // Deletes a stored record, and its row of the expiry index unless the sweep does that.
+  void DeleteRecord(std::string_view row, const StoredOutline& record);
+  void DeleteExpiryRow(std::string_view row, std::string_view value);
+  // `other_bytes` is what the caller holds for the pending deletions.
+  [[nodiscard]] bool IsChunkFull(std::size_t other_bytes = 0) const;
+  // Passes the pending deletions to the BulkWrite if they fill a chunk.
+  void SpillIfFull(std::size_t other_bytes = 0);
 
   // Completes the deletions, and subtracts them from `state_hash` and `counts`. Returns the expiry index rows that a
   // deleted record pointed to but that name another key, as can happen in an imported backup. The caller must drop
@@ -43,34 +58,31 @@ class BulkEntry {
   [[nodiscard]] std::optional<WriteBatch> Finish(WriteBatch rest);
 
  private:
-  // A row to look up: the record that an expiry index row names, or the expiry index row of a record.
-  struct Lookup {
+  // The row of the expiry index that a deleted record points to.
+  struct Expiry {
     std::string row;
-    std::string from;  // the row that points to `row`
+    std::string record_row;
   };
-  using OnFound = std::function<void(const Lookup& lookup, std::string_view value)>;
 
-  [[nodiscard]] std::uint64_t EraseGap(Survivors::Range& gap, std::uint64_t max);
-  void Delete(std::string_view row, std::string_view value);
-  void Resolve(const OnFound& on_found);
-  void DeleteExpiredRecords();
-  void DeleteExpiryRows();
-  [[nodiscard]] bool IsChunkFull() const;
-  // Passes the pending deletions to the BulkWrite.
+  void DeleteExpiriesOfRecords();
   void Spill();
 
   const std::shared_ptr<const Snapshot> stored_;
   BulkWrite& write_;
   const WorkLimit chunk_;
-  const WorkMeter& meter_;
   const MeteredReader cancellable_;
+  ReadAhead links_;
+  ReadAhead targets_;
   Survivors survivors_;
   const std::shared_ptr<ChangeLog> log_;
-  std::vector<Lookup> lookups_;
-  WriteBatch deletions_;  // the deletions that are not yet passed to `write_`
+  std::vector<Expiry> expiries_;
+  // These deletions are not yet passed to `write_`. The links form parts of their own, so that each part is in order.
+  WriteBatch deletions_;
+  WriteBatch link_deletions_;
   std::size_t deletions_bytes_ = 0;
   bool has_spilled_ = false;
-  RowsHash deleted_;
+  std::uint64_t deleted_hash_ = 0;
+  RowCounts deleted_;
   std::vector<RecordHead> foreign_expiries_;  // expiry index rows of deleted records that name another key
 };
 

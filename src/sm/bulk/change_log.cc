@@ -4,38 +4,55 @@
 #include <utility>
 
 #include "common/check.h"
-#include "sm/bulk/swept.h"
+#include "sm/bulk/stored_rows.h"
+#include "sm/cascade_keys.h"
 
 namespace metasrv::sm {
 namespace {
 
-Change DeletionOf(std::string_view row, std::string_view stored) {
-  return {std::string(KeyOfRecordRow(row)), std::make_shared<const Record>(stored), nullptr};
-}
+// A cursor unpacks a whole step for each slice.
+constexpr std::size_t kPackedBytesMax = 4096;
 
 }  // namespace
 
-void ChangeLog::AddSweep(std::uint64_t from_ms, std::uint64_t time_ms) {
+void ChangeLog::SetSweepTime(std::uint64_t time_ms) {
   CHECK(steps_.empty());
   time_ms_ = time_ms;
-  if (from_ms < time_ms) steps_.emplace_back(Sweep{from_ms});
 }
 
 void ChangeLog::Add(Change change) {
+  EndRun();
   NoteKey(change.key);
   bytes_ += sizeof(Step) + change.memory();
   steps_.emplace_back(std::move(change));
 }
 
 void ChangeLog::Add(StoredChange change) {
+  EndRun();
   NoteKey(change.key);
   bytes_ += sizeof(Step) + change.key.size() + MemoryOf(change.after);
   steps_.emplace_back(std::move(change));
 }
 
-void ChangeLog::Add(Erasure erasure) {
-  bytes_ += sizeof(Step) + erasure.lower.size() + erasure.upper.size();
-  steps_.emplace_back(std::move(erasure));
+void ChangeLog::Add(RowRun::Kind kind, std::string_view row) {
+  if (kind != run_.kind) EndRun();
+  run_.kind = kind;
+  if (run_.first.empty()) run_.first = row;
+  run_.last = row;
+}
+
+void ChangeLog::EndRun() {
+  if (run_.first.empty()) return;
+  auto* packed = steps_.empty() ? nullptr : std::get_if<PackedRuns>(&steps_.back());
+  if (packed == nullptr || packed->bytes.size() >= kPackedBytesMax) {
+    if (packed != nullptr) packed->bytes.shrink_to_fit();
+    packed = &std::get<PackedRuns>(steps_.emplace_back(PackedRuns()));
+    bytes_ += sizeof(Step);
+  }
+  const std::size_t before = packed->bytes.size();
+  packer_.Append(run_, packed->bytes);
+  bytes_ += packed->bytes.size() - before;
+  run_.first.clear();
 }
 
 void ChangeLog::NoteKey(std::string_view key) {
@@ -48,22 +65,20 @@ ChangeCursor::ChangeCursor(std::shared_ptr<const ChangeLog> log, std::string_vie
     : log_(std::move(log)),
       lower_(RecordRow(begin)),
       upper_(end ? RecordRow(*end) : PrefixEnd(RecordRow(""))),
-      step_(from.step),
-      first_row_(std::move(from.row)) {}
+      may_contain_links_(lower_ < PrefixEnd(RecordRow(kLinkPrefix)) && RecordRow(kLinkPrefix) < upper_),
+      at_(std::move(from)) {}
 
 ChangeCursor::Position ChangeCursor::position() const {
-  if (rows_ == nullptr) return {step_, first_row_};
-  return rows_->Valid() ? Position{step_, std::string(rows_->key())} : Position{step_ + 1, {}};
+  return {at_.step, at_.run, rows_ == nullptr ? at_.row : std::string(rows_->key())};
 }
 
 std::vector<Change> ChangeCursor::Next(WorkLimit limit) {
   meter_ = WorkMeter(limit);
   while (!at_end() && !meter_.is_exhausted()) {
     meter_.Charge(1, 0);
-    if (!std::visit([this](const auto& step) { return Advance(step); }, log_->steps_[step_])) continue;
-    rows_.reset();
-    first_row_.clear();
-    ++step_;
+    if (!std::visit([this](const auto& step) { return Advance(step); }, log_->steps_[at_.step])) continue;
+    runs_.clear();
+    at_ = {at_.step + 1, 0, {}};
   }
   return std::exchange(slice_, {});
 }
@@ -87,30 +102,66 @@ bool ChangeCursor::Advance(const ChangeLog::StoredChange& change) {
   return true;
 }
 
-bool ChangeCursor::Advance(const ChangeLog::Sweep& sweep) {
-  const Reader& before = *log_->before_;
-  if (rows_ == nullptr)
-    rows_ = before.Scan(std::max(ExpireRow(sweep.from_ms, 0), first_row_), ExpireRow(log_->time_ms_, 0));
-  if (!rows_->Valid()) return true;
-  const std::string row = RecordRowNamedBy(rows_->value());
-  const auto stored = Contains(row) ? before.Get(row) : std::nullopt;
-  if (stored && ParseRecordHead(*stored) == HeadOfExpireRow(rows_->key())) Emit(DeletionOf(row, *stored));
-  rows_->Next();
-  return false;
+bool ChangeCursor::Advance(const ChangeLog::PackedRuns& packed) {
+  if (runs_.empty()) runs_ = UnpackRuns(packed.bytes);
+  const RowRun& run = runs_[at_.run];
+  if (rows_ == nullptr) rows_ = Open(run);
+  if (rows_ != nullptr && rows_->Valid()) {
+    EmitDeletionsOf(run.kind, rows_->key(), rows_->value());
+    rows_->Next();
+    if (rows_->Valid()) return false;
+  }
+  rows_.reset();
+  at_.row.clear();
+  return ++at_.run == runs_.size();
 }
 
-bool ChangeCursor::Advance(const ChangeLog::Erasure& erasure) {
-  const Reader& before = *log_->before_;
-  const std::string& lower = std::max(erasure.lower, lower_);
-  const std::string& upper = std::min(erasure.upper, upper_);
-  if (lower >= upper) return true;
-  if (rows_ == nullptr) rows_ = before.Scan(std::max(lower, first_row_), upper);
-  if (!rows_->Valid()) return true;
-  if (!IsSwept(before, rows_->key(), ParseRecordHead(rows_->value()), log_->time_ms_)) {
-    Emit(DeletionOf(rows_->key(), rows_->value()));
+std::unique_ptr<Iterator> ChangeCursor::Open(const RowRun& run) const {
+  std::string lower = std::max(run.first, at_.row);
+  std::string upper = run.last + '\0';
+  if (!may_contain_links_ && run.kind == RowRun::Kind::kRecords) {
+    lower = std::max(lower, lower_);
+    upper = std::min(upper, upper_);
+  } else if (!may_contain_links_ && run.kind == RowRun::Kind::kLinks) {
+    const std::uint64_t id = ParseLinkKey(KeyOfRecordRow(run.first))->id;
+    lower = std::max(lower, LinkRow(id, lower_));
+    if (upper_.starts_with(kRecordTable)) upper = std::min(upper, LinkRow(id, upper_));
   }
-  rows_->Next();
-  return false;
+  return lower < upper ? log_->before_->Scan(lower, upper) : nullptr;
+}
+
+void ChangeCursor::EmitDeletionsOf(RowRun::Kind kind, std::string_view row, std::string_view value) {
+  const Reader& before = *log_->before_;
+  switch (kind) {
+    case RowRun::Kind::kRecords:
+      if (!IsSwept(before, row, ParseRecordHead(value), log_->time_ms_)) EmitRecordAndLink(row, value);
+      return;
+    case RowRun::Kind::kExpiries: {
+      const std::string named = RecordRowNamedBy(value);
+      const auto stored = may_contain_links_ || Contains(named) ? before.Get(named) : std::nullopt;
+      if (stored && ParseRecordHead(*stored) == HeadOfExpireRow(row)) EmitRecordAndLink(named, *stored);
+      return;
+    }
+    case RowRun::Kind::kLinks: {
+      const Link link = *ParseLinkKey(KeyOfRecordRow(row));
+      const std::string target = RecordRow(link.target);
+      const auto stored = Contains(target) ? before.Get(target) : std::nullopt;
+      if (stored && ParseCascadeIds(*stored).owner == link.id) EmitDeletion(target, *stored);
+      return EmitDeletion(row, value);
+    }
+  }
+}
+
+void ChangeCursor::EmitRecordAndLink(std::string_view row, std::string_view value) {
+  EmitDeletion(row, value);
+  const auto owner = may_contain_links_ ? ParseCascadeIds(value).owner : std::nullopt;
+  if (!owner) return;
+  const std::string link = LinkRow(*owner, row);
+  if (const auto stored = Contains(link) ? log_->before_->Get(link) : std::nullopt) EmitDeletion(link, *stored);
+}
+
+void ChangeCursor::EmitDeletion(std::string_view row, std::string_view value) {
+  if (Contains(row)) Emit({std::string(KeyOfRecordRow(row)), std::make_shared<const Record>(value), nullptr});
 }
 
 }  // namespace metasrv::sm

@@ -11,6 +11,7 @@
 
 #include "sm/applied.h"
 #include "sm/bulk/key_summary.h"
+#include "sm/bulk/row_runs.h"
 #include "sm/store.h"
 #include "sm/work_meter.h"
 
@@ -18,33 +19,31 @@ namespace metasrv::sm {
 
 // The changes of one bulk entry, in order, for the watchers. The log omits the old records that were in the store, and
 // a ChangeCursor rereads them from the snapshot before the entry. Its memory therefore grows with the size of the
-// command, not with the number of rows touched. It is immutable once shared, and cursors may run on any thread.
+// command and with the number of deleted owners, not with the number of rows touched. It is immutable once shared, and
+// cursors may run on any thread.
 class ChangeLog {
  public:
-  // The deletion of the expired records whose times in the expiry index are `from_ms` or later.
-  struct Sweep {
-    std::uint64_t from_ms;
-  };
-  // The deletion of the stored records in the rows [lower, upper), except those that the Sweep has already deleted.
-  struct Erasure {
-    std::string lower;
-    std::string upper;
-  };
   // A change whose old value is the record in the snapshot.
   struct StoredChange {
     std::string key;
     SharedRecord after;
   };
-  using Step = std::variant<Change, StoredChange, Sweep, Erasure>;
+  struct PackedRuns {
+    std::string bytes;
+  };
+  using Step = std::variant<Change, StoredChange, PackedRuns>;
 
   explicit ChangeLog(std::shared_ptr<const Snapshot> before) : before_(std::move(before)) {}
 
   // `time_ms` is the entry's log time. Requires: no step has been added yet.
-  void AddSweep(std::uint64_t from_ms, std::uint64_t time_ms);
+  void SetSweepTime(std::uint64_t time_ms);
   void Add(Change change);
   void Add(StoredChange change);
-  void Add(Erasure erasure);
-  // Must be called for each record of a Sweep or an Erasure.
+  // Adds the deletions that the stored `row` stands for. It joins the open run of its kind, so the caller must call
+  // EndRun whenever it passes over a row that would stand for others, and at the end.
+  void Add(RowRun::Kind kind, std::string_view row);
+  void EndRun();
+  // Must be called for each record that a run deletes.
   void NoteKey(std::string_view key);
 
   // Returns false only if no key in [begin, end) has changed.
@@ -61,6 +60,8 @@ class ChangeLog {
   std::shared_ptr<const Snapshot> before_;
   std::uint64_t time_ms_ = 0;
   std::vector<Step> steps_;
+  RowRun run_;  // the open run, unless `first` is empty
+  RunPacker packer_;
   KeySummary keys_;
   std::uint64_t count_ = 0;
   std::size_t bytes_ = 0;
@@ -72,7 +73,8 @@ class ChangeCursor {
   // The point at which another cursor of the same range can go on.
   struct Position {
     std::size_t step;
-    std::string row;  // the next row of the step's scan, or empty for its first
+    std::size_t run;  // of the step
+    std::string row;  // the next row of the run, or empty for its first
   };
 
   // Reads the keys in [begin, end), or all keys from `begin` on if `end` is nullopt.
@@ -81,7 +83,7 @@ class ChangeCursor {
 
   [[nodiscard]] Position position() const;
 
-  [[nodiscard]] bool at_end() const { return step_ == log_->steps_.size(); }
+  [[nodiscard]] bool at_end() const { return at_.step == log_->steps_.size(); }
   // Returns the next slice of changes, which may be empty. The slice ends after the row that exceeds `limit`.
   [[nodiscard]] std::vector<Change> Next(WorkLimit limit);
 
@@ -89,17 +91,22 @@ class ChangeCursor {
   // Each overload processes one row of a step, and returns true if the step is finished.
   bool Advance(const Change& change);
   bool Advance(const ChangeLog::StoredChange& change);
-  bool Advance(const ChangeLog::Sweep& sweep);
-  bool Advance(const ChangeLog::Erasure& erasure);
+  bool Advance(const ChangeLog::PackedRuns& packed);
+  // Returns a scan of the run's remaining rows that may concern this cursor, or null if there are none.
+  [[nodiscard]] std::unique_ptr<Iterator> Open(const RowRun& run) const;
+  void EmitDeletionsOf(RowRun::Kind kind, std::string_view row, std::string_view value);
+  void EmitRecordAndLink(std::string_view row, std::string_view value);
+  void EmitDeletion(std::string_view row, std::string_view value);
   [[nodiscard]] bool Contains(std::string_view row) const { return lower_ <= row && row < upper_; }
   void Emit(Change change);
 
   const std::shared_ptr<const ChangeLog> log_;
   const std::string lower_;
   const std::string upper_;
-  std::size_t step_;
-  std::string first_row_;           // where the scan of the current step begins
-  std::unique_ptr<Iterator> rows_;  // the scan of the current step
+  const bool may_contain_links_;
+  Position at_;
+  std::vector<RowRun> runs_;        // of the current step
+  std::unique_ptr<Iterator> rows_;  // the scan of the current run
   WorkMeter meter_;                 // the work of the current slice
   std::vector<Change> slice_;
 };

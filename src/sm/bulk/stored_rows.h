@@ -1,9 +1,13 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "log.pb.h"
+#include "sm/cascade_keys.h"
 #include "sm/layout.h"
 #include "sm/record.h"
 #include "sm/row_codec.h"
@@ -29,6 +33,24 @@ namespace metasrv::sm {
   if (!head.expiry_ms || *head.expiry_ms >= time_ms) return false;
   const auto index = state.Get(ExpireRow(*head.expiry_ms, head.seq));
   return index && RecordRowNamedBy(*index) == row;
+}
+
+// Returns the row of the link that binds the record in `target_row` to the owner `id`.
+[[nodiscard]] inline std::string LinkRow(std::uint64_t id, std::string_view target_row) {
+  return RecordRow(LinkKey(id, KeyOfRecordRow(target_row)));
+}
+
+// Calls `on_found(item, value)` for each item whose `row` exists, in the order of the rows.
+template <class Item>
+void LookUpRows(const Reader& state, std::vector<Item> items, const auto& on_found) {
+  if (!std::ranges::is_sorted(items, {}, &Item::row)) std::ranges::sort(items, {}, &Item::row);
+  std::vector<std::string> rows;
+  rows.reserve(items.size());
+  for (const Item& item : items) rows.push_back(item.row);
+  state.GetMany(rows, [&](std::size_t index, std::string_view value) {
+    on_found(items[index], value);
+    return true;
+  });
 }
 
 }  // namespace metasrv::sm
