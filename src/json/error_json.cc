@@ -18,16 +18,10 @@ std::string DataError(std::string_view variant, const auto& content) {
       [&](JsonWriter& w) { WriteVariant(w, "DataError", [&] { WriteVariant(w, variant, [&] { content(w); }); }); });
 }
 
-}  // namespace
-
-std::string CanNotForwardJson(const AnyError& cause) {
-  return JsonText([&](JsonWriter& w) { WriteVariant(w, "CanNotForward", [&] { WriteAnyError(w, cause); }); });
-}
-
-std::string ConnectionErrorJson(std::string_view msg, const AnyError& cause) {
+std::string NetworkError(std::string_view variant, std::string_view msg, const AnyError& cause) {
   return JsonText([&](JsonWriter& w) {
     WriteVariant(w, "NetworkError", [&] {
-      WriteVariant(w, "ConnectionError", [&] {
+      WriteVariant(w, variant, [&] {
         w.BeginObject();
         w.Member("msg", msg);
         w.Key("source");
@@ -36,6 +30,20 @@ std::string ConnectionErrorJson(std::string_view msg, const AnyError& cause) {
       });
     });
   });
+}
+
+}  // namespace
+
+std::string CanNotForwardJson(const AnyError& cause) {
+  return JsonText([&](JsonWriter& w) { WriteVariant(w, "CanNotForward", [&] { WriteAnyError(w, cause); }); });
+}
+
+std::string ConnectionErrorJson(std::string_view msg, const AnyError& cause) {
+  return NetworkError("ConnectionError", msg, cause);
+}
+
+std::string InvalidArgumentJson(std::string_view msg, const AnyError& cause) {
+  return NetworkError("InvalidArgument", msg, cause);
 }
 
 std::string MembershipInProgressJson(const std::optional<LogId>& committed, const std::optional<LogId>& membership) {

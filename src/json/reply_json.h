@@ -36,6 +36,7 @@ struct AnyError {
 // Errors of Forward, for RaftReply.error: those that a server produces. The names are those of the JSON variants.
 [[nodiscard]] std::string CanNotForwardJson(const AnyError& cause);
 [[nodiscard]] std::string ConnectionErrorJson(std::string_view msg, const AnyError& cause);
+[[nodiscard]] std::string InvalidArgumentJson(std::string_view msg, const AnyError& cause);
 // DataError.ChangeMembershipError: another change is running.
 [[nodiscard]] std::string MembershipInProgressJson(const std::optional<LogId>& committed,
                                                    const std::optional<LogId>& membership);

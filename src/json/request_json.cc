@@ -70,6 +70,7 @@ bool ReadJoin(Cursor c, Join* out) {
     std::string text;
     if (!value.String(&text)) return false;
     out->learner = text == "learner";
+    if (text != "learner" && text != "voter") out->unknown_role = text;
     return true;
   };
   auto address = [=](Cursor value) { return value.String(&out->grpc_api_advertise_address.emplace()); };

@@ -45,6 +45,7 @@ struct Join {
   std::optional<std::string> grpc_api_advertise_address;
   std::optional<std::string> raft_tls_advertise_address;
   bool learner = false;
+  std::optional<std::string> unknown_role = {};  // neither "voter" nor "learner"
 };
 struct Leave {
   NodeId node_id;

@@ -21,7 +21,7 @@ if(TARGET databend-meta AND TARGET databend-metactl)
     set(arguments COMMAND node --test --test-reporter=spec ${file} PROPERTIES FIXTURES_REQUIRED conformance_packages
                   NEEDS databend-meta databend-metactl)
     set(group end-to-end)
-    if(file STREQUAL "cluster_test.js")
+    if(file MATCHES "^(cascade|cluster)_test.js$")
       set(group gate)
     endif()
     metasrv_add_test(${name}_node GROUP ${group} ${arguments})

@@ -134,7 +134,7 @@ describe('malformed input', () => {
     assert.equal(code, status.OK);
     for (const millis of ['18446744073709551615', '9223372036854775807', '18446744073709551616', '1e300', '-1']) {
       const value_meta = `{"expire_at":${millis},"ttl":{"millis":${millis}}}`;
-      const data = `{"UpsertKV":{"key":"edge","seq":"Any","value":"AsIs","value_meta":${value_meta}}}`;
+      const data = `{"UpsertKV":{"key":"edge","seq":"Any","value":{"Update":[]},"value_meta":${value_meta}}}`;
       assert.notEqual((await client.call('KvApi', {data})).code, undefined);
     }
     await ends('KvList', frame(varintField(2, most)));

@@ -35,7 +35,7 @@ describe('without a leader', () => {
     test(`3.2 ${name} is INTERNAL after a while`, async () => {
       const {code, details} = await answers[name];
       assert.deepEqual([code, details],
-        [status.INTERNAL, 'can not forward any more: need to forward but no known leader']);
+        [status.INTERNAL, 'can not forward any more: need to forward but no known leader in 1.5s']);
     });
   }
   for (const name of Object.keys(REDIRECTED)) {

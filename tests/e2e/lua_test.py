@@ -47,7 +47,7 @@ class Lua(ClusterTest):
             print(admin:trigger_snapshot())
             local transfer = admin:transfer_leader()
             print(transfer.from, transfer.to, transfer.voter_ids[1])"""))
-        self.assertEqual('{"enabled"={},"features"={[1]="dummy",[2]="dummy_feature2",[3]="delete_first"}}\ndummy\n', self.script(node, """
+        self.assertEqual('{"enabled"={},"features"={[1]="dummy",[2]="dummy_feature2",[3]="cascade_key",[4]="delete_first"}}\ndummy\n', self.script(node, """
             print(metactl.to_string((admin:list_features())))
             print(admin:set_feature("dummy", true).enabled[1])"""))
         self.assertIn("metasrv_", self.script(node, "io.write(admin:metrics())"))

@@ -1,5 +1,6 @@
 // Tests entries that are applied on the apply thread: the event loop keeps running, and no client sees results out of
 // order.
+#include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
 #include <deque>
@@ -142,6 +143,78 @@ TEST(AFollowersEarlyView, NamesThePendingKeysAndItsFullViewHasNoLaterWrite) {
   world.node(2).AwaitFullView(views[0], Redirect::kPossible, keep);
   ASSERT_EQ(views.size(), 2);
   EXPECT_EQ(sm::GetRecord(*views[1].state, "small", views[1].now).value().data(), "before");
+}
+
+Outcome WriteText(NodeWorld& world, std::uint64_t via, const std::string& text) {
+  pb::Command command;
+  EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(text, &command));
+  std::optional<Outcome> outcome;
+  world.node(via).Write(std::move(command), [&](Outcome result) { outcome = std::move(result); });
+  EXPECT_TRUE(world.RunUntil([&] { return outcome.has_value(); }));
+  return outcome.value_or(Outcome());
+}
+
+// Node 2 follows node 1, and applies nothing after Stall until the test lets it.
+class ALaggingFollower : public ::testing::Test {
+ protected:
+  static constexpr const char* kSwitchOn = "set_feature { feature: 'cascade_key' enable: true }";
+  static constexpr const char* kBind = R"(transaction {
+      if_then { put { key: 'owner' } }
+      if_then { enable_cascade { owner { key: 'owner' } } }
+      if_then { put_cascade_key { target { key: 'target' } owner { key: 'owner' } } } })";
+
+  ALaggingFollower() {
+    world_.GrowTo(1);
+    world_.Add(2).options.join = {world_[1].endpoint};
+    world_[2].options.apply_aside_bytes = 1000;
+    world_[2].aside = &executor_;
+    world_.Start(2);
+    EXPECT_TRUE(world_.RunUntil([&] { return world_[2].started.has_value(); }));
+  }
+  void Stall() { ASSERT_TRUE(world_.Put(1, "large", std::string(2000, 'x')).ok()); }
+  void CatchUp() {
+    world_.loop.RunFor(Duration::Millis(100));
+    while (executor_.waiting() > 0) {
+      executor_.DoNext();
+      world_.loop.RunFor(Duration::Millis(10));
+    }
+  }
+
+  NodeWorld world_;
+  ManualExecutor executor_{world_.loop};
+};
+
+TEST_F(ALaggingFollower, DoesNotShowATargetWhoseOwnerAMissingEntryDeletes) {
+  ASSERT_TRUE(WriteText(world_, 1, kSwitchOn).ok());
+  ASSERT_TRUE(WriteText(world_, 1, kBind).ok());
+  ASSERT_EQ(world_.Get(2, "target"), "");
+  Stall();
+  ASSERT_TRUE(WriteText(world_, 1, "transaction { if_then { delete { key: 'owner' } } }").ok());
+  std::optional<ReadResult> view;
+  world_.node(2).ReadEarly([&](ReadResult result) { view = std::move(result); });
+  CatchUp();
+  ASSERT_TRUE(view && view->status == ReadStatus::kReady);
+  EXPECT_FALSE(sm::GetRecord(*view->state, "target", view->now));
+}
+
+TEST_F(ALaggingFollower, AdmitsACascadeOperationOnceTheSwitchIsAcknowledged) {
+  EXPECT_EQ(WriteText(world_, 2, kBind).reply.error(), pb::FORWARD_FEATURE_OFF);
+  Stall();
+  ASSERT_TRUE(WriteText(world_, 1, kSwitchOn).ok());
+  pb::Command command;
+  ASSERT_TRUE(google::protobuf::TextFormat::ParseFromString(kBind, &command));
+  std::optional<Outcome> outcome;
+  world_.node(2).Write(std::move(command), [&](Outcome result) { outcome = std::move(result); });
+  CatchUp();
+  EXPECT_TRUE(outcome && outcome->ok());
+}
+
+TEST_F(ALaggingFollower, GetsTheLeadersRefusalOnceTheSwitchIsOffAgain) {
+  ASSERT_TRUE(WriteText(world_, 1, kSwitchOn).ok());
+  ASSERT_TRUE(WriteText(world_, 2, kBind).ok());
+  Stall();
+  ASSERT_TRUE(WriteText(world_, 1, "set_feature { feature: 'cascade_key' }").ok());
+  EXPECT_EQ(WriteText(world_, 2, kBind).reply.error(), pb::FORWARD_FEATURE_OFF);
 }
 
 TEST(AFollowersEarlyView, OfAStreamThatHasBegunDoesNotContinueOnALaterSnapshot) {

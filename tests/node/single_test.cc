@@ -420,8 +420,9 @@ TEST(NodeWithoutACluster, AnswersReadersAndWritersWithinABoundedTime) {
   for (const bool write : {true, false}) {
     const Instant asked = world.loop.Now();
     write ? static_cast<void>(world.Put(4, "k", "v")) : static_cast<void>(world.Get(4, "k"));
-    EXPECT_GE(world.loop.Now() - asked, Duration::Millis(650));
-    EXPECT_LE(world.loop.Now() - asked, Duration::Millis(750));
+    const Duration retry = write ? world[4].options.raft.heartbeat_interval * 3 : Duration();
+    EXPECT_GE(world.loop.Now() - asked, Duration::Millis(650) + retry);
+    EXPECT_LE(world.loop.Now() - asked, Duration::Millis(750) + retry);
   }
 }
 

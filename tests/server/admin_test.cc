@@ -73,7 +73,7 @@ TEST(SetFeature, NeedsAKnownFeatureAndABoolean) {
     EXPECT_EQ(reply.body, "'feature' and 'enable' query parameters are required");
   }
   const TestReply on = Get(node, "/v1/features/set", {{"feature", "dummy"}, {"enable", "true"}});
-  EXPECT_EQ(on.body, R"({"features":["dummy","dummy_feature2","delete_first"],"enabled":["dummy"]})");
+  EXPECT_EQ(on.body, R"({"features":["dummy","dummy_feature2","cascade_key","delete_first"],"enabled":["dummy"]})");
   EXPECT_EQ(Get(node, "/v1/features/list").body, on.body);
 }
 

@@ -243,19 +243,19 @@ TEST(Errors, AnUnknownOutcomeIsRetryableOnlyWithARequestId) {
   result.reply.set_error(pb::FORWARD_UNKNOWN);
   result.reply.set_detail("the leader changed");
   for (const Routing routing : {Routing::kForward, Routing::kRedirect}) {
-    const net::Status error = ErrorOfWrite(result, routing, /*has_request_id=*/false);
+    const net::Status error = ErrorOfWrite(result, routing, /*has_request_id=*/false, {});
     EXPECT_EQ(error.code, net::Code::kUnknown);
-    EXPECT_EQ(ErrorOfWrite(result, routing, /*has_request_id=*/true).code, net::Code::kUnavailable);
+    EXPECT_EQ(ErrorOfWrite(result, routing, /*has_request_id=*/true, {}).code, net::Code::kUnavailable);
     EXPECT_EQ(error.text, "unknown outcome: the write may or may not take effect: the leader changed");
   }
   result.reply.set_error(pb::FORWARD_REFUSED);
-  EXPECT_EQ(ErrorOfWrite(result, Routing::kForward, /*has_request_id=*/false).code, net::Code::kResourceExhausted);
+  EXPECT_EQ(ErrorOfWrite(result, Routing::kForward, /*has_request_id=*/false, {}).code, net::Code::kResourceExhausted);
 }
 
 TEST(Errors, AFullDiskIsARefusalOnTheRaftPortToo) {
   pb::ForwardReply reply;
   reply.set_error(pb::FORWARD_NO_SPACE);
-  const std::string json = ForwardErrorJson(reply, "write");
+  const std::string json = ForwardErrorJson(reply, "write", {});
   EXPECT_TRUE(json.starts_with(R"({"DataError":)")) << json;
 }
 

@@ -464,7 +464,7 @@ TEST(WithoutLeader, ForwardingCallsSayThatTheyCouldNotForward) {
   Service service(TestServer::Kind::kAlone);
   const auto status = service.Upsert("k", "v");
   EXPECT_EQ(status.error_code(), grpc::StatusCode::INTERNAL);
-  EXPECT_EQ(status.error_message(), "can not forward any more: need to forward but no known leader");
+  EXPECT_EQ(status.error_message(), "can not forward any more: need to forward but no known leader in 1.5s");
 }
 
 TEST(WithoutLeader, RedirectingCallsAnswerNotLeader) {

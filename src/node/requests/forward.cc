@@ -3,9 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/leader_retry.h"
 #include "node/requests/members.h"
+#include "sm/admission.h"
 #include "sm/growth.h"
 #include "sm/later_operations.h"
+#include "sm/operation_traits.h"
 #include "sm/validate.h"
 
 namespace metasrv::node {
@@ -26,12 +29,13 @@ constexpr Duration kConcurrentGatherMax = Duration::Millis(2);
 
 }  // namespace
 
-Forwarder::Forwarder(Context& context, RaftDriver& driver, Proposals& proposals, Members& members,
+Forwarder::Forwarder(Context& context, RaftDriver& driver, Proposals& proposals, Members& members, Reads& reads,
                      const Addresses& addresses, const Space& space)
     : context_(context),
       driver_(driver),
       proposals_(proposals),
       members_(members),
+      reads_(reads),
       addresses_(addresses),
       space_(space),
       gather_timer_(context.env.loop),
@@ -59,6 +63,9 @@ void Forwarder::Route(pb::ForwardRequest request, Reach reach, OutcomeDone done)
   job->reach = reach;
   job->give_up = now + context_.options.leader_wait;
   job->deadline = now + context_.options.write_timeout;
+  // The second wait is as long as the first, as in upstream.
+  const Duration retry = std::max(context_.options.leader_wait, LeaderRetry(context_.options));
+  job->leaderless_until = reach == Reach::kHere ? job->give_up : std::min(job->deadline, job->give_up + retry);
   job->reconnect_until = std::min(job->deadline, now + kReconnectTimeout);
   job->done = std::move(done);
   Attempt(std::move(job));
@@ -74,9 +81,7 @@ std::optional<Outcome> Forwarder::Refuse(const pb::ForwardRequest& request, std:
     return Failed(pb::FORWARD_BUSY, "too many changes of the membership are waiting");
   }
   if (auto reason = sm::WhyInvalid(request.write())) return Failed(pb::FORWARD_REFUSED, *reason);
-  if (auto reason = sm::DisabledOperationError(request.write(), context_.env.state_store)) {
-    return Failed(pb::FORWARD_REFUSED, *reason);
-  }
+  if (auto invalid = sm::WhyNotAdmitted(request.write())) return Failed(pb::FORWARD_REFUSED, invalid->Text());
   if (bytes > context_.options.command_bytes_max) {
     return Failed(pb::FORWARD_REFUSED,
                   "the command is larger than " + std::to_string(context_.options.command_bytes_max) + " bytes");
@@ -101,7 +106,7 @@ void Forwarder::Attempt(JobPtr job) {
     const Instant retry_at = context_.Now() + kRetryPause;
     return Park(std::move(job), Failed(pb::FORWARD_BUSY, "the leader's disk has stalled"), retry_at);
   }
-  if (driver_.leads()) return RunHere(std::move(job));
+  if (driver_.leads()) return MustConfirmFeatures(*job) ? ConfirmFeatures(std::move(job)) : RunHere(std::move(job));
   const std::optional<NodeId> leader = driver_.view().leader;
   const bool last_stop = job->request.hops() == 0 && job->reach == Reach::kAnywhere;
   if (!leader) {
@@ -109,7 +114,7 @@ void Forwarder::Attempt(JobPtr job) {
     if (space_.BlocksService()) return Finish(std::move(job), Failed(pb::FORWARD_NO_SPACE, *space_.Shortage()));
     // The node that passed it on waits and tries again; waiting here as well would add up.
     if (last_stop) return Finish(std::move(job), Failed(pb::FORWARD_NO_LEADER, kNoLeader));
-    const Instant give_up = job->give_up;
+    const Instant give_up = job->give_up = std::max(job->give_up, job->leaderless_until);
     return Park(std::move(job), Failed(pb::FORWARD_NO_LEADER, kNoLeader), give_up);
   }
   if (last_stop) {
@@ -122,7 +127,33 @@ void Forwarder::Attempt(JobPtr job) {
     outcome.reply.set_leader(leader->value());
     return Finish(std::move(job), std::move(outcome));
   }
-  PassOn(std::move(job), *leader);
+  MustConfirmFeatures(*job) ? ConfirmFeatures(std::move(job)) : PassOn(std::move(job), *leader);
+}
+
+// A follower checks too, because a leader of an older release would skip the operation and apply the others. The local
+// state suffices only to admit a write, and only once it has all entries of earlier leaders.
+bool Forwarder::MustConfirmFeatures(const Job& job) const {
+  const pb::Command& command = job.request.write();
+  if (job.has_features || !sm::AnyOperation(command, sm::IsLaterOperation)) return false;
+  const bool is_current = driver_.applier().machine().last_applied().value_or(LogId()).term == driver_.view().term;
+  return !is_current || sm::DisabledOperationError(command, context_.env.state_store);
+}
+
+// Clients do not retry this refusal, so a node that lags must not give it.
+void Forwarder::ConfirmFeatures(JobPtr job) {
+  reads_.Add(Reads::View::kFull, [this, job = std::move(job)](const ReadResult& view) mutable {
+    if (view.status == ReadStatus::kStopped) return Finish(std::move(job), Stopped());
+    if (view.status != ReadStatus::kReady) {
+      return Finish(std::move(job), Failed(pb::FORWARD_BUSY, "this node cannot confirm which features are on"));
+    }
+    if (auto reason = sm::DisabledOperationError(job->request.write(), *view.state)) {
+      // Upstream has a status code for its own feature.
+      const bool has_cascades = sm::AnyOperation(job->request.write(), sm::IsCascadeOperation);
+      return Finish(std::move(job), Failed(has_cascades ? pb::FORWARD_FEATURE_OFF : pb::FORWARD_REFUSED, *reason));
+    }
+    job->has_features = true;
+    Attempt(std::move(job));
+  });
 }
 
 // Such a leader only serves reads. Writes that it took would time out, be resent, and all take effect after the stall.

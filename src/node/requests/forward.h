@@ -14,6 +14,7 @@
 #include "node/peers/addresses.h"
 #include "node/requests/members.h"
 #include "node/requests/proposals.h"
+#include "node/requests/reads.h"
 #include "node/requests/waiting.h"
 
 namespace metasrv::node {
@@ -37,13 +38,14 @@ class PendingBytes {
 };
 
 // Brings requests to whoever leads: this node, or another one that is asked over the transport. A request without a
-// leader waits for one up to leader_wait; definite refusals are tried again within that time, and a leader that can not
-// be connected to for 20 s. A request that was sent is never repeated, because it may have taken effect. It waits for
-// its answer until its deadline, also after a change of the leader (decision 0030).
+// leader waits for one up to leader_wait, and once more if it may be forwarded. Definite refusals are tried again for
+// leader_wait, and a leader that can not be connected to for 20 s. A request that was sent is never repeated, because
+// it may have taken effect. It waits for its answer until its deadline, also after a change of the leader (decision
+// 0030).
 class Forwarder {
  public:
-  Forwarder(Context& context, RaftDriver& driver, Proposals& proposals, Members& members, const Addresses& addresses,
-            const Space& space);
+  Forwarder(Context& context, RaftDriver& driver, Proposals& proposals, Members& members, Reads& reads,
+            const Addresses& addresses, const Space& space);
 
   enum class Reach : std::uint8_t {
     kAnywhere,  // pass it on, while the request has hops left
@@ -68,7 +70,9 @@ class Forwarder {
     pb::ForwardRequest request;
     std::size_t bytes = 0;  // of the write
     Reach reach{};
+    bool has_features = false;    // a confirmed read has shown that the features of the write are on
     Instant give_up;              // for finding a leader
+    Instant leaderless_until;     // replaces `give_up` once this node has known no leader
     Instant reconnect_until;      // for a leader that can not be connected to
     Instant deadline;             // for the whole request
     std::optional<NodeId> asked;  // while it waits for this node's answer
@@ -80,6 +84,8 @@ class Forwarder {
   [[nodiscard]] std::optional<Outcome> Refuse(const pb::ForwardRequest& request, std::size_t bytes) const;
   void Attempt(JobPtr job);
   [[nodiscard]] bool LeadsWithStalledDisk() const;
+  [[nodiscard]] bool MustConfirmFeatures(const Job& job) const;
+  void ConfirmFeatures(JobPtr job);
   void RunHere(JobPtr job);
   // Returns why this leader must not add or remove the job's node record, if it must not.
   [[nodiscard]] std::optional<Outcome> RefuseOutdatedRecord(const Job& job) const;
@@ -99,6 +105,7 @@ class Forwarder {
   RaftDriver& driver_;
   Proposals& proposals_;
   Members& members_;
+  Reads& reads_;
   const Addresses& addresses_;
   const Space& space_;
   std::vector<JobPtr> queued_;  // to be proposed here, together

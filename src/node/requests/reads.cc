@@ -180,6 +180,8 @@ void Reads::ServeEarly() {
   if (applier_.is_speculating() && !driver_.view().leads && std::exchange(had_early_reader_, false)) pending_.Extend();
   // An early view could not be completed on a stalled disk, and a stream that has begun cannot be redirected.
   if (early_batches_.empty() || !applier_.applying_end() || (!driver_.leads() && is_apply_stalled_())) return;
+  // A cascade deletes keys that no entry names.
+  if (applier_.machine().row_counts().with_cascade_ids > 0) return;
   pending_.Extend();
   const LogIndex end = std::min(pending_.end(), driver_.raft().published_end());
   if (end < std::max(*applier_.applying_end(), early_batches_.begin()->first)) return;

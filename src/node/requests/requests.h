@@ -17,7 +17,7 @@ class Requests {
            std::function<bool()> can_catch_up, const std::function<bool()>& is_apply_stalled)
       : proposals_(context, driver, is_apply_stalled),
         members_(context, driver, addresses, forwarder_),
-        forwarder_(context, driver, proposals_, members_, addresses, space),
+        forwarder_(context, driver, proposals_, members_, reads_, addresses, space),
         reads_(context, driver, std::move(can_catch_up), is_apply_stalled) {}
 
   void OnView(const RaftView& view) {

@@ -1,5 +1,7 @@
 #include "server/api/call_error.h"
 
+#include "common/units.h"
+
 namespace metasrv::server {
 namespace {
 
@@ -32,23 +34,27 @@ net::Status Behind() {
   return {net::Code::kUnavailable, "this node is behind the leader and does not catch up at present: ask another node"};
 }
 
-net::Status NoLeader(Routing routing) {
-  if (routing == Routing::kRedirect) return {net::Code::kUnavailable, "not leader"};
-  return {net::Code::kInternal, "can not forward any more: need to forward but no known leader"};
-}
+net::Status NotLeader() { return {net::Code::kUnavailable, "not leader"}; }
 
 }  // namespace
 
-net::Status ErrorOfWrite(const node::Outcome& result, Routing routing, bool has_request_id) {
+std::string NoLeaderText(Duration leader_retry) {
+  return "need to forward but no known leader in " +
+         UpstreamDurationText(static_cast<std::uint64_t>(leader_retry.millis()));
+}
+
+net::Status ErrorOfWrite(const node::Outcome& result, Routing routing, bool has_request_id, Duration leader_retry) {
   const std::string& detail = result.reply.detail();
   if (result.stopped) return Stopped();
-  if (result.lacks_leader()) return NoLeader(routing);
+  if (result.lacks_leader() && routing == Routing::kRedirect) return NotLeader();
+  if (result.lacks_leader()) return {net::Code::kInternal, "can not forward any more: " + NoLeaderText(leader_retry)};
   switch (result.reply.error()) {
     case pb::FORWARD_UNREACHABLE: return {net::Code::kInternal, "ConnectionError: " + detail};
     case pb::FORWARD_BUSY:
       return {net::Code::kUnavailable, WithDetail("busy, try again", detail), net::Limit::kRequests};
     case pb::FORWARD_NO_SPACE: return {net::Code::kResourceExhausted, detail};
-    // Not retryable: it would fail the same way on every node.
+    // Not retryable: they would fail the same way on every node.
+    case pb::FORWARD_FEATURE_OFF: return {net::Code::kFailedPrecondition, detail};
     case pb::FORWARD_REFUSED:
       return {net::Code::kResourceExhausted, WithDetail("the write can not be replicated", detail)};
     default:
@@ -89,7 +95,7 @@ net::Status ErrorOfRead(node::ReadStatus status) {
   if (status == node::ReadStatus::kBehind) return Behind();
   if (status == node::ReadStatus::kBusy)
     return {net::Code::kUnavailable, "busy, try again: too many reads are waiting", net::Limit::kRequests};
-  return NoLeader(Routing::kRedirect);
+  return NotLeader();
 }
 
 net::Status ErrorOfState(node::StateDefect defect) {

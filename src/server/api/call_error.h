@@ -19,7 +19,10 @@ enum class Routing { kForward, kRedirect };
 
 // An unknown outcome has a status that clients retry only if the write has a request id, because the write would
 // otherwise count twice. Requires: !result.ok().
-[[nodiscard]] net::Status ErrorOfWrite(const node::Outcome& result, Routing routing, bool has_request_id);
+[[nodiscard]] net::Status ErrorOfWrite(const node::Outcome& result, Routing routing, bool has_request_id,
+                                       Duration leader_retry);
+// `leader_retry` is the time of node/leader_retry.h.
+[[nodiscard]] std::string NoLeaderText(Duration leader_retry);
 
 // The call did its work, and its answer has `bytes` where `bytes_max` are possible: what databend-meta says then.
 [[nodiscard]] net::Status ErrorOfLargeAnswer(std::uint64_t bytes, std::uint64_t bytes_max);

@@ -32,6 +32,7 @@ struct ApiContext {
   io::Executor& replies;
   std::size_t batch_bytes = std::size_t{64} << 10U;           // size of one batch of a streamed response
   std::uint64_t reply_bytes_max = sm::knobs.reply_bytes_max;  // copied from node::NodeOptions
+  Duration leader_retry = {};                                 // see node/leader_retry.h
   std::string cluster_name = {};
   std::string admin_address = {};
   std::size_t command_bytes_max = 0;

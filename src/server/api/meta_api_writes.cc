@@ -4,6 +4,7 @@
 #include "server/api/leader_hint.h"
 #include "server/api/meta_api.h"
 #include "server/api/origin.h"
+#include "sm/admission.h"
 #include "sm/dedup.h"
 #include "sm/reply_budget.h"
 #include "sm/txn_convert.h"
@@ -54,6 +55,9 @@ std::expected<void, net::Status> MetaApi::AdmitWrite(CallId id, Decoded<std::str
   command.set_request_id(*std::move(request_id));
   *command.mutable_origin() = std::move(origin);
   // The status is not retryable, because a retry would always fail in the same way.
+  if (const auto invalid = sm::WhyNotAdmitted(command)) {
+    return std::unexpected(net::Status{net::Code::kInvalidArgument, invalid->Text()});
+  }
   if (auto reason = WhyTooLarge(command, limits_.requests)) {
     return std::unexpected(net::Status{net::Code::kInvalidArgument, *std::move(reason)});
   }
@@ -95,7 +99,8 @@ void MetaApi::KvApi(const CallRef& call, std::string_view bytes) {
     const bool has_request_id = !command.request_id().empty();
     context_.node.Write(std::move(command), [this, reply, has_request_id](node::Outcome&& result) {
       context_.observer.WriteEnded(reply.id(), result);
-      if (!result.ok()) return reply.Fail(ErrorOfWrite(result, Routing::kForward, has_request_id));
+      if (!result.ok())
+        return reply.Fail(ErrorOfWrite(result, Routing::kForward, has_request_id, context_.leader_retry));
       if (!result.reply.applied().has_kv()) return reply.Fail(ErrorOfReusedRequestId());
       reply.SucceedWithJson(std::move(result.reply), limits_.requests.request_bytes_max,
                             [](const pb::ForwardReply& done) { return json::UpsertReplyJson(done.applied().kv()); });
@@ -111,7 +116,8 @@ void MetaApi::Transaction(const CallRef& call, std::string_view bytes) {
     const bool has_request_id = !command.request_id().empty();
     context_.node.Write(std::move(command), [this, reply, has_request_id](node::Outcome&& result) {
       context_.observer.WriteEnded(reply.id(), result);
-      if (!result.ok()) return reply.Fail(ErrorOfWrite(result, Routing::kForward, has_request_id));
+      if (!result.ok())
+        return reply.Fail(ErrorOfWrite(result, Routing::kForward, has_request_id, context_.leader_retry));
       if (!result.reply.applied().has_transaction()) return reply.Fail(ErrorOfReusedRequestId());
       if (sm::AreResponsesOmitted(result.reply.applied())) return reply.Fail(ErrorOfLeftOut(context_.reply_bytes_max));
       reply.SucceedWith(std::move(*result.reply.mutable_applied()->mutable_transaction()),
@@ -128,7 +134,8 @@ void MetaApi::KvTransaction(const CallRef& call, std::string_view bytes) {
     context_.node.WriteHere(std::move(command), [this, reply, has_request_id](node::Outcome&& result) {
       context_.observer.WriteEnded(reply.id(), result);
       if (!result.ok())
-        return reply.Fail(ErrorOfWrite(result, Routing::kRedirect, has_request_id), LeaderHint(context_.node));
+        return reply.Fail(ErrorOfWrite(result, Routing::kRedirect, has_request_id, context_.leader_retry),
+                          LeaderHint(context_.node));
       if (!result.reply.applied().has_kv_transaction()) return reply.Fail(ErrorOfReusedRequestId());
       if (sm::AreResponsesOmitted(result.reply.applied())) return reply.Fail(ErrorOfLeftOut(context_.reply_bytes_max));
       reply.SucceedWith(std::move(*result.reply.mutable_applied()->mutable_kv_transaction()));

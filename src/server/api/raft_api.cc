@@ -12,6 +12,7 @@
 #include "server/api/meta_api.h"
 #include "server/api/origin.h"
 #include "server/api/read_items.h"
+#include "sm/admission.h"
 #include "sm/read.h"
 #include "sm/reply_budget.h"
 
@@ -91,6 +92,25 @@ class ReadAnswer {
 // Tools print a refusal as "fail to <action>: <msg>, source: <cause>" (grpc-api.md §5.6).
 std::string RefusalJson(const std::string& action, const std::string& message) {
   return json::ReadErrorJson(action, message, {std::nullopt, "refused"});
+}
+
+// Returns the refusal of a join that no leader could accept. Its cause is the code that upstream gives it.
+std::optional<std::string> InvalidJoinJson(const json::Join& join) {
+  const auto refusal = [](const char* code, const std::string& message) {
+    return json::ReadErrorJson("join", message, {std::nullopt, code});
+  };
+  const auto is_usable = [](const Endpoint& address) { return !address.host.empty() && address.port != 0; };
+  if (join.unknown_role) {
+    return refusal("invalid-role", "invalid join role \"" + *join.unknown_role + R"(": expected "voter" or "learner")");
+  }
+  if (!is_usable(join.endpoint)) {
+    return refusal("invalid-endpoint",
+                   "invalid raft endpoint " + ToString(join.endpoint) + ": it needs a host and a port");
+  }
+  if (const auto& tls = join.raft_tls_advertise_address; tls && !is_usable(SplitHostPort(*tls).value_or(Endpoint()))) {
+    return refusal("invalid-endpoint", "invalid raft TLS advertise address " + *tls + ": expected host:port");
+  }
+  return std::nullopt;
 }
 
 // Returns whether the leader has refused its own removal. A leader has only one reason for that refusal, and in every
@@ -228,6 +248,7 @@ void RaftApi::Serve(const Reply& reply, std::uint32_t /*hops*/, json::ReadReques
 }
 
 void RaftApi::Serve(const Reply& reply, std::uint32_t hops, const json::Join& join) {
+  if (auto error = InvalidJoinJson(join)) return reply.Succeed(ToRaftReply(std::unexpected(*std::move(error))));
   ForwardToLeader(reply, hops, ToNodeRequest(join), "join", [](const auto&) { return json::JoinReplyJson(); });
 }
 
@@ -238,6 +259,11 @@ void RaftApi::Serve(const Reply& reply, std::uint32_t hops, const json::Leave& l
 }
 
 void RaftApi::Serve(const Reply& reply, std::uint32_t hops, pb::Command command) {
+  if (const auto invalid = sm::WhyNotAdmitted(command)) {
+    const std::string subject = invalid->subject.empty() ? "forwarded transaction" : invalid->subject;
+    return reply.Succeed(
+        ToRaftReply(std::unexpected(json::InvalidArgumentJson(subject, {std::nullopt, invalid->reason}))));
+  }
   const auto branches = static_cast<std::uint32_t>(command.transaction().operations_size());
   const bool has_else = command.transaction().else_then_size() > 0;
   pb::ForwardRequest request;
@@ -257,21 +283,22 @@ void RaftApi::ForwardToLeader(const Reply& reply, std::uint32_t hops, pb::Forwar
         if (done.was_no_member()) reply.call().AddHeader(json::kWasNoMemberHeader, "1");
         if (done.error() == pb::FORWARD_OK)
           return reply.SucceedWithJson(std::move(done), limits_.request_bytes_max, render);
-        const std::string error =
-            IsLeaveViaSelf(done, leaving) ? LeaveViaSelfJson(done.leader()) : ForwardErrorJson(done, action);
+        const std::string error = IsLeaveViaSelf(done, leaving) ? LeaveViaSelfJson(done.leader())
+                                                                : ForwardErrorJson(done, action, context_.leader_retry);
         reply.Succeed(ToRaftReply(std::unexpected(error)));
       });
 }
 
-std::string ForwardErrorJson(const pb::ForwardReply& reply, const std::string& action) {
+std::string ForwardErrorJson(const pb::ForwardReply& reply, const std::string& action, Duration leader_retry) {
   switch (reply.error()) {
-    case pb::FORWARD_NO_LEADER: return json::CanNotForwardJson({std::nullopt, "need to forward but no known leader"});
+    case pb::FORWARD_NO_LEADER: return json::CanNotForwardJson({std::nullopt, NoLeaderText(leader_retry)});
     case pb::FORWARD_TOO_MANY_HOPS: return json::CanNotForwardJson({std::nullopt, "max number of forward reached"});
     case pb::FORWARD_IN_PROGRESS: return json::MembershipInProgressJson(std::nullopt, std::nullopt);
     case pb::FORWARD_UNREACHABLE:
       return json::ConnectionErrorJson("the leader can not be reached", {std::nullopt, reply.detail()});
     case pb::FORWARD_BUSY: return json::ConnectionErrorJson("busy, try again", {std::nullopt, reply.detail()});
     case pb::FORWARD_COPY:
+    case pb::FORWARD_FEATURE_OFF:
     case pb::FORWARD_NO_SPACE:
     case pb::FORWARD_NOT_A_MEMBER:
     case pb::FORWARD_REFUSED: return RefusalJson(action, reply.detail());

@@ -55,6 +55,7 @@ class RaftApi {
 
 // Returns the JSON for RaftReply.error after a failed Forward (grpc-api.md §5.6). `action` is "join", "leave" or
 // "write".
-[[nodiscard]] std::string ForwardErrorJson(const pb::ForwardReply& reply, const std::string& action);
+[[nodiscard]] std::string ForwardErrorJson(const pb::ForwardReply& reply, const std::string& action,
+                                           Duration leader_retry);
 
 }  // namespace metasrv::server

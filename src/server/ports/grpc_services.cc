@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/escape.h"
+#include "node/leader_retry.h"
 #include "report/json.h"
 
 namespace metasrv::server {
@@ -40,6 +41,7 @@ GrpcServices::GrpcServices(const ServerOptions& options, Platform& platform, nod
                .replies = platform.lane(Lane::kApply),
                .batch_bytes = options.batch_bytes,
                .reply_bytes_max = options.node.reply_bytes_max,
+               .leader_retry = node::LeaderRetry(options.node),
                .cluster_name = EscapeControls(options.cluster_name, LineFeeds::kEscaped),
                .admin_address = EscapeControls(options.node.site.admin.address, LineFeeds::kEscaped),
                .command_bytes_max = options.node.command_bytes_max,

@@ -202,6 +202,6 @@ function helpers(world) {
     list: (prefix, limit) => world.client.call('KvList', limit === undefined ? {prefix} : {prefix, limit}),
     getMany: (names) => world.client.call('KvGetMany', names.map((key) => ({key}))),
     put: (key, value) => world.client.put(key, value),
-    erase: (prefix) => world.client.transaction([{delete_by_prefix: {prefix}}]),
+    erase: async (prefix) => world.client.transaction(await world.client.deletionsOf(prefix)),
   };
 }

@@ -46,7 +46,7 @@ module.exports = (world) => {
     assert.equal(reply.error, undefined);
     return JSON.parse(reply.data);
   };
-  before(() => world.client.transaction([{delete_by_prefix: {prefix: ''}}]));
+  before(async () => world.client.transaction(await world.client.deletionsOf('')));
 
   // --- 5.1, 5.2
 
@@ -76,11 +76,11 @@ module.exports = (world) => {
     assert.equal(result.meta.expire_at, expire_at);
   });
   test('5.1 a ttl in milliseconds is added to the time of the proposal', async () => {
-    const {result} = await upsert({value: 'AsIs', value_meta: {expire_at: null, ttl: {millis: 3_600_000}}});
+    const {result} = await upsert({value: {Update: [1]}, value_meta: {expire_at: null, ttl: {millis: 3_600_000}}});
     assert.equal(result.meta.expire_at - result.meta.proposed_at_ms, 3_600_000);
   });
   test('5.1 a null expire_at is none', async () => {
-    const {result} = await upsert({value: 'AsIs', value_meta: {expire_at: null}});
+    const {result} = await upsert({value: {Update: [1]}, value_meta: {expire_at: null}});
     assert.deepEqual(Object.keys(result.meta), ['proposed_at_ms']);
   });
   test('5.1 unknown members are ignored', async () => {

@@ -34,7 +34,7 @@ module.exports = (world) => {
   const write = async (cmd) => (await answered({Write: {time_ms: Date.now(), cmd}})).AppliedState;
   const read = (body) => peer.call('KvReadV1', {data: JSON.stringify({forward_to_leader: 1, body})});
 
-  before(() => world.client.transaction([{delete_by_prefix: {prefix: ''}}]));
+  before(async () => world.client.transaction(await world.client.deletionsOf('')));
 
   test('5.4 Ping is answered with Pong', async () => assert.equal(await answered('Ping'), 'Pong'));
   for (const data of MALFORMED) {
@@ -52,7 +52,7 @@ module.exports = (world) => {
     assert.deepEqual([KV.ident, KV.prev, KV.result.data], [null, null, [118]]);
   });
   test('5.4 the leader puts its own time into a write', async () => {
-    const {AppliedState: {KV}} = await answered({Write: {time_ms: 1, cmd: {UpsertKV: {key: 'peer', seq: 'Any', value: 'AsIs'}}}});
+    const {AppliedState: {KV}} = await answered({Write: {time_ms: 1, cmd: {UpsertKV: {key: 'peer', seq: 'Any', value: {Update: [118]}}}}});
     assert.ok(KV.result.meta.proposed_at_ms > 1_600_000_000_000);
   });
   test('5.4 the three reads have their three shapes', async () => {
@@ -74,7 +74,7 @@ module.exports = (world) => {
     assert.equal(Put.current.meta.expire_at, null);
   });
   test('5.6 a write that may not hop is refused by a follower with an error', async () => {
-    const {data, error} = await forward({Write: {cmd: {UpsertKV: {key: 'peer', seq: 'Any', value: 'AsIs'}}}}, 0);
+    const {data, error} = await forward({Write: {cmd: {UpsertKV: {key: 'peer', seq: 'Any', value: {Update: [118]}}}}}, 0);
     if (world.leads) return assert.notEqual(data, undefined);
     assert.equal(data, undefined);
     assert.equal(JSON.parse(error).CanNotForward.msg, 'max number of forward reached');

@@ -32,8 +32,8 @@ module.exports = (world) => {
     assert.equal(code, status.OK, details);
     return replies.map(({prefix = '', count = 0}) => `${prefix} ${count}`);
   };
-  const write = (keys) => world.client.transaction(
-    [{delete_by_prefix: {prefix: ''}}, ...keys.map((key) => ({put: {key, value: Buffer.from('v')}}))]);
+  const write = async (keys) => world.client.transaction(
+    [...await world.client.deletionsOf(''), ...keys.map((key) => ({put: {key, value: Buffer.from('v')}}))]);
   const nodeText = (node) => `id=${node.id} raft=localhost:${node.raft} grpc=${node.address}`;
   // A snapshot of everything written so far.
   const snapshot = async () => {

@@ -34,7 +34,7 @@ module.exports = (world) => {
     return reply.responses;
   };
   const put = (key, value, more = {}) => transaction({put: {key, value: Buffer.from(value), ...more}});
-  const erase = (prefix) => transaction({delete_by_prefix: {prefix}});
+  const erase = async (prefix) => transaction(...await world.client.deletionsOf(prefix));
   const remove = (key) => transaction({delete: {key}});
 
   // A watch of what is written from now on: a follower may still have to apply what was acknowledged before.

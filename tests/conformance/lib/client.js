@@ -161,6 +161,11 @@ class Client {
       if (reply.responses.every(({put}) => put.current)) return;
     }
   }
+  // Returns the operations that delete all keys under `prefix`. A node refuses the empty one, because it includes the links.
+  async deletionsOf(prefix) {
+    if (prefix !== '') return [{delete_by_prefix: {prefix}}];
+    return (await this.read({ListKV: {prefix}})).replies.map(({key}) => ({delete: {key}}));
+  }
   put(key, value, options) {
     return this.transaction([{put: {key, value: Buffer.from(value)}}], options);
   }

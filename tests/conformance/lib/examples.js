@@ -46,7 +46,9 @@ class Frame {
 }
 
 // Some examples turn on the exact instant, or on a clock that goes backwards, which only the author of a log entry can choose.
+// Others have a write that only an old log can hold.
 function canReach(example) {
+  if (/AsIs|delete_by_prefix ""|no_request/.test(example.entry)) return false;
   const at = /^T0([+-]\d+)?:/.exec(example.entry);
   if (!at || example.first) return false;
   const instant = relativeTime(Number(at[1] ?? 0)).replace('+', '\\+');
@@ -81,8 +83,8 @@ class ExampleRunner {
     const at = new RequestParser(example.entry).line.time().relative;
     for (let delay = 150; ; delay *= 4) {
       const frame = new Frame(at, Date.now() + delay);
-      const reply = (await this.transaction(this.setUp(before, frame))).replies[0];
-      frame.base = Number(reply.responses[1].put.current.seq);
+      const reply = (await this.transaction([...await this.client.deletionsOf(''), ...this.setUp(before, frame)])).replies[0];
+      frame.base = Number(reply.responses.find(({put}) => put).put.current.seq);
       await this.seen(frame.base);
       if (reply.responses.some(({put}) => put && !put.current)) continue; // expired before it was there
       const passing = before.records.filter(({expire}) => expire && frame.toServerTime(expire, true) < frame.soon + HOUR_MS / 2);
@@ -97,7 +99,7 @@ class ExampleRunner {
   }
 
   setUp(before, frame) {
-    const ops = [{delete_by_prefix: {prefix: ''}}, {put: {key: MARK}}];
+    const ops = [{put: {key: MARK}}];
     for (let seq = 1; seq <= before.seq; ++seq) {
       const record = before.records.find((each) => each.seq === seq);
       const expiry = record?.expire ? {expire_at: frame.toServerTime(record.expire, true)} : {};
