@@ -1,3 +1,4 @@
+#include "sim/model/cascades.h"
 #include "sm/txn_convert.h"
 #include "tests/sm/notation.h"
 #include "tests/sm/scanner.h"
@@ -5,8 +6,13 @@
 namespace metasrv::testing {
 namespace {
 
+// Writes out the "@" with which the key of a link begins.
+std::string FullKey(const std::string& key) {
+  return key.starts_with('@') ? std::string(sim::kLinks) + key.substr(1) : key;
+}
+
 void ParseRecord(Scanner& line, std::uint64_t proposed_at_ms, sim::ModelState& state) {
-  const std::string key = line.Sees("\"") ? line.Quoted() : line.Word("#");
+  const std::string key = FullKey(line.Word("#"));
   line.Expect("#");
   meta::SeqV& record = state.records[key];
   record.set_seq(line.Number<std::uint64_t>());
@@ -14,6 +20,11 @@ void ParseRecord(Scanner& line, std::uint64_t proposed_at_ms, sim::ModelState& s
   record.set_data(line.Quoted());
   record.mutable_meta()->set_proposed_at_ms(proposed_at_ms);
   if (line.Take("^")) record.mutable_meta()->set_expire_at(line.Time());
+  if (!line.Take("{")) return;
+  if (line.Take("id=")) record.mutable_meta()->set_cascade_id(line.Number<std::uint64_t>());
+  line.Take(",");
+  if (line.Take("of=")) record.mutable_meta()->set_owner_cascade_id(line.Number<std::uint64_t>());
+  line.Expect("}");
 }
 
 void ParseUpsert(Scanner& line, pb::UpsertKv& upsert) {
@@ -117,12 +128,29 @@ void ParseFetchIncrease(Scanner& line, meta::FetchIncreaseU64& increase) {
   TakeNumber(line, "match_seq", [&](auto n) { increase.set_match_seq(n); });
 }
 
+void ParseLookup(Scanner& line, meta::KeyLookup& lookup) {
+  lookup.set_key(line.Word());
+  TakeNumber(line, "match_seq", [&](auto n) { lookup.set_match_seq(n); });
+}
+
+void ParseBind(Scanner& line, meta::PutCascadeKey& bind) {
+  bind.mutable_target()->set_key(line.Word());
+  bind.set_value(line.Quoted());
+  while (TakeNumber(line, "match_seq", [&](auto n) { bind.mutable_target()->set_match_seq(n); }) ||
+         TakeNumber(line, "expire_at", [&](auto n) { bind.mutable_meta()->set_expire_at(n); }) ||
+         TakeNumber(line, "ttl_ms", [&](auto n) { bind.mutable_meta()->set_ttl_ms(n); })) {
+  }
+  line.Expect("to");
+  ParseLookup(line, *bind.mutable_owner());
+}
+
 void ParsePutSequential(Scanner& line, meta::PutSequential& put) {
   put.set_prefix(line.Quoted());
   put.set_sequence_key(line.Quoted());
   put.set_value(line.Quoted());
   TakeNumber(line, "ttl_ms", [&](auto n) { put.set_ttl_ms(n); });
   TakeNumber(line, "expires_at_ms", [&](auto n) { put.set_expires_at_ms(n); });
+  if (line.Take("to")) ParseLookup(line, *put.mutable_owner());
 }
 
 // "<field> <value> <field> <value>", as operations without a notation of their own are written.
@@ -148,7 +176,7 @@ void ParseOperation(Scanner& line, meta::TxnOp& op) {
   if (line.Take("no_request")) return;
   const std::string name = line.Word();
   if (name == "get") {
-    op.mutable_get()->set_key(line.Word());
+    op.mutable_get()->set_key(FullKey(line.Word()));
   } else if (name == "put") {
     ParsePut(line, *op.mutable_put());
   } else if (name == "delete") {
@@ -160,6 +188,10 @@ void ParseOperation(Scanner& line, meta::TxnOp& op) {
     ParseFetchIncrease(line, *op.mutable_fetch_increase_u64());
   } else if (name == "put_sequential") {
     ParsePutSequential(line, *op.mutable_put_sequential());
+  } else if (name == "enable") {
+    ParseLookup(line, *op.mutable_enable_cascade()->mutable_owner());
+  } else if (name == "bind") {
+    ParseBind(line, *op.mutable_put_cascade_key());
   } else {
     const auto* field = meta::TxnOp::descriptor()->FindFieldByName(name);
     CHECK(field != nullptr);

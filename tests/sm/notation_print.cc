@@ -1,3 +1,4 @@
+#include "sim/model/cascades.h"
 #include "sm/layout.h"
 #include "sm/read.h"
 #include "sm/row_codec.h"
@@ -24,7 +25,10 @@ std::string Quote(std::string_view text) {
   return quoted + "\"";
 }
 
-std::string PrintKey(const std::string& key) { return key.empty() ? "\"\"" : key; }
+std::string PrintKey(const std::string& key) {
+  if (key.starts_with(sim::kLinks)) return "@" + key.substr(sim::kLinks.size());
+  return key.empty() ? "\"\"" : key;
+}
 
 std::string PrintTime(std::uint64_t time) {
   if (time == kT0) return "T0";
@@ -36,7 +40,10 @@ std::string PrintTime(std::uint64_t time) {
 std::string PrintRecord(const meta::SeqV& record) {
   std::string text = "#" + std::to_string(record.seq()) + "=" + Quote(record.data());
   if (record.meta().has_expire_at()) text += "^" + PrintTime(record.meta().expire_at());
-  return text;
+  std::string ids;
+  if (const auto id = sim::OwnIdOf(record)) ids = "id=" + std::to_string(*id);
+  if (const auto id = sim::OwnerIdOf(record)) ids += (ids.empty() ? "of=" : ",of=") + std::to_string(*id);
+  return ids.empty() ? text : text + "{" + ids + "}";
 }
 
 std::string PrintRecord(bool present, const meta::SeqV& record) {

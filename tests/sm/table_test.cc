@@ -3,10 +3,12 @@
 
 #include <gtest/gtest.h>
 
+#include <regex>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "sm/bulk/change_log.h"
 #include "sm/machine.h"
 #include "sm/mem_store.h"
 #include "sm/read.h"
@@ -21,12 +23,26 @@ namespace {
 // `proposed_at_ms` of what the "before" state holds; no entry of the tables has this time.
 constexpr std::uint64_t kBefore = 42;
 
-sm::Applied ApplyTo(sm::Machine& machine, const std::string& text, std::uint64_t index) {
+// A node applies an entry that touches many rows in another way than the others.
+enum class Tier : std::uint8_t { kInMemory, kBulk };
+
+// Applies `entry` within a limit of no rows, and lists its changes as the other tier does.
+sm::Applied ApplyInBulk(sm::Machine& machine, const sm::LogEntry& entry) {
+  sm::Machine::Draft draft = machine.Begin();
+  draft.Apply(std::span(&entry, 1), {.rows = 0}, false);
+  if (draft.needs_commit()) draft.Commit([](bool ok) { CHECK(ok); });
+  sm::Applied applied = std::move(machine.Adopt(std::move(draft)).value().front());
+  if (applied.bulk_changes) applied.changes = sm::ChangeCursor(applied.bulk_changes, "", std::nullopt).Next({});
+  return applied;
+}
+
+sm::Applied ApplyTo(sm::Machine& machine, Tier tier, const std::string& text, std::uint64_t index) {
   const EntryText entry = ParseEntry(text);
   const std::string payload = entry.command ? sm::Serialize(*entry.command) : "";
   const meta::Membership membership;
   const sm::LogEntry log_entry{
       {Term(1), NodeId(1), LogIndex(index)}, payload, entry.is_membership ? &membership : nullptr};
+  if (tier == Tier::kBulk) return ApplyInBulk(machine, log_entry);
   auto applied = machine.Apply(std::span(&log_entry, 1));
   CHECK(applied.has_value());
   return std::move(applied->front());
@@ -72,14 +88,15 @@ std::string Answer(const ReadText& read, const sim::Model& model) {
   return Print(items);
 }
 
-void RunOnMachine(const Example& example) {
+void RunOnMachine(const Example& example, Tier tier) {
+  SCOPED_TRACE(tier == Tier::kBulk ? "in bulk" : "in memory");
   sm::MemStore store;
   const sim::ModelState before = ParseState(example.before, kBefore);
   ASSERT_TRUE(store.Write(RowsOf(before)));
   const auto view = store.NewSnapshot();
   sm::Machine machine(store);
   sm::Applied applied;
-  for (std::size_t i = 0; i < example.entries.size(); ++i) applied = ApplyTo(machine, example.entries[i], i);
+  for (std::size_t i = 0; i < example.entries.size(); ++i) applied = ApplyTo(machine, tier, example.entries[i], i);
   if (!example.read.empty()) {
     EXPECT_EQ(Answer(ParseRead(example.read), *view), example.result);
   }
@@ -107,12 +124,23 @@ void RunOnModel(const Example& example) {
   EXPECT_EQ(Print(outcome.changes), example.events);
 }
 
+void RunExample(const Example& example) {
+  SCOPED_TRACE(example.title);
+  RunOnMachine(example, Tier::kInMemory);
+  RunOnMachine(example, Tier::kBulk);
+  RunOnModel(example);
+}
+
 void RunTable(const std::string& name) {
-  for (const Example& example : LoadTable(name)) {
-    SCOPED_TRACE(example.title);
-    RunOnMachine(example);
-    RunOnModel(example);
-  }
+  for (const Example& example : LoadTable(name)) RunExample(example);
+}
+
+// Turns a Transaction whose `then` runs into a KvTransaction with that one branch.
+Example AsKvTransaction(Example example) {
+  const std::regex transaction(R"(Txn (?:condition \[(.*)\] )?then (.*))");
+  example.entries.back() = std::regex_replace(example.entries.back(), transaction, "KvTxn [{AND($1) → $2}]");
+  example.reply = "branch=0" + example.reply.substr(example.reply.find(';'));
+  return example;
 }
 
 TEST(WorkedExamples, UpsertMatchesReplacesAndCountsAsInGroupA) { RunTable("upsert.txt"); }
@@ -124,6 +152,14 @@ TEST(WorkedExamples, ReadsAnswerAsInGroupF) { RunTable("reads.txt"); }
 TEST(WorkedExamples, NodesAndFeaturesChangeAsInGroupG) { RunTable("cluster.txt"); }
 
 TEST(WorkedExamples, OperationsThatDatabendMetaLacksAnswerAsInGroupI) { RunTable("later_operations.txt"); }
+
+TEST(WorkedExamples, CascadesBindAndEndAsUpstreamsDo) { RunTable("cascades.txt"); }
+
+TEST(WorkedExamples, CascadesDoTheSameInAKvTransaction) {
+  for (const Example& example : LoadTable("cascades.txt")) {
+    if (!example.entries.back().contains("UpsertKV")) RunExample(AsKvTransaction(example));
+  }
+}
 
 // Group H, rows 137 to 147, is about watches: tests/node/watch_test.cc.
 TEST(WorkedExamples, EveryOtherRowIsInATable) {
