@@ -94,12 +94,20 @@ Span WithItsRest(std::string_view text, const std::vector<Span>& values, std::si
   return span;
 }
 
+// An object gets one more member, which may be optional, misplaced or a repetition. Any other value is replaced.
+std::string WithMember(Prng& prng, std::string_view value) {
+  if (!value.starts_with('{')) return Edge(prng, value);
+  const std::string name = Quoted(OneOf(prng, kNames));
+  const std::string_view content = prng.Below(2) == 0 ? OneOf(prng, kNumbers) : OneOf(prng, kValues);
+  return std::string(value).insert(1, name + ":" + std::string(content) + (value == "{}" ? "" : ","));
+}
+
 std::string ChangeLine(Prng& prng, std::string_view line, std::string_view document) {
   const std::vector<Span> values = ValuesOf(line);
   if (values.empty()) return std::string(OneOf(prng, kValues));
   const std::size_t which = prng.Below(values.size());
   const std::string_view value = line.substr(values[which].begin, values[which].size());
-  switch (prng.Below(8)) {
+  switch (prng.Below(9)) {
     case 0: return Replaced(line, values[which], OneOf(prng, kValues));
     case 1: return Replaced(line, values[which], Nested(prng, value));
     case 2: return Replaced(line, values[which], WithText(prng, value));
@@ -115,6 +123,7 @@ std::string ChangeLine(Prng& prng, std::string_view line, std::string_view docum
       const Span other = others[prng.Below(others.size())];
       return Replaced(line, values[which], document.substr(other.begin, other.size()));
     }
+    case 6: return Replaced(line, values[which], WithMember(prng, value));
     default: return Replaced(line, values[which], Edge(prng, value));
   }
 }

@@ -73,6 +73,8 @@ TEST(LineMutator, ReachesEveryKindOfTrouble) {
       {"another order", [](const auto& text) { return text.find("GenericKV") < text.find("LogEntry"); }},
       {"the next index", [](const auto& text) { return Contains(text, R"("index":42)"); }},
       {"a member less", [](const auto& text) { return !Contains(text, R"("seq":5)"); }},
+      {"a member more", [](const auto& text) { return Contains(text, R"(,"seq":5)"); }},
+      {"a cascade id", [](const auto& text) { return Contains(text, R"("meta":{"cascade_id":)"); }},
       {"a member twice", [](const auto& text) { return Contains(text, R"("seq":5,"seq":5)"); }},
   });
   std::array<bool, troubles.size()> seen{};

@@ -184,6 +184,7 @@ class SnapshotWriter {
     if (kind == "Sequences") system_["sequence"] = value;
     if (kind == "StateMachineMeta" && key == "LastApplied") system_["last_applied"] = value.at("LogId");
     if (kind == "StateMachineMeta" && key == "LastMembership") system_["last_membership"] = value.at("Membership");
+    if (kind == "StateMachineMeta" && key == "Features") system_["sm_features"] = value.at("Features");
     if (kind == "Nodes") system_["nodes"][std::to_string(key.get<std::uint64_t>())] = value;
     if (kind == "Expire") {
       const std::string name = PaddedDigits(key.at("time_ms")) + "/" + PaddedDigits(key.at("seq"));

@@ -41,6 +41,8 @@ auto* Find(const auto& table, std::string_view name) {
   return at == table.end() ? nullptr : &*at;
 }
 
+constexpr auto kReadMember = [](const Member& member, Cursor value) { return member.read(value); };
+
 // Writes the bytes whose numbers follow, with one comma between two and a bracket at the end, to `to`; their end, or
 // null when the text is anything else. A number and what ends it have at most four characters. They are taken at once,
 // because the lengths of the numbers are random to a processor that predicts branches. Reads up to three characters
@@ -131,6 +133,9 @@ std::size_t FirstFault(std::string_view text, error_code error) {
 
 Member Required(std::string_view name, ReadFn read) { return {name, true, read}; }
 Member Optional(std::string_view name, ReadFn read) { return {name, false, read}; }
+Member Ignored(std::string_view name) {
+  return Optional(name, [](Cursor c) { return c.Skip(); });
+}
 
 Alternative Unit(std::string_view name, ReadFn chosen) { return {name, true, chosen}; }
 Alternative With(std::string_view name, ReadFn content) { return {name, false, content}; }
@@ -139,6 +144,15 @@ bool Cursor::Fail(std::string reason) const { return FailAt(Column(), std::move(
 
 bool Cursor::FailAt(std::size_t column, std::string reason) const {
   if (!context_->error.has_value()) context_->error = ParseError{std::move(reason), column};
+  return false;
+}
+
+bool Cursor::FailUnknownAt(std::size_t column, std::string reason) const {
+  if (context_->error.has_value() || context_->unknown == UnknownMembers::kIgnore) {
+    return FailAt(column, std::move(reason));
+  }
+  reason += kNeedsNewerRelease;
+  context_->error = ParseError{.reason = std::move(reason), .column = column, .is_unknown = true};
   return false;
 }
 
@@ -216,35 +230,48 @@ bool Cursor::Predicate(const ReadFn& read) {
 
 bool Cursor::Map(const std::function<bool(std::string_view, Cursor)>& entry) { return EachMember(entry); }
 
-bool Cursor::MemberBy(const auto& members, const auto& read, std::uint32_t* seen, std::string_view name, Cursor value) {
-  const auto* member = Find(members, name);
-  if (member == nullptr) return value.Skip();
-  std::uint32_t bit = 1u << (member - &*members.begin());
-  if ((*seen & bit) != 0) return Fail("duplicate field " + Quoted(name));
+bool Cursor::MemberBy(const auto& member, const auto& read, std::uint32_t bit, std::uint32_t* seen, Cursor value) {
+  if ((*seen & bit) != 0) return Fail("duplicate field " + Quoted(member.name));
   *seen |= bit;
   bool null = false;
-  if (!member->required && !value.IsNull(&null)) return false;
-  return null || read(*member, value);
+  if (!member.required && !value.IsNull(&null)) return false;
+  return null || read(member, value);
 }
 
-bool Cursor::ObjectBy(const auto& members, const auto& read) {
+// An unknown member is reported only at the end of its object, so that the error also names a missing member,
+// which it may have replaced.
+bool Cursor::ObjectBy(const auto& members, UnknownMembers unknown, const auto& read) {
   std::uint32_t seen = 0;
-  auto entry = [&](std::string_view name, Cursor value) { return MemberBy(members, read, &seen, name, value); };
+  std::optional<ParseError> first_unknown;
+  auto entry = [&](std::string_view name, Cursor value) {
+    if (const auto* member = Find(members, name)) {
+      return MemberBy(*member, read, 1u << (member - &*members.begin()), &seen, value);
+    }
+    if (unknown == UnknownMembers::kRefuse && !first_unknown) {
+      first_unknown = ParseError{"unknown field " + Quoted(name), Column()};
+    }
+    return value.Skip();
+  };
   if (!EachMember(entry)) return false;
   std::uint32_t bit = 1;
   for (const auto& member : members) {
-    if (member.required && (seen & bit) == 0) return Fail("missing field " + Quoted(member.name));
+    if (member.required && (seen & bit) == 0) {
+      const std::string missing = "missing field " + Quoted(member.name);
+      return first_unknown ? FailUnknown(missing + ", " + first_unknown->reason) : Fail(missing);
+    }
     bit <<= 1;
   }
-  return true;
+  return !first_unknown || FailUnknownAt(first_unknown->column, std::move(first_unknown->reason));
 }
 
-bool Cursor::Object(std::initializer_list<Member> members) {
-  return ObjectBy(members, [](const Member& member, Cursor value) { return member.read(value); });
+bool Cursor::Object(std::initializer_list<Member> members) { return ObjectBy(members, context_->unknown, kReadMember); }
+
+bool Cursor::OpenObject(std::initializer_list<Member> members) {
+  return ObjectBy(members, UnknownMembers::kIgnore, kReadMember);
 }
 
 bool Cursor::Object(std::span<const KnownName> members, const ReadNth& read) {
-  return ObjectBy(members, [&](const KnownName& member, Cursor value) {
+  return ObjectBy(members, context_->unknown, [&](const KnownName& member, Cursor value) {
     return read(static_cast<std::size_t>(&member - members.data()), value);
   });
 }
@@ -253,7 +280,7 @@ bool Cursor::UnitBy(const auto& alternatives, const auto& read) {
   std::string name;
   if (!String(&name)) return false;
   const auto* chosen = Find(alternatives, name);
-  if (chosen == nullptr) return Fail(UnknownVariant(name, alternatives));
+  if (chosen == nullptr) return FailUnknown(UnknownVariant(name, alternatives));
   if (!chosen->unit) return Fail("invalid type: unit variant " + Quoted(name) + " needs a content");
   return read(*chosen, *this);
 }
@@ -264,7 +291,7 @@ bool Cursor::ContentBy(const auto& alternatives, const auto& read) {
     if (found) return value.Fail("an enum object must have exactly one member");
     found = true;
     const auto* chosen = Find(alternatives, name);
-    if (chosen == nullptr) return value.Fail(UnknownVariant(name, alternatives));
+    if (chosen == nullptr) return value.FailUnknown(UnknownVariant(name, alternatives));
     if (!chosen->unit) return read(*chosen, value);
     bool null = false;
     if (!value.IsNull(&null)) return false;
@@ -440,6 +467,7 @@ bool JsonParser::ParseEndingInBytes(std::string_view text, std::string_view afte
 }
 
 std::optional<ParseError> JsonParser::ReadPadded(ReadContext& context, const ReadFn& read) {
+  context.unknown = unknown_;
   context.text = std::string_view(padded_).substr(0, padded_.size() - simdjson::SIMDJSON_PADDING);
   simdjson::ondemand::document document;
   simdjson::padded_string_view padded(padded_.data(), context.text.size(), padded_.size());

@@ -48,7 +48,7 @@ class ReadFn {
   alignas(std::max_align_t) char place_[kBytes];
 };
 
-// A member of a struct-like object. Unknown members are skipped; known ones must not come twice.
+// A member of a struct-like object. It must not come twice. UnknownMembers decides on all others.
 struct Member {
   std::string_view name;
   bool required;  // otherwise null is the same as missing
@@ -58,6 +58,8 @@ struct Member {
 [[nodiscard]] Member Required(std::string_view name, ReadFn read);
 // Missing and null are the same: `read` is not called.
 [[nodiscard]] Member Optional(std::string_view name, ReadFn read);
+// A known member that means nothing here.
+[[nodiscard]] Member Ignored(std::string_view name);
 
 // One alternative of an enum: the bare string "<name>" (or {"<name>":null}) for a unit, {"<name>":<content>} otherwise.
 struct Alternative {
@@ -82,6 +84,7 @@ using ReadNth = std::function<bool(std::size_t place, Cursor c)>;
 struct ReadContext {
   simdjson::ondemand::document* document = nullptr;
   std::string_view text = {};
+  UnknownMembers unknown = UnknownMembers::kRefuse;
   int depth = 0;
   int predicates = 0;  // around what is being read
   std::optional<ParseError> error = {};
@@ -100,6 +103,8 @@ class Cursor {
 
   // Remembers the first error together with the place; returns false.
   bool Fail(std::string reason) const;
+  // The same for the name of a variant that this program does not know.
+  bool FailUnknown(std::string reason) const { return FailUnknownAt(Column(), std::move(reason)); }
   // 1-based byte position of what is to be read next; just behind the text at its end.
   [[nodiscard]] std::size_t Column() const;
 
@@ -109,6 +114,8 @@ class Cursor {
 
   bool Object(std::initializer_list<Member> members);
   bool Object(std::span<const KnownName> members, const ReadNth& read);
+  // An object whose own unknown members are always skipped.
+  bool OpenObject(std::initializer_list<Member> members);
   bool Variant(std::initializer_list<Alternative> alternatives);
   bool Variant(std::span<const KnownName> alternatives, const ReadNth& read);
   // An object whose names are data.
@@ -134,12 +141,13 @@ class Cursor {
   bool EachElement(const auto& element);
   bool EachMember(const auto& entry);
   bool PlainBytes(std::string* out);
-  bool ObjectBy(const auto& members, const auto& read);
-  bool MemberBy(const auto& members, const auto& read, std::uint32_t* seen, std::string_view name, Cursor value);
+  bool ObjectBy(const auto& members, UnknownMembers unknown, const auto& read);
+  bool MemberBy(const auto& member, const auto& read, std::uint32_t bit, std::uint32_t* seen, Cursor value);
   bool VariantBy(const auto& alternatives, const auto& read);
   bool UnitBy(const auto& alternatives, const auto& read);
   bool ContentBy(const auto& alternatives, const auto& read);
   bool FailAt(std::size_t column, std::string reason) const;
+  bool FailUnknownAt(std::size_t column, std::string reason) const;
   bool FailJson(simdjson::error_code error, std::string_view expected) const;
   bool Enter() const;
   [[nodiscard]] bool FailTooDeep() const;
@@ -197,6 +205,8 @@ auto As(bool (*read)(Cursor, T*), T* out) {
 // Owns the buffers of the JSON library and keeps them between texts.
 class JsonParser {
  public:
+  explicit JsonParser(UnknownMembers unknown = UnknownMembers::kRefuse) : unknown_(unknown) {}
+
   // Reads `text` as one value with `read`, which gets the cursor of the whole text; nothing may follow the value.
   // Requires: the whole text is an array or an object, otherwise it is refused.
   [[nodiscard]] std::optional<ParseError> Parse(std::string_view text, const ReadFn& read,
@@ -211,6 +221,7 @@ class JsonParser {
   void Pad(std::string_view head, std::string_view tail);
   void MakeRoom(std::size_t size);
 
+  UnknownMembers unknown_;
   simdjson::ondemand::parser parser_;
   std::string padded_;
 };

@@ -70,6 +70,9 @@ bool IsSet(const ShapePart& part, const Reflection& reflection, const Message& m
     return IsSet(part.shape->parts[0], reflection, message);
   }
   if (part.is_repeated) return reflection.FieldSize(message, part.field) > 0;
+  if (part.shape != nullptr && part.shape->kind == Shape::Kind::kField) {
+    return IsSet(part.shape->parts[0], *part.shape->reflection, reflection.GetMessage(message, part.field));
+  }
   return !part.has_presence || reflection.HasField(message, part.field);
 }
 
@@ -181,6 +184,7 @@ bool ReadContent(Cursor c, const ShapePart& part, const Reflection& reflection, 
 bool ReadParts(Cursor c, const Shape& shape, Message* out) {
   // The lambda captures only two pointers, because a std::function would allocate for more.
   const auto read = [&shape, out](std::size_t index, Cursor value) {
+    if (index >= shape.parts.size()) return value.Skip();
     const ShapePart& part = shape.parts[index];
     const bool is_unit = shape.kind == Shape::Kind::kChoice && shape.names[index].unit;
     if (!is_unit) return ReadContent(value, part, *shape.reflection, out);
@@ -189,6 +193,7 @@ bool ReadParts(Cursor c, const Shape& shape, Message* out) {
   };
   switch (shape.kind) {
     case Shape::Kind::kObject: return c.Object(shape.names, read);
+    case Shape::Kind::kField:
     case Shape::Kind::kList: return read(0, c);
     default: return c.Variant(shape.names, read);
   }
@@ -205,6 +210,7 @@ void WriteMessage(JsonWriter& w, const Shape& shape, const Message& message) {
   }
   switch (shape.kind) {
     case Shape::Kind::kChoice: return WriteChoice(w, shape, message);
+    case Shape::Kind::kField:
     case Shape::Kind::kList: return WriteContent(w, shape.parts[0], *shape.reflection, message);
     default: return WriteObject(w, shape, message);
   }

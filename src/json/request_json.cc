@@ -13,8 +13,8 @@ namespace {
 template <class T>
 std::expected<T, ParseError> ParseAs(std::string_view json, bool (*read)(Cursor, T*), const CountElement& count) {
   // Most texts are short; the buffers for one serve the next one, too.
-  static thread_local JsonParser parser_of_short;
-  JsonParser parser_of_long;
+  static thread_local JsonParser parser_of_short(UnknownMembers::kIgnore);
+  JsonParser parser_of_long(UnknownMembers::kIgnore);
   JsonParser& parser = json.size() <= knobs.short_request_bytes ? parser_of_short : parser_of_long;
   T value;
   if (auto error = parser.Parse(json, As(read, &value), count)) return std::unexpected(std::move(*error));

@@ -21,6 +21,7 @@ using google::protobuf::OneofDescriptor;
 //
 //   a b        an object with these members, in this order
 //   n=a        field a is called n
+//   n=a.b      field b of the message in field a is called n
 //   n{a b}     an object around some of the fields
 //   a?         null when absent
 //   a-         omitted when absent
@@ -34,7 +35,7 @@ struct Row {
 
 constexpr Row kRows[] = {
     {"meta.SeqV", "seq meta? data"},
-    {"meta.KVMeta", "expire_at- proposed_at_ms-"},
+    {"meta.KVMeta", "expire_at- proposed_at_ms- cascade_id- owner_cascade_id-"},
     {"meta.LogId", "leader_id{term node_id} index"},
     {"meta.Vote", "leader_id{term node_id} committed"},
     {"meta.Node", "name endpoint{addr port} grpc_api_advertise_address? raft_tls_advertise_address-"},
@@ -50,6 +51,9 @@ constexpr Row kRows[] = {
     {"meta.TxnPutRequest", "key value prev_value! expire_at? ttl_ms- match_seq?"},
     {"meta.TxnDeleteRequest", "key prev_value! match_seq?"},
     {"meta.FetchIncreaseU64", "key match_seq? delta max_value"},
+    {"meta.PutSequential", "prefix sequence_key value expires_at_ms? ttl_ms? owner-"},
+    {"meta.PutCascadeKey", "target? value meta? owner?"},
+    {"meta.EnableCascade", "owner?"},
 };
 
 // These rows override kRows inside a KvTransaction.
@@ -61,13 +65,15 @@ constexpr Row kKvTransactionRows[] = {
     {"meta.TxnPutRequest", "target{key match_seq?} payload{value expire_at_ms=expire_at? ttl_ms?}"},
     {"meta.TxnDeleteRequest", "target{key match_seq?}"},
     {"meta.FetchIncreaseU64", "target{key match_seq?} delta floor=max_value"},
-    {"meta.PutSequential", "prefix sequence_key payload{value expire_at_ms=expires_at_ms? ttl_ms?}"},
+    {"meta.PutSequential", "prefix sequence_key payload{value expire_at_ms=expires_at_ms? ttl_ms?} owner-"},
+    {"meta.PutCascadeKey", "target owner payload{value expire_at_ms=meta.expire_at? ttl_ms=meta.ttl_ms?}"},
+    {"meta.EnableCascade", "owner"},
 };
 
 // These rows override kRows inside a reply.
 constexpr Row kReplyRows[] = {
     {"meta.SeqV", "seq data meta?"},
-    {"meta.KVMeta", "expire_at? proposed_at_ms?"},
+    {"meta.KVMeta", "expire_at? proposed_at_ms? cascade_id- owner_cascade_id-"},
     {"metasrv.pb.NodeReply", "prev? result?"},
 };
 
@@ -87,6 +93,12 @@ struct FormerName {
   std::string_view pattern;
 };
 constexpr FormerName kFormerNames[] = {{"meta.TxnOp.fetch_increase_u64", "FetchAddU64", "key match_seq? delta"}};
+
+// The members that earlier versions of upstream wrote, and that mean nothing any more. They are read and dropped.
+constexpr std::pair<std::string_view, std::string_view> kFormerMembers[] = {
+    {"metasrv.pb.Command", "txid"},
+    {"meta.Node", "grpc_api_addr"},
+};
 
 std::optional<std::string_view> PatternOf(std::span<const Row> rows, std::string_view message) {
   const auto row = std::ranges::find(rows, message, &Row::message);
@@ -180,6 +192,9 @@ const Shape& ShapeTree::Of(const Descriptor* message, Dialect dialect) {
     AddParts(message, dialect, *pattern, shape);
   }
   Complete(message, shape);
+  for (const auto& [owner, name] : kFormerMembers) {
+    if (owner == message->full_name()) shape.names.push_back({name});
+  }
   return shape;
 }
 
@@ -206,6 +221,17 @@ ShapePart ShapeTree::PartOf(const OneofDescriptor* choice, Dialect dialect) {
   return {.name = choice->name(), .shape = &shape};
 }
 
+ShapePart ShapeTree::PartOf(const FieldDescriptor* holder, const std::string& name, Dialect dialect) {
+  CHECK(holder != nullptr && holder->message_type() != nullptr);
+  const FieldDescriptor* field = holder->message_type()->FindFieldByName(name);
+  CHECK(field != nullptr);
+  Shape& shape = others_.emplace_back();
+  shape.kind = Shape::Kind::kField;
+  shape.parts.push_back(PartOf(field, dialect));
+  Complete(holder->message_type(), shape);
+  return {.field = holder, .shape = &shape};
+}
+
 void ShapeTree::AddFields(const Descriptor* message, Dialect dialect, Shape& shape) {
   for (int i = 0; i < message->field_count(); ++i) {
     const FieldDescriptor* field = message->field(i);
@@ -228,6 +254,8 @@ void ShapeTree::AddParts(const Descriptor* message, Dialect dialect, std::string
       AddParts(message, dialect, pattern, group);
       Complete(message, group);
       part.shape = &group;
+    } else if (const std::size_t dot = source.find('.'); dot != std::string::npos) {
+      part = PartOf(message->FindFieldByName(source.substr(0, dot)), source.substr(dot + 1), dialect);
     } else if (const FieldDescriptor* field = message->FindFieldByName(source)) {
       part = PartOf(field, dialect);
     } else {

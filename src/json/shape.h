@@ -35,7 +35,7 @@ struct Shape;
 
 // One member of a JSON object, or one alternative of a oneof.
 struct ShapePart {
-  std::string name;
+  std::string name = {};
   // Null if `shape` covers other fields of the same message.
   const google::protobuf::FieldDescriptor* field = nullptr;
   const Shape* shape = nullptr;  // null for a scalar: number, bool, string or bytes
@@ -55,6 +55,7 @@ struct Shape {
     kObject,  // an object with all parts as members
     kChoice,  // the one part that is set: {"<name>":<content>}, or "<name>" when it is an Empty
     kList,    // an array of the elements of the only part
+    kField,   // the value of the only part
     kEnum,    // the name of an enum value
   };
   Kind kind = Kind::kObject;
@@ -64,7 +65,7 @@ struct Shape {
   std::optional<std::size_t> default_part;  // for kChoice: the part that is written if no field is set
   bool is_predicate = false;     // the message is read through Cursor::Predicate, which has its own nesting limit
   bool needs_target = false;     // the message is a TxnCondition whose JSON form requires a target
-  std::vector<KnownName> names;  // the names of `parts`
+  std::vector<KnownName> names;  // the names of `parts`, and then those of members that are read and dropped
   const google::protobuf::Reflection* reflection = nullptr;  // the message's reflection; null for kEnum
 };
 
@@ -81,6 +82,8 @@ class ShapeTree {
   const Shape& Of(const google::protobuf::Descriptor* message, Dialect dialect);
   ShapePart PartOf(const google::protobuf::FieldDescriptor* field, Dialect dialect);
   ShapePart PartOf(const google::protobuf::OneofDescriptor* choice, Dialect dialect);
+  // Returns a part for the field `name` of the message in `holder`.
+  ShapePart PartOf(const google::protobuf::FieldDescriptor* holder, const std::string& name, Dialect dialect);
   // Adds a part for every field of `message`.
   void AddFields(const google::protobuf::Descriptor* message, Dialect dialect, Shape& shape);
   // Adds the parts that `pattern` names, and consumes the pattern up to its end or a closing bracket.
@@ -89,7 +92,7 @@ class ShapeTree {
                   Shape& shape);
 
   std::map<std::pair<const google::protobuf::Descriptor*, Dialect>, Shape> messages_;
-  std::deque<Shape> others_;  // the shapes of groups, oneofs and enums
+  std::deque<Shape> others_;  // the shapes of groups, oneofs, enums and nested fields
   const Shape* root_;
 };
 

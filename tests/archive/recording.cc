@@ -143,6 +143,7 @@ std::vector<std::string> ReplayedRows(const sm::Reader& state) {
     switch (key.front()) {
       case sm::kRecordTable:
       case sm::kExpireTable:
+      case sm::kFeatureTable:
       case sm::kNodeTable: rows.push_back(key + "=" + value); break;
       case sm::kRequestPlaceTable: rows.push_back(value); break;
       case sm::kRequestTable:

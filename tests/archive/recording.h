@@ -77,8 +77,8 @@ class Recording {
   std::vector<sm::MemStore> states_;
 };
 
-// Returns all rows that a replay must reproduce, as text. The feature rows and the numbers of the remembered requests
-// are left out, because a replay omits the former and renumbers the latter.
+// Returns all rows that a replay must reproduce, as text. The numbers of the remembered requests are left out, because
+// a replay renumbers them.
 [[nodiscard]] std::vector<std::string> ReplayedRows(const sm::Reader& state);
 
 // Returns the text of the error if it has the expected `kind`, and "" if `result` is a success.

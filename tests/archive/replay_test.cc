@@ -11,6 +11,7 @@
 
 #include "archive.pb.h"
 #include "backup/archive/full_upload.h"
+#include "backup/archive/object_encoder.h"
 #include "backup/file/import/verify.h"
 #include "backup/restore/full_reader.h"
 #include "io/sim/disk/inline_workers.h"
@@ -284,6 +285,15 @@ TEST_F(Replays, StopWithAnErrorAtACommandThatTheyDoNotKnow) {
     EXPECT_TRUE(ErrorOf(RestoreTo(), ErrorKind::kIncompatible).contains("entry T1-N1.5"));
     EXPECT_TRUE(RestoreTo({.index = LogIndex(4)}));
   }
+}
+
+TEST_F(Replays, TakeAFullBackupOfANewerReleaseForIntactAndNameWhatItHas) {
+  const FullBackup full = recording_.WriteFull(*this, 2);
+  const std::string lines = R"(["header",{"DataHeader":{"key":"header","value":{"version":"V004"}}}]
+["state_machine/0",{"GenericKV":{"key":"k","value":{"seq":1,"meta":{"novelty":1},"data":[]}}}]
+)";
+  Put(NameOf(full), ObjectEncoder(bucket.key, NameOf(full)).Finish(lines));
+  EXPECT_TRUE(ErrorOf(RestoreTo(), ErrorKind::kIncompatible).contains("unknown field `novelty`; a newer release"));
 }
 
 TEST_F(Replays, RefuseMoreRequestsThanAStateKeeps) {

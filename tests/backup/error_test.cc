@@ -43,7 +43,8 @@ std::vector<ErrorCase> Cases() {
       {"VersionV001", {HEADER("V001")}, kOldV001},
       {"UnknownVersion",
        {HEADER("V100")},
-       "unknown variant `V100`, expected one of `V0`, `V001`, `V002`, `V003`, `V004` (line 1, column "},
+       "unknown variant `V100`, expected one of `V0`, `V001`, `V002`, `V003`, `V004`; a newer release is needed "
+       "to read this data (line 1, column "},
       {"MissingHeader", {R"(["raft_log",{"NodeId":1}])"}, kOldV0},
       {"HeaderInAnotherTree", {R"(["x",{"DataHeader":{"key":"header","value":{"version":"V004"}}}])"}, kOldV0},
       {"HeaderTreeWithoutHeader",

@@ -104,13 +104,17 @@ TEST(Export, ShowsACommandThatCanNotBeReadAsABlankEntry) {
   EXPECT_EQ(Reexport(lines), lines);
 }
 
-TEST(Export, LeavesFeaturesOut) {
+TEST(Export, HasTheEnabledFeaturesAfterTheMembership) {
   auto directory = Import(Document({}));
   ASSERT_TRUE(directory.has_value());
   sm::WriteBatch batch;
   batch.Put(sm::FeatureRow("dummy"), "");
+  batch.Put(sm::FeatureRow("cascade_key"), "");
   ASSERT_TRUE((*directory)->state.Write(std::move(batch)));
-  EXPECT_EQ(Export(**directory), ReadLines("backup/cases/header_only.out.jsonl"));
+  Lines expected = ReadLines("backup/cases/header_only.out.jsonl");
+  expected.emplace_back(
+      R"(["state_machine/0",{"StateMachineMeta":{"key":"Features","value":{"Features":["cascade_key","dummy"]}}}])");
+  EXPECT_EQ(Export(**directory), expected);
 }
 
 }  // namespace

@@ -56,11 +56,11 @@ void Apply(sm::Machine& machine, const Entry& entry) {
   RC_ASSERT(machine.Apply(std::span(&applied, 1)).has_value());
 }
 
-// What a backup carries of a state (export-format.md §4.3): everything but features, the log time and the stored hash.
+// What a backup carries of a state (export-format.md §4.3): everything but the log time and the stored hash.
 // No sequence and no membership are the same as the first of each.
 std::vector<sm::Row> BackedUp(const sm::Reader& state) {
   std::vector<sm::Row> rows;
-  for (const char table : {sm::kRecordTable, sm::kExpireTable, sm::kNodeTable}) {
+  for (const char table : {sm::kRecordTable, sm::kExpireTable, sm::kNodeTable, sm::kFeatureTable}) {
     const std::string name(1, table);
     for (auto row = state.Scan(name, sm::PrefixEnd(name)); row->Valid(); row->Next()) {
       rows.emplace_back(row->key(), row->value());
@@ -130,7 +130,6 @@ RC_GTEST_PROP(Backup, OfAWholeLogGivesTheStateThatTheLogGave, ()) {
   const io::LogContents log = *(*imported)->log.Load();
   for (const Entry& entry : log.entries) Apply(machine, entry);
   RC_ASSERT(BackedUp(replayed) == BackedUp((*imported)->state));
-  RC_ASSERT(sm::ReadFeatures(replayed) == sm::ReadFeatures(original->state));
 }
 
 RC_GTEST_PROP(OldDocuments, AreImportedAsTheCanonicalOnesThatTheyMean, ()) {

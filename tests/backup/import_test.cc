@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "common/parse.h"
 #include "sm/layout.h"
+#include "sm/read.h"
 #include "tests/backup/document.h"
 
 namespace metasrv::backup {
@@ -165,6 +167,33 @@ class MeasuringSink : public ImportSink {
   std::size_t entries_ = 0;
   std::size_t rows_ = 0;
 };
+
+std::string Features(const std::string& names) {
+  return R"(["state_machine/0",{"StateMachineMeta":{"key":"Features","value":{"Features":[)" + names + "]}}}]";
+}
+
+TEST(Import, TakesTheFeaturesOfTheLastSuchLineAlsoForANewCluster) {
+  const Lines lines = Document({Features(R"("dummy")"), Features(R"("unheard_of","cascade_key","unheard_of")")});
+  const std::vector<std::string> expected = {"cascade_key", "unheard_of"};
+  const auto plain = Import(lines).value();
+  EXPECT_EQ(sm::ReadFeatures(plain->state), expected);
+  EXPECT_EQ(plain->report.state_hash, Import(Document({})).value()->report.state_hash);
+  const NewCluster cluster{NodeId(1), {{NodeId(1), Endpoint{"a", 1}}}};
+  EXPECT_EQ(sm::ReadFeatures(Import(lines, cluster).value()->state), expected);
+  EXPECT_TRUE(sm::ReadFeatures(Import(Document({Features(R"("dummy")"), Features("")})).value()->state).empty());
+}
+
+TEST(Import, MarksAStateWithCascadeIdsSoThatRelease7StopsAtIt) {
+  const auto is_marked = [](const std::string& meta) {
+    const std::string line =
+        R"(["state_machine/0",{"GenericKV":{"key":"k","value":{"seq":2,"meta":)" + meta + R"(,"data":[]}}}])";
+    const auto directory = Import(Document({Features(R"("cascade_key")"), line, Record("l")})).value();
+    return !ParseNumber(directory->state.Get(sm::kRowCountsRow).value().substr(0, 1)).has_value();
+  };
+  EXPECT_TRUE(is_marked(R"({"cascade_id":2})"));
+  EXPECT_TRUE(is_marked(R"({"owner_cascade_id":1})"));
+  EXPECT_FALSE(is_marked(R"({"proposed_at_ms":1})"));
+}
 
 TEST(Import, HandsOverBoundedBatches) {
   MeasuringSink sink;

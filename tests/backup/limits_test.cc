@@ -75,7 +75,8 @@ TEST(Limits, ALineOfAHundredMegabytesIsRead) {
 
 // A line around `value`, where an unknown member may hold anything.
 std::string WithUnknown(const std::string& value) {
-  return R"(["raft_log",{"Vote":{"leader_id":{"term":1,"node_id":1},"committed":true,"x":)" + value + "}}]";
+  return R"(["raft_log",{"LogEntry":{"log_id":{"leader_id":{"term":1,"node_id":1},"index":1},"payload":"Blank","x":)" +
+         value + "}}]";
 }
 
 TEST(Limits, NestingIsReadTo127LevelsAndRefusedBeyond) {

@@ -103,7 +103,8 @@ constexpr LineCase kReaderRules[] = {
     {R"(["raft\udc00log",{"NodeId":1}])", "error: "},
     {R"(["raft_log","Vote"])", "error: invalid type"},
     {KV(R"({"seq":1,"seq":1,"data":[]})"), "error: duplicate field `seq`"},
-    {KV(R"({"seq":1,"data":[],"x":1,"x":2})"), KV(R"({"seq":1,"meta":null,"data":[]})")},
+    {KV(R"({"seq":1,"data":[],"x":1,"x":2})"), "error: unknown field `x`; a newer release is needed"},
+    {KV(R"({"seq":1,"bytes":[]})"), "error: missing field `data`, unknown field `bytes`; a newer release is needed"},
     {KV(R"({"seq":1})"), "error: missing field `data`"},
     {KV(R"({"data":[]})"), "error: missing field `seq`"},
     {KV(R"({"seq":null,"data":[]})"), "error: "},
@@ -119,8 +120,7 @@ constexpr LineCase kReaderRules[] = {
     {KV(R"({"seq":1,"data":[0,9,10,99,100,255]})"), KV(R"({"seq":1,"meta":null,"data":[0,9,10,99,100,255]})")},
     {KV(R"({"seq":1,"data":"aGk="})"), "error: invalid type"},
     {KV(R"({"seq":1,"data":[],"x":[01]})"), "error: "},
-    {KV(R"({"seq":1,"data":[],"x":{"a":[1,-2.5e3,"\u00e9",true,false,null,{}]}})"),
-     KV(R"({"seq":1,"meta":null,"data":[]})")},
+    {KV(R"({"seq":1,"data":[],"x":{"a":[1,-2.5e3,"\u00e9",true,false,null,{}]}})"), "error: unknown field `x`"},
     {KV(R"({"seq":1,"data":[],"x":[1 2]})"), "error: "},
     {KV(R"({"seq":1,"data":[],"x":tru})"), "error: "},
     {KV(R"({"\u0073eq":1,"data":[]})"), KV(R"({"seq":1,"meta":null,"data":[]})")},
@@ -181,15 +181,76 @@ constexpr LineCase kShapes[] = {
 };
 INSTANTIATE_TEST_SUITE_P(Shapes, SingleLine, testing::ValuesIn(kShapes));
 
-// A record line whose meta has an unknown member that brings the nesting of the line to `depth`.
-std::string LineOfDepth(int depth) {
-  constexpr int kAround = 5;  // the line, the entry, the variant's content, the value, the member's own array
-  std::string open(static_cast<std::size_t>(depth - kAround), '[');
-  std::string close(open.size(), ']');
-  return R"(["state_machine/0",{"GenericKV":{"key":"k","value":{"seq":1,"data":[],"x":[)" + open + close + "]}}}]";
+#define KV_TXN_OP(op) \
+  ENTRY(R"({"Normal":{"cmd":{"KvTransaction":{"branches":[{"predicate":{"And":[]},"operations":[)" op R"(]}]}}}})")
+#define STATE_META(key, value) R"(["state_machine/0",{"StateMachineMeta":{"key":")" key R"(","value":)" value "}}]"
+#define OWNER R"({"key":"o","match_seq":2})"
+#define TARGET R"({"key":"a","match_seq":null})"
+
+constexpr LineCase Canonical(std::string_view text) { return {text, text}; }
+
+constexpr LineCase kCascades[] = {
+    Canonical(
+        KV(R"({"seq":7,"meta":{"expire_at":1,"proposed_at_ms":5,"cascade_id":7,"owner_cascade_id":2},"data":[]})")),
+    {KV(R"({"seq":3,"meta":{"owner_cascade_id":2,"cascade_id":null},"data":[]})"),
+     KV(R"({"seq":3,"meta":{"owner_cascade_id":2},"data":[]})")},
+    Canonical(TXN_OP(R"({"EnableCascade":{"owner":)" OWNER "}}")),
+    {TXN_OP(R"({"EnableCascade":{}})"), TXN_OP(R"({"EnableCascade":{"owner":null}})")},
+    Canonical(TXN_OP(R"({"PutCascadeKey":{"target":)" TARGET
+                     R"(,"value":[49],"meta":{"expire_at":null,"ttl_ms":500},"owner":)" OWNER "}}")),
+    {TXN_OP(R"({"PutCascadeKey":{"value":[]}})"),
+     TXN_OP(R"({"PutCascadeKey":{"target":null,"value":[],"meta":null,"owner":null}})")},
+    {TXN_OP(R"({"PutCascadeKey":{"value":[],"meta":{},"target":{"key":"a"}}})"),
+     TXN_OP(R"({"PutCascadeKey":{"target":)" TARGET
+            R"(,"value":[],"meta":{"expire_at":null,"ttl_ms":null},"owner":null}})")},
+    Canonical(TXN_OP(
+        R"({"PutSequential":{"prefix":"p","sequence_key":"s","value":[],"expires_at_ms":null,"ttl_ms":null,"owner":)" OWNER
+        "}}")),
+    Canonical(KV_TXN_OP(R"({"EnableCascade":{"owner":)" OWNER "}}")),
+    {KV_TXN_OP(R"({"EnableCascade":{}})"), "error: missing field `owner`"},
+    Canonical(KV_TXN_OP(R"({"PutCascadeKey":{"target":)" TARGET R"(,"owner":)" OWNER
+                        R"(,"payload":{"value":[49],"expire_at_ms":9,"ttl_ms":null}}})")),
+    {KV_TXN_OP(R"({"PutCascadeKey":{"payload":{"ttl_ms":5,"value":[]},"owner":)" OWNER R"(,"target":{"key":"a"}}})"),
+     KV_TXN_OP(R"({"PutCascadeKey":{"target":)" TARGET R"(,"owner":)" OWNER
+               R"(,"payload":{"value":[],"expire_at_ms":null,"ttl_ms":5}}})")},
+    Canonical(KV_TXN_OP(
+        R"({"PutSequential":{"prefix":"p","sequence_key":"s","payload":{"value":[],"expire_at_ms":null,"ttl_ms":null},"owner":)" OWNER
+        "}}")),
+    {STATE_META("Features", R"({"Features":["z","cascade_key","z"]})"),
+     STATE_META("Features", R"({"Features":["cascade_key","z"]})")},
+    {STATE_META("Features", R"({"Features":[1]})"), "error: invalid type"},
+    {STATE_META("Features", R"({"Bool":true})"), "error: StateMachineMeta Features: "},
+    {STATE_META("LastApplied", R"({"Features":[]})"), "error: StateMachineMeta LastApplied: "},
+    {STATE_META("LastMembership", R"({"Bool":true})"), "error: StateMachineMeta LastMembership: "},
+};
+INSTANTIATE_TEST_SUITE_P(Cascades, SingleLine, testing::ValuesIn(kCascades));
+
+TEST(LineParser, AsksForANewerReleaseAtAnUnknownVariantButNotAtMalformedText) {
+  LineParser parser;
+  for (const std::string_view text :
+       {TXN_OP(R"({"Novelty":{}})"), KV_TXN_OP(R"({"Novelty":{}})"), ENTRY(R"({"Normal":{"cmd":"Novelty"}})"),
+        STATE_META("Novelty", R"({"Bool":true})"), R"(["state_machine/0",{"Novelty":1}])"}) {
+    const ParseError error = parser.Parse(text).error();
+    EXPECT_TRUE(error.is_unknown) << text;
+    EXPECT_TRUE(error.reason.starts_with("unknown variant `Novelty`")) << error.reason;
+    EXPECT_TRUE(error.reason.contains("a newer release is needed")) << error.reason;
+  }
+  for (const std::string_view text :
+       {KV(R"({"seq":1})"), KV(R"({"seq":1,"data":[],"x":tru})"), R"(["raft_log",{"Vo)"}) {
+    EXPECT_FALSE(parser.Parse(text).error().is_unknown) << text;
+  }
 }
 
-TEST(LineParser, Accepts127LevelsOfNesting) { EXPECT_EQ(Rewritten(LineOfDepth(127)).substr(0, 5), "[\"sta"); }
+// An entry line with an unknown member that brings the nesting of the line to `depth`.
+std::string LineOfDepth(int depth) {
+  constexpr int kAround = 4;  // the line, the entry, the variant's content, the member's own array
+  std::string open(static_cast<std::size_t>(depth - kAround), '[');
+  std::string close(open.size(), ']');
+  return R"(["raft_log",{"LogEntry":{"log_id":{"leader_id":{"term":1,"node_id":2},"index":3},"payload":"Blank","x":[)" +
+         open + close + "]}}]";
+}
+
+TEST(LineParser, Accepts127LevelsOfNesting) { EXPECT_EQ(Rewritten(LineOfDepth(127)), ENTRY(R"("Blank")")); }
 
 TEST(LineParser, Refuses128LevelsOfNesting) {
   EXPECT_EQ(Rewritten(LineOfDepth(128)), "error: recursion limit exceeded");

@@ -146,7 +146,7 @@ std::vector<Rule> StateRules() {
        {R"(["state_machine/0",{"StateMachineMeta":{"key":"LastMembership","value":{"Membership":{"log_id":null,"membership":{"configs":[[3,1,3]],"nodes":{"10":{},"2":{}}}}}}}])"},
        {R"(["state_machine/0",{"StateMachineMeta":{"key":"LastMembership","value":{"Membership":{"log_id":null,"membership":{"configs":[[1,3]],"nodes":{"2":{},"10":{}}}}}}}])"}},
       {"N22_CanonicalText",
-       {R"([ "state_machine/x", {"GenericKV":{"value":{"data":[],"x":{},"seq":1,"meta":null},"key":"\u006b"}} ])"},
+       {R"([ "state_machine/x", {"GenericKV":{"value":{"data":[],"seq":1,"meta":null},"key":"\u006b"}} ])"},
        {RECORD("null")}},
       {"N23_LastOneWins",
        {R"(["state_machine/0",{"Sequences":{"key":"generic-kv","value":12}}])",

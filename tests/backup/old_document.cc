@@ -78,9 +78,8 @@ void MaybeAddNull(Json& object, const char* name) {
   if (!object.contains(name) && Coin()) object[name] = nullptr;
 }
 
-// What a struct-like object may carry without meaning anything, in any order of its members.
+// The members of a struct-like object may come in any order.
 void Disguise(Json& object) {
-  if (Below(4) == 0) object["unknown_member"] = Json::parse(R"([{"a":[1,-2.5e3,"é",null]},"}"])");
   std::vector<std::pair<std::string, Json>> members;
   for (const auto& item : object.items()) members.emplace_back(item.key(), item.value());
   Shuffle(members);
@@ -138,6 +137,8 @@ void AgeOp(Json& op) {
   if (kind == "Put" || kind == "Delete") MaybeDrop(request, "prev_value", true);
   if (kind == "Put") MaybeAddNull(request, "ttl_ms");
   if (kind == "PutSequential") MaybeDropNull(request, "ttl_ms");
+  if (kind == "PutSequential") MaybeAddNull(request, "owner");
+  for (const char* name : {"target", "meta", "owner"}) MaybeDropNull(request, name);
   Disguise(request);
 }
 
@@ -193,6 +194,7 @@ void AgeEntry(Json& entry) {
   if (payload == "Blank" && Coin()) payload = Json{{"Blank", nullptr}};
   if (payload.is_object() && payload.contains("Normal")) AgeCommand(payload["Normal"]);
   if (payload.is_object() && payload.contains("Membership")) AgeMembership(payload["Membership"]);
+  if (Below(4) == 0) entry["unknown_member"] = Json::parse(R"([{"a":[1,-2.5e3,"é",null]},"}"])");
   Disguise(entry);
 }
 
@@ -223,8 +225,9 @@ Json OldStateLine(Json line) {
   }
   if (variant == "GenericKV") {
     if (value["meta"].is_object()) {
-      MaybeAddNull(value["meta"], "expire_at");
-      MaybeAddNull(value["meta"], "proposed_at_ms");
+      for (const char* name : {"expire_at", "proposed_at_ms", "cascade_id", "owner_cascade_id"}) {
+        MaybeAddNull(value["meta"], name);
+      }
       Disguise(value["meta"]);
     }
     MaybeDropNull(value, "meta");
@@ -232,6 +235,10 @@ Json OldStateLine(Json line) {
   }
   if (variant == "StateMachineMeta") {
     if (value.contains("LogId")) AgeLogId(value["LogId"]);
+    if (value.contains("Features")) {
+      if (Coin()) value["Features"].push_back(Json(value["Features"][0]));
+      Shuffle(value["Features"]);
+    }
     if (value.contains("Membership")) {
       MaybeDropNull(value["Membership"], "log_id");
       AgeMembership(value["Membership"]["membership"]);

@@ -47,6 +47,8 @@ meta::SeqV AnySeqV() {
   meta::KVMeta* meta = record.mutable_meta();
   if (Coin()) meta->set_expire_at(AnyU64());
   if (Coin()) meta->set_proposed_at_ms(AnyU64());
+  if (Coin()) meta->set_cascade_id(AnyU64());
+  if (Coin()) meta->set_owner_cascade_id(AnyU64());
   return record;
 }
 
@@ -73,8 +75,14 @@ void FillBoolExpr(meta::BooleanExpression* expression, int depth) {
   for (int i = Below(2); i > 0; --i) FillCondition(expression->add_conditions());
 }
 
-// What only a Transaction has, not a KvTransaction: the flag without effect.
+// What only a Transaction has, not a KvTransaction: the flag without effect, a cascade operation without its keys, and
+// an empty MetaSpec.
 enum class Dialect { kTxn, kKvTxn };
+
+bool MayBeAbsent(const google::protobuf::FieldDescriptor* field, Dialect dialect) {
+  if (field->message_type() != meta::KeyLookup::descriptor()) return field->has_optional_keyword();
+  return dialect == Dialect::kTxn || field->containing_type() == meta::PutSequential::descriptor();
+}
 
 // Fills the request of an operation, whichever it is.
 void FillRequest(google::protobuf::Message* request, Dialect dialect) {
@@ -82,8 +90,11 @@ void FillRequest(google::protobuf::Message* request, Dialect dialect) {
   for (int i = 0; i < request->GetDescriptor()->field_count(); ++i) {
     const auto* field = request->GetDescriptor()->field(i);
     const bool is_flag = field->name() == "prev_value";
-    if (is_flag ? dialect == Dialect::kKvTxn : field->has_optional_keyword() && Coin()) continue;
+    if (is_flag ? dialect == Dialect::kKvTxn : MayBeAbsent(field, dialect) && Coin()) continue;
     switch (field->cpp_type()) {
+      case google::protobuf::FieldDescriptor::CPPTYPE_MESSAGE:
+        FillRequest(reflection.MutableMessage(request, field), dialect);
+        break;
       case google::protobuf::FieldDescriptor::CPPTYPE_STRING:
         reflection.SetString(request, field, field->type() == field->TYPE_BYTES ? AnyBytes() : AnyText());
         break;
@@ -101,6 +112,9 @@ void FillOp(meta::TxnOp* op, Dialect dialect) {
   const auto* type = meta::TxnOp::descriptor();
   const int kind = Below(type->field_count() + (dialect == Dialect::kTxn ? 1 : 0));
   if (kind < type->field_count()) FillRequest(op->GetReflection()->MutableMessage(op, type->field(kind)), dialect);
+  if (dialect == Dialect::kKvTxn && op->has_put_cascade_key() && op->put_cascade_key().meta().ByteSizeLong() == 0) {
+    op->mutable_put_cascade_key()->clear_meta();
+  }
 }
 
 void FillTxn(meta::TxnRequest* txn) {
@@ -165,6 +179,12 @@ Entry AnyEntry(LogId id) {
     case 1: return Entry::OfMembership(id, AnyMembership());
     default: return Entry::Normal(id, sm::Serialize(AnyCommand()));
   }
+}
+
+FeaturesLine AnyFeatures() {
+  std::set<std::string> names;
+  for (int i = 1 + Below(3); i > 0; --i) names.insert(Coin() ? "cascade_key" : AnyText());
+  return {{names.begin(), names.end()}};
 }
 
 ExpireLine AnyExpire() {
@@ -237,7 +257,7 @@ pb::StoredMembership AnyStoredMembership() {
 }
 
 Record AnyRecord() {
-  switch (Below(12)) {
+  switch (Below(13)) {
     case 0: return HeaderLine{AnyText(), "V003"};
     case 1: return NodeIdLine{Coin() ? std::optional(NodeId(AnyU64())) : std::nullopt};
     case 2: return VoteLine{Coin() ? std::optional(AnyVote()) : std::nullopt};
@@ -249,6 +269,7 @@ Record AnyRecord() {
     case 8: return NodeLine{NodeId(AnyU64()), AnyNode()};
     case 9: return AnyExpire();
     case 10: return KvLine{AnyText(), AnySeqV()};
+    case 11: return AnyFeatures();
     default: return EntryLine{AnyEntry(AnyLogId())};
   }
 }
@@ -272,6 +293,7 @@ Lines AnyDocument() {
   lines.push_back(TextOf(SequencesLine{AnyU64()}));
   if (Coin()) lines.push_back(TextOf(LastAppliedLine{AnyLogId()}));
   lines.push_back(TextOf(LastMembershipLine{AnyStoredMembership()}));
+  if (Coin()) lines.push_back(TextOf(AnyFeatures()));
   std::map<NodeId, meta::Node> nodes;
   std::map<std::pair<std::uint64_t, std::uint64_t>, ExpireLine> expiries;
   std::map<std::string, meta::SeqV> records;

@@ -111,6 +111,27 @@ TEST(Replies, ChangeObject) {
             R"({"ident":null,"prev":null,"result":{"seq":1,"meta":{"proposed_at_ms":1723102819000},"data":[118]}})");
 }
 
+TEST(Replies, ShowTheCascadeIdsThatAreSet) {
+  pb::UpsertReply reply;
+  *reply.mutable_result() = RecordV();
+  reply.mutable_result()->mutable_meta()->set_cascade_id(2);
+  EXPECT_TRUE(UpsertReplyJson(reply).contains(R"("meta":{"proposed_at_ms":1723102819000,"cascade_id":2})"));
+  meta::TxnOpResponse response;
+  response.mutable_put()->mutable_current()->mutable_meta()->set_owner_cascade_id(2);
+  pb::AppliedState txn;
+  txn.mutable_kv_transaction()->add_responses(response.SerializeAsString());
+  EXPECT_TRUE(
+      AppliedStateJson(txn).contains(R"("meta":{"expire_at":null,"proposed_at_ms":null,"owner_cascade_id":2})"));
+}
+
+TEST(Forward, ReadsACascadeOperationAndIgnoresUnknownMembers) {
+  const auto request = ParseForwardRequest(
+      R"({"forward_to_leader":1,"body":{"Write":{"novelty":1,"cmd":{"Transaction":{"condition":[],"else_then":[],)"
+      R"("if_then":[{"request":{"EnableCascade":{"owner":{"key":"o","novelty":[]}}}}]}}}}})");
+  ASSERT_TRUE(request.has_value()) << request.error().reason;
+  EXPECT_EQ(std::get<pb::Command>(request->body).transaction().if_then(0).enable_cascade().owner().key(), "o");
+}
+
 TEST(Replies, OfForward) {
   EXPECT_EQ(PongJson(), "\"Pong\"");
   EXPECT_EQ(JoinReplyJson(), R"({"Join":null})");

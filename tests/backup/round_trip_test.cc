@@ -1,6 +1,9 @@
+#include <absl/strings/ascii.h>
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
 #include <rapidcheck/gtest.h>
+
+#include <nlohmann/json.hpp>
 
 #include "backup/file/format/encode.h"
 #include "backup/file/format/parse.h"
@@ -27,6 +30,8 @@ RC_GTEST_PROP(RoundTrip, AStateLineShowsARecordAsEveryOtherOutputDoes, ()) {
   if (Coin()) line.record.mutable_meta();
   if (Coin()) line.record.mutable_meta()->set_expire_at(AnyU64());
   if (Coin()) line.record.mutable_meta()->set_proposed_at_ms(AnyU64());
+  if (Coin()) line.record.mutable_meta()->set_cascade_id(AnyU64());
+  if (Coin()) line.record.mutable_meta()->set_owner_cascade_id(AnyU64());
   RC_ASSERT(TextOf(line) == R"(["state_machine/0",{"GenericKV":{"key":"k","value":)" + ToJson(line.record) + "}}]");
 }
 
@@ -43,6 +48,30 @@ RC_GTEST_PROP(RoundTrip, ACanonicalDocumentIsAFixedPoint, ()) {
   auto directory = Import(lines);
   RC_ASSERT(directory.has_value());
   RC_ASSERT(Export(**directory) == lines);
+}
+
+// Adds the objects in `value` that must know all their members. `name` is that of the member that holds `value`.
+void AddClosedObjects(nlohmann::json& value, const std::string& name, std::vector<nlohmann::json*>& objects) {
+  // The keys of `nodes` are data, and the members of a variant are its alternatives.
+  if (!value.is_structured() || name == "nodes") return;
+  const bool is_variant = value.is_object() && !value.empty() && absl::ascii_isupper(value.begin().key().front());
+  if (value.is_object() && !is_variant && name != "LogEntry") objects.push_back(&value);
+  for (const auto& item : value.items()) AddClosedObjects(item.value(), item.key(), objects);
+}
+
+RC_GTEST_PROP(RoundTrip, AnUnknownMemberIsRefusedByNameUnlessTheParserIgnoresThem, ()) {
+  const std::string text = TextOf(AnyRecord());
+  nlohmann::json line = nlohmann::json::parse(text);
+  std::vector<nlohmann::json*> objects;
+  AddClosedObjects(line, "", objects);
+  RC_PRE(!objects.empty());
+  nlohmann::json& object = *objects[static_cast<std::size_t>(Below(static_cast<int>(objects.size())))];
+  object["novelty"] = Coin() ? nlohmann::json() : nlohmann::json(7);
+  const auto refused = LineParser().Parse(line.dump());
+  RC_ASSERT(!refused.has_value());
+  RC_ASSERT(refused.error().is_unknown);
+  RC_ASSERT(refused.error().reason == "unknown field `novelty`; a newer release is needed to read this data");
+  RC_ASSERT(TextOf(LineParser(json::UnknownMembers::kIgnore).Parse(line.dump()).value().record) == text);
 }
 
 RC_GTEST_PROP(RoundTrip, ABrokenLineIsRefusedOrMeansSomething, ()) {

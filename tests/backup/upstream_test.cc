@@ -196,6 +196,53 @@ TEST(Upstream, OldCommandFormatsAreRead) {
       << lines[5];
 }
 
+void ExpectNeedsNewerRelease(const UpstreamFiles& files, const std::string& name) {
+  const auto data = ReadUpstream(sim::MemFolder(files.log), sim::MemFolder(files.snapshots), io::DieOfFailedRead);
+  ASSERT_FALSE(data.has_value()) << name;
+  EXPECT_EQ(data.error().kind, io::ErrorKind::kIncompatible) << data.error().detail;
+  EXPECT_TRUE(data.error().detail.contains(name)) << data.error().detail;
+  EXPECT_TRUE(data.error().detail.ends_with("a newer release is needed to read this data")) << data.error().detail;
+}
+
+TEST(Upstream, WhatANewerVersionHasAddedIsRefusedByName) {
+  const std::string transaction =
+      R"({"Normal":{"cmd":{"Transaction":{"condition":[],"else_then":[],"if_then":[{"request":)";
+  const std::pair<std::string, std::string> changes[] = {
+      {R"("expire_at":5)", R"("expire_at":5,"novelty":1)"},
+      {R"("configs")", R"("novelty":1,"configs")"},
+      {R"("committed")", R"("novelty":1,"committed")"},
+      {R"("Blank")", R"({"Normal":{"novelty":null,"cmd":{"RemoveNode":{"node_id":1}}}})"},
+      {R"("Blank")", R"({"Normal":{"cmd":{"novelty":{}}}})"},
+      {R"("Blank")", transaction + R"({"Get":{"key":"a","novelty":1}}}]}}}})"},
+      {R"("Blank")", transaction + R"({"novelty":{}}}]}}}})"}};
+  for (const auto& [known, newer] : changes) {
+    Lines lines = SmallBackup();
+    std::string& line = *std::ranges::find_if(lines, [&](const std::string& text) { return text.contains(known); });
+    line.replace(line.find(known), known.size(), newer);
+    ExpectNeedsNewerRelease(sim::UpstreamDirectoryOf(lines, {}), "`novelty`");
+  }
+}
+
+// Returns a directory whose snapshot has `more` members in its system data, and `row` unless it is empty.
+UpstreamFiles SnapshotWith(const std::string& more, const std::string& row = "") {
+  const std::string system =
+      R"({"last_membership":{"membership":{"configs":[],"nodes":{}}},"nodes":{},"sequence":1)" + more + "}";
+  const auto blocks = row.empty() ? std::vector<std::string>() : std::vector<std::string>{"\x01" + row};
+  return {.log = {}, .snapshots = {{"---1.snap", sim::UpstreamSnapshotFile(blocks, blocks.size(), system)}}};
+}
+
+TEST(Upstream, TheSystemDataMayHaveOnlyTheMembersOfKnownVersions) {
+  EXPECT_EQ(ErrorOf(SnapshotWith(R"(,"data_seq":3,"key_counts":{"kv--":0},"sm_features":[])")), "");
+  ExpectNeedsNewerRelease(SnapshotWith(R"(,"novelty":{})"), "`novelty`");
+}
+
+TEST(Upstream, ARowOfAnUnknownKeySpaceOrVersionNeedsANewerRelease) {
+  using namespace std::string_literals;
+  EXPECT_EQ(ErrorOf(SnapshotWith("", "\x06kv--/k\x01\x00\x07\x01\x04null\x00"s)), "");
+  ExpectNeedsNewerRelease(SnapshotWith("", "\x06new-/k\x01\x00\x07\x01\x04null\x00"s), "`new-/k`");
+  ExpectNeedsNewerRelease(SnapshotWith("", "\x06kv--/k\x01\x00\x07\x02\x04null\x00"s), "unknown version 2");
+}
+
 TEST(StreamOffsetOfLogFile, ParsesOnlyLogFileNames) {
   EXPECT_EQ(StreamOffsetOfLogFile("r-00_000_000_000_000_000_000.wal"), 0U);
   EXPECT_EQ(StreamOffsetOfLogFile("r-00_000_000_000_001_200_000.wal"), 1'200'000U);

@@ -65,7 +65,10 @@ io::Result<std::uint64_t> ReadLines(const Bucket& bucket, const FullBackup& full
   LineReader reader(object, worker);
   backup::Importer importer(sink);
   const auto refused = [&](const backup::ImportError& error) {
-    return sink.has_failed() ? ScratchFailed() : Corrupt(object.name(), ToString(error));
+    if (sink.has_failed()) return ScratchFailed();
+    if (!error.is_unknown) return Corrupt(object.name(), ToString(error));
+    return std::unexpected(
+        io::Error{io::ErrorKind::kIncompatible, "the object '" + object.name() + "': " + ToString(error)});
   };
   ParsedLines lines;
   do {

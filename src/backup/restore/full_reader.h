@@ -10,7 +10,7 @@ namespace metasrv::restore {
 
 // Reads both objects of a full backup, and checks their contents against their names. Loads the rows into `state`
 // unless it is null. The worker `reader` parses the lines. `on_line` may be empty.
-// Errors: those of ObjectReader; ScratchFailed().
+// Errors: those of ObjectReader; ScratchFailed(); kIncompatible for a line that needs a newer release.
 [[nodiscard]] io::Result<void> ReadFull(const archive::Bucket& bucket, const archive::FullBackup& full,
                                         ScratchState* state, io::Worker& reader,
                                         const std::function<void()>& on_line = {});

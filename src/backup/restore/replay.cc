@@ -106,7 +106,7 @@ class Replayer {
     if (!unknown.empty() && (end == all.end() || unknown.front().index < end->entry.id.index)) {
       return std::unexpected(io::Error{io::ErrorKind::kIncompatible,
                                        "entry " + ToString(unknown.front()) + parsed.content.location +
-                                           " has a command that this version does not know; use the version that "
+                                           " has a command that this version does not know; use the newer release that "
                                            "wrote it, or restore to an earlier index"});
     }
     if (!Apply({all.begin(), end}, parsed.commands, parsed.content.hashes)) return ScratchFailed();

@@ -200,8 +200,8 @@ class ArchiveVerifier {
     return std::ranges::count_if(fulls, [&](const auto& full) { return full.at.index <= failure.last_good_index; });
   }
 
-  // Checks that `full` is readable. A failure is only a warning, because a replay from an older full backup has already
-  // covered every point after `full`.
+  // Checks that `full` is readable. Corruption is only a warning, because a replay from an older full backup has
+  // already covered every point after `full`. A backup of a newer release is a finding, because a restore stops at it.
   void CheckReadable(const archive::FullBackup& full) {
     io::Result<void> read;
     {
@@ -209,8 +209,13 @@ class ArchiveVerifier {
       read = restore::ReadFull(archive_.bucket(), full, nullptr, *archive_.terminal().workers.Start("archive-read"),
                                [&] { progress.Advance([] { return std::nullopt; }); });
     }
-    if (read) ++valid_full_backups_;
-    if (!read) PrintOneLine(err_, "WARN: " + read.error().detail + "; a restore takes the full backup before it");
+    if (read) {
+      ++valid_full_backups_;
+    } else if (read.error().kind == io::ErrorKind::kIncompatible) {
+      AddFinding({read.error().detail, full.history, std::nullopt, full.tag});
+    } else {
+      PrintOneLine(err_, "WARN: " + read.error().detail + "; a restore takes the full backup before it");
+    }
   }
 
   // Ignores a duplicate, because two replays may fail at the same object.

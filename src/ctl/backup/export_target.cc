@@ -18,7 +18,7 @@ namespace {
 CommandResult ReadSummary(const Terminal& terminal, const std::string& db, backup::Summary& summary) {
   ASSIGN_OR_RETURN(const auto lines, BackupReader::Open(terminal.files, db, terminal.in, terminal.memory));
   lines->AcceptUnfinished();
-  backup::LineParser parser;
+  backup::LineParser parser(json::UnknownMembers::kIgnore);
   for (bool is_first = true;; is_first = false) {
     ASSIGN_OR_RETURN(const auto text, lines->Next());
     if (!text) return {};

@@ -18,6 +18,15 @@ std::string TextOf(const backup::Anomaly& anomaly) {
   return Printable(anomaly.text) + (anomaly.line == 0 ? "" : " (line " + std::to_string(anomaly.line) + ")");
 }
 
+std::string WithRemedy(const backup::ImportError& error) {
+  return Printable(ToString(error)) + (error.is_unknown ? "" : kRemedy);
+}
+
+bool IsMalformed(std::string_view line) {
+  const auto parsed = backup::LineParser().Parse(line);
+  return !parsed && !parsed.error().is_unknown;
+}
+
 }  // namespace
 
 CommandResult FeedLines(BackupReader& lines, backup::Verifier& verifier, bool allows_incomplete,
@@ -25,11 +34,11 @@ CommandResult FeedLines(BackupReader& lines, backup::Verifier& verifier, bool al
   if (allows_incomplete) lines.AcceptUnfinished();
   LinePipeline pipeline(terminal.workers, [&verifier](ParsedLine&& parsed) -> CommandResult {
     const auto added = verifier.Add(std::move(parsed.line));
-    return added ? CommandResult() : std::unexpected(Printable(ToString(added.error())) + kRemedy);
+    return added ? CommandResult() : std::unexpected(WithRemedy(added.error()));
   });
   for (Progress progress(terminal);; progress.Advance([&lines] { return lines.share_read(); })) {
     const auto line = lines.Next();
-    const bool is_partial = line && *line && lines.ends_within_a_line() && !backup::LineParser().Parse(**line);
+    const bool is_partial = line && *line && lines.ends_within_a_line() && IsMalformed(**line);
     if (line && *line && !is_partial) {
       RETURN_IF_ERROR(pipeline.Add(progress.lines() + 1, **line));
       continue;
@@ -72,7 +81,7 @@ std::expected<backup::ImportReport, std::string> ImportBackup(BackupReader& line
   backup::Verifier verifier(sink);
   if (auto fed = FeedLines(lines, verifier, import.allows_incomplete, terminal); !fed) return refused(fed.error());
   auto report = verifier.Finish(import.cluster, import.seqs);
-  if (!report) return refused(Printable(ToString(report.error())) + kRemedy);
+  if (!report) return refused(WithRemedy(report.error()));
   if (auto accepted = JudgeBackup(*report, import.allows_incomplete, terminal); !accepted)
     return refused(accepted.error());
   return std::move(report->import);

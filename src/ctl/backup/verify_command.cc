@@ -40,6 +40,7 @@ void Print(const backup::VerifyReport& report, std::ostream& out) {
       << "\nLastApplied: " << TextOf(report.import.last_applied)
       << "\nLastMembership: " << TextOf(report.membership_id);
   for (const NodeSet& config : report.membership.configs) out << " " << TextOf(config);
+  if (!report.features.empty()) out << "\nFeatures: " << Printable(JoinTexts(report.features, ", "));
   out << "\nNodes: " << report.nodes.size() << "\nExpire: " << report.expiries << "\nGenericKV: " << report.records
       << "\nStateHash: " << StateHashText(report.import.state_hash) << "\n";
 }
@@ -64,6 +65,7 @@ std::string VerifyJson(const backup::VerifyReport& report) {
   json["last_applied"] = IdOrNull(report.import.last_applied);
   json["voters"] = IdList(report.membership.Voters());
   json["learners"] = IdList(report.membership.Learners());
+  if (!report.features.empty()) json["features"] = report.features;
   json["nodes"] = report.nodes.size();
   json["expire"] = report.expiries;
   json["generic_kv"] = report.records;
@@ -109,6 +111,7 @@ CommandResult ApplyLog(const std::string& db, const Backends& backends, const Te
   report.last_seq = end.last_seq;
   report.membership = std::move(end.membership);
   report.membership_id = end.membership_id;
+  report.features = std::move(end.features);
   report.nodes = std::move(end.nodes);
   report.expiries = end.expiries;
   report.records = end.records;

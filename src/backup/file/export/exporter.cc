@@ -90,6 +90,11 @@ std::optional<Record> Exporter::StateScalar(std::size_t position) const {
     case 0: return SequencesLine{sm::ReadLastSeq(*source_.state)};
     case 1: return LastAppliedLine{*applied};
     case 2: return LastMembershipLine{sm::ReadLastMembership(*source_.state)};
+    case 3: {
+      FeaturesLine line{sm::ReadFeatures(*source_.state)};
+      if (line.names.empty()) return std::nullopt;
+      return line;
+    }
     default: return std::nullopt;
   }
 }

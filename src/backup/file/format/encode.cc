@@ -57,6 +57,8 @@ void WriteRecord(JsonWriter& w, const meta::SeqV& record) {
     w.Raw(R"("meta":{)");
     if (record.meta().has_expire_at()) w.Member("expire_at", record.meta().expire_at());
     if (record.meta().has_proposed_at_ms()) w.Member("proposed_at_ms", record.meta().proposed_at_ms());
+    if (record.meta().has_cascade_id()) w.Member("cascade_id", record.meta().cascade_id());
+    if (record.meta().has_owner_cascade_id()) w.Member("owner_cascade_id", record.meta().owner_cascade_id());
     w.RawEnd(R"(},"data":)");
   } else {
     w.Raw(R"("meta":null,"data":)");
@@ -105,6 +107,13 @@ struct LineWriter {
   void operator()(const LastMembershipLine& line) const {
     WriteStateMeta(w, R"(["state_machine/0",{"StateMachineMeta":{"key":"LastMembership","value":{"Membership":)",
                    [&] { WriteStoredMembership(w, line.membership); });
+  }
+  void operator()(const FeaturesLine& line) const {
+    WriteStateMeta(w, R"(["state_machine/0",{"StateMachineMeta":{"key":"Features","value":{"Features":)", [&] {
+      w.BeginArray();
+      for (const std::string& name : line.names) w.String(name);
+      w.EndArray();
+    });
   }
   void operator()(const NodeLine& line) const {
     WriteStateLine(

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <string>
+#include <vector>
 
 #include "backup/file/format/value_json.h"
 
@@ -32,7 +34,7 @@ ReadFn AnyNameOf(std::initializer_list<std::string_view> names) {
   return [names](Cursor c) {
     std::string name;
     if (!c.String(&name)) return false;
-    return std::ranges::count(names, name) > 0 || c.Fail("unknown variant `" + name + "`");
+    return std::ranges::count(names, name) > 0 || c.FailUnknown("unknown variant `" + name + "`");
   };
 }
 
@@ -127,20 +129,52 @@ bool ReadSequences(Cursor c, Line* out) {
   return ReadKeyValue(c, String(&ignored), U64([=](auto v) { line->last_seq = v; }));
 }
 
+bool ReadLastApplied(Cursor c, Line* out) { return ReadLogId(c, &Make<LastAppliedLine>(out, Part::kState)->id); }
+
+bool ReadInitialized(Cursor c, Line* out) {
+  Make<IgnoredLine>(out, Part::kState);
+  return Bool([](bool) {})(c);
+}
+
+bool ReadLastMembership(Cursor c, Line* out) {
+  return ReadStoredMembership(c, &Make<LastMembershipLine>(out, Part::kState)->membership);
+}
+
+bool ReadFeatures(Cursor c, Line* out) {
+  std::vector<std::string>* names = &Make<FeaturesLine>(out, Part::kState)->names;
+  if (!c.Array([names](Cursor name) { return name.String(&names->emplace_back()); })) return false;
+  std::ranges::sort(*names);
+  names->erase(std::ranges::unique(*names).begin(), names->end());
+  return true;
+}
+
+// Each key of a StateMachineMeta line has the variant of its value, and that variant's reader, at the same place.
+constexpr auto kMetaKeys = std::to_array<KnownName>({{.name = "LastApplied", .unit = true},
+                                                     {.name = "Initialized", .unit = true},
+                                                     {.name = "LastMembership", .unit = true},
+                                                     {.name = "Features", .unit = true}});
+constexpr auto kMetaValues = std::to_array<KnownName>({{"LogId"}, {"Bool"}, {"Membership"}, {"Features"}});
+constexpr std::array kMetaReaders = {ReadLastApplied, ReadInitialized, ReadLastMembership, ReadFeatures};
+
 bool ReadStateMachineMeta(Cursor c, Line* out) {
-  auto value = [=](Cursor v) {
-    return v.Variant(
-        {With("LogId", [=](Cursor id) { return ReadLogId(id, &Make<LastAppliedLine>(out, Part::kState)->id); }),
-         With("Bool",
-              [=](Cursor flag) {
-                Make<IgnoredLine>(out, Part::kState);
-                return Bool([](bool) {})(flag);
-              }),
-         With("Membership", [=](Cursor membership) {
-           return ReadStoredMembership(membership, &Make<LastMembershipLine>(out, Part::kState)->membership);
-         })});
+  std::size_t key = 0;
+  std::size_t value = 0;
+  const auto read_key = [&key](Cursor name) {
+    return name.Variant(kMetaKeys, [&key](std::size_t place, Cursor) {
+      key = place;
+      return true;
+    });
   };
-  return ReadKeyValue(c, AnyNameOf({"LastApplied", "Initialized", "LastMembership"}), value);
+  const auto read_value = [&value, out](Cursor variant) {
+    return variant.Variant(kMetaValues, [&value, out](std::size_t place, Cursor content) {
+      value = place;
+      return kMetaReaders[place](content, out);
+    });
+  };
+  if (!ReadKeyValue(c, read_key, read_value)) return false;
+  return key == value ||
+         c.Fail("StateMachineMeta " + std::string(kMetaKeys[key].name) + ": the value is `" +
+                std::string(kMetaValues[value].name) + "` instead of `" + std::string(kMetaValues[key].name) + "`");
 }
 
 bool ReadNodeLine(Cursor c, Line* out) {
@@ -219,7 +253,7 @@ struct LineParser::Buffers {
   JsonParser parser;
 };
 
-LineParser::LineParser() : buffers_(std::make_unique<Buffers>()) {}
+LineParser::LineParser(json::UnknownMembers unknown) : buffers_(std::make_unique<Buffers>(JsonParser(unknown))) {}
 LineParser::~LineParser() = default;
 LineParser::LineParser(LineParser&&) noexcept = default;
 LineParser& LineParser::operator=(LineParser&&) noexcept = default;

@@ -22,7 +22,7 @@ using json::ParseError;
 // thread-safe.
 class LineParser {
  public:
-  LineParser();
+  explicit LineParser(json::UnknownMembers unknown = json::UnknownMembers::kRefuse);
   ~LineParser();
   LineParser(LineParser&&) noexcept;
   LineParser& operator=(LineParser&&) noexcept;

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "consensus/types.h"
 #include "log.pb.h"
@@ -62,6 +63,11 @@ struct LastMembershipLine {
   pb::StoredMembership membership;
 };
 
+// The enabled features. The names ascend by their bytes, and none comes twice.
+struct FeaturesLine {
+  std::vector<std::string> names;
+};
+
 struct NodeLine {
   NodeId id;
   meta::Node node;
@@ -81,8 +87,9 @@ struct KvLine {
 // Read and dropped: StateMachineId (log part), Initialized (state part).
 struct IgnoredLine {};
 
-using Record = std::variant<HeaderLine, NodeIdLine, VoteLine, CommittedLine, PurgedLine, EntryLine, SequencesLine,
-                            LastAppliedLine, LastMembershipLine, NodeLine, ExpireLine, KvLine, IgnoredLine>;
+using Record =
+    std::variant<HeaderLine, NodeIdLine, VoteLine, CommittedLine, PurgedLine, EntryLine, SequencesLine, LastAppliedLine,
+                 LastMembershipLine, FeaturesLine, NodeLine, ExpireLine, KvLine, IgnoredLine>;
 
 // Which part of a document an entry belongs to, by its kind.
 enum class Part : std::uint8_t { kHeader, kLog, kState };

@@ -64,7 +64,7 @@ bool ReadNodeKeys(Cursor c, NodeSet* out) {
     const auto id = ParseNumber(name);
     if (!id || (name.size() > 1 && name[0] == '0')) return value.Fail("invalid node id `" + std::string(name) + "`");
     out->push_back(NodeId(*id));
-    return value.Object({});
+    return value.OpenObject({});
   };
   if (!c.Map(entry)) return false;
   std::ranges::sort(*out);
@@ -189,7 +189,8 @@ bool ReadEntry(Cursor c, Entry* out) {
   };
   std::optional<std::uint64_t> floor;
   const auto seq_floor = [&floor](Cursor value) { return value.U64(&floor.emplace()); };
-  const bool is_read = c.Object(
+  // A member beside the payload is one that a reader may ignore, as upstream ignores `seq_floor`.
+  const bool is_read = c.OpenObject(
       {Required("log_id", As(ReadLogId, &out->id)), Required("payload", payload), Optional("seq_floor", seq_floor)});
   if (is_read && floor && out->kind == EntryKind::kBlank) {
     pb::Command raise;

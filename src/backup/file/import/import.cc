@@ -76,7 +76,8 @@ std::optional<LogId> Importer::LogEnds::Before() const {
 std::expected<void, ImportError> Importer::Add(std::expected<Line, ParseError>&& line) {
   ++line_number_;
   if (!line.has_value()) {
-    return std::unexpected(ImportError{line_number_, line.error().column, std::move(line.error().reason)});
+    ParseError& error = line.error();
+    return std::unexpected(ImportError{line_number_, error.column, std::move(error.reason), error.is_unknown});
   }
   if (observer_ != nullptr && line_number_ > 1) observer_->See(line_number_, *line);
   const std::size_t column = line->entry_column;
@@ -135,6 +136,7 @@ Importer::Status Importer::Take(Record&& record) {
   if (auto* sequences = std::get_if<SequencesLine>(&record)) state_.last_seq = sequences->last_seq;
   if (auto* applied = std::get_if<LastAppliedLine>(&record)) state_.last_applied = applied->id;
   if (auto* last = std::get_if<LastMembershipLine>(&record)) state_.membership = std::move(last->membership);
+  if (auto* features = std::get_if<FeaturesLine>(&record)) state_.features = std::move(features->names);
   if (auto* node = std::get_if<NodeLine>(&record)) state_.nodes[node->id] = std::move(node->node);
   return {};
 }
@@ -269,6 +271,14 @@ std::expected<ImportReport, ImportError> Importer::Finish(const std::optional<Ne
   return report_;
 }
 
+// Applied entries change these rows, so they are written only once: before ApplyLog, or else at the end.
+Importer::Status Importer::PutFeatures() {
+  for (const std::string& name : std::exchange(state_.features, {})) {
+    if (Status status = PutRow(sm::FeatureRow(name), ""); !status) return status;
+  }
+  return {};
+}
+
 // No entry stands for the bump, so the log of the backup goes: a node that replayed it would reach another seq.
 Importer::Status Importer::BumpSeq(std::uint64_t bump) {
   if (std::string lost = WhatIsLost(log_.Before(), state_.last_applied); !lost.empty()) return std::unexpected(lost);
@@ -289,6 +299,7 @@ Importer::Status Importer::BumpSeq(std::uint64_t bump) {
 }
 
 Importer::Status Importer::ApplyLog() {
+  if (Status status = PutFeatures(); !status) return status;
   const std::uint64_t hash = state_hash_.value() + sm::SeqHash(state_.last_seq);
   rows_.emplace_back(sm::kLastSeqRow, Text(state_.last_seq));
   rows_.emplace_back(sm::kStateHashRow, Text(hash));
@@ -345,6 +356,7 @@ Importer::Status Importer::RecordImport() {
 }
 
 Importer::Status Importer::FinishState() {
+  if (Status status = PutFeatures(); !status) return status;
   if (Status status = PutRow(std::string(sm::kLastSeqRow), Text(state_.last_seq)); !status) return status;
   if (state_.last_applied.has_value()) {
     Status status = PutRow(std::string(sm::kLastAppliedRow), ToProto(*state_.last_applied).SerializeAsString());

@@ -55,6 +55,7 @@ struct ImportError {
   std::uint64_t line = 0;  // 1-based; 0 when no line is to blame
   std::size_t column = 0;  // 1-based byte position in it; that of its entry when the whole entry is to blame
   std::string reason;
+  bool is_unknown = false;  // json::ParseError::is_unknown: the backup is not faulty, but too new
 };
 
 // "<reason> (line 3, column 17)"; only the reason when no line is to blame.
@@ -115,6 +116,7 @@ class Importer {
     std::optional<LogId> last_applied;
     pb::StoredMembership membership;
     std::map<NodeId, meta::Node> nodes;
+    std::vector<std::string> features;
   };
 
   // Of the imported log, as far as it goes.
@@ -148,6 +150,7 @@ class Importer {
   Status FlushLog(io::LogBatch batch = {});
   Status FlushRows();
 
+  Status PutFeatures();
   Status BumpSeq(std::uint64_t bump);
   Status ApplyLog();
   Status Recluster(NewCluster new_cluster, std::uint64_t seq_bump);

@@ -50,6 +50,8 @@ void Verifier::Look::See(std::uint64_t number, const Line& line) {
     report_.membership = FromProto(membership->membership.membership());
     report_.membership_id.reset();
     if (membership->membership.has_log_id()) report_.membership_id = FromProto(membership->membership.log_id());
+  } else if (const auto* features = std::get_if<FeaturesLine>(&record)) {
+    report_.features = features->names;
   } else if (const auto* node = std::get_if<NodeLine>(&record)) {
     report_.nodes[node->id] = node->node;
   }

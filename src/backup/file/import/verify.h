@@ -36,6 +36,7 @@ struct VerifyReport {
   Membership membership;  // the state's
   std::optional<LogId> membership_id;
   std::map<NodeId, meta::Node> nodes;
+  std::vector<std::string> features;
   std::uint64_t expiries = 0;
   std::uint64_t records = 0;
   // Signs that data is missing or wrong, for which a backup is refused: the first kFindingsMax, with the likely cause

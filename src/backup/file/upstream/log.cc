@@ -18,9 +18,14 @@ constexpr std::size_t kNameDigits = 20;
 
 auto Rank(const Vote& vote) { return std::tuple(vote.term, vote.node_id, vote.committed); }
 
+// Adds the place of a record to `error`, which says what the record has or is.
+std::unexpected<io::Error> AtRecord(const std::string& name, std::uint64_t at, io::Error error) {
+  error.detail.insert(0, "databend-meta's log " + name + ": the record at byte " + std::to_string(at) + " ");
+  return std::unexpected(std::move(error));
+}
+
 std::unexpected<io::Error> Corruption(const std::string& name, std::uint64_t at, const std::string& why) {
-  return std::unexpected(io::Error{io::ErrorKind::kCorrupt, "databend-meta's log " + name + ": the record at byte " +
-                                                                std::to_string(at) + " " + why});
+  return AtRecord(name, at, {io::ErrorKind::kCorrupt, why});
 }
 
 std::unexpected<std::string> RegressionError(const char* what) {
@@ -41,7 +46,7 @@ class UpstreamLog::RecordScanner {
  public:
   explicit RecordScanner(const UpstreamLog& log, std::size_t first_file = 0) : log_(log), next_file_(first_file) {}
 
-  // Returns the next record without an entry's payload, or nullopt after the last record. Errors: kIo, kCorrupt.
+  // Returns the next record without an entry's payload, or nullopt after the last record. Errors: as Open.
   std::expected<std::optional<UpstreamRecord>, io::Error> Next() {
     while (!reader_ || reader_->AtEnd()) {
       if (next_file_ == log_.files_.size()) return std::nullopt;
@@ -53,7 +58,8 @@ class UpstreamLog::RecordScanner {
     const auto parse = [&](std::string_view bytes) -> std::expected<UpstreamRecordParser::Parsed, io::Error> {
       auto parsed = parser_.Parse(bytes, UpstreamRecordParser::Depth::kIds);
       if (parsed) return *std::move(parsed);
-      why = std::move(parsed.error());
+      if (parsed.error().kind != io::ErrorKind::kCorrupt) return AtRecord(file().name, record_at_, parsed.error());
+      why = std::move(parsed.error().detail);
       return std::unexpected(io::Error{io::ErrorKind::kCorrupt, {}});
     };
     auto record = reader_->Take(parse);
@@ -64,10 +70,10 @@ class UpstreamLog::RecordScanner {
     if (!record && why.empty()) return std::unexpected(record.error());
     return HandleInvalidTail(why);
   }
-  // Parses the current record again, with its payload. Requires: the record is an entry. Errors: kCorrupt.
+  // Parses the current record again, with its payload. Requires: the record is an entry. Errors: as Open.
   std::expected<Entry, io::Error> ReadEntry() {
     auto record = parser_.Parse(reader_->LastValue(record_size_), UpstreamRecordParser::Depth::kAll);
-    if (!record) return Corruption(file().name, record_at_, record.error());
+    if (!record) return AtRecord(file().name, record_at_, record.error());
     return std::move((*record)->first.entry);
   }
   // The offset of the current record, in the record stream and in its file.
@@ -115,7 +121,7 @@ class UpstreamLog::Cursor final : public io::EntryCursor {
     }
   }
 
-  // Returns the next entry, or nullopt after the last one. Errors: kIo, kCorrupt.
+  // Returns the next entry, or nullopt after the last one. Errors: as Open.
   std::expected<std::optional<Entry>, io::Error> Take() {
     while (true) {
       ASSIGN_OR_RETURN(const auto record, scanner_.Next());

@@ -20,7 +20,7 @@ namespace metasrv::backup {
 // the log.
 class UpstreamLog : public std::enable_shared_from_this<UpstreamLog> {
  public:
-  // Reads and verifies the whole log. Errors: kIo; kCorrupt with the file, the offset and the reason.
+  // Reads and verifies the whole log. Errors: kIo; kCorrupt or kIncompatible with the file, the offset and the reason.
   [[nodiscard]] static std::expected<std::shared_ptr<const UpstreamLog>, io::Error> Open(
       const io::StoredFolder& folder);
 

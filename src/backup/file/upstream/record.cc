@@ -7,13 +7,13 @@
 #include "backup/file/format/value_json.h"
 #include "backup/file/upstream/buffered_reader.h"
 #include "backup/file/upstream/msgpack_json.h"
-#include "common/result.h"
 
 namespace metasrv::backup {
 namespace {
 
 using json::As;
 using json::Cursor;
+using json::Ignored;
 using json::JsonParser;
 using json::Optional;
 using json::ReadFn;
@@ -40,12 +40,16 @@ constexpr std::array<Value, 5> kCheckpoint = {
 // The fields of each record type, indexed by the type's number in the file.
 constexpr std::array<std::span<const Value>, 6> kValues = {kVote, kAppend, kId, kMaybeId, kId, kCheckpoint};
 
+std::unexpected<io::Error> CorruptRecord(std::string why) {
+  return std::unexpected(io::Error{io::ErrorKind::kCorrupt, std::move(why)});
+}
+
 bool ReadUserData(Cursor c, std::optional<NodeId>* out) {
   return c.Object({Optional("node_id", U64([=](auto id) { *out = NodeId(id); }))});
 }
 
 bool ReadRecordFields(Cursor c, UpstreamRecord* out) {
-  return c.Object({Optional("log_id", As(ReadLogId, &out->entry.id)),
+  return c.Object({Optional("log_id", As(ReadLogId, &out->entry.id)), Ignored(kPayload),
                    Optional("vote", As(ReadOptionalVote, &out->vote)), Optional("id", As(ReadOptionalLogId, &out->id)),
                    Optional("commit", As(ReadOptionalLogId, &out->commit)),
                    Optional("purged", As(ReadOptionalLogId, &out->purged)),
@@ -117,30 +121,31 @@ struct UpstreamRecordParser::Buffers {
 UpstreamRecordParser::UpstreamRecordParser() : buffers_(std::make_unique<Buffers>()) {}
 UpstreamRecordParser::~UpstreamRecordParser() = default;
 
-std::expected<UpstreamRecordParser::Parsed, std::string> UpstreamRecordParser::Parse(std::string_view bytes,
-                                                                                     Depth depth) {
+io::Result<UpstreamRecordParser::Parsed> UpstreamRecordParser::Parse(std::string_view bytes, Depth depth) {
   if (bytes.size() <= kTypeBytes) return std::nullopt;
   const std::uint64_t type = BigEndian(bytes.substr(0, kTypeBytes));
-  if (type >= kValues.size()) return std::unexpected("has the unknown type " + std::to_string(type));
+  if (type >= kValues.size()) return CorruptRecord("has the unknown type " + std::to_string(type));
   UpstreamRecord record;
   record.type = static_cast<UpstreamRecord::Type>(type);
   std::size_t size = kTypeBytes;
   if (record.type == UpstreamRecord::Type::kCheckpoint && bytes[size++] != kCheckpointVersion) {
-    return std::unexpected("is a checkpoint of an unknown version");
+    return CorruptRecord("is a checkpoint of an unknown version");
   }
   std::string& json = buffers_->json;
   json.clear();
   JsonTranscoder values(&json, depth);
-  ASSIGN_OR_RETURN(const auto is_whole, values.Run(bytes.substr(size), kValues[type]));
+  const auto is_whole = values.Run(bytes.substr(size), kValues[type]);
+  if (!is_whole) return CorruptRecord(is_whole.error());
   size += values.size();
-  if (!is_whole || bytes.size() < size + kChecksumBytes) return std::nullopt;
-  if (!ChecksumMatches(bytes.substr(0, size), bytes.substr(size))) return std::unexpected("has a wrong checksum");
+  if (!*is_whole || bytes.size() < size + kChecksumBytes) return std::nullopt;
+  if (!ChecksumMatches(bytes.substr(0, size), bytes.substr(size))) return CorruptRecord("has a wrong checksum");
   const bool is_entry = record.type == UpstreamRecord::Type::kAppend && depth == Depth::kAll;
   const ReadFn read = is_entry ? ReadFn(As(ReadEntry, &record.entry)) : ReadFn(As(ReadRecordFields, &record));
   if (auto error = buffers_->parser.Parse(json, read)) {
-    return std::unexpected("holds what this program does not know: " + error->reason);
+    return std::unexpected(io::Error{error->is_unknown ? io::ErrorKind::kIncompatible : io::ErrorKind::kCorrupt,
+                                     "holds what this program does not know: " + error->reason});
   }
-  if (!IsComplete(record)) return std::unexpected("has no value");
+  if (!IsComplete(record)) return CorruptRecord("has no value");
   return std::pair(std::move(record), size + kChecksumBytes);
 }
 

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "backup/file/format/record.h"
+#include "io/error.h"
 
 namespace metasrv::backup {
 
@@ -36,9 +37,9 @@ class UpstreamRecordParser {
   // With kIds, the parser reads only the id of an entry, and skips its payload.
   enum class Depth { kIds, kAll };
   using Parsed = std::optional<std::pair<UpstreamRecord, std::size_t>>;
-  // Returns the record at the start of `bytes` and its length, or nullopt if the record extends past `bytes`. Errors: a
-  // description of the corruption.
-  [[nodiscard]] std::expected<Parsed, std::string> Parse(std::string_view bytes, Depth depth);
+  // Returns the record at the start of `bytes` and its length, or nullopt if the record extends past `bytes`. Errors,
+  // with what the record has or is: kCorrupt; kIncompatible for an intact record that this program does not understand.
+  [[nodiscard]] io::Result<Parsed> Parse(std::string_view bytes, Depth depth);
 
  private:
   struct Buffers;

@@ -22,6 +22,7 @@ using json::As;
 using json::Bytes;
 using json::Cursor;
 using json::Each;
+using json::Ignored;
 using json::JsonParser;
 using json::Optional;
 using json::ReadMessage;
@@ -40,6 +41,18 @@ constexpr std::string_view kExpiries = "exp-/";
 
 // A description of the corruption.
 using ErrorText = std::string;
+
+// The errors of a row or a section. UpstreamSnapshot::Refusal adds the name of the file.
+std::unexpected<io::Error> Malformed(std::string why) {
+  return std::unexpected(io::Error{io::ErrorKind::kCorrupt, std::move(why)});
+}
+std::unexpected<io::Error> TooNew(std::string what) {
+  return std::unexpected(io::Error{io::ErrorKind::kIncompatible, what += json::kNeedsNewerRelease});
+}
+std::unexpected<io::Error> Unreadable(const std::string& part, const json::ParseError& error) {
+  return std::unexpected(io::Error{error.is_unknown ? io::ErrorKind::kIncompatible : io::ErrorKind::kCorrupt,
+                                   part + " can not be read: " + error.reason});
+}
 
 // Reads `kCount` big-endian numbers, and verifies the checksum that follows them.
 template <std::size_t kCount>
@@ -60,10 +73,12 @@ std::expected<std::uint64_t, ErrorText> VersionOf(std::string_view bytes, std::s
   return head[1];
 }
 
-std::expected<void, ErrorText> CheckVersion(std::string_view bytes, const std::string& name) {
-  ASSIGN_OR_RETURN(const auto version, VersionOf(bytes, name));
-  return version == 1 ? std::expected<void, ErrorText>()
-                      : std::unexpected("has the unknown version " + std::to_string(version));
+// `part` is what an error calls the section.
+io::Result<void> CheckVersion(std::string_view bytes, const std::string& name, const std::string& part) {
+  const auto version = VersionOf(bytes, name);
+  if (!version) return Malformed(part + " " + version.error());
+  if (*version != 1) return TooNew(part + " has the unknown version " + std::to_string(*version));
+  return {};
 }
 
 // Decodes variable-length values from the front of a buffer. A read past the end sets `is_truncated`, which tells the
@@ -103,11 +118,11 @@ class ValueDecoder {
   bool is_malformed_ = false;
 };
 
-// Parses a record's metadata, which is "null" or a JSON object.
-std::expected<void, ErrorText> ReadMeta(JsonParser& parser, std::string_view text, meta::SeqV& record) {
+// Parses the metadata of the row `key`, which is "null" or a JSON object.
+io::Result<void> ReadMeta(JsonParser& parser, std::string_view key, std::string_view text, meta::SeqV& record) {
   if (text == "null") return {};
   if (auto error = parser.Parse(text, As(ReadMessage<meta::KVMeta>, record.mutable_meta())))
-    return std::unexpected(error->reason);
+    return Unreadable("the metadata of `" + std::string(key) + "`", *error);
   return {};
 }
 
@@ -139,7 +154,7 @@ bool ReadSystem(Cursor c, SystemData* out) {
                    Required("last_membership", As(ReadStoredMembership, &out->membership)),
                    Required("nodes", As(ReadNodes, &out->nodes)),
                    Required("sequence", U64([=](auto v) { out->last_seq = v; })),
-                   Optional("sm_features", Each(feature))});
+                   Optional("sm_features", Each(feature)), Ignored("data_seq"), Ignored("key_counts")});
 }
 
 sm::WriteBatch RowsOf(const SystemData& system) {
@@ -249,7 +264,7 @@ class UpstreamSnapshot::FileRows {
     block_end_ = reader_.at() + bytes;
     return Take([this](ValueDecoder& in) {
       rows_left_ = in.Number();
-      return std::expected<void, ErrorText>();
+      return io::Result<void>();
     });
   }
 
@@ -271,50 +286,51 @@ class UpstreamSnapshot::FileRows {
       if (in.is_truncated() && bytes.size() < left) return Parsed();
       if (in.is_truncated()) return snapshot_->Corruption("a row reaches beyond its block");
       if (in.is_malformed()) return snapshot_->Corruption("a number has an unknown form");
-      if (!parsed) return snapshot_->Corruption(parsed.error());
+      if (!parsed) return snapshot_->Refusal(parsed.error());
       return std::pair(std::monostate(), in.at());
     }));
     if (!taken) return snapshot_->Corruption("a row reaches beyond its block");
     return {};
   }
 
-  std::expected<void, ErrorText> ParseRow(ValueDecoder& in, bool& is_live) {
+  io::Result<void> ParseRow(ValueDecoder& in, bool& is_live) {
     const std::string_view key = in.Text();
     const std::uint64_t seq = in.Number();
     const std::uint64_t mark = in.Number();
     is_live = mark == 0;
     if (in.is_truncated() || in.is_malformed() || mark == 1) return {};
-    if (mark != 0) return std::unexpected("a row has the unknown mark " + std::to_string(mark));
+    if (mark != 0) return TooNew("a row has the unknown mark " + std::to_string(mark));
     ValueDecoder value(in.Text());
     if (in.is_truncated() || in.is_malformed()) return {};
     const std::string_view version = value.Bytes(1);
+    if (!version.empty() && version.front() != 1) {
+      return TooNew("the value of `" + std::string(key) + "` has the unknown version " +
+                    std::to_string(BigEndian(version)));
+    }
     const std::string_view meta = value.Text();
     const std::string_view data = value.Text();
-    const bool is_whole = !value.is_truncated() && !value.is_malformed() && value.AtEnd() && version.front() == 1;
-    if (!is_whole) return std::unexpected("the value of `" + std::string(key) + "` has an unknown form");
+    const bool is_whole = !value.is_truncated() && !value.is_malformed() && value.AtEnd();
+    if (!is_whole) return Malformed("the value of `" + std::string(key) + "` has an unknown form");
     const bool is_text = IsUtf8(key) && (!key.starts_with(kExpiries) || IsUtf8(data));
-    if (!is_text) return std::unexpected("the key of row " + std::to_string(count_) + " is not UTF-8");
+    if (!is_text) return Malformed("the key of row " + std::to_string(count_) + " is not UTF-8");
     if (key.starts_with(kRecords)) return SetRecord(key.substr(kRecords.size()), seq, meta, data);
     if (key.starts_with(kExpiries)) return SetExpiry(key.substr(kExpiries.size()), seq, data);
-    return std::unexpected("the row `" + std::string(key) + "` is neither a record nor an expiry entry");
+    return TooNew("the row `" + std::string(key) + "` is neither a record nor an expiry entry");
   }
 
-  std::expected<void, ErrorText> SetRecord(std::string_view key, std::uint64_t seq, std::string_view meta,
-                                           std::string_view data) {
+  io::Result<void> SetRecord(std::string_view key, std::uint64_t seq, std::string_view meta, std::string_view data) {
     meta::SeqV record;
     record.set_seq(seq);
-    if (auto read = ReadMeta(parser_, meta, record); !read) {
-      return std::unexpected("the metadata of `" + std::string(key) + "` can not be read: " + read.error());
-    }
+    RETURN_IF_ERROR(ReadMeta(parser_, key, meta, record));
     record.set_data(data.data(), data.size());
     key_ = sm::RecordRow(key);
     value_ = record.SerializeAsString();
     return {};
   }
 
-  std::expected<void, ErrorText> SetExpiry(std::string_view name, std::uint64_t own_seq, std::string_view key) {
+  io::Result<void> SetExpiry(std::string_view name, std::uint64_t own_seq, std::string_view key) {
     const auto expiry = TimeAndSeq(name);
-    if (!expiry) return std::unexpected("an expiry entry has the name `" + std::string(name) + "`");
+    if (!expiry) return Malformed("an expiry entry has the name `" + std::string(name) + "`");
     own_seq_ = std::max(own_seq, sm::kExpiryValueSeq);  // a seq of 0 becomes 1, as in a backup
     pb::ExpireValue value;
     value.set_seq(own_seq_ == expiry->second ? sm::kExpiryValueSeq : own_seq_);
@@ -403,8 +419,13 @@ std::unique_ptr<sm::Iterator> UpstreamSnapshot::Scan(std::string_view lower, std
   return std::make_unique<MergedRows>(shared_from_this(), lower, upper);
 }
 
+std::unexpected<io::Error> UpstreamSnapshot::Refusal(io::Error error) const {
+  error.detail.insert(0, "databend-meta's snapshot " + name_ + ": ");
+  return std::unexpected(std::move(error));
+}
+
 std::unexpected<io::Error> UpstreamSnapshot::Corruption(const std::string& why) const {
-  return std::unexpected(io::Error{io::ErrorKind::kCorrupt, "databend-meta's snapshot " + name_ + ": " + why});
+  return Refusal({io::ErrorKind::kCorrupt, why});
 }
 
 std::unexpected<io::Error> UpstreamSnapshot::Corruption(const std::string& part, const io::Error& error) const {
@@ -414,7 +435,7 @@ std::unexpected<io::Error> UpstreamSnapshot::Corruption(const std::string& part,
 UpstreamSnapshot::Status UpstreamSnapshot::ReadLayout() {
   if (file_->size() < kBlocksBegin + kFooterBytes) return Corruption("it ends too early");
   ASSIGN_OR_RETURN(const auto head, file_->Read(0, kBlocksBegin));
-  if (auto checked = CheckVersion(head, "rotbl"); !checked) return Corruption("its head " + checked.error());
+  if (auto checked = CheckVersion(head, "rotbl", "its head"); !checked) return Refusal(checked.error());
   const std::string_view table = std::string_view(head).substr(kHeadBytes);
   if (!ChecksumMatches(table.substr(0, 4), table.substr(4))) return Corruption("its head has a wrong checksum");
   const std::uint64_t footer_at = file_->size() - kFooterBytes;
@@ -443,18 +464,18 @@ UpstreamSnapshot::Status UpstreamSnapshot::ReadSystemData(std::uint64_t begin, s
   }
   ASSIGN_OR_RETURN(const auto section, file_->Read(begin, bytes));
   const std::string_view text(section);
-  if (auto checked = CheckVersion(text, "rotbl_m"); !checked) return Corruption("its system data " + checked.error());
+  if (auto checked = CheckVersion(text, "rotbl_m", "its system data"); !checked) return Refusal(checked.error());
   const auto length = CheckedNumbers<1>(text.substr(kHeadBytes));
   if (!length || text.size() < kTextBegin || (*length)[0] > text.size() - kTextBegin) {
     return Corruption("its system data has a wrong length");
   }
   JsonParser parser;
   std::string user_data;
-  const auto envelope = [&](Cursor c) { return c.Object({Required("user_data", String(&user_data))}); };
+  const auto envelope = [&](Cursor c) { return c.Object({Ignored("seq"), Required("user_data", String(&user_data))}); };
   auto error = parser.Parse(text.substr(kTextBegin, (*length)[0]), envelope);
   SystemData system;
   if (!error) error = parser.Parse(user_data, As(ReadSystem, &system));
-  if (error) return Corruption("its system data can not be read: " + error->reason);
+  if (error) return Refusal(Unreadable("its system data", *error).error());
   sm::ApplyTo(system_rows_, RowsOf(system));
   return {};
 }
@@ -472,7 +493,7 @@ UpstreamSnapshot::Status UpstreamSnapshot::ReadStatistics(std::uint64_t begin) {
     return Corruption("its statistics have a wrong checksum");
   }
   const auto read = [this](Cursor c) {
-    return c.Object({Required("key_num", U64([this](auto rows) { announced_rows_ = rows; }))});
+    return c.OpenObject({Required("key_num", U64([this](auto rows) { announced_rows_ = rows; }))});
   };
   if (auto error = JsonParser().Parse(text.substr(0, bytes), read))
     return Corruption("its statistics: " + error->reason);

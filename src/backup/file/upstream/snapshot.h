@@ -39,6 +39,8 @@ class UpstreamSnapshot final : public sm::Reader, public std::enable_shared_from
   Status ReadSystemData(std::uint64_t begin, std::uint64_t bytes);
   Status ReadStatistics(std::uint64_t begin);
   Status CheckRows();
+  // Adds the name of the file to `error`.
+  [[nodiscard]] std::unexpected<io::Error> Refusal(io::Error error) const;
   [[nodiscard]] std::unexpected<io::Error> Corruption(const std::string& why) const;
   // Adds the names of the file and of `part` to a kCorrupt error. Any other error is returned unchanged.
   [[nodiscard]] std::unexpected<io::Error> Corruption(const std::string& part, const io::Error& error) const;
