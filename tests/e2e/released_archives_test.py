@@ -6,7 +6,7 @@ import sys
 import tarfile
 import unittest
 
-from archives import result_of
+from archives import histories_of, result_of
 from harness import DATA, ClusterTest, Node, keys_of, metactl, read, wait_for, write
 from isolation import enter_own_network
 
@@ -60,6 +60,25 @@ class ReleasedArchives(ClusterTest):
             self.assertEqual(keys_of(read(f"{url}-end.jsonl")) | {"later": (61, b"1")}, self.records(url, key))
             self.assertEqual(keys_of(read(f"{url}-30.jsonl")), self.records(url, key, "--to-index", "30"))
             result_of("backup", "verify", url, *key_flags(key))
+
+    def test_a_restored_node_of_release_7_serves_its_data_and_continues_its_seq_and_its_archive(self):
+        with tarfile.open(os.path.join(DATA, "released", "restored", "437e334b.tar.xz")) as packed:
+            packed.extractall(self.directory)
+        url, expected = self.path("archive"), keys_of(read(self.path("end.jsonl")))
+        self.assertEqual(expected, self.records(url, None))
+        first_history = self.records(url, None, "--history", "09e6919d")
+        self.assertEqual({key: record for key, record in expected.items() if not key.startswith("restored/")}, first_history)
+        write(self.path("1.toml"), read(self.path("1.toml")) + f'[backup]\nurl = "{url}"\nretention = "3650d"\n')
+        node = Node.of_file(self.path("1.toml"))
+        self.nodes.append(node)
+        self.assertEqual(expected, keys_of(node.start().wait_ready().export()))
+        node.put("later", "1")
+        wait_for("the write in the archive", lambda: "later" in self.records(url, None))
+        self.assertEqual(0, node.stop())
+        last_seq = max(seq for seq, _ in expected.values())
+        self.assertEqual(expected | {"later": (last_seq + 1, b"1")}, self.records(url, None))
+        self.assertEqual(2, len(histories_of(url)))
+        result_of("backup", "verify", url)
 
 
 def key_flags(key):
