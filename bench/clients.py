@@ -10,8 +10,8 @@ from harness import Node
 class Client:
     """Sends requests to one node through a `register-client` process, which runs them one at a time."""
 
-    def __init__(self, node: Node) -> None:
-        self.process = subprocess.Popen([os.path.join(sides.RELEASE, "bench", "register-client"), node.grpc_address],
+    def __init__(self, node: Node, build: str = sides.RELEASE) -> None:
+        self.process = subprocess.Popen([os.path.join(build, "bench", "register-client"), node.grpc_address],
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
         assert self.process.stdin and self.process.stdout
         self.requests, self.replies = self.process.stdin, self.process.stdout
