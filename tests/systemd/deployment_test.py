@@ -13,6 +13,7 @@ PACKAGED_UNIT = "/lib/systemd/system/databend-meta.service"
 LOCAL_UNIT = "/etc/systemd/system/databend-meta.service"
 PREVIOUS = "previous/databend-meta_*.deb"
 LOGIN = '\n[grpc_auth]\nstrict = true\n[[grpc_auth.credentials]]\nusername = "root"\npassword = "long secret"\n'
+OPEN_RAFT_PORT = f"sed -i '/^.raft_config.$/a raft_secret_strict = false' {CONFIG}"
 
 # Sets up a data volume that is mounted only once /run/attached exists, so that a test can delay the mount after a reboot.
 LATE_VOLUME = """
@@ -129,16 +130,17 @@ class Installation(MachineTest):
         for machine in machines:
             self.install(machine, PREVIOUS)
             machine.write(CONFIG, machine.run(f"cat /usr/share/doc/databend-meta/examples/databend-meta-{machine.number}.toml") + LOGIN)
-            machine.run("systemctl start databend-meta")
+            machine.run(f"{OPEN_RAFT_PORT} && systemctl start databend-meta")
         self.operator.environment |= {"METACTL_ENDPOINTS": "meta-1:9191,meta-2:9191,meta-3:9191", "METACTL_PASSWORD": "long secret"}
         self.tool("wait-ready")
         self.tool("kv", "put", "kept", "value")
         for machine in machines:
             process = show(machine, "MainPID")
+            machine.run(f"sed -i '/^raft_secret_strict = false$/d' {CONFIG}")
             with self.assertRaisesRegex(AssertionError, "(?s)the raft port gives all data.*raft_secret_strict = false.*dpkg --configure"):
                 self.install(machine)
             self.assertEqual(f"{process} active", show(machine, "MainPID", "ActiveState"))
-            machine.run(f"sed -i '/^.raft_config.$/a raft_secret_strict = false' {CONFIG} && dpkg --configure databend-meta")
+            machine.run(f"{OPEN_RAFT_PORT} && dpkg --configure databend-meta")
             machine.run("test /proc/$(systemctl show -P MainPID databend-meta)/exe -ef /usr/bin/databend-meta")
             self.assertEqual("Ready: 3 members\n", self.tool("wait-ready"))
         self.assertEqual("value", self.tool("kv", "get", "kept"))
@@ -147,8 +149,8 @@ class Installation(MachineTest):
         machine = self.machine(1)
         self.install(machine, PREVIOUS)
         machine.write(CONFIG, machine.run(f"cat {EXAMPLE}") + '\n[backup]\nurl = "/var/lib/databend/archive"\n')
-        machine.write("/etc/default/databend-meta", 'METASRV_BACKUP_URL=""\n')
         machine.run("systemctl start databend-meta")
+        machine.write("/etc/default/databend-meta", 'METASRV_BACKUP_URL=""\n')
         with self.assertRaisesRegex(AssertionError, "METASRV_BACKUP_URL. is empty"):
             self.install(machine)
         machine.run("rm /etc/default/databend-meta && dpkg --configure databend-meta && databend-metactl backup now")
