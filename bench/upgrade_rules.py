@@ -50,7 +50,7 @@ class Upgrade:
         """Makes `leader` lead, and has it upload a write and a full backup."""
         wait_for("every node to have caught up", lambda: sides.caught_up(self.nodes))
         if not leader.cluster_status()["is_leader"]:
-            retried(lambda: metactl("transfer-leader", "--to", str(leader.id), "--admin-api-address", leader.admin_address))
+            retried(lambda: metactl("transfer-leader", "--to", str(leader.id), "--endpoints", leader.grpc_address))
         self.writes += 1
         leader.put(f"key/{self.writes}", "value")
         retried(lambda: metactl("backup", "now", "--endpoints", leader.grpc_address))
