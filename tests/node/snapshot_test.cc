@@ -169,6 +169,66 @@ TEST(WipedMember, IsFilledAgainByTheNextLeader) {
   EXPECT_EQ(world.Get(2, "key39"), "v");
 }
 
+// Three nodes that keep two entries behind a snapshot. Node 1 leads.
+class RequestedSnapshot : public ::testing::Test {
+ protected:
+  void Form(std::uint64_t keep_for_archive_bytes = 0) {
+    for (const std::uint64_t id : {1U, 2U, 3U}) {
+      Machine& machine = world.Add(id);
+      machine.options.single = id == 1;
+      if (id != 1) machine.options.join = {world[1].endpoint};
+      machine.options.max_applied_log_to_keep = 2;
+      machine.options.keep_for_archive_bytes = keep_for_archive_bytes;
+      world.Start(id);
+      ASSERT_TRUE(world.RunUntil([&] { return machine.started.has_value(); }));
+    }
+  }
+  // Writes, and returns how many entries the leader has when it first reports the requested snapshot.
+  std::uint64_t EntriesAfterSnapshot() {
+    for (int i = 0; i < 20; ++i) world.Put(1, "key", std::to_string(i));
+    Node& leader = world.node(1);
+    leader.TriggerSnapshot();
+    EXPECT_TRUE(world.RunUntil([&] { return leader.status().snapshot == leader.status().last_applied; }));
+    return leader.raft().log().end().value() - leader.raft().log().begin().value();
+  }
+
+  NodeWorld world;
+};
+
+TEST_F(RequestedSnapshot, PurgesPastAMemberThatHasJustStopped) {
+  Form();
+  world.Crash(3);
+  EXPECT_EQ(EntriesAfterSnapshot(), 2);
+  world.Start(3);
+  ASSERT_TRUE(
+      world.RunUntil([&] { return world.node(3).status().last_applied == world.node(1).status().last_applied; }));
+  EXPECT_EQ(world.Get(3, "key"), "19");
+}
+
+TEST_F(RequestedSnapshot, PurgesPastTheSnapshotThatAStoppedMemberWasOffered) {
+  Form();
+  world.Crash(3);
+  for (int i = 0; i < 5 && !world.node(1).status().sending_to; ++i) {
+    EntriesAfterSnapshot();
+    world.loop.RunFor(Duration::Seconds(2));
+  }
+  ASSERT_TRUE(world.node(1).status().sending_to);
+  EXPECT_EQ(EntriesAfterSnapshot(), 2);
+}
+
+TEST_F(RequestedSnapshot, KeepsWhatAMemberLacksThatStillAnswers) {
+  Form();
+  world[3].log.hold = true;
+  EXPECT_GE(EntriesAfterSnapshot(), 20);
+}
+
+TEST_F(RequestedSnapshot, KeepsWhatTheArchiveLacks) {
+  Form(/*keep_for_archive_bytes=*/1 << 20);
+  world.node(1).HoldLog(world.node(1).raft().log().end());
+  world.Crash(3);
+  EXPECT_EQ(EntriesAfterSnapshot(), 20);
+}
+
 // Speaks to nodes as a member would.
 class Stranger {
  public:

@@ -21,7 +21,8 @@ class Compaction {
 
   // Call for every applied entry, with what it changed.
   void OnApplied(const Entry& entry, const sm::Applied& applied);
-  // Flushes now, or again when a flush is running.
+  // Takes the snapshot that an operator asks for: flushes now, or again when a flush is running. Its purge keeps
+  // nothing for a member that has stopped.
   void Trigger();
   // Called regularly: the disk has so many bytes free.
   void OnFreeSpace(std::uint64_t free_bytes);
@@ -39,11 +40,21 @@ class Compaction {
     std::uint64_t bytes = 0;
   };
 
+  // What one flush makes durable.
+  struct Flush {
+    std::optional<LogId> covers;
+    RowCounts rows;
+    std::uint64_t changes = 0;
+    bool is_requested = false;  // by Trigger
+  };
+
   void TriggerWhenDue();
-  void Purge();
-  // `changes`: that the flush covers.
-  void OnFlushed(bool ok, std::optional<LogId> covers, const RowCounts& rows, std::uint64_t changes);
-  [[nodiscard]] LogIndex FirstToKeep(LogIndex end) const;
+  // Flushes now, or again when a flush is running.
+  void StartFlush();
+  void AwaitPeers(const Flush& flush, Instant deadline);
+  void OnFlushed(const Flush& flush);
+  void Purge(bool is_requested);
+  [[nodiscard]] LogIndex FirstToKeep(LogIndex end, std::optional<LogIndex> needed) const;
   [[nodiscard]] std::optional<LogIndex> NeededByPeers() const;
   [[nodiscard]] LogIndex FirstWithin(std::uint64_t bytes_max, LogIndex end) const;
 
@@ -63,8 +74,10 @@ class Compaction {
   std::optional<LogIndex> kept_for_archive_;  // the hold, if it may have limited the last purge
   Instant pause_end_;                         // entries alone cause no flush before
   Timer timer_;                               // ends the pause
+  Timer peers_timer_;                         // continues AwaitPeers
   bool flushing_ = false;
   bool again_ = false;
+  bool is_requested_ = false;  // the next flush is one that Trigger has asked for
 };
 
 }  // namespace metasrv::node
