@@ -6,10 +6,12 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <thread>
 
 #include "bench/process_cpu.h"
 #include "bench/worker.h"
+#include "client/address.h"
 #include "client/tls.h"
 
 namespace metasrv::bench {
@@ -43,7 +45,9 @@ class LoadRun {
  public:
   LoadRun(const LoadOptions& options, const Workload& workload) : options_(options), workload_(workload) {}
 
-  // Logs in through the tools' client, which composite operations go on using.
+  // Logs in through the tools' client, which composite operations go on using. If no node accepts a login, the run
+  // takes place and all its operations fail, as with upstream's program. If only some do, there is no run, because its
+  // figures would mislead.
   std::expected<void, std::string> LogIn(const Protocol& protocol) {
     const client::SessionOptions session_options{.timeout = options_.timeout,
                                                  .describe = &DescribeFailure,
@@ -52,12 +56,21 @@ class LoadRun {
     auto security = SecurityOf(session_options.access);
     if (!security) return std::unexpected(security.error());
     security_ = std::move(*security);
+    std::set<std::string> failed;
     for (std::uint64_t i = 0; i < options_.connections; ++i) {
       const std::string& address = options_.addresses[i % options_.addresses.size()];
+      if (auto valid = client::CheckGrpcAddress(address); !valid)
+        return std::unexpected(address + ": " + valid.error());
+      if (failed.contains(address)) continue;
       const auto session = std::make_shared<client::MetaClient>(address, session_options);
-      if (auto opened = session->Open(); !opened) return std::unexpected(address + ": " + opened.error());
-      targets_.push_back({address, {session, options_.timeout}});
+      if (const auto opened = session->Open(); opened) {
+        targets_.push_back({address, {session, options_.timeout}});
+      } else {
+        failed.insert(address);
+        if (!login_error_) login_error_ = address + ": " + opened.error();
+      }
     }
+    if (login_error_ && !targets_.empty()) return std::unexpected(*login_error_);
     return {};
   }
 
@@ -103,12 +116,26 @@ class LoadRun {
     }
     left_ = count;
     for (std::uint64_t i = 0; i < count; ++i) {
-      running_.emplace_back([this, i] {
-        workload_.is_composite() ? ServeComposite(i) : Serve(i);
+      running_.emplace_back([this, i, count] {
+        if (login_error_) {
+          ServeWithoutLogin(*threads_[i], (options_.clients - i + count - 1) / count, *login_error_);
+        } else {
+          workload_.is_composite() ? ServeComposite(i) : Serve(i);
+        }
         const std::lock_guard lock(mutex_);
         --left_;
         done_.notify_one();
       });
+    }
+  }
+
+  // Fails each operation of `workers` workers. No server limits their rate, so a run that ends by time pauses.
+  void ServeWithoutLogin(LoadThread& state, std::uint64_t workers, const std::string& error) const {
+    for (std::uint64_t number = 0; number < options_.operations && !over_; ++number) {
+      for (std::uint64_t i = 0; i < workers; ++i)
+        NoteOperation(state, number, Clock::now(), measuring_, std::unexpected(error));
+      if (options_.run || !measuring_)
+        std::this_thread::sleep_for(std::chrono::microseconds(kPauseAfterError.micros()));
     }
   }
 
@@ -177,7 +204,8 @@ class LoadRun {
 
   const LoadOptions& options_;
   const Workload& workload_;
-  std::vector<Target> targets_;  // by connection
+  std::vector<Target> targets_;             // by connection
+  std::optional<std::string> login_error_;  // of the first login that has failed
   io::SocketSecurity security_;
   std::vector<std::unique_ptr<LoadThread>> threads_;
   std::vector<std::thread> running_;

@@ -45,7 +45,8 @@ struct LoadResult {
 };
 
 // Every worker begins its next operation when the previous one has ended, and with a rate not before its schedule.
-// Errors: no login, or a process of `pids` that does not exist; for the operator.
+// Errors: an invalid address or TLS file, a login that fails while another succeeds, or a process of `pids` that does
+// not exist; for the operator.
 [[nodiscard]] std::expected<LoadResult, std::string> RunLoad(const LoadOptions& options, const Protocol& protocol,
                                                              const Workload& workload);
 

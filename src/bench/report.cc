@@ -89,7 +89,7 @@ std::string JsonReport(const CommandLine& line, const std::string& rpc, const Lo
   for (const auto& [pid, used] : result.server_cpu)
     json["server_cpu_us_per_op"][std::to_string(pid)] = MicrosPerOperation(used, result);
   json["first_error"] = result.first_error;
-  return json.dump() + "\n";
+  return json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n";
 }
 
 }  // namespace metasrv::bench

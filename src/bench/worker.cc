@@ -6,8 +6,6 @@
 namespace metasrv::bench {
 namespace {
 
-// So that a server that is down is not asked a hundred thousand times per second.
-constexpr Duration kPauseAfterError = Duration::Millis(10);
 constexpr std::uint64_t kReportEvery = 100;
 
 }  // namespace

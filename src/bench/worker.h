@@ -16,6 +16,9 @@
 
 namespace metasrv::bench {
 
+// So that a server that is down is not asked a hundred thousand times per second.
+inline constexpr Duration kPauseAfterError = Duration::Millis(10);
+
 // What the workers of one thread share; only that thread touches it, but for the flags.
 struct LoadThread {
   LoadThread(const Workload& the_workload, const std::atomic<bool>& is_measuring, const std::atomic<bool>& is_over,

@@ -6,7 +6,7 @@ import re
 import subprocess
 import unittest
 
-from harness import BIN, PATIENCE_SECONDS, ClusterTest, keys_of
+from harness import BIN, PATIENCE_SECONDS, ClusterTest, free_port, keys_of
 
 
 def metabench(*arguments):
@@ -93,6 +93,19 @@ class Bench(ClusterTest):
         result = self.run_json("get", "--client", "1", "--number", "3")
         self.assertEqual((3, 0, 3), (result["total"], result["success"], result["error"]))
         self.assertIn("bytes", result["first_error"])
+
+    def test_without_a_login_every_operation_fails_and_the_summary_says_why(self):
+        for rpc in "upsert_kv", "semaphore", "create_tables":
+            result = self.run_json(rpc, "--user", "nobody", "--client", "5", "--client-pool-size", "2", "--threads", "2", "--number", "3")
+            self.assertEqual((15, 0, 15), (result["total"], result["success"], result["error"]))
+            self.assertIn("does not have valid authentication credentials", result["first_error"])
+        done = metabench("--user", "nobody", "--number", "1000000000", "--run-secs", "1", "--grpc-api-address", self.one.grpc_address)
+        self.assertRegex(done.stdout, r"benchmark summary: total=(\d+) success=0 error=\1 ")
+
+    def test_a_login_that_fails_at_only_one_address_prevents_the_run(self):
+        done = metabench("--client-pool-size", "2", "--grpc-api-address", f"{self.one.grpc_address},127.0.0.1:{free_port()}")
+        self.assertEqual(1, done.returncode)
+        self.assertNotIn("benchmark summary", done.stdout)
 
     def test_wrong_use_is_told(self):
         self.assertEqual((0, True), (metabench().returncode, "grpc_api_address MUST not be empty!" in metabench().stdout))
