@@ -131,6 +131,39 @@ TEST(CommandText, AnOperationThatDatabendMetaLacksNamesItsFields) {
             Text("transaction { if_then { delete_first { prefix: 'p/' limit: 5 } } }"));
 }
 
+TEST(CommandText, CascadeOperationsHaveTheirFormInBothKindsOfTransaction) {
+  const std::string cases[][3] = {
+      {"enable_cascade { owner { key: 'o' match_seq: 2 } }", "EnableCascade(EnableCascade key=o(match_seq=2))",
+       "EnableCascade(o, match_seq=2)"},
+      {"enable_cascade {}", "EnableCascade(EnableCascade key=None)", "EnableCascade(, match_seq=None)"},
+      {"put_cascade_key { target { key: 'a' } value: '1' meta { ttl_ms: 500 } owner { key: 'o' match_seq: 2 } }",
+       "PutCascadeKey(PutCascadeKey key=a owner=o(match_seq=2) ttl=500ms)",
+       "PutCascadeKey(a, match_seq=None, 1B, expire_at=None, ttl=Some(500ms), owner(o, match_seq=2))"},
+      {"put_cascade_key { target { key: 'a' match_seq: 0 } meta { expire_at: 60 ttl_ms: 500 } owner { key: 'o' } }",
+       "PutCascadeKey(PutCascadeKey key=a(match_seq=0) owner=o expire_at=1970-01-01T00:01:00.000 ttl=500ms)",
+       "PutCascadeKey(a, match_seq=0, 0B, expire_at=1970-01-01T00:01:00.000, ttl=Some(500ms), "
+       "owner(o, match_seq=None))"},
+      {"put_cascade_key { target { key: 'a' } }", "PutCascadeKey(PutCascadeKey key=a owner=None)",
+       "PutCascadeKey(a, match_seq=None, 0B, expire_at=None, ttl=None, owner(, match_seq=None))"},
+      {"put_sequential { prefix: 'q/' sequence_key: 'n' owner { key: 'o' } }",
+       "PutSequential(PutSequential{ key=q/{next_seq(n)}, owner: o })",
+       "PutSequential(q/, seq_key=n, 0B, expire_at=None, ttl=None, owner(o, match_seq=None))"}};
+  for (const auto& [operation, in_txn, in_kv_txn] : cases) {
+    EXPECT_EQ(" cmd: txn:TxnRequest{if:[] then:[" + in_txn + "] else:[]}",
+              Text("transaction { if_then { " + operation + " } }"));
+    EXPECT_EQ(" cmd: kv_transaction:Transaction[else [" + in_kv_txn + "]]",
+              Text("kv_transaction { branches { predicate { all {} } operations { " + operation + " } } }"));
+  }
+}
+
+TEST(LogText, TheTwoCascadeOperationsShowNoValue) {
+  const Entry entry = EntryOf(
+      "transaction { if_then { enable_cascade { owner { key: 'o' } } } "
+      "if_then { put_cascade_key { target { key: 'a' } value: '1' owner { key: 'o' } } } }");
+  EXPECT_EQ("", DecodedValuesText(entry));
+  EXPECT_EQ("", RawValuesText(entry));
+}
+
 TEST(CommandText, LongListsAreShortenedInTheMiddle) {
   std::string gets;
   for (int i = 1; i <= 12; ++i) gets += " if_then { get { key: '" + std::to_string(i) + "' } }";

@@ -116,10 +116,29 @@ std::string IncreaseText(const meta::FetchIncreaseU64& increase) {
          MatchSuffix(increase.has_match_seq(), increase.match_seq(), ": ") + ")";
 }
 
+std::string LookupText(bool present, const meta::KeyLookup& lookup) {
+  if (!present) return "None";
+  return lookup.key() + (lookup.has_match_seq() ? "(match_seq=" + Number(lookup.match_seq()) + ")" : "");
+}
+
+std::string EnableCascadeText(const meta::EnableCascade& enable) {
+  return "EnableCascade(EnableCascade key=" + LookupText(enable.has_owner(), enable.owner()) + ")";
+}
+
+std::string CascadePutText(const meta::PutCascadeKey& put) {
+  std::string text = "PutCascadeKey(PutCascadeKey key=" + LookupText(put.has_target(), put.target()) +
+                     " owner=" + LookupText(put.has_owner(), put.owner()) + (put.has_meta() ? " " : "");
+  const meta::MetaSpec& expiry = put.meta();
+  if (expiry.has_expire_at()) text += "expire_at=" + UtcText(sm::ExpireMillis(expiry.expire_at()));
+  if (expiry.has_ttl_ms()) text += (expiry.has_expire_at() ? " ttl=" : "ttl=") + UpstreamDurationText(expiry.ttl_ms());
+  return text + ")";
+}
+
 std::string SequentialText(const meta::PutSequential& put) {
   std::string text = "PutSequential(PutSequential{ key=" + put.prefix() + "{next_seq(" + put.sequence_key() + ")}";
   if (put.has_expires_at_ms()) text += ", expires_at_ms: " + UtcText(put.expires_at_ms());
   if (put.has_ttl_ms()) text += ", ttl: " + UpstreamDurationText(put.ttl_ms());
+  if (put.has_owner()) text += ", owner: " + LookupText(true, put.owner());
   return text + " })";
 }
 
@@ -149,6 +168,8 @@ std::string OpText(const meta::TxnOp& op) {
       return "DeleteByPrefix(TxnDeleteByPrefixRequest prefix=" + op.delete_by_prefix().prefix() + ")";
     case meta::TxnOp::kFetchIncreaseU64: return IncreaseText(op.fetch_increase_u64());
     case meta::TxnOp::kPutSequential: return SequentialText(op.put_sequential());
+    case meta::TxnOp::kEnableCascade: return EnableCascadeText(op.enable_cascade());
+    case meta::TxnOp::kPutCascadeKey: return CascadePutText(op.put_cascade_key());
     default: return LaterText(op);
   }
 }
@@ -189,6 +210,17 @@ std::string TtlOrNone(bool present, std::uint64_t millis) {
 }
 std::string SeqOrNone(bool present, std::uint64_t seq) { return present ? Number(seq) : "None"; }
 
+std::string KvLookupText(const meta::KeyLookup& lookup) {
+  return lookup.key() + ", match_seq=" + SeqOrNone(lookup.has_match_seq(), lookup.match_seq());
+}
+
+std::string KvCascadePutText(const meta::PutCascadeKey& put) {
+  const meta::MetaSpec& expiry = put.meta();
+  return "PutCascadeKey(" + KvLookupText(put.target()) + ", " + Number(put.value().size()) +
+         "B, expire_at=" + TimeOrNone(expiry.has_expire_at(), sm::ExpireMillis(expiry.expire_at())) +
+         ", ttl=" + TtlOrNone(expiry.has_ttl_ms(), expiry.ttl_ms()) + ", owner(" + KvLookupText(put.owner()) + "))";
+}
+
 std::string KvOpText(const meta::TxnOp& op) {
   switch (op.request_case()) {
     case meta::TxnOp::kGet: return "Get(" + op.get().key() + ")";
@@ -213,8 +245,11 @@ std::string KvOpText(const meta::TxnOp& op) {
       const auto& put = op.put_sequential();
       return "PutSequential(" + put.prefix() + ", seq_key=" + put.sequence_key() + ", " + Number(put.value().size()) +
              "B, expire_at=" + TimeOrNone(put.has_expires_at_ms(), put.expires_at_ms()) +
-             ", ttl=" + TtlOrNone(put.has_ttl_ms(), put.ttl_ms()) + ")";
+             ", ttl=" + TtlOrNone(put.has_ttl_ms(), put.ttl_ms()) +
+             (put.has_owner() ? ", owner(" + KvLookupText(put.owner()) + ")" : "") + ")";
     }
+    case meta::TxnOp::kEnableCascade: return "EnableCascade(" + KvLookupText(op.enable_cascade().owner()) + ")";
+    case meta::TxnOp::kPutCascadeKey: return KvCascadePutText(op.put_cascade_key());
     default: return LaterText(op);
   }
 }

@@ -59,10 +59,10 @@ struct ValuePrinter {
     for (int i = 0; i < operations.size(); ++i) PrintWrite(path + "[" + std::to_string(i) + "]", operations[i]);
   }
 
-  // Nothing for an operation that writes no value.
+  // Nothing for an operation that writes no value. Upstream's tool does not show that of a PutCascadeKey either.
   void PrintWrite(const std::string& path, const meta::TxnOp& op) const {
     const auto record = sm::WrittenBy(op);
-    if (!record || record->value == nullptr) return;
+    if (!record || record->value == nullptr || op.has_put_cascade_key()) return;
     std::string expiry;
     const auto add = [&expiry](const char* name, const std::optional<std::uint64_t>& value) {
       if (value) expiry += (expiry.empty() ? "" : ", ") + std::string(name) + "=" + std::to_string(*value);
