@@ -1,12 +1,15 @@
 #include "client/access.h"
 
+#include <absl/strings/ascii.h>
 #include <absl/strings/escaping.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <iostream>
 #include <system_error>
 
 #include "client/access_flags.h"
+#include "client/tls.h"
 #include "common/result.h"
 #include "io/posix/posix_file_system.h"
 #include "io/secret_file.h"
@@ -39,9 +42,46 @@ std::expected<std::string, std::string> ReadPassword(const std::string& path, co
   return password;
 }
 
+std::expected<std::string, std::string> ReadAdminToken(const std::string& path) {
+  const std::string failed = "failed to read admin API token from \"" + path + "\": ";
+  auto token = io::ReadTextFile(io::PosixFileSystem(), path);
+  if (!token) return std::unexpected(failed + token.error());
+  if (token->ends_with('\n')) token->resize(token->size() - (token->ends_with("\r\n") ? 2 : 1));
+  if (token->empty()) return std::unexpected("admin API token must not be empty: write it into " + path);
+  // A line end within the token would end the HTTP header that carries it.
+  if (std::ranges::any_of(*token, absl::ascii_iscntrl))
+    return std::unexpected(failed + "the file has a second line or a control character");
+  return token;
+}
+
+// Returns `access` with the settings that only the admin port has. The flags win over the context.
+std::expected<Access, std::string> WithAdminSettings(Access access, const AccessFlags& flags, const Context& context) {
+  if (const std::string file = flags.admin_token_file.value_or(context.admin_token_file); !file.empty()) {
+    ASSIGN_OR_RETURN(access.admin_token, ReadAdminToken(file));
+  }
+  const std::string ca = flags.admin_tls_ca.value_or(context.admin_tls_ca);
+  if (ca.empty()) return access;
+  if (const auto pems = ReadPems({.tls_ca = ca}); !pems)
+    return std::unexpected("failed to read admin TLS CA certificate from \"" + ca + "\": " + pems.error());
+  access.tls_ca = ca;
+  access.tls_domain = flags.admin_tls_domain.value_or(context.admin_tls_domain);
+  access.admin_needs_tls = true;
+  return access;
+}
+
 }  // namespace
 
+std::expected<void, std::string> AccessFlags::CheckAdminFlags() const {
+  if (admin_token_file) RETURN_IF_ERROR(ReadAdminToken(*admin_token_file));
+  if (admin_tls_ca.has_value() != admin_tls_domain.has_value())
+    return std::unexpected("--admin-tls-ca-cert and --admin-tls-domain-name must be set together");
+  if (admin_tls_ca == "") return std::unexpected("admin TLS CA certificate path must not be empty");
+  if (admin_tls_domain == "") return std::unexpected("admin TLS domain name must not be empty");
+  return {};
+}
+
 std::expected<void, std::string> AccessFlags::Apply(const Context& context) const {
+  RETURN_IF_ERROR(CheckAdminFlags());
   if (tls_ca.has_value() != tls_domain.has_value()) {
     return std::unexpected("--grpc-tls-ca-cert and --grpc-tls-domain-name must be set together");
   }
@@ -61,7 +101,9 @@ std::expected<void, std::string> AccessFlags::Apply(const Context& context) cons
     access.tls_domain = tls_domain.value_or(access.tls_domain);
     return access;
   };
-  AppliedAccess() = {with_flags(context.access), with_flags(context.admin_access.value_or(context.access))};
+  ASSIGN_OR_RETURN(const Access admin_port,
+                   WithAdminSettings(with_flags(context.admin_access.value_or(context.access)), *this, context));
+  AppliedAccess() = {with_flags(context.access), admin_port};
   return {};
 }
 

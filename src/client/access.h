@@ -14,6 +14,8 @@ struct Access {
   std::string tls_domain = {};  // the name in the server's certificate, when it is not that of the address
   std::string tls_cert = {};    // PEM files to show to the server
   std::string tls_key = {};
+  std::string admin_token = {};  // the bearer token of every request to an admin port; empty: none
+  bool admin_needs_tls = false;  // an admin port is called with TLS, whatever its address begins with
 
   // This, with what the variables override.
   [[nodiscard]] Access WithVariables() const;

@@ -5,6 +5,7 @@
 
 #include "client/tls.h"
 #include "common/hex.h"
+#include "common/parse.h"
 #include "common/result.h"
 
 namespace metasrv::client {
@@ -26,13 +27,35 @@ std::string ReasonOf(const io::HttpFailure& failure, bool has_tls, const Access&
   return text + " (does the port ask for a certificate? METACTL_TLS_CERT and METACTL_TLS_KEY name one)";
 }
 
+// Returns whether a response asks for credentials of this HTTP authentication scheme, whose name is in lower case.
+bool Challenges(const io::HttpResponse& response, std::string_view scheme) {
+  return response.status == 401 && Lowercase(response.Header("www-authenticate")).contains(scheme);
+}
+
+std::expected<std::string, std::string> BodyOf(io::HttpResponse response) {
+  if (response.status / 100 == 2) return std::move(response.body);
+  return std::unexpected(StatusText(response));
+}
+
+std::string TokenHint(const io::HttpResponse& response) {
+  if (response.status != 401) return "";
+  if (!Access::OfAdminPort().admin_token.empty())
+    return "; the admin API does not accept the token of --admin-token-file";
+  const bool needs_only_login = Challenges(response, "basic") && !Challenges(response, "bearer");
+  return needs_only_login ? "" : "; the admin API requires a token: pass it with --admin-token-file";
+}
+
 }  // namespace
 
-std::expected<io::HttpResponse, std::string> AdminClient::Fetch(const std::string& address, const std::string& path,
-                                                                Duration connect_timeout, Duration answer_timeout) {
-  const bool has_tls = address.starts_with("https://");
+std::expected<io::HttpResponse, std::string> AdminClient::Send(const char* method, const std::string& address,
+                                                               const std::string& path, Duration connect_timeout,
+                                                               Duration answer_timeout) {
+  const std::string_view named_scheme = address.starts_with("https://")  ? "https://"
+                                        : address.starts_with("http://") ? "http://"
+                                                                         : "";
+  const bool has_tls = access_.admin_needs_tls || named_scheme == "https://";
   const std::string scheme = has_tls ? "https://" : "http://";
-  const std::string authority = address.substr(address.starts_with(scheme) ? scheme.size() : 0);
+  const std::string authority = address.substr(named_scheme.size());
   const auto target = ParseAddress(authority);
   // libcurl would read these characters as other parts of a URL, and dial another host.
   if (!target || target->host.empty() || authority.find_first_of("/?#@") != std::string::npos) {
@@ -40,7 +63,7 @@ std::expected<io::HttpResponse, std::string> AdminClient::Fetch(const std::strin
   }
   std::string tls_problem;
   io::HttpRequest request{
-      .method = "GET",
+      .method = method,
       .url = scheme + ToString(*target) + path,
       .configure_tls = [&](ssl_ctx_st* context) { return ConfigureTls(context, access_, target->host, &tls_problem); },
       .bypasses_proxy = true,
@@ -48,11 +71,12 @@ std::expected<io::HttpResponse, std::string> AdminClient::Fetch(const std::strin
       .connect_timeout = std::chrono::milliseconds(connect_timeout.millis()),
       .stall_timeout = std::chrono::milliseconds(answer_timeout.millis()),
       .timeout = std::chrono::milliseconds(answer_timeout.millis())};
+  if (!access_.admin_token.empty()) request.headers["authorization"] = "Bearer " + access_.admin_token;
   auto response = http_.Send(request);
   // The password is sent only after the port has asked for it. A user who has configured a CA expects TLS, so that
   // retry uses TLS unless the address explicitly begins with "http://".
-  if (response && response->status == 401 && !access_.password.empty()) {
-    const bool switches_to_tls = !access_.tls_ca.empty() && !address.starts_with(scheme);
+  if (response && Challenges(*response, "basic") && !access_.password.empty()) {
+    const bool switches_to_tls = !access_.tls_ca.empty() && !has_tls && named_scheme.empty();
     if (switches_to_tls) request.url = "https://" + ToString(*target) + path;
     request.headers["authorization"] = access_.BasicAuthorization();
     response = http_.Send(request);
@@ -63,21 +87,33 @@ std::expected<io::HttpResponse, std::string> AdminClient::Fetch(const std::strin
     }
   }
   if (!response) {
+    // Upstream's scripts look for these words after --admin-tls-ca-cert.
+    if (access_.admin_needs_tls && response.error().kind == HttpFault::kUntrusted)
+      tls_problem.insert(0, "invalid peer certificate: ");
     return std::unexpected("error sending request for url (" + scheme + authority + path +
                            "): " + (tls_problem.empty() ? ReasonOf(response.error(), has_tls, access_) : tls_problem));
   }
   return *std::move(response);
 }
 
+std::expected<io::HttpResponse, std::string> AdminClient::Fetch(const std::string& address, const std::string& path,
+                                                                Duration connect_timeout, Duration answer_timeout) {
+  return Send("GET", address, path, connect_timeout, answer_timeout);
+}
+
 std::expected<std::string, std::string> AdminClient::Get(const std::string& address, const std::string& path,
                                                          Duration connect_timeout) {
-  ASSIGN_OR_RETURN(auto response, Fetch(address, path, connect_timeout));
-  if (response.status / 100 == 2) return std::move(response.body);
-  return std::unexpected(StatusText(response));
+  return Fetch(address, path, connect_timeout).and_then(BodyOf);
+}
+
+std::expected<std::string, std::string> AdminClient::Post(const std::string& address, const std::string& path) {
+  ASSIGN_OR_RETURN(auto response, Send("POST", address, path, kConnectTimeout, kAdminAnswerTimeout));
+  return response.status == 405 ? Get(address, path) : BodyOf(std::move(response));
 }
 
 std::string StatusText(const io::HttpResponse& response) {
-  return "status code: " + std::to_string(response.status) + " " + response.reason + ", msg: " + response.body;
+  return "status code: " + std::to_string(response.status) + " " + response.reason + ", msg: " + response.body +
+         TokenHint(response);
 }
 
 std::string SetFeaturePath(std::string_view feature, bool enable) {

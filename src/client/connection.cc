@@ -134,11 +134,13 @@ struct Connection::Stub {
   grpc::GenericStub generic;
 };
 
-Result<Connection> Connection::Open(const std::string& address, const Access& access, bool is_shared) {
+Result<Connection> Connection::Open(const std::string& address, const Access& access, bool is_shared,
+                                    std::optional<int> message_bytes_max) {
   RETURN_IF_ERROR(CheckGrpcAddress(address));
   ASSIGN_OR_RETURN(const auto credentials, CredentialsOf(access));
   grpc::ChannelArguments arguments;
-  arguments.SetMaxReceiveMessageSize(-1);
+  arguments.SetMaxReceiveMessageSize(message_bytes_max.value_or(-1));
+  arguments.SetMaxSendMessageSize(message_bytes_max.value_or(-1));
   arguments.SetUserAgentPrefix(kToolUserAgent);
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveMillis);

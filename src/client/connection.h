@@ -54,13 +54,15 @@ class CallQueue {
   const std::unique_ptr<Impl> impl_;
 };
 
-// A gRPC channel, which connects at its first call. It ignores proxy variables, accepts replies of any size, and
+// A gRPC channel, which connects at its first call. It ignores proxy variables, and
 // detects a dead link with pings. Thread-safe.
 class Connection {
  public:
   // If `is_shared`, the channel may share its TCP connection with other channels to this address.
+  // A call whose request or reply is longer than `message_bytes_max` fails.
   // Errors: an invalid address, or an unusable TLS file.
-  [[nodiscard]] static Result<Connection> Open(const std::string& address, const Access& access, bool is_shared);
+  [[nodiscard]] static Result<Connection> Open(const std::string& address, const Access& access, bool is_shared,
+                                               std::optional<int> message_bytes_max);
 
   // Starts a call. `on_reply` returns false to cancel the call. `on_end` runs exactly once; if the queue is closed, it
   // runs before Start returns.

@@ -17,6 +17,9 @@ struct Context {
   Access access = {};
   std::string password_file = {};           // read only by commands that log in
   std::optional<Access> admin_access = {};  // set if the admin port needs other settings than `access`
+  std::string admin_token_file = {};        // as AccessFlags::admin_token_file
+  std::string admin_tls_ca = {};            // as AccessFlags::admin_tls_ca
+  std::string admin_tls_domain = {};        // as AccessFlags::admin_tls_domain
   std::string archive = {};                 // the URL of the backup archive
   bool is_archive_from_file = true;         // false if `archive` comes from METACTL_ARCHIVE
   std::vector<std::string> key_files = {};  // the files with the archive's encryption keys

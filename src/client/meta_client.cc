@@ -33,6 +33,8 @@ Call WatchCall(const meta::WatchRequest& request) { return CallWithoutDeadline("
 
 Call OwnStatusCall() { return {"/meta.MetaService/GetClusterStatus", ""}; }
 
+Call MemberListCall() { return {"/meta.MetaService/MemberList", ""}; }
+
 meta::TxnRequest UpsertRequest(const std::string& key, const std::string& value) {
   meta::TxnRequest request;
   auto* condition = request.add_condition();
@@ -69,7 +71,7 @@ Result<meta::ClusterStatus> MetaClient::Status() {
 }
 
 Result<std::vector<std::string>> MetaClient::MemberList() {
-  ASSIGN_OR_RETURN(const auto reply, Ask<meta::MemberListReply>({"/meta.MetaService/MemberList", ""}));
+  ASSIGN_OR_RETURN(const auto reply, Ask<meta::MemberListReply>(MemberListCall()));
   return std::vector<std::string>(reply.data().begin(), reply.data().end());
 }
 

@@ -19,6 +19,7 @@ namespace metasrv::client {
 [[nodiscard]] Call ReadCall(const json::ReadRequest& request);        // a StreamItem for each key
 [[nodiscard]] Call WatchCall(const meta::WatchRequest& request);      // a WatchResponse for each event
 [[nodiscard]] Call OwnStatusCall();                                   // ClusterStatus, without the diagnosis
+[[nodiscard]] Call MemberListCall();                                  // MemberListReply
 
 // UpsertRequest builds an unconditional write as the tools send it (export-format.md §6.1). UpsertReply extracts the
 // part of the reply that has the record before and after the write. Errors: the reply has another shape.

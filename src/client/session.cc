@@ -130,7 +130,8 @@ void Session::WhenLoggedIn(CallQueue& queue, Callback<void> next) {
   waiting_[&queue].push_back(std::move(next));
   if (waiting_[&queue].size() > 1) return;
   const auto opened =
-      connection_ ? *connection_ : Connection::Open(address_, options_.access, options_.shares_connection);
+      connection_ ? *connection_
+                  : Connection::Open(address_, options_.access, options_.shares_connection, options_.message_bytes_max);
   if (opened && !connection_) connection_ = *opened;
   lock.Unlock();
   if (!opened) return EndLogin(queue, std::unexpected(opened.error()));

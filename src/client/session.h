@@ -40,6 +40,7 @@ struct SessionOptions {
   bool logs_in = true;                         // false for a port that has no handshake
   bool shares_connection = true;               // the TCP connection may be shared with other sessions
   std::optional<Duration> login_timeout = {};  // overrides `timeout` for the login
+  std::optional<int> message_bytes_max = {};   // of each request and each reply; unset: no limit
 };
 
 // Makes authenticated gRPC calls to one node, for the command-line tools. The first call connects and logs in.

@@ -33,6 +33,7 @@ Option DescribeOption(const CLI::Option& option) {
 void AddTo(Command& command, const CLI::App& app) {
   const bool is_group = app.get_name().empty();  // CLI11 models an option group as a nameless subcommand
   for (const CLI::Option* option : app.get_options()) {
+    if (option->get_group().empty()) continue;  // CLI11 hides such an option from the help
     if (option->get_positional()) {
       command.operands.push_back({option->get_name(), option->get_description()});
     } else if (!is_group || option != app.get_help_ptr()) {

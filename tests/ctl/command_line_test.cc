@@ -1,8 +1,12 @@
 #include "ctl/cli/command_line.h"
 
+#include <absl/strings/str_join.h>
 #include <absl/strings/str_split.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+
+#include <map>
+#include <set>
 
 namespace metasrv::ctl {
 namespace {
@@ -237,24 +241,91 @@ TEST(CommandLine, TheCommandsOfBackupAreNotThoseOfTheSameName) {
   EXPECT_THAT(Refused({"help", "backup", "verify"}).text, HasSubstr("--temp-dir"));
 }
 
-TEST(CommandLine, EveryCommandIsInTheHelpWithAnExampleThatParses) {
-  const std::string overview = Refused({"--help"}).text;
-  int count = 0;
-  for (const std::string& line : std::vector<std::string>(absl::StrSplit(Refused({"--help-as", "man"}).text, '\n'))) {
+using Words = std::vector<std::string>;
+
+// Returns the name of each command and group of the manual page, with the first example of its help.
+std::map<Words, Words> Examples() {
+  std::map<Words, Words> examples;
+  for (const std::string& line : Words(absl::StrSplit(Refused({"--help-as", "man"}).text, '\n'))) {
     if (!line.starts_with(".SS ")) continue;
     std::string name = line.substr(4);
     std::erase(name, '\\');
-    std::vector<std::string> words = absl::StrSplit(name, ' ');
-    EXPECT_THAT(overview, HasSubstr("\n  " + words.front() + " "));
-    words.emplace_back("--help");
-    const std::vector<std::string> parts = absl::StrSplit(Refused(words).text, "\n  databend-metactl ");
-    ASSERT_GT(parts.size(), 1U) << name;
-    const auto example =
-        ParseCommandLine(absl::StrSplit(parts[1], absl::ByAnyChar(" \n"), absl::SkipEmpty()), std::nullopt);
-    EXPECT_TRUE(example.has_value() && example->warnings.empty()) << parts[1];
-    ++count;
+    const Words parts = absl::StrSplit(Refused(absl::StrSplit(name + " --help", ' ')).text, "\n  databend-metactl ");
+    EXPECT_GT(parts.size(), 1U) << name;
+    examples[absl::StrSplit(name, ' ')] = absl::StrSplit(parts.at(1), absl::ByAnyChar(" \n"), absl::SkipEmpty());
   }
-  EXPECT_GT(count, 40);
+  EXPECT_GT(examples.size(), 40U);
+  return examples;
+}
+
+TEST(CommandLine, EveryCommandIsInTheHelpWithAnExampleThatParses) {
+  const std::string overview = Refused({"--help"}).text;
+  for (const auto& [name, example] : Examples()) {
+    EXPECT_THAT(overview, HasSubstr("\n  " + name.front() + " "));
+    const auto parsed = ParseCommandLine(example, std::nullopt);
+    EXPECT_TRUE(parsed.has_value() && parsed->warnings.empty()) << absl::StrJoin(example, " ");
+  }
+}
+
+// Returns the kind of a command, and those of its texts that operands or repeatable options fill.
+std::string OperandsOf(const Command& command) {
+  std::string text = std::to_string(command.index());
+  const auto add = [&text](const auto& value) { text += " " + testing::PrintToString(value); };
+  const auto visit = [&add](const auto& one) {
+    if constexpr (requires { one.key; }) add(one.key);
+    if constexpr (requires { one.value; }) add(one.value);
+    if constexpr (requires { one.prefix; }) add(one.prefix);
+    if constexpr (requires { one.hosts; }) add(one.hosts);
+    if constexpr (requires { one.member; }) add(one.member);
+    if constexpr (requires { one.member_files; }) add(one.member_files);
+    if constexpr (requires { one.entries; }) add(one.entries);
+    if constexpr (requires { one.file; }) add(one.file);
+    if constexpr (requires { one.config_file; }) add(one.config_file);
+    if constexpr (requires { one.from.url; }) add(one.from.url);
+    if constexpr (requires { one.sources; }) {
+      for (const auto& source : one.sources) add(source.text);
+    }
+  };
+  std::visit(visit, command);
+  return text;
+}
+
+TEST(CommandLine, EveryCommandTakesTheGlobalOptionsAnywhereAndNoneForItsOwn) {
+  const Words global = absl::StrSplit(
+      "--user u --password-file p --grpc-tls-ca-cert c --grpc-tls-domain-name d --admin-token-file t "
+      "--admin-tls-ca-cert ac --admin-tls-domain-name=ad --log-level info -c context",
+      ' ');
+  for (const auto& [name, example] : Examples()) {
+    const std::string operands = OperandsOf(ParseCommandLine(example, std::nullopt).value().command);
+    for (const std::size_t place : std::set<std::size_t>{0, 1, name.size(), example.size()}) {
+      Words arguments = example;
+      arguments.insert(arguments.begin() + static_cast<std::ptrdiff_t>(place), global.begin(), global.end());
+      SCOPED_TRACE(absl::StrJoin(arguments, " "));
+      const auto parsed = ParseCommandLine(arguments, std::nullopt);
+      ASSERT_TRUE(parsed.has_value()) << parsed.error().text;
+      const client::AccessFlags& access = parsed->access;
+      EXPECT_THAT((std::vector{access.user, access.password_file, access.tls_ca, access.tls_domain,
+                               access.admin_token_file, access.admin_tls_ca, access.admin_tls_domain}),
+                  ElementsAre("u", "p", "c", "d", "t", "ac", "ad"));
+      EXPECT_EQ(operands, OperandsOf(parsed->command));
+      EXPECT_THAT(parsed->warnings, ElementsAre(StartsWith("--log-level has no effect")));
+      EXPECT_EQ("context", ContextFileIn(arguments));
+    }
+  }
+}
+
+TEST(CommandLine, AnAddressThatACommandCannotUseGetsAWarningWhereverItStands) {
+  for (const Words& arguments : {Words{"lua", "--grpc-api-address", "h:1"}, Words{"--endpoints", "h:1", "lua"}}) {
+    EXPECT_THAT(ParseCommandLine(arguments, std::nullopt).value().warnings,
+                ElementsAre(StartsWith("--grpc-api-address has no effect on `lua`")));
+    EXPECT_TRUE(Parsed<LuaCommand>(arguments).sources.empty());
+  }
+  EXPECT_EQ("h:1", Parsed<KvListCommand>({"kv", "--endpoints", "h:1", "list"}).grpc_address);
+}
+
+TEST(CommandLine, TheHelpOfACommandListsOnlyTheGlobalOptionsThatItUses) {
+  EXPECT_THAT(Refused({"metrics", "--help"}).text, HasSubstr("--admin-token-file"));
+  EXPECT_THAT(Refused({"import", "--help"}).text, testing::Not(HasSubstr("--admin-token-file")));
 }
 
 TEST(CommandLine, AMisspeltCommandOrOptionGetsASuggestion) {
@@ -296,7 +367,8 @@ TEST(CommandLine, ANamedAddressReplacesTheContextWhereverItStands) {
                                              {"member", "remove", "1", "--admin-api-address", ""},
                                              {"trigger-snapshot", "--endpoints="},
                                              {"confirm-move", "--endpoints", "a:1,b:1"},
-                                             {"--endpoints", "test:1", "backup", "prune", "--keep", "1d"}}) {
+                                             {"--endpoints", "test:1", "backup", "prune", "--keep", "1d"},
+                                             {"backup", "prune", "--keep", "1d", "--endpoints", "test:1"}}) {
     EXPECT_FALSE(ParseCommandLine(arguments, {}, context).has_value()) << testing::PrintToString(arguments);
   }
 }

@@ -6,6 +6,7 @@
 #include "ctl/cli/commands.h"
 #include "ctl/lua/environment.h"
 #include "ctl/lua/transaction.h"
+#include "ctl/lua/values.h"
 #include "io/posix/os_clock.h"
 #include "io/posix/posix_file_system.h"
 #include "io/posix/thread_workers.h"
@@ -225,6 +226,48 @@ TEST(LuaClients, WrongArgumentTypesRaise) {
                 HasSubstr("bad argument #"))
         << call;
   }
+}
+
+TEST(LuaClients, AnUnknownOptionOrAWrongValueRaises) {
+  const auto error_of = [](const std::string& options) {
+    return RunScript("metactl.new_grpc_client('127.0.0.1:99999', " + options + ")").error;
+  };
+  for (const char* options :
+       {"nil", "{}",
+        "{username = 'u', password = '', timeout = 0.5, auto_sync_interval = 1e18, max_msg_size = 1 << 40}"})
+    EXPECT_EQ("", error_of(options));
+  const std::pair<const char*, const char*> mistakes[] = {
+      {"5", "table expected"},
+      {"{timeuot = 5}", "unknown field `timeuot`"},
+      {"{5}", "field names must be strings"},
+      {"{username = 5}", "field `username` must be a string, got integer"},
+      {"{timeout = '5'}", "field `timeout` must be a number, got string"},
+      {"{timeout = 0}", "field `timeout` must be positive"},
+      {"{timeout = 0 / 0}", "options.timeout: duration must be finite"},
+      {"{auto_sync_interval = -1}", "options.auto_sync_interval: duration must be finite"},
+      {"{max_msg_size = 1.5}", "field `max_msg_size` must be a non-negative integer, got number"}};
+  for (const auto& [options, text] : mistakes) EXPECT_THAT(error_of(options), HasSubstr(text));
+}
+
+TEST(LuaClients, OnlyATransactionReplyHasUnsetTimesAndNoReplyHasUnsetIds) {
+  meta::TxnReply reply;
+  meta::SeqV& record = *reply.add_responses()->mutable_get()->mutable_value();
+  record.mutable_meta()->set_proposed_at_ms(5);
+  record.mutable_meta()->set_cascade_id(7);
+  const std::unique_ptr<lua_State, decltype(&lua_close)> state(luaL_newstate(), &lua_close);
+  luaL_openlibs(state.get());
+  ASSERT_TRUE(PushTransactionReply(state.get(), reply));
+  lua_setglobal(state.get(), "reply");
+  record.mutable_meta()->clear_cascade_id();
+  record.mutable_meta()->set_owner_cascade_id(2);
+  PushRecord(state.get(), record);
+  lua_setglobal(state.get(), "record");
+  ASSERT_EQ(0, luaL_dostring(state.get(), R"(
+      local function show(m)
+        return ('%s %s %s %s'):format(type(m.expire_at), m.proposed_at_ms, m.cascade_id, m.owner_cascade_id)
+      end
+      return show(reply.responses[1].response.Get.value.meta) .. ', ' .. show(record.meta))"));
+  EXPECT_EQ("userdata 5 7 nil, nil 5 nil 2", StringAt(state.get(), -1));
 }
 
 // --- transactions

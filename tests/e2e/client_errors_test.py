@@ -26,8 +26,8 @@ def admin(address, command="list-features"):
     return "databend-metactl", command, "--admin-api-address", address
 
 
-def lua(client, address, call):
-    return "databend-metactl", "lua", "--script", f'print(select(2, metactl.new_{client}_client("{address}"):{call}))'
+def lua(client, address, call, options="nil"):
+    return "databend-metactl", "lua", "--script", f'print(select(2, metactl.new_{client}_client("{address}", {options}):{call}))'
 
 
 def kvapi(address):
@@ -107,7 +107,7 @@ class ClientErrors(Secure):
                     (lua("grpc", at, 'upsert("k", "v")'), 0, grpc),
                     (("databend-metactl", "export", "--grpc-api-address", at), 1, f"WARN: {at} is not available\nError: no metasrv running on: {at}"),
                     (kvapi(at), 1, f"status: {refused}"),
-                    (bench(at), 1, f"Error: {at}: {refused}"),
+                    (bench(at), 0, f"benchmark first error: {at}: {refused}"),
                     (leave(at), 1, not_left(at, f"{refused} (does that node run, and is this its `raft_api_port`?)")),
                     (admin(at), 1, not_sent(f"http://{at}", http)),
                     (admin(f"https://{at}"), 1, not_sent(f"https://{at}", "Failed to connect to …")),
@@ -127,8 +127,8 @@ class ClientErrors(Secure):
         late = "gRPC error: status: DeadlineExceeded, message: Deadline Exceeded"
         self.expect((leave(at), 1, not_left(at, "Deadline Exceeded")),
                     (get(at), 1, f"Error: {late}"),
-                    (lua("grpc", at, 'get("k")'), 0, late),
-                    (bench(at), 1, f"Error: {at}: Deadline Exceeded"))
+                    (lua("grpc", at, 'get("k")', "{timeout = 2}"), 0, late),
+                    (bench(at), 0, f"benchmark first error: {at}: Deadline Exceeded"))
 
     def test_the_wrong_port_of_a_node(self):
         node = self.node(1, single=True).start().wait_started()
@@ -153,7 +153,7 @@ class ClientErrors(Secure):
         self.expect((get(at), 1, f"Error: {grpc}"),
                     (lua("grpc", at, 'get("k")'), 0, grpc),
                     (kvapi(at), 1, "status: Unknown user: root"),
-                    (bench(at), 1, f"Error: {at}: Unknown user: root{LOGIN_HINT}"),
+                    (bench(at), 0, f"benchmark first error: {at}: Unknown user: root{LOGIN_HINT}"),
                     (leave(raft), 1,
                      not_left(raft, "…this node has a login… (name the configuration file with -c, or log in with --username and --password)")),
                     (get(at), 1, "Error: gRPC error: status: InvalidArgument, message: the user or password to log in with is not UTF-8; "

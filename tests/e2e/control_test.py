@@ -53,10 +53,11 @@ class Control(ClusterTest):
         self.assertRegex(node.ctl("bench-client-num-conn", "--num=1").stdout,
                          r'\n1-th: get_kv\(foo\): Ok\(Some\(SeqV \{ seq: 1, .*data: "\[binary\]" \}\)\)\n')
 
-    def test_connections_that_fail_are_results_like_others(self):
+    def test_connections_that_fail_are_listed_and_fail_the_command(self):
         address = f"127.0.0.1:{free_port()}"
         result = metactl("bench-client-num-conn", "--num", "2", "--grpc-api-address", address)
-        self.assertEqual(0, result.returncode, result.stderr)
+        self.assertEqual(1, result.returncode, result.stderr)
+        self.assertIn("Error: 2 of 2 reads failed, the first with: gRPC error", result.stderr)
         self.assertRegex(result.stdout, r"\n1-th: get_kv\(foo\): Err\(.+\)\n2-th: get_kv\(foo\): Err\(.+\)\n"
                                         r"bench completed: 0 connections created\n\Z")
 

@@ -54,6 +54,37 @@ class Lua(ClusterTest):
         self.assertRegex(self.script(node, 'print(select(2, admin:set_feature("nonsense", true)))'),
                          r"\AAdmin API error: status code: 400 Bad Request, msg: .+")
 
+    def test_the_status_has_the_members_that_upstream_s_tests_read(self):
+        node = self.node(1, single=True).start().wait_started()
+        self.assertEqual("integer\tLeader\ttrue\tstring\n", self.script(node, """
+            local status = admin:status()
+            print(math.type(status.id), status.state, status.is_leader, type(status.binary_version))"""))
+
+    def test_the_options_of_a_client_set_its_login_and_limit_its_messages(self):
+        node = self.node(1, single=True).start().wait_started()
+        node.put("large", "x" * 5000)
+        self.assertRegex(self.script(node, f"""
+            print(metactl.new_grpc_client("{node.grpc_address}", {{username = "nobody"}}):get("k"))
+            local limited = metactl.new_grpc_client("{node.grpc_address}", {{max_msg_size = 1000}})
+            print(limited:get("large"))
+            print(limited:upsert("k", ("x"):rep(5000)))
+            print(limited:get("k") == metactl.NULL)"""), r"\Anil\t.*Unknown user: nobody.*\n(nil\t.*ResourceExhausted.*\n){2}true\n\Z")
+
+    def test_a_client_with_a_sync_interval_moves_to_another_member_when_its_node_stops(self):
+        last = self.form_cluster()[-1]
+        with subprocess.Popen([os.path.join(BIN, "databend-metactl"), "lua", "--script", f"""
+                local grpc = metactl.new_grpc_client("{last.grpc_address}", {{auto_sync_interval = 0.1}})
+                for _ = 1, 10 do assert(grpc:upsert("k", "1")) end
+                print("connected")
+                io.stdout:flush()
+                io.read("l")
+                for _ = 1, 10 do
+                  if grpc:upsert("k", "2") then return print("moved") end
+                end"""], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as script:
+            self.assertEqual("connected\n", script.stdout.readline())
+            last.stop()
+            self.assertEqual("moved\n", script.communicate("\n")[0])
+
     def test_many_tasks_with_clients_of_their_own_share_one_thread(self):
         node = self.node(1, single=True).start().wait_started()
         calls = 20

@@ -39,7 +39,6 @@ std::string VersionLine() { return "databend-metactl v" + BuildName() + "-simd("
 
 // Options before the subcommand; on their own they are the flag-only form (§3).
 struct GlobalOptions {
-  std::string log_level;
   bool do_export = false;
   bool do_import = false;
   std::optional<std::string> raft_dir;
@@ -65,6 +64,7 @@ class Parser {
     DeclareHistoryCommands();
     DeclareAdminCommands();
     DeclareTools();
+    table_.AcceptGlobalOptionsEverywhere();
     AddGroupsAndExamples(app_);
   }
 
@@ -124,15 +124,17 @@ class Parser {
   [[nodiscard]] std::vector<std::string> Unused(const std::optional<std::string>& env_address) const {
     std::vector<std::string> warnings;
     const CLI::App& command = NamedCommand(app_);
-    if (app_.count("--log-level") > 0) warnings.emplace_back("--log-level has no effect: the tool writes no log");
+    if (table_.names_log_level()) warnings.emplace_back("--log-level has no effect: the tool writes no log");
     if (&command == &app_) return warnings;
     for (const CLI::Option* option : app_.get_options()) {
-      const std::string name = option->get_name();
-      const bool is_address =
-          option->check_lname("endpoints") && command.get_option_no_throw("--grpc-api-address") == nullptr;
-      if (option->count() > 0 && name != "--log-level" && (option->get_group() == kWithoutCommand || is_address))
-        warnings.push_back(name + " has no effect before `" + command.get_name() + "`; see that command's --help");
+      if (option->count() > 0 && option->get_group() == kWithoutCommand) {
+        warnings.push_back(option->get_name() + " has no effect before `" + command.get_name() +
+                           "`; see that command's --help");
+      }
     }
+    const bool takes_address = !command.get_option("--endpoints")->get_group().empty();
+    if (table_.global_address() && !takes_address)
+      warnings.push_back("--grpc-api-address has no effect on `" + command.get_name() + "`; see that command's --help");
     if (env_address && table_.has_used_default_address()) {
       warnings.emplace_back("METASRV_GRPC_API_ADDRESS has no effect on commands: use METACTL_ENDPOINTS or --endpoints");
     }
@@ -149,8 +151,7 @@ class Parser {
             ->transform(usage::Decimal()),
         app_.add_option("--db", global_.db, "Backup file; standard input or output when empty"),
         app_.add_option("--initial-cluster", global_.initial_cluster),
-        app_.add_option("--id", global_.id, "Node id")->transform(usage::Decimal()),
-        app_.add_option("--log-level", global_.log_level, "Accepted and ignored: the tool writes no log")};
+        app_.add_option("--id", global_.id, "Node id")->transform(usage::Decimal())};
     for (CLI::Option* option : options) option->group(kWithoutCommand);
     AddPeers(app_.get_option("--initial-cluster"));
   }
@@ -423,8 +424,8 @@ class Parser {
         ->capture_default_str();
     auto* lua = table_.Add("lua", "Run Lua scripts; standard input when none is named", LuaCommand{});
     auto* file = AddRepeatable(lua->app->add_option("--file"), "Script file to run; repeatable");
-    AddRepeatable(lua->app->add_option("--script"), "Lua code to run; repeatable, in order with --file");
-    lua->app->callback([lua, file] { lua->command.sources = SourcesInOrder(*lua->app, file); });
+    auto* script = AddRepeatable(lua->app->add_option("--script"), "Lua code to run; repeatable, in order with --file");
+    lua->app->callback([lua, file, script] { lua->command.sources = SourcesInOrder(*lua->app, file, script); });
     auto* dump = table_.Add("dump-raft-log-wal", "Print the Raft log of a stopped node", DumpLogCommand{});
     dump->app->add_option("--raft-dir", dump->command.raft_dir, "Data directory of a stopped node")->required();
     dump->app->add_flag("-V,--decode-values", dump->command.decode_values, "Also print the values that are written");
@@ -433,10 +434,12 @@ class Parser {
   }
 
   // What the options of `lua` named, in the order of the command line.
-  static std::vector<LuaCommand::Source> SourcesInOrder(const CLI::App& app, const CLI::Option* file) {
+  static std::vector<LuaCommand::Source> SourcesInOrder(const CLI::App& app, const CLI::Option* file,
+                                                        const CLI::Option* script) {
     std::vector<LuaCommand::Source> sources;
     std::map<const CLI::Option*, std::size_t> taken;
     for (const CLI::Option* option : app.parse_order()) {
+      if (option != file && option != script) continue;
       const auto& values = option->results();
       const std::size_t next = taken[option]++;
       if (next < values.size()) sources.push_back({option == file, values[next]});

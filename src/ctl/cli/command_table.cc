@@ -11,11 +11,32 @@ std::string ValidateAddressList(const std::string& list) {
 }
 
 CommandTable::CommandTable(CLI::App& app, const client::Context& context) : app_(app), context_(context) {
-  AddContextOption(app);
+  AddGlobalOptions(app);
+}
+
+void CommandTable::AcceptGlobalOptionsBelow(CLI::App& parent) {
+  for (CLI::App* command : parent.get_subcommands([](CLI::App* app) { return !app->get_name().empty(); })) {
+    command->option_defaults()->group("");  // CLI11 hides the options of this group
+    AddGlobalOptions(*command);
+    AcceptGlobalOptionsBelow(*command);
+  }
+}
+
+void CommandTable::AddGlobalOptions(CLI::App& app) {
+  const auto lacks = [&app](const char* name) { return app.get_option_no_throw(name) == nullptr; };
+  if (lacks("--context")) AddContextOption(app);
+  if (lacks("--user")) AddAccessOptions(app);
+  if (lacks("--endpoints")) {
+    address_options_.push_back(app.add_option("--grpc-api-address,--endpoints", global_address_,
+                                              "gRPC addresses of nodes, with commas [env: METACTL_ENDPOINTS]")
+                                   ->check(ValidateAddressList));
+  }
+  app.add_option("--log-level", log_level_, "Accepted and ignored: the tool writes no log");
+}
+
+void CommandTable::AddAccessOptions(CLI::App& app) {
   access_.DeclareOn(app);
-  address_options_.push_back(app.add_option("--grpc-api-address,--endpoints", global_address_,
-                                            "gRPC addresses of nodes, with commas [env: METACTL_ENDPOINTS]")
-                                 ->check(ValidateAddressList));
+  access_.DeclareAdminOn(app);
 }
 
 void CommandTable::AddContextOption(CLI::App& app) {

@@ -39,7 +39,7 @@ class CommandTable {
     constexpr bool kCallsNodes = std::is_same_v<T, LuaCommand> || requires { &T::grpc_address; }
     || requires { &T::source; }
     || requires { &T::via; };
-    if (kCallsNodes) access_.DeclareOn(*declared->app);
+    if (kCallsNodes) AddAccessOptions(*declared->app);
     if (kCallsNodes || requires { &T::from; }) AddContextOption(*declared->app);
     command_builders_.emplace_back(declared->app, [this, declared]() -> Command {
       FillDefaults(declared->command);
@@ -69,16 +69,25 @@ class CommandTable {
     if constexpr (requires { subcommand->command.json; }) AddFormat(*subcommand->app, subcommand->command.json);
   }
 
+  // Lets every command and group accept the global options that it has not declared, so that these may stand anywhere.
+  // The help does not list them there. Requires: all commands are declared.
+  void AcceptGlobalOptionsEverywhere() { AcceptGlobalOptionsBelow(app_); }
+
   // Returns the command that the parsed arguments name, with its defaults filled in, or nullopt if they name none.
   [[nodiscard]] std::optional<Command> ParsedCommand();
   [[nodiscard]] std::optional<std::string> ContextFile() const;
   [[nodiscard]] const client::AccessFlags& access() const { return access_; }
   [[nodiscard]] const std::optional<std::string>& global_address() const { return global_address_; }
+  [[nodiscard]] bool names_log_level() const { return log_level_.has_value(); }
   // Returns whether the command line has an option with a node's address.
   [[nodiscard]] bool names_address() const;
   [[nodiscard]] bool has_used_default_address() const { return has_used_default_address_; }
 
  private:
+  void AcceptGlobalOptionsBelow(CLI::App& parent);
+  // Adds those of the global options that `app` lacks.
+  void AddGlobalOptions(CLI::App& app);
+  void AddAccessOptions(CLI::App& app);
   void AddContextOption(CLI::App& app);
   CLI::Option* AddEndpoints(CLI::App& app, std::string& address);
   void AddViaOptions(CLI::App& app, const char* default_admin_address);
@@ -110,6 +119,7 @@ class CommandTable {
   const client::Context& context_;
   client::AccessFlags access_;
   std::optional<std::string> global_address_;
+  std::optional<std::string> log_level_;
   std::string endpoints_;        // --endpoints of a subcommand that has a `via` field
   std::string admin_addresses_;  // --admin-api-address of such a subcommand
   const char* default_admin_address_ = nullptr;

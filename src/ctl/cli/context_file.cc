@@ -79,8 +79,9 @@ std::string WithFilesBelow(const std::string& directory, std::string url) {
 }
 
 std::expected<client::Context, std::string> ContextIn(const toml::table& table, const RelativePaths& paths) {
-  static const Texts kKeys = {"endpoints", "user",    "password_file", "tls_ca",   "tls_domain",
-                              "tls_cert",  "tls_key", "archive",       "key_files"};
+  static const Texts kKeys = {
+      "endpoints", "user",    "password_file", "tls_ca",           "tls_domain",   "tls_cert",
+      "tls_key",   "archive", "key_files",     "admin_token_file", "admin_tls_ca", "admin_tls_domain"};
   std::map<std::string, Texts> values;
   for (const auto& [name, node] : table) {
     const std::string key(name.str());
@@ -96,7 +97,12 @@ std::expected<client::Context, std::string> ContextIn(const toml::table& table, 
                                      .tls_cert = path(text("tls_cert")),
                                      .tls_key = path(text("tls_key"))},
                           .password_file = path(text("password_file")),
+                          .admin_token_file = path(text("admin_token_file")),
+                          .admin_tls_ca = path(text("admin_tls_ca")),
+                          .admin_tls_domain = text("admin_tls_domain"),
                           .archive = WithFilesBelow(paths.directory(), text("archive"))};
+  if (context.admin_tls_ca.empty() && !context.admin_tls_domain.empty())
+    return std::unexpected("`admin_tls_domain` needs `admin_tls_ca`");
   if (table.contains("user")) context.access.user = text("user");
   for (const std::string& file : values["key_files"]) context.key_files.push_back(path(file));
   return context;

@@ -33,7 +33,8 @@ CommandResult Perform(const Invocation& invocation, const client::Context& conte
                       const Terminal& terminal, int& exit_status) {
   // Backups and data directories hold secrets. The files of a Lua script are its own matter.
   if (!std::holds_alternative<LuaCommand>(invocation.command)) umask(S_IRWXG | S_IRWXO);
-  if (CallsNodes(invocation.command)) RETURN_IF_ERROR(invocation.access.Apply(context));
+  const client::AccessFlags& access = invocation.access;
+  RETURN_IF_ERROR(CallsNodes(invocation.command) ? access.Apply(context) : access.CheckAdminFlags());
   return Dispatch(invocation.command, context, backends, terminal, exit_status);
 }
 

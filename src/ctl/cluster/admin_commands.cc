@@ -16,10 +16,10 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 // The JSON body of an admin answer.
-std::expected<Json, std::string> AdminJson(const std::string& address, const std::string& path) {
-  ASSIGN_OR_RETURN(auto body, client::AdminClient().Get(address, path));
-  auto json = Json::parse(body, nullptr, /*allow_exceptions=*/false);
-  if (json.is_discarded()) return std::unexpected("answer is not JSON: " + body);
+std::expected<Json, std::string> AdminJson(const std::expected<std::string, std::string>& body) {
+  if (!body) return std::unexpected(body.error());
+  auto json = Json::parse(*body, nullptr, /*allow_exceptions=*/false);
+  if (json.is_discarded()) return std::unexpected("answer is not JSON: " + *body);
   return json;
 }
 
@@ -51,26 +51,27 @@ CommandResult Execute(const TransferLeaderCommand& command, const std::string& a
 
 CommandResult Execute(const TriggerSnapshotCommand& command, const std::string& admin_address,
                       const Terminal& terminal) {
-  RETURN_IF_ERROR(client::AdminClient().Get(admin_address, "/v1/ctrl/trigger_snapshot?wait=true"));
+  RETURN_IF_ERROR(client::AdminClient().Post(admin_address, "/v1/ctrl/trigger_snapshot?wait=true"));
   terminal.out << (command.json ? "{\"triggered\":true}\n" : "triggered snapshot successfully.\n");
   return {};
 }
 
 CommandResult Execute(const ConfirmMoveCommand& command, const std::string& admin_address, const Terminal& terminal) {
-  ASSIGN_OR_RETURN(const auto json, AdminJson(admin_address, "/v1/ctrl/confirm_move"));
+  ASSIGN_OR_RETURN(const auto json, AdminJson(client::AdminClient().Get(admin_address, "/v1/ctrl/confirm_move")));
   terminal.out << (command.json ? json.dump() : "confirmed the move; /v1/ready passes when the node serves.") << '\n';
   return {};
 }
 
 CommandResult Execute(const SetFeatureCommand& command, const std::string& admin_address, const Terminal& terminal) {
-  const std::string path = client::SetFeaturePath(command.feature, command.enable);
-  ASSIGN_OR_RETURN(const auto json, AdminJson(admin_address, command.relays ? path + "&" + kForwardParameter : path));
+  std::string path = client::SetFeaturePath(command.feature, command.enable);
+  if (command.relays) path += std::string("&") + kForwardParameter;
+  ASSIGN_OR_RETURN(const auto json, AdminJson(client::AdminClient().Post(admin_address, path)));
   terminal.out << (command.json ? json.dump() : "set-feature: Done; features:\n" + json.dump(2)) << '\n';
   return {};
 }
 
 CommandResult Execute(const ListFeaturesCommand& command, const std::string& admin_address, const Terminal& terminal) {
-  ASSIGN_OR_RETURN(const auto json, AdminJson(admin_address, "/v1/features/list"));
+  ASSIGN_OR_RETURN(const auto json, AdminJson(client::AdminClient().Get(admin_address, "/v1/features/list")));
   terminal.out << json.dump(command.json ? -1 : 2) << '\n';
   return {};
 }

@@ -188,16 +188,21 @@ CommandResult Execute(const BenchConnectionsCommand& command, const Terminal& te
   terminal.out << "loop: connect to metasrv " << command.grpc_address
                << ", get_kv('foo'), do not drop the connection, num=" << command.count << std::endl;
   std::vector<std::unique_ptr<client::MetaClient>> open;
+  std::uint64_t failed = 0;
+  std::string first_error;
   for (std::uint64_t i = 1; i <= command.count; ++i) {
     auto client = client::MetaClient::Connect(command.grpc_address, std::nullopt);
     const auto record = client ? (*client)->Get("foo") : std::unexpected(client.error());
     terminal.out << i << "-th: get_kv(foo): "
                  << (record ? "Ok(" + RecordText(*record) + ")" : "Err(" + Printable(record.error()) + ")")
                  << std::endl;
+    if (!record && failed++ == 0) first_error = record.error();
     if (client) open.push_back(std::move(*client));
   }
   terminal.out << "bench completed: " << open.size() << " connections created" << std::endl;
-  return {};
+  if (failed == 0) return {};
+  return std::unexpected(std::to_string(failed) + " of " + std::to_string(command.count) +
+                         " reads failed, the first with: " + first_error);
 }
 
 }  // namespace metasrv::ctl

@@ -37,7 +37,7 @@ std::expected<pb::Transfer, std::string> TransferLeadership(const std::string& a
   if (relays) query.emplace_back(kForwardParameter);
   const std::string path =
       "/v1/ctrl/trigger_transfer_leader" + ((query.empty() ? "" : "?") + absl::StrJoin(query, "&"));
-  ASSIGN_OR_RETURN(const std::string body, client::AdminClient().Get(admin_address, path));
+  ASSIGN_OR_RETURN(const std::string body, client::AdminClient().Post(admin_address, path));
   pb::Transfer transfer;
   if (!report::ParseJson(body, transfer) || !transfer.has_from()) return std::unexpected("unexpected answer: " + body);
   if (transfer.has_to() && transfer.to() == transfer.from()) return transfer;

@@ -33,12 +33,16 @@ int PushDecoded(lua_State* state, const std::string& body) {
   return 1;
 }
 
-int Fetch(lua_State* state, const std::string& path, int (*push)(lua_State*, const std::string&)) {
+enum class Method : std::uint8_t { kGet, kPost };
+
+int Fetch(lua_State* state, const std::string& path, int (*push)(lua_State*, const std::string&),
+          Method method = Method::kGet) {
   const std::string address = CheckObject<AdminClient>(state, 1, kType).address;
   return LuaScheduler::Of(state).Await(state, [&](LuaScheduler::Complete complete) {
     LuaCalls& calls = *LuaCalls::Of(state);
-    calls.admin_worker.Add([&calls, address, path, push, complete = std::move(complete)] {
-      complete([push, answer = calls.admin.Get(address, path)](lua_State* to) {
+    calls.admin_worker.Add([&calls, address, path, push, method, complete = std::move(complete)] {
+      auto body = method == Method::kPost ? calls.admin.Post(address, path) : calls.admin.Get(address, path);
+      complete([push, answer = std::move(body)](lua_State* to) {
         return answer ? push(to, *answer) : PushFailure(to, "Admin API error: " + answer.error());
       });
     });
@@ -47,7 +51,7 @@ int Fetch(lua_State* state, const std::string& path, int (*push)(lua_State*, con
 
 int Metrics(lua_State* state) { return Fetch(state, "/v1/metrics", &PushText); }
 int Status(lua_State* state) { return Fetch(state, "/v1/cluster/status", &PushDecoded); }
-int TriggerSnapshot(lua_State* state) { return Fetch(state, "/v1/ctrl/trigger_snapshot", &PushTrue); }
+int TriggerSnapshot(lua_State* state) { return Fetch(state, "/v1/ctrl/trigger_snapshot", &PushTrue, Method::kPost); }
 int ListFeatures(lua_State* state) { return Fetch(state, "/v1/features/list", &PushDecoded); }
 
 int TransferLeader(lua_State* state) {
@@ -57,13 +61,13 @@ int TransferLeader(lua_State* state) {
     luaL_argcheck(state, to >= 0, 2, "must be a node id");
     path += "?to=" + std::to_string(to);
   }
-  return Fetch(state, path, &PushDecoded);
+  return Fetch(state, path, &PushDecoded, Method::kPost);
 }
 
 int SetFeature(lua_State* state) {
   const std::string feature = CheckText(state, 2);
   luaL_checktype(state, 3, LUA_TBOOLEAN);
-  return Fetch(state, client::SetFeaturePath(feature, lua_toboolean(state, 3) != 0), &PushDecoded);
+  return Fetch(state, client::SetFeaturePath(feature, lua_toboolean(state, 3) != 0), &PushDecoded, Method::kPost);
 }
 
 }  // namespace

@@ -46,10 +46,9 @@ int Spawn(lua_State* state) {
 }
 
 int Sleep(lua_State* state) {
-  constexpr double kYears = 1e9;  // seconds; nobody sees the end of that
   const auto seconds = CheckSeconds(luaL_checknumber(state, 1), "sleep");
   if (!seconds) return luaL_error(state, "%s", seconds.error().c_str());
-  const auto micros = static_cast<std::int64_t>(std::min(*seconds, kYears) * 1e6);
+  const auto micros = static_cast<std::int64_t>(std::min(*seconds, kWaitSecondsMax) * 1e6);
   return LuaScheduler::Of(state).Sleep(state, Duration::Micros(micros));
 }
 

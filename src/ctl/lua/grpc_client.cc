@@ -1,8 +1,14 @@
+#include <algorithm>
+#include <cmath>
+#include <limits>
 #include <memory>
+#include <optional>
 #include <utility>
 
+#include "client/failover_session.h"
 #include "client/meta_client.h"
 #include "ctl/lua/clients.h"
+#include "ctl/lua/fields.h"
 #include "ctl/lua/objects.h"
 #include "ctl/lua/scheduler.h"
 #include "ctl/lua/transaction.h"
@@ -12,9 +18,49 @@ namespace metasrv::ctl {
 namespace {
 
 constexpr const char* kType = "metactl.grpc_client";
-constexpr Duration kTimeout = Duration::Seconds(2);
+constexpr Duration kTimeout = Duration::Seconds(60);
 
-using Client = std::shared_ptr<client::Session>;
+using Client = std::shared_ptr<client::FailoverSession>;
+
+// The second argument of `new_grpc_client` (lua.md §3).
+struct ClientOptions {
+  client::SessionOptions session{.timeout = kTimeout};
+  std::optional<Duration> sync_interval = {};
+};
+
+Duration TakePositiveSeconds(Fields& fields, const std::string& name) {
+  const auto seconds = CheckSeconds(fields.TakeNumber(name), fields.path() + "." + name);
+  if (!seconds) throw Mistake{seconds.error()};
+  if (*seconds == 0) Refuse(fields.path(), "field `" + name + "` must be positive");
+  return Duration::Micros(static_cast<std::int64_t>(std::ceil(std::min(*seconds, kWaitSecondsMax) * 1e6)));
+}
+
+ClientOptions ReadOptions(Fields fields) {
+  fields.AllowOnly({"auto_sync_interval", "max_msg_size", "password", "timeout", "username"});
+  ClientOptions options;
+  if (fields.Has("username")) options.session.access.user = fields.TakeText("username");
+  if (fields.Has("password")) options.session.access.password = fields.TakeText("password");
+  if (fields.Has("timeout")) options.session.timeout = TakePositiveSeconds(fields, "timeout");
+  if (fields.Has("auto_sync_interval")) options.sync_interval = TakePositiveSeconds(fields, "auto_sync_interval");
+  if (fields.Has("max_msg_size")) {
+    options.session.message_bytes_max =
+        static_cast<int>(std::min<std::uint64_t>(fields.TakeUnsigned("max_msg_size"), std::numeric_limits<int>::max()));
+  }
+  return options;
+}
+
+// Raises a Lua error unless the argument is absent or a table of valid options.
+ClientOptions CheckOptions(lua_State* state, int argument) {
+  if (lua_isnoneornil(state, argument)) return {};
+  luaL_checktype(state, argument, LUA_TTABLE);
+  lua_settop(state, argument);
+  try {
+    return ReadOptions({state, "options"});
+  } catch (const Mistake& mistake) {
+    luaL_argerror(state, argument, mistake.text.c_str());
+    std::unreachable();
+  }
+}
 
 int PushConversionError(lua_State* state, const std::string& why) {
   return PushFailure(state, "Lua conversion error: " + why);
@@ -36,16 +82,15 @@ int PushTransactionResult(lua_State* state, const meta::TxnReply& reply) {
   return PushTransactionReply(state, reply) ? 1 : PushConversionError(state, "unexpected " + reply.ShortDebugString());
 }
 
-// The call keeps its session alive, because it may outlast the Lua state.
 template <class Reply>
 int AwaitReply(lua_State* state, const Client& session, client::Call call, int (*push)(lua_State*, const Reply&)) {
   return LuaScheduler::Of(state).Await(state, [&](const LuaScheduler::Complete& complete) {
-    const auto done = [session, complete, push](client::Result<Reply> result) {
+    const auto done = [complete, push](client::Result<Reply> result) {
       complete([push, reply = std::move(result)](lua_State* to) {
         return reply ? push(to, *reply) : PushFailure(to, reply.error());
       });
     };
-    session->Ask<Reply>(LuaCalls::Of(state)->grpc, std::move(call), done);
+    session->Ask<Reply>(LuaCalls::Of(state)->grpc, std::move(call), LuaScheduler::Of(state).Elapsed(), done);
   });
 }
 
@@ -77,8 +122,9 @@ void DefineGrpcClient(lua_State* state) {
 }
 
 int NewGrpcClient(lua_State* state) {
-  PushObject(state, kType,
-             std::make_shared<client::Session>(CheckText(state, 1), client::SessionOptions{.timeout = kTimeout}));
+  const std::string address = CheckText(state, 1);
+  const ClientOptions options = CheckOptions(state, 2);
+  PushObject(state, kType, std::make_shared<client::FailoverSession>(address, options.session, options.sync_interval));
   return 1;
 }
 

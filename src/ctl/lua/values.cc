@@ -19,12 +19,6 @@ void SetString(lua_State* state, const char* name, std::string_view bytes) {
   lua_setfield(state, -2, name);
 }
 
-// `present`: as protobuf tells it of an optional field.
-void SetRecord(lua_State* state, const char* name, bool present, const meta::SeqV& record) {
-  PushRecord(state, present ? std::optional(record) : std::nullopt);
-  lua_setfield(state, -2, name);
-}
-
 void PushBytes(lua_State* state, std::string_view bytes) {
   lua_createtable(state, static_cast<int>(bytes.size()), 0);
   lua_Integer index = 0;
@@ -32,6 +26,38 @@ void PushBytes(lua_State* state, std::string_view bytes) {
     lua_pushinteger(state, byte);
     lua_rawseti(state, -2, ++index);
   }
+}
+
+// How a record's `meta` shows a time that is not set. Upstream's transaction replies have it as NULL.
+enum class UnsetTimes : std::uint8_t { kLeftOut, kNull };
+
+void PushMeta(lua_State* state, const meta::KVMeta& meta, UnsetTimes unset_times) {
+  lua_newtable(state);
+  if (unset_times == UnsetTimes::kNull) {
+    for (const char* name : {"expire_at", "proposed_at_ms"}) {
+      PushNull(state);
+      lua_setfield(state, -2, name);
+    }
+  }
+  if (meta.has_expire_at()) SetUnsigned(state, "expire_at", meta.expire_at());
+  if (meta.has_proposed_at_ms()) SetUnsigned(state, "proposed_at_ms", meta.proposed_at_ms());
+  if (meta.has_cascade_id()) SetUnsigned(state, "cascade_id", meta.cascade_id());
+  if (meta.has_owner_cascade_id()) SetUnsigned(state, "owner_cascade_id", meta.owner_cascade_id());
+}
+
+void PushSeqV(lua_State* state, const meta::SeqV& record, UnsetTimes unset_times) {
+  lua_createtable(state, 0, 3);
+  SetUnsigned(state, "seq", record.seq());
+  record.has_meta() ? PushMeta(state, record.meta(), unset_times) : PushNull(state);
+  lua_setfield(state, -2, "meta");
+  PushBytes(state, record.data());
+  lua_setfield(state, -2, "data");
+}
+
+// `present`: as protobuf tells it of an optional field.
+void SetRecord(lua_State* state, const char* name, bool present, const meta::SeqV& record, UnsetTimes unset_times) {
+  present ? PushSeqV(state, record, unset_times) : PushNull(state);
+  lua_setfield(state, -2, name);
 }
 
 // {<kind> = {..}} of one answer; false and nothing pushed when scripts have no such operation.
@@ -42,20 +68,20 @@ bool PushResponse(lua_State* state, const meta::TxnOpResponse& response) {
   if (response.has_get()) {
     const auto& get = response.get();
     SetString(state, "key", get.key());
-    SetRecord(state, "value", get.has_value(), get.value());
+    SetRecord(state, "value", get.has_value(), get.value(), UnsetTimes::kNull);
     lua_setfield(state, -2, "Get");
   } else if (response.has_put()) {
     const auto& put = response.put();
     SetString(state, "key", put.key());
-    SetRecord(state, "prev_value", put.has_prev_value(), put.prev_value());
-    SetRecord(state, "current", put.has_current(), put.current());
+    SetRecord(state, "prev_value", put.has_prev_value(), put.prev_value(), UnsetTimes::kNull);
+    SetRecord(state, "current", put.has_current(), put.current(), UnsetTimes::kNull);
     lua_setfield(state, -2, "Put");
   } else {
     const auto& deleted = response.delete_();
     SetString(state, "key", deleted.key());
     lua_pushboolean(state, static_cast<int>(deleted.success()));
     lua_setfield(state, -2, "success");
-    SetRecord(state, "prev_value", deleted.has_prev_value(), deleted.prev_value());
+    SetRecord(state, "prev_value", deleted.has_prev_value(), deleted.prev_value(), UnsetTimes::kNull);
     lua_setfield(state, -2, "Delete");
   }
   return true;
@@ -94,27 +120,15 @@ void PushUnsigned(lua_State* state, std::uint64_t value) {
 }
 
 void PushRecord(lua_State* state, const std::optional<meta::SeqV>& record) {
-  if (!record) return PushNull(state);
-  lua_createtable(state, 0, 3);
-  SetUnsigned(state, "seq", record->seq());
-  if (record->has_meta()) {
-    lua_newtable(state);
-    if (record->meta().has_expire_at()) SetUnsigned(state, "expire_at", record->meta().expire_at());
-    if (record->meta().has_proposed_at_ms()) SetUnsigned(state, "proposed_at_ms", record->meta().proposed_at_ms());
-  } else {
-    PushNull(state);
-  }
-  lua_setfield(state, -2, "meta");
-  PushBytes(state, record->data());
-  lua_setfield(state, -2, "data");
+  record ? PushSeqV(state, *record, UnsetTimes::kLeftOut) : PushNull(state);
 }
 
 void PushUpsertReply(lua_State* state, const meta::TxnPutResponse& reply) {
   lua_newtable(state);
   PushNull(state);
   lua_setfield(state, -2, "ident");
-  SetRecord(state, "prev", reply.has_prev_value(), reply.prev_value());
-  SetRecord(state, "result", reply.has_current(), reply.current());
+  SetRecord(state, "prev", reply.has_prev_value(), reply.prev_value(), UnsetTimes::kLeftOut);
+  SetRecord(state, "result", reply.has_current(), reply.current(), UnsetTimes::kLeftOut);
 }
 
 bool PushTransactionReply(lua_State* state, const meta::TxnReply& reply) {
