@@ -83,7 +83,7 @@ TEST(Print, UpsertShowsTheRecordsWithoutTheirData) {
   reply.mutable_current()->mutable_meta()->set_proposed_at_ms(1700000000000);
   EXPECT_EQ(
       "upsert-result: None: None -> Some(SeqV { seq: 1, meta: Some(KVMeta { expire_at: None, proposed_at_ms: "
-      "Some(1700000000000) }), data: \"[binary]\" })\n",
+      "Some(1700000000000), cascade_id: None, owner_cascade_id: None }), data: \"[binary]\" })\n",
       UpsertText(reply));
   *reply.mutable_prev_value() = Record(9, "w");
   reply.clear_current();
@@ -113,6 +113,24 @@ TEST(Print, WatchShowsBothSidesOfAChange) {
   event.mutable_event()->clear_current();
   *event.mutable_event()->mutable_prev() = Record(2, std::string("\0\x9f", 2));
   EXPECT_EQ("received-watch-event: CHANGE:(app/a: (seq=2 [] [0, 159]) -> None)\n", WatchText(event));
+}
+
+TEST(Print, UpsertAndWatchShowTheCascadeIds) {
+  meta::WatchResponse event;
+  event.mutable_event()->set_key("a");
+  meta::SeqV& target = *event.mutable_event()->mutable_prev() = Record(3, "1");
+  target.mutable_meta()->set_owner_cascade_id(2);
+  meta::SeqV& both = *event.mutable_event()->mutable_current() = target;
+  both.mutable_meta()->set_proposed_at_ms(1723102800000);
+  both.mutable_meta()->set_cascade_id(7);
+  EXPECT_EQ(
+      "received-watch-event: CHANGE:(a: (seq=3 [owner_cascade_id=2] '1') -> "
+      "(seq=3 [proposed=2024-08-08T07:40:00.000, cascade_id=7, owner_cascade_id=2] '1'))\n",
+      WatchText(event));
+  EXPECT_EQ(
+      "Some(SeqV { seq: 3, meta: Some(KVMeta { expire_at: None, proposed_at_ms: Some(1723102800000), "
+      "cascade_id: Some(7), owner_cascade_id: Some(2) }), data: \"[binary]\" })",
+      RecordText(both));
 }
 
 TEST(Print, TimesAreUtcAlsoAroundLeapDays) {

@@ -190,7 +190,7 @@ class ControlTool(ClusterTest):
         self.assertIn(f'Using gRPC API address: ["{node.grpc_address}"]', missing.stderr)
         self.assertRegex(node.ctl("upsert", "--key", "k", "--value", "v1").stdout,
                          r'\Aupsert-result: None: None -> Some\(SeqV \{ seq: 1, meta: Some\(KVMeta \{ expire_at: None, '
-                         r'proposed_at_ms: Some\(\d+\) \}\), data: "\[binary\]" \}\)\n\Z')
+                         r'proposed_at_ms: Some\(\d+\), cascade_id: None, owner_cascade_id: None \}\), data: "\[binary\]" \}\)\n\Z')
         self.assertRegex(node.ctl("get", "--key", "k").stdout, r'\A\{"seq":1,"meta":\{"proposed_at_ms":\d+\},"data":\[118,49\]\}\n\Z')
         self.assertEqual(node.grpc_address + "\n", node.ctl("member-list").stdout)
         snapshot = metactl("trigger-snapshot", "--admin-api-address", node.admin_address)

@@ -236,6 +236,14 @@ class Keys(WithContext):
                 watch.kill()
         self.assertEqual("other\tv\n", self.tool("kv", "list"))
 
+    def test_a_prefix_that_covers_cascade_links_is_refused_without_a_plan(self):
+        self.tool("kv", "put", "__fd_cascadex", "v")
+        for prefix in "_", "__fd_", "__fd_cascade/", "__fd_cascade/2/":
+            error = self.refusal("kv", "delete", prefix, "--prefix", "--yes")
+            self.assertIn("reserved for cascade links", error)
+            self.assertNotIn("Plan", error)
+        self.assertEqual("deleted 1 key\n", self.tool("kv", "delete", "__fd_cascadex", "--prefix", "--yes"))
+
     def test_flags_win_over_variables_and_those_over_the_file(self):
         closed = f"127.0.0.1:{free_port()}"
         self.assertIn(closed, self.refusal("kv", "list", METACTL_ENDPOINTS=closed))

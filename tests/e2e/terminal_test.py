@@ -7,6 +7,7 @@ import pty
 import subprocess
 import unittest
 
+import http2
 from harness import BIN, ClusterTest, metactl, wait_for, write
 
 # TEXT has terminal control sequences and a line break. ESCAPED is the form in which a terminal must receive it.
@@ -54,6 +55,22 @@ class Terminal(ClusterTest):
         node.http("/v1/ctrl/trigger_snapshot")
         wait_for("the key in the layout", lambda: "FORGED" in node.ctl("keys-layout").stdout)
         return node
+
+    def test_the_kv_commands_tell_people_of_owners_and_targets(self):
+        node = self.node(1, single=True).start().wait_started()
+        at = "--grpc-api-address", node.grpc_address
+        self.assertEqual(200, node.http("/v1/features/set?feature=cascade_key&enable=true")[0])
+        node.put("o", "x")
+        owner, target = http2.field(1, b"o"), http2.field(1, b"a")
+        enable, bind = http2.field(8, http2.field(1, owner)), http2.field(7, http2.field(1, target) + http2.field(2, b"1") + http2.field(4, owner))
+        http2.answer(node.grpc, "Transaction", http2.field(2, enable) + http2.field(2, bind), http2.log_in(node.grpc))
+        self.assertEqual("a\t1\t[owner_cascade_id=2]\n", self.shown("kv", "list", "a", *at))
+        self.assertEqual("a\t1\n", node.ctl("kv", "list", "a").stdout)
+        self.assertIn("PUT\to\tx\t[cascade_id=2]", self.shown("kv", "watch", "o", "--initial", *at, until="]"))
+        self.assertEqual("owner_cascade_id=2: this key is deleted with its owner\n1\n", self.shown("kv", "get", "a", *at))
+        self.assertIn('"owner_cascade_id":2', node.ctl("get", "--key", "a").stdout)
+        self.assertIn("Owners among them: 1.", self.shown("kv", "delete", "o", "--prefix", *at))
+        self.assertIn("its targets were deleted too", self.shown("kv", "delete", "o", *at))
 
     def test_keys_and_values_of_a_running_node(self):
         node = self.node_with_text()

@@ -60,8 +60,11 @@ std::string DebugText(bool present, const meta::SeqV& record) {
   if (!present) return "None";
   std::string meta = "None";
   if (record.has_meta()) {
-    meta = "Some(KVMeta { expire_at: " + Optional(record.meta().has_expire_at(), record.meta().expire_at()) +
-           ", proposed_at_ms: " + Optional(record.meta().has_proposed_at_ms(), record.meta().proposed_at_ms()) + " })";
+    const meta::KVMeta& of = record.meta();
+    meta = "Some(KVMeta { expire_at: " + Optional(of.has_expire_at(), of.expire_at()) +
+           ", proposed_at_ms: " + Optional(of.has_proposed_at_ms(), of.proposed_at_ms()) +
+           ", cascade_id: " + Optional(of.has_cascade_id(), of.cascade_id()) +
+           ", owner_cascade_id: " + Optional(of.has_owner_cascade_id(), of.owner_cascade_id()) + " })";
   }
   return "Some(SeqV { seq: " + std::to_string(record.seq()) + ", meta: " + meta + ", data: \"[binary]\" })";
 }
@@ -77,6 +80,7 @@ std::string WatchedRecord(bool present, const meta::SeqV& record) {
   if (record.meta().has_proposed_at_ms()) {
     meta += (meta.empty() ? "" : ", ") + ("proposed=" + UtcText(record.meta().proposed_at_ms()));
   }
+  if (const std::string ids = CascadeIdsText(record.meta()); !ids.empty()) meta += (meta.empty() ? "" : ", ") + ids;
   return "(seq=" + std::to_string(record.seq()) + " [" + meta + "] " + ValueText(record.data()) + ")";
 }
 
@@ -110,6 +114,12 @@ std::string UpsertText(const meta::TxnPutResponse& reply) {
 
 std::string RecordText(const std::optional<meta::SeqV>& record) {
   return DebugText(record.has_value(), record.value_or(meta::SeqV()));
+}
+
+std::string CascadeIdsText(const meta::KVMeta& meta) {
+  std::string text = meta.has_cascade_id() ? "cascade_id=" + std::to_string(meta.cascade_id()) : "";
+  if (!meta.has_owner_cascade_id()) return text;
+  return text + (text.empty() ? "" : ", ") + "owner_cascade_id=" + std::to_string(meta.owner_cascade_id());
 }
 
 std::string GetText(const std::optional<meta::SeqV>& record) {

@@ -17,5 +17,7 @@ void PrintWatchEvent(const meta::WatchResponse& event, std::ostream& out);   // 
 
 // "None", or the record without its data: "Some(SeqV { .. })" (§5.2, §4.4). No line end.
 [[nodiscard]] std::string RecordText(const std::optional<meta::SeqV>& record);
+// Returns the ids that are set, as in "cascade_id=7, owner_cascade_id=2". No line end.
+[[nodiscard]] std::string CascadeIdsText(const meta::KVMeta& meta);
 
 }  // namespace metasrv::ctl

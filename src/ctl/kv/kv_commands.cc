@@ -10,12 +10,14 @@
 #include "common/terminal_text.h"
 #include "common/units.h"
 #include "common/utf8.h"
+#include "ctl/cluster/print.h"
 #include "ctl/cluster/probe.h"
 #include "ctl/cluster/result_json.h"
 #include "ctl/kv/commands.h"
 #include "ctl/terminal/confirm.h"
 #include "ctl/values/value_text.h"
 #include "ctl/values/value_types.h"
+#include "sm/cascade_keys.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -54,6 +56,21 @@ std::string EscapeLine(const std::string& text) {
 std::string ValueOnOneLine(const std::string& key, const std::string& value, const Terminal& terminal) {
   if (const auto decoded = DecodedValueText(key, value)) return EscapeControls(*decoded, LineFeeds::kEscaped);
   return EscapeLine(terminal.out_is_terminal ? TextForTerminal(key, value) : value);
+}
+
+// Returns the columns that follow a key. The cascade ids get a column only on a terminal, because scripts take the rest
+// of a line for the value.
+std::string RecordColumns(const std::string& key, const meta::SeqV& record, const Terminal& terminal) {
+  const std::string ids = terminal.out_is_terminal ? CascadeIdsText(record.meta()) : "";
+  return ValueOnOneLine(key, record.data(), terminal) + (ids.empty() ? "" : "\t[" + ids + "]");
+}
+
+// Tells people on standard error how a record takes part in cascades.
+void DescribeCascades(const meta::KVMeta& meta, const Terminal& terminal) {
+  if (meta.has_cascade_id())
+    terminal.err << "cascade_id=" << meta.cascade_id() << ": this key is an owner, and takes its targets with it\n";
+  if (meta.has_owner_cascade_id())
+    terminal.err << "owner_cascade_id=" << meta.owner_cascade_id() << ": this key is deleted with its owner\n";
 }
 
 CommandResult Print(const std::string& text, const Terminal& terminal) {
@@ -104,16 +121,28 @@ std::string CountOfKeys(std::uint64_t count) { return std::to_string(count) + (c
 
 CommandResult DeletePrefix(const KvDeleteCommand& command, const Probe& node, client::MetaClient& client,
                            const Terminal& terminal) {
+  // The server refuses these prefixes, so the operator must not be asked to confirm a plan for them.
+  if (sm::IsReservedKey(command.key) || sm::kLinkPrefix.starts_with(command.key)) {
+    return std::unexpected("nothing was deleted: the prefix " + QuotedText(command.key) + " covers keys under " +
+                           std::string(sm::kLinkPrefix) +
+                           ", which are reserved for cascade links; name a prefix that does not");
+  }
   constexpr std::uint64_t kKeysShown = 5;
   std::uint64_t count = 0;
+  std::uint64_t owners = 0;
   std::string shown;
   RETURN_IF_ERROR(client.List(command.key, [&](const meta::StreamItem& item) -> CommandResult {
     if (++count <= kKeysShown) shown += "\n  " + EscapeLine(item.key());
+    if (item.value().meta().has_cascade_id()) ++owners;
     return {};
   }));
   if (count > 0) {
     const std::string plan = "Plan: delete " + CountOfKeys(count) + " with the prefix " + QuotedText(command.key) + ":";
-    RETURN_IF_ERROR(Confirm(plan + shown + (count > kKeysShown ? "\n  ..." : ""), command.yes, terminal));
+    if (count > kKeysShown) shown += "\n  ...";
+    if (owners > 0)
+      shown += "\nOwners among them: " + std::to_string(owners) +
+               ". Their targets are deleted too, also outside the prefix.";
+    RETURN_IF_ERROR(Confirm(plan + shown, command.yes, terminal));
     meta::TxnOp operation;
     operation.mutable_delete_by_prefix()->set_prefix(command.key);
     const std::string query_id = "kv-delete-" + std::to_string(terminal.clock.WallNow().value());
@@ -130,8 +159,7 @@ CommandResult DeletePrefix(const KvDeleteCommand& command, const Probe& node, cl
 
 std::string EventLine(const meta::Event& event, const Terminal& terminal) {
   if (!event.has_current()) return "DELETE\t" + EscapeLine(event.key()) + "\n";
-  return "PUT\t" + EscapeLine(event.key()) + "\t" + ValueOnOneLine(event.key(), event.current().data(), terminal) +
-         "\n";
+  return "PUT\t" + EscapeLine(event.key()) + "\t" + RecordColumns(event.key(), event.current(), terminal) + "\n";
 }
 
 CommandResult PrintRecord(const KvGetCommand& command, const std::optional<meta::SeqV>& record,
@@ -142,6 +170,7 @@ CommandResult PrintRecord(const KvGetCommand& command, const std::optional<meta:
                            (command.at ? " did not exist then" : " does not exist"));
   const std::string& value = record->data();
   if (command.json) return Print(RecordJson(record, TextOf(command.key, value)), terminal);
+  DescribeCascades(record->meta(), terminal);
   if (command.raw || !terminal.out_is_terminal) return Print(value, terminal);
   const std::string text = TextForTerminal(command.key, value);
   return Print(text + (text.ends_with('\n') ? "" : "\n"), terminal);
@@ -185,7 +214,7 @@ CommandResult Execute(const KvListCommand& command, const Probe& node, const Ter
     const std::string& key = item.key();
     if (command.keys_only) return Print(command.json ? KeyJson(key) : EscapeLine(key) + "\n", terminal);
     if (command.json) return Print(ListItemJson(item, TextOf(key, item.value().data())), terminal);
-    return Print(EscapeLine(key) + "\t" + ValueOnOneLine(key, item.value().data(), terminal) + "\n", terminal);
+    return Print(EscapeLine(key) + "\t" + RecordColumns(key, item.value(), terminal) + "\n", terminal);
   };
   ASSIGN_OR_RETURN(const auto client, Connect(node));
   return client->List(command.prefix, print, command.limit);
@@ -200,6 +229,8 @@ CommandResult Execute(const KvDeleteCommand& command, const Probe& node, const T
   ASSIGN_OR_RETURN(const auto response, RunIf(*client, operation, command, terminal));
   const meta::TxnDeleteResponse& deleted = response.delete_();
   const auto previous = deleted.has_prev_value() ? std::optional(deleted.prev_value()) : std::nullopt;
+  if (previous && previous->meta().has_cascade_id())
+    terminal.err << "The key was an owner, so its targets were deleted too.\n";
   return Print(command.json ? DeleteJson(previous) : "deleted " + CountOfKeys(previous ? 1 : 0) + "\n", terminal);
 }
 
