@@ -49,6 +49,7 @@ class AdminClient(Secure):
                 pass
 
         server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Handler))
+        server.handle_error = lambda *arguments: None  # A client that speaks TLS to a plain port resets the connection.
         if tls:
             self.certificates.issue("named", "ca", names="DNS:meta.test")
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
