@@ -12,6 +12,7 @@ from tls_test import Secure
 
 TOKEN = "t" * 32
 BEARER = 'Bearer realm="databend-meta-admin"'
+BASIC = 'Basic realm="databend-meta"'
 CONTROL_ROUTES = "/v1/ctrl/trigger_snapshot", "/v1/ctrl/trigger_transfer_leader", "/v1/features/set"
 COMMANDS = ("trigger-snapshot",), ("transfer-leader",), ("set-feature", "--feature", "dummy", "--enable", "true"), ("list-features",), ("metrics",)
 LUA_CALLS = "trigger_snapshot()", "transfer_leader()", "set_feature('dummy', true)", "list_features()", "metrics()"
@@ -24,7 +25,7 @@ class AdminClient(Secure):
         write(self.path("token"), TOKEN + "\r\n")
         self.token = "--admin-token-file", self.path("token")
 
-    def serve(self, accepts=(None, f"Bearer {TOKEN}"), challenge=BEARER, methods=("GET", "POST"), tls=False):
+    def serve(self, accepts=(None, f"Bearer {TOKEN}"), challenges=(BEARER,), methods=("GET", "POST"), tls=False):
         """Starts a mock that notes each request in `self.requests`, and returns its address. `accepts` are values of `Authorization`."""
         requests = self.requests
 
@@ -38,7 +39,7 @@ class AdminClient(Secure):
                 elif credential not in accepts:
                     status, body = 401, "refused"
                 self.send_response(status)
-                if status == 401:
+                for challenge in challenges if status == 401 else ():
                     self.send_header("WWW-Authenticate", challenge)
                 self.end_headers()
                 self.wfile.write(body.encode())
@@ -91,9 +92,12 @@ class AdminClient(Secure):
         basic, login = "Basic cm9vdDpwdw==", os.environ | {"METACTL_PASSWORD": "pw"}
         self.assertEqual(1, metactl("metrics", "--admin-api-address", self.serve(accepts=(basic,)), env=login).returncode)
         self.assertEqual([("GET", "/v1/metrics", None)], self.requests)
-        address = self.serve(accepts=(basic,), challenge='Basic realm="databend-meta"')
+        address = self.serve(accepts=(basic,), challenges=(BASIC,))
         self.assertEqual(0, metactl("metrics", "--admin-api-address", address, *self.token, env=login).returncode)
         self.assertNotIn("token", metactl("metrics", "--admin-api-address", address).stderr)
+        both = self.serve(accepts=(basic,), challenges=(BEARER, BASIC))
+        self.assertEqual(0, metactl("metrics", "--admin-api-address", both, env=login).returncode)
+        self.assertIn("requires a token", metactl("metrics", "--admin-api-address", both).stderr)
 
     def test_the_tls_flags_trust_one_authority_and_one_name(self):
         address = self.serve(tls=True)
@@ -131,7 +135,8 @@ class AdminClient(Secure):
                     self.assertIn(text, done.stderr)
                     self.assertNotIn(TOKEN, done.stderr)
         for name in "absent", "ca.key":
-            self.assertIn(f'failed to read admin TLS CA certificate from "{self.certificates.file(name)}"', metactl(*metrics, *self.tls_flags(name)).stderr)
+            error = metactl(*metrics, *self.tls_flags(name)).stderr
+            self.assertIn(f'failed to read admin TLS CA certificate from "{self.certificates.file(name)}"', error)
         self.assertEqual([], self.requests)
 
 

@@ -44,9 +44,11 @@ std::size_t OnHeader(char* data, std::size_t /*one*/, std::size_t size, void* co
   if (absl::StartsWith(line, "HTTP/")) {
     const std::vector<std::string> words = absl::StrSplit(line, absl::MaxSplits(' ', 2));
     transfer.response.reason = words.size() == 3 ? words.back() : "";
+    transfer.response.headers.clear();  // those of an interim response, or of a proxy
   } else if (const std::size_t colon = line.find(':'); colon != line.npos) {
-    transfer.response.headers[absl::AsciiStrToLower(line.substr(0, colon))] =
-        std::string(absl::StripAsciiWhitespace(line.substr(colon + 1)));
+    // A repeated header is a list (RFC 9110 §5.3), such as the two challenges of an admin port.
+    std::string& value = transfer.response.headers[absl::AsciiStrToLower(line.substr(0, colon))];
+    value += (value.empty() ? "" : ", ") + std::string(absl::StripAsciiWhitespace(line.substr(colon + 1)));
   }
   return size;
 }
