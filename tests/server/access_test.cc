@@ -86,6 +86,13 @@ TEST(Policy, WithLoginsAnAnonymousCallerGetsKeysOnlyThroughUnauthenticatedReplic
   });
 }
 
+TEST(Policy, DemandsTheHandshakesTokenForEveryOtherCallOfTheClientApi) {
+  ForAll([](const NodeSetup& setup, const Rule& rule) {
+    if (!rule.path.starts_with("/meta.MetaService/")) return;
+    EXPECT_EQ(Allows(setup, rule, {}), rule.path.ends_with("/Handshake"));
+  });
+}
+
 TEST(Policy, AllowsEverythingToACallerThatHasProvedEverything) {
   ForAll([](NodeSetup setup, const Rule& rule) {
     setup.is_admin_port_private = !setup.has_logins;
@@ -158,7 +165,8 @@ TEST(Policy, ShowsKeyNamesOnlyToCallersThatCouldReadKeysThroughTheClientPort) {
       if (role == Role::kStatusOnly && !setup.has_logins) continue;  // no caller can have that role
       const Proof proof{.login = role};
       setup.admin_callers_reach_clients = true;
-      EXPECT_EQ(Allows(setup, names, proof), Allows(setup, read, proof) && Allows(setup, status, proof));
+      const bool can_read = !setup.has_logins || Allows(setup, read, proof);  // any caller gets a token without logins
+      EXPECT_EQ(Allows(setup, names, proof), can_read && Allows(setup, status, proof));
       setup.admin_callers_reach_clients = false;
       EXPECT_FALSE(Allows(setup, names, proof));
     }

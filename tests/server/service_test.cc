@@ -118,6 +118,7 @@ class Service {
   }
   std::vector<std::string> Export(std::uint64_t chunk_size, std::vector<int>* chunk_sizes) {
     grpc::ClientContext context;
+    Authenticate(context);
     meta::ExportRequest request;
     request.set_chunk_size(chunk_size);
     const auto stream = client->ExportV1(&context, request);
@@ -447,6 +448,7 @@ TEST(Export, IsCompleteWithoutAnySnapshotAndKeepsTheChunkSize) {
 TEST(Cluster, StatusAndMembersShowTheNode) {
   Service service(TestServer::Kind::kSingle);
   grpc::ClientContext status_context;
+  service.Authenticate(status_context);
   meta::ClusterStatus status;
   ASSERT_TRUE(service.client->GetClusterStatus(&status_context, {}, &status).ok());
   EXPECT_EQ(status.state(), "Leader");

@@ -7,6 +7,7 @@
 #include <functional>
 #include <thread>
 
+#include "auth.pb.h"
 #include "meta.grpc.pb.h"
 #include "tests/server/test_server.h"
 
@@ -43,6 +44,20 @@ class WatchTest : public testing::Test {
     stub_ = meta::MetaService::NewStub(server_->Connect());
   }
 
+  std::string LogIn() {
+    pb::BasicAuth auth;
+    auth.set_username("root");
+    meta::HandshakeRequest request;
+    request.set_payload(auth.SerializeAsString());
+    grpc::ClientContext context;
+    const auto stream = stub_->Handshake(&context);
+    stream->WriteLast(request, {});
+    meta::HandshakeResponse response;
+    EXPECT_TRUE(stream->Read(&response));
+    EXPECT_TRUE(stream->Finish().ok());
+    return response.payload();
+  }
+
   static meta::WatchRequest Request(const std::string& key, const std::optional<std::string>& key_end = {},
                                     bool flush = false) {
     meta::WatchRequest request;
@@ -53,6 +68,7 @@ class WatchTest : public testing::Test {
   }
   Watching Open(const meta::WatchRequest& request) {
     Watching watching;
+    watching.context->AddMetadata("auth-token-bin", LogIn());
     watching.stream = stub_->Watch(watching.context.get(), request);
     return watching;
   }

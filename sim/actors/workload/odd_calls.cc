@@ -94,8 +94,7 @@ void AddLogins(const RunOptions& options, std::vector<OddCall>& calls) {
   // Names the writer's account.
   const std::string forged = net::EncodeBase64("4813494d137e1631v1" + std::string(32, '0'));
   calls.push_back({{.method = "MemberList", .messages = {""}, .credential = forged}, Code::kUnauthenticated});
-  calls.push_back({{.method = "GetClientInfo", .messages = {""}, .credential = ""},
-                   options.logins != 0 ? Code::kUnauthenticated : Code::kOk});
+  calls.push_back({{.method = "GetClientInfo", .messages = {""}, .credential = ""}, Code::kUnauthenticated});
   if (options.logins == 0) return;
   calls.push_back({CallOf("Transaction", IdleTransaction()), Code::kPermissionDenied, "read-only", Caller::kReader});
   calls.push_back({CallOf("MemberList", meta::Empty()), Code::kOk, "", Caller::kReader});

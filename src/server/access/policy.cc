@@ -7,11 +7,14 @@ namespace metasrv::server::access {
 namespace {
 
 constexpr Rule Client(std::string_view path, Action action) { return {Port::kClient, path, action}; }
-constexpr Rule WithToken(std::string_view path, Action action) { return {Port::kClient, path, action, true}; }
 constexpr Rule Raft(std::string_view path, Action action) { return {Port::kRaft, path, action}; }
 constexpr Rule Admin(std::string_view path, Action action) { return {Port::kAdmin, path, action}; }
 constexpr Rule Audited(Rule rule) {
   rule.is_audited = true;
+  return rule;
+}
+constexpr Rule OpenWithoutLogins(Rule rule) {
+  rule.is_open_without_logins = true;
   return rule;
 }
 constexpr Rule LongLived(Rule rule) {
@@ -21,20 +24,20 @@ constexpr Rule LongLived(Rule rule) {
 
 constexpr std::array kRules{
     Client("/meta.MetaService/Handshake", Action::kProbe),
-    WithToken("/meta.MetaService/MemberList", Action::kStatus),
+    Client("/meta.MetaService/MemberList", Action::kStatus),
     Client("/meta.MetaService/GetClusterStatus", Action::kStatus),
     Client("/meta.MetaService/GetClientInfo", Action::kStatus),
-    Client("/grpc.reflection.v1.ServerReflection/ServerReflectionInfo", Action::kStatus),
-    WithToken("/meta.MetaService/KvReadV1", Action::kRead),
-    WithToken("/meta.MetaService/KvList", Action::kRead),
-    LongLived(WithToken("/meta.MetaService/KvGetMany", Action::kRead)),
+    OpenWithoutLogins(Client("/grpc.reflection.v1.ServerReflection/ServerReflectionInfo", Action::kStatus)),
+    Client("/meta.MetaService/KvReadV1", Action::kRead),
+    Client("/meta.MetaService/KvList", Action::kRead),
+    LongLived(Client("/meta.MetaService/KvGetMany", Action::kRead)),
     LongLived(Client("/meta.MetaService/Watch", Action::kRead)),
     Client("/meta.MetaService/SnapshotKeysLayout", Action::kRead),
     LongLived(Audited(Client("/meta.MetaService/Export", Action::kRead))),
     LongLived(Audited(Client("/meta.MetaService/ExportV1", Action::kRead))),
-    WithToken("/meta.MetaService/KvApi", Action::kWrite),
-    WithToken("/meta.MetaService/Transaction", Action::kWrite),
-    WithToken("/meta.MetaService/KvTransaction", Action::kWrite),
+    Client("/meta.MetaService/KvApi", Action::kWrite),
+    Client("/meta.MetaService/Transaction", Action::kWrite),
+    Client("/meta.MetaService/KvTransaction", Action::kWrite),
 
     Raft("/meta.RaftService/KvReadV1", Action::kRead),
     Raft("/meta.RaftService/Forward", Action::kForward),
@@ -78,7 +81,7 @@ Verdict ByLogin(Action action, Role role) {
 }
 
 Verdict OnClientPort(const Setup& setup, const Rule& rule, const Proof& proof) {
-  return setup.has_logins || rule.always_needs_token ? ByLogin(rule.action, proof.login) : Verdict::kAllowed;
+  return rule.is_open_without_logins && !setup.has_logins ? Verdict::kAllowed : ByLogin(rule.action, proof.login);
 }
 
 // Members that have neither a secret nor a certificate cannot be distinguished from other callers, so the peer calls

@@ -34,7 +34,8 @@ struct Rule {
   Port port;
   std::string_view path;
   Action action;
-  bool always_needs_token = false;  // needs a token even if no login is configured, as in upstream
+  // The client port serves the call without the handshake's token while no login is configured.
+  bool is_open_without_logins = false;
   bool is_audited = false;
   bool is_long_lived = false;  // the call ends when its login or secret is changed
 };

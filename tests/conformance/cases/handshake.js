@@ -14,12 +14,16 @@ const CHECKED = { // §3: the calls that want a token, with a request that would
   Transaction: {},
   KvTransaction: {},
   MemberList: {},
+  Export: {},
+  ExportV1: {},
+  SnapshotKeysLayout: {},
+  GetClusterStatus: {},
+  GetClientInfo: {},
 };
-const OPEN = {Export: {}, ExportV1: {}, SnapshotKeysLayout: {}, GetClusterStatus: {}, GetClientInfo: {}};
 
 module.exports = (world) => {
   const handshake = (what) => world.client.handshake(what);
-  const withToken = (name, token) => world.client.call(name, CHECKED[name] ?? OPEN[name], {metadata: {[TOKEN]: token}});
+  const withToken = (name, token) => world.client.call(name, CHECKED[name], {metadata: {[TOKEN]: token}});
 
   test('4.1 the server reports version 260304.0.0', async () => {
     const {code, replies} = await handshake();
@@ -126,10 +130,8 @@ module.exports = (world) => {
       assert.equal((await withToken(name, [token, wrong])).code, status.OK);
     });
   }
-  for (const name of Object.keys(OPEN)) {
-    test(`4.3 ${name} needs no token and ignores a broken one`, async () => {
-      assert.equal((await withToken(name, undefined)).code, status.OK);
-      assert.equal((await withToken(name, Buffer.from('no token'))).code, status.OK);
-    });
-  }
+  test('4.3 Watch without a token is UNAUTHENTICATED', async () => {
+    const {code, details} = await world.client.call('Watch', {key: 'token'}, {metadata: {[TOKEN]: undefined}});
+    assert.deepEqual([code, details], [status.UNAUTHENTICATED, 'Error auth-token-bin is empty']);
+  });
 };

@@ -49,15 +49,15 @@ module.exports = (world) => {
   });
   for (const encoding of ['gzip', 'deflate']) {
     test(`1.2 a request with grpc-encoding ${encoding} is UNIMPLEMENTED`, async () => {
-      const answer = await call('GetClusterStatus', EMPTY, {'grpc-encoding': encoding});
+      const answer = await call('GetClusterStatus', EMPTY, {...authorized, 'grpc-encoding': encoding});
       assert.equal(answer.status, status.UNIMPLEMENTED);
     });
   }
   test('1.2 grpc-encoding identity is accepted', async () => {
-    assert.equal((await call('GetClusterStatus', EMPTY, {'grpc-encoding': 'identity'})).status, status.OK);
+    assert.equal((await call('GetClusterStatus', EMPTY, {...authorized, 'grpc-encoding': 'identity'})).status, status.OK);
   });
   test('1.2 no compression is offered or used, whatever the client accepts', async () => {
-    const answer = await call('GetClusterStatus', EMPTY, {'grpc-accept-encoding': 'gzip,deflate,identity'});
+    const answer = await call('GetClusterStatus', EMPTY, {...authorized, 'grpc-accept-encoding': 'gzip,deflate,identity'});
     assert.equal(answer.status, status.OK);
     assert.ok([undefined, 'identity'].includes(answer.headers['grpc-encoding']));
     assert.ok([undefined, 'identity'].includes(answer.headers['grpc-accept-encoding']));
@@ -65,7 +65,7 @@ module.exports = (world) => {
   });
   test('1.2 a message compressed by an unknown method is not understood', async () => {
     const zstd = Buffer.from('28b52ffd0400010000ffff', 'hex');
-    const answer = await raw.call(`${META}GetClusterStatus`, frame(zstd, {compressed: 1}), {'grpc-encoding': 'zstd'});
+    const answer = await raw.call(`${META}GetClusterStatus`, frame(zstd, {compressed: 1}), {...authorized, 'grpc-encoding': 'zstd'});
     assert.ok([status.UNIMPLEMENTED, status.INTERNAL].includes(answer.status), answer.message);
   });
   test('1.2 many pings do not close a connection', async () => {
@@ -75,7 +75,7 @@ module.exports = (world) => {
     });
     await connection.remoteSettings;
     for (let i = 0; i < 50; ++i) await ping();
-    const answer = await connection.call(`${META}GetClusterStatus`);
+    const answer = await connection.call(`${META}GetClusterStatus`, frame(EMPTY), authorized);
     connection.close();
     assert.equal(answer.status, status.OK);
   });
@@ -88,7 +88,7 @@ module.exports = (world) => {
       ends.push(stream.done);
       if (i % 64 === 63) await Promise.all(ends.splice(0));
     }
-    const answer = await connection.call(`${META}GetClusterStatus`);
+    const answer = await connection.call(`${META}GetClusterStatus`, frame(EMPTY), authorized);
     connection.close();
     assert.equal(answer.status, status.OK);
   });

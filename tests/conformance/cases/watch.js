@@ -263,7 +263,7 @@ module.exports = (world) => {
     const connection = new Connection(world.node.address);
     await world.client.read({GetKV: {key: ''}});
     for (let i = 0; i < 20; ++i) {
-      const stream = connection.open('/meta.MetaService/Watch');
+      const stream = connection.open('/meta.MetaService/Watch', {[TOKEN]: world.client.token.toString('base64')});
       stream.end(frame(text(1, 'at once')));
       const headers = await stream.headers;
       assert.equal(headers['grpc-status'], undefined);
@@ -277,7 +277,7 @@ module.exports = (world) => {
   });
   test('7.5 a watcher that does not read delays nobody', async () => {
     const connection = new Connection(world.node.address, {settings: {initialWindowSize: 0}});
-    const stalled = connection.open('/meta.MetaService/Watch');
+    const stalled = connection.open('/meta.MetaService/Watch', {[TOKEN]: world.client.token.toString('base64')});
     stalled.done.catch(() => {});
     stalled.end(frame(Buffer.concat([text(1, 'slow'), varintField(4, 1)])));
     await stalled.headers;
