@@ -3,6 +3,7 @@
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/descriptor.pb.h>
 
+#include <algorithm>
 #include <memory>
 #include <set>
 #include <utility>
@@ -24,19 +25,36 @@ void SetError(v1::ServerReflectionResponse& response, Failure code, const std::s
   response.mutable_error_response()->set_error_message(text);
 }
 
-// The file and everything it imports, each once.
-void AddFile(const FileDescriptor& file, std::set<const FileDescriptor*>& seen, v1::FileDescriptorResponse& files) {
+using Services = std::vector<std::string>;
+
+// The file and everything it imports, each once. The services of other ports are left out.
+void AddFile(const FileDescriptor& file, const Services& services, std::set<const FileDescriptor*>& seen,
+             v1::FileDescriptorResponse& files) {
   if (!seen.insert(&file).second) return;
   google::protobuf::FileDescriptorProto proto;
   file.CopyTo(&proto);
+  proto.clear_service();
+  for (int i = 0; i < file.service_count(); ++i) {
+    if (std::ranges::contains(services, file.service(i)->full_name())) file.service(i)->CopyTo(proto.add_service());
+  }
   files.add_file_descriptor_proto(proto.SerializeAsString());
-  for (int i = 0; i < file.dependency_count(); ++i) AddFile(*file.dependency(i), seen, files);
+  for (int i = 0; i < file.dependency_count(); ++i) AddFile(*file.dependency(i), services, seen, files);
 }
 
-void SetFile(v1::ServerReflectionResponse& response, const FileDescriptor* file, const std::string& asked_for) {
+void SetFile(v1::ServerReflectionResponse& response, const FileDescriptor* file, const Services& services,
+             const std::string& asked_for) {
   if (file == nullptr) return SetError(response, Failure::kNotFound, "not found: " + asked_for);
   std::set<const FileDescriptor*> seen;
-  AddFile(*file, seen, *response.mutable_file_descriptor_response());
+  AddFile(*file, services, seen, *response.mutable_file_descriptor_response());
+}
+
+// Returns null for an unknown symbol, and for a service of another port and its methods.
+const FileDescriptor* FileOfSymbol(const std::string& symbol, const Services& services) {
+  const DescriptorPool& pool = *DescriptorPool::generated_pool();
+  const auto* const method = pool.FindMethodByName(symbol);
+  const auto* const service = method != nullptr ? method->service() : pool.FindServiceByName(symbol);
+  const bool is_hidden = service != nullptr && !std::ranges::contains(services, service->full_name());
+  return is_hidden ? nullptr : pool.FindFileContainingSymbol(symbol);
 }
 
 // No message of these services can be extended.
@@ -59,10 +77,10 @@ v1::ServerReflectionResponse Answer(const v1::ServerReflectionRequest& request,
       for (const std::string& name : services) response.mutable_list_services_response()->add_service()->set_name(name);
       break;
     case Request::kFileByFilename:
-      SetFile(response, pool.FindFileByName(request.file_by_filename()), request.file_by_filename());
+      SetFile(response, pool.FindFileByName(request.file_by_filename()), services, request.file_by_filename());
       break;
     case Request::kFileContainingSymbol:
-      SetFile(response, pool.FindFileContainingSymbol(request.file_containing_symbol()),
+      SetFile(response, FileOfSymbol(request.file_containing_symbol(), services), services,
               request.file_containing_symbol());
       break;
     case Request::kFileContainingExtension:

@@ -43,6 +43,13 @@ module.exports = (world) => {
     const [reply] = await ask({file_by_filename: 'meta.proto'});
     assert.equal(reply.file_descriptor_response.file_descriptor_proto.length, 1);
   });
+  test('1.1 reflection describes no service of the raft port', async () => {
+    const [file, ...hidden] = await ask({file_by_filename: 'meta.proto'}, {file_containing_symbol: 'meta.RaftService'},
+      {file_containing_symbol: 'meta.RaftService.Forward'}, {file_containing_symbol: 'metasrv.pb.PeerService'});
+    const {service: described} = FileDescriptorProto.decode(file.file_descriptor_response.file_descriptor_proto[0]);
+    assert.deepEqual(described.map(({name}) => name), ['MetaService']);
+    for (const reply of hidden) assert.equal(reply.error_response.error_code, status.NOT_FOUND);
+  });
   test('1.1 reflection answers every question of a stream, in order, also after an unknown name', async () => {
     const replies = await ask({file_containing_symbol: 'meta.Nothing'}, {all_extension_numbers_of_type: 'meta.Empty'},
       {file_containing_extension: {containing_type: 'meta.Empty', extension_number: 1}}, {file_by_filename: 'no.proto'}, {});
