@@ -10,6 +10,7 @@
 #include "client/address.h"
 #include "client/terminal.h"
 #include "common/escape.h"
+#include "common/terminal_text.h"
 #include "io/posix/standard_files.h"
 #include "process/exit.h"
 #include "process/huge_pages.h"
@@ -19,6 +20,7 @@
 #include "server/config/access.h"
 #include "server/config/config.h"
 #include "server/config/start_check.h"
+#include "server/config/tls_policy.h"
 #include "server/logging/library_log.h"
 #include "server/logging/log.h"
 
@@ -77,10 +79,16 @@ int LeaveCluster(server::Config config) {
   return left ? 0 : Fail(left.error());
 }
 
-int Run(const server::Config& config, metasrv::ConfigLoader load, mode_t log_umask) {
+int Run(server::Config config, metasrv::ConfigLoader load, mode_t log_umask) {
   if (auto valid = ValidateLogFormats(config); !valid) return Fail(valid.error());
   if (auto valid = ValidateAddresses(config); !valid) return Fail(valid.error());
+  // A mistake in the policy stops no `--cmd`, but a policy without groups lets no handshake succeed.
+  const auto tls = server::TlsPolicyOf(config);
+  if (!tls && config.cmd.empty()) return Fail(tls.error());
+  metasrv::io::EnforceTlsPolicy(tls ? tls->policy : metasrv::io::TlsPolicy{.groups = {}});
+  if (tls) config.value_warnings.append_range(tls->warnings);
   if (!config.cmd.empty()) {
+    if (!tls) metasrv::PrintOneLine(std::cerr, "Warning: no node starts and no TLS works with " + tls.error());
     const auto done = server::RunCommand(config);
     return done ? *done : Fail(done.error());
   }
@@ -122,5 +130,5 @@ int main(int argc, char** argv) {
   if (!config) return Fail(config.error());
   metasrv::BlockSignals();
   server::ResolveRaftHost(*config);
-  return Run(*config, load, log_umask);
+  return Run(*std::move(config), load, log_umask);
 }

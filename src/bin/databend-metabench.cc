@@ -10,9 +10,11 @@
 #include "client/address.h"
 #include "client/terminal.h"
 #include "io/posix/standard_files.h"
+#include "io/posix/tls_policy.h"
 
 int main(int argc, char** argv) {
   metasrv::io::ReserveClosedStandardFiles();
+  metasrv::io::EnforceTlsPolicy({});
   metasrv::client::PreferSystemResolver();
   std::ios::sync_with_stdio(false);
   metasrv::client::EscapeTerminalOutput();

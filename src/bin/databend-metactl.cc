@@ -13,6 +13,7 @@
 #include "client/terminal.h"
 #include "ctl/cli/run.h"
 #include "io/posix/standard_files.h"
+#include "io/posix/tls_policy.h"
 #include "process/real_archive.h"
 #include "server/config/site.h"
 
@@ -45,6 +46,7 @@ metasrv::ctl::Environment ProcessEnvironment() {
 
 int main(int argc, char** argv) {
   metasrv::io::ReserveClosedStandardFiles();
+  metasrv::io::EnforceTlsPolicy({});
   metasrv::client::PreferSystemResolver();
   metasrv::client::SilenceGrpcLog();
   std::ios::sync_with_stdio(false);

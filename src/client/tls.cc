@@ -10,6 +10,7 @@
 #include "client/openssl.h"
 #include "io/posix/cipher_suites.h"
 #include "io/posix/posix_file_system.h"
+#include "io/posix/tls_policy.h"
 #include "io/secret_file.h"
 
 namespace metasrv::client {
@@ -88,6 +89,9 @@ std::expected<Pems, std::string> ReadPems(const Access& access) {
     *text = *std::move(read);
   }
   if (const std::string problem = ProblemOf(access, pems); !problem.empty()) return std::unexpected("TLS: " + problem);
+  // gRPC goes on in plain text if it cannot begin the handshake.
+  if (!io::CanOfferTls())
+    return std::unexpected("TLS: no version or key exchange group is left; check the TLS policy, and openssl.cnf");
   return pems;
 }
 

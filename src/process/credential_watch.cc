@@ -18,6 +18,7 @@ Config WithCredentialsOf(const Config& source, Config config) {
   config.grpc_api_password = source.grpc_api_password;
   config.grpc_api_password_file = source.grpc_api_password_file;
   config.grpc_auth = source.grpc_auth;
+  config.admin_auth = source.admin_auth;
   config.raft.raft_secret = source.raft.raft_secret;
   config.raft.raft_secret_file = source.raft.raft_secret_file;
   config.raft.raft_accepted_secrets = source.raft.raft_accepted_secrets;
@@ -26,7 +27,10 @@ Config WithCredentialsOf(const Config& source, Config config) {
 }
 
 bool HaveSameCredentials(const Config& a, const Config& b) {
-  return LoginsOf(a) == LoginsOf(b) && a.raft.raft_secret == b.raft.raft_secret &&
+  const bool has_same_tokens = AdminTokensOf(a) == AdminTokensOf(b) &&
+                               a.admin_auth.is_present == b.admin_auth.is_present &&
+                               a.admin_auth.strict == b.admin_auth.strict;
+  return has_same_tokens && LoginsOf(a) == LoginsOf(b) && a.raft.raft_secret == b.raft.raft_secret &&
          a.raft.raft_accepted_secrets == b.raft.raft_accepted_secrets;
 }
 
@@ -85,6 +89,7 @@ std::expected<void, std::string> CredentialWatch::Shared::Reload() {
   Config next = WithCredentialsOf(loaded, before);
   server::AccessUpdate update{server::access::Logins(LoginsOf(next)),
                               {next.raft.raft_secret, next.raft.raft_accepted_secrets},
+                              server::access::AdminTokens(AdminTokensOf(next)),
                               DescribeAccess(next).settings,
                               ShowConfig(next)};
   // The derivation of the keys has taken long enough to reveal a file that was only half written.

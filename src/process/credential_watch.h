@@ -15,8 +15,8 @@ namespace metasrv {
 // Reads the configuration as the start has done. Errors: a message for the operator.
 using ConfigLoader = std::function<std::expected<server::Config, std::string>()>;
 
-// Follows the logins and raft secrets in the configuration file, and in the files that it names. All other settings
-// stay as they were at the start. Thread-safe.
+// Follows the logins, admin tokens and raft secrets in the configuration file, and in the files that it names. All
+// other settings stay as they were at the start. Thread-safe.
 class CredentialWatch {
  public:
   // Runs on the thread of the watch, and must not block.

@@ -120,6 +120,10 @@ Network::Result<BoundPort> Network::BindAdmin() {
   } else {
     LogWarn("Http API TLS not set");
   }
+  if (server::ServesNetworkWithoutToken(config_)) {
+    LogWarn("Http API at " + config_.admin_api_address +
+            " serves requests without an accepted token: configure [admin_auth] with `strict = true` (SECURITY.md)");
+  }
   LogInfo("HTTP API server listening on " + config_.admin_api_address);
   return bound;
 }

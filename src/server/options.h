@@ -67,6 +67,7 @@ struct ServerOptions {
 struct AccessUpdate {
   access::Logins logins;
   access::RaftSecrets secrets;
+  access::AdminTokens admin_tokens;
   access::Settings settings;
   std::string config_dump;
 };

@@ -94,7 +94,7 @@ class Server::Impl {
   Telemetry telemetry_{options_, platform_};
   access::Gate gate_{GateOptions(), platform_.clock(), telemetry_.audit()};
   Health health_{options_, platform_, telemetry_.metrics(), gate_};
-  AdminService admin_{health_, platform_.clock()};
+  AdminService admin_{health_, gate_, platform_.clock()};
   std::optional<Stores> stores_;
   std::unique_ptr<PeerConnections> peers_;
   std::unique_ptr<GrpcServices> grpc_;  // while this is null, the startup lane may still write the adjacent members
@@ -122,10 +122,10 @@ access::GateOptions Server::Impl::GateOptions() {
 }
 
 void Server::Impl::ReplaceCredentials(AccessUpdate update) {
-  gate_.Replace(std::move(update.logins), std::move(update.secrets));
+  gate_.Replace(std::move(update.logins), std::move(update.secrets), std::move(update.admin_tokens));
   options_.access.settings = std::move(update.settings);
   options_.config_dump = std::move(update.config_dump);
-  platform_.log().Info("The logins and raft secrets were reloaded");
+  platform_.log().Info("The logins, admin tokens and raft secrets were reloaded");
 }
 
 // --- Sequencing of the steps
@@ -355,8 +355,7 @@ void Server::Impl::StartNode() {
   stores_->attach();
   health_.Start();
   admin_.Serve({options_, platform_, *node_, stores_->directory.state(), health_, telemetry_, *peers_, grpc_->top(),
-                archive_.get()},
-               gate_);
+                archive_.get()});
   ports_.Accept(PortName::kAdmin, admin_.AdminSessions());
   ports_.Accept(PortName::kMetrics, admin_.MetricSessions());
   ports_.Accept(PortName::kRaft, grpc_->RaftSessions());

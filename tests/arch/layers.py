@@ -38,7 +38,7 @@ NET_STATUS = r"src/net/(status|limit)\.h"
 BACKUP_FILES = r"src/(json|backup/file)/"
 ARCHIVE = r"src/backup/archive/"
 MEMORY_LIMIT = r"src/client/memory_limit\.h"  # for its structs
-START_CHECKS = r"src/io/(objects/\w+|s3/location|posix/(bind_port|posix_file_system|socket_address|tls))\.h"  # what server/config asks before a start
+START_CHECKS = r"src/io/(objects/\w+|s3/location|posix/(bind_port|posix_file_system|socket_address|tls|tls_policy))\.h"  # what server/config asks before a start
 SERVER = r"src/server/(?!config/|memory/|commands/|logging/(?!logger|filter))"  # what runs on every platform
 STORES = r"src/io/real/((directory|log|objects|state)/)?\w+\.h"  # without RocksDB
 OFFLINE_COMMANDS = r"src/ctl/(archive|backup|catalog|files|history|sources|tenant|terminal|values)/"
@@ -48,7 +48,7 @@ LAYERS = {
     "common": ([r"src/common/"], {"isal", "simdjson"}),
     "consensus": ([r"src/common/", r"src/consensus/"], set()),
     "net": ([r"src/common/", r"src/net/"], {"nghttp2", "beast"}),
-    "client": ([r"src/common/", r"src/client/", r"src/sm/", r"src/io/\w+\.h", r"src/io/(http/|posix/(cipher_suites|posix_file_system|thread_workers)\.h)",
+    "client": ([r"src/common/", r"src/client/", r"src/sm/", r"src/io/\w+\.h", r"src/io/(http/|posix/(cipher_suites|posix_file_system|thread_workers|tls_policy)\.h)",
                 BACKUP_FILES, NET_STATUS, VALUES_OF_CONSENSUS, MESSAGES], {"protobuf", "grpc", "openssl"}),
     "usage": ([r"src/common/", r"src/usage/"], {"cli11"}),
     "io": ([r"src/common/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS], {"boost_utf"}),

@@ -6,8 +6,8 @@ set(helpers databend-metabench fault_shim upstream-files)
 metasrv_python_tests(GROUP quick NAMES cluster restore smoke)
 
 metasrv_python_tests(GROUP gate NEEDS ${helpers} NAMES
-  access admin_client archive_commands backup backup_guards bad_requests client_errors control expiry hand_over identity least_privilege lua manual members probes
-  process released released_archives restored_seqs scale settings snapshot stored_cascades tenant tls upstream verify version watch)
+  access admin_client admin_tokens archive_commands backup backup_guards bad_requests client_errors control expiry hand_over identity least_privilege lua manual
+  members probes process released released_archives restored_seqs scale settings snapshot stored_cascades tenant tls tls_policy upstream verify version watch)
 
 metasrv_python_tests(GROUP end-to-end NEEDS ${helpers} NAMES
   advice alerts archive_upkeep archiver balancer bench buffers bulk configuration defaults endpoints everyday findings first_start history

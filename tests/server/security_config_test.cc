@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include <nlohmann/json.hpp>
 #include <string>
 #include <utility>
 
@@ -84,6 +85,15 @@ TEST(AdminControlRequests, NeedALoginByDefaultOncePasswordsAreCheckedAndThePortI
   EXPECT_EQ(login_of("", true), AdminLogin::kNone);
   EXPECT_EQ(login_of("admin_api_login = 'orders'", true), AdminLogin::kControlRequests);
   EXPECT_EQ(login_of(network + "admin_api_login = 'none'", true), AdminLogin::kNone);
+}
+
+TEST(LogStorage, IsShownWithItsCredentialsMasked) {
+  const Config config = ConfigOf(
+      "[log.storage.params]\ntype = 's3'\nallow_insecure = true\n[log.storage.params.s3]\nbucket = 'logs'\n"
+      "access_key_id = 'AKIAEXAMPLE'\nsecret_access_key = 'abcd'\nendpoint_url = 'https://me:secret@store'");
+  EXPECT_EQ(nlohmann::json::parse(ShowConfig(config))["log"]["history"]["storage_params"].dump(),
+            R"({"allow_insecure":true,"s3":{"access_key_id":"AK***LE","bucket":"logs","endpoint_url":"ht***re",)"
+            R"("secret_access_key":"***"},"type":"s3"})");
 }
 
 TEST(Escaping, MakesControlsVisibleAndLeavesTextAlone) {

@@ -19,20 +19,23 @@ namespace metasrv::server {
 namespace {
 
 constexpr std::string_view kCredentialPrefix = "grpc_auth.credentials.";
+constexpr std::string_view kTokenPrefix = "admin_auth.tokens.";
 
 std::string ContentOf(const std::string& path) {
   std::ifstream file(path);
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
-// All settings, including those of a credential, except the arguments of one-shot commands.
+// All settings, including those of a credential and of an admin token, except the arguments of one-shot commands.
 struct AllRows {
   AllRows() {
     std::erase_if(rows, [](const Setting& row) { return row.is_argument(); });
     std::ranges::copy(SettingsOf(credential), std::back_inserter(rows));
+    std::ranges::copy(SettingsOf(token), std::back_inserter(rows));
   }
   Config config;
   Credential credential;
+  AdminTokenConfig token;
   std::vector<Setting> rows = SettingsOf(config);
 };
 
@@ -59,18 +62,23 @@ std::string OtherValue(const Setting& row, const std::string& secret_file) {
   return std::to_string(13 + (bounds == nullptr ? 0 : bounds->min));
 }
 
-// Returns the output of `show-config` for a file that has `keys`, an archive and a login.
+// Returns the output of `show-config` for a file that has `keys`, an archive, a login and an admin token.
 std::string ShownWith(std::map<std::string, std::string> keys) {
   keys.emplace("backup.url", "'/archive'");
   keys.emplace(std::string(kCredentialPrefix) + "username", "'query'");
   std::string top;
   std::string credential = "[[grpc_auth.credentials]]\n";
+  std::string token = "[[admin_auth.tokens]]\n";
   for (const auto& [key, value] : keys) {
+    if (key.starts_with(kTokenPrefix)) {
+      token += key.substr(kTokenPrefix.size()) + "=" + value + "\n";
+      continue;
+    }
     const bool is_credential = key.starts_with(kCredentialPrefix);
     (is_credential ? credential : top) += key.substr(is_credential ? kCredentialPrefix.size() : 0) + "=" + value + "\n";
   }
   const std::string path = testing::TempDir() + "/every-setting.toml";
-  std::ofstream(path) << top << credential;
+  std::ofstream(path) << top << credential << token;
   const auto config = LoadConfig({.flags = {}, .config_file = path, .help = {}},
                                  [](const char*) { return std::optional<std::string>(); });
   EXPECT_TRUE(config) << config.error();
@@ -86,10 +94,14 @@ TEST(Settings, EachChangesTheOutputOfShowConfigAtItsPathAndNoSecretAppears) {
     const std::string text = ShownWith({{row.key, OtherValue(row, secret_file)}});
     const auto after = nlohmann::json::parse(text).flatten();
     std::string pointer = row.key.starts_with(kCredentialPrefix) ? "/service/grpc/auth/credentials/0/" : "/";
+    if (row.key.starts_with(kTokenPrefix)) pointer = "/admin/auth/tokens/0/";
     pointer += row.JsonPath() + (IsList(row) ? "/0" : "");
     std::ranges::replace(pointer, '.', '/');
     ASSERT_TRUE(after.contains(pointer)) << row.key;
-    EXPECT_NE(after[pointer], before.value(pointer, nlohmann::json())) << row.key;
+    // A token is masked even while it is empty.
+    if (row.key != "admin_auth.tokens.token") {
+      EXPECT_NE(after[pointer], before.value(pointer, nlohmann::json())) << row.key;
+    }
     EXPECT_FALSE(text.contains("hush")) << row.key;
   }
 }

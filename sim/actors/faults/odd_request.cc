@@ -79,7 +79,8 @@ std::vector<OddRequest> MakeOddRequests(const RunOptions& options) {
       {health, "200 ", passes},  // the node closes the idle connection
       {health + "GET /v1/metrics HTTP/1.1\r\n" + login + "\r\n" + last, "200 200 200 ", passes},
       {RequestOf("HEAD /v1/health", ""), "200 ", "\r\n\r\n"},
-      {RequestOf("HEAD /v1/ctrl/trigger_snapshot", login), "405 ", "Allow: GET\r\n\r\n"},
+      {RequestOf("HEAD /v1/ctrl/trigger_snapshot", login), "405 ", "Allow: GET, POST\r\n\r\n"},
+      {RequestOf("HEAD /v1/ctrl/trigger_backup", login), "405 ", "Allow: GET\r\n\r\n"},
       {"POST /v1/health HTTP/1.1\r\nContent-Length: 2\r\n\r\n{}" + last, "405 200 "},
       {"PUT / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n" + last, "405 "},
       {"POST / HTTP/1.1\r\nContent-Length: 99999999\r\n\r\n", "413 "},

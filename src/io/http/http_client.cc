@@ -207,6 +207,9 @@ HttpClient::HttpClient() = default;
 HttpClient::~HttpClient() = default;
 
 std::expected<HttpResponse, HttpFailure> HttpClient::Send(const HttpRequest& request) {
+  // The TLS policy and `configure_tls` work only through OpenSSL.
+  static const bool has_openssl = curl_global_sslset(CURLSSLBACKEND_OPENSSL, nullptr, nullptr) == CURLSSLSET_OK;
+  if (!has_openssl) return HttpFailed(FailureKind::kPermanent, "libcurl: this program needs its build with OpenSSL");
   static const CURLcode initialized = curl_global_init(CURL_GLOBAL_DEFAULT);
   if (initialized != CURLE_OK) {
     return HttpFailed(FailureKind::kPermanent, std::string("libcurl: ") + curl_easy_strerror(initialized));

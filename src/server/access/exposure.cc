@@ -45,6 +45,11 @@ std::string Callers(const Setup& setup, Port port, const Reach& reach, Action ac
   }
   std::string callers;
   if (IsAllowed(setup, port, action, {.has_secret = true, .has_node_certificate = true})) callers = "nodes";
+  if (port == Port::kAdmin && setup.token_check != TokenCheck::kOff) {
+    if (!IsAllowed(setup, port, action, {.login = Role::kReadWrite})) return callers;
+    Append(callers, "holders of a token", " and ");
+    if (!AcceptsAdminPasswords(setup)) return callers;
+  }
   if (IsAllowed(setup, port, action, {.login = Role::kReadOnly})) {
     Append(callers, "logins", " and ");
   } else if (IsAllowed(setup, port, action, {.login = Role::kReadWrite})) {
@@ -57,7 +62,12 @@ const char* Remedy(const Setup& setup, Port port) {
   if (port == Port::kRaft) {
     return "Set `raft_secret` without `raft_secret_strict = false`, or mutual TLS with `raft_tls_ca` (SECURITY.md).";
   }
-  if (port == Port::kAdmin) return "Configure a login and `admin_api_login`, or `admin_tls_client_ca` (SECURITY.md).";
+  if (port == Port::kAdmin) {
+    return setup.token_check == TokenCheck::kLenient
+               ? "Set `strict = true` in [admin_auth] once all callers send their token (SECURITY.md)."
+               : "Configure tokens in [admin_auth], a login and `admin_api_login`, or `admin_tls_client_ca` "
+                 "(SECURITY.md).";
+  }
   return setup.has_logins ? "Set `strict = true` in [grpc_auth] once all clients send their password (SECURITY.md)."
                           : "Configure a login in [grpc_auth], or `grpc_tls_client_ca` (SECURITY.md).";
 }

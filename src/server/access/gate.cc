@@ -19,6 +19,7 @@ constexpr const char* kNoToken = "Error auth-token-bin is empty";
 // This many leading characters of a token header precede its signature. Only they select the cache slot, because no
 // timing may depend on the signature.
 constexpr std::size_t kTokenPrefixChars = 40;
+constexpr std::string_view kBasicScheme = "Basic ";
 
 const char* SecretProblem(const net::ServerCall& call) {
   return call.head().Find(kSecretHeader) ? "unaccepted" : "missing";
@@ -46,14 +47,16 @@ net::Status StatusOf(Verdict verdict, const net::ServerCall& call, const std::st
   return {net::Code::kUnauthenticated, std::move(why_no_login)};
 }
 
-net::HttpReply ReplyOf(Verdict verdict, const std::string& user, const std::string& why_no_login) {
+// Returns the answer to a request that is refused for another reason than its missing credentials.
+net::HttpReply ReplyOf(Verdict verdict, const std::string& user, bool takes_post) {
   if (IsRefusedForRole(verdict)) return {403, RoleText(verdict, user)};
   if (verdict == Verdict::kNeedsClientPort) return {403, kNeedsClientPortText};
   if (verdict == Verdict::kNeedsRaftPort) {
     return {403,
             "this port is open to the network, so it changes the voters only for callers that the raft port serves: "
             "call it from the node's machine if the raft port is on 127.0.0.1. Otherwise let `admin_api_address` be on "
-            "127.0.0.1, or ask for certificates with `admin_tls_client_ca`, or for a login with `admin_api_login`"};
+            "127.0.0.1, or ask for certificates with `admin_tls_client_ca`, for a login with `admin_api_login`, or for "
+            "a token with [admin_auth]"};
   }
   if (verdict == Verdict::kForeignHost) {
     return {
@@ -61,24 +64,58 @@ net::HttpReply ReplyOf(Verdict verdict, const std::string& user, const std::stri
         "this name is not the node's, so another site may have led your browser here: use the node's IP address, "
         "`raft_advertise_host` or `grpc_api_advertise_host`. With TLS or `admin_api_login = \"all\"` any name works"};
   }
-  if (verdict == Verdict::kHead) return {.status = 405, .body = "a control request needs GET", .header = "Allow: GET"};
-  if (verdict == Verdict::kCrossSite) {
-    return {403,
-            "a browser may have sent this control request for another site: use this node's page, curl or "
-            "databend-metactl"};
+  if (verdict == Verdict::kHead) {
+    if (takes_post) return {.status = 405, .body = "this control request needs POST", .header = "Allow: GET, POST"};
+    return {.status = 405, .body = "a control request needs GET", .header = "Allow: GET"};
   }
-  const char* const missing = "this needs a login (`admin_api_login`): use curl -u, or databend-metactl --user";
-  // The reason may quote the caller's user name, and curl prints the body on a terminal.
-  std::string reason = EscapeControls(why_no_login, LineFeeds::kEscaped);
-  std::ranges::replace(reason, '\t', ' ');
-  return {.status = 401,
-          .body = reason.empty() ? missing : reason,
-          .header = R"(WWW-Authenticate: Basic realm="databend-meta", charset="UTF-8")"};
+  CHECK(verdict == Verdict::kCrossSite);
+  return {403,
+          "a browser may have sent this control request for another site: use this node's page, curl or "
+          "databend-metactl"};
 }
 
+bool IsProbe(std::string_view path) {
+  const Rule* const rule = FindRule(Port::kAdmin, path);
+  return rule != nullptr && rule->action == Action::kProbe;
+}
+
+bool LacksCredentials(Verdict verdict) {
+  return verdict == Verdict::kNeedsLogin || verdict == Verdict::kNeedsAdminToken;
+}
+
+bool IsBasic(std::string_view authorization) {
+  return authorization.size() > kBasicScheme.size() &&
+         strncasecmp(authorization.data(), kBasicScheme.data(), kBasicScheme.size()) == 0;
+}
+
+const char* TokenProblem(const net::HttpRequest& request) {
+  return request.Header(kAuthorizationHeader) ? "unaccepted" : "missing";
+}
+
+// Returns the answer 401. `why_no_login` is empty if the caller has sent no credentials.
+net::HttpReply Challenge(const Setup& setup, const net::HttpRequest& request, std::string why_no_login) {
+  constexpr const char* kBasic = R"(WWW-Authenticate: Basic realm="databend-meta", charset="UTF-8")";
+  constexpr const char* kBearer = R"(WWW-Authenticate: Bearer realm="databend-meta-admin")";
+  static const std::string kBoth = std::string(kBearer) + "\r\n" + kBasic;
+  if (setup.token_check == TokenCheck::kOff) {
+    const char* const missing = "this needs a login (`admin_api_login`): use curl -u, or databend-metactl --user";
+    return {.status = 401, .body = why_no_login.empty() ? missing : std::move(why_no_login), .header = kBasic};
+  }
+  const bool is_about_login =
+      setup.token_check == TokenCheck::kLenient && IsBasic(request.Header(kAuthorizationHeader).value_or(""));
+  return {.status = 401,
+          .body = is_about_login ? std::move(why_no_login) : std::string("admin token is ") + TokenProblem(request),
+          .header = AcceptsAdminPasswords(setup) ? kBoth.c_str() : kBearer};
+}
+
+// Only the parameters of the routes are audited, because another one may hold a token that was put into the URL.
 std::string TargetOf(const net::HttpRequest& request) {
+  constexpr auto kParameters =
+      std::to_array<std::string_view>({"discard_archived", "enable", "feature", "forward", "id", "order", "to"});
   std::string target = request.path;
-  for (const auto& [name, value] : request.query) target.append(" ").append(name).append("=").append(value);
+  for (const auto& [name, value] : request.query) {
+    if (std::ranges::contains(kParameters, name)) target.append(" ").append(name).append("=").append(value);
+  }
   return target;
 }
 
@@ -88,13 +125,15 @@ Gate::Gate(GateOptions options, const io::Clock& clock, GateObserver& observer)
     : options_(std::move(options)),
       logins_(options_.logins),
       secrets_(options_.own_secret, options_.accepted_secrets),
+      admin_tokens_(options_.admin_tokens),
       clock_(clock),
       observer_(observer) {}
 
-void Gate::Replace(Logins logins, RaftSecrets secrets) {
+void Gate::Replace(Logins logins, RaftSecrets secrets, AdminTokens admin_tokens) {
   if (options_.setup.demands_secret) secrets.KeepPrevious(secrets_);
   secrets_ = std::move(secrets);
   logins_ = std::move(logins);
+  admin_tokens_ = std::move(admin_tokens);
   known_tokens_ = {};
   EndRevokedCalls();
 }
@@ -168,14 +207,14 @@ Gate::Authentication Gate::AuthenticateToken(const net::ServerCall& call) {
 }
 
 Gate::Authentication Gate::AuthenticatePassword(std::optional<std::string_view> authorization) const {
-  constexpr std::string_view kScheme = "Basic ";
   if (!authorization) return {};
-  const bool is_basic =
-      authorization->size() > kScheme.size() && strncasecmp(authorization->data(), kScheme.data(), kScheme.size()) == 0;
-  const std::string pair = is_basic ? net::DecodeBase64(authorization->substr(kScheme.size())).value_or("") : "";
+  const std::string pair =
+      IsBasic(*authorization) ? net::DecodeBase64(authorization->substr(kBasicScheme.size())).value_or("") : "";
   const std::size_t colon = pair.find(':');
   if (colon == std::string::npos) return {.why_no_login = "the authorization header is no HTTP Basic login"};
   Authentication auth{.user = pair.substr(0, colon)};
+  // A refusal logs the user's name, and no log may have a token.
+  if (admin_tokens_.NameOf(auth.user)) return {.why_no_login = "an admin token is no user name: send it as `Bearer`"};
   const auto identity = logins_.Check(auth.user, std::string_view(pair).substr(colon + 1));
   if (identity && identity->is_verified) {
     auth.proof.login = identity->role;
@@ -195,6 +234,15 @@ Gate::Authentication Gate::AuthenticatePeer(const net::ServerCall& call) const {
   }
   auth.proof.has_secret = auth.credential.has_value();
   return auth;
+}
+
+Gate::Authentication Gate::AuthenticateAdmin(const net::HttpRequest& request) const {
+  const auto header = request.Header(kAuthorizationHeader);
+  if (!header || options_.setup.token_check == TokenCheck::kOff) return AuthenticatePassword(header);
+  if (auto name = admin_tokens_.NameInHeader(*header))
+    return {.proof = {.login = Role::kReadWrite}, .user = *std::move(name), .has_admin_token = true};
+  if (IsBasic(*header) && AcceptsAdminPasswords(options_.setup)) return AuthenticatePassword(header);
+  return {.why_no_login = "the authorization header has no accepted token"};
 }
 
 // --- gRPC
@@ -248,10 +296,18 @@ bool Gate::Admit(const Rule& rule, const net::Method::CallRef& shared_call, std:
 
 net::HttpHandler Gate::Guard(net::HttpHandler handler) {
   return [this, handler = std::move(handler)](net::HttpRequest request, net::HttpAnswer answer) {
-    if (request.method != "GET" && request.method != "HEAD") return answer({405, "method not allowed"});
     const Rule* const rule = FindRule(Port::kAdmin, request.path);
+    const bool is_routed = rule != nullptr && rule->Takes(request.method);
+    if (auto refusal = Refusal(is_routed ? rule : nullptr, request)) return answer(*std::move(refusal));
     if (rule == nullptr) return answer({404, "not found"});
-    if (auto refusal = Refusal(*rule, request)) return answer(*std::move(refusal));
+    if (!is_routed) return answer({405, "method not allowed"});
+    handler(std::move(request), std::move(answer));
+  };
+}
+
+net::HttpHandler Gate::GuardWithoutRoutes(net::HttpHandler handler) {
+  return [this, handler = std::move(handler)](net::HttpRequest request, net::HttpAnswer answer) {
+    if (auto refusal = Refusal(nullptr, request)) return answer(*std::move(refusal));
     handler(std::move(request), std::move(answer));
   };
 }
@@ -263,25 +319,49 @@ net::HttpHandler Gate::CountPlainText(net::HttpHandler handler) {
   };
 }
 
-std::optional<net::HttpReply> Gate::Refusal(const Rule& rule, const net::HttpRequest& request) {
-  Authentication auth = AuthenticatePassword(request.Header(kAuthorizationHeader));
+void Gate::ReportAdminToken(const net::HttpRequest& request, const Authentication& auth, Verdict verdict) {
+  if (options_.setup.token_check == TokenCheck::kOff) return;
+  if (auth.has_admin_token) return observer_.AdminTokenAccepted(auth.user);
+  const bool is_strict = options_.setup.token_check == TokenCheck::kStrict;
+  const TokenOutcome if_refused = is_strict ? TokenOutcome::kRefused : TokenOutcome::kLoginDemanded;
+  const TokenOutcome if_passed = is_strict ? TokenOutcome::kLoginAccepted : TokenOutcome::kWaived;
+  observer_.AdminTokenLacking({auth.user, request.peer}, request.path, TokenProblem(request),
+                              LacksCredentials(verdict) ? if_refused : if_passed);
+}
+
+std::optional<net::HttpReply> Gate::Refusal(const Rule* rule, const net::HttpRequest& request) {
+  const bool is_probe = IsProbe(request.path);
+  Authentication auth = is_probe ? Authentication() : AuthenticateAdmin(request);
   auth.proof.is_head = request.method == "HEAD";
   auth.proof.is_cross_site = MayBeCrossSite(request);
   auth.proof.has_foreign_host = HasForeignHost(request, options_.own_names);
   auth.proof.reaches_raft_port = options_.raft_addresses.Admits(request.local_address);
-  const Verdict verdict = Decide(options_.setup, rule, auth.proof);
+  Verdict verdict = Verdict::kAllowed;
+  if (!is_probe) {
+    verdict =
+        rule != nullptr ? Decide(options_.setup, *rule, auth.proof) : DecideBeforeRouting(options_.setup, auth.proof);
+    ReportAdminToken(request, auth, verdict);
+  }
   if (verdict == Verdict::kAllowed) {
     if (auth.proof.login == Role::kNone) auth.user.clear();  // the name is not authenticated
-    if (rule.is_audited) observer_.Audit({auth.user, request.peer}, TargetOf(request));
+    if (rule != nullptr && rule->is_audited) observer_.Audit({auth.user, request.peer}, TargetOf(request));
     admitted_role_ = auth.proof.login;
     admitted_user_ = std::move(auth.user);
+    admitted_by_token_ = auth.has_admin_token;
     return std::nullopt;
   }
-  net::HttpReply reply = ReplyOf(verdict, auth.user, auth.why_no_login);
+  const Caller caller{auth.user, request.peer};
+  if (!LacksCredentials(verdict)) {
+    net::HttpReply reply = ReplyOf(verdict, auth.user, rule != nullptr && rule->prefers_post);
+    observer_.Refused(caller, request.path, reply.body);
+    return reply;
+  }
+  // The reason may quote the caller's user name, and curl prints the body on a terminal.
+  std::string reason = EscapeControls(auth.why_no_login, LineFeeds::kEscaped);
+  std::ranges::replace(reason, '\t', ' ');
   // HTTP clients send their login only after a 401 challenge, so the challenge is not reported as a refusal.
-  const bool is_challenge = verdict == Verdict::kNeedsLogin && auth.why_no_login.empty();
-  if (!is_challenge) observer_.Refused({auth.user, request.peer}, rule.path, reply.body);
-  return reply;
+  if (!reason.empty()) observer_.Refused(caller, request.path, reason);
+  return Challenge(options_.setup, request, std::move(reason));
 }
 
 }  // namespace metasrv::server::access

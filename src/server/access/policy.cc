@@ -17,6 +17,10 @@ constexpr Rule OpenWithoutLogins(Rule rule) {
   rule.is_open_without_logins = true;
   return rule;
 }
+constexpr Rule Posted(Rule rule) {
+  rule.prefers_post = true;
+  return rule;
+}
 constexpr Rule LongLived(Rule rule) {
   rule.is_long_lived = true;
   return rule;
@@ -62,14 +66,14 @@ constexpr std::array kRules{
     Admin("/metrics", Action::kStatus),
     Admin("/debug/home", Action::kStatus),
     Admin("/debug/pprof/profile", Action::kProfile),
-    Admin("/v1/ctrl/trigger_snapshot", Action::kControl),
+    Posted(Admin("/v1/ctrl/trigger_snapshot", Action::kControl)),
     Audited(Admin("/v1/ctrl/trigger_backup", Action::kControl)),
-    Audited(Admin("/v1/ctrl/trigger_transfer_leader", Action::kControl)),
+    Posted(Audited(Admin("/v1/ctrl/trigger_transfer_leader", Action::kControl))),
     Audited(Admin("/v1/ctrl/member", Action::kControl)),
     Audited(Admin("/v1/ctrl/remove_member", Action::kChangeVoters)),
     Audited(Admin("/v1/ctrl/force_single_voter", Action::kChangeVoters)),
     Audited(Admin("/v1/ctrl/confirm_move", Action::kChangeVoters)),
-    Audited(Admin("/v1/features/set", Action::kControl)),
+    Posted(Audited(Admin("/v1/features/set", Action::kControl))),
 };
 
 Verdict ByLogin(Action action, Role role) {
@@ -95,8 +99,9 @@ Verdict OnRaftPort(const Setup& setup, const Rule& rule, const Proof& proof) {
   return setup.checks_passwords ? ByLogin(rule.action, proof.login) : Verdict::kAllowed;
 }
 
-bool NeedsLogin(AdminLogin setting, bool is_control) {
-  switch (setting) {
+bool NeedsLogin(const Setup& setup, bool is_control) {
+  if (setup.token_check == TokenCheck::kStrict) return true;
+  switch (setup.admin_login) {
     case AdminLogin::kNone: return false;
     case AdminLogin::kControlRequests: return is_control;
     case AdminLogin::kAll: return true;
@@ -111,6 +116,7 @@ bool RaftPortServes(const Setup& setup, const Proof& proof) {
 }
 
 Verdict OnAdminPort(const Setup& setup, const Rule& rule, const Proof& proof) {
+  if (const Verdict verdict = DecideBeforeRouting(setup, proof); verdict != Verdict::kAllowed) return verdict;
   // A browser sends a login only to the site for which the user has given it.
   if (proof.has_foreign_host && proof.login == Role::kNone && setup.admin_login != AdminLogin::kAll)
     return Verdict::kForeignHost;
@@ -122,11 +128,11 @@ Verdict OnAdminPort(const Setup& setup, const Rule& rule, const Proof& proof) {
   const bool is_control = rule.action == Action::kControl || rule.action == Action::kChangeVoters;
   if (is_control && proof.is_head) return Verdict::kHead;
   if (is_control && proof.is_cross_site) return Verdict::kCrossSite;
-  if (NeedsLogin(setup.admin_login, is_control)) return ByLogin(rule.action, proof.login);
+  if (NeedsLogin(setup, is_control)) return ByLogin(rule.action, proof.login);
   // Upstream changes its members only through the raft port, so the admin port must not bypass that port's protection.
   if (rule.action != Action::kChangeVoters || setup.is_admin_port_private || RaftPortServes(setup, proof))
     return Verdict::kAllowed;
-  return setup.has_logins ? ByLogin(rule.action, proof.login) : Verdict::kNeedsRaftPort;
+  return setup.has_logins || proof.login != Role::kNone ? ByLogin(rule.action, proof.login) : Verdict::kNeedsRaftPort;
 }
 
 }  // namespace
@@ -142,6 +148,15 @@ const Rule* FindRule(Port port, std::string_view path) {
   const auto* const found =
       std::ranges::find_if(kRules, [&](const Rule& rule) { return rule.port == port && rule.path == path; });
   return found == kRules.end() ? nullptr : found;
+}
+
+bool AcceptsAdminPasswords(const Setup& setup) {
+  return setup.token_check != TokenCheck::kStrict || setup.admin_login != AdminLogin::kNone;
+}
+
+Verdict DecideBeforeRouting(const Setup& setup, const Proof& proof) {
+  const bool is_refused = setup.token_check == TokenCheck::kStrict && proof.login == Role::kNone;
+  return is_refused ? Verdict::kNeedsAdminToken : Verdict::kAllowed;
 }
 
 Verdict Decide(const Setup& setup, const Rule& rule, const Proof& proof) {

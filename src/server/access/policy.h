@@ -38,10 +38,23 @@ struct Rule {
   bool is_open_without_logins = false;
   bool is_audited = false;
   bool is_long_lived = false;  // the call ends when its login or secret is changed
+  bool prefers_post = false;   // the route takes POST, and GET is deprecated there
+
+  // Returns whether a route of the admin port takes the HTTP `method`.
+  [[nodiscard]] bool Takes(std::string_view method) const {
+    return method == "GET" || method == "HEAD" || (prefers_post && method == "POST");
+  }
 };
 
 // Which requests to the admin port need a login (`admin_api_login`).
 enum class AdminLogin : std::uint8_t { kNone, kControlRequests, kAll };
+
+// What the admin port does with a request that has no accepted bearer token ([admin_auth]).
+enum class TokenCheck : std::uint8_t {
+  kOff,      // no token is configured, and nothing is counted
+  kLenient,  // the request is counted, and its login decides
+  kStrict,   // the request is refused, unless it has a login that AcceptsAdminPasswords allows
+};
 
 // The parts of a node's configuration on which the policy depends.
 struct Setup {
@@ -54,6 +67,7 @@ struct Setup {
   bool admin_callers_reach_clients = false;
   // The admin port listens only on loopback, or demands a certificate.
   bool is_admin_port_private = false;
+  TokenCheck token_check = TokenCheck::kOff;
 
   friend bool operator==(const Setup&, const Setup&) = default;
 };
@@ -63,8 +77,10 @@ enum class Role : std::uint8_t { kNone, kStatusOnly, kReadOnly, kReadWrite };
 
 // A caller's verified credentials, and the properties of its request that matter to the policy.
 struct Proof {
-  Role login = Role::kNone;  // from a token on the client port, and from a password on the other ports
-  bool has_secret = false;   // the caller sent an accepted raft secret
+  // The role comes from the handshake's token on the client port, and from a password on the other ports. An admin
+  // token counts as a read-write login.
+  Role login = Role::kNone;
+  bool has_secret = false;  // the caller sent an accepted raft secret
   bool has_node_certificate = false;
   bool is_head = false;            // the HTTP method is HEAD
   bool is_cross_site = false;      // a browser may have sent the request on behalf of another site
@@ -76,6 +92,7 @@ struct Proof {
 enum class Verdict : std::uint8_t {
   kAllowed,
   kNeedsLogin,
+  kNeedsAdminToken,
   kNeedsSecret,
   kNeedsNodeCertificate,
   kNeedsClientPort,  // the caller asks for key names, but may have no access to the client port
@@ -97,6 +114,12 @@ inline constexpr const char* kNeedsClientPortText =
 // Returns null if the table has no rule for `path` on `port`. A call without a rule must not be served.
 [[nodiscard]] const Rule* FindRule(Port port, std::string_view path);
 
+// Returns whether an HTTP Basic login proves anything on the admin port. Strict tokens keep the clients' passwords out
+// of that port, unless the operator has asked for logins there.
+[[nodiscard]] bool AcceptsAdminPasswords(const Setup& setup);
+
 [[nodiscard]] Verdict Decide(const Setup& setup, const Rule& rule, const Proof& proof);
+// The part of Decide that holds for every request to the admin port but the probes, even for one that has no route.
+[[nodiscard]] Verdict DecideBeforeRouting(const Setup& setup, const Proof& proof);
 
 }  // namespace metasrv::server::access

@@ -1,7 +1,9 @@
 #include "server/access/settings.h"
 
+#include <set>
 #include <utility>
 
+#include "common/join.h"
 #include "server/access/exposure.h"
 
 namespace metasrv::server::access {
@@ -15,13 +17,19 @@ const char* TlsName(const Reach& reach) {
 
 }  // namespace
 
-Settings SettingsOf(const Setup& setup, const std::array<Reach, 3>& reach, const std::vector<Login>& logins) {
+Settings SettingsOf(const Setup& setup, const std::array<Reach, 3>& reach, const std::vector<Login>& logins,
+                    const std::vector<AdminToken>& tokens) {
   constexpr std::array kAdminLoginNames{"none", "orders", "all"};
+  constexpr std::array kTokenCheckNames{"not configured", "permissive", "strict"};
   constexpr std::array kRoleNames{"none", "status-only", "read-only", "read-write"};
   Settings settings;
   settings.options["`admin_api_login`"] = kAdminLoginNames.at(std::to_underlying(setup.admin_login));
   settings.options["`raft_secret_strict`"] = setup.demands_secret ? "true" : "false";
   if (setup.has_logins) settings.options["`grpc_auth.strict`"] = setup.checks_passwords ? "true" : "false";
+  settings.options["`admin_auth`"] = kTokenCheckNames.at(std::to_underlying(setup.token_check));
+  std::set<std::string> token_names;
+  for (const AdminToken& token : tokens) token_names.insert(token.name);
+  if (!tokens.empty()) settings.options["the list of admin tokens"] = "[" + JoinTexts(token_names, ", ") + "]";
   for (const Port port : kPorts) {
     settings.options[std::string("TLS on the ") + ToString(port) + " port"] =
         TlsName(reach.at(std::to_underlying(port)));

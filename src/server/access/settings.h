@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "server/access/admin_tokens.h"
 #include "server/access/login.h"
 #include "server/access/policy.h"
 
@@ -20,6 +21,6 @@ struct Settings {
 
 // Returns this node's settings. `reach` is indexed by Port.
 [[nodiscard]] Settings SettingsOf(const Setup& setup, const std::array<Reach, 3>& reach,
-                                  const std::vector<Login>& logins);
+                                  const std::vector<Login>& logins, const std::vector<AdminToken>& tokens = {});
 
 }  // namespace metasrv::server::access

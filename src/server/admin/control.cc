@@ -44,6 +44,13 @@ std::string RustOption(const std::optional<NodeId>& id) {
 
 std::string IdField(const AdminCall& call) { return "id=" + std::to_string(call.server.node.id().value()); }
 
+std::string TokenField(const AdminCall& call) { return "token name: " + (call.has_token ? call.user : "-"); }
+
+// Returns whether anybody on the network could have made the call.
+bool IsAnonymous(const AdminCall& call) {
+  return call.role != access::Role::kReadWrite && !call.server.options.control_refusal.empty();
+}
+
 // Returns an error message, with the remedy, if some member may lack the operation `name`. Returns nullopt if all
 // members support it.
 std::optional<std::string> WhyUnsupported(const report::Members& members, const std::string& name) {
@@ -70,8 +77,7 @@ void Submit(const AdminCall& call, pb::ForwardRequest request, Relay relay,
   caller.set_login(call.user);
   caller.set_address(call.request.peer);
   // The gate admits a removal only from a caller that the raft port would serve.
-  caller.set_is_anonymous(!request.has_leave() && call.role != access::Role::kReadWrite &&
-                          !call.server.options.control_refusal.empty());
+  caller.set_is_anonymous(!request.has_leave() && IsAnonymous(call));
   call.server.node.Forward(std::move(request), std::move(done));
 }
 
@@ -123,6 +129,7 @@ void AnswerWhenDurable(const AdminCall& call, LogIndex end) {
 
 void TriggerSnapshot(const AdminCall& call) {
   node::Node& node = call.server.node;
+  call.server.platform.log().Info(IdField(call) + " Received trigger_snapshot request, " + TokenField(call));
   const LogIndex end = call.Text("wait") == "true" ? EndOf(node.status().last_applied) : LogIndex();
   pb::ForwardRequest request;
   request.mutable_control()->set_take_snapshot(true);
@@ -152,7 +159,7 @@ void TransferLeader(const AdminCall& call) {
     log.Warn("trigger_transfer_leader: `to=" + *text + "` is not the id of a node and was ignored");
   }
   log.Info(IdField(call) + " Received trigger_transfer_leader request: to=" +
-           RustOption(to ? std::optional(NodeId(*to)) : std::nullopt));
+           RustOption(to ? std::optional(NodeId(*to)) : std::nullopt) + ", " + TokenField(call));
   pb::ForwardRequest request;
   to ? request.mutable_control()->set_transfer_to(*to) : request.mutable_control()->set_transfer_to_next(true);
   const NodeId from = call.server.node.leader().value_or(NodeId());
@@ -165,7 +172,7 @@ void TransferLeader(const AdminCall& call) {
 
 // Serves the buttons of the cluster page: member `id` takes a snapshot, or becomes the leader.
 void ControlMember(const AdminCall& call) {
-  if (!call.server.options.control_refusal.empty()) return call.answer({403, call.server.options.control_refusal});
+  if (IsAnonymous(call)) return call.answer({403, call.server.options.control_refusal});
   const auto id = call.Number("id");
   const auto what = call.Text("order");
   if (!id || (what != "snapshot" && what != "lead")) {
@@ -178,7 +185,8 @@ void ControlMember(const AdminCall& call) {
     request.mutable_control()->set_take_snapshot(true);
     request.mutable_control()->set_member(*id);
   }
-  const std::string line = "Received order for node " + std::to_string(*id) + " through the page: " + *what;
+  const std::string line =
+      "Received order for node " + std::to_string(*id) + " through the page: " + *what + ", " + TokenField(call);
   Submit(call, std::move(request), Relay::kIfNeeded, [call, line](const pb::ForwardReply& reply) {
     if (reply.error() != pb::FORWARD_OK) return call.answer({409, reply.detail()});
     call.server.platform.log().Info(line);
@@ -252,7 +260,8 @@ void SetFeature(const AdminCall& call) {
   }
   node::Node& node = call.server.node;
   Logger& log = call.server.platform.log();
-  log.Info(IdField(call) + " Received set_feature request: feature=" + feature + ", enable=" + enable);
+  log.Info(IdField(call) + " Received set_feature request: feature=" + feature + ", enable=" + enable + ", " +
+           TokenField(call));
   if (node.leader() == node.id()) log.Info(IdField(call) + " Begin to set feature: " + feature + " to " + enable);
   if (enable == "false" || !Has(sm::LaterOperations(), feature)) return WriteFeature(call, feature, enable == "true");
   node.AskMembers(node::ReportDetail::kFull, [call, feature](const std::vector<node::MemberAnswer>& answers) {

@@ -166,7 +166,8 @@ const Routes& MetricRoutes() {
 }
 
 net::HttpReply AnswerWithoutNode(Phase phase, const net::HttpRequest& request) {
-  if (request.method != "GET" && request.method != "HEAD") return {405, "method not allowed"};
+  const access::Rule* const rule = access::FindRule(access::Port::kAdmin, request.path);
+  if (rule != nullptr && !rule->Takes(request.method)) return {405, "method not allowed"};
   if (request.path == "/v1/health") return JsonReply(HealthJson({}));
   if (request.path == "/v1/ready") return ReadinessReply(CheckPhase(phase));
   return {kServiceUnavailable, "the node does not run at the moment: " + Describe(phase)};

@@ -43,7 +43,8 @@ struct AdminCall {
   net::HttpAnswer answer;
   bool accepts_open_metrics = false;
   access::Role role = access::Role::kNone;
-  std::string user = {};  // empty if the caller proved no login
+  std::string user = {};   // empty if the caller proved no login
+  bool has_token = false;  // `user` is the name of an admin token
 };
 
 using Route = void (*)(const AdminCall& call);

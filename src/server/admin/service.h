@@ -12,11 +12,11 @@ namespace metasrv::server {
 // The HTTP side of a server: the admin port and the metrics port. Lives on the loop, and outlives the sessions.
 class AdminService {
  public:
-  // Answers only health probes until Serve is called. `health` and `clock` outlive this object.
-  AdminService(const Health& health, const io::Clock& clock);
+  // Answers only health probes until Serve is called. All arguments outlive this object.
+  AdminService(const Health& health, access::Gate& gate, const io::Clock& clock);
 
-  // Serves all routes from now on, also on connections that are already open. `gate` outlives this object.
-  void Serve(const AdminContext& context, access::Gate& gate);
+  // Serves all routes from now on, also on connections that are already open.
+  void Serve(const AdminContext& context);
 
   // Requires: Serve has been called.
   [[nodiscard]] const AdminContext& context() const { return context_.value(); }
@@ -31,9 +31,10 @@ class AdminService {
     net::Backlog backlog{std::size_t{8} << 20U};
   };
 
-  [[nodiscard]] net::HttpHandler Dispatch(const Routes& routes, const access::Gate& gate) const;
+  [[nodiscard]] net::HttpHandler Dispatch(const Routes& routes) const;
   [[nodiscard]] rpc::Port::MakeSession Sessions(Shared& port) const;
 
+  access::Gate& gate_;
   const io::Clock& clock_;
   std::optional<AdminContext> context_;
   Shared admin_;

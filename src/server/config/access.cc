@@ -44,10 +44,17 @@ bool IsAdminPortPrivate(const Config& config) {
   return reach.is_loopback || reach.needs_certificate;
 }
 
-// By default, control requests need a login if passwords are checked, unless the admin port is private.
+access::TokenCheck TokenCheckOf(const Config& config) {
+  if (!config.admin_auth.is_present) return access::TokenCheck::kOff;
+  return config.admin_auth.strict ? access::TokenCheck::kStrict : access::TokenCheck::kLenient;
+}
+
+// By default, control requests need a login if passwords are checked, unless the admin port is private or demands
+// tokens.
 access::AdminLogin AdminLoginOf(const Config& config, bool checks_passwords) {
   if (config.admin_api_login == "all") return access::AdminLogin::kAll;
-  const bool by_default = checks_passwords && !IsAdminPortPrivate(config);
+  const bool by_default =
+      checks_passwords && !IsAdminPortPrivate(config) && TokenCheckOf(config) != access::TokenCheck::kStrict;
   const bool for_control = config.admin_api_login ? config.admin_api_login == "orders" : by_default;
   return for_control ? access::AdminLogin::kControlRequests : access::AdminLogin::kNone;
 }
@@ -75,7 +82,8 @@ access::Setup SetupOf(const Config& config) {
           .demands_secret = config.raft.raft_secret_strict.value_or(config.raft.raft_secret.has_value()),
           .demands_node_certificates = DemandsNodeCertificates(config.raft),
           .admin_callers_reach_clients = AdminCallersReachClients(config),
-          .is_admin_port_private = IsAdminPortPrivate(config)};
+          .is_admin_port_private = IsAdminPortPrivate(config),
+          .token_check = TokenCheckOf(config)};
 }
 
 }  // namespace
@@ -94,6 +102,12 @@ std::vector<access::Login> LoginsOf(const Config& config) {
   return logins;
 }
 
+std::vector<access::AdminToken> AdminTokensOf(const Config& config) {
+  std::vector<access::AdminToken> tokens;
+  for (const AdminTokenConfig& token : config.admin_auth.tokens) tokens.push_back({token.name, token.token});
+  return tokens;
+}
+
 std::vector<std::string> NamesOfNode(const Config& config) {
   std::vector<std::string> names = {config.raft.raft_advertise_host, config.raft.raft_listen_host,
                                     DefaultConfig().raft.raft_advertise_host};
@@ -105,6 +119,7 @@ access::GateOptions GateOptionsOf(const Config& config) {
   constexpr std::uint64_t kSecondsMax = UINT64_MAX / 1000;
   access::GateOptions options{.setup = SetupOf(config),
                               .logins = LoginsOf(config),
+                              .admin_tokens = AdminTokensOf(config),
                               .accepted_secrets = config.raft.raft_accepted_secrets,
                               .own_secret = config.raft.raft_secret,
                               .raft_addresses = RaftAddressesOf(config),
@@ -119,14 +134,25 @@ access::Report DescribeAccess(const Config& config) {
   const std::array reach{ReachOf(config, config.grpc_api_address, ClientTlsFiles(config)), RaftReachOf(config),
                          ReachOf(config, config.admin_api_address, AdminTlsFiles(config))};
   access::Report report = access::Describe(setup, reach);
-  report.settings = access::SettingsOf(setup, reach, LoginsOf(config));
+  report.settings = access::SettingsOf(setup, reach, LoginsOf(config), AdminTokensOf(config));
   return report;
 }
 
+bool ServesNetworkWithoutToken(const Config& config) {
+  const access::Setup setup = SetupOf(config);
+  if (setup.token_check == access::TokenCheck::kOff)
+    return !setup.is_admin_port_private && setup.admin_login != access::AdminLogin::kAll;
+  return setup.token_check == access::TokenCheck::kLenient &&
+         !ListenAddressesOf(config.admin_api_address).is_loopback();
+}
+
 std::string WhyMemberControlIsRefused(const Config& config) {
-  if (IsAdminPortPrivate(config) || SetupOf(config).admin_login != access::AdminLogin::kNone) return "";
+  const access::Setup setup = SetupOf(config);
+  if (setup.is_admin_port_private || setup.admin_login != access::AdminLogin::kNone ||
+      setup.token_check == access::TokenCheck::kStrict)
+    return "";
   return "this port is open to the network: let `admin_api_address` be on 127.0.0.1, or ask for certificates with "
-         "`admin_tls_client_ca`, or for a login with `admin_api_login`";
+         "`admin_tls_client_ca`, for a login with `admin_api_login`, or for a token with [admin_auth]";
 }
 
 }  // namespace metasrv::server

@@ -14,6 +14,8 @@ namespace metasrv::server {
 // Returns the configured logins: `grpc_api_user` first, then those of [grpc_auth].
 [[nodiscard]] std::vector<access::Login> LoginsOf(const Config& config);
 
+[[nodiscard]] std::vector<access::AdminToken> AdminTokensOf(const Config& config);
+
 // Returns the hosts under which callers are expected to reach this node.
 [[nodiscard]] std::vector<std::string> NamesOfNode(const Config& config);
 
@@ -23,7 +25,12 @@ namespace metasrv::server {
 // Describes the permissions of each kind of caller on each port.
 [[nodiscard]] access::Report DescribeAccess(const Config& config);
 
-// Returns why the admin port refuses control requests that target other members, or an empty string if it accepts them.
+// Returns whether other machines may use the admin port without a token, although a token is configured or no other
+// credential is demanded of them.
+[[nodiscard]] bool ServesNetworkWithoutToken(const Config& config);
+
+// Returns why the admin port refuses anonymous control requests that target other members, or an empty string if it
+// admits no anonymous caller of the network.
 [[nodiscard]] std::string WhyMemberControlIsRefused(const Config& config);
 
 }  // namespace metasrv::server

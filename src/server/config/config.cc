@@ -39,7 +39,7 @@ Result Override(Config& config, const Setting& setting, const ValueSource& sourc
     return std::unexpected(NameOf(config, setting.key) + " is empty, and would switch off " + lower +
                            ": remove the empty value, or both if that is meant");
   }
-  setting.Reset();
+  std::visit([]<class T>(T* field) { *field = T(); }, setting.field);
   for (const std::string& value : values) {
     const auto done = setting.Assign(value);
     if (!done) return std::unexpected(NameOf(config, setting.key) + ": " + done.error());

@@ -36,6 +36,7 @@ struct LogStorageConfig {
   std::uint64_t interval = 0;
   std::string stage_name;
   std::string level;
+  std::string masked_params;  // [log.storage.params] as JSON without its credentials; empty if the file has none
 };
 
 struct RaftConfig {
@@ -105,6 +106,18 @@ struct GrpcAuthConfig {
   std::vector<Credential> credentials;
 };
 
+// One of [[admin_auth.tokens]].
+struct AdminTokenConfig {
+  std::string name;
+  std::string token;
+};
+
+struct AdminAuthConfig {
+  bool is_present = false;
+  bool strict = false;
+  std::vector<AdminTokenConfig> tokens;
+};
+
 struct WatchConfig {
   bool on = false;
   std::uint64_t streams_max = 0;
@@ -149,6 +162,8 @@ struct Config {
 
   std::string cmd;
   std::string config_file;
+  std::string tls_min_protocol_version;
+  std::vector<std::string> tls_key_exchange_groups;
   std::string admin_api_address;
   std::string admin_tls_server_cert;
   std::string admin_tls_server_key;
@@ -165,6 +180,7 @@ struct Config {
   std::optional<std::uint64_t> grpc_api_token_ttl_secs;
   std::optional<std::string> admin_api_login;
   GrpcAuthConfig grpc_auth;
+  AdminAuthConfig admin_auth;
   RequestLimits limits;
   std::uint64_t streams_per_connection_max = 0;
   std::optional<std::uint64_t> grpc_api_max_message_size;

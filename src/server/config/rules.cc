@@ -66,6 +66,8 @@ CheckedText DurationText(const std::string& text) {
   return text;
 }
 
+CheckedText TrimmedText(const std::string& text) { return Trimmed(text); }
+
 CheckedText IfEmptyText(const std::string& text) {
   if (text == "start" || text == "refuse" || text == "restore") return text;
   return std::unexpected(Shown(text) + " is none of `start`, `refuse` and `restore`");

@@ -66,6 +66,9 @@ struct Bounds {
 [[nodiscard]] CheckedText DurationText(const std::string& text);
 [[nodiscard]] CheckedText SizeText(const std::string& text);
 
+// Accepts every text, without the white space around it.
+[[nodiscard]] CheckedText TrimmedText(const std::string& text);
+
 // Accepts the values of `backup.if_empty`.
 [[nodiscard]] CheckedText IfEmptyText(const std::string& text);
 

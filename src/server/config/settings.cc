@@ -1,7 +1,9 @@
 // The table of settings. Columns: key, field, default, unit or secrecy, sources, place in `show-config`, help, rule.
 #include "server/config/settings.h"
 
+#include "common/join.h"
 #include "common/units.h"
+#include "io/posix/tls_policy.h"
 #include "net/server_session.h"
 #include "node/options.h"
 #include "server/config/backup.h"
@@ -48,6 +50,23 @@ Rows ProcessRows(Config& c) {
            IfSet("admin.tls.client_ca"), "PEM CAs; clients must present a certificate from them", kLine},
           {"admin_api_login", &c.admin_api_login, "", kPlain, kFileOnly, IfSet("admin.login"),
            "Admin requests that need a login: none, orders (control requests) or all; unset: follows the logins"}};
+}
+
+Rows TlsPolicyRows(Config& c) {
+  std::vector<std::string> groups;
+  for (const io::TlsGroup group : io::TlsPolicy().groups) groups.emplace_back(io::NameOf(group));
+  return {
+      {"tls_min_protocol_version", &c.tls_min_protocol_version, "1.2", kPlain, Flag("METASRV_TLS_MIN_PROTOCOL_VERSION"),
+       Always(), "Oldest version of every TLS connection: 1.2 or 1.3", TextRule{TrimmedText}},
+      {"tls_key_exchange_groups", &c.tls_key_exchange_groups, JoinTexts(groups, ","), kCommaList,
+       Flag("METASRV_TLS_KEY_EXCHANGE_GROUPS"), Always(), "Groups of every TLS connection, the preferred one first",
+       TextRule{TrimmedText}}};
+}
+
+// The tokens come last in `show-config`, and after [grpc_auth] in the advice for a misplaced `strict`.
+Rows AdminAuthRows(AdminAuthConfig& auth) {
+  return {{"admin_auth.strict", &auth.strict, "true", kPlain, kFileOnly, Always("admin.auth.strict"),
+           "Refuse a request without an accepted token; with false the node serves, logs and counts it"}};
 }
 
 Rows ClientPortRows(Config& c) {
@@ -286,9 +305,10 @@ std::vector<Setting> SettingsOf(Config& config) {
   const node::NodeOptions node;
   Rows all;
   for (const Rows& rows :
-       {ProcessRows(config), ClientPortRows(config), LogRows(config), StorageRows(config.raft, node),
-        MembershipRows(config.raft, node), RaftSecurityRows(config.raft), TuningRows(config.raft, node),
-        LimitRows(config, node.watch, {}), BackupRows(config.backup, {}), ArgumentRows(config.kvapi)}) {
+       {ProcessRows(config), ClientPortRows(config), AdminAuthRows(config.admin_auth), TlsPolicyRows(config),
+        LogRows(config), StorageRows(config.raft, node), MembershipRows(config.raft, node),
+        RaftSecurityRows(config.raft), TuningRows(config.raft, node), LimitRows(config, node.watch, {}),
+        BackupRows(config.backup, {}), ArgumentRows(config.kvapi)}) {
     all.insert(all.end(), rows.begin(), rows.end());
   }
   return all;
@@ -305,6 +325,13 @@ std::vector<Setting> SettingsOf(Credential& credential) {
        "The login can only read metrics and status, and no key. It wins over `read_only`"},
       {"grpc_auth.credentials.password_file", &credential.password_file, "", kPlain, kFileOnly, IfSet("password_file"),
        "File with the password"}};
+}
+
+std::vector<Setting> SettingsOf(AdminTokenConfig& token) {
+  return {{"admin_auth.tokens.name", &token.name, "", kPlain, kFileOnly, Always("name"),
+           "Stands for the token in logs and metrics; unique, and not empty"},
+          {"admin_auth.tokens.token", &token.token, "", kSecret, kFileOnly, Always("token"),
+           "At least 32 visible ASCII characters; no other token, password or raft secret"}};
 }
 
 std::vector<std::string> SettingsWithoutEffect(Config config) {

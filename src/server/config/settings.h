@@ -25,6 +25,8 @@ struct ValueKind {
 // These kinds are texts that include their unit (units.h). The configuration file may have an integer instead.
 inline constexpr ValueKind kDurationText{"duration"};
 inline constexpr ValueKind kSizeText{"size"};
+// The flag and the default of such a list separate its items by commas, as every list's variable does.
+inline constexpr ValueKind kCommaList{"list"};
 
 // The syntax of a setting's command-line flag.
 enum class FlagShape : std::uint8_t {
@@ -88,6 +90,8 @@ struct Setting {
 [[nodiscard]] std::vector<Setting> SettingsOf(Config& config);
 // Returns the settings of one [[grpc_auth.credentials]] table. Their JSON paths are relative to that table.
 [[nodiscard]] std::vector<Setting> SettingsOf(Credential& credential);
+// Returns the settings of one [[admin_auth.tokens]] table, in the same way.
+[[nodiscard]] std::vector<Setting> SettingsOf(AdminTokenConfig& token);
 
 // The help of a setting that only upstream uses.
 inline constexpr const char* kNoEffect = "Accepted, no effect";

@@ -3,6 +3,7 @@
 #include <sstream>
 
 #include "common/escape.h"
+#include "common/join.h"
 #include "common/units.h"
 #include "server/api/version.h"
 #include "server/config/settings.h"
@@ -72,9 +73,17 @@ void AppendLogBanner(const Config& c, std::ostringstream& out) {
   if (c.log_storage.on) out << "    Storage: true\n";
 }
 
+std::string AdminAuthText(const AdminAuthConfig& auth) {
+  if (!auth.is_present) return "not configured";
+  std::vector<std::string> names;
+  for (const AdminTokenConfig& token : auth.tokens) names.push_back(Printable(token.name));
+  return std::string(auth.strict ? "strict" : "permissive") + "; tokens: " + JoinTexts(names, ", ");
+}
+
 void AppendAddressBanner(const Config& c, std::ostringstream& out) {
   const RaftConfig& raft = c.raft;
   out << "HTTP API listen at: " << c.admin_api_address << "\n"
+      << "Admin API auth: " << AdminAuthText(c.admin_auth) << "\n"
       << "gRPC API listen at: " << c.grpc_api_address << " advertise: " << GrpcAdvertiseAddress(c).value_or("-") << "\n"
       << "Raft API listen at: " << ToString(Endpoint{raft.raft_listen_host, raft.raft_api_port})
       << " advertise: " << Printable(ToString(Endpoint{raft.raft_advertise_host, raft.raft_api_port})) << "\n"
@@ -85,7 +94,12 @@ void AppendAddressBanner(const Config& c, std::ostringstream& out) {
 
 std::string ShowConfig(const Config& config) {
   // The released order of the top level, and the values that no row has.
-  Json json = {{"cmd", nullptr}, {"config_file", config.config_file}, {"log", nullptr}, {"admin", nullptr}};
+  Json json = {{"cmd", nullptr},
+               {"config_file", config.config_file},
+               {"log", nullptr},
+               {"tls_min_protocol_version", nullptr},
+               {"tls_key_exchange_groups", nullptr},
+               {"admin", nullptr}};
   const auto listen = SplitHostPort(config.grpc_api_address);
   json["service"]["grpc"] = {{"listen_host", listen ? Json(listen->host) : Json(nullptr)},
                              {"listen_port", listen ? Json(listen->port) : Json(nullptr)}};
@@ -97,6 +111,12 @@ std::string ShowConfig(const Config& config) {
     AddSettings(SettingsOf(credential), config, credentials.emplace_back());
   }
   if (!config.grpc_auth.is_present) json["service"]["grpc"].erase("auth");
+  Json tokens = Json::array();
+  for (AdminTokenConfig& token : copy.admin_auth.tokens) AddSettings(SettingsOf(token), config, tokens.emplace_back());
+  Json& admin_auth = json["admin"]["auth"];
+  admin_auth = config.admin_auth.is_present ? Json{{"tokens", tokens}, {"strict", admin_auth["strict"]}} : Json();
+  if (const std::string& params = config.log_storage.masked_params; !params.empty())
+    json["log"]["history"]["storage_params"] = Json::parse(params);
   if (!config.backup.is_on()) json.erase("backup");
   return json.dump(2, ' ', false, Json::error_handler_t::replace);
 }

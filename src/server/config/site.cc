@@ -92,7 +92,7 @@ client::Access AccessOf(const Config& config, const std::string& listen, const T
 // service's flags, environment variables or working directory.
 bool IsDescribedByFile(const Config& config) {
   for (const auto& [key, source] : config.sources) {
-    const bool locates_port = key.contains("api_address") || key.contains("raft_advertise") || key.contains("tls");
+    const bool locates_port = key.contains("api_address") || key.contains("raft_advertise") || key.contains("_tls_");
     if (locates_port && source.kind != ValueSource::Kind::kFile) return false;
   }
   const auto is_absolute = [](const std::string& path) { return path.starts_with('/'); };
@@ -110,6 +110,7 @@ Site SiteOf(const Config& config) {
             .context_file = IsDescribedByFile(config) ? Absolute(config.config_file) : "",
             .archive_url = config.backup.url,
             .archive_key_file = config.backup.key_file.value_or("")};
+  if (!access::AcceptsAdminPasswords(setup)) site.admin.flags += " --admin-token-file TOKEN_FILE";
   if (AdminTlsFiles(config).enabled()) site.admin.address.insert(0, "https://");
   return site;
 }

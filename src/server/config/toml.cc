@@ -4,6 +4,7 @@
 #include <array>
 #include <concepts>
 #include <limits>
+#include <nlohmann/json.hpp>
 #include <set>
 #include <sstream>
 
@@ -66,9 +67,11 @@ Result ApplyValue(const Setting& setting, const toml::node& node) {
   return std::visit([&](auto* field) { return Store(*field, node, setting.key); }, setting.field);
 }
 
-constexpr std::array<std::string_view, 9> kTables{"log",   "log.file",    "log.stderr", "log.storage", "raft_config",
-                                                  "watch", "grpc_limits", "grpc_auth",  "backup"};
+constexpr std::array<std::string_view, 10> kTables{"log",   "log.file",    "log.stderr", "log.storage", "raft_config",
+                                                   "watch", "grpc_limits", "grpc_auth",  "admin_auth",  "backup"};
 constexpr const char* kCredentials = "grpc_auth.credentials";
+constexpr const char* kAdminTokens = "admin_auth.tokens";
+constexpr const char* kStorageParams = "log.storage.params";
 
 // Sub-tables are demanded to be tables even when no key of them is read.
 Result CheckTables(const toml::table& root) {
@@ -109,10 +112,10 @@ void CollectUnknown(const toml::table& table, const std::string& prefix, const s
   }
 }
 
-Result ApplyCredential(const toml::table& table, Config& config) {
-  const std::string prefix = std::string(kCredentials) + ".";
+Result ApplyItem(const toml::table& table, const std::string& prefix, const std::vector<Setting>& settings,
+                 Config& config) {
   std::set<std::string> known;
-  for (const Setting& setting : SettingsOf(config.grpc_auth.credentials.emplace_back())) {
+  for (const Setting& setting : settings) {
     known.insert(setting.key);
     const toml::node* const node = table.get(setting.key.substr(prefix.size()));
     RETURN_IF_ERROR(node == nullptr ? Result() : ApplyValue(setting, *node));
@@ -121,17 +124,52 @@ Result ApplyCredential(const toml::table& table, Config& config) {
   return {};
 }
 
-Result ApplyCredentials(const toml::table& root, Config& config) {
-  config.grpc_auth.is_present = root.contains("grpc_auth");
-  const toml::node* const list = root.at_path(kCredentials).node();
+// Reads the array of tables at `path` into `items`.
+template <class Item>
+Result ApplyItems(const toml::table& root, const std::string& path, std::vector<Item>& items, Config& config) {
+  const toml::node* const list = root.at_path(path).node();
   if (list == nullptr) return {};
-  const char* const expected = "an array of tables, [[grpc_auth.credentials]]";
-  if (!list->is_array()) return std::unexpected(TypeError(kCredentials, expected, *list));
+  const std::string expected = "an array of tables, [[" + path + "]]";
+  if (!list->is_array()) return std::unexpected(TypeError(path, expected.c_str(), *list));
   for (const toml::node& item : *list->as_array()) {
-    if (!item.is_table()) return std::unexpected(TypeError(kCredentials, expected, item));
-    RETURN_IF_ERROR(ApplyCredential(*item.as_table(), config));
+    if (!item.is_table()) return std::unexpected(TypeError(path, expected.c_str(), item));
+    RETURN_IF_ERROR(ApplyItem(*item.as_table(), path + ".", SettingsOf(items.emplace_back()), config));
   }
   return {};
+}
+
+std::string Masked(const std::string& secret) {
+  constexpr std::size_t kShown = 2;
+  if (secret.size() <= 2 * kShown) return "***";
+  return secret.substr(0, kShown) + "***" + secret.substr(secret.size() - kShown);
+}
+
+// Each kind of storage has credentials of its own, so every value counts as one unless its key names a place. A URL
+// may carry a login or a signature.
+nlohmann::json MaskedParams(std::string_view key, const toml::node& node) {
+  constexpr auto kPlaces = std::to_array<std::string_view>(
+      {"bucket", "container", "data_path", "endpoint_url", "name_node", "region", "root", "type"});
+  if (const auto* table = node.as_table()) {
+    nlohmann::json object = nlohmann::json::object();
+    for (const auto& [name, below] : *table) object[std::string(name.str())] = MaskedParams(name.str(), below);
+    return object;
+  }
+  if (const auto* flag = node.as_boolean()) return flag->get();
+  const std::string text = node.value_or(std::string());
+  const bool is_place = std::ranges::contains(kPlaces, key) && text.find_first_of("@?") == std::string::npos;
+  return is_place ? text : Masked(text);
+}
+
+// The library quotes a number that it cannot read, and that may be a secret whose quotes were forgotten.
+std::string WithoutNumbers(std::string description) {
+  for (std::size_t at = description.find('\''); at != std::string::npos;) {
+    const std::size_t end = description.find('\'', at + 1);
+    if (end == std::string::npos) break;
+    const bool is_number = end > at + 2 && description[at + 1] >= '0' && description[at + 1] <= '9';
+    if (is_number) return description.replace(at + 1, end - at - 1, "***");
+    at = description.find('\'', end + 1);
+  }
+  return description;
 }
 
 // The end of the string that begins at `at`, or of its line or the text if it has none.
@@ -178,7 +216,7 @@ Result CheckSize(std::string_view text) {
 
 Result ApplyTable(const toml::table& root, Config& config) {
   RETURN_IF_ERROR(CheckTables(root));
-  std::set<std::string> known{"config_file", "log.storage.params", kCredentials};
+  std::set<std::string> known{"config_file", kStorageParams, kCredentials, kAdminTokens};
   for (const Setting& setting : SettingsOf(config)) {
     if (setting.is_argument()) continue;
     known.insert(setting.key);
@@ -188,7 +226,14 @@ Result ApplyTable(const toml::table& root, Config& config) {
     config.sources[setting.key] = {ValueSource::Kind::kFile, config.config_file};
   }
   CollectUnknown(root, "", known, config);
-  return ApplyCredentials(root, config);
+  if (const auto params = root.at_path(kStorageParams)) {
+    config.log_storage.masked_params =
+        MaskedParams("", *params.node()).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  }
+  config.grpc_auth.is_present = root.contains("grpc_auth");
+  config.admin_auth.is_present = root.contains("admin_auth");
+  RETURN_IF_ERROR(ApplyItems(root, kCredentials, config.grpc_auth.credentials, config));
+  return ApplyItems(root, kAdminTokens, config.admin_auth.tokens, config);
 }
 
 }  // namespace
@@ -201,7 +246,7 @@ std::expected<void, std::string> ApplyToml(std::string_view text, Config& config
   } catch (const toml::parse_error& error) {
     std::ostringstream message;
     message << "TOML parse error at line " << error.source().begin.line << ", column " << error.source().begin.column
-            << ": " << error.description();
+            << ": " << WithoutNumbers(std::string(error.description()));
     if (!IsUtf8(decoded)) message << "; the file is in another encoding than UTF-8: save it as UTF-8";
     return std::unexpected(message.str());
   }

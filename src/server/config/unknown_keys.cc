@@ -12,6 +12,7 @@ namespace {
 
 std::string NameIn(std::string_view path) { return std::string(path.substr(path.rfind('.') + 1)); }
 std::string WholePath(std::string_view path) { return std::string(path); }
+std::string_view TableOf(std::string_view path) { return path.substr(0, path.rfind('.') + 1); }
 
 struct KnownKey {
   std::string path;
@@ -22,15 +23,19 @@ struct KnownKey {
 std::optional<KnownKey> FindMeant(std::string_view path, std::string (*part)(std::string_view)) {
   Config config;
   Credential credential;
+  AdminTokenConfig token;
   std::vector<KnownKey> keys;
-  std::vector<std::string> parts;
-  for (const std::vector<Setting>& settings : {SettingsOf(config), SettingsOf(credential)}) {
+  for (const std::vector<Setting>& settings : {SettingsOf(config), SettingsOf(credential), SettingsOf(token)}) {
     for (const Setting& setting : settings) {
-      if (setting.is_argument()) continue;
-      keys.push_back({setting.key, setting.guards_data()});
-      parts.push_back(part(setting.key));
+      // A token's `name` is too common a word to be meant in another table.
+      const bool is_out_of_place = setting.field == Field(&token.name) && TableOf(path) != TableOf(setting.key);
+      if (!setting.is_argument() && !is_out_of_place) keys.push_back({setting.key, setting.guards_data()});
     }
   }
+  // Several tables may have a key of one name, such as `strict`, and then the one in the given table is meant.
+  std::ranges::stable_partition(keys, [path](const KnownKey& key) { return TableOf(key.path) == TableOf(path); });
+  std::vector<std::string> parts;
+  for (const KnownKey& key : keys) parts.push_back(part(key.path));
   const auto meant = usage::LikelyMeant(part(path), parts);
   if (!meant) return std::nullopt;
   return keys[static_cast<std::size_t>(std::ranges::find(parts, *meant) - parts.begin())];
@@ -39,7 +44,8 @@ std::optional<KnownKey> FindMeant(std::string_view path, std::string (*part)(std
 std::string PlaceOf(const std::string& path) {
   if (!path.contains('.')) return "at the top of the file, above the first table";
   const std::string table = path.substr(0, path.rfind('.'));
-  return table == "grpc_auth.credentials" ? "under [[" + table + "]]" : "under [" + table + "]";
+  const bool is_array = table == "grpc_auth.credentials" || table == "admin_auth.tokens";
+  return is_array ? "under [[" + table + "]]" : "under [" + table + "]";
 }
 
 std::string Hint(std::string_view name, const KnownKey& meant) {

@@ -60,7 +60,8 @@ Result ValidateSecurity(const Config& config) {
   if (config.api_tls_optional && (!config.grpc_tls_client_ca.empty() || !config.admin_tls_client_ca.empty())) {
     return std::unexpected("`api_tls_optional` would admit callers without a certificate; unset it, or the client CAs");
   }
-  return ValidateLogins(config);
+  if (auto valid = ValidateLogins(config); !valid) return valid;
+  return ValidateAdminTokens(config);
 }
 
 Result ValidateRaftTls(const RaftConfig& raft) {

@@ -1,9 +1,12 @@
 #include "server/config/validate_access.h"
 
+#include <algorithm>
 #include <array>
 #include <set>
+#include <span>
 #include <utility>
 
+#include "common/result.h"
 #include "server/config/access.h"
 #include "server/config/rules.h"
 
@@ -34,7 +37,38 @@ Result ValidateCredentials(const Config& config) {
   return {};
 }
 
+// The texts are upstream's, and so is their order.
+Result ValidateToken(const AdminTokenConfig& token, std::span<const AdminTokenConfig> earlier, const Config& config) {
+  constexpr std::size_t kCharactersMin = 32;
+  if (token.name.empty()) return std::unexpected("admin token name must not be empty");
+  const std::string subject = "admin token " + Shown(token.name);
+  if (!std::ranges::all_of(token.token, [](char c) { return c > ' ' && c <= '~'; })) {
+    return std::unexpected(subject +
+                           " must hold visible ASCII only, with no space: it is sent verbatim as an HTTP header value");
+  }
+  if (token.token.size() < kCharactersMin)
+    return std::unexpected(subject + " must have at least " + std::to_string(kCharactersMin) + " characters");
+  if (std::ranges::contains(earlier, token.name, &AdminTokenConfig::name))
+    return std::unexpected("admin token name " + Shown(token.name) + " is used more than once");
+  if (const auto twin = std::ranges::find(earlier, token.token, &AdminTokenConfig::token); twin != earlier.end())
+    return std::unexpected("admin tokens " + Shown(twin->name) + " and " + Shown(token.name) + " hold the same value");
+  const char* const remedy = ": give it a value of its own, as from `openssl rand -hex 32`";
+  if (std::ranges::contains(LoginsOf(config), token.token, &access::Login::password))
+    return std::unexpected(subject + " is also a gRPC password" + remedy);
+  if (config.raft.raft_secret == token.token || std::ranges::contains(config.raft.raft_accepted_secrets, token.token))
+    return std::unexpected(subject + " is also a raft secret" + remedy);
+  return {};
+}
+
 }  // namespace
+
+Result ValidateAdminTokens(const Config& config) {
+  const std::span<const AdminTokenConfig> tokens = config.admin_auth.tokens;
+  if (config.admin_auth.is_present && tokens.empty())
+    return std::unexpected("`admin_auth.tokens` must contain at least one token");
+  for (std::size_t i = 0; i < tokens.size(); ++i) RETURN_IF_ERROR(ValidateToken(tokens[i], tokens.first(i), config));
+  return {};
+}
 
 Result ValidateLogins(const Config& config) {
   if (auto valid = ValidateCredentials(config); !valid) return valid;

@@ -3,6 +3,7 @@
 #include <array>
 #include <charconv>
 #include <concepts>
+#include <iterator>
 #include <limits>
 #include <utility>
 
@@ -180,14 +181,16 @@ std::string Setting::JsonPath() const {
 }
 
 Result Setting::Assign(const std::string& text) const {
-  return std::visit([&text](auto* value) { return ParseInto(*value, text); }, field);
+  if (kind != kCommaList) return std::visit([&text](auto* value) { return ParseInto(*value, text); }, field);
+  std::ranges::move(SplitList(text), std::back_inserter(*std::get<std::vector<std::string>*>(field)));
+  return {};
 }
 
 void Setting::Reset() const {
   const auto reset = [this]<class T>(T* value) {
     *value = T();
     constexpr bool kIsOptional = requires { value->has_value(); };
-    if (!kIsOptional && !default_text.empty()) CHECK(ParseInto(*value, default_text).has_value());
+    if (!kIsOptional && !default_text.empty()) CHECK(Assign(default_text).has_value());
   };
   std::visit(reset, field);
 }

@@ -22,6 +22,18 @@ std::string Fields(const access::Caller& caller) {
   return "user=" + (caller.user.empty() ? "-" : Quoted(caller.user)) + " address=" + std::string(caller.address);
 }
 
+// Cuts a path after 128 characters. The limit of bytes holds for a path that is no UTF-8.
+std::string_view Shortened(std::string_view path) {
+  constexpr std::size_t kCharactersMax = 128;
+  path = path.substr(0, 4 * kCharactersMax);
+  std::size_t characters = 0;
+  for (std::size_t at = 0; at < path.size(); ++at) {
+    const bool is_continuation = (static_cast<unsigned char>(path[at]) & 0xc0U) == 0x80U;
+    if (!is_continuation && ++characters > kCharactersMax) return path.substr(0, at);
+  }
+  return path;
+}
+
 }  // namespace
 
 std::optional<std::uint64_t> LineLimiter::Admit(std::string_view address, Instant now) {
@@ -38,8 +50,8 @@ void AuditTrail::WarnRateLimited(LineLimiter& limiter, const access::Caller& cal
   const auto suppressed = limiter.Admit(caller.address, clock_.Now());
   if (!suppressed) return;
   const std::string text = *suppressed == 0 ? line : line + " suppressed=" + std::to_string(*suppressed);
-  // The line about a waived raft secret names no user, so it does not belong in the audit file.
-  if (&limiter == &waived_secrets_) {
+  // The lines about raft secrets and admin tokens name no user, so they do not belong in the audit file.
+  if (&limiter == &waived_secrets_ || &limiter == &lacking_tokens_) {
     log_.Warn(text);
   } else {
     log_.Audit(LogLevel::kWarn, text);
@@ -65,6 +77,26 @@ void AuditTrail::SecretWaived(const access::Caller& caller, const char* reason) 
 }
 
 void AuditTrail::SecretRefused(const char* reason) { metrics_.Count(AccessCounter::kSecretRefused, reason); }
+
+void AuditTrail::AdminTokenAccepted(const std::string& name) { metrics_.Count(AccessCounter::kTokenAccepted, name); }
+
+void AuditTrail::AdminTokenLacking(const access::Caller& caller, std::string_view path, const char* reason,
+                                   access::TokenOutcome outcome) {
+  using access::TokenOutcome;
+  const bool is_refused = outcome == TokenOutcome::kRefused || outcome == TokenOutcome::kLoginDemanded;
+  metrics_.Count(is_refused ? AccessCounter::kTokenRefused : AccessCounter::kTokenWaived, reason);
+  const auto warn = [&](const char* consequence) {
+    WarnRateLimited(lacking_tokens_, caller,
+                    std::string("admin token is ") + reason + ": from:" + std::string(caller.address) +
+                        " path:" + std::string(Shortened(path)) + ": " + consequence);
+  };
+  switch (outcome) {
+    case TokenOutcome::kWaived: return warn("accepted because `admin_auth.strict` is off");
+    case TokenOutcome::kRefused: return warn("refused because `admin_auth.strict` is on");
+    case TokenOutcome::kLoginDemanded: return warn("refused because it has no login either");
+    case TokenOutcome::kLoginAccepted: return;
+  }
+}
 
 void AuditTrail::Refused(const access::Caller& caller, std::string_view what, std::string_view why) {
   const bool is_login = what == "login";

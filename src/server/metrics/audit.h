@@ -36,6 +36,9 @@ class AuditTrail final : public access::GateObserver {
   void PasswordWaived(const access::Caller& caller, const char* reason) override;
   void SecretWaived(const access::Caller& caller, const char* reason) override;
   void SecretRefused(const char* reason) override;
+  void AdminTokenAccepted(const std::string& name) override;
+  void AdminTokenLacking(const access::Caller& caller, std::string_view path, const char* reason,
+                         access::TokenOutcome outcome) override;
   void Refused(const access::Caller& caller, std::string_view what, std::string_view why) override;
   void CallRefused(std::size_t request_bytes) override;
   void Audit(const access::Caller& caller, std::string_view what) override;
@@ -51,6 +54,7 @@ class AuditTrail final : public access::GateObserver {
   LineLimiter refused_calls_;
   LineLimiter waived_passwords_;
   LineLimiter waived_secrets_;
+  LineLimiter lacking_tokens_;
 };
 
 }  // namespace metasrv::server

@@ -256,12 +256,15 @@ void Metrics::Count(AccessCounter counter, const std::string& label) {
     const char* label;
     const char* help;
   };
-  static constexpr std::array<Family, 5> kFamilies{{
+  static constexpr std::array<Family, 8> kFamilies{{
       {"metasrv_meta_network_authenticated", "username", "Handshakes with the right password"},
       {"metasrv_meta_network_unauthenticated_passed", "reason", "Handshakes let through without the right password"},
       {"metasrv_raft_network_unauthenticated_passed", "reason", "Raft calls let through without an accepted secret"},
       {"metasrv_raft_network_unauthenticated_refused", "reason", "Raft calls refused without an accepted secret"},
       {"metasrv_server_access_refused", "kind", "Logins and calls that the access policy has refused"},
+      {"metasrv_admin_authenticated", "name", "Admin requests with the token of that name"},
+      {"metasrv_admin_unauthenticated_passed", "reason", "Admin requests let through without an accepted token"},
+      {"metasrv_admin_unauthenticated_refused", "reason", "Admin requests refused without an accepted token"},
   }};
   const Family& family = kFamilies.at(std::to_underlying(counter));
   auto& series = prometheus::BuildCounter().Name(family.name).Help(family.help).Register(registry_);

@@ -40,7 +40,16 @@ struct NodeFigures {
   ProcessUsage process = {};
 };
 
-enum class AccessCounter : std::uint8_t { kAuthenticated, kPasswordWaived, kSecretWaived, kSecretRefused, kRefused };
+enum class AccessCounter : std::uint8_t {
+  kAuthenticated,
+  kPasswordWaived,
+  kSecretWaived,
+  kSecretRefused,
+  kRefused,
+  kTokenAccepted,
+  kTokenWaived,
+  kTokenRefused
+};
 
 // The counters of this process and their exposition (administration.md §4). Thread-safe.
 class Metrics {
