@@ -6,7 +6,7 @@ import re
 import time
 import unittest
 
-from harness import STABLE_LEADER, TEMPLATE, ClusterTest, read, wait_for, write
+from harness import STABLE_LEADER, TEMPLATE, ClusterTest, metactl, read, wait_for, write
 
 OPS, NEXT, WRONG = "0" * 31 + "a", "1" * 31 + "b", "2" * 31 + "c"
 
@@ -71,6 +71,12 @@ class AdminTokens(ClusterTest):
         write(node.config, without_table + table("false", next=NEXT))
         wait_for("the finding", lambda: "needs a restart" in ask(node, "/v1/cluster/overview", NEXT)[1])
         self.assertEqual(401, ask(node, "/v1/config")[0])
+
+    def test_the_tool_takes_the_token_from_the_configuration_of_the_node(self):
+        node = self.start(table("true", ops=OPS))
+        done = metactl("-c", node.config, "trigger-snapshot")
+        self.assertEqual(0, done.returncode, done.stderr)
+        self.expect_in_log(node, "token name: ops")
 
     def test_a_relayed_request_is_audited_under_the_name_of_its_token(self):
         leader = self.start(table("true", ops=OPS))

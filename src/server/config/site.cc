@@ -122,6 +122,7 @@ client::Context ContextOf(const Config& config) {
                           .access = AccessOf(config, config.grpc_api_address, ClientTlsFiles(config)),
                           .admin_access = AccessOf(config, config.admin_api_address, AdminTlsFiles(config)),
                           .archive = site.archive_url};
+  if (!config.admin_auth.tokens.empty()) context.admin_access->admin_token = config.admin_auth.tokens.front().token;
   if (!site.archive_key_file.empty()) context.key_files = {site.archive_key_file};
   return context;
 }
