@@ -56,6 +56,12 @@ TEST(CommandLine, EverySubcommandHasTheDefaultsOfTheSpecification) {
   EXPECT_FALSE(backup.raft_dir || backup.chunk_size);
 }
 
+TEST(CommandLine, ASnapshotFallsBackToTheDefaultPortOfANodeOnlyWithoutAnyAddress) {
+  EXPECT_EQ(Address{.admin = "127.0.0.1:28002"}, Parsed<TriggerSnapshotCommand>({"trigger-snapshot"}).fallback);
+  EXPECT_FALSE(Parsed<TriggerSnapshotCommand>({"trigger-snapshot", "--admin-api-address", "127.0.0.1:28101"}).fallback);
+  EXPECT_FALSE(Parsed<TriggerSnapshotCommand>({"trigger-snapshot"}, {}, {.endpoints = "a:1"}).fallback);
+}
+
 TEST(CommandLine, ValuesComeAfterASpaceOrAnEqualsSign) {
   EXPECT_EQ("a=b", Parsed<GetCommand>({"get", "--key", "a=b"}).key);
   EXPECT_EQ("a=b", Parsed<GetCommand>({"get", "--key=a=b"}).key);

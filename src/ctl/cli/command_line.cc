@@ -85,6 +85,8 @@ class Parser {
     if (help_as_.is_asked()) return std::unexpected(Message{0, help_as_.Text()});
     if (auto command = table_.ParsedCommand()) {
       if (const auto problem = WhyTargetIsUnclear(*command)) return std::unexpected(UsageError(*problem));
+      if (auto* snapshot = std::get_if<TriggerSnapshotCommand>(&*command); snapshot != nullptr && !HasAddress())
+        snapshot->fallback = Address{.admin = table_.WithScheme(kAdminDefault)};
       return Invocation{*std::move(command), table_.access(), table_.names_address(), Unused(env_address)};
     }
     ASSIGN_OR_RETURN(auto command, FlagOnlyForm(env_address));
@@ -94,6 +96,10 @@ class Parser {
   [[nodiscard]] std::optional<std::string> ContextFile() const { return table_.ContextFile(); }
 
  private:
+  [[nodiscard]] bool HasAddress() const {
+    return table_.names_address() || !context_.endpoints.empty() || !context_.admin_address.empty();
+  }
+
   [[nodiscard]] Message Refusal(const CLI::ParseError& error) const {
     const CLI::App& command = NamedCommand(app_);
     const std::vector<std::string> unknown = command.remaining();

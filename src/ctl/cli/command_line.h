@@ -80,6 +80,8 @@ struct TransferLeaderCommand {
 struct TriggerSnapshotCommand {
   Via via;
   bool json = false;
+  // Upstream's default for this command is not the default port of a node. If `via` is that default, this is the other.
+  std::optional<Address> fallback = {};
 };
 struct BackupNowCommand {
   Via via;

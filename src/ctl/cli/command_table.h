@@ -82,6 +82,7 @@ class CommandTable {
   // Returns whether the command line has an option with a node's address.
   [[nodiscard]] bool names_address() const;
   [[nodiscard]] bool has_used_default_address() const { return has_used_default_address_; }
+  [[nodiscard]] std::string WithScheme(const std::string& admin_address) const;
 
  private:
   void AcceptGlobalOptionsBelow(CLI::App& parent);
@@ -112,7 +113,6 @@ class CommandTable {
   }
   void FillSource(SourceOptions& source) const;
   void FillAddress(std::string& address);
-  [[nodiscard]] std::string WithScheme(const std::string& admin_address) const;
   [[nodiscard]] Via ChosenVia();
 
   CLI::App& app_;

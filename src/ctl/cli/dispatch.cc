@@ -3,6 +3,7 @@
 #include <type_traits>
 #include <variant>
 
+#include "client/address.h"
 #include "common/result.h"
 #include "common/terminal_text.h"
 #include "ctl/cli/commands.h"
@@ -28,6 +29,11 @@ template <class T>
 constexpr Substitute kSubstituteOf = std::is_same_v<T, ConfirmMoveCommand>                 ? Substitute::kNever
                                      : kIsOneOf<T, MetricsCommand, TriggerSnapshotCommand> ? Substitute::kAsLastResort
                                                                                            : Substitute::kAlways;
+
+bool AcceptsConnections(const Address& address) {
+  const auto port = client::ParseAddress(address.admin.substr(address.admin.rfind('/') + 1));  // without its scheme
+  return port && client::Socket::Dial(*port, client::kConnectTimeout);
+}
 
 class Dispatcher {
  public:
@@ -70,6 +76,11 @@ class Dispatcher {
   }
   CommandResult operator()(DumpLogCommand& command) const {
     return DumpLog(command, backends_.open_directory, terminal_);
+  }
+  CommandResult operator()(TriggerSnapshotCommand& command) const {
+    if (command.fallback && !AcceptsConnections(command.via.endpoints.front()) && AcceptsConnections(*command.fallback))
+      command.via.endpoints = {*command.fallback};
+    return this->operator()<TriggerSnapshotCommand>(command);
   }
   // `wait-ready` waits for every endpoint, so no single node is chosen.
   CommandResult operator()(WaitReadyCommand& command) const { return WithContextHint(Call(command)); }
