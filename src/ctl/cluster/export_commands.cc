@@ -63,7 +63,8 @@ CommandResult ReceiveLines(const ExportCommand& command, ExportTarget& target, b
   SayOnlineExport(command, terminal);
   RETURN_IF_ERROR(client::ProbeServer(command.grpc_address, terminal.err));
   ASSIGN_OR_RETURN(const auto client, client::MetaClient::Connect(command.grpc_address, std::nullopt));
-  backup::LineParser parser;
+  // The lines are written as they come, so a member of a newer upstream is not lost.
+  backup::LineParser parser(json::UnknownMembers::kIgnore);
   Progress progress(terminal);
   bool is_own_server = false;
   const auto judge = [&](std::string_view coverage) {
