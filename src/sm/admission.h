@@ -18,7 +18,7 @@ struct InvalidWrite {
   }
 };
 
-// Judges a client's write by its content alone, in all branches. An entry that is in a log or a backup is applied
+// Checks a client's write by its content alone, in all branches. An entry that is in a log or a backup is applied
 // without this check.
 [[nodiscard]] std::optional<InvalidWrite> WhyNotAdmitted(const pb::Command& command);
 

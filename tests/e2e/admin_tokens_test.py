@@ -12,8 +12,8 @@ OPS, NEXT, WRONG = "0" * 31 + "a", "1" * 31 + "b", "2" * 31 + "c"
 
 
 def table(strict, **tokens):
-    return f"\n[admin_auth]\nstrict = {strict}\n" + "".join(f'[[admin_auth.tokens]]\nname = "{name}"\ntoken = "{token}"\n'
-                                                           for name, token in tokens.items())
+    rows = "".join(f'[[admin_auth.tokens]]\nname = "{name}"\ntoken = "{token}"\n' for name, token in tokens.items())
+    return f"\n[admin_auth]\nstrict = {strict}\n{rows}"
 
 
 def ask(node, path, token=None, method="GET"):

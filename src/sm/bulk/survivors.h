@@ -45,7 +45,7 @@ class Survivors final : public Reader {
   [[nodiscard]] std::optional<Range> FirstGap(Range range) const;
   [[nodiscard]] std::uint64_t swept_before_ms() const { return swept_before_ms_; }
   [[nodiscard]] bool IsHiddenCascade(std::uint64_t id) const;
-  // These three judge a stored record.
+  // These three take a stored record.
   [[nodiscard]] bool IsSwept(std::string_view row, const RecordHead& head) const;
   [[nodiscard]] bool IsRemovedDirectly(std::string_view row, const RecordHead& head) const;
   [[nodiscard]] bool IsRemoved(std::string_view row, const RecordOutline& record) const;
