@@ -169,6 +169,10 @@ OPTION(weight_kv_txn, 1, Between(0, 3))
 OPTION(weight_counter, 2, Between(0, 6))
 OPTION(weight_sequential, 1, Between(0, 2))
 OPTION(weight_delete_prefix, 1, Between(0, 1))
+// If above 0, the operator enables `cascade_key`, clients use cascades, and some of their writes are invalid.
+OPTION(weight_cascade, 0, Sometimes(250'000, 2, 16))
+// With cascades: how often the operator switches them off for a while. 0 means never.
+OPTION(cascades_off_every_ms, 0, Sometimes(300'000, 300, 2000))
 OPTION(mass_keys, 0, kElsewhere)  // how many keys a bulk write has, to expire or be deleted together
 OPTION(extremes, 0, Sometimes(200'000, 1, 1))  // 1: some expiries and times to live are near 2^64
 OPTION(odd_keys, 0, Sometimes(150'000, 1, 1))  // 1: keys contain characters that JSON must escape

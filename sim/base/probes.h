@@ -61,7 +61,9 @@ namespace metasrv::sim {
   X(drill_force_lagging) X(drill_stale_size) X(drill_hung_leader) X(drill_divergence) X(drill_quorum) X(drill_lonely_start) X(drill_stop_together) X(drill_automation) X(archive_expiry_awaited) X(archive_deleted_beside_damage) X(archive_deleted_early) X(archive_half_copied) X(archive_write_came_late) \
   X(databend_served) X(databend_failed) X(databend_retried) X(databend_followed_hint) X(databend_lock_rewatched) \
   X(databend_cache_ready) X(ordinary_restart) X(ordinary_transfer) X(ordinary_removal) X(ordinary_leader_stall) \
-  X(ordinary_follower_stall) X(ordinary_mass_deletion) X(drill_no_successor) X(drill_stop_all) X(archive_repair_failed)
+  X(ordinary_follower_stall) X(ordinary_mass_deletion) X(drill_no_successor) X(drill_stop_all) X(archive_repair_failed) \
+  X(cascade_bound) X(cascade_rebound) X(cascade_took_target) X(cascade_in_bulk) X(cascade_nested) X(cascade_cycle) \
+  X(cascade_refused_by_switch) X(invalid_write_refused)
 // clang-format on
 
 enum class Probe : std::uint16_t {

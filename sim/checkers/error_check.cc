@@ -15,7 +15,7 @@ struct DocumentedError {
   bool is_possible = true;  // Whether this method can return the error under the run's options.
 };
 
-std::vector<DocumentedError> ErrorsOf(std::string_view method, const RunOptions& run) {
+std::vector<DocumentedError> ErrorsOf(std::string_view method, const RunOptions& run, const Refusals& refusals) {
   static const RunOptions kProduction;
   const bool forwards = method == "KvApi" || method == "Transaction";
   const bool writes = forwards || method == "KvTransaction";
@@ -23,12 +23,15 @@ std::vector<DocumentedError> ErrorsOf(std::string_view method, const RunOptions&
       run.pending_writes_max < kProduction.pending_writes_max || run.pending_bytes_max < kProduction.pending_bytes_max;
   const bool has_small_log = run.uncommitted_bytes_max < kProduction.uncommitted_bytes_max ||
                              run.unapplied_entries_max < kProduction.unapplied_entries_max;
+  const bool is_valid = !refusals.invalid;
   return {
-      {Code::kUnavailable, "not leader", !forwards},
+      {Code::kInvalidArgument, is_valid ? std::string_view() : *refusals.invalid, !is_valid},
+      {Code::kFailedPrecondition, kCascadesAreOff, is_valid && refusals.needs_cascade_switch},
+      {Code::kUnavailable, "not leader", is_valid && !forwards},
       {Code::kUnavailable, "this node is behind", !writes},
       {Code::kUnavailable, "this node has no usable state", !writes},
-      {Code::kInternal, "can not forward any more", forwards},
-      {Code::kInternal, "ConnectionError: ", forwards},
+      {Code::kInternal, "can not forward any more", is_valid && forwards},
+      {Code::kInternal, "ConnectionError: ", is_valid && forwards},
       {Code::kUnknown, "unknown outcome: ", writes},
       {Code::kUnavailable, "unknown outcome: ", writes && run.named_ppm > 0},
       {Code::kUnavailable, "busy, try again: the leader's disk", writes},
@@ -37,8 +40,11 @@ std::vector<DocumentedError> ErrorsOf(std::string_view method, const RunOptions&
        !writes && run.pending_reads_max < kProduction.pending_reads_max},
       {Code::kUnavailable, "busy, try again: too many writes", writes && has_small_queue},
       {Code::kUnavailable, "busy, try again: the leader waits", writes && has_small_log},
+      {Code::kUnavailable, "busy, try again: this node cannot confirm which features are on",
+       is_valid && (refusals.needs_cascade_switch || refusals.has_delete_first)},
       {Code::kUnavailable, "busy, try again: large requests"},
-      {Code::kResourceExhausted, "the write can not be replicated: the operation", writes},
+      {Code::kResourceExhausted, "the write can not be replicated: the operation",
+       is_valid && refusals.has_delete_first},
       {Code::kResourceExhausted, "the write can not be replicated: the command",
        writes && run.command_bytes_max < kProduction.command_bytes_max},
       {Code::kResourceExhausted, "disk of raft_dir almost full", writes},
@@ -53,11 +59,12 @@ std::vector<DocumentedError> ErrorsOf(std::string_view method, const RunOptions&
 
 }  // namespace
 
-void CheckError(std::string_view method, const net::Status& error, const RunOptions& options, Verdict& verdict) {
+void CheckError(std::string_view method, const net::Status& error, const RunOptions& options, Verdict& verdict,
+                const Refusals& refusals) {
   const auto explains = [&error](const DocumentedError& documented) {
     return documented.is_possible && documented.code == error.code && error.text.starts_with(documented.text_prefix);
   };
-  if (std::ranges::any_of(ErrorsOf(method, options), explains)) return;
+  if (std::ranges::any_of(ErrorsOf(method, options, refusals), explains)) return;
   verdict.Broken(kErrorsAreDocumented, std::string(method) + " fails with " +
                                            std::to_string(static_cast<int>(error.code)) + ": " + error.text);
 }

@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "sim/model/admission.h"
+
 namespace metasrv::sim {
 namespace {
 
@@ -26,16 +28,6 @@ bool HaveSameOutcome(const pb::Command& one, const pb::Command& other, const Mod
   if (!std::ranges::equal(a.changes, b.changes, is_same)) return false;
   if (one.cmd_case() == other.cmd_case()) return a.reply.SerializeAsString() == b.reply.SerializeAsString();
   return ResponsesOf(a.reply) == ResponsesOf(b.reply);
-}
-
-bool HasDeleteFirst(const pb::Command& command) {
-  const auto has = [](const auto& operations) {
-    return std::ranges::any_of(operations, [](const meta::TxnOp& operation) { return operation.has_delete_first(); });
-  };
-  const auto branch_has = [&has](const auto& branch) { return has(branch.operations()); };
-  const meta::TxnRequest& txn = command.transaction();
-  return has(txn.if_then()) || has(txn.else_then()) || std::ranges::any_of(txn.operations(), branch_has) ||
-         std::ranges::any_of(command.kv_transaction().branches(), branch_has);
 }
 
 // Replaces the value of every field `ttl_ms` in `message`, at any depth, by `change(value)`.
@@ -79,6 +71,7 @@ void CheckRequest(const pb::Command& sent, const pb::Command& logged, const Mode
   if (HasDeleteFirst(logged) && !before.features.contains("delete_first")) {
     verdict.Broken(kLaterOperationsWait, logged.ShortDebugString());
   }
+  if (const auto refusal = ModelRefusalOf(logged)) verdict.Broken(kInvalidStaysOut, *refusal);
   pb::Command stamped = sent;
   stamped.set_time_ms(logged.time_ms());
   if (logged.has_origin()) *stamped.mutable_origin() = logged.origin();

@@ -18,6 +18,11 @@ inline constexpr Property kLaterOperationsWait = {
     "The log has an operation that earlier versions lack only after the operator has enabled it.",
     "kv-semantics.md §9"};
 
+inline constexpr Property kInvalidStaysOut = {
+    "an invalid write stays out of the log",
+    "No client's entry writes a link, has an AsIs or an unknown operation, or names an owner that cannot be one.",
+    "kv-semantics.md §16.3"};
+
 // Returns every time to live in `command`, sorted.
 [[nodiscard]] std::vector<std::uint64_t> TtlsOf(pb::Command command);
 

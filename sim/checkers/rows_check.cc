@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "common/prng.h"
+#include "sim/checkers/invariants/cascade_rules.h"
 #include "sm/row_codec.h"
 
 namespace metasrv::sim {
@@ -62,6 +63,14 @@ bool HasRightQueue(const DecodedRows& rows) {
   return next == ends.next() && bytes == ends.bytes() && fits && std::ranges::all_of(rows.requests, is_queued);
 }
 
+// The row counts begin with the number of records that have a cascade id, if there are any.
+std::string CascadeMarkOf(const ModelState& state) {
+  const auto count = std::ranges::count_if(state.records, [](const auto& item) {
+    return item.second.meta().has_cascade_id() || item.second.meta().has_owner_cascade_id();
+  });
+  return count == 0 ? "" : "cascades " + std::to_string(count) + " ";
+}
+
 // A missing scalar is accepted, because an import stores no counters.
 bool IsScalarAbsentOrEqual(const DecodedRows& rows, const std::string& name, const std::string& expected) {
   return !rows.scalars.contains(name) || rows.scalars.at(name) == expected;
@@ -88,9 +97,10 @@ void CheckRowsAgree(const sm::Reader& rows, const std::string& where, Verdict& v
   const std::string hash = std::to_string(found.hash);
   const std::string counts = std::to_string(found.state.records.size()) + " " + std::to_string(found.expiries.size());
   demand(IsScalarAbsentOrEqual(found, "hash", hash), "the state hash");
-  demand(IsScalarAbsentOrEqual(found, "counts", hash + " " + counts), "the row counts");
+  demand(IsScalarAbsentOrEqual(found, "counts", CascadeMarkOf(found.state) + hash + " " + counts), "the row counts");
   demand(HasRightExpiries(found), "the expiry index");
   demand(HasRightQueue(found), "the queue of request ids");
+  CheckCascades(found.state, where, verdict);
 }
 
 void CheckRowsHold(const sm::Reader& rows, const Model& model, const std::string& where, Verdict& verdict) {

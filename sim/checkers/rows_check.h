@@ -32,8 +32,8 @@ struct DecodedRows {
 };
 [[nodiscard]] DecodedRows DecodeRows(const sm::Reader& rows);
 
-// Checks that the stored hash, counts, expiry index and queue of request ids agree with the rows. `where` names the
-// state in the failure message.
+// Checks that the stored hash, counts, expiry index and queue of request ids agree with the rows, and the links with
+// their targets. `where` names the state in the failure message.
 void CheckRowsAgree(const sm::Reader& rows, const std::string& where, Verdict& verdict);
 // Checks that the rows hold the same state as the reference `model`.
 void CheckRowsHold(const sm::Reader& rows, const Model& model, const std::string& where, Verdict& verdict);

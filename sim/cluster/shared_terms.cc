@@ -19,10 +19,14 @@ constexpr std::uint64_t kWritesMax = 4;  // per leader
 
 // Adds an operation that an earlier version did not know, and so replicated but skipped. `position` selects the branch
 // of the transaction that gets it.
-void AddNewerOperation(std::uint64_t position, pb::Command& command) {
+void AddNewerOperation(std::uint64_t position, bool is_cascade, pb::Command& command) {
   meta::TxnOp operation;
-  operation.mutable_delete_first()->set_prefix("old/");
-  operation.mutable_delete_first()->set_limit(1);
+  if (is_cascade) {
+    operation.mutable_enable_cascade()->mutable_owner()->set_key("old/0");
+  } else {
+    operation.mutable_delete_first()->set_prefix("old/");
+    operation.mutable_delete_first()->set_limit(1);
+  }
   if (position == 0)
     return command.mutable_kv_transaction()->add_branches()->mutable_operations()->Add(std::move(operation));
   meta::TxnRequest& txn = *command.mutable_transaction();
@@ -107,13 +111,15 @@ class UpstreamLogModel {
     pb::Command command;
     command.set_time_ms(id.index.value());
     if (id.index.value() % 5 == 0) {
-      AddNewerOperation(id.term.value() % 4, command);
+      AddNewerOperation(id.term.value() % 4, id.index.value() % 2 == 0, command);
       return Entry::Normal(id, command.SerializeAsString());
     }
     pb::UpsertKv& put = *command.mutable_upsert_kv();
     put.set_key("old/" + std::to_string(id.index.value() % 3));
     put.mutable_seq()->mutable_any();
     put.mutable_value()->set_update(ToString(id));
+    // No server admits an AsIs any more, but one in an old log keeps its meaning.
+    if (id.index.value() % 4 == 0) put.mutable_value()->mutable_as_is();
     return Entry::Normal(id, command.SerializeAsString());
   }
 

@@ -47,7 +47,7 @@ struct ModelState {
   std::set<std::string> features;
 };
 
-// The key-value semantics (kv-semantics.md §1-§10, and cascades) once more, as literally as possible and sharing no
+// The key-value semantics (kv-semantics.md §1-§10, §16) once more, as literally as possible and sharing no
 // code with src/sm: the reference for the tests of src/sm, and for every reply and every read of a simulated run.
 class Model {
  public:

@@ -168,7 +168,7 @@ void DeriveNarrowStreams(OptionDraws& draw, RunOptions& o) {
 
 // The limits of work shrink with the state, so that a few keys make a bulk entry and a hundred a long turn.
 void DeriveWork(OptionDraws& draw, RunOptions& o) {
-  if (!draw.Chance("small_work", 200'000)) return;
+  if (!draw.Chance("small_work", o.weight_cascade != 0 ? 500'000 : 200'000)) return;
   o.loop_rows = draw.Between("loop_rows", 0, 12);
   o.batch_rows = draw.Between("batch_rows", 1, 24);
   // Few entries of a run exceed a row table, and only those reach the state through files.

@@ -223,6 +223,7 @@ RunOptions ForScenario(const RunOptions& drawn) {
                           &O::think_max_ms,
                           &O::keys,
                           &O::named_ppm,
+                          &O::weight_cascade,
                           &O::weight_export,
                           &O::watch_slow_ppm,
                           &O::watch_buffer_bytes,

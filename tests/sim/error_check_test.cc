@@ -35,6 +35,22 @@ TEST_F(AnErrorOfAValidCall, NamesOnlyALimitThatTheRunHasLowered) {
   EXPECT_EQ(Check("KvList", net::Code::kUnavailable, busy), "");
 }
 
+TEST(AnErrorOfAWrite, IsARefusalOnlyForWhatTheWriteAsks) {
+  const auto check = [](const net::Status& error, const Refusals& refusals) {
+    Verdict verdict;
+    CheckError("KvTransaction", error, RunOptions(), verdict, refusals);
+    return Broken(verdict);
+  };
+  const net::Status invalid{net::Code::kInvalidArgument, "first offence"};
+  const net::Status off{net::Code::kFailedPrecondition, std::string(kCascadesAreOff)};
+  EXPECT_EQ(check(invalid, {"first offence", true}), "");
+  EXPECT_EQ(check(invalid, {"another offence", true}), kErrorsAreDocumented.name);
+  EXPECT_EQ(check(invalid, {}), kErrorsAreDocumented.name);
+  EXPECT_EQ(check(off, {std::nullopt, true}), "");
+  EXPECT_EQ(check(off, {"first offence", true}), kErrorsAreDocumented.name);
+  EXPECT_EQ(check(off, {}), kErrorsAreDocumented.name);
+}
+
 TEST(AProposedWrite, HasAnUnknownOutcomeOnlyAtItsDeadline) {
   RunOptions options;
   options.write_timeout_ms = 3000;

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "sim/actors/workload/command_maker.h"
+#include "sm/row_codec.h"
 #include "tests/sim/judge_support.h"
 
 namespace metasrv::sim {
@@ -45,6 +46,18 @@ class OracleTest : public testing::Test {
   void ApplyNamed(Oracle::Token token, const std::string& key, const std::string& request_id) {
     Append(Entry::Normal(Id(1, history_.end().value()), PutCommand(token, key, ++time_, 0, request_id)));
   }
+  void SwitchCascades(bool is_on) {
+    pb::Command command;
+    command.mutable_set_feature()->set_feature("cascade_key");
+    command.mutable_set_feature()->set_enable(is_on);
+    Append(Entry::Normal(Id(1, history_.end().value()), sm::Serialize(command)));
+  }
+  void ApplyCascadeOperation(Oracle::Token token) {
+    pb::Command command;
+    command.mutable_transaction()->add_if_then()->mutable_get()->set_key("~" + std::to_string(token));
+    command.mutable_transaction()->add_if_then()->mutable_enable_cascade()->mutable_owner()->set_key("o");
+    Append(Entry::Normal(Id(1, history_.end().value()), sm::Serialize(command)));
+  }
   // Two attempts at one write.
   std::pair<Oracle::Token, Oracle::Token> BeginTwice() {
     const auto first = Begin();
@@ -81,6 +94,26 @@ class OracleTest : public testing::Test {
   Oracle oracle_{history_, verdict_};
   std::uint64_t time_ = kTime;
 };
+
+TEST_F(OracleTest, AdmitsACascadeOperationOnlyIfTheSwitchWasOnDuringItsCall) {
+  SwitchCascades(true);
+  const auto earlier = Begin();
+  SwitchCascades(false);
+  const auto later = Begin();
+  ApplyCascadeOperation(earlier);
+  EXPECT_EQ(Broken(verdict_), "");
+  ApplyCascadeOperation(later);
+  EXPECT_EQ(Broken(verdict_), kSwitchIsCurrent.name);
+}
+
+TEST_F(OracleTest, AcceptsARefusalByTheSwitchOnlyIfItWasOffDuringTheCall) {
+  const auto earlier = Begin();
+  SwitchCascades(true);
+  oracle_.OnRefusedBySwitch(earlier);
+  EXPECT_EQ(Broken(verdict_), "");
+  oracle_.OnRefusedBySwitch(Begin());
+  EXPECT_EQ(Broken(verdict_), kSwitchIsCurrent.name);
+}
 
 TEST_F(OracleTest, AcceptsAWriteThatIsAppliedAndThenRead) {
   const auto write = Begin();

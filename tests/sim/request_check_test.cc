@@ -51,10 +51,16 @@ TEST_F(ALoggedCommand, KeepsTheRequestId) {
 
 TEST_F(ALoggedCommand, HasANewerOperationOnlyAfterItsFeatureIsEnabled) {
   for (pb::Command* command : {&sent_, &logged_})
-    command->mutable_transaction()->add_else_then()->mutable_delete_first();
+    command->mutable_transaction()->add_else_then()->mutable_delete_first()->set_prefix("k");
   EXPECT_EQ(Check(), kLaterOperationsWait.name);
   before_.features.insert("delete_first");
   EXPECT_EQ(Check(), "");
+}
+
+TEST_F(ALoggedCommand, DeletesNoLinkEvenInABranchThatDoesNotRun) {
+  for (pb::Command* command : {&sent_, &logged_})
+    command->mutable_transaction()->add_else_then()->mutable_delete_by_prefix()->set_prefix("__fd_");
+  EXPECT_EQ(Check(), kInvalidStaysOut.name);
 }
 
 }  // namespace

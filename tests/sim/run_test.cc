@@ -8,8 +8,10 @@
 #include "sim/actors/faults/framework/all_faults.h"
 #include "sim/actors/liveness.h"
 #include "sim/actors/workload/command_maker.h"
+#include "sim/actors/workload/invalid_writes.h"
 #include "sim/checkers/ordinary_check.h"
 #include "sim/checkers/progress.h"
+#include "sim/model/admission.h"
 
 namespace metasrv::sim {
 namespace {
@@ -201,14 +203,31 @@ TEST(Options, AreDerivedBySeedAndOverriddenByName) {
 
 TEST(CommandMaker, MarksEveryCommandWithItsToken) {
   RunOptions options;
+  options.weight_cascade = 4;
   CommandMaker maker(options);
   Prng prng(1);
   for (std::uint64_t token = 1; token <= 500; ++token) EXPECT_EQ(TokenOf(maker.MakeWrite(prng, token, kNow)), token);
   EXPECT_EQ(TokenOf(pb::Command()), 0U);
 }
 
+TEST(CommandMaker, MakesValidWritesThatKeepTheirTokenWhenTheyAreMadeInvalid) {
+  RunOptions options;
+  options.weight_cascade = 8;
+  options.keys = 2;
+  CommandMaker maker(options);
+  Prng prng(1);
+  for (std::uint64_t token = 1; token <= 500; ++token) {
+    pb::Command command = maker.MakeWrite(prng, token, kNow);
+    EXPECT_EQ(ModelRefusalOf(command), std::nullopt);
+    MakeWriteInvalid(prng, command);
+    EXPECT_NE(ModelRefusalOf(command), std::nullopt) << command.ShortDebugString();
+    EXPECT_EQ(TokenOf(command), token);
+  }
+}
+
 TEST(CommandMaker, MakesANextAttemptThatDiffersByItsTokenOnly) {
   RunOptions options;
+  options.weight_cascade = 4;
   CommandMaker maker(options);
   for (std::uint64_t token = 1; token <= 500; ++token) {
     Prng prng(token);

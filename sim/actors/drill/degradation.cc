@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <set>
 
 #include "sim/actors/drill/drill.h"
 #include "sim/checkers/reports/findings_check.h"
 #include "sim/checkers/truth/histories.h"
+#include "sim/model/cascades.h"
 
 namespace metasrv::sim {
 namespace {
@@ -44,9 +46,16 @@ bool Drill::Write(NodeId machine, pb::Command command) {
          **is_ok;
 }
 
+// A node refuses the empty prefix, because it covers the links. Those go with their targets.
 bool Drill::DeleteAllRecords(NodeId machine) {
+  std::set<std::string> prefixes;
+  for (const auto& [key, versions] : truth_.histories().main().replicas.history().versions()) {
+    if (!key.starts_with(kLinks)) prefixes.insert(key.substr(0, 1));
+  }
   pb::Command deletion;
-  deletion.mutable_transaction()->add_if_then()->mutable_delete_by_prefix();
+  for (const std::string& prefix : prefixes) {
+    deletion.mutable_transaction()->add_if_then()->mutable_delete_by_prefix()->set_prefix(prefix);
+  }
   return Write(machine, deletion);
 }
 

@@ -235,7 +235,8 @@ void Drill::SetFeature() {
       return;
   }
   // Enabling an operation that earlier versions lack needs the consent of every member, so it fails while one is down.
-  const std::string later = "/v1/features/set?feature=delete_first&enable=true";
+  const std::string later = std::string("/v1/features/set?enable=true&feature=") +
+                            (options_.weight_cascade != 0 ? "cascade_key" : "delete_first");
   const auto is_down = [this](NodeId id) { return !cluster_.StepOf(roster_.MemberOf(id)); };
   if (cluster_.copy_count() == 0 && std::ranges::any_of(MembershipAt(leader_).nodes, is_down)) Get(leader_, later, 409);
   if (HasAllNodes()) Get(leader_, later);

@@ -5,9 +5,12 @@
 
 #include "common/check.h"
 #include "common/prng.h"
+#include "sim/actors/workload/command_maker.h"
+#include "sim/actors/workload/tokens.h"
 #include "sim/checkers/invariants/watch_history.h"
 #include "sim/checkers/process/port_check.h"
 #include "sim/checkers/truth/histories.h"
+#include "sim/model/cascades.h"
 
 namespace metasrv::sim {
 namespace {
@@ -36,6 +39,13 @@ node::KeyRange DrawWatchRange(Prng& prng, std::uint64_t keys) {
       return {only, only + '\0'};
     }
   }
+}
+
+// Draws a range of links or of targets: all of them, or those whose id or number begins with one digit.
+node::KeyRange DrawCascadeRange(Prng& prng) {
+  std::string prefix(prng.Below(2) == 0 ? kLinks : kTargets);
+  if (prng.Below(2) == 0) prefix += std::to_string(prng.Between(1, 9));
+  return {prefix, prefix + "\x7f"};
 }
 
 }  // namespace
@@ -175,6 +185,7 @@ void ApiWatchers::Open(std::size_t index) {
   const NodeId node = cluster_.ids()[is_alike ? 0 : prng.Below(cluster_.ids().size())];
   if (!checkers_.histories().InMain(node)) return ScheduleOpen(index);
   node::KeyRange range = DrawWatchRange(prng, options_.keys);
+  if (UsesCascades(options_) && prng.Below(3) == 0) range = DrawCascadeRange(prng);
   if (is_alike) range = {"k/", prng.Chance(300'000) ? "k/" + std::to_string(options_.keys / 2) : "k0"};
   meta::WatchRequest request;
   request.set_key(range.begin);

@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "sim/actors/workload/tokens.h"
+#include "sim/model/cascades.h"
+#include "sim/model/operations.h"
 
 namespace metasrv::sim {
 namespace {
@@ -16,6 +18,7 @@ void Retoken(meta::TxnOp& operation, std::uint64_t from, std::uint64_t to) {
   if (TokenOf(operation) == from) SetToken(to, operation);
   if (operation.has_put()) operation.mutable_put()->set_value(TokenValue(to));
   if (operation.has_put_sequential()) operation.mutable_put_sequential()->set_value(TokenValue(to));
+  if (operation.has_put_cascade_key()) operation.mutable_put_cascade_key()->set_value(TokenValue(to));
 }
 
 }  // namespace
@@ -45,26 +48,15 @@ void CommandMaker::Retoken(pb::Command& command, std::uint64_t from, std::uint64
     if (upsert.value().has_update()) return upsert.mutable_value()->set_update(TokenValue(to));
     return upsert.mutable_value_meta()->set_expire_at(kTokenExpiry + to);
   }
-  const auto retoken = [&](auto& operations) {
-    for (meta::TxnOp& operation : operations) sim::Retoken(operation, from, to);
-  };
-  if (command.has_kv_transaction()) {
-    for (pb::KvTxnBranch& branch : *command.mutable_kv_transaction()->mutable_branches()) {
-      retoken(*branch.mutable_operations());
-    }
-    return;
-  }
-  meta::TxnRequest& txn = *command.mutable_transaction();
-  retoken(*txn.mutable_if_then());
-  retoken(*txn.mutable_else_then());
-  for (meta::ConditionalOperation& branch : *txn.mutable_operations()) retoken(*branch.mutable_operations());
+  ChangeOperations(command, [&](meta::TxnOp& operation) { sim::Retoken(operation, from, to); });
 }
 
 CommandMaker::Request CommandMaker::DrawRequest(Prng& prng) const {
   const std::uint64_t reads = options_.weight_get + options_.weight_list;
   const std::uint64_t writes = options_.weight_put + options_.weight_delete + options_.weight_cas +
                                options_.weight_ttl + options_.weight_txn + options_.weight_kv_txn +
-                               options_.weight_counter + options_.weight_sequential + options_.weight_delete_prefix;
+                               options_.weight_counter + options_.weight_sequential + options_.weight_delete_prefix +
+                               options_.weight_cascade;
   // Exports cost more than anything else and are rare.
   constexpr std::uint64_t kRarely = 40;
   if (options_.weight_export > 0 && prng.Below(kRarely) < options_.weight_export) return Request::kExport;
@@ -72,7 +64,7 @@ CommandMaker::Request CommandMaker::DrawRequest(Prng& prng) const {
 }
 
 CommandMaker::Kind CommandMaker::DrawKind(Prng& prng) const {
-  const std::array<std::pair<Kind, std::uint64_t>, 9> weights = {{
+  const std::array<std::pair<Kind, std::uint64_t>, 10> weights = {{
       {Kind::kPut, options_.weight_put},
       {Kind::kDelete, options_.weight_delete},
       {Kind::kCas, options_.weight_cas},
@@ -82,6 +74,7 @@ CommandMaker::Kind CommandMaker::DrawKind(Prng& prng) const {
       {Kind::kCounter, options_.weight_counter},
       {Kind::kSequential, options_.weight_sequential},
       {Kind::kDeletePrefix, options_.weight_delete_prefix},
+      {Kind::kCascade, options_.weight_cascade},
   }};
   std::uint64_t total = 0;
   for (const auto& [kind, weight] : weights) total += weight;
@@ -94,7 +87,7 @@ CommandMaker::Kind CommandMaker::DrawKind(Prng& prng) const {
 }
 
 void CommandMaker::Learn(const std::string& key, const std::optional<meta::SeqV>& record) {
-  seen_[key] = record ? Seen{record->seq(), record->data()} : Seen{};
+  seen_[key] = record ? Seen{record->seq(), record->data(), OwnIdOf(record), OwnerIdOf(record)} : Seen{};
 }
 
 std::string CommandMaker::Key(Prng& prng) const {
@@ -133,11 +126,12 @@ ReadPlan CommandMaker::MakeRead(Prng& prng) const {
   if (prng.Below(2) == 0) plan.pause_max_ms = prng.Below(40);
   const std::uint64_t total = options_.weight_get + options_.weight_list;
   if (total == 0 || prng.Below(total) < options_.weight_get) {
-    for (std::uint64_t count = prng.Between(1, 5); count > 0; --count) plan.keys.push_back(AnyKey(prng));
+    for (std::uint64_t count = prng.Between(1, 5); count > 0; --count) plan.keys.push_back(KeyToRead(prng));
     return plan;
   }
   constexpr std::array<std::string_view, 5> kPrefixes = {"", kKeys, kSequences, kCounters, "k/1"};
   plan.lists.push_back({std::string(kPrefixes[prng.Below(kPrefixes.size())]), prng.Below(2) * prng.Between(1, 6)});
+  if (UsesCascades(options_) && prng.Below(3) == 0) plan.lists.back().prefix = CascadePrefix(prng);
   return plan;
 }
 
@@ -158,6 +152,7 @@ pb::Command CommandMaker::MakeWrite(Prng& prng, std::uint64_t token, std::uint64
     case Kind::kCounter:
     case Kind::kSequential:
     case Kind::kDeletePrefix: FillSpecial(draft, kind, *command.mutable_transaction()); break;
+    case Kind::kCascade: FillCascades(draft, command); break;
   }
   return command;
 }
@@ -201,12 +196,10 @@ void CommandMaker::FillUpsert(const Draft& draft, Kind kind, pb::UpsertKv& upser
     upsert.mutable_seq()->mutable_any();
   }
   const bool deletes = kind == Kind::kDelete || (kind == Kind::kCas && prng.Below(4) == 0);
-  const bool keeps_value = kind != Kind::kPut && !deletes && prng.Below(4) == 0;
   pb::MetaSpec& spec = *upsert.mutable_value_meta();
-  if (deletes || keeps_value) {
-    deletes ? (void)upsert.mutable_value()->mutable_delete_() : (void)upsert.mutable_value()->mutable_as_is();
+  if (deletes) {
+    upsert.mutable_value()->mutable_delete_();
     spec.set_expire_at(kTokenExpiry + draft.token);
-    if (kind == Kind::kTtl) spec.set_ttl_ms(prng.Below(kShortLifeMs));
     return;
   }
   upsert.mutable_value()->set_update(Value(draft));

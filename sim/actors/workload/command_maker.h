@@ -27,11 +27,15 @@ struct ReadPlan {
 
 // Clients use operations that have to be switched on first (sm/later_operations.h).
 [[nodiscard]] inline bool UsesLaterOperations(const RunOptions& options) { return options.weight_delete_prefix > 0; }
+// Clients use cascades, which have to be switched on too, and now and then send a write that must be refused.
+[[nodiscard]] inline bool UsesCascades(const RunOptions& options) { return options.weight_cascade > 0; }
 
 // Makes the clients' requests: every operation, condition and form of expiry that the API has. Every command carries a
 // token that is unique in the run, at a place without meaning or in its value, so that its log entry can be found.
 class CommandMaker {
  public:
+  using Operations = google::protobuf::RepeatedPtrField<meta::TxnOp>;
+
   explicit CommandMaker(const RunOptions& options) : options_(options) {}
 
   enum class Request : std::uint8_t { kWrite, kRead, kExport };
@@ -47,10 +51,23 @@ class CommandMaker {
   void Learn(const std::string& key, const std::optional<meta::SeqV>& record);
 
  private:
-  enum class Kind : std::uint8_t { kPut, kDelete, kCas, kTtl, kTxn, kKvTxn, kCounter, kSequential, kDeletePrefix };
+  enum class Kind : std::uint8_t {
+    kPut,
+    kDelete,
+    kCas,
+    kTtl,
+    kTxn,
+    kKvTxn,
+    kCounter,
+    kSequential,
+    kDeletePrefix,
+    kCascade
+  };
   struct Seen {
     std::uint64_t seq = 0;
     std::string data;
+    std::optional<std::uint64_t> own_id;
+    std::optional<std::uint64_t> owner_id;
   };
   // At most one of them counts: the ttl.
   struct Expiry {
@@ -90,6 +107,21 @@ class CommandMaker {
   void FillCounter(Prng& prng, meta::FetchIncreaseU64& increase) const;
   void FillSequential(const Draft& draft, meta::PutSequential& put) const;
   [[nodiscard]] std::string Prefix(Prng& prng) const;
+
+  // cascade_maker.cc
+  // Returns a key that may be an owner or a target.
+  [[nodiscard]] std::string CascadeKey(Prng& prng) const;
+  // Returns any key. With cascades it may be a link, which clients must not write.
+  [[nodiscard]] std::string KeyToRead(Prng& prng) const;
+  // Returns a prefix of links or of targets.
+  [[nodiscard]] std::string CascadePrefix(Prng& prng) const;
+  void FillOwner(Prng& prng, const std::string& key, meta::KeyLookup& owner) const;
+  void FillBind(const Draft& draft, const std::string& owner, meta::PutCascadeKey& bind) const;
+  void FillCascadeOperation(const Draft& draft, const std::string& owner, meta::TxnOp& operation) const;
+  std::string AddOwner(const Draft& draft, Operations& operations) const;
+  void AddTree(const Draft& draft, std::uint64_t size, Operations& operations) const;
+  void AddCascadeOperations(const Draft& draft, Operations& operations) const;
+  void FillCascades(const Draft& draft, pb::Command& command) const;
 
   const RunOptions& options_;
   std::map<std::string, Seen> seen_;

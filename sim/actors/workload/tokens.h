@@ -17,6 +17,7 @@ inline constexpr std::string_view kTokenKey = "~";
 inline constexpr std::string_view kKeys = "k/";
 inline constexpr std::string_view kCounters = "c/";
 inline constexpr std::string_view kSequences = "q/";
+inline constexpr std::string_view kTargets = "t/";  // Only cascade operations create these keys.
 
 inline std::string TokenValue(std::uint64_t token) { return std::to_string(token) + "|v"; }
 

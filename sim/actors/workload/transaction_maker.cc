@@ -12,14 +12,14 @@ constexpr int kDepthMax = 3;
 void CommandMaker::FillCondition(Prng& prng, meta::TxnCondition& condition) const {
   constexpr std::array kComparisons = {meta::TxnCondition::EQ, meta::TxnCondition::GT, meta::TxnCondition::GE,
                                        meta::TxnCondition::LT, meta::TxnCondition::LE, meta::TxnCondition::NE};
-  condition.set_key(AnyKey(prng));
+  condition.set_key(KeyToRead(prng));
   condition.set_expected(kComparisons[prng.Below(kComparisons.size())]);
   switch (prng.Below(10)) {
     case 0: condition.set_value(TokenValue(prng.Below(200))); break;
     case 1:
     case 2: condition.set_value(SeenOf(condition.key()).data); break;
     case 3:
-      condition.set_key(Prefix(prng));
+      condition.set_key(UsesCascades(options_) && prng.Below(2) == 0 ? CascadePrefix(prng) : Prefix(prng));
       condition.set_keys_with_prefix(prng.Below(options_.keys + 1));
       break;
     case 4: break;  // without a target it never holds
@@ -101,9 +101,10 @@ void CommandMaker::FillDeletion(Prng& prng, meta::TxnOp& operation) const {
 
 void CommandMaker::FillOperation(const Draft& draft, meta::TxnOp& operation) const {
   Prng& prng = draft.prng;
+  if (UsesCascades(options_) && prng.Below(5) == 0) return FillCascadeOperation(draft, CascadeKey(prng), operation);
   switch (prng.Below(12)) {
     case 0:
-    case 1: operation.mutable_get()->set_key(AnyKey(prng)); break;
+    case 1: operation.mutable_get()->set_key(KeyToRead(prng)); break;
     case 2:
     case 3: FillDelete(prng, *operation.mutable_delete_()); break;
     case 4: FillCounter(prng, *operation.mutable_fetch_increase_u64()); break;
@@ -154,11 +155,13 @@ void CommandMaker::FillMassDeletion(const Draft& draft, const std::string& direc
   deletion.mutable_delete_first()->set_limit(static_cast<std::uint32_t>(prng.Between(1, options_.mass_keys)));
 }
 
-// Fills a directory with keys that expire together, or counts and deletes it.
+// Fills a directory with keys that expire together, or counts and deletes it. With cascades it may give as many targets
+// to one owner instead.
 void CommandMaker::FillMass(const Draft& draft, meta::TxnRequest& txn) const {
   Prng& prng = draft.prng;
   const std::string directory = std::string(kKeys) + "0/";
   SetToken(draft.token, *txn.add_if_then());
+  if (UsesCascades(options_) && prng.Below(2) == 0) return AddTree(draft, options_.mass_keys, *txn.mutable_if_then());
   if (prng.Below(2) == 0) {
     meta::TxnCondition& condition = *txn.add_condition();
     condition.set_key(directory);

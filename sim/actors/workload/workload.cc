@@ -4,9 +4,12 @@
 #include <utility>
 
 #include "sim/actors/workload/api_requests.h"
+#include "sim/actors/workload/invalid_writes.h"
 #include "sim/actors/workload/story.h"
 #include "sim/actors/workload/tokens.h"
 #include "sim/checkers/truth/histories.h"
+#include "sim/model/admission.h"
+#include "sim/model/cascades.h"
 #include "sm/later_operations.h"
 #include "sm/row_codec.h"
 
@@ -17,6 +20,7 @@ constexpr io::DrawKind kThink("client.think");
 constexpr io::DrawKind kOperation("client.operation");
 constexpr io::DrawActor kExtraClient = 1'000'000;
 constexpr std::uint64_t kLullThinkMaxMs = 6;
+constexpr std::uint64_t kWritesPerInvalidOne = 20;
 
 }  // namespace
 
@@ -38,9 +42,10 @@ Workload::Workload(io::World& world, const RunOptions& options, Cluster& cluster
 }
 
 void Workload::Start() {
-  if (UsesLaterOperations(options_)) {
-    for (const std::string& feature : sm::LaterOperations()) SwitchOn(feature);
+  for (const std::string& feature : sm::LaterOperations()) {
+    if (feature == kCascadeSwitch ? UsesCascades(options_) : UsesLaterOperations(options_)) SwitchOn(feature);
   }
+  if (UsesCascades(options_) && options_.cascades_off_every_ms != 0) SwitchCascadesOffLater();
   for (std::size_t client = 0; client < clients_.size(); ++client) Think(client);
 }
 
@@ -54,6 +59,19 @@ void Workload::SwitchOn(const std::string& feature) {
                          });
   }
   world_.After(kPause, [this, feature] { SwitchOn(feature); });
+}
+
+void Workload::SwitchCascadesOffLater() {
+  world_.After(Millis(options_.cascades_off_every_ms), [this] {
+    if (stopped_) return;
+    SwitchCascadesOffLater();
+    const std::string feature(kCascadeSwitch);
+    const auto leader = checkers_.truth().Leader();
+    if (!leader || !switched_on_.contains(feature)) return;
+    switched_on_.erase(feature);
+    cluster_.admin().Get(*leader, "/v1/features/set?enable=false&feature=" + feature, [](const AdminReply&) {});
+    world_.After(Millis(options_.cascades_off_every_ms / 4), [this, feature] { SwitchOn(feature); });
+  });
 }
 
 void Workload::Think(std::size_t client) {
@@ -123,6 +141,7 @@ Duration Workload::Patience(const Client& client, Prng& prng) const {
 void Workload::Write(Client& client, NodeId node, Prng& prng, std::function<void(bool)> done) {
   const Oracle::Token token = Begin(true);
   pb::Command command = MakeWrite(prng, token, node);
+  if (UsesCascades(options_) && prng.Below(kWritesPerInvalidOne) == 0) MakeWriteInvalid(prng, command);
   if (prng.Below(1'000'000) < options_.named_ppm) {
     command.set_request_id("write-" + std::to_string(token));
     histories_.Name(token, token);
@@ -218,8 +237,8 @@ void Workload::WriteOnce(NodeId node, std::function<void()> done) {
   Prng prng(world_.draws().RawAt(kOperation, kExtraClient, extra_operations_++));
   const Oracle::Token token = Begin(true);
   pb::Command command = MakeWrite(prng, token, node);
-  // A follower redirects a KvTransaction, and this write is for `node` itself.
-  while (command.has_kv_transaction()) command = MakeWrite(prng, token, node);
+  // A follower redirects a KvTransaction, and this write is for `node` itself. Cascades may be switched off.
+  while (command.has_kv_transaction() || NeedsCascadeSwitch(command)) command = MakeWrite(prng, token, node);
   SendWrite(node, command, token, [done = std::move(done)](bool served) {
     if (served) done();
   });

@@ -12,6 +12,7 @@
 #include "sim/base/options.h"
 #include "sim/base/probes.h"
 #include "sim/checkers/checkers.h"
+#include "sim/checkers/error_check.h"
 #include "sim/checkers/ordinary_check.h"
 #include "sim/checkers/truth/oracle.h"
 #include "sim/cluster/cluster.h"
@@ -76,6 +77,8 @@ class Workload {
 
   // As an operator does, who tries until it is done.
   void SwitchOn(const std::string& feature);
+  // Switches cascades off for a quarter of each period, in which existing owners still take their targets along.
+  void SwitchCascadesOffLater();
   void Think(std::size_t client);
   void Ask(std::size_t client);
   [[nodiscard]] bool InLull() const { return world_.now() < lull_.until; }
@@ -90,7 +93,7 @@ class Workload {
   void SendRead(NodeId node, const ReadPlan& plan, std::function<void(bool)> done);
   // To the client port or, in a share of the calls that allow it, to the raft port. The client may be impatient.
   [[nodiscard]] ApiRoute RouteTo(NodeId node, Oracle::Token token, bool may_use_raft_port);
-  void Call(const ApiRoute& route, ApiCall call, ApiClients::Answered done);
+  void Call(const ApiRoute& route, ApiCall call, const Refusals& refusals, ApiClients::Answered done);
   void EndApiWrite(Branch& branch, Oracle::Token token, const pb::Command& command, const ApiWriteEnd& end);
   // False: the answer proves nothing. `is_text`: it is the JSON of `Forward`.
   bool FinishApiRead(Oracle::Token token, const ReadPlan& plan, bool is_text, const std::vector<std::string>& messages);

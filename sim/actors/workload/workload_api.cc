@@ -9,6 +9,7 @@
 #include "sim/actors/workload/workload.h"
 #include "sim/checkers/error_check.h"
 #include "sim/checkers/truth/histories.h"
+#include "sim/model/admission.h"
 
 namespace metasrv::sim {
 
@@ -41,13 +42,15 @@ Oracle::Token Workload::Begin(bool write) {
   return token;
 }
 
-void Workload::Call(const ApiRoute& route, ApiCall call, ApiClients::Answered done) {
+void Workload::Call(const ApiRoute& route, ApiCall call, const Refusals& refusals, ApiClients::Answered done) {
   route.prepare(call);
   auto on_end = [this, token = call.operation, method = call.method, as_tool = route.clients.calls_raft_ports(),
-                 done = std::move(done)](const net::CallEnd& end, const std::vector<std::string>& messages) {
+                 refusals, done = std::move(done)](const net::CallEnd& end, const std::vector<std::string>& messages) {
     const Instant since = pending_.extract(token).mapped();
     if (ordinary_ != nullptr) ordinary_->OnWaited("operation " + std::to_string(token), since, world_.now());
-    if (!as_tool && end.is_from_server && !end.status.ok()) CheckError(method, end.status, options_, verdict_);
+    if (!as_tool && end.is_from_server && !end.status.ok())
+      CheckError(method, end.status, options_, verdict_, refusals);
+    if (end.status.code == net::Code::kInvalidArgument) probes_.Hit(Probe::k_invalid_write_refused);
     if (end.status.code == net::Code::kCancelled) probes_.Hit(Probe::k_api_cancelled);
     if (end.status.code == net::Code::kDeadlineExceeded) probes_.Hit(Probe::k_api_deadline_exceeded);
     done(end, messages);
@@ -61,6 +64,7 @@ void Workload::SendWrite(const ApiRoute& route, const pb::Command& command, Orac
   histories_.OnSent(token, command);
   const bool as_tool = route.clients.calls_raft_ports();
   Call(route, as_tool ? ToToolCall(token, command) : ToCall(token, command),
+       {ModelRefusalOf(command), NeedsCascadeSwitch(command), HasDeleteFirst(command)},
        [this, node, epoch = histories_.Epoch(node), token, command, as_tool, done = std::move(done)](
            const auto& end, const auto& messages) {
          ApiWriteEnd ended = ToWriteEnd(command, as_tool, end, messages);
@@ -78,6 +82,11 @@ void Workload::EndApiWrite(Branch& branch, Oracle::Token token, const pb::Comman
     verdict_.Broken(kErrorsAreDocumented, "a reply lacks its responses");
   oracle.OnWriteDone(token, end.result, trusted && !end.json);
   if (world_.trace().detailed()) world_.trace().Describe(DescribeResponse(end.result));
+  if (end.result.reply.detail().contains(kCascadesAreOff)) {
+    probes_.Hit(Probe::k_cascade_refused_by_switch);
+    // A refusal leaves no entry, so nothing tells which of several clusters has refused.
+    if (histories_.all().size() == 1) oracle.OnRefusedBySwitch(token);
+  }
   if (trusted && end.json) {
     oracle.OnReplyText(token, *end.json, [&](const pb::AppliedState& reply) {
       if (reply.kv().has_prev() && reply.kv().result().seq() == reply.kv().prev().seq())
@@ -94,7 +103,7 @@ void Workload::SendRead(const ApiRoute& route, const ReadPlan& plan, Oracle::Tok
   ApiCall call = ToCall(token, plan);
   if (route.clients.calls_raft_ports()) call = ToToolCall(std::move(call));
   const bool is_text = call.method == "Forward";
-  Call(route, std::move(call),
+  Call(route, std::move(call), {},
        [this, token, plan, is_text, done = std::move(done)](const auto& end, const auto& messages) {
          const bool is_whole = end.status.ok() && FinishApiRead(token, plan, is_text, messages);
          if (!end.status.ok()) probes_.Hit(messages.empty() ? Probe::k_read_refused : Probe::k_stream_broken);

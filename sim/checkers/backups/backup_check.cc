@@ -60,6 +60,9 @@ void CheckBackupRecords(const DiskImage& image, History& history, Verdict& verdi
     }
   }
   if (at != expected.end()) verdict.Broken(kBackupIsHistory, at->first + " is missing");
+  if (ModelStateOf(image.state).features != history.FeaturesAt(EndOf(applied))) {
+    verdict.Broken(kBackupIsHistory, "the features differ");
+  }
 }
 
 }  // namespace

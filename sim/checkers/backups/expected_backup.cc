@@ -137,9 +137,13 @@ void ExpectedBackup::AddState(const sm::Reader& state, const History& history) {
   if (applied) lines_.push_back({StateLine("StateMachineMeta", "LastApplied", {{"LogId", ExpectedJson(applied)}})});
   lines_.push_back(
       {StateLine("StateMachineMeta", "LastMembership", StoredMembershipJson(sm::ReadLastMembership(state)))});
+  const LogIndex applied_end = EndOf(applied);
+  if (const auto& features = history.FeaturesAt(applied_end); !features.empty()) {
+    lines_.push_back({StateLine("StateMachineMeta", "Features", {{"Features", features}})});
+  }
   for (const auto& [id, node] : sm::ReadNodes(state))
     lines_.push_back({StateLine("Nodes", id.value(), ExpectedJson(node))});
-  const auto records = history.ListAt("", applied ? applied->index.Next() : LogIndex(0));
+  const auto records = history.ListAt("", applied_end);
   std::map<std::pair<std::uint64_t, std::uint64_t>, std::string> expiries;
   for (const auto& [key, record] : records) {
     if (record.meta().has_expire_at()) expiries[{sm::ExpireMillis(record.meta().expire_at()), record.seq()}] = key;

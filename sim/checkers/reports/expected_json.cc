@@ -7,13 +7,22 @@ namespace {
 
 OrderedJson BytesJson(const std::string& bytes) { return std::vector<std::uint8_t>(bytes.begin(), bytes.end()); }
 
+// Appends the cascade ids of `meta` to its `times`. An id that is not set is left out.
+OrderedJson WithCascadeIds(OrderedJson times, const meta::KVMeta& meta) {
+  if (meta.has_cascade_id()) times["cascade_id"] = meta.cascade_id();
+  if (meta.has_owner_cascade_id()) times["owner_cascade_id"] = meta.owner_cascade_id();
+  return times;
+}
+
 // Encodes `record` with the fields of its protobuf message, which is the form that the reply to a transaction uses.
 OrderedJson MessageOrNull(bool is_set, const meta::SeqV& record) {
   if (!is_set) return nullptr;
   const meta::KVMeta& meta = record.meta();
   const OrderedJson times = {{"expire_at", NullUnless(meta.has_expire_at(), meta.expire_at())},
                              {"proposed_at_ms", NullUnless(meta.has_proposed_at_ms(), meta.proposed_at_ms())}};
-  return {{"seq", record.seq()}, {"data", BytesJson(record.data())}, {"meta", NullUnless(record.has_meta(), times)}};
+  return {{"seq", record.seq()},
+          {"data", BytesJson(record.data())},
+          {"meta", NullUnless(record.has_meta(), WithCascadeIds(times, meta))}};
 }
 
 OrderedJson ResponseJson(const meta::TxnOpResponse& response) {
@@ -72,7 +81,9 @@ OrderedJson ExpectedJson(const meta::SeqV& record) {
   OrderedJson times = OrderedJson::object();
   if (record.meta().has_expire_at()) times["expire_at"] = record.meta().expire_at();
   if (record.meta().has_proposed_at_ms()) times["proposed_at_ms"] = record.meta().proposed_at_ms();
-  return {{"seq", record.seq()}, {"meta", NullUnless(record.has_meta(), times)}, {"data", BytesJson(record.data())}};
+  return {{"seq", record.seq()},
+          {"meta", NullUnless(record.has_meta(), WithCascadeIds(times, record.meta()))},
+          {"data", BytesJson(record.data())}};
 }
 
 OrderedJson ExpectedJson(const pb::EncodedKvTxnReply& reply) {

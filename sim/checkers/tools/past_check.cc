@@ -179,6 +179,9 @@ void PastCheck::Restore(ctl::SourceOptions source, LogIndex index) {
   if (!std::ranges::equal(ModelStateOf(image->state).records, history_.ListAt("", index.Next()), is_same)) {
     verdict_.Broken(kReplayIsHistory, "the records after entry " + std::to_string(index.value()) + " differ");
   }
+  if (ModelStateOf(image->state).features != history_.FeaturesAt(index.Next())) {
+    verdict_.Broken(kReplayIsHistory, "the features after entry " + std::to_string(index.value()) + " differ");
+  }
   if (!history_.issued_seqs().AreClearOf(ModelStateOf(image->state).last_seq) ||
       !sm::ReadImport(sm::MapReader(image->state)).is_seq_raise_due()) {
     verdict_.Broken(kReplayIsHistory, "the restored cluster would use a seq again");

@@ -41,6 +41,8 @@ void CheckRestored(const DiskImage& restored, const DiskImage& backup, const std
   };
   if (!std::ranges::equal(found.records, model.state().records, is_record)) {
     verdict.Broken(kRestoreKeepsState, "the records differ");
+  } else if (found.features != model.state().features) {
+    verdict.Broken(kRestoreKeepsState, "the features differ");
   } else if (found.last_seq != model.state().last_seq + seq_bump) {
     verdict.Broken(kRestoreKeepsState, "the seq is " + std::to_string(found.last_seq));
   } else if (sm::ReadImport(sm::MapReader(restored.state)).is_seq_raise_due() != (seq_bump == 0)) {

@@ -5,8 +5,10 @@
 #include "common/check.h"
 #include "common/prng.h"
 #include "node/wire.h"
+#include "sim/checkers/invariants/cascade_rules.h"
 #include "sim/checkers/request_check.h"
 #include "sim/checkers/rows_check.h"
+#include "sim/model/admission.h"
 #include "sim/model/stored_form.h"
 #include "sm/bulk/change_log.h"
 #include "sm/row_codec.h"
@@ -30,6 +32,10 @@ bool SameChanges(const std::vector<ModelChange>& expected, const std::vector<sm:
                     });
 }
 
+std::vector<sm::Change> AllChangesOf(const sm::Applied& applied) {
+  return applied.bulk_changes ? sm::ChangeCursor(applied.bulk_changes, "", std::nullopt).Next({}) : applied.changes;
+}
+
 // The entry's time still makes records expire.
 Entry WithoutFormerMembers(const Entry& entry) {
   if (entry.kind != EntryKind::kNormal) return Entry::Blank(entry.id);
@@ -41,11 +47,20 @@ Entry WithoutFormerMembers(const Entry& entry) {
 
 }  // namespace
 
+std::vector<ModelChange> ModelChangesOf(const sm::Applied& applied) {
+  const auto decoded = [](const sm::SharedRecord& record) {
+    return record ? std::optional(record->Decode()) : std::nullopt;
+  };
+  std::vector<ModelChange> changes;
+  for (const sm::Change& change : AllChangesOf(applied)) {
+    changes.push_back({change.key, decoded(change.before), decoded(change.after)});
+  }
+  return changes;
+}
+
 std::uint64_t ChangesHash(const sm::Applied& applied) {
   std::uint64_t hash = 0;
-  const auto in_bulk = applied.bulk_changes ? sm::ChangeCursor(applied.bulk_changes, "", std::nullopt).Next({})
-                                            : std::vector<sm::Change>();
-  for (const sm::Change& change : applied.bulk_changes ? in_bulk : applied.changes) {
+  for (const sm::Change& change : AllChangesOf(applied)) {
     hash = HashOf(change.after, HashOf(change.before, Hash64(change.key, hash)));
   }
   return hash;
@@ -76,6 +91,7 @@ void History::StartFrom(const sm::PersistentMap& rows, const std::optional<LogId
     steps_.push_back(std::move(base));
   }
   model_ = Model(ModelStateOf(rows));
+  features_[end()] = model_.state().features;
   for (const auto& [key, record] : model_.state().records) versions_[key].push_back({end(), record});
 }
 
@@ -113,12 +129,14 @@ void History::Execute(const Entry& entry) {
   ModelStep expected;
   Step step;
   step.id = entry.id;
+  pb::Command command;
   if (entry.kind == EntryKind::kNormal) {
     input.command = *entry.payload;
-    const pb::Command command = ModelCommandOf(*entry.payload);
+    command = ModelCommandOf(*entry.payload);
     CheckTime(entry.id, command);
     step.token = token_of_(command);
     step.ttls = TtlsOf(command);
+    step.needs_cascade_switch = NeedsCascadeSwitch(command);
     if (const pb::Command* sent = request_of_ ? request_of_(step) : nullptr) {
       CheckRequest(*sent, command, model_.state(), verdict_);
     }
@@ -126,9 +144,12 @@ void History::Execute(const Entry& entry) {
     expected = model_.Apply(command);
     seqs_.OnApplied(entry.id, command, seq_before, model_.state().last_seq);
   }
+  const Seq replica_seq = replica_.last_seq();
   const auto applied = replica_.Apply({&input, 1});
   CHECK(applied && applied->size() == 1);
   CompareWithModel(entry.id, expected, applied->front());
+  // The replica's changes equal the model's, or the run has failed.
+  CheckSeqsTaken(command, expected.changes, replica_seq.value(), replica_.last_seq().value(), entry.id, verdict_);
   if (entry.id.index.value() % kEntriesPerRowsCheck == 0) {
     CheckRowsAgree(rows_, "after " + ToString(entry.id), verdict_);
     CheckRowsHold(rows_, model_, "after " + ToString(entry.id), verdict_);
@@ -146,6 +167,7 @@ void History::Execute(const Entry& entry) {
   step.changes = std::move(expected.changes);
   steps_.push_back(std::move(step));
   for (const ModelChange& change : steps_.back().changes) versions_[change.key].push_back({end(), change.after});
+  if (command.has_set_feature()) features_[end()] = model_.state().features;
   if (listener_) listener_(steps_.back());
 }
 
@@ -172,6 +194,10 @@ void History::CompareWithModel(const LogId& id, const ModelStep& expected, const
   for (const auto& change : expected.changes)
     detail += " " + change.key + ": " + RecordText(change.before) + " -> " + RecordText(change.after);
   verdict_.Broken(kModelAgrees, detail);
+}
+
+const std::set<std::string>& History::FeaturesAt(LogIndex end) const {
+  return std::prev(features_.upper_bound(end))->second;
 }
 
 std::map<NodeId, meta::Node> History::Nodes() const {

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -44,8 +45,9 @@ class History : public WatchReference {
     std::uint64_t row_sum = 0;  // over all rows of the state after this entry
     std::size_t writes = 0;     // changes besides records that expired
     std::vector<ModelChange> changes;
-    std::vector<std::uint64_t> ttls;   // those of its command; see TtlsOf
-    bool is_forgotten_repeat = false;  // as in ModelStep
+    std::vector<std::uint64_t> ttls;    // those of its command; see TtlsOf
+    bool is_forgotten_repeat = false;   // as in ModelStep
+    bool needs_cascade_switch = false;  // Its command has a cascade operation.
   };
   // The record a key had after `end` entries, for the entries that changed it.
   struct Version {
@@ -92,6 +94,8 @@ class History : public WatchReference {
   [[nodiscard]] std::vector<std::pair<std::string, meta::SeqV>> RecordsAt(LogIndex end) const override {
     return ListAt("", end);
   }
+  // Returns the features that are on after `end` entries.
+  [[nodiscard]] const std::set<std::string>& FeaturesAt(LogIndex end) const;
   // The node table after all applied entries.
   [[nodiscard]] std::map<NodeId, meta::Node> Nodes() const;
   [[nodiscard]] const IssuedSeqs& issued_seqs() const { return seqs_.issued(); }
@@ -118,6 +122,8 @@ class History : public WatchReference {
   LogIndex import_point_;
   std::vector<Step> steps_;
   std::map<std::string, std::vector<Version>> versions_;
+  // The features from this many entries on.
+  std::map<LogIndex, std::set<std::string>> features_ = {{LogIndex(0), {}}};
   Model model_;
   SeqReuse seqs_{verdict_};
   sm::MemStore rows_;
@@ -126,6 +132,9 @@ class History : public WatchReference {
   std::uint64_t log_time_ = 0;
   std::uint64_t expired_count_ = 0;
 };
+
+// Returns all changes of an entry, also of a bulk entry, in the model's form.
+[[nodiscard]] std::vector<ModelChange> ModelChangesOf(const sm::Applied& applied);
 
 // A hash over all changes, in order.
 [[nodiscard]] std::uint64_t ChangesHash(const sm::Applied& applied);

@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "sim/checkers/reports/expected_json.h"
+#include "sim/model/cascades.h"
 
 namespace metasrv::sim {
 namespace {
@@ -69,7 +70,24 @@ void Oracle::OnEntry(Token token, LogIndex index) {
                                         " although it began when " + std::to_string(operation.floor.value()) +
                                         " entries were seen to be finished");
   }
+  if (history_.At(index).needs_cascade_switch && !MayHaveMetSwitch(token, index, true)) {
+    verdict_.Broken(kSwitchIsCurrent, OpName(token) + " is at index " + std::to_string(index.value()));
+  }
   if (operation.first != 0) OnNamedEntry(token, index);
+}
+
+bool Oracle::MayHaveMetSwitch(Token token, LogIndex end, bool is_on) {
+  // The features before the state that the history began with are not known.
+  if (history_.IsImported(At(token).visible_end)) return true;
+  for (LogIndex at = std::min(At(token).visible_end, end); at <= end; at = at.Next()) {
+    if (history_.FeaturesAt(at).contains(std::string(kCascadeSwitch)) == is_on) return true;
+  }
+  return false;
+}
+
+void Oracle::OnRefusedBySwitch(Token token) {
+  if (MayHaveMetSwitch(token, history_.end(), false)) return;
+  verdict_.Broken(kSwitchIsCurrent, OpName(token) + " is refused although the switch is on");
 }
 
 void Oracle::OnNamedEntry(Token token, LogIndex index) {

@@ -47,6 +47,12 @@ inline constexpr Property kNamedOnce = {
     "Of all entries with one request id only the first changes anything, and all answer what it answers.",
     "docs/decisions/0020"};
 
+inline constexpr Property kSwitchIsCurrent = {
+    "the cascade switch is as current as a read",
+    "A cascade operation is admitted only if the switch was on at some moment of its call, and refused for the switch "
+    "only if it was off at one.",
+    "kv-semantics.md §9"};
+
 // What a client saw in one read.
 struct ReadSeen {
   LogIndex applied_end;
@@ -89,6 +95,8 @@ class Oracle {
   void OnEntry(Token token, LogIndex index);
   // `trusted`: the answer is the history's; otherwise only its place in the history is judged.
   void OnWriteDone(Token token, const node::Outcome& result, bool trusted = true);
+  // The write was refused because cascades are switched off.
+  void OnRefusedBySwitch(Token token);
   // An acknowledged write was answered with this JSON. `text_of` tells what that of an entry's reply is.
   void OnReplyText(Token token, const std::string& json,
                    const std::function<std::string(const pb::AppliedState& reply)>& text_of);
@@ -135,6 +143,8 @@ class Oracle {
   Operation& At(Token token) { return operations_[token - 1]; }
   // Ends the operation, once.
   bool Finish(Token token, State state);
+  // Returns whether the cascade switch may have been as `is_on` says between the call of `token` and `end` entries.
+  [[nodiscard]] bool MayHaveMetSwitch(Token token, LogIndex end, bool is_on);
   void OnNamedEntry(Token token, LogIndex index);
   void OnAcked(Token token, const node::Outcome& result, bool trusted);
   void CheckGets(Token token, const ReadSeen& seen);

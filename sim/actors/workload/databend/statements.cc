@@ -15,7 +15,7 @@ constexpr std::uint64_t kStatementsPerRestart = 8;
 // Databend writes only with `Transaction` and `KvTransaction`, and uses no operation that needs a feature.
 RunOptions WithDatabendWrites(RunOptions options) {
   options.weight_put = options.weight_delete = options.weight_cas = options.weight_ttl = 0;
-  options.weight_delete_prefix = options.weight_export = options.mass_keys = 0;
+  options.weight_delete_prefix = options.weight_cascade = options.weight_export = options.mass_keys = 0;
   ++options.weight_txn;
   ++options.weight_kv_txn;
   return options;
