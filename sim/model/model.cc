@@ -107,6 +107,7 @@ ModelStep Model::Apply(const pb::Command& command) {
   time_ms_ = command.time_ms();
   log_time_ms_ = std::max(log_time_ms_, time_ms_);
   if (time_ms_ != 0) Sweep();
+  step_.swept = step_.changes.size();
   const std::string& request_id = command.request_id();
   if (const Known* known = FindKnown(request_id)) {
     step_.reply = known->reply;

@@ -26,6 +26,7 @@ struct ModelChange {
 struct ModelStep {
   pb::AppliedState reply;
   std::vector<ModelChange> changes;
+  std::size_t swept = 0;             // The first so many changes are those of expiries, with their cascades.
   bool is_forgotten_repeat = false;  // an earlier command had its request id, which is not known any more
 };
 

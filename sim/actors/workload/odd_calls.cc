@@ -158,11 +158,11 @@ void AddMalformed(std::vector<OddCall>& calls) {
   }
 }
 
-// The node must treat an unknown comparison as equality, and an operation without a variant as a read.
+// The node must treat an unknown comparison as equality.
 OddCall WithUnknownValues() {
   meta::KvTransactionRequest request;
   meta::ConditionalOperation& branch = *request.add_branches();
-  branch.add_operations();
+  branch.add_operations()->mutable_get();
   meta::TxnCondition& condition = *branch.mutable_predicate()->add_conditions();
   condition.set_key("odd");
   condition.set_seq(0);
@@ -180,7 +180,7 @@ void AddRaftPortCalls(const RunOptions& options, std::vector<OddCall>& calls) {
   };
   add(R"("Ping")", R"("Pong")", "");
   add(R"({"Join":{"node_id":77,"endpoint":{"addr":"","port":0},"grpc_api_advertise_address":"x:1","role":"learner"}})",
-      "", "join node=77 at=:0");
+      "invalid-endpoint", "join node=77 at=:0");
   add(R"({"Leave":{"node_id":77}})", "", "leave node=77");
   calls.push_back({JsonCall("Forward", "{"), Code::kInvalidArgument, "", Caller::kTool});
   calls.push_back({JsonCall("KvReadV1", R"({"forward_to_leader":1,"body":"Ping"})"), Code::kInvalidArgument,

@@ -163,7 +163,7 @@ void History::Execute(const Entry& entry) {
     return change.before && !change.after && ModelExpiryMillis(*change.before) < log_time_;
   }));
   expired_count_ += expired;
-  step.writes = expected.changes.size() - expired;
+  step.writes = expected.changes.size() - expected.swept;
   step.changes = std::move(expected.changes);
   steps_.push_back(std::move(step));
   for (const ModelChange& change : steps_.back().changes) versions_[change.key].push_back({end(), change.after});

@@ -43,7 +43,7 @@ class History : public WatchReference {
     pb::AppliedState reply;
     std::uint64_t changes_hash = 0;
     std::uint64_t row_sum = 0;  // over all rows of the state after this entry
-    std::size_t writes = 0;     // changes besides records that expired
+    std::size_t writes = 0;     // changes besides those of the sweep
     std::vector<ModelChange> changes;
     std::vector<std::uint64_t> ttls;    // those of its command; see TtlsOf
     bool is_forgotten_repeat = false;   // as in ModelStep
