@@ -6,6 +6,7 @@
 
 #include "node/knobs.h"
 #include "sim/actors/drill/drill.h"
+#include "sim/checkers/truth/histories.h"
 
 namespace metasrv::sim {
 namespace {
@@ -85,8 +86,12 @@ bool Drill::ExpectWithin(Duration limit, const std::function<Duration()>& time, 
   return Expect(best <= limit, what + " takes " + std::to_string(best.millis()) + " ms");
 }
 
-// A read must not wait for a large entry that writes none of its keys (decision 0049).
+// A read must not wait for a large entry that writes none of its keys (decision 0049). While the state has an owner, no
+// follower knows those keys, so there the read must follow the entry at once.
 void Drill::ReadDuringApply(NodeId leader, NodeId machine) {
+  const auto& records = truth_.histories().main().replicas.history().model().state().records;
+  const auto is_owner = [](const auto& item) { return item.second.meta().has_cascade_id(); };
+  const bool must_wait = machine != leader && std::ranges::any_of(records, is_owner);
   const LogIndex index = cluster_.Find(leader)->raft().log().end();
   cluster_.DelayNextApply(machine, kLongApply);
   static_cast<void>(BeginWrite(leader, LargeCommand()));
@@ -97,6 +102,9 @@ void Drill::ReadDuringApply(NodeId leader, NodeId machine) {
     if (*early == false) early = BeginRead(machine);
     return *early == true;
   };
+  const auto is_applied = [&] { return cluster_.ReadableEnd(machine) > index; };
+  const std::string stuck = Name(machine) + " does not apply a large entry";
+  if (must_wait && !await_(is_applied, kLongApply * 2, stuck)) return;
   if (!await_(is_served, kLongApply / 2, "a read at " + Name(machine) + " waits for a large entry")) return;
   // A watch begins with a read of the whole state. On a follower that read waits for the large entry, but for no later
   // one.
@@ -105,8 +113,7 @@ void Drill::ReadDuringApply(NodeId leader, NodeId machine) {
   const auto is_answered = [&] { return *has_begun; };
   if (machine == leader && !await_(is_answered, kMessageLatencyMax * 2, "a read at the leader waits for an entry"))
     return;
-  const auto is_applied = [&] { return cluster_.ReadableEnd(machine) > index; };
-  if (!await_(is_applied, kLongApply * 2, Name(machine) + " does not apply a large entry")) return;
+  if (!await_(is_applied, kLongApply * 2, stuck)) return;
   await_(is_answered, kMessageLatencyMax * 2, "a read at " + Name(machine) + " waits for no entry");
 }
 
