@@ -101,6 +101,22 @@ TEST_F(Tally, TellsLiveTablesFromDroppedOnesAndCopiedFiles) {
   EXPECT_EQ(sizes.tenants.front().total().records, 20U);
 }
 
+TEST_F(Tally, CountsALinkForTheTenantAndTheDatabaseOfItsTarget) {
+  AddDatabase(1, "sales", true);
+  AddTable(1, 10, "orders", true, 10);
+  const Sizes before = tally_.Result();
+  for (const char* target : {"__fd_table_by_id/10", "__fd_table/1/orders", "__fd_roles/t/dev", "app/a"})
+    tally_.Add(std::string("__fd_cascade/2/") + target, "");
+  const Sizes sizes = tally_.Result();
+  std::vector<std::string> links;
+  for (const SizeRow& row : sizes.prefixes) {
+    if (row.name == "__fd_cascade/") links.push_back(row.tenant + " " + std::to_string(row.total().records));
+  }
+  EXPECT_THAT(links, ::testing::ElementsAre("t 3", " 1"));
+  EXPECT_EQ(sizes.databases.front().total().records, before.databases.front().total().records + 2);
+  EXPECT_EQ(sizes.tables.front().total().records, before.tables.front().total().records);
+}
+
 TEST_F(Tally, KeepsABoundedNumberOfTheClientsOwnPrefixes) {
   for (int i = 0; i < 5000; ++i) tally_.Add(std::to_string(i) + "/a", "");
   const Sizes sizes = tally_.Result();

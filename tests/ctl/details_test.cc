@@ -44,8 +44,10 @@ meta::SeqV Record(const std::string& data) {
 }
 
 std::string Changes(const std::string& key, const std::string& before, const std::string& after) {
+  const auto fields = ChangedFields(key, before, after);
+  if (!fields) return "undecodable";
   std::string text;
-  for (const auto& [name, old, now] : ChangedFields(key, before, after))
+  for (const auto& [name, old, now] : *fields)
     text += name + ": " + old.value_or("-") + " > " + now.value_or("-") + "; ";
   return text;
 }
@@ -74,8 +76,75 @@ TEST(Details, ShowThatASecretHasChangedButNotTheSecret) {
 
 TEST(Details, ShowOnlyTheSizeOfAnUnknownField) {
   EXPECT_THAT(DetailedValueText("__fd_stages/t/s", Versioned(Bytes(3, Bytes(1, Bytes(77, "x"))))),
-              HasSubstr("stage_params: <6 bytes>"));
-  EXPECT_EQ(Changes("__fd_stages/t/s", "\xff", Versioned("")), "");
+              HasSubstr("stage_params: <6 bytes> (not decoded)"));
+  EXPECT_EQ(Changes("__fd_stages/t/s", "\xff", Versioned("")), "undecodable");
+  EXPECT_THAT(DetailedValueText("__fd_udfs/t/f", Versioned(Bytes(77, "x"))), HasSubstr("definition: (not decoded)"));
+}
+
+TEST(Details, NameAChangeOfAPartThatIsNotShown) {
+  const std::string key = "__fd_table_by_id/1";
+  EXPECT_EQ(Changes(key, Table("", ""), Table("", Bytes(41, "secret"))), "field 41: - > (not decoded); ");
+  EXPECT_THAT(Changes(key, Table(ColumnOf("a", Bytes(98, "")), ""), Table(ColumnOf("a", Bytes(99, "")), "")),
+              HasSubstr("schema.a: <3 bytes> > <3 bytes> (differs in a part that is not shown)"));
+  EXPECT_EQ(Changes(key, Table(ColumnOf("a", Bytes(34, "")), ""), Table("\xff", "")),
+            "schema: (a String) > <1 bytes> (not decoded); ");
+}
+
+TEST(Details, IgnoreTheVersionOfTheWriter) {
+  const std::string by_195 = "\xa0\x06\xc3\x01\xa8\x06\x18";
+  EXPECT_EQ(Changes("__fd_table_by_id/1", Table(Versioned(""), Bytes(23, Versioned("")) + Bytes(41, Versioned(""))),
+                    Table(by_195, Bytes(23, by_195) + Bytes(41, by_195))),
+            "");
+}
+
+TEST(Details, ReadValuesThatNeedAReaderOfUpToVersion195) {
+  EXPECT_EQ(WhyUndecodable("__fd_table_by_id/1", Table("", "") + "\xa8\x06\xc3\x01"), std::nullopt);
+  EXPECT_THAT(WhyUndecodable("__fd_table_by_id/1", Table("", "") + "\xa8\x06\xc4\x01").value(), HasSubstr("196"));
+  EXPECT_THAT(DetailedValueText("__fd_database_id_to_name/1", "\xff"), HasSubstr("decode-error"));
+}
+
+TEST(Details, ShowEveryGrantOrSayThatItIsNotDecoded) {
+  const auto role = [](const std::string& grants) {
+    return DetailedValueText("__fd_roles/t/r", Versioned(Bytes(2, grants)));
+  };
+  const auto grant_on = [](const std::string& object) {
+    return Versioned(Bytes(1, Versioned(Bytes(1, Versioned(object)) + "\x10\x01")));
+  };
+  EXPECT_THAT(role(grant_on(Bytes(14, "payments"))), HasSubstr(R"(entries: [Integration("payments"): 0b1])"));
+  EXPECT_THAT(role(grant_on(Bytes(15, "x"))),
+              HasSubstr(R"(not_decoded: ["a grant: its object is of the unknown kind 15"])"));
+  EXPECT_THAT(role(Versioned("") + "\xa8\x06\xc4\x01"), HasSubstr("all grants: it needs a reader of version 196"));
+  EXPECT_THAT(role(""), Not(HasSubstr("not_decoded")));
+}
+
+TEST(Details, ShowSharesClonesNetworkRulesAndIntegrations) {
+  const std::string time = "2026-01-01 00:00:00 UTC";
+  const std::string share = Bytes(3, time) + Bytes(6, "\x08\x01") + Bytes(7, "\x08\x02" + Bytes(2, Bytes(1, time)));
+  EXPECT_THAT(DetailedValueText("__fd_data_share_by_id/7", Versioned(share)),
+              HasSubstr("database: Some(SharedDatabase { id: 1, shared_on: None }), "
+                        "tables: {2: SharedTable { shared_on: Some(2026-01-01T00:00:00Z) }}"));
+  EXPECT_EQ(DetailedValueText("__fd_provider_table_share_ref/2/7", Versioned("")), "EmptyProto");
+  EXPECT_EQ(DetailedValueText("__fd_table_clone_by_group/2/3", Versioned("\x08\x2a")),
+            "TableCloneBinding { source_table_id: 42 }");
+  EXPECT_EQ(DetailedValueText("__fd_network_rule/t/n", Versioned(Bytes(1, "n") + Bytes(2, "a:1"))),
+            R"(NetworkRule { name: "n", value_list: ["a:1"] })");
+  EXPECT_EQ(DetailedValueText("__fd_external_access_integration/t/i", Versioned(Bytes(2, "n") + "\x18\x01")),
+            R"(ExternalAccessIntegration { name: "", allowed_network_rules: ["n"], enabled: true })");
+}
+
+TEST(DatabendRules, SharesClonesAndIntegrationsNeedWhatTheyName) {
+  using Keys = std::vector<std::string>;
+  const auto needed = [](const char* key, const std::string& fields) {
+    const meta::SeqV record = Record(Versioned(fields));
+    return NeededKeys(key, &record);
+  };
+  EXPECT_EQ(needed("__fd_provider_table_share_ref/2/7", ""), (Keys{"__fd_table_by_id/2", "__fd_data_share_by_id/7"}));
+  EXPECT_EQ(needed("__fd_data_share_by_id/7", Bytes(6, "\x08\x01") + Bytes(7, "\x08\x02")),
+            (Keys{"__fd_database_by_id/1", "__fd_table_by_id/2"}));
+  EXPECT_EQ(needed("__fd_table_clone_by_group/1/3", "\x08\x02"), (Keys{"__fd_table_by_id/3", "__fd_table_by_id/2"}));
+  EXPECT_EQ(needed("__fd_external_access_integration/t/i", Bytes(2, "n")), Keys{"__fd_network_rule/t/n"});
+  EXPECT_EQ(needed("__fd_roles/t/r", Bytes(2, Versioned(Bytes(1, Versioned(Bytes(1, Versioned(Bytes(14, "i")))))))),
+            Keys{"__fd_external_access_integration/t/i"});
 }
 
 TEST(DatabendRules, ADeletedCounterIsRevertibleButALiveOneIsNot) {

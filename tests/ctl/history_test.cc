@@ -11,154 +11,17 @@
 #include <string>
 #include <vector>
 
-#include "backup/file/export/exporter.h"
-#include "ctl/cli/run.h"
-#include "ctl/history/undo_plan.h"
-#include "io/files.h"
-#include "sim/model/model.h"
+#include "sm/cascade_keys.h"
 #include "sm/operation_traits.h"
 #include "sm/operations.h"
-#include "tests/archive/recording.h"
+#include "tests/ctl/recorded_history.h"
 #include "tests/ctl/stored_message.h"
-#include "tests/ctl/tool_backends.h"
-#include "tests/sm/random_commands.h"
-#include "tests/sm/scanner.h"
 
-namespace metasrv::ctl {
+namespace metasrv::ctl::history_testing {
 namespace {
 
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
-using Arguments = std::vector<std::string>;
-using Lines = std::vector<nlohmann::json>;
-using Records = std::map<std::string, meta::SeqV>;
-
-std::size_t Between(std::size_t low, std::size_t high) {
-  return *rc::gen::resize(100, rc::gen::inRange(low, high + 1));
-}
-
-// A cluster's history, applied to both the state machine and the reference model. It also runs databend-metactl on a
-// backup or archive of that history.
-class RecordedHistory {
- public:
-  struct Step {
-    sim::Model model;
-    std::vector<sim::ModelChange> changes = {};
-    std::uint64_t time_ms = 0;
-    pb::Command command = {};
-  };
-
-  RecordedHistory() {
-    tool_.backends.open_store = [this](const std::string&, io::ObjectAccess) { return archive_.objects.Connect(); };
-  }
-
-  void Add(const pb::Command& command) {
-    recording_.Add(command);
-    Step step{steps_.back().model, {}, command.time_ms(), command};
-    step.changes = step.model.Apply(command).changes;
-    steps_.push_back(std::move(step));
-  }
-
-  void AddAnyCommands() {
-    std::uint64_t time_ms = testing::kT0 - 50;
-    for (std::size_t count = Between(1, 25); count > 0; --count) {
-      pb::Command command = *testing::AnyCommand();
-      command.set_time_ms(time_ms += Between(0, 2) * 8);
-      Add(command);
-    }
-  }
-
-  void WriteAnySource() {
-    if (Between(0, 2) == 0) {
-      WriteBackup(0, Between(1, last()));
-    } else {
-      WriteAnyArchive();
-    }
-  }
-
-  void WriteAnyArchive() {
-    recording_.WriteFull(archive_, 1);
-    for (std::size_t count = Between(0, 2); count > 0; --count) recording_.WriteFull(archive_, Between(1, last()));
-    for (std::size_t end = 1; end < last();) {
-      const std::size_t first = std::exchange(end, Between(end + 1, last())) + 1;
-      recording_.WriteLog(archive_, first, end);
-    }
-    source_.url = "memory://";
-  }
-
-  void WriteWholeArchive(std::initializer_list<std::size_t> later_fulls = {}) {
-    recording_.WriteFull(archive_, 1);
-    for (const std::size_t index : later_fulls) recording_.WriteFull(archive_, index);
-    recording_.WriteLog(archive_, 2, last());
-    source_.url = "memory://";
-  }
-
-  void WriteBackup(std::size_t first_entry, std::size_t state) {
-    std::vector<Entry> entries;
-    for (std::size_t index = first_entry; index <= last(); ++index)
-      entries.push_back(recording_.entries()[index].entry);
-    const auto purged = first_entry == 0 ? std::nullopt : std::optional(recording_.entries()[first_entry - 1].entry.id);
-    backup::Exporter exporter({NodeId(1), std::nullopt, entries.back().id, purged,
-                               std::make_unique<io::VectorCursor>(entries), recording_.StateAt(state).NewSnapshot()});
-    std::string text;
-    for (std::string line; exporter.Next(&line);) text += line + "\n";
-    source_.url = "/backup";
-    CHECK(io::ReplaceFile(tool_.files, source_.url, text).has_value());
-  }
-
-  // Runs the tool and returns its JSON output lines. Returns nullopt if it fails; errors() then has the message.
-  std::optional<Lines> Run(Arguments arguments) {
-    arguments.insert(arguments.end(), {source_.url == "/backup" ? "--db" : "--archive", source_.url, "--temp-dir", "/",
-                                       "--output", "json", "--show-secrets"});
-    std::stringstream out;
-    if (ctl::Run(std::move(arguments), {}, tool_.backends, TerminalTo(out)) != 0) return std::nullopt;
-    Lines lines;
-    for (std::string line; std::getline(out, line);) lines.push_back(nlohmann::json::parse(line));
-    return lines;
-  }
-
-  std::expected<UndoPlan, std::string> PlanUndo(const std::string& entries, const UndoFilter& filter = {},
-                                                const UndoPlan::Limits& limits = {}) {
-    const Terminal terminal = TerminalTo(err_);
-    const auto timeline = Timeline::Open({source_, tool_.backends, terminal, "/"}).value();
-    const UndoSelection selection = UndoSelection::Of({.entries = entries, .filter = filter}, terminal).value();
-    RETURN_IF_ERROR(timeline->Select(selection.last));
-    return UndoPlan::Make(*timeline, selection, limits);
-  }
-
-  // Returns a random point in command-line syntax (a log index or a time), and the model's records at that point.
-  [[nodiscard]] std::pair<std::string, Records> AnyPoint() const {
-    std::size_t index = Between(2, last());
-    if (Between(0, 1) == 0) return {std::to_string(index), RecordsAt(index, steps_[index].time_ms)};
-    const std::uint64_t time_ms = steps_[index].time_ms + Between(0, 20);
-    while (index < last() && steps_[index + 1].time_ms <= time_ms) ++index;
-    const std::string fraction = std::to_string(1000 + time_ms % 1000).substr(1);
-    return {"@" + std::to_string(time_ms / 1000) + "." + fraction, RecordsAt(index, time_ms)};
-  }
-
-  [[nodiscard]] Records RecordsAt(std::size_t index, std::uint64_t now_ms) const {
-    Records records;
-    for (const meta::StreamItem& item : steps_[index].model.List("", now_ms)) records[item.key()] = item.value();
-    return records;
-  }
-
-  [[nodiscard]] std::size_t last() const { return steps_.size() - 1; }
-  [[nodiscard]] const Step& step(std::size_t index) const { return steps_[index]; }
-  [[nodiscard]] std::string errors() const { return err_.str(); }
-
- private:
-  Terminal TerminalTo(std::ostream& out) {
-    return {tool_.files, tool_.workers, tool_.clock, client::ReadSystemMemory(), in_, out, err_};
-  }
-
-  ToolBackends tool_;
-  archive::Recording recording_;
-  archive::TestArchive archive_;
-  std::vector<Step> steps_{2};  // by log index
-  SourceOptions source_;
-  std::istringstream in_;
-  std::ostringstream err_;
-};
 
 std::optional<meta::SeqV> Find(const Records& records, const std::string& key) {
   return records.contains(key) ? std::optional(records.at(key)) : std::nullopt;
@@ -183,6 +46,10 @@ std::vector<std::string> DescribeRows(const Lines& rows) {
   return texts;
 }
 
+bool IsListed(const std::string& key, const std::string& prefix) {
+  return key.starts_with(prefix) && (!sm::ParseLinkKey(key) || prefix.starts_with("__fd_cascade"));
+}
+
 RC_GTEST_PROP(RandomHistory, GetAtEqualsTheModel, ()) {
   RecordedHistory past;
   past.AddAnyCommands();
@@ -205,7 +72,7 @@ RC_GTEST_PROP(RandomHistory, DiffEqualsTheModel, ()) {
   all.insert(after.begin(), after.end());
   std::vector<std::string> expected;
   for (const auto& [key, record] : all) {
-    if (!key.starts_with(prefix) || sim::SameRecord(Find(before, key), Find(after, key))) continue;
+    if (!IsListed(key, prefix) || sim::SameRecord(Find(before, key), Find(after, key))) continue;
     expected.push_back(key + " " + Describe(Find(before, key)) + " " + Describe(Find(after, key)));
   }
   const auto lines = past.Run({"diff", "--from", from, "--to", to, "--prefix", prefix});
@@ -240,7 +107,7 @@ RC_GTEST_PROP(RandomHistory, HistoryListsTheChangesOfTheModel, ()) {
   std::vector<std::string> expected;
   for (std::size_t index = since; index <= until; ++index) {
     for (const auto& [key, before, after] : past.step(index).changes) {
-      if (!key.starts_with(prefix)) continue;
+      if (!IsListed(key, prefix)) continue;
       expected.push_back(std::to_string(index) + " " + key + " " + Describe(before) + " " + Describe(after));
     }
   }
@@ -262,22 +129,18 @@ Values ValuesAndExpiries(const sim::Model& model, std::uint64_t now_ms) {
 
 // Undoes the entries from `first` to the end of the log, and returns the resulting model state.
 sim::Model UndoToTheEnd(RecordedHistory& past, std::size_t first, std::uint64_t now_ms) {
-  sim::Model live = past.step(past.last()).model;
-  const auto plan = past.PlanUndo(std::to_string(first) + "..", {}, {WallMillis(now_ms)});
-  if (!plan) {
-    CHECK(plan.error().contains("has changed no key"));
-    return live;
-  }
-  pb::Command undo;
-  undo.set_time_ms(now_ms);
-  for (const auto& [key, one] : plan->keys) {
-    const auto record = live.Get(key, now_ms);
-    const KeyUndo::Status status = one.StatusIn(record ? &*record : nullptr, WallMillis(now_ms));
-    CHECK(status == (one.IsRewrite() ? KeyUndo::Status::kReverted : KeyUndo::Status::kPending));
-    one.AddTo(*undo.mutable_transaction(), key, record ? record->seq() : 0);
-  }
-  CHECK(live.Apply(undo).reply.transaction().success());
-  return live;
+  ModelCluster live(past.step(past.last()).model, now_ms);
+  const auto done = past.Undo({.entries = std::to_string(first) + "..", .apply = true}, live);
+  CHECK(done || done.error().contains("has changed no key"));
+  return live.model;
+}
+
+bool HasOwners(const RecordedHistory& past) {
+  return std::ranges::any_of(std::views::iota(std::size_t{0}, past.last() + 1), [&past](std::size_t index) {
+    return std::ranges::any_of(past.step(index).changes, [](const sim::ModelChange& change) {
+      return change.after && change.after->meta().has_cascade_id();
+    });
+  });
 }
 
 bool Increments(const pb::Command& command, const std::string& key) {
@@ -290,6 +153,7 @@ bool Increments(const pb::Command& command, const std::string& key) {
 RC_GTEST_PROP(RandomHistory, UndoOfTheLastEntriesRevivesNoLeaseLowersNoCounterAndRestoresEveryOtherValue, ()) {
   RecordedHistory past;
   past.AddAnyCommands();
+  RC_PRE(!HasOwners(past));  // cascade_history_test.cc has the property for those
   past.WriteAnySource();
   const std::size_t first = Between(2, past.last());
   const std::uint64_t now_ms = past.step(past.last()).time_ms + Between(0, 70);
@@ -509,7 +373,33 @@ TEST_F(NamedTables, HistoryShowsAndSelectsTheNameOfTheMoment) {
               ElementsAre("8 table sales.orders", "9 table sales.orders of tenant acme"));
   EXPECT_THAT(Objects({"history", "--database", "sales", "--tenant", "acme", "--since", "8"}),
               ElementsAre("9 table sales.orders of tenant acme"));
-  EXPECT_THAT(Objects({"history", "--deleted"}), ElementsAre("12 table sales.old"));
+}
+
+TEST_F(NamedTables, AnUpdateThatCannotBeDecodedCountsAsADeletionAndSaysSo) {
+  EXPECT_THAT(Objects({"history", "--deleted"}), ElementsAre("11 table sales.old", "12 table sales.old"));
+  for (const Arguments& arguments : {Arguments{"history", "--deleted"}, {"diff", "--from", "10", "--to", "11"}})
+    EXPECT_THAT(past_.Run(arguments).value().at(0).value("undecoded", ""), HasSubstr("new value cannot be decoded"));
+}
+
+TEST_F(Undoing, AFilterByNameListsWhatAnUndecodableNameLeavesOpen) {
+  Write("", "__fd_table_id_to_name/7", "\x0f?");
+  Write("", "__fd_table_by_id/7", "1");
+  Write("", "__fd_object_owners/t/udf-by-name/f", "\x0f?");
+  past_.WriteWholeArchive();
+  const auto notes = [this](const Arguments& arguments) {
+    Arguments texts;
+    for (const nlohmann::json& row : past_.Run(arguments).value_or(Lines()))
+      texts.push_back(row.value("undecoded", ""));
+    return texts;
+  };
+  const auto blames_name = HasSubstr("because __fd_table_id_to_name/7 cannot be decoded");
+  for (const char* flag : {"--table", "--database", "--tenant"}) {
+    EXPECT_THAT(notes({"history", flag, "sales", "--since", "5"}), ElementsAre(blames_name)) << flag;
+    EXPECT_THAT(notes({"diff", flag, "sales", "--from", "4"}), ElementsAre(blames_name)) << flag;
+  }
+  EXPECT_THAT(notes({"history", "--role", "dev"}), ElementsAre(HasSubstr("udf-by-name/f cannot be decoded")));
+  EXPECT_THAT(notes({"history", "--sql-user", "alice"}), ElementsAre());
+  EXPECT_THAT(past_.PlanUndo("5..5", {.object = {kTableKind, "sales"}}).error(), blames_name);
 }
 
 TEST_F(NamedTables, DiffSelectsByTheNameOnEitherSide) {
@@ -727,4 +617,4 @@ TEST(PurgedBackup, HasRequestsBeforeItsStateAndChangesAfterIt) {
 }
 
 }  // namespace
-}  // namespace metasrv::ctl
+}  // namespace metasrv::ctl::history_testing

@@ -252,6 +252,55 @@ TEST(TenantFilter, SharesClonesAndNetworkRulesGoWithTheirTenant) {
   EXPECT_EQ(outcome.kept, "1 2 3 4 5 6 7 8 9 10");
 }
 
+TEST(TenantFilter, ATableOfAShareGoesWithTheShareAlone) {
+  const Lines lines = kDatabase + kTable +
+                      Lines{"__fd_table/11/t1 = 101", "__fd_data_share/tb/s = 7", "__fd_data_share_by_id/7 = -",
+                            "__fd_provider_table_share_ref/101/7 = -", "__fd_provider_table_share_ref/101/8 = -"};
+  const Outcome outcome = Filter(lines, {.tenant = "tb"});
+  EXPECT_EQ(outcome.error, "");
+  EXPECT_EQ(outcome.kept, "7 8 9");
+  EXPECT_EQ(outcome.orphans, 1U);
+  EXPECT_EQ(Filter(lines, {.tenant = "ta"}).kept, "1 2 3 4 5 6");
+}
+
+std::string LineWithMeta(const std::string& key, const std::string& members) {
+  return R"(["state_machine/0",{"GenericKV":{"key":")" + key + R"(","value":{"seq":9,"meta":{)" + members +
+         R"(},"data":[]}}}])";
+}
+
+Lines Cascade(const std::string& owner, const std::string& target) {
+  return {"__fd_cascade/2/" + target + " = -", LineWithMeta(target, R"("owner_cascade_id":2)"),
+          LineWithMeta(owner, R"("cascade_id":2)")};
+}
+
+TEST(TenantFilter, ALinkGoesWithItsTargetAndTheFeaturesStay) {
+  const Lines features = {
+      R"(["state_machine/0",{"StateMachineMeta":{"key":"Features","value":{"Features":["cascade_key"]}}}])"};
+  EXPECT_EQ(Filter(features + Cascade("__fd_settings/ta/o", "__fd_settings/ta/t"), {.tenant = "ta"}).kept, "1 2 3 4");
+  EXPECT_EQ(Filter(features + Cascade("__fd_settings/ta/o", "__fd_settings/ta/t"), {.tenant = "tb"}).kept, "1");
+  const Lines unclaimed = Cascade("__fd_settings/ta/o", "app/t");
+  EXPECT_THAT(Filter(unclaimed, {.tenant = "ta"}).error, HasSubstr("entries: line 2: app/t. "));
+  EXPECT_EQ(Filter(unclaimed, {.tenant = "ta", .unmarked = Unmarked::kKeep}).kept, "1 2 3");
+  EXPECT_EQ(Filter(unclaimed, {.tenant = "ta", .unmarked = Unmarked::kDrop}).kept, "3");
+}
+
+TEST(TenantFilter, ALinkWithoutItsTargetIsDropped) {
+  const Outcome outcome = Filter({"__fd_cascade/2/__fd_settings/ta/t = -", "__fd_cascade/2/ = -"},
+                                 {.tenant = "ta", .unmarked = Unmarked::kKeep});
+  EXPECT_EQ(outcome.error + outcome.kept, "");
+  EXPECT_EQ(outcome.orphans, 2U);
+}
+
+TEST(TenantFilter, AKeptTargetOfADroppedOwnerIsAConflict) {
+  const Lines lines = Cascade("__fd_settings/tb/o", "__fd_settings/ta/t");
+  EXPECT_EQ(Filter(lines, {.tenant = "ta"}).error,
+            "line 2: __fd_settings/ta/t is in conflict with its owner: it is kept by its own key, and the owner at "
+            "line 3: __fd_settings/tb/o is dropped by its own key");
+  EXPECT_EQ(Filter(lines, {.tenant = "tb"}).error, "");
+  EXPECT_THAT(Filter(Cascade("app/o", "__fd_settings/ta/t"), {.tenant = "ta", .unmarked = Unmarked::kDrop}).error,
+              HasSubstr("app/o is dropped as a record that no tenant claims"));
+}
+
 TEST(TenantFilter, APermanentRecordOfAnUnknownKindIsAnError) {
   for (const char* record : {"load-1 = label", "__fd_never_seen/ta/1 = 7", "__fd_never_seen = -"}) {
     EXPECT_THAT(Filter({record}, {.tenant = "ta"}).error, HasSubstr("did not mark all")) << record;

@@ -24,6 +24,7 @@ TEST(StoredValueText, MatchesTheExamplesOfTheSpecification) {
   } cases[] = {
       {"__unknown/key", Bytes({1, 2, 3}), "unknown-prefix(3 bytes)"},
       {"__fd_database/ta/d", "11", "unknown-prefix(2 bytes)"},
+      {"__fd_materialized_view_source_binding_version/ta/1", Bytes({8, 1}), "unknown-prefix(2 bytes)"},
       {"__fd_database_by_id/1", Bytes({255, 255}),
        "decode-error(__fd_database_by_id/): PbDecodeError: failed to decode Protobuf message: invalid varint"},
       {"__fd_db_id_list/ta/d", Bytes({10, 1, 11, 160, 6, 182, 1, 168, 6, 24}), "DbIdList { id_list: [11] }"},

@@ -25,6 +25,14 @@ def delete(key):
     return field(2, field(3, field(1, key.encode())))
 
 
+def enable(key):
+    return field(2, field(8, field(1, field(1, key.encode()))))
+
+
+def bind(key, value, owner):
+    return field(2, field(7, field(1, field(1, key.encode())) + field(2, value) + field(4, field(1, owner.encode()))))
+
+
 def records_of(node):
     return {key: data for key, (_, data) in keys_of(node.export(), lasting=True).items()}
 
@@ -165,6 +173,51 @@ class Undo(HistoryTest):
         self.assertEqual((count - 1, 0), (summary["reverted"], summary["pending"]))
         self.assertGreater(summary["transactions"], 20)
         self.assertEqual(before, records_of(node))
+
+
+class Cascades(HistoryTest):
+    OWNER = "__fd_settings/t/owner"
+    TARGET = "__fd_settings/t/target"
+
+    def setUp(self):
+        super().setUp()
+        self.server = self.node(1, single=True, template=archives.template(url=self.url, upload_interval="100ms"))
+        self.start_all()
+        self.switch("true")
+        self.transact(put("__fd_settings/other/key", b"v"))
+        self.transact(put(self.OWNER, b"o") + enable(self.OWNER) + bind(self.TARGET, b"t", self.OWNER))
+
+    def switch(self, is_on):
+        done = metactl("set-feature", "--feature", "cascade_key", "--enable", is_on, "--admin-api-address", self.server.admin_address)
+        self.assertEqual(0, done.returncode, done.stderr)
+
+    def test_undo_binds_a_target_to_its_restored_owner_only_while_the_feature_is_on(self):
+        self.transact(delete(self.OWNER))
+        deleted, = self.json_rows("history", self.TARGET, "--deleted")
+        self.assertEqual(self.OWNER, deleted["deleted_with"]["key"])
+        self.switch("false")
+        self.expect_refusal(self.undo(deleted["index"], "--apply"), "`cascade_key`, which is off.*Nothing was changed")
+        self.assertIsNone(self.server.get(self.OWNER))
+        self.switch("true")
+        self.assertIn("Reverted 2 keys", self.undo(deleted["index"], "--apply").stdout)
+        self.assertIsNotNone(self.server.get(self.TARGET))
+        self.transact(delete(self.OWNER))
+        self.assertIsNone(self.server.get(self.TARGET))
+
+    def test_undo_deletes_an_owner_only_with_the_targets_of_its_plan(self):
+        created, = self.json_rows("history", self.TARGET)
+        self.transact(bind("later", b"v", self.OWNER))
+        self.expect_refusal(self.undo(created["index"], "--apply"), "would take along targets.*such as later")
+        self.transact(delete("later"))
+        self.assertIn("Reverted 2 keys", self.undo(created["index"], "--apply").stdout)
+        self.assertEqual(["__fd_settings/other/key"], list(records_of(self.server)))
+
+    def test_a_tenant_from_a_replay_keeps_its_links_and_the_feature(self):
+        done = metactl("filter-tenant", "--tenant", "t", "--from", self.url, "--temp-dir", self.directory)
+        self.assertEqual(0, done.returncode, done.stderr)
+        self.assertIn('{"Features":["cascade_key"]}', done.stdout)
+        self.assertRegex(done.stdout, rf'"__fd_cascade/\d+/{self.TARGET}"')
+        self.assertNotIn("__fd_settings/other/key", done.stdout)
 
 
 class Reading(HistoryTest):

@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <map>
 #include <ranges>
+#include <set>
 #include <utility>
 
 #include "common/check.h"
@@ -30,11 +31,16 @@ LiveValue ValueAt(const std::optional<meta::SeqV>& record, std::uint64_t now_ms)
   return std::pair(record->data(), ModelExpiryMillis(*record));
 }
 
+bool IsLinkKey(const std::string& key) { return key.starts_with("__fd_cascade/"); }
+
 // Stands in for the live cluster that `undo` writes to. It is a copy of the reference model, with a clock that does not
 // advance.
 class ModelCluster final : public ctl::LiveCluster {
  public:
-  ModelCluster(Model model, std::uint64_t now_ms) : model_(std::move(model)), now_ms_(now_ms) {}
+  // The first write would remove the targets of expired owners, so an empty one does that beforehand.
+  ModelCluster(Model model, std::uint64_t now_ms) : model_(std::move(model)), now_ms_(now_ms) {
+    CHECK(Transact({}, "").has_value());
+  }
 
   std::expected<meta::ClusterStatus, std::string> Status() override { return {}; }
 
@@ -45,6 +51,11 @@ class ModelCluster final : public ctl::LiveCluster {
       item.set_key(std::move(key));
       RETURN_IF_ERROR(on_item(item));
     }
+    return {};
+  }
+
+  ctl::CommandResult List(const std::string& prefix, const OnItem& on_item) override {
+    for (const meta::StreamItem& item : model_.List(prefix, now_ms_)) RETURN_IF_ERROR(on_item(item));
     return {};
   }
 
@@ -59,7 +70,9 @@ class ModelCluster final : public ctl::LiveCluster {
   [[nodiscard]] LiveValues Values(const LiveValues& keys) const {
     LiveValues values;
     for (const std::string& key : std::views::keys(keys)) values[key];
-    for (const meta::StreamItem& item : model_.List("", now_ms_)) values[item.key()] = ValueAt(item.value(), now_ms_);
+    for (const meta::StreamItem& item : model_.List("", now_ms_)) {
+      if (!IsLinkKey(item.key())) values[item.key()] = ValueAt(item.value(), now_ms_);
+    }
     return values;
   }
 
@@ -86,6 +99,7 @@ NetEffect NetEffectOf(const History& history, LogIndex from, LogIndex to, std::u
   std::map<std::string, ModelChange> revertible;
   for (LogIndex index = from; index <= to; index = index.Next()) {
     for (const auto& [key, before, after] : history.At(index).changes) {
+      if (IsLinkKey(key)) continue;
       if (before && !after && !ModelVisible(*before, history.At(index).log_time)) continue;
       const auto old = ValueAt(before, now_ms) ? before : std::nullopt;
       ModelChange& net = revertible.try_emplace(key, ModelChange{key, old, {}}).first->second;
@@ -99,6 +113,30 @@ NetEffect NetEffectOf(const History& history, LogIndex from, LogIndex to, std::u
     effect.written[key] = ValueAt(net.after, now_ms);
   }
   return effect;
+}
+
+// What cascades add to the undo of a range of entries.
+struct CascadeUse {
+  bool has_ids = false;             // A key of the range is or was an owner or a target, so the undo may be refused.
+  bool has_expiring_owner = false;  // An expiry may have taken such a key along, which NetEffect does not tell apart.
+};
+
+CascadeUse CascadeUseOf(const History& history, LogIndex from, LogIndex to) {
+  std::set<std::string> keys;
+  CascadeUse use;
+  const auto note = [&](const std::string& key, const meta::KVMeta& meta) {
+    use.has_ids |= keys.contains(key) && (meta.has_cascade_id() || meta.has_owner_cascade_id());
+    use.has_expiring_owner |= meta.has_cascade_id() && meta.has_expire_at();
+  };
+  for (LogIndex index = from; index < history.end(); index = index.Next()) {
+    for (const auto& [key, before, after] : history.At(index).changes) {
+      if (index <= to) keys.insert(key);
+      if (before) note(key, before->meta());
+      if (after) note(key, after->meta());
+    }
+  }
+  for (const auto& [key, record] : history.model().state().records) note(key, record.meta());
+  return use;
 }
 
 }  // namespace
@@ -218,6 +256,15 @@ void PastCheck::Undo(const ctl::SourceOptions& source, LogIndex from, LogIndex t
   const auto count =
       std::ranges::count_if(reverted, [&](const auto& key) { return key.second != before.at(key.first); });
   const std::string summary = (command.apply ? "Reverted " : "--apply to revert ") + std::to_string(count) + " key";
+  if (const CascadeUse cascades = CascadeUseOf(history_, from, to); cascades.has_ids) {
+    const bool is_applied = done && command.apply;
+    if (is_applied && cascades.has_expiring_owner) return;
+    if (cluster.Values(effect.old) != (is_applied ? reverted : before) || (is_applied && has_conflict) ||
+        outcome.contains("the undo stopped")) {
+      verdict_.Broken(kUndoRevertsNetEffect, "undo " + range + " with cascades: " + outcome);
+    }
+    return;
+  }
   if (cluster.Values(effect.old) != (has_conflict || !command.apply ? before : reverted) ||
       ((has_conflict || count > 0) && !outcome.contains(has_conflict ? range + " cannot be undone" : summary))) {
     verdict_.Broken(kUndoRevertsNetEffect, "undo " + range + ": " + outcome);

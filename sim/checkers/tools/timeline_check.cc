@@ -40,6 +40,11 @@ bool HasMembers(const Json& found, const Json& expected) {
   return true;
 }
 
+// The tool lists links only for a prefix that names them.
+bool IsListed(const std::string& key, const std::string& prefix) {
+  return key.starts_with(prefix) && (!key.starts_with("__fd_cascade/") || prefix.starts_with("__fd_cascade"));
+}
+
 class TimelineCheck {
  public:
   TimelineCheck(const History& history, const ctl::SourceOptions& source, ToolMachine& machine, Verdict& verdict)
@@ -60,7 +65,7 @@ class TimelineCheck {
   void Diff(const std::string& prefix, LogIndex from, LogIndex to) {
     std::vector<Json> rows;
     for (const auto& [key, versions] : history_.versions()) {
-      if (!key.starts_with(prefix)) continue;
+      if (!IsListed(key, prefix)) continue;
       const MaybeRecord before = VisibleAt(key, from);
       const MaybeRecord after = VisibleAt(key, to);
       if (JsonOfRecord(before) != JsonOfRecord(after)) rows.push_back(JsonOfChange(key, before, after));
@@ -73,7 +78,7 @@ class TimelineCheck {
     std::vector<Json> rows;
     for (LogIndex index = since; index <= until; index = index.Next()) {
       for (const auto& [changed, before, after] : history_.At(index).changes) {
-        if (key ? changed != *key : !changed.starts_with(prefix)) continue;
+        if (key ? changed != *key : !IsListed(changed, prefix)) continue;
         Json& row = rows.emplace_back(JsonOfChange(changed, before, after));
         row["index"] = index.value();
         if (before && !after && !ModelVisible(*before, history_.At(index).log_time)) row["change"] = "expire";

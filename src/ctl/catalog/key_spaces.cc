@@ -26,7 +26,7 @@ constexpr auto kRows = std::to_array<KeySpace>({
      {},
      kDespiteExpiry},
     {"__fd_table_tag/<table id>/<name>/...", "a named snapshot"},
-    {"__fd_table_clone_by_group/<name>/<table id>", "the source of a cloned table", kIdValue},
+    {"__fd_table_clone_by_group/<name>/<table id>", "the source of a cloned table", "TableCloneBinding"},
     {"__fd_table_lvt/<table id>", "the oldest time that a vacuum has left", "LeastVisibleTime", kPart, {}, kNever},
     {"__fd_vacuum_watermark_ts/<tenant>", "how far dropped tables were vacuumed", "VacuumWatermark", kPart, {}, kNever},
     {"__fd_autoincrement_storage/<tenant>/<table id>/...", "the counter of a column", {}, kPart, {}, kObjectCounter},
@@ -69,8 +69,9 @@ constexpr auto kRows = std::to_array<KeySpace>({
     {"__fd_object_owners/<tenant>/...", "the owner of an external object", "OwnershipInfo", kOwnership},
     {"__fd_network_policies/<tenant>/<network policy>", "a network policy", "NetworkPolicy", kRecord},
     {"__fd_password_policies/<tenant>/<password policy>", "a password policy", "PasswordPolicy", kRecord},
-    {"__fd_network_rule/<tenant>/<name>", "a network rule"},
-    {"__fd_external_access_integration/<tenant>/<name>", "an external access integration"},
+    {"__fd_network_rule/<tenant>/<network rule>", "a network rule", "NetworkRule", kRecord},
+    {"__fd_external_access_integration/<tenant>/<integration>", "an external access integration",
+     "ExternalAccessIntegration", kRecord},
     {"__fd_datamask/<tenant>/<name>", "the id of a masking policy", kIdValue, kPart, "masking policy"},
     {"__fd_datamask_by_id/<masking policy id>", "a masking policy", "DatamaskMeta", kRecord},
     {"__fd_datamask_id_to_name/<tenant>/<masking policy id>", "its name", {}, kRecord},
@@ -84,6 +85,7 @@ constexpr auto kRows = std::to_array<KeySpace>({
     // Shares
     {"__fd_data_share/<tenant>/<name>", "the id of a data share", kIdValue, kPart, "data share"},
     {"__fd_data_share_by_id/<data share id>", "a data share", "DataShareMeta", kRecord},
+    {"__fd_provider_table_share_ref/<table id>/<data share id>", "a table of a data share", "EmptyProto", kReference},
     {"__fd_share/<tenant>/<name>", "the id of a share of older versions", kIdValue, kPart, "share"},
     {"__fd_share_id/<share id>", "such a share", {}, kRecord},
     {"__fd_share_id_to_name/<share id>", "its name", {}, kRecord},
@@ -133,6 +135,8 @@ constexpr auto kRows = std::to_array<KeySpace>({
     {"__fd_id_gen/<name>/...", "an id generator", {}, kShared, {}, kNever},
     {"__fd_*_seq", "a counter for locks or claims", {}, kShared, {}, kGenerator},
     {"__fd_explain_perf/...", "the lock of EXPLAIN PERF", {}, kShared},
+    // The server's own
+    {"__fd_cascade/<name>/...", "a link from an owner to one of its targets", {}, kPart, {}, kNever},
 });
 
 }  // namespace key_space_table

@@ -12,6 +12,7 @@ inline constexpr std::string_view kDatabaseKind = "database";
 inline constexpr std::string_view kTableKind = "table";
 inline constexpr std::string_view kUserKind = "user";
 inline constexpr std::string_view kRoleKind = "role";
+inline constexpr std::string_view kIntegrationKind = "integration";
 
 // The value type of a record that holds one id in decimal.
 inline constexpr std::string_view kIdValue = "id";
@@ -20,6 +21,7 @@ struct KeySpace {
   enum class Role : std::uint8_t {
     kPart,       // The record belongs to the tenant and to the objects that its key names.
     kRecord,     // The object that the key names cannot exist without this record.
+    kReference,  // The record belongs to the last object in its key, and only refers to the others.
     kOwnership,  // The record names the role that owns the object in its key.
     kShared,     // All tenants use the record.
     kTransient,  // The record belongs to a running query of any tenant.

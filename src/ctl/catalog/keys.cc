@@ -42,7 +42,8 @@ struct Pattern {
     has_tenant = std::ranges::count(parts, Type::kTenant, &PatternPart::type) > 0;
     const auto variable = std::ranges::find_if(
         parts, [](const PatternPart& part) { return part.type != Type::kLiteral && part.type != Type::kTenant; });
-    if (variable != parts.end() && variable->type == Type::kObject) leading_object = *variable;
+    const bool may_own = row.role != KeySpace::Role::kReference;
+    if (may_own && variable != parts.end() && variable->type == Type::kObject) leading_object = *variable;
   }
 
   // A key matches if it has all literals and the first placeholder. So a key whose tail has changed in another version
@@ -75,7 +76,7 @@ struct Pattern {
   const KeySpace* space;
   std::vector<PatternPart> parts;
   bool has_tenant;
-  std::optional<PatternPart> leading_object;  // the object that only literals and the tenant precede
+  std::optional<PatternPart> leading_object;  // the record's object, if only literals and the tenant precede it
 };
 
 class Patterns {
@@ -152,6 +153,11 @@ std::optional<DatabendKey> DatabendKey::Parse(std::string_view key) {
   parsed.is_whole = is_open ? segments.size() + 1 >= parts.size() : segments.size() == parts.size();
   parsed.begins_with_object = pattern->leading_object && !parsed.objects.empty();
   return parsed;
+}
+
+std::span<const ObjectRef> DatabendKey::Owners() const {
+  const bool is_reference = space->role == KeySpace::Role::kReference && !objects.empty();
+  return is_reference ? std::span(objects).last(1) : std::span(objects);
 }
 
 const KeySpace* KeySpaceOf(std::string_view key) {

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -41,11 +42,15 @@ struct DatabendKey {
   // Returns nullopt if no key space matches.
   [[nodiscard]] static std::optional<DatabendKey> Parse(std::string_view key);
 
+  // Returns those of `objects` that the record belongs to.
+  [[nodiscard]] std::span<const ObjectRef> Owners() const;
+
   const KeySpace* space = nullptr;
   std::optional<std::string_view> tenant = {};  // escaped
   std::vector<ObjectRef> objects = {};          // in the order of the segments
   bool is_whole = false;                        // the key has as many segments as its pattern
-  // Whether KeysOf(objects.front()) reaches this key. It cannot if another segment precedes that object.
+  // Whether KeysOf(objects.front()) reaches this key. It cannot if another segment precedes that object, or if the
+  // record does not belong to it.
   bool begins_with_object = false;
 };
 

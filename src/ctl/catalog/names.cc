@@ -55,7 +55,11 @@ void Names::Add(std::string_view key, std::string_view value) {
   const bool is_table = key.starts_with(kTableKeys);
   if (!is_table && !key.starts_with(kDatabaseKeys)) return;
   const auto fields = ReadStoredValue(value);
-  if (!fields || !fields->Has(kParentField)) return;
+  if (!fields || !fields->Has(kParentField)) {
+    unreadable_.emplace(key);
+    return;
+  }
+  if (has_unreadable_records()) unreadable_.erase(std::string(key));
   (is_table ? tables_ : databases_)[std::string(key.substr(key.find('/') + 1))] = {
       is_table ? std::to_string(fields->Number(kParentField)) : fields->Text(kParentField), fields->Text(kNameField)};
 }
@@ -87,6 +91,18 @@ std::optional<std::string> Names::MissingRecord(std::string_view key) const {
     if (is_table && !tables_.contains(object.segment)) return std::string(kTableKeys) + object.segment;
     const std::string database = is_table ? DatabaseIdOf(object.segment) : object.segment;
     if (!databases_.contains(database)) return std::string(kDatabaseKeys) + database;
+  }
+  return std::nullopt;
+}
+
+std::optional<std::string> Names::UnreadableRecord(const DatabendKey& key) const {
+  for (const ObjectRef& object : key.objects) {
+    const bool is_table = object.kind == kTableKind;
+    if (!object.is_id || (!is_table && object.kind != kDatabaseKind)) continue;
+    std::string record = std::string(kTableKeys) + object.segment;
+    if (is_table && unreadable_.contains(record)) return record;
+    record = std::string(kDatabaseKeys) + (is_table ? DatabaseIdOf(object.segment) : object.segment);
+    if (unreadable_.contains(record)) return record;
   }
   return std::nullopt;
 }

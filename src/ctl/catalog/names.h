@@ -3,6 +3,7 @@
 #include <array>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -50,6 +51,9 @@ class Names {
   [[nodiscard]] std::optional<ObjectName> ObjectOf(const DatabendKey& key) const;
   // Returns the key of a record that ObjectOf(key) needs, and that was not added yet.
   [[nodiscard]] std::optional<std::string> MissingRecord(std::string_view key) const;
+  // Returns the key of a record that ObjectOf(key) needs, and whose last value cannot be decoded.
+  [[nodiscard]] std::optional<std::string> UnreadableRecord(const DatabendKey& key) const;
+  [[nodiscard]] bool has_unreadable_records() const { return !unreadable_.empty(); }
 
   [[nodiscard]] std::optional<ObjectName> Database(const std::string& id) const;
   [[nodiscard]] std::optional<ObjectName> Table(const std::string& id) const;
@@ -65,6 +69,7 @@ class Names {
 
   std::unordered_map<std::string, Entry> tables_;
   std::unordered_map<std::string, Entry> databases_;
+  std::set<std::string> unreadable_;  // the keys of such records
 };
 
 // Returns the table that a key names, or else its first object, or null.

@@ -35,4 +35,21 @@ std::optional<ObjectName> ObjectFilter::Select(std::string_view key, const meta:
   return name == object->name || name == object->FullName() || is_identity ? object : std::nullopt;
 }
 
+std::optional<std::string> ObjectFilter::UndecidedBy(std::string_view key, const meta::SeqV* record,
+                                                     const Names& names) const {
+  if (kind == kUserKind || (kind != kRoleKind && !names.has_unreadable_records())) return std::nullopt;
+  const auto parsed = DatabendKey::Parse(key);
+  if (!parsed) return std::nullopt;
+  if (parsed->tenant && !tenant.empty() && tenant != UnescapeSegment(*parsed->tenant)) return std::nullopt;
+  if (kind == kRoleKind) {
+    const bool names_a_role = parsed->space->role == KeySpace::Role::kOwnership && record != nullptr;
+    return names_a_role && OwnerIn(record->data()).empty() ? std::optional<std::string>(key) : std::nullopt;
+  }
+  std::optional<std::string> unreadable = names.UnreadableRecord(*parsed);
+  if (!unreadable || kind != kTableKind || unreadable->starts_with(Names::kTableKeys)) return unreadable;
+  // Only the database is unknown, so the table's own name can still rule the record out.
+  const auto table = EnclosingObject(kind, *parsed, record, names);
+  return table && (name == table->name || name.ends_with("." + table->name)) ? unreadable : std::nullopt;
+}
+
 }  // namespace metasrv::ctl

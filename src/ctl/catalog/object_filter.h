@@ -23,6 +23,10 @@ struct ObjectFilter {
   // role has the ownership records that name it. `record` may be null. Requires: the filter is not empty.
   [[nodiscard]] std::optional<ObjectName> Select(std::string_view key, const meta::SeqV* record,
                                                  const Names& names) const;
+  // Returns the key of a value that cannot be decoded, if that leaves open whether the record belongs to the selected
+  // object. Requires: the filter is not empty.
+  [[nodiscard]] std::optional<std::string> UndecidedBy(std::string_view key, const meta::SeqV* record,
+                                                       const Names& names) const;
 };
 
 }  // namespace metasrv::ctl

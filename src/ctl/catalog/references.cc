@@ -16,6 +16,10 @@ constexpr std::uint64_t kFirstBuiltInId = std::uint64_t{1} << 62U;
 constexpr int kIdsField = 1;
 constexpr int kOwnerRoleField = 1;
 constexpr int kUserOptionsField = 6;
+constexpr int kCloneSourceField = 1;
+constexpr int kNetworkRulesField = 2;
+constexpr int kSharedDatabaseField = 6;
+constexpr int kSharedTablesField = 7;
 
 // The kind of object for each Grant::object that has one name or one id.
 constexpr auto kGrantedKinds = std::to_array<std::pair<std::string_view, std::string_view>>({
@@ -27,6 +31,7 @@ constexpr auto kGrantedKinds = std::to_array<std::pair<std::string_view, std::st
     {"Procedure", "procedure"},
     {"MaskingPolicy", "masking policy"},
     {"RowAccessPolicy", "row policy"},
+    {"Integration", kIntegrationKind},
 });
 // The kind of object for each protobuf field of a user's options that names one.
 constexpr auto kOptionKinds =
@@ -70,6 +75,26 @@ std::expected<References, std::string> TargetsOf(const KeySpace& space, std::str
   return found;
 }
 
+WireFields NestedMessage(std::string_view bytes) { return WireFields::Parse(bytes).value_or(WireFields()); }
+
+std::vector<ObjectRef> OptionsOfUser(const WireFields& user) {
+  const WireFields options = NestedMessage(user.Text(kUserOptionsField));
+  std::vector<ObjectRef> objects;
+  for (const auto& [field, kind] : kOptionKinds) {
+    if (const std::string name = options.Text(field); !name.empty()) objects.push_back(ObjectRef::ByName(kind, name));
+  }
+  return objects;
+}
+
+std::vector<ObjectRef> ContentOfShare(const WireFields& share) {
+  std::vector<ObjectRef> objects;
+  for (const auto& [field, kind] : {std::pair(kSharedDatabaseField, kDatabaseKind), {kSharedTablesField, kTableKind}}) {
+    for (const std::string& bytes : share.Texts(field))
+      objects.push_back(ObjectRef::ById(kind, NestedMessage(bytes).Number(kIdsField)));
+  }
+  return objects;
+}
+
 bool HasGrants(const DatabendKey& key) {
   const bool is_record = key.space->role == KeySpace::Role::kRecord && !key.objects.empty();
   return is_record && (key.objects.front().kind == kUserKind || key.objects.front().kind == kRoleKind);
@@ -98,14 +123,16 @@ std::string OwnerIn(std::string_view value) {
   return ReadStoredValue(value).value_or(WireFields()).Text(kOwnerRoleField);
 }
 
-std::vector<ObjectRef> OptionsOfUser(std::string_view value) {
-  const WireFields user = ReadStoredValue(value).value_or(WireFields());
-  const WireFields options = WireFields::Parse(user.Text(kUserOptionsField)).value_or(WireFields());
-  std::vector<ObjectRef> objects;
-  for (const auto& [field, kind] : kOptionKinds) {
-    if (const std::string name = options.Text(field); !name.empty()) objects.push_back(ObjectRef::ByName(kind, name));
-  }
-  return objects;
+std::vector<ObjectRef> ObjectsUsedBy(const KeySpace& space, std::string_view value) {
+  const auto message = [value] { return ReadStoredValue(value).value_or(WireFields()); };
+  if (space.value == "UserInfo") return OptionsOfUser(message());
+  if (space.value == "DataShareMeta") return ContentOfShare(message());
+  if (space.value == "TableCloneBinding") return {ObjectRef::ById(kTableKind, message().Number(kCloneSourceField))};
+  if (space.value != "ExternalAccessIntegration") return {};
+  std::vector<ObjectRef> rules;
+  for (const std::string& name : message().Texts(kNetworkRulesField))
+    rules.push_back(ObjectRef::ByName("network rule", name));
+  return rules;
 }
 
 bool IsBuiltIn(const ObjectRef& object) {

@@ -34,8 +34,9 @@ struct References {
 
 // Returns the role in the value of an ownership record, or "" if the value is unreadable.
 [[nodiscard]] std::string OwnerIn(std::string_view value);
-// Returns the default role and the policies in the value of a user.
-[[nodiscard]] std::vector<ObjectRef> OptionsOfUser(std::string_view value);
+// Returns the objects that a value needs, but that do not take their tenant from it: the default role and the policies
+// of a user, the source of a clone, the rules of an integration, and the database and the tables of a data share.
+[[nodiscard]] std::vector<ObjectRef> ObjectsUsedBy(const KeySpace& space, std::string_view value);
 [[nodiscard]] bool IsBuiltIn(const ObjectRef& object);
 
 }  // namespace metasrv::ctl

@@ -21,6 +21,9 @@ class ConnectedCluster final : public LiveCluster {
   CommandResult Read(std::vector<std::string> keys, const OnItem& on_item) override {
     return client_->Read(json::MGetKv{std::move(keys)}, on_item);
   }
+  CommandResult List(const std::string& prefix, const OnItem& on_item) override {
+    return client_->List(prefix, on_item);
+  }
   std::expected<meta::TxnReply, std::string> Transact(const meta::TxnRequest& request,
                                                       const std::string& query_id) override {
     return client_->Transact(request, query_id);

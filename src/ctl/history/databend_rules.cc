@@ -1,12 +1,12 @@
 #include "ctl/history/databend_rules.h"
 
 #include <algorithm>
-#include <iterator>
 #include <tuple>
 
 #include "common/parse.h"
 #include "ctl/catalog/references.h"
 #include "ctl/values/stored_value.h"
+#include "sm/cascade_keys.h"
 #include "sm/operation_traits.h"
 #include "sm/operations.h"
 
@@ -42,11 +42,14 @@ std::string DropTimeOf(std::string_view key, const meta::SeqV* record) {
 std::vector<ObjectRef> NeededObjects(const DatabendKey& key, std::string_view value) {
   if (key.space->role == KeySpace::Role::kOwnership) return {ObjectRef::ByName(kRoleKind, OwnerIn(value))};
   if (key.objects.empty()) return {};
-  if (key.space->role != KeySpace::Role::kRecord) return {key.objects.front()};
-  // A record whose value lists the ids of its own name does not depend on them.
-  if (!key.space->target.empty() && !NamesItsParent(key)) return {};
-  std::vector<ObjectRef> objects = ReferencesIn(key, value).value_or(References()).objects;
-  if (key.objects.front().kind == kUserKind) std::ranges::copy(OptionsOfUser(value), std::back_inserter(objects));
+  if (key.space->role == KeySpace::Role::kReference) return key.objects;
+  std::vector<ObjectRef> objects = ObjectsUsedBy(*key.space, value);
+  if (key.space->role != KeySpace::Role::kRecord) {
+    objects.insert(objects.begin(), key.objects.front());
+  } else if (key.space->target.empty() || NamesItsParent(key)) {
+    // A record whose value lists the ids of its own name does not depend on them.
+    objects.insert_range(objects.begin(), ReferencesIn(key, value).value_or(References()).objects);
+  }
   return objects;
 }
 
@@ -62,11 +65,11 @@ std::string DeletedTableFilesText(const WireFields& before, const meta::SeqV* af
   const auto snapshot = OptionOf(before, "snapshot_location");
   if (!snapshot) return "";
   if (after == nullptr) return "a vacuum has deleted the files of this table; it cannot be read again";
-  const auto table = ReadStoredValue(after->data());
-  if (!table || OptionOf(*table, "snapshot_location") == snapshot) return "";
-  if (table->Has(kTableDropTimeField))
+  const WireFields table = FieldsOf(after);
+  if (OptionOf(table, "snapshot_location") == snapshot) return "";
+  if (table.Has(kTableDropTimeField))
     return "DROP TABLE ALL has deleted the files of this table; it cannot be read again";
-  if (OptionOf(*table, "TRANSIENT"))
+  if (OptionOf(table, "TRANSIENT"))
     return "Databend deletes the old snapshots of a transient table, such as " + *snapshot;
   return "";
 }
@@ -111,10 +114,14 @@ EntryOperations::EntryOperations(const pb::Command& command) {
     const auto written = sm::WrittenBy(operation);
     if (!written) return false;
     if (written->counter != nullptr) incremented_.insert(*written->counter);
-    if (written->value == nullptr) incremented_.insert(*written->key);
+    if (operation.has_fetch_increase_u64()) incremented_.insert(*written->key);
     is_table_commit_ |= written->key->starts_with(kTableKeys);
     return false;
   });
+  VisitRequestedWrites(command, {std::string(sm::kLinkPrefix)},
+                       [this](const KeyFilter& target, bool is_delete, const std::string*) {
+                         writes_reserved_keys_ |= is_delete || sm::IsReservedKey(target.text);
+                       });
 }
 
 WriteTraits EntryOperations::TraitsOf(const KeyChange& change) const {
@@ -154,7 +161,8 @@ std::string DeletedFilesText(std::string_view key, const meta::SeqV* before, con
   const bool is_dropped_stage = key.starts_with("__fd_stages/") && after == nullptr;
   if (before == nullptr || (!is_dropped_stage && !key.starts_with(kTableKeys))) return "";
   const auto old = ReadStoredValue(before->data());
-  if (!old) return "";
+  if (!old || (after != nullptr && !ReadStoredValue(after->data())))
+    return "its value cannot be decoded, so it is unknown whether Databend has deleted its files";
   if (!is_dropped_stage) return DeletedTableFilesText(*old, after);
   if (old->Number(kStageTypeField) == kExternalStage) return "";
   return "DROP STAGE has deleted the files of this internal stage; it comes back empty";

@@ -25,10 +25,13 @@ class EntryOperations {
   explicit EntryOperations(const pb::Command& command);
 
   [[nodiscard]] WriteTraits TraitsOf(const KeyChange& change) const;
+  // Returns whether the entry is from a time when clients could still write under the prefix of links, and does so.
+  [[nodiscard]] bool writes_reserved_keys() const { return writes_reserved_keys_; }
 
  private:
   std::set<std::string> incremented_;
   bool is_table_commit_ = false;
+  bool writes_reserved_keys_ = false;
 };
 
 // Returns false for leases, id generators, counters that have advanced, and the like. With the old value, a client

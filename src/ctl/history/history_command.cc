@@ -8,18 +8,21 @@
 #include "ctl/history/commands.h"
 #include "ctl/history/databend_rules.h"
 #include "ctl/history/report.h"
+#include "ctl/history/requested_bindings.h"
 #include "ctl/sources/timeline.h"
 #include "ctl/values/details.h"
 
 namespace metasrv::ctl {
 namespace {
 
-// A dropped column counts, although its table's record stays.
-bool IsDeletion(const KeyChange& change) {
+// A dropped column counts, although its table's record stays. So does a change that cannot be decoded.
+bool MayBeDeletion(const KeyChange& change) {
   if (change.before == nullptr || change.after == nullptr) return change.after == nullptr;
-  return std::ranges::any_of(
-      ChangedFields(change.key, change.before->data(), change.after->data()),
-      [](const FieldChange& field) { return field.name.starts_with("schema.") && !field.after; });
+  const auto fields = ChangedFields(change.key, change.before->data(), change.after->data());
+  return !fields || std::ranges::any_of(*fields, [](const FieldChange& field) {
+    // A schema changes as a whole only if its columns cannot be decoded.
+    return field.name == "schema" || (field.name.starts_with("schema.") && !field.after);
+  });
 }
 
 class HistoryPrinter {
@@ -35,39 +38,34 @@ class HistoryPrinter {
   void OnApplied(const archive::TimedEntry& entry, const sm::Applied& applied) {
     FollowNames(applied, names_);
     if (since_.IsAfter(entry)) return;
-    VisitChanges(applied, keys_, [&](const KeyChange& change) {
-      if (!command_.object.is_empty() && !SelectedObject(command_.object, change, names_)) return;
-      const bool is_expiry = IsExpiry(change, entry.time);
-      if (command_.only_deletions && (is_expiry || !IsDeletion(change))) return;
-      const auto* before = change.before.get();
-      const auto* after = change.after.get();
-      const EntryStamp without_origin{entry.entry.id.index, entry.time, std::nullopt};
-      report_.Add({is_expiry ? "expire" : ChangeKind(before, after), change.key, names_.ObjectOf(change.key), before,
-                   after, is_expiry ? &without_origin : &StampOf(entry)});
-      if (!is_expiry && !IsSameValue(before, after) && IsRevertible(change.key, before, after))
-        last_revertible_ = StampOf(entry);
-    });
+    VisitTracedChanges(applied, entry.time, keys_, [&](const KeyChange& change) { AddChange(entry, change); });
   }
 
   // Prints the writes that an entry requests. Their outcome is unknown, because the entry precedes the backup's state.
   void OnUnreplayable(const archive::TimedEntry& entry) {
+    const pb::Command command = CommandIn(entry.entry);
+    requested_bindings_.Add(command);
     if (since_.IsAfter(entry)) return;
     has_unreplayable_ = true;
-    const auto add = [&](const KeyFilter& target, bool is_delete, const std::string* value) {
-      meta::SeqV record;
-      if (value != nullptr) record.set_data(*value);
-      if (command_.only_deletions && !is_delete) return;
-      if (!command_.object.is_empty() && !command_.object.Select(target.text, &record, names_)) return;
-      report_.Add({is_delete ? "delete?" : "put?", target.text, names_.ObjectOf(target.text), nullptr,
-                   value != nullptr ? &record : nullptr, &StampOf(entry), target.is_prefix});
-    };
-    VisitRequestedWrites(CommandIn(entry.entry), keys_, add);
+    VisitRequestedWrites(command, {}, [&](const KeyFilter& target, bool is_delete, const std::string* value) {
+      AddRequest(entry, target, is_delete, value, nullptr);
+      if (!is_delete) return;
+      requested_bindings_.VisitTargets(target, [&](const KeyFilter& bound, const EndedOwner& owner) {
+        AddRequest(entry, bound, true, nullptr, &owner);
+      });
+    });
   }
 
   void Summarize(std::ostream& err) const {
     if (has_unreplayable_) {
       err << "NOTE: `put?` and `delete?` are requests from before the backup's state; their outcomes and old values "
-             "are unknown. An archive has them\n";
+             "are unknown, and so are the targets that were bound to an owner before the log begins. An archive has "
+             "them\n";
+    }
+    report_.NoteSkippedLinks();
+    if (unknown_keys_ > 0) {
+      err << "NOTE: changes of keys of an unknown kind belong to no known object, and are left out (" << unknown_keys_
+          << "); --prefix " << kDatabendPrefix << " without a name lists them\n";
     }
     if (report_.rows() == 0 && !command_.object.is_empty()) {
       err << "NOTE: no such change of " << Printable(command_.object.Text())
@@ -81,6 +79,53 @@ class HistoryPrinter {
   }
 
  private:
+  void AddChange(const archive::TimedEntry& entry, const KeyChange& change) {
+    std::optional<std::string> undecided_by;
+    if (!command_.object.is_empty() && !SelectedObject(command_.object, change, names_)) {
+      undecided_by = UndecidedBy(command_.object, change, names_);
+      if (IsInUnknownKeySpace(change.key)) ++unknown_keys_;
+      if (!undecided_by) return;
+    }
+    const bool is_expiry = IsExpiry(change, entry.time);
+    if (command_.only_deletions && (is_expiry || !MayBeDeletion(change))) return;
+    if (keys_.HidesLink(change.key)) return report_.SkipLink();
+    const auto* before = change.before.get();
+    const auto* after = change.after.get();
+    const bool is_by_client = IsClientWrite(change, entry.time);
+    const EntryStamp without_origin{entry.entry.id.index, entry.time, std::nullopt};
+    report_.Add({.kind = is_expiry ? "expire" : ChangeKind(before, after),
+                 .key = change.key,
+                 .object = names_.ObjectOf(change.key),
+                 .before = before,
+                 .after = after,
+                 .entry = is_by_client ? &StampOf(entry) : &without_origin,
+                 .taken_by = change.taken_by,
+                 .undecided_by = std::move(undecided_by)});
+    if (is_by_client && !IsSameContent(before, after) && IsRevertible(change.key, before, after))
+      last_revertible_ = StampOf(entry);
+  }
+
+  void AddRequest(const archive::TimedEntry& entry, const KeyFilter& target, bool is_delete, const std::string* value,
+                  const EndedOwner* taken_by) {
+    if (!keys_.Overlaps(target) || (command_.only_deletions && !is_delete)) return;
+    meta::SeqV record;
+    if (value != nullptr) record.set_data(*value);
+    const meta::SeqV* const after = value != nullptr ? &record : nullptr;
+    std::optional<std::string> undecided_by;
+    if (!command_.object.is_empty() && !command_.object.Select(target.text, after, names_)) {
+      undecided_by = command_.object.UndecidedBy(target.text, after, names_);
+      if (!undecided_by) return;
+    }
+    report_.Add({.kind = is_delete ? "delete?" : "put?",
+                 .key = target.text,
+                 .object = names_.ObjectOf(target.text),
+                 .after = after,
+                 .entry = &StampOf(entry),
+                 .is_prefix = target.is_prefix,
+                 .taken_by = taken_by,
+                 .undecided_by = std::move(undecided_by)});
+  }
+
   // Caches the stamp, so that an entry's command is parsed only once, however many keys it has changed.
   const EntryStamp& StampOf(const archive::TimedEntry& entry) {
     if (!stamp_ || stamp_->index != entry.entry.id.index) stamp_ = EntryStamp::Of(entry);
@@ -92,8 +137,10 @@ class HistoryPrinter {
   const Point since_;
   ChangeReport report_;
   Names names_;
+  RequestedBindings requested_bindings_;
   std::optional<EntryStamp> stamp_;
   std::optional<EntryStamp> last_revertible_;
+  std::uint64_t unknown_keys_ = 0;  // the changes in unknown key spaces that the object filter has left out
   bool has_unreplayable_ = false;
 };
 

@@ -2,7 +2,9 @@
 
 #include <expected>
 #include <functional>
+#include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "ctl/terminal/terminal.h"
@@ -20,8 +22,13 @@ class LiveCluster {
   [[nodiscard]] virtual std::expected<meta::ClusterStatus, std::string> Status() = 0;
   // Calls `on_item` once for each key, in the order of `keys`.
   [[nodiscard]] virtual CommandResult Read(std::vector<std::string> keys, const OnItem& on_item) = 0;
+  [[nodiscard]] virtual CommandResult List(const std::string& prefix, const OnItem& on_item) = 0;
   [[nodiscard]] virtual std::expected<meta::TxnReply, std::string> Transact(const meta::TxnRequest& request,
                                                                             const std::string& query_id) = 0;
+
+  // Reads any number of keys, in batches. `record` is null if the key is absent.
+  using OnRecord = std::function<void(const std::string& key, const meta::SeqV* record)>;
+  [[nodiscard]] CommandResult ReadEach(std::span<const std::string_view> keys, const OnRecord& on_record);
 };
 
 }  // namespace metasrv::ctl

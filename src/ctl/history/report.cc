@@ -1,16 +1,19 @@
 #include "ctl/history/report.h"
 
 #include <algorithm>
+#include <array>
 #include <nlohmann/json.hpp>
+#include <ranges>
+#include <utility>
 #include <vector>
 
 #include "common/escape.h"
 #include "common/remedy.h"
-#include "ctl/history/changes.h"
 #include "ctl/terminal/archive_texts.h"
 #include "ctl/terminal/progress.h"
 #include "ctl/values/details.h"
 #include "ctl/values/value_text.h"
+#include "sm/cascade_keys.h"
 #include "sm/layout.h"
 
 namespace metasrv::ctl {
@@ -38,15 +41,53 @@ nlohmann::ordered_json OriginJson(const std::optional<pb::Origin>& origin) {
           {"query_id", text_or_null(origin->query_id())}};
 }
 
-std::vector<FieldChange> ChangedFieldsOf(const ChangeRow& row) {
-  if (row.before == nullptr || row.after == nullptr) return {};
-  return ChangedFields(row.key, row.before->data(), row.after->data());
+// Returns the name and the value of both ids, as in KVMeta.
+auto NamedIdsOf(const meta::SeqV& record) {
+  const CascadeIds ids = CascadeIds::Of(&record);
+  return std::array{std::pair("cascade_id", ids.own), std::pair("owner_cascade_id", ids.owner)};
 }
 
-std::string FieldNames(const ChangeRow& row) {
-  std::string names;
-  for (const FieldChange& field : ChangedFieldsOf(row)) names += (names.empty() ? "  " : ", ") + field.name;
-  return names;
+std::vector<FieldChange> ChangedFieldsOf(const ChangeRow& row) {
+  if (row.before == nullptr || row.after == nullptr) return {};
+  auto fields = ChangedFields(row.key, row.before->data(), row.after->data()).value_or(std::vector<FieldChange>());
+  // A record that is only planned has no ids yet.
+  if (row.after->seq() == 0) return fields;
+  const auto text = [](std::uint64_t id) { return std::to_string(id); };
+  for (const auto& [old, now] : std::views::zip(NamedIdsOf(*row.before), NamedIdsOf(*row.after))) {
+    if (old.second != now.second) fields.push_back({old.first, old.second.transform(text), now.second.transform(text)});
+  }
+  return fields;
+}
+
+// Returns "" if everything that the row depends on can be decoded.
+std::string UndecodedText(const ChangeRow& row) {
+  if (row.undecided_by) return "it may belong to another object, because " + *row.undecided_by + " cannot be decoded";
+  for (const auto& [side, record] : {std::pair("new", row.after), {"old", row.before}}) {
+    const auto why = record == nullptr ? std::nullopt : WhyUndecodable(row.key, record->data());
+    if (why) return std::string("the ") + side + " value cannot be decoded: " + *why;
+  }
+  return "";
+}
+
+// Returns the sentences that explain a row beyond its values.
+std::vector<std::string> NotesOf(const ChangeRow& row) {
+  std::vector<std::string> notes;
+  if (row.taken_by != nullptr) {
+    notes.push_back("deleted with its owner " + row.taken_by->key +
+                    (row.taken_by->is_by_expiry ? ", after an expiry" : ""));
+  }
+  if (row.actions.recreates) notes.emplace_back("is deleted and written again, which removes its cascade ids");
+  if (row.actions.enables) notes.emplace_back("becomes an owner, with a new id");
+  if (row.actions.binds_to != nullptr) notes.push_back("becomes a target of " + *row.actions.binds_to);
+  if (std::string undecoded = UndecodedText(row); !undecoded.empty()) notes.push_back(std::move(undecoded));
+  return notes;
+}
+
+std::string BriefText(const ChangeRow& row) {
+  std::string text;
+  for (const FieldChange& field : ChangedFieldsOf(row)) text += (text.empty() ? "  " : ", ") + field.name;
+  for (const std::string& note : NotesOf(row)) text += "  [" + note + "]";
+  return text;
 }
 
 nlohmann::ordered_json FieldsJson(const ChangeRow& row) {
@@ -97,6 +138,12 @@ void ChangeReport::AddRecord(std::string_view key, const meta::SeqV* record) con
   }
 }
 
+void ChangeReport::NoteSkippedLinks() const {
+  if (skipped_links_ == 0) return;
+  terminal_.err << "NOTE: changes of the links between owners and targets are left out (" << skipped_links_
+                << "); --prefix " << sm::kLinkPrefix << " lists them\n";
+}
+
 void ChangeReport::AddText(const ChangeRow& row) const {
   std::ostream& out = terminal_.out;
   if (rows_ == 0) {
@@ -109,9 +156,10 @@ void ChangeReport::AddText(const ChangeRow& row) const {
   }
   out << Padded(row.kind, kKindWidth)
       << Printable(row.is_prefix ? std::string(row.key) + "*" : KeyWithName(row.key, row.object))
-      << (is_brief_ ? Printable(FieldNames(row)) : "") << "\n";
+      << (is_brief_ ? Printable(BriefText(row)) : "") << "\n";
   if (is_brief_) return;
   if (row.entry != nullptr && row.entry->origin) out << "    by:  " << OriginText(*row.entry->origin) << "\n";
+  for (const std::string& note : NotesOf(row)) out << "    note: " << Printable(note) << "\n";
   for (const auto& [name, before, after] : ChangedFieldsOf(row)) {
     out << "    changed: " << Printable(name + ": " + before.value_or("absent") + " -> " + after.value_or("absent"))
         << "\n";
@@ -126,6 +174,9 @@ std::string ChangeReport::RecordText(std::string_view key, const meta::SeqV& rec
   const auto add = [&details](const std::string& text) { details += (details.empty() ? "" : ", ") + text; };
   if (record.meta().has_expire_at())
     add("expires " + TimeText(WallMillis(sm::ExpireMillis(record.meta().expire_at()))));
+  for (const auto& [name, id] : NamedIdsOf(record)) {
+    if (id) add(name + (" " + std::to_string(*id)));
+  }
   if (show_secrets_ && value != record.data()) add("bytes " + QuotedText(record.data()));
   return Printable(value + (details.empty() ? "" : "  (" + details + ")"));
 }
@@ -137,6 +188,9 @@ nlohmann::ordered_json ChangeReport::RecordJson(std::string_view key, const meta
   Value json = {{"seq", record->seq() == 0 ? Value(nullptr) : Value(record->seq())},
                 {"expire_at_ms", meta.has_expire_at() ? Value(sm::ExpireMillis(meta.expire_at())) : Value(nullptr)},
                 {"text", DetailedValueText(key, record->data())}};
+  for (const auto& [name, id] : NamedIdsOf(*record)) {
+    if (id) json[name] = *id;
+  }
   if (show_secrets_) json["data"] = std::vector<unsigned char>(record->data().begin(), record->data().end());
   return json;
 }
@@ -153,6 +207,13 @@ nlohmann::ordered_json ChangeReport::RowJson(const ChangeRow& row) const {
   json["old"] = RecordJson(row.key, row.before);
   json["new"] = RecordJson(row.key, row.after);
   json["fields"] = FieldsJson(row);
+  if (row.taken_by != nullptr)
+    json["deleted_with"] = {{"key", row.taken_by->key}, {"by_expiry", row.taken_by->is_by_expiry}};
+  if (!row.actions.is_empty()) {
+    json["cascade"] = {{"recreates", row.actions.recreates}, {"enables", row.actions.enables}, {"binds_to", nullptr}};
+    if (row.actions.binds_to != nullptr) json["cascade"]["binds_to"] = *row.actions.binds_to;
+  }
+  if (const std::string undecoded = UndecodedText(row); !undecoded.empty()) json["undecoded"] = undecoded;
   return json;
 }
 

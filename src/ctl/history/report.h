@@ -8,6 +8,7 @@
 
 #include "backup/archive/log_object.h"
 #include "ctl/catalog/names.h"
+#include "ctl/history/changes.h"
 #include "ctl/terminal/terminal.h"
 #include "log.pb.h"
 
@@ -28,6 +29,15 @@ struct EntryStamp {
   [[nodiscard]] std::string UndoArguments() const;
 };
 
+// What `undo` does to a key in order to restore its place in a cascade.
+struct CascadeActions {
+  bool recreates = false;                 // The key is deleted first, which removes both of its ids.
+  bool enables = false;                   // The key is made an owner.
+  const std::string* binds_to = nullptr;  // the owner whose target it becomes
+
+  [[nodiscard]] bool is_empty() const { return !recreates && !enables && binds_to == nullptr; }
+};
+
 // The change of one key. A null record means that the key is absent.
 struct ChangeRow {
   std::string_view kind;
@@ -37,6 +47,9 @@ struct ChangeRow {
   const meta::SeqV* after = nullptr;
   const EntryStamp* entry = nullptr;  // must be set in all rows of a report, or in none
   bool is_prefix = false;             // `key` is a prefix, not a whole key
+  const EndedOwner* taken_by = nullptr;
+  std::optional<std::string> undecided_by = {};  // see ObjectFilter::UndecidedBy
+  CascadeActions actions = {};
 };
 
 // Returns "create", "update" or "delete".
@@ -51,6 +64,10 @@ class ChangeReport {
   void Add(const ChangeRow& row);
   void AddRecord(std::string_view key, const meta::SeqV* record) const;
   [[nodiscard]] std::uint64_t rows() const { return rows_; }
+  // Counts a change of a link, which is not listed.
+  void SkipLink() { ++skipped_links_; }
+  // Tells on standard error how to see the skipped links, if there are any.
+  void NoteSkippedLinks() const;
 
  private:
   void AddText(const ChangeRow& row) const;
@@ -63,6 +80,7 @@ class ChangeReport {
   const bool is_brief_;  // each change takes one line, without its values
   const Terminal& terminal_;
   std::uint64_t rows_ = 0;
+  std::uint64_t skipped_links_ = 0;
 };
 
 }  // namespace metasrv::ctl

@@ -13,7 +13,8 @@ namespace {
 
 // Equal seqs are not enough, because two histories may have used the same seq for different records.
 bool IsSameRecord(const meta::SeqV& a, const meta::SeqV& b) {
-  return a.seq() == b.seq() && a.data() == b.data() && a.meta().expire_at() == b.meta().expire_at();
+  return a.seq() == b.seq() && a.data() == b.data() && a.meta().expire_at() == b.meta().expire_at() &&
+         CascadeIds::Of(&a) == CascadeIds::Of(&b);
 }
 
 // One of the two states that `diff` compares.
@@ -25,11 +26,31 @@ struct DiffSide {
     return filter.is_empty() || (record != nullptr && filter.Select(key, record, names));
   }
 
+  [[nodiscard]] std::optional<std::string> UndecidedBy(const ObjectFilter& filter, const std::string& key,
+                                                       const meta::SeqV* record) const {
+    return record == nullptr ? std::nullopt : filter.UndecidedBy(key, record, names);
+  }
+
   const Names names;
   sm::PrefixScan scan;
 };
 
-void ReportDifferences(DiffSide& old_side, DiffSide& new_side, const ObjectFilter& filter, ChangeReport& report,
+void ReportDifference(const DiffSide& old_side, const DiffSide& new_side, const DiffCommand& command, ChangeRow row,
+                      ChangeReport& report) {
+  const ObjectFilter& filter = command.object;
+  const std::string key(row.key);
+  if (!old_side.Selects(filter, key, row.before) && !new_side.Selects(filter, key, row.after)) {
+    row.undecided_by = old_side.UndecidedBy(filter, key, row.before).or_else([&] {
+      return new_side.UndecidedBy(filter, key, row.after);
+    });
+    if (!row.undecided_by) return;
+  }
+  if (KeyFilter{command.prefix}.HidesLink(key)) return report.SkipLink();
+  row.object = (row.after != nullptr ? new_side : old_side).names.ObjectOf(key);
+  report.Add(row);
+}
+
+void ReportDifferences(DiffSide& old_side, DiffSide& new_side, const DiffCommand& command, ChangeReport& report,
                        Progress& progress) {
   std::optional<meta::StreamItem> old_item = old_side.scan.Next();
   std::optional<meta::StreamItem> new_item = new_side.scan.Next();
@@ -40,10 +61,8 @@ void ReportDifferences(DiffSide& old_side, DiffSide& new_side, const ObjectFilte
         new_item && (!old_item || new_item->key() <= old_item->key()) ? &new_item->value() : nullptr;
     const std::string& key = before != nullptr ? old_item->key() : new_item->key();
     const bool differs = before == nullptr || after == nullptr || !IsSameRecord(*before, *after);
-    if (differs && (old_side.Selects(filter, key, before) || new_side.Selects(filter, key, after))) {
-      const Names& names = after != nullptr ? new_side.names : old_side.names;
-      report.Add({ChangeKind(before, after), key, names.ObjectOf(key), before, after});
-    }
+    if (differs)
+      ReportDifference(old_side, new_side, command, {ChangeKind(before, after), key, {}, before, after}, report);
     if (before != nullptr) old_item = old_side.scan.Next();
     if (after != nullptr) new_item = new_side.scan.Next();
     progress.Advance([] { return std::nullopt; });
@@ -89,9 +108,10 @@ CommandResult Execute(const DiffCommand& command, const Backends& backends, cons
   ChangeReport report(command.json, command.source.show_secrets, terminal);
   {
     Progress progress(terminal, "Comparing: ", "keys");
-    ReportDifferences(old_side, new_side, command.object, report, progress);
+    ReportDifferences(old_side, new_side, command, report, progress);
   }
   terminal.out.flush();
+  report.NoteSkippedLinks();
   terminal.err << "Differences: " << report.rows() << std::endl;
   return {};
 }

@@ -25,10 +25,10 @@ void StatementFinder::Add(const archive::TimedEntry& entry, const sm::Applied& a
   if (high - low > kSearchDistance) return;
   const EntryOperations operations(CommandIn(entry.entry));
   Written written{EntryStamp::Of(entry)};
-  VisitChanges(applied, {}, [&](const KeyChange& change) {
+  VisitTracedChanges(applied, entry.time, {}, [&](const KeyChange& change) {
     const auto* const before = change.before.get();
     const auto* const after = change.after.get();
-    if (IsExpiry(change, entry.time) || IsSameValue(before, after)) return;
+    if (!IsClientWrite(change, entry.time) || IsSameContent(before, after)) return;
     if (!IsRevertible(change.key, before, after, operations.TraitsOf(change))) return;
     if (written.key.empty()) written.key = change.key;
     if (written.stamp.query_id().empty()) AddEvents(change, written);

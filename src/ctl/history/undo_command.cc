@@ -9,50 +9,37 @@
 #include "common/result.h"
 #include "ctl/history/commands.h"
 #include "ctl/history/undo_plan.h"
+#include "ctl/history/undo_writes.h"
 #include "ctl/terminal/archive_texts.h"
 #include "ctl/terminal/progress.h"
 
 namespace metasrv::ctl {
 namespace {
 
-struct TransactionLimit {
-  std::size_t keys;
-  std::size_t bytes;
-};
-
 // These limits of one transaction are well within the default limits of a node.
-constexpr TransactionLimit kSingleTransactionLimit{20'000, std::size_t{8} << 20U};
-constexpr TransactionLimit kStepLimit{2'000, std::size_t{1} << 20U};
-constexpr std::size_t kKeysPerRead = 1'000;
+constexpr UndoWrites::Limit kSingleTransactionLimit{20'000, std::size_t{8} << 20U};
+constexpr UndoWrites::Limit kStepLimit{2'000, std::size_t{1} << 20U};
 constexpr std::size_t kPlanRowsMax = 100;
 constexpr std::size_t kConflictsNamedMax = 10;
 
-// A key of the undo plan, with its current seq in the running cluster.
-struct LiveKey {
-  const std::string* key;
-  const KeyUndo* undo;
-  std::uint64_t seq;  // 0 if the key is absent
-
-  // Estimates the key's share of the request and of the reply, which returns both values.
-  [[nodiscard]] std::size_t bytes() const {
-    const auto size = [](const DecodedRecord& record) { return record == nullptr ? 0 : record->data().size(); };
-    return 2 * key->size() + size(undo->old) + size(undo->written);
-  }
-};
-
-// Returns how many of the first `keys` fit into one transaction, but at least 1.
-std::size_t CountWithin(std::span<const LiveKey> keys, TransactionLimit limit) {
-  std::size_t count = 1;
-  for (std::size_t bytes = keys.front().bytes(); count < std::min(keys.size(), limit.keys); ++count) {
-    bytes += keys[count].bytes();
-    if (bytes > limit.bytes) break;
-  }
-  return count;
+bool FitsOneTransaction(std::span<const KeyWrite> writes) {
+  return writes.empty() || UndoWrites::CountWithin(writes, kSingleTransactionLimit) == writes.size();
 }
 
 // Returns whether both records come from the same write. Two clusters may use the same seq for different writes.
 bool IsSameWrite(const meta::SeqV& a, const meta::SeqV& b) {
   return a.seq() == b.seq() && a.meta().proposed_at_ms() == b.meta().proposed_at_ms() && a.data() == b.data();
+}
+
+// Returns the value and the expiry of `record` with the seq and the ids of `head`.
+meta::SeqV WithHead(meta::SeqV record, const LiveHead& head) {
+  record.set_seq(head.seq);
+  meta::KVMeta& meta = *record.mutable_meta();
+  meta.clear_cascade_id();
+  meta.clear_owner_cascade_id();
+  if (head.ids.own) meta.set_cascade_id(*head.ids.own);
+  if (head.ids.owner) meta.set_owner_cascade_id(*head.ids.owner);
+  return record;
 }
 
 // Compares an undo plan with the running cluster, and executes it.
@@ -68,18 +55,27 @@ class Undoer {
     RETURN_IF_ERROR(ReadLiveKeys());
     if (!conflicts_.empty()) return std::unexpected(ConflictText());
     if (!plan_.dependents.empty()) return std::unexpected(DependentsText());
-    if (pending_.empty()) return Summarize("Nothing to do: all keys have their old values.");
+    RETURN_IF_ERROR(writes_.Prepare(cluster_, std::move(pending_), std::move(owners_)));
+    if (!writes_.obstacles().empty()) return std::unexpected(ObstaclesText());
+    const std::size_t count = writes_.all().size();
+    if (count == 0) return Summarize("Nothing to do: all keys have their old values.");
     PrintPlan();
-    if (!command_.in_steps && CountWithin(pending_, kSingleTransactionLimit) < pending_.size()) {
-      return std::unexpected("this undo of " + KeyCount(pending_.size()) +
-                             " is too large for one transaction (20,000 " +
+    if (!FitsOneTransaction(writes_.cycles())) {
+      return std::unexpected("this undo has " + KeyCount(writes_.cycles().size()) + " that depend on each other as " +
+                             "owners and targets, and so need one transaction, but exceed it (20,000 keys or 8 MiB)");
+    }
+    if (!command_.in_steps && !FitsOneTransaction(writes_.all())) {
+      return std::unexpected("this undo of " + KeyCount(count) + " is too large for one transaction (20,000 " +
                              "keys or 8 MiB). Add --in-steps for several; clients then see the states between them");
     }
     if (!command_.apply) {
-      return Summarize("Nothing was changed. Repeat with --apply to revert " + KeyCount(pending_.size()) + ".");
+      if (writes_.uses_cascade_operations())
+        terminal_.err << "NOTE: owners and bindings come back only while the feature `cascade_key` is on" << std::endl;
+      return Summarize("Nothing was changed. Repeat with --apply to revert " + KeyCount(count) + ".");
     }
+    if (writes_.uses_cascade_operations()) RETURN_IF_ERROR(CheckAdmitsCascades());
     RETURN_IF_ERROR(Apply());
-    return Summarize("Reverted " + KeyCount(reverted_) + ".");
+    return Summarize("Reverted " + KeyCount(count) + ".");
   }
 
  private:
@@ -122,42 +118,46 @@ class Undoer {
            status.endpoint() == node->second.addr() + ":" + std::to_string(node->second.port());
   }
 
+  CommandResult ReadLiveOwners() {
+    std::vector<std::string_view> keys;
+    for (const auto& [id, owner] : plan_.owners) keys.push_back(owner.key);
+    return cluster_.ReadEach(
+        keys, [this](const std::string& key, const meta::SeqV* record) { owners_[key] = LiveHead::Of(record); });
+  }
+
   CommandResult ReadLiveKeys() {
     Progress progress(terminal_, "Reading the cluster: ", "keys");
     const auto done = [&] {
       return std::optional(static_cast<double>(progress.lines()) / static_cast<double>(plan_.keys.size()));
     };
-    for (auto next = plan_.keys.begin(); next != plan_.keys.end();) {
-      std::vector<std::string> keys;
-      for (auto key = next; key != plan_.keys.end() && keys.size() < kKeysPerRead; ++key) keys.push_back(key->first);
-      const auto end = std::next(next, static_cast<std::ptrdiff_t>(keys.size()));
-      RETURN_IF_ERROR(cluster_.Read(std::move(keys), [&](const meta::StreamItem& item) -> CommandResult {
-        if (next == end || item.key() != next->first) return std::unexpected("the node has answered for another key");
-        Classify(*next++, item);
-        progress.Advance(done);
-        return {};
-      }));
-      if (next != end) return std::unexpected("the node has not answered for every key");
-    }
+    RETURN_IF_ERROR(ReadLiveOwners());
+    const std::vector<std::string_view> keys(std::from_range, std::views::keys(plan_.keys));
+    RETURN_IF_ERROR(cluster_.ReadEach(keys, [&](const std::string& key, const meta::SeqV* record) {
+      const KeyWrite write = KeyWrite::Of(plan_, key, record, owners_, terminal_.clock.WallNow());
+      if (write.undo->IsRewrite()) {
+        if (write.has_old_value && record != nullptr) rewritten_.push_back(write);
+      } else if (write.status != KeyUndo::Status::kReverted) {
+        (write.status == KeyUndo::Status::kPending ? pending_ : conflicts_).push_back(write);
+      }
+      progress.Advance(done);
+    }));
     return {};
   }
 
-  void Classify(const std::pair<const std::string, KeyUndo>& key, const meta::StreamItem& item) {
-    const auto& [name, undo] = key;
-    const KeyUndo::Status status = undo.StatusIn(item.has_value() ? &item.value() : nullptr, terminal_.clock.WallNow());
-    const LiveKey live{&name, &undo, item.value().seq()};
-    if (undo.IsRewrite()) {
-      if (status == KeyUndo::Status::kReverted && item.has_value()) rewritten_.push_back(live);
-    } else if (status != KeyUndo::Status::kReverted) {
-      std::vector<LiveKey>& keys = status == KeyUndo::Status::kPending ? pending_ : conflicts_;
-      keys.push_back(live);
-    }
+  [[nodiscard]] std::string ObstaclesText() const {
+    std::string text = selection_.name + " cannot be undone, because of the cascades of " +
+                       KeyCount(writes_.obstacles().size()) + ". Nothing was changed.";
+    for (const std::string& obstacle : writes_.obstacles() | std::views::take(kConflictsNamedMax))
+      text += "\n  " + Printable(obstacle);
+    return text + "\n`history KEY` shows the entries that bound a target or deleted an owner. Undo those too, with " +
+           "FROM..TO, or leave these keys out with --prefix. An owner with a time to live is a lease, and never " +
+           "comes back.";
   }
 
   [[nodiscard]] std::string ConflictText() const {
     std::string text = selection_.name + " cannot be undone, because " + KeyCount(conflicts_.size()) +
                        " changed since. Nothing was changed.";
-    for (const LiveKey& key : conflicts_ | std::views::take(kConflictsNamedMax)) {
+    for (const KeyWrite& key : conflicts_ | std::views::take(kConflictsNamedMax)) {
       const auto& later = key.undo->later;
       text += "\n  " + Printable(KeyWithName(*key.key, key.undo->object)) +
               (later ? ": by entry " + std::to_string(later->value()) : ": after the end of the history");
@@ -181,40 +181,57 @@ class Undoer {
 
   void PrintPlan() const {
     ChangeReport report(command_.json, command_.source.show_secrets, terminal_);
-    for (const LiveKey& key : pending_) {
+    for (const KeyWrite& write : writes_.all()) {
       if (!command_.json && report.rows() == kPlanRowsMax) {
-        terminal_.out << "... and " << pending_.size() - kPlanRowsMax << " more, which --output json lists\n";
+        terminal_.out << "... and " << writes_.all().size() - kPlanRowsMax << " more, which --output json lists\n";
         break;
       }
-      const meta::SeqV* const live = key.seq == 0 ? nullptr : key.undo->written.get();
+      const meta::SeqV* const before =
+          write.live.seq == 0 ? nullptr : (write.has_old_value ? write.undo->old : write.undo->written).get();
+      std::optional<meta::SeqV> live;
+      if (before != nullptr) live = WithHead(*before, write.live);
       std::optional<meta::SeqV> restored;
-      if (key.undo->old != nullptr) restored.emplace(*key.undo->old).clear_seq();
+      if (write.value != nullptr) restored = WithHead(*write.value, {});
       const meta::SeqV* const after = restored ? &*restored : nullptr;
-      report.Add({ChangeKind(live, after), *key.key, key.undo->object, live, after});
+      report.Add({.kind = ChangeKind(before, after),
+                  .key = *write.key,
+                  .object = write.undo->object,
+                  .before = live ? &*live : nullptr,
+                  .after = after,
+                  .actions = write.actions()});
     }
     terminal_.out.flush();
     for (const auto& [key, text] : plan_.warnings)
       terminal_.err << "WARN: " << Printable(key + ": " + text) << std::endl;
   }
 
+  // A node refuses a cascade operation in any branch while the feature is off. This one is in a branch that never runs,
+  // so the refusal comes before the first step has changed a key.
+  CommandResult CheckAdmitsCascades() {
+    meta::TxnRequest probe;
+    probe.add_else_then()->mutable_enable_cascade()->mutable_owner()->set_key("undo");
+    const auto reply = cluster_.Transact(probe, query_id());
+    if (reply) return {};
+    return std::unexpected(selection_.name + " cannot be undone, because it needs cascade operations, and the " +
+                           "cluster has not accepted one: " + reply.error() + ". Nothing was changed");
+  }
+
+  [[nodiscard]] std::string query_id() const { return "undo-" + std::to_string(first()); }
+
   CommandResult Apply() {
     Progress progress(terminal_, "Reverting: ", "keys");
-    const auto done = [this] {
-      return std::optional(static_cast<double>(reverted_) / static_cast<double>(pending_.size()));
-    };
-    while (reverted_ < pending_.size()) {
-      auto step = std::span<const LiveKey>(pending_).subspan(reverted_);
-      if (command_.in_steps) step = step.first(CountWithin(step, kStepLimit));
-      meta::TxnRequest transaction;
-      for (const LiveKey& key : step) {
-        key.undo->AddTo(transaction, *key.key, key.seq);
-        progress.Advance(done);
-      }
-      if (reverted_ + step.size() == pending_.size()) AddRewrites(transaction);
-      const auto reply = cluster_.Transact(transaction, "undo-" + std::to_string(first()));
+    const std::size_t total = writes_.all().size();
+    const auto done = [&] { return std::optional(static_cast<double>(writes_.done()) / static_cast<double>(total)); };
+    while (writes_.done() < total) {
+      const std::size_t count = command_.in_steps ? writes_.NextStep(kStepLimit) : total;
+      meta::TxnRequest transaction = writes_.Transaction(count);
+      if (writes_.done() + count == total) AddRewrites(transaction);
+      const auto reply = cluster_.Transact(transaction, query_id());
       if (!reply) return Stopped(reply.error() + ". That transaction may or may not have taken effect");
       if (!reply->success()) return Stopped("a client has changed one of the keys meanwhile");
-      reverted_ += step.size();
+      if (const auto committed = writes_.Commit(count, transaction, *reply); !committed)
+        return Stopped(committed.error());
+      for (std::size_t i = 0; i < count; ++i) progress.Advance(done);
       ++transactions_;
     }
     return {};
@@ -224,21 +241,23 @@ class Undoer {
   // undo repeats those rewrites for the same reason.
   void AddRewrites(meta::TxnRequest& transaction) const {
     if (rewritten_.empty()) return;
-    for (const LiveKey& key : std::span(rewritten_).first(CountWithin(rewritten_, kStepLimit))) {
-      key.undo->AddTo(transaction, *key.key, key.seq);
+    for (const KeyWrite& write : std::span(rewritten_).first(UndoWrites::CountWithin(rewritten_, kStepLimit))) {
+      AddSeqCondition(transaction, *write.key, write.live.seq);
+      write.AddPut(transaction);
     }
   }
 
   [[nodiscard]] CommandResult Stopped(const std::string& reason) const {
-    return std::unexpected("the undo stopped after " + std::to_string(reverted_) + " of " + KeyCount(pending_.size()) +
-                           ": " + reason + ". Repeat the command: it is safe, and goes on where it stopped");
+    return std::unexpected("the undo stopped after " + std::to_string(writes_.done()) + " of " +
+                           KeyCount(writes_.all().size()) + ": " + reason +
+                           ". Repeat the command: it is safe, and goes on where it stopped");
   }
 
   [[nodiscard]] CommandResult Summarize(const std::string& text) const {
     terminal_.out << (command_.json ? JsonLine({{"index", first()},
                                                 {"entries", plan_.entry_count},
-                                                {"pending", pending_.size() - reverted_},
-                                                {"reverted", reverted_},
+                                                {"pending", writes_.all().size() - writes_.done()},
+                                                {"reverted", writes_.done()},
                                                 {"transactions", transactions_},
                                                 {"warnings", plan_.warnings}})
                                     : text + "\n");
@@ -250,10 +269,11 @@ class Undoer {
   const UndoPlan& plan_;
   LiveCluster& cluster_;
   const Terminal& terminal_;
-  std::vector<LiveKey> pending_;
-  std::vector<LiveKey> conflicts_;
-  std::vector<LiveKey> rewritten_;  // keys that the entries rewrote with an unchanged value
-  std::size_t reverted_ = 0;
+  LiveOwners owners_;
+  std::vector<KeyWrite> pending_;  // `writes_` takes these two over
+  UndoWrites writes_{plan_};
+  std::vector<KeyWrite> conflicts_;
+  std::vector<KeyWrite> rewritten_;  // keys that the entries rewrote with an unchanged value
   std::size_t transactions_ = 0;
 };
 

@@ -11,6 +11,7 @@
 #include "ctl/history/databend_rules.h"
 #include "ctl/history/statement.h"
 #include "ctl/terminal/archive_texts.h"
+#include "sm/cascade_keys.h"
 #include "sm/layout.h"
 #include "sm/read.h"
 
@@ -21,12 +22,8 @@ constexpr std::size_t kEntriesNamedMax = 20;
 constexpr std::size_t kSamplesMax = 100;
 constexpr std::size_t kBytesPerKey = 512;  // the estimated overhead, in addition to the key and its values
 
-const meta::SeqV* Visible(const DecodedRecord& record, WallMillis now) {
-  return record == nullptr || HasExpired(*record, now) ? nullptr : record.get();
-}
-
 // Builds an UndoPlan during a replay. The removal of an expired record is not a client's write, so it is neither undone
-// nor a conflict.
+// nor a conflict. Links are no part of the plan, because the server derives them from the bindings.
 class Planner {
  public:
   Planner(const UndoSelection& selection, const UndoPlan::Limits& limits) : selection_(selection), limits_(limits) {}
@@ -35,9 +32,9 @@ class Planner {
 
   void OnApplied(const archive::TimedEntry& entry, const sm::Applied& applied) {
     if (!oldest_) oldest_ = applied.id.index;
-    if (bytes_ > limits_.bytes_max) return;
+    if (IsOverLimit()) return;
     FollowNames(applied, names_);
-    if (selection_.Matches(entry) && ChangesSelectedObject(applied)) {
+    if (selection_.Matches(entry) && ChangesSelectedObject(entry, applied)) {
       TakeSelected(entry, applied);
     } else {
       TakeOther(entry, applied);
@@ -46,6 +43,9 @@ class Planner {
 
   std::expected<UndoPlan, std::string> Finish(const sm::Reader& state) && {
     RETURN_IF_ERROR(CheckIsWhole());
+    if (!obstacle_.empty())
+      return std::unexpected(selection_.name + " cannot be undone, because " + Printable(obstacle_) +
+                             ". Nothing was changed");
     std::erase_if(plan_.keys, [this](const auto& key) { return IsWithoutEffect(key.second); });
     if (std::ranges::all_of(plan_.keys, [](const auto& key) { return key.second.IsRewrite(); })) {
       return std::unexpected(selection_.name + " has changed no key, or only " +
@@ -58,7 +58,9 @@ class Planner {
       AddWarning(key, undo, state);
       if (IsFence(key) && BeginsObject(key, undo.old.get(), undo.written.get()))
         undo.fence_seq = sm::GetRecord(state, key, WallMillis()).value_or(meta::SeqV()).seq();
+      undo.expires_with_targets = ExpiresWithTargets(undo, state);
     }
+    plan_.owners = std::move(owners_).Finish(state);
     TakeDependents();
     TakeSamples(state);
     plan_.nodes = sm::ReadNodes(state);
@@ -66,16 +68,24 @@ class Planner {
   }
 
  private:
+  [[nodiscard]] bool IsOverLimit() const { return bytes_ + owners_.bytes() > limits_.bytes_max; }
+
   // A rewrite with the same value does not count, because it accompanies the change of another object.
-  bool ChangesSelectedObject(const sm::Applied& applied) {
+  bool ChangesSelectedObject(const archive::TimedEntry& entry, const sm::Applied& applied) {
     if (selection_.filter.object.is_empty()) return true;
     bool is_changed = false;
-    VisitChanges(applied, {}, [&](const KeyChange& change) {
-      if (IsSameValue(change.before.get(), change.after.get())) return;
+    std::optional<std::string> undecided_by;
+    VisitTracedChanges(applied, entry.time, {}, [&](const KeyChange& change) {
+      if (!IsClientWrite(change, entry.time) || IsSameContent(change.before.get(), change.after.get())) return;
       const auto object = SelectedObject(selection_.filter.object, change, names_);
       if (object && selected_objects_.size() < 2) selected_objects_.insert(*object);
       is_changed |= object.has_value();
+      if (!object && !undecided_by) undecided_by = UndecidedBy(selection_.filter.object, change, names_);
     });
+    if (!is_changed && undecided_by) {
+      obstacle_ = *undecided_by + " cannot be decoded, so entry " + std::to_string(applied.id.index.value()) +
+                  " may change that object or another. Select the entries by their indexes";
+    }
     return is_changed;
   }
 
@@ -95,13 +105,71 @@ class Planner {
   void TakeSelected(const archive::TimedEntry& entry, const sm::Applied& applied) {
     const EntryOperations operations(CommandIn(entry.entry));
     bool has_written = false;
-    VisitChanges(applied, {selection_.filter.prefix}, [&](const KeyChange& change) {
-      if (IsExpiry(change, entry.time) || bytes_ > limits_.bytes_max) return;
+    VisitTracedChanges(applied, entry.time, {}, [&](const KeyChange& change) {
+      if (IsOverLimit()) return;
+      if (!IsClientWrite(change, entry.time)) return TakeExpiry(change, entry);
+      const bool is_in_prefix = change.key.starts_with(selection_.filter.prefix);
+      if (const auto id = EndedIdOf(change))
+        owners_.AddEnded(*id, {change.key, !is_in_prefix && !change.before->meta().has_expire_at()});
+      if (sm::IsReservedKey(change.key)) {
+        if (is_in_prefix && operations.writes_reserved_keys())
+          obstacle_ = "clients can no longer write its key " + change.key + ". Leave it out with --prefix";
+        return;
+      }
+      if (!is_in_prefix) return NoteLeftOut(change);
       has_written = true;
       NoteVacuum(change.key, applied.id.index);
       TakeChange(change, operations.TraitsOf(change), entry.time);
     });
     if (has_written && ++plan_.entry_count <= kEntriesNamedMax) plan_.entries.push_back(EntryStamp::Of(entry));
+  }
+
+  // Returns the id of the owner that the change removes.
+  static std::optional<std::uint64_t> EndedIdOf(const KeyChange& change) {
+    return change.after == nullptr ? CascadeIds::Of(change.before.get()).own : std::nullopt;
+  }
+
+  void NoteEnded(const KeyChange& change) {
+    if (const auto id = EndedIdOf(change); id && owners_.IsWanted(*id)) owners_.AddEnded(*id, {change.key});
+  }
+
+  void NoteLeftOut(const KeyChange& change) {
+    if (change.taken_by == nullptr || !plan_.keys.contains(change.taken_by->key)) return;
+    plan_.warnings.try_emplace(change.taken_by->key,
+                               "its targets outside the prefix do not come back, such as " + change.key);
+  }
+
+  // Returns null unless the plan reverts the key so far.
+  KeyUndo* FindRevertible(const std::string& key) {
+    const auto found = plan_.keys.find(key);
+    return found != plan_.keys.end() && found->second.is_revertible ? &found->second : nullptr;
+  }
+
+  // Handles the expiry of a record, or of its owner. A target comes back if the selected entries have caused its loss:
+  // they have bound it to that owner, or made the owner expire. Any other target would be gone without them too.
+  void TakeExpiry(const KeyChange& change, const archive::TimedEntry& entry) {
+    NoteEnded(change);
+    const CascadeIds ids = CascadeIds::Of(change.before.get());
+    KeyUndo* undo = FindRevertible(change.key);
+    if (!IsExpiry(change, entry.time)) {
+      const bool was_bound_before = undo == nullptr || CascadeIds::Of(undo->old.get()).owner == ids.owner;
+      if (was_bound_before && !outliving_ids_.contains(ids.owner.value())) {
+        if (undo != nullptr) undo->old = undo->written = nullptr;
+        return;
+      }
+      if (!change.key.starts_with(selection_.filter.prefix)) return NoteLeftOut(change);
+      TakeChange(change, {}, entry.time);
+      undo = FindRevertible(change.key);
+    }
+    if (undo == nullptr || !ids.own || CascadeIds::Of(undo->old.get()).own != ids.own) return;
+    outliving_ids_.insert(*ids.own);
+    owners_.AddEnded(*ids.own, {change.key});
+  }
+
+  static bool ExpiresWithTargets(const KeyUndo& undo, const sm::Reader& state) {
+    const auto id = CascadeIds::Of(undo.written.get()).own;
+    return id && id == CascadeIds::Of(undo.old.get()).own && undo.written->meta().has_expire_at() &&
+           sm::PrefixScan(state, sm::LinkKey(*id, ""), WallMillis()).NextStored();
   }
 
   void TakeChange(const KeyChange& change, WriteTraits traits, WallMillis time) {
@@ -112,8 +180,9 @@ class Planner {
     // The undo goes back only to the last change that is not revertible. So a counter that was dropped or reset is
     // restored with the last value that it has issued.
     if (!undo.is_revertible) undo.old = Visible(change.before, limits_.now) == nullptr ? nullptr : change.before;
-    undo.is_interleaved |= undo.later && !IsSameValue(Visible(undo.written, time), Visible(change.before, time));
+    undo.is_interleaved |= undo.later && !IsSameContent(Visible(undo.written, time), Visible(change.before, time));
     undo.written = change.after;
+    for (const DecodedRecord& record : {change.before, change.after}) owners_.Want(record.get());
     undo.object = names_.ObjectOf(change.key);
     undo.is_counter |= traits.is_counter;
     traits.is_counter = undo.is_counter;
@@ -124,17 +193,18 @@ class Planner {
   void TakeOther(const archive::TimedEntry& entry, const sm::Applied& applied) {
     if (plan_.keys.empty()) return;
     bool has_changed_a_key = false;
-    VisitChanges(applied, {}, [&](const KeyChange& change) {
-      if (IsExpiry(change, entry.time)) return;
-      const auto found = plan_.keys.find(change.key);
-      const bool is_planned = found != plan_.keys.end() && found->second.is_revertible;
-      if (is_planned && !found->second.repeated) found->second.repeated = applied.id.index;
-      if (IsSameValue(change.before.get(), change.after.get())) return;
+    VisitTracedChanges(applied, entry.time, {}, [&](const KeyChange& change) {
+      if (IsOverLimit()) return;
+      if (!IsClientWrite(change, entry.time)) return TakeExpiry(change, entry);
+      NoteEnded(change);
+      KeyUndo* const undo = FindRevertible(change.key);
+      if (undo != nullptr && !undo->repeated) undo->repeated = applied.id.index;
+      if (IsSameContent(change.before.get(), change.after.get())) return;
       NoteVacuum(change.key, applied.id.index);
       NoteNeeds(change, entry);
-      if (!is_planned) return;
+      if (undo == nullptr) return;
       has_changed_a_key = true;
-      if (!found->second.later) found->second.later = applied.id.index;
+      if (!undo->later) undo->later = applied.id.index;
     });
     if (has_changed_a_key && ++plan_.later_count <= kEntriesNamedMax)
       plan_.later_entries.push_back(EntryStamp::Of(entry));
@@ -186,7 +256,7 @@ class Planner {
 
   // Fails if the plan is incomplete: it has exceeded the memory limit, or the replay began too late.
   [[nodiscard]] CommandResult CheckIsWhole() const {
-    if (bytes_ > limits_.bytes_max) {
+    if (IsOverLimit()) {
       return std::unexpected("the values of " + selection_.name + " need more than " +
                              DescribeBytes(limits_.bytes_max) +
                              " of memory. Undo it in parts, with --prefix or a shorter range");
@@ -218,6 +288,9 @@ class Planner {
   const UndoPlan::Limits limits_;
   UndoPlan plan_;
   Names names_;
+  OwnerFinder owners_;
+  std::set<std::uint64_t> outliving_ids_;  // of the owners that an expiry has removed, and that the undo brings back
+  std::string obstacle_;                   // why no plan can be made
   std::set<ObjectName> selected_objects_;  // the first two that UndoFilter::object has selected
   // The entry that added each dependency, by the pair of the dependent key and the key that it needs.
   std::map<std::pair<std::string, std::string>, EntryStamp> needs_;
@@ -259,24 +332,12 @@ std::expected<UndoPlan, std::string> PlanStatement(Timeline& timeline, UndoSelec
 
 }  // namespace
 
-bool KeyUndo::IsRewrite() const { return IsSameValue(old.get(), written.get()); }
+bool KeyUndo::IsRewrite() const { return IsSameContent(old.get(), written.get()); }
 
 KeyUndo::Status KeyUndo::StatusIn(const meta::SeqV* live, WallMillis now) const {
   if (IsSameValue(live, Visible(old, now))) return Status::kReverted;
   if (fence_seq && live != nullptr && live->seq() != *fence_seq) return Status::kConflict;
   return IsSameValue(live, Visible(written, now)) && !is_interleaved ? Status::kPending : Status::kConflict;
-}
-
-void KeyUndo::AddTo(meta::TxnRequest& transaction, const std::string& key, std::uint64_t live_seq) const {
-  meta::TxnCondition& condition = *transaction.add_condition();
-  condition.set_key(key);
-  condition.set_seq(live_seq);
-  condition.set_expected(meta::TxnCondition::EQ);
-  if (old == nullptr) return transaction.add_if_then()->mutable_delete_()->set_key(key);
-  meta::TxnPutRequest& put = *transaction.add_if_then()->mutable_put();
-  put.set_key(key);
-  put.set_value(old->data());
-  if (old->meta().has_expire_at()) put.set_expire_at(old->meta().expire_at());
 }
 
 std::expected<UndoPlan, std::string> UndoPlan::Make(Timeline& timeline, const UndoSelection& selection,

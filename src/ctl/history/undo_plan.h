@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "ctl/history/changes.h"
+#include "ctl/history/owner_finder.h"
 #include "ctl/history/report.h"
 #include "ctl/history/undo_selection.h"
 #include "ctl/sources/timeline.h"
@@ -33,13 +34,13 @@ struct KeyUndo {
   bool is_interleaved = false;            // A selected entry has built on the change by entry `later`.
   bool is_counter = false;                // A selected entry has incremented the key.
   bool is_revertible = false;             // A finished plan has only revertible keys.
+  // The record is an owner that expires, and it still has targets at the end of the timeline.
+  bool expires_with_targets = false;
 
-  // Returns whether the selected entries have left the old value, so that only the seq has changed.
+  // Returns whether the selected entries have left the old value and ids, so that only the seq has changed.
   [[nodiscard]] bool IsRewrite() const;
-  // `live` is the key's record in the running cluster at `now`, or null if the key is absent.
+  // Compares only values. `live` is the key's record in the running cluster at `now`, or null if the key is absent.
   [[nodiscard]] Status StatusIn(const meta::SeqV* live, WallMillis now) const;
-  // Adds the operation that restores the key's old value and expiry, on the condition that its seq is still `live_seq`.
-  void AddTo(meta::TxnRequest& transaction, const std::string& key, std::uint64_t live_seq) const;
 };
 
 // Everything that a replay of the timeline reveals about undoing the selected entries. The plan holds the old and new
@@ -58,6 +59,7 @@ struct UndoPlan {
   std::vector<EntryStamp> entries = {};  // the first few selected entries that changed a key
   std::uint64_t entry_count = 0;
   std::map<std::string, KeyUndo> keys = {};
+  PastOwners owners = {};                            // those of the old and the written records
   std::uint64_t kept_writes = 0;                     // the number of written keys that are not revertible
   std::map<std::string, std::string> warnings = {};  // by key
   std::string statement_text = {};                   // the result of StatementFinder::Text

@@ -4,6 +4,8 @@
 #include <functional>
 #include <ranges>
 
+#include "sm/cascade_keys.h"
+
 namespace metasrv::ctl {
 namespace {
 
@@ -37,14 +39,17 @@ class SizeRows {
 
 void SizeTally::Add(std::string_view key, std::string_view value) {
   const Size size{1, key.size() + value.size()};
+  // A link counts for the tenant and the database of its target.
+  if (const auto link = sm::ParseLinkKey(key))
+    return AddToPrefix(key, PlaceOf(DatabendKey::Parse(link->target)), false, size);
   const auto parsed = DatabendKey::Parse(key);
-  if (!parsed) return AddToPrefix(key, nullptr, size);
+  if (!parsed) return AddToPrefix(key, {}, true, size);
   names_.Add(key, value);
   const KeySpace& space = *parsed->space;
   if (space.value == kIdValue && space.target == kTableKind) named_tables_.emplace(value);
   if (space.value == kIdValue && space.target == kDatabaseKind) named_databases_.emplace(value);
   const ObjectRef* const subject = SubjectOf(*parsed);
-  if (subject == nullptr || subject->kind != kTableKind) return AddToPrefix(key, &*parsed, size);
+  if (subject == nullptr || subject->kind != kTableKind) return AddToPrefix(key, PlaceOf(parsed), false, size);
   if (subject->is_id) {
     Table& table = tables_[subject->segment];
     (space.value == "TableCopiedFileInfo" ? table.copied_files : table.own) += size;
@@ -53,16 +58,23 @@ void SizeTally::Add(std::string_view key, std::string_view value) {
   }
 }
 
-void SizeTally::AddToPrefix(std::string_view key, const DatabendKey* parsed, Size size) {
+SizeTally::Place SizeTally::PlaceOf(const std::optional<DatabendKey>& key) {
   Place place;
-  if (parsed != nullptr) {
-    place.tenant = UnescapeSegment(parsed->tenant.value_or(""));
-    const ObjectRef* const subject = SubjectOf(*parsed);
-    if (subject != nullptr && subject->kind == kDatabaseKind && subject->is_id) place.database_id = subject->segment;
-  }
+  if (!key) return place;
+  place.tenant = UnescapeSegment(key->tenant.value_or(""));
+  const ObjectRef* const subject = SubjectOf(*key);
+  if (subject == nullptr) return place;
+  // A table's name follows the id of its database.
+  const ObjectRef& object = subject->is_id ? *subject : key->objects.front();
+  if (object.is_id && object.kind == kDatabaseKind) place.database_id = object.segment;
+  if (object.is_id && object.kind == kTableKind) place.table_id = object.segment;
+  return place;
+}
+
+void SizeTally::AddToPrefix(std::string_view key, Place place, bool is_foreign, Size size) {
   const std::size_t slash = key.find('/');
   place.prefix = slash == key.npos ? "(keys without a slash)" : key.substr(0, slash + 1);
-  if (parsed == nullptr && !prefixes_.contains(place)) {
+  if (is_foreign && !prefixes_.contains(place)) {
     if (foreign_prefixes_ == kForeignPrefixesMax) {
       place.prefix = "(further prefixes)";
     } else {
@@ -97,7 +109,9 @@ Sizes SizeTally::Result() const {
     add(tables, name, name.FullName(), {.other = size});
   }
   for (const auto& [place, size] : prefixes_) {
-    const ObjectName database = names_.Database(place.database_id).value_or(ObjectName{{}, place.tenant});
+    const ObjectName database =
+        names_.Database(place.table_id.empty() ? place.database_id : names_.DatabaseIdOf(place.table_id))
+            .value_or(ObjectName{{}, place.tenant});
     add(prefixes, {{}, database.tenant, database.name}, place.prefix, {.other = size});
   }
   const std::vector<SizeRow> sum = all.Sorted();

@@ -3,6 +3,7 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -59,6 +60,7 @@ class SizeTally {
   struct Place {
     std::string tenant;
     std::string database_id;
+    std::string table_id;  // set only for the links to a table's records
     std::string prefix;
     auto operator<=>(const Place&) const = default;
   };
@@ -67,7 +69,8 @@ class SizeTally {
     Size copied_files;
   };
 
-  void AddToPrefix(std::string_view key, const DatabendKey* parsed, Size size);
+  [[nodiscard]] static Place PlaceOf(const std::optional<DatabendKey>& key);
+  void AddToPrefix(std::string_view key, Place place, bool is_foreign, Size size);
 
   Names names_;
   std::unordered_map<std::string, Table> tables_;                    // by id

@@ -8,6 +8,7 @@
 
 #include "common/escape.h"
 #include "ctl/terminal/archive_texts.h"
+#include "sm/cascade_keys.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -70,6 +71,7 @@ std::expected<void, std::string> TenantFilter::AddState(std::uint64_t number, ba
   if (auto* record = std::get_if<backup::KvLine>(&line.record)) {
     if (const auto known = records_.Find(record->key); !known) {
       records_.Add(record->key, number, record->record.data(), tenant_.DefaultMark(record->key, record->record));
+      records_.AddIds(record->key, record->record.meta());
     } else if (duplicate_.empty()) {
       duplicate_ = "duplicate key " + record->key + " in lines " + std::to_string(known->line) + " and " +
                    std::to_string(number);
@@ -105,6 +107,7 @@ void TenantFilter::Finish(std::function<void()> on_step) {
   DropOrphans();
   PropagateMarks();
   if (options_.unmarked == Unmarked::kFail) MarkByDefaults();
+  CheckOwners();
   CountLines();
   ReportUnmarked();
   on_step_ = [] {};
@@ -119,6 +122,7 @@ void TenantFilter::Set(std::string_view key, TenantRecord record, Mark mark, std
     return;
   }
   record.mark = mark;
+  record.default_mark = Mark::kNone;
   record.cause = cause;
   records_.Update(key, record);
   if (TenantRecords::MayReferToOthers(key)) marked_.Append(std::string(key));
@@ -195,6 +199,34 @@ void TenantFilter::MarkByDefaults() {
   });
 }
 
+Mark TenantFilter::FinalMarkOf(const TenantRecord& record) const {
+  return record.mark == Mark::kNone ? MarkOf(options_.unmarked) : record.mark;
+}
+
+// A link is not reported as unclaimed, because its target is.
+void TenantFilter::MarkLink(std::string_view key, std::string_view target, TenantRecord& link) {
+  const auto record = sm::IsReservedKey(target) ? std::nullopt : records_.Find(target);
+  if (!record) notes_.Append("filter-tenant: drop snapshot orphan at " + At(link.line, key) + ": its target is gone");
+  link.mark = record ? FinalMarkOf(*record) : Mark::kDrop;
+  records_.Update(key, link);
+}
+
+// Without its owner, a kept target would never be deleted.
+void TenantFilter::CheckOwners() {
+  records_.ForEachBinding([this](std::string_view target_key, const std::string& owner_key) {
+    on_step_();
+    const TenantRecord target = records_.Find(target_key).value_or(TenantRecord());
+    const TenantRecord owner = records_.Find(owner_key).value_or(TenantRecord());
+    if (FinalMarkOf(target) != Mark::kKeep || FinalMarkOf(owner) != Mark::kDrop) return;
+    const auto cause_of = [](const TenantRecord& record) {
+      const bool is_unclaimed = record.mark == Mark::kNone || record.default_mark != Mark::kNone;
+      return is_unclaimed ? "as a record that no tenant claims (see --unmarked)" : DescribeCause(record.cause);
+    };
+    problems_.Append(At(target.line, target_key) + " is in conflict with its owner: it is kept " + cause_of(target) +
+                     ", and the owner at " + At(owner.line, owner_key) + " is dropped " + cause_of(owner));
+  });
+}
+
 void TenantFilter::CountLines() {
   const Mark unclaimed_mark = MarkOf(options_.unmarked);
   const auto count = [&](std::uint64_t line, Mark mark, std::string_view kind, std::string_view key) {
@@ -202,7 +234,11 @@ void TenantFilter::CountLines() {
     if (mark != Mark::kNone || unclaimed_mark != Mark::kNone)
       CountLine(line, mark == Mark::kNone ? unclaimed_mark : mark);
   };
-  ForEachRecord([&](std::string_view key, const TenantRecord& record) { count(record.line, record.mark, "", key); });
+  ForEachRecord([&](std::string_view key, TenantRecord record) {
+    const auto link = sm::ParseLinkKey(key);
+    if (link) MarkLink(key, link->target, record);
+    if (!link || record.mark != Mark::kNone) count(record.line, record.mark, "", key);
+  });
   expiries_.ForEach([&](std::uint64_t line, std::string_view key) {
     count(line, records_.Find(key).value_or(TenantRecord()).mark, "expire:", key);
   });
@@ -241,8 +277,7 @@ void TenantFilter::PrintOverview(std::ostream& out, bool json) {
     table_.Put(row, std::move(value));
   };
   ForEachRecord([&](std::string_view key, const TenantRecord& record) {
-    count(RowOf(SpillKeySpace::kSegments, key.substr(0, key.find('/'))),
-          record.mark == Mark::kNone ? MarkOf(options_.unmarked) : record.mark);
+    count(RowOf(SpillKeySpace::kSegments, key.substr(0, key.find('/'))), FinalMarkOf(record));
     if (const auto tenant = DatabendKey::Parse(key).value_or(DatabendKey()).tenant)
       count(RowOf(SpillKeySpace::kTenants, *tenant), Mark::kNone);
   });

@@ -70,6 +70,9 @@ class TenantFilter {
   void MarkReferencedRecords(const std::string& key, const TenantRecord& record);
   void DropOrphans();
   void MarkByDefaults();
+  void MarkLink(std::string_view key, std::string_view target, TenantRecord& link);
+  void CheckOwners();
+  [[nodiscard]] Mark FinalMarkOf(const TenantRecord& record) const;
   void CountLines();
   void ReportUnmarked();
   void CountLine(std::uint64_t line, Mark mark);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <map>
+#include <ranges>
 #include <utility>
 
 #include "common/big_endian.h"
@@ -22,7 +23,9 @@ std::vector<ObjectRef> ParentsIn(const DatabendKey& key, std::string_view value)
   return ReferencesIn(key, value).value_or(References()).objects;
 }
 
+// Databend's own tool does not follow a grant on an integration, so a backup that lacks the integration is valid.
 bool NeedsNoRecord(const ObjectRef& object) {
+  if (object.kind == kIntegrationKind) return true;
   return object.kind == kRoleKind && (object.segment == kAdminRole || object.segment == "public");
 }
 
@@ -40,8 +43,7 @@ TenantRecord DecodeRecord(std::string_view row) {
 void TenantRecords::Add(std::string_view key, std::uint64_t line, std::string_view value, Mark default_mark) {
   const auto parsed = DatabendKey::Parse(key);
   if (parsed && !parsed->tenant) {
-    std::vector<ObjectRef> owners(parsed->objects.begin() + (parsed->begins_with_object ? 1 : 0),
-                                  parsed->objects.end());
+    std::vector<ObjectRef> owners(std::from_range, parsed->Owners().subspan(parsed->begins_with_object ? 1 : 0));
     if (NamesItsParent(*parsed)) owners = ParentsIn(*parsed, value);
     for (const ObjectRef& owner : owners) {
       if (owner.is_id) table_.Put(PartsRowOf(owner).append(key), "");
@@ -66,6 +68,20 @@ std::optional<TenantRecord> TenantRecords::Find(std::string_view key) const {
 void TenantRecords::ForEach(const Visitor& visit) const {
   table_.ForEach(RowOf(SpillKeySpace::kRecords),
                  [&](std::string_view key, std::string_view row) { visit(key, DecodeRecord(row)); });
+}
+
+void TenantRecords::AddIds(std::string_view key, const meta::KVMeta& meta) {
+  if (meta.has_cascade_id())
+    table_.Put(RowOf(SpillKeySpace::kOwners, std::to_string(meta.cascade_id())), std::string(key));
+  if (meta.has_owner_cascade_id())
+    table_.Put(RowOf(SpillKeySpace::kBindings, key), std::to_string(meta.owner_cascade_id()));
+}
+
+void TenantRecords::ForEachBinding(
+    const std::function<void(std::string_view target, const std::string& owner)>& visit) const {
+  table_.ForEach(RowOf(SpillKeySpace::kBindings), [&](std::string_view target, std::string_view id) {
+    if (const auto owner = table_.Get(RowOf(SpillKeySpace::kOwners, id))) visit(target, *owner);
+  });
 }
 
 bool TenantRecords::MayReferToOthers(std::string_view key) {
@@ -123,7 +139,8 @@ bool TenantRecords::Exists(const ObjectRef& object) const {
 std::string TenantRecords::WhyOrphan(std::string_view key, const TenantRecord& record) const {
   const auto parsed = DatabendKey::Parse(key);
   if (!parsed || !parsed->is_whole) return "";
-  std::vector<ObjectRef> owners = NamesItsParent(*parsed) ? ParentsIn(*parsed, record.value) : parsed->objects;
+  std::vector<ObjectRef> owners =
+      NamesItsParent(*parsed) ? ParentsIn(*parsed, record.value) : std::vector(std::from_range, parsed->Owners());
   std::erase_if(owners, [](const ObjectRef& owner) { return !owner.is_id; });
   if (owners.empty() || std::ranges::any_of(owners, std::bind_front(&TenantRecords::Exists, this))) return "";
   return std::string(owners.front().kind) + " " + owners.front().segment + " is gone";

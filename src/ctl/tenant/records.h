@@ -19,7 +19,7 @@ struct TenantRecord {
   std::uint64_t line = 0;
   std::string value = {};  // stored only if it refers to objects
   Mark mark = Mark::kNone;
-  Mark default_mark = Mark::kNone;  // the mark if no tenant claims the record (Tenant::DefaultMark)
+  Mark default_mark = Mark::kNone;  // the mark if no tenant claims the record (Tenant::DefaultMark); kNone once one has
   std::string cause = {};           // the key that passed its mark on; empty if the own key decided
 };
 
@@ -38,6 +38,11 @@ class TenantRecords {
   [[nodiscard]] std::optional<TenantRecord> Find(std::string_view key) const;
   // Visits the records in ascending key order. `visit` may update the record that it gets.
   void ForEach(const Visitor& visit) const;
+
+  // Notes the cascade ids of a record.
+  void AddIds(std::string_view key, const meta::KVMeta& meta);
+  // Visits each target with its owner, if the backup has that.
+  void ForEachBinding(const std::function<void(std::string_view target, const std::string& owner)>& visit) const;
 
   [[nodiscard]] static bool MayReferToOthers(std::string_view key);
   // Returns the objects that take the mark of a record. Errors: why its value is unreadable. Requires:

@@ -17,6 +17,8 @@ enum class SpillKeySpace : char {
   kParts = 'i',
   kFollowed = 'f',
   kExpiries = 'x',
+  kOwners = 'o',
+  kBindings = 'b',
   kQueue = 'q',
   kUnmarked = 'u',
   kNotes = 'n',

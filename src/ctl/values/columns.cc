@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/join.h"
+#include "common/result.h"
 #include "ctl/values/wire_fields.h"
 
 namespace metasrv::ctl {
@@ -67,19 +68,20 @@ std::string TypeText(std::string_view bytes, int depth) {
 
 }  // namespace
 
-std::vector<Column> ColumnsOf(std::string_view schema) {
+std::expected<std::vector<Column>, std::string> ColumnsOf(std::string_view schema) {
+  ASSIGN_OR_RETURN(const WireFields message, WireFields::Parse(schema));
   std::vector<Column> columns;
-  for (const std::string& bytes : FieldsOrNone(schema).Texts(1)) {
-    const WireFields column = FieldsOrNone(bytes);
+  for (const std::string& bytes : message.Texts(1)) {
+    ASSIGN_OR_RETURN(const WireFields column, WireFields::Parse(bytes));
     columns.push_back(
-        {column.Text(1), TypeText(column.Text(3), 0) + (column.Has(2) ? " DEFAULT " + column.Text(2) : "")});
+        {column.Text(1), TypeText(column.Text(3), 0) + (column.Has(2) ? " DEFAULT " + column.Text(2) : ""), bytes});
   }
   return columns;
 }
 
-std::string ColumnsText(std::string_view schema) {
+std::string ColumnsText(const std::vector<Column>& columns) {
   const auto column_text = [](const Column& column) { return column.name + " " + column.definition; };
-  return "(" + JoinTexts(ColumnsOf(schema), ", ", column_text) + ")";
+  return "(" + JoinTexts(columns, ", ", column_text) + ")";
 }
 
 }  // namespace metasrv::ctl

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/join.h"
+#include "common/result.h"
 #include "ctl/values/stored_value.h"
 #include "ctl/values/value_text.h"
 
@@ -23,9 +24,10 @@ struct Kind {
   std::string_view object;
   int names;
   int ids;
+  bool is_string = false;  // The field is the name itself, not a message.
 };
 
-constexpr std::array<Kind, 13> kKinds = {{{1, "Global", 0, 0},
+constexpr std::array<Kind, 14> kKinds = {{{1, "Global", 0, 0},
                                           {2, "Database", 2, 0},
                                           {3, "Table", 3, 0},
                                           {4, "UDF", 1, 0},
@@ -37,26 +39,33 @@ constexpr std::array<Kind, 13> kKinds = {{{1, "Global", 0, 0},
                                           {10, "Sequence", 1, 0},
                                           {11, "Procedure", 0, 1},
                                           {12, "MaskingPolicy", 0, 1},
-                                          {13, "RowAccessPolicy", 0, 1}}};
+                                          {13, "RowAccessPolicy", 0, 1},
+                                          {14, "Integration", 1, 0, true}}};
 
-// Parses a nested message. Returns nullopt if it is malformed, or if its version is unsupported.
-std::optional<WireFields> ReadPart(std::string_view bytes) {
-  auto part = WireFields::Parse(bytes);
-  return part && CheckVersion(*part) ? std::optional(*std::move(part)) : std::nullopt;
+// Parses a nested message. Errors: it is malformed, or its version is unsupported.
+std::expected<WireFields, std::string> ReadPart(std::string_view bytes) {
+  ASSIGN_OR_RETURN(WireFields part, WireFields::Parse(bytes));
+  RETURN_IF_ERROR(CheckVersion(part));
+  return part;
 }
 
-std::optional<Grant> ReadEntry(std::string_view bytes) {
-  const auto entry = ReadPart(bytes);
-  if (!entry) return std::nullopt;
-  const auto object = ReadPart(entry->Text(1));
-  if (!object) return std::nullopt;
-  const auto kind = std::ranges::find_if(kKinds, [&](const Kind& known) { return object->Has(known.field); });
-  if (kind == kKinds.end()) return std::nullopt;
-  const auto content = WireFields::Parse(object->Text(kind->field));
-  if (!content) return std::nullopt;
-  Grant grant{kind->object, {}, {}, entry->Number(2)};
-  for (int field = 1; field <= kind->names; ++field) grant.names.push_back(content->Text(field));
-  for (int i = 1; i <= kind->ids; ++i) grant.ids.push_back(content->Number(kind->names + i));
+std::expected<Grant, std::string> ReadEntry(std::string_view bytes) {
+  ASSIGN_OR_RETURN(const WireFields entry, ReadPart(bytes));
+  ASSIGN_OR_RETURN(const WireFields object, ReadPart(entry.Text(1)));
+  const auto kind = std::ranges::find_if(kKinds, [&](const Kind& known) { return object.Has(known.field); });
+  if (kind == kKinds.end()) {
+    const int field = object.Fields().front();
+    return std::unexpected(field == kVersionField ? "it has no object"
+                                                  : "its object is of the unknown kind " + std::to_string(field));
+  }
+  Grant grant{kind->object, {}, {}, entry.Number(2)};
+  if (kind->is_string) {
+    grant.names.push_back(object.Text(kind->field));
+    return grant;
+  }
+  ASSIGN_OR_RETURN(const WireFields content, WireFields::Parse(object.Text(kind->field)));
+  for (int field = 1; field <= kind->names; ++field) grant.names.push_back(content.Text(field));
+  for (int i = 1; i <= kind->ids; ++i) grant.ids.push_back(content.Number(kind->names + i));
   return grant;
 }
 
@@ -85,7 +94,11 @@ std::optional<Grants> ParseLegacyJson(std::string_view value) {
     Grants grants;
     const SortedJson found = json.value("grants", SortedJson::object());
     for (const SortedJson& entry : found.value("entries", SortedJson::array())) {
-      if (auto grant = ParseLegacyJson(entry)) grants.entries.push_back(*std::move(grant));
+      if (auto grant = ParseLegacyJson(entry)) {
+        grants.entries.push_back(*std::move(grant));
+      } else {
+        grants.undecoded.push_back("the grant " + entry.dump());
+      }
     }
     for (const SortedJson& role : found.value("roles", SortedJson::array()))
       grants.roles.insert(role.get<std::string>());
@@ -108,12 +121,23 @@ std::expected<Grants, std::string> ReadGrants(std::string_view value, int field)
 Grants GrantsOf(std::string_view message) {
   Grants grants;
   const auto set = ReadPart(message);
-  if (!set) return grants;
+  if (!set) {
+    if (!message.empty()) grants.undecoded.push_back("all grants: " + set.error());
+    return grants;
+  }
   for (const std::string& entry : set->Texts(1)) {
-    if (auto grant = ReadEntry(entry)) grants.entries.push_back(*std::move(grant));
+    if (auto grant = ReadEntry(entry)) {
+      grants.entries.push_back(*std::move(grant));
+    } else {
+      grants.undecoded.push_back("a grant: " + grant.error());
+    }
   }
   for (const std::string& role : set->Texts(2)) {
-    if (const auto pair = WireFields::Parse(role)) grants.roles.insert(pair->Text(1));
+    if (const auto pair = WireFields::Parse(role)) {
+      grants.roles.insert(pair->Text(1));
+    } else {
+      grants.undecoded.push_back("a role: " + pair.error());
+    }
   }
   return grants;
 }
@@ -132,7 +156,9 @@ std::string GrantsText(const Grants& grants) {
       text += (grant.privileges >> static_cast<unsigned>(bit) & 1U) != 0 ? '1' : '0';
     }
   }
-  return text + "], roles: {" + JoinTexts(grants.roles, ", ", QuotedText) + "} }";
+  text += "], roles: {" + JoinTexts(grants.roles, ", ", QuotedText) + "}";
+  if (!grants.undecoded.empty()) text += ", not_decoded: [" + JoinTexts(grants.undecoded, ", ", QuotedText) + "]";
+  return text + " }";
 }
 
 }  // namespace metasrv::ctl

@@ -20,6 +20,7 @@ struct Grant {
 struct Grants {
   std::vector<Grant> entries;
   std::set<std::string> roles;
+  std::vector<std::string> undecoded;  // a description of each part that cannot be read
 };
 
 // Reads the grants from a stored user or role. `field` is their protobuf field: kGrantsOfUser or kGrantsOfRole. Very
@@ -28,7 +29,7 @@ struct Grants {
 inline constexpr int kGrantsOfUser = 4;
 inline constexpr int kGrantsOfRole = 2;
 
-// Parses a serialized UserGrantSet message. Entries that cannot be read are skipped.
+// Parses a serialized UserGrantSet message.
 [[nodiscard]] Grants GrantsOf(std::string_view message);
 [[nodiscard]] std::string GrantsText(const Grants& grants);
 

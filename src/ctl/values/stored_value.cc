@@ -12,9 +12,7 @@ namespace {
 constexpr char kValueHeaderMagic = 0x0f;
 constexpr std::size_t kValueHeaderBytes = 4;
 constexpr std::size_t kDecompressedBytesMax = std::size_t{1} << 30U;
-constexpr int kVersionField = 100;
-constexpr int kMinReaderVersionField = 101;
-constexpr std::uint64_t kReaderVersion = 183;
+constexpr std::uint64_t kReaderVersion = 195;
 
 std::expected<std::string, std::string> DecompressValue(std::string_view compressed) {
   const auto source = Unpack(Packing::kZstd, Prepend(std::string(compressed), nullptr));

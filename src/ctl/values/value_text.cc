@@ -77,10 +77,14 @@ MemberSpec ParseMember(std::string_view text) {
 
 Text MessageText(std::string_view name, std::string_view members, const WireFields& message);
 
+std::expected<WireFields, std::string> ParseNested(std::string_view bytes) {
+  return WireFields::Parse(bytes).transform_error(
+      [](const std::string& error) { return "failed to decode Protobuf message: " + error; });
+}
+
 Text NamedText(std::string_view name, std::string_view bytes) {
-  const auto message = WireFields::Parse(bytes);
-  if (!message) return std::unexpected("failed to decode Protobuf message: " + message.error());
-  return MessageText(name, FindNamedType(name), *message);
+  ASSIGN_OR_RETURN(const WireFields message, ParseNested(bytes));
+  return MessageText(name, FindNamedType(name), message);
 }
 
 Text EnumText(std::uint64_t value, std::string_view names) {
@@ -91,32 +95,45 @@ Text EnumText(std::uint64_t value, std::string_view names) {
   return std::unexpected(std::to_string(value) + " is no value of that enumeration");
 }
 
-std::map<std::string, std::string> MapOf(const WireFields& message, int field) {
+std::expected<std::map<std::string, std::string>, std::string> MapOf(const WireFields& message, int field) {
   std::map<std::string, std::string> map;
   for (const std::string& bytes : message.Texts(field)) {
-    if (const auto pair = WireFields::Parse(bytes)) map[pair->Text(1)] = pair->Text(2);
+    ASSIGN_OR_RETURN(const WireFields pair, ParseNested(bytes));
+    map[pair.Text(1)] = pair.Text(2);
   }
   return map;
 }
 
-std::string MapText(const WireFields& message, const MemberSpec& member) {
+Text MapText(const WireFields& message, const MemberSpec& member) {
+  ASSIGN_OR_RETURN(const auto map, MapOf(message, member.field));
   std::vector<std::string> parts;
-  for (const auto& [key, value] : MapOf(message, member.field)) {
+  for (const auto& [key, value] : map) {
     parts.push_back(QuotedText(key) + ": " + QuotedText(member.type == 'x' ? "***" : value));
   }
   return Joined(parts, "{", "}");
 }
 
-std::string PairsText(const WireFields& message, const MemberSpec& member) {
+Text IdMapText(const WireFields& message, const MemberSpec& member) {
+  std::map<std::uint64_t, std::string> parts;
+  for (const std::string& bytes : message.Texts(member.field)) {
+    ASSIGN_OR_RETURN(const WireFields pair, ParseNested(bytes));
+    ASSIGN_OR_RETURN(parts[pair.Number(1)], NamedText(member.argument, pair.Text(2)));
+  }
+  return "{" + absl::StrJoin(parts, ", ", absl::PairFormatter(": ")) + "}";
+}
+
+Text PairsText(const WireFields& message, const MemberSpec& member) {
   std::vector<std::string> parts;
   const auto add = [&parts](const std::string& a, const std::string& b) {
     parts.push_back("(" + QuotedText(a) + ", " + QuotedText(b) + ")");
   };
   for (const std::string& bytes : message.Texts(member.field)) {
-    if (const auto pair = WireFields::Parse(bytes)) add(pair->Text(1), pair->Text(2));
+    ASSIGN_OR_RETURN(const WireFields pair, ParseNested(bytes));
+    add(pair.Text(1), pair.Text(2));
   }
   if (parts.empty()) {
-    for (const auto& [a, b] : MapOf(message, ParseNumber<int>(member.argument).value_or(0))) add(a, b);
+    ASSIGN_OR_RETURN(const auto map, MapOf(message, ParseNumber<int>(member.argument).value_or(0)));
+    for (const auto& [a, b] : map) add(a, b);
   }
   return Joined(parts, "[", "]");
 }
@@ -146,7 +163,7 @@ Text OneOfText(const WireFields& message, const MemberSpec& member) {
     return member.argument == "TaskMessage" ? TaskMessageText(field, name, message.Text(field))
                                             : NamedText(name, message.Text(field));
   }
-  return std::unexpected(std::string(member.name) + " is missing");
+  return std::unexpected(std::string(member.name) + " is missing, or of an unknown kind");
 }
 
 // Formats one boolean or integer.
@@ -180,6 +197,7 @@ Text SingleFieldText(const WireFields& message, const MemberSpec& member) {
     }
     case 'm':
     case 'x': return MapText(message, member);
+    case 'k': return IdMapText(message, member);
     case 'e': return EnumText(message.Number(member.field), member.argument);
     case 'M': return NamedText(member.argument, message.Text(member.field));
     case 'O': {
@@ -188,7 +206,7 @@ Text SingleFieldText(const WireFields& message, const MemberSpec& member) {
       return object ? OneOfText(*object, member) : std::unexpected(object.error());
     }
     case 'G': return GrantsText(GrantsOf(message.Text(member.field)));
-    case 'C': return ColumnsText(message.Text(member.field));
+    case 'C': return ColumnsOf(message.Text(member.field)).transform(ColumnsText);
     case 'h': return QuotedText(message.Text(member.field).empty() ? "" : "***");
     case 'p': return PairsText(message, member);
     default: return PlainText(member.type, message.Number(member.field));
@@ -202,9 +220,9 @@ Text SpecifiedText(const WireFields& message, const MemberSpec& member) {
     return is_present ? "<" + std::to_string(message.Text(member.field).size()) + " bytes>" : std::string("None");
   }
   if (member.type == 'l') {
-    const auto list = WireFields::Parse(message.Text(member.field));
-    if (!is_present || !list) return std::string("None");
-    return "Some(" + RepeatedFieldText(*list, {.name = {}, .field = 1}) + ")";
+    if (!is_present) return std::string("None");
+    ASSIGN_OR_RETURN(const WireFields list, ParseNested(message.Text(member.field)));
+    return "Some(" + RepeatedFieldText(list, {.name = {}, .field = 1}) + ")";
   }
   if (!member.is_optional) return SingleFieldText(message, member);
   if (!is_present) return std::string("None");
@@ -236,6 +254,22 @@ Text MemberText(const WireFields& message, std::string_view member) {
   return SpecifiedText(message, ParseMember(member));
 }
 
+std::vector<int> FieldsOfMember(std::string_view member) {
+  const MemberSpec spec = ParseMember(member);
+  if (spec.type == 'p') return {spec.field, ParseNumber<int>(spec.argument).value_or(0)};
+  if (spec.field != 0) return {spec.field};
+  std::vector<int> fields;
+  for (std::string_view alternatives = FindNamedType(spec.argument); !alternatives.empty();) {
+    std::string_view alternative = TakeUntil(alternatives, ' ');
+    fields.push_back(ParseNumber<int>(TakeUntil(alternative, '=')).value_or(0));
+  }
+  return fields;
+}
+
+std::string DecodeErrorText(std::string_view key, const std::string& reason) {
+  return "decode-error(" + std::string(key.substr(0, key.find('/') + 1)) + "): PbDecodeError: " + reason;
+}
+
 std::string ByteListText(std::string_view bytes) {
   return "[" + absl::StrJoin(std::vector<unsigned char>(bytes.begin(), bytes.end()), ", ") + "]";
 }
@@ -265,8 +299,7 @@ std::string StoredValueText(std::string_view key, std::string_view value) {
   const StoredType* const type = FindStoredType(key);
   if (type == nullptr) return "unknown-prefix(" + std::to_string(value.size()) + " bytes)";
   const auto text = Decode(*type, value);
-  if (text) return *text;
-  return "decode-error(" + std::string(key.substr(0, key.find('/') + 1)) + "): PbDecodeError: " + text.error();
+  return text ? *text : DecodeErrorText(key, text.error());
 }
 
 std::optional<std::string> DecodedValueText(std::string_view key, std::string_view value) {

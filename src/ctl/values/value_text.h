@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "ctl/values/wire_fields.h"
 
@@ -19,6 +20,10 @@ namespace metasrv::ctl {
 
 // Formats one field of `message`. `member` has the syntax of StoredType::members. Errors: why it cannot be decoded.
 [[nodiscard]] std::expected<std::string, std::string> MemberText(const WireFields& message, std::string_view member);
+// Returns the numbers of the protobuf fields that MemberText reads.
+[[nodiscard]] std::vector<int> FieldsOfMember(std::string_view member);
+// Returns what is shown instead of a value that cannot be decoded.
+[[nodiscard]] std::string DecodeErrorText(std::string_view key, const std::string& reason);
 
 // Returns `text` in double quotes, with escapes for quotes, backslashes and control characters.
 [[nodiscard]] std::string QuotedText(std::string_view text);

@@ -24,7 +24,7 @@ constexpr auto kStoredTypes = std::to_array<StoredType>({
     {"DBIdTableName", "db_id:1u table_name:2s"},
     {"TableCopiedFileInfo", "etag:1s? content_length:2u last_modified:3t?"},
     {"MVSourceBinding", "bound_source_generation:1u"},
-    {"MVSourceBindingVersion", "current_source_generation:1u"},
+    {"TableCloneBinding", "source_table_id:1u"},
     {"IndexMeta",
      "table_id:1u index_type:2e(1=AGGREGATING,2=JOIN) created_on:3t dropped_on:4t? updated_on:6t? original_query:8s "
      "query:5s sync_creation:7b"},
@@ -70,7 +70,11 @@ constexpr auto kStoredTypes = std::to_array<StoredType>({
     {"UserDefinedConnection", "name:1s storage_type:2s storage_params:3x"},
     {"ProcedureMeta", "arg_names:5s[] created_on:10t updated_on:11t script:13s comment:12s procedure_language:14s"},
     {"Task", kTask},
-    {"DataShareMeta", "provider:1s name:2s created_on:3t comment:4s? accounts:5s[] database:6N connection:8N"},
+    {"DataShareMeta",
+     "provider:1s name:2s created_on:3t comment:4s? accounts:5s[] database:6M(SharedDatabase)? tables:7k(SharedTable) "
+     "connection:8N"},
+    {"NetworkRule", "name:1s value_list:2s[]"},
+    {"ExternalAccessIntegration", "name:1s allowed_network_rules:2s[] enabled:3b"},
     {"TaskMessage", "message:0O(TaskMessage)", true, false},
 });
 
@@ -85,6 +89,7 @@ constexpr auto kDetailedTypes = std::to_array<StoredType>({
     {"UserDefinedFileFormat", "file_format_params:2O(FileFormat) creator:3M(UserIdentity)"},
     {"DatabaseNameIdent", "tenant:1s db_name:2s"},
     {"CatalogNameIdent", "tenant:1s catalog_name:2s"},
+    {"MVSourceBindingVersion", "current_source_generation:1u"},
 });
 
 constexpr std::string_view kBucket = "endpoint_url:1s bucket:2s root:3s credential:4h";
@@ -106,6 +111,8 @@ constexpr auto kNamedTypes = std::to_array<std::pair<std::string_view, std::stri
     {"RowAccessPolicy", "policy_id:1u"},
     {"TaskMessage", "1=ExecuteTask 2=ScheduleTask 3=DeleteTask 4=AfterTask 5=DeleteTask"},
     {"Task", kTask},
+    {"SharedDatabase", "id:1u shared_on:2t?"},
+    {"SharedTable", "shared_on:1t?"},
     {"TableStatistics", "number_of_rows:1u data_bytes:2u"},
     {"CatalogOption", "2=Hive 3=Iceberg"},
     {"Hive", "address:1s"},

@@ -14,6 +14,7 @@ namespace metasrv::ctl {
 //   l  message that wraps a list of strings in field 1
 //   e(1=A,2=B)  enumeration
 //   M(Name)     message that kNamedTypes describes
+//   k(Name)     map from ids to such messages
 //   O(Name)     oneof whose alternatives kNamedTypes lists
 //   p(f)        list of string pairs; if it is empty, the map in field f is shown instead
 //

@@ -29,6 +29,8 @@ std::expected<WireFields, std::string> WireFields::Parse(std::string_view bytes)
     const UnknownField& field = set.field(i);
     Values& values = fields.fields_[field.number()];
     if (field.type() == UnknownField::TYPE_VARINT) values.numbers.push_back(field.varint());
+    if (field.type() == UnknownField::TYPE_FIXED32) values.numbers.push_back(field.fixed32());
+    if (field.type() == UnknownField::TYPE_FIXED64) values.numbers.push_back(field.fixed64());
     if (field.type() == UnknownField::TYPE_LENGTH_DELIMITED) values.texts.push_back(field.length_delimited());
   }
   return fields;
@@ -57,6 +59,11 @@ std::vector<std::uint64_t> WireFields::Numbers(int field) const {
 std::vector<std::string> WireFields::Texts(int field) const {
   const auto found = fields_.find(field);
   return found == fields_.end() ? std::vector<std::string>() : found->second.texts;
+}
+
+std::vector<std::uint64_t> WireFields::Scalars(int field) const {
+  const auto found = fields_.find(field);
+  return found == fields_.end() ? std::vector<std::uint64_t>() : found->second.numbers;
 }
 
 }  // namespace metasrv::ctl

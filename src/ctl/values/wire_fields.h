@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <expected>
 #include <map>
+#include <ranges>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,6 +23,10 @@ class WireFields {
   // These return all values of a repeated field. Numbers may be packed or not.
   [[nodiscard]] std::vector<std::uint64_t> Numbers(int field) const;
   [[nodiscard]] std::vector<std::string> Texts(int field) const;
+  // Returns the numbers of the fields that are present, in ascending order.
+  [[nodiscard]] auto Fields() const { return std::views::keys(fields_); }
+  // Returns the values of a field that are encoded as numbers, and so are not packed.
+  [[nodiscard]] std::vector<std::uint64_t> Scalars(int field) const;
 
  private:
   struct Values {
