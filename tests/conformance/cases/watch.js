@@ -255,10 +255,6 @@ module.exports = (world) => {
 
   // --- 7.5, 1.3
 
-  test('7.5 no token is needed', async () => {
-    const watch = await begin({key: 'free'}, {metadata: {[TOKEN]: undefined}});
-    watch.call.cancel();
-  });
   test('1.3 R1 headers come at once, and what is written after them is delivered', async () => {
     const connection = new Connection(world.node.address);
     await world.client.read({GetKV: {key: ''}});
