@@ -50,6 +50,8 @@ pb::Command Normalized(const Entry& entry) {
     for (pb::KvTxnBranch& branch : *command.mutable_kv_transaction()->mutable_branches()) {
       for (meta::TxnOp& operation : *branch.mutable_operations()) {
         if (operation.request_case() == meta::TxnOp::REQUEST_NOT_SET) operation.mutable_get();
+        // The payload of a KvTransaction has no way to tell an empty `meta` from an absent one.
+        if (operation.has_put_cascade_key()) operation.mutable_put_cascade_key()->mutable_meta();
       }
       Normalize(*branch.mutable_predicate());
       Normalize(*branch.mutable_operations());

@@ -134,6 +134,8 @@ const std::vector<BackupCorruption>& BackupCorruptions() {
       {kRecordBegin, SetValue("/0", "raft_log"), kImport, "cannot contain GenericKV"},
       {kRecordBegin, SetValue("/2", 0), kImport, "a line has two elements"},
       {kRecordBegin, SetValue("/1/Other", 0), kImport, "(line "},
+      {kRecordBegin, SetValue("/1/GenericKV/later", Json::array({-2.5, "é€😀"})), kImport, "unknown field `later`"},
+      {kRecordBegin, SetValue("/1/GenericKV/value/meta/later", 1), kImport, "unknown field `later`"},
       {kRecordBegin, SetValue("/1/GenericKV/value/seq", 0), kVerify, "has seq 0"},
       {kRecordBegin, SetValue("/1/GenericKV/value/seq", -1), kImport, "(line "},
       {kRecordBegin, SetValue("/1/GenericKV/value/data", Json::array({255, 256})), kImport, "(line "},

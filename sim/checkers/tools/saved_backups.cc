@@ -119,8 +119,7 @@ BadInput DrawBadInput(const std::vector<std::string>& lines, Prng& prng) {
 std::vector<std::string> Respelled(const std::vector<std::string>& lines, Prng& prng) {
   std::vector<Json> parsed;
   for (const std::string& line : lines) {
-    Json& content = parsed.emplace_back(Json::parse(line))[1].front();
-    if (content.contains("key")) content["later"] = Json::parse(R"({"a":[1,-2.5,true,null,"é€😀"]})");
+    const Json& content = parsed.emplace_back(Json::parse(line))[1].front();
     const bool may_repeat = line.starts_with(R"(["raft_log")") && !content.contains("log_id");
     if (may_repeat && prng.Below(4) == 0) parsed.push_back(Json(parsed.back()));
   }
