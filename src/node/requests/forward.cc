@@ -8,6 +8,7 @@
 #include "sm/admission.h"
 #include "sm/growth.h"
 #include "sm/later_operations.h"
+#include "sm/layout.h"
 #include "sm/operation_traits.h"
 #include "sm/validate.h"
 
@@ -148,8 +149,9 @@ void Forwarder::ConfirmFeatures(JobPtr job) {
     }
     if (auto reason = sm::DisabledOperationError(job->request.write(), *view.state)) {
       // Upstream has a status code for its own feature.
-      const bool has_cascades = sm::AnyOperation(job->request.write(), sm::IsCascadeOperation);
-      return Finish(std::move(job), Failed(has_cascades ? pb::FORWARD_FEATURE_OFF : pb::FORWARD_REFUSED, *reason));
+      const bool lacks_cascades = sm::AnyOperation(job->request.write(), sm::IsCascadeOperation) &&
+                                  !view.state->Get(sm::FeatureRow(sm::kCascadeFeature));
+      return Finish(std::move(job), Failed(lacks_cascades ? pb::FORWARD_FEATURE_OFF : pb::FORWARD_REFUSED, *reason));
     }
     job->has_features = true;
     Attempt(std::move(job));
