@@ -8,8 +8,8 @@ namespace metasrv {
 // Two versions, as upstream has them (administration.md §7): the product's, for people and the admin API, and the
 // protocol's, which clients and servers compare.
 extern const char* const kProductVersion;  // ends with the release number
-inline constexpr const char* kProtocolVersion = "260304.0.0";
-inline constexpr std::uint64_t kProtocolVersionDigits = 260'304'000'000;
+inline constexpr const char* kProtocolVersion = "261129.1.0";
+inline constexpr std::uint64_t kProtocolVersionDigits = 261'129'001'000;
 
 // Identifies the build: source revision (ten hexadecimal digits), compiler and time. The time is that of the commit, so
 // that equal sources give equal programs. The library metasrv_version has the generated definitions.

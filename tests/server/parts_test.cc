@@ -95,7 +95,7 @@ TEST(Status, AnEmptyNodeHasZerosAndNulls) {
 
 TEST(Status, ProtobufFollowsTheTextForms) {
   const meta::ClusterStatus status = MakeClusterStatus(SampleStatus());
-  EXPECT_EQ(status.binary_version(), "260304.0.0");
+  EXPECT_EQ(status.binary_version(), "261129.1.0");
   EXPECT_EQ(status.last_applied(), "T1-N1.4");
   EXPECT_EQ(status.replication().at(1), "T1-N1.4");
   EXPECT_FALSE(status.replication().contains(2));

@@ -165,7 +165,7 @@ TEST(Handshake, GivesTheServerVersionAndAToken) {
   Service service(TestServer::Kind::kSingle);
   const auto result = service.Handshake(Service::HandshakeOf("root"));
   ASSERT_TRUE(result.status.ok());
-  EXPECT_EQ(result.response->protocol_version(), 260304000000U);
+  EXPECT_EQ(result.response->protocol_version(), 261129001000U);
   EXPECT_FALSE(result.response->payload().empty());
 }
 

@@ -25,11 +25,11 @@ module.exports = (world) => {
   const handshake = (what) => world.client.handshake(what);
   const withToken = (name, token) => world.client.call(name, CHECKED[name], {metadata: {[TOKEN]: token}});
 
-  test('4.1 the server reports version 260304.0.0', async () => {
+  test('4.1 the server reports version 261129.1.0', async () => {
     const {code, replies} = await handshake();
     assert.equal(code, status.OK);
     assert.equal(replies.length, 1);
-    assert.equal(replies[0].protocol_version, '260304000000');
+    assert.equal(replies[0].protocol_version, '261129001000');
   });
 
   test('4.2 version 0 is admitted', async () => assert.equal((await handshake({version: 0})).code, status.OK));

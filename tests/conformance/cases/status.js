@@ -52,7 +52,7 @@ module.exports = (world) => {
   before(async () => { told = await clusterStatus(); });
   test('8.1 id, versions and endpoint', () => {
     assert.deepEqual([Number(told.id), told.binary_version, told.data_version, told.endpoint],
-      [world.node.id, '260304.0.0', 'V004', `localhost:${world.node.raft}`]);
+      [world.node.id, '261129.1.0', 'V004', `localhost:${world.node.raft}`]);
   });
   test('8.1 state and leader', () => {
     assert.equal(told.state, world.leads ? 'Leader' : 'Follower');
