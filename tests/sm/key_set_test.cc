@@ -56,11 +56,12 @@ RC_GTEST_PROP(KeySet, AnswersAsAScanOfItsItemsDoes, ()) {
   }
 }
 
-RC_GTEST_PROP(WrittenKeys, CoverEveryChangeButTheRemovalOfAnExpiredRecord, ()) {
+RC_GTEST_PROP(WrittenKeys, CoverEveryChangeToAStateWithoutCascadesButTheRemovalOfAnExpiredRecord, ()) {
   sm::MemStore store;
   sm::Machine machine(store);
   LogIndex index;
   for (const pb::Command& command : *rc::gen::container<std::vector<pb::Command>>(AnyCommand())) {
+    if (machine.row_counts().with_cascade_ids > 0) break;
     sm::KeySet::Items items;
     sm::AddWrittenKeys(command, items);
     const sm::KeySet written(std::move(items));

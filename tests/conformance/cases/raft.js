@@ -74,7 +74,7 @@ module.exports = (world) => {
     assert.equal(Put.current.meta.expire_at, null);
   });
   test('5.6 a write that may not hop is refused by a follower with an error', async () => {
-    const {data, error} = await forward({Write: {cmd: {UpsertKV: {key: 'peer', seq: 'Any', value: {Update: [118]}}}}}, 0);
+    const {data, error} = await forward({Write: {cmd: {UpsertKV: {key: 'peer', seq: 'Any', value: {Update: [119]}}}}}, 0);
     if (world.leads) return assert.notEqual(data, undefined);
     assert.equal(data, undefined);
     assert.equal(JSON.parse(error).CanNotForward.msg, 'max number of forward reached');
