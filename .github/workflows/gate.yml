@@ -17,9 +17,9 @@ jobs:
       options: --privileged --init # some tests create namespaces
     steps:
       - run: git config --system safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the linters compare with the first release
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: scripts/install-toolchain
       - run: .ci/run
