@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c '. "$(dirname "$0")/toolchain.sh" && exec python3 "$0" "$@"'
 """Runs clang-tidy on .cc files, in batches: lint_cpp.py BUILD_DIRECTORY FILE...
 
 clang-tidy spends most of its time in the system's headers, so many files are checked as one translation unit.

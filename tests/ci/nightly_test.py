@@ -18,7 +18,7 @@ class Nightly(unittest.TestCase):
         self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.clone = self.home / "clone"
         (self.clone / "scripts/jobs").mkdir(parents=True)
-        for name in "scripts/nightly", "scripts/release", "RELEASE", ".gitignore":
+        for name in "scripts/nightly", "scripts/release", "scripts/toolchain.sh", "RELEASE", ".gitignore":
             shutil.copy(ROOT / name, self.clone / name)
         (self.clone / "scripts/jobs/first").write_text("# One.\ntrue\n")
         (self.clone / "scripts/jobs/second").write_text('# Two.\neval "${SECOND:-}"\ntrue\n')
