@@ -1,4 +1,10 @@
 # The only place that names third-party packages; layers link the targets listed in Layers.cmake calls.
+# CMake searches its own prefix too. That of scripts/install-toolchain has libraries and headers which would hide Debian's.
+cmake_path(GET CMAKE_COMMAND PARENT_PATH cmake_directory)
+cmake_path(GET cmake_directory PARENT_PATH cmake_prefix)
+if(NOT cmake_prefix MATCHES "^/(usr|usr/local)?$")
+  list(REMOVE_ITEM CMAKE_SYSTEM_PREFIX_PATH "${cmake_prefix}")
+endif()
 find_package(Python3 3.15 REQUIRED)
 find_package(Threads REQUIRED)
 find_package(Protobuf REQUIRED)
