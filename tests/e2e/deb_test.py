@@ -6,6 +6,7 @@ import subprocess
 import textwrap
 import unittest
 
+import main_jobs
 from harness import BIN, ClusterTest, read, write
 
 PACKAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "scripts", "package")
@@ -103,6 +104,17 @@ class DebTest(ClusterTest):
         self.assertIn("after the purge: /var/lib/databend/raft/df_meta\n", output)
 
         self.check_content()
+
+    def test_the_programs_do_their_main_jobs(self):
+        self.run_in_copy(f"""
+            DEBIAN_FRONTEND=noninteractive apt-get install -q -y /packages/{os.path.basename(self.package())}
+            test ! -e /usr/lib/databend-meta
+            setpriv --reuid databend --regid databend --clear-groups databend-meta -c /usr/share/databend-meta/databend-meta.toml &
+            {main_jobs.TOOL}
+            {main_jobs.BENCHMARK}
+            kill %1
+            wait %1
+        """)
 
     def test_a_purge_leaves_data_the_audit_trail_and_the_files_of_other_programs(self):
         log = "/var/log/databend/databend-meta-0@foo_cluster.2026-01-01-00.0"

@@ -4,15 +4,32 @@ import configparser
 import glob
 import json
 import os
+import re
 import subprocess
 import tempfile
 import unittest
 
-from harness import databend_meta, make_archive, read
+import main_jobs
+from harness import PATIENCE_SECONDS, databend_meta, free_port, make_archive, read, write
 
 BUILD = os.environ["METASRV_BUILD"]
 CMAKE = os.environ["METASRV_CMAKE"]
 EXAMPLE = "usr/share/databend-meta/databend-meta.toml"
+LINK_STATIC = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "scripts", "packaging", "link-static")
+
+
+def do_main_jobs(test, programs):
+    """Runs a node, the tool and the benchmark from the directory `programs`."""
+    directory = test.enterContext(tempfile.TemporaryDirectory(prefix="metasrv-e2e-"))
+    address = f"127.0.0.1:{free_port()}"
+    ports = ["--grpc-api-address", address, "--raft-api-port", str(free_port()), "--admin-api-address", f"127.0.0.1:{free_port()}"]
+    node = test.enterContext(subprocess.Popen([f"{programs}/databend-meta", "--single", *ports], cwd=directory))
+    test.addCleanup(node.kill)
+    done = subprocess.run(["bash", "-ec", main_jobs.TOOL + main_jobs.BENCHMARK], capture_output=True, text=True, timeout=5 * PATIENCE_SECONDS,
+                          env={"PATH": f"{programs}:/usr/bin:/bin", "TMPDIR": directory, "ADDRESS": address})
+    test.assertEqual(0, done.returncode, done.stdout + done.stderr)
+    node.terminate()
+    test.assertEqual(0, node.wait(PATIENCE_SECONDS))
 
 
 class Installed(unittest.TestCase):
@@ -37,6 +54,18 @@ class Installed(unittest.TestCase):
                      "usr/lib/sysusers.d/databend-meta.conf", "usr/lib/tmpfiles.d/databend-meta.conf"):
             self.assertTrue(os.path.isfile(os.path.join(self.root, path)), path)
         self.assertTrue(os.access(os.path.join(self.root, "usr/bin/databend-meta"), os.X_OK))
+
+    def test_the_programs_do_their_main_jobs(self):
+        do_main_jobs(self, os.path.join(self.root, "usr/bin"))
+
+    def test_the_programs_need_only_debians_libraries_and_those_of_their_installation(self):
+        for program in glob.glob(os.path.join(self.root, "usr/bin/*")):
+            libraries = dict(re.findall(r"(\S+) => (\S+)", subprocess.check_output(["ldd", program], text=True)))
+            self.assertIn("libstdc++.so.6", libraries)
+            for path in map(os.path.realpath, libraries.values()):
+                if not path.startswith(os.path.realpath(self.root)):
+                    owner = subprocess.run(["dpkg-query", "--search", "*" + path.removeprefix("/usr")], capture_output=True)
+                    self.assertEqual(0, owner.returncode, f"no package of Debian has {path}")
 
     def test_no_configuration_is_supplied_or_overwritten(self):
         self.assertEqual([os.path.join(self.root, "etc/databend")], glob.glob(os.path.join(self.root, "etc/**/*"), recursive=True))
@@ -102,6 +131,9 @@ class Archive(unittest.TestCase):
             version = subprocess.run([program, "--version"], capture_output=True, text=True, timeout=60)
             self.assertEqual((0, ""), (version.returncode, version.stderr))
 
+    def test_the_programs_do_their_main_jobs(self):
+        do_main_jobs(self, self.directory)
+
     def test_the_archive_brings_the_unit(self):
         self.assertIn("Type=notify", read(os.path.join(self.directory, "systemd/databend-meta.service")))
 
@@ -116,6 +148,49 @@ class Archive(unittest.TestCase):
         self.assertNotIn("googletest", listed)
         with open(os.path.join(self.directory, "databend-meta"), "rb") as program:
             self.assertTrue(f"OpenSSL {listed['openssl'].partition('-')[0]} ".encode() in program.read(), listed["openssl"])
+
+
+class StaticLink(unittest.TestCase):
+    """Links a small program as scripts/package links the real ones."""
+
+    def setUp(self):
+        self.build = self.enterContext(tempfile.TemporaryDirectory(prefix="metasrv-e2e-"))
+        self.program = f"{self.build}/static"
+        self.shell("""
+            objects=src/bin/CMakeFiles/metasrv_static_names.dir
+            mkdir -p $objects
+            c++ -x c++ -c /dev/null -o $objects/static_names.cc.o
+            printf '#include <condition_variable>\\nint main() { std::condition_variable unused; }' | c++ -x c++ -c - -o main.o
+        """)
+
+    def shell(self, script):
+        subprocess.run(["bash", "-ec", script], cwd=self.build, check=True)
+
+    def link(self, flags=""):
+        write(f"{self.build}/build.ninja", "rule compile\n  command = c++ -o $out -c main.cc\n"
+                                           f"rule link\n  command = : && c++ {flags} $in -o $out && :\n"
+                                           "build main.o: compile\nbuild src/bin/small: link main.o\n")
+        return subprocess.run([LINK_STATIC, self.build, "small", self.build, self.program], capture_output=True, text=True)
+
+    def test_a_function_that_only_libstdcxx_calls_is_in_the_program(self):
+        done = self.link()
+        self.assertEqual(0, done.returncode, done.stderr)
+        self.assertEqual(0, subprocess.run([self.program]).returncode)
+
+    def test_a_compiler_that_adds_a_library_search_path_gives_a_program_that_starts(self):
+        self.shell("c++ -dumpspecs | sed -n '/^.link_command:/,$p' | sed '2s,$, -rpath /opt/lib,' >conda.specs")
+        self.assertEqual(0, self.link("-specs=conda.specs").returncode)
+        self.assertEqual(0, subprocess.run([self.program]).returncode)
+
+    def test_the_link_fails_if_no_library_has_a_weak_symbol_of_libstdcxx(self):
+        self.shell("""
+            cp "$(c++ -print-file-name=libstdc++.a)" .
+            echo 'extern "C" [[gnu::weak]] void in_no_library(); void Call() { in_no_library(); }' | c++ -x c++ -c - -o weak.o
+            ar r libstdc++.a weak.o
+        """)
+        done = self.link(f"-B{self.build}")
+        self.assertEqual(1, done.returncode)
+        self.assertIn("in_no_library", done.stderr)
 
 
 if __name__ == "__main__":
