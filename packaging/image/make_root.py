@@ -31,8 +31,8 @@ LINKS = {
 DIRECTORIES = ["dev", "etc", "proc", "root", "run", "sys", "usr/bin", "usr/lib/ssl", "usr/lib64", "var"]
 WRITABLE_BY_ALL = ["data/databend-meta", "tmp", "var/tmp", "var/lib/databend", "var/log/databend"]
 TEXTS = {
-    "etc/passwd": "root:x:0:0:root:/root:/bin/bash\n",
-    "etc/group": "root:x:0:\n",
+    "etc/passwd": "root:x:0:0:root:/root:/bin/bash\ndatabend:x:1000:1000::/var/lib/databend:/bin/false\n",  # as in upstream's image
+    "etc/group": "root:x:0:\ndatabend:x:1000:\n",
     "etc/nsswitch.conf": "passwd: files\ngroup: files\nhosts: files dns\n",
 }
 
@@ -130,6 +130,7 @@ def main() -> None:
         copy(path, root / path[1:])
     for path in of_compiler:
         copy(path, root / f"usr/lib/{os.uname().machine}-linux-gnu" / Path(path).name)
+    copy(PACKAGING / "image/entrypoint", root / "usr/bin/entrypoint")
     copy(GCC_LICENSE, root / "usr/share/doc/gcc/copyright")
     add_certificates(root)
     packages = packages_of(libraries | {f"/usr/bin/{tool}" for tool in TOOLS})

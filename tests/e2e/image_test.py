@@ -11,6 +11,7 @@ import tarfile
 import tempfile
 import unittest
 
+import main_jobs
 from certificates import Certificates
 from harness import PATIENCE_SECONDS, read, wait_for, write
 from manual import wrong_output
@@ -103,10 +104,10 @@ class Image(unittest.TestCase):
         write(f"{cls.root}/etc/hosts", "127.0.0.1 localhost\n" + "".join(f"10.0.0.1{pod} {host(pod)}\n" for pod in PODS))
         subprocess.run(["bash", "-ec", NETWORK_SCRIPT], check=True)
 
-    def container(self, pod, command, mounts=()):
+    def container(self, pod, command, mounts=(), user=USER):
         """Returns the command line that runs `command` in a container of the image, in the network of `pod`."""
         return ["nsenter", f"--net=/run/netns/pod{pod}", "unshare", "--mount", "--pid", "--fork", "bash", "-ec", RUNTIME_SCRIPT, "runtime",
-                self.root, USER, *mounts, "--", *self.process["env"], f"POD_NAME=meta-{pod}", "POD_NAMESPACE=default", *command]
+                self.root, user, *mounts, "--", *self.process["env"], f"POD_NAME=meta-{pod}", "POD_NAMESPACE=default", *command]
 
     def run_in(self, pod, *command, mounts=()):
         return subprocess.run(self.container(pod, command, mounts), capture_output=True, text=True, timeout=PATIENCE_SECONDS)
@@ -125,8 +126,8 @@ class Image(unittest.TestCase):
     def volumes(self, *paths):
         return [f"{self.volume(path)}:{path}" for path in paths]
 
-    def start(self, pod, command, mounts):
-        process = subprocess.Popen(self.container(pod, command, mounts), process_group=0, stdin=subprocess.DEVNULL)
+    def start(self, pod, command, mounts, user=USER):
+        process = subprocess.Popen(self.container(pod, command, mounts, user), process_group=0, stdin=subprocess.DEVNULL)
         self.addCleanup(self.stop, process)
         return process
 
@@ -189,6 +190,36 @@ class Image(unittest.TestCase):
         self.assertEqual([], wrong_output("deploy/container.md", self.metactl("wait-ready", "--grpc-api-address", f"{host(0)}:9191")))
         self.put(0, "greeting", "alone")
         self.assertEqual(b"alone", self.get(0, "greeting"))
+
+    def test_the_programs_do_their_main_jobs(self):
+        self.start(0, self.process["args"], self.volumes("/var/lib/databend", "/var/log/databend"))
+        done = self.run_in(0, "bash", "-ec", main_jobs.TOOL, mounts=self.volumes("/tmp"))
+        self.assertEqual(0, done.returncode, done.stdout + done.stderr)
+
+    def test_upstreams_user_owns_the_files_of_its_node(self):
+        self.assertEqual("uid=1000(databend) gid=1000(databend) groups=1000(databend)\n", self.output_of(0, "id", "databend"))
+        volume = self.volume("/var/lib/databend")
+        os.chown(volume, 1000, 1000)
+        os.chmod(volume, 0o700)
+        mounts = [f"{volume}:/var/lib/databend", *self.volumes("/var/log/databend")]
+        self.wait_ready(0, self.start(0, [*PUBLISHED, *self.process["args"]], mounts, user="1000"))
+        self.assertEqual(1000, os.stat(f"{volume}/raft").st_uid)
+
+    def test_variables_alone_make_a_container_join(self):
+        for pod, role in (0, []), (1, [f"METASRV_JOIN={host(0)}:28004"]):
+            variables = [*PUBLISHED, *role, f"KVSRV_ID={pod}", "KVSRV_LISTEN_HOST=0.0.0.0", f"KVSRV_ADVERTISE_HOST={host(pod)}",
+                         f"METASRV_GRPC_API_ADVERTISE_HOST={host(pod)}"]
+            self.wait_ready(pod, self.start(pod, [*variables, *self.process["args"]], self.volumes("/var/lib/databend", "/var/log/databend")))
+        self.put(0, "greeting", "together")
+        self.assertEqual(b"together", self.get(1, "greeting"))
+
+    def test_a_join_that_is_empty_or_beside_the_operators_own_single_bootstraps_nothing(self):
+        join = f"METASRV_JOIN={host(1)}:28004"
+        for variables in ["METASRV_JOIN="], [join, "KVSRV_SINGLE=true"], [join, "METASRV_CONFIG_FILE=/etc/databend/databend-meta.toml"]:
+            with self.subTest(variables):
+                done = self.run_in(0, *variables, *self.process["args"], mounts=self.volumes("/var/lib/databend", "/var/log/databend"))
+                self.assertEqual(1, done.returncode)
+                self.assertRegex(done.stderr, "`single` and `join`|METASRV_JOIN")
 
     def test_metactl_verifies_an_admin_port_against_the_certificate_bundle_of_the_image(self):
         certificates = Certificates(f"{self.directory}/tls")
