@@ -25,6 +25,7 @@ resources:
   requests: {cpu: 500m, memory: 2Gi}
   limits: {memory: 2Gi}
 
+# Helm refuses to change a value of `auth` or `tls` without its `secretName`, and of `backup` without `url`.
 auth:
   # Turns on logins and the raft secret. The Secret has the key `raft-secret`, and each user's password under the user's name.
   secretName: ""
@@ -46,7 +47,8 @@ tls:
   clients: true
 
 backup:
-  # Turns on continuous backup: s3://BUCKET/PREFIX, or file:///archive/DIRECTORY with `claimName`.
+  # Turns on continuous backup: s3://BUCKET/PREFIX, file:///archive/DIRECTORY with `claimName`, or a directory on a shared
+  # volume of `extraVolumeMounts`. The variable METASRV_BACKUP_URL in `env` may stand for it.
   url: ""
   # Empty values leave the node's defaults.
   retention: ""
@@ -57,6 +59,7 @@ backup:
   ifEmpty: ""
   # A Secret whose key `key` encrypts the archive. A bucket needs it, or `allowUnencrypted`.
   keySecretName: ""
+  # Only for a bucket without a key.
   allowUnencrypted: false
   # A Secret whose key `credentials` is an AWS credentials file.
   credentialsSecretName: ""
@@ -76,7 +79,7 @@ logLevel: Warn,databend_=Info,openraft=Info
 env: []
 
 clusterDomain: cluster.local
-# "[::]" for IPv6.
+# "::" for IPv6.
 listenHost: 0.0.0.0
 # The pause of a rolling update after each pod. DNS caches must learn the pod's new address before the next pod stops.
 minReadySeconds: 30
@@ -89,7 +92,7 @@ serviceAccount:
   create: false
   # Empty: the release's full name with `create`, otherwise `serviceAccountName`.
   name: ""
-  # For example eks.amazonaws.com/role-arn, for the archive's bucket.
+  # For example eks.amazonaws.com/role-arn, for the archive's bucket. They need `create`.
   annotations: {}
 serviceAccountName: default
 podAnnotations: {}

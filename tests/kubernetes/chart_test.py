@@ -8,7 +8,7 @@ import tomllib
 import unittest
 
 import helm
-from harness import read, write
+from harness import databend_meta, read, write
 from helm import SECURED, NAME
 
 
@@ -16,11 +16,29 @@ def pod_of(values):
     return helm.render(values)["StatefulSet", NAME]["spec"]["template"]
 
 
+def config_text_of(values):
+    return pod_of(values)["metadata"]["annotations"]["databend-meta/config"]
+
+
 def config_of(values):
-    return tomllib.loads(pod_of(values)["metadata"]["annotations"]["databend-meta/config"])
+    return tomllib.loads(config_text_of(values))
+
+
+def volume_at(path, mount=None, **source):
+    return {"extraVolumes": [{"name": "extra", **source}], "extraVolumeMounts": [{"name": "extra", "mountPath": path, **(mount or {})}]}
 
 
 class Manifests(unittest.TestCase):
+    def expect_a_node_to_accept(self, values):
+        """Lets the node check the rendered configuration, with stand-ins for the files of the Secrets."""
+        with tempfile.TemporaryDirectory() as directory:
+            for name in "auth/root", "auth/query", "auth/raft-secret", "backup-key/key":
+                os.makedirs(os.path.dirname(f"{directory}/{name}"), exist_ok=True)
+                write(f"{directory}/{name}", os.urandom(32).hex())
+            write(f"{directory}/meta.toml", config_text_of(values).replace("/etc/databend", directory))
+            done = databend_meta("-c", f"{directory}/meta.toml", "--single", "--raft-dir", f"{directory}/raft", "--cmd", "show-config")
+        self.assertEqual(0, done.returncode, done.stderr)
+
     def test_the_chart_passes_the_linter(self):
         for values in ({}, SECURED):
             helm.run("lint", "--strict", helm.CHART, values=values)
@@ -39,6 +57,58 @@ class Manifests(unittest.TestCase):
         with self.assertRaisesRegex(ValueError, "backup.keySecretName, or backup.allowUnencrypted"):
             helm.render({"backup": bucket})
         self.assertTrue(config_of({"backup": bucket | {"allowUnencrypted": True}})["backup"]["allow_unencrypted"])
+
+    def test_every_value_of_a_section_that_is_switched_off_is_refused_with_its_switch(self):
+        schema = json.loads(read(os.path.join(helm.CHART, "values.schema.json")))["properties"]
+        changed = {"users": [{"name": "query"}], "strict": False, "clients": False, "allowUnencrypted": True, "ifEmpty": "restore"}
+        for section, switch in ("auth", "secretName"), ("tls", "secretName"), ("backup", "url"):
+            for key in schema[section]["properties"].keys() - {switch}:
+                with self.subTest(f"{section}.{key}"), self.assertRaisesRegex(ValueError, f"{section}.{switch} is not set.*remove {section}.{key}"):
+                    helm.run("template", helm.CHART, values={section: {switch: "", key: changed.get(key, "a")}})
+
+    def test_a_copy_of_the_default_values_renders(self):
+        helm.run("template", helm.CHART, "--values", os.path.join(helm.CHART, "values.yaml"))
+
+    def test_values_that_contradict_each_other_are_refused(self):
+        directory = {"url": "/archive", "claimName": "shared"}
+        for values, named in (({"backup": {"url": "s3://bucket", "keySecretName": "a", "allowUnencrypted": True}}, "remove backup.allowUnencrypted"),
+                              ({"backup": directory | {"allowUnencrypted": True}}, "remove backup.allowUnencrypted"),
+                              ({"backup": {"url": "S3://bucket"}}, "set backup.keySecretName"),
+                              ({"auth": {"secretName": "a", "users": [{"name": "b"}, {"name": "b", "readOnly": True}]}}, "b twice"),
+                              ({"auth": {"secretName": "a", "users": [{"name": "b"}, {"name": "raft-secret"}]}}, "be the raft secret"),
+                              ({"serviceAccount": {"annotations": {"role": "archive"}}}, "serviceAccount.create")):
+            with self.subTest(values), self.assertRaisesRegex(ValueError, named):
+                helm.run("template", helm.CHART, values=values)
+
+    def test_a_node_accepts_the_configuration_for_each_form_of_a_listen_address(self):
+        for host in "0.0.0.0", "::", "[::]", "::0", "fd00::1", "::ffff:10.0.0.1", "fe80::1%eth0":
+            with self.subTest(host):
+                self.expect_a_node_to_accept({"listenHost": host})
+
+    def test_a_node_accepts_the_configuration_for_each_form_of_an_archives_url(self):
+        for url in ("/archive", "/archive/", "//archive/100%", "file:///archive/meta", "file:/archive/meta", "file://localhost/archive/meta",
+                    "FILE://LOCALHOST/archive", "file:///%61rchive/a%20b", "file:///archive/a b", "file:////archive", "/mnt/../archive/meta",
+                    "s3://bucket", "S3://bucket/meta?endpoint=http://[::1]:9000&region=eu-central-1"):
+            with self.subTest(url):
+                self.expect_a_node_to_accept({"backup": {"url": url, "claimName": "shared", "keySecretName": "key"}})
+        self.expect_a_node_to_accept({"backup": {"url": "/mnt/nfs/meta"}} | volume_at("/mnt/nfs/", nfs={"server": "a", "path": "/"}))
+
+    def test_a_node_accepts_the_configuration_with_each_waiver(self):
+        for strict in True, False:
+            self.expect_a_node_to_accept({"auth": {"secretName": "a", "users": [{"name": "query"}], "strict": strict},
+                                          "backup": {"url": "s3://bucket", "allowUnencrypted": True}})
+
+    def test_an_archive_that_would_be_lost_with_its_pod_is_refused(self):
+        for url, values in (("/archives", {}), ("/archive/../tmp", {}), ("file:///archive/%2e%2e/tmp", {}), ("/%61rchive", {}), ("archive", {}),
+                            ("file://archive/meta", {}), ("/data/databend-meta/archive", {}), ("/mnt", volume_at("/mnt", emptyDir={})),
+                            ("/archive/a/b", volume_at("/archive/a", emptyDir={})), ("/mnt", volume_at("/mnt", {"readOnly": True}, nfs={}))):
+            with self.subTest(url), self.assertRaisesRegex(ValueError, "on no shared storage"):
+                helm.run("template", helm.CHART, values=values | {"backup": {"url": url, "claimName": "shared"}})
+
+    def test_the_values_of_an_archive_apply_to_a_url_from_a_variable(self):
+        variable = {"name": "METASRV_BACKUP_URL", "valueFrom": {"secretKeyRef": {"name": "archive", "key": "url"}}}
+        config = config_of({"env": [variable], "backup": {"keySecretName": "archive", "retention": "30d"}})
+        self.assertEqual({"key_file", "retention"}, config["backup"].keys())
 
     def test_the_immutable_fields_are_those_of_upstreams_chart(self):
         spec = helm.render({"takeover": True})["StatefulSet", NAME]["spec"]

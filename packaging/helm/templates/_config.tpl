@@ -1,6 +1,8 @@
 {{/* The configuration file of every node. It must not depend on replicaCount: a change of it restarts the pods. */}}
 {{- define "meta.config" -}}
+{{- include "meta.checkValues" . }}
 {{- $host := .Values.listenHost | default "0.0.0.0" }}
+{{- if and (contains ":" $host) (not (hasPrefix "[" $host)) }}{{ $host = printf "[%s]" $host }}{{ end }}
 {{- $tlsOptional := include "meta.isOn" (.Values.tls).strict | ne "true" -}}
 admin_api_address = "{{ $host }}:28002"
 grpc_api_address = "{{ $host }}:9191"
@@ -40,9 +42,6 @@ raft_tls_optional = {{ $tlsOptional }}
 {{- if (.Values.auth).secretName }}
 {{- $users := include "meta.users" . | fromJsonArray }}
 {{- $strict := include "meta.isOn" .Values.auth.strict }}
-{{- if or (first $users).readOnly (first $users).statusOnly }}
-{{- fail "the first of auth.users is readOnly or statusOnly, but databend-metactl in the pods logs in as that user; put a read-write user first" }}
-{{- end }}
 raft_secret_file = "/etc/databend/auth/raft-secret"
 raft_accepted_secrets_file = "/etc/databend/auth/raft-secret"
 raft_secret_strict = {{ $strict }}
@@ -70,14 +69,7 @@ password_file = "/etc/databend/auth/{{ (first $users).name }}"
 {{- end }}
 {{- end }}
 {{- with .Values.backup }}
-{{- if .url }}
-{{- if not (or (hasPrefix "s3://" .url) (and .claimName (regexMatch "^(file://)?/archive(/|$)" .url))) }}
-{{- fail (printf "backup.url %s is on no shared storage; use s3://BUCKET/PREFIX, or file:///archive/DIRECTORY with backup.claimName" .url) }}
-{{- end }}
-{{- /* The node would refuse this too, but only after the rollout has stopped a pod. */}}
-{{- if and (hasPrefix "s3://" .url) (not .keySecretName) (not .allowUnencrypted) }}
-{{- fail "backup.url names a bucket, which would get Databend's credentials in plain text; set backup.keySecretName, or backup.allowUnencrypted=true" }}
-{{- end }}
+{{- if include "meta.hasArchive" $ }}
 
 [backup]
 {{- range $key, $value := pick . "url" "retention" "fullInterval" "uploadInterval" "logKeep" "ifEmpty" }}

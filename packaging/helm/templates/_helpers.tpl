@@ -59,6 +59,13 @@ helm.sh/chart: {{ print .Chart.Name "-" .Chart.Version | include "meta.labelValu
 {{ .Values.auth.users | default (list (dict "name" "root")) | toJson }}
 {{- end }}
 
+{{/* Renders "true" or nothing. The variable lets the archive's URL come from a Secret. */}}
+{{- define "meta.hasArchive" -}}
+{{- $has := (.Values.backup).url }}
+{{- range .Values.env }}{{ $has = or $has (and (eq (toString .name) "METASRV_BACKUP_URL") (or .value .valueFrom)) }}{{ end }}
+{{- if $has }}true{{ end }}
+{{- end }}
+
 {{- define "meta.stopWaitSeconds" -}}
 {{ kindIs "invalid" .Values.stopWaitSeconds | ternary 86400 .Values.stopWaitSeconds | int }}
 {{- end }}
