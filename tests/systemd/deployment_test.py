@@ -14,6 +14,7 @@ LOCAL_UNIT = "/etc/systemd/system/databend-meta.service"
 PREVIOUS = "previous/databend-meta_*.deb"
 LOGIN = '\n[grpc_auth]\nstrict = true\n[[grpc_auth.credentials]]\nusername = "root"\npassword = "long secret"\n'
 OPEN_RAFT_PORT = f"sed -i '/^.raft_config.$/a raft_secret_strict = false' {CONFIG}"
+VARIABLES = "/etc/default/databend-meta"
 
 # Sets up a data volume that is mounted only once /run/attached exists, so that a test can delay the mount after a reboot.
 LATE_VOLUME = """
@@ -137,10 +138,10 @@ class Installation(MachineTest):
         for machine in machines:
             process = show(machine, "MainPID")
             machine.run(f"sed -i '/^raft_secret_strict = false$/d' {CONFIG}")
-            with self.assertRaisesRegex(AssertionError, "(?s)the raft port gives all data.*raft_secret_strict = false.*dpkg --configure"):
+            with self.assertRaisesRegex(AssertionError, "(?s)the raft port gives all data.*allow_open_raft_port = true.*dpkg --configure"):
                 self.install(machine)
             self.assertEqual(f"{process} active", show(machine, "MainPID", "ActiveState"))
-            machine.run(f"{OPEN_RAFT_PORT} && dpkg --configure databend-meta")
+            machine.run(f"sed -i '/^.raft_config.$/a allow_open_raft_port = true' {CONFIG} && dpkg --configure databend-meta")
             machine.run("test /proc/$(systemctl show -P MainPID databend-meta)/exe -ef /usr/bin/databend-meta")
             self.assertEqual("Ready: 3 members\n", self.tool("wait-ready"))
         self.assertEqual("value", self.tool("kv", "get", "kept"))
@@ -163,6 +164,84 @@ class Installation(MachineTest):
         self.assertEqual("active disabled", state_of(machine))
         machine.run("test /proc/$(systemctl show -P MainPID databend-meta)/exe -ef /usr/bin/databend-meta && databend-metactl wait-ready")
         self.assertEqual("value", machine.run("databend-metactl kv get kept"))
+
+
+class NextStart(MachineTest):
+    """Each test changes what the next start of a running node will get, and lets the package check it."""
+
+    def setUp(self):
+        super().setUp()
+        self.node = self.machine(1)
+        self.install(self.node)
+        self.node.run(f"cp {EXAMPLE} {CONFIG} && systemctl start databend-meta")
+
+    def configure(self, drop_in, variables):
+        self.node.write(f"{LOCAL_UNIT}.d/local.conf", f"[Service]\n{drop_in}\n")
+        self.node.write(VARIABLES, variables)
+        process = show(self.node, "MainPID")
+        done = self.node.attempt("/var/lib/dpkg/info/databend-meta.postinst configure")
+        return done, process != show(self.node, "MainPID")
+
+    def expect_restart(self, drop_in="", variables=""):
+        done, has_restarted = self.configure(drop_in, variables)
+        self.assertEqual((0, True, "active"), (done.returncode, has_restarted, show(self.node, "ActiveState")), done.stderr)
+
+    def expect_refusal(self, error, drop_in="", variables=""):
+        done, has_restarted = self.configure(drop_in, variables)
+        self.assertEqual((1, False), (done.returncode, has_restarted), done.stderr)
+        self.assertIn(error, done.stderr)
+
+    def test_the_file_is_that_of_the_next_start_and_not_that_of_the_process(self):
+        command = "ExecStart=\nExecStart=/usr/bin/databend-meta"
+        self.expect_refusal("/srv/old.toml", variables="METASRV_CONFIG_FILE=/srv/old.toml\n")
+        self.expect_refusal("/srv/meta-1.toml", f"{command} -c /srv/%H.toml")
+        self.expect_refusal("/srv/a b.toml", f"{command} $OPTIONS", "OPTIONS=-c '/srv/a b.toml'\n")
+        self.node.run(f"mv {CONFIG} /srv/meta.toml")
+        self.expect_restart(variables="METASRV_CONFIG_FILE=/srv/meta.toml\n")
+        self.expect_restart(f"{command} -c ${{NAME}}.toml\nWorkingDirectory=/srv", "NAME=meta\nMETASRV_CONFIG_FILE=/srv/old.toml\n")
+        self.expect_refusal(CONFIG)
+
+    def test_an_argument_may_have_a_space(self):
+        drop_in = 'ExecStart=\nExecStart=/usr/bin/databend-meta -c "/srv/a b.toml"'
+        self.node.write(f"{LOCAL_UNIT}.d/local.conf", f"[Service]\n{drop_in}\n")
+        self.node.run(f"mv {CONFIG} '/srv/a b.toml' && systemctl daemon-reload && systemctl restart databend-meta")
+        self.expect_restart(drop_in)
+
+    def test_a_script_of_the_operator_is_checked_by_the_arguments_that_it_has_passed(self):
+        drop_in = "ExecStart=\nExecStart=/bin/sh /srv/start"
+        self.node.write("/srv/start", f"exec databend-meta -c {CONFIG}\n")
+        self.expect_restart(drop_in)
+        self.node.run(f"echo wrong >>{CONFIG}")
+        self.expect_refusal(CONFIG, drop_in)
+
+    def test_the_variables_are_read_as_systemd_reads_them(self):
+        self.node.run(f"mv {CONFIG} '/srv/a b.toml'")
+        for variables in ("METASRV_CONFIG_FILE = /srv/a b.toml  \r\n", "METASRV_CONFIG_FILE=/srv/a\\\n\\ b.toml",
+                          "METASRV_CONFIG_FILE='/srv/a '\"b.toml\"",
+                          'METASRV_CONFIG_FILE="/srv/a b.toml"\n#METASRV_CONFIG_FILE=a\nNOTE="\\"\nMETASRV_CONFIG_FILE=b\n"\n'):
+            with self.subTest(variables):
+                self.expect_restart(variables=variables)
+        named = 'Environment="METASRV_CONFIG_FILE=/srv/a b.toml"\n'
+        self.expect_restart(named + "EnvironmentFile=", "METASRV_CONFIG_FILE=/srv/old.toml\n")
+        self.expect_restart(named + "UnsetEnvironment=KVSRV_ID", "KVSRV_ID=none\n")
+        self.expect_refusal("/srv/missing is missing", named + "EnvironmentFile=/srv/missing")
+        self.node.write("/srv/id.env", "KVSRV_ID=none\n")
+        self.expect_refusal("KVSRV_ID", named + "EnvironmentFile=/srv/*.env")
+        self.node.run("systemctl set-environment 'METASRV_CONFIG_FILE=/srv/a b.toml'")
+        self.expect_restart()
+
+    def test_the_files_are_read_with_the_groups_of_the_service(self):
+        self.node.run(f"groupadd --system secrets && chgrp secrets {CONFIG} && chmod 640 {CONFIG}")
+        self.expect_refusal("Permission denied")
+        self.expect_restart("SupplementaryGroups=adm secrets")
+        self.expect_restart("Group=secrets")
+        self.node.run("adduser databend secrets")
+        self.expect_restart()
+
+    def test_a_restart_that_fails_after_the_check_fails_the_installation(self):
+        done, _ = self.configure("ExecStartPre=/bin/false", "")
+        self.assertEqual(1, done.returncode)
+        self.assertIn("the node did not restart", done.stderr)
 
 
 class OverUpstream(MachineTest):
