@@ -193,7 +193,7 @@ class Image(unittest.TestCase):
 
     def test_the_programs_do_their_main_jobs(self):
         self.start(0, self.process["args"], self.volumes("/var/lib/databend", "/var/log/databend"))
-        done = self.run_in(0, "bash", "-ec", main_jobs.TOOL, mounts=self.volumes("/tmp"))
+        done = self.run_in(0, "bash", "-ec", main_jobs.TOOL, mounts=self.volumes("/tmp", "/var/tmp"))
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
 
     def test_upstreams_user_owns_the_files_of_its_node(self):

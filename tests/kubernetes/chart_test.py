@@ -166,6 +166,11 @@ class Manifests(unittest.TestCase):
         spec = pod_of(values)["spec"]
         self.assertEqual((NAME, ["databend-meta", "proxy"]), (spec["serviceAccountName"], [item["name"] for item in spec["containers"]]))
 
+    def test_the_tool_in_a_pod_has_one_writable_volume_for_its_temporary_state(self):
+        for values, volume in ({}, "tmp"), (volume_at("/var/tmp", emptyDir={}), "extra"):
+            mounts = pod_of(values)["spec"]["containers"][0]["volumeMounts"]
+            self.assertEqual([{"name": volume, "mountPath": "/var/tmp"}], [mount for mount in mounts if mount["mountPath"] == "/var/tmp"])
+
     def test_a_copy_of_the_chart_works_as_a_dependency(self):
         with tempfile.TemporaryDirectory() as parent:
             shutil.copytree(helm.CHART, os.path.join(parent, "charts", "databend-meta"), symlinks=True)

@@ -41,6 +41,12 @@ volumeMounts:
   - {name: config, mountPath: /etc/databend/config, readOnly: true}
   - {name: size, mountPath: /etc/databend/size, readOnly: true}
   - {name: tmp, mountPath: /tmp}
+  {{- /* databend-metactl keeps its temporary state in /var/tmp, and the root is read-only. */}}
+  {{- $paths := list }}
+  {{- range .Values.extraVolumeMounts }}{{ $paths = append $paths (clean .mountPath) }}{{ end }}
+  {{- if not (has "/var/tmp" $paths) }}
+  - {name: tmp, mountPath: /var/tmp}
+  {{- end }}
   - {name: data, mountPath: /data/databend-meta}
   {{- range $name, $_ := include "meta.secrets" . | fromYaml }}
   - {name: {{ $name }}, mountPath: /etc/databend/{{ $name }}, readOnly: true}
