@@ -179,7 +179,7 @@ class NextStart(MachineTest):
         self.node.write(f"{LOCAL_UNIT}.d/local.conf", f"[Service]\n{drop_in}\n")
         self.node.write(VARIABLES, variables)
         process = show(self.node, "MainPID")
-        done = self.node.attempt("/var/lib/dpkg/info/databend-meta.postinst configure")
+        done = self.node.attempt("DPKG_MAINTSCRIPT_PACKAGE=databend-meta /var/lib/dpkg/info/databend-meta.postinst configure")
         return done, process != show(self.node, "MainPID")
 
     def expect_restart(self, drop_in="", variables=""):
