@@ -299,6 +299,7 @@ class OverUpstream(MachineTest):
                 machine = self.with_upstream(number, manually=path == LOCAL_UNIT)
                 edited = upstream.UNIT.replace(old, new)
                 machine.write(path, edited)
+                machine.run(f"cp {CONFIG} /srv/meta.toml")
                 self.assertIn(f"WARNING: {LOCAL_UNIT} has local changes", self.install(machine))
                 self.assertEqual(f"{LOCAL_UNIT} enabled", show(machine, "FragmentPath", "UnitFileState"))
                 self.assertEqual(edited, machine.path(LOCAL_UNIT).read_text())
