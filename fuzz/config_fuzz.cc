@@ -53,16 +53,11 @@ void CheckToml(std::string_view text) {
 }
 
 void CheckEnvironment(std::string_view text) {
-  const auto words = Words(text);
-  const EnvironmentReader environment = [&](const char* name) -> std::optional<std::string> {
-    for (const std::string& word : words) {
-      const std::string start = std::string(name) + "=";
-      if (word.starts_with(start)) return word.substr(start.size());
-    }
-    return std::nullopt;
-  };
+  Variables variables;
+  for (const std::string& word : Words(text))
+    variables.emplace(word.substr(0, word.find('=')), word.substr(word.find('=') + 1));
   Config config = DefaultConfig();
-  CheckApplied(ApplyEnvironment(environment, config), config);
+  CheckApplied(ApplyEnvironment(variables, config), config);
 }
 
 void CheckFlags(std::string_view text) {
@@ -71,8 +66,8 @@ void CheckFlags(std::string_view text) {
   for (const std::string& word : words) argv.push_back(word.c_str());
   const auto line = ParseCommandLine(static_cast<int>(argv.size()), argv.data());
   if (!line) return CHECK(line.error().starts_with("error: "));
-  if (!line->config_file.empty()) return;  // nothing is read from the disk here
-  const auto config = LoadConfig(*line, [](const char*) { return std::nullopt; });
+  if (line->config_file || !line->default_config_file.empty()) return;  // nothing is read from the disk here
+  const auto config = LoadConfig(*line, {});
   if (!config) return CHECK(!config.error().empty());
   CheckConfig(*config);
 }

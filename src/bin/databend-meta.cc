@@ -125,7 +125,9 @@ int main(int argc, char** argv) {
     std::cout << (command_line->help ? *command_line->help : server::VersionLines());
     return 0;
   }
-  const auto load = [given = *command_line] { return server::LoadConfig(given, server::ReadProcessEnvironment); };
+  const auto load = [given = *command_line, variables = server::ReadProcessEnvironment()] {
+    return server::LoadConfig(given, variables);
+  };
   auto config = load();
   if (!config) return Fail(config.error());
   metasrv::BlockSignals();

@@ -27,19 +27,13 @@ namespace {
 
 // The variables of the operator's shell are not those of the service.
 std::expected<metasrv::client::Context, std::string> ReadNodeContext(const std::string& path) {
-  const auto config = metasrv::server::LoadConfig({.flags = {}, .config_file = path, .help = {}},
-                                                  [](const char* /*variable*/) { return std::nullopt; });
+  const auto config = metasrv::server::LoadConfig({.flags = {}, .config_file = path, .help = {}}, {});
   if (!config) return std::unexpected(config.error());
   return ContextOf(*config);
 }
 
 metasrv::ctl::Environment ProcessEnvironment() {
-  metasrv::ctl::Environment environment{.read_node = ReadNodeContext};
-  for (char** next = environ; *next != nullptr; ++next) {
-    const std::string entry = *next;
-    environment.variables.emplace(entry.substr(0, entry.find('=')), entry.substr(entry.find('=') + 1));
-  }
-  return environment;
+  return {.variables = metasrv::server::ReadProcessEnvironment(), .read_node = ReadNodeContext};
 }
 
 }  // namespace

@@ -38,7 +38,7 @@ bool HaveSameCredentials(const Config& a, const Config& b) {
 // open the ports.
 std::expected<void, std::string> CheckReplacement(const Config& in_use, const Config& loaded) {
   Config next = WithCredentialsOf(loaded, in_use);
-  next.ineffective_keys = loaded.ineffective_keys;
+  next.unknown_keys = loaded.unknown_keys;
   RETURN_IF_ERROR(ValidateAddresses(next));
   RETURN_IF_ERROR(ValidateRaft(next, /*initialised=*/true));
   RETURN_IF_ERROR(ValidateForPeers(next));

@@ -114,16 +114,21 @@ class ArchiveMaintenance(ClusterTest):
         self.assertEqual(1, done.returncode)
         self.assertIn("not restorable after 1s", done.stderr)
 
-    def test_a_node_without_the_key_uploads_plain_text_only_if_it_is_allowed(self):
+    def test_a_node_without_the_key_uploads_nothing_to_an_encrypted_archive(self):
         key = self.key_file("key")
         node = self.node(1, single=True, template=archives.template(url=self.url, upload_interval="50ms"))
         self.restorable_write(node.start("--backup-key-file", key).wait_ready(), "a")
         node.stop()
         node.start().wait_ready()
-        wait_for("the refusal", lambda: "backup.allow_unencrypted" in (node.cluster_status()["archive"]["error"] or ""))
+        wait_for("the refusal", lambda: "backup.key_file" in (node.cluster_status()["archive"]["error"] or ""))
         self.assertEqual([], self.objects("*.zst"))
+
+    def test_a_reader_with_a_key_takes_a_history_in_plain_text_only_if_it_is_allowed(self):
+        key = self.key_file("key")
+        node = self.node(1, single=True, template=archives.template(url=self.url, upload_interval="50ms"))
+        self.restorable_write(node.start().wait_ready(), "a")
         node.stop()
-        self.restorable_write(node.start("--backup-allow-unencrypted").wait_ready(), "b")
+        self.restorable_write(node.start("--backup-key-file", key).wait_ready(), "b")
         self.assertEqual(1, metactl("backup", "verify", self.url, "--key-file", key).returncode)
         archives.result_of("backup", "verify", self.url, "--key-file", key, "--allow-unencrypted")
 

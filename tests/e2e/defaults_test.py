@@ -55,11 +55,20 @@ class EmptyStores(ClusterTest):
         self.assertEqual(0, node.stop())
         os.mkdir(self.path("elsewhere"))
         os.symlink(node.config, self.path("elsewhere/link.toml"))
-        for config in (node.config, "link.toml"):
+        os.mkdir(self.path("conf"))
+        for config in (node.config, "link.toml", shutil.copy(node.config, self.path("conf"))):
             done = subprocess.run([os.path.join(BIN, "databend-meta"), "-c", config], cwd=self.path("elsewhere"), capture_output=True, text=True,
                                   check=False)
             self.assertEqual(1, done.returncode)
-            self.assertIn(f"`{node.raft_dir}`, beside the configuration file, has data", done.stderr)
+            self.assertIn(f"`{node.raft_dir}`, which has data", done.stderr)
+
+    def test_a_node_bootstraps_only_while_the_directory_that_a_flag_overrides_is_empty(self) -> None:
+        node = self.node(1, single=True)
+        self.assertEqual(0, node.start("--raft-dir", self.path("first")).wait_started().stop())
+        self.assertEqual(0, node.start("--raft-dir", node.raft_dir).wait_started().stop())
+        self.assertEqual(1, node.start("--raft-dir", self.path("second")).wait_exit())
+        self.assertRegex(node.error(), r"flag --raft-dir\) leads to .* overrides `raft_dir` \(file .* has data")
+        node.start("--raft-dir", self.path("first")).wait_started()
 
     def test_a_node_joins_no_cluster_with_another_name(self) -> None:
         first = self.node(1, single=True).start("--cluster-name", "prod").wait_started()

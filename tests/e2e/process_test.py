@@ -126,14 +126,13 @@ class Logs(ClusterTest):
     def logs(self, node):
         return sorted(glob.glob(self.path(f"_logs{node.id}/*")))
 
-    def test_unknown_keys_and_bad_filters_are_warned_of_and_the_node_starts(self):
+    def test_former_keys_and_bad_filters_are_warned_of_and_the_node_starts(self):
         node = self.node(1, single=True)
         with open(node.config, "a", encoding="utf-8") as file:
-            file.write('no_sync = true\nsled_tree_prefix = "x"\n[log.file]\nlevel = "info,loud"\nprefix_filter = ""\n'
-                       '[log.tracing]\non = true\n')
+            file.write('no_sync = true\nsled_tree_prefix = "x"\n[log.file]\nlevel = "info,loud"\nprefix_filter = ""\n')
         node.start().wait_started()
         records = read(self.logs(node)[0])
-        for key in ("raft_config.no_sync", "raft_config.sled_tree_prefix", "log.file.prefix_filter", "log.tracing"):
+        for key in ("raft_config.no_sync", "raft_config.sled_tree_prefix", "log.file.prefix_filter"):
             self.assertIn(f"configuration key `{key}` is not used and was ignored", records)
         self.assertIn("`loud` in `log.file.level` is not a log filter and was ignored", records)
 

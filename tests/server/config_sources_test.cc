@@ -23,22 +23,14 @@ class TomlFile {
   std::string path_;
 };
 
-EnvironmentReader Environment(std::map<std::string, std::string> variables) {
-  return [variables = std::move(variables)](const char* name) -> std::optional<std::string> {
-    const auto found = variables.find(name);
-    if (found == variables.end()) return std::nullopt;
-    return found->second;
-  };
-}
-
-Config Load(const std::string& toml, std::map<std::string, std::string> variables = {},
-            std::vector<FlagValue> flags = {}) {
+Config Load(const std::string& toml, const Variables& variables = {}, std::vector<FlagValue> flags = {}) {
   const TomlFile file(toml);
   CommandLine command_line;
   command_line.config_file = file.path();
   command_line.flags = std::move(flags);
-  auto config = LoadConfig(command_line, Environment(std::move(variables)));
+  auto config = LoadConfig(command_line, variables);
   EXPECT_TRUE(config) << config.error();
+  EXPECT_TRUE(config && config->unknown_keys.empty());
   return config.value_or(Config{});
 }
 
@@ -47,22 +39,30 @@ TEST(Precedence, TheDefaultFileYieldsToTheVariableAndToTheFlag) {
   const TomlFile mounted("");
   CommandLine command_line;
   command_line.default_config_file = packaged.path();
-  EXPECT_EQ(LoadConfig(command_line, Environment({})).value().config_file, packaged.path());
-  EXPECT_EQ(LoadConfig(command_line, Environment({{"METASRV_CONFIG_FILE", mounted.path()}})).value().config_file,
-            mounted.path());
+  EXPECT_EQ(LoadConfig(command_line, {}).value().config_file, packaged.path());
+  EXPECT_EQ(LoadConfig(command_line, {{"METASRV_CONFIG_FILE", mounted.path()}}).value().config_file, mounted.path());
   command_line.config_file = mounted.path();
-  EXPECT_EQ(LoadConfig(command_line, Environment({})).value().config_file, mounted.path());
+  EXPECT_EQ(LoadConfig(command_line, {}).value().config_file, mounted.path());
 }
 
-TEST(Precedence, AnEmptyVariableSwitchesNoProtectionOff) {
-  const TomlFile file("grpc_tls_client_ca = 'ca.crt'\n[backup]\nurl = '/archive'");
+TEST(Precedence, AnEmptyValueReplacesNothing) {
+  const TomlFile file(
+      "grpc_tls_client_ca = 'ca.crt'\nraft_config = {join = ['a:1'], cluster_name = 'a'}\n[backup]\nurl = '/archive'");
   CommandLine command_line;
   command_line.config_file = file.path();
-  for (const char* variable : {"METASRV_BACKUP_URL", "GRPC_TLS_CLIENT_CA"}) {
-    const auto config = LoadConfig(command_line, Environment({{variable, ""}}));
+  for (const char* variable : {"METASRV_BACKUP_URL", "GRPC_TLS_CLIENT_CA", "METASRV_JOIN", "CLUSTER_NAME"}) {
+    const auto config = LoadConfig(command_line, {{variable, ""}});
     EXPECT_TRUE(!config && config.error().contains("is empty, and would switch off")) << variable;
   }
-  EXPECT_TRUE(LoadConfig(command_line, Environment({{"ADMIN_TLS_CLIENT_CA", ""}})));
+  EXPECT_TRUE(LoadConfig(command_line, {{"ADMIN_TLS_CLIENT_CA", ""}}));
+}
+
+TEST(Precedence, AnEmptyNameOfTheFileYieldsOnlyToTheVariable) {
+  const TomlFile file("");
+  CommandLine command_line;
+  command_line.config_file = "";
+  EXPECT_EQ(LoadConfig(command_line, {{"METASRV_CONFIG_FILE", file.path()}}).value().config_file, file.path());
+  EXPECT_TRUE(LoadConfig(command_line, {}).error().contains("`--config-file` is empty"));
 }
 
 TEST(Precedence, FlagsBeatEnvironmentBeatsFileBeatsDefault) {
@@ -123,7 +123,7 @@ TEST(Precedence, ListsAreReplacedAsAWhole) {
 
 TEST(Precedence, TheEnvironmentNamesTheFileWhenNoFlagDoes) {
   const TomlFile file("[raft_config]\nid = 9");
-  auto config = LoadConfig(CommandLine{}, Environment({{"METASRV_CONFIG_FILE", file.path()}}));
+  auto config = LoadConfig(CommandLine{}, {{"METASRV_CONFIG_FILE", file.path()}});
   ASSERT_TRUE(config);
   EXPECT_EQ(config->raft.id, 9U);
 }
@@ -131,10 +131,10 @@ TEST(Precedence, TheEnvironmentNamesTheFileWhenNoFlagDoes) {
 TEST(Precedence, AMissingFileIsAnErrorThatNamesIt) {
   CommandLine command_line;
   command_line.config_file = "/no/such/file.toml";
-  auto config = LoadConfig(command_line, Environment({}));
+  auto config = LoadConfig(command_line, {});
   ASSERT_FALSE(config);
   EXPECT_EQ(config.error(), "No such file or directory (os error 2): /no/such/file.toml");
-  config = LoadConfig(CommandLine{}, Environment({{"METASRV_CONFIG_FILE", "/no/such/file.toml\r"}}));
+  config = LoadConfig(CommandLine{}, {{"METASRV_CONFIG_FILE", "/no/such/file.toml\r"}});
   ASSERT_FALSE(config);
   EXPECT_EQ(config.error(),
             "No such file or directory (os error 2): /no/such/file.toml\\x0d (environment variable "
@@ -144,7 +144,7 @@ TEST(Precedence, AMissingFileIsAnErrorThatNamesIt) {
 TEST(EnvironmentVariables, BadValuesAreErrors) {
   for (const auto& [name, value] : std::map<std::string, std::string>{
            {"KVSRV_ID", "x"}, {"KVSRV_SINGLE", "yes"}, {"KVSRV_API_PORT", "65536"}, {"METASRV_LOG_FILE_LIMIT", ""}}) {
-    auto config = LoadConfig(CommandLine{}, Environment({{name, value}}));
+    auto config = LoadConfig(CommandLine{}, {{name, value}});
     ASSERT_FALSE(config) << name;
     EXPECT_NE(config.error().find(name), std::string::npos);
   }

@@ -8,8 +8,6 @@
 namespace metasrv::server {
 namespace {
 
-std::optional<std::string> NoEnvironment(const char*) { return std::nullopt; }
-
 CommandLine Parse(std::vector<const char*> arguments) {
   arguments.insert(arguments.begin(), "databend-meta");
   auto parsed = ParseCommandLine(static_cast<int>(arguments.size()), arguments.data());
@@ -17,8 +15,8 @@ CommandLine Parse(std::vector<const char*> arguments) {
   return parsed.value_or(CommandLine{});
 }
 
-Config Load(std::vector<const char*> arguments, const EnvironmentReader& environment = NoEnvironment) {
-  auto config = LoadConfig(Parse(std::move(arguments)), environment);
+Config Load(std::vector<const char*> arguments) {
+  auto config = LoadConfig(Parse(std::move(arguments)), {});
   EXPECT_TRUE(config) << config.error();
   return config.value_or(Config{});
 }
@@ -36,7 +34,7 @@ TEST(Flags, TheShortFlagOfTheFileTakesItsValueInEverySpelling) {
 }
 
 TEST(Flags, AnEmptyValueBehindAnEqualsSignTakesNoOtherArgument) {
-  const Config config = Load({"--cluster-name=", "--single", "--config-file=", "--learner"});
+  const Config config = Load({"--cluster-name=", "--single", "--default-config-file=", "--learner"});
   EXPECT_EQ(config.raft.cluster_name, "");
   EXPECT_TRUE(config.raft.single);
   EXPECT_TRUE(config.raft.learner);
@@ -109,19 +107,20 @@ TEST(Toml, WrongTypesAreRefused) {
   }
 }
 
-TEST(Toml, UnknownKeysAreIgnoredWithAWarningEach) {
+TEST(Toml, FormerKeysAreWarnedOfAndUnknownOnesAreNoted) {
   Config config = DefaultConfig();
   ASSERT_TRUE(ApplyToml(
       "x = 1\n[raft_config]\nno_sync = true\nid = 7\n[other]\ny = 1\n[log.file]\nprefix_filter = \"\"", config));
   EXPECT_EQ(config.raft.id, 7U);
-  EXPECT_EQ(config.warnings.size(), 4U);
+  EXPECT_EQ(config.warnings.size(), 2U);
+  EXPECT_EQ(config.unknown_keys, (std::set<std::string>{"other.y", "x"}));
 }
 
 TEST(Toml, AQuotedKeyWithADotIsNoneOfOurs) {
   Config config = DefaultConfig();
   ASSERT_TRUE(ApplyToml("\"log.file\" = 1\n\"raft_config.id\" = 7\n\"log.stderr\" = {}", config));
   EXPECT_EQ(config.raft.id, 0U);
-  EXPECT_EQ(config.warnings.size(), 3U);
+  EXPECT_EQ(config.unknown_keys.size(), 3U);
 }
 
 TEST(Toml, IsReadHoweverWindowsSavedIt) {

@@ -17,10 +17,7 @@ using Flags = std::vector<FlagValue>;
 std::expected<Config, std::string> Load(Flags flags, const std::map<std::string, std::string>& variables = {}) {
   CommandLine command_line;
   command_line.flags = std::move(flags);
-  return LoadConfig(command_line, [&](const char* name) -> std::optional<std::string> {
-    const auto found = variables.find(name);
-    return found == variables.end() ? std::nullopt : std::optional(found->second);
-  });
+  return LoadConfig(command_line, variables);
 }
 
 std::string Refusal(Flags flags, const std::map<std::string, std::string>& variables = {}) {

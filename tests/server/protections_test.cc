@@ -8,7 +8,9 @@
 #include <utility>
 
 #include "server/config/access.h"
+#include "server/config/settings.h"
 #include "server/config/start_check.h"
+#include "server/config/unknown_settings.h"
 
 namespace metasrv::server {
 namespace {
@@ -31,7 +33,7 @@ std::string FaultsOf(const std::string& toml) {
 
 std::string RaftPortAt(const std::string& host) { return "[raft_config]\nraft_listen_host = '" + host + "'\n"; }
 
-TEST(Protections, AKeyThatWasMeantToGuardTheDataStopsTheStartAndIsCorrected) {
+TEST(Protections, AKeyThatNoVersionHasHadStopsTheStartAndIsCorrected) {
   const std::string login = kLoginTable;
   const std::pair<std::string, const char*> rows[] = {
       {"[raft_config]\ngrpc_api_password = 'x'", "belongs at the top of the file"},
@@ -45,7 +47,13 @@ TEST(Protections, AKeyThatWasMeantToGuardTheDataStopsTheStartAndIsCorrected) {
       {"[[credentials]]\nusername = 'x'", "belongs under [[grpc_auth.credentials]]"},
       {login + "strict = true", "belongs under [grpc_auth]"},
       {login + "readonly = true", "did you mean `read_only`"},
-      {login + "role = 'reader'", "no such key"},
+      {login + "role = 'reader'", "`grpc_auth.credentials.role` has no effect"},
+      {"cluster_name = 'x'", "belongs under [raft_config]"},
+      {"[archive]\nurl = '/archive'", "belongs under [backup]"},
+      {"[raft_config]\ndir = 'volume'", "`raft_config.dir` has no effect"},
+      {"colour = ''", "lists all keys"},
+      {"[telemetry]", "`telemetry` has no effect"},
+      {"'raft_config.id' = 1", "`\"raft_config.id\"` has no effect"},
       {"[backup]\nkeyfile = 'k'", "did you mean `key_file`"},
       {"[backup]\nretension = '90d'", "did you mean `retention`"},
       {"[bakup]\nurl = '/archive'", "belongs under [backup]"},
@@ -53,15 +61,50 @@ TEST(Protections, AKeyThatWasMeantToGuardTheDataStopsTheStartAndIsCorrected) {
   for (const auto& [toml, expected] : rows) EXPECT_THAT(FaultsOf(toml), HasSubstr(expected)) << toml;
 }
 
-TEST(Protections, ObsoleteAndUnrelatedKeysOnlyWarn) {
-  for (const char* toml : {"colour = 'blue'", "author = 'me'", "[telemetry]\nurl = 'x'", "flight_tls_server_cert = ''",
-                           "flight_api_address = 'x'", "[log.file]\nprefix_filter = 'x'", "[log.query]\non = true"}) {
-    EXPECT_EQ(FaultsOf(toml), "") << toml;
-    EXPECT_EQ(Resolved(toml).warnings.size(), 1U) << toml;
+TEST(Protections, UpstreamsFormerKeysOnlyWarn) {
+  for (const char* key :
+       {"flight_tls_server_cert", "flight_api_address", "log.file.prefix_filter", "raft_config.boot",
+        "raft_config.no_sync", "raft_config.sled_tree_prefix", "raft_config.sled_max_cache_size_mb",
+        "raft_config.config_id", "raft_config.raft_api_host", "raft_config.snapshot_db_block_cache_item"}) {
+    const std::string toml = std::string(key) + " = 'x'";
+    EXPECT_EQ(FaultsOf(toml), "") << key;
+    EXPECT_EQ(Resolved(toml).warnings.size(), 1U) << key;
   }
-  for (const std::string key : {"no_sync", "sled_tree_prefix", "sled_max_cache_size_mb", "config_id", "raft_api_host",
-                                "snapshot_db_block_cache_item", "boot", "log_dir"}) {
-    EXPECT_EQ(FaultsOf("[raft_config]\n" + key + " = 1"), "") << key;
+}
+
+std::string FaultsOfVariables(const Variables& variables) {
+  const auto checked = CheckProtections(LoadConfig({}, variables).value());
+  return checked ? "" : checked.error();
+}
+
+TEST(Protections, AVariableThatSpellsASettingInAnotherWayStopsTheStartAndIsCorrected) {
+  const std::pair<const char*, const char*> rows[] = {{"METASRV_RAFT_DIR", "write KVSRV_RAFT_DIR"},
+                                                      {"METASRV_RAFT_CONFIG__RAFT_DIR", "write KVSRV_RAFT_DIR"},
+                                                      {"METASRV_GRPC_TLS_SERVER_CERT", "write GRPC_TLS_SERVER_CERT"},
+                                                      {"GRPC_TLS_SERVERCERT", "write GRPC_TLS_SERVER_CERT"},
+                                                      {"METASRV_BACKUP_KEYFILE", "write METASRV_BACKUP_KEY_FILE"},
+                                                      {"KVSRV_JOIN", "write METASRV_JOIN"},
+                                                      {"RAFT_LISTEN_HOST", "write KVSRV_LISTEN_HOST"},
+                                                      {"KVSRV_CONFIG_FILE", "write METASRV_CONFIG_FILE"},
+                                                      {"METASRV_RAFT_SECRET", "no variable sets that key"}};
+  for (const auto& [name, expected] : rows) EXPECT_THAT(FaultsOfVariables({{name, "x"}}), HasSubstr(expected)) << name;
+}
+
+TEST(Protections, TheVariablesOfScriptsOfKubernetesAndOfEarlierVersionsStopNothing) {
+  for (const char* name : {"METASRV_PID", "METASRV_CMD", "METASRV_PASSWORD", "METASRV_PORT", "RAFT_DIR", "RAFT_SECRET",
+                           "LOG_LEVEL", "ID", "metasrv_id", "METASRV_METRIC_API_ADDRESS", "KVSRV_NO_SYNC", "KVSRV_BOOT",
+                           "RAFT_SNAPSHOT_DB_BLOCK_CACHE_ITEM"}) {
+    EXPECT_EQ(FaultsOfVariables({{name, "x"}}), "") << name;
+  }
+  EXPECT_EQ(FaultsOfVariables({{"METASRV_API_PORT", "tcp://10.0.0.1:1"}, {"METASRV_API_SERVICE_HOST", "10.0.0.1"}}),
+            "");
+}
+
+TEST(Protections, NoVariableOfASettingCountsAsTheMisspellingOfAnother) {
+  Config config;
+  for (const Setting& setting : SettingsOf(config)) {
+    if (setting.sources.variable == nullptr) continue;
+    EXPECT_TRUE(MisspeltVariables({{setting.sources.variable, "x"}}).empty()) << setting.key;
   }
 }
 
@@ -98,6 +141,10 @@ TEST(Protections, AGuardedClientPortNeedsAGuardedRaftPort) {
     EXPECT_EQ(FaultsOf(open + mutual_tls), "");
     EXPECT_EQ(FaultsOf(open + "raft_secret = 's'"), "");
     EXPECT_EQ(FaultsOf(open + "raft_secret_strict = false"), "");
+    const std::string waived = open + "allow_open_raft_port = true\n";
+    EXPECT_EQ(FaultsOf(waived), "");
+    EXPECT_THAT(FaultsOf(waived + "raft_secret = 's'"), HasSubstr("`allow_open_raft_port`"));
+    EXPECT_THAT(FaultsOf(waived + mutual_tls), HasSubstr("`allow_open_raft_port`"));
   }
   EXPECT_EQ(FaultsOf(RaftPortAt("0.0.0.0")), "");
 }
@@ -114,6 +161,12 @@ TEST(Protections, ABucketNeedsAKeyOrAWaiverAndADirectoryNeither) {
   EXPECT_EQ(FaultsOf(bucket + "key_file = 'k'"), "");
   EXPECT_EQ(FaultsOf(bucket + "allow_unencrypted = true"), "");
   EXPECT_EQ(FaultsOf("[backup]\nurl = '/archive'"), "");
+}
+
+TEST(Protections, TheWaiverOfTheKeyIsRefusedWhereItHasNoUse) {
+  const std::string waiver = "[backup]\nallow_unencrypted = true\n";
+  EXPECT_THAT(FaultsOf(waiver + "url = 's3://bucket'\nkey_file = 'k'"), HasSubstr("`backup.key_file` is set"));
+  EXPECT_THAT(FaultsOf(waiver + "url = '/archive'"), HasSubstr("the archive is a directory"));
 }
 
 }  // namespace

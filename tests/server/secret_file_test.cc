@@ -56,12 +56,21 @@ TEST(RaftSecretFiles, YieldSecretsThatAreValidInAHeader) {
   EXPECT_THAT(config.raft.raft_accepted_secrets, ElementsAre("secret"));
 }
 
-TEST(RaftSecretFiles, AcceptEveryLineAndWarnOfComments) {
+TEST(RaftSecretFiles, GiveASecretForEachLine) {
   Config config;
-  config.raft.raft_accepted_secrets_file = SavedSecret("# old\n new\n");
+  config.raft.raft_accepted_secrets_file = SavedSecret("o#ld\n\n new\n");
   ASSERT_TRUE(ReadSecretFiles(config));
-  EXPECT_THAT(config.raft.raft_accepted_secrets, ElementsAre("# old", "new"));
-  EXPECT_THAT(config.value_warnings, ElementsAre(HasSubstr("has a comment")));
+  EXPECT_THAT(config.raft.raft_accepted_secrets, ElementsAre("o#ld", "new"));
+}
+
+TEST(RaftSecretFiles, WithACommentAreRefused) {
+  for (const auto file : {&RaftConfig::raft_secret_file, &RaftConfig::raft_accepted_secrets_file}) {
+    for (const char* text : {"#old\n", "new\r\n  # old\r\n"}) {
+      Config config;
+      config.raft.*file = SavedSecret(text);
+      EXPECT_THAT(ReadSecretFiles(config).error_or(""), HasSubstr("a comment is no secret")) << text;
+    }
+  }
 }
 
 TEST(SecretFile, ThatIsAPipeGivesEveryReaderTheSameKey) {

@@ -79,8 +79,7 @@ std::string ShownWith(std::map<std::string, std::string> keys) {
   }
   const std::string path = testing::TempDir() + "/every-setting.toml";
   std::ofstream(path) << top << credential << token;
-  const auto config = LoadConfig({.flags = {}, .config_file = path, .help = {}},
-                                 [](const char*) { return std::optional<std::string>(); });
+  const auto config = LoadConfig({.flags = {}, .config_file = path, .help = {}}, {});
   EXPECT_TRUE(config) << config.error();
   return ShowConfig(config.value_or(Config()));
 }

@@ -16,10 +16,8 @@ using io::TlsGroup;
 std::expected<ConfiguredTlsPolicy, std::string> PolicyFrom(std::vector<const char*> flags,
                                                            const std::map<std::string, std::string>& variables = {}) {
   flags.insert(flags.begin(), "databend-meta");
-  const auto read = [&variables](const char* name) {
-    return variables.contains(name) ? std::optional(variables.at(name)) : std::nullopt;
-  };
-  return TlsPolicyOf(LoadConfig(ParseCommandLine(static_cast<int>(flags.size()), flags.data()).value(), read).value());
+  return TlsPolicyOf(
+      LoadConfig(ParseCommandLine(static_cast<int>(flags.size()), flags.data()).value(), variables).value());
 }
 
 std::expected<ConfiguredTlsPolicy, std::string> PolicyOfFlags(const char* version, const char* groups) {

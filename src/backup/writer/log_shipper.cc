@@ -31,7 +31,7 @@ std::unexpected<io::Error> WouldBeUnencrypted(const HistoryId& encrypted) {
   return std::unexpected(io::Error{
       io::ErrorKind::kIncompatible,
       "history " + ShortName(encrypted) + " is encrypted, and this node has no key, so it uploads nothing. Set " +
-          "backup.key_file; to archive in plain text from now on, set backup.allow_unencrypted = true"});
+          "backup.key_file; to archive in plain text from now on, set backup.url to an empty place"});
 }
 
 Cursor CursorAt(const Head& head) {
@@ -70,7 +70,7 @@ void LogShipper::Attach(ClusterId cluster, const std::optional<Head>& head, Atta
 void LogShipper::AttachConfirmed(ClusterId cluster, const std::optional<Head>& head, const Attached& done) {
   if (!context_.env.node.status().last_applied) return done(std::nullopt);
   if (!head) return BeginCluster(cluster, done);
-  if (head->history.key_id && !MayFollowEncrypted()) return done(WouldBeUnencrypted(head->history));
+  if (head->history.key_id && !context_.env.bucket.key) return done(WouldBeUnencrypted(head->history));
   // A leader that began a history for a new key may have stored no complete object in it, not even the entries since
   // the end of the previous history.
   if (!head->tail() && head->history.reason == Reason::kRekey) return AttachAfterGap(*head, done);
@@ -83,15 +83,13 @@ void LogShipper::AttachConfirmed(ClusterId cluster, const std::optional<Head>& h
   });
 }
 
-bool LogShipper::MayFollowEncrypted() const { return context_.env.bucket.key || context_.options.allows_unencrypted; }
-
 void LogShipper::BeginCluster(ClusterId cluster, const Attached& done) {
   const node::NodeStatus status = context_.env.node.status();
   const Origin origin{cluster, status.next_log_time, status.last_seq, std::nullopt};
-  const auto store = [origin, state = context_.env.node.LocalState().value(),
-                      may_follow = MayFollowEncrypted()](const Bucket& bucket) -> io::Result<void> {
+  const auto store = [origin,
+                      state = context_.env.node.LocalState().value()](const Bucket& bucket) -> io::Result<void> {
     // All clusters are searched for an encrypted history, because a restored cluster has a new id.
-    ASSIGN_OR_RETURN(const auto encrypted, may_follow ? std::optional<HistoryId>() : FindEncrypted(bucket.store));
+    ASSIGN_OR_RETURN(const auto encrypted, bucket.key ? std::optional<HistoryId>() : FindEncrypted(bucket.store));
     if (encrypted) return WouldBeUnencrypted(*encrypted);
     Origin complete = origin;
     ASSIGN_OR_RETURN(complete.parent, FindParent(bucket.store, *state));

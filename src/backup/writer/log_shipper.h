@@ -41,7 +41,6 @@ class LogShipper {
 
  private:
   void AttachConfirmed(ClusterId cluster, const std::optional<Head>& head, const Attached& done);
-  [[nodiscard]] bool MayFollowEncrypted() const;
   // Stores the cluster's origin, and begins its first history.
   void BeginCluster(ClusterId cluster, const Attached& done);
   // Reports why this node cannot continue the history of `head`, or nullopt if it can. An error of the store goes to

@@ -23,7 +23,6 @@ struct ArchiverOptions {
   std::size_t full_step_bytes = std::size_t{1} << 20U;  // the bytes of a full backup that one job uploads
   std::size_t delete_step_objects = 256;                // the objects of one history that one retention job deletes
   std::size_t merge_objects = 256;                      // the number of recent log objects that are merged into one
-  bool allows_unencrypted = false;  // lets a node without a key begin a plaintext history after an encrypted one
 };
 
 }  // namespace metasrv::archive

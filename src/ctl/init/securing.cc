@@ -44,6 +44,7 @@ void AcceptPeerCredentials(const server::RaftConfig& raft, TomlEditor& file) {
     file.Set("raft_config.raft_tls_ca", QuotedSecurityPath("ca.crt"));
     file.Set("raft_config.raft_tls_optional", "true");
   }
+  file.Erase("raft_config.allow_open_raft_port");
   const bool sends_secret = raft.raft_secret || raft.raft_secret_file;
   if (!sends_secret && !raft.raft_secret_strict) file.Set("raft_config.raft_secret_strict", "false");
   if (raft.raft_accepted_secrets_file) return;

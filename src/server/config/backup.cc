@@ -48,7 +48,6 @@ archive::ArchiverOptions ArchiverOptionsOf(const BackupConfig& backup) {
   options.full_interval = DurationOr(backup.full_interval, options.full_interval);
   options.upload_interval = DurationOr(backup.upload_interval, options.upload_interval);
   options.listing_interval = options.upload_interval * 15 / 2;
-  options.allows_unencrypted = backup.allow_unencrypted;
   return options;
 }
 

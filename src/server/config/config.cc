@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdlib>
 
 #include "client/read_file.h"
 #include "common/escape.h"
@@ -12,6 +11,7 @@
 #include "server/config/backup.h"
 #include "server/config/secrets.h"
 #include "server/config/settings.h"
+#include "server/config/unknown_settings.h"
 
 namespace metasrv::server {
 namespace {
@@ -28,17 +28,19 @@ std::string WhyUnreadable(const std::string& path, bool from_environment, const 
   return text;
 }
 
-// A list replaces whatever the lower sources said. An empty value must not switch a protection off, because it is what
-// a script's unset variable gives.
+// A list replaces whatever the lower sources said. An empty value must not replace anything, because it is what a
+// script's unset variable gives.
 Result Override(Config& config, const Setting& setting, const ValueSource& source,
                 const std::vector<std::string>& values) {
   const std::string lower = NameOf(config, setting.key);
   const bool was_set = config.sources.contains(setting.key) && setting.has_value();
   config.sources[setting.key] = source;
-  if (was_set && setting.guards_data() && std::ranges::all_of(values, &std::string::empty)) {
+  if (was_set && std::ranges::all_of(values, &std::string::empty)) {
     return std::unexpected(NameOf(config, setting.key) + " is empty, and would switch off " + lower +
                            ": remove the empty value, or both if that is meant");
   }
+  if (was_set && setting.field == Field(&config.raft.raft_dir))
+    config.overridden_raft_dirs.push_back({config.raft.raft_dir, lower});
   std::visit([]<class T>(T* field) { *field = T(); }, setting.field);
   for (const std::string& value : values) {
     const auto done = setting.Assign(value);
@@ -84,30 +86,38 @@ Config DefaultConfig() {
   return config;
 }
 
-Result ApplyEnvironment(const EnvironmentReader& environment, Config& config) {
+Result ApplyEnvironment(const Variables& variables, Config& config) {
+  config.misspelt_variables = MisspeltVariables(variables);
   for (const Setting& setting : SettingsOf(config)) {
-    const char* const variable = setting.sources.variable;
-    const auto text = variable == nullptr ? std::nullopt : environment(variable);
-    if (!text) continue;
+    if (setting.sources.variable == nullptr) continue;
+    const auto given = variables.find(setting.sources.variable);
+    if (given == variables.end()) continue;
+    const auto& [variable, text] = *given;
     const bool is_list = std::holds_alternative<std::vector<std::string>*>(setting.field);
-    const std::vector<std::string> values = is_list ? SplitList(*text) : std::vector{*text};
+    const std::vector<std::string> values = is_list ? SplitList(text) : std::vector{text};
     const ValueSource source{ValueSource::Kind::kVariable, variable};
     if (auto done = Override(config, setting, source, values); !done) return done;
   }
   return {};
 }
 
-std::optional<std::string> ReadProcessEnvironment(const char* name) {
-  const char* value = std::getenv(name);
-  if (value == nullptr) return std::nullopt;
-  return value;
+Variables ReadProcessEnvironment() {
+  Variables variables;
+  for (char** next = environ; *next != nullptr; ++next) {
+    const std::string entry = *next;
+    variables.emplace(entry.substr(0, entry.find('=')), entry.substr(entry.find('=') + 1));
+  }
+  return variables;
 }
 
-std::expected<Config, std::string> LoadConfig(const CommandLine& command_line, const EnvironmentReader& environment) {
+std::expected<Config, std::string> LoadConfig(const CommandLine& command_line, const Variables& variables) {
   Config config = DefaultConfig();
-  const std::string variable = environment("METASRV_CONFIG_FILE").value_or("");
-  const bool from_environment = command_line.config_file.empty() && !variable.empty();
-  std::string file = from_environment ? variable : command_line.config_file;
+  std::string file = command_line.config_file.value_or("");
+  const auto variable = variables.find(kConfigFileVariable);
+  const bool from_environment = file.empty() && variable != variables.end() && !variable->second.empty();
+  if (from_environment) file = variable->second;
+  if (file.empty() && command_line.config_file)
+    return std::unexpected("`--config-file` is empty: name the file, or remove the flag to go without one");
   if (file.empty()) file = command_line.default_config_file;
   config.config_file = file;
   if (!file.empty()) {
@@ -115,7 +125,7 @@ std::expected<Config, std::string> LoadConfig(const CommandLine& command_line, c
     if (!text) return std::unexpected(WhyUnreadable(file, from_environment, text.error()));
     if (auto done = ApplyToml(*text, config); !done) return std::unexpected(file + ": " + done.error());
   }
-  RETURN_IF_ERROR(ApplyEnvironment(environment, config));
+  RETURN_IF_ERROR(ApplyEnvironment(variables, config));
   RETURN_IF_ERROR(ApplyFlags(command_line.flags, config));
   RETURN_IF_ERROR(ReadSecretFiles(config));
   RETURN_IF_ERROR(NormaliseValues(config));

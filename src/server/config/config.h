@@ -2,9 +2,9 @@
 
 #include <cstdint>
 #include <expected>
-#include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -72,6 +72,7 @@ struct RaftConfig {
   std::optional<std::string> raft_secret;
   std::vector<std::string> raft_accepted_secrets;
   std::optional<bool> raft_secret_strict;
+  bool allow_open_raft_port = false;
   std::optional<std::string> raft_secret_file;
   std::optional<std::string> raft_accepted_secrets_file;
   std::optional<std::string> raft_tls_server_cert;
@@ -156,6 +157,12 @@ struct ValueSource {
   std::string name;  // of the file, the environment variable or the flag
 };
 
+// A `raft_dir` that a source of higher precedence has replaced.
+struct OverriddenDirectory {
+  std::string path;
+  std::string setting;  // as NameOf gives it
+};
+
 // Everything the server can be told, after merging defaults, file, environment and flags.
 struct Config {
   Config();  // with the defaults that do not depend on the machine
@@ -200,8 +207,10 @@ struct Config {
   std::map<std::string, ValueSource> sources;  // by Setting::key, of what is not the default
   std::vector<std::string> warnings;           // to be logged once a log exists
   std::vector<std::string> value_warnings;     // about repaired or ignored values; also for standard error
-  // Why each key that would protect or locate the data has no effect, by its path. CheckProtections refuses them.
-  std::map<std::string, std::string> ineffective_keys;
+  std::vector<OverriddenDirectory> overridden_raft_dirs;
+  // CheckProtections refuses these two (unknown_settings.h).
+  std::set<std::string> unknown_keys;
+  std::map<std::string, std::string> misspelt_variables;
   // The IP addresses of this machine that `raft_listen_host` stands for, or why there are none. The raft ports bind
   // exactly these. Empty until ResolveRaftHost has run.
   std::expected<std::vector<std::string>, std::string> raft_listen_addresses;
@@ -223,17 +232,18 @@ struct Config {
 // The keys of the settings that were given, but that only upstream uses.
 [[nodiscard]] std::vector<std::string> SettingsWithoutEffect(Config config);
 
-// Reads TOML text into `config`; unknown keys go to `warnings` or `ineffective_keys`. Errors: the parser's or the type
-// checker's message.
+// Reads TOML text into `config`; keys that set nothing go to `warnings` or `unknown_keys`. Errors: the parser's or the
+// type checker's message.
 [[nodiscard]] std::expected<void, std::string> ApplyToml(std::string_view text, Config& config);
 
-using EnvironmentReader = std::function<std::optional<std::string>(const char* name)>;
+using Variables = std::map<std::string, std::string>;
+inline constexpr const char* kConfigFileVariable = "METASRV_CONFIG_FILE";
 
 // The process environment.
-[[nodiscard]] std::optional<std::string> ReadProcessEnvironment(const char* name);
+[[nodiscard]] Variables ReadProcessEnvironment();
 
 // Applies the variables of config-and-cli.md §4. Errors: names the variable whose value cannot be read.
-[[nodiscard]] std::expected<void, std::string> ApplyEnvironment(const EnvironmentReader& environment, Config& config);
+[[nodiscard]] std::expected<void, std::string> ApplyEnvironment(const Variables& variables, Config& config);
 
 // A flag that was given, with its values (several for lists, one otherwise).
 struct FlagValue {
@@ -244,7 +254,7 @@ struct FlagValue {
 // The outcome of reading the command line: what was given, or that the process should print and end.
 struct CommandLine {
   std::vector<FlagValue> flags;
-  std::string config_file;
+  std::optional<std::string> config_file;
   std::string default_config_file = {};  // applies if neither `config_file` nor METASRV_CONFIG_FILE names one
   bool version = false;
   std::optional<std::string> help;  // text for stdout
@@ -256,7 +266,7 @@ struct CommandLine {
 // Merges defaults, file, environment and flags (config-and-cli.md §1) and judges the values. Errors: text for
 // `Error: …`, exit 1.
 [[nodiscard]] std::expected<Config, std::string> LoadConfig(const CommandLine& command_line,
-                                                            const EnvironmentReader& environment);
+                                                            const Variables& variables);
 
 // The checks of config-and-cli.md §9 in their order; each error is the exact text.
 [[nodiscard]] std::expected<void, std::string> ValidateLogFormats(const Config& config);

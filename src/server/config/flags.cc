@@ -89,7 +89,9 @@ std::expected<CommandLine, std::string> ParseCommandLine(int argc, const char* c
   CLI::App app("databend-meta: replicated metadata service", "databend-meta");
   app.set_help_flag("-h,--help", "Print help");
   app.add_flag("-V,--version", result.version, "Print version");
-  app.add_option("-c,--config-file", result.config_file, "Configuration file (TOML)");
+  app.add_option_function<std::string>(
+      "-c,--config-file", [&result](const std::string& path) { result.config_file = path; },
+      "Configuration file (TOML)");
   app.add_option("--default-config-file", result.default_config_file,
                  "Configuration file if neither -c nor METASRV_CONFIG_FILE names one");
   const usage::HelpAs help_as(app, {{0, "The node has stopped on request, or the command has run"},

@@ -5,20 +5,15 @@
 
 #include "io/objects/url.h"
 #include "server/config/access.h"
+#include "server/config/raft_tls.h"
 #include "server/config/rules.h"
 #include "server/config/start_check.h"
+#include "server/config/unknown_settings.h"
 
 namespace metasrv::server {
 namespace {
 
 using Faults = std::vector<std::string>;
-
-void CheckKeys(const Config& config, Faults& faults) {
-  for (const auto& [path, correction] : config.ineffective_keys) {
-    faults.push_back("configuration key " + Shown(path) + " has no effect" + correction +
-                     (correction.ends_with('?') ? "" : ".") + " Correct it, or remove it to go without it");
-  }
-}
 
 void CheckPair(const std::string& first, bool has_first, const std::string& second, bool has_second, Faults& faults) {
   if (has_first == has_second) return;
@@ -38,7 +33,13 @@ void CheckTlsPairs(const Config& config, Faults& faults) {
 // The raft port gives a caller all data, so it defeats whatever protects the client port.
 void CheckRaftPort(const Config& config, Faults& faults) {
   const RaftConfig& raft = config.raft;
-  if (raft.raft_secret_strict) return;
+  const bool has_secret = raft.raft_secret || !raft.raft_accepted_secrets.empty();
+  if (raft.allow_open_raft_port && (has_secret || DemandsNodeCertificates(raft))) {
+    faults.push_back(NameOf(config, "raft_config.allow_open_raft_port") +
+                     " is for a node with neither a raft secret nor mutual TLS: remove it. While not every node sends "
+                     "the secret, write `raft_secret_strict = false`");
+  }
+  if (raft.raft_secret_strict || raft.allow_open_raft_port) return;
   if (!raft.raft_secret && !raft.raft_accepted_secrets.empty()) {
     faults.emplace_back(
         "the node accepts raft secrets but sends none, so nodes like it would refuse it: set `raft_secret` or "
@@ -51,13 +52,20 @@ void CheckRaftPort(const Config& config, Faults& faults) {
   faults.push_back(std::string("the client port demands a ") + (gate.setup.checks_passwords ? "login" : "certificate") +
                    ", but the raft port gives all data to any machine that reaches " + Shown(raft.raft_listen_host) +
                    ": set the same `raft_secret` or `raft_secret_file` under [raft_config] of every node, or "
-                   "`raft_secret_strict = false` to leave that port open");
+                   "`allow_open_raft_port = true` there to leave that port open");
 }
 
 void CheckArchiveKey(const Config& config, Faults& faults) {
   const BackupConfig& backup = config.backup;
-  if (!backup.is_on() || backup.key_file || backup.allow_unencrypted) return;
-  if (std::holds_alternative<io::DirectoryLocation>(io::ParseObjectUrl(backup.url).value())) return;
+  if (!backup.is_on()) return;
+  const bool is_directory = std::holds_alternative<io::DirectoryLocation>(io::ParseObjectUrl(backup.url).value());
+  const bool needs_waiver = !backup.key_file && !is_directory;
+  if (needs_waiver == backup.allow_unencrypted) return;
+  if (backup.allow_unencrypted) {
+    faults.push_back(NameOf(config, "backup.allow_unencrypted") + " is for a bucket without a key, but " +
+                     (is_directory ? "the archive is a directory" : "`backup.key_file` is set") + ": remove it");
+    return;
+  }
   faults.push_back(NameOf(config, "backup.url") +
                    " names a bucket, which would get Databend's credentials in plain text: set `key_file` under "
                    "[backup] to a file from `openssl rand -hex 32`, and keep a copy elsewhere; or set "
@@ -67,8 +75,7 @@ void CheckArchiveKey(const Config& config, Faults& faults) {
 }  // namespace
 
 std::expected<void, std::string> CheckProtections(const Config& config) {
-  Faults faults;
-  CheckKeys(config, faults);
+  Faults faults = DescribeUnknownSettings(config);
   CheckTlsPairs(config, faults);
   CheckRaftPort(config, faults);
   CheckArchiveKey(config, faults);

@@ -45,7 +45,8 @@ std::string RemedyOfAddress(const std::string& reason, ConnectionFault fault) {
   if (SaysOneOf(reason, {kNodeHasLogin}))
     return "name the configuration file with -c, or log in with --username and --password";
   if (SaysOneOf(reason, {kRaftSecretErrorPrefix}))
-    return "set `raft_secret` here to one of its `raft_accepted_secrets`";
+    return "that node runs, but does not accept the `raft_secret` here: give both the same one, or add this one to its "
+           "`raft_accepted_secrets`";
   return "";
 }
 

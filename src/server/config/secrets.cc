@@ -38,18 +38,26 @@ Result ReadSecret(Config& config, const std::string& key, const std::optional<st
   return {};
 }
 
-// Reads `raft_accepted_secrets_file`, which has one secret on each line.
-Result ReadAcceptedSecrets(Config& config, RaftConfig& raft) {
+// A line with a `#` in front is meant to retire its secret, but would be a secret that is as widely known.
+Result RefuseComments(const std::string& name, const std::string& path, const std::string& text) {
+  const std::vector<std::string> lines = absl::StrSplit(text, '\n');
+  if (std::ranges::none_of(lines, [](const std::string& line) { return Trimmed(line).starts_with('#'); })) return {};
+  return std::unexpected(name + ": " + Shown(path) +
+                         " has a line that begins with `#`, and a comment is no secret: delete that line, or choose a "
+                         "secret with another first character");
+}
+
+// Reads `raft_secret_file`, and `raft_accepted_secrets_file`, which has one secret on each line.
+Result ReadRaftSecrets(Config& config, RaftConfig& raft) {
+  RETURN_IF_ERROR(ReadSecret(config, "raft_secret", raft.raft_secret_file, raft.raft_secret));
+  if (raft.raft_secret_file)
+    RETURN_IF_ERROR(RefuseComments("`raft_secret_file`", *raft.raft_secret_file, raft.raft_secret.value()));
   if (!raft.raft_accepted_secrets_file) return {};
   const std::string name = "`raft_accepted_secrets_file`";
   ASSIGN_OR_RETURN(const std::string text, ReadSecretText(name, *raft.raft_accepted_secrets_file));
-  const std::vector<std::string> lines = absl::StrSplit(text, '\n', absl::SkipWhitespace());
-  for (const std::string& line : lines) raft.raft_accepted_secrets.push_back(Trimmed(line));
-  if (std::ranges::any_of(lines, [](const std::string& line) { return line.starts_with('#'); })) {
-    config.value_warnings.push_back(name + ": " + Shown(*raft.raft_accepted_secrets_file) +
-                                    " has a comment, and every line is accepted as a secret: save only the secrets");
-  }
-  return {};
+  for (const auto line : absl::StrSplit(text, '\n', absl::SkipWhitespace()))
+    raft.raft_accepted_secrets.push_back(Trimmed(std::string(line)));
+  return RefuseComments(name, *raft.raft_accepted_secrets_file, text);
 }
 
 }  // namespace
@@ -66,8 +74,7 @@ Result ReadSecretFiles(Config& config) {
   for (Credential& login : config.grpc_auth.credentials) {
     if (read) read = ReadSecret(config, "grpc_auth.credentials.password", login.password_file, login.password);
   }
-  if (read) read = ReadSecret(config, "raft_secret", config.raft.raft_secret_file, config.raft.raft_secret);
-  return read ? ReadAcceptedSecrets(config, config.raft) : read;
+  return read ? ReadRaftSecrets(config, config.raft) : read;
 }
 
 }  // namespace metasrv::server

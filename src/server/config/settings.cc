@@ -194,6 +194,8 @@ Rows RaftSecurityRows(RaftConfig& r) {
        "Secrets accepted from other nodes", kRaftSecret},
       {"raft_config.raft_secret_strict", &r.raft_secret_strict, "", kPlain, Flag(), Always(),
        "Refuse raft calls without an accepted secret; unset: true if there is a secret"},
+      {"raft_config.allow_open_raft_port", &r.allow_open_raft_port, "", kPlain, kFileOnly, IfSet(),
+       "Start with logins although neither a secret nor mutual TLS guards the raft port"},
       {"raft_config.raft_secret_file", &r.raft_secret_file, "", kPlain, kFileOnly, IfSet(), "File with raft_secret"},
       {"raft_config.raft_accepted_secrets_file", &r.raft_accepted_secrets_file, "", kPlain, kFileOnly, IfSet(),
        "File with a further accepted secret on each line"},
@@ -280,7 +282,7 @@ Rows BackupRows(BackupConfig& b, const archive::ArchiverOptions& archiver) {
           {"backup.key_file", &b.key_file, "", kPlain, Flag("METASRV_BACKUP_KEY_FILE"), Always(),
            "File with the key that encrypts the archive", TextRule{LineText}},
           {"backup.allow_unencrypted", &b.allow_unencrypted, "", kPlain, Switch("METASRV_BACKUP_ALLOW_UNENCRYPTED"),
-           IfSet(), "Without a key, upload plain text to a bucket, or to an encrypted archive"},
+           IfSet(), "Archive to a bucket without a key"},
           {"backup.if_empty", &b.if_empty, "refuse", kPlain, Flag("METASRV_BACKUP_IF_EMPTY"), IfSet(),
            "What an empty first node does when the archive holds a cluster: refuse, restore or start",
            TextRule{IfEmptyText}}};

@@ -69,8 +69,6 @@ struct Setting {
   std::variant<std::monostate, TextRule, Bounds> rule = {};
 
   [[nodiscard]] bool is_argument() const { return key.starts_with('.'); }
-  // Returns whether the setting decides who has access, what is encrypted, or where the data and its backups live.
-  [[nodiscard]] bool guards_data() const;
   // Returns whether the field differs from an empty one.
   [[nodiscard]] bool has_value() const;
   // For the key "raft_config.raft_dir", these return "--raft-dir" and "service.raft_config.raft_dir".
@@ -82,9 +80,6 @@ struct Setting {
   // Restores the default.
   void Reset() const;
 };
-
-// Returns whether the dotted `path`, in lower case, has a word of access control, encryption or backup, such as "tls".
-[[nodiscard]] bool HasSecurityWord(std::string_view path);
 
 // Returns all settings in the order of `show-config`. Their fields point into `config`.
 [[nodiscard]] std::vector<Setting> SettingsOf(Config& config);

@@ -12,7 +12,7 @@
 #include "common/utf8.h"
 #include "io/text_encoding.h"
 #include "server/config/settings.h"
-#include "server/config/unknown_keys.h"
+#include "server/config/unknown_settings.h"
 
 namespace metasrv::server {
 namespace {
@@ -82,32 +82,30 @@ Result CheckTables(const toml::table& root) {
   return {};
 }
 
-// Notes the unknown keys in and below `node` that were meant to guard the data, and returns whether there are any. An
-// empty text asks for nothing.
-bool CollectIneffective(const std::string& path, const toml::node& node, bool is_in_unknown_table, Config& config) {
-  bool has_some = false;
-  if (const auto* table = node.as_table()) {
-    for (const auto& [key, below] : *table)
-      has_some |= CollectIneffective(path + "." + std::string(key.str()), below, true, config);
+// The keys inside an unknown table are noted instead of the table, because they tell where they belong.
+void NoteUnknown(const std::string& path, const toml::node& node, Config& config) {
+  if (const auto* table = node.as_table(); table != nullptr && !table->empty()) {
+    for (const auto& [key, below] : *table) NoteUnknown(path + "." + std::string(key.str()), below, config);
   } else if (node.is_array_of_tables()) {
-    for (const toml::node& below : *node.as_array()) has_some |= CollectIneffective(path, below, true, config);
+    for (const toml::node& below : *node.as_array()) NoteUnknown(path, below, config);
+  } else {
+    config.unknown_keys.insert(path);
   }
-  if (has_some || node.value<std::string>() == "") return has_some;
-  const auto correction = CorrectionOfGuard(path, is_in_unknown_table);
-  if (correction) config.ineffective_keys.emplace(path, *correction);
-  return correction.has_value();
 }
 
 void CollectUnknown(const toml::table& table, const std::string& prefix, const std::set<std::string>& known,
                     Config& config) {
   for (const auto& [key, node] : table) {
     const std::string path = prefix + std::string(key.str());
-    // Only a quoted key holds a dot; it is none of ours, whatever it looks like.
-    const bool quoted = key.str().find('.') != std::string_view::npos;
-    if (!quoted && std::ranges::find(kTables, path) != kTables.end()) {
+    if (key.str().contains('.')) {
+      // Only a quoted key holds a dot; it is none of ours, whatever it looks like.
+      config.unknown_keys.insert(prefix + '"' + std::string(key.str()) + '"');
+    } else if (std::ranges::contains(kTables, path)) {
       CollectUnknown(*node.as_table(), path + ".", known, config);
-    } else if ((quoted || !known.contains(path)) && !CollectIneffective(path, node, false, config)) {
-      config.warnings.push_back("configuration key `" + path + "` is not used and was ignored" + HintFor(key.str()));
+    } else if (IsFormerKey(path)) {
+      config.warnings.push_back("configuration key `" + path + "` is not used and was ignored");
+    } else if (!known.contains(path)) {
+      NoteUnknown(path, node, config);
     }
   }
 }

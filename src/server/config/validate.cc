@@ -91,21 +91,42 @@ Result ValidateTargets(const Config& config, const char* key, const std::vector<
 
 bool IsTarget(const std::string& address) { return NormalTarget(address).has_value(); }
 
+// `raft_dir` itself does not count, because the start repeats these checks when it has created the folders in it.
+bool HasOtherData(const std::filesystem::path& directory, const Config& config) {
+  std::error_code error;  // a missing directory is equivalent to none
+  return MayHoldNode(directory) && !std::filesystem::equivalent(directory, config.raft.raft_dir, error);
+}
+
 // A relative `raft_dir` begins in the working directory. So a node that is started from another folder than before
-// would find no data, and bootstrap an empty cluster.
-Result ValidateNoDataBesideFile(const Config& config) {
+// would find no data, and bootstrap an empty cluster. That folder may be any that holds the configuration file.
+Result ValidateNoDataAroundFile(const Config& config) {
   namespace fs = std::filesystem;
   const fs::path raft_dir = config.raft.raft_dir;
   if (config.config_file.empty() || raft_dir.is_absolute()) return {};
-  std::error_code error;  // a failed call returns an empty path, which leads to the working directory
+  std::error_code error;  // a failed call returns an empty path, which has no folders
   const fs::path here = fs::weakly_canonical(fs::absolute(raft_dir, error), error);
   for (const fs::path& file : {fs::absolute(config.config_file, error), fs::canonical(config.config_file, error)}) {
-    const fs::path beside = (file.parent_path() / raft_dir).lexically_normal();
-    if (!MayHoldNode(beside) || fs::weakly_canonical(beside, error) == here) continue;
-    return std::unexpected(NameOf(config, "raft_config.raft_dir") + " is a relative path, and leads to " + Shown(here) +
-                           ", which is empty. But " + Shown(beside) +
-                           ", beside the configuration file, has data: start the node in " + Shown(file.parent_path()) +
-                           ", or write the absolute path of the directory that you mean");
+    for (fs::path folder = file.lexically_normal(); folder.has_relative_path();) {
+      folder = folder.parent_path();
+      const fs::path other = (folder / raft_dir).lexically_normal();
+      if (!HasOtherData(other, config)) continue;
+      return std::unexpected(NameOf(config, "raft_config.raft_dir") + " is a relative path, and leads to " +
+                             Shown(here) +
+                             ", which is empty. But from a folder of the configuration file it leads to " +
+                             Shown(other) + ", which has data: start the node in " + Shown(folder) +
+                             ", or write the absolute path of the directory that you mean");
+    }
+  }
+  return {};
+}
+
+// Upstream has ignored KVSRV_RAFT_DIR since January 2026, so a forgotten variable may hide the directory in use.
+Result ValidateNoOverriddenData(const Config& config) {
+  for (const OverriddenDirectory& other : config.overridden_raft_dirs) {
+    if (!HasOtherData(other.path, config)) continue;
+    return std::unexpected(NameOf(config, "raft_config.raft_dir") + " leads to " + Shown(config.raft.raft_dir) +
+                           ", which is empty, and overrides " + other.setting + ", whose " + Shown(other.path) +
+                           " has data: remove the one that you do not mean");
   }
   return {};
 }
@@ -137,8 +158,8 @@ Result ValidateTopology(const Config& config, bool initialised) {
                                                           ": name other nodes of the cluster, or set `single` instead "
                                                           "if this is its first one");
   }
-  const bool may_bootstrap = !initialised && (raft.single || raft.bootstrap_if_empty);
-  return may_bootstrap ? ValidateNoDataBesideFile(config) : Result();
+  if (initialised || (!raft.single && !raft.bootstrap_if_empty)) return {};
+  return ValidateNoOverriddenData(config).and_then([&config] { return ValidateNoDataAroundFile(config); });
 }
 
 Result ValidateHostName(const Config& config) {

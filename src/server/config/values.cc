@@ -1,6 +1,5 @@
 // Handles the value of a Setting: parses it, restores its default, and applies its rule.
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <concepts>
 #include <iterator>
@@ -152,18 +151,6 @@ std::string DescribeSource(const ValueSource& source) {
 }
 
 }  // namespace
-
-bool HasSecurityWord(std::string_view path) {
-  constexpr auto kWords = std::to_array<std::string_view>(
-      {"auth",  "authentication", "backup",    "backups", "credential", "credentials", "encrypt", "encryption",
-       "login", "password",       "read_only", "secret",  "secrets",    "ssl",         "strict",  "tls",
-       "token", "user",           "username",  "users"});
-  std::string words = "_" + std::string(path) + "_";
-  std::ranges::replace(words, '.', '_');
-  return std::ranges::any_of(kWords, [&](auto word) { return words.contains("_" + std::string(word) + "_"); });
-}
-
-bool Setting::guards_data() const { return !is_argument() && (HasSecurityWord(key) || key == "raft_config.raft_dir"); }
 
 bool Setting::has_value() const {
   return std::visit([]<class T>(T* value) { return *value != T(); }, field);
