@@ -132,6 +132,14 @@ TEST(Browsers, MustUseAnAddressOrANameOfTheNodeUnlessThereIsTls) {
   EXPECT_FALSE(is_foreign("balancer.example", "Mozilla/5.0", true));
 }
 
+TEST(Browsers, AreToldFromScriptsByTheirLanguages) {
+  const auto is_browser = [](const char* languages) {
+    return HasForeignHost({.headers = {{"host", "alias"}, {"user-agent", "node"}, {"accept-language", languages}}}, {});
+  };
+  EXPECT_FALSE(is_browser("*"));
+  EXPECT_TRUE(is_browser("en-US,en;q=0.5"));
+}
+
 TEST(Policy, AnswersOnlyProbesToABrowserUnderAForeignNameWithoutALogin) {
   ForAll([](const NodeSetup& setup, const Rule& rule) {
     if (rule.port != Port::kAdmin) return;

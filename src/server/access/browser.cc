@@ -23,10 +23,11 @@ bool HasBrowserAgent(const net::HttpRequest& request) {
   return agent.starts_with("Mozilla/") && !agent.contains("PowerShell");
 }
 
-// A script can replace the user agent, so the other headers of a browser count too.
+// A page can replace the user agent, so the other headers of a browser count too. Browsers send the user's languages,
+// while `fetch` of Node.js and Deno sends `*`.
 bool IsFromBrowser(const net::HttpRequest& request) {
-  constexpr std::array kHeaders{"origin", "referer", "sec-fetch-site", "accept-language"};
-  return HasBrowserAgent(request) ||
+  constexpr std::array kHeaders{"origin", "referer", "sec-fetch-site"};
+  return HasBrowserAgent(request) || request.Header("accept-language").value_or("*") != "*" ||
          std::ranges::any_of(kHeaders, [&](const char* name) { return request.Header(name).has_value(); });
 }
 
