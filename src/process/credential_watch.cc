@@ -5,8 +5,10 @@
 
 #include "common/result.h"
 #include "io/mutex.h"
+#include "process/file_writers.h"
 #include "server/config/access.h"
 #include "server/config/protections.h"
+#include "server/config/settings.h"
 
 namespace metasrv {
 namespace {
@@ -32,6 +34,12 @@ bool HaveSameCredentials(const Config& a, const Config& b) {
                                a.admin_auth.strict == b.admin_auth.strict;
   return has_same_tokens && LoginsOf(a) == LoginsOf(b) && a.raft.raft_secret == b.raft.raft_secret &&
          a.raft.raft_accepted_secrets == b.raft.raft_accepted_secrets;
+}
+
+std::vector<std::string> FilesOf(const Config& config) {
+  std::vector<std::string> paths = NamedFiles(config);
+  paths.push_back(config.config_file);
+  return paths;
 }
 
 // Makes the checks of a start. A misspelt `read_only` would otherwise let a login write, and a truncated file would
@@ -69,6 +77,7 @@ CredentialWatch::CredentialWatch(const Config& config, ConfigLoader load)
     : shared_(std::make_shared<Shared>(config, std::move(load))) {
   std::error_code error;
   if (HaveSameCredentials(config, Config()) || !std::filesystem::is_regular_file(config.config_file, error)) return;
+  WatchWriters(FilesOf(config));
   files_.emplace("Logins and raft secrets", std::vector<std::string>(), [shared = shared_] {
     const auto reloaded = shared->Reload();
     return reloaded ? reloaded : std::unexpected("the changed configuration cannot be used: " + reloaded.error());
@@ -83,6 +92,7 @@ Config CredentialWatch::Subscribe(Listener listener) {
 
 std::expected<void, std::string> CredentialWatch::Shared::Reload() {
   const Config before = InUse();
+  RETURN_IF_ERROR(CheckNoWriter(FilesOf(before)));
   ASSIGN_OR_RETURN(const Config loaded, load());
   if (HaveSameCredentials(loaded, before)) return {};
   RETURN_IF_ERROR(CheckReplacement(before, loaded));
@@ -92,7 +102,8 @@ std::expected<void, std::string> CredentialWatch::Shared::Reload() {
                               server::access::AdminTokens(AdminTokensOf(next)),
                               DescribeAccess(next).settings,
                               ShowConfig(next)};
-  // The derivation of the keys has taken long enough to reveal a file that was only half written.
+  // A writer that has begun since the first check either still has its file open, or has changed what was read.
+  RETURN_IF_ERROR(CheckNoWriter(FilesOf(loaded)));
   ASSIGN_OR_RETURN(const Config again, load());
   if (!HaveSameCredentials(again, loaded)) return std::unexpected("it is being written");
   const io::MutexLock lock(mutex);

@@ -17,6 +17,7 @@
 #include "process/file_limit.h"
 #include "process/huge_pages.h"
 #include "process/posix_platform.h"
+#include "process/predecessor.h"
 #include "process/server_options.h"
 #include "process/service_manager.h"
 #include "server/api/version.h"
@@ -63,7 +64,7 @@ sigset_t HandledSignals() {
 }
 
 // Receives the blocked signals until the process exits (config-and-cli.md §6.11).
-void ReceiveSignals(Process& process) {
+void ReceiveSignals(Process& process, const std::string& raft_dir) {
   const sigset_t set = HandledSignals();
   bool is_terminating = false;
   for (int signal = 0; sigwait(&set, &signal) == 0;) {
@@ -74,6 +75,8 @@ void ReceiveSignals(Process& process) {
     }
     if (is_terminating) _exit(kFailure);
     is_terminating = true;
+    // A disk that hangs must not keep this thread from the next signal.
+    io::RunDetached("stop-notice", [raft_dir] { AnnounceStop(raft_dir); });
     server::LogInfo("Received termination signal.");
     server::LogInfo("Press Ctrl + C again to force shutdown.");
     process.main_tasks.Post([&process] { process.is_signalled = true; });
@@ -253,10 +256,21 @@ int Serve(const server::Config& config, ConfigLoader load) {
   const server::MemoryPlan memory = PlanAndLogMemory(config);
   FitAllocatorTo(memory.budget);
   static Process& process = *new Process;  // never destroyed: the signal thread runs until the process exits
-  io::RunDetached("signals", [] { ReceiveSignals(process); });
+  io::RunDetached("signals", [raft_dir = config.raft.raft_dir] { ReceiveSignals(process, raft_dir); });
   AdminSockets admin_sockets;
   CredentialWatch credentials(config, std::move(load));
   process.Print(server::BannerStart());
+  AwaitPredecessor(
+      config.raft.raft_dir,
+      [&config] {
+        const std::string text = "Waiting for the process that uses " + config.raft.raft_dir + " to end";
+        server::LogInfo(text);
+        process.Report(text);
+      },
+      [] {
+        process.main_tasks.RunReady();
+        return process.is_signalled;
+      });
   while (!process.is_signalled) {
     const auto failure = ServerRun(config, memory, admin_sockets, credentials, process).Run();
     if (!failure) break;

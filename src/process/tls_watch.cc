@@ -3,7 +3,9 @@
 #include <utility>
 
 #include "client/read_file.h"
+#include "common/result.h"
 #include "io/mutex.h"
+#include "process/file_writers.h"
 #include "server/logging/log.h"
 
 namespace metasrv {
@@ -71,6 +73,7 @@ std::expected<std::unique_ptr<TlsWatch>, std::string> TlsWatch::Start(const serv
                                                                       const std::string& protocol,
                                                                       std::vector<std::string> hosts, Check check) {
   const auto watch = std::make_shared<Shared>(files, side, protocol, std::move(hosts), std::move(check));
+  WatchWriters(PathsOf(files));
   auto pems = ReadPems(files);
   if (!pems) return std::unexpected("TLS: " + pems.error());
   auto credentials = watch->MakeCredentials(*pems);
@@ -101,6 +104,7 @@ std::expected<void, std::string> TlsWatch::Shared::Reload() {
     return std::unexpected(names + " were changed and do not work together: " + reason);
   };
   auto pems = ReadPems(files);
+  RETURN_IF_ERROR(CheckNoWriter(PathsOf(files)));
   if (!pems) return refuse(pems.error());
   if (*pems == pems_in_use) return {};
   if (auto checked = check(); !checked) return refuse(checked.error());

@@ -140,6 +140,17 @@ class RestartAtTheSameAddress(StartTest):
         for node in nodes:
             node.wait_started()
 
+    def test_a_start_that_follows_the_signal_at_once_waits_for_the_process_that_stops(self):
+        self.template += 'stop_wait = "6s"\n'  # A pair needs both nodes, so a stop takes longer than a start waits for a running node.
+        _, second = nodes = self.cluster(2)
+        written = self.write(second, 1, "k")
+        old = second.process
+        old.terminate()
+        second.start()
+        self.assertEqual(0, old.wait(PATIENCE_SECONDS))
+        self.assertIn("Waiting for the process that uses", second.wait_started().output())
+        self.expect_served(nodes, written)
+
     def test_a_follower_that_restarts_where_it_was_adds_nothing_to_the_log(self):
         nodes = self.cluster(3)
         for end in ("stop", "kill"):
