@@ -246,6 +246,11 @@ void Server::Impl::Fail(node::Exit exit) {
   if (exit.reason == ExitReason::kRestore) predecessor_.reset();
   if (exit.reason == ExitReason::kArchiveHasData)
     health_.SetRefusal(WithAdvice(exit.text, exit.remedy, options_.node.site));
+  // The node knows only who is silent. The polls know why, such as that a member refuses this node's raft secret.
+  for (const pb::Member& member : health_.poller().members()) {
+    if (exit.remedy.action == Remedy::Action::kStartSilentVoters && !member.has_report())
+      exit.text += ". Node " + std::to_string(member.id()) + ": " + member.silence();
+  }
   exit_ = std::move(exit);
   events_.on_failure(exit_);
   Enter(Step::kCloseClientPort);

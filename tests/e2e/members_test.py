@@ -134,7 +134,7 @@ class Members(ClusterTest):
         edit(lost, 'raft_advertise_host = "localhost"', 'raft_advertise_host = "nowhere.invalid"')
         lost.start("--wait-leader-timeout", "10000")  # the name is tried until then
         self.assertEqual(1, lost.wait_exit())
-        self.assertIn("did not catch up in time", lost.output())
+        self.assertRegex(lost.error(), r"did not catch up in time.* nowhere\.invalid:\d+, which is the new node's `raft_advertise_host`")
         wait_for("the last attempt to be taken back", lambda: len(first.members()) == 1)
         self.assertEqual(([1], []), (self.voters(first), first.cluster_status()["non_voters"]))
         self.assertEqual(["1"], [member["name"] for member in first.members()])

@@ -91,6 +91,39 @@ class Reload(Access):
         self.assertEqual([term] * 3, [node.must_live() and node.cluster_status()["current_term"] for node in nodes])
         wait_for("a passing check", lambda: nodes[0].ctl("status", "--check", *load.flags).returncode == 0)
 
+    def test_different_new_raft_secrets_leave_the_old_one_in_use_until_they_are_made_equal(self):
+        nodes = self.start_cluster(3)
+        for node in nodes:
+            replace(self.path(f"raft{node.id}.secret"), f"secret-{node.id}")
+        for node in nodes:
+            wait_for("the finding", lambda: "the new raft secret differs between node 1 and node 2 and node 3" in self.findings(node))
+        self.assertTrue(all(self.accepts(node, "old-secret") for node in nodes))
+        for node in nodes:
+            replace(self.path(f"raft{node.id}.secret"), "new-secret")
+        wait_for("the end of the old secret", lambda: not any(self.accepts(node, "old-secret") for node in nodes))
+
+    def test_a_member_that_starts_with_another_raft_secret_names_it_in_its_error(self):
+        *_, last = self.start_cluster(3)
+        last.stop()
+        replace(self.path("raft3.secret"), "another")
+        self.assertEqual(1, last.start("--wait-leader-timeout", "8000").wait_exit())
+        self.assertRegex(last.error(), "Node 1: raft secret is unaccepted.* does not accept the `raft_secret` here")
+
+    def test_a_file_is_taken_only_when_its_writer_has_closed_it(self):
+        (node,) = self.start_cluster(1)
+        whole = read(node.config) + login("guest")
+        for is_created_anew in False, True:
+            if is_created_anew:
+                os.remove(node.config)
+            with open(node.config, "w", encoding="utf-8") as file:
+                print(whole if is_created_anew else whole.replace(login("query"), ""), file=file, flush=True)
+                wait_for("the finding", lambda: "is being written" in self.findings(node))
+                self.assertEqual([True, False], [self.admits(node, user) for user in ("query", "guest")])
+                file.write("" if is_created_anew else login("query"))
+            wait_for("the new login", lambda: self.admits(node, "guest"))
+            replace(node.config, whole.replace(login("guest"), ""))
+            wait_for("the first state", lambda: not self.admits(node, "guest") and "is being written" not in self.findings(node))
+
     def test_a_changed_password_ends_its_tokens_and_watches_and_no_others(self):
         node = self.start(tail=STRICT)
         token = http2.log_in(node.grpc, b"query", b"query-password")

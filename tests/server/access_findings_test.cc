@@ -58,20 +58,41 @@ TEST(AccessFindings, FullReportsTakeTheDigestsOfThePollUnlessTheMemberHasRestart
     std::vector full = polled;
     for (pb::Member& report : full) report.mutable_report()->clear_password_digests();
     full[1].mutable_report()->set_uptime_ms(uptime_ms);
-    AddPasswordDigests(polled, full);
+    AddDigests(polled, full);
     EXPECT_EQ(CompareAccess(full).has_value(), uptime_ms > 5000);
   }
 }
 
-TEST(AccessFindings, AReplacedSecretIsNeededUntilEveryMemberSendsAnotherOrIsUnreachable) {
-  report::Members members(3);
-  for (std::size_t id = 0; id < members.size(); ++id) members[id].set_id(id);
-  members[0].mutable_report()->set_secret_digest("new");
-  members[1].mutable_report()->set_secret_digest("old");
-  EXPECT_TRUE(MaySendSecret("old", members, {2}));
-  members[1].mutable_report()->set_secret_digest("new");
-  EXPECT_TRUE(MaySendSecret("old", members, {})) << "one missed poll";
-  EXPECT_FALSE(MaySendSecret("old", members, {2}));
+pb::Member Sending(std::uint64_t id, const std::string& sent, const std::vector<std::string>& accepted) {
+  pb::Member member = ReportWith(id, {});
+  pb::MemberReport& report = *member.mutable_report();
+  report.set_accepts_previous_secret(true);
+  report.set_secret_digest(sent);
+  for (const std::string& digest : accepted) report.add_accepted_secret_digests(digest);
+  for (const std::uint64_t voter : {1U, 2U, 3U}) report.add_voters(voter);
+  return member;
+}
+
+TEST(AccessFindings, ANewSecretWorksWhenAQuorumAndEveryReachedMemberAgreeOnIt) {
+  const pb::Member own = Sending(1, "new", {"new", "second"});
+  const auto works_with = [&own](const pb::Member& second, const std::set<std::uint64_t>& unreachable = {3}) {
+    pb::Member silent;
+    silent.set_id(3);
+    return NewSecretWorks(own.report(), {own, second, silent}, unreachable);
+  };
+  EXPECT_TRUE(works_with(Sending(2, "new", {"new"})));
+  EXPECT_TRUE(works_with(Sending(2, "new", {}))) << "release 7";
+  EXPECT_TRUE(works_with(Sending(2, "second", {"new", "second"}))) << "a secret for each node";
+  EXPECT_FALSE(works_with(Sending(2, "second", {"old", "second"})));
+  EXPECT_FALSE(works_with(Sending(2, "old", {"old"})));
+  EXPECT_FALSE(works_with(Sending(2, "another", {"another"})));
+  EXPECT_FALSE(works_with(Sending(2, "new", {"new"}), {})) << "one missed poll";
+  EXPECT_FALSE(works_with(Sending(2, "new", {"new"}), {2, 3})) << "no quorum";
+}
+
+TEST(AccessFindings, DifferentNewSecretsAreAFinding) {
+  EXPECT_EQ(DifferencesOf({Sending(1, "a", {"a"}), Sending(2, "b", {"b"}), Sending(3, "a", {"a"})}),
+            "The members' access settings differ: the new raft secret differs between nodes 1, 3 and node 2.");
 }
 
 }  // namespace

@@ -50,13 +50,20 @@ Outcome Refusal(lifecycle::JoinRefusal refusal, const lifecycle::JoinRequest& jo
   return Failed(pb::FORWARD_NOT_A_MEMBER, "node " + id + " has left the cluster");
 }
 
-// The leader hears no answer of another machine, however well it reaches that machine itself.
-std::string WarningOfOwnAddress(const Endpoint& own) {
-  const bool is_local = own.host == "localhost" || own.host == "::1" || own.host.starts_with("127.");
-  if (!is_local) return "";
-  return ". Other machines cannot reach the leader at " + own.host +
-         ": if the new node is on another one, set `raft_advertise_host` of the leader to a name that leads there, and "
-         "start the leader again";
+bool IsLocal(const Endpoint& address) {
+  return address.host == "localhost" || address.host == "::1" || address.host.starts_with("127.");
+}
+
+// Each side dials the other's advertised address, so either may be the cause of a failed join.
+std::string AdviceForAddresses(const Endpoint& joiner, const Endpoint& leader) {
+  const std::string text =
+      ", " + ToString(joiner) + ", which is the new node's `raft_advertise_host` and `raft_api_port`";
+  if (!IsLocal(leader) && !IsLocal(joiner)) return text;
+  const bool is_leader = IsLocal(leader);
+  const std::string side = is_leader ? "the leader" : "the new node";
+  return text + ". Other machines cannot reach " + side + " at " + (is_leader ? leader : joiner).host +
+         ": if the two are on different ones, set `raft_advertise_host` of " + side +
+         " to a name that leads there, and start it again";
 }
 
 }  // namespace
@@ -193,6 +200,8 @@ void Members::OnJoinFailed(const RequestPtr& request, const MembershipDone& ende
   const NodeId node = NodeOf(request->body);
   Outcome outcome = ToOutcome(ended, "node " + std::to_string(node.value()) + " can not join");
   const lifecycle::JoinRequest join = DecodeJoin(request->body);
+  if (ended.result == MembershipResult::kNotCaughtUp)
+    *outcome.reply.mutable_detail() += AdviceForAddresses(join.address, context_.options.raft_advertise);
   // A directory of this cluster would take the loss of its record for a removal, and give up.
   const bool leaves_record =
       request->added_record && outcome.reply.error() == pb::FORWARD_REFUSED && join.cluster == ClusterId();
@@ -301,8 +310,7 @@ Outcome Members::ToOutcome(const MembershipDone& ended, const std::string& what)
       return Failed(pb::FORWARD_IN_PROGRESS, what + ": the cluster is already undergoing a configuration change");
     case MembershipResult::kNotCaughtUp:
       return Failed(pb::FORWARD_REFUSED, what + ": it did not catch up in time; check that the leader, node " +
-                                             Describe({context_.id()}) + ", can reach the address it joins with" +
-                                             WarningOfOwnAddress(context_.options.raft_advertise));
+                                             Describe({context_.id()}) + ", can reach the address it joins with");
     case MembershipResult::kLostLeadership:
       return Failed(pb::FORWARD_UNKNOWN, what + ": leadership was lost meanwhile");
     case MembershipResult::kRefused: return Failed(pb::FORWARD_REFUSED, what + ": it is the last voter");

@@ -7,17 +7,19 @@
 namespace metasrv::server::access {
 namespace {
 
-std::optional<std::string> DigestText(const std::optional<std::string>& secret) {
+std::string DigestText(const std::string& secret) {
   constexpr std::size_t kBytes = 8;
-  if (!secret) return std::nullopt;
-  return HexOf(Digest("databend-meta raft secret " + *secret).bytes().substr(0, kBytes));
+  return HexOf(Digest("databend-meta raft secret " + secret).bytes().substr(0, kBytes));
 }
 
 }  // namespace
 
 RaftSecrets::RaftSecrets(std::optional<std::string> own, const std::vector<std::string>& accepted)
-    : own_(std::move(own)), accepted_(accepted.begin(), accepted.end()), has_accepted_list_(!accepted.empty()) {
-  if (accepted_.empty() && own_) accepted_.emplace_back(*own_);
+    : own_(std::move(own)), has_accepted_list_(!accepted.empty()) {
+  for (const std::string& secret : accepted.empty() && own_ ? std::vector{*own_} : accepted) {
+    accepted_.emplace_back(secret);
+    accepted_digests_.push_back(DigestText(secret));
+  }
 }
 
 // After two changes in a row the older secret stays, because a member that has the one in between sends that too.
@@ -33,7 +35,6 @@ bool RaftSecrets::Accepts(const Digest& secret) const {
   return is_accepted;
 }
 
-std::optional<std::string> RaftSecrets::OwnDigest() const { return DigestText(own_); }
-std::optional<std::string> RaftSecrets::PreviousDigest() const { return DigestText(previous_); }
+std::optional<std::string> RaftSecrets::OwnDigest() const { return own_.transform(DigestText); }
 
 }  // namespace metasrv::server::access

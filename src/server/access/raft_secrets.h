@@ -26,12 +26,13 @@ class RaftSecrets {
   [[nodiscard]] const std::optional<std::string>& previous() const { return previous_; }
   // These return the texts by which members compare their secrets.
   [[nodiscard]] std::optional<std::string> OwnDigest() const;
-  [[nodiscard]] std::optional<std::string> PreviousDigest() const;
+  [[nodiscard]] const std::vector<std::string>& accepted_digests() const { return accepted_digests_; }
 
  private:
   std::optional<std::string> own_;
   std::optional<std::string> previous_;
   std::vector<Digest> accepted_;
+  std::vector<std::string> accepted_digests_;
   bool has_accepted_list_;
 };
 

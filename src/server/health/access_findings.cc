@@ -54,6 +54,12 @@ class ValueGroups {
   std::vector<Group> groups_;
 };
 
+// A member of release 7 lists no accepted secrets, and is taken to accept its own.
+bool AcceptsSecretOf(const pb::MemberReport& receiver, const pb::MemberReport& sender) {
+  if (receiver.accepted_secret_digests().empty()) return receiver.secret_digest() == sender.secret_digest();
+  return std::ranges::contains(receiver.accepted_secret_digests(), sender.secret_digest());
+}
+
 }  // namespace
 
 std::optional<Finding> CompareAccess(const report::Members& members) {
@@ -61,6 +67,7 @@ std::optional<Finding> CompareAccess(const report::Members& members) {
   std::map<std::string, ValueGroups> roles;
   std::map<std::string, ValueGroups> passwords;
   ValueGroups secrets;
+  ValueGroups new_secrets;
   for (const pb::Member& member : members) {
     for (const auto& [user, role] : member.report().logins()) roles.try_emplace(user);
   }
@@ -72,6 +79,8 @@ std::optional<Finding> CompareAccess(const report::Members& members) {
       groups.Add(own.logins().contains(user) ? own.logins().at(user) : "missing", member.id());
     for (const auto& [user, digest] : own.password_digests()) passwords[user].Add(digest, member.id());
     secrets.Add(own.accepts_previous_secret() ? "replaced" : "not replaced yet", member.id());
+    if (own.accepts_previous_secret() && !own.secret_digest().empty())
+      new_secrets.Add(own.secret_digest(), member.id());
   }
   std::string text;
   const auto add = [&text](const std::string& part) { text += (text.empty() ? "" : "; ") + part; };
@@ -82,6 +91,7 @@ std::optional<Finding> CompareAccess(const report::Members& members) {
     if (groups.differ()) add("the password of " + user + " differs between " + groups.WithoutValues());
   }
   if (secrets.differ()) add("the raft secret is " + secrets.WithValues());
+  if (new_secrets.differ()) add("the new raft secret differs between " + new_secrets.WithoutValues());
   for (const auto& [name, groups] : options) {
     if (groups.differ()) add(name + " is " + groups.WithValues());
   }
@@ -92,7 +102,7 @@ std::optional<Finding> CompareAccess(const report::Members& members) {
                  {Remedy::Action::kAlignAccess}};
 }
 
-void AddPasswordDigests(const report::Members& polled, report::Members& members) {
+void AddDigests(const report::Members& polled, report::Members& members) {
   for (pb::Member& member : members) {
     const auto earlier = std::ranges::find(polled, member.id(), &pb::Member::id);
     // A member that has restarted since the poll may have other passwords.
@@ -100,15 +110,20 @@ void AddPasswordDigests(const report::Members& polled, report::Members& members)
       continue;
     auto& digests = *member.mutable_report()->mutable_password_digests();
     if (digests.empty()) digests = earlier->report().password_digests();
+    if (member.report().secret_digest().empty())
+      member.mutable_report()->set_secret_digest(earlier->report().secret_digest());
   }
 }
 
-bool MaySendSecret(const std::string& digest, const report::Members& members,
-                   const std::set<std::uint64_t>& unreachable) {
-  return std::ranges::any_of(members, [&](const pb::Member& member) {
-    const std::string& sent = member.report().secret_digest();
-    return sent == digest || (sent.empty() && !unreachable.contains(member.id()));
-  });
+bool NewSecretWorks(const pb::MemberReport& own, const report::Members& members,
+                    const std::set<std::uint64_t>& unreachable) {
+  int agreeing_voters = 0;
+  for (const pb::Member& member : members) {
+    if (unreachable.contains(member.id())) continue;
+    if (!AcceptsSecretOf(own, member.report()) || !AcceptsSecretOf(member.report(), own)) return false;
+    if (std::ranges::contains(own.voters(), member.id())) ++agreeing_voters;
+  }
+  return 2 * agreeing_voters > own.voters_size();
 }
 
 }  // namespace metasrv::server

@@ -13,13 +13,14 @@ namespace metasrv::server {
 // are compared.
 [[nodiscard]] std::optional<Finding> CompareAccess(const report::Members& members);
 
-// Copies the password digests from the last poll into `members`, because full reports do not carry them. Members that
-// have restarted since the poll are skipped.
-void AddPasswordDigests(const report::Members& polled, report::Members& members);
+// Copies the digests of passwords and raft secrets from the last poll into `members`, because full reports do not carry
+// them. Members that have restarted since the poll are skipped.
+void AddDigests(const report::Members& polled, report::Members& members);
 
-// Returns false if every member sends another raft secret than that of `digest`, or is `unreachable`. A member that is
-// down must not keep a replaced secret valid.
-[[nodiscard]] bool MaySendSecret(const std::string& digest, const report::Members& members,
-                                 const std::set<std::uint64_t>& unreachable);
+// Returns whether the node of the brief report `own` is known to do without its previous raft secret. That holds when
+// it and every member accept each other's secrets. `unreachable` members do not count while a quorum remains, because a
+// member that is down must not keep a replaced secret valid.
+[[nodiscard]] bool NewSecretWorks(const pb::MemberReport& own, const report::Members& members,
+                                  const std::set<std::uint64_t>& unreachable);
 
 }  // namespace metasrv::server

@@ -139,8 +139,8 @@ void Health::OnPolled() {
   limit_probe_.Check(platform_.clock().Now());
   size_probe_.Check(stores_->state(), platform_.lane(Lane::kAdmin));
   join_probe_.Check(*node_, poller_.members());
-  const auto previous = gate_.secrets().PreviousDigest();
-  if (previous && !MaySendSecret(*previous, poller_.members(), poller_.Unreachable())) {
+  if (gate_.secrets().previous() &&
+      NewSecretWorks(Report(node::ReportDetail::kBrief), poller_.members(), poller_.Unreachable())) {
     gate_.DropPreviousSecret();
     platform_.log().Info("The previous raft secret is no longer accepted");
   }
@@ -277,6 +277,7 @@ pb::MemberReport Health::Report(node::ReportDetail detail) const {
     const auto digests = gate_.logins().PasswordDigests();
     report.mutable_password_digests()->insert(digests.begin(), digests.end());
     report.set_secret_digest(gate_.secrets().OwnDigest().value_or(""));
+    for (const std::string& digest : gate_.secrets().accepted_digests()) report.add_accepted_secret_digests(digest);
   }
   return report;
 }
@@ -289,7 +290,7 @@ Diagnosis Health::DiagnosisOf(report::Members members) const {
     // A node that knows only itself cannot count a quorum.
     if (members.size() == 1) own.mutable_report()->clear_voters();
   }
-  AddPasswordDigests(poller_.members(), members);
+  AddDigests(poller_.members(), members);
   return Diagnose(members);
 }
 
