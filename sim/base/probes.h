@@ -38,7 +38,8 @@ namespace metasrv::sim {
   X(watch_begun) X(watch_of_one_key) X(watch_on_follower) X(watch_on_learner) X(watch_behind) \
   X(api_not_reached) X(watch_event) X(watch_flushed) \
   X(watch_flush_overtaken) X(watch_drained) X(watch_cancelled) X(watch_cut_off) X(watch_too_slow) \
-  X(watch_no_memory) X(watch_state_replaced) X(watch_state_wrong) X(watch_stopped) X(watch_refused) \
+  X(watch_no_memory) X(watch_no_space) \
+  X(watch_state_replaced) X(watch_state_wrong) X(watch_stopped) X(watch_refused) \
   X(watch_out_of_touch) X(watch_untrusted) X(backup_taken) X(backup_of_leader) X(backup_with_uncommitted) X(restored_same_ids) \
   X(restored_other_ids) X(restored_tail_applied) X(leaders_shared_term) X(power_cut) X(first_missing) \
   X(log_time_checked) X(node_moved) X(moved_node_counted) X(copy_made) X(copy_refused) X(copy_taken_in) \
@@ -56,7 +57,7 @@ namespace metasrv::sim {
   X(archive_log_object) X(archive_full) X(archive_overlap) X(archive_gap) X(archive_rekey) X(archive_expired) \
   X(archive_restored) X(archive_restored_to_time) X(archive_caught_up) X(archive_merged) X(archive_repaired) X(drill_backup) X(requests_timed) \
   X(emptied_on_advice) X(returned_to_address) X(rescue_restored) X(rescue_salvaged) X(noted_corruption_heeded) \
-  X(drill_skipped) X(drill_abandoned) X(drill_lost_votes) X(drill_cut_from_leader) X(drill_oldest_lost) \
+  X(drill_paused_clients) X(drill_skipped) X(drill_abandoned) X(drill_lost_votes) X(drill_cut_from_leader) X(drill_oldest_lost) \
   X(leader_returned_in_own_term) X(minority_started_late) X(drill_narrow_fetch) X(last_copy_set_aside) X(drill_full_follower) X(drill_all_full) X(drill_all_slow) X(drill_creeping_clock) X(drill_slow_clock) \
   X(drill_force_lagging) X(drill_stale_size) X(drill_hung_leader) X(drill_divergence) X(drill_quorum) X(drill_lonely_start) X(drill_stop_together) X(drill_automation) X(archive_expiry_awaited) X(archive_deleted_beside_damage) X(archive_deleted_early) X(archive_half_copied) X(archive_write_came_late) \
   X(databend_served) X(databend_failed) X(databend_retried) X(databend_followed_hint) X(databend_lock_rewatched) \

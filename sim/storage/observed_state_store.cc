@@ -129,6 +129,13 @@ bool ObservedStateStore::Write(sm::WriteBatch batch) {
 
 std::unique_ptr<sm::BulkWrite> ObservedStateStore::NewBulkWrite() { return std::make_unique<ObservedBulkWrite>(*this); }
 
+std::shared_ptr<const sm::Snapshot> ObservedStateStore::NewSnapshot() const {
+  std::erase_if(snapshots_, [](const auto& snapshot) { return snapshot.expired(); });
+  std::shared_ptr<const sm::Snapshot> snapshot = inner_.NewSnapshot();
+  snapshots_.push_back(snapshot);
+  return snapshot;
+}
+
 void ObservedStateStore::Flush(std::move_only_function<void(bool ok)> done) {
   // An install may replace what the flush covers.
   const auto installs = is_installing_ ? std::nullopt : std::optional(installs_);

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "common/ids.h"
 #include "sm/store.h"
@@ -49,6 +50,9 @@ class ObservedStateStore : public sm::Store {
   // That installers have been given with a mark.
   [[nodiscard]] std::size_t staged_rows() const { return staged_rows_; }
   [[nodiscard]] bool is_installing() const { return is_installing_; }
+  // Returns at least the snapshots that are still in use. On a real disk, each keeps the rows that have been deleted
+  // since.
+  [[nodiscard]] std::vector<std::weak_ptr<const sm::Snapshot>> LiveSnapshots() const { return snapshots_; }
 
   [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override { return inner_.Get(key); }
   [[nodiscard]] std::unique_ptr<sm::Iterator> Scan(std::string_view lower, std::string_view upper) const override {
@@ -67,7 +71,7 @@ class ObservedStateStore : public sm::Store {
   [[nodiscard]] std::unique_ptr<sm::BulkWrite> NewBulkWrite() override;
   [[nodiscard]] bool IsBacklogged() const override { return inner_.IsBacklogged(); }
   void Flush(std::move_only_function<void(bool ok)> done) override;
-  [[nodiscard]] std::shared_ptr<const sm::Snapshot> NewSnapshot() const override { return inner_.NewSnapshot(); }
+  [[nodiscard]] std::shared_ptr<const sm::Snapshot> NewSnapshot() const override;
   [[nodiscard]] std::unique_ptr<sm::Installer> NewInstaller() override;
   [[nodiscard]] std::optional<std::string> Staged() const override { return inner_.Staged(); }
   [[nodiscard]] std::unique_ptr<sm::Installer> ResumeInstaller() override;
@@ -86,6 +90,7 @@ class ObservedStateStore : public sm::Store {
   std::size_t staged_rows_ = 0;
   bool is_installing_ = false;
   std::optional<LogId> last_applied_;
+  mutable std::vector<std::weak_ptr<const sm::Snapshot>> snapshots_;  // some may have expired
 };
 
 }  // namespace metasrv::sim

@@ -40,6 +40,8 @@ struct Knobs {
   std::size_t stranger_warnings_max = 64;
   // A watch may lag by this many bulk entries. They are limited because each keeps a snapshot of the state alive.
   std::size_t lagging_bulk_entries_max = 32;
+  // A client may keep a snapshot without reading for this many looks at a disk that is short of space.
+  std::size_t stalled_holder_checks_max = 10;
   // An entry's payload of at least this size is shared with the outgoing message instead of being copied into it.
   std::size_t shared_payload_bytes_min = 65536;
   // Encoded entries of at least this size are shared by the messages to all peers.

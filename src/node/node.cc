@@ -438,6 +438,7 @@ void Node::HoldLog(LogIndex first) { impl_->snapshots.compaction().HoldForArchiv
 TransferReply Node::TransferLeadership(std::optional<NodeId> to) { return impl_->health.transfer().Trigger(to); }
 void Node::SetReady(bool is_ready) { impl_->driver.Feed(Readiness{is_ready}); }
 void Node::HandOver(std::function<void()> done) { impl_->health.transfer().Leave(std::move(done)); }
+StateHolders& Node::state_holders() { return impl_->health.space().holders(); }
 std::uint64_t Node::quarantine_count() const { return impl_->integrity.quarantine_count(); }
 std::expected<std::shared_ptr<const sm::Snapshot>, StateDefect> Node::LocalState() const {
   if (const auto defect = impl_->FindStateDefect()) return std::unexpected(*defect);
@@ -449,6 +450,7 @@ void Node::Watch(WatchSpec spec, std::shared_ptr<Watcher> watcher, WatchDone don
 }
 void Node::Unwatch(WatchId id) { impl_->watchers.cursors().Remove(id); }
 void Node::FeedWatch(WatchId id) { impl_->watchers.cursors().Feed(id); }
+bool Node::WatchHoldsState(WatchId id) const { return impl_->watchers.cursors().HoldsState(id); }
 bool Node::IsFeedingWatchers() const { return impl_->watchers.cursors().is_feeding(); }
 void Node::StopWatches() { impl_->watchers.Stop(); }
 

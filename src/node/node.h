@@ -14,6 +14,7 @@
 #include "io/transport.h"
 #include "node/client_api.h"
 #include "node/exit.h"
+#include "node/health/state_holders.h"
 #include "node/lifecycle/base/input.h"
 #include "node/options.h"
 #include "node/watch.h"
@@ -100,6 +101,8 @@ class Node {
   void Unwatch(WatchId id);
   // Passes the waiting changes of a watch to Watcher::Take, for as long as that wants more. Unknown ids are ignored.
   void FeedWatch(WatchId id);
+  // Returns whether the watch has yet to take all of a bulk entry, which keeps a snapshot of the state alive.
+  [[nodiscard]] bool WatchHoldsState(WatchId id) const;
   // Some watcher has yet to take a change that is readable already.
   [[nodiscard]] bool IsFeedingWatchers() const;
   // Ends all watches with kStopped and lets none begin: what a stop does first, so that streams end in good order.
@@ -144,6 +147,8 @@ class Node {
 
   // The newest applied state without asking anybody: possibly stale. For key counts, full backups and checks.
   [[nodiscard]] std::expected<std::shared_ptr<const sm::Snapshot>, StateDefect> LocalState() const;
+  // Every call that keeps a snapshot while it waits for its client must be among these.
+  [[nodiscard]] StateHolders& state_holders();
   // Grows whenever the state is found corrupt. A reader of a state that is older than that must not go on.
   [[nodiscard]] std::uint64_t quarantine_count() const;
 

@@ -50,6 +50,7 @@ enum class WatchEnd : std::uint8_t {
   kCancelled,      // by the watcher
   kTooSlow,        // it lags by more than its buffer, and does not catch up
   kNoMemory,       // all watches together lag by more than the memory limit, and this one most
+  kNoSpace,        // it keeps a snapshot of the state without reading, and the disk is short of space
   kStateReplaced,  // a snapshot was installed: what it changed is not known one by one
   kStateWrong,     // the node's state is known to be wrong
   kOutOfTouch,     // no leader confirms the node's reads

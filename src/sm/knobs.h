@@ -8,6 +8,8 @@ namespace metasrv::sm {
 struct Knobs {
   // The maximum number of prefixes that summarize the keys of a bulk entry (KeySummary).
   std::size_t summary_prefixes_max = 256;
+  // One step of a ChangeLog covers as many rows as a RunIndex of about this size holds.
+  std::size_t log_step_bytes = 512ULL * 1024;
   // How far beyond its own time an expiry sweep scans for the next expiry. A longer scan would pass the tombstones of
   // deleted records again and again. Without any look-ahead, every entry would need a scan.
   std::size_t expiry_look_ahead_ms = 64;

@@ -3,8 +3,11 @@
 The volumes are small, private tmpfs mounts. The test re-executes itself in a mount namespace, which needs no root on systems that allow user
 namespaces."""
 
+import glob
 import os
 import random
+import signal
+import subprocess
 import unittest
 
 from volumes import AMPLE_BYTES, ISOLATED, UNSHARE_COMMANDS, Volume, isolate
@@ -12,7 +15,7 @@ from volumes import AMPLE_BYTES, ISOLATED, UNSHARE_COMMANDS, Volume, isolate
 if __name__ == "__main__" and ISOLATED not in os.environ:
     isolate()
 
-from harness import TEMPLATE, V003, V004, ClusterTest, Writer, keys_of, metactl, read, wait_for  # noqa: E402
+from harness import BIN, TEMPLATE, V003, V004, ClusterTest, Writer, keys_of, metactl, read, wait_for  # noqa: E402
 
 KIB, MIB = 1 << 10, 1 << 20
 
@@ -32,6 +35,37 @@ class SpaceTest(ClusterTest):
         """Asserts that the error `text` names the disk of `path`, the free and the needed space, and the remedy."""
         self.assertRegex(text, rf"the disk of '{path}[^']*' has \d+ (bytes|KiB|MiB) free, and at least \d+ (bytes|KiB|MiB) are needed: "
                                "remove other files from it, enlarge it")
+
+
+class PausedClients(SpaceTest):
+    def tool(self, node, *arguments):
+        """Starts `kv` with an output that the test does not read."""
+        tool = subprocess.Popen([os.path.join(BIN, "databend-metactl"), "kv", *arguments, "--endpoints", node.grpc_address],
+                                stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        self.addCleanup(tool.communicate)
+        self.addCleanup(tool.kill)
+        return tool
+
+    def test_a_watch_and_a_list_that_are_not_read_give_up_deleted_records_when_the_disk_is_short(self):
+        volume = self.volume()
+        node = self.node_on(volume, single=True).start().wait_started()
+        subprocess.run([os.path.join(BIN, "databend-metabench"), "--grpc-api-address", node.grpc_address, "--rpc", "fill", "--key-count", "40000",
+                        "--value-size", "1000", "--client", "1", "--number", "400"], check=True, capture_output=True)
+        listing = self.tool(node, "list")
+        prefix = listing.stdout.read(1)
+        watch = self.tool(node, "watch", prefix)
+        self.assertIn("Watching", watch.stderr.readline())
+        watch.send_signal(signal.SIGSTOP)
+        self.assertEqual(0, metactl("kv", "delete", "--prefix", prefix, "--yes", "--endpoints", node.grpc_address).returncode)
+        volume.set_free_bytes(450 * MIB)
+        wait_for("the warning", lambda: "their clients did not read" in node.logged())
+
+        def state_bytes():
+            return sum(os.stat(path).st_size for path in glob.glob(f"{node.raft_dir}/df_meta/V004/state/*.sst") if os.path.exists(path))
+
+        wait_for("the space to return", lambda: state_bytes() < MIB)
+        self.assertIn("kept deleted records", listing.communicate()[1])
+        self.assertEqual(1, listing.returncode)
 
 
 class Start(SpaceTest):

@@ -140,8 +140,10 @@ std::vector<sm::Change> ChangesIn(const sm::Applied& applied, const std::string&
   std::erase_if(changes, [&](const sm::Change& change) { return change.key < begin || change.key >= end; });
   if (!applied.bulk_changes) return changes;
   // Each slice has a cursor of its own, as in a watch.
+  sm::RunIndexCache cache(*rc::gen::inRange<std::size_t>(0, 2000));
+  sm::RunIndexCache* const indexes = *rc::gen::arbitrary<bool>() ? &cache : nullptr;
   for (std::optional<sm::ChangeCursor::Position> from = sm::ChangeCursor::Position(); from;) {
-    sm::ChangeCursor cursor(applied.bulk_changes, begin, end, *from);
+    sm::ChangeCursor cursor(applied.bulk_changes, begin, end, *from, indexes);
     std::ranges::move(cursor.Next({.rows = 3}), std::back_inserter(changes));
     from = cursor.at_end() ? std::nullopt : std::optional(cursor.position());
   }

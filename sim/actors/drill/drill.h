@@ -180,6 +180,9 @@ class Drill {
   // Waits until the cluster overview has no finding about a current problem.
   void AwaitHealth(NodeId machine);
 
+  // paused_clients.cc
+  void PauseClientsOnFullDisks();
+
   // restarts.cc
   void StopLeader();
   void StopAll();

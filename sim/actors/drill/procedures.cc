@@ -98,6 +98,7 @@ void Drill::DrawProcedure() {
       {k_drill_cut_from_leader, 8, IsScenario, kAllNodesThreeVoters, &Drill::CutFromLeader},
       {k_drill_lost_votes, 4, InScenario<HasStreams>, kAllNodesThreeVoters, &Drill::TransferBesideWrongAddress},
       {k_drill_narrow_fetch, 8, InScenario<Scrubs>, kAllNodesThreeVoters, &Drill::FetchOverNarrowLink},
+      {k_drill_paused_clients, 8, IsScenario, kAnyCluster, &Drill::PauseClientsOnFullDisks},
       {k_drill_stop_all, 30, InScenario<HasArchive>, kAllNodes, &Drill::StopAll},
       {k_drill_oldest_lost, 4, InScenario<HasArchive>, kAllNodes, &Drill::LoseOldestBackup},
   });

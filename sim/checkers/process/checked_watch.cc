@@ -20,6 +20,7 @@ void CountEnd(node::WatchEnd end, Probes& probes) {
   switch (end) {
     case node::WatchEnd::kTooSlow: return probes.Hit(Probe::k_watch_too_slow);
     case node::WatchEnd::kNoMemory: return probes.Hit(Probe::k_watch_no_memory);
+    case node::WatchEnd::kNoSpace: return probes.Hit(Probe::k_watch_no_space);
     case node::WatchEnd::kStateReplaced: return probes.Hit(Probe::k_watch_state_replaced);
     case node::WatchEnd::kStateWrong: return probes.Hit(Probe::k_watch_state_wrong);
     case node::WatchEnd::kOutOfTouch: return probes.Hit(Probe::k_watch_out_of_touch);
@@ -136,6 +137,8 @@ void CheckedWatch::CheckDrained() {
 
 bool CheckedWatch::HasCause(node::WatchEnd reason) const {
   if (reason == node::WatchEnd::kStateReplaced) return raft().core().installing();
+  if (reason == node::WatchEnd::kNoSpace)
+    return context_.cluster.machine(machine_).disk().free_bytes() < 2 * node::NodeOptions().disk_free_low;
   if (reason == node::WatchEnd::kBehind)
     return HasLeftMainHistory() || context_.cluster.ReadableEnd(machine_) < replicas_.committed_end();
   return reason != node::WatchEnd::kStateWrong || replicas_.WasCorrupt(std::nullopt) ||

@@ -19,7 +19,10 @@ Space::Space(Context& context, RaftDriver& driver, LeadershipTransfer& transfer,
 void Space::Start() { Look(); }
 
 void Space::Look() {
-  timer_.Set(context_.Now() + context_.options.disk_check_interval, [this] { Look(); });
+  timer_.Set(context_.Now() + context_.options.disk_check_interval, [this] {
+    Look();
+    EndStalledHolders();
+  });
   const std::optional<std::uint64_t> free = context_.env.log_store.FreeBytes();
   if (!free) return;
   free_ = *free;
@@ -33,6 +36,13 @@ void Space::Look() {
   if (!critical()) return Tell();
   // There may be more room again by the time that nobody was found.
   transfer_.MakeWay([this] { Tell(); });
+}
+
+void Space::EndStalledHolders() {
+  const std::size_t ended = level_ == SpaceLevel::kEnough ? 0 : holders_.EndStalled();
+  if (ended == 0) return;
+  context_.Warn("disk of raft_dir has only " + Free() + ", so the node has ended " + std::to_string(ended) +
+                " of its watches, lists and exports: their clients did not read, and kept deleted records on the disk");
 }
 
 void Space::Tell() {

@@ -6,6 +6,7 @@
 
 #include "log.pb.h"
 #include "node/health/leadership_transfer.h"
+#include "node/health/state_holders.h"
 
 namespace metasrv::node {
 
@@ -37,11 +38,13 @@ class Space {
   // On the disk of the data directory; 0: not known.
   [[nodiscard]] std::uint64_t free_bytes() const { return free_; }
   [[nodiscard]] SpaceLevel level() const { return level_; }
+  [[nodiscard]] StateHolders& holders() { return holders_; }
   // Whether a state may be received.
   [[nodiscard]] bool critical() const { return level_ == SpaceLevel::kCritical; }
 
  private:
   void Look();
+  void EndStalledHolders();
   void Tell();
   [[nodiscard]] SpaceLevel LevelOf(std::uint64_t free) const;
   void Announce() const;
@@ -52,6 +55,7 @@ class Space {
   LeadershipTransfer& transfer_;
   OnFree on_free_;
   Timer timer_;
+  StateHolders holders_;
   SpaceLevel level_ = SpaceLevel::kEnough;
   SpaceLevel told_ = SpaceLevel::kEnough;  // to consensus, unless the log has no room at all
   std::uint64_t free_ = 0;

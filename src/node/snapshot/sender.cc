@@ -141,8 +141,16 @@ void SnapshotSender::Keep(Transfer transfer, bool delivered) {
   DropExpired();
 }
 
+void SnapshotSender::SetShortOfSpace(bool is_short) {
+  is_short_of_space_ = is_short;
+  if (is_short) DropExpired();
+}
+
 void SnapshotSender::DropExpired() {
-  std::erase_if(kept_, [now = context_.Now()](const auto& kept) { return kept.second.until <= now; });
+  std::erase_if(kept_, [this](const auto& entry) {
+    const auto& [to, kept] = entry;
+    return kept.until <= context_.Now() || (is_short_of_space_ && kept.pin && !IsHeard(to));
+  });
   for (const auto& [to, kept] : kept_) expiry_.SetAtLatest(kept.until, [this] { DropExpired(); });
 }
 

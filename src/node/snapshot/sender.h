@@ -35,6 +35,8 @@ class SnapshotSender {
   void OnAck(NodeId from, Incarnation disk, const pb::SnapshotAck& ack);
   // The state was replaced, perhaps because it was wrong: what is left of the old one is not sent any more.
   void Forget() { kept_.clear(); }
+  // A pin keeps deleted records on the disk, so none is kept for a silent peer while the disk is short of space.
+  void SetShortOfSpace(bool is_short);
   void Stop();
 
   // The log must not be purged beyond this while a peer will need what follows its snapshot.
@@ -135,6 +137,7 @@ class SnapshotSender {
   Instant may_send_at_;
   std::uint64_t last_transfer_;
   SnapshotFigures figures_;
+  bool is_short_of_space_ = false;
 };
 
 }  // namespace metasrv::node

@@ -13,6 +13,7 @@ class Snapshots {
  public:
   Snapshots(Context& context, RaftDriver& driver, Peers& peers, const Space& space, Integrity& integrity)
       : driver_(driver),
+        space_(space),
         integrity_(integrity),
         sender_(context, driver, peers, [&integrity] { integrity.Scrub(); }),
         receiver_(context, driver, peers, space),
@@ -24,6 +25,7 @@ class Snapshots {
   }
 
   void OnFreeSpace(std::uint64_t free_bytes) {
+    sender_.SetShortOfSpace(space_.level() != SpaceLevel::kEnough);
     if (MayCompact()) compaction_.OnFreeSpace(free_bytes);
   }
 
@@ -58,6 +60,7 @@ class Snapshots {
   }
 
   const RaftDriver& driver_;
+  const Space& space_;
   const Integrity& integrity_;
   SnapshotSender sender_;
   SnapshotReceiver receiver_;

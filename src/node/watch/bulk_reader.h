@@ -21,6 +21,7 @@ struct BulkSlice {
   std::size_t memory = 0;
   std::optional<sm::ChangeCursor::Position> rest;  // where the next slice begins; nullopt after the last one
   std::weak_ptr<BulkSlice> next;
+  std::shared_ptr<sm::RunIndexCache> indexes;  // lives while any slice does; only the background thread uses it
 };
 
 // Derives the messages of bulk entries on a background thread, one slice at a time (decision 0041), and counts the
@@ -42,6 +43,7 @@ class BulkReader {
   Context& context_;
   const OnRead on_read_;
   std::size_t memory_ = 0;
+  std::weak_ptr<sm::RunIndexCache> indexes_;
 };
 
 }  // namespace metasrv::node

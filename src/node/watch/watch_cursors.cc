@@ -71,6 +71,13 @@ void WatchCursors::EndAll(WatchEnd reason) {
   check_timer_.Cancel();
 }
 
+bool WatchCursors::HoldsState(WatchId id) const {
+  const auto found = cursors_.find(id);
+  if (found == cursors_.end() || !found->second.lags()) return false;
+  const WatchCursor& cursor = found->second;
+  return cursor.slice || cursor.taken.bulk_entries < cursor.group->total.bulk_entries;
+}
+
 WatchFigures WatchCursors::figures() const {
   WatchFigures figures = figures_;
   figures.open = cursors_.size();
@@ -151,6 +158,7 @@ void WatchCursors::Dispatch(const Join& join) {
 void WatchCursors::Announce(ChangeSequence::Iterator item, WatchGroup& group) {
   ++group.total.items;
   group.total.bytes += LagOf(item->second);
+  if (item->second.bulk()) ++group.total.bulk_entries;
   lagging_ += group.idle.size();
   dispatch_work_.Charge(group.idle.size(), 0);
   for (WatchCursor* cursor : group.idle) {
@@ -195,6 +203,7 @@ void WatchCursors::Advance(WatchId id, WatchCursor& cursor) {
       }
       ++cursor.taken.items;
       cursor.taken.bytes += LagOf(item);
+      if (item.bulk()) ++cursor.taken.bulk_entries;
     }
     if (item.bulk()) {
       if (!AdvanceInBulk(id, cursor, item)) return;

@@ -22,6 +22,7 @@ struct WatchCursor;
 struct ChangeAmount {
   std::uint64_t items = 0;
   std::uint64_t bytes = 0;
+  std::uint64_t bulk_entries = 0;
 };
 
 // The watches that have one spec. A change costs a group the same, however many of its watches lag.
@@ -79,6 +80,8 @@ class WatchCursors {
   [[nodiscard]] std::size_t size() const { return cursors_.size(); }
   // Returns whether some watch has yet to take an applied change.
   [[nodiscard]] bool is_feeding() const { return !inbox_.empty() || lagging_ > 0; }
+  // See Node::WatchHoldsState.
+  [[nodiscard]] bool HoldsState(WatchId id) const;
   [[nodiscard]] WatchFigures figures() const;
 
  private:

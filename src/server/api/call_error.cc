@@ -103,6 +103,12 @@ net::Status ErrorOfState(node::StateDefect defect) {
           std::string("this node has no usable state: ") + CauseOf(defect) + "; ask another node"};
 }
 
+net::Status ErrorOfHeldState() {
+  return {net::Code::kUnavailable,
+          "the disk of this node is almost full, and this call kept deleted records on it while its client did not "
+          "read; call again, and read without pausing"};
+}
+
 net::Status ErrorOfWatch(node::WatchRefusal refusal) {
   switch (refusal) {
     case node::WatchRefusal::kTooMany:
@@ -139,6 +145,7 @@ net::Status ErrorOfWatchEnd(node::WatchEnd end) {
       return {net::Code::kUnavailable,
               "the watch fell behind: more changes were waiting for slow watches than `watch.memory_bytes` holds; read "
               "the present state and watch again"};
+    case node::WatchEnd::kNoSpace: return ErrorOfHeldState();
     case node::WatchEnd::kStateReplaced:
       return {net::Code::kUnavailable,
               "this node was too far behind and got its state as a snapshot, so that the changes in between are not "

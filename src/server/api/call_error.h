@@ -43,6 +43,9 @@ enum class Routing { kForward, kRedirect };
 
 [[nodiscard]] net::Status ErrorOfState(node::StateDefect defect);
 
+// The call has kept a snapshot for a client that did not read (node::StateHolders).
+[[nodiscard]] net::Status ErrorOfHeldState();
+
 [[nodiscard]] net::Status ErrorOfWatch(node::WatchRefusal refusal);
 [[nodiscard]] net::Status ErrorOfTooManyOnConnection(std::size_t watches_max);
 [[nodiscard]] net::Status ErrorOfWatchEnd(node::WatchEnd end);

@@ -14,7 +14,8 @@ constexpr std::size_t kWaitingKeyCharge = 256;
 }  // namespace
 
 GetManyCall::GetManyCall(const ApiContext& context, CallRef call, const CallMeter& meter, node::ReadResult view)
-    : context_(context),
+    : StateHolder(context.node.state_holders()),
+      context_(context),
       call_(std::move(call)),
       meter_(meter),
       quarantine_count_(context.node.quarantine_count()),
@@ -54,6 +55,12 @@ void GetManyCall::EndWith(net::Status status) {
   MakeNext();
 }
 
+void GetManyCall::EndForSpace() {
+  view_ = {};
+  maker_.reset();
+  call_->End(ErrorOfHeldState());
+}
+
 void GetManyCall::MakeNext() {
   call_->SetHandlerBytes(making_bytes_ + waiting_bytes_);
   if (is_making_ || awaits_view_ || !call_->listening()) return;
@@ -82,6 +89,7 @@ void GetManyCall::OnBatch(Batch batch, bool is_last) {
 }
 
 void GetManyCall::Send(Batch batch) {
+  OnAdvanced();
   if (context_.node.quarantine_count() != quarantine_count_)
     return call_->End(ErrorOfState(node::StateDefect::kCorrupt));
   SendBatch(context_, *call_, meter_.id(), ItemKind::kMGet, std::move(batch));

@@ -15,7 +15,9 @@ namespace metasrv::server {
 // Serves one KvGetMany stream. It answers keys as they arrive, all from the view taken when the call began (grpc-api.md
 // §3.4). A key whose row is on disk is read in the background, and a key that a committed but unapplied entry may write
 // waits for that entry. Later keys queue behind it, so that the answers keep their order.
-class GetManyCall final : public net::CallHandler, public std::enable_shared_from_this<GetManyCall> {
+class GetManyCall final : public net::CallHandler,
+                          public node::StateHolder,
+                          public std::enable_shared_from_this<GetManyCall> {
  public:
   GetManyCall(const ApiContext& context, CallRef call, const CallMeter& meter, node::ReadResult view);
 
@@ -25,6 +27,8 @@ class GetManyCall final : public net::CallHandler, public std::enable_shared_fro
   void OnRequestEnd() override { EndWith({}); }
   void OnWritable() override { MakeNext(); }
   void OnOver(bool was_answered) override { meter_.EndStream(was_answered); }
+  [[nodiscard]] bool HoldsStateForClient() const override { return view_.state && !is_making_ && !awaits_view_; }
+  void EndForSpace() override;
   void AwaitFullView();
   void EndWith(net::Status status);
   void MakeNext();

@@ -91,12 +91,13 @@ void BatchMaker::Next(Done done) {
 
 ItemStream::ItemStream(const ApiContext& context, CallRef call, const CallMeter& meter, ItemKind kind,
                        io::Executor& executor, std::size_t batch_bytes, BatchMaker::Make make)
-    : context_(context),
+    : StateHolder(context.node.state_holders()),
+      context_(context),
       call_(std::move(call)),
       meter_(meter),
       kind_(kind),
       quarantine_count_(context.node.quarantine_count()),
-      maker_(executor, *call_, batch_bytes, std::move(make)) {}
+      maker_(std::in_place, executor, *call_, batch_bytes, std::move(make)) {}
 
 void ItemStream::Begin(Batch first) {
   call_->SendHead();
@@ -108,17 +109,25 @@ void ItemStream::Begin(Batch first) {
 void ItemStream::MakeNext() {
   if (!call_->listening() || is_making_) return;
   is_making_ = true;
-  maker_.Next([self = shared_from_this()](Batch batch, bool is_last) { self->OnBatch(std::move(batch), is_last); });
+  maker_->Next([self = shared_from_this()](Batch batch, bool is_last) { self->OnBatch(std::move(batch), is_last); });
 }
 
 void ItemStream::OnBatch(Batch batch, bool is_last) {
   is_making_ = false;
-  if (context_.node.quarantine_count() != quarantine_count_)
-    return call_->End(ErrorOfState(node::StateDefect::kCorrupt));
+  OnAdvanced();
+  if (context_.node.quarantine_count() != quarantine_count_) return End(ErrorOfState(node::StateDefect::kCorrupt));
   SendBatch(context_, *call_, meter_.id(), kind_, std::move(batch));
-  if (is_last) return call_->End();
-  if (kind_ == ItemKind::kList) maker_.MoveTo(context_.lists);
+  if (is_last) return End({});
+  if (kind_ == ItemKind::kList) maker_->MoveTo(context_.lists);
   if (call_->has_capacity()) MakeNext();
+}
+
+void ItemStream::EndForSpace() { End(ErrorOfHeldState()); }
+
+// The snapshot goes at once, because the call lasts until the client has read the status.
+void ItemStream::End(const net::Status& status) {
+  maker_.reset();
+  call_->End(status);
 }
 
 }  // namespace metasrv::server

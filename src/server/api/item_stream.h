@@ -59,7 +59,9 @@ class BatchMaker {
 
 // Answers a call with a stream of items. The next batch is built only when the client has consumed most of the previous
 // one, so that a slow client ties up neither memory nor a thread.
-class ItemStream final : public net::CallHandler, public std::enable_shared_from_this<ItemStream> {
+class ItemStream final : public net::CallHandler,
+                         public node::StateHolder,
+                         public std::enable_shared_from_this<ItemStream> {
  public:
   ItemStream(const ApiContext& context, CallRef call, const CallMeter& meter, ItemKind kind, io::Executor& executor,
              std::size_t batch_bytes, BatchMaker::Make make);
@@ -70,16 +72,19 @@ class ItemStream final : public net::CallHandler, public std::enable_shared_from
  private:
   void OnWritable() override { MakeNext(); }
   void OnOver(bool was_answered) override { meter_.EndStream(was_answered); }
+  [[nodiscard]] bool HoldsStateForClient() const override { return maker_ && !is_making_; }
+  void EndForSpace() override;
   void MakeNext();
   void OnBatch(Batch batch, bool is_last);
+  void End(const net::Status& status);
 
   const ApiContext& context_;
   const CallRef call_;
   const CallMeter meter_;
   const ItemKind kind_;
   const std::uint64_t quarantine_count_;  // the node's count when the stream began; a change ends the stream
-  BatchMaker maker_;
-  bool is_making_ = false;  // a batch is being built in the background
+  std::optional<BatchMaker> maker_;       // empty once the stream has ended
+  bool is_making_ = false;                // a batch is being built in the background
 };
 
 }  // namespace metasrv::server

@@ -40,7 +40,11 @@ void Refuse(const Reply& reply, node::WatchRefusal refusal, bool has_initial_flu
 
 WatchCall::WatchCall(const ApiContext& context, CallRef call, std::unique_ptr<WatchObserver> observer,
                      std::function<void()> on_over)
-    : context_(context), call_(std::move(call)), observer_(std::move(observer)), on_over_(std::move(on_over)) {}
+    : StateHolder(context.node.state_holders()),
+      context_(context),
+      call_(std::move(call)),
+      observer_(std::move(observer)),
+      on_over_(std::move(on_over)) {}
 
 void WatchCall::Begin(node::WatchStart start, const std::optional<node::KeyRange>& range) {
   if (observer_) observer_->Began(start.applied_end);
@@ -58,6 +62,7 @@ void WatchCall::OnRefused(node::WatchRefusal refusal) {
 }
 
 void WatchCall::OnPull(std::size_t bytes) {
+  OnAdvanced();
   wanted_bytes_ = bytes;
   if (!initial_flush_) context_.node.FeedWatch(id_);
 }
@@ -75,9 +80,19 @@ bool WatchCall::Take(const node::WatchMessage& message) {
 // The node no longer counts a message that is half sent, so the port counts this call's share of it from now on.
 void WatchCall::End(node::WatchEnd reason) {
   if (observer_) observer_->Ended(reason);
+  initial_flush_.reset();
   if (const auto unsent = last_message_.lock())
     call_->SetHandlerBytes(unsent->size() / static_cast<std::size_t>(std::max(unsent.use_count() - 2, 1L)));
   call_->End(ErrorOfWatchEnd(reason));
+}
+
+bool WatchCall::HoldsStateForClient() const {
+  return initial_flush_ ? !is_making_ : context_.node.WatchHoldsState(id_);
+}
+
+void WatchCall::EndForSpace() {
+  context_.node.Unwatch(id_);
+  End(node::WatchEnd::kNoSpace);
 }
 
 void WatchCall::MakeFlushBatch() {
@@ -89,6 +104,7 @@ void WatchCall::MakeFlushBatch() {
 
 void WatchCall::OnFlushBatch(Batch batch, bool is_last) {
   is_making_ = false;
+  OnAdvanced();
   context_.observer.ItemsSent(ItemKind::kWatchInitial, batch.count - (is_last ? 1 : 0));
   context_.observer.Sent({CallName::kWatch}, batch.bytes.size());
   call_->SendFramed(std::move(batch.bytes));

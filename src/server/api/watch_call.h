@@ -12,7 +12,10 @@ namespace metasrv::server {
 
 // Serves one Watch stream (grpc-api.md §7). It has no queue: it takes changes from the node when the connection can
 // send them.
-class WatchCall final : public net::CallHandler, public node::Watcher, public std::enable_shared_from_this<WatchCall> {
+class WatchCall final : public net::CallHandler,
+                        public node::Watcher,
+                        public node::StateHolder,
+                        public std::enable_shared_from_this<WatchCall> {
  public:
   // `on_over` runs when the client has disconnected or the watch has ended. `observer` may be null.
   WatchCall(const ApiContext& context, CallRef call, std::unique_ptr<WatchObserver> observer,
@@ -36,6 +39,10 @@ class WatchCall final : public net::CallHandler, public node::Watcher, public st
   void OnWritable() override { MakeFlushBatch(); }
   void OnPull(std::size_t bytes) override;
   void OnOver(bool was_answered) override;
+
+  // node::StateHolder
+  [[nodiscard]] bool HoldsStateForClient() const override;
+  void EndForSpace() override;
 
   void MakeFlushBatch();
   void OnFlushBatch(Batch batch, bool is_last);

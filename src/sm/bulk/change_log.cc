@@ -6,12 +6,16 @@
 #include "common/check.h"
 #include "sm/bulk/stored_rows.h"
 #include "sm/cascade_keys.h"
+#include "sm/knobs.h"
 
 namespace metasrv::sm {
 namespace {
 
 // A cursor unpacks a whole step for each slice.
 constexpr std::size_t kPackedBytesMax = 4096;
+// This many indexed rows count as one row of work, whether the index is built or found. So the cursors of a log advance
+// at the same pace, and find each other's indexes.
+constexpr std::size_t kIndexedRowsPerRow = 32;
 
 }  // namespace
 
@@ -39,17 +43,22 @@ void ChangeLog::Add(RowRun::Kind kind, std::string_view row) {
   run_.kind = kind;
   if (run_.first.empty()) run_.first = row;
   run_.last = row;
+  run_index_bytes_ += RunIndex::kRowBytes + row.size();
+  if (run_index_bytes_ >= knobs.log_step_bytes) EndRun();
 }
 
 void ChangeLog::EndRun() {
   if (run_.first.empty()) return;
   auto* packed = steps_.empty() ? nullptr : std::get_if<PackedRuns>(&steps_.back());
-  if (packed == nullptr || packed->bytes.size() >= kPackedBytesMax) {
+  if (packed == nullptr || packed->bytes.size() >= kPackedBytesMax ||
+      packed->index_bytes + run_index_bytes_ > knobs.log_step_bytes) {
     if (packed != nullptr) packed->bytes.shrink_to_fit();
     packed = &std::get<PackedRuns>(steps_.emplace_back(PackedRuns()));
     bytes_ += sizeof(Step);
   }
   const std::size_t before = packed->bytes.size();
+  packed->is_one_range = before == 0 && run_.kind != RowRun::Kind::kExpiries;
+  packed->index_bytes += std::exchange(run_index_bytes_, 0);
   packer_.Append(run_, packed->bytes);
   bytes_ += packed->bytes.size() - before;
   run_.first.clear();
@@ -61,11 +70,12 @@ void ChangeLog::NoteKey(std::string_view key) {
 }
 
 ChangeCursor::ChangeCursor(std::shared_ptr<const ChangeLog> log, std::string_view begin,
-                           std::optional<std::string_view> end, Position from)
+                           std::optional<std::string_view> end, Position from, RunIndexCache* indexes)
     : log_(std::move(log)),
       lower_(RecordRow(begin)),
       upper_(end ? RecordRow(*end) : PrefixEnd(RecordRow(""))),
       may_contain_links_(lower_ < PrefixEnd(RecordRow(kLinkPrefix)) && RecordRow(kLinkPrefix) < upper_),
+      indexes_(indexes),
       at_(std::move(from)) {}
 
 ChangeCursor::Position ChangeCursor::position() const {
@@ -103,7 +113,8 @@ bool ChangeCursor::Advance(const ChangeLog::StoredChange& change) {
 }
 
 bool ChangeCursor::Advance(const ChangeLog::PackedRuns& packed) {
-  if (runs_.empty()) runs_ = UnpackRuns(packed.bytes);
+  if (runs_.empty()) runs_ = RunsOf(packed);
+  if (runs_.empty()) return true;
   const RowRun& run = runs_[at_.run];
   if (rows_ == nullptr) rows_ = Open(run);
   if (rows_ != nullptr && rows_->Valid()) {
@@ -114,6 +125,14 @@ bool ChangeCursor::Advance(const ChangeLog::PackedRuns& packed) {
   rows_.reset();
   at_.row.clear();
   return ++at_.run == runs_.size();
+}
+
+std::vector<RowRun> ChangeCursor::RunsOf(const ChangeLog::PackedRuns& packed) {
+  if (indexes_ == nullptr || may_contain_links_ || packed.is_one_range) return UnpackRuns(packed.bytes);
+  const RunIndex& index =
+      indexes_->Get(log_, at_.step, [&] { return RunIndex(*log_->before_, UnpackRuns(packed.bytes)); });
+  if (at_.run == 0 && at_.row.empty()) meter_.Charge(index.rows() / kIndexedRowsPerRow, 0);
+  return index.RunsWithin(lower_, upper_);
 }
 
 std::unique_ptr<Iterator> ChangeCursor::Open(const RowRun& run) const {

@@ -12,6 +12,7 @@
 #include "sm/applied.h"
 #include "sm/bulk/key_summary.h"
 #include "sm/bulk/row_runs.h"
+#include "sm/bulk/run_index.h"
 #include "sm/store.h"
 #include "sm/work_meter.h"
 
@@ -30,6 +31,8 @@ class ChangeLog {
   };
   struct PackedRuns {
     std::string bytes;
+    std::size_t index_bytes = 0;  // about the memory of a RunIndex of the runs
+    bool is_one_range = false;    // the step has one run, which is in the order of its keys
   };
   using Step = std::variant<Change, StoredChange, PackedRuns>;
 
@@ -60,7 +63,8 @@ class ChangeLog {
   std::shared_ptr<const Snapshot> before_;
   std::uint64_t time_ms_ = 0;
   std::vector<Step> steps_;
-  RowRun run_;  // the open run, unless `first` is empty
+  RowRun run_;                       // the open run, unless `first` is empty
+  std::size_t run_index_bytes_ = 0;  // of the open run
   RunPacker packer_;
   KeySummary keys_;
   std::uint64_t count_ = 0;
@@ -77,9 +81,10 @@ class ChangeCursor {
     std::string row;  // the next row of the run, or empty for its first
   };
 
-  // Reads the keys in [begin, end), or all keys from `begin` on if `end` is nullopt.
+  // Reads the keys in [begin, end), or all keys from `begin` on if `end` is nullopt. Cursors with the same
+  // `indexes`, which outlive them, share their scans. Requires: `from` is of a cursor that had indexes if this one has.
   ChangeCursor(std::shared_ptr<const ChangeLog> log, std::string_view begin, std::optional<std::string_view> end,
-               Position from = {});
+               Position from = {}, RunIndexCache* indexes = nullptr);
 
   [[nodiscard]] Position position() const;
 
@@ -92,6 +97,8 @@ class ChangeCursor {
   bool Advance(const Change& change);
   bool Advance(const ChangeLog::StoredChange& change);
   bool Advance(const ChangeLog::PackedRuns& packed);
+  // Returns the runs of the current step, without the rows that are known not to concern this cursor.
+  [[nodiscard]] std::vector<RowRun> RunsOf(const ChangeLog::PackedRuns& packed);
   // Returns a scan of the run's remaining rows that may concern this cursor, or null if there are none.
   [[nodiscard]] std::unique_ptr<Iterator> Open(const RowRun& run) const;
   void EmitDeletionsOf(RowRun::Kind kind, std::string_view row, std::string_view value);
@@ -104,6 +111,7 @@ class ChangeCursor {
   const std::string lower_;
   const std::string upper_;
   const bool may_contain_links_;
+  RunIndexCache* const indexes_;
   Position at_;
   std::vector<RowRun> runs_;        // of the current step
   std::unique_ptr<Iterator> rows_;  // the scan of the current run
