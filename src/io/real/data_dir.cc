@@ -7,6 +7,7 @@
 #include "io/files.h"
 #include "io/real/directory/sync.h"
 #include "io/real/disk_space.h"
+#include "io/temporary_paths.h"
 
 namespace metasrv::io {
 namespace {
@@ -116,20 +117,25 @@ Result<void> DataDir::Explained(Result<void> result) const {
   return result ? result : std::unexpected(ExplainSpace(files_, result.error(), raft_dir_, kOpenBytes));
 }
 
-DataImport::DataImport(DataDir& directory) : directory_(directory), paths_(directory.swap_.importing()) {}
+DataImport::DataImport(DataDir& directory) : directory_(directory), paths_(directory.swap_.importing()) {
+  AddTemporaryPath(paths_.meta);
+}
 
 DataImport::~DataImport() {
   if (committed_) return;
   // An error leaves the directory to the next Open, which removes it.
   static_cast<void>(RemoveTree(directory_.files_, paths_.meta));
+  ForgetTemporaryPath(paths_.meta);
 }
 
 Result<void> DataImport::Commit() {
+  ForgetTemporaryPath(paths_.meta);
   committed_ = true;
   return directory_.Explained(directory_.CommitImport());
 }
 
 Result<void> DataImport::Seal() {
+  ForgetTemporaryPath(paths_.meta);
   committed_ = true;
   return directory_.Explained(directory_.swap_.Seal());
 }
