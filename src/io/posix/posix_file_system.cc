@@ -18,6 +18,7 @@
 #include "io/posix/disk_pacer.h"
 #include "io/posix/file_work.h"
 #include "io/posix/paced_deletion.h"
+#include "io/posix/private_files.h"
 
 namespace metasrv::io {
 namespace {
@@ -118,6 +119,8 @@ class PosixFile final : public File {
     const bool has_group =
         fchown(descriptor_, model.st_uid, model.st_gid) == 0 || fchown(descriptor_, kSameOwner, model.st_gid) == 0;
     if (!has_group) mode &= S_IRWXU | S_IRWXO | (mode & S_IRWXO) << 3U;
+    // A file system without modes gives all files the same one.
+    if (struct stat own{}; fstat(descriptor_, &own) == 0 && (own.st_mode & ALLPERMS) == mode) return {};
     return ResultOfCall(fchmod(descriptor_, mode), "set the mode of", path_);
   }
 
@@ -152,6 +155,7 @@ class PosixFiles final : public FileSystem {
                       (mode.exclusive ? O_EXCL : 0) | (mode.truncate ? O_TRUNC : 0) | (mode.sync_writes ? O_DSYNC : 0);
     const int descriptor = Uninterrupted([&] { return open(path.c_str(), flags, mode.permissions); });
     if (descriptor < 0) return FailedCall(errno, mode.create ? "create" : "open", path);
+    if (mode.exclusive && (mode.permissions & (S_IRWXG | S_IRWXO)) == 0) WarnIfExposed(descriptor, path);
     return std::make_unique<PosixFile>(path, descriptor, mode);
   }
 
@@ -206,7 +210,9 @@ class PosixFiles final : public FileSystem {
   }
 
   Result<void> CreateDirectory(const std::string& path) override {
-    return ResultOfCall(mkdir(path.c_str(), S_IRWXU | S_IRWXG | S_IRWXO), "create", path);
+    if (mkdir(path.c_str(), S_IRWXU | S_IRWXG | S_IRWXO) != 0) return FailedCall(errno, "create", path);
+    WarnIfDirectoryIsExposed(path);
+    return {};
   }
 
   Result<void> Rename(const std::string& from, const std::string& to) override {

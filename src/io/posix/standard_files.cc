@@ -7,6 +7,7 @@
 #include <cstdlib>
 
 #include "io/posix/posix_file_system.h"
+#include "io/posix/private_files.h"
 
 namespace metasrv::io {
 namespace {
@@ -27,8 +28,9 @@ void ReserveClosedStandardFiles() {
 std::unique_ptr<File> TakeStandardOutputFile() {
   struct stat found {};
   if (fstat(STDOUT_FILENO, &found) != 0 || !S_ISREG(found.st_mode)) return nullptr;
-  // The call fails for a file of another user, whose mode is that user's choice.
+  // The call fails for a file of another user, and a share may ignore it.
   static_cast<void>(fchmod(STDOUT_FILENO, found.st_mode & S_IRWXU));
+  WarnIfExposed(STDOUT_FILENO, "the file on standard output");
   if (found.st_size != 0 || (fcntl(STDOUT_FILENO, F_GETFL) & O_APPEND) != 0) return nullptr;
   const int descriptor = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
   if (descriptor < 0) return nullptr;
