@@ -8,6 +8,7 @@
 #include "io/posix/posix_file_system.h"
 #include "io/sim/disk/sim_file_system.h"
 #include "tests/io/object_store_contract.h"
+#include "tests/support/share.h"
 #include "tests/support/temp_dir.h"
 
 namespace metasrv::io {
@@ -38,6 +39,74 @@ TEST(DirectoryStore, APowerCutInAPutLeavesAllOrNothingAndAbortUploadsRemovesTheR
       }
       ASSERT_TRUE(Succeeds(store->AbortUploads("")));
       ASSERT_EQ(ListIfPresent(files, "/mnt/archive/a/b").value().size(), NamesIn(*store).size()) << call;
+    }
+  }
+}
+
+TEST(DirectoryStore, WorksOnAShareThatLacksAnyOptionalStep) {
+  for (const auto& lacks : test::EachLackAndAll({test::Lack::Step::kRemove})) {
+    SCOPED_TRACE(testing::PrintToString(lacks));
+    SimFileSystem files(1);
+    test::Share share(files, lacks);
+    const auto store = OpenDirectoryStore(share, "/share/archive", ObjectAccess::kWrite, 1);
+    for (const std::string& content : {std::string(2'500'000, 'x'), std::string("short"), std::string()}) {
+      ASSERT_TRUE(Succeeds(store->Put("a/b", content)));
+      EXPECT_TRUE(store->Get("a/b", 0, 3'000'000) == content);
+      EXPECT_EQ(files.List("/share/archive/a"), ObjectNames{"b"});
+    }
+    ASSERT_TRUE(Succeeds(store->Delete("a/b")));
+    EXPECT_EQ(files.List("/share/archive"), ObjectNames());
+  }
+}
+
+std::unique_ptr<ObjectStore> WriterOnShare(test::Share& share, std::uint64_t seed) {
+  return OpenDirectoryStore(share, "/share", ObjectAccess::kWrite, seed);
+}
+
+constexpr test::Lack kNoRename = {test::Lack::Step::kRename, ENOSYS, "rename"};
+
+TEST(DirectoryStore, WithoutRenameAPowerCutInAPutListsAllOrNothingAndTheNextPutSucceeds) {
+  for (int call = 0, has_died = 1; has_died != 0; ++call) {
+    for (std::uint64_t seed = 0; seed < 8; ++seed) {
+      SimFileSystem files(seed);
+      test::Share share(files, {kNoRename});
+      int calls_left = call;
+      files.SetInterceptor([&](FileCall, const std::string&) { return CallFault{.halts = calls_left-- == 0}; });
+      has_died = WriterOnShare(share, 1)->Put("a/b", "content") ? 0 : 1;
+      files.SetInterceptor({});
+      files.CutPower();
+      files.Restart();
+      const auto store = WriterOnShare(share, 2);
+      for (int round = 0; round < 2; ++round) {
+        if (has_died == 0 || !NamesIn(*store).empty()) {
+          ASSERT_EQ(NamesIn(*store), ObjectNames{"a/b"}) << call;
+          ASSERT_EQ(ContentOf(*store, "a/b"), "content") << call;
+        }
+        ASSERT_TRUE(Succeeds(store->AbortUploads("")));
+      }
+      ASSERT_TRUE(Succeeds(store->Put("a/b", "content")));
+      ASSERT_EQ(files.List("/share/a"), ObjectNames{"b"}) << call;
+    }
+  }
+}
+
+TEST(DirectoryStore, WithoutRenameAPutThatAnotherProcessAbortsIsStoredWholeOrFails) {
+  for (int moment = 0, calls = 1; moment < calls; ++moment) {
+    SimFileSystem files(1);
+    test::Share share(files, {kNoRename});
+    const auto other = WriterOnShare(share, 2);
+    calls = 0;
+    files.SetInterceptor([&](FileCall, const std::string&) {
+      if (calls++ == moment) {
+        EXPECT_TRUE(Succeeds(other->AbortUploads("")));
+      }
+      return CallFault();
+    });
+    const bool is_stored = WriterOnShare(share, 1)->Put("a/b", "content").has_value();
+    files.SetInterceptor({});
+    if (is_stored || !NamesIn(*other).empty()) {
+      ASSERT_EQ(NamesIn(*other), ObjectNames{"a/b"}) << moment;
+      ASSERT_EQ(ContentOf(*other, "a/b"), "content") << moment;
     }
   }
 }

@@ -5,6 +5,7 @@
 #include <functional>
 #include <iterator>
 #include <optional>
+#include <set>
 #include <string_view>
 
 #include "common/result.h"
@@ -15,6 +16,7 @@ namespace metasrv::io {
 namespace {
 
 constexpr std::string_view kUploadSuffix = ".upload";
+constexpr std::string_view kUnfinishedSuffix = ".unfinished";
 constexpr std::size_t kReadAheadGrowth = 4;
 
 // If `entry` is the name of a temporary file, returns the last path component of its object.
@@ -36,9 +38,13 @@ class FolderWalk {
   // Appends objects in byte order until `found` has `count`.
   Result<void> FindObjects(const std::string& folder, std::size_t count, std::deque<ObjectInfo>& found) {
     ASSIGN_OR_RETURN(auto heap, Entries(folder));
-    for (std::string& entry : heap) entry.insert(0, folder);
+    std::set<std::string> marks;
+    for (std::string& entry : heap) {
+      if (entry.insert(0, folder).ends_with(kUnfinishedSuffix)) marks.insert(entry);
+    }
     std::erase_if(heap, [&](const std::string& name) {
-      return IsHidden(folder, name) || !(Matches(name) || MayHold(name + "/"));
+      const bool is_unfinished = !marks.empty() && marks.contains(UnfinishedMarkName(name));
+      return is_unfinished || IsHidden(folder, name) || !(Matches(name) || MayHold(name + "/"));
     });
     std::ranges::make_heap(heap, std::greater());
     while (!heap.empty() && found.size() < count) {
@@ -103,11 +109,22 @@ class FolderWalk {
   bool has_met_large_folder_ = false;
 };
 
+// Returns the position of the last component of `name`, which is 0 without a folder.
+std::size_t LeafOf(const std::string& name) { return name.rfind('/') + 1; }
+
+std::string HiddenName(std::string name) { return name.insert(LeafOf(name), "."); }
+
 }  // namespace
 
 std::string TemporaryName(const std::string& name, std::uint64_t number) {
-  const std::size_t leaf = name.rfind('/') + 1;  // 0 without a folder
-  return name.substr(0, leaf) + "." + name.substr(leaf) + "." + std::to_string(number) + std::string(kUploadSuffix);
+  return HiddenName(name) + "." + std::to_string(number) + std::string(kUploadSuffix);
+}
+
+std::string UnfinishedMarkName(const std::string& name) { return HiddenName(name).append(kUnfinishedSuffix); }
+
+std::string ObjectOfTemporary(const std::string& temporary) {
+  const std::size_t leaf = LeafOf(temporary);
+  return temporary.substr(0, leaf).append(TargetOfTemporary(std::string_view(temporary).substr(leaf)).value());
 }
 
 Result<std::vector<std::string>> FindTemporaryFiles(FileSystem& files, const std::string& root,

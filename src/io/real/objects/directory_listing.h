@@ -16,6 +16,11 @@ namespace metasrv::io {
 
 // Returns the name of an upload's temporary file: "a/b" becomes "a/.b.NUMBER.upload".
 [[nodiscard]] std::string TemporaryName(const std::string& name, std::uint64_t number);
+// Returns the name of the empty file that hides the object `name` from listings while it is copied into place: "a/b"
+// becomes "a/.b.unfinished".
+[[nodiscard]] std::string UnfinishedMarkName(const std::string& name);
+// Returns the name of the object that `temporary` is to become. Requires: it is a result of TemporaryName.
+[[nodiscard]] std::string ObjectOfTemporary(const std::string& temporary);
 // Returns the temporary files of the objects whose names begin with `prefix`.
 [[nodiscard]] Result<std::vector<std::string>> FindTemporaryFiles(FileSystem& files, const std::string& root,
                                                                   const std::string& prefix);

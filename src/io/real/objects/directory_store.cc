@@ -8,12 +8,16 @@
 #include "common/prng.h"
 #include "common/result.h"
 #include "io/files.h"
+#include "io/optional_steps.h"
 #include "io/real/objects/directory_listing.h"
 
 namespace metasrv::io {
 namespace {
 
 constexpr OpenMode kTemporaryFileMode = {.write = true, .create = true, .exclusive = true, .permissions = 0600};
+constexpr OpenMode kCopyMode = {
+    .write = true, .create = true, .truncate = true, .sequential = true, .permissions = 0600};
+constexpr std::size_t kCopyBlockBytes = std::size_t{1} << 20U;
 // Creating a file is retried, because a concurrent Delete may remove its new folder while that is still empty.
 constexpr int kCreateAttemptsMax = 16;
 
@@ -46,7 +50,7 @@ class DirectoryStore final : public ObjectStore {
     RETURN_IF_ERROR(CheckWritable());
     const auto temporaries = FindTemporaryFiles(files_, root_, prefix);
     if (!temporaries) return WriteFailure(temporaries.error());
-    for (const std::string& temporary : *temporaries) RETURN_IF_ERROR(Remove(temporary));
+    for (const std::string& temporary : *temporaries) RETURN_IF_ERROR(Discard(temporary));
     return {};
   }
 
@@ -91,19 +95,63 @@ class DirectoryStore final : public ObjectStore {
   }
 
   Result<void> Publish(const std::string& temporary, const std::string& name) {
-    if (auto renamed = files_.Rename(JoinPath(root_, temporary), JoinPath(root_, name)); !renamed) {
-      if (IsAbsence(renamed.error())) renamed.error().detail += "; the upload of " + name + " was aborted";
-      return renamed;
+    auto placed = files_.Rename(JoinPath(root_, temporary), JoinPath(root_, name));
+    if (!placed && IsMissing(OptionalStep::kRename, placed.error())) placed = CopyIntoPlace(temporary, name);
+    if (!placed) {
+      if (IsAbsence(placed.error())) placed.error().detail += "; the upload of " + name + " was aborted";
+      return placed;
     }
     RETURN_IF_ERROR(SyncFolders(name));
     return SyncAboveRoot();
   }
 
-  // Removes a file and the folders that become empty. That is safe, because rmdir fails once a writer has created a
-  // file there.
+  // Removes the temporary file of an upload, and its copy if CopyIntoPlace has begun one.
+  Result<void> Discard(const std::string& temporary) {
+    const std::string name = ObjectOfTemporary(temporary);
+    const auto removed = files_.Remove(JoinPath(root_, temporary));
+    if (!removed) return IsAbsence(removed.error()) ? RemoveEmptyFolders(temporary) : removed;
+    const std::string mark = UnfinishedMarkName(name);
+    ASSIGN_OR_RETURN(const bool is_unfinished, IsOfKind(JoinPath(root_, mark), FileKind::kFile, Links::kFollow));
+    if (!is_unfinished) return RemoveEmptyFolders(temporary);
+    RETURN_IF_ERROR(Remove(name));
+    return Remove(mark);
+  }
+
+ private:
+  // Stands in for a missing rename. A mark hides the object until it is whole and durable. The process that removes the
+  // temporary file decides the outcome, so that Discard in another process never takes an object that was reported as
+  // stored.
+  Result<void> CopyIntoPlace(const std::string& temporary, const std::string& name) {
+    const std::string mark = JoinPath(root_, UnfinishedMarkName(name));
+    // An upload that was aborted must not hide an object of the same name.
+    RETURN_IF_ERROR(files_.Open(JoinPath(root_, temporary), {}));
+    RETURN_IF_ERROR(files_.Open(mark, kCopyMode));
+    RETURN_IF_ERROR(SyncDirectoryIfPossible(files_, ParentOf(mark)));
+    RETURN_IF_ERROR(Copy(JoinPath(root_, temporary), JoinPath(root_, name)));
+    RETURN_IF_ERROR(SyncDirectoryIfPossible(files_, ParentOf(mark)));
+    RETURN_IF_ERROR(files_.Remove(JoinPath(root_, temporary)));
+    return files_.Remove(mark);
+  }
+
+  Result<void> Copy(const std::string& from, const std::string& to) {
+    ASSIGN_OR_RETURN(const auto source, files_.Open(from, {}));
+    ASSIGN_OR_RETURN(const auto size, source->Size());
+    ASSIGN_OR_RETURN(const auto target, files_.Open(to, kCopyMode));
+    for (std::uint64_t at = 0; at < size; at += kCopyBlockBytes) {
+      ASSIGN_OR_RETURN(const auto block, ReadExactly(*source, from, at, std::min(kCopyBlockBytes, size - at)));
+      RETURN_IF_ERROR(WriteAll(*target, at, block));
+    }
+    return target->Sync();
+  }
+
   Result<void> Remove(const std::string& name) {
     const auto removed = files_.Remove(JoinPath(root_, name));
-    if (!removed && !IsAbsence(removed.error())) return removed;
+    return removed || IsAbsence(removed.error()) ? RemoveEmptyFolders(name) : removed;
+  }
+
+  // Removes the empty folders above the removed file `name`, and makes all that durable. That is safe, because rmdir
+  // fails once a writer has created a file there.
+  Result<void> RemoveEmptyFolders(const std::string& name) {
     for (std::string folder = ParentOf(name); folder != "."; folder = ParentOf(folder)) {
       const std::string path = JoinPath(root_, folder);
       if (!IsOfKind(path, FileKind::kDirectory, Links::kDoNotFollow).value_or(false) || !files_.Remove(path)) break;
@@ -111,7 +159,6 @@ class DirectoryStore final : public ObjectStore {
     return SyncFolders(name);
   }
 
- private:
   Result<bool> IsOfKind(const std::string& path, FileKind kind, Links links) {
     const auto info = files_.Stat(path, links);
     if (!info && !IsAbsence(info.error())) return std::unexpected(info.error());
@@ -144,26 +191,25 @@ class DirectoryStore final : public ObjectStore {
   Result<void> SyncFolders(std::string name) {
     while (name != ".") {
       name = ParentOf(name);
-      const auto synced = SyncPath(files_, name == "." ? root_ : JoinPath(root_, name));
+      const auto synced = SyncDirectoryIfPossible(files_, name == "." ? root_ : JoinPath(root_, name));
       if (!synced && !IsAbsence(synced.error())) return synced;
     }
     return {};
   }
 
-  // Fsyncs the ancestors of the root, once. An unreadable or read-only ancestor is skipped, because no writer can have
-  // created a directory in it.
+  // Fsyncs the ancestors of the root, once. A read-only ancestor is skipped, because no writer can have created a
+  // directory in it.
   Result<void> SyncAboveRoot() {
     if (is_root_durable_) return {};
     for (std::string path = root_; ParentOf(path) != path; path = ParentOf(path)) {
-      const auto synced = SyncPath(files_, ParentOf(path));
-      const int code = synced ? 0 : synced.error().code;
-      if (!synced && code != EACCES && code != EROFS && code != EINVAL) return synced;
+      const auto synced = SyncDirectoryIfPossible(files_, ParentOf(path));
+      if (!synced && synced.error().code != EROFS) return synced;
     }
     is_root_durable_ = true;
     return {};
   }
 
-  FileSystem& files_;
+  OptionalSyncs files_;
   const std::string root_;
   const ObjectAccess access_;
   const std::uint64_t seed_;
@@ -187,13 +233,14 @@ class DirectoryUpload final : public ObjectUpload {
 
   Result<void> Complete() override {
     RETURN_IF_ERROR(file_->Sync());
+    file_.reset();  // a mounted bucket shows a file's bytes only after it is closed
     const auto published = store_.Publish(temporary_, name_);
     return published ? published : WriteFailure(published.error());
   }
 
   Result<void> Abort() override {
     file_.reset();  // NFS renames a removed file that is still open, which would keep its folder
-    return store_.Remove(temporary_);
+    return store_.Discard(temporary_);
   }
 
  private:
