@@ -54,6 +54,7 @@ class FaultyExport {
   // Returns false if the export made too few calls to reach the faulty one.
   [[nodiscard]] bool was_hit() const { return was_hit_; }
   [[nodiscard]] const std::expected<void, std::string>& result() const { return result_; }
+  [[nodiscard]] std::string warnings() const { return tool_.err.str(); }
 
   void CutPower() {
     files_.CutPower();
@@ -81,8 +82,7 @@ class FaultyExport {
   }
 
   std::expected<void, std::string> Write(const std::string& db) {
-    const TestTerminal tool(files_);
-    const auto writer = BackupWriter::Open(tool.terminal, db);
+    const auto writer = BackupWriter::Open(tool_.terminal, db);
     if (!writer) return std::unexpected(writer.error());
     if (auto written = (*writer)->Write(LongLine()); !written) return written;
     if (auto written = (*writer)->Write("end"); !written) return written;
@@ -93,6 +93,7 @@ class FaultyExport {
 
   const Target target_;
   io::SimFileSystem files_;
+  const TestTerminal tool_{files_};
   std::size_t calls_ = 0;
   bool was_hit_ = false;
   std::expected<void, std::string> result_;
@@ -126,7 +127,7 @@ TEST_P(BackupCrash, APowerCutInAnyCallOrAfterTheLastLeavesAWholeBackup) {
 TEST_P(BackupCrash, AnyFailingCallIsNamedAndLeavesAWholeBackup) {
   for (const int code : {EIO, ENOSPC}) {
     ForEachCall({.error = code}, 3, [code](FaultyExport& run) {
-      const std::string error = run.result() ? "" : run.result().error();
+      const std::string error = run.result().error_or(run.warnings());
       EXPECT_EQ(error.contains(std::strerror(code)), run.was_hit()) << error;
       EXPECT_TRUE(run.HasAWholeBackup());
       run.CutPower();

@@ -11,6 +11,7 @@
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -67,6 +68,12 @@ int eventfd_write(int file, eventfd_t value) {
 }
 
 int link(const char* from, const char* to) noexcept { return ShouldFail("link") ? -1 : Real(link, "link")(from, to); }
+
+int fsync(int file) {
+  struct stat found {};
+  const bool is_directory = fstat(file, &found) == 0 && S_ISDIR(found.st_mode);
+  return is_directory && ShouldFail("sync_directory") ? -1 : Real(fsync, "fsync")(file);
+}
 
 DIR* opendir(const char* path) {
   return std::string_view(path).ends_with("/log") && ShouldFail("list_log") ? nullptr : Real(opendir, "opendir")(path);

@@ -24,8 +24,8 @@ std::pair<std::vector<std::string>, bool> Export(Storage& storage, const std::st
   std::stringstream out;
   std::stringstream err;
   const ctl::Terminal terminal{files, backend.workers, backend.clock, {kToolMemoryBytes, {}}, in, out, err};
-  static_cast<void>(
-      ctl::ExportFromDirectory({.raft_dir = directory, .salvage = salvages}, ctl::DirectoryOpener(backend), terminal));
+  static_cast<void>(ctl::ExportFromDirectory({.raft_dir = directory, .allow_stale = true, .salvage = salvages},
+                                             ctl::DirectoryOpener(backend), terminal));
   std::vector<std::string> lines;
   for (std::string line; std::getline(out, line);) lines.push_back(line);
   // For a gap between the state and the log, the command advises to drop the log's lines.

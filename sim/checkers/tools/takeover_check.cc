@@ -51,6 +51,7 @@ void CheckTakeover(const std::vector<std::string>& lines, ToolMachine& machine, 
   if (!is_corrupt) {
     ctl::ExportCommand command;
     command.raft_dir = kRaftDir;
+    command.allow_stale = true;  // the backup may be that of a node that is not a member
     const auto exported = ctl::ExportFromDirectory(command, machine.open_directory(), machine.terminal());
     if (!exported) return verdict.Broken(kTakeoverKeepsData, exported.error());
     const std::vector<std::string> output = machine.TakeOutput();

@@ -152,8 +152,8 @@ class ToolSession {
     CheckDirectories(directories_, false);
   }
 
-  // Simulates a nightly job that still exports the directory of a removed node. It must keep the newer backup of a
-  // member under another name.
+  // Simulates a nightly job that insists on exporting the directory of a removed node. It must keep the newer backup
+  // of a member under another name.
   void ExportRemovedMember() {
     DiskImage removed = directories_.at(kRaftDir);
     const auto last = removed.log.last();
@@ -163,7 +163,7 @@ class ToolSession {
     const BackupLines newer = ExportLines(member);
     removed.log.node_id = NodeId(4242);
     CHECK(WriteLines(newer).has_value() && ImportImage(machine_.backend(), removed).has_value());
-    if (!ExportFrom(kRaftDir, /*insists=*/false) || !IsKept(newer)) {
+    if (!ExportFrom(kRaftDir, /*insists=*/true) || !IsKept(newer)) {
       verdict_.Broken(kBackupFileIsAtomic, "the export of a removed member has not kept the newer " + db_);
     }
   }

@@ -4,6 +4,7 @@
 
 #include "common/result.h"
 #include "io/files.h"
+#include "io/temporary_paths.h"
 
 namespace metasrv::restore {
 namespace {
@@ -18,11 +19,15 @@ bool IsTempName(std::string_view name) {
          name.find_first_not_of("0123456789", kTempPrefix.size()) == std::string_view::npos;
 }
 
+// Without locks, a new directory is still usable, but an existing one cannot be told from a leftover.
+enum class Lock : std::uint8_t { kRequired, kOptional };
+
 // Returns the locked directory, or null if another process has locked or removed it.
-io::Result<std::unique_ptr<io::File>> LockDirectory(io::FileSystem& files, const std::string& path) {
+io::Result<std::unique_ptr<io::File>> LockDirectory(io::FileSystem& files, const std::string& path, Lock lock) {
   auto directory = files.Open(path, {});
   if (!directory) return directory.error().kind == io::ErrorKind::kNotFound ? nullptr : std::move(directory);
-  auto is_held = (*directory)->TryLock(io::LockKind::kOpenFile);
+  auto is_held =
+      lock == Lock::kOptional ? io::TryLockIfPossible(**directory) : (*directory)->TryLock(io::LockKind::kOpenFile);
   if (is_held.value_or(false)) is_held = (*directory)->IsAt(path);
   if (!is_held) return std::unexpected(is_held.error());
   return *is_held ? std::move(directory) : nullptr;
@@ -41,7 +46,7 @@ void RemoveLeftovers(io::FileSystem& files, const std::string& parent, const War
     const std::string path = io::JoinPath(parent, name);
     const auto info = files.Stat(path, io::Links::kDoNotFollow);
     if (!info || info->kind != io::FileKind::kDirectory) continue;
-    if (const auto lock = LockDirectory(files, path); lock && *lock) RemoveOrWarn(files, path, warn);
+    if (const auto lock = LockDirectory(files, path, Lock::kRequired); lock && *lock) RemoveOrWarn(files, path, warn);
   }
 }
 
@@ -54,7 +59,7 @@ io::Result<std::unique_ptr<TempDirectory>> TempDirectory::Create(const stores::B
   for (int attempt = 0; attempt < kCreateAttempts; ++attempt) {
     std::string path = io::JoinPath(parent, std::string(kTempPrefix) + std::to_string(backend.random()));
     RETURN_IF_ERROR(files.CreateDirectory(path));
-    auto lock = LockDirectory(files, path);
+    auto lock = LockDirectory(files, path, Lock::kOptional);
     if (!lock) {
       RemoveOrWarn(files, path, warn);
       return std::unexpected(lock.error());
@@ -65,8 +70,13 @@ io::Result<std::unique_ptr<TempDirectory>> TempDirectory::Create(const stores::B
 }
 
 TempDirectory::TempDirectory(io::FileSystem& files, std::string path, std::unique_ptr<io::File> lock, Warn warn)
-    : files_(files), path_(std::move(path)), lock_(std::move(lock)), warn_(std::move(warn)) {}
+    : files_(files), path_(std::move(path)), lock_(std::move(lock)), warn_(std::move(warn)) {
+  io::AddTemporaryPath(path_);
+}
 
-TempDirectory::~TempDirectory() { RemoveOrWarn(files_, path_, warn_); }
+TempDirectory::~TempDirectory() {
+  RemoveOrWarn(files_, path_, warn_);
+  io::ForgetTemporaryPath(path_);
+}
 
 }  // namespace metasrv::restore

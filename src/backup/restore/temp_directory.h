@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+#include "io/optional_steps.h"
 #include "stores/backend.h"
 
 namespace metasrv::restore {
@@ -23,11 +24,13 @@ class TempDirectory {
   TempDirectory& operator=(const TempDirectory&) = delete;
 
   [[nodiscard]] const std::string& path() const { return path_; }
+  // Returns the file system to use below path(). Nothing there has to survive a power cut.
+  [[nodiscard]] io::FileSystem& files() { return files_; }
 
  private:
   TempDirectory(io::FileSystem& files, std::string path, std::unique_ptr<io::File> lock, Warn warn);
 
-  io::FileSystem& files_;
+  io::OptionalSyncs files_;
   const std::string path_;
   const std::unique_ptr<io::File> lock_;
   const Warn warn_;

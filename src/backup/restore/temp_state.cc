@@ -30,9 +30,9 @@ std::expected<std::unique_ptr<TempState>, Failure> TempState::Create(const store
   if (!directory) return std::unexpected(TempStateFailed(directory.error()));
   state->directory_ = *std::move(directory);
   const io::DataPaths paths(state->directory_->path());
-  if (auto created = io::CreateLayout(backend.files, paths); !created)
-    return std::unexpected(TempStateFailed(created.error()));
-  auto store = backend.OpenState(paths, {.writes_may_block = true}, *state->loop_);
+  io::FileSystem& files = state->directory_->files();
+  if (auto created = io::CreateLayout(files, paths); !created) return std::unexpected(TempStateFailed(created.error()));
+  auto store = backend.On(files).OpenState(paths, {.writes_may_block = true}, *state->loop_);
   if (!store) return std::unexpected(TempStateFailed(store.error()));
   state->store_ = *std::move(store);
   state->scratch_.emplace(*state->store_, WaitOn(*state->loop_));

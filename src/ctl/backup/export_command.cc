@@ -9,6 +9,7 @@
 #include "ctl/sources/data_directory.h"
 #include "ctl/terminal/backup_texts.h"
 #include "sm/mem_store.h"
+#include "sm/read.h"
 #include "sm/row_codec.h"
 
 namespace metasrv::ctl {
@@ -41,7 +42,16 @@ class CheckedEntries final : public io::EntryCursor {
 struct DirectorySource {
   backup::Source source;
   std::uint64_t lines_estimate = 0;
+  bool has_been_member = false;
 };
+
+// Returns false for a directory that has no node id, or has had no leader since its import. Upstream's procedures
+// export such a directory, whose id need not be among the members of its backup.
+bool HasBeenMember(const OfflineDirectory::Content& content) {
+  const pb::Import import = sm::ReadImport(*content.state);
+  const Term term = content.log.hard_state ? content.log.hard_state->term : Term();
+  return content.log.node_id && (import.log_end() == 0 || term > Term(import.term()));
+}
 
 DirectorySource EmptySource() { return {{NodeId(0), {}, {}, {}, nullptr, std::make_shared<sm::MemStore>()}}; }
 
@@ -63,6 +73,7 @@ std::expected<DirectorySource, std::string> SourceOf(OfflineDirectory& directory
   if (!content->defect.empty() && !command.salvage) return Corrupt(content->defect, command);
   if (!content->defect.empty()) on_loss(content->defect);
   if (!content->warning.empty()) terminal.err << "WARN: " << Printable(content->warning) << std::endl;
+  const bool has_been_member = HasBeenMember(*content);
   // Store the node id, as upstream does, so that later exports and starts find it (export-format.md §10.6).
   if (!content->log.node_id && !command.salvage) {
     if (auto done = directory.SetNodeId(NodeId(command.id)); !done) return std::unexpected(done.error().detail);
@@ -72,7 +83,8 @@ std::expected<DirectorySource, std::string> SourceOf(OfflineDirectory& directory
   auto entries = std::make_unique<CheckedEntries>(std::move(content->entries), terminal);
   return DirectorySource{{*log.node_id, log.hard_state, log.committed, log.purged, std::move(entries),
                           std::move(content->state), content->membership.HasVoterBesides(*log.node_id)},
-                         content->rows_estimate};
+                         content->rows_estimate,
+                         has_been_member};
 }
 
 // Returns null for a directory without data, and leaves it untouched, unless `--id` asks to store a node id in it.
@@ -104,6 +116,7 @@ CommandResult ExportFromDirectory(const ExportCommand& command, const OpenDirect
   std::vector<std::string> losses;
   ASSIGN_OR_RETURN(auto from, directory ? SourceOf(*directory, command, terminal, losses) : EmptySource());
   ExportTarget target(command, terminal);
+  if (from.has_been_member && !command.allow_stale) target.RequireMember();
   RETURN_IF_ERROR(target.Open());
   ASSIGN_OR_RETURN(const auto count, target.WriteAll(std::move(from.source), from.lines_estimate));
   RETURN_IF_ERROR(target.Finish());

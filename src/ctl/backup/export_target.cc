@@ -34,8 +34,7 @@ CommandResult ReadSummary(const Terminal& terminal, const std::string& db, backu
 CommandResult ExportTarget::Open() {
   if (command_.json && command_.db.empty())
     return std::unexpected("--output json needs --db: without it the backup goes to standard output");
-  if (BackupWriter::EmptiesAtOnce(terminal_.files, command_.db)) return {};
-  ASSIGN_OR_RETURN(writer_, BackupWriter::Open(terminal_, command_.db));
+  ASSIGN_OR_RETURN(writer_, BackupWriter::Open(terminal_, command_.db, BackupWriter::OldFile::kMustStay));
   return {};
 }
 
@@ -85,8 +84,11 @@ CommandResult ExportTarget::Decide() {
         "the node has no data: check the source, or export another node. --allow-stale writes an empty backup");
   }
   if (command_.raft_dir && summary_.IsFromNonMember()) {
-    terminal_.err << "WARN: the node of '" << *command_.raft_dir
-                  << "' is not a member of its cluster: this backup may lack acknowledged writes" << std::endl;
+    const std::string doubt = "the node of '" + *command_.raft_dir +
+                              "' is not a member of its cluster: this backup may lack acknowledged writes";
+    if (requires_member_)
+      return std::unexpected(doubt + ". Export a member, or add --allow-stale to take what this directory has");
+    PrintOneLine(terminal_.err, "WARN: " + doubt);
   }
   ASSIGN_OR_RETURN(surplus_, SurplusOfOldFile());
   if (writer_) return {};
@@ -111,7 +113,7 @@ std::expected<std::string, std::string> ExportTarget::SurplusOfOldFile() const {
 CommandResult ExportTarget::KeepOldFile() const {
   if (surplus_.empty()) return {};
   const std::string why = command_.db + " " + surplus_;
-  const auto kept = BackupWriter::SetAside(terminal_.files, command_.db);
+  const auto kept = BackupWriter::SetAside(terminal_, command_.db);
   if (!kept) {
     return std::unexpected(why + ", so it must be kept, but " + kept.error() +
                            ". Check the source; if it is right, give --db another name");

@@ -19,6 +19,8 @@ class ExportTarget {
   // Both arguments must outlive this object.
   ExportTarget(const ExportCommand& command, const Terminal& terminal) : command_(command), terminal_(terminal) {}
 
+  // Makes the export of a directory fail if its node is not a member, which is otherwise only a warning.
+  void RequireMember() { requires_member_ = true; }
   // Must be called once, before any line is written.
   [[nodiscard]] CommandResult Open();
   // Writes one line. `line` is the serialized form of `record`.
@@ -53,6 +55,7 @@ class ExportTarget {
   // that.
   std::string held_;
   std::uint64_t lines_ = 0;
+  bool requires_member_ = false;
   bool is_decided_ = false;
   std::string surplus_;  // the result of SurplusOfOldFile()
 };

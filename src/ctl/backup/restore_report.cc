@@ -10,6 +10,7 @@
 #include "ctl/terminal/archive_texts.h"
 #include "ctl/terminal/backup_texts.h"
 #include "io/files.h"
+#include "io/optional_steps.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -84,7 +85,8 @@ void PrintStepsWithFlags(const backup::NewCluster& cluster, const Directories& d
 }  // namespace
 
 CommandResult WriteRestoredCluster(io::FileSystem& files, const std::string& root, ClusterId cluster) {
-  auto written = io::ReplaceFile(files, io::JoinPath(root, kClusterIdFile), std::to_string(cluster.value()) + "\n");
+  io::OptionalSyncs share(files);
+  auto written = io::ReplaceFile(share, io::JoinPath(root, kClusterIdFile), std::to_string(cluster.value()) + "\n");
   if (!written) return std::unexpected(written.error().detail);
   return {};
 }

@@ -10,6 +10,7 @@
 #include "ctl/cli/commands.h"
 #include "ctl/terminal/archive_texts.h"
 #include "io/files.h"
+#include "io/optional_steps.h"
 #include "report/json.h"
 
 namespace metasrv::ctl {
@@ -31,7 +32,7 @@ io::Result<void> WriteNewFile(io::FileSystem& files, const std::string& path, co
   ASSIGN_OR_RETURN(const auto file,
                    files.Open(path, {.write = true, .create = true, .exclusive = true, .permissions = 0600}));
   RETURN_IF_ERROR(io::WriteAll(*file, 0, text));
-  return file->Sync();
+  return io::UnlessMissing(io::OptionalStep::kSyncFile, file->Sync());
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <expected>
 #include <functional>
 #include <memory>
@@ -18,16 +19,18 @@ namespace metasrv::ctl {
 //
 // A regular file gets its name when it is complete and durable. Until then, and after a failure, the lines so far are
 // in "<db>.partial", and the old file stays. A file that cannot be replaced is overwritten instead: at the end, or at
-// once if its directory takes no other file.
+// once if its directory takes no other file. The file system may lack any optional step (io/optional_steps.h).
 class BackupWriter {
  public:
-  // An empty `db` stands for standard output, which gets plain text. `terminal` must outlive the writer.
-  [[nodiscard]] static std::expected<std::unique_ptr<BackupWriter>, std::string> Open(const Terminal& terminal,
-                                                                                      const std::string& db);
-  // Returns whether Open would empty the file `db`, because its directory takes no other.
-  [[nodiscard]] static bool EmptiesAtOnce(io::FileSystem& files, const std::string& db);
-  // Durably renames the file that `db` leads to, and returns its new name, which was free.
-  [[nodiscard]] static std::expected<std::string, std::string> SetAside(io::FileSystem& files, const std::string& db);
+  enum class OldFile : std::uint8_t { kMayBeEmptied, kMustStay };
+
+  // An empty `db` stands for standard output, which gets plain text. `terminal` must outlive the writer. With
+  // kMustStay, returns null if writing would have to begin by emptying the file `db`.
+  [[nodiscard]] static std::expected<std::unique_ptr<BackupWriter>, std::string> Open(
+      const Terminal& terminal, const std::string& db, OldFile old_file = OldFile::kMayBeEmptied);
+  // Durably renames or copies the file that `db` leads to, and returns the new name, which was free.
+  [[nodiscard]] static std::expected<std::string, std::string> SetAside(const Terminal& terminal,
+                                                                        const std::string& db);
   // Writes the lines so far, if Finish() was not called.
   ~BackupWriter();
   BackupWriter(const BackupWriter&) = delete;

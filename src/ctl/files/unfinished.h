@@ -10,7 +10,7 @@
 namespace metasrv::ctl {
 
 // A plain backup in a regular file begins with kUnfinishedStart instead of kFinishedStart until all of it is durable.
-// That also holds if a full disk or a power cut has ended the file at any byte.
+// That also holds if a full disk or a power cut has ended the file at any byte. They differ only in their first byte.
 inline constexpr std::string_view kFinishedStart = R"(["header")";
 inline constexpr std::string_view kUnfinishedStart = R"(?"header")";
 

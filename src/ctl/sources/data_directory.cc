@@ -1,10 +1,12 @@
 #include "ctl/sources/data_directory.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <utility>
 
 #include "backup/file/import/import.h"
 #include "common/result.h"
+#include "io/optional_steps.h"
 #include "io/real/data_dir.h"
 #include "sm/read.h"
 #include "stores/new_content.h"
@@ -21,8 +23,13 @@ using Status = std::expected<void, io::Error>;
 
 class DataDirectory final : public OfflineDirectory {
  public:
-  DataDirectory(stores::Backend backend, std::unique_ptr<io::DataDir> dir)
-      : backend_(std::move(backend)), dir_(std::move(dir)) {}
+  explicit DataDirectory(const stores::Backend& backend) : files_(backend.files), backend_(backend.On(files_)) {}
+
+  // Must succeed before any other call.
+  Status Open(const std::string& raft_dir) {
+    ASSIGN_OR_RETURN(dir_, io::DataDir::Open(files_, raft_dir, io::DataDir::Missing::kCreate));
+    return {};
+  }
 
   bool IsEmpty() const override { return dir_->found().IsEmpty(); }
 
@@ -83,6 +90,7 @@ class DataDirectory final : public OfflineDirectory {
     return Content{std::move(data.log), std::move(data.entries), data.state, data.count, std::move(data.unfinished)};
   }
 
+  io::OptionalSyncs files_;  // a restore may prepare the directories on a share, from which they are copied
   const stores::Backend backend_;
   std::unique_ptr<io::DataDir> dir_;
   std::unique_ptr<stores::SavedData> data_;
@@ -90,15 +98,16 @@ class DataDirectory final : public OfflineDirectory {
 
 io::Result<std::unique_ptr<OfflineDirectory>> OpenDataDirectory(const stores::Backend& backend,
                                                                 const std::string& raft_dir) {
-  auto dir = io::DataDir::Open(backend.files, raft_dir, io::DataDir::Missing::kCreate);
-  if (!dir) {
-    io::Error error = dir.error();
-    if (error.kind == io::ErrorKind::kLocked) {
-      error.detail += "; stop the node that runs on it first, or let `export` ask it with --grpc-api-address";
-    }
-    return std::unexpected(std::move(error));
+  auto directory = std::make_unique<DataDirectory>(backend);
+  Status opened = directory->Open(raft_dir);
+  if (opened) return directory;
+  io::Error& error = opened.error();
+  if (error.kind == io::ErrorKind::kLocked) {
+    error.detail += "; stop the node that runs on it first, or let `export` ask it with --grpc-api-address";
+  } else if (error.code == ENOSYS || error.code == EOPNOTSUPP) {
+    error.detail += "; a data directory needs renames and locks, unlike a backup: put it on a local disk";
   }
-  return std::make_unique<DataDirectory>(backend, std::move(*dir));
+  return std::unexpected(std::move(error));
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "ctl/terminal/archive_texts.h"
 #include "ctl/terminal/progress.h"
 #include "io/files.h"
+#include "io/optional_steps.h"
 
 namespace metasrv::ctl {
 
@@ -26,8 +27,7 @@ std::string TempDirBeside(const std::string& path, const Terminal& terminal) {
   if (path.empty()) return terminal.temp_dir;
   const auto info = terminal.files.Stat(path, io::Links::kDoNotFollow);
   const bool is_file = info && (info->kind == io::FileKind::kFile || info->kind == io::FileKind::kAbsent);
-  return is_file && terminal.files.MayCreateIn(io::ParentOf(path)).value_or(false) ? io::ParentOf(path)
-                                                                                   : terminal.temp_dir;
+  return is_file && io::CanHoldStore(terminal.files, path + ".metactl-probe") ? io::ParentOf(path) : terminal.temp_dir;
 }
 
 void PrintTempDir(const std::string& parent, const Terminal& terminal) {

@@ -11,7 +11,7 @@
 namespace metasrv::ctl {
 
 // Returns the directory of the file `path` as the location for temporary states. Returns the default location if `path`
-// is not a regular file, or if no file can be created beside it.
+// is not a regular file, or if its file system cannot hold a store.
 [[nodiscard]] std::string TempDirBeside(const std::string& path, const Terminal& terminal);
 
 // Prints where the temporary states go, and how much free space is there.

@@ -189,7 +189,8 @@ CommandResult FilterStandardInput(const FilterTenantCommand& command, const Time
       restore::TempDirectory::Create(context.backends.scratch, context.TempDir(), WarningsTo(terminal));
   if (!directory) return SpoolError(context.TempDir(), directory.error());
   const std::string path = (*directory)->path() + "/input";
-  const auto file = terminal.files.Open(path, {.write = true, .create = true, .exclusive = true, .permissions = 0600});
+  const auto file =
+      (*directory)->files().Open(path, {.write = true, .create = true, .exclusive = true, .permissions = 0600});
   if (!file) return SpoolError(path, file.error());
   RETURN_IF_ERROR(SpoolInput(terminal.in, **file, path));
   return FilterFile(command, context, path);

@@ -1,6 +1,8 @@
 #include "io/real/rocks/directory_guard.h"
 
 #include "common/result.h"
+#include "io/files.h"
+#include "io/optional_steps.h"
 #include "io/posix/paced_deletion.h"
 #include "io/posix/posix_file_system.h"
 #include "io/real/directory/pinned_files.h"
@@ -12,6 +14,32 @@ using rocksdb::FileOptions;
 using rocksdb::IODebugContext;
 using rocksdb::IOOptions;
 using rocksdb::IOStatus;
+
+// A tool may restore to a share that cannot sync directories. A node never gets this far there, because it syncs its
+// data directory before it opens the state.
+class OptionallySyncedDirectory final : public rocksdb::FSDirectoryWrapper {
+ public:
+  OptionallySyncedDirectory(std::unique_ptr<rocksdb::FSDirectory> target, std::string path)
+      : FSDirectoryWrapper(std::move(target)), path_(std::move(path)) {}
+
+  IOStatus Fsync(const IOOptions& options, IODebugContext* debug) override {
+    return UnlessSyncIsMissing(FSDirectoryWrapper::Fsync(options, debug));
+  }
+  IOStatus FsyncWithDirOptions(const IOOptions& options, IODebugContext* debug,
+                               const rocksdb::DirFsyncOptions& reason) override {
+    return UnlessSyncIsMissing(FSDirectoryWrapper::FsyncWithDirOptions(options, debug, reason));
+  }
+
+ private:
+  // RocksDB's status has no errno, so the call is repeated to learn it.
+  [[nodiscard]] IOStatus UnlessSyncIsMissing(IOStatus status) const {
+    if (status.ok()) return status;
+    const Result<void> repeated = SyncPath(PosixFileSystem(), path_);
+    return !repeated && IsMissing(OptionalStep::kSyncDirectory, repeated.error()) ? IOStatus::OK() : std::move(status);
+  }
+
+  const std::string path_;
+};
 
 class DirectoryGuard final : public rocksdb::FileSystemWrapper {
  public:
@@ -34,6 +62,12 @@ class DirectoryGuard final : public rocksdb::FileSystemWrapper {
   IOStatus ReopenWritableFile(const std::string& path, const FileOptions& options,
                               std::unique_ptr<rocksdb::FSWritableFile>* file, IODebugContext* debug) override {
     return Guarded(path, [&] { return target()->ReopenWritableFile(path, options, file, debug); });
+  }
+  IOStatus NewDirectory(const std::string& path, const IOOptions& options,
+                        std::unique_ptr<rocksdb::FSDirectory>* directory, IODebugContext* debug) override {
+    IOStatus status = target()->NewDirectory(path, options, directory, debug);
+    if (status.ok()) *directory = std::make_unique<OptionallySyncedDirectory>(std::move(*directory), path);
+    return status;
   }
   IOStatus DeleteFile(const std::string& path, const IOOptions& options, IODebugContext* debug) override {
     return Guarded(path, [&] {

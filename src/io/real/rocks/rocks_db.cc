@@ -1,5 +1,6 @@
 #include "io/real/rocks/rocks_db.h"
 
+#include <rocksdb/file_system.h>
 #include <rocksdb/listener.h>
 
 #include <algorithm>
@@ -47,10 +48,10 @@ std::expected<void, Error> CheckCurrent(const std::string& directory, const std:
 }
 
 rocksdb::Status CreateAndList(rocksdb::Env& env, const std::string& directory, std::vector<std::string>& names) {
-  std::unique_ptr<rocksdb::Directory> parent;
+  std::unique_ptr<rocksdb::FSDirectory> parent;
   rocksdb::Status status = env.CreateDirIfMissing(directory);
-  if (status.ok()) status = env.NewDirectory(ParentOf(directory), &parent);
-  if (status.ok()) status = parent->Fsync();
+  if (status.ok()) status = env.GetFileSystem()->NewDirectory(ParentOf(directory), {}, &parent, nullptr);
+  if (status.ok()) status = parent->Fsync({}, nullptr);
   return status.ok() ? env.GetChildren(directory, &names) : status;
 }
 
