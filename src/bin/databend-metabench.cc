@@ -9,8 +9,12 @@
 #include "bench/run.h"
 #include "client/address.h"
 #include "client/terminal.h"
+#include "io/posix/exhaustion.h"
 #include "io/posix/standard_files.h"
 #include "io/posix/tls_policy.h"
+
+// The loader calls this before the constructors of the libraries, which allocate too.
+[[gnu::used, gnu::section(".preinit_array")]] static constexpr auto kBeforeLibraries = &metasrv::io::ExitWhenExhausted;
 
 int main(int argc, char** argv) {
   metasrv::io::ReserveClosedStandardFiles();

@@ -12,6 +12,7 @@
 #include "client/connection.h"
 #include "client/terminal.h"
 #include "ctl/cli/run.h"
+#include "io/posix/exhaustion.h"
 #include "io/posix/standard_files.h"
 #include "io/posix/tls_policy.h"
 #include "process/real_archive.h"
@@ -37,6 +38,9 @@ metasrv::ctl::Environment ProcessEnvironment() {
 }
 
 }  // namespace
+
+// The loader calls this before the constructors of the libraries, which allocate too.
+[[gnu::used, gnu::section(".preinit_array")]] static constexpr auto kBeforeLibraries = &metasrv::io::ExitWhenExhausted;
 
 int main(int argc, char** argv) {
   metasrv::io::ReserveClosedStandardFiles();

@@ -13,6 +13,7 @@
 #include "common/refusals.h"
 #include "common/result.h"
 #include "io/mutex.h"
+#include "io/posix/thread_workers.h"
 
 namespace metasrv::client {
 namespace {
@@ -31,6 +32,10 @@ Result<std::shared_ptr<grpc::ChannelCredentials>> CredentialsOf(const Access& ac
   ASSIGN_OR_RETURN(const auto pems, ReadPems(access));
   return grpc::SslCredentials({.pem_root_certs = pems.ca, .pem_private_key = pems.key, .pem_cert_chain = pems.cert});
 }
+
+// gRPC ignores it if the system refuses one of its threads, and its calls then wait for ever. The system refuses the
+// next thread too, and that ends the program with the cause.
+void RequireSpareThread() noexcept { const io::ThreadWorker spare({.name = "spare"}); }
 
 // A call in flight. It always has exactly one gRPC operation pending, whose completion tag is the call's address.
 struct RunningCall {
@@ -158,6 +163,7 @@ Result<Connection> Connection::Open(const std::string& address, const Access& ac
   Connection connection;
   connection.stub_ =
       std::make_shared<Stub>(Stub{grpc::GenericStub(grpc::CreateCustomChannel(target, credentials, arguments))});
+  RequireSpareThread();
   return connection;
 }
 

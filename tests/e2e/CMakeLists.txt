@@ -12,7 +12,7 @@ metasrv_python_tests(GROUP gate NEEDS ${helpers} NAMES
 metasrv_python_tests(GROUP end-to-end NEEDS ${helpers} NAMES
   advice alerts archive_upkeep archiver balancer bench buffers bulk configuration defaults endpoints everyday findings first_start history
   intermediate_ca kill lifecycle lineage memory
-  mistakes monitoring names operator_scripts outgoing overload page ports reclaim routine space starts state_errors system_errors terminal top unreadable usage)
+  mistakes monitoring names operator_scripts outgoing overload page ports reclaim routine space starts state_errors system_errors terminal tool_limits top unreadable usage)
 metasrv_python_tests(GROUP end-to-end NEEDS databend-metabench query-nodes NAMES databend_bench)
 metasrv_python_tests(GROUP end-to-end NEEDS metasim NAMES simulator_page)
 metasrv_python_stories(e2e_archive archive_test.py STORIES InDirectory RolledBack GROUP end-to-end)

@@ -2,8 +2,10 @@
 
 #include <google/protobuf/io/coded_stream.h>
 #include <zstd.h>
+#include <zstd_errors.h>
 
 #include <algorithm>
+#include <new>
 #include <utility>
 
 #include "backup/archive/knobs.h"
@@ -106,6 +108,7 @@ io::Result<void> ObjectReader::Decompress() {
   ZSTD_inBuffer in{compressed_.data(), compressed_.size(), compressed_read_};
   ZSTD_outBuffer out{content_.data(), content_.size(), begin};
   const std::size_t rest = ZSTD_decompressStream(zstd_.get(), &out, &in);
+  if (ZSTD_getErrorCode(rest) == ZSTD_error_memory_allocation) throw std::bad_alloc();
   if (ZSTD_isError(rest) != 0) return Corrupt(name_, std::string("zstd reports: ") + ZSTD_getErrorName(rest));
   content_.resize(out.pos);
   has_frame_ended_ = rest == 0;
