@@ -6,6 +6,7 @@
 
 #include "common/version.h"
 #include "usage/decimal.h"
+#include "usage/empty_values.h"
 #include "usage/help_as.h"
 
 namespace metasrv::bench {
@@ -41,6 +42,10 @@ void Declare(CLI::App& app, CommandLine& line) {
       ->transform(usage::Decimal());
   line.access.DeclareOn(app);
   app.add_flag("--json", line.json, "Print one JSON object instead of text");
+  usage::EmptyValues empty_values;
+  // Run refuses an empty address in upstream's words.
+  for (const char* name : {"--grpc-api-address", "--log-level"}) empty_values.Allow(app.get_option(name));
+  empty_values.Check(app);
 }
 
 std::optional<std::string> WhyWrong(const CommandLine& line) {
@@ -61,7 +66,7 @@ std::expected<CommandLine, Message> ParseCommandLine(const std::string& program,
   Declare(app, line);
   std::reverse(arguments.begin(), arguments.end());  // CLI11 takes them from the back
   try {
-    app.parse(std::move(arguments));
+    app.parse(usage::EmptyValues::Marked(std::move(arguments)));
   } catch (const CLI::CallForHelp&) {
     return std::unexpected(Message{0, app.help()});
   } catch (const CLI::CallForVersion& version) {
@@ -70,7 +75,7 @@ std::expected<CommandLine, Message> ParseCommandLine(const std::string& program,
     return std::unexpected(Message{2, std::string("error: ") + error.what() + "\n\n" + app.help()});
   }
   if (help_as.is_asked()) return std::unexpected(Message{0, help_as.Text()});
-  if (line.grpc_api_address.empty()) line.grpc_api_address = address_from_environment.value_or("");
+  if (app.count("--grpc-api-address") == 0) line.grpc_api_address = address_from_environment.value_or("");
   if (auto why = WhyWrong(line)) return std::unexpected(Message{2, "error: " + *why + "\n\n" + app.help()});
   line.client_pool_size = std::clamp<std::uint64_t>(line.client_pool_size, 1, line.client);
   line.threads = std::clamp<std::uint64_t>(line.threads, 1, line.client_pool_size);

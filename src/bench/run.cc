@@ -56,7 +56,8 @@ int Run(const std::string& program, std::vector<std::string> arguments,
   if (!line) return Report(line.error(), out, err);
   if (auto applied = line->access.Apply(); !applied) return Report({1, "Error: " + applied.error() + "\n"}, out, err);
   if (!line->json) out << ConfigLine(*line);
-  if (line->grpc_api_address.empty()) return Report({0, "grpc_api_address MUST not be empty!\n"}, out, err);
+  if (line->grpc_api_address.find_first_not_of(',') == std::string::npos)
+    return Report({0, "grpc_api_address MUST not be empty!\n"}, out, err);
   const WorkloadOptions what = WorkloadOf(*line);
   const auto workload = protocol.make(what);
   if (!workload) return Report({1, "Error: " + workload.error() + "\n"}, out, err);

@@ -85,8 +85,6 @@ std::expected<void, std::string> AccessFlags::Apply(const Context& context) cons
   if (tls_ca.has_value() != tls_domain.has_value()) {
     return std::unexpected("--grpc-tls-ca-cert and --grpc-tls-domain-name must be set together");
   }
-  // An empty name would turn TLS off.
-  if (tls_ca == "") return std::unexpected("--grpc-tls-ca-cert must not be empty: name a PEM file");
   std::optional<std::string> password;
   if (password_file) {
     ASSIGN_OR_RETURN(password, ReadPassword(*password_file, "--password-file"));

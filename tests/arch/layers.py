@@ -99,7 +99,7 @@ LAYERS = {
                   r"src/ctl/(terminal/terminal|backup/configured_member)\.h", r"src/server/(config/|api/limits\.h)"],
                  {"nlohmann", "openssl", "toml"}),
     "ctl": ([r"src/common/", r"src/sm/", r"src/io/\w+\.h", VALUES_OF_CONSENSUS, BACKUP_FILES, r"src/client/",
-             r"src/usage/", r"src/ctl/", r"src/io/(http/|posix/thread_workers\.h)", NET_STATUS, ARCHIVE, STORES,
+             r"src/usage/", r"src/ctl/", r"src/io/(http/|posix/(private_files|thread_workers)\.h)", NET_STATUS, ARCHIVE, STORES,
              r"src/stores/", r"src/backup/restore/", r"src/report/", r"src/consensus/abilities\.h", MESSAGES],
             {"protobuf", "cli11", "lua", "simdjson", "nlohmann", "toml", "zlib"}),
     "bench": ([r"src/common/", BACKUP_FILES, r"src/client/", r"src/usage/", r"src/bench/", r"src/sm/", r"src/io/\w+\.h",

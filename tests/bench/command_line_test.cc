@@ -1,5 +1,6 @@
 #include "bench/command_line.h"
 
+#include <absl/strings/str_split.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -36,6 +37,20 @@ TEST(BenchCommandLine, ThePoolHasAtLeastOneAndAtMostOneConnectionPerClient) {
 TEST(BenchCommandLine, TheEnvironmentGivesTheAddressUnlessAFlagDoes) {
   EXPECT_EQ("h:1", Parsed({}, "h:1").grpc_api_address);
   EXPECT_EQ("h:2", Parsed({"--grpc-api-address", "h:2"}, "h:1").grpc_api_address);
+}
+
+TEST(BenchCommandLine, AnEmptyValueSelectsNothingElse) {
+  EXPECT_EQ("", Parsed({"--grpc-api-address", ""}, "h:1").grpc_api_address);
+  const auto text_of = [](std::vector<std::string> arguments) {
+    return ParseCommandLine("databend-metabench", std::move(arguments), "h:1").error_or(Message()).text;
+  };
+  std::vector<std::string> allowed;
+  for (const std::string& line : std::vector<std::string>(absl::StrSplit(text_of({"--help"}), '\n'))) {
+    if (!line.starts_with("  --")) continue;
+    const std::string option = line.substr(2, line.find(' ', 2) - 2);
+    if (!text_of({option + "="}).starts_with("error: " + option + ": the value is empty")) allowed.push_back(option);
+  }
+  EXPECT_THAT(allowed, ElementsAre("--grpc-api-address", "--log-level"));
 }
 
 TEST(BenchCommandLine, NumbersAreDecimalWhateverZerosTheyBeginWith) {

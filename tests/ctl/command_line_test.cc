@@ -8,6 +8,8 @@
 #include <map>
 #include <set>
 
+#include "tests/ctl/command_examples.h"
+
 namespace metasrv::ctl {
 namespace {
 
@@ -247,26 +249,9 @@ TEST(CommandLine, TheCommandsOfBackupAreNotThoseOfTheSameName) {
   EXPECT_THAT(Refused({"help", "backup", "verify"}).text, HasSubstr("--temp-dir"));
 }
 
-using Words = std::vector<std::string>;
-
-// Returns the name of each command and group of the manual page, with the first example of its help.
-std::map<Words, Words> Examples() {
-  std::map<Words, Words> examples;
-  for (const std::string& line : Words(absl::StrSplit(Refused({"--help-as", "man"}).text, '\n'))) {
-    if (!line.starts_with(".SS ")) continue;
-    std::string name = line.substr(4);
-    std::erase(name, '\\');
-    const Words parts = absl::StrSplit(Refused(absl::StrSplit(name + " --help", ' ')).text, "\n  databend-metactl ");
-    EXPECT_GT(parts.size(), 1U) << name;
-    examples[absl::StrSplit(name, ' ')] = absl::StrSplit(parts.at(1), absl::ByAnyChar(" \n"), absl::SkipEmpty());
-  }
-  EXPECT_GT(examples.size(), 40U);
-  return examples;
-}
-
 TEST(CommandLine, EveryCommandIsInTheHelpWithAnExampleThatParses) {
   const std::string overview = Refused({"--help"}).text;
-  for (const auto& [name, example] : Examples()) {
+  for (const auto& [name, example] : CommandExamples()) {
     EXPECT_THAT(overview, HasSubstr("\n  " + name.front() + " "));
     const auto parsed = ParseCommandLine(example, std::nullopt);
     EXPECT_TRUE(parsed.has_value() && parsed->warnings.empty()) << absl::StrJoin(example, " ");
@@ -301,7 +286,7 @@ TEST(CommandLine, EveryCommandTakesTheGlobalOptionsAnywhereAndNoneForItsOwn) {
       "--user u --password-file p --grpc-tls-ca-cert c --grpc-tls-domain-name d --admin-token-file t "
       "--admin-tls-ca-cert ac --admin-tls-domain-name=ad --log-level info -c context",
       ' ');
-  for (const auto& [name, example] : Examples()) {
+  for (const auto& [name, example] : CommandExamples()) {
     const std::string operands = OperandsOf(ParseCommandLine(example, std::nullopt).value().command);
     for (const std::size_t place : std::set<std::size_t>{0, 1, name.size(), example.size()}) {
       Words arguments = example;

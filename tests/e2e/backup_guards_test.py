@@ -1,5 +1,6 @@
 """The tools never silently write or accept an empty, stale or truncated backup, and `--bump-seq` names an exact amount."""
 
+import errno
 import json
 import os
 import re
@@ -110,6 +111,21 @@ class BackupGuards(ClusterTest):
             script = f'umask 022; rm -f out; {{ "$0" export --raft-dir full; echo end; }} {redirect}out'
             subprocess.run(["sh", "-c", script, os.path.join(BIN, "databend-metactl")], cwd=self.directory, check=True, capture_output=True)
             self.assertEqual((0o600, whole + "end\n"), (os.stat(self.path("out")).st_mode & 0o777, read(self.path("out"))))
+
+    def test_a_redirected_dump_of_the_log_is_private(self):
+        self.expect_exit(0, metactl("import", "--raft-dir", self.path("full"), "--db", V004))
+        script = 'umask 022; "$0" dump-raft-log-wal --raft-dir full >out'
+        subprocess.run(["sh", "-c", script, os.path.join(BIN, "databend-metactl")], cwd=self.directory, check=True, capture_output=True)
+        self.assertEqual(0o600, os.stat(self.path("out")).st_mode & 0o777)
+        self.assertEqual(metactl("dump-raft-log-wal", "--raft-dir", self.path("full")).stdout, read(self.path("out")))
+
+    def test_a_restore_needs_neither_links_nor_synced_directories(self):
+        os.symlink(str(errno.EPERM), self.path("fail-link"))
+        os.symlink(str(errno.EINVAL), self.path("fail-sync_directory"))
+        command = [os.path.join(BIN, "databend-metactl"), "restore", "--from", V004, "--raft-dir", "1=new", "--initial-cluster", "1=a:1"]
+        self.expect_exit(0, subprocess.run(command, cwd=self.directory, env=os.environ | {"LD_PRELOAD": os.environ["METASRV_FAULT_SHIM"]},
+                                           capture_output=True, text=True))
+        self.assertEqual(set(keys_of(read(V004))), set(keys_of(metactl("export", "--raft-dir", self.path("new")).stdout)))
 
     def test_verify_import_and_restore_refuse_the_same_files_for_the_same_cause(self):
         whole = read(V004)

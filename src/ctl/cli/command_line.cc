@@ -13,6 +13,7 @@
 #include "ctl/cli/help.h"
 #include "ctl/cli/source_flags.h"
 #include "usage/decimal.h"
+#include "usage/empty_values.h"
 #include "usage/help_as.h"
 
 namespace metasrv::ctl {
@@ -34,6 +35,10 @@ const std::vector<usage::ExitStatus> kExitStatuses = {
     {4, "status --check: the cluster is at risk, serves only reads, or is down"}};
 
 std::string IndexOrRange(std::string& text) { return text.contains("..") ? "" : usage::Decimal()(text); }
+
+std::string UnknownCommand(const std::string& word) {
+  return "unrecognized subcommand '" + usage::EmptyValues::Unmarked(word) + "'";
+}
 
 std::string VersionLine() { return "databend-metactl v" + BuildName() + "-simd(" + kCompiler + "-" + kBuildTime + ")"; }
 
@@ -64,7 +69,7 @@ class Parser {
     DeclareHistoryCommands();
     DeclareAdminCommands();
     DeclareTools();
-    table_.AcceptGlobalOptionsEverywhere();
+    table_.Complete();
     AddGroupsAndExamples(app_);
   }
 
@@ -75,7 +80,7 @@ class Parser {
       app_.parse(std::move(arguments));
     } catch (const CLI::CallForHelp&) {
       const auto unknown = app_.remaining();
-      if (!unknown.empty()) return std::unexpected(UsageError("unrecognized subcommand '" + unknown.front() + "'"));
+      if (!unknown.empty()) return std::unexpected(UsageError(UnknownCommand(unknown.front())));
       return std::unexpected(Message{0, app_.help()});
     } catch (const CLI::CallForVersion& version) {
       return std::unexpected(Message{0, std::string(version.what()) + "\n"});
@@ -90,7 +95,8 @@ class Parser {
       return Invocation{*std::move(command), table_.access(), table_.names_address(), Unused(env_address)};
     }
     ASSIGN_OR_RETURN(auto command, FlagOnlyForm(env_address));
-    return Invocation{std::move(command), table_.access(), table_.names_address(), Unused(std::nullopt)};
+    return Invocation{std::move(command), table_.access(), table_.names_address() || env_address.has_value(),
+                      Unused(std::nullopt)};
   }
 
   [[nodiscard]] std::optional<std::string> ContextFile() const { return table_.ContextFile(); }
@@ -102,11 +108,13 @@ class Parser {
 
   [[nodiscard]] Message Refusal(const CLI::ParseError& error) const {
     const CLI::App& command = NamedCommand(app_);
+    if (std::ranges::contains(app_.remaining(/*recurse=*/true), "", usage::EmptyValues::Unmarked))
+      return UsageError("an argument is empty, and no option takes it");
     const std::vector<std::string> unknown = command.remaining();
     if (unknown.empty()) return UsageError(error.what() + CommandChoices(command));
-    const std::string& word = unknown.front();
+    const std::string word = usage::EmptyValues::Unmarked(unknown.front());
     const bool is_command = !word.starts_with('-') && command.get_require_subcommand_max() > 0;
-    const std::string why = is_command ? "unrecognized subcommand '" + word + "'" : error.what();
+    const std::string why = is_command ? UnknownCommand(word) : error.what();
     const auto meant = LikelyMeant(command, word);
     return UsageError(why + (meant ? "\nDid you mean '" + *meant + "'?" : CommandChoices(command)));
   }
@@ -141,7 +149,7 @@ class Parser {
     const bool takes_address = !command.get_option("--endpoints")->get_group().empty();
     if (table_.global_address() && !takes_address)
       warnings.push_back("--grpc-api-address has no effect on `" + command.get_name() + "`; see that command's --help");
-    if (env_address && table_.has_used_default_address()) {
+    if (!env_address.value_or("").empty() && table_.has_used_default_address()) {
       warnings.emplace_back("METASRV_GRPC_API_ADDRESS has no effect on commands: use METACTL_ENDPOINTS or --endpoints");
     }
     return warnings;
@@ -155,7 +163,7 @@ class Parser {
         app_.add_option("--raft-dir", global_.raft_dir, "Data directory of a stopped node"),
         app_.add_option("--export-chunk-size", global_.chunk_size, "Lines per message of an export")
             ->transform(usage::Decimal()),
-        app_.add_option("--db", global_.db, "Backup file; standard input or output when empty"),
+        table_.AllowEmpty(app_.add_option("--db", global_.db, "Backup file; standard input or output when empty")),
         app_.add_option("--initial-cluster", global_.initial_cluster),
         app_.add_option("--id", global_.id, "Node id")->transform(usage::Decimal())};
     for (CLI::Option* option : options) option->group(kWithoutCommand);
@@ -169,24 +177,32 @@ class Parser {
                           "Begin with the verdict; exit with 3 on a warning, and 4 unless serving");
     auto* get = table_.Add("get", "Print one key as JSON", GetCommand{});
     table_.AddGrpcAddress(get);
-    get->app->add_option("--key", get->command.key, "Key to read")->required()->check(TextOnly);
+    table_.AllowEmpty(get->app->add_option("--key", get->command.key, "Key to read"))->required()->check(TextOnly);
     get->app->add_flag("--decode", get->command.decode, "Print what Databend has stored there as text");
     auto* at = get->app->add_option("--at", get->command.at, PointHelp("Read the past"));
     for (CLI::Option* option : AddTimeline(get->app, get->command.source)) option->needs(at);
     auto* upsert = table_.Add("upsert", "Write one key", UpsertCommand{});
     table_.AddGrpcAddress(upsert);
-    upsert->app->add_option("--key", upsert->command.key, "Key to write")->required()->check(TextOnly);
-    upsert->app->add_option("--value", upsert->command.value, "Value, as text")->required();
+    table_.AllowEmpty(upsert->app->add_option("--key", upsert->command.key, "Key to write"))
+        ->required()
+        ->check(TextOnly);
+    table_.AllowEmpty(upsert->app->add_option("--value", upsert->command.value, "Value, as text"))->required();
     auto* list = table_.Add("list", "Print the keys that begin with a prefix", ListCommand{});
     table_.AddGrpcAddress(list);
-    list->app->add_option("--prefix", list->command.prefix, "Beginning of the keys")->required()->check(TextOnly);
+    table_.AllowEmpty(list->app->add_option("--prefix", list->command.prefix, "Beginning of the keys"))
+        ->required()
+        ->check(TextOnly);
     list->app->add_flag("--decode", list->command.decode, "Also print what Databend stores as text");
     auto* remove = table_.Add("delete", "Delete one key", DeleteCommand{});
     table_.AddGrpcAddress(remove);
-    remove->app->add_option("--key", remove->command.key, "Key to delete")->required()->check(TextOnly);
+    table_.AllowEmpty(remove->app->add_option("--key", remove->command.key, "Key to delete"))
+        ->required()
+        ->check(TextOnly);
     auto* watch = table_.Add("watch", "Print the changes below a prefix as they happen", WatchCommand{});
     table_.AddGrpcAddress(watch);
-    watch->app->add_option("--prefix", watch->command.prefix, "Directory to watch")->required()->check(TextOnly);
+    table_.AllowEmpty(watch->app->add_option("--prefix", watch->command.prefix, "Directory to watch"))
+        ->required()
+        ->check(TextOnly);
     watch->app->add_flag("--decode", watch->command.decode, "Also print what Databend stores as text");
     table_.AddGrpcAddress(table_.Add("member-list", "Print the gRPC addresses of all nodes", MemberListCommand{}));
     auto* layout = table_.Add("keys-layout", "Count the keys of each directory", KeysLayoutCommand{});
@@ -203,8 +219,8 @@ class Parser {
     backup->app->add_option("--raft-dir", backup->command.raft_dir, "Data directory of a stopped node");
     backup->app->add_option("--chunk-size", backup->command.chunk_size, "Lines per message from a running node")
         ->transform(usage::Decimal());
-    backup->app->add_option("--db", backup->command.db,
-                            "File to write, compressed when named .zst or .gz; standard output when empty");
+    table_.AllowEmpty(backup->app->add_option(
+        "--db", backup->command.db, "File to write, compressed when named .zst or .gz; standard output when empty"));
     backup->app->add_option("--id", backup->command.id, "Node id for a directory that has none")
         ->transform(usage::Decimal());
     auto* strict =
@@ -221,10 +237,8 @@ class Parser {
                                 "the directory of --db, $TMPDIR or /var/tmp");
     from->excludes("--grpc-api-address", "--raft-dir", "--chunk-size", "--id", "--require-confirmed", "--allow-stale");
     auto* import = table_.Add("import", "Replace a data directory by a backup", ImportCommand{});
-    import->app->add_option("--raft-dir", import->command.raft_dir, "Data directory to replace")
-        ->required()
-        ->check(NotEmpty);
-    import->app->add_option("--db", import->command.db, kInputFile);
+    import->app->add_option("--raft-dir", import->command.raft_dir, "Data directory to replace")->required();
+    table_.AllowEmpty(import->app->add_option("--db", import->command.db, kInputFile));
     AddPeers(import->app->add_option("--initial-cluster", import->command.initial_cluster));
     import->app->add_option("--id", import->command.id, "This node's id in the new cluster")
         ->transform(usage::Decimal());
@@ -232,7 +246,7 @@ class Parser {
     CommandTable::AddOutput(import);
     DeclareRestore();
     auto* verify = table_.Add("verify", "Check a backup without importing it", VerifyCommand{});
-    verify->app->add_option("--db", verify->command.db, kInputFile);
+    table_.AllowEmpty(verify->app->add_option("--db", verify->command.db, kInputFile));
     verify->app->add_option("--state-hash", verify->command.state_hash,
                             "State hash that the backup must have, as a node shows it at /v1/cluster/state_hash");
     AddSourcePoint(verify->app, verify->command.from, context_.archive, "$TMPDIR or /var/tmp")->excludes("--db");
@@ -243,7 +257,7 @@ class Parser {
   void DeclareRestore() {
     auto* restore = table_.Add("restore", "Make a new cluster of a backup or an archive: its members' data directories",
                                RestoreCommand{});
-    restore->app->add_option("--db", restore->command.db, kInputFile);
+    table_.AllowEmpty(restore->app->add_option("--db", restore->command.db, kInputFile));
     auto* members = restore->app->add_option_group("members")->require_option(1);
     AddPeers(members->add_option("--initial-cluster", restore->command.initial_cluster));
     auto* files = members->add_option("--members", restore->command.member_files, "Configuration file of each member")
@@ -253,10 +267,8 @@ class Parser {
         ->add_option("--raft-dir", restore->command.raft_dirs, "Directory of one member, <id>=<directory>; repeatable")
         ->expected(1)
         ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
-    files->needs(places
-                     ->add_option("--raft-dir-root", restore->command.raft_dir_root,
-                                  "Where every member gets a directory: meta<id>, or its host with --members")
-                     ->check(NotEmpty));
+    files->needs(places->add_option("--raft-dir-root", restore->command.raft_dir_root,
+                                    "Where every member gets a directory: meta<id>, or its host with --members"));
     places->require_option(1);
     restore->app->add_flag("--overwrite", restore->command.overwrite, "Replace the data that is in the directories");
     restore->app->add_flag("--allow-incomplete", restore->command.allow_incomplete, kAllowIncomplete);
@@ -306,8 +318,9 @@ class Parser {
     auto* history =
         table_.Add("history", "Print each change of a table, a user or a key, with its origin", HistoryCommand{});
     auto* keys = history->app->add_option_group("what")->require_option();
-    auto* key = keys->add_option("KEY,--key", history->command.key, "Key to follow")->check(TextOnly);
-    keys->add_option("--prefix", history->command.prefix, "Follow all keys that begin with this")
+    auto* key =
+        table_.AllowEmpty(keys->add_option("KEY,--key", history->command.key, "Key to follow"))->check(TextOnly);
+    table_.AllowEmpty(keys->add_option("--prefix", history->command.prefix, "Follow all keys that begin with this"))
         ->check(TextOnly)
         ->excludes(key);
     AddObjectFilter(keys, history->command.object);
@@ -320,7 +333,8 @@ class Parser {
     auto* diff = table_.Add("diff", "Print the keys that differ between two points of the past", DiffCommand{});
     diff->app->add_option("--from", diff->command.from, PointHelp("The old state"))->required();
     diff->app->add_option("--to", diff->command.to, "The new state, likewise; by default the end");
-    diff->app->add_option("--prefix", diff->command.prefix, "Only keys that begin with this")->check(TextOnly);
+    table_.AllowEmpty(diff->app->add_option("--prefix", diff->command.prefix, "Only keys that begin with this"))
+        ->check(TextOnly);
     AddObjectFilter(diff->app, diff->command.object);
     AddTimeline(diff->app, diff->command.source);
     AddClusterAddress(diff);
@@ -343,12 +357,10 @@ class Parser {
     what->add_option("INDEX", undo->command.entries,
                      "Log index as `history` prints it, or FROM..TO of indexes or times")
         ->transform(CLI::Validator(IndexOrRange, ""));
-    what->add_option("--query", filter.query, "The entries of the statement with this query id")->check(NotEmpty);
-    undo->app->add_option("--client", filter.client, "Only entries from this host or host:port")->check(NotEmpty);
-    undo->app->add_option("--login", filter.login, "Only entries of this login")->check(NotEmpty);
-    undo->app->add_option("--prefix", filter.prefix, "Only keys that begin with this")
-        ->check(NotEmpty)
-        ->check(TextOnly);
+    what->add_option("--query", filter.query, "The entries of the statement with this query id");
+    undo->app->add_option("--client", filter.client, "Only entries from this host or host:port");
+    undo->app->add_option("--login", filter.login, "Only entries of this login");
+    undo->app->add_option("--prefix", filter.prefix, "Only keys that begin with this")->check(TextOnly);
     AddObjectFilter(undo->app, filter.object);
     undo->app->add_flag("--apply", undo->command.apply, "Carry the plan out; without it, only print it");
     undo->app->add_flag("--in-steps", undo->command.in_steps, "Use several transactions; can be resumed, not atomic");
@@ -360,9 +372,12 @@ class Parser {
   void DeclareFilter() {
     auto* filter = table_.Add("filter-tenant", "Cut one tenant out of a backup", FilterTenantCommand{});
     const auto is_given = [](const std::string& text) { return text.empty() ? std::string("name a tenant") : ""; };
-    filter->app->add_option("--tenant", filter->command.tenant, "Tenant to keep")->required()->check(is_given);
-    filter->app->add_option("--input", filter->command.input, kInputFile);
-    filter->app->add_option("--output", filter->command.output, "File to write; standard output when empty");
+    table_.AllowEmpty(filter->app->add_option("--tenant", filter->command.tenant, "Tenant to keep"))
+        ->required()
+        ->check(is_given);
+    table_.AllowEmpty(filter->app->add_option("--input", filter->command.input, kInputFile));
+    table_.AllowEmpty(
+        filter->app->add_option("--output", filter->command.output, "File to write; standard output when empty"));
     auto* from = AddSourcePoint(filter->app, filter->command.from, context_.archive,
                                 "the directory of --output, $TMPDIR or /var/tmp");
     filter->app->get_option("--temp-dir")->remove_needs(from->excludes("--input"));
@@ -417,8 +432,7 @@ class Parser {
     AddBackupFile(sizes->app, sizes->command.from);
     auto* bug = table_.Add("bug-report", "Collect versions, settings, metrics and logs of all members into one file",
                            BugReportCommand{});
-    bug->app->add_option("FILE", bug->command.file, "New file to write [default: databend-meta-report-TIME.json]")
-        ->check(NotEmpty);
+    bug->app->add_option("FILE", bug->command.file, "New file to write [default: databend-meta-report-TIME.json]");
     table_.AddVia(bug);
   }
 
@@ -430,7 +444,8 @@ class Parser {
         ->capture_default_str();
     auto* lua = table_.Add("lua", "Run Lua scripts; standard input when none is named", LuaCommand{});
     auto* file = AddRepeatable(lua->app->add_option("--file"), "Script file to run; repeatable");
-    auto* script = AddRepeatable(lua->app->add_option("--script"), "Lua code to run; repeatable, in order with --file");
+    auto* script = AddRepeatable(table_.AllowEmpty(lua->app->add_option("--script")),
+                                 "Lua code to run; repeatable, in order with --file");
     lua->app->callback([lua, file, script] { lua->command.sources = SourcesInOrder(*lua->app, file, script); });
     auto* dump = table_.Add("dump-raft-log-wal", "Print the Raft log of a stopped node", DumpLogCommand{});
     dump->app->add_option("--raft-dir", dump->command.raft_dir, "Data directory of a stopped node")->required();
@@ -464,6 +479,8 @@ class Parser {
 
   std::expected<Command, Message> FlagOnlyForm(const std::optional<std::string>& env_address) {
     if (global_.do_export) {
+      if (env_address == "" && !table_.names_address() && !global_.raft_dir)
+        return std::unexpected(UsageError("METASRV_GRPC_API_ADDRESS is empty; name a node in it, or unset it"));
       const std::string fallback = env_address.value_or(context_.endpoints.empty() ? kGrpcDefault : context_.endpoints);
       return ExportCommand{table_.global_address().value_or(fallback), global_.raft_dir, global_.chunk_size, global_.db,
                            global_.id};
@@ -482,18 +499,13 @@ class Parser {
   GlobalOptions global_;
 };
 
-// "--name=" as two arguments, so that an empty value stays one; "help [x]" as "[x] --help".
+// "help [x]" as "[x] --help", and with the marks of empty values.
 std::vector<std::string> Normalize(std::vector<std::string> arguments) {
-  std::vector<std::string> result;
-  const bool help = !arguments.empty() && arguments.front() == "help";
-  for (std::size_t i = help ? 1 : 0; i < arguments.size(); ++i) {
-    const bool has_empty_value = arguments[i].starts_with("--") && arguments[i].find('=') == arguments[i].size() - 1;
-    if (has_empty_value) arguments[i].pop_back();
-    result.push_back(std::move(arguments[i]));
-    if (has_empty_value) result.emplace_back();
+  if (!arguments.empty() && arguments.front() == "help") {
+    arguments.erase(arguments.begin());
+    arguments.emplace_back("--help");
   }
-  if (help) result.emplace_back("--help");
-  return result;
+  return usage::EmptyValues::Marked(std::move(arguments));
 }
 
 }  // namespace

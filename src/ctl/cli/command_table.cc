@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "ctl/cli/source_flags.h"
-
 namespace metasrv::ctl {
 
 std::string ValidateAddressList(const std::string& list) {
@@ -31,19 +29,21 @@ void CommandTable::AddGlobalOptions(CLI::App& app) {
                                               "gRPC addresses of nodes, with commas [env: METACTL_ENDPOINTS]")
                                    ->check(ValidateAddressList));
   }
-  app.add_option("--log-level", log_level_, "Accepted and ignored: the tool writes no log");
+  AllowEmpty(app.add_option("--log-level", log_level_, "Accepted and ignored: the tool writes no log"));
 }
 
 void CommandTable::AddAccessOptions(CLI::App& app) {
   access_.DeclareOn(app);
   access_.DeclareAdminOn(app);
+  // AccessFlags refuses empty values of these, in upstream's words.
+  for (const char* name : {"--admin-token-file", "--admin-tls-ca-cert", "--admin-tls-domain-name"})
+    AllowEmpty(app.get_option(name));
 }
 
 void CommandTable::AddContextOption(CLI::App& app) {
   const char* const help =
       "File with the cluster's addresses and credentials, or a node's configuration [env: METACTL_CONTEXT]";
-  context_options_.push_back(
-      app.add_option("-c,--context")->description(help)->expected(1)->type_name("FILE")->check(NotEmpty));
+  context_options_.push_back(app.add_option("-c,--context")->description(help)->expected(1)->type_name("FILE"));
 }
 
 CLI::Option* CommandTable::AddEndpoints(CLI::App& app, std::string& address) {
@@ -88,7 +88,9 @@ std::optional<Command> CommandTable::ParsedCommand() {
 std::optional<std::string> CommandTable::ContextFile() const {
   std::optional<std::string> file;
   for (const CLI::Option* option : context_options_) {
-    if (!option->results().empty() && !option->results().back().empty()) file = option->results().back();
+    if (option->results().empty()) continue;
+    if (std::string named = usage::EmptyValues::Unmarked(option->results().back()); !named.empty())
+      file = std::move(named);
   }
   return file;
 }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "ctl/cli/command_line.h"
+#include "usage/empty_values.h"
 
 namespace metasrv::ctl {
 
@@ -69,9 +70,15 @@ class CommandTable {
     if constexpr (requires { subcommand->command.json; }) AddFormat(*subcommand->app, subcommand->command.json);
   }
 
-  // Lets every command and group accept the global options that it has not declared, so that these may stand anywhere.
-  // The help does not list them there. Requires: all commands are declared.
-  void AcceptGlobalOptionsEverywhere() { AcceptGlobalOptionsBelow(app_); }
+  // Lets `option` take an empty value, which all others refuse. That value must mean what it says, or be upstream's.
+  CLI::Option* AllowEmpty(CLI::Option* option) { return empty_values_.Allow(option); }
+
+  // Must be called when all commands are declared. Every command and group then accepts the global options that it has
+  // not declared, so that these may stand anywhere. The help does not list them there.
+  void Complete() {
+    AcceptGlobalOptionsBelow(app_);
+    empty_values_.Check(app_);
+  }
 
   // Returns the command that the parsed arguments name, with its defaults filled in, or nullopt if they name none.
   [[nodiscard]] std::optional<Command> ParsedCommand();
@@ -117,6 +124,7 @@ class CommandTable {
 
   CLI::App& app_;
   const client::Context& context_;
+  usage::EmptyValues empty_values_;
   client::AccessFlags access_;
   std::optional<std::string> global_address_;
   std::optional<std::string> log_level_;

@@ -130,7 +130,7 @@ std::expected<client::Context, std::string> ReadContext(const std::string& path,
 }
 
 std::optional<std::string> DefaultContextFile(const Environment& environment, io::FileSystem& files) {
-  if (auto named = environment.Find("METACTL_CONTEXT")) return named;
+  if (environment.variables.contains("METACTL_CONTEXT")) return environment.Find("METACTL_CONTEXT");
   const auto home = environment.Find("HOME");
   const std::string directory = environment.Find("XDG_CONFIG_HOME").value_or(home ? *home + "/.config" : "");
   const std::string path = directory + "/databend-metactl/context.toml";
@@ -147,8 +147,13 @@ bool IsAddressSubset(const std::string& some, const std::string& all) {
 }  // namespace
 
 std::optional<std::string> Environment::Find(const std::string& name) const {
+  const auto value = FindAlsoEmpty(name);
+  return value == "" ? std::nullopt : value;
+}
+
+std::optional<std::string> Environment::FindAlsoEmpty(const std::string& name) const {
   const auto found = variables.find(name);
-  return found == variables.end() || found->second.empty() ? std::nullopt : std::optional(found->second);
+  return found == variables.end() ? std::nullopt : std::optional(found->second);
 }
 
 std::expected<client::Context, std::string> LoadContext(const std::optional<std::string>& file,
@@ -168,7 +173,8 @@ std::expected<client::Context, std::string> LoadContext(const std::optional<std:
     context.admin_address.clear();
     context.admin_access.reset();
   }
-  if (const auto archive = environment.Find("METACTL_ARCHIVE"); archive && (!file || context.archive.empty())) {
+  if (const auto archive = environment.FindAlsoEmpty("METACTL_ARCHIVE");
+      archive && (!file || context.archive.empty())) {
     context.archive = *archive;
     context.is_archive_from_file = false;
   }

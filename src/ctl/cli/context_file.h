@@ -19,7 +19,10 @@ struct Environment {
   // settings.
   std::function<std::expected<client::Context, std::string>(const std::string& path)> read_node = {};
 
+  // Returns nullopt for an empty variable too.
   [[nodiscard]] std::optional<std::string> Find(const std::string& name) const;
+  // Returns the value as it is.
+  [[nodiscard]] std::optional<std::string> FindAlsoEmpty(const std::string& name) const;
 };
 
 // Loads the context (metactl.md §1.4): the addresses and credentials of a cluster. Without `file`, it reads the file

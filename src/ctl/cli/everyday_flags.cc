@@ -13,9 +13,9 @@ void DeclareInit(CommandTable& table) {
   InitCommand& command = init->command;
   CLI::App& app = *init->app;
   auto* hosts = app.add_option("HOST", command.hosts, "Name or IP address of each node; a later run adds hosts");
-  app.add_option("--dir", command.directory, "Directory for all files")->capture_default_str()->check(NotEmpty);
+  app.add_option("--dir", command.directory, "Directory for all files")->capture_default_str();
   auto* name = app.add_option("--name", command.name, "Name of the cluster [default: databend]");
-  auto* url = app.add_option("--backup-url", command.backup_url, kArchiveUrl)->check(NotEmpty)->check(TextOnly);
+  auto* url = app.add_option("--backup-url", command.backup_url, kArchiveUrl)->check(TextOnly);
   app.add_option("--s3-credentials", command.s3_credentials,
                  "AWS credentials file to give to the nodes and the context")
       ->type_name("FILE")
@@ -62,8 +62,7 @@ void DeclareMembers(CommandTable& table) {
   wait->app
       ->add_option("--restored", wait->command.restored,
                    "Fail unless the cluster is the one that `restore --members` prepared here")
-      ->type_name("DIRECTORY")
-      ->check(NotEmpty);
+      ->type_name("DIRECTORY");
   table.AddVia(wait);
 }
 
@@ -76,7 +75,7 @@ void DeclareKeys(CommandTable& table) {
   CLI::App* group = table.AddGroup("kv", "Get, put, list, delete and watch keys");
   auto* get =
       table.Add("get", "Print the value of a key: decoded on a terminal, otherwise its bytes", KvGetCommand{}, group);
-  get->app->add_option("KEY", get->command.key, "Key to read")->required()->check(TextOnly);
+  table.AllowEmpty(get->app->add_option("KEY", get->command.key, "Key to read"))->required()->check(TextOnly);
   auto* raw = get->app->add_flag("--raw", get->command.raw, "Write the stored bytes, also to a terminal");
   table.AddGrpcAddress(get);
   raw->excludes("--output", "--json");
@@ -84,26 +83,29 @@ void DeclareKeys(CommandTable& table) {
   for (CLI::Option* option : AddTimeline(get->app, get->command.source)) option->needs(at);
   get->app->remove_option(get->app->get_option("--show-secrets"));  // `--raw` has that job here
   auto* put = table.Add("put", "Write a key", KvPutCommand{}, group);
-  put->app->add_option("KEY", put->command.key, "Key to write")->required()->check(TextOnly);
-  put->app->add_option("VALUE", put->command.value, "Its value; without one, standard input");
+  table.AllowEmpty(put->app->add_option("KEY", put->command.key, "Key to write"))->required()->check(TextOnly);
+  table.AllowEmpty(put->app->add_option("VALUE", put->command.value, "Its value; without one, standard input"));
   put->app->add_option("--ttl", put->command.ttl, "Let the key expire after this time, as in 30s");
   AddIfSeq(put->app, put->command.if_seq);
   table.AddGrpcAddress(put);
   auto* list = table.Add("list", "Print the keys that begin with a prefix, and their values", KvListCommand{}, group);
-  list->app->add_option("PREFIX", list->command.prefix, "Beginning of the keys; without one, all keys")
+  table
+      .AllowEmpty(list->app->add_option("PREFIX", list->command.prefix, "Beginning of the keys; without one, all keys"))
       ->check(TextOnly);
   list->app->add_option("--limit", list->command.limit, "Print at most so many")->transform(usage::Decimal());
   list->app->add_flag("--keys-only", list->command.keys_only, "Print no values");
   table.AddGrpcAddress(list);
   auto* remove = table.Add("delete", "Delete a key, or all keys with a prefix", KvDeleteCommand{}, group);
-  remove->app->add_option("KEY", remove->command.key, "Key to delete")->required()->check(TextOnly);
+  table.AllowEmpty(remove->app->add_option("KEY", remove->command.key, "Key to delete"))->required()->check(TextOnly);
   AddIfSeq(remove->app, remove->command.if_seq);
   remove->app->add_flag("--prefix", remove->command.is_prefix, "Delete all keys that begin with KEY")
       ->excludes("--if-seq");
   AddYes(remove->app, remove->command.yes);
   table.AddGrpcAddress(remove);
   auto* watch = table.Add("watch", "Print the changes of the keys that begin with a prefix", KvWatchCommand{}, group);
-  watch->app->add_option("PREFIX", watch->command.prefix, "Beginning of the keys; without one, all keys")
+  table
+      .AllowEmpty(
+          watch->app->add_option("PREFIX", watch->command.prefix, "Beginning of the keys; without one, all keys"))
       ->check(TextOnly);
   watch->app->add_flag("--initial", watch->command.initial, "First print the keys that exist");
   table.AddGrpcAddress(watch);

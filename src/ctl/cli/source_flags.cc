@@ -22,7 +22,7 @@ CLI::Option* AddPath(CLI::App* app, const char* name, SourceOptions& source, Sou
     source.url = path;
     source.kind = kind;
   };
-  return app->add_option_function<std::string>(name, take, help)->check(NotEmpty);
+  return app->add_option_function<std::string>(name, take, help);
 }
 
 }  // namespace
@@ -30,8 +30,6 @@ CLI::Option* AddPath(CLI::App* app, const char* name, SourceOptions& source, Sou
 std::string PointHelp(const std::string& meaning) {
   return meaning + ": a log index, or a time such as '2026-12-24 13:05' or '10m ago'";
 }
-
-std::string NotEmpty(const std::string& text) { return text.empty() ? "the value is empty" : ""; }
 
 std::string TextOnly(const std::string& text) {
   return IsUtf8(text) ? "" : "this is not UTF-8; is the terminal set to another encoding?";
@@ -42,8 +40,7 @@ std::vector<CLI::Option*> AddKeyOptions(CLI::App* app, SourceOptions& source) {
       app->add_option("--key-file", source.key_files,
                       "Key of an encrypted archive, as in backup.key_file; repeat it for older keys")
           ->allow_extra_args(false)
-          ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
-          ->check(NotEmpty),
+          ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll),
       app->add_flag("--allow-unencrypted", source.allows_unencrypted, "With a key, also read histories in plain text")};
 }
 
@@ -52,23 +49,21 @@ std::vector<CLI::Option*> AddReplayOptions(CLI::App* app, SourceOptions& source,
   std::vector<CLI::Option*> options = AddKeyOptions(app, source);
   auto* temp =
       app->add_option("--temp-dir", source.temp_dir, "Directory for the temporary state; by default " + temp_dir);
-  options.insert(options.end(), {history->check(NotEmpty), temp->check(NotEmpty)});
+  options.insert(options.end(), {history, temp});
   return options;
 }
 
 CLI::Option* AddSourcePoint(CLI::App* app, SourceOptions& source, const std::string& archive,
                             const std::string& temp_dir) {
-  auto* from =
-      app->add_option("--from", source.url,
-                      "Source to replay: an archive's URL as in backup.url, a backup file, or a data directory")
-          ->check(NotEmpty);
+  auto* from = app->add_option(
+      "--from", source.url, "Source to replay: an archive's URL as in backup.url, a backup file, or a data directory");
   if (!archive.empty()) {
     from->description(from->get_description() + "; without a value, the context's archive");
     from->expected(0, 1)->default_str(archive);
   }
   auto* time = app->add_option("--to-time", source.to_time,
                                "Replay up to this time: RFC 3339, '2026-12-24 13:05' (local time), or '10m ago'");
-  time->check(NotEmpty)->needs(from);
+  time->needs(from);
   app->add_option("--to-index", source.to_index, "Replay up to this log entry; without a target, to the end")
       ->transform(usage::Decimal())
       ->needs(from)
@@ -101,7 +96,7 @@ void AddObjectFilter(CLI::App* app, ObjectFilter& filter) {
       filter.kind = kind;
       filter.name = text;
     };
-    CLI::Option* const option = app->add_option_function<std::string>(name, take, help)->check(NotEmpty);
+    CLI::Option* const option = app->add_option_function<std::string>(name, take, help);
     for (CLI::Option* other : kinds) option->excludes(other);
     kinds.push_back(option);
   };
@@ -109,7 +104,7 @@ void AddObjectFilter(CLI::App* app, ObjectFilter& filter) {
   add("--database", kDatabaseKind, "Only this database and its tables");
   add("--sql-user", kUserKind, "Only this user of Databend; --user is your own login");
   add("--role", kRoleKind, "Only this role and what it owns");
-  app->add_option("--tenant", filter.tenant, "Only objects of this tenant")->check(NotEmpty);
+  app->add_option("--tenant", filter.tenant, "Only objects of this tenant");
 }
 
 void AddBackupFile(CLI::App* app, SourceOptions& source) {

@@ -17,8 +17,6 @@ inline constexpr const char* kArchiveUrl =
 // Returns the help of an option whose value is a point of the past.
 [[nodiscard]] std::string PointHelp(const std::string& meaning);
 
-// A CLI11 validator that refuses an empty value, so that an unset shell variable does not select another source.
-[[nodiscard]] std::string NotEmpty(const std::string& text);
 // A CLI11 validator for arguments that must be UTF-8, such as keys. Stored values and file names may be any bytes.
 [[nodiscard]] std::string TextOnly(const std::string& text);
 
