@@ -134,5 +134,32 @@ TEST(ProbeOf, ANodeServesOnlyIfItIsListedAndHasLeaderContact) {
   EXPECT_FALSE(ProbeOf("a:9292", status).serves());
 }
 
+std::string FirstLineOfFailure(net::Code code, bool has_leader, const char* finding = nullptr) {
+  meta::ClusterStatus status;
+  status.set_hears_leader(has_leader);
+  if (finding != nullptr) {
+    auto& found = *status.mutable_diagnosis()->add_findings();
+    found.set_code(finding);
+    found.set_text("Why.");
+  }
+  const std::string text = ExplainFailure({"a:1", {code, "the node's words"}}, status);
+  EXPECT_THAT(text, HasSubstr("the node's words"));
+  return text.substr(0, text.find('\n'));
+}
+
+TEST(FailedCall, NamesALostQuorumInItsFirstLine) {
+  using enum net::Code;
+  for (const net::Code code : {kUnavailable, kInternal, kUnknown, kDeadlineExceeded}) {
+    EXPECT_EQ(FirstLineOfFailure(code, true, "no_quorum"), "the cluster has no quorum. Why.");
+    EXPECT_EQ(FirstLineOfFailure(code, false, "no_leader"), "the cluster has no leader. Why.");
+    EXPECT_THAT(FirstLineOfFailure(code, false), HasSubstr("a:1 has no leader"));
+  }
+}
+
+TEST(FailedCall, OfAnotherCauseBeginsWithTheWordsOfTheNode) {
+  EXPECT_THAT(FirstLineOfFailure(net::Code::kUnavailable, true, "last_quorum"), HasSubstr("the node's words"));
+  EXPECT_THAT(FirstLineOfFailure(net::Code::kOutOfRange, false, "no_quorum"), HasSubstr("the node's words"));
+}
+
 }  // namespace
 }  // namespace metasrv::ctl

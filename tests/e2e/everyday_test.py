@@ -184,6 +184,8 @@ class Members(WithContext):
         second.kill()
         wait_for("the plan", lambda: "Plan: make node 3 the only voter" in self.refusal("member", "force-quorum", "3"))
         self.assertIn("does not answer", self.refusal("member", "force-quorum", "1", "--yes"))
+        for arguments in ("get", "k"), ("put", "k", "v"):
+            self.assertRegex(self.refusal("kv", *arguments), "(?m)^Error: the cluster has no quorum")
         retried(lambda: self.attempt("member", "force-quorum", "3", "--yes"))
         self.write_context(third)
         self.assertEqual("Ready: 1 member\n", self.tool("wait-ready"))

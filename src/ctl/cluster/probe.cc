@@ -150,12 +150,11 @@ std::vector<Address> FurtherAddresses(const Via& via, const std::vector<Probe>& 
   return further;
 }
 
-std::string DescribeWithVerdict(const client::Failure& failure) {
-  std::string text = client::ErrorText(failure);
-  if (failure.is_login || failure.is_permanent() || failure.status.code == net::Code::kPermissionDenied) return text;
+std::string DescribeWithCause(const client::Failure& failure) {
+  if (failure.is_login || failure.is_permanent() || failure.status.code == net::Code::kPermissionDenied)
+    return client::ErrorText(failure);
   const auto status = client::MetaClient(failure.address, {.timeout = kProbeTimeout}).Status();
-  if (!status || !HasUrgentVerdict(*status)) return text;
-  return text + "\n" + status->diagnosis().summary() + " `databend-metactl status --check` says why.";
+  return status ? ExplainFailure(failure, *status) : client::ErrorText(failure);
 }
 
 }  // namespace
@@ -231,7 +230,7 @@ std::expected<Probe, std::string> FindAdminPortOf(const Probe& node, Substitute 
 std::expected<std::unique_ptr<client::MetaClient>, std::string> Connect(const Probe& node) {
   auto client =
       std::make_unique<client::MetaClient>(node.address.grpc, client::SessionOptions{.timeout = kAnswerTimeout,
-                                                                                     .describe = &DescribeWithVerdict,
+                                                                                     .describe = &DescribeWithCause,
                                                                                      .login_timeout = kProbeTimeout});
   RETURN_IF_ERROR(client->Open());
   return client;

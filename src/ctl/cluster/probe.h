@@ -38,8 +38,8 @@ enum class Substitute : std::uint8_t { kAlways, kAsLastResort, kNever };
 [[nodiscard]] std::expected<Probe, std::string> FindAdminPortOf(const Probe& node,
                                                                 Substitute substitute = Substitute::kAlways);
 
-// Logs in at the client port of `node`. A call that fails there also reports the verdict on the cluster. Requires: that
-// port has answered.
+// Logs in at the client port of `node`. A call that fails there is explained by the state of the cluster. Requires:
+// that port has answered.
 [[nodiscard]] std::expected<std::unique_ptr<client::MetaClient>, std::string> Connect(const Probe& node);
 
 // Prints which cluster a command is about to change.

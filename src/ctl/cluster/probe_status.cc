@@ -2,6 +2,8 @@
 
 #include <absl/strings/str_split.h>
 
+#include <algorithm>
+#include <array>
 #include <map>
 
 #include "client/address.h"
@@ -34,6 +36,16 @@ void AddMember(const std::string& node, Probe& probe) {
   std::map<std::string, std::string> fields;
   for (const absl::string_view field : absl::StrSplit(node, ' ')) fields.insert(absl::StrSplit(field, '='));
   AddMember(fields["id"], fields["grpc"], client::ParseAddress(fields["raft"]).value_or(Endpoint()).host, probe);
+}
+
+// Returns why the node cannot serve clients, or an empty text if it has a leader and a quorum.
+std::string DescribeOutage(const std::string& address, const meta::ClusterStatus& status) {
+  for (const auto& finding : status.diagnosis().findings()) {
+    if (finding.code() == "no_quorum") return "the cluster has no quorum. " + finding.text() + "\n" + finding.remedy();
+    if (finding.code() == "no_leader") return "the cluster has no leader. " + finding.text() + "\n" + finding.remedy();
+  }
+  if (ProbeOf(address, status).has_leader) return "";
+  return "the node at " + address + " has no leader: it reaches no quorum of its cluster, or an election has not ended";
 }
 
 }  // namespace
@@ -84,6 +96,16 @@ Probe ProbeOfAdminPort(const std::string& admin_address, const std::string& body
 bool HasUrgentVerdict(const meta::ClusterStatus& status) {
   const std::string& verdict = status.diagnosis().verdict();
   return !verdict.empty() && verdict != report::NameOf(pb::VERDICT_SERVING);
+}
+
+std::string ExplainFailure(const client::Failure& failure, const meta::ClusterStatus& status) {
+  using enum net::Code;
+  constexpr std::array kCodesOfAnOutage = {kUnavailable, kInternal, kUnknown, kDeadlineExceeded};
+  const std::string outage =
+      std::ranges::contains(kCodesOfAnOutage, failure.status.code) ? DescribeOutage(failure.address, status) : "";
+  const std::string text = (outage.empty() ? "" : outage + "\n") + client::ErrorText(failure);
+  if (!HasUrgentVerdict(status)) return text;
+  return text + "\n" + status.diagnosis().summary() + " `databend-metactl status --check` says why.";
 }
 
 }  // namespace metasrv::ctl

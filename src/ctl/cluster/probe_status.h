@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "client/session.h"
 #include "ctl/cluster/choice.h"
 #include "meta.pb.h"
 
@@ -14,5 +15,9 @@ namespace metasrv::ctl {
 
 // Returns whether the node has a verdict on its cluster, and it is worse than "serving".
 [[nodiscard]] bool HasUrgentVerdict(const meta::ClusterStatus& status);
+
+// Returns the error of a call, given the status that its node has reported afterwards. If a lack of a quorum or a
+// leader has failed the call, the first line says so.
+[[nodiscard]] std::string ExplainFailure(const client::Failure& failure, const meta::ClusterStatus& status);
 
 }  // namespace metasrv::ctl
