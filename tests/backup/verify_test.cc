@@ -239,5 +239,14 @@ TEST(Verify, NamesMissingLinesBeforeTheirConsequences) {
   EXPECT_NE(Verify(Document({})).value().findings.at(0).text.find("holds nothing"), std::string::npos);
 }
 
+TEST(Verify, RefusesASeqThatCouldWrapButNoneThatABumpReaches) {
+  const std::string line = LineWith("Sequences");
+  const auto with_seq = [&line](std::uint64_t seq) {
+    return FindingsAfter(line, line.substr(0, line.rfind(':') + 1) + std::to_string(seq) + "}}]");
+  };
+  EXPECT_EQ(with_seq(INT64_MAX), "");
+  EXPECT_TRUE(with_seq(UINT64_MAX - 1).starts_with("refused: the last sequence number 18446744073709551614 is above"));
+}
+
 }  // namespace
 }  // namespace metasrv::backup

@@ -181,6 +181,11 @@ TEST(BackupReader, ReadsATextHoweverItWasSaved) {
   }
 }
 
+TEST(BackupReader, NamesCarriageReturnsThatEndLinesAlone) {
+  EXPECT_THAT(ReadStream("[1]\r[2]\r").error_or(""), HasSubstr("end with a carriage return and no line feed"));
+  EXPECT_EQ(ReadStream("[1]\r\n[2]\r\n"), (Lines{"[1]\r", "[2]\r"}));
+}
+
 TEST(BackupReader, ReadsAUtf16TextThatIsLargerThanABlock) {
   const Lines lines = RandomLines(4);
   std::u16string text = u"\ufeff";

@@ -20,6 +20,7 @@ constexpr std::uint64_t kMemoryPerByte = 10;
 constexpr std::uint64_t kMemoryPerObject = 256;
 // The program and its stores.
 constexpr std::uint64_t kMemoryBesideALine = std::uint64_t{256} << 20U;
+constexpr std::size_t kHeaderBytesMax = 4096;
 constexpr std::string_view kBlanks = " \t\r";
 
 std::uint64_t MemoryForALine(const client::MemoryLimit& limit) {
@@ -125,6 +126,14 @@ Status BackupReader::CheckFinished() {
   return {};
 }
 
+// No JSON text has "]\r[", so this is the end of the header's line. Only the buffer's beginning can hold it.
+Status BackupReader::CheckLineEnds() const {
+  const std::string_view start(buffer_.get(), std::min(end_, kHeaderBytesMax));
+  if (!start.substr(0, start.find('\n')).contains("]\r[")) return {};
+  return std::unexpected(name_ +
+                         ": its lines end with a carriage return and no line feed: convert it with `tr '\\r' '\\n'`");
+}
+
 bool BackupReader::Resize(std::size_t bytes) {
   void* const moved = std::realloc(buffer_.get(), bytes);
   if (moved == nullptr) return false;
@@ -185,6 +194,7 @@ std::expected<std::optional<std::string_view>, std::string> BackupReader::NextLi
     const std::size_t kept = end_ - begin_;
     ASSIGN_OR_RETURN(const auto more, Fill());
     if (lines_ == 0) RETURN_IF_ERROR(CheckFinished());
+    if (lines_ == 0) RETURN_IF_ERROR(CheckLineEnds());
     searched = begin_ + kept;
     if (more) continue;
     if (begin_ == end_) return std::nullopt;

@@ -55,6 +55,7 @@ class BackupReader {
   // Reads more behind what is there; false at the end.
   std::expected<bool, std::string> Fill();
   [[nodiscard]] std::expected<void, std::string> CheckFinished();
+  [[nodiscard]] std::expected<void, std::string> CheckLineEnds() const;
   // Why the next line is too large.
   [[nodiscard]] std::expected<void, std::string> CheckLength(std::size_t bytes) const;
   [[nodiscard]] std::expected<void, std::string> CheckObjects(std::string_view line) const;

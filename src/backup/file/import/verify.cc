@@ -1,6 +1,7 @@
 #include "backup/file/import/verify.h"
 
 #include <algorithm>
+#include <limits>
 #include <tuple>
 #include <utility>
 
@@ -9,6 +10,9 @@
 
 namespace metasrv::backup {
 namespace {
+
+// No cluster issues a greater seq (sm/seq_raise.h), and none issues so many more that it wraps from here.
+constexpr std::uint64_t kLastSeqMax = std::numeric_limits<std::int64_t>::max();
 
 std::string Text(std::uint64_t value) { return std::to_string(value); }
 
@@ -207,6 +211,10 @@ VerifyReport Verifier::Look::Take(ImportReport import) {
 
 std::expected<VerifyReport, ImportError> Verifier::Finish(const std::optional<NewCluster>& new_cluster, SeqPlan seqs) {
   auto import = importer_.Finish(new_cluster, seqs);
+  if (import && import->last_seq > kLastSeqMax) {
+    return std::unexpected(ImportError{.reason = "the last sequence number " + Text(import->last_seq) + " is above " +
+                                                 Text(kLastSeqMax) + ": those of new records could wrap around to 0"});
+  }
   if (import) return look_.Take(*std::move(import));
   if (const std::string evidence = summary().TruncationEvidence(); !evidence.empty())
     import.error().reason = evidence + ": the backup may be cut short. Therefore " + import.error().reason;
