@@ -132,6 +132,12 @@ TEST(Details, ShowSharesClonesNetworkRulesAndIntegrations) {
             R"(ExternalAccessIntegration { name: "", allowed_network_rules: ["n"], enabled: true })");
 }
 
+TEST(Details, ShowAFieldThatDatabendHasRetiredOnlyIfItIsStored) {
+  const std::string key = "__fd_materialized_view_by_source/t/1/2";
+  EXPECT_EQ(DetailedValueText(key, Versioned("")), "MVSourceBinding");
+  EXPECT_EQ(DetailedValueText(key, Versioned("\x08\x03")), "MVSourceBinding { bound_source_generation: 3 }");
+}
+
 TEST(DatabendRules, SharesClonesAndIntegrationsNeedWhatTheyName) {
   using Keys = std::vector<std::string>;
   const auto needed = [](const char* key, const std::string& fields) {

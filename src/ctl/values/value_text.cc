@@ -55,6 +55,7 @@ struct MemberSpec {
   bool is_optional = false;
   bool is_list = false;
   bool is_set = false;
+  bool is_retired = false;
 };
 
 // Parses an item such as "name:20t?" or "type:2e(1=A)".
@@ -72,6 +73,7 @@ MemberSpec ParseMember(std::string_view text) {
   member.is_optional = text == "?";
   member.is_list = text == "[]";
   member.is_set = text == "{}";
+  member.is_retired = text == "-";
   return member;
 }
 
@@ -234,6 +236,7 @@ Text MessageText(std::string_view name, std::string_view members, const WireFiel
   std::vector<std::string> parts;
   while (!members.empty()) {
     const MemberSpec member = ParseMember(TakeUntil(members, ' '));
+    if (member.is_retired && !message.Has(member.field)) continue;
     const auto text = SpecifiedText(message, member);
     if (!text || name.empty()) return text;
     parts.push_back(std::string(member.name) + ": " + *text);

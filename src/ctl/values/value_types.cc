@@ -23,7 +23,7 @@ constexpr auto kStoredTypes = std::to_array<StoredType>({
     {"MaskpolicyTableIdList", "id_list:1u{}"},
     {"DBIdTableName", "db_id:1u table_name:2s"},
     {"TableCopiedFileInfo", "etag:1s? content_length:2u last_modified:3t?"},
-    {"MVSourceBinding", "bound_source_generation:1u"},
+    {"MVSourceBinding", "bound_source_generation:1u-"},
     {"TableCloneBinding", "source_table_id:1u"},
     {"IndexMeta",
      "table_id:1u index_type:2e(1=AGGREGATING,2=JOIN) created_on:3t dropped_on:4t? updated_on:6t? original_query:8s "

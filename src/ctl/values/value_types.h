@@ -18,7 +18,8 @@ namespace metasrv::ctl {
 //   O(Name)     oneof whose alternatives kNamedTypes lists
 //   p(f)        list of string pairs; if it is empty, the map in field f is shown instead
 //
-// A suffix may follow the type: "?" for optional, "[]" for a list, "{}" for a set.
+// A suffix may follow the type: "?" for optional, "[]" for a list, "{}" for a set, and "-" for a field that Databend
+// no longer writes, which is shown only if it is there.
 struct StoredType {
   std::string_view name;
   std::string_view members;
