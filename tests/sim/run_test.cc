@@ -146,7 +146,7 @@ TEST(Run, DrillsAHealedClusterInEveryOrder) {
                                                           {"nodes=5"}};
   const std::set<std::string_view> others = {"drill_abandoned",       "drill_automation", "drill_stale_size",
                                              "drill_cut_from_leader", "drill_lost_votes", "drill_oldest_lost",
-                                             "drill_narrow_fetch",    "drill_stop_all"};
+                                             "drill_narrow_fetch",    "drill_stop_all",   "drill_paused_clients"};
   const auto is_done = [&](std::string_view name) {
     return !name.starts_with("drill_") || others.contains(name) || probes[name] > 0;
   };

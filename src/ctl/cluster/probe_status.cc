@@ -103,7 +103,7 @@ std::string ExplainFailure(const client::Failure& failure, const meta::ClusterSt
   constexpr std::array kCodesOfAnOutage = {kUnavailable, kInternal, kUnknown, kDeadlineExceeded};
   const std::string outage =
       std::ranges::contains(kCodesOfAnOutage, failure.status.code) ? DescribeOutage(failure.address, status) : "";
-  const std::string text = (outage.empty() ? "" : outage + "\n") + client::ErrorText(failure);
+  std::string text = (outage.empty() ? "" : outage + "\n") + client::ErrorText(failure);
   if (!HasUrgentVerdict(status)) return text;
   return text + "\n" + status.diagnosis().summary() + " `databend-metactl status --check` says why.";
 }

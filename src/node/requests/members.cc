@@ -56,8 +56,7 @@ bool IsLocal(const Endpoint& address) {
 
 // Each side dials the other's advertised address, so either may be the cause of a failed join.
 std::string AdviceForAddresses(const Endpoint& joiner, const Endpoint& leader) {
-  const std::string text =
-      ", " + ToString(joiner) + ", which is the new node's `raft_advertise_host` and `raft_api_port`";
+  std::string text = ", " + ToString(joiner) + ", which is the new node's `raft_advertise_host` and `raft_api_port`";
   if (!IsLocal(leader) && !IsLocal(joiner)) return text;
   const bool is_leader = IsLocal(leader);
   const std::string side = is_leader ? "the leader" : "the new node";
