@@ -13,9 +13,9 @@ namespace metasrv::ctl {
 namespace {
 
 using State = Probe::State;
-using testing::ElementsAre;
-using testing::HasSubstr;
-using testing::Pair;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::Pair;
 
 Probe Answered(const std::string& cluster_id, std::uint64_t term, bool has_leader) {
   return {.state = State::kAnswered,
@@ -80,8 +80,8 @@ TEST(Choice, PrefersAMemberWithALeaderOfTheHighestTermAndThenTheOrderOfTheList) 
            {{"follower", "stranger"}, kRead, 0},
        }) {
     const auto choice = Choose(ProbesOf(endpoints), purpose);
-    ASSERT_TRUE(choice) << testing::PrintToString(endpoints) << choice.error();
-    EXPECT_EQ(chosen, choice->index) << testing::PrintToString(endpoints);
+    ASSERT_TRUE(choice) << ::testing::PrintToString(endpoints) << choice.error();
+    EXPECT_EQ(chosen, choice->index) << ::testing::PrintToString(endpoints);
     EXPECT_EQ(std::ranges::count(endpoints, "stranger") > 0, choice->warning.contains("different clusters"));
   }
 }
