@@ -19,7 +19,7 @@
 namespace metasrv::ctl {
 namespace {
 
-using testing::HasSubstr;
+using ::testing::HasSubstr;
 
 // With a context, most options have something else to select.
 std::expected<Invocation, Message> ParseWithContext(const Words& arguments) {
@@ -127,7 +127,7 @@ class EmptyVariable : public testing::Test {
 TEST_F(EmptyVariable, SelectsNeitherTheDefaultContextNorItsArchiveAndDropsNoKey) {
   EXPECT_EQ(ContextWith("METACTL_CONTEXT").file, "");
   EXPECT_EQ(ContextWith("METACTL_ARCHIVE").archive, "");
-  EXPECT_THAT(ContextWith("METACTL_KEY_FILE").key_files, testing::ElementsAre("/key"));
+  EXPECT_THAT(ContextWith("METACTL_KEY_FILE").key_files, ::testing::ElementsAre("/key"));
 }
 
 TEST_F(EmptyVariable, StopsOnlyACommandThatWouldTakeAnotherAddress) {
@@ -137,7 +137,7 @@ TEST_F(EmptyVariable, StopsOnlyACommandThatWouldTakeAnotherAddress) {
       EXPECT_THAT(ErrorOf({"--export"}, environment), HasSubstr(variable + " is empty"));
       EXPECT_THAT(ErrorOf({"--export", "--endpoints", "b:1"}, environment), HasSubstr("failed to read gRPC"));
       EXPECT_THAT(ErrorOf({"lua"}, environment), HasSubstr("failed to read gRPC"));
-      EXPECT_THAT(ErrorOf({"verify"}, environment), testing::Not(HasSubstr(variable)));
+      EXPECT_THAT(ErrorOf({"verify"}, environment), ::testing::Not(HasSubstr(variable)));
     }
   }
   EXPECT_THAT(ErrorOf({"kv", "delete", "k"}, {{{"METACTL_CONTEXT", ""}}}), HasSubstr("METACTL_CONTEXT is empty"));
