@@ -123,12 +123,11 @@ void CheckArchive(std::string_view input) {
   const auto store = objects.Connect();
   Fill(*store, input);
   const Catalog catalog = ReadCatalog(*store).value();
-  const auto seq = SeqAfterRestore(catalog);
   std::uint64_t counted = catalog.foreign_objects;
   std::size_t intervals = 0;
   for (const History& history : catalog.histories) {
     counted += history.objects;
-    CHECK(!seq || *seq > history.seq_max);
+    CHECK_GE(catalog.SeqMax(), history.seq_max);
     for (const Interval& interval : history.intervals) {
       if (++intervals <= kIntervalsMax) CheckInterval(*store, catalog, interval);
     }

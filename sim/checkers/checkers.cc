@@ -18,9 +18,9 @@ Checkers::Checkers(io::World& world, const RunOptions& options, Cluster& cluster
   cluster.observers().Add(truth_);
   if (has_histories) cluster.observers().Add(lineage_);
   cluster.observers().Add(logs_);
-  for (const auto make :
-       {MakeSituationCounter, MakeExitChecker, MakeStopChecker, MakeRetentionChecker, MakePortChecker,
-        MakeStatusChecker, MakeContactChecker, MakeTransportChecker, MakeTransferChecker, MakeCascadeChecker})
+  for (const auto make : {MakeSituationCounter, MakeExitChecker, MakeStopChecker, MakeRetentionChecker, MakePortChecker,
+                          MakeStatusChecker, MakeContactChecker, MakeTransportChecker, MakeTransferChecker,
+                          MakeCascadeChecker, MakeBindingChecker})
     add(make);
   if (!has_histories) return;
   for (const auto make : {MakeCallChecker, MakeSetAsideChecker, MakeDiskLevelChecker}) add(make);

@@ -12,8 +12,9 @@ namespace metasrv::sim {
 
 inline constexpr Property kNoSeqReuse = {
     "a restored cluster issues no seq of the original",
-    "A cluster that starts from a backup raises its seq before it issues one, above every seq of the original. If the "
-    "original has itself raised its seq by a later clock, the restored one need only stay clear of that range.",
+    "A cluster that starts from a backup raises its seq before it issues one, above every seq of the original. So does "
+    "one after a forced quorum, and one whose archive has shown it a rollback. If the original has itself raised its "
+    "seq by a later clock, the restored one need only stay clear of that range.",
     "export-format.md §12.3"};
 
 // Follows the seqs of one history, and compares them with those of the cluster whose backup it has started from.

@@ -65,9 +65,10 @@ constexpr auto kLimitRows = std::to_array<LimitRow>({
      "manual says, but may come too late.",
      "No: it begins a second cluster.", Excuse::kLivenessFailure},
     {Limit::kUnrecordedImport, "unrecorded_import",
-     "A member is imported before every voter has stored the record of the directory that it had, and is elected.",
-     "Such a voter cannot tell the two directories apart (decision 0013).", "As for a disk that is rolled back.",
-     Excuse::kAnyFailure},
+     "In a cluster that began with a takeover or a plain import, a member is imported again before every voter has "
+     "stored the record of the directory that it had, and is elected.",
+     "Both imports derive the same cluster id, so such a voter cannot tell the two directories apart (decision 0056).",
+     "As for a disk that is rolled back.", Excuse::kAnyFailure},
     {Limit::kUnarchivedPeers, "unarchived_peers",
      "A node with `single` and `backup.if_empty = \"restore\"` loses its volume before the archive shows its peers.",
      "The node knows the voters only from the archive (decision 0047).",

@@ -27,7 +27,7 @@ enum class Limit : std::uint8_t {
   kUnmarkedKey,          // A node lacks the key before the archive has an encrypted object.
   kCorruptArchive,       // The archive is corrupt, and then all volumes are lost.
   kUnclaimedBootstrap,   // A node with `single` loses its directory while no member lists its address.
-  kUnrecordedImport,     // A member is imported and elected before all voters have recorded its old directory.
+  kUnrecordedImport,     // A second plain import is elected before all voters have recorded the first.
   kUnarchivedPeers,      // A self-restoring node loses its volume before the archive shows its peers.
   kRestartWhileLagging,  // A majority restarts while log time catches up with the wall clocks.
   kMovedAsCopy,          // A running copy, or a delayed message, makes a moved voter look like a copy.

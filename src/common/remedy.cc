@@ -117,9 +117,6 @@ std::string AdviseOnIdentity(const Remedy& remedy, const Site& site) {
              ". Do the same with every node that has joined it.";
     case kReturnToAddress:
       return "If that directory is lost, move df_meta away and start this node at its former address " + address;
-    case kStartOwnClusterOrJoin:
-      return std::string("Start the other members of its own cluster, or move df_meta away to join that one. ") +
-             kIfOtherNodeIsOurs;
     case kBackUpOrCorrectJoin:
       return std::string(
                  "If it belongs to that cluster, stop it, back up what only it has, move its df_meta away and start it "

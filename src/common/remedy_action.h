@@ -36,16 +36,15 @@ enum class Remedy::Action : std::uint8_t {
   kRejoin,
   kMoveDataAwayAndJoin,
   kBackUpAndJoin,
-  kReturnToAddress,        // `address`: the node's former address
-  kBackUpOrCorrectJoin,    // `address`: a node of the other cluster
-  kStartOwnClusterOrJoin,  // `address`: a node of the other cluster
-  kRestoreLikeOthers,      // `address`: a node of the other cluster
-  kStopOriginal,           // `address`, `node`: the process whose directory was copied
-  kStopDuplicate,          // Another process runs as this node at the same address.
-  kConfirmMove,            // `address`: the node's former address
-  kConfirmPledge,          // `address`: the node's former address
-  kConfirmFork,            // `address`: a node of the forked cluster
-  kStartOriginals,         // `address`: a node of the forked cluster
+  kReturnToAddress,      // `address`: the node's former address
+  kBackUpOrCorrectJoin,  // `address`: a node of the other cluster
+  kRestoreLikeOthers,    // `address`: a node of the other cluster
+  kStopOriginal,         // `address`, `node`: the process whose directory was copied
+  kStopDuplicate,        // Another process runs as this node at the same address.
+  kConfirmMove,          // `address`: the node's former address
+  kConfirmPledge,        // `address`: the node's former address
+  kConfirmFork,          // `address`: a node of the forked cluster
+  kStartOriginals,       // `address`: a node of the forked cluster
   // Actions on disks and data.
   kFreeSpace,  // `quote`: the description of the full disk, which ends with the advice (space_text.h)
   kRelieveDisk,

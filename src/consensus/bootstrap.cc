@@ -39,10 +39,12 @@ void RaftCore::Handle(ForkCluster fork) {
 
   role_ = Candidate{.votes = {}, .own_vote = durability_.next()};
   BecomeLeader();
-  for (std::string& command : fork.commands) {
-    const Entry& entry = AppendToLog(Entry::Normal({term, options_.id, log_.end()}, std::move(command)));
-    std::get<Leader>(role_).uncommitted.Add(entry.id.index, entry.ByteSize());
-  }
+  for (std::string& command : fork.commands) AppendCommand(std::move(command));
+}
+
+void RaftCore::AppendCommand(std::string command) {
+  const Entry& entry = AppendToLog(Entry::Normal({hard_state_.term, options_.id, log_.end()}, std::move(command)));
+  std::get<Leader>(role_).uncommitted.Add(entry.id.index, entry.ByteSize());
 }
 
 }  // namespace metasrv

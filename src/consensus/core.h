@@ -56,8 +56,8 @@ class RaftCore {
   // be confirmed by a round from then on (thesis §6.4.1).
   [[nodiscard]] bool LeaseIsForfeit() const;
   [[nodiscard]] Incarnation incarnation() const { return disk_.name(); }
-  // The cluster this node is committed to belong to; 0: not known yet.
-  [[nodiscard]] ClusterId cluster() const { return membership_.ClusterAt(commit_.end()); }
+  // See Raft::cluster.
+  [[nodiscard]] ClusterId cluster() const;
   // The leader counts on another disk under this node's name.
   [[nodiscard]] bool disk_refused() const { return disk_.is_refused(); }
   // This node leads, or has heard its leader within an election timeout.
@@ -100,6 +100,8 @@ class RaftCore {
   void ResetElectionTimer(std::int64_t factor = 1);
   void SetHardState(HardState state);
   Entry& AppendToLog(Entry entry);
+  // Appends a command that is no proposal, and so passes no limit. Requires: this node leads.
+  void AppendCommand(std::string command);
   void SendNow(NodeId to, Message message);
   void SendDurable(NodeId to, Message message);  // leaves once everything this step writes is durable
   void Trace(TraceKind kind, std::uint64_t a, std::uint64_t b = 0);

@@ -27,6 +27,7 @@ void RaftCore::Handle(const ForceSingleVoter& force) {
   Trace(TraceKind::kTermChanged, hard_state_.term.value());
   role_ = Candidate{.votes = {}, .own_vote = durability_.next()};
   BecomeLeader();
+  if (!force.command.empty()) AppendCommand(force.command);
   ProposeMembership(UniformMembership({options_.id}));
   // Nobody else hears of it: they must be wiped before they may come back.
   std::get<Leader>(role_).tracker = Tracker(options_.id);

@@ -34,6 +34,11 @@ bool Counts(Incarnation recorded, Incarnation disk) {
   return recorded == Incarnation() ? !StartedEmpty(disk) : recorded == disk;
 }
 
+ClusterId RaftCore::cluster() const {
+  const ClusterId recorded = membership_.current().identity.cluster;
+  return recorded != ClusterId() ? recorded : options_.cluster;
+}
+
 bool RaftCore::CountsDisk(NodeId voter, Incarnation disk) const {
   return Counts(membership_.current().identity.Recorded(voter), disk);
 }
@@ -184,8 +189,7 @@ Incarnation RaftCore::DiskOf(NodeId id) const {
 // up, and what was not known becomes so.
 Membership RaftCore::WithIdentity(Membership next) {
   const Membership& now = membership_.current();
-  MembershipIdentity identity{.cluster = now.identity.cluster, .disks = {}, .fork = now.identity.fork};
-  if (identity.cluster == ClusterId() && disk_.name() != Incarnation()) identity.cluster = ClusterId(prng_.Next() | 1);
+  MembershipIdentity identity{.cluster = cluster(), .disks = {}, .fork = now.identity.fork};
   for (const NodeId id : next.Voters()) {
     Incarnation disk = now.IsVoter(id) ? now.identity.Recorded(id) : DiskOf(id);
     if (disk == Incarnation() && Counts(disk, DiskOf(id))) disk = DiskOf(id);
@@ -196,7 +200,6 @@ Membership RaftCore::WithIdentity(Membership next) {
     const auto is_settled = [&](const FormerAddress& at) { return next.IsVoter(at.node) != now.IsVoter(at.node); };
     std::erase_if(identity.fork->former, is_settled);
   }
-  CHECK(now.identity.cluster == ClusterId() || identity.cluster == now.identity.cluster);
   CHECK_LE(identity.disks.size(), next.Voters().size());
   next.identity = std::move(identity);
   return next;
@@ -209,7 +212,7 @@ void RaftCore::RecordKnownDisks() {
   const Membership& now = membership_.current();
   if (!MembershipIsSettled() || !leader.changes.empty() || IsTransferring() || now.configs.empty()) return;
   const NodeSet voters = now.Voters();
-  if (voters.size() < 2 && !(options_.needs_cluster_id && now.identity.cluster == ClusterId())) return;
+  if (voters.size() < 2) return;
   const auto recorded = [&](NodeId id) { return now.identity.Recorded(id) != Incarnation(); };
   const auto known = [&](NodeId id) { return recorded(id) || DiskOf(id) != Incarnation(); };
   if (std::ranges::none_of(voters, [&](NodeId id) { return !recorded(id) && known(id); })) return;

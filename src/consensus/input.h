@@ -58,6 +58,7 @@ struct ChangeMembership {
 // its log holds. Ends in one MembershipDone: kDone, kLeaderAlive or kRefused.
 struct ForceSingleVoter {
   RequestId id;
+  std::string command{};  // if not empty, it is appended before the new membership, which so never holds without it
 };
 
 // Everything up to and including write `seq` is durable. Writes complete in order.

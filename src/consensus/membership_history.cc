@@ -34,16 +34,6 @@ bool MembershipHistory::AnyInEffectFrom(LogIndex end, const std::function<bool(c
   return holds(base_);
 }
 
-ClusterId MembershipHistory::ClusterAt(LogIndex end) const {
-  if (current().identity.fork) return current().identity.cluster;
-  for (auto item = items_.rbegin(); item != items_.rend(); ++item) {
-    if (item->id.index < end) return item->membership->identity.cluster;
-  }
-  // No leader replaces the entry of a bootstrap, and every bootstrapped log begins with the same ids.
-  const bool has_first_entry = !base_id_ && !items_.empty() && items_.front().id.index == LogIndex(0);
-  return has_first_entry ? items_.front().membership->identity.cluster : base_.identity.cluster;
-}
-
 void MembershipHistory::Append(const Entry& entry) {
   CHECK(entry.kind == EntryKind::kMembership);
   CHECK(entry.membership != nullptr);

@@ -23,9 +23,6 @@ class MembershipHistory {
   [[nodiscard]] std::size_t ChangesFrom(LogIndex index) const;
   // Whether `holds` is true of the membership that the entries before `end` put in effect, or of any later one.
   [[nodiscard]] bool AnyInEffectFrom(LogIndex end, const std::function<bool(const Membership&)>& holds) const;
-  // The cluster that the entries before `end` belong to; 0: they do not say. A fork counts from its append on,
-  // because no leader can replace its first entry.
-  [[nodiscard]] ClusterId ClusterAt(LogIndex end) const;
 
   void Append(const Entry& entry);    // Requires: a membership entry beyond all others
   void TruncateFrom(LogIndex index);  // Requires: not below the base

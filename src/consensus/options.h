@@ -42,9 +42,8 @@ struct RaftOptions {
   Duration change_wait_max = Duration::Seconds(60);
   // How long a removed member is still sent what it misses, unless it confirms earlier that it knows.
   Duration farewell_timeout = Duration::Seconds(10);
-  // An imported cluster gets its id when the leader records the voters' directories. A single voter does that only if
-  // this is set, so that its log otherwise stays as imported.
-  bool needs_cluster_id = false;
+  // The cluster of a log whose membership names none, as after an import. A leader records it in its next membership.
+  ClusterId cluster{};
 
   // Lease reads (docs/decisions/0015): while a quorum is known to elect nobody else, the leader answers reads without
   // asking it. Off: every read costs a confirmation round.

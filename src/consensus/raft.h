@@ -111,7 +111,7 @@ class Raft {
   // The newest membership in the log, committed or not.
   [[nodiscard]] const Membership& membership() const;
   [[nodiscard]] std::optional<LogId> membership_id() const;
-  // The cluster that this node is committed to belong to; 0: not known yet.
+  // The cluster of the newest membership, or else RaftOptions::cluster.
   [[nodiscard]] ClusterId cluster() const;
   // Of this node's disk.
   [[nodiscard]] Incarnation incarnation() const;

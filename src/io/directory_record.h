@@ -23,7 +23,9 @@ struct DirectoryRecord {
   // The cluster id of the fork that the directory has chosen to join, even if its log still has another id; 0 if it has
   // chosen none.
   ClusterId follows{};
+  // At most one of these two ids is set. A cluster id in the log takes precedence over both.
   ClusterId bootstrapped{};  // the cluster that this directory bootstrapped when it was empty; 0 if none
+  ClusterId bound{};         // the cluster that a probe has named, or that an import has derived; 0 if none
 
   friend bool operator==(const DirectoryRecord&, const DirectoryRecord&) = default;
 };

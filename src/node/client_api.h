@@ -128,6 +128,7 @@ struct NodeStatus {
   std::uint64_t flushed_rows = 0;   // changes of rows that flushes of this process made durable
   std::uint64_t backup_orders = 0;  // full backups that operators have ordered of this process
   std::uint64_t last_seq = 0;
+  bool is_seq_raise_due = false;  // the state is an import that no client has written to
   std::uint64_t record_count = 0;
   bool hears_leader = false;  // it leads, or has heard its leader within an election timeout
   WallMillis log_time;        // no applied entry has a later one

@@ -1,5 +1,6 @@
 #include "node/node.h"
 
+#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -40,8 +41,13 @@ void OpenDirectory(const io::LogContents& contents, bool is_empty, const Endpoin
   Recovered& recovered = findings.disk.recovered;
   const Membership& membership =
       recovered.memberships.empty() ? recovered.state.membership : *recovered.memberships.back().membership;
+  std::map<NodeId, Endpoint> addresses;
+  for (const NodeId node : With(membership.nodes, findings.id)) {
+    if (const auto address = findings.addresses.Find(node)) addresses[node] = *address;
+  }
+  const bool has_entries = recovered.log.last().has_value();
   const auto [directory, must_store] = lifecycle::OpenDirectory(
-      {findings.id, contents.incarnation, contents.record, is_empty, membership, findings.addresses.Find(findings.id)},
+      {findings.id, contents.incarnation, contents.record, is_empty, has_entries, membership, std::move(addresses)},
       here, random);
   findings.directory = directory;
   findings.is_first_start = !contents.incarnation;
@@ -177,7 +183,6 @@ class Node::Impl final : public DriverListener {
   void ListenToPeers();
   void OnMessage(std::string_view bytes);
   void Deliver(Decoded message);
-  [[nodiscard]] bool MayBeForeign(const pb::ForwardRequest& request) const;
   void OnCall(const std::string& bytes, io::Transport::Responder respond);
 };
 
@@ -310,17 +315,6 @@ void Node::Impl::Deliver(Decoded message) {
   }
 }
 
-// A stale address or name may lead to a copy of the node that was meant, or to its successor in another cluster.
-bool Node::Impl::MayBeForeign(const pb::ForwardRequest& request) const {
-  const ClusterId sender(request.cluster_id());
-  // A client's write needs equal cluster ids, because a sender without one may belong to any imported cluster. A member
-  // of this cluster learns the id with its next commit, and tries again.
-  if (sender == ClusterId()) return request.has_write() && !request.registers() && context.cluster != ClusterId();
-  // A leader without a cluster id has not given the sender its id: it may be an import of an old export.
-  const bool leads_unbound = driver.raft().leads() && driver.raft().cluster() == ClusterId();
-  return leads_unbound || !startup.lifecycle().classifier(driver.raft()).Admits(sender, false);
-}
-
 void Node::Impl::OnCall(const std::string& bytes, io::Transport::Responder respond) {
   pb::ForwardRequest request;
   if (!sm::ParseCommand(bytes, request)) {
@@ -328,13 +322,15 @@ void Node::Impl::OnCall(const std::string& bytes, io::Transport::Responder respo
     return respond(Failed(pb::FORWARD_REFUSED, "malformed request").reply.SerializeAsString());
   }
   if (request.has_identify()) return respond(startup.Answer(request.identify()).SerializeAsString());
-  const bool is_foreign = MayBeForeign(request);
-  if (!is_foreign && (request.has_report() || request.has_control())) {
+  // A stale address or name may lead to a node of another cluster. Any node may ask for a report, which changes
+  // nothing, and the leader compares the cluster id inside a join request.
+  const bool is_own = startup.lifecycle().classifier(driver.raft()).cluster() == ClusterId(request.cluster_id());
+  if (request.has_report() || (request.has_control() && is_own)) {
     return operator_calls.Answer(request, [respond = std::move(respond)](const pb::ForwardReply& reply) mutable {
       respond(reply.SerializeAsString());
     });
   }
-  if (is_foreign || startup.lifecycle().IgnoresRaftMessages()) {
+  if (!(is_own || request.has_join()) || startup.lifecycle().IgnoresRaftMessages(driver.raft())) {
     return respond(
         Failed(pb::FORWARD_NO_LEADER, "the node that was asked is not in this cluster").reply.SerializeAsString());
   }
@@ -351,6 +347,7 @@ std::expected<std::unique_ptr<Node>, io::Error> Node::Create(const NodeOptions& 
   if (!findings) return std::unexpected(std::move(findings.error()));
   NodeOptions effective = options;
   effective.raft.id = findings->id;
+  effective.raft.cluster = findings->directory.record.bound;
   if (effective.raft.id != options.raft.id) {
     environment.trace.Emit(effective.raft.id, {TraceKind::kWarning, 0, 0,
                                                "the configured id " + std::to_string(options.raft.id.value()) +
@@ -382,6 +379,10 @@ void Node::Write(pb::Command command, std::function<void(Outcome&&)> done) {
 
 void Node::WriteHere(pb::Command command, std::function<void(Outcome&&)> done) {
   impl_->requests.forwarder().Write(std::move(command), Forwarder::Reach::kHere, std::move(done));
+}
+
+void Node::RaiseSeq(Seq used, std::function<void(Outcome&&)> done) {
+  impl_->requests.proposals().RaiseSeq(used, std::move(done));
 }
 
 void Node::Read(std::move_only_function<void(ReadResult&&)> done) {
@@ -490,5 +491,12 @@ void Node::AfterBootstrap(std::function<void()> done) { impl_->startup.AfterBoot
 const Raft& Node::raft() const { return impl_->driver.raft(); }
 NodeId Node::id() const { return impl_->context.id(); }
 ClusterId Node::cluster() const { return impl_->context.cluster; }
+const Endpoint& Node::raft_address() const { return impl_->context.options.raft_advertise; }
+
+Membership Node::membership() const {
+  Membership newest = raft().membership();
+  newest.identity.cluster = cluster();
+  return newest;
+}
 
 }  // namespace metasrv::node

@@ -84,6 +84,9 @@ class Node {
   // As Write, but a follower does not pass it on: it answers kNoLeader.
   void WriteHere(pb::Command command, std::function<void(Outcome&&)> done);
 
+  // Raises the seq above `used`, because this cluster has lost writes that went so far. A follower answers kNoLeader.
+  void RaiseSeq(Seq used, std::function<void(Outcome&&)> done);
+
   // A linearizable view, from any node (thesis §6.4; a follower asks the leader for the index).
   void Read(std::move_only_function<void(ReadResult&&)> done);
   // The same without waiting for entries that are still being applied: the view may have a lag. It is for clients, and
@@ -193,6 +196,9 @@ class Node {
   [[nodiscard]] NodeId id() const;
   // The cluster that the data directory is bound to; 0: none yet.
   [[nodiscard]] ClusterId cluster() const;
+  [[nodiscard]] const Endpoint& raft_address() const;
+  // Returns the newest membership. It names this node's cluster, also if the log is an import's and names none.
+  [[nodiscard]] Membership membership() const;
 
  private:
   class Impl;

@@ -64,8 +64,6 @@ std::optional<Entry> ToEntry(pb::RaftEntry& entry) {
   return Entry::OfMembership(id, std::move(*membership));
 }
 
-std::uint64_t HashOf(const Endpoint& address) { return Hash64(address.host, address.port); }
-
 // Entries must follow `prev` without a gap and with terms that never fall and never exceed the leader's.
 bool Contiguous(const AppendRequest& request) {
   std::uint64_t next = request.prev ? request.prev->index.value() + 1 : 0;
@@ -316,14 +314,6 @@ std::optional<SnapshotMeta> FromStored(std::optional<LogId> last, const pb::Stor
   return SnapshotMeta{last, MaybeId(stored.has_log_id(), stored.log_id()), std::move(*membership)};
 }
 
-bool Decoded::IsForOtherAddress(const Endpoint& own) const { return to_address != 0 && to_address != HashOf(own); }
-
-void AddDestination(const Endpoint& to, std::string& message) {
-  pb::PeerMessage field;
-  field.set_to_address(HashOf(to));
-  message.insert(0, field.SerializeAsString());
-}
-
 void AddCandidateEpochs(pb::Epochs epochs, std::string& message) {
   pb::PeerMessage field;
   *field.mutable_candidate_epochs() = std::move(epochs);
@@ -442,7 +432,6 @@ std::optional<Decoded> Decode(std::string_view bytes) {
               {},
               message.forked(),
               WallMillis(message.wall_ms()),
-              message.to_address(),
               {WallMillis(message.log_time_ms()), message.log_time_lags()},
               message.life()};
   const pb::RaftAppendRequest& append = message.append_request();

@@ -116,19 +116,13 @@ struct Decoded {
       body;
   bool forked = false;  // `cluster` is a fork
   WallMillis wall{};    // of the sender; 0: not told
-  std::uint64_t to_address = 0;
   LogTimeReport log_time{};
   std::uint64_t life = 0;                        // of the sender's process
   std::optional<pb::Epochs> candidate_epochs{};  // of a vote request
   // The sender leads under a release before 6. Its reads would rely on a longer lease than this node grants.
   bool is_older_leader = false;
-
-  // The sender has dialled another name than `own`: an alias, or a stale name of another process.
-  [[nodiscard]] bool IsForOtherAddress(const Endpoint& own) const;
 };
 
-// Adds the address that it is sent to, to the beginning of an encoded message.
-void AddDestination(const Endpoint& to, std::string& message);
 // Adds the epochs of the sender's log to an encoded vote request.
 void AddCandidateEpochs(pb::Epochs epochs, std::string& message);
 

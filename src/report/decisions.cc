@@ -19,10 +19,7 @@ bool MayAcknowledge(const pb::Member& member) { return AbilitiesOf(member).MayAc
 // cluster.
 std::vector<pb::Member> InCluster(const Membership& membership, std::span<const pb::Member> members) {
   std::vector<pb::Member> own(members.begin(), members.end());
-  std::erase_if(own, [cluster = membership.identity.cluster](const pb::Member& member) {
-    const ClusterId reported(member.report().cluster());
-    return cluster != ClusterId() && reported != ClusterId() && reported != cluster;
-  });
+  std::erase_if(own, [&](const pb::Member& member) { return IsForeign(member, membership.identity.cluster); });
   return own;
 }
 

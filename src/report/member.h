@@ -19,6 +19,11 @@ using Members = std::vector<pb::Member>;
   return std::find(numbers.begin(), numbers.end(), number) != numbers.end();
 }
 
+// Returns whether the member has the data of another cluster than `cluster`. An empty directory may still join any.
+[[nodiscard]] inline bool IsForeign(const pb::Member& member, ClusterId cluster) {
+  return !member.report().voters().empty() && ClusterId(member.report().cluster()) != cluster;
+}
+
 [[nodiscard]] Abilities AbilitiesOf(const pb::MemberReport& report);
 [[nodiscard]] Abilities AbilitiesOf(const pb::Member& member);
 

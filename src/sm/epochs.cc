@@ -73,6 +73,12 @@ void Epochs::Append(const LogId& id, std::string_view command) {
   if (const auto time = PeekTime(command)) epochs_.back().mark = {id.index, *time};
 }
 
+std::uint64_t Epochs::FirstWriteMillis() const {
+  if (epochs_.empty() || epochs_.front().first.index != LogIndex(0)) return 0;
+  const auto first = std::ranges::find_if_not(epochs_, &Epoch::awaits_mark);
+  return first != epochs_.end() && first->mark ? first->mark->time_ms : 0;
+}
+
 LogIndex Epochs::EndOf(const Epoch& epoch) const {
   return &epoch == &epochs_.back() ? end_ : (&epoch + 1)->first.index;
 }

@@ -41,6 +41,8 @@ class Epochs {
   [[nodiscard]] std::optional<LogId> FindDivergence(const Epochs& follower, LogIndex commit_end) const;
   // Returns true if this log is known to contain every entry of `other`.
   [[nodiscard]] bool Covers(const Epochs& other) const;
+  // Returns the log time of the log's first write, or 0 unless the epochs reach back to entry 0.
+  [[nodiscard]] std::uint64_t FirstWriteMillis() const;
 
  private:
   struct Mark {

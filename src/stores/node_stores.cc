@@ -219,8 +219,8 @@ void NodeStores::RecordMembership(NodeId node, ClusterId cluster, std::vector<En
   if (record_.is_refilling() && !is_member) return;
   const RepairRecord former = std::exchange(record_, {node, cluster, std::move(voters), {}, record_.repaired_at});
   // Two clusters may use the same entry ids, so epochs are compared only within one cluster.
-  const bool is_own = former.cluster == ClusterId() || former.cluster == cluster;
-  const sm::Epochs epochs = is_own && !former.corrupt_copy.empty() ? sm::Epochs::Load(*state_) : sm::Epochs();
+  const sm::Epochs epochs =
+      former.cluster == cluster && !former.corrupt_copy.empty() ? sm::Epochs::Load(*state_) : sm::Epochs();
   auto write = [this, next = record_, former, epochs, offline, outline = OutlineOf(*state_)] {
     const std::string& meta = directory_->paths().meta;
     io::Result<void> done = WriteOutline(files_, meta, outline);

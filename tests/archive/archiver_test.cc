@@ -142,7 +142,8 @@ TEST_F(LateUpload, IsNoGapIfAnOlderHistoryHasTheEntries) {
 TEST_F(LateUpload, IsNoGapIfTheOldestFullBackupHasThePurgedEntries) {
   PutLogUpTo(early_);
   const node::NodeStatus status = world_.node(1).status();
-  archive_.PutEmptyFull(archive_.history, status.last_applied.value().index.value(), status.log_time.value());
+  archive_.PutEmptyFull(archive_.history, status.last_applied.value().index.value(), status.log_time.value(),
+                        status.last_seq);
   EXPECT_EQ(HistoryOfLeader(), archive_.history);
 }
 
@@ -161,10 +162,10 @@ TEST_P(LastCommandInFullBackup, DecidesWhetherTheLeaderContinuesTheHistory) {
   TestArchive archive;
   archive.history.cluster = status.cluster;
   Recording log;
-  while (log.last() < status.last_applied.value().index.value())
-    log.Add(PutAt(status.log_time.value() + (differs ? 1 : 0), "k", "v"));
+  while (log.last() + 1 < status.last_applied.value().index.value()) log.AddMembership({NodeId(1)});
+  log.Add(PutAt(status.log_time.value() + (differs ? 1 : 0), "k", "v"));
   log.WriteFull(archive, log.last());
-  if (has_log) archive.PutEmptyLog(archive.history, log.last(), log.last(), 0);
+  if (has_log) archive.PutEmptyLog(archive.history, log.last(), log.last(), 0, status.last_seq);
   io::Executor& thread = world[1].on_loop;
   Archiver archiver({},
                     {world.node(1), world.loop, world.loop, world[1].trace, archive.bucket, thread, thread, thread});

@@ -124,7 +124,7 @@ TEST_F(Catalogs, MatchBothHistoriesWhenTheOneBetweenThemIsDeleted) {
 
 TEST_F(Catalogs, LetARestoredClusterSupersedeTheOldOneButNeverAnEmptyCluster) {
   PutHistory(HistoryNumber(1, Reason::kFirst, 5), 10, 30);
-  PutEmptyFull(HistoryNumber(1, Reason::kFirst, 2), 32, 400, SeqAfterRestore(List()));
+  PutEmptyFull(HistoryNumber(1, Reason::kFirst, 2), 32, 400, 1000);
   EXPECT_EQ(IntervalsFor({}), "201:32-32");
   EXPECT_EQ(AtTime(200), "501:10-30");
   PutEmptyFull(HistoryNumber(1, Reason::kFirst, 7), 3, 500, 0);
@@ -151,15 +151,11 @@ TEST_F(Catalogs, PlanOnlyTheLogObjectsBetweenBaseAndTarget) {
   EXPECT_EQ(last_of_plan({.time = WallMillis(300)}), 40U);  // the next entry may have the same time
 }
 
-TEST_F(Catalogs, PutTheSeqOfARestoreAtLeastATrillionBeyondEveryObject) {
-  constexpr std::uint64_t kTrillion = 1'000'000'000'000;
-  EXPECT_EQ(SeqAfterRestore(List()), 2 * kTrillion);
-  PutEmptyFull(history, 1, 1, kTrillion - 1);
-  EXPECT_EQ(SeqAfterRestore(List()), 2 * kTrillion);
-  PutEmptyLog(HistoryNumber(1, Reason::kFirst, 9), 5, 6, 7, kTrillion);  // belongs to no restorable interval
-  EXPECT_EQ(SeqAfterRestore(List()), 3 * kTrillion);
-  PutEmptyLog(history, 2, 3, 4, UINT64_MAX - kTrillion);
-  EXPECT_EQ(SeqAfterRestore(List()), std::nullopt);
+TEST_F(Catalogs, KnowTheHighestSeqOfAnyObject) {
+  EXPECT_EQ(List().SeqMax(), 0U);
+  PutEmptyFull(history, 1, 1, 70);
+  PutEmptyLog(HistoryNumber(1, Reason::kFirst, 9), 5, 6, 7, 80);  // belongs to no restorable interval
+  EXPECT_EQ(List().SeqMax(), 80U);
 }
 
 }  // namespace

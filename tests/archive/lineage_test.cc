@@ -33,7 +33,7 @@ class Lineage : public ::testing::Test, protected TestArchive {
 
   // Adds cluster 2 as a restore of entry 20 that has since used `seqs` seqs of its own. Returns its full backup.
   FullBackup AddRestoreDrill(std::uint64_t seqs) const {
-    const std::uint64_t seq = SeqAfterRestore(30).value();
+    const std::uint64_t seq = 20;
     Put(NameOf(Origin{second_.cluster, WallMillis(400), seq, At(20)}));
     PutEmptyLog(second_, 23, 25, 410, seq + seqs);
     return PutEmptyFull(second_, 22, 400, seq);
@@ -72,6 +72,36 @@ TEST_F(Lineage, ARestoreOfAnEarlierPointMayBeATrial) {
   AddSecondCluster(At(20));
   EXPECT_EQ(ClustersFor(), "12");
   EXPECT_FALSE(FindLeftBehind(List(), second_));
+}
+
+TEST_F(Lineage, ARestoreInPlaceBecomesTheEndWithItsFirstWriteAlthoughItsSeqIsLower) {
+  Put(NameOf(Origin{second_.cluster, WallMillis(400), 5, Origin::Parent{{}, 0, LogIndex(5)}}));
+  Put(NameOf(Replacement{second_.cluster, WallMillis(400), 5, 1}));
+  PutEmptyFull(second_, 8, 400, 5);
+  EXPECT_EQ(ClustersFor(), "12");
+  PutEmptyLog(second_, 9, 9, 410, 6);
+  EXPECT_EQ(ClustersFor(), "2");
+  EXPECT_EQ(FindLeftBehind(List(), second_).value().history, history);
+  EXPECT_EQ(List().foreign_objects, 0U);
+  PutEmptyLog(history, 31, 35, 450);
+  EXPECT_EQ(ClustersFor(), "12") << "the original has written since";
+}
+
+TEST_F(Lineage, AnImportUnderTheSameClusterIdReplacesOnlyTheHistoriesBeforeIt) {
+  const HistoryId imported = HistoryNumber(2, Reason::kDiverged);
+  PutEmptyFull(imported, 22, 400, 20);
+  PutEmptyLog(imported, 23, 25, 410, 21);
+  EXPECT_EQ(ClustersFor(), "11");
+  Put(NameOf(Replacement{history.cluster, WallMillis(400), 20, 2}));
+  EXPECT_EQ(ClustersFor(), "1");
+  PutEmptyFull(HistoryNumber(3, Reason::kDiverged), 24, 500, kBumpedSeq);
+  EXPECT_EQ(ClustersFor(), "11");
+}
+
+TEST_F(Lineage, ARestoreAtNewAddressesThatHasRunForADayBecomesTheEndAlthoughItsSeqIsLower) {
+  PutEmptyLog(history, 31, 35, 350, 2 * kBumpedSeq);
+  AddSecondCluster(Origin::Parent{{}, 0, LogIndex(20)}, kDayLater);
+  EXPECT_EQ(ClustersFor(), "2");
 }
 
 TEST_F(Lineage, ARestoreOfTheEndOfACopyThatLagsLeavesWritesBehind) {

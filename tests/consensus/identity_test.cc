@@ -422,6 +422,7 @@ TEST(LyingDisk, IsNotCountedAgainByWhatItSaidBeforeItsLoss) {
 
 TEST(Import, IsRecordedInOneEntryOnceEverybodyWasHeard) {
   RaftCluster cluster;
+  cluster.options().cluster = ClusterId(7);
   cluster.CreateImported({kOne, kTwo, kThree});
   cluster.Step(kOne, Campaign{});
   cluster.Stabilize();
@@ -433,8 +434,7 @@ TEST(Import, IsRecordedInOneEntryOnceEverybodyWasHeard) {
   for (NodeId id : {kOne, kTwo, kThree}) {
     EXPECT_EQ(membership.identity.Recorded(id), cluster.disk(id).incarnation);
   }
-  EXPECT_NE(cluster.raft(kTwo).core().cluster(), ClusterId());
-  EXPECT_EQ(cluster.raft(kTwo).core().cluster(), cluster.raft(kOne).core().cluster());
+  EXPECT_EQ(membership.identity.cluster, ClusterId(7));
 }
 
 TEST(Import, IsRecordedForTheOthersWhenOneStaysSilent) {

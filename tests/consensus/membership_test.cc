@@ -443,13 +443,13 @@ TEST(ForceSingleVoter, ASurvivorGoesOnAloneWithEverythingInItsLog) {
   const Term term = cluster.raft(kTwo).status().hard_state.term;
   Settle(cluster);
   cluster.Advance(Duration::Seconds(6));
-  cluster.Step(kTwo, ForceSingleVoter{RequestId(1)});
+  cluster.Step(kTwo, ForceSingleVoter{RequestId(1), "raise"});
   EXPECT_EQ(cluster.TakeAnswers().back(), "2: change 1 done");
   Settle(cluster);
   EXPECT_EQ(cluster.leader(), kTwo);
   EXPECT_GT(cluster.raft(kTwo).status().hard_state.term, term);
   EXPECT_EQ(cluster.raft(kTwo).status().membership, UniformMembership({kTwo}));
-  EXPECT_EQ(cluster.applied(kTwo), (std::vector<std::string>{"a"}));
+  EXPECT_EQ(cluster.applied(kTwo), (std::vector<std::string>{"a", "raise"}));
 }
 
 TEST(ForceSingleVoter, IsRefusedWhileThereIsALeaderOrWasAMomentAgo) {

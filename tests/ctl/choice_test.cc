@@ -98,14 +98,16 @@ TEST(Choice, NamesEachEndpointsErrorAndACommonRejectionOnlyOnce) {
             Choose(ProbesOf({"down", "frozen"}), kRead).error());
 }
 
-TEST(Choice, WithoutAClusterIdOnlyAListedAddressBelongsToTheSameCluster) {
+TEST(Choice, BesideUpstreamOnlyAListedAddressBelongsToTheSameCluster) {
   Probe node = Answered("", 1, false);
+  node.runs_upstream = true;
   node.members.emplace(1, Address{"listed"});
   Probe other = Answered("7", 1, true);
   other.address = {"of-the-context"};
   EXPECT_FALSE(IsOfSameCluster(node, other));
   other.address = {"listed"};
   EXPECT_TRUE(IsOfSameCluster(node, other));
+  node.runs_upstream = false;
   node.cluster_id = "8";
   EXPECT_FALSE(IsOfSameCluster(node, other));
 }

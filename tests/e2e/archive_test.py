@@ -173,7 +173,7 @@ class Disaster(ArchivedCluster):
         self.assertEqual((old["history"], old["objects"], "first"), (first["history"], first["objects"], second["reason"]))
         result, keys = self.restored_keys("second", "--history", second["history"])
         self.assertEqual((second["history"], {**restored, "new": (new["seq"], b"v")}), (result["archive"]["history"], keys))
-        self.assertGreater(result["last_seq"], new["seq"] + 10**11)
+        self.assertEqual(new["seq"], result["last_seq"])
         result, keys = self.restored_keys("again", *moment)
         self.assertEqual((old["history"], restored), (result["archive"]["history"], keys))
         verified = archives.result_of("backup", "verify", self.url, *self.key_flags, "--temp-dir", self.directory)

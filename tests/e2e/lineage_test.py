@@ -115,6 +115,20 @@ class EmptyCluster(LineageTest):
         node.start()
         wait_for("the refusal to choose", lambda: "several histories" in node.output())
 
+    def test_with_restore_an_empty_node_takes_an_older_file_that_was_restored_in_place_and_written(self):
+        node = self.start_cluster(1, if_empty="restore")
+        write(self.path("old.jsonl"), node.export())
+        self.put_and_archive("late")
+        for command in (("restore", "--overwrite", *archives.members([node]), "--raft-dir", f"1={node.raft_dir}"),
+                        ("import", "--raft-dir", node.raft_dir)):
+            node.kill()
+            self.assertEqual(0, metactl(*command, "--db", self.path("old.jsonl")).returncode)
+            node.start().wait_ready().put("restored by", command[0])
+            self.put_and_archive("last")
+            self.destroy_disks(node)
+            self.assertEqual(command[0].encode(), node.start().wait_ready().get("restored by"))
+            self.assertIsNone(node.get("late"))
+
     def test_with_restore_an_empty_node_waits_until_a_copy_of_the_archive_is_complete(self):
         node = self.start_cluster(1, if_empty="restore")
         self.destroy_disks(node)

@@ -32,6 +32,10 @@ TEST_P(LogStoreContract, TheDirectoryRecordStaysAndANewStoreHasNone) {
   Write(Appending(TextEntries(1, 0, 1)));
   CrashAndOpen();
   EXPECT_EQ(world_->store().Load()->record, batch.record);
+  batch.record->bound = std::exchange(batch.record->bootstrapped, ClusterId());
+  Write(batch);
+  CrashAndOpen();
+  EXPECT_EQ(world_->store().Load()->record, batch.record);
 }
 
 TEST_P(LogStoreContract, AMembershipComesBackWithTheDisksThatItCountsOn) {

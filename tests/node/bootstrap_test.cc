@@ -4,6 +4,7 @@
 
 #include "node/wire.h"
 #include "sm/layout.h"
+#include "sm/row_codec.h"
 #include "tests/node/copies.h"
 #include "tests/support/sweep_stride.h"
 
@@ -48,6 +49,9 @@ Machine& AddImportedThird(NodeWorld& world, const LogId& applied, const NodeSet&
   sm::WriteBatch rows;
   rows.Put(std::string(sm::kLastAppliedRow), ToProto(applied).SerializeAsString());
   rows.Put(std::string(sm::kLastMembershipRow), membership.SerializeAsString());
+  pb::Import import;
+  import.set_term(applied.term.value());
+  rows.Put(std::string(sm::kImportRow), import.SerializeAsString());
   EXPECT_TRUE(machine.state.Write(std::move(rows)));
   machine.log.contents.node_id = NodeId(3);
   return machine;
@@ -214,7 +218,7 @@ TEST(Bootstrap, DoesNotAdmitAnImportedMemberOfAnotherCluster) {
   const auto has_joined = [&] { return world.node(1).raft().membership().Contains(NodeId(3)); };
   ASSERT_TRUE(world.RunUntil([&] { return imported.started || has_joined(); }, Duration::Seconds(300)));
   ASSERT_FALSE(has_joined());
-  EXPECT_TRUE(imported.exit->text.contains("does not list this node")) << imported.exit->text;
+  EXPECT_TRUE(imported.exit->text.contains("belongs to another cluster")) << imported.exit->text;
 }
 
 TEST(MovedImport, ThatTheClusterDoesNotListReportsTheRemedy) {
@@ -226,7 +230,7 @@ TEST(MovedImport, ThatTheClusterDoesNotListReportsTheRemedy) {
   CopyOf(world, 3).options.join = {world[1].endpoint};
   world.Start(3 + test::kCopyOffset);
   const auto waiting = [&] { return world.node(3 + test::kCopyOffset).status().waiting; };
-  EXPECT_TRUE(world.RunUntil([&] { return waiting().contains("or move df_meta away"); })) << waiting();
+  EXPECT_TRUE(world.RunUntil([&] { return waiting().contains("move its df_meta away"); })) << waiting();
 }
 
 TEST(Bootstrap, DoesNotAdmitAnImportWhoseEntriesItHasPurged) {
@@ -317,11 +321,52 @@ TEST(RestoredMember, OfAPairNamesTheRemedyAlsoIfTheOtherVoterHasMoved) {
   EXPECT_TRUE(world.RunUntil([&] { return waiting().contains("move its df_meta away"); })) << waiting();
 }
 
-TEST(Bootstrap, AdmitsANodeThatWasRestoredFromItsOwnBackup) {
+// Every cluster of node 1 begins with the same entry ids, so they do not show that it has the import's data.
+TEST(RestoredMember, KeepsItsDataBesideAClusterThatHasItsEntryIdsAndDoesNotListIt) {
   NodeWorld world;
   world.GrowTo(1);
-  StartImportedThird(world, *world.node(1).status().last_applied);
-  EXPECT_TRUE(world.RunUntil([&] { return world.node(1).raft().membership().IsVoter(NodeId(3)); }));
+  const Machine& imported = StartImportedThird(world, *world.node(1).status().last_applied);
+  ASSERT_TRUE(world.RunUntil([&] { return imported.exit.has_value(); }, Duration::Seconds(300)));
+  EXPECT_EQ(imported.exit->reason, ExitReason::kTimeout);
+  EXPECT_TRUE(imported.exit->text.contains("belongs to another cluster")) << imported.exit->text;
+  EXPECT_FALSE(world.node(1).raft().membership().Contains(NodeId(3)));
+}
+
+// Starts node 3 on a restored backup that lists node 1 as a voter, and has a write of the log time `written`.
+void StartRestoredClaimant(NodeWorld& world, WallMillis written) {
+  Machine& restored = AddImportedThird(world, {Term(1), NodeId(1), LogIndex(2)}, {NodeId(1), NodeId(3)});
+  pb::Import import;
+  import.set_oldest_write_ms(written.value());
+  sm::WriteBatch rows;
+  rows.Put(std::string(sm::kImportRow), import.SerializeAsString());
+  rows.Put(sm::NodeRow(NodeId(1)), world[1].state.Get(sm::NodeRow(NodeId(1))).value());
+  ASSERT_TRUE(restored.state.Write(std::move(rows)));
+  world.Start(3);
+  world.loop.RunFor(Duration::Seconds(30));
+}
+
+TEST(EmptySingleNode, StopsForARestoredClusterWithAnOlderWriteButNotForACopyOfItsOwn) {
+  for (const bool is_copy : {false, true}) {
+    NodeWorld world;
+    world.GrowTo(1);
+    ASSERT_TRUE(world.Put(1, "k", "v").ok());
+    const auto first_write = sm::PeekTime(*world[1].log.contents.entries.at(2).payload).value();
+    StartRestoredClaimant(world, WallMillis(is_copy ? first_write : first_write - 1));
+    ASSERT_EQ(world[1].exit.has_value(), !is_copy);
+    EXPECT_TRUE(is_copy || world[1].exit->reason == ExitReason::kContradicted);
+  }
+}
+
+TEST(EmptyNode, StoresItsClusterIdBeforeAnyTermOrEntry) {
+  NodeWorld world;
+  world.GrowTo(2);
+  const std::vector<io::LogBatch>& written = world[2].log.written;
+  const auto binds = std::ranges::find_if(written, [&](const io::LogBatch& batch) {
+    return batch.record && batch.record->bound == world.node(1).cluster();
+  });
+  ASSERT_NE(binds, written.end());
+  EXPECT_TRUE(std::none_of(written.begin(), binds,
+                           [](const io::LogBatch& batch) { return batch.hard_state || !batch.append.empty(); }));
 }
 
 }  // namespace

@@ -234,17 +234,16 @@ TEST(Stranger, OfAnotherClusterChangesNothingAndIsReportedOnce) {
   EXPECT_EQ(warnings, 1);
 }
 
-// A removed learner without an entry joins again over that connection.
-TEST(Stranger, WithoutAClusterIdKeepsItsConnection) {
+TEST(Stranger, WithoutAClusterIdIsRejectedUnlessItIsAnEmptyNodeOfRelease7) {
   NodeWorld world;
   world.GrowTo(2);
   pb::PeerMessage message = MessageTo(1, 1);
   message.set_from(9);
-  for (const int cluster : {0, 99}) {
-    message.set_cluster_id(cluster);
+  for (const bool started_empty : {true, false}) {
+    message.set_incarnation(MakeIncarnation(77, started_empty).value());
     world[2].transport->Send(world[1].endpoint, message.SerializeAsString());
     world.loop.RunFor(Duration::Millis(100));
-    EXPECT_EQ(world[1].transport->rejections, cluster == 0 ? 0 : 1);
+    EXPECT_EQ(world[1].transport->rejections, started_empty ? 0 : 1);
   }
 }
 
@@ -303,7 +302,7 @@ TEST(SecondImport, UnderTheIdOfAVoterGetsNoVote) {
   const HardState before = world.node(2).status().raft.hard_state;
   const VoteRequest request{.term = Term(100), .last = LogId{Term(99), NodeId(3), LogIndex(1000)}};
   test::FakeTransport imported(world.network, world[3].endpoint);
-  MessageEncoder encoder({NodeId(3), world[3].endpoint, MakeIncarnation(77, false)});
+  MessageEncoder encoder({NodeId(3), world[3].endpoint, MakeIncarnation(77, false), world.node(2).cluster()});
   imported.Send(world[2].endpoint, encoder.Encode(NodeId(2), request));
   world.loop.RunFor(Duration::Millis(100));
   EXPECT_EQ(world.node(2).status().raft.hard_state, before);

@@ -275,6 +275,17 @@ class Stranger {
   const MessageEncoder encoder_;
 };
 
+// Starts node `id` without a state, and with only the first entry of the cluster of node 1.
+Machine& StartWithoutState(NodeWorld& world, std::uint64_t id) {
+  Machine& machine = world.Add(id);
+  Membership first = UniformMembership({NodeId(1)});
+  first.identity.cluster = world.node(1).cluster();
+  machine.log.contents.entries = {Entry::OfMembership({Term(0), NodeId(1), LogIndex(0)}, first)};
+  machine.log.contents.incarnation = MakeIncarnation(id, true);
+  world.StartBare(id);
+  return machine;
+}
+
 pb::SnapshotChunk PieceOf(std::uint64_t term, const std::string& key) {
   pb::StateRows rows;
   rows.add_rows()->set_key(key);
@@ -302,8 +313,7 @@ TEST_F(Snapshots, AnOfferOfAnEarlierTermIsRefusedAndAPieceOfNoTransferIsUnknown)
 // A leader whose volume was rolled back can lead the same term again.
 TEST_F(Snapshots, AnOfferOfANewProcessIsAnsweredAlthoughItsTransferNumberIsLower) {
   Prepare();
-  world.Add(3);
-  world.StartBare(3);
+  StartWithoutState(world, 3);
   for (const std::uint64_t instance_id : {1U, 2U}) {
     Stranger stranger(world, instance_id);
     stranger.transfer -= instance_id;
@@ -324,8 +334,7 @@ TEST_F(Snapshots, WhatIsContainedAlreadyIsNotSentAtAll) {
 
 TEST_F(Snapshots, APieceWithAWrongChecksumIsDroppedAndAskedForAgain) {
   Prepare();
-  world.Add(3);
-  world.StartBare(3);
+  StartWithoutState(world, 3);
   Stranger stranger(world);
   stranger.Offer(3, 4, 9);
   pb::SnapshotChunk piece = PieceOf(4, "kx");
@@ -342,8 +351,7 @@ TEST_F(Snapshots, ASnapshotWhoseRowsAreNotWhatWasAnnouncedIsNotInstalled) {
   Prepare();
   std::uint64_t id = 2;
   for (const bool rows_differ : {true, false}) {
-    Machine& fresh = world.Add(++id);
-    world.StartBare(id);
+    Machine& fresh = StartWithoutState(world, ++id);
     Stranger stranger(world);
     stranger.Offer(id, 4, 9, rows_differ ? sm::RowHash("kx", "") : 77);
     pb::SnapshotChunk piece = PieceOf(4, "kx");

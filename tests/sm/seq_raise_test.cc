@@ -4,6 +4,7 @@
 #include <rapidcheck/gtest.h>
 
 #include <string>
+#include <vector>
 
 #include "sm/layout.h"
 #include "sm/machine.h"
@@ -17,12 +18,26 @@ constexpr WallMillis kNow(1'800'000'000'000);
 
 std::uint64_t FloorOf(std::uint64_t last_seq, WallMillis now) { return SeqRaise(Seq(last_seq), now).seq_floor(); }
 
-TEST(SeqRaise, ContinuesAtTheClockInMicroseconds) { EXPECT_EQ(FloorOf(160, kNow), kNow.value() * 1000); }
+TEST(SeqRaise, ContinuesAtTheClockInMicrosecondsPlusOneStride) {
+  EXPECT_EQ(FloorOf(160, kNow), 1'900'000'000'000'000U);
+}
 
-TEST(SeqRaise, SeparatesTwoRestoresEvenIfTheSeqIsAheadOfTheClock) {
-  for (const std::uint64_t seq : {std::uint64_t{160}, kNow.value() * 2000}) {
-    EXPECT_GE(FloorOf(seq, WallMillis(kNow.value() + 1000)), FloorOf(seq, kNow) + 1000);
+// Release 7 raised the seq to the clock, and each of its restores from an archive put it up to 50 days further ahead.
+RC_GTEST_PROP(SeqRaise, OfAnyBackupPassesTheOriginalAndEveryEarlierRestore, ()) {
+  WallMillis now = kNow;
+  std::vector<std::uint64_t> backups = {160, now.value() * 1000, now.value() * 1000 + 20'000'000'000'000};
+  std::uint64_t highest = backups.back();
+  for (const std::uint64_t millis : *rc::gen::container<std::vector<std::uint64_t>>(rc::gen::inRange(1U, 1U << 28U))) {
+    const std::uint64_t floor = FloorOf(*rc::gen::elementOf(backups), now);
+    RC_ASSERT(floor > highest);
+    now = WallMillis(now.value() + millis);
+    highest = backups.emplace_back(floor + *rc::gen::inRange<std::uint64_t>(0, millis * 1000));
   }
+}
+
+TEST(SeqRaise, GrowsWithTheClockEvenIfTheSeqIsYearsAhead) {
+  const std::uint64_t seq = kNow.value() * 2001;
+  EXPECT_EQ(FloorOf(seq, WallMillis(kNow.value() + 1000)), FloorOf(seq, kNow) + 1'000'000);
 }
 
 RC_GTEST_PROP(SeqRaise, GoesUpAndStaysExactInADoubleWhateverTheClockSays, (std::uint64_t millis)) {

@@ -60,10 +60,13 @@ void Drill::ForceSingleVoter() {
   cluster_.HoldStartsUntil(Instant::Never());
   const std::string target = "/v1/ctrl/force_single_voter?id=" + IdOf(survivor);
   Get(survivor, target, 409);
-  if (!PollUntilOk(survivor, target, kRecoveryTimeout)) return;
   const History& history = truth_.histories().main().replicas.history();
+  const std::uint64_t used = history.issued_seqs().last;
+  if (!PollUntilOk(survivor, target, kRecoveryTimeout)) return;
   const auto is_alone = [&] { return history.Nodes().size() == 1 && truth_.Leader() == survivor; };
   if (!await_(is_alone, kStepTimeout, Name(survivor) + " does not give the others up")) return;
+  const auto has_raised = [&] { return history.issued_seqs().floor > used; };
+  if (!await_(has_raised, Duration(), Name(survivor) + " issues the seqs of the lost voters again")) return;
   cluster_.HoldStartsUntil(Instant());
   for (const NodeId id : lost) cluster_.Start(id);
   AwaitReady(lost, "the wiped nodes do not join " + Name(survivor));

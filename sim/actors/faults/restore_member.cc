@@ -23,12 +23,13 @@ class RestoreMember final : public Fault {
 
  private:
   void Import(NodeId machine, const std::vector<std::string>& backup) {
-    // Until the directory ids are recorded in a committed membership, no node can tell two imports apart (decision
-    // 0013).
-    const auto is_recorded = [&](const Membership& membership) {
-      return RecordOf(membership, cluster_.NodeOf(machine)) != Incarnation();
+    // Two plain imports derive the same cluster id, so only a committed record of the first one's directory tells them
+    // apart (decision 0056).
+    const auto is_distinct = [&](const Membership& membership) {
+      const bool began_as_plain_import = options_.import_like != 0 || options_.shared_terms != 0;
+      return !began_as_plain_import || RecordOf(membership, cluster_.NodeOf(machine)) != Incarnation();
     };
-    if (!tools_.MayLoseDisk(machine) || !std::ranges::all_of(roster_.situation().memberships, is_recorded)) return;
+    if (!tools_.MayLoseDisk(machine) || !std::ranges::all_of(roster_.situation().memberships, is_distinct)) return;
     if (cluster_.machine(machine).disk().free_bytes() != UINT64_MAX) return;  // an import refuses a full disk
     tools_.Hit();
     cluster_.Crash(machine);

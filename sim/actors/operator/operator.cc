@@ -188,7 +188,6 @@ void Operator::FollowAdvice(NodeId machine, const Advice& advice) {
     }
     case kConfirmFork:
     case kStartOriginals:
-    case kStartOwnClusterOrJoin:
     case kBackUpOrCorrectJoin:
     case kRestoreLikeOthers:
       if (other) ChooseCluster(machine, advice, *other);
@@ -197,7 +196,6 @@ void Operator::FollowAdvice(NodeId machine, const Advice& advice) {
       if (cluster_.Running(subject) && triage_->IsDispensable(subject)) WipeClusterOf(subject);
       return;
     case kExportDirectory:
-      if (const auto foreign = FindForeignLeaderOf(machine)) return WipeClusterOf(*foreign);
       if (triage_->IsDispensable(machine)) SaveAndWipe(machine);
       return;
     case kSalvage:
@@ -230,18 +228,6 @@ void Operator::ChooseCluster(NodeId machine, const Advice& advice, NodeId other)
   if (UpdateJoin(subject) || roster_.IsInMainHistory(other)) return;
   if (roster_.IsMember(other)) return WipeClusterOf(other);
   if (!cluster_.IsNeighbour(other)) roster_.Retire(other);
-}
-
-// Returns the leader of a second cluster that has admitted `machine`, although that holds production's data. The advice
-// leaves it to the operator to see that this cluster lacks the data.
-std::optional<NodeId> Operator::FindForeignLeaderOf(NodeId machine) const {
-  if (options_.disaster != 0 || !roster_.IsInMainHistory(machine)) return std::nullopt;
-  for (const NodeId other : roster_.Members()) {
-    if (roster_.IsInMainHistory(other) || !cluster_.Running(other)) continue;
-    const Raft& raft = cluster_.Find(other)->raft();
-    if (raft.leads() && raft.membership().Contains(cluster_.NodeOf(machine))) return other;
-  }
-  return std::nullopt;
 }
 
 std::optional<NodeId> Operator::MachineAt(const Endpoint& address) const {

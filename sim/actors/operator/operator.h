@@ -80,7 +80,6 @@ class Operator final : public Supervisor {
   void FollowAdvice(NodeId machine, const Advice& advice);
   void ChooseCluster(NodeId machine, const Advice& advice, NodeId other);
   [[nodiscard]] std::optional<NodeId> MachineAt(const Endpoint& address) const;
-  [[nodiscard]] std::optional<NodeId> FindForeignLeaderOf(NodeId machine) const;
   // Restarts the node with the current addresses in its `join`, if it needs them. Returns whether it did.
   bool UpdateJoin(NodeId machine);
   void Restart(NodeId machine);

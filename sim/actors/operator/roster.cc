@@ -105,14 +105,18 @@ bool Roster::IsInMainHistory(NodeId machine) const { return truth_.histories().I
 
 bool Roster::IsInProduction(NodeId machine) const {
   if (!cluster_.Running(machine) || !IsInMainHistory(machine)) return false;
-  const auto has_id = [&](const Membership& one) { return one.identity.cluster == cluster_.Find(machine)->cluster(); };
+  // The memberships of an import name no cluster until its leader has recorded the directories.
+  const auto has_id = [&, node = cluster_.Find(machine)](const Membership& one) {
+    return one.identity.cluster == node->cluster() || one.identity == node->raft().membership().identity;
+  };
   return std::ranges::any_of(WithoutForkParents(replicas().Memberships()), has_id);
 }
 
 // Given two histories, the operator discards that of a foreign cluster, or that of an old export.
 bool Roster::IsDispensable(NodeId machine) const {
-  const bool is_unbound = !cluster_.Running(machine) || cluster_.Find(machine)->cluster() == ClusterId();
-  return !IsInMainHistory(machine) || (is_unbound && truth_.DirectoryOf(machine).is_imported);
+  const bool is_unrecorded =
+      !cluster_.Running(machine) || cluster_.Find(machine)->raft().membership().identity.cluster == ClusterId();
+  return !IsInMainHistory(machine) || (is_unrecorded && truth_.DirectoryOf(machine).is_imported);
 }
 
 bool Roster::MayHoldVote(NodeId machine) const {

@@ -68,6 +68,7 @@ void ArchiveCheck::OnPut(const std::string& name, std::string_view bytes) {
 
 void ArchiveCheck::CheckUpload(const std::string& name) {
   if (const auto origin = archive::ParseOriginName(name)) return CheckOrigin(*origin);
+  if (const auto replacement = archive::ParseReplacementName(name)) return CheckReplacement(*replacement);
   const auto history = archive::ParseHistory(name);
   if (!history || histories_.Find(history->cluster) == nullptr) {
     return verdict_.Broken(kArchivedIsCommitted, name + " belongs to no cluster");
@@ -76,7 +77,23 @@ void ArchiveCheck::CheckUpload(const std::string& name) {
   if (!keys_.empty() && !history->key_id) verdict_.Broken(kStaysEncrypted, name);
   CheckHistoryReason(*history);
   if (const auto log = archive::ParseLogName(name)) CheckLogObject(*log);
-  if (const auto full = archive::ParseFullName(name)) CheckFullBackup(*full);
+  if (const auto full = archive::ParseFullName(name)) {
+    CheckFullBackup(*full);
+    CheckRaisedAfterRollback(*full);
+  }
+}
+
+void ArchiveCheck::CheckReplacement(const archive::Replacement& replacement) {
+  const Branch* const branch = histories_.Find(replacement.cluster);
+  if (branch != &histories_.main() || !branch->replicas.history().IsImported(LogIndex()))
+    verdict_.Broken(kOriginIsRecorded, NameOf(replacement) + " is not of a restore in place");
+}
+
+// Lost objects may hide how far the abandoned histories went.
+void ArchiveCheck::CheckRaisedAfterRollback(const archive::FullBackup& full) {
+  const std::uint64_t used = abandoned_seqs_[full.history.cluster];
+  if (full.history.reason != archive::Reason::kDiverged || expects_corruption_ || full.at.seq > used) return;
+  verdict_.Broken(kNoSeqReuse, NameOf(full) + " continues below the seq " + std::to_string(used));
 }
 
 void ArchiveCheck::RecordArchivedEnd(const std::string& name) {
@@ -104,6 +121,7 @@ void ArchiveCheck::OnRollback() {
 }
 
 void ArchiveCheck::NoteAbandonedEntries(const archive::LogObject& log) {
+  abandoned_seqs_[log.history.cluster] = std::max(abandoned_seqs_[log.history.cluster], log.last.seq);
   const auto content = archive::ReadLog(BucketOf(*store_, log.history), log);
   if (!content) return verdict_.Broken(kArchivedIsCommitted, content.error().detail);
   for (const auto& [entry, time] : content->entries) {

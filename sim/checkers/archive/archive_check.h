@@ -117,6 +117,8 @@ class ArchiveCheck {
   void CheckUpload(const std::string& name);
   void RecordArchivedEnd(const std::string& name);
   void NoteAbandonedEntries(const archive::LogObject& log);
+  void CheckReplacement(const archive::Replacement& replacement);
+  void CheckRaisedAfterRollback(const archive::FullBackup& full);
   void CheckOrigin(const archive::Origin& origin);
   void CheckParents(const archive::Catalog& catalog);
   void CheckLogObject(const archive::LogObject& log);
@@ -158,6 +160,7 @@ class ArchiveCheck {
   // point.
   bool was_measurably_full_ = false;
   bool is_rolled_back_ = false;
+  std::map<ClusterId, std::uint64_t> abandoned_seqs_;  // The highest seq in the log objects that a rollback has left.
   // The histories that hold entries which the rollback has undone, with their end indexes. The checkers do not know
   // those entries. A history is removed from this map when a leader continues it.
   std::map<archive::HistoryId, LogIndex> abandoned_histories_;

@@ -164,8 +164,6 @@ void ArchiveCheck::CheckIntervalChoice(const archive::Catalog& catalog, const ar
   named.history = interval.history().tag;
   const auto chosen = archive::FindIntervals(catalog, named);
   demand(chosen.size() == 1 && chosen.front()->history() == interval.history(), "--history chooses another history");
-  const IssuedSeqs& used = histories_.Find(interval.history().cluster)->replicas.history().issued_seqs();
-  demand(used.AreClearOf(archive::SeqAfterRestore(catalog).value()), "a restore would use a seq again");
 }
 
 // Runs the offline commands of databend-metactl on a copy of the bucket.

@@ -88,9 +88,9 @@ bool DisasterCheck::Follows(NodeId node, NodeId leader, Term term) const {
   if (!cluster_.Running(node) || !cluster_.Running(leader)) return false;
   const Raft& raft = cluster_.Find(leader)->raft();
   const Raft& own = cluster_.Find(node)->raft();
-  // A term identifies a leader only within one cluster, and an unbound directory may belong to any.
-  const bool is_bound = own.cluster() != ClusterId() && raft.cluster() != ClusterId();
-  return raft.leads() && raft.term() == term && own.term() == term && (!is_bound || own.cluster() == raft.cluster());
+  // A term identifies a leader only within one cluster.
+  return raft.leads() && raft.term() == term && own.term() == term &&
+         cluster_.Find(node)->cluster() == cluster_.Find(leader)->cluster();
 }
 
 void DisasterCheck::CheckNotClaimed(NodeId node) {
@@ -98,7 +98,7 @@ void DisasterCheck::CheckNotClaimed(NodeId node) {
   if (!has_had_peers_.contains(own) || has_had_peers_.at(own)) return;
   for (const NodeId other : Without(cluster_.ids(), node)) {
     const node::Node* claimant = cluster_.Find(other);
-    if (claimant == nullptr || claimant->cluster() == own || claimant->cluster() == ClusterId()) continue;
+    if (claimant == nullptr || claimant->cluster() == own) continue;
     const Raft& raft = claimant->raft();
     const bool is_member = raft.membership().IsVoter(other) && raft.CountsDisk(other, raft.incarnation());
     if (is_member && claimant->nodes().contains(node) && raft.membership().identity.Recorded(node) != Incarnation())

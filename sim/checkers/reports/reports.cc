@@ -245,8 +245,8 @@ class Reporter {
     add("committed", raft.commit_end.value());
     add("applied", cluster_.ReadableEnd(id).value());
     add("quarantined", false);
-    const ClusterId cluster = cluster_.Find(id)->raft().cluster();  // A single imported node has no cluster id.
-    add("cluster", cluster == ClusterId() ? "" : Text(cluster.value()));
+    const ClusterId cluster = cluster_.Find(id)->raft().cluster();
+    add("cluster", Text(cluster.value()));
     if (options_.logins == 1 || options_.logins == 2) add("open/client", {});
     Json voters = Json::array();
     for (const NodeId voter : raft.membership.Voters()) voters.push_back(voter.value());

@@ -220,8 +220,8 @@ void PastCheck::Restore(ctl::SourceOptions source, LogIndex index) {
   if (ModelStateOf(image->state).features != history_.FeaturesAt(index.Next())) {
     verdict_.Broken(kReplayIsHistory, "the features after entry " + std::to_string(index.value()) + " differ");
   }
-  if (!history_.issued_seqs().AreClearOf(ModelStateOf(image->state).last_seq) ||
-      !sm::ReadImport(sm::MapReader(image->state)).is_seq_raise_due()) {
+  if (const pb::Import import = sm::ReadImport(sm::MapReader(image->state));
+      !import.is_seq_raise_due() || import.seq_used() < ModelStateOf(image->state).last_seq) {
     verdict_.Broken(kReplayIsHistory, "the restored cluster would use a seq again");
   }
   pb::ClusterParent parent;

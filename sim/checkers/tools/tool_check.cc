@@ -324,7 +324,9 @@ class ToolSession {
 
   void RestoreUnderFaults(const ctl::RestoreCommand& command, const std::map<NodeId, Endpoint>& members) {
     DirectoryImages next;
-    for (const auto& [id, endpoint] : members) next[DirectoryOf(id)] = ImportLines(lines_, {{id, members}}).value();
+    const std::uint64_t nonce = members.size() == 1 ? terminal_.clock.WallNow().value() : 0;
+    for (const auto& [id, endpoint] : members)
+      next[DirectoryOf(id)] = ImportLines(lines_, {{.self = id, .members = members, .nonce = nonce}}).value();
     Replace(std::move(next), [&] { return RunRestore(command); });
   }
 

@@ -168,7 +168,8 @@ void GroundTruth::OnStep(NodeId machine, server::Step step) {
 }
 
 void GroundTruth::OnTrace(NodeId machine, const TraceEvent& event) {
-  if (IsElected(event) && volumes_.at(machine).is_unrecorded_import) probes_.Hit(Limit::kUnrecordedImport);
+  if (!IsElected(event) || !volumes_.at(machine).is_unrecorded_import) return;
+  if (histories_.Find(cluster_.Find(machine)->cluster()) == &histories_.main()) probes_.Hit(Limit::kUnrecordedImport);
 }
 
 void GroundTruth::OnLogIssued(NodeId machine, const io::LogBatch& batch) {

@@ -30,27 +30,22 @@ bool Bootstraps(const Entry& entry, const Directory& directory) {
   return std::ranges::count(directory.ids, RecordOf(*entry.membership, directory.node)) > 0;
 }
 
-bool CanReplaceLeader(const node::Decoded& message) {
-  const auto* raft = std::get_if<Message>(&message.body);
-  const auto* vote = std::get_if<VoteRequest>(raft);
-  return raft != nullptr ? vote == nullptr || !vote->pre_vote : std::holds_alternative<pb::SnapshotOffer>(message.body);
-}
-
-bool LeadsOrCampaigns(const node::Decoded& message) {
-  const auto* raft = std::get_if<Message>(&message.body);
-  if (raft == nullptr) return std::holds_alternative<pb::SnapshotOffer>(message.body);
-  return std::holds_alternative<AppendRequest>(*raft) || std::holds_alternative<VoteRequest>(*raft);
+bool SendsLog(const node::Decoded& message) {
+  return std::holds_alternative<pb::SnapshotOffer>(message.body) ||
+         std::get_if<AppendRequest>(std::get_if<Message>(&message.body)) != nullptr;
 }
 
 }  // namespace
 
 Branch& Lineage::Update(NodeId machine) {
   const node::Node* node = histories_.all().size() > 1 ? cluster_.Find(machine) : nullptr;
+  if (node == nullptr) return histories_.Of(machine);
   // On the node that starts a fork, Node::cluster changes only after the step that writes the fork's entry. So a
   // leader's cluster id is taken from Raft.
-  Branch* bound =
-      node == nullptr ? nullptr : histories_.Find(node->raft().leads() ? node->raft().cluster() : node->cluster());
-  if (bound == nullptr || bound == &histories_.Of(machine)) return histories_.Of(machine);
+  const ClusterId cluster = node->raft().leads() ? node->raft().cluster() : node->cluster();
+  Branch* bound = histories_.Find(cluster);
+  if (bound == nullptr || bound == &histories_.Of(machine) || derived_.contains({&histories_.Of(machine), cluster}))
+    return histories_.Of(machine);
   if (truth_.IsEmpty(machine)) {
     histories_.Assign(machine, *bound);
   } else {
@@ -136,6 +131,12 @@ void Lineage::OnLaunched(NodeId machine, const node::NodeOptions& options) {
 }
 
 void Lineage::OnNodeStarted(NodeId machine) {
+  if (const node::Node& node = *cluster_.Find(machine); !truth_.IsEmpty(machine) &&
+                                                        node.cluster() == node.raft().cluster() &&
+                                                        node.raft().membership().identity.cluster == ClusterId()) {
+    derived_.emplace(&histories_.Of(machine), node.cluster());
+    if (histories_.Find(node.cluster()) == nullptr) histories_.Register(node.cluster(), histories_.Of(machine));
+  }
   Of(machine).OnRunning(machine, cluster_.Find(machine)->raft(), cluster_.machine(machine).clock(),
                         cluster_.storage(machine));
 }
@@ -186,20 +187,15 @@ void Lineage::OnPacketArrived(const io::Packet& packet) {
   Of(packet.to).OnPacketArrived(packet);
 }
 
-// An empty directory belongs to the cluster that sends it a log.
+// Two imports may share a cluster id, and an empty directory belongs to the one that sends it a log.
 void Lineage::BindEmptyReceiver(const io::Packet& packet) {
   const auto message = node::Decode(packet.bytes);
-  if (!message || message->cluster == ClusterId(kForeignClusterId)) return;
   const node::Node& receiver = *cluster_.Find(packet.to);
+  Branch& sender = histories_.Of(packet.from);
+  if (!message || !derived_.contains({&sender, message->cluster}) || receiver.cluster() != message->cluster) return;
   // A node that installs a snapshot has chosen its history, although its disk does not show it yet.
-  const bool is_unbound = receiver.cluster() == ClusterId() && !receiver.status().installing;
-  const bool is_addressee =
-      message->to == cluster_.NodeOf(packet.to) && !message->IsForOtherAddress(cluster_.EndpointOf(packet.to));
-  if (!is_unbound || !is_addressee || (receiver.leader() && !CanReplaceLeader(*message))) return;
-  Branch* sender = histories_.Find(message->cluster);
-  // A sender without a cluster id is an import of the main history, or is itself empty and has no log to send.
-  if (sender == nullptr && !LeadsOrCampaigns(*message)) return;
-  histories_.Assign(packet.to, sender != nullptr ? *sender : histories_.main());
+  if (message->to == cluster_.NodeOf(packet.to) && SendsLog(*message) && !receiver.status().installing)
+    histories_.Assign(packet.to, sender);
 }
 
 }  // namespace metasrv::sim

@@ -3,7 +3,9 @@
 #include <list>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 
 #include "sim/checkers/truth/ground_truth.h"
 
@@ -73,6 +75,7 @@ class Lineage final : public ClusterObserver {
   bool is_imported_ = false;                                           // The main history began with an import.
   std::list<Restored> imports_;                                        // The histories refer to these.
   std::optional<std::map<std::string, meta::SeqV>> archived_records_;  // This is set until a node has restored them.
+  std::set<std::pair<const Branch*, ClusterId>> derived_;  // The cluster ids that imports have derived, by history.
   std::map<NodeId, bool> asks_peers_first_;  // By machine: its process must ask its peers before a bootstrap.
 };
 

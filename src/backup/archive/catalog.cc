@@ -11,9 +11,6 @@
 namespace metasrv::archive {
 namespace {
 
-// A restored cluster continues at a multiple of this seq.
-constexpr std::uint64_t kSeqStride = 1'000'000'000'000;
-
 // Moves `to` forward to `mark`. Neither its index nor its time ever decreases.
 void Advance(Mark& to, const Mark& mark) {
   const WallMillis time = std::max(to.time, mark.time);
@@ -107,6 +104,10 @@ bool Catalog::HoldsData() const {
   return has_cluster_without_history || std::ranges::any_of(histories, holds_data);
 }
 
+std::uint64_t Catalog::SeqMax() const {
+  return histories.empty() ? 0 : std::ranges::max_element(histories, {}, &History::seq_max)->seq_max;
+}
+
 io::Result<Catalog> ReadCatalog(io::ObjectStore& store, const ReadCatalogOptions& options) {
   Catalog catalog;
   std::uint64_t count = 0;
@@ -115,9 +116,13 @@ io::Result<Catalog> ReadCatalog(io::ObjectStore& store, const ReadCatalogOptions
     if (options.on_progress) options.on_progress(count);
   };
   const OnObject on_other = [&](const io::ObjectInfo& object) {
-    const auto origin = ParseOriginName(object.name);
-    if (origin) catalog.origins.emplace(origin->cluster, *origin);
-    if (!origin) ++catalog.foreign_objects;
+    if (const auto origin = ParseOriginName(object.name)) {
+      catalog.origins.emplace(origin->cluster, *origin);
+    } else if (const auto replacement = ParseReplacementName(object.name)) {
+      catalog.replacements.push_back(*replacement);
+    } else {
+      ++catalog.foreign_objects;
+    }
     advance();
   };
   ASSIGN_OR_RETURN(const auto clusters, ListClusters(store, on_other));
@@ -209,18 +214,5 @@ Plan PlanFrom(const Interval& interval, const FullBackup& base, const Target& ta
                        [&](const FullBackup& full) { return full.at.index > base.at.index; });
   return plan;
 }
-
-std::optional<std::uint64_t> SeqAfterRestore(const Catalog& catalog) {
-  std::uint64_t seq_max = 0;
-  for (const History& history : catalog.histories) seq_max = std::max(seq_max, history.seq_max);
-  return SeqAfterRestore(seq_max);
-}
-
-std::optional<std::uint64_t> SeqAfterRestore(std::uint64_t seq_max) {
-  const std::uint64_t strides = seq_max / kSeqStride + 2;
-  return strides < UINT64_MAX / kSeqStride ? std::optional(strides * kSeqStride) : std::nullopt;
-}
-
-bool IsSeqOfRestore(std::uint64_t seq) { return seq % kSeqStride == 0; }
 
 }  // namespace metasrv::archive

@@ -53,11 +53,14 @@ struct History {
 struct Catalog {
   std::vector<History> histories;            // by cluster, and oldest first
   std::map<ClusterId, Origin> origins;       // how each cluster began; release b26aab3 stores no origins
+  std::vector<Replacement> replacements{};   // the restores in place
   std::uint64_t foreign_objects = 0;         // listed objects whose names this version does not recognize
   bool has_cluster_without_history = false;  // a cluster's folder has objects, but no history
 
   // Returns false only if the archive provably holds no write. An incomplete history counts as data.
   [[nodiscard]] bool HoldsData() const;
+  // Returns the greatest seq in the name of any object.
+  [[nodiscard]] std::uint64_t SeqMax() const;
 };
 
 struct ReadCatalogOptions {
@@ -111,14 +114,5 @@ struct Plan {
 [[nodiscard]] std::vector<FullBackup> BasesFor(const Interval& interval, const Target& target);
 // Plans the replay from `base` to `target`. Requires: BasesFor has returned `base`.
 [[nodiscard]] Plan PlanFrom(const Interval& interval, const FullBackup& base, const Target& target);
-
-// Returns the seq at which a cluster restored from this archive continues, or nullopt on overflow. The seq exceeds
-// every seq of a lost history, unless that history used more than 10^12 seqs after its last archived entry. It is a
-// round number, so that all nodes of a restore compute the same value while the old cluster still writes.
-[[nodiscard]] std::optional<std::uint64_t> SeqAfterRestore(const Catalog& catalog);
-// Returns the seq at which a cluster continues if its source has used no seq above `seq_max`.
-[[nodiscard]] std::optional<std::uint64_t> SeqAfterRestore(std::uint64_t seq_max);
-// Returns true if SeqAfterRestore may have returned `seq`.
-[[nodiscard]] bool IsSeqOfRestore(std::uint64_t seq);
 
 }  // namespace metasrv::archive

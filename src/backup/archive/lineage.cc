@@ -36,13 +36,23 @@ std::vector<Origin::Parent> AncestryFrom(const Catalog& catalog, const Origin::P
 bool BeganAtEndOf(const Catalog& catalog, const Origin& origin, const Interval& earlier) {
   const std::vector<Origin::Parent> line = AncestryFrom(catalog, origin.parent.value());
   const auto has_all = [&](const Origin::Parent& source) {
-    // A backup file names no cluster, so it may be a backup of `earlier`. This is assumed only of the cluster's direct
-    // source, not of an ancestor's source.
-    const bool may_be_earlier =
-        source.cluster == ClusterId() ? &source == line.data() : MayBeParent(source, earlier.history());
+    // A backup file names no cluster, so it may be a backup of `earlier` unless it lacks one of its seqs. This is
+    // assumed only of the cluster's direct source, not of an ancestor's source.
+    const bool may_be_earlier = source.cluster == ClusterId() ? &source == line.data() && origin.seq >= earlier.to.seq
+                                                              : MayBeParent(source, earlier.history());
     return may_be_earlier && source.index >= earlier.to.index;
   };
-  return origin.seq >= earlier.to.seq && std::ranges::any_of(line, has_all);
+  return std::ranges::any_of(line, has_all);
+}
+
+// Returns true if `later` has client writes of a restore that took the place of `earlier` after its end.
+bool HasReplaced(const Catalog& catalog, const Interval& later, const Interval& earlier) {
+  return std::ranges::any_of(catalog.replacements, [&](const Replacement& restore) {
+    const bool is_of_later = restore.cluster == later.history().cluster && restore.ordinal <= later.history().ordinal;
+    const bool had_ended = earlier.history().cluster == restore.cluster ? earlier.history().ordinal < restore.ordinal
+                                                                        : earlier.to.time < restore.time;
+    return is_of_later && later.to.seq > restore.seq && had_ended;
+  });
 }
 
 // Returns true if `present` may continue all of `earlier` through histories that the archive lacks.
@@ -81,7 +91,7 @@ void AddOutgrownParent(const Catalog& catalog, const Origin& origin, std::vector
 
 // Returns the catalog as if no object were missing: each history has one interval, up to its newest point.
 Catalog AsIfComplete(const Catalog& catalog) {
-  Catalog complete{{}, catalog.origins};
+  Catalog complete{{}, catalog.origins, catalog.replacements};
   for (const History& history : catalog.histories) {
     const Mark end = NewestPoint(history);
     const Mark from = history.intervals.empty() ? end : history.intervals.front().from();
@@ -131,28 +141,24 @@ bool FollowsWithoutDivergence(const Catalog& catalog, const Interval& earlier, c
   return true;
 }
 
-// Seqs only grow, even across a restore. A smaller seq in `later` therefore reveals a cluster that started empty or
-// from old disks.
 bool Supersedes(const Catalog& catalog, const Interval& later, const Interval& earlier) {
   if (later.history() == earlier.history()) return later.to.index > earlier.to.index;
-  if (later.to.seq < earlier.to.seq) return false;
-  if (earlier.to.seq == 0 && later.to.seq > 0) return true;
+  if ((earlier.to.seq == 0) != (later.to.seq == 0)) return earlier.to.seq == 0;
+  if (HasReplaced(catalog, later, earlier)) return true;
   if (later.history().cluster == earlier.history().cluster) {
     return later.history() > earlier.history() &&
            (FollowsWithoutDivergence(catalog, earlier, later) || IsPastTrial(later.from().time, later.to.time));
   }
   const Origin origin = OriginOf(catalog, later.history().cluster);
   if (!origin.parent || origin.time <= earlier.to.time) return false;
-  return BeganAtEndOf(catalog, origin, earlier) || IsPastTrial(origin.time, later.to.time);
+  // A cluster without a recorded origin may have begun empty, which only its seq can rule out.
+  const bool began_with_data = catalog.origins.contains(origin.cluster) || later.to.seq >= earlier.to.seq;
+  return BeganAtEndOf(catalog, origin, earlier) || (began_with_data && IsPastTrial(origin.time, later.to.time));
 }
 
-// The origin's seq alone is no proof, because it includes the writes before the first upload. A restore from an archive
-// begins at a recognizable seq, so such writes can be ruled out there.
 bool HasNoOwnWrites(const Catalog& catalog, ClusterId cluster, const Mark& end) {
   const auto found = catalog.origins.find(cluster);
-  if (found == catalog.origins.end()) return false;
-  const Origin& origin = found->second;
-  return origin.parent && end.seq <= origin.seq && (origin.parent->history == 0 || IsSeqOfRestore(origin.seq));
+  return found != catalog.origins.end() && found->second.parent && end.seq <= found->second.seq;
 }
 
 std::vector<const Interval*> WithoutRestoreDrills(const Catalog& catalog, const std::vector<const Interval*>& ends) {
@@ -185,7 +191,9 @@ std::vector<const Interval*> EndsWithData(const Catalog& catalog) {
 }
 
 std::optional<LeftBehind> FindLeftBehind(const Catalog& listed, const HistoryId& current, bool is_restored_to_end) {
-  const Catalog catalog = AsIfComplete(listed);
+  // A restore in place becomes the end of the archive, but still lacks the writes that it has replaced.
+  Catalog catalog = AsIfComplete(listed);
+  catalog.replacements.clear();
   const auto own = std::ranges::find(catalog.histories, current, &History::id);
   if (own == catalog.histories.end()) return std::nullopt;
   const Origin origin = OriginOf(catalog, current.cluster);

@@ -10,8 +10,8 @@
 // How the histories of an archive descend from each other (archive-format.md §4).
 namespace metasrv::archive {
 
-// A history that lacks writes of an older history may be a trial restore. It supersedes the older history only after it
-// has been written for this long.
+// A history that lacks writes of an older history may be a rehearsal, unless a Replacement says otherwise. It
+// supersedes the older history only after it has been written for this long.
 inline constexpr Duration kTrialPeriod = Duration::Seconds(24 * 3600);
 
 // Returns the cluster's recorded origin, or else an estimate from its first full backup. Requires: the catalog has the

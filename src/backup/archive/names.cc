@@ -130,6 +130,11 @@ std::string NameOf(const Origin& origin) {
   return stem + "-" + Hex64(cluster.value()) + "-" + Hex32(history) + "-" + std::to_string(index.value()) + ".origin";
 }
 
+std::string NameOf(const Replacement& replacement) {
+  return OriginPrefixOf(replacement.cluster) + Digits(replacement.time.value(), kDecimal, 13) + "-" +
+         std::to_string(replacement.seq) + "-" + std::to_string(replacement.ordinal) + ".replacement";
+}
+
 std::string NameOf(const LogObject& log) {
   const std::string stored_at = log.tier == Tier::kMerged ? "-" + std::to_string(log.stored_at.value()) : "";
   return LogListingStart(log.history, log.tier, log.last.index) + "-" + std::to_string(log.first.value()) + "-" +
@@ -161,6 +166,16 @@ std::optional<Origin> ParseOriginName(std::string_view name) {
   origin.parent = {ClusterId(fields.Number(kHex)), static_cast<std::uint32_t>(fields.Number(kHex)),
                    LogIndex(fields.Number(kDecimal))};
   return NameOf(origin) == name ? std::optional(origin) : std::nullopt;
+}
+
+std::optional<Replacement> ParseReplacementName(std::string_view name) {
+  Fields fields(name);
+  const ClusterId cluster(fields.Number(kHex));
+  fields.Word();
+  fields.Word();
+  const Replacement replacement{cluster, WallMillis(fields.Number(kDecimal)), fields.Number(kDecimal),
+                                static_cast<std::uint32_t>(fields.Number(kDecimal))};
+  return NameOf(replacement) == name ? std::optional(replacement) : std::nullopt;
 }
 
 std::optional<LogObject> ParseLogName(std::string_view name) {

@@ -84,10 +84,19 @@ struct Origin {
 
   ClusterId cluster;
   WallMillis time;               // when the cluster began to archive
-  std::uint64_t seq = 0;         // the cluster's seq at that time
+  std::uint64_t seq = 0;         // the cluster's seq before its own writes, or else at that time
   std::optional<Parent> parent;  // nullopt if the cluster began empty
 
   friend bool operator==(const Origin&, const Origin&) = default;
+};
+
+// The fact that restored data runs at the addresses of the cluster that it is from, so that it is no rehearsal beside
+// that cluster. The leader stores it as an empty object, before it begins the first history of that data.
+struct Replacement {
+  ClusterId cluster;
+  WallMillis time;
+  std::uint64_t seq = 0;      // the seq before the first write after the restore
+  std::uint32_t ordinal = 0;  // of that history
 };
 
 // Returns the history's tag in hex, as operators see it and pass it to --history.
@@ -109,6 +118,7 @@ struct Origin {
 [[nodiscard]] std::string TombstoneOf(const HistoryId& history);
 
 [[nodiscard]] std::string NameOf(const Origin& origin);
+[[nodiscard]] std::string NameOf(const Replacement& replacement);
 [[nodiscard]] std::string NameOf(const LogObject& log);
 [[nodiscard]] std::string NameOf(const FullBackup& full);
 [[nodiscard]] std::string RequestsNameOf(const FullBackup& full);
@@ -118,6 +128,7 @@ struct Origin {
 [[nodiscard]] std::optional<HistoryId> ParseHistory(std::string_view name);
 [[nodiscard]] std::optional<ClusterId> ParseCluster(std::string_view name);
 [[nodiscard]] std::optional<Origin> ParseOriginName(std::string_view name);
+[[nodiscard]] std::optional<Replacement> ParseReplacementName(std::string_view name);
 [[nodiscard]] std::optional<LogObject> ParseLogName(std::string_view name);
 [[nodiscard]] std::optional<FullBackup> ParseFullName(std::string_view name);
 [[nodiscard]] std::optional<FullBackup> ParseRequestsName(std::string_view name);

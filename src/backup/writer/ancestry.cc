@@ -6,6 +6,7 @@
 
 #include "backup/archive/bucket.h"
 #include "common/result.h"
+#include "node/peers/addresses.h"
 #include "node/wire.h"
 #include "sm/layout.h"
 #include "sm/read.h"
@@ -26,9 +27,11 @@ std::vector<Origin::Parent> AncestorsIn(const sm::Reader& state) {
   if (identity.fork) ancestors.push_back({identity.fork->parent, 0, identity.fork->entry.index.Prev()});
   for (const pb::ClusterParent& parent : std::views::reverse(stored.ancestors())) ancestors.push_back(ToParent(parent));
   if (const auto row = state.Get(sm::kParentRow)) ancestors.push_back(ToParent(sm::ParseRow<pb::ClusterParent>(*row)));
-  // An import that kept the members, or was made by an older version, records no parent. Only the directory ids show
-  // that the cluster began with data.
-  if (ancestors.empty() && !std::ranges::all_of(identity.disks, StartedEmpty, &RecordedDisk::disk)) {
+  // An import that kept the members records no parent. Only the directory ids show that the cluster began with data: a
+  // bootstrap records one that started empty.
+  const bool began_empty =
+      !identity.disks.empty() && std::ranges::all_of(identity.disks, StartedEmpty, &RecordedDisk::disk);
+  if (ancestors.empty() && !began_empty) {
     ancestors.push_back({ClusterId(), 0, sm::ReadLastApplied(state).value().index});
   }
   return ancestors;
@@ -45,6 +48,27 @@ io::Result<std::optional<Origin::Parent>> FindParent(io::ObjectStore& store, con
     if (!histories.empty()) return ancestor;
   }
   return ancestors.front();
+}
+
+std::uint64_t SeqBeforeOwnWrites(const sm::Reader& state) {
+  const pb::Import import = sm::ReadImport(state);
+  const bool is_recorded = !import.is_seq_raise_due() && import.log_end() != 0;
+  const bool is_fork = sm::ReadLastMembership(state).identity().has_fork();
+  return is_recorded && !is_fork ? import.first_seq() : sm::ReadLastSeq(state);
+}
+
+// The leader's own record may still have the address from the backup, so its actual address is used instead.
+bool IsRestoredInPlace(const sm::Reader& state, NodeId leader, const Endpoint& address) {
+  const pb::Import import = sm::ReadImport(state);
+  const auto is_former = [&import](const Endpoint& at) {
+    return std::ranges::any_of(import.addresses(),
+                               [&at](const pb::RaftAddress& one) { return node::FromProto(one) == at; });
+  };
+  const auto is_in_place = [&](const auto& member) {
+    return is_former(member.first == leader ? address : node::EndpointOf(member.second));
+  };
+  const bool is_fork = sm::ReadLastMembership(state).identity().has_fork();
+  return import.log_end() != 0 && !is_fork && std::ranges::any_of(sm::ReadNodes(state), is_in_place);
 }
 
 bool IsRestoredToEnd(const sm::Reader& state) {

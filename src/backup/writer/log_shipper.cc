@@ -77,23 +77,32 @@ void LogShipper::AttachConfirmed(ClusterId cluster, const std::optional<Head>& h
   if (!head->tail()) return done(NewHistory(cluster, head, head->history.reason));
   Compare(*head, done, [this, cluster, head, done](std::optional<Reason> reason) {
     if (reason == Reason::kGap) return AttachAfterGap(*head, done);
-    if (reason) return done(NewHistory(cluster, head, *reason));
+    if (reason) return BeginAfterLoss(*head, head->tail().value(), done);
     if (head->history.key_id == context_.env.bucket.key_id()) return done(CursorAt(*head));
     done(CursorAtEndOf(*head, NewHistory(cluster, head, Reason::kRekey)));
   });
 }
 
+// Returns a job that stores the Replacement for the history `ordinal`, if this node's state is restored in place.
+auto LogShipper::RecordReplacement(ClusterId cluster, std::uint32_t ordinal) const {
+  const node::Node& node = context_.env.node;
+  return [cluster, ordinal, time = node.status().next_log_time, state = node.LocalState().value(), leader = node.id(),
+          address = node.raft_address()](const Bucket& bucket) -> io::Result<void> {
+    if (!IsRestoredInPlace(*state, leader, address)) return {};
+    return bucket.store.Put(NameOf(Replacement{cluster, time, SeqBeforeOwnWrites(*state), ordinal}), "");
+  };
+}
+
 void LogShipper::BeginCluster(ClusterId cluster, const Attached& done) {
-  const node::NodeStatus status = context_.env.node.status();
-  const Origin origin{cluster, status.next_log_time, status.last_seq, std::nullopt};
-  const auto store = [origin,
-                      state = context_.env.node.LocalState().value()](const Bucket& bucket) -> io::Result<void> {
+  const auto store = [cluster, time = context_.env.node.status().next_log_time,
+                      state = context_.env.node.LocalState().value(),
+                      record_replacement = RecordReplacement(cluster, 1)](const Bucket& bucket) -> io::Result<void> {
     // All clusters are searched for an encrypted history, because a restored cluster has a new id.
     ASSIGN_OR_RETURN(const auto encrypted, bucket.key ? std::optional<HistoryId>() : FindEncrypted(bucket.store));
     if (encrypted) return WouldBeUnencrypted(*encrypted);
-    Origin complete = origin;
-    ASSIGN_OR_RETURN(complete.parent, FindParent(bucket.store, *state));
-    return bucket.store.Put(NameOf(complete), "");
+    ASSIGN_OR_RETURN(const auto parent, FindParent(bucket.store, *state));
+    RETURN_IF_ERROR(bucket.store.Put(NameOf(Origin{cluster, time, SeqBeforeOwnWrites(*state), parent}), ""));
+    return record_replacement(bucket);
   };
   context_.Run(context_.env.log_thread, store, [this, cluster, done](const io::Result<void>& stored) {
     if (!stored) return done(std::unexpected(stored.error()));
@@ -101,10 +110,26 @@ void LogShipper::BeginCluster(ClusterId cluster, const Attached& done) {
   });
 }
 
+// The raise precedes the new history, because no later leader would notice the loss. If a raise is still due, the state
+// is a fresh import that has derived the id of its predecessor, and its first write raises the seq.
+void LogShipper::BeginAfterLoss(const Head& head, const Mark& lost, const Attached& done) {
+  const auto begin = [this, head, done] { done(NewHistory(head.history.cluster, head, Reason::kDiverged)); };
+  if (!context_.env.node.status().is_seq_raise_due) {
+    return context_.env.node.RaiseSeq(
+        Seq(lost.seq), context_.lifetime.Guard(
+                           [begin, done](const node::Outcome& raised) { raised.ok() ? begin() : done(std::nullopt); }));
+  }
+  context_.Run(
+      context_.env.log_thread, RecordReplacement(head.history.cluster, head.history.ordinal + 1),
+      [begin, done](const io::Result<void>& stored) { stored ? begin() : done(std::unexpected(stored.error())); });
+}
+
 void LogShipper::Compare(const Head& head, const Attached& fail, std::function<void(std::optional<Reason>)> done) {
   const Mark tail = head.tail().value();
-  const std::optional<LogId> purged = context_.env.node.status().raft.purged;
-  if (purged && purged->index > tail.index) return done(Reason::kGap);
+  const node::NodeStatus status = context_.env.node.status();
+  // The seq of one log never falls, so this test needs no entry, and also holds behind a gap.
+  if (status.last_seq < tail.seq) return done(Reason::kDiverged);
+  if (status.raft.purged && status.raft.purged->index > tail.index) return done(Reason::kGap);
   Matches(tail, head.log_end.has_value(), [this, head, fail, done = std::move(done)](bool matches) {
     const auto decide = [done](bool is_own) { done(is_own ? std::nullopt : std::optional(Reason::kDiverged)); };
     // A log object has no time if no command has followed the full backup at which its history's log begins.
@@ -176,6 +201,7 @@ void LogShipper::AttachAfterGap(const Head& head, const Attached& done) {
     const Head furthest = found->value_or(head);
     if (!furthest.tail()) return done(NewHistory(cluster, head, head.history.reason));
     Compare(furthest, done, [this, cluster, head, furthest, done](std::optional<Reason> reason) {
+      if (reason == Reason::kDiverged) return BeginAfterLoss(head, furthest.tail().value(), done);
       // An archive begins with its first full backup, so entries that are missing before that backup are no gap.
       const bool has_begun = head.history.reason != Reason::kFirst || head.last_full || furthest.last_full;
       if (reason) return done(NewHistory(cluster, head, has_begun ? Reason::kGap : Reason::kFirst));

@@ -43,6 +43,9 @@ class LogShipper {
   void AttachConfirmed(ClusterId cluster, const std::optional<Head>& head, const Attached& done);
   // Stores the cluster's origin, and begins its first history.
   void BeginCluster(ClusterId cluster, const Attached& done);
+  // Begins a history after that of `head`. The archive has writes up to `lost`, which this cluster lacks.
+  void BeginAfterLoss(const Head& head, const Mark& lost, const Attached& done);
+  [[nodiscard]] auto RecordReplacement(ClusterId cluster, std::uint32_t ordinal) const;
   // Reports why this node cannot continue the history of `head`, or nullopt if it can. An error of the store goes to
   // `fail` instead. Requires: `head` has a tail.
   void Compare(const Head& head, const Attached& fail, std::function<void(std::optional<Reason>)> done);

@@ -191,7 +191,7 @@ nlohmann::ordered_json JsonOf(const Cuts& cuts, bool is_applied) {
   return {{"histories", std::move(histories)}, {"applied", is_applied}};
 }
 
-// Deletes the objects of `cuts`. A cluster's origin object is deleted together with the cluster's last history.
+// Deletes the objects of `cuts`. A cluster's origin and replacements are deleted together with its last history.
 io::Result<void> Apply(const Cuts& cuts, const OpenArchive& opened) {
   Progress progress(opened.terminal(), "Deleting: ", "objects");
   for (const Cut& cut : cuts) {
@@ -201,8 +201,11 @@ io::Result<void> Apply(const Cuts& cuts, const OpenArchive& opened) {
     const auto is_own = [&origin](const archive::History& history) { return history.id.cluster == origin.cluster; };
     const auto deleted =
         std::ranges::count_if(cuts, [&](const Cut& cut) { return !cut.objects.kept && is_own(*cut.history); });
-    if (deleted > 0 && deleted == std::ranges::count_if(opened.catalog().histories, is_own))
-      RETURN_IF_ERROR(opened.bucket().store.Delete(NameOf(origin)));
+    if (deleted == 0 || deleted != std::ranges::count_if(opened.catalog().histories, is_own)) continue;
+    for (const archive::Replacement& replacement : opened.catalog().replacements) {
+      if (replacement.cluster == cluster) RETURN_IF_ERROR(opened.bucket().store.Delete(NameOf(replacement)));
+    }
+    RETURN_IF_ERROR(opened.bucket().store.Delete(NameOf(origin)));
   }
   return {};
 }

@@ -169,12 +169,13 @@ std::expected<backup::ImportReport, std::string> Restore(RestoreSource& source, 
 CommandResult Execute(const RestoreCommand& command, const Backends& backends, const Terminal& terminal) {
   ASSIGN_OR_RETURN(auto peers, MembersOf(command));
   ASSIGN_OR_RETURN(const auto directories, DirectoriesOf(command, peers));
-  // With --members one run prepares every directory, so the cluster's id can differ from that of any earlier restore.
+  // If no other run must derive it, the cluster's id can differ from that of any earlier restore.
   const bool is_whole_cluster = !command.members.empty();
+  const bool is_only_run = is_whole_cluster || peers.size() == 1;
   const backup::NewCluster cluster{.self = directories.begin()->first,
                                    .members = std::move(peers),
                                    .applies_log = true,
-                                   .nonce = is_whole_cluster ? terminal.clock.WallNow().value() : 0};
+                                   .nonce = is_only_run ? terminal.clock.WallNow().value() : 0};
   ASSIGN_OR_RETURN(auto source, command.from.url.empty()
                                     ? OpenFileSource(command, terminal)
                                     : OpenPointSource(command, directories.begin()->second, backends, terminal));

@@ -1,7 +1,6 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "backup/archive/catalog.h"
 #include "backup/restore/restore.h"
 #include "ctl/backup/commands.h"
 #include "ctl/backup/threaded_sink.h"
@@ -29,7 +28,7 @@ class PointRestoreSource final : public RestoreSource {
     replayed_ = (*state)->replayed();
     provenance_ = selected_.timeline->ProvenanceOf(replayed_);
     if (!provenance_.defect.empty()) return refused(provenance_.defect);
-    if (auto chosen = ChooseBump(); !chosen) return refused(chosen.error());
+    WarnOfUsedSeqs();
     auto report = Copy(**state, sink, cluster);
     if (report) return *std::move(report);
     const auto written = sink.Drain();
@@ -47,7 +46,8 @@ class PointRestoreSource final : public RestoreSource {
   }
 
   std::vector<std::string> OtherArguments() const override {
-    std::vector<std::string> arguments = {"--bump-seq", std::to_string(bump_)};
+    std::vector<std::string> arguments;
+    if (command_.bump_seq) arguments = {"--bump-seq", std::to_string(*command_.bump_seq)};
     if (command_.from.ignore_state_hash) arguments.emplace_back("--ignore-state-hash");
     return arguments;
   }
@@ -59,24 +59,9 @@ class PointRestoreSource final : public RestoreSource {
   }
 
  private:
-  // Sets `bump_` to --bump-seq, or by default so that the restored cluster continues above all seqs of the source.
-  CommandResult ChooseBump() {
-    if (command_.bump_seq) {
-      bump_ = *command_.bump_seq;
-      WarnOfUsedSeqs();
-      return {};
-    }
-    const std::optional<std::uint64_t>& seq = provenance_.next_seq;
-    if (!seq || *seq < replayed_.seq) {
-      return std::unexpected("the seqs in the archive leave no free range above them: choose one with --bump-seq");
-    }
-    bump_ = *seq - replayed_.seq;
-    return {};
-  }
-
   void WarnOfUsedSeqs() const {
     const std::uint64_t used = provenance_.seq_used;
-    if (used <= replayed_.seq || used - replayed_.seq <= bump_) return;
+    if (!command_.bump_seq || used <= replayed_.seq || used - replayed_.seq <= *command_.bump_seq) return;
     terminal_.err << "WARN: this history has used seqs up to " << used << ", and --bump-seq continues below that: new "
                   << "tables may get the ids and directories of lost ones. Omit --bump-seq to prevent it" << std::endl;
   }
@@ -88,10 +73,8 @@ class PointRestoreSource final : public RestoreSource {
     const auto done = [&progress, rows = static_cast<double>(state.rows() + 1)] {
       return std::optional(static_cast<double>(progress.lines()) / rows);
     };
-    // The commands for the other members repeat the default bump, and must make the same directories.
-    const bool is_default = !command_.bump_seq || archive::IsSeqOfRestore(replayed_.seq + bump_);
-    return restore::WriteMember(state, cluster, {.bump = bump_, .is_raised = is_default}, sink,
-                                [&] { progress.Advance(done); });
+    const backup::SeqPlan seqs{command_.bump_seq.value_or(0), !command_.bump_seq, provenance_.source_seq_max};
+    return restore::WriteMember(state, cluster, seqs, sink, [&] { progress.Advance(done); });
   }
 
   const RestoreCommand& command_;
@@ -99,7 +82,6 @@ class PointRestoreSource final : public RestoreSource {
   const Terminal& terminal_;
   restore::Replayed replayed_;
   Provenance provenance_;
-  std::uint64_t bump_ = 0;  // the amount that is added to the restored state's last seq
 };
 
 }  // namespace

@@ -62,8 +62,9 @@ std::expected<Choice, std::string> Choose(std::span<const Probe> probes, Purpose
   return Choice{static_cast<std::size_t>(best - probes.begin()), conflict};
 }
 
+// Upstream has no cluster ids, so only the list of members can place its nodes.
 bool IsOfSameCluster(const Probe& node, const Probe& other) {
-  if (!node.cluster_id.empty() && !other.cluster_id.empty()) return node.cluster_id == other.cluster_id;
+  if (!node.runs_upstream && !other.runs_upstream) return node.cluster_id == other.cluster_id;
   return std::ranges::any_of(
       node.members, [&](const auto& member) { return member.first == other.id && member.second == other.address; });
 }

@@ -14,8 +14,7 @@ namespace {
 constexpr Duration kConnectTimeout = Duration::Seconds(3);
 
 void AddMember(pb::Member member, Overview& overview) {
-  const std::uint64_t cluster = member.report().cluster();
-  if (cluster != 0 && overview.message.cluster() != 0 && cluster != overview.message.cluster()) {
+  if (report::IsForeign(member, ClusterId(overview.message.cluster()))) {
     member.clear_report();
     member.set_silence("it runs as another cluster");
   }

@@ -190,9 +190,9 @@ std::expected<Probe, std::string> FindAdminPort(const Probe& node, const std::ve
   std::string errors;
   for (const std::string& address : candidates) {
     Probe found = Prober().Run({.admin = address});
-    const bool knows_clusters = !node.cluster_id.empty() && !found.cluster_id.empty();
-    if (found.id == node.id && (!knows_clusters || found.cluster_id == node.cluster_id)) return found;
-    if (!other_member && knows_clusters && found.cluster_id == node.cluster_id && found.is_member) other_member = found;
+    const bool is_same_cluster = found.cluster_id == node.cluster_id;
+    if (is_same_cluster && found.id == node.id) return found;
+    if (is_same_cluster && found.is_member && !found.runs_upstream && !other_member) other_member = found;
     if (other_member && substitute == Substitute::kAlways) break;
     if (errors.empty() || substitute == Substitute::kNever)
       errors += (found.has_answered() ? address + " leads to another node from here" : found.error) + "; ";

@@ -106,7 +106,7 @@ class ArchiveTimeline final : public Timeline {
 
   // `seq_used` covers only the restored history, because the archive may already hold a history of the new cluster.
   Provenance ProvenanceOf(const restore::Replayed& replayed) const override {
-    Provenance provenance{{}, history().seq_max, SeqAfterRestore(archive_->catalog()), {"--history", name()}};
+    Provenance provenance{{}, history().seq_max, archive_->catalog().SeqMax(), {"--history", name()}};
     provenance.parent.set_cluster_id(history().id.cluster.value());
     provenance.parent.set_history(history().id.tag);
     // Whether this is the archive's end cannot be read from the flags, because the command that is printed for the

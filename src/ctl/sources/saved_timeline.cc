@@ -85,7 +85,7 @@ class SavedTimeline final : public Timeline {
   }
 
   Provenance ProvenanceOf(const restore::Replayed& replayed) const override {
-    Provenance provenance{{}, replayed.seq, archive::SeqAfterRestore(replayed.seq), {}};
+    Provenance provenance{{}, replayed.seq, replayed.seq, {}};
     provenance.parent.set_cluster_id(extent_.cluster.value());
     if (!extent_.defect.empty()) provenance.defect = extent_.defect + ". Use another backup; `verify --db` checks it";
     return provenance;

@@ -28,10 +28,10 @@ struct PastState {
 // Where the result of a replay comes from. A restore or an export of that result needs this information.
 struct Provenance {
   pb::ClusterParent parent;
-  std::uint64_t seq_used = 0;             // the highest seq that the selected part has used
-  std::optional<std::uint64_t> next_seq;  // where a restored cluster's seqs continue (archive::SeqAfterRestore)
-  std::vector<std::string> arguments;     // the options that select the same part on another machine
-  std::string defect = {};                // why the source must not be restored; empty if it may
+  std::uint64_t seq_used = 0;          // the highest seq that the selected part has used
+  std::uint64_t source_seq_max = 0;    // the highest seq that any part of the source has used
+  std::vector<std::string> arguments;  // the options that select the same part on another machine
+  std::string defect = {};             // why the source must not be restored; empty if it may
 };
 
 // The past of a cluster, as far as an archive or the log of a backup file or a data directory records it. Every command

@@ -5,7 +5,9 @@
 
 #include "common/check.h"
 #include "node/wire.h"
+#include "sm/read.h"
 #include "sm/row_codec.h"
+#include "sm/seq_raise.h"
 
 namespace metasrv::node {
 namespace {
@@ -14,13 +16,6 @@ namespace {
 constexpr Duration kQuiet = Duration::Seconds(1);
 
 RaftView ViewOf(const Raft& raft) { return {raft.leads(), raft.term(), raft.leader(), raft.successor()}; }
-
-// The archive's objects are named by the cluster id.
-RaftOptions RaftOptionsOf(const NodeOptions& options) {
-  RaftOptions raft = options.raft;
-  raft.needs_cluster_id = options.keep_for_archive_bytes > 0;
-  return raft;
-}
 
 // First what only the store holds, then what is in memory.
 class FrozenLog final : public io::EntryCursor {
@@ -46,8 +41,7 @@ class FrozenLog final : public io::EntryCursor {
 RaftDriver::RaftDriver(Context& context, DriverListener& listener, RecoveredDisk disk, StoredFacts stored,
                        std::vector<io::LogBatch> start_writes)
     : context_(context),
-      raft_(RaftOptionsOf(context.options), std::move(disk.recovered), context.Now(),
-            Prng(context.env.random_seed).Fork("raft")),
+      raft_(context.options.raft, std::move(disk.recovered), context.Now(), Prng(context.env.random_seed).Fork("raft")),
       applier_(context, raft_, disk.import_point, *this),
       listener_(listener),
       clock_guard_(context.env.clock, context.options.raft),
@@ -106,6 +100,11 @@ void RaftDriver::Fail(const Exit& exit) {
   if (stopped_) return;
   Stop();
   listener_.OnFatal(exit);
+}
+
+std::string RaftDriver::SeqRaise(WallMillis now, Seq used) {
+  const Seq recorded(sm::ReadImport(context_.env.state_store).seq_used());
+  return sm::Serialize(sm::SeqRaise(std::max({used, recorded, machine().last_seq()}), now));
 }
 
 bool RaftDriver::HasRoomFor(std::size_t bytes) const { return raft_.HasRoomFor(bytes); }
@@ -386,6 +385,7 @@ void RaftDriver::FillStatus(NodeStatus& status) const {
   status.committed = stored_.committed;
   status.last_applied = applier_.machine().last_applied();
   status.last_seq = applier_.machine().last_seq().value();
+  status.is_seq_raise_due = applier_.machine().is_seq_raise_due();
   status.record_count = applier_.machine().row_counts().records;
   status.log_time = applier_.machine().log_time();
   status.next_log_time = log_clock_.Peek(raft_.membership());

@@ -137,6 +137,9 @@ class RaftDriver : private Applier::Owner {
   [[nodiscard]] const CommitWaits& commit_waits() const { return commit_waits_; }
   // The log time of an entry that is proposed now.
   [[nodiscard]] WallMillis IssueTime() { return log_clock_.Issue(raft_.membership()); }
+  // Returns the payload of an entry that raises the seq at the time `now`: above `used`, above this state's seqs, and
+  // above those that the source of its restore has recorded (sm/seq_raise.h).
+  [[nodiscard]] std::string SeqRaise(WallMillis now, Seq used = {});
 
  private:
   // The time of a read that begins now (decision 0006).

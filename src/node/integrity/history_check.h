@@ -36,6 +36,7 @@ class HistoryCheck {
   // Called when Raft has ignored a message from the current leader because it contradicts the committed `entry`.
   void OnContradicted(const LogId& entry);
 
+  [[nodiscard]] const sm::Epochs& epochs() const { return epochs_; }
   // Returns this node's epochs, for the comparison by any leader.
   [[nodiscard]] pb::HistoryQuery Query() const;
   // Compares the history of `node`, which is no member and so gets no message that would make it ask. Returns true if

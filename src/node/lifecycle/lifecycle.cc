@@ -39,8 +39,7 @@ Output Lifecycle::Step(Instant now, Input input) {
 void Lifecycle::Advance(const View& view, Effects& effects) {
   CHECK(directory_.id == view.raft.incarnation());
   joins_.Observe(FactsOf(view));
-  const auto moved_from = admission() != nullptr ? admission()->moved_from() : std::nullopt;
-  if (const auto original = FindOriginal(FactsOf(view), state() == StateName::kServing, moved_from))
+  if (const auto original = FindOriginal(FactsOf(view), state() == StateName::kServing, state() == StateName::kMoved))
     return Follow(Failure{ExitReason::kCopy, *original}, FactsOf(view), effects.out);
   for (bool stays = false; !stays && !is_storing_ && !has_failed();) {
     if (has_begun_ && state() == StateName::kUndecided) leader_seen_at_ = now_;
@@ -127,9 +126,9 @@ Next Lifecycle::Handle(const Contacted& contacted, const Facts&, Effects&) {
   return Wait();
 }
 
-Next Lifecycle::Handle(const Displaced& displaced, const Facts& facts, Effects&) const {
+Next Lifecycle::Handle(const Displaced& displaced, const Facts&, Effects&) const {
   const auto* joiner = std::get_if<Joiner>(&part_);
-  return joiner != nullptr ? joiner->OnDisplaced(facts, displaced) : Wait();
+  return joiner != nullptr ? joiner->OnDisplaced(displaced) : Wait();
 }
 
 Next Lifecycle::Handle(const JoinEnded& ended, const Facts& facts, Effects& effects) {
@@ -189,8 +188,13 @@ StateName Lifecycle::state() const {
   return has_failed() ? StateName::kFailed : admission()->name();
 }
 
-bool Lifecycle::IgnoresRaftMessages() const {
-  return is_storing_ || has_failed() || (admission() != nullptr && admission()->IgnoresRaftMessages(directory_));
+bool Lifecycle::SeeksCluster(const Raft& raft) const {
+  return !classifier(raft).cluster() || (admission() != nullptr && admission()->IsSeekingSurvivor());
+}
+
+bool Lifecycle::IgnoresRaftMessages(const Raft& raft) const {
+  return is_storing_ || has_failed() || SeeksCluster(raft) ||
+         (admission() != nullptr && admission()->IgnoresRaftMessages(directory_));
 }
 
 // The client port stays open until a failed process has stopped, so the only voter would serve the data that it

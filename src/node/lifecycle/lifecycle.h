@@ -28,10 +28,13 @@ class Lifecycle {
   [[nodiscard]] StateName state() const;
   [[nodiscard]] const Wait& wait() const { return wait_; }
   [[nodiscard]] PeerClassifier classifier(const Raft& raft) const { return {directory_.record, raft}; }
-  [[nodiscard]] ClusterId cluster(const Raft& raft) const { return classifier(raft).cluster(); }
+  // Returns 0 while the directory is bound to no cluster.
+  [[nodiscard]] ClusterId cluster(const Raft& raft) const { return classifier(raft).cluster().value_or(ClusterId()); }
 
+  // Returns whether the node only probes: it is bound to no cluster, or is an import that still asks its voters.
+  [[nodiscard]] bool SeeksCluster(const Raft& raft) const;
   // Returns whether the node must neither receive nor send Raft messages for now.
-  [[nodiscard]] bool IgnoresRaftMessages() const;
+  [[nodiscard]] bool IgnoresRaftMessages(const Raft& raft) const;
   // A diverged node ignores vote requests. It accepts a leader's messages, so that the leader compares the histories
   // again.
   [[nodiscard]] bool AcceptsMessage(const Message& message) const {

@@ -65,7 +65,6 @@ void Peers::SendAheadIfBacklogged(NodeId to, const Message& message, const std::
   const auto there = (is_heartbeat || is_vote) && !muted_ ? addresses_.Find(to) : std::nullopt;
   if (!there || !context_.env.transport.IsBacklogged(*there)) return;
   std::string bytes = is_vote ? encoded : encoder_.Encode(to, Message(append->WithoutLog()));
-  AddDestination(*there, bytes);
   context_.env.transport.SendAhead(*there, std::move(bytes));
 }
 
@@ -96,7 +95,6 @@ bool Peers::IsUsedByLiveMember(const Endpoint& address) const {
 
 void Peers::SendTo(const Endpoint& there, MessageEncoder::Parts message) {
   if (muted_) return;
-  AddDestination(there, message.head);
   if (!message.rest) return context_.env.transport.Send(there, std::move(message.head));
   context_.env.transport.SendShared(there, std::move(message.head), std::move(message.rest));
 }

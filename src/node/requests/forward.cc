@@ -259,10 +259,6 @@ void Forwarder::PassOn(JobPtr job, NodeId leader) {
   const Instant retry_at = context_.Now() + kRetryPause;
   if (!endpoint)
     return Park(std::move(job), Failed(pb::FORWARD_NO_LEADER, "the leader's address is not known"), retry_at);
-  // An empty node cannot name its cluster, so any other cluster at the leader's address would take the write.
-  const bool is_empty = context_.cluster == ClusterId() && !driver_.raft().membership().Contains(context_.id());
-  if (is_empty && job->request.has_write() && !job->request.registers())
-    return Park(std::move(job), Failed(pb::FORWARD_NO_LEADER, "this node does not know its cluster yet"), retry_at);
   const std::uint64_t call = ++last_waiting_;
   const Duration timeout = std::max(job->deadline - context_.Now(), Duration::Millis(1));
   const std::uint32_t hops = job->request.hops();

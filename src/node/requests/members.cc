@@ -201,9 +201,8 @@ void Members::OnJoinFailed(const RequestPtr& request, const MembershipDone& ende
   const lifecycle::JoinRequest join = DecodeJoin(request->body);
   if (ended.result == MembershipResult::kNotCaughtUp)
     *outcome.reply.mutable_detail() += AdviceForAddresses(join.address, context_.options.raft_advertise);
-  // A directory of this cluster would take the loss of its record for a removal, and give up.
-  const bool leaves_record =
-      request->added_record && outcome.reply.error() == pb::FORWARD_REFUSED && join.cluster == ClusterId();
+  // A directory with entries would take the loss of its record for a removal, and give up.
+  const bool leaves_record = request->added_record && outcome.reply.error() == pb::FORWARD_REFUSED && join.is_empty;
   // The name of a node that asks for itself may not resolve here yet, so it is worth another attempt.
   if (ended.result == MembershipResult::kNotCaughtUp && join.directory != Incarnation() &&
       !lifecycle::HasLiteralHost(join.address)) {
@@ -273,7 +272,10 @@ void Members::ForceSingleVoter(std::function<void(std::expected<void, std::strin
   if (driver_.stopped()) return done(std::unexpected("this node is stopping"));
   changes_.Add(
       id, [this, done = std::move(done)](const MembershipDone& ended) { OnForced(ended, done); }, Instant::Never());
-  driver_.Feed(metasrv::ForceSingleVoter{id});
+  // The lost voters may have issued seqs that this log lacks. Without them log time may lag, so the wall clock counts
+  // too.
+  const WallMillis now = std::max(driver_.log_clock().Peek(Effective()), context_.env.clock.WallNow());
+  driver_.Feed(metasrv::ForceSingleVoter{id, driver_.SeqRaise(now)});
 }
 
 void Members::OnForced(const MembershipDone& ended, const std::function<void(std::expected<void, std::string>)>& done) {

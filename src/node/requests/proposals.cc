@@ -6,7 +6,6 @@
 #include "node/knobs.h"
 #include "sm/growth.h"
 #include "sm/row_codec.h"
-#include "sm/seq_raise.h"
 #include "sm/time_to_live.h"
 
 namespace metasrv::node {
@@ -40,8 +39,7 @@ void Proposals::Propose(std::vector<LocalWrite> writes) {
   // Each batch begins with a raise until one is applied, because Raft may have refused the earlier ones.
   const auto may_take_seq = [](const LocalWrite& write) { return sm::MayGrow(write.command); };
   if (driver_.machine().is_seq_raise_due() && std::ranges::any_of(writes, may_take_seq)) {
-    const pb::Command raise = sm::SeqRaise(driver_.machine().last_seq(), driver_.IssueTime());
-    batch.proposals.push_back({driver_.NextRequestId(), sm::Serialize(raise), /*exempt=*/true});
+    batch.proposals.push_back({driver_.NextRequestId(), driver_.SeqRaise(driver_.IssueTime()), /*exempt=*/true});
   }
   for (LocalWrite& write : writes) {
     const bool exempt = !sm::MayGrow(write.command);
@@ -63,6 +61,16 @@ void Proposals::Propose(std::vector<LocalWrite> writes) {
     write.done(Failed(pb::FORWARD_REFUSED, "the command has " + std::to_string(write.size) + " bytes, allowed are " +
                                                std::to_string(context_.options.command_bytes_max)));
   }
+}
+
+void Proposals::RaiseSeq(Seq used, OutcomeDone done) {
+  if (driver_.stopped()) return done(Stopped());
+  if (!driver_.leads()) return done(Failed(pb::FORWARD_NO_LEADER, "this node does not lead"));
+  const Instant now = context_.Now();
+  const RequestId id = driver_.NextRequestId();
+  unplaced_.Add(id, {now, driver_.commit_waits().Read(now), now + context_.options.leader_wait, std::move(done)},
+                Instant::Never());
+  driver_.Feed(metasrv::Propose{{{id, driver_.SeqRaise(driver_.IssueTime(), used), /*exempt=*/true}}});
 }
 
 std::string Proposals::Serialize(pb::Command& command) {

@@ -30,6 +30,8 @@ class Proposals {
   // Stamps the commands with the log time and proposes them as one batch. Requires: driver.leads() when it was asked
   // for.
   void Propose(std::vector<LocalWrite> writes);
+  // See Node::RaiseSeq.
+  void RaiseSeq(Seq used, OutcomeDone done);
 
   void OnProposed(const Proposed& proposed);
   [[nodiscard]] bool IsAwaited(const LogId& entry) const { return waiting_.contains({entry.index, entry.term}); }

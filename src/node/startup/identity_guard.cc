@@ -31,7 +31,7 @@ std::string DescribeRefusedDisk(NodeId node) {
          " is not counted: the cluster knows it with another data directory than this one";
 }
 
-IdentityGuard::Verdict IdentityGuard::Check(const Decoded& message, const lifecycle::PeerClassifier& kinship) {
+IdentityGuard::Verdict IdentityGuard::Check(const Decoded& message, const lifecycle::Lifecycle& lifecycle) {
   // Two nodes may have been given one address by mistake: a node never answers in another's name.
   if (message.to != context_.id()) {
     WarnOnce(message.from, "a message for node " + std::to_string(message.to.value()) +
@@ -52,15 +52,10 @@ IdentityGuard::Verdict IdentityGuard::Check(const Decoded& message, const lifecy
     WarnOnce(message.from, DescribeOlderRelease("node " + std::to_string(message.from.value())));
     return Verdict::kMisrouted;
   }
-  // An unbound directory would take the log of any cluster, and a stale DNS record can lead another leader here.
-  const Endpoint& own = context_.options.raft_advertise;
-  if (kinship.is_unbound_at_home() && message.cluster != ClusterId() && message.IsForOtherAddress(own)) {
-    WarnOnce(message.from, "messages of node " + std::to_string(message.from.value()) + " at " +
-                               ToString(message.sender) + " are dropped: they are for another address than " +
-                               ToString(own) + ". Check DNS, and this node's raft_advertise_host");
-    return Verdict::kMisrouted;
-  }
-  if (kinship.Admits({message.from, message.incarnation, message.cluster, message.forked, LeadsOrCampaigns(message)}))
+  if (lifecycle.SeeksCluster(driver_.raft())) return Verdict::kEarly;
+  const lifecycle::PeerClassifier kinship = lifecycle.classifier(driver_.raft());
+  const ClusterId cluster = lifecycle::ClusterOfSender(message.cluster, message.incarnation, kinship.cluster().value());
+  if (kinship.Admits({message.from, message.incarnation, cluster, LeadsOrCampaigns(message)}))
     return Verdict::kAdmitted;
   context_.Emit({TraceKind::kForeignCluster, message.from.value(), message.cluster.value(), {}});
   // A fork and its parent have the same members, and neither has replaced the other.

@@ -9,7 +9,7 @@
 
 #include "node/context.h"
 #include "node/driver/raft_driver.h"
-#include "node/lifecycle/probes/peer_classifier.h"
+#include "node/lifecycle/lifecycle.h"
 #include "node/wire.h"
 
 namespace metasrv::node {
@@ -23,9 +23,10 @@ class IdentityGuard {
   enum class Verdict : std::uint8_t {
     kAdmitted,
     kMisrouted,  // it is for another node, or from this one
+    kEarly,      // this node does not know its cluster yet
     kForeign,    // it is from another cluster
   };
-  [[nodiscard]] Verdict Check(const Decoded& message, const lifecycle::PeerClassifier& kinship);
+  [[nodiscard]] Verdict Check(const Decoded& message, const lifecycle::Lifecycle& lifecycle);
 
   // What to tell the sender of `message`, whose data directory has been replaced in the cluster by that of another
   // process under the same id; nothing when that is not known for sure. `known`: where the member is reached.

@@ -117,7 +117,7 @@ Explanation ExplainTimeout(const Failure& failure, const Situation& situation) {
 
 std::string DescribeLostDirectory(const NodeOptions& options, const Endpoint& member) {
   return NameOf(options) + " has begun a cluster of its own on an empty directory, but the cluster of " +
-         ToString(member) + " has it as a member with another directory, whose volume may not be mounted. This " +
+         ToString(member) + " has it as a member with other data, whose volume may not be mounted. This " +
          "directory has only what clients have written to it since";
 }
 
@@ -197,10 +197,6 @@ Explanation Explain(const Wait& wait, const NodeOptions& options) {
     case Wait::Reason::kSurvivor:
       return {name + " was restored from an export, and the member at " + peer + " has newer data, but no quorum",
               {kStartSurvivors}};
-    case Wait::Reason::kUnprovenImport:
-      return {
-          "the cluster of " + peer + " does not list this node, and may not be the one that its imported data is from",
-          {kStartOwnClusterOrJoin, wait.peer}};
     case Wait::Reason::kNotCounted:
       if (wait.peer == options.raft_advertise) return {DescribeRefusedDisk(options.raft.id), {kMoveDataAwayAndJoin}};
       return {"the cluster has " + name + " as a voter at " + peer + ", with another directory",

@@ -5,6 +5,7 @@
 
 #include "common/remedy_action.h"
 #include "node/startup/wire.h"
+#include "sm/read.h"
 
 namespace metasrv::node {
 namespace {
@@ -63,8 +64,9 @@ Startup::Startup(Context& context, RaftDriver& driver, Peers& peers, Requests& r
       history_(history),
       lifecycle_(SetupOf(context_, is_first_start), std::move(directory), driver.raft(), context_.Now(),
                  Prng(context_.env.random_seed).Fork("lifecycle")),
+      import_(sm::ReadImport(context_.env.state_store)),
       tick_(context_.env.loop) {
-  peers_.SetMuted(lifecycle_.IgnoresRaftMessages());
+  peers_.SetMuted(lifecycle_.IgnoresRaftMessages(driver_.raft()));
   OnQuiet();
 }
 
@@ -195,12 +197,9 @@ void Startup::FillStatus(NodeStatus& status) const {
 
 bool Startup::Admit(const Decoded& message) {
   using Verdict = IdentityGuard::Verdict;
-  if (const Verdict verdict = guard_.Check(message, lifecycle_.classifier(driver_.raft()));
-      verdict != Verdict::kAdmitted || lifecycle_.IgnoresRaftMessages()) {
-    // A node without a cluster id that has dialled this node's own address needs the connection for its join request.
-    const bool may_join = verdict == Verdict::kForeign && message.cluster == ClusterId() &&
-                          !message.IsForOtherAddress(context_.options.raft_advertise);
-    if (verdict != Verdict::kAdmitted && !may_join) context_.env.transport.RejectSender();
+  if (const Verdict verdict = guard_.Check(message, lifecycle_);
+      verdict != Verdict::kAdmitted || lifecycle_.IgnoresRaftMessages(driver_.raft())) {
+    if (verdict == Verdict::kMisrouted || verdict == Verdict::kForeign) context_.env.transport.RejectSender();
     if (verdict != Verdict::kMisrouted && !message.forked) Post(lifecycle::Contacted{message.sender});
     return false;
   }
@@ -218,6 +217,7 @@ void Startup::OnDisplaced(const pb::Displaced& displaced) {
 }
 
 void Startup::OnInstalled() {
+  import_ = sm::ReadImport(context_.env.state_store);
   OnOutlineChanged();
   Post(lifecycle::StateInstalled{});
 }
@@ -238,6 +238,10 @@ lifecycle::View Startup::BuildView() const {
                        .heard = peers_.HeardWithin(context_.options.raft.election_timeout_min),
                        .upstream = peers_.UpstreamMembers(),
                        .has_client_data = driver_.machine().last_seq() != Seq(),
+                       .is_installing = driver_.installing(),
+                       .imported_term = Term(import_.term()),
+                       .oldest_import = WallMillis(import_.oldest_write_ms()),
+                       .first_write = WallMillis(history_.epochs().FirstWriteMillis()),
                        .has_removed_member = !driver_.machine().last_membership().removals().empty(),
                        .hears_foreign_leader = guard_.ForeignLeader().has_value()};
   if (const auto candidate = history_.RefusedCandidate()) view.other_history = peers_.addresses().Find(*candidate);
@@ -277,7 +281,7 @@ void Startup::Step(lifecycle::Event event) {
   if (driver_.stopped()) return;
   const lifecycle::View view = BuildView();
   lifecycle::Output out = lifecycle_.Step(context_.Now(), {view, std::move(event)});
-  peers_.SetMuted(lifecycle_.IgnoresRaftMessages());
+  peers_.SetMuted(lifecycle_.IgnoresRaftMessages(driver_.raft()));
   for (const lifecycle::Note& note : out.notes) Print(Describe(note, SituationOf(view)));
   ReportWait();
   if (out.exit) return End(ExitOf(*out.exit, SituationOf(view)));

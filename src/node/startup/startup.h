@@ -43,7 +43,7 @@ class Startup {
   void OnTrace(const TraceEvent& event);
   // Called when leadership has changed.
   void OnView() { Post(lifecycle::Tick{}); }
-  // Called when the driver has processed all pending inputs, after which Raft may know its cluster id.
+  // Called when the driver has processed all pending inputs, after which the log may name a fork.
   void OnQuiet();
   // Called when the applied membership, node table or leader epochs have changed, which the directory records for a
   // repair.
@@ -100,6 +100,7 @@ class Startup {
   const HistoryCheck& history_;
   IdentityGuard guard_{context_, driver_};
   lifecycle::Lifecycle lifecycle_;
+  pb::Import import_;  // what the state knew of its import when it was opened or installed
   Timer tick_;
   Progress progress_;
   Done done_;

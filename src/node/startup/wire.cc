@@ -97,6 +97,7 @@ pb::ForwardReply EncodeProbeResponse(const lifecycle::ProbeResponse& answer) {
   out.set_recorded(answer.recorded.value());
   out.set_has_purged_end(answer.has_purged_end);
   out.set_wall_ms(answer.wall.value());
+  out.set_oldest_import_ms(answer.oldest_import.value());
   out.set_can_refill(answer.can_refill);
   if (answer.voter_address) *out.mutable_voter_address() = ToProto(*answer.voter_address);
   if (answer.holds_end) out.set_holds_end(answer.holds_end->value());
@@ -116,6 +117,7 @@ std::expected<lifecycle::ProbeResponse, std::string> DecodeProbeResponse(const E
   answer.has_no_vote = in.has_no_vote();
   answer.has_purged_end = in.has_purged_end();
   answer.wall = WallMillis(in.wall_ms());
+  answer.oldest_import = WallMillis(in.oldest_import_ms());
   answer.can_refill = in.can_refill();
   if (in.has_voter_address()) answer.voter_address = FromProto(in.voter_address());
   if (in.has_holds_end()) answer.holds_end = LogIndex(in.holds_end());
@@ -136,6 +138,7 @@ pb::ForwardRequest EncodeJoin(const lifecycle::JoinRequest& request, const Adver
   join.set_learner(request.learner);
   join.set_incarnation(request.directory.value());
   join.set_cluster_id(request.cluster.value());
+  join.set_is_empty(request.is_empty);
   if (request.has_moved) join.set_former_incarnation(kAnyFormerId);
   join.set_owns_former_address(request.owns_former_address);
   if (request.last_removal) join.set_last_removal(request.last_removal->value());
@@ -149,6 +152,7 @@ lifecycle::JoinRequest DecodeJoin(const pb::ForwardRequest& request) {
           .address = EndpointOf(join),
           .directory = Incarnation(join.incarnation()),
           .cluster = ClusterId(join.cluster_id()),
+          .is_empty = join.is_empty() || join.cluster_id() == 0,
           .learner = join.learner(),
           .has_moved = join.former_incarnation() != 0,
           .owns_former_address = join.owns_former_address(),

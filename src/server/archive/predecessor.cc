@@ -66,15 +66,14 @@ OrText<std::vector<Endpoint>> RestoreReplacement(const PredecessorSearch::Enviro
   if (!state) return std::unexpected(state.error().error.detail);
   const restore::Replayed& replayed = (*state)->replayed();
   if (!replayed.has_last_hash_matched) return std::unexpected("the replay does not arrive at the recorded state hash");
-  const std::optional<std::uint64_t> seq = SeqAfterRestore(catalog);
-  if (seq < replayed.seq) return std::unexpected("the seqs in the archive leave no free range above them");
   const node::NodeOptions& own = env.options.node;
   backup::NewCluster cluster{own.raft.id, {{own.raft.id, own.raft_advertise}}};
+  cluster.nonce = env.platform.clock().WallNow().value();
   cluster.parent.set_cluster_id(id.cluster.value());
   cluster.parent.set_history(id.tag);
   cluster.parent.set_is_end(true);
   ASSIGN_OR_RETURN(stores::NewContent* const content, WithText(env.stores.BeginReplacement(env.offline)));
-  const auto written = restore::WriteMember(**state, cluster, {.bump = seq.value() - replayed.seq}, *content);
+  const auto written = restore::WriteMember(**state, cluster, {.used = catalog.SeqMax()}, *content);
   if (!written) return std::unexpected(ToString(written.error()));
   RETURN_IF_ERROR(WithText(content->Sync()));
   return VotersIn(*(*state)->Snapshot());

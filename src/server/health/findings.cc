@@ -15,6 +15,7 @@ namespace metasrv::server {
 namespace {
 
 using report::AbilitiesOf;
+using report::IsForeign;
 using report::Leads;
 using report::Lists;
 
@@ -36,11 +37,11 @@ std::string MemberName(const pb::Member& member) { return "Node " + std::to_stri
 ClusterId ReportedCluster(const pb::Member& member) { return ClusterId(member.report().cluster()); }
 
 // Returns the cluster in which most of `members` are voters. A tie goes to the cluster that lists more of them as
-// voters. Learners do not count, because an empty node joins any cluster. Returns 0 if no member reports a cluster id.
+// voters. Learners do not count, because an empty node joins any cluster. Returns 0 if no member has data.
 ClusterId ClusterOf(const report::Members& members) {
   std::map<ClusterId, std::pair<std::size_t, std::ptrdiff_t>> sizes;
   for (const pb::Member& member : members) {
-    if (ReportedCluster(member) == ClusterId()) continue;
+    if (member.report().voters().empty()) continue;
     auto& [count, voters] = sizes[ReportedCluster(member)];
     if (Lists(member.report().voters(), member.id())) ++count;
     const auto is_voter = [&](const pb::Member& other) { return Lists(member.report().voters(), other.id()); };
@@ -48,13 +49,6 @@ ClusterId ClusterOf(const report::Members& members) {
   }
   const auto largest = std::ranges::max_element(sizes, {}, [](const auto& size) { return size.second; });
   return largest == sizes.end() ? ClusterId() : largest->first;
-}
-
-// Returns whether `member` belongs to a cluster other than `cluster`. That includes an imported node that has no
-// cluster id, but has elected itself as its only voter.
-bool IsForeign(const pb::Member& member, ClusterId cluster) {
-  const bool leads_alone = Leads(member) && member.report().voters().size() == 1;
-  return ReportedCluster(member) != cluster && (ReportedCluster(member) != ClusterId() || leads_alone);
 }
 
 // Returns the member that knows the newest membership of `cluster`: the leader, or else the member with the highest

@@ -92,18 +92,14 @@ void JoinProbe::Check(node::Node& node, const report::Members& members) {
   has_leader_ = node.leader().has_value();
   if (IsSettled()) return foreign_.reset();
   for (const Endpoint& address : join_) {
-    node.AskAt(
-        address, [this, id = own->id(), mine = report::MembershipOf(own->report())](const node::MemberAnswer& answer) {
-          const pb::Member other = MembersOf({answer}).front();
-          if (other.report().voters().empty() || other.report().membership() != pb::MEMBERSHIP_MEMBER) return;
-          const Membership theirs = report::MembershipOf(other.report());
-          // An imported cluster may have no id yet, in which case the voters are compared instead.
-          const bool have_ids = mine.identity.cluster != ClusterId() && theirs.identity.cluster != ClusterId();
-          const bool is_same = have_ids ? theirs.identity.cluster == mine.identity.cluster : theirs.nodes == mine.nodes;
-          if (!is_same) foreign_ = other.address();
-          if (is_same && foreign_ == other.address()) foreign_.reset();
-          has_found_own_cluster_ |= is_same && other.id() != id;
-        });
+    node.AskAt(address, [this, id = own->id(), cluster = own->report().cluster()](const node::MemberAnswer& answer) {
+      const pb::Member other = MembersOf({answer}).front();
+      if (other.report().voters().empty() || other.report().membership() != pb::MEMBERSHIP_MEMBER) return;
+      const bool is_same = other.report().cluster() == cluster;
+      if (!is_same) foreign_ = other.address();
+      if (is_same && foreign_ == other.address()) foreign_.reset();
+      has_found_own_cluster_ |= is_same && other.id() != id;
+    });
   }
 }
 

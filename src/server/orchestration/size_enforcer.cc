@@ -32,7 +32,7 @@ void SizeEnforcer::ReadLater() {
 }
 
 void SizeEnforcer::Enforce(std::uint64_t size) {
-  const Membership& membership = node_.raft().membership();
+  const Membership membership = node_.membership();
   const std::set<std::uint64_t> unreachable = health_.poller().Unreachable();
   const auto is_surplus = [size](std::uint64_t id) { return id >= size; };
   if (!node_.leader() && std::ranges::any_of(unreachable, is_surplus)) {
@@ -49,7 +49,6 @@ void SizeEnforcer::Remove(NodeId member, std::uint64_t size) {
   platform_.log().Info("Removing " + name + ", because the declared size of the cluster is " + std::to_string(size));
   pb::ForwardRequest request;
   request.mutable_leave()->set_node_id(member.value());
-  request.set_cluster_id(node_.cluster().value());
   node_.Forward(std::move(request), lifetime_.Guard([this, name](const pb::ForwardReply& reply) {
     if (reply.error() != pb::FORWARD_OK) Warn(name + " is still a member: " + reply.detail());
     ReadLater();

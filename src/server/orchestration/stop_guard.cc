@@ -43,7 +43,7 @@ void StopGuard::PollMembers() {
 }
 
 void StopGuard::OnReports(const report::Members& members) {
-  const Membership& membership = node_.raft().membership();
+  const Membership membership = node_.membership();
   const StopVerdict verdict = report::DecideStop(node_.id(), membership, members);
   useless_rounds_ = verdict == StopVerdict::kWaitingCannotHelp ? useless_rounds_ + 1 : 0;
   if (verdict == StopVerdict::kSafe || useless_rounds_ == kUselessRoundsMax) return stop_();

@@ -2,14 +2,17 @@
 
 #include <utility>
 
+#include "common/check.h"
+
 namespace metasrv::test {
 namespace {
 
 constexpr Duration kJoinTimeout = Duration::Seconds(1);
 
-RaftOptions OptionsOf(NodeId node) {
+RaftOptions OptionsOf(NodeId node, ClusterId cluster = {}) {
   RaftOptions options;
   options.id = node;
+  options.cluster = cluster;
   options.heartbeat_interval = Duration::Millis(100);
   options.election_timeout_min = Duration::Millis(200);
   options.election_timeout_max = Duration::Millis(400);
@@ -52,16 +55,20 @@ Process Process::Start(lifecycle::Setup setup, Io io) {
   const std::map<NodeId, Endpoint> addresses = AddressesIn(volume.log);
   lifecycle::Stored stored{.node = setup.node,
                            .is_empty = volume.log.empty() && volume.hard_state.term == Term(0),
-                           .membership = membership};
+                           .has_entries = !volume.log.empty(),
+                           .membership = membership,
+                           .addresses = addresses};
   if (volume.directory) stored.id = volume.directory->id;
   if (volume.directory) stored.record = volume.directory->record;
-  if (addresses.contains(setup.node)) stored.address = addresses.at(setup.node);
   volume.directory = OpenDirectory(stored, setup.address, Prng(setup.instance_id)).directory;
   recovered.incarnation = volume.directory->id;
 
-  Process process(setup, Raft(OptionsOf(setup.node), std::move(recovered), io.now, Prng(setup.instance_id)),
+  Process process(setup,
+                  Raft(OptionsOf(setup.node, volume.directory->record.bound), std::move(recovered), io.now,
+                       Prng(setup.instance_id)),
                   *volume.directory, io.now);
   process.addresses_ = addresses;
+  process.imported_term_ = volume.imported_term;
   process.initial_log_end_ = LogIndex(volume.log.size());
   const io::Corruption corruption = setup.repair.corruption;
   if (corruption == io::Corruption::kState || corruption == io::Corruption::kSuspectState) process.RunOnOutline(io);
@@ -106,7 +113,7 @@ void Process::Send(const Endpoint& to, decltype(Packet::content) content, Io io)
 // --- the lifecycle
 
 lifecycle::View Process::BuildView(Instant now) const {
-  lifecycle::View view{.raft = raft_, .recorded = node_table_};
+  lifecycle::View view{.raft = raft_, .recorded = node_table_, .imported_term = imported_term_};
   for (const auto& [node, address] : addresses_) {
     const bool is_known = raft_.membership().Contains(node) || node_table_.contains(node) || raft_.leader() == node;
     if (is_known) view.addresses[node] = address;
@@ -173,8 +180,8 @@ void Process::OnRaftPacket(const Endpoint& from, RaftPacket packet, Io io) {
   if (packet.to != setup_.node) return;
   const bool leads_or_campaigns =
       std::holds_alternative<AppendRequest>(packet.message) || std::holds_alternative<VoteRequest>(packet.message);
-  const lifecycle::Origin origin{packet.from, packet.directory, packet.cluster, packet.is_forked, leads_or_campaigns};
-  if (lifecycle_.IgnoresRaftMessages() || !lifecycle_.classifier(raft_).Admits(origin)) {
+  const lifecycle::Origin origin{packet.from, packet.directory, packet.cluster, leads_or_campaigns};
+  if (lifecycle_.IgnoresRaftMessages(raft_) || !lifecycle_.classifier(raft_).Admits(origin)) {
     if (!packet.is_forked) Step(lifecycle::Contacted{from}, io);
     return;
   }
@@ -195,6 +202,7 @@ void Process::StepRaft(Input input, Io io) {
     ++volume.write_count;
   }
   for (const Outgoing& outgoing : out.messages) {
+    CHECK(cluster() != ClusterId());
     if (!addresses_.contains(outgoing.to)) continue;
     const RaftPacket packet{
         setup_.node,     outgoing.to, raft_.incarnation(), cluster(), lifecycle_.classifier(raft_).is_forked(),

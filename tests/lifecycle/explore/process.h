@@ -17,6 +17,7 @@ struct Volume {
   HardState hard_state;
   std::vector<Entry> log;
   LogIndex commit_end;
+  Term imported_term;  // as in lifecycle::View
   std::uint64_t write_count = 0;
   io::Repair repair{};  // if the log is corrupt, the fields above describe the empty replacement stores
   bool has_corrupt_log = false;
@@ -86,6 +87,7 @@ class Process {
   std::map<NodeId, Endpoint> node_table_;  // the state machine: the applied address of each node
   std::map<NodeId, Endpoint> addresses_;   // where Raft messages for each node are sent
   std::map<NodeId, Instant> last_received_;
+  Term imported_term_;
   LogIndex initial_log_end_;  // the end of the log when the process started
   std::map<NodeId, Join> joins_;
   std::uint64_t last_request_ = 0;

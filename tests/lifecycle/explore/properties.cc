@@ -31,13 +31,13 @@ std::optional<std::string> Properties::CheckSafety(const World& world) {
   if (world.has_restored_beside_data()) return "a node restores the archive beside a directory with data";
   if (world.restore_count() > 0) original_cluster_ = ClusterId(world.restore_count());
   for (const Machine& machine : world.machines()) {
-    if (!machine.process) continue;
+    // A directory without entries may still choose another cluster.
+    if (!machine.process || machine.volume->log.empty()) continue;
     const ClusterId cluster = machine.process->cluster();
     if (original_cluster_ == ClusterId()) original_cluster_ = cluster;
-    const bool is_second = cluster != ClusterId() && cluster != original_cluster_ &&
-                           !machine.process->lifecycle().classifier(machine.process->raft()).is_forked();
-    if (is_second && world.formation() != Formation::kSingleFirst)
-      return "nodes with one configuration form two clusters";
+    const bool is_second =
+        cluster != original_cluster_ && !machine.process->lifecycle().classifier(machine.process->raft()).is_forked();
+    if (is_second && IsUniform(world.formation())) return "nodes with one configuration form two clusters";
     if (auto broken = CheckProcess(machine)) return broken;
   }
   return world.has_copies() ? std::nullopt : CheckForks();
@@ -47,7 +47,6 @@ std::optional<std::string> Properties::CheckProcess(const Machine& machine) {
   const Raft& raft = machine.process->raft();
   const ClusterId cluster = machine.process->cluster();
   const std::vector<Entry>& log = machine.volume->log;
-  if (cluster == ClusterId()) return std::nullopt;
   if (machine.process->lifecycle().classifier(raft).is_forked() && !machine.may_follow)
     return "an unmoved directory joins a fork";
   if (raft.leads() && leaders_.try_emplace({cluster, raft.term()}, machine.address).first->second != machine.address) {

@@ -35,7 +35,7 @@ void Process::SendState(NodeId to, Io io) {
 // The model stores no state machine, and rebuilds the state from the whole log at each start. So the snapshot's entries
 // replace the volume's log, unless that log already contains the last of them.
 void Process::Install(StateCopy copy, Io io) {
-  if (!raft_.quarantined() || lifecycle_.IgnoresRaftMessages() || copy.cluster != cluster()) return;
+  if (!raft_.quarantined() || lifecycle_.IgnoresRaftMessages(raft_) || copy.cluster != cluster()) return;
   StepRaft(copy.received, io);
   if (!raft_.core().installing()) return;
   const LogId last = *copy.received.meta.last;

@@ -26,7 +26,19 @@ Volume Imported(Volume volume) {
     membership.identity = {};
     entry = Entry::OfMembership(entry.id, std::move(membership));
   }
-  return {.hard_state = volume.hard_state, .log = std::move(volume.log), .commit_end = volume.commit_end};
+  return {.hard_state = volume.hard_state,
+          .log = std::move(volume.log),
+          .commit_end = volume.commit_end,
+          .imported_term = volume.hard_state.term};
+}
+
+// Cuts off the end of the log of `volume` from the first membership in which `node` votes.
+void ForgetPromotion(NodeId node, Volume& volume) {
+  const auto promotes = [node](const Entry& entry) {
+    return entry.kind == EntryKind::kMembership && entry.membership->IsVoter(node);
+  };
+  volume.log.erase(std::ranges::find_if(volume.log, promotes), volume.log.end());
+  volume.commit_end = std::min(volume.commit_end, LogIndex(volume.log.size()));
 }
 
 // Executes the plans of PlanOpen, as stores::NodeStores does at a start. No search allows so many repairs that a plan
@@ -70,12 +82,15 @@ World::World(std::size_t nodes, std::size_t spares, Formation formation) : forma
   }
   for (std::size_t i = 0; i < nodes && formation == Formation::kArchived; ++i)
     archived_voters_.push_back(machines_[i].address);
+  for (std::size_t i = 0; i < nodes && (formation == Formation::kMigrated || formation == Formation::kLagging); ++i)
+    Replace(machines_[i], Imported(*machines_[i].volume));
+  if (formation == Formation::kLagging) ForgetPromotion(NodeId(nodes), *machines_.front().volume);
 }
 
 void World::Start(Machine& machine) {
   using enum lifecycle::StartMode;
   Open(*machine.volume);
-  const bool is_uniform = formation_ != Formation::kSingleFirst;
+  const bool is_uniform = IsUniform(formation_);
   const Incarnation stored = machine.volume->directory ? machine.volume->directory->id : Incarnation(wipe_count_);
   lifecycle::Setup setup{.node = machine.node,
                          .instance_id = MixHash(Hash64(machine.address.host), stored.value()) | 1U,
@@ -177,6 +192,7 @@ bool World::Allows(const Action& action) const {
     case Kind::kHeal: return machine.is_isolated;
     case Kind::kFollowAdvice:
       if (wait == Reason::kNotCounted) return machine.process->lifecycle().wait().peer == machine.address;
+      if (wait == Reason::kOtherCluster) return !StartedEmpty(machine.volume->directory->id);  // the import gives way
       return !has_copies_ && (wait == Reason::kNoQuorum || wait == Reason::kLeftBehind);
     case Kind::kRun: break;
   }
@@ -230,7 +246,7 @@ void World::Restore(Machine& machine) {
 
 void World::FollowAdvice(Machine& machine) {
   const lifecycle::Wait wait = machine.process->lifecycle().wait();
-  if (wait.reason == Reason::kNotCounted) return Replace(machine, {});
+  if (wait.reason == Reason::kNotCounted || wait.reason == Reason::kOtherCluster) return Replace(machine, {});
   machine.may_follow = true;
   if (wait.reason == Reason::kNoQuorum) At(wait.peer).is_declared_gone = true;
   machine.process->Step(lifecycle::Confirmed{}, IoOf(machine));
@@ -320,10 +336,10 @@ Digest World::digest() const {
                             volume.has_corrupt_state, volume.has_noted_corruption, volume.has_fetched_state})
       digest.Add(flag);
     if (!volume.directory) continue;
-    const auto& [home, former, pledge, follows, bootstrapped] = machine.volume->directory->record;
+    const auto& [home, former, pledge, follows, bootstrapped, bound] = machine.volume->directory->record;
     digest.Add(home);
     for (const Incarnation id : {machine.volume->directory->id, former, pledge}) digest.Add(id);
-    for (const ClusterId id : {follows, bootstrapped}) digest.Add(id);
+    for (const ClusterId id : {follows, bootstrapped, bound}) digest.Add(id);
     digest.Add(machine.volume->hard_state);
     digest.Add(machine.volume->log);
   }

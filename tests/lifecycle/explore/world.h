@@ -62,7 +62,13 @@ enum class Formation : std::uint8_t {
   kUniform,      // all nodes have `bootstrap_if_empty`, and join the first address of each node
   kArchived,     // like kUniform, with `backup.if_empty = "restore"`
   kUnformed,     // like kUniform, but no node has started yet
+  kMigrated,     // like kSingleFirst, but every directory is a takeover or a plain import that has not started yet
+  kLagging,      // like kMigrated, but the log of node 1 ends before the last node became a voter
 };
+
+[[nodiscard]] constexpr bool IsUniform(Formation formation) {
+  return formation == Formation::kUniform || formation == Formation::kArchived || formation == Formation::kUnformed;
+}
 
 // The state that the search explores: all machines, the network and the clock. It is copyable, so that the search can
 // branch.

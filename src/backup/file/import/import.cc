@@ -8,6 +8,7 @@
 #include "backup/file/knobs.h"
 #include "common/check.h"
 #include "sm/layout.h"
+#include "sm/row_codec.h"
 #include "sm/seq_raise.h"
 
 namespace metasrv::backup {
@@ -125,7 +126,10 @@ Importer::Status Importer::Route(Line&& line) {
 }
 
 Importer::Status Importer::Take(Record&& record) {
-  if (auto* kv = std::get_if<KvLine>(&record)) return TakeRow(sm::RecordRow(kv->key), sm::Serialize(kv->record));
+  if (auto* kv = std::get_if<KvLine>(&record)) {
+    NoteWrite(kv->record.meta().proposed_at_ms());
+    return TakeRow(sm::RecordRow(kv->key), sm::Serialize(kv->record));
+  }
   if (auto* expire = std::get_if<ExpireLine>(&record)) return TakeExpiry(std::move(*expire));
   if (auto* entry = std::get_if<EntryLine>(&record)) return TakeEntry(std::move(entry->entry));
   if (auto* vote = std::get_if<VoteLine>(&record)) return TakeVote(vote->vote);
@@ -181,8 +185,16 @@ Importer::Status Importer::TakePurged(const std::optional<LogId>& id) {
 
 Importer::Status Importer::TakeEntry(Entry entry) {
   if (!report_.max_log_id.has_value() || *report_.max_log_id < entry.id) report_.max_log_id = entry.id;
-  if (entry.kind == EntryKind::kNormal) report_.last_command = entry.id;
+  if (entry.kind == EntryKind::kNormal) {
+    report_.last_command = entry.id;
+    NoteWrite(sm::PeekTime(*entry.payload).value_or(0));
+  }
   return AppendEntry(std::move(entry));
+}
+
+void Importer::NoteWrite(std::uint64_t time_ms) {
+  const std::uint64_t oldest = import_.oldest_write_ms();
+  if (time_ms != 0 && (oldest == 0 || time_ms < oldest)) import_.set_oldest_write_ms(time_ms);
 }
 
 Importer::Status Importer::CheckIndex(const LogId& id) {
@@ -259,12 +271,17 @@ std::expected<ImportReport, ImportError> Importer::Finish(const std::optional<Ne
   Status status = settles ? BumpSeq(seqs.bump) : Status();
   report_.last_applied = state_.last_applied;
   report_.last_seq = state_.last_seq;
+  for (const auto& [id, node] : state_.nodes) {
+    pb::RaftAddress& address = *import_.add_addresses();
+    address.set_host(node.addr());
+    address.set_port(node.port());
+  }
   if (status && new_cluster.has_value()) status = Recluster(*new_cluster, seqs.bump);
   report_.lost = WhatIsLost(log_.Before(), report_.last_applied);
   report_.may_be_incomplete = !log_.purged && !committed_ && !new_cluster;
   if (!status && !report_.lost.empty()) status = std::unexpected(report_.lost);  // the cause
   report_.is_seq_raise_due = seqs.is_raised;
-  if (status) status = RecordImport();
+  if (status) status = RecordImport(seqs);
   if (status) status = FinishState();
   if (status) status = FinishLog();
   if (!status) return std::unexpected(ImportError{.reason = std::move(status.error())});
@@ -345,14 +362,15 @@ Importer::Status Importer::Recluster(NewCluster new_cluster, std::uint64_t seq_b
   return {};
 }
 
-Importer::Status Importer::RecordImport() {
+Importer::Status Importer::RecordImport(SeqPlan seqs) {
   const std::optional<LogId> last = std::max({log_.last, log_.purged, state_.last_applied});
-  pb::Import import;
   // A takeover neither makes a cluster nor raises the seq. Its log proves nothing, because upstream's nodes may go on.
-  if (report_.is_seq_raise_due || report_.cluster != ClusterId()) import.set_log_end(EndOf(last).value());
-  import.set_term(std::max(last.value_or(LogId()).term, vote_.value_or(Vote()).term).value());
-  import.set_is_seq_raise_due(report_.is_seq_raise_due);
-  return PutRow(std::string(sm::kImportRow), import.SerializeAsString());
+  if (seqs.is_raised || report_.cluster != ClusterId()) import_.set_log_end(EndOf(last).value());
+  import_.set_term(std::max(last.value_or(LogId()).term, vote_.value_or(Vote()).term).value());
+  import_.set_is_seq_raise_due(seqs.is_raised);
+  import_.set_seq_used(seqs.used);
+  if (report_.cluster != ClusterId()) import_.set_first_seq(state_.last_seq);
+  return PutRow(std::string(sm::kImportRow), import_.SerializeAsString());
 }
 
 Importer::Status Importer::FinishState() {

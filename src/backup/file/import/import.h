@@ -84,6 +84,7 @@ struct ImportReport {
 struct SeqPlan {
   std::uint64_t bump = 0;  // added at once, after all entries of the backup; requires a new cluster
   bool is_raised = true;   // by the leader, before the first write (sm/seq_raise.h)
+  std::uint64_t used = 0;  // the raise also passes this seq, which the source has recorded after the restored point
 };
 
 // Reads a document line by line into a sink, by the rules of export-format.md §11.2-§11.5, in bounded memory. Records
@@ -154,7 +155,8 @@ class Importer {
   Status BumpSeq(std::uint64_t bump);
   Status ApplyLog();
   Status Recluster(NewCluster new_cluster, std::uint64_t seq_bump);
-  Status RecordImport();
+  Status RecordImport(SeqPlan seqs);
+  void NoteWrite(std::uint64_t time_ms);
   Status FinishState();
   Status FinishLog();
 
@@ -163,6 +165,7 @@ class Importer {
   LineParser parser_;
   std::uint64_t line_number_ = 0;
   ImportReport report_;
+  pb::Import import_;
   StateScalars state_;
   LogEnds log_;
   std::optional<NodeId> node_id_;

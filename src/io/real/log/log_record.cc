@@ -27,6 +27,8 @@ enum Part : std::uint32_t {
 constexpr std::uint8_t kForkedMembership = 3;
 
 // Decoding rejects larger indexes, so that incrementing a decoded index cannot overflow.
+// The last byte of a DirectoryRecord has this value if the id before it is `bound`. With 0 and 1 it is `bootstrapped`.
+constexpr std::uint8_t kBoundDirectory = 2;
 constexpr std::uint64_t kIndexMax = std::uint64_t{1} << 62U;
 
 // Matches `Plain` with or without const, so that one function serves both Writer and Reader.
@@ -41,10 +43,6 @@ void VisitMembers(auto& codec, Is<RecordedDisk> auto& recorded) { codec(recorded
 void VisitMembers(auto& codec, Is<Endpoint> auto& endpoint) { codec(endpoint.host, endpoint.port); }
 void VisitMembers(auto& codec, Is<FormerAddress> auto& former) { codec(former.node, former.address); }
 void VisitMembers(auto& codec, Is<Fork> auto& fork) { codec(fork.parent, fork.entry, fork.former); }
-void VisitMembers(auto& codec, Is<DirectoryRecord> auto& record) {
-  bool unused = false;  // release b26aab3 refuses to start if this byte is set
-  codec(record.home, record.former, record.pledge, record.follows, record.bootstrapped, unused);
-}
 void VisitMembers(auto& codec, Is<Membership> auto& membership) {
   codec(membership.configs, membership.nodes, membership.identity.cluster, membership.identity.disks);
 }
@@ -65,6 +63,11 @@ struct Writer {
 
   void operator()(const auto&... values) { (Put(values), ...); }
   void Put(const HardState& state) { (*this)(state.term, state.voted_for.value_or(NodeId())); }
+  void Put(const DirectoryRecord& record) {
+    const bool is_bound = record.bound != ClusterId();
+    (*this)(record.home, record.former, record.pledge, record.follows, is_bound ? record.bound : record.bootstrapped,
+            is_bound ? kBoundDirectory : std::uint8_t{0});
+  }
   void Put(const Entry& entry) {
     const bool is_forked = entry.kind == EntryKind::kMembership && entry.membership->identity.fork;
     (*this)(is_forked ? kForkedMembership : static_cast<std::uint8_t>(entry.kind), entry.id);
@@ -122,7 +125,10 @@ struct Reader {
   }
   void Take(HardState& state) { (*this)(state.term, state.voted_for.emplace()); }
   void Take(std::string& text) { text = TakeBytes(Take<std::uint32_t>()); }
-  void Take(bool& flag) { flag = Take<std::uint8_t>() != 0; }
+  void Take(DirectoryRecord& record) {
+    (*this)(record.home, record.former, record.pledge, record.follows, record.bootstrapped);
+    if (Take<std::uint8_t>() == kBoundDirectory) std::swap(record.bound, record.bootstrapped);
+  }
   void Take(Entry& entry) {
     const auto kind = Take<std::uint8_t>();
     entry.kind = kind == kForkedMembership ? EntryKind::kMembership : static_cast<EntryKind>(kind);

@@ -67,16 +67,10 @@ std::optional<OwnStatus> Admission::own_status() const {
   return name() == StateName::kForking ? std::optional(OwnStatus{MemberStatus::kOutside}) : std::nullopt;
 }
 
-std::optional<Endpoint> Admission::moved_from() const {
-  const auto* moved = std::get_if<Moved>(&state_);
-  return moved != nullptr ? std::optional(moved->from()) : std::nullopt;
-}
-
 bool Admission::IgnoresRaftMessages(const Directory& directory) const {
   if (const auto* moved = std::get_if<Moved>(&state_)) return !moved->accepts_messages();
   const StateName state = name();
-  if (state == StateName::kUndecided || state == StateName::kDiverged)
-    return IsSeekingSurvivor() || directory.HasNewId();
+  if (state == StateName::kUndecided || state == StateName::kDiverged) return directory.HasNewId();
   return state != StateName::kForking;
 }
 

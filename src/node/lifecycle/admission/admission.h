@@ -42,15 +42,12 @@ class Admission {
   [[nodiscard]] Search search() const;
   // Returns nullopt if the state has no status of its own, so that the log decides.
   [[nodiscard]] std::optional<OwnStatus> own_status() const;
-  // Returns the directory's former address while the node is in Moved.
-  [[nodiscard]] std::optional<Endpoint> moved_from() const;
   [[nodiscard]] bool IgnoresRaftMessages(const Directory& directory) const;
   // Returns whether the node must not campaign, even as the only voter.
   [[nodiscard]] bool Abstains() const { return IsSeekingSurvivor() || name() == StateName::kDiverged; }
-
- private:
   [[nodiscard]] bool IsSeekingSurvivor() const;
 
+ private:
   State state_;
 };
 

@@ -10,17 +10,13 @@ namespace {
 // Returns a peer whose cluster can replace this node's data. The cluster must list this node or be named in `join`,
 // because any other may be an empty cluster that was bootstrapped at the same addresses.
 std::optional<ProbeResult> FindRepairSource(const Facts& facts) {
-  const ClusterId own = facts.setup.repair.cluster;
   const std::vector<ProbeResult> peers = facts.Peers();
+  const auto is_own = [&](const ProbeResult& peer) { return peer.profile().cluster == facts.setup.repair.cluster; };
+  // Only the leader offers a refill, and `join` may name just its followers.
+  const bool is_configured =
+      std::ranges::any_of(peers, [&](const ProbeResult& peer) { return peer.is_configured && is_own(peer); });
   for (const ProbeResult& peer : peers) {
-    const ClusterId cluster = peer.profile().cluster;
-    // Only the leader offers a refill, and `join` may name just its followers.
-    const auto is_configured_member = [cluster](const ProbeResult& other) {
-      return other.is_configured && cluster != ClusterId() && other.profile().cluster == cluster;
-    };
-    const bool is_configured = (peer.is_configured || std::ranges::any_of(peers, is_configured_member)) &&
-                               (own == ClusterId() || own == cluster);
-    if (peer.answer.can_refill && (peer.claims() || is_configured)) return peer;
+    if (peer.answer.can_refill && (peer.claims() || (is_configured && is_own(peer)))) return peer;
   }
   return std::nullopt;
 }
@@ -34,8 +30,7 @@ Next Corrupt::Step(const Facts& facts, Effects& /*effects*/) const {
   if (const auto source = FindRepairSource(facts)) return Failure{ExitReason::kSetAside, source->address};
   Wait wait{Wait::Reason::kCorrupt};
   for (const ProbeResult& peer : facts.Peers()) {
-    const ClusterId own = facts.setup.repair.cluster;
-    if (peer.profile().has_leader && own != ClusterId() && own != peer.profile().cluster)
+    if (peer.profile().has_leader && !peer.claims() && peer.profile().cluster != facts.setup.repair.cluster)
       wait = {Wait::Reason::kOtherCluster, peer.address};
   }
   if (deadline_.HasPassed(facts)) return Failure{ExitReason::kJoinFailed, {}, {}, wait};

@@ -35,7 +35,7 @@ bool MayOtherHistoryServe(const Facts& facts) {
     // If the peer has a leader, that leader must compare the histories. If it does not contact this node, it may have
     // removed the node.
     if (peer.is_own_cluster && peer.profile().has_leader) return true;
-    if (RecordsLostDirectory(facts, peer) && raft.cluster() == facts.directory.record.bootstrapped) return true;
+    if (IsOlderCluster(facts, peer)) return true;
     if (HasNoOtherHistory(peer, raft.log())) std::erase(voters, peer.address);
   }
   return voters.size() >= majority;

@@ -39,11 +39,13 @@ Next Imported::Step(const Facts& facts, Effects& /*effects*/) {
   return facts.is_grace_expired ? FindObstacle(facts).value_or(Wait()) : Wait();
 }
 
-// A leader has recorded another directory for this node. The node exits only after a probe has reached a peer with a
-// leader, because that peer may turn out to be a survivor.
+// A leader has recorded another directory for this node. The node exits only after a probe has reached a peer that
+// knows that too, and whose log is as new as its own, because that peer may turn out to be a survivor.
 Next Imported::AwaitRefusingLeader(const Facts& facts) const {
-  const auto has_leader = [](const ProbeResult& peer) { return peer.profile().has_leader; };
-  if (deadline_.HasPassed(facts) || std::ranges::any_of(facts.Peers(), has_leader))
+  const auto is_current = [&facts](const ProbeResult& peer) {
+    return !Counts(peer.answer.recorded, facts.directory.id) && peer.profile().last >= facts.raft.log().last();
+  };
+  if (deadline_.HasPassed(facts) || std::ranges::any_of(facts.Peers(), is_current))
     return Failure{ExitReason::kDirectoryRefused};
   return Wait();
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <optional>
 
 #include "common/prng.h"
@@ -20,15 +21,23 @@ struct Directory {
   friend bool operator==(const Directory&, const Directory&) = default;
 };
 
+// Returns the cluster that a directory is *bound* to, or nullopt while it has no entries and has chosen none.
+[[nodiscard]] std::optional<ClusterId> ClusterOf(const io::DirectoryRecord& record, ClusterId of_log);
+
+// Returns the cluster of a sender that has turned to the cluster `asked`. Two senders name none, and mean that one: a
+// join request in upstream's form, which has no directory, and an empty node of release 7 during an upgrade.
+[[nodiscard]] ClusterId ClusterOfSender(ClusterId named, Incarnation directory, ClusterId asked);
+
 // What a start finds in a data directory.
 struct Stored {
   NodeId node;
   std::optional<Incarnation> id;  // nullopt if the directory is new, or imported and never started
   // Nullopt if `id` is, and also if release 1 or 2 has stored the id.
   std::optional<io::DirectoryRecord> record;
-  bool is_empty = false;            // it has no term, entry or state, so it has promised nothing
-  const Membership& membership;     // the newest membership in the log
-  std::optional<Endpoint> address;  // this node's address according to the log
+  bool is_empty = false;                 // it has no term, entry or state, so it has promised nothing
+  bool has_entries = false;              // in its log or in its state
+  const Membership& membership;          // the newest membership in the log
+  std::map<NodeId, Endpoint> addresses;  // of this node and of the members, according to the log
 };
 
 // The result of OpenDirectory.
@@ -38,7 +47,8 @@ struct Opened {
 };
 
 // Determines the identity of the directory when its node starts at the address `here`. A directory never keeps its id
-// at another address, because it may be a copy (docs/decisions/0035).
+// at another address, because it may be a copy (docs/decisions/0035). A directory with entries is bound to a cluster id
+// from here on, and any other is bound to none (docs/decisions/0056).
 [[nodiscard]] Opened OpenDirectory(const Stored& stored, const Endpoint& here, Prng random);
 
 // Returns a new random directory id. Votes under that id count only after a membership has recorded it.

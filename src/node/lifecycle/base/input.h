@@ -58,6 +58,10 @@ struct View {
   NodeSet upstream{};                        // the members that still run upstream's program
   bool is_registered = false;                // the node table has this node's current addresses
   bool has_client_data = false;
+  bool is_installing = false;         // a snapshot is replacing the state
+  Term imported_term{};               // the highest term of the backup that the state began with; 0 if it began empty
+  WallMillis oldest_import{};         // the earliest log time in that backup; 0 if unknown
+  WallMillis first_write{};           // the log time of the log's first write; 0 if unknown
   bool has_removed_member = false;    // the state records the removal of a member
   bool hears_foreign_leader = false;  // the leader of another cluster sends its log to this node
   // The address of a candidate that lacks entries that this node has committed.

@@ -1,6 +1,7 @@
 #include "node/lifecycle/base/join_plan.h"
 
 #include "common/check.h"
+#include "node/lifecycle/base/directory.h"
 
 namespace metasrv::lifecycle {
 namespace {
@@ -61,10 +62,8 @@ std::expected<JoinPlan, JoinRefusal> PlanJoin(const JoinRequest& request, const 
   CHECK(raft.leads());
   CHECK(!request.asks_last_removal);
   const RaftStatus status = raft.status();
-  const ClusterId cluster = status.membership.identity.cluster;
-  if (request.cluster != ClusterId() && cluster != ClusterId() && request.cluster != cluster) {
+  if (ClusterOfSender(request.cluster, request.directory, raft.cluster()) != raft.cluster())
     return std::unexpected(JoinRefusal::kOtherCluster);
-  }
   // A removal deletes the node's record from the node table, while an interrupted replacement of its directory does
   // not. So the record distinguishes the two.
   if ((request.must_be_listed || request.last_removal) && !status.membership.Contains(request.node)) {

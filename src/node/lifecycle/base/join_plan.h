@@ -14,7 +14,8 @@ struct JoinRequest {
   NodeId node;
   Endpoint address;
   Incarnation directory{};  // the node's directory id; 0 if the request has none
-  ClusterId cluster{};      // the cluster that the directory is bound to; 0 if none
+  ClusterId cluster{};      // the cluster that the directory is bound to
+  bool is_empty = false;    // the directory has no entries
   bool learner = false;
   bool has_moved = false;  // the directory belonged to this node at another address
   // That address now leads to this process, or the operator has confirmed the move.

@@ -71,7 +71,8 @@ struct ProbeResponse {
   bool can_refill = false;
   // The address at which the responder's cluster lists the asker's node as a voter.
   std::optional<Endpoint> voter_address{};
-  WallMillis wall{};  // the responder's wall clock
+  WallMillis wall{};           // the responder's wall clock
+  WallMillis oldest_import{};  // as in the responder's View
 };
 
 }  // namespace metasrv::lifecycle

@@ -9,7 +9,7 @@
 namespace metasrv::lifecycle {
 
 // Why a node does not serve yet. It is shown in the log, in `status` and in `/v1/ready`. Each state names the reasons
-// that it returns. An *obstacle* is one of kUnprovenImport, kNotCounted, kOtherCluster and kCorruptPeer, which the
+// that it returns. An *obstacle* is one of kNotCounted, kOtherCluster and kCorruptPeer, which the
 // probes can show to any node without a leader.
 struct Wait {
   enum class Reason : std::uint8_t {
@@ -25,7 +25,6 @@ struct Wait {
     kRemoved,           // the node keeps running after the cluster has removed it
     kDivergedFromFork,  // a fork runs at `peer`, and lacks entries of this directory
     kSurvivor,          // the directory is an import, and the member at `peer` has more data but no leader
-    kUnprovenImport,    // the directory is an import, and the cluster of `peer` may be a foreign one
     kNotCounted,        // the cluster lists this node as a voter at `peer`, with another directory id
     kOtherCluster,      // the node has no leader, and the process at `peer` belongs to another cluster
     kForeignLeader,     // like kOtherCluster, and that cluster also lists this node as a member
@@ -60,7 +59,6 @@ struct Wait {
       case Reason::kRemoved:
       case Reason::kDivergedFromFork:
       case Reason::kSurvivor:
-      case Reason::kUnprovenImport:
       case Reason::kNotCounted:
       case Reason::kOtherCluster:
       case Reason::kForeignLeader:

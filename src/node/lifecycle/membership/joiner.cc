@@ -19,10 +19,9 @@ Next Joiner::OnRegistrationEnded(const Facts& facts, Registration call, const Re
   return registering != nullptr ? registering->OnEnded(facts, call, ended, effects) : Wait();
 }
 
-// A node that is still joining ignores the report, because its directory is not expected to count yet. So does an
-// unbound node, because the report may come from another cluster that has a member with the same id.
-Next Joiner::OnDisplaced(const Facts& facts, const Displaced& displaced) const {
-  if (name() == StateName::kJoining || facts.cluster() == ClusterId()) return Wait();
+// A node that is still joining ignores the report, because its directory is not expected to count yet.
+Next Joiner::OnDisplaced(const Displaced& displaced) const {
+  if (name() == StateName::kJoining) return Wait();
   return Failure{ExitReason::kCopy, displaced.address};
 }
 

@@ -21,7 +21,7 @@ class Joiner {
   [[nodiscard]] Next OnJoinEnded(const Facts& facts, const Endpoint& asked, const JoinEnded& ended, Output& out);
   [[nodiscard]] Next OnRegistrationEnded(const Facts& facts, Registration call, const RegistrationEnded& ended,
                                          Effects& effects);
-  [[nodiscard]] Next OnDisplaced(const Facts& facts, const Displaced& displaced) const;
+  [[nodiscard]] Next OnDisplaced(const Displaced& displaced) const;
   // The operator has confirmed that the node is to follow the fork at `peer`.
   [[nodiscard]] Next OnForkConfirmed(const Facts& facts, const Endpoint& peer, Effects& effects) const;
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "common/escape.h"
+#include "node/lifecycle/membership/choose_cluster.h"
 #include "node/lifecycle/membership/left_behind.h"
 #include "node/lifecycle/probes/evidence.h"
 
@@ -31,12 +32,13 @@ Next Joining::Step(const Facts& facts, Effects& effects) {
   deadline_.ExtendOnProgress(facts, facts.view.snapshot_progress + raft.log().end().value());
   if (!facts.view.upstream.empty()) deadline_.Extend(facts);
   RejectOtherNames(facts);
+  RejectUnboundLeaders(facts);
   if (const std::optional<Wait> fork = FindLeftBehind(facts, joins, &rejections_)) {
     deadline_.Extend(facts);
     return *fork;
   }
-  // The node starts afresh, because the fork refused this directory while it belonged to the parent cluster.
-  if (!raft.log().last() && ChooseFork(facts, effects.out)) return ToJoining();
+  // The node starts afresh, because the chosen cluster refused this directory while it belonged to another one.
+  if (ChooseCluster(facts, effects.out, rejections_)) return ToJoining();
   const std::vector<std::string> errors = joins.Errors(facts, rejections_);
   const bool is_exhausted = IsExhausted(facts, joins);
   exhausted_since_ = is_exhausted ? std::optional(exhausted_since_.value_or(facts.now)) : std::nullopt;
@@ -68,6 +70,14 @@ void Joining::RejectOtherNames(const Facts& facts) {
     rejections_[probe.address] = "the node at " + ToString(probe.address) + " has the `cluster_name` " +
                                  Printable(name) + ", and this one " + Printable(setup.cluster_name) +
                                  ": correct `join`, or the name";
+  }
+}
+
+// A single node of release 7 that began with an import or a takeover has no cluster id until it is upgraded.
+void Joining::RejectUnboundLeaders(const Facts& facts) {
+  for (const ProbeResult& probe : facts.Peers()) {
+    if (!probe.is_configured || !probe.profile().leads || probe.profile().cluster != ClusterId()) continue;
+    rejections_[probe.address] = "the node at " + ToString(probe.address) + " has no cluster id: upgrade it first";
   }
 }
 

@@ -23,6 +23,7 @@ class Joining {
 
  private:
   void RejectOtherNames(const Facts& facts);
+  void RejectUnboundLeaders(const Facts& facts);
   [[nodiscard]] bool IsExhausted(const Facts& facts, const JoinClient& joins) const;
 
   bool was_removed_;

@@ -7,10 +7,6 @@
 // How a directory that has not moved finds its way into a fork of its cluster.
 namespace metasrv::lifecycle {
 
-// Binds an empty directory to a fork, and returns whether it has. That must precede the first entries, because they
-// name the fork's parent cluster.
-[[nodiscard]] bool ChooseFork(const Facts& facts, Output& out);
-
 // Returns the wait of a node whose cluster has forked without it. A directory with entries follows a fork only after
 // `confirm-move`, because the fork may be a test on copies. `rejections` is as for JoinTargets.
 [[nodiscard]] std::optional<Wait> FindLeftBehind(const Facts& facts, const JoinClient& joins,

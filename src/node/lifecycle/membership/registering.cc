@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "node/lifecycle/membership/choose_cluster.h"
 #include "node/lifecycle/membership/left_behind.h"
 #include "node/lifecycle/probes/evidence.h"
 
@@ -21,10 +22,10 @@ std::optional<Endpoint> FindForeignLeader(const Facts& facts) {
 Wait AwaitLeader(const Facts& facts, Effects& effects) {
   // A learner can be admitted before it has received any entry.
   const bool is_unreached = facts.is_grace_expired && !facts.raft.log().last();
-  if (is_unreached && ChooseFork(facts, effects.out)) return {};
+  if (is_unreached && ChooseCluster(facts, effects.out)) return {};
   // The node asks to join because the cluster may have removed it while it was down, or because it has just chosen a
   // fork.
-  if (facts.is_grace_expired || facts.cluster() != facts.raft.cluster()) effects.joins.Ask(facts, {}, effects.out);
+  if (facts.is_grace_expired || facts.AwaitsFork()) effects.joins.Ask(facts, {}, effects.out);
   if (!facts.is_grace_expired) return {};
   if (const auto foreign_leader = FindForeignLeader(facts)) return {Wait::Reason::kForeignLeader, *foreign_leader};
   const bool is_lost = is_unreached && JoinTargets(facts).empty();

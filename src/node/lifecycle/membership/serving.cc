@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "node/lifecycle/membership/choose_cluster.h"
 #include "node/lifecycle/membership/left_behind.h"
 #include "node/lifecycle/probes/evidence.h"
 
@@ -17,7 +18,7 @@ std::optional<Failure> YieldToOlderCluster(const Facts& facts) {
   for (const ProbeResult& probe : facts.Peers()) {
     if (!probe.claims() || probe.is_own_cluster) continue;
     if (!facts.view.has_client_data) return Failure{ExitReason::kDiscard, probe.address};
-    if (!facts.view.has_removed_member && RecordsLostDirectory(facts, probe))
+    if (!facts.view.has_removed_member && IsOlderCluster(facts, probe))
       return Failure{ExitReason::kContradicted, probe.address};
   }
   return std::nullopt;
@@ -30,7 +31,7 @@ Next Serving::Step(const Facts& facts, Effects& effects) {
   if (was_removed_) return Wait{Wait::Reason::kRemoved};
   if (const std::optional<Wait> fork = FindLeftBehind(facts, effects.joins)) return *fork;
   // A learner can complete its start before it has received any entry.
-  if (!facts.raft.log().last() && facts.is_grace_expired && ChooseFork(facts, effects.out)) return Wait();
+  if (facts.is_grace_expired && ChooseCluster(facts, effects.out)) return Wait();
   if (effects.joins.IsNeeded(facts) || facts.is_grace_expired)
     effects.joins.Ask(facts, {.is_serving = true}, effects.out);
   if (std::optional<Failure> failure = YieldToOlderCluster(facts)) return *std::move(failure);

@@ -67,7 +67,9 @@ void OnProbeEnded(ProbeEnded ended, const Facts& facts, const Search& search, Pe
       peer.expected ? peer.expected == profile.node && profile.status != MemberStatus::kOutside : can_help;
   const bool is_by_alias = profile.address != ended.address;
   if (is_self || (is_by_alias && !is_useful)) out.reconnect.push_back(ended.address);
-  if (is_self || !(facts.classifier().IsOwnCluster(profile) || profile.fork)) return;
+  // A foreign cluster's peers are of no use. Without entries, either side may still join the other one's cluster.
+  const bool may_be_related = profile.fork || answer.claims || !profile.last || !facts.raft.log().last();
+  if (is_self || !(facts.classifier().IsOwnCluster(profile) || may_be_related)) return;
   LearnAddress(profile, facts, out);
   if (search.is_steady) return;
   if (is_by_alias && profile.address != own) prober.AddHint(profile.address);

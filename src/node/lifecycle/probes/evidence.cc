@@ -21,6 +21,12 @@ std::optional<Endpoint> FindNotProvenEmpty(const PeerProber& prober, const Endpo
   return std::nullopt;
 }
 
+// Plain imports with different logs may derive different cluster ids. Neither should give way before one has a leader.
+bool MayBeFellowImport(const Facts& facts, const ProbeResponse& answer) {
+  return facts.raft.membership().identity.cluster == ClusterId() && !StartedEmpty(answer.profile.directory) &&
+         answer.recorded == Incarnation() && !answer.profile.has_leader;
+}
+
 // The advice for an obstacle discards the directory. So if the directory has entries, a member must have shown that its
 // cluster can do without them.
 Wait ObstacleAt(const Facts& facts, const ProbeResult& peer) {
@@ -28,10 +34,10 @@ Wait ObstacleAt(const Facts& facts, const ProbeResult& peer) {
   const ProbeResponse& answer = peer.answer;
   const Directory& directory = facts.directory;
   const std::optional<LogId> last = facts.raft.log().last();
-  const bool is_bound = last || facts.classifier().is_forked();
-  if (peer.endangers_import) return {answer.profile.has_leader ? kUnprovenImport : kNone, peer.address};
-  if (is_bound && !peer.is_own_cluster)
-    return {answer.profile.status == MemberStatus::kMember ? kOtherCluster : kNone, peer.address};
+  if ((last || facts.classifier().is_forked()) && !peer.is_own_cluster) {
+    const bool is_other = answer.profile.status == MemberStatus::kMember && !MayBeFellowImport(facts, answer);
+    return {is_other ? kOtherCluster : kNone, peer.address};
+  }
   const bool counts = Counts(answer.recorded, directory.id) ||
                       (directory.HasNewId() && Counts(answer.recorded, directory.record.former));
   const bool is_elsewhere = answer.voter_address != facts.setup.address;
@@ -41,14 +47,6 @@ Wait ObstacleAt(const Facts& facts, const ProbeResult& peer) {
   if (answer.voter_address && !counts && (last ? is_superseded : is_elsewhere))
     return {kNotCounted, *answer.voter_address};
   return {!last && answer.profile.has_corrupt_copy ? kCorruptPeer : kNone, peer.address};
-}
-
-// Returns whether `other` is the original from which this directory has moved. Without a cluster id, only the address
-// distinguishes the original from a node with the same id in another cluster.
-bool HoldsFormerIdentity(const Facts& facts, const Profile& other, const Endpoint& moved_from) {
-  if (other.directory == facts.directory.record.former) return true;
-  const bool may_be_foreign = facts.cluster() == ClusterId() && other.cluster != ClusterId();
-  return other.status == MemberStatus::kMember && (!may_be_foreign || other.address == moved_from);
 }
 
 }  // namespace
@@ -65,26 +63,34 @@ std::optional<Endpoint> FindPeerWithData(const Facts& facts, const std::vector<E
   return std::nullopt;
 }
 
-bool RecordsLostDirectory(const Facts& facts, const ProbeResult& peer) {
-  const Incarnation recorded = peer.answer.recorded;
-  return peer.claims() && !peer.is_own_cluster && recorded != Incarnation() && recorded != facts.directory.id;
+// Either of two facts rules out a copy, which has counted no other directory at this address, and has no write from
+// before the first one of its original. Log time never goes back, so the second holds whatever the clocks did.
+bool IsOlderCluster(const Facts& facts, const ProbeResult& peer) {
+  const ProbeResponse& answer = peer.answer;
+  const bool records_other = answer.recorded != Incarnation() && answer.recorded != facts.directory.id;
+  const bool has_older_write = answer.oldest_import != WallMillis() && answer.oldest_import < facts.view.first_write;
+  return facts.classifier().began_empty() && peer.claims() && !peer.is_own_cluster &&
+         (records_other || has_older_write);
 }
 
 // A member that can refill this node is preferred, because any other may be a removed node that has not learned of its
 // removal.
 std::optional<ProbeResult> FindSurvivor(const Facts& facts) {
   const Membership& membership = facts.raft.membership();
+  const bool has_run = facts.raft.log().last_term() > facts.view.imported_term;
   // A member may report that this node is no voter there. That shows a stale import only if the import lists this node
-  // as a voter and has no cluster id yet. With a cluster id the node has run since, and may be an ordinary learner.
-  const bool was_voter = membership.IsVoter(facts.setup.node) && membership.identity.cluster == ClusterId();
+  // as a voter and has not run since, because it may have become an ordinary learner.
+  const bool was_voter = membership.IsVoter(facts.setup.node) && !has_run;
+  // An export names no cluster, so a plain import may be from any cluster that claims it.
+  const bool is_plain = membership.identity.cluster == ClusterId() && !has_run;
   std::optional<ProbeResult> survivor;
   for (const ProbeResult& peer : facts.Peers(true)) {
+    const bool has_all = peer.answer.holds_end && peer.profile().last >= facts.raft.log().last();
+    if (!peer.claims() || !has_all || !(peer.is_own_cluster || is_plain)) continue;
     const bool does_not_count =
         (was_voter && peer.answer.has_no_vote) || !Counts(peer.answer.recorded, facts.directory.id);
-    const bool has_all = peer.answer.holds_end && peer.profile().last >= facts.raft.log().last();
-    // An export has no cluster id, and does not show that its cluster is a fork.
-    const bool is_own_cluster = peer.is_own_cluster || (peer.profile().fork && facts.cluster() == ClusterId());
-    if (!peer.claims() || !does_not_count || !has_all || !is_own_cluster) continue;
+    // A cluster that would count this directory needs a refill only if it has another id.
+    if (!does_not_count && (peer.is_own_cluster || !peer.offers_refill())) continue;
     if (!survivor || peer.offers_refill()) survivor.emplace(peer);
   }
   return survivor;
@@ -126,14 +132,14 @@ std::optional<Wait> FindObstacle(const Facts& facts) {
   return found;
 }
 
-std::optional<Endpoint> FindOriginal(const Facts& facts, bool is_serving, const std::optional<Endpoint>& moved_from) {
+std::optional<Endpoint> FindOriginal(const Facts& facts, bool is_serving, bool is_moving) {
   for (const ProbeResult& probe : facts.Peers()) {
     const Profile& other = probe.profile();
     if (other.node != facts.setup.node || !probe.is_own_cluster) continue;
-    const bool has_own_name =
-        probe.address == facts.setup.address && other.cluster != ClusterId() && other.cluster == facts.cluster();
+    const bool has_own_name = probe.address == facts.setup.address;
     const bool has_own_id = other.directory == facts.directory.id && !is_serving;
-    if (has_own_name || has_own_id || (moved_from && HoldsFormerIdentity(facts, other, *moved_from)))
+    const bool has_former_id = other.directory == facts.directory.record.former;
+    if (has_own_name || has_own_id || (is_moving && (has_former_id || other.status == MemberStatus::kMember)))
       return probe.address;
   }
   return std::nullopt;

@@ -13,9 +13,9 @@ namespace metasrv::lifecycle {
 // be partitioned away and still write to the archive.
 [[nodiscard]] std::optional<Endpoint> FindPeerWithData(const Facts& facts, const std::vector<Endpoint>& voters = {});
 
-// Returns whether the peer's cluster has counted another directory at this node's address. A restored copy has recorded
-// none there, so it cannot stop its original.
-[[nodiscard]] bool RecordsLostDirectory(const Facts& facts, const ProbeResult& peer);
+// Returns whether the peer's cluster claims this node, and is no copy of the cluster that this directory has
+// bootstrapped. This directory then stands in the place of a lost one.
+[[nodiscard]] bool IsOlderCluster(const Facts& facts, const ProbeResult& peer);
 
 // Returns a *survivor* for an imported directory: a member of the exported cluster that still has its original data,
 // and with it everything that the import has.
@@ -32,8 +32,7 @@ namespace metasrv::lifecycle {
 [[nodiscard]] std::optional<Wait> FindObstacle(const Facts& facts);
 
 // Returns the address of another process that runs as this node and takes precedence, so that this one is a copy.
-// `moved_from` is set while the directory's move is not accepted.
-[[nodiscard]] std::optional<Endpoint> FindOriginal(const Facts& facts, bool is_serving,
-                                                   const std::optional<Endpoint>& moved_from);
+// `is_moving` is set while the directory's move is not accepted.
+[[nodiscard]] std::optional<Endpoint> FindOriginal(const Facts& facts, bool is_serving, bool is_moving);
 
 }  // namespace metasrv::lifecycle

@@ -9,7 +9,7 @@ namespace metasrv::lifecycle {
 // up only under a leader, whose election may need this node.
 bool Facts::IsMember() const {
   const Membership& membership = raft.membership();
-  if (cluster() != raft.cluster()) return false;
+  if (AwaitsFork()) return false;
   return membership.IsVoter(setup.node) ? raft.CountsDisk(setup.node, directory.id) : membership.Contains(setup.node);
 }
 
@@ -38,7 +38,7 @@ bool Facts::IsUnrecordedImport() const {
 bool Facts::IsBootstrapCandidate() const {
   if (raft.log().last()) return false;
   if (setup.mode == StartMode::kSingle) return raft.term() == Term(0) || setup.asks_archive;
-  return setup.mode == StartMode::kIfAllAreEmpty && directory.record.follows == ClusterId();
+  return setup.mode == StartMode::kIfAllAreEmpty;
 }
 
 Endpoint Facts::RecordedAddress() const {

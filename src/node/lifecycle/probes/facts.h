@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "node/lifecycle/base/directory.h"
@@ -22,7 +23,11 @@ struct Facts {
   bool is_grace_expired = false;  // the node has had no leader for the whole grace period
 
   [[nodiscard]] PeerClassifier classifier() const { return {directory.record, raft}; }
-  [[nodiscard]] ClusterId cluster() const { return classifier().cluster(); }
+  [[nodiscard]] std::optional<ClusterId> cluster() const { return classifier().cluster(); }
+  // Returns whether the directory has chosen a fork whose first entry its log lacks.
+  [[nodiscard]] bool AwaitsFork() const {
+    return directory.record.follows != ClusterId() && directory.record.follows != raft.cluster();
+  }
   // Returns whether the log lists this node, and counts this directory for it.
   [[nodiscard]] bool IsMember() const;
   // Returns whether the directory has moved, and its cluster has not accepted the move yet.

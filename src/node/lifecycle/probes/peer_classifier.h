@@ -1,7 +1,9 @@
 #pragma once
 
+#include <optional>
+
 #include "consensus/raft.h"
-#include "io/directory_record.h"
+#include "node/lifecycle/base/directory.h"
 #include "node/lifecycle/base/profile.h"
 
 namespace metasrv::lifecycle {
@@ -11,7 +13,6 @@ struct Origin {
   NodeId node;
   Incarnation directory;
   ClusterId cluster;
-  bool is_forked = false;         // the sender's cluster is a fork of another one (docs/decisions/0035)
   bool follows_or_leads = false;  // the sender leads, has a leader, or is a candidate
 };
 
@@ -20,12 +21,10 @@ struct ProbeResult {
   const Endpoint& address;
   const ProbeResponse& answer;
   bool is_configured = false;   // `join` names the peer's address
-  bool is_own_cluster = false;  // the peer may belong to this node's cluster
+  bool is_own_cluster = false;  // the peer belongs to this node's cluster
   bool is_fork = false;         // the peer has the log of a fork of this node's cluster
-  // The peer may be a member of the cluster that this directory has left to follow a fork, or of another fork of it.
+  // The peer is a member of the cluster that this directory has left to follow a fork, or of another fork of it.
   bool is_former_cluster = false;
-  // The peer's cluster would overwrite this imported directory, and may be a foreign one.
-  bool endangers_import = false;
 
   [[nodiscard]] const Profile& profile() const { return answer.profile; }
   [[nodiscard]] bool claims() const { return answer.claims; }
@@ -36,25 +35,17 @@ struct ProbeResult {
 };
 
 // Decides which processes belong to the same cluster as this node's directory. The Lifecycle uses it to classify probe
-// responses, and IdentityGuard to admit Raft messages. A directory is *bound* once it has a cluster id. Both arguments
-// of the constructor must outlive the object.
+// responses, and IdentityGuard to admit Raft messages. Both arguments of the constructor must outlive the object.
 class PeerClassifier {
  public:
   PeerClassifier(const io::DirectoryRecord& record, const Raft& raft) : record_(record), raft_(raft) {}
 
-  // Returns the cluster that the directory is bound to, or 0 if there is none yet.
-  [[nodiscard]] ClusterId cluster() const { return record_.follows != ClusterId() ? record_.follows : raft_.cluster(); }
+  [[nodiscard]] std::optional<ClusterId> cluster() const { return ClusterOf(record_, raft_.cluster()); }
   [[nodiscard]] bool is_forked() const { return record_.follows != ClusterId() || raft_.membership().identity.fork; }
   // Returns whether this directory has bootstrapped the cluster that it is bound to.
-  [[nodiscard]] bool began_empty() const {
-    return raft_.cluster() != ClusterId() && raft_.cluster() == record_.bootstrapped;
-  }
-  // Returns whether the directory is bound to no cluster and has never moved. Its own cluster then knows it by its
-  // current address.
-  [[nodiscard]] bool is_unbound_at_home() const { return cluster() == ClusterId() && record_.former == Incarnation(); }
+  [[nodiscard]] bool began_empty() const { return cluster() == record_.bootstrapped; }
 
-  // Both overloads return whether this node may accept messages from the sender.
-  [[nodiscard]] bool Admits(ClusterId sender, bool sender_is_forked) const;
+  // Returns whether this node may accept messages from the sender.
   [[nodiscard]] bool Admits(const Origin& sender) const;
   [[nodiscard]] bool IsOwnCluster(const Profile& profile) const;
   [[nodiscard]] ProbeResult Classify(const Endpoint& address, const ProbeResponse& answer, bool is_configured) const;
@@ -62,7 +53,6 @@ class PeerClassifier {
  private:
   [[nodiscard]] bool IsOtherImport(const Origin& sender) const;
   [[nodiscard]] bool IsFormerCluster(const ProbeResult& probe) const;
-  [[nodiscard]] bool EndangersImport(const ProbeResult& probe) const;
 
   const io::DirectoryRecord& record_;
   const Raft& raft_;

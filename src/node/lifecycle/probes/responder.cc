@@ -40,7 +40,7 @@ std::vector<Endpoint> PeersFor(const Profile& asker, const Facts& facts) {
   std::vector<Endpoint> peers;
   for (const ProbeResult& probe : facts.Peers()) {
     const Profile& other = probe.profile();
-    const bool is_related = probe.is_own_cluster || (other.fork && other.fork->parent == facts.cluster());
+    const bool is_related = other.cluster == asker.cluster || probe.is_own_cluster || probe.is_fork;
     if (is_related && other.instance_id != asker.instance_id && probe.address != facts.setup.address)
       peers.push_back(probe.address);
   }
@@ -58,7 +58,7 @@ Profile ProfileOf(const Facts& facts, const OwnStatus& own) {
   Profile profile{.node = setup.node,
                   .directory = facts.directory.id,
                   .instance_id = setup.instance_id,
-                  .cluster = facts.cluster(),
+                  .cluster = facts.cluster().value_or(ClusterId()),
                   .status = own.status,
                   .address = setup.address,
                   .client_address = setup.client_address,
@@ -69,7 +69,7 @@ Profile ProfileOf(const Facts& facts, const OwnStatus& own) {
                   .may_bootstrap = setup.mode == StartMode::kIfAllAreEmpty || setup.mode == StartMode::kSingle,
                   .has_corrupt_copy = setup.repair.keeps_data};
   const std::optional<Fork>& fork = raft.membership().identity.fork;
-  if (fork && profile.status != MemberStatus::kOutside && profile.cluster == raft.cluster())
+  if (fork && profile.status != MemberStatus::kOutside && !facts.AwaitsFork())
     profile.fork = Fork{fork->parent, fork->entry};
   if (profile.status == MemberStatus::kMember) {
     profile.leads = raft.leads();
@@ -95,6 +95,7 @@ ProbeResponse AnswerProbe(const Profile& asker, const Facts& facts, const OwnSta
   if (Continues(raft.log(), asker.committed)) answer.holds_end = EndOf(asker.committed);
   if (!is_member) return answer;
   answer.can_refill = CanRefill(facts, asker.node);
+  answer.oldest_import = view.oldest_import;
   // The node table keeps a node until its removal is applied.
   const bool is_recorded = Lists(view.recorded, asker.node, asker.address) && view.addresses.contains(asker.node);
   const bool is_listed = is_recorded || Lists(view.addresses, asker.node, asker.address);

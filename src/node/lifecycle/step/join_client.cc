@@ -39,19 +39,18 @@ bool IsListedByLeader(const Facts& facts) {
 
 }  // namespace
 
-// The addresses in `join` take precedence. An empty directory asks other peers only if their cluster claims this node.
+// The addresses in `join` take precedence.
 std::vector<Endpoint> JoinTargets(const Facts& facts, const Rejections* rejections) {
-  const bool is_forked = facts.classifier().is_forked();
-  // A node of another cluster is asked too if `join` names it, so that the operator sees its refusal.
-  const bool asks_any = rejections != nullptr && !is_forked;
+  // A directory with entries also asks a node of another cluster if `join` names it, so that the operator sees its
+  // refusal.
+  const bool asks_any = rejections != nullptr && facts.raft.log().last() && !facts.classifier().is_forked();
   std::vector<Endpoint> configured;
   std::vector<Endpoint> others;
   for (const ProbeResult& probe : facts.Peers()) {
-    if (!probe.profile().has_leader || probe.endangers_import) continue;
-    if (rejections != nullptr && rejections->contains(probe.address)) continue;
+    if (!probe.profile().has_leader || (rejections != nullptr && rejections->contains(probe.address))) continue;
     if (probe.is_configured && (probe.is_own_cluster || asks_any)) {
       configured.push_back(probe.address);
-    } else if (probe.is_own_cluster && (probe.claims() || facts.raft.log().last() || is_forked)) {
+    } else if (probe.is_own_cluster) {
       others.push_back(probe.address);
     }
   }
@@ -85,13 +84,14 @@ JoinRequest JoinClient::RequestFor(const Facts& facts, const Asker& asker) const
       .node = setup.node,
       .address = setup.address,
       .directory = directory.id,
-      .cluster = facts.cluster(),
+      .cluster = facts.cluster().value(),
+      .is_empty = !raft.log().last(),
       .learner = !wants_vote_,
       .has_moved = directory.record.former != Incarnation() && raft.membership().Contains(setup.node) && !is_recorded,
       // A learner that has moved back to its old address is in Joining, not Moved, although the leader may have
       // promoted its former directory id.
       .owns_former_address = asker.is_at_former_address || is_confirmed || facts.RecordedAddress() == setup.address,
-      .must_be_listed = !may_join_anew && facts.cluster() == raft.cluster(),
+      .must_be_listed = !may_join_anew && !facts.AwaitsFork(),
       .last_removal = asks_last_removal ? std::nullopt : std::optional(last_removal_.value_or(LogIndex())),
       .asks_last_removal = asks_last_removal};
 }

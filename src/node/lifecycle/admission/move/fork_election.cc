@@ -28,7 +28,7 @@ bool IsQuorum(const std::vector<Profile>& voters, const Raft& raft) {
 }
 
 bool MayFork(const Facts& facts, const Profile& self) {
-  return self.pledge == Incarnation() && WasVoter(self, facts.raft) && facts.cluster() == facts.raft.cluster();
+  return self.pledge == Incarnation() && WasVoter(self, facts.raft) && !facts.AwaitsFork();
 }
 
 std::vector<ProbeResult> MovedPeers(const Facts& facts) {
@@ -114,9 +114,13 @@ ForkElection::Open ForkElection::Campaign(const Facts& facts, const Profile& sel
 
 ForkPlan PlanFork(const Facts& facts, ClusterId cluster, std::vector<Profile> voters) {
   const View& view = facts.view;
-  ForkPlan plan{
-      {.cluster = cluster, .parent = facts.cluster(), .highest_term = {}, .voters = {}, .former = {}, .commands = {}},
-      std::move(voters)};
+  ForkPlan plan{{.cluster = cluster,
+                 .parent = facts.cluster().value(),
+                 .highest_term = {},
+                 .voters = {},
+                 .former = {},
+                 .commands = {}},
+                std::move(voters)};
   for (const Profile& member : plan.members) {
     plan.input.highest_term = std::max(plan.input.highest_term, member.term);
     plan.input.voters.push_back({member.node, member.directory});

@@ -98,9 +98,7 @@ void Moved::WatchMembers(const Facts& facts) {
   bool has_leader = false;
   for (const ProbeResult& probe : facts.Peers()) {
     if (!probe.is_own_cluster) continue;
-    // An imported directory never asks a leader that may belong to another cluster, so it must not wait for such a
-    // leader.
-    has_leader |= probe.profile().has_leader && !probe.endangers_import;
+    has_leader |= probe.profile().has_leader;
     accepts_messages_ |= probe.answer.recorded == facts.directory.id;
   }
   accepts_messages_ |= IsAtFormerAddress(facts);
