@@ -57,7 +57,11 @@ class VolumeSnapshot(Lifecycle):
         first.start()
         wait_for("the verdict", lambda: re.search("lacks the committed entry .*df_meta/DIVERGED exists.*export --raft-dir", first.output()))
         self.assertFalse(first.try_put("alone", "y"))
-        self.start_all(others)
+        # One of them alone has no leader. Its log has the node's entry ids, because the node has led the same term twice.
+        others[0].start()
+        wait_for("its start", lambda: "for active leader" in others[0].output())
+        self.assertFalse(first.try_put("alone", "y"))
+        self.start_all(others[1:])
         self.assertEqual(1, first.wait_exit())
         self.assertEqual([0, 0], [node.stop() for node in others])
         self.assertIn('"alone"', metactl("export", "--raft-dir", first.raft_dir).stdout)

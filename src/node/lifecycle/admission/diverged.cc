@@ -9,12 +9,14 @@ namespace metasrv::lifecycle {
 namespace {
 
 // Returns whether the peer is empty, or one of the two logs contains the other's committed entries. A purged entry
-// cannot be compared, and proves nothing.
+// cannot be compared, and proves nothing. Nor do equal ids below a later term, whose leader may be the one that has
+// convicted this node: after a rollback, two entries can have one id.
 bool HasNoOtherHistory(const ProbeResult& peer, const Log& own) {
   const Profile& profile = peer.profile();
   if (profile.has_corrupt_copy) return false;
   if (!profile.last) return true;
-  const bool continues_own = peer.answer.holds_end && !peer.answer.has_purged_end;
+  const bool continues_own =
+      peer.answer.holds_end && !peer.answer.has_purged_end && profile.last->term <= own.last_term();
   const bool is_prefix = profile.committed && own.IdAt(profile.committed->index) == profile.committed;
   return peer.is_own_cluster && (continues_own || is_prefix);
 }
