@@ -1,6 +1,9 @@
 #include "process/credential_watch.h"
 
 #include <filesystem>
+#include <iomanip>
+#include <map>
+#include <sstream>
 #include <utility>
 
 #include "common/result.h"
@@ -9,6 +12,7 @@
 #include "server/config/access.h"
 #include "server/config/protections.h"
 #include "server/config/settings.h"
+#include "server/logging/log.h"
 
 namespace metasrv {
 namespace {
@@ -34,6 +38,37 @@ bool HaveSameCredentials(const Config& a, const Config& b) {
                                a.admin_auth.strict == b.admin_auth.strict;
   return has_same_tokens && LoginsOf(a) == LoginsOf(b) && a.raft.raft_secret == b.raft.raft_secret &&
          a.raft.raft_accepted_secrets == b.raft.raft_accepted_secrets;
+}
+
+void AuditReload(const char* kind, const std::string& name, const char* change) {
+  std::ostringstream line;
+  line << "AUDIT: reloaded " << kind << "=" << std::quoted(name) << " change=" << change;
+  server::LogAudit(server::LogLevel::kInfo, line.str());
+}
+
+// Records each credential that differs between the two lists, by its name.
+template <class T>
+void AuditReloads(const char* kind, const std::vector<T>& before, const std::vector<T>& after, std::string T::*name) {
+  std::map<std::string, const T*> removed;
+  for (const T& old : before) removed[old.*name] = &old;
+  for (const T& now : after) {
+    const auto old = removed.extract(now.*name);
+    if (!old || *old.mapped() != now) AuditReload(kind, now.*name, old ? "changed" : "added");
+  }
+  for (const auto& [gone, old] : removed) AuditReload(kind, gone, "removed");
+}
+
+void AuditReloads(const Config& before, const Config& after) {
+  AuditReloads("login", LoginsOf(before), LoginsOf(after), &server::access::Login::user);
+  AuditReloads("admin_token", AdminTokensOf(before), AdminTokensOf(after), &server::access::AdminToken::name);
+  if (before.raft.raft_secret != after.raft.raft_secret) AuditReload("secret", "raft_secret", "changed");
+  // A node accepts its own secret in any case.
+  const auto further_secrets = [](const Config& config) {
+    std::vector<std::string> secrets = config.raft.raft_accepted_secrets;
+    std::erase(secrets, config.raft.raft_secret);
+    return secrets;
+  };
+  if (further_secrets(before) != further_secrets(after)) AuditReload("secret", "raft_accepted_secrets", "changed");
 }
 
 std::vector<std::string> FilesOf(const Config& config) {
@@ -106,6 +141,7 @@ std::expected<void, std::string> CredentialWatch::Shared::Reload() {
   RETURN_IF_ERROR(CheckNoWriter(FilesOf(loaded)));
   ASSIGN_OR_RETURN(const Config again, load());
   if (!HaveSameCredentials(again, loaded)) return std::unexpected("it is being written");
+  AuditReloads(before, next);
   const io::MutexLock lock(mutex);
   in_use = std::move(next);
   if (listener) listener(std::move(update));

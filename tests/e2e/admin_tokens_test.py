@@ -68,6 +68,7 @@ class AdminTokens(ClusterTest):
         wait_for("the new token", lambda: ask(node, "/v1/config", NEXT)[0] == 200)
         self.assertEqual(401, ask(node, "/v1/config", OPS)[0])
         self.assertEqual([{"name": "next", "token": "***"}], json.loads(ask(node, "/v1/config", NEXT)[1])["admin"]["auth"]["tokens"])
+        wait_for("the audit trail", lambda: 'AUDIT: reloaded admin_token="ops" change=removed' in node.logged().replace('\\"', '"'))
         write(node.config, without_table + table("false", next=NEXT))
         wait_for("the finding", lambda: "needs a restart" in ask(node, "/v1/cluster/overview", NEXT)[1])
         self.assertEqual(401, ask(node, "/v1/config")[0])

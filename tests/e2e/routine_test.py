@@ -90,6 +90,11 @@ class Reload(Access):
         self.assertEqual([], load.failures)
         self.assertEqual([term] * 3, [node.must_live() and node.cluster_status()["current_term"] for node in nodes])
         wait_for("a passing check", lambda: nodes[0].ctl("status", "--check", *load.flags).returncode == 0)
+        for node in nodes:
+            self.expect_in_log(node, 'AUDIT: reloaded secret="raft_secret"')
+            self.assertEqual(['login="query2" change=added', 'login="query" change=removed', 'secret="raft_secret" change=changed'],
+                             re.findall(r"AUDIT: reloaded (\S+ change=\w+)", node.logged().replace('\\"', '"')))
+            self.assertNotRegex(node.logged(), "-password|new-secret")
 
     def test_different_new_raft_secrets_leave_the_old_one_in_use_until_they_are_made_equal(self):
         nodes = self.start_cluster(3)
@@ -143,6 +148,7 @@ class Reload(Access):
         write(self.path("query"), "another")
         node.retried_ctl("upsert", "--user", "query", "--password-file", self.path("query"), "--key", "k", "--value", "v")
         self.assertEqual("PUT\tk\tv\n", watches["backup"].stdout.readline())
+        self.expect_in_log(node, 'AUDIT: reloaded login="query" change=changed')
 
     def test_a_bad_file_keeps_the_working_credentials_and_is_a_finding(self):
         (node,) = self.start_cluster(1)

@@ -1,5 +1,6 @@
 #include "server/api/meta_api.h"
 
+#include "common/undo_protocol.h"
 #include "server/api/origin.h"
 
 namespace metasrv::server {
@@ -8,6 +9,7 @@ void MetaApi::AddTo(net::Methods& methods) {
   methods.KeepHeader(kRequestIdHeader);
   methods.KeepHeader(kQueryIdHeader);
   methods.KeepHeader(kDiagnoseHeader);
+  methods.KeepHeader(kLastCommandHeader);
   const auto add_method = [&](const char* name, Answer answer, bool streams_promptly = false) {
     methods.Add(
         std::string("/meta.MetaService/") + name,

@@ -1,7 +1,10 @@
+#include <functional>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "common/escape.h"
+#include "common/undo_protocol.h"
 #include "server/api/handshake.h"
 #include "server/api/meta_api.h"
 #include "server/api/status_text.h"
@@ -35,6 +38,16 @@ class HandshakeCall final : public net::CallHandler {
   bool ok_ = false;
 };
 
+// Steps back from `index` over blank and membership entries, and passes the index at which it stops to `done`. An entry
+// that is purged or not applied yet stops it too, because that may be a command.
+void FindLastCommand(node::Node& node, LogIndex index, int steps_left, std::function<void(LogIndex)> done) {
+  if (index == LogIndex() || steps_left == 0) return done(index);
+  node.ReadApplied(index, 1, 1, [&node, index, steps_left, done = std::move(done)](const std::vector<Entry>& entries) {
+    if (entries.empty() || entries.front().kind == EntryKind::kNormal) return done(index);
+    FindLastCommand(node, index.Prev(), steps_left - 1, done);
+  });
+}
+
 }  // namespace
 
 void MetaApi::Handshake(const CallRef& call) { call->SetHandler(std::make_shared<HandshakeCall>(context_, call)); }
@@ -65,10 +78,18 @@ void MetaApi::GetClusterStatus(const CallRef& call, std::string_view bytes) {
   for (const access::Warning& warning : report.warnings)
     status.add_access_warnings(EscapeControls(ToString(warning), LineFeeds::kEscaped));
   // A diagnosis waits for the reports of all members, so it is made only for callers that ask for it.
-  if (!call->head().Find(kDiagnoseHeader)) return reply.Succeed(status);
-  context_.node.AskMembers(node::ReportDetail::kBrief, [this, reply, status](const auto& answers) mutable {
-    *status.mutable_diagnosis() = context_.diagnose(answers);
-    reply.Succeed(status);
+  const auto answer = [this, reply, status, diagnoses = call->head().Find(kDiagnoseHeader).has_value()] {
+    if (!diagnoses) return reply.Succeed(status);
+    context_.node.AskMembers(node::ReportDetail::kBrief, [this, reply, status = status](const auto& answers) mutable {
+      *status.mutable_diagnosis() = context_.diagnose(answers);
+      reply.Succeed(status);
+    });
+  };
+  if (!call->head().Find(kLastCommandHeader)) return answer();
+  constexpr int kStepsMax = 256;
+  FindLastCommand(context_.node, LogIndex(status.last_log_index()), kStepsMax, [reply, answer](LogIndex index) {
+    reply.call().AddHeader(kLastCommandHeader, std::to_string(index.value()));
+    answer();
   });
 }
 

@@ -1,4 +1,7 @@
+#include <memory>
+
 #include "common/result.h"
+#include "common/undo_protocol.h"
 #include "json/reply_json.h"
 #include "json/request_json.h"
 #include "server/api/leader_hint.h"
@@ -45,6 +48,11 @@ Decoded<pb::Command> DecodeKvTransaction(std::string_view bytes) {
   pb::Command command;
   *command.mutable_kv_transaction() = sm::FromRequest(request);
   return command;
+}
+
+// Returns false only if the transaction has certainly not taken its first branch.
+bool MayHaveSucceeded(const node::Outcome& result) {
+  return result.ok() ? result.reply.applied().transaction().success() : !result.lacks_leader();
 }
 
 }  // namespace
@@ -114,8 +122,12 @@ void MetaApi::KvApi(const CallRef& call, std::string_view bytes) {
 void MetaApi::Transaction(const CallRef& call, std::string_view bytes) {
   const auto write = [this](const Reply& reply, pb::Command command) {
     const bool has_request_id = !command.request_id().empty();
-    context_.node.Write(std::move(command), [this, reply, has_request_id](node::Outcome&& result) {
+    const bool is_undo = command.origin().query_id().starts_with(kUndoQueryPrefix);
+    const auto undo = is_undo ? std::make_shared<const pb::Origin>(command.origin()) : nullptr;
+    context_.node.Write(std::move(command), [this, reply, has_request_id, undo](node::Outcome&& result) {
       context_.observer.WriteEnded(reply.id(), result);
+      if (undo != nullptr && MayHaveSucceeded(result))
+        context_.gate.Audit(reply.call(), undo->login(), undo->query_id());
       if (!result.ok())
         return reply.Fail(ErrorOfWrite(result, Routing::kForward, has_request_id, context_.leader_retry));
       if (!result.reply.applied().has_transaction()) return reply.Fail(ErrorOfReusedRequestId());
