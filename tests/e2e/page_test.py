@@ -140,6 +140,10 @@ class PageTest(ClusterTest):
         wait_for("the size", lambda: re.search(r"State on disk[1-9]", browser.run("return document.getElementById('members').textContent")))
         keys = "return document.getElementById('top-keys')?.textContent ?? ''"
         wait_for("the key and its client", lambda: re.search(r"<b>hot</b>.*root@127.0.0.1 \(100 %\)", browser.run(keys)))
+        node.put("__fd_database_id_to_name/1", "\x12\x05sales")
+        node.put("__fd_table_id_to_name/7", "\x08\x01\x12\x03pay")
+        node.put("__fd_table_by_id/7", "v")
+        wait_for("the name of a table", lambda: "__fd_table_by_id/7 (table sales.pay)" in browser.run(keys))
 
     def test_node_id_0_accepts_control_requests_like_any_other_id(self):
         node = self.node(0, single=True)

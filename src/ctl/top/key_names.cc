@@ -1,6 +1,10 @@
 #include "ctl/top/key_names.h"
 
+#include <algorithm>
 #include <array>
+#include <cstdint>
+#include <functional>
+#include <map>
 #include <nlohmann/json.hpp>
 
 #include "common/result.h"
@@ -15,6 +19,36 @@ constexpr Duration kLookupTimeout = Duration::Seconds(2);
 // The lists that have keys, and the member of their rows that holds the key.
 constexpr auto kKeyMembers = std::to_array<std::pair<const char*, const char*>>(
     {{"keys", "name"}, {"failed_conditions", "name"}, {"slowest", "key"}});
+
+// Adds up the rows of `keys` by their table, the busiest first. A call counts once for each of its keys.
+nlohmann::ordered_json SumByTable(const nlohmann::ordered_json& keys, const Names& names) {
+  struct Sum {
+    std::uint64_t count = 0;
+    double per_second = 0;
+    std::uint64_t keys = 0;
+  };
+  std::map<ObjectName, Sum> sums;
+  for (const nlohmann::ordered_json& row : keys) {
+    const auto is = [&row](const char* member, auto has_type) {
+      return row.contains(member) && (row[member].*has_type)();
+    };
+    if (!is("name", &nlohmann::ordered_json::is_string) || !is("count", &nlohmann::ordered_json::is_number) ||
+        !is("per_second", &nlohmann::ordered_json::is_number))
+      continue;
+    const auto table = names.ObjectOf(row["name"].get<std::string>());
+    if (!table || table->kind != kTableKind) continue;
+    Sum& sum = sums[*table];
+    sum = {sum.count + row["count"].get<std::uint64_t>(), sum.per_second + row["per_second"].get<double>(),
+           sum.keys + 1};
+  }
+  std::vector<std::pair<ObjectName, Sum>> ranked(sums.begin(), sums.end());
+  std::ranges::stable_sort(ranked, std::greater(), [](const auto& table) { return table.second.count; });
+  auto rows = nlohmann::ordered_json::array();
+  for (const auto& [table, sum] : ranked)
+    rows.push_back(
+        {{"object", ObjectJson(table)}, {"count", sum.count}, {"per_second", sum.per_second}, {"keys", sum.keys}});
+  return rows;
+}
 
 }  // namespace
 
@@ -38,6 +72,10 @@ void KeyNames::AddTo(nlohmann::ordered_json& top) {
   if (result_) result_ = LookUp(keys);
   for (std::size_t i = 0; i < rows.size(); ++i) {
     (*rows[i])["object"] = ObjectJson(names_.ObjectOf(keys[i]));
+  }
+  if (top.contains("keys")) {
+    nlohmann::ordered_json tables = SumByTable(top["keys"], names_);
+    top["tables"] = std::move(tables);
   }
   if (result_) return;
   client_.reset();

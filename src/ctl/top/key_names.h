@@ -22,7 +22,8 @@ class KeyNames {
   KeyNames(std::string client_port, std::string admin_port, const io::Clock& clock)
       : client_port_(std::move(client_port)), admin_port_(std::move(admin_port)), clock_(clock) {}
 
-  // Sets `object` in each row with a key. If the names cannot be read, it also sets `names_error`.
+  // Sets `object` in each row with a key, and sums the keys by table in `tables`. If the names cannot be read, it also
+  // sets `names_error`.
   void AddTo(nlohmann::ordered_json& top);
 
  private:

@@ -70,6 +70,13 @@ std::vector<Column> LoadColumns(const char* title, const Column& last) {
           last};
 }
 
+std::vector<Column> TableColumns() {
+  return {{"TABLE",
+           [](const Json& row) { return Field(row.at("object"), "text").substr(std::string_view("table ").size()); }},
+          {"ACCESSES/S", [](const Json& row) { return Decimal(row.at("per_second").get<double>()); }, true},
+          {"KEYS", [](const Json& row) { return Count(row, "keys"); }, true}};
+}
+
 std::string CallWithResult(const Json& call) {
   const std::string cause = call.value("cause", "");
   return Field(call, "call") + (call.at("ok").get<bool>() ? "" : " (failed)") +
@@ -130,6 +137,7 @@ std::expected<Report, std::string> ReportOf(const Json& top) {
     Report report{NotesOf(top), {}};
     AddTable(top, "calls", LoadColumns("CALL", errors), report);
     AddTable(top, "clients", LoadColumns("CLIENT", errors), report);
+    AddTable(top, "tables", TableColumns(), report);
     AddTable(top, "prefixes", LoadColumns("PREFIX", client), report);
     AddTable(top, "keys", LoadColumns("KEY", client), report);
     AddTable(top, "failed_conditions", {NameColumn("FAILED CONDITION"), failures, client}, report);

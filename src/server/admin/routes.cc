@@ -82,9 +82,11 @@ void OverviewRoute(const AdminCall& call) {
 template <top::KeyNames Names>
 void TopRoute(const AdminCall& call) {
   call.server.top.AskMembers([call](std::vector<top::MemberSummary> members) {
-    call.AnswerInBackground([members = std::move(members), &options = call.server.options, role = call.role] {
-      return JsonReply(top::ClusterJson(members, Names, options.gate.setup, role));
-    });
+    auto state = Names == top::KeyNames::kShown ? call.server.node.LocalState().value_or(nullptr) : nullptr;
+    call.AnswerInBackground(
+        [members = std::move(members), state = std::move(state), &options = call.server.options, role = call.role] {
+          return JsonReply(top::ClusterJson(members, Names, options.gate.setup, role, state.get()));
+        });
   });
 }
 

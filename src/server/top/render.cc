@@ -6,6 +6,8 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "server/top/table_names.h"
+
 namespace metasrv::server::top {
 namespace {
 
@@ -79,6 +81,12 @@ Json SlowestJson(const Summaries& summaries, KeyNames names) {
   return calls;
 }
 
+void AddTableNames(const sm::Reader& state, const char* key_member, Json& rows) {
+  for (Json& row : rows) {
+    if (auto name = TableNameOf(row.at(key_member).get<std::string>(), state)) row["table"] = *std::move(name);
+  }
+}
+
 // Adds `key_access` to `json`, which says whether /v1/cluster/top/keys would admit a caller with `role`.
 void AddKeyAccess(const access::Setup& setup, access::Role role, Json& json) {
   const access::Verdict verdict = Decide(setup, {access::Port::kAdmin, "", access::Action::kKeyNames}, {.login = role});
@@ -97,7 +105,7 @@ void AddKeyAccess(const access::Setup& setup, access::Role role, Json& json) {
 }  // namespace
 
 std::string ClusterJson(const std::vector<MemberSummary>& members, KeyNames names, const access::Setup& setup,
-                        access::Role role) {
+                        access::Role role, const sm::Reader* state) {
   Summaries summaries;
   Json missing = Json::array();
   Duration span = Duration::Seconds(1);  // a shorter span would inflate the rates
@@ -123,6 +131,10 @@ std::string ClusterJson(const std::vector<MemberSummary>& members, KeyNames name
     json["failed_conditions"] = TableJson(SumOf(summaries, &Summary::failed_conditions), seconds);
   }
   json["slowest"] = SlowestJson(summaries, names);
+  if (names == KeyNames::kShown && state != nullptr) {
+    for (const char* list : {"keys", "failed_conditions"}) AddTableNames(*state, "name", json[list]);
+    AddTableNames(*state, "key", json["slowest"]);
+  }
   return json.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
