@@ -103,6 +103,16 @@ class GroupFormatter final : public CLI::Formatter {
            make_footer(app);
   }
 
+  // CLI11 would add how many options of a group are required, and which others each option excludes. The error of a
+  // wrong combination says that.
+  std::string make_description(const CLI::App* app) const override {
+    return app->get_description().empty() ? "" : app->get_description() + "\n";
+  }
+  std::string make_option_opts(const CLI::Option* option) const override {
+    const std::string text = CLI::Formatter::make_option_opts(option);
+    return text.substr(0, text.find(" " + get_label("Excludes") + ":"));
+  }
+
   std::string make_subcommands(const CLI::App* app, CLI::AppFormatMode mode) const override {
     if (app->get_parent() != nullptr) return CLI::Formatter::make_subcommands(app, mode);
     std::string text;
@@ -117,11 +127,16 @@ class GroupFormatter final : public CLI::Formatter {
   }
 };
 
+void SetFormatter(CLI::App& command, const std::shared_ptr<CLI::Formatter>& formatter) {
+  command.formatter(formatter);
+  for (CLI::App* below : command.get_subcommands([](CLI::App*) { return true; })) SetFormatter(*below, formatter);
+}
+
 }  // namespace
 
 void AddGroupsAndExamples(CLI::App& program) {
   AddHelp(program, "");
-  program.formatter(std::make_shared<GroupFormatter>());
+  SetFormatter(program, std::make_shared<GroupFormatter>());
   program.footer("`databend-metactl COMMAND --help` shows a command's options and an example.");
 }
 

@@ -42,6 +42,57 @@ constexpr std::array<Kind, 14> kKinds = {{{1, "Global", 0, 0},
                                           {13, "RowAccessPolicy", 0, 1},
                                           {14, "Integration", 1, 0, true}}};
 
+// By the bit of Databend's UserPrivilegeType.
+constexpr auto kPrivilegeNames = std::to_array<std::string_view>({"USAGE",
+                                                                  "CREATE",
+                                                                  "SELECT",
+                                                                  "INSERT",
+                                                                  "SET",
+                                                                  "UPDATE",
+                                                                  "DELETE",
+                                                                  "DROP",
+                                                                  "ALTER",
+                                                                  "SUPER",
+                                                                  "CREATE USER",
+                                                                  "CREATE ROLE",
+                                                                  "GRANT",
+                                                                  "CREATE STAGE",
+                                                                  "DROP ROLE",
+                                                                  "DROP USER",
+                                                                  "CREATE DATAMASK",
+                                                                  "OWNERSHIP",
+                                                                  "READ",
+                                                                  "WRITE",
+                                                                  "CREATE DATABASE",
+                                                                  "CREATE WAREHOUSE",
+                                                                  "CREATE CONNECTION",
+                                                                  "ACCESS CONNECTION",
+                                                                  "CREATE SEQUENCE",
+                                                                  "ACCESS SEQUENCE",
+                                                                  "CREATE PROCEDURE",
+                                                                  "ACCESS PROCEDURE",
+                                                                  "APPLY MASKING POLICY",
+                                                                  "CREATE MASKING POLICY",
+                                                                  "APPLY ROW ACCESS POLICY",
+                                                                  "CREATE ROW ACCESS POLICY"});
+
+std::string PrivilegeBits(std::uint64_t privileges) {
+  std::string text = "0b";
+  for (int bit = std::max<int>(static_cast<int>(std::bit_width(privileges)), 1) - 1; bit >= 0; --bit)
+    text += (privileges >> static_cast<unsigned>(bit) & 1U) != 0 ? '1' : '0';
+  return text;
+}
+
+std::string PrivilegeNames(std::uint64_t privileges) {
+  std::string text;
+  for (; privileges != 0; privileges &= privileges - 1) {
+    const auto bit = static_cast<std::size_t>(std::countr_zero(privileges));
+    text += (text.empty() ? "" : " | ") +
+            (bit < kPrivilegeNames.size() ? std::string(kPrivilegeNames.at(bit)) : "bit " + std::to_string(bit));
+  }
+  return text.empty() ? "none" : text;
+}
+
 // Parses a nested message. Errors: it is malformed, or its version is unsupported.
 std::expected<WireFields, std::string> ReadPart(std::string_view bytes) {
   ASSIGN_OR_RETURN(WireFields part, WireFields::Parse(bytes));
@@ -142,7 +193,7 @@ Grants GrantsOf(std::string_view message) {
   return grants;
 }
 
-std::string GrantsText(const Grants& grants) {
+std::string GrantsText(const Grants& grants, Privileges privileges) {
   std::string text = "UserGrantSet { entries: [";
   for (const Grant& grant : grants.entries) {
     if (!text.ends_with('[')) text += ", ";
@@ -151,10 +202,7 @@ std::string GrantsText(const Grants& grants) {
     for (const std::uint64_t id : grant.ids) parts += (parts.empty() ? "" : ", ") + std::to_string(id);
     text.append(grant.object);
     if (!parts.empty()) text += "(" + parts + ")";
-    text += ": 0b";
-    for (int bit = std::max<int>(static_cast<int>(std::bit_width(grant.privileges)), 1) - 1; bit >= 0; --bit) {
-      text += (grant.privileges >> static_cast<unsigned>(bit) & 1U) != 0 ? '1' : '0';
-    }
+    text += ": " + (privileges == Privileges::kByName ? PrivilegeNames : PrivilegeBits)(grant.privileges);
   }
   text += "], roles: {" + JoinTexts(grants.roles, ", ", QuotedText) + "}";
   if (!grants.undecoded.empty()) text += ", not_decoded: [" + JoinTexts(grants.undecoded, ", ", QuotedText) + "]";

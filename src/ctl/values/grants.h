@@ -31,6 +31,8 @@ inline constexpr int kGrantsOfRole = 2;
 
 // Parses a serialized UserGrantSet message.
 [[nodiscard]] Grants GrantsOf(std::string_view message);
-[[nodiscard]] std::string GrantsText(const Grants& grants);
+// `get --decode` shows privileges as bits, like upstream's tool.
+enum class Privileges : std::uint8_t { kAsBits, kByName };
+[[nodiscard]] std::string GrantsText(const Grants& grants, Privileges privileges = Privileges::kAsBits);
 
 }  // namespace metasrv::ctl

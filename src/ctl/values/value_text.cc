@@ -208,6 +208,7 @@ Text SingleFieldText(const WireFields& message, const MemberSpec& member) {
       return object ? OneOfText(*object, member) : std::unexpected(object.error());
     }
     case 'G': return GrantsText(GrantsOf(message.Text(member.field)));
+    case 'g': return GrantsText(GrantsOf(message.Text(member.field)), Privileges::kByName);
     case 'C': return ColumnsOf(message.Text(member.field)).transform(ColumnsText);
     case 'h': return QuotedText(message.Text(member.field).empty() ? "" : "***");
     case 'p': return PairsText(message, member);

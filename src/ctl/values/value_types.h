@@ -9,7 +9,7 @@ namespace metasrv::ctl {
 //
 //   s  string      u  unsigned integer      i  signed integer      b  bool      t  time
 //   m  map of strings                       x  map of strings whose values are masked
-//   h  secret, which is masked              G  grants
+//   h  secret, which is masked              G  grants, or g with the names of their privileges
 //   C  schema, shown as its columns         N  message of which only the size is shown
 //   l  message that wraps a list of strings in field 1
 //   e(1=A,2=B)  enumeration
