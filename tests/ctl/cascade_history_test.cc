@@ -232,7 +232,7 @@ TEST(CascadeUndo, ChangesNothingIfAClientGetsInBetween) {
       expected = cluster.shape();
       return CommandResult();
     };
-    EXPECT_THAT(cluster.Undo("3"), HasSubstr("a client has changed one of the keys")) << race;
+    EXPECT_THAT(cluster.Undo("3"), HasSubstr("a client has changed one of its keys")) << race;
     EXPECT_EQ(cluster.shape(), expected) << race;
   }
 }
@@ -247,7 +247,7 @@ TEST(CascadeUndo, NeedsTheFeatureOnlyForCascadeOperations) {
       return {};
     return std::unexpected("`cascade_key` is off");
   };
-  EXPECT_THAT(cluster.Undo("3"), HasSubstr("`cascade_key` is off. Nothing was changed"));
+  EXPECT_THAT(cluster.Undo("3"), HasSubstr("`cascade_key` is off\nNothing was changed"));
   EXPECT_THAT(cluster.Undo("4..5"), HasSubstr("Reverted 2 keys."));
   EXPECT_EQ(cluster.shape(), cluster.ShapeAt(3));
 }

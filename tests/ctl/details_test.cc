@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "ctl/catalog/consistency.h"
 #include "ctl/history/databend_rules.h"
 
 namespace metasrv::ctl {
@@ -110,7 +111,7 @@ TEST(Details, ShowEveryGrantOrSayThatItIsNotDecoded) {
   const auto grant_on = [](const std::string& object) {
     return Versioned(Bytes(1, Versioned(Bytes(1, Versioned(object)) + "\x10\x01")));
   };
-  EXPECT_THAT(role(grant_on(Bytes(14, "payments"))), HasSubstr(R"(entries: [Integration("payments"): 0b1])"));
+  EXPECT_THAT(role(grant_on(Bytes(14, "payments"))), HasSubstr(R"(entries: [Integration("payments"): USAGE])"));
   EXPECT_THAT(role(grant_on(Bytes(15, "x"))),
               HasSubstr(R"(not_decoded: ["a grant: its object is of the unknown kind 15"])"));
   EXPECT_THAT(role(Versioned("") + "\xa8\x06\xc4\x01"), HasSubstr("all grants: it needs a reader of version 196"));
@@ -142,7 +143,7 @@ TEST(DatabendRules, SharesClonesAndIntegrationsNeedWhatTheyName) {
   using Keys = std::vector<std::string>;
   const auto needed = [](const char* key, const std::string& fields) {
     const meta::SeqV record = Record(Versioned(fields));
-    return NeededKeys(key, &record);
+    return NeededKeys(key, record.data());
   };
   EXPECT_EQ(needed("__fd_provider_table_share_ref/2/7", ""), (Keys{"__fd_table_by_id/2", "__fd_data_share_by_id/7"}));
   EXPECT_EQ(needed("__fd_data_share_by_id/7", Bytes(6, "\x08\x01") + Bytes(7, "\x08\x02")),
@@ -177,23 +178,31 @@ TEST(DatabendRules, ARecordNeedsItsContainerAndTheRecordsThatItRefersTo) {
   using Keys = std::vector<std::string>;
   const meta::SeqV user =
       Record(Versioned(Bytes(4, Versioned(Bytes(2, Bytes(1, "a-b")))) + Bytes(6, Bytes(3, "office"))));
-  EXPECT_EQ(NeededKeys("__fd_users/t/u", &user), (Keys{"__fd_roles/t/a%2db", "__fd_network_policies/t/office"}));
-  EXPECT_EQ(NeededKeys("__fd_table/7/sales", &user), Keys{"__fd_database_by_id/7"});
-  EXPECT_EQ(NeededKeys("__fd_autoincrement_storage/t/9/0", &user), Keys{"__fd_table_by_id/9"});
-  EXPECT_EQ(NeededKeys("__fd_sequence_storage/t", &user), Keys());
+  EXPECT_EQ(NeededKeys("__fd_users/t/u", user.data()), (Keys{"__fd_roles/t/a%2db", "__fd_network_policies/t/office"}));
+  EXPECT_EQ(NeededKeys("__fd_table/7/sales", user.data()), Keys{"__fd_database_by_id/7"});
+  EXPECT_EQ(NeededKeys("__fd_autoincrement_storage/t/9/0", user.data()), Keys{"__fd_table_by_id/9"});
+  EXPECT_EQ(NeededKeys("__fd_sequence_storage/t", user.data()), Keys());
 }
 
-TEST(DatabendRules, OnlySomeChangesOfATableDeleteItsFiles) {
+TEST(DatabendRules, OnlyAChangeOfItsSnapshotMayNeedDeletedFilesOfATable) {
   const auto warning = [](const std::string& more) {
     const meta::SeqV before = Record(Table("", Option("snapshot_location", "old")));
     const meta::SeqV after = Record(Table("", more));
     return DeletedFilesText("__fd_table_by_id/1", &before, &after);
   };
   const std::string dropped = Bytes(24, "2026-01-02 00:00:00 UTC");
-  EXPECT_EQ(warning(Option("snapshot_location", "new")), "");
+  EXPECT_THAT(warning(Option("snapshot_location", "new")), HasSubstr("a purge may have deleted"));
   EXPECT_EQ(warning(Option("snapshot_location", "old") + dropped), "");
   EXPECT_THAT(warning(Option("snapshot_location", "new") + dropped), HasSubstr("DROP TABLE ALL"));
-  EXPECT_THAT(warning(Option("snapshot_location", "new") + Option("TRANSIENT", "T")), HasSubstr("transient"));
+}
+
+TEST(DatabendRules, TheOldSnapshotOfATransientTableIsGone) {
+  const auto table = [](const char* snapshot) {
+    return Record(Table("", Option("snapshot_location", snapshot) + Option("TRANSIENT", "T")));
+  };
+  const meta::SeqV written = table("new");
+  EXPECT_THAT(WhyFilesAreGone("__fd_table_by_id/1", table("old"), &written, {}), HasSubstr("transient"));
+  EXPECT_EQ(WhyFilesAreGone("__fd_table_by_id/1", table("new"), &written, {}), "");
 }
 
 }  // namespace

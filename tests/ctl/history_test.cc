@@ -235,7 +235,7 @@ TEST_F(Undoing, AQueryRevertsItsNetEffectAndNoOtherWrite) {
 }
 
 TEST_F(Undoing, AKeyThatWasChangedAndChangedBackIsNoConflict) {
-  for (const char* value : {"mistake", "later", "mistake"}) Write(value, "a", value);
+  for (const char* value : {"mistake", "later", "mistake"}) Write("", "a", value);
   EXPECT_EQ(StatusWith(Plan("4").value(), "mistake"), KeyUndo::Status::kPending);
 }
 
@@ -257,11 +257,13 @@ TEST_F(Undoing, ARangeTakesOnlyTheClientAndThePrefixOfItsFilter) {
   EXPECT_THAT(Plan("4..5", {.login = "nobody"}).error(), HasSubstr("has changed no key"));
 }
 
-TEST_F(Undoing, ThePlanForOneEntryListsTheOtherEntriesWithItsQueryId) {
+TEST_F(Undoing, ThePlanForOneEntryHasAllEntriesWithItsQueryIdAlsoBeforeAFullBackup) {
   Write("q", "a", "1");
   Write("", "c", "1");
   Write("q", "b", "1");
-  EXPECT_THAT(Plan("6").value().statement_text, HasSubstr("(1):\n  entry 4: a\nRevert all with `undo --query q`"));
+  past_.WriteWholeArchive({5});
+  for (const char* entry : {"4", "6"}) EXPECT_THAT(KeysIn(Plan(entry).value()), ElementsAre("a", "b"));
+  EXPECT_THAT(KeysIn(Plan("6..6").value()), ElementsAre("b"));
 }
 
 TEST_F(Undoing, ADropWithoutQueryIdIsGroupedWithItsOwnershipAndWithNoOtherWrite) {
@@ -277,7 +279,6 @@ TEST_F(Undoing, ADropWithoutQueryIdIsGroupedWithItsOwnershipAndWithNoOtherWrite)
     const UndoPlan plan = Plan(entry).value();
     EXPECT_THAT(KeysIn(plan), ElementsAre(owner, "__fd_table_by_id/7"));
     EXPECT_THAT(plan.keys.at("__fd_table_by_id/7").old->data(), HasSubstr("one row"));
-    EXPECT_THAT(plan.statement_text, HasSubstr("grouped by the object"));
   }
   EXPECT_THAT(KeysIn(Plan("9").value()), ElementsAre("__fd_table_by_id/8"));
   EXPECT_THAT(KeysIn(Plan("8..8").value()), ElementsAre("__fd_table_by_id/7"));
@@ -329,6 +330,7 @@ TEST_F(Undoing, AQueryIsReplayedFromTheLastFullBackupBeforeIt) {
 TEST_F(Undoing, ADiffLoadsASecondFullBackupOnlyIfOneLiesBetweenItsPoints) {
   for (const char* key : {"c", "d", "e"}) Write("q", key, "1");
   past_.WriteWholeArchive({6});
+  past_.SlowDown();
   EXPECT_EQ(past_.Run({"diff", "--from", "3", "--to", "5"}).value().size(), 2U);
   EXPECT_THAT(LoadedBackups(past_), ElementsAre("entry 1"));
   EXPECT_EQ(past_.Run({"diff", "--from", "3"}).value().size(), 3U);
@@ -413,14 +415,11 @@ TEST_F(NamedTables, UndoRefusesANameThatFitsTwoObjects) {
               ElementsAre("__fd_table_by_id/8"));
 }
 
-TEST_F(Undoing, SkipsIdGeneratorsAndWarnsOfAVacuum) {
+TEST_F(Undoing, SkipsIdGenerators) {
   Write("q", "__fd_id_gen/table_id", "1");
   Write("q", "__fd_table_by_id/7", "meta");
-  Write("vacuum", "__fd_table_lvt/7", "now");
   EXPECT_THAT(Plan("4").error(), HasSubstr("only locks, leases and id generators"));
-  const UndoPlan plan = Plan("", {.query = "q"}).value();
-  EXPECT_EQ(plan.keys.size(), 1U);
-  EXPECT_THAT(plan.warnings.at("__fd_table_by_id/7"), HasSubstr("vacuum of this table began at entry 6"));
+  EXPECT_THAT(KeysIn(Plan("", {.query = "q"}).value()), ElementsAre("__fd_table_by_id/7"));
 }
 
 TEST_F(Undoing, ThePlanForADatabaseListsTheTablesThatOthersHaveCreatedInIt) {
@@ -454,20 +453,6 @@ TEST_F(Undoing, ACounterThatWasResetGetsTheLastValueThatItHasIssued) {
 TEST_F(Undoing, WarnsIfALaterEntryWroteTheSameValue) {
   for (const char* query : {"q", "other"}) Write(query, "a", "same");
   EXPECT_THAT(Plan("4").value().warnings.at("a"), HasSubstr("entry 5 has written this key"));
-}
-
-TEST_F(Undoing, ADropWarnsOnceTheWatermarkOfItsTenantHasPassedIt) {
-  const std::string version = "\xa0\x06\x18\xa8\x06\x18";
-  Write("setup", "__fd_database_id_to_name/7", "\x0a\x01t" + version);
-  Write("setup", "__fd_database_by_id/7", version);
-  Write("q", "__fd_database_by_id/7", std::string("\xba\x01\x04") + "2026" + version);
-  const auto warnings_after = [&](const std::string& tenant, const std::string& year) {
-    Write("vacuum", "__fd_vacuum_watermark_ts/" + tenant, "\x0a\x04" + year + version);
-    return Plan("6").value().warnings.size();
-  };
-  EXPECT_EQ(warnings_after("t", "2025"), 0U);
-  EXPECT_EQ(warnings_after("other", "2027"), 0U);
-  EXPECT_EQ(warnings_after("t", "2027"), 1U);
 }
 
 TEST_F(Undoing, APlanThatDoesNotFitIntoMemoryIsRefused) {
@@ -597,7 +582,7 @@ TEST_F(Undoing, LaterWritesToItsLeasesAndGeneratorsAreNoConflictAndNoPartOfTheSt
   EXPECT_EQ(plan.keys.size(), 1U);
   EXPECT_EQ(plan.kept_writes, 2U);
   EXPECT_EQ(plan.later_count, 0U);
-  EXPECT_EQ(Plan("5").value().statement_text, "");
+  EXPECT_THAT(KeysIn(Plan("5").value()), ElementsAre("a"));
 }
 
 TEST(PurgedBackup, HasRequestsBeforeItsStateAndChangesAfterIt) {

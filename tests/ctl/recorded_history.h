@@ -145,16 +145,28 @@ class RecordedHistory {
     CHECK(io::ReplaceFile(tool_.files, source_.url, text).has_value());
   }
 
-  // Runs the tool and returns its JSON output lines. Returns nullopt if it fails; errors() then has the message.
-  std::optional<Lines> Run(Arguments arguments) {
-    arguments.insert(arguments.end(), {source_.url == "/backup" ? "--db" : "--archive", source_.url, "--temp-dir", "/",
-                                       "--output", "json", "--show-secrets"});
-    std::stringstream out;
+  // Runs the tool and returns its standard output. Returns nullopt if it fails; errors() then has the message.
+  std::optional<std::string> RunForText(Arguments arguments) {
+    arguments.insert(arguments.end(),
+                     {source_.url == "/backup" ? "--db" : "--archive", source_.url, "--temp-dir", "/"});
+    std::ostringstream out;
     if (ctl::Run(std::move(arguments), {}, tool_.backends, TerminalTo(out)) != 0) return std::nullopt;
+    return out.str();
+  }
+
+  // Like RunForText, but returns the JSON lines.
+  std::optional<Lines> Run(Arguments arguments) {
+    arguments.insert(arguments.end(), {"--output", "json", "--show-secrets"});
+    const auto text = RunForText(std::move(arguments));
+    if (!text) return std::nullopt;
+    std::istringstream out(*text);
     Lines lines;
     for (std::string line; std::getline(out, line);) lines.push_back(nlohmann::json::parse(line));
     return lines;
   }
+
+  // Lets the tool's next commands seem slow.
+  void SlowDown() { clock_.step = Duration::Seconds(10); }
 
   std::expected<UndoPlan, std::string> PlanUndo(const std::string& entries, const UndoFilter& filter = {},
                                                 const UndoPlan::Limits& limits = {}) {
@@ -162,7 +174,9 @@ class RecordedHistory {
     const auto timeline = Timeline::Open({source_, tool_.backends, terminal, "/"}).value();
     const UndoSelection selection = UndoSelection::Of({.entries = entries, .filter = filter}, terminal).value();
     RETURN_IF_ERROR(timeline->Select(selection.last));
-    return UndoPlan::Make(*timeline, selection, limits);
+    auto replayed = ctl::PlanUndo(*timeline, selection, limits);
+    if (!replayed) return std::unexpected(replayed.error().text);
+    return std::move(replayed->plan);
   }
 
   // Runs `undo` on `cluster`, and returns its standard output.
@@ -170,10 +184,10 @@ class RecordedHistory {
     command.source.from = source_;
     command.source.from.temp_dir = "/";
     command.any_cluster = true;
-    std::ostringstream out;
+    out_.str("");
     RETURN_IF_ERROR(ctl::Undo(command, cluster, tool_.backends,
-                              {tool_.files, tool_.workers, cluster, client::ReadSystemMemory(), in_, out, err_}));
-    return out.str();
+                              {tool_.files, tool_.workers, cluster, client::ReadSystemMemory(), in_, out_, err_}));
+    return output();
   }
 
   // Returns a random point in command-line syntax (a log index or a time), and the model's records at that point.
@@ -194,19 +208,34 @@ class RecordedHistory {
 
   [[nodiscard]] std::size_t last() const { return steps_.size() - 1; }
   [[nodiscard]] const Step& step(std::size_t index) const { return steps_[index]; }
+  // Returns the standard output of the last Undo(), also if that has failed.
+  [[nodiscard]] std::string output() const { return out_.str(); }
   [[nodiscard]] std::string errors() const { return err_.str(); }
 
  private:
+  // The time passes by `step` with each look at it.
+  struct SteppingClock final : io::Clock {
+    [[nodiscard]] Instant Now() const override { return now = now + step; }
+    [[nodiscard]] Instant AwakeNow() const override { return now; }
+    [[nodiscard]] WallMillis WallNow() const override { return io::OsClock().WallNow(); }
+    [[nodiscard]] Duration ThreadCpuTime() const override { return {}; }
+
+    Duration step;
+    mutable Instant now;
+  };
+
   Terminal TerminalTo(std::ostream& out) {
-    return {tool_.files, tool_.workers, tool_.clock, client::ReadSystemMemory(), in_, out, err_};
+    return {tool_.files, tool_.workers, clock_, client::ReadSystemMemory(), in_, out, err_};
   }
 
   ToolBackends tool_;
+  SteppingClock clock_;
   archive::Recording recording_;
   archive::TestArchive archive_;
   std::vector<Step> steps_{2};  // by log index
   SourceOptions source_;
   std::istringstream in_;
+  std::ostringstream out_;
   std::ostringstream err_;
 };
 

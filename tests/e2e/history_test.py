@@ -3,7 +3,9 @@
 import json
 import os
 import re
+import shlex
 import unittest
+import uuid
 
 import archives
 import large_state
@@ -59,8 +61,9 @@ class HistoryTest(ClusterTest):
         self.start_all()
         self.transact(put(ROLE, field(1, b"analyst") + field(2, VERSION_FIELDS) + VERSION_FIELDS))
 
-    def transact(self, request, node=None, query_id=QUERY_ID):
-        """Sends a serialized transaction with a query id, and waits until the archive has it."""
+    def transact(self, request, node=None, query_id=None):
+        """Sends a serialized transaction as a statement of its own, and waits until the archive has it."""
+        query_id = query_id or str(uuid.uuid4())
         port = (node or self.nodes[0]).grpc
         with Connection(port) as connection:
             connection.send_request("Transaction", request, log_in(port), queryid=query_id.encode())
@@ -96,7 +99,7 @@ class Undo(HistoryTest):
         self.addCleanup(writer.join)
         self.addCleanup(writer.stopping.set)
         wait_for("a write of another client", lambda: writer.acknowledged)
-        self.transact(b"".join(map(delete, dropped)) + put("__fd_table_count/test_tenant", b"12"), follower)
+        self.transact(b"".join(map(delete, dropped)) + put("__fd_table_count/test_tenant", b"12"), follower, QUERY_ID)
 
         created, deleted = self.json_rows("history", ROLE)
         self.assertEqual(("create", "delete", created["new"], None), (created["change"], deleted["change"], deleted["old"], deleted["new"]))
@@ -117,13 +120,33 @@ class Undo(HistoryTest):
     def test_undo_refuses_if_one_key_was_written_later(self):
         self.start_from_backup(1)
         self.transact(delete(ROLE) + delete("__fd_table/42/books"))
-        self.transact(put("__fd_table/42/books", b"200"))
+        self.transact(put("__fd_table/42/books", b"200"), query_id=QUERY_ID)
         deleted, later = self.json_rows("history", "__fd_table/42/books")
         before = records_of(self.nodes[0])
         self.expect_refusal(self.undo(deleted["index"], "--apply"),
                             rf"__fd_table/42/books  \(table book_db.books .*\): by entry {later['index']}\n"
                             rf".*\(entry {later['index']}\), by root at .*{QUERY_ID}")
+        refusal = json.loads(self.undo(deleted["index"], "--apply", "--json").stdout)
+        self.assertEqual(("conflict", ["__fd_table/42/books"], [later["index"]]), (refusal["error"], refusal["keys"], refusal["entries"]))
         self.assertEqual(before, records_of(self.nodes[0]))
+
+    def test_each_applied_undo_is_audited_and_prints_the_command_that_takes_it_back(self):
+        self.start_from_backup(1)
+        node, = self.nodes
+        self.transact(delete(ROLE))
+        index = self.json_rows("history", ROLE)[-1]["index"]
+        self.assertEqual(0, self.undo(index).returncode)
+        for _ in range(2):
+            revert = shlex.split(re.search(r"`databend-metactl (undo .*)`", self.undo(index, "--apply").stderr)[1])
+            self.assertIsNotNone(node.get(ROLE))
+            self.assertIn("Reverted 1 key", self.run_on_archive(*revert, "--apply", "--grpc-api-address", node.grpc_address).stdout)
+            self.assertIsNone(node.get(ROLE))
+
+        def audited():
+            return re.findall(r'AUDIT: allowed user="root" address=\S+ action="undo-(\d+)"', node.logged().replace('\\"', '"'))
+
+        wait_for("four undos in the audit trail", lambda: len(audited()) == 4)
+        self.assertEqual([str(index)] * 2, audited()[::2])
 
     def test_a_query_is_undone_in_one_transaction_without_waiting_for_the_archive(self):
         self.start_from_backup(1)
@@ -227,6 +250,45 @@ class Reading(HistoryTest):
         for key, command in (("first", ("history",)), ("second", ("diff", "--from", str(archives.last_applied(self.nodes))))):
             self.assertEqual(0, metactl("kv", "put", key, "value", "--endpoints", node.grpc_address).returncode)
             self.assertIn(key, self.run_on_archive(*command, "--prefix", key, "--grpc-api-address", node.grpc_address).stdout)
+
+    def test_after_a_restart_without_a_write_no_command_warns_of_missing_entries(self):
+        node = self.node(1, single=True, template=archives.template(url=self.url, upload_interval="100ms"))
+        self.start_all()
+        self.transact(put("other", b"v"))
+        index = archives.archived_write(self.nodes, self.url, "key")["index"]
+        node.stop()
+        node.start().wait_ready()
+        self.assertGreater(archives.last_applied(self.nodes), archives.end_of(self.url)["index"])
+        for command in (("history", "key"), ("diff", "--from", str(index - 1)), ("undo", str(index))):
+            done = self.run_on_archive(*command, "--grpc-api-address", node.grpc_address)
+            self.assertEqual((0, True, False), (done.returncode, "key" in done.stdout, "WARN" in done.stderr), done.stderr)
+
+    def test_history_and_undo_follow_the_cluster_back_through_its_restores(self):
+        node = self.node(1, single=True, template=archives.template(url=self.url, upload_interval="100ms"))
+        self.start_all()
+        live = ("--grpc-api-address", node.grpc_address)
+        self.transact(put("app/kept0", b"1"), query_id="first")
+        for lap in 1, 2:
+            node.put(f"app/kept{lap}", "1")
+            point, = self.json_rows("history", f"app/kept{lap}", *live)
+            node.put("app/kept0", "discarded")
+            self.assertEqual(0, metactl("backup", "now", "--endpoints", node.grpc_address).returncode)
+            source = max(archives.histories_of(self.url), key=lambda one: one["intervals"][-1]["to"]["time_ms"])["history"]
+            node.stop()
+            archives.result_of("restore", "--from", self.url, "--history", source, "--to-index", str(point["index"]), "--overwrite",
+                               "--raft-dir", f"1={node.raft_dir}", *archives.members([node]))
+            node.start().wait_ready()
+            self.assertEqual(0, metactl("backup", "now", "--endpoints", node.grpc_address).returncode)
+        node.put("app/later", "1")
+        listed = self.json_rows("history", "--prefix", "app/", "--since", "2h ago", *live)
+        self.assertEqual(["app/kept0", "app/kept1", "app/kept2", "app/later"], [row["key"] for row in listed])
+        for entries in ([str(listed[2]["index"])], ["--query", "first"]):
+            done = self.run_on_archive("undo", *entries, "--apply", *live)
+            self.assertEqual((True, False), ("Reverted 1 key" in done.stdout, "WARN" in done.stderr), done.stderr)
+
+    def test_the_help_has_no_remarks_of_its_library(self):
+        for command in "history", "undo":
+            self.assertNotRegex(metactl(command, "--help").stdout, "Excludes|options? (is|are) required")
 
     def test_secrets_are_shown_only_when_asked_for(self):
         self.start_from_backup(1)

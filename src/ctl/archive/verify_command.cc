@@ -245,7 +245,7 @@ CommandResult Execute(const BackupVerifyCommand& command, const Backends& backen
   ASSIGN_OR_RETURN(const auto tag, HistoryOf(source, opened->catalog()));
   const std::string temp_dir = source.temp_dir.value_or(terminal.temp_dir);
   terminal.err << "\nVerify:\n    From: " << source.url << "\n";
-  PrintTempDir(temp_dir, terminal);
+  terminal.err << TempDirLine(temp_dir, terminal) << std::flush;
   RETURN_IF_ERROR(AwaitLogs(*opened, source.url));
   ArchiveVerifier verifier(*opened, temp_dir);
   for (const archive::History& history : opened->catalog().histories) {

@@ -324,9 +324,10 @@ class Parser {
         ->check(TextOnly)
         ->excludes(key);
     AddObjectFilter(keys, history->command.object);
-    keys->add_flag("--deleted", history->command.only_deletions, "Only deleted records and dropped columns");
-    history->app->add_flag("--brief", history->command.is_brief, "Print one line for each change, without values");
-    history->app->add_option("--since", history->command.since, PointHelp("First entry"));
+    keys->add_flag("--deleted", history->command.only_deletions, "Only what removed an object, a column or rows");
+    history->app->add_flag("--brief", history->command.is_brief,
+                           "Print one line for each statement, with its rows and its user");
+    keys->add_option("--since", history->command.since, PointHelp("First entry"));
     history->app->add_option("--until", history->command.until, PointHelp("Last entry"));
     AddTimeline(history->app, history->command.source);
     AddClusterAddress(history);
@@ -355,7 +356,7 @@ class Parser {
     UndoFilter& filter = undo->command.filter;
     auto* what = undo->app->add_option_group("entries")->require_option(1, 2);
     what->add_option("INDEX", undo->command.entries,
-                     "Log index as `history` prints it, or FROM..TO of indexes or times")
+                     "A log index, for its whole statement; or FROM..TO of indexes or times")
         ->transform(CLI::Validator(IndexOrRange, ""));
     what->add_option("--query", filter.query, "The entries of the statement with this query id");
     undo->app->add_option("--client", filter.client, "Only entries from this host or host:port");

@@ -1,10 +1,12 @@
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "client/meta_client.h"
 #include "common/escape.h"
 #include "common/parse.h"
 #include "common/result.h"
+#include "common/undo_protocol.h"
 #include "ctl/cli/commands.h"
 #include "ctl/cluster/probe.h"
 
@@ -13,11 +15,24 @@ namespace {
 
 constexpr Duration kUndoCallTimeout = Duration::Seconds(30);
 
+// The archive gets the blank entry of a new leader only with the next command, so the tool waits for no later entry.
+std::optional<LogIndex> AskForLastCommand(client::MetaClient& node) {
+  std::optional<std::uint64_t> index;
+  client::Call call = client::OwnStatusCall();
+  call.headers[kLastCommandHeader] = "1";
+  call.on_headers = [&index](const client::Headers& headers) {
+    if (const auto header = headers.find(kLastCommandHeader); header != headers.end())
+      index = ParseNumber(header->second);
+  };
+  return node.Ask<meta::ClusterStatus>(std::move(call)) && index ? std::optional(LogIndex(*index)) : std::nullopt;
+}
+
 class ConnectedCluster final : public LiveCluster {
  public:
   explicit ConnectedCluster(std::unique_ptr<client::MetaClient> client) : client_(std::move(client)) {}
 
   std::expected<meta::ClusterStatus, std::string> Status() override { return client_->Status(); }
+  std::optional<LogIndex> FindLastCommand() override { return AskForLastCommand(*client_); }
   CommandResult Read(std::vector<std::string> keys, const OnItem& on_item) override {
     return client_->Read(json::MGetKv{std::move(keys)}, on_item);
   }
@@ -42,7 +57,8 @@ void AskForCluster(TimelineSource& source, const Terminal& terminal) {
     terminal.err << "WARN: the cluster cannot say which history is its own: " << Printable(node.error()) << std::endl;
   } else if (const auto id = ParseNumber(node->cluster_id)) {
     source.from.cluster = ClusterId(*id);
-    source.from.last_entry = LogIndex(node->last_log_index);
+    client::MetaClient client(node->address.grpc, {.timeout = kUndoCallTimeout});
+    source.from.last_entry = AskForLastCommand(client).value_or(LogIndex(node->last_log_index));
   }
 }
 

@@ -22,13 +22,13 @@ struct TimelineSource {
 struct HistoryCommand {
   TimelineSource source;
   std::optional<std::string> key;  // if unset, all keys with `prefix` are shown
-  std::string prefix;
+  std::optional<std::string> prefix;
   std::optional<std::string> since;
   std::optional<std::string> until;
   bool json = false;
   ObjectFilter object = {};
   bool only_deletions = false;
-  bool is_brief = false;
+  bool is_brief = false;  // The text has one line for each statement.
 };
 
 struct DiffCommand {

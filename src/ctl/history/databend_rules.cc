@@ -4,7 +4,8 @@
 #include <tuple>
 
 #include "common/parse.h"
-#include "ctl/catalog/references.h"
+#include "ctl/catalog/table_record.h"
+#include "ctl/values/details.h"
 #include "ctl/values/stored_value.h"
 #include "sm/cascade_keys.h"
 #include "sm/operation_traits.h"
@@ -15,16 +16,11 @@ namespace {
 
 using UndoRule = KeySpace::Undo;
 
-constexpr std::string_view kDatabaseKeys = "__fd_database_by_id/";
 constexpr std::string_view kSequenceKeys = "__fd_sequence/";
 constexpr std::string_view kWatermarkKeys = "__fd_vacuum_watermark_ts/";
-constexpr std::string_view kTableKeys = "__fd_table_by_id/";
 constexpr std::string_view kLeastVisibleTimeKeys = "__fd_table_lvt/";
 constexpr int kStageTypeField = 2;
 constexpr std::uint64_t kExternalStage = 1;
-constexpr int kTableOptionsField = 5;
-constexpr int kTableDropTimeField = 24;
-constexpr int kDatabaseDropTimeField = 23;
 constexpr int kSequenceCreateTimeField = 1;
 constexpr int kSequenceCurrentField = 6;
 
@@ -33,45 +29,17 @@ WireFields FieldsOf(const meta::SeqV* record) {
   return record == nullptr ? WireFields() : ReadStoredValue(record->data()).value_or(WireFields());
 }
 
-// Returns the drop time as text, which sorts by time, or "" unless the record is a dropped table or database.
-std::string DropTimeOf(std::string_view key, const meta::SeqV* record) {
-  if (key.starts_with(kTableKeys)) return FieldsOf(record).Text(kTableDropTimeField);
-  return key.starts_with(kDatabaseKeys) ? FieldsOf(record).Text(kDatabaseDropTimeField) : "";
+bool IsDropped(std::string_view key, const meta::SeqV* record) {
+  return record != nullptr && !DropTimeOf(key, record->data()).empty();
 }
 
-std::vector<ObjectRef> NeededObjects(const DatabendKey& key, std::string_view value) {
-  if (key.space->role == KeySpace::Role::kOwnership) return {ObjectRef::ByName(kRoleKind, OwnerIn(value))};
-  if (key.objects.empty()) return {};
-  if (key.space->role == KeySpace::Role::kReference) return key.objects;
-  std::vector<ObjectRef> objects = ObjectsUsedBy(*key.space, value);
-  if (key.space->role != KeySpace::Role::kRecord) {
-    objects.insert(objects.begin(), key.objects.front());
-  } else if (key.space->target.empty() || NamesItsParent(key)) {
-    // A record whose value lists the ids of its own name does not depend on them.
-    objects.insert_range(objects.begin(), ReferencesIn(key, value).value_or(References()).objects);
-  }
-  return objects;
-}
-
-std::optional<std::string> OptionOf(const WireFields& table, std::string_view name) {
-  for (const std::string& bytes : table.Texts(kTableOptionsField)) {
-    const auto option = WireFields::Parse(bytes);
-    if (option && option->Text(1) == name) return option->Text(2);
-  }
-  return std::nullopt;
-}
-
-std::string DeletedTableFilesText(const WireFields& before, const meta::SeqV* after) {
-  const auto snapshot = OptionOf(before, "snapshot_location");
-  if (!snapshot) return "";
-  if (after == nullptr) return "a vacuum has deleted the files of this table; it cannot be read again";
-  const WireFields table = FieldsOf(after);
-  if (OptionOf(table, "snapshot_location") == snapshot) return "";
-  if (table.Has(kTableDropTimeField))
-    return "DROP TABLE ALL has deleted the files of this table; it cannot be read again";
-  if (OptionOf(table, "TRANSIENT"))
-    return "Databend deletes the old snapshots of a transient table, such as " + *snapshot;
-  return "";
+std::string DeletedTableFilesText(const meta::SeqV& before, const meta::SeqV* after) {
+  const auto old = TableRecord::Of(&before);
+  const auto written = TableRecord::Of(after);
+  if (!old || !written || old->snapshot.empty() || old->snapshot == written->snapshot) return "";
+  if (written->is_dropped() && written->rows == 0) return "DROP TABLE ALL may have deleted the files of this table";
+  return "the table returns to another snapshot, whose files a purge may have deleted without a trace here. Read the "
+         "table afterwards";
 }
 
 UndoRule UndoRuleOf(std::string_view key) {
@@ -115,7 +83,7 @@ EntryOperations::EntryOperations(const pb::Command& command) {
     if (!written) return false;
     if (written->counter != nullptr) incremented_.insert(*written->counter);
     if (operation.has_fetch_increase_u64()) incremented_.insert(*written->key);
-    is_table_commit_ |= written->key->starts_with(kTableKeys);
+    is_table_commit_ |= written->key->starts_with(kTableRecords);
     return false;
   });
   VisitRequestedWrites(command, {std::string(sm::kLinkPrefix)},
@@ -133,24 +101,21 @@ WriteTraits EntryOperations::TraitsOf(const KeyChange& change) const {
 
 bool IsRevertible(std::string_view key, const meta::SeqV* before, const meta::SeqV* after, WriteTraits traits) {
   return UndoRuleOf(key) != UndoRule::kNever && !IsLease(key, before, after, traits) &&
-         !IsAdvance(key, before, after, traits);
+         !IsAdvance(key, before, after, traits) && !IsTouch(key, before, after);
 }
 
-bool IsFence(std::string_view key) { return key.starts_with(kDatabaseKeys); }
+bool IsTouch(std::string_view key, const meta::SeqV* before, const meta::SeqV* after) {
+  const bool has_grants = key.starts_with("__fd_roles/") || key.starts_with("__fd_users/");
+  if (!has_grants || before == nullptr || after == nullptr) return false;
+  const auto fields = ChangedFields(key, before->data(), after->data());
+  return fields && fields->size() == 1 && fields->front().name == "update_on";
+}
+
+bool IsFence(std::string_view key) { return key.starts_with(kDatabaseRecords); }
 
 bool BeginsObject(std::string_view key, const meta::SeqV* before, const meta::SeqV* after) {
   if (before == nullptr || after == nullptr) return after != nullptr;
-  return !DropTimeOf(key, before).empty() && DropTimeOf(key, after).empty();
-}
-
-std::vector<std::string> NeededKeys(std::string_view key, const meta::SeqV* record) {
-  const auto parsed = DatabendKey::Parse(key);
-  if (record == nullptr || !parsed || parsed->space->undo == UndoRule::kNever) return {};
-  std::vector<std::string> keys;
-  for (const ObjectRef& object : NeededObjects(*parsed, record->data())) {
-    if (auto needed = MainKeyOf(object, parsed->tenant.value_or(""))) keys.push_back(*std::move(needed));
-  }
-  return keys;
+  return IsDropped(key, before) && !IsDropped(key, after);
 }
 
 bool IsInUnknownKeySpace(std::string_view key) {
@@ -159,34 +124,50 @@ bool IsInUnknownKeySpace(std::string_view key) {
 
 std::string DeletedFilesText(std::string_view key, const meta::SeqV* before, const meta::SeqV* after) {
   const bool is_dropped_stage = key.starts_with("__fd_stages/") && after == nullptr;
-  if (before == nullptr || (!is_dropped_stage && !key.starts_with(kTableKeys))) return "";
+  if (before == nullptr || (!is_dropped_stage && !key.starts_with(kTableRecords))) return "";
   const auto old = ReadStoredValue(before->data());
   if (!old || (after != nullptr && !ReadStoredValue(after->data())))
     return "its value cannot be decoded, so it is unknown whether Databend has deleted its files";
-  if (!is_dropped_stage) return DeletedTableFilesText(*old, after);
+  if (!is_dropped_stage) return DeletedTableFilesText(*before, after);
   if (old->Number(kStageTypeField) == kExternalStage) return "";
   return "DROP STAGE has deleted the files of this internal stage; it comes back empty";
 }
 
-std::optional<std::string> VacuumedTable(std::string_view key) {
-  if (!key.starts_with(kLeastVisibleTimeKeys)) return std::nullopt;
-  return std::string(kTableKeys).append(key.substr(kLeastVisibleTimeKeys.size()));
+bool IsVacuumMark(std::string_view key) {
+  return key.starts_with(kLeastVisibleTimeKeys) || key.starts_with(kWatermarkKeys);
 }
 
-// VACUUM DROP TABLE raises the watermark before it deletes files, and removes a table's records only afterwards.
-std::string WatermarkText(std::string_view key, const meta::SeqV* before, const meta::SeqV* after,
-                          const std::string& tenant, const sm::Reader& state) {
-  const std::string dropped_at = DropTimeOf(key, after);
-  if (dropped_at.empty() || before == nullptr || !DropTimeOf(key, before).empty()) return "";
-  sm::PrefixScan watermarks(state, std::string(kWatermarkKeys), WallMillis());
-  while (const auto watermark = watermarks.Next()) {
-    const std::string time = FieldsOf(&watermark->value()).Text(1);
-    if (time < dropped_at ||
-        (!tenant.empty() && watermark->key().substr(kWatermarkKeys.size()) != EscapeSegment(tenant)))
-      continue;
-    return "a vacuum has begun on all that was dropped until " + time + ", and may have deleted its files";
-  }
-  return "";
+std::string LeastVisibleTimeKeyOf(std::string_view table_key) {
+  return std::string(kLeastVisibleTimeKeys).append(table_key.substr(kTableRecords.size()));
+}
+
+std::string WatermarkKeyOf(std::string_view tenant) { return std::string(kWatermarkKeys) + EscapeSegment(tenant); }
+
+std::string VacuumTimeIn(const meta::SeqV* mark) {
+  if (mark == nullptr) return "";
+  const std::string time = FieldsOf(mark).Text(1);
+  return time.empty() ? "a time that cannot be decoded" : time;  // That text sorts after every time.
+}
+
+// A vacuum raises its mark before it deletes files, and removes the records of a dropped table only afterwards.
+std::string WhyFilesAreGone(std::string_view key, const meta::SeqV& old, const meta::SeqV* written,
+                            const VacuumMarks& marks) {
+  const std::string dropped_on = written == nullptr || IsDropped(key, &old) ? "" : DropTimeOf(key, written->data());
+  if (!dropped_on.empty() && marks.watermark >= dropped_on)
+    return "a vacuum has begun on all that was dropped until " + marks.watermark;
+  if (!key.starts_with(kTableRecords)) return "";
+  const auto table = TableRecord::Of(&old);
+  if (table && table->snapshot.empty()) return "";
+  if (marks.has_removed_record) return "a vacuum has removed the table";
+  const auto later = TableRecord::Of(written);
+  const bool keeps_snapshot = table && later && table->snapshot == later->snapshot;
+  if (table && later && !keeps_snapshot && table->is_transient)
+    return "Databend deletes the old snapshots of a transient table";
+  const std::string& least_visible = marks.least_visible_time;
+  const bool is_behind = keeps_snapshot
+                             ? !dropped_on.empty() && least_visible >= dropped_on
+                             : least_visible > (table ? std::max(table->SnapshotTime(), table->updated_on) : "");
+  return is_behind ? "a vacuum has begun on its snapshots before " + least_visible : "";
 }
 
 }  // namespace metasrv::ctl

@@ -1,14 +1,11 @@
 #pragma once
 
-#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "ctl/history/changes.h"
 #include "meta.pb.h"
-#include "sm/read.h"
 
 // What a change of one of Databend's records means for `undo` (history.md). A null record means that the key is absent.
 namespace metasrv::ctl {
@@ -39,6 +36,10 @@ class EntryOperations {
 [[nodiscard]] bool IsRevertible(std::string_view key, const meta::SeqV* before, const meta::SeqV* after,
                                 WriteTraits traits = {});
 
+// Returns whether the change only sets the time of a role's or a user's last update. GRANT OWNERSHIP does so for the
+// old owner, and REVOKE in a second entry, for a grant by the object's name.
+[[nodiscard]] bool IsTouch(std::string_view key, const meta::SeqV* before, const meta::SeqV* after);
+
 // Returns whether the record acts as a fence: Databend rewrites it unchanged with each change of the object's content,
 // so that its seq changes. Database records are such fences.
 [[nodiscard]] bool IsFence(std::string_view key);
@@ -46,19 +47,28 @@ class EntryOperations {
 // Returns whether the change creates or undrops the object of `key`. Reverting it orphans all that depends on the
 // object.
 [[nodiscard]] bool BeginsObject(std::string_view key, const meta::SeqV* before, const meta::SeqV* after);
-// Returns the keys of the objects that `record` belongs to or refers to.
-[[nodiscard]] std::vector<std::string> NeededKeys(std::string_view key, const meta::SeqV* record);
 // Returns whether the key is Databend's, but of a kind that this version does not know.
 [[nodiscard]] bool IsInUnknownKeySpace(std::string_view key);
 
-// Returns a sentence about the data files that Databend deletes together with this change, or "" if there are none.
+// Returns a warning if the old record may need data files that are deleted, although no record says so. Otherwise
+// returns "".
 [[nodiscard]] std::string DeletedFilesText(std::string_view key, const meta::SeqV* before, const meta::SeqV* after);
 
-// If a write of `key` means that a vacuum has run over a table, returns the key of that table.
-[[nodiscard]] std::optional<std::string> VacuumedTable(std::string_view key);
-// Returns a warning if the change drops a table or a database, and the tenant's vacuum watermark in `state` has passed
-// the time of the drop. Otherwise returns "". `tenant` is empty if it is unknown.
-[[nodiscard]] std::string WatermarkText(std::string_view key, const meta::SeqV* before, const meta::SeqV* after,
-                                        const std::string& tenant, const sm::Reader& state);
+// A mark says how far vacuums have come: for the snapshots of one table, or for all that a tenant has dropped.
+[[nodiscard]] bool IsVacuumMark(std::string_view key);
+[[nodiscard]] std::string LeastVisibleTimeKeyOf(std::string_view table_key);
+[[nodiscard]] std::string WatermarkKeyOf(std::string_view tenant);
+// Returns "" if `mark` is null.
+[[nodiscard]] std::string VacuumTimeIn(const meta::SeqV* mark);
+
+struct VacuumMarks {
+  std::string least_visible_time;
+  std::string watermark;
+  bool has_removed_record = false;
+};
+// Returns a clause if the records show that the files of `old`, a table or a database, may be gone. Otherwise returns
+// "".
+[[nodiscard]] std::string WhyFilesAreGone(std::string_view key, const meta::SeqV& old, const meta::SeqV* written,
+                                          const VacuumMarks& marks);
 
 }  // namespace metasrv::ctl

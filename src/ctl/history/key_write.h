@@ -30,6 +30,10 @@ struct KeyWrite {
   [[nodiscard]] static KeyWrite Of(const UndoPlan& plan, const std::string& key, const meta::SeqV* record,
                                    const LiveOwners& owners, WallMillis now);
 
+  // Returns a record with the live value, or null. Requires: the status is no conflict.
+  [[nodiscard]] const meta::SeqV* live_value() const {
+    return live.seq == 0 ? nullptr : (has_old_value ? undo->old : undo->written).get();
+  }
   [[nodiscard]] bool enables() const { return is_owner && (deletes || !live.ids.own); }
   [[nodiscard]] bool binds() const { return owner_id && (deletes || !keeps_owner); }
   [[nodiscard]] CascadeActions actions() const;

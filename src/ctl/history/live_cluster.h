@@ -2,11 +2,13 @@
 
 #include <expected>
 #include <functional>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "common/ids.h"
 #include "ctl/terminal/terminal.h"
 #include "meta.pb.h"
 
@@ -20,6 +22,8 @@ class LiveCluster {
   virtual ~LiveCluster() = default;
 
   [[nodiscard]] virtual std::expected<meta::ClusterStatus, std::string> Status() = 0;
+  // Returns an index after which the log has no command, or nullopt if the node does not tell one.
+  [[nodiscard]] virtual std::optional<LogIndex> FindLastCommand() { return std::nullopt; }
   // Calls `on_item` once for each key, in the order of `keys`.
   [[nodiscard]] virtual CommandResult Read(std::vector<std::string> keys, const OnItem& on_item) = 0;
   [[nodiscard]] virtual CommandResult List(const std::string& prefix, const OnItem& on_item) = 0;

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "common/escape.h"
-#include "common/remedy.h"
 #include "ctl/terminal/archive_texts.h"
 #include "ctl/terminal/progress.h"
 #include "ctl/values/details.h"
@@ -32,13 +31,15 @@ std::string OriginText(const pb::Origin& origin) {
   return Printable(login + origin.address() + (origin.query_id().empty() ? "" : ", query " + origin.query_id()));
 }
 
+nlohmann::ordered_json TextOrNull(const std::string& text) {
+  return text.empty() ? nlohmann::ordered_json() : nlohmann::ordered_json(text);
+}
+
 nlohmann::ordered_json OriginJson(const std::optional<pb::Origin>& origin) {
-  using Value = nlohmann::ordered_json;
   if (!origin) return nullptr;
-  const auto text_or_null = [](const std::string& text) { return text.empty() ? Value(nullptr) : Value(text); };
-  return {{"login", text_or_null(origin->login())},
+  return {{"login", TextOrNull(origin->login())},
           {"address", origin->address()},
-          {"query_id", text_or_null(origin->query_id())}};
+          {"query_id", TextOrNull(origin->query_id())}};
 }
 
 // Returns the name and the value of both ids, as in KVMeta.
@@ -59,16 +60,6 @@ std::vector<FieldChange> ChangedFieldsOf(const ChangeRow& row) {
   return fields;
 }
 
-// Returns "" if everything that the row depends on can be decoded.
-std::string UndecodedText(const ChangeRow& row) {
-  if (row.undecided_by) return "it may belong to another object, because " + *row.undecided_by + " cannot be decoded";
-  for (const auto& [side, record] : {std::pair("new", row.after), {"old", row.before}}) {
-    const auto why = record == nullptr ? std::nullopt : WhyUndecodable(row.key, record->data());
-    if (why) return std::string("the ") + side + " value cannot be decoded: " + *why;
-  }
-  return "";
-}
-
 // Returns the sentences that explain a row beyond its values.
 std::vector<std::string> NotesOf(const ChangeRow& row) {
   std::vector<std::string> notes;
@@ -83,11 +74,20 @@ std::vector<std::string> NotesOf(const ChangeRow& row) {
   return notes;
 }
 
-std::string BriefText(const ChangeRow& row) {
-  std::string text;
-  for (const FieldChange& field : ChangedFieldsOf(row)) text += (text.empty() ? "  " : ", ") + field.name;
-  for (const std::string& note : NotesOf(row)) text += "  [" + note + "]";
-  return text;
+std::string ByText(const ChangeRow& row) {
+  const bool has_origin = row.entry != nullptr && row.entry->origin;
+  const std::string origin = has_origin ? OriginText(*row.entry->origin) : "";
+  if (row.statement == nullptr || row.statement->sql_user.empty()) return origin;
+  const bool repeats_query = has_origin && !row.entry->origin->query_id().empty();
+  return origin + (has_origin ? ", " : "") +
+         Printable(repeats_query ? "SQL user " + row.statement->sql_user : StatementOriginText(*row.statement));
+}
+
+nlohmann::ordered_json StatementJson(const Statement* statement) {
+  if (statement == nullptr) return nullptr;
+  return {{"index", statement->entries.front().value()},
+          {"sql_user", TextOrNull(statement->sql_user)},
+          {"query_id", TextOrNull(statement->query_id)}};
 }
 
 nlohmann::ordered_json FieldsJson(const ChangeRow& row) {
@@ -109,8 +109,18 @@ EntryStamp EntryStamp::Of(const archive::TimedEntry& entry) {
 
 std::string EntryStamp::Text() const { return PointText(index, time) + (origin ? ", by " + OriginText(*origin) : ""); }
 
-std::string EntryStamp::UndoArguments() const {
-  return "undo " + (query_id().empty() ? std::to_string(index.value()) : "--query " + Printable(ShellWord(query_id())));
+std::string UndecodedText(const ChangeRow& row) {
+  if (row.undecided_by) return "it may belong to another object, because " + *row.undecided_by + " cannot be decoded";
+  for (const auto& [side, record] : {std::pair("new", row.after), {"old", row.before}}) {
+    const auto why = record == nullptr ? std::nullopt : WhyUndecodable(row.key, record->data());
+    if (why) return std::string("the ") + side + " value cannot be decoded: " + *why;
+  }
+  return "";
+}
+
+std::string StatementOriginText(const Statement& statement) {
+  const std::string user = statement.sql_user.empty() ? "" : "SQL user " + statement.sql_user;
+  return statement.query_id.empty() ? user : user + (user.empty() ? "" : ", ") + "query " + statement.query_id;
 }
 
 std::string_view ChangeKind(const meta::SeqV* before, const meta::SeqV* after) {
@@ -155,10 +165,8 @@ void ChangeReport::AddText(const ChangeRow& row) const {
         << Padded(std::to_string(row.entry->index.value()), kIndexWidth);
   }
   out << Padded(row.kind, kKindWidth)
-      << Printable(row.is_prefix ? std::string(row.key) + "*" : KeyWithName(row.key, row.object))
-      << (is_brief_ ? Printable(BriefText(row)) : "") << "\n";
-  if (is_brief_) return;
-  if (row.entry != nullptr && row.entry->origin) out << "    by:  " << OriginText(*row.entry->origin) << "\n";
+      << Printable(row.is_prefix ? std::string(row.key) + "*" : KeyWithName(row.key, row.object)) << "\n";
+  if (const std::string by = ByText(row); !by.empty()) out << "    by:  " << by << "\n";
   for (const std::string& note : NotesOf(row)) out << "    note: " << Printable(note) << "\n";
   for (const auto& [name, before, after] : ChangedFieldsOf(row)) {
     out << "    changed: " << Printable(name + ": " + before.value_or("absent") + " -> " + after.value_or("absent"))
@@ -200,6 +208,7 @@ nlohmann::ordered_json ChangeReport::RowJson(const ChangeRow& row) const {
   if (row.entry != nullptr) {
     json = PointJson(row.entry->index, row.entry->time);
     json["origin"] = OriginJson(row.entry->origin);
+    json["statement"] = StatementJson(row.statement);
   }
   json["change"] = row.kind;
   json[row.is_prefix ? "prefix" : "key"] = row.key;

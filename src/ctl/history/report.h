@@ -9,6 +9,7 @@
 #include "backup/archive/log_object.h"
 #include "ctl/catalog/names.h"
 #include "ctl/history/changes.h"
+#include "ctl/history/statement.h"
 #include "ctl/terminal/terminal.h"
 #include "log.pb.h"
 
@@ -23,10 +24,6 @@ struct EntryStamp {
   [[nodiscard]] static EntryStamp Of(const archive::TimedEntry& entry);
   // Returns a text such as "2026-12-24T13:05:07.123Z (entry 17), by root at 10.0.0.1:5, query q".
   [[nodiscard]] std::string Text() const;
-  // Returns "" if the client sent none.
-  [[nodiscard]] std::string query_id() const { return origin ? origin->query_id() : ""; }
-  // Returns the arguments of the tool that revert the entry's statement.
-  [[nodiscard]] std::string UndoArguments() const;
 };
 
 // What `undo` does to a key in order to restore its place in a cascade.
@@ -50,7 +47,13 @@ struct ChangeRow {
   const EndedOwner* taken_by = nullptr;
   std::optional<std::string> undecided_by = {};  // see ObjectFilter::UndecidedBy
   CascadeActions actions = {};
+  const Statement* statement = nullptr;  // as far as it is known at this entry
 };
+
+// Returns "" if everything that the row depends on can be decoded.
+[[nodiscard]] std::string UndecodedText(const ChangeRow& row);
+// Returns "SQL user root, query q", as far as these are known.
+[[nodiscard]] std::string StatementOriginText(const Statement& statement);
 
 // Returns "create", "update" or "delete".
 [[nodiscard]] std::string_view ChangeKind(const meta::SeqV* before, const meta::SeqV* after);
@@ -58,8 +61,8 @@ struct ChangeRow {
 // Streams records and changes to standard output, as a table or as one JSON line each (history.md).
 class ChangeReport {
  public:
-  ChangeReport(bool json, bool show_secrets, const Terminal& terminal, bool is_brief = false)
-      : json_(json), show_secrets_(show_secrets), is_brief_(is_brief), terminal_(terminal) {}
+  ChangeReport(bool json, bool show_secrets, const Terminal& terminal)
+      : json_(json), show_secrets_(show_secrets), terminal_(terminal) {}
 
   void Add(const ChangeRow& row);
   void AddRecord(std::string_view key, const meta::SeqV* record) const;
@@ -77,7 +80,6 @@ class ChangeReport {
 
   const bool json_;
   const bool show_secrets_;
-  const bool is_brief_;  // each change takes one line, without its values
   const Terminal& terminal_;
   std::uint64_t rows_ = 0;
   std::uint64_t skipped_links_ = 0;

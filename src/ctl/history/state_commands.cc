@@ -75,7 +75,7 @@ std::expected<std::optional<meta::SeqV>, std::string> ReadPastRecord(const GetAt
                                                                      const Backends& backends,
                                                                      const Terminal& terminal) {
   ASSIGN_OR_RETURN(const auto point, Point::Parse(command.at, "--at", terminal));
-  ASSIGN_OR_RETURN(const auto timeline, Timeline::Open({command.source.from, backends, terminal}));
+  ASSIGN_OR_RETURN(const auto timeline, Timeline::OpenQuietly(command.source.from, backends, terminal));
   RETURN_IF_ERROR(timeline->Announce(point));
   ASSIGN_OR_RETURN(const auto past, timeline->StateAt(point));
   return sm::GetRecord(*past.state->Snapshot(), command.key, past.now);
@@ -91,7 +91,7 @@ CommandResult Execute(const DiffCommand& command, const Backends& backends, cons
   if (command.from.contains("://")) return std::unexpected("--from is a time here; give the URL with --archive");
   ASSIGN_OR_RETURN(const auto from, Point::Parse(command.from, "--from", terminal));
   ASSIGN_OR_RETURN(const auto to, Point::Parse(command.to, "--to", terminal));
-  ASSIGN_OR_RETURN(const auto timeline, Timeline::Open({command.source.from, backends, terminal}));
+  ASSIGN_OR_RETURN(const auto timeline, Timeline::OpenQuietly(command.source.from, backends, terminal));
   if (!command.to) RETURN_IF_ERROR(timeline->CatchUp());
   RETURN_IF_ERROR(timeline->Announce(from));
   ASSIGN_OR_RETURN(const auto before, timeline->StateAt(from));

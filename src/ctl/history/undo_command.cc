@@ -7,24 +7,17 @@
 
 #include "common/escape.h"
 #include "common/result.h"
+#include "common/undo_protocol.h"
+#include "ctl/history/checked_undo.h"
 #include "ctl/history/commands.h"
-#include "ctl/history/undo_plan.h"
-#include "ctl/history/undo_writes.h"
 #include "ctl/terminal/archive_texts.h"
 #include "ctl/terminal/progress.h"
 
 namespace metasrv::ctl {
 namespace {
 
-// These limits of one transaction are well within the default limits of a node.
-constexpr UndoWrites::Limit kSingleTransactionLimit{20'000, std::size_t{8} << 20U};
 constexpr UndoWrites::Limit kStepLimit{2'000, std::size_t{1} << 20U};
 constexpr std::size_t kPlanRowsMax = 100;
-constexpr std::size_t kConflictsNamedMax = 10;
-
-bool FitsOneTransaction(std::span<const KeyWrite> writes) {
-  return writes.empty() || UndoWrites::CountWithin(writes, kSingleTransactionLimit) == writes.size();
-}
 
 // Returns whether both records come from the same write. Two clusters may use the same seq for different writes.
 bool IsSameWrite(const meta::SeqV& a, const meta::SeqV& b) {
@@ -42,32 +35,29 @@ meta::SeqV WithHead(meta::SeqV record, const LiveHead& head) {
   return record;
 }
 
-// Compares an undo plan with the running cluster, and executes it.
+// Shows the plan for the running cluster, and executes it.
 class Undoer {
  public:
-  Undoer(const UndoCommand& command, const UndoSelection& selection, const UndoPlan& plan, LiveCluster& cluster,
+  Undoer(const UndoCommand& command, UndoPlan plan, LiveCluster& cluster, const meta::ClusterStatus& status,
          const Terminal& terminal)
-      : command_(command), selection_(selection), plan_(plan), cluster_(cluster), terminal_(terminal) {}
+      : command_(command),
+        cluster_(cluster),
+        status_(status),
+        terminal_(terminal),
+        checked_(std::move(plan), cluster, terminal) {}
 
-  CommandResult Run(const meta::ClusterStatus& status) {
+  Refusable<> Run() {
     PrintEntries();
-    RETURN_IF_ERROR(CheckCluster(status));
-    RETURN_IF_ERROR(ReadLiveKeys());
-    if (!conflicts_.empty()) return std::unexpected(ConflictText());
-    if (!plan_.dependents.empty()) return std::unexpected(DependentsText());
-    RETURN_IF_ERROR(writes_.Prepare(cluster_, std::move(pending_), std::move(owners_)));
-    if (!writes_.obstacles().empty()) return std::unexpected(ObstaclesText());
+    RETURN_IF_ERROR(CheckCluster());
+    RETURN_IF_ERROR(checked_.Check());
     const std::size_t count = writes_.all().size();
     if (count == 0) return Summarize("Nothing to do: all keys have their old values.");
+    if (!command_.in_steps && checked_.needs_steps()) {
+      return std::unexpected(Refusal(
+          Refusal::kTooLarge, "this undo of " + KeyCount(count) + " is too large for one transaction (20,000 keys or " +
+                                  "8 MiB). Add --in-steps for several; clients then see the states between them."));
+    }
     PrintPlan();
-    if (!FitsOneTransaction(writes_.cycles())) {
-      return std::unexpected("this undo has " + KeyCount(writes_.cycles().size()) + " that depend on each other as " +
-                             "owners and targets, and so need one transaction, but exceed it (20,000 keys or 8 MiB)");
-    }
-    if (!command_.in_steps && !FitsOneTransaction(writes_.all())) {
-      return std::unexpected("this undo of " + KeyCount(count) + " is too large for one transaction (20,000 " +
-                             "keys or 8 MiB). Add --in-steps for several; clients then see the states between them");
-    }
     if (!command_.apply) {
       if (writes_.uses_cascade_operations())
         terminal_.err << "NOTE: owners and bindings come back only while the feature `cascade_key` is on" << std::endl;
@@ -75,29 +65,30 @@ class Undoer {
     }
     if (writes_.uses_cascade_operations()) RETURN_IF_ERROR(CheckAdmitsCascades());
     RETURN_IF_ERROR(Apply());
+    terminal_.err << "To take this undo back, run `" << RevertCommand() << "`." << std::endl;
     return Summarize("Reverted " + KeyCount(count) + ".");
   }
 
  private:
-  static std::string KeyCount(std::size_t count) { return std::to_string(count) + (count == 1 ? " key" : " keys"); }
-
   void PrintEntries() const {
     std::ostream& err = terminal_.err;
     for (const EntryStamp& entry : plan_.entries) err << "    Undo: " << entry.Text() << "\n";
     if (plan_.entry_count > plan_.entries.size()) err << "    ... " << plan_.entry_count << " entries in all\n";
     if (plan_.kept_writes > 0)
       err << "NOTE: locks, leases and id generators stay as they are: " << KeyCount(plan_.kept_writes) << "\n";
-    err << plan_.statement_text << std::flush;
+    err << std::flush;
   }
 
   // Checks that the running cluster is the one that wrote this history. The transaction's conditions cannot do so,
   // because a deleted key is absent in every cluster.
-  CommandResult CheckCluster(const meta::ClusterStatus& status) const {
+  Refusable<> CheckCluster() const {
     if (command_.any_cluster) return {};
     ASSIGN_OR_RETURN(const bool has_sample, HasSample());
-    if (has_sample || (plan_.samples.empty() && IsKnownNode(status))) return {};
-    return std::unexpected("the cluster at " + command_.grpc_address + " shares no sampled record with this history, " +
-                           "so it may be another one. Check --grpc-api-address, or add --any-cluster");
+    if (has_sample || (plan_.samples.empty() && IsKnownNode())) return {};
+    return std::unexpected(
+        Refusal(Refusal::kOtherCluster,
+                "the cluster at " + command_.grpc_address + " shares no sampled record with this " +
+                    "history, so it may be another one. Check --grpc-api-address, or add --any-cluster."));
   }
 
   [[nodiscard]] std::expected<bool, std::string> HasSample() const {
@@ -112,69 +103,10 @@ class Undoer {
     return has_sample;
   }
 
-  [[nodiscard]] bool IsKnownNode(const meta::ClusterStatus& status) const {
-    const auto node = plan_.nodes.find(NodeId(status.id()));
+  [[nodiscard]] bool IsKnownNode() const {
+    const auto node = plan_.nodes.find(NodeId(status_.id()));
     return node != plan_.nodes.end() &&
-           status.endpoint() == node->second.addr() + ":" + std::to_string(node->second.port());
-  }
-
-  CommandResult ReadLiveOwners() {
-    std::vector<std::string_view> keys;
-    for (const auto& [id, owner] : plan_.owners) keys.push_back(owner.key);
-    return cluster_.ReadEach(
-        keys, [this](const std::string& key, const meta::SeqV* record) { owners_[key] = LiveHead::Of(record); });
-  }
-
-  CommandResult ReadLiveKeys() {
-    Progress progress(terminal_, "Reading the cluster: ", "keys");
-    const auto done = [&] {
-      return std::optional(static_cast<double>(progress.lines()) / static_cast<double>(plan_.keys.size()));
-    };
-    RETURN_IF_ERROR(ReadLiveOwners());
-    const std::vector<std::string_view> keys(std::from_range, std::views::keys(plan_.keys));
-    RETURN_IF_ERROR(cluster_.ReadEach(keys, [&](const std::string& key, const meta::SeqV* record) {
-      const KeyWrite write = KeyWrite::Of(plan_, key, record, owners_, terminal_.clock.WallNow());
-      if (write.undo->IsRewrite()) {
-        if (write.has_old_value && record != nullptr) rewritten_.push_back(write);
-      } else if (write.status != KeyUndo::Status::kReverted) {
-        (write.status == KeyUndo::Status::kPending ? pending_ : conflicts_).push_back(write);
-      }
-      progress.Advance(done);
-    }));
-    return {};
-  }
-
-  [[nodiscard]] std::string ObstaclesText() const {
-    std::string text = selection_.name + " cannot be undone, because of the cascades of " +
-                       KeyCount(writes_.obstacles().size()) + ". Nothing was changed.";
-    for (const std::string& obstacle : writes_.obstacles() | std::views::take(kConflictsNamedMax))
-      text += "\n  " + Printable(obstacle);
-    return text + "\n`history KEY` shows the entries that bound a target or deleted an owner. Undo those too, with " +
-           "FROM..TO, or leave these keys out with --prefix. An owner with a time to live is a lease, and never " +
-           "comes back.";
-  }
-
-  [[nodiscard]] std::string ConflictText() const {
-    std::string text = selection_.name + " cannot be undone, because " + KeyCount(conflicts_.size()) +
-                       " changed since. Nothing was changed.";
-    for (const KeyWrite& key : conflicts_ | std::views::take(kConflictsNamedMax)) {
-      const auto& later = key.undo->later;
-      text += "\n  " + Printable(KeyWithName(*key.key, key.undo->object)) +
-              (later ? ": by entry " + std::to_string(later->value()) : ": after the end of the history");
-    }
-    if (plan_.later_count > 0)
-      text += "\nLater entries that wrote its keys (" + std::to_string(plan_.later_count) + "):";
-    for (const EntryStamp& entry : plan_.later_entries) text += "\n  " + entry.Text();
-    return text + "\nUndo those too, with FROM..TO. Or read the old values with `kv get --at " +
-           std::to_string(first() - 1) + "`, and write what is still wanted.";
-  }
-
-  [[nodiscard]] std::string DependentsText() const {
-    std::string text = selection_.name + " cannot be undone, because that would orphan " +
-                       KeyCount(plan_.dependents.size()) + " written since. Nothing was changed.";
-    for (const auto& [key, object, needs, entry] : plan_.dependents | std::views::take(kConflictsNamedMax))
-      text += "\n  " + Printable(KeyWithName(key, object)) + " needs " + Printable(needs) + ": " + entry.Text();
-    return text + "\nUndo those entries first, or too, with FROM..TO.";
+           status_.endpoint() == node->second.addr() + ":" + std::to_string(node->second.port());
   }
 
   [[nodiscard]] std::uint64_t first() const { return plan_.entries.front().index.value(); }
@@ -186,8 +118,7 @@ class Undoer {
         terminal_.out << "... and " << writes_.all().size() - kPlanRowsMax << " more, which --output json lists\n";
         break;
       }
-      const meta::SeqV* const before =
-          write.live.seq == 0 ? nullptr : (write.has_old_value ? write.undo->old : write.undo->written).get();
+      const meta::SeqV* const before = write.live_value();
       std::optional<meta::SeqV> live;
       if (before != nullptr) live = WithHead(*before, write.live);
       std::optional<meta::SeqV> restored;
@@ -207,27 +138,40 @@ class Undoer {
 
   // A node refuses a cascade operation in any branch while the feature is off. This one is in a branch that never runs,
   // so the refusal comes before the first step has changed a key.
-  CommandResult CheckAdmitsCascades() {
+  Refusable<> CheckAdmitsCascades() {
     meta::TxnRequest probe;
     probe.add_else_then()->mutable_enable_cascade()->mutable_owner()->set_key("undo");
-    const auto reply = cluster_.Transact(probe, query_id());
+    const auto reply = cluster_.Transact(probe, {});
     if (reply) return {};
-    return std::unexpected(selection_.name + " cannot be undone, because it needs cascade operations, and the " +
-                           "cluster has not accepted one: " + reply.error() + ". Nothing was changed");
+    return std::unexpected(
+        Refusal(Refusal::kCascades, plan_.name + " cannot be undone, because it needs cascade " +
+                                        "operations, and the cluster has not accepted one: " + reply.error()));
   }
 
-  [[nodiscard]] std::string query_id() const { return "undo-" + std::to_string(first()); }
+  [[nodiscard]] std::string query_id() const { return std::string(kUndoQueryPrefix) + std::to_string(first()); }
 
-  CommandResult Apply() {
+  // An earlier undo of the same entries has the same query id, so the range begins after the log's end before this one.
+  [[nodiscard]] std::string RevertCommand() const {
+    return "databend-metactl undo " + std::to_string(status_.last_log_index() + 1) + ".. --query " + query_id() +
+           (command_.in_steps ? " --in-steps" : "");
+  }
+
+  Refusable<> Apply() {
     Progress progress(terminal_, "Reverting: ", "keys");
     const std::size_t total = writes_.all().size();
     const auto done = [&] { return std::optional(static_cast<double>(writes_.done()) / static_cast<double>(total)); };
     while (writes_.done() < total) {
       const std::size_t count = command_.in_steps ? writes_.NextStep(kStepLimit) : total;
       meta::TxnRequest transaction = writes_.Transaction(count);
+      if (writes_.done() == 0) checked_.AddGuards(kStepLimit.keys, transaction);
       if (writes_.done() + count == total) AddRewrites(transaction);
       const auto reply = cluster_.Transact(transaction, query_id());
       if (!reply) return Stopped(reply.error() + ". That transaction may or may not have taken effect");
+      if (!reply->success() && writes_.done() == 0) {
+        return std::unexpected(
+            Refusal(Refusal::kConflict, plan_.name + " cannot be undone, because a client has " +
+                                            "changed one of its keys meanwhile. Repeat the command."));
+      }
       if (!reply->success()) return Stopped("a client has changed one of the keys meanwhile");
       if (const auto committed = writes_.Commit(count, transaction, *reply); !committed)
         return Stopped(committed.error());
@@ -240,65 +184,81 @@ class Undoer {
   // Databend rewrites a database's record with each change of its table list, so that concurrent statements retry. The
   // undo repeats those rewrites for the same reason.
   void AddRewrites(meta::TxnRequest& transaction) const {
-    if (rewritten_.empty()) return;
-    for (const KeyWrite& write : std::span(rewritten_).first(UndoWrites::CountWithin(rewritten_, kStepLimit))) {
+    const std::span<const KeyWrite> rewritten = checked_.rewritten();
+    if (rewritten.empty()) return;
+    for (const KeyWrite& write : rewritten.first(UndoWrites::CountWithin(rewritten, kStepLimit))) {
       AddSeqCondition(transaction, *write.key, write.live.seq);
       write.AddPut(transaction);
     }
   }
 
-  [[nodiscard]] CommandResult Stopped(const std::string& reason) const {
+  [[nodiscard]] Refusable<> Stopped(const std::string& reason) const {
     return std::unexpected("the undo stopped after " + std::to_string(writes_.done()) + " of " +
                            KeyCount(writes_.all().size()) + ": " + reason +
                            ". Repeat the command: it is safe, and goes on where it stopped");
   }
 
-  [[nodiscard]] CommandResult Summarize(const std::string& text) const {
-    terminal_.out << (command_.json ? JsonLine({{"index", first()},
-                                                {"entries", plan_.entry_count},
-                                                {"pending", writes_.all().size() - writes_.done()},
-                                                {"reverted", writes_.done()},
-                                                {"transactions", transactions_},
-                                                {"warnings", plan_.warnings}})
-                                    : text + "\n");
+  [[nodiscard]] Refusable<> Summarize(const std::string& text) const {
+    terminal_.out << (command_.json
+                          ? JsonLine({{"index", first()},
+                                      {"entries", plan_.entry_count},
+                                      {"pending", writes_.all().size() - writes_.done()},
+                                      {"reverted", writes_.done()},
+                                      {"transactions", transactions_},
+                                      {"warnings", plan_.warnings},
+                                      {"revert", transactions_ == 0 ? nlohmann::ordered_json()
+                                                                    : nlohmann::ordered_json(RevertCommand())}})
+                          : text + "\n");
     return {};
   }
 
   const UndoCommand& command_;
-  const UndoSelection& selection_;
-  const UndoPlan& plan_;
   LiveCluster& cluster_;
+  const meta::ClusterStatus& status_;  // from before the plan was made
   const Terminal& terminal_;
-  LiveOwners owners_;
-  std::vector<KeyWrite> pending_;  // `writes_` takes these two over
-  UndoWrites writes_{plan_};
-  std::vector<KeyWrite> conflicts_;
-  std::vector<KeyWrite> rewritten_;  // keys that the entries rewrote with an unchanged value
+  CheckedUndo checked_;
+  const UndoPlan& plan_ = checked_.plan();
+  UndoWrites& writes_ = checked_.writes();
   std::size_t transactions_ = 0;
 };
 
-// Returns half of the available memory, or no limit if the memory is unknown.
-std::uint64_t PlanBytesMax(const client::SystemMemory& memory) {
-  const std::uint64_t bytes = memory.limit ? memory.limit->bytes : memory.ram_bytes;
-  return bytes == 0 ? UINT64_MAX : bytes / 2;
+Refusable<> PlanAndRun(const UndoCommand& command, LiveCluster& cluster, const Backends& backends,
+                       const Terminal& terminal) {
+  ASSIGN_OR_RETURN(const auto selection, UndoSelection::Of(command, terminal));
+  ASSIGN_OR_RETURN(const auto status, cluster.Status());
+  SourceOptions source = command.source.from;
+  if (!command.any_cluster && status.cluster_id() != 0) source.cluster = ClusterId(status.cluster_id());
+  source.last_entry = cluster.FindLastCommand().value_or(LogIndex(status.last_log_index()));
+  ASSIGN_OR_RETURN(const auto timeline, Timeline::OpenQuietly(source, backends, terminal));
+  RETURN_IF_ERROR(timeline->CatchUp());
+  if (selection.first.target.time) terminal.err << "    FROM: " << selection.first.Text() << "\n";
+  ASSIGN_OR_RETURN(const std::string lines, timeline->SelectUpToPresent(selection.last));
+  terminal.err << lines << (selection.first.is_end() ? "" : timeline->GapsSince(selection.first)) << std::flush;
+  ASSIGN_OR_RETURN(ReplayedPlan replayed,
+                   PlanUndo(*timeline, selection, {terminal.clock.WallNow(), PlanBytesMax(terminal.memory)}));
+  replayed.state.reset();
+  return Undoer(command, std::move(replayed.plan), cluster, status, terminal).Run();
+}
+
+nlohmann::ordered_json RefusalJson(const Refusal& refusal) {
+  const std::vector entries(std::from_range, std::views::transform(refusal.entries, &LogIndex::value));
+  return {{"error", refusal.reason},
+          {"text", refusal.text},
+          {"keys", refusal.keys},
+          {"entries", entries},
+          {"sql", refusal.sql}};
 }
 
 }  // namespace
 
 CommandResult Undo(const UndoCommand& command, LiveCluster& cluster, const Backends& backends,
                    const Terminal& terminal) {
-  ASSIGN_OR_RETURN(const auto selection, UndoSelection::Of(command, terminal));
-  ASSIGN_OR_RETURN(const auto status, cluster.Status());
-  SourceOptions source = command.source.from;
-  if (!command.any_cluster && status.cluster_id() != 0) source.cluster = ClusterId(status.cluster_id());
-  source.last_entry = LogIndex(status.last_log_index());
-  ASSIGN_OR_RETURN(const auto timeline, Timeline::Open({source, backends, terminal}));
-  RETURN_IF_ERROR(timeline->CatchUp());
-  if (selection.first.target.time) terminal.err << "    FROM: " << selection.first.Text() << "\n";
-  RETURN_IF_ERROR(timeline->Announce(selection.last));
-  ASSIGN_OR_RETURN(const auto plan,
-                   UndoPlan::Make(*timeline, selection, {terminal.clock.WallNow(), PlanBytesMax(terminal.memory)}));
-  return Undoer(command, selection, plan, cluster, terminal).Run(status);
+  const Refusable<> done = PlanAndRun(command, cluster, backends, terminal);
+  if (done) return {};
+  const Refusal& refusal = done.error();
+  if (refusal.reason.empty()) return std::unexpected(refusal.text);
+  if (command.json) terminal.out << JsonLine(RefusalJson(refusal));
+  return std::unexpected(refusal.text + "\nNothing was changed.");
 }
 
 }  // namespace metasrv::ctl

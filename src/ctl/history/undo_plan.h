@@ -1,15 +1,18 @@
 #pragma once
 
 #include <cstdint>
-#include <expected>
 #include <map>
+#include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "ctl/history/changes.h"
 #include "ctl/history/owner_finder.h"
+#include "ctl/history/refusal.h"
 #include "ctl/history/report.h"
+#include "ctl/history/statement.h"
 #include "ctl/history/undo_selection.h"
 #include "ctl/sources/timeline.h"
 
@@ -34,6 +37,7 @@ struct KeyUndo {
   bool is_interleaved = false;            // A selected entry has built on the change by entry `later`.
   bool is_counter = false;                // A selected entry has incremented the key.
   bool is_revertible = false;             // A finished plan has only revertible keys.
+  bool is_vacuumed = false;               // A selected entry has deleted the record of a dropped table or database.
   // The record is an owner that expires, and it still has targets at the end of the timeline.
   bool expires_with_targets = false;
 
@@ -51,18 +55,15 @@ struct UndoPlan {
     std::uint64_t bytes_max = UINT64_MAX;  // the memory limit for the plan's keys and values
   };
 
-  // Replays from before the selected entries to the end of the timeline.
-  // Requires: timeline.Select(selection.last) has been called.
-  [[nodiscard]] static std::expected<UndoPlan, std::string> Make(Timeline& timeline, const UndoSelection& selection,
-                                                                 const Limits& limits);
-
+  std::string name = {};      // that of the selection
+  bool is_statement = false;  // INDEX or --query has selected the entries, and not a range.
+  std::optional<Statement::Doubt> doubt = {};
   std::vector<EntryStamp> entries = {};  // the first few selected entries that changed a key
   std::uint64_t entry_count = 0;
   std::map<std::string, KeyUndo> keys = {};
   PastOwners owners = {};                            // those of the old and the written records
   std::uint64_t kept_writes = 0;                     // the number of written keys that are not revertible
   std::map<std::string, std::string> warnings = {};  // by key
-  std::string statement_text = {};                   // the result of StatementFinder::Text
   std::vector<EntryStamp> later_entries = {};        // the first few unselected entries that changed one of `keys`
   std::uint64_t later_count = 0;
   // A record that an unselected entry has written since, and that depends on an object which the undo would remove.
@@ -72,10 +73,25 @@ struct UndoPlan {
     std::string needs;
     EntryStamp entry;
   };
-  std::vector<Dependent> dependents = {};  // oldest first
+  std::vector<Dependent> dependents = {};      // oldest first
+  std::set<std::string> deleted_records = {};  // the records of objects that were deleted by or after the entries
+  std::map<std::string, ObjectName> present_names = {};  // for those of `keys` that are tables or names
   // A sample of the records at the end of the timeline, which is used to recognize the running cluster.
   std::map<std::string, meta::SeqV> samples = {};
   std::map<NodeId, meta::Node> nodes = {};
 };
+
+// Returns half of the available memory, or no limit if the memory is unknown.
+[[nodiscard]] std::uint64_t PlanBytesMax(const client::SystemMemory& memory);
+
+struct ReplayedPlan {
+  UndoPlan plan;
+  std::unique_ptr<restore::TempState> state;  // at the end of the timeline
+};
+
+// Replays from before the selected entries to the end of the timeline.
+// Requires: timeline.SelectUpToPresent(selection.last) has been called.
+[[nodiscard]] Refusable<ReplayedPlan> PlanUndo(Timeline& timeline, const UndoSelection& selection,
+                                               const UndoPlan::Limits& limits);
 
 }  // namespace metasrv::ctl

@@ -38,14 +38,23 @@ std::expected<UndoSelection, std::string> UndoSelection::Of(const UndoCommand& c
   return selection;
 }
 
-bool UndoSelection::Matches(const archive::TimedEntry& entry) const {
-  if (first.IsAfter(entry) || last.IsBefore(entry)) return false;
-  if (!only.empty() && !only.contains(entry.entry.id.index)) return false;
-  if (filter.query.empty() && filter.client.empty() && filter.login.empty()) return true;
+UndoSelection UndoSelection::OfStatement(const Statement& statement) {
+  const Point point{{.index = statement.entries.front()}, "INDEX"};
+  if (statement.has_origin_id) return {.filter = {.query = statement.query_id}, .name = point.Text()};
+  return {point, point, {}, point.target.index, point.Text()};
+}
+
+bool UndoSelection::MentionsQuery(const archive::TimedEntry& entry) const {
+  return entry.entry.kind == EntryKind::kNormal && entry.entry.payload->contains(filter.query);
+}
+
+bool UndoSelection::HasOrigin(const archive::TimedEntry& entry, const Statement* statement) const {
+  const bool has_query = filter.query.empty() || (statement != nullptr && statement->query_id == filter.query);
+  if (has_query && filter.client.empty() && filter.login.empty()) return true;
   // The search for the id's bytes spares most entries the parsing of their command.
-  if (entry.entry.kind != EntryKind::kNormal || !entry.entry.payload->contains(filter.query)) return false;
+  if (!has_query && !MentionsQuery(entry)) return false;
   const pb::Origin origin = EntryStamp::Of(entry).origin.value_or(pb::Origin());
-  return (filter.query.empty() || origin.query_id() == filter.query) &&
+  return (has_query || origin.query_id() == filter.query) &&
          (filter.client.empty() || IsFrom(origin.address(), filter.client)) &&
          (filter.login.empty() || origin.login() == filter.login);
 }

@@ -6,6 +6,7 @@
 #include "backup/archive/log_reader.h"
 #include "common/escape.h"
 #include "common/result.h"
+#include "ctl/sources/ancestors.h"
 #include "ctl/sources/clock_check.h"
 #include "ctl/sources/replaying.h"
 #include "ctl/sources/selection.h"
@@ -44,40 +45,61 @@ class ArchiveTimeline final : public Timeline {
     if (is_after_end) point_.target.time.reset();
     ASSIGN_OR_RETURN(interval_, SelectInterval(archive_->catalog(), point_));
     RETURN_IF_ERROR(archive_->CheckKey(interval_->history()));
-    // `history`, `diff`, `get --at` and `undo` may read across a change of the encryption key, which starts a new
-    // history.
-    auto span =
-        point.flag.empty() || tag_ ? *interval_ : JoinAcrossKeys(archive_->bucket(), archive_->catalog(), *interval_);
-    if (!span) return std::unexpected("cannot list the archive: " + span.error().detail);
-    joined_interval_ = *std::move(span);
+    // `history`, `diff`, `get --at` and `undo` read across restores and changes of the encryption key.
+    const bool follows_cluster = !point.flag.empty() && !tag_;
+    auto parts = follows_cluster ? LineageUpTo(*archive_, *interval_) : std::vector{*interval_};
+    if (!parts) return std::unexpected("cannot list the archive: " + parts.error().detail);
+    parts_ = *std::move(parts);
     return (point.flag.empty() ? RestoreLines() : InquiryLines(point, is_after_end)) +
            (source().ignore_store_clock ? "" : ClockWarning(history(), point));
   }
 
-  TempStateOrError Replay(const Point& base, const Point& until, const Observer& observer) override {
-    const std::vector<archive::FullBackup> bases = BasesAt(base);
-    const Terminal& terminal = context().terminal;
-    PrintTempDir(context().TempDir(), terminal);
-    const auto replay = [&](const archive::FullBackup& full) {
-      const archive::Plan plan = PlanFrom(joined_interval_, full, until.target);
-      terminal.err << "    Full backup: " << PointText(full.at) << "; log objects: " << plan.logs.size() << std::endl;
-      last_base_ = NameOf(full);
-      return ReplayPlan(*archive_, plan, context().TempDir(), observer);
+  std::expected<std::string, std::string> SelectUpToPresent(const Point& point) override {
+    ASSIGN_OR_RETURN(std::string lines, Select(point));
+    if (!source().cluster || tag_ || interval_->history().cluster == source().cluster) return lines;
+    const auto holds_point = [&point](const archive::Interval& part) {
+      return !BasesFor(part, point.target).empty() && point.target.index <= part.to.index;
     };
-    restore::TempStateResult state = restore::ReplayFromAny(bases, replay, WarningsTo(terminal));
-    if (!state) return std::unexpected(WithRemedy(state.error()));
-    RETURN_IF_ERROR(CheckHashes((*state)->replayed()));
-    return *std::move(state);
+    auto present = Select({{}, point.flag});
+    const bool is_own = present && interval_->history().cluster == source().cluster;
+    return is_own && std::ranges::any_of(parts_, holds_point) ? present : Select(point);
+  }
+
+  std::string GapsSince(const Point& since) const override {
+    const archive::Mark& begin = parts_.front().from();
+    const auto is_older = [&begin](const archive::Interval* other) { return other->from().time < begin.time; };
+    const bool has_older = std::ranges::any_of(Intervals(), is_older);
+    const Point base = since.JustBefore();
+    std::string lines;
+    if (BasesFor(parts_.front(), base.target).empty() && begin.seq > 0 && (has_older || !since.is_end())) {
+      lines = "NOTE: this history begins at " + PointText(begin) +
+              (has_older ? ". `backup status` lists older intervals, which --until or --history chooses\n" : "\n");
+    }
+    for (std::size_t part = PartAt(base) + 1; part < parts_.size(); ++part) {
+      const archive::Mark& from = parts_[part].from();
+      if (HasNoOwnWrites(archive_->catalog(), parts_[part].history().cluster, from)) continue;
+      lines += "WARN: the archive lacks the writes between the restore of entry " +
+               std::to_string(parts_[part - 1].to.index.value()) + " and " + PointText(from) + "\n";
+    }
+    return lines;
+  }
+
+  TempStateOrError Replay(const Point& base, const Point& until, const Observer& observer) override {
+    Describe(TempDirLine(context().TempDir(), context().terminal));
+    const Observer describing = DescribingIfSlow(observer);
+    for (std::size_t part = PartAt(base); part + 1 < parts_.size(); ++part)
+      RETURN_IF_ERROR(ReplayPart(parts_[part], base, {.index = parts_[part].to.index}, describing));
+    return ReplayPart(parts_.back(), base, until.target, describing);
   }
 
   std::expected<bool, std::string> Continue(restore::TempState& state, const Point& until) override {
-    archive::FullBackup reached = BasesAt(until).front();
+    archive::FullBackup reached = BasesAt(parts_.back(), until).front();
     if (NameOf(reached) != last_base_ || until.IsBefore(state.replayed())) return false;
     const LogId last = state.scratch().machine().last_applied().value_or(LogId());
     reached.at.index = last.index;
     reached.at.term = last.term;
-    const auto replayed = ContinuePlan(*archive_, PlanFrom(joined_interval_, reached, until.target), state);
-    if (!replayed) return std::unexpected(WithRemedy(replayed.error()));
+    const auto replayed = ContinuePlan(*archive_, PlanFrom(parts_.back(), reached, until.target), state);
+    if (!replayed) return std::unexpected(WithRemedy(replayed.error(), name()));
     RETURN_IF_ERROR(CheckHashes(state.replayed()));
     return true;
   }
@@ -85,23 +107,14 @@ class ArchiveTimeline final : public Timeline {
   // The entries after the newest full backup are replayed in any case, so the search ends there.
   std::expected<Point, std::string> SkipUntil(
       const Point& base, const std::function<bool(const archive::TimedEntry&)>& is_wanted) override {
-    const LogIndex newest = joined_interval_.fulls.back().at.index;
-    const archive::Plan plan = PlanFrom(joined_interval_, BasesAt(base).front(), {.index = newest});
-    archive::LogReader logs(archive_->bucket(), plan.logs, plan.base.at.index, plan.base.at.term);
-    logs.Prefetch();
-    Progress progress(context().terminal, "Searching: ", "entries");
-    const auto done = [&progress, all = static_cast<double>(newest.value() - plan.base.at.index.value())] {
-      return std::optional(static_cast<double>(progress.lines()) / all);
-    };
-    while (true) {
-      const auto loaded = logs.Next();
-      if (!loaded) return std::unexpected(loaded.error().detail + ". Begin the range after that object");
-      if (!*loaded) return Point{{.index = newest}, base.flag};
-      for (const archive::TimedEntry& entry : (*loaded)->content.entries) {
-        if (is_wanted(entry)) return Point{{.index = entry.entry.id.index.Prev()}, base.flag};
-        progress.Advance(done);
-      }
+    const LogIndex newest = parts_.back().fulls.back().at.index;
+    for (std::size_t part = PartAt(base); part < parts_.size(); ++part) {
+      const LogIndex end = part + 1 == parts_.size() ? newest : parts_[part].to.index;
+      ASSIGN_OR_RETURN(const auto found,
+                       Search(PlanFrom(parts_[part], BasesAt(parts_[part], base).front(), {.index = end}), is_wanted));
+      if (found) return Point{{.index = found->Prev()}, base.flag};
     }
+    return Point{{.index = newest}, base.flag};
   }
 
   // `seq_used` covers only the restored history, because the archive may already hold a history of the new cluster.
@@ -145,10 +158,53 @@ class ArchiveTimeline final : public Timeline {
     return IntervalsOf(archive_->catalog(), tag_);
   }
 
+  // Returns the last part that has a full backup at or before `point`, or else the first part.
+  [[nodiscard]] std::size_t PartAt(const Point& point) const {
+    std::size_t part = parts_.size() - 1;
+    while (part > 0 && BasesFor(parts_[part], point.target).empty()) --part;
+    return part;
+  }
+
   // Returns the full backups at or before `point`, newest first, or else the oldest one.
-  [[nodiscard]] std::vector<archive::FullBackup> BasesAt(const Point& point) const {
-    std::vector<archive::FullBackup> bases = BasesFor(joined_interval_, point.target);
-    return bases.empty() ? std::vector{joined_interval_.fulls.front()} : bases;
+  [[nodiscard]] static std::vector<archive::FullBackup> BasesAt(const archive::Interval& part, const Point& point) {
+    std::vector<archive::FullBackup> bases = BasesFor(part, point.target);
+    return bases.empty() ? std::vector{part.fulls.front()} : bases;
+  }
+
+  TempStateOrError ReplayPart(const archive::Interval& part, const Point& base, const archive::Target& until,
+                              const Observer& observer) {
+    const auto replay = [&](const archive::FullBackup& full) {
+      const archive::Plan plan = PlanFrom(part, full, until);
+      Describe("    Full backup: " + PointText(full.at) + "; log objects: " + std::to_string(plan.logs.size()) + "\n");
+      last_base_ = NameOf(full);
+      return ReplayPlan(*archive_, plan, context().TempDir(), observer);
+    };
+    restore::TempStateResult state =
+        restore::ReplayFromAny(BasesAt(part, base), replay, WarningsTo(context().terminal));
+    if (!state) return std::unexpected(WithRemedy(state.error(), ShortName(part.history())));
+    RETURN_IF_ERROR(CheckHashes((*state)->replayed()));
+    return *std::move(state);
+  }
+
+  // Returns the first entry of the plan's log that `is_wanted`. Requires: the plan's target is an index.
+  [[nodiscard]] std::expected<std::optional<LogIndex>, std::string> Search(
+      const archive::Plan& plan, const std::function<bool(const archive::TimedEntry&)>& is_wanted) const {
+    const LogIndex end = plan.target.index.value();
+    archive::LogReader logs(archive_->bucket(), plan.logs, plan.base.at.index, plan.base.at.term);
+    logs.Prefetch();
+    Progress progress(context().terminal, "Searching: ", "entries");
+    const auto done = [&progress, all = static_cast<double>(end.value() - plan.base.at.index.value())] {
+      return std::optional(static_cast<double>(progress.lines()) / all);
+    };
+    while (true) {
+      const auto loaded = logs.Next();
+      if (!loaded) return std::unexpected(loaded.error().detail + ". Begin the range after that object");
+      if (!*loaded) return std::nullopt;
+      for (const archive::TimedEntry& entry : (*loaded)->content.entries) {
+        if (entry.entry.id.index <= end && is_wanted(entry)) return entry.entry.id.index;
+        progress.Advance(done);
+      }
+    }
   }
 
   [[nodiscard]] std::string RestoreLines() const {
@@ -161,27 +217,30 @@ class ArchiveTimeline final : public Timeline {
     return lines;
   }
 
-  [[nodiscard]] std::string InquiryLines(const Point& point, bool is_after_end) const {
-    std::string lines = "    From: " + source().url + ", " + IntervalText(joined_interval_) + "\n";
-    if (point.target.time) lines += "    " + point.flag + ": " + point.Text() + "\n";
+  [[nodiscard]] std::string InquiryLines(const Point& point, bool is_after_end) {
+    Describe("    From: " + source().url + ", " + IntervalText(parts_.back()) + "\n");
+    std::string lines = point.target.time ? "    " + point.flag + ": " + point.Text() + "\n" : "";
     if (is_after_end) lines += "NOTE: the archive ends before " + point.flag + "; later writes, if any, are missing\n";
     const auto is_outside = [this](const archive::Interval* other) {
-      return std::ranges::count(joined_interval_.fulls, other->fulls.front().tag, &archive::FullBackup::tag) == 0;
+      return std::ranges::none_of(parts_, [other](const archive::Interval& part) {
+        return std::ranges::contains(part.fulls, other->fulls.front().tag, &archive::FullBackup::tag);
+      });
     };
-    if (std::ranges::none_of(Intervals(), is_outside)) return lines;
-    return lines + "NOTE: this is one of " + std::to_string(Intervals().size()) +
+    if (interval_->history().cluster == source().cluster || std::ranges::none_of(Intervals(), is_outside)) return lines;
+    return lines + "NOTE: this is history " + name() + ", one of " + std::to_string(Intervals().size()) +
            " intervals, which `backup status` lists; choose another with " + point.flag + " or --history\n";
   }
 
-  [[nodiscard]] std::string WithRemedy(const restore::Failure& failure) const {
+  [[nodiscard]] std::string WithRemedy(const restore::Failure& failure, const std::string& history_name) const {
     if (!failure.IsSourceLost()) return Explain(failure);
     if (failure.part == restore::Failure::Part::kBase) {
-      return "history " + name() +
+      return "history " + history_name +
              " has no good full backup before this point. `backup verify` shows what can be restored";
     }
     return failure.error.detail + ". The replay is good up to " +
-           PointText(failure.last_good_index, failure.last_good_time) + ": get that with --history " + name() + " " +
-           (point_.flag.empty() ? "--to-index" : point_.flag) + " " + std::to_string(failure.last_good_index.value()) +
+           PointText(failure.last_good_index, failure.last_good_time) + ": get that with --history " + history_name +
+           " " + (point_.flag.empty() ? "--to-index" : point_.flag) + " " +
+           std::to_string(failure.last_good_index.value()) +
            ". `backup verify` shows whether a later full backup can be restored";
   }
 
@@ -200,7 +259,7 @@ class ArchiveTimeline final : public Timeline {
   const std::unique_ptr<OpenArchive> archive_;
   Point point_;                                  // the point that Select() has chosen
   const archive::Interval* interval_ = nullptr;  // holds `point_`; points into the archive's catalog
-  archive::Interval joined_interval_;            // `interval_`, extended across changes of the encryption key
+  std::vector<archive::Interval> parts_;         // what a replay reads, oldest first; the last one has `interval_`
   std::string last_base_;                        // the name of the full backup from which the last replay began
 };
 

@@ -24,7 +24,7 @@ struct SourceOptions {
   bool ignore_state_hash = false;
   bool ignore_store_clock = false;
   std::optional<ClusterId> cluster = {};  // the id of the running cluster whose past is meant
-  LogIndex last_entry = {};               // the end of that cluster's log
+  LogIndex last_entry = {};               // that cluster's last command, or a later entry
   bool skips_blank_lines = false;         // ignore blank lines in a backup file
   std::string context_file = {};          // the context file that supplied `url`, if any
 };

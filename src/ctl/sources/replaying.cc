@@ -30,10 +30,9 @@ std::string TempDirBeside(const std::string& path, const Terminal& terminal) {
   return is_file && io::CanHoldStore(terminal.files, path + ".metactl-probe") ? io::ParentOf(path) : terminal.temp_dir;
 }
 
-void PrintTempDir(const std::string& parent, const Terminal& terminal) {
+std::string TempDirLine(const std::string& parent, const Terminal& terminal) {
   const auto free = terminal.files.FreeBytes(parent);
-  terminal.err << "    Temporary state: in '" << parent << "'" << (free ? ", " + DescribeBytes(*free) + " free" : "")
-               << std::endl;
+  return "    Temporary state: in '" + parent + "'" + (free ? ", " + DescribeBytes(*free) + " free" : "") + "\n";
 }
 
 restore::Warn WarningsTo(const Terminal& terminal) {
@@ -54,16 +53,18 @@ std::expected<void, restore::Failure> ReplayWithProgress(restore::TempState& sta
   };
   const auto on_entry = [&](const archive::TimedEntry& entry, const sm::Applied& applied) {
     progress->Advance(done);
+    if (observer.on_progress) observer.on_progress();
     if (observer.on_applied) observer.on_applied(entry, applied);
   };
   const auto on_loaded = [&] {
     if (observer.on_base) observer.on_base(*state.Snapshot());
     progress.emplace(terminal, "Replay: ", "entries");
   };
-  return state.Replay(source, until,
-                      {.on_row = [&] { progress->Advance([] { return std::nullopt; }); },
-                       .on_loaded = on_loaded,
-                       .on_applied = on_entry});
+  const auto on_row = [&] {
+    progress->Advance([] { return std::nullopt; });
+    if (observer.on_progress) observer.on_progress();
+  };
+  return state.Replay(source, until, {.on_row = on_row, .on_loaded = on_loaded, .on_applied = on_entry});
 }
 
 restore::TempStateResult ReplayPlan(const OpenArchive& from, const archive::Plan& plan, const std::string& parent,

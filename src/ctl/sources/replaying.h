@@ -14,8 +14,8 @@ namespace metasrv::ctl {
 // is not a regular file, or if its file system cannot hold a store.
 [[nodiscard]] std::string TempDirBeside(const std::string& path, const Terminal& terminal);
 
-// Prints where the temporary states go, and how much free space is there.
-void PrintTempDir(const std::string& parent, const Terminal& terminal);
+// Returns a line that says where the temporary states go, and how much free space is there.
+[[nodiscard]] std::string TempDirLine(const std::string& parent, const Terminal& terminal);
 
 // Returns a function that prints a warning. `terminal` must outlive the result.
 [[nodiscard]] restore::Warn WarningsTo(const Terminal& terminal);

@@ -28,7 +28,7 @@ class SavedTimeline final : public Timeline {
       : Timeline(context), saved_(std::move(saved)) {}
 
   CommandResult Open() {
-    PrintTempDir(context().TempDir(), context().terminal);
+    Describe(TempDirLine(context().TempDir(), context().terminal));
     ASSIGN_OR_RETURN(loaded_, Load());
     return {};
   }
@@ -44,7 +44,8 @@ class SavedTimeline final : public Timeline {
     if (point.flag.empty() && !extent_.why_cut_short.empty()) {
       return std::unexpected(extent_.why_cut_short + ": the backup may be cut short. `verify --db` checks it");
     }
-    const std::string from = "    From: " + context().source.url + ", " + range + "\n";
+    std::string from = "    From: " + context().source.url + ", " + range + "\n";
+    if (context().is_quiet) Describe(std::exchange(from, {}));
     return point.target.time ? from + "    " + (point.flag.empty() ? "Up to" : point.flag) + ": " + point.Text() + "\n"
                              : from;
   }
@@ -155,8 +156,8 @@ class SavedTimeline final : public Timeline {
     }
     restore::LogSource source([&] { return next && *next ? std::exchange(next, entries()) : next; });
     const std::uint64_t count = extent_.log_end.value() - std::min(begin, extent_.log_end).value();
-    const auto replayed =
-        ReplayWithProgress(state, source, until.target, count, {.on_applied = observer.on_applied}, context().terminal);
+    const auto replayed = ReplayWithProgress(state, source, until.target, count,
+                                             DescribingIfSlow({.on_applied = observer.on_applied}), context().terminal);
     return replayed ? CommandResult() : std::unexpected(Explain(replayed.error()));
   }
 

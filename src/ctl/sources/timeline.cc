@@ -4,10 +4,14 @@
 
 #include "common/result.h"
 #include "ctl/sources/data_directory.h"
+#include "ctl/terminal/progress.h"
 
 namespace metasrv::ctl {
 
 namespace {
+
+constexpr Duration kQuietTime = Duration::Seconds(2);
+constexpr std::uint64_t kStepsBetweenLooks = 1'024;
 
 SourceOptions::Kind KindOf(const SourceOptions& source, io::FileSystem& files) {
   if (source.kind != SourceOptions::Kind::kAny || source.url.contains("://")) return source.kind;
@@ -26,6 +30,26 @@ std::expected<std::unique_ptr<Timeline>, std::string> Timeline::Open(const Conte
   }
   const SourceOptions::Kind kind = KindOf(source, context.terminal.files);
   return kind == SourceOptions::Kind::kAny ? OpenArchiveTimeline(context) : OpenSavedTimeline(context, kind);
+}
+
+std::expected<std::unique_ptr<Timeline>, std::string> Timeline::OpenQuietly(const SourceOptions& source,
+                                                                            const Backends& backends,
+                                                                            const Terminal& terminal) {
+  return Open({.source = source, .backends = backends, .terminal = terminal, .is_quiet = true});
+}
+
+void Timeline::Describe(const std::string& lines) {
+  held_back_ += lines;
+  if (context_.is_quiet && context_.terminal.clock.Now() < opened_at_ + kQuietTime) return;
+  if (context_.is_quiet) WipeProgress(context_.terminal.progress_stream());
+  context_.terminal.err << std::exchange(held_back_, {}) << std::flush;
+}
+
+Timeline::Observer Timeline::DescribingIfSlow(Observer observer) {
+  observer.on_progress = [this, steps = std::uint64_t{0}]() mutable {
+    if (!held_back_.empty() && ++steps % kStepsBetweenLooks == 0) Describe("");
+  };
+  return observer;
 }
 
 CommandResult Timeline::Announce(const Point& point) {

@@ -40,11 +40,13 @@ class Timeline {
  public:
   // The callbacks of a replay. Each may be empty.
   struct Observer {
-    // Called with the state from which the replay begins, before any entry. A second call replaces the first.
+    // Called with the state from which the replay begins, before any entry. It is called again if that state
+    // turns out to be corrupt, and where the replay passes a restore.
     std::function<void(const sm::Reader& state)> on_base = {};
     restore::ScratchState::OnApplied on_applied = {};
     // Called for an entry that is older than every state of the timeline, so that its effects are unknown.
     std::function<void(const archive::TimedEntry&)> on_unreplayable = {};
+    std::function<void()> on_progress = {};  // called for each row of the base, and for each entry
   };
 
   // The referenced objects must outlive the timeline.
@@ -53,11 +55,16 @@ class Timeline {
     const Backends& backends;
     const Terminal& terminal;
     std::string temp_dir = terminal.temp_dir;  // the default of --temp-dir; need not exist before Replay()
+    bool is_quiet = false;                     // The source and the replay are described only if they take long.
 
     [[nodiscard]] std::string TempDir() const { return source.temp_dir.value_or(temp_dir); }
   };
 
   [[nodiscard]] static std::expected<std::unique_ptr<Timeline>, std::string> Open(const Context& context);
+  // Opens the timeline for a command that asks about the past. It describes its work only if that takes long.
+  [[nodiscard]] static std::expected<std::unique_ptr<Timeline>, std::string> OpenQuietly(const SourceOptions& source,
+                                                                                         const Backends& backends,
+                                                                                         const Terminal& terminal);
   virtual ~Timeline() = default;
 
   // Waits a few seconds for the source to receive SourceOptions::last_entry, and warns if it has not. A command that
@@ -66,6 +73,12 @@ class Timeline {
   // Selects the contiguous part of the timeline that holds `point`, and returns lines that describe that part. A time
   // after the end means the end, except for --to-time on an archive.
   [[nodiscard]] virtual std::expected<std::string, std::string> Select(const Point& point) = 0;
+  // Like Select(), but if the running cluster descends from `point` through restores, the part goes on to its present.
+  [[nodiscard]] virtual std::expected<std::string, std::string> SelectUpToPresent(const Point& point) {
+    return Select(point);
+  }
+  // Returns lines about the writes from `since` on that precede the selected part, or that it lacks at a restore.
+  [[nodiscard]] virtual std::string GapsSince(const Point& /*since*/) const { return ""; }
   // Fails if the selected part has no state at `point`. Requires: Select(point) has been called.
   [[nodiscard]] virtual CommandResult CheckHasState(const Point& /*point*/) { return {}; }
   // Replays the selected part up to `until`. It starts from the newest stored state at or before `base`, or from the
@@ -95,9 +108,15 @@ class Timeline {
  protected:
   explicit Timeline(Context context) : context_(std::move(context)) {}
   [[nodiscard]] const Context& context() const { return context_; }
+  // Prints lines about the source or the replay. A quiet timeline holds them back until it has worked for a while.
+  void Describe(const std::string& lines);
+  // Returns `observer`, extended so that a long replay prints the lines that were held back.
+  [[nodiscard]] Observer DescribingIfSlow(Observer observer);
 
  private:
   const Context context_;
+  const Instant opened_at_ = context_.terminal.clock.Now();
+  std::string held_back_;
 };
 
 // An open timeline, together with the point that --to-time or --to-index selects.
