@@ -64,9 +64,9 @@ def start(directory: str, endpoints: Sequence[str], settings: str = "") -> None:
 
 
 class Session:
-    def __init__(self) -> None:
+    def __init__(self, tenant: str = "default") -> None:
         with translated_errors():
-            self.context = SessionContext(tenant="default")
+            self.context = SessionContext(tenant=tenant)
 
     def execute(self, statement: str) -> str:
         """Runs the statement. Returns its rows as a text table, or "" if there are none."""

@@ -4,4 +4,4 @@ metasrv_python_tests(GROUP gate PYTHON "${python}" NAMES objects)
 # The restarts run in the gate, and again in the job, which covers every ordinary event.
 metasrv_python_test(databend_restart_gate restart_test.py GROUP gate PYTHON "${python}")
 metasrv_python_tests(GROUP databend PYTHON "${python}" NAMES
-  differential failover guides locks membership names ownership prompt random_undo restart restore stall takeover undo)
+  differential failover guides locks membership names ownership prompt random_undo restart restore stall takeover twin undo)

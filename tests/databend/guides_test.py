@@ -6,7 +6,7 @@ import subprocess
 import unittest
 
 import archives
-from fixture import DatabendTest, rows
+from fixture import DatabendTest, numbers
 from harness import BIN, STABLE_LEADER, wait_for, write
 from manual import blocks_of, wrong_output
 
@@ -35,15 +35,22 @@ class Guides(DatabendTest):
         wrong = wrong_output(page, printed)
         self.assertFalse(wrong, "\n".join(wrong))
 
-    def test_the_guide_to_undo_brings_back_a_user_and_finds_a_dropped_table(self):
+    def test_the_guide_to_undo_brings_back_the_rows_of_an_idle_table_and_of_a_written_one(self):
         page = "recover/undo.md"
-        find_user, plan, apply, find_table = blocks_of(page)
-        self.execute("CREATE USER alice IDENTIFIED BY 'hunter2hunter2'", "CREATE TABLE sales.orders (id INT)")
-        self.execute("DROP USER alice", "DROP TABLE sales.orders")
-        printed = self.follow(find_user)
-        printed += self.follow(re.sub(r"undo \d+", re.search(r"undo \d+", printed)[0], plan + apply) + find_table)
+        find_idle, plan, apply, find_written = blocks_of(page)
+        os.mkdir(self.path("files"))
+        write(self.path("files/day1.csv"), "".join(f"{number}\n" for number in range(151)))
+        self.execute("CREATE TABLE sales.orders (id INT)", f"COPY INTO sales.orders FROM 'fs://{self.path('files')}/' FILE_FORMAT = (TYPE = CSV)",
+                     "CREATE TABLE sales.pay AS SELECT * FROM sales.orders", "TRUNCATE TABLE sales.orders", "DELETE FROM sales.pay WHERE id >= 10")
+        wait_for("the release of the table locks", lambda: numbers(self.session, "SELECT count(*) FROM system.locks") == [0])
+        self.execute("INSERT INTO sales.pay VALUES (151)")
+        printed = self.follow(find_idle)
+        printed += self.follow(re.sub(r"undo \d+", re.search(r"undo \d+", printed)[0], plan + apply) + find_written)
         self.expect_output(page, printed)
-        self.assertIn("'alice'", [row[0] for row in rows(self.session, "SHOW USERS")])
+        put_back, = blocks_of(page, "sql")
+        self.execute(re.sub("'.*'", re.search("TIMESTAMP => ('.*')", printed)[1], put_back))
+        for table, count in ("orders", 151), ("pay", 152):
+            self.assertEqual(list(range(count)), numbers(self.session, f"SELECT id FROM sales.{table} ORDER BY id"))
 
     def test_the_guide_to_a_large_store_shows_copied_files_and_dropped_tables(self):
         page = "operate/dropped-tables.md"

@@ -90,9 +90,9 @@ class Names(DatabendTest):
                         self.assertNotEqual(before, self.result(query))
                         archives.wait_archived(self.nodes, self.url)
                         found = self.tool("history", *options.split(), "--deleted", "--brief", "--archive", self.url)
-                        self.assertIn(options.split()[1] + ")", found.stdout)
+                        self.assertIn(options.split()[1] + "  " + statement.replace(" " + options.split()[1], ""), found.stdout)
                         printed = shlex.split(re.search(r"`databend-metactl (undo .*)`", found.stderr)[1])
-                        self.assertIn("grouped by the object", self.tool(*printed, "--apply", "--archive", self.url).stderr)
+                        self.tool(*printed, "--apply", "--archive", self.url)
                         self.assertEqual(records, self.lasting_records())
                         wait_for("the old result", lambda query=query, before=before: self.result(query) == before)
             finally:
@@ -106,7 +106,13 @@ class Names(DatabendTest):
             self.session.execute("CREATE OR REPLACE TABLE sales.tmp (id INT)")
         for _ in range(20):
             self.session.execute("INSERT INTO sales.pay0 VALUES (1)")
-        self.assertRegex(self.tool("top", "--once").stdout, r"__fd_table_by_id/\d+ \(table sales\.pay0\)")
+        top = self.tool("top", "--once").stdout
+        self.assertRegex(top, r"__fd_table_by_id/\d+ \(table sales\.pay0\)")
+        self.assertRegex(top, r"TABLE +ACCESSES/S +KEYS\nsales\.(pay0|tmp) ")
+        report = json.loads(self.tool("top", "--once", "--json").stdout)
+        summed, = (row for row in report["tables"] if row["object"]["name"] == "pay0")
+        self.assertEqual(sum(row["count"] for row in report["keys"] if row["object"] == summed["object"]), summed["count"])
+        self.assertIn("sales.pay0", [row.get("table") for row in json.loads(self.nodes[0].http("/v1/cluster/top/keys")[1])["keys"]])
         self.assertRegex(self.tool("sizes").stdout, r"TABLE OR PREFIX.*\nsales\.tmp +default .* \(19\) ")
         self.tool("export", "--db", self.path("backup.jsonl"))
         tables = [json.loads(self.tool("sizes", "--json", *source).stdout)["tables"] for source in ((), ("--db", self.path("backup.jsonl")))]

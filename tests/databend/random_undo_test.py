@@ -5,6 +5,7 @@ import contextlib
 import json
 import os
 import random
+import re
 import unittest
 
 import archives
@@ -111,9 +112,9 @@ class RandomUndo(DatabendTest):
         done = metactl("undo", f"{mistake.first}..{mistake.last}", "--archive", self.url, "--grpc-api-address", self.nodes[0].grpc_address,
                        "--temp-dir", self.directory, "--apply")
         if done.returncode != 0:
-            self.assertRegex(done.stderr, r"(?s)Error: .*(cannot be undone.*entry \d+|has changed no key)")
+            self.assertRegex(done.stderr, r"(?s)Error: .*(cannot be undone.*(entry \d+|no longer agree)|has changed no key)")
             return "refused"
-        if "WARN" in done.stderr:
+        if re.search("WARN: (?!.*a purge)", done.stderr):
             return "warned"
         self.run_without(mistake, statements, model)
         self.session.execute(f"CREATE ROLE reload{seed}")  # which empties the engine's cache of roles

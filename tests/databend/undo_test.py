@@ -2,6 +2,8 @@
 
 import json
 import os
+import re
+import shlex
 import unittest
 
 import archives
@@ -40,7 +42,8 @@ class Undo(DatabendTest):
     def setUp(self):
         super().setUp()
         self.url = self.path("archive")
-        self.session = self.start_engine(self.start_cluster(archives.template(url=self.url, upload_interval="100ms") + STABLE_LEADER)).Session()
+        self.engine = self.start_engine(self.start_cluster(archives.template(url=self.url, upload_interval="100ms") + STABLE_LEADER))
+        self.session = self.engine.Session()
         wait_for("the first full backup", lambda: archives.status(self.url))
         for statement in SETUP:
             self.session.execute(statement)
@@ -69,7 +72,7 @@ class Undo(DatabendTest):
                 entries = self.entries_of(statement)
                 self.assertNotEqual(before, self.result(query))
                 summary = json.loads(self.undo(entries, "--apply", "--output", "json").stdout.splitlines()[-1])
-                self.assertEqual((1, {}), (summary["transactions"], summary["warnings"]))
+                self.assertEqual((1, []), (summary["transactions"], [text for text in summary["warnings"].values() if "a purge" not in text]))
                 wait_for("the old result", lambda query=query, before=before: self.result(query) == before)
         self.session.execute("INSERT INTO shop.items VALUES (4, 40)")
         self.assertEqual(5, len(rows(self.session, ITEMS)))
@@ -96,7 +99,39 @@ class Undo(DatabendTest):
         self.assertIn("changed: schema.price: absent -> UInt64", self.undo(self.entries_of("ALTER TABLE shop.items DROP COLUMN price")).stdout)
         self.assertIn("net * 2", self.undo(self.entries_of("DROP FUNCTION gross")).stdout)
         self.assertRegex(self.undo(self.entries_of("DROP STAGE inbox")).stderr, "WARN: .*inbox: DROP STAGE has deleted the files")
-        self.assertRegex(self.undo(self.entries_of("DROP TABLE shop.items ALL")).stderr, "WARN: .*DROP TABLE ALL has deleted the files")
+        self.assertRegex(self.undo(self.entries_of("DROP TABLE shop.items ALL")).stderr, "WARN: .*DROP TABLE ALL may have deleted the files")
+
+    def test_a_new_session_has_the_global_setting_from_before_the_undone_statement(self):
+        query = "SELECT value FROM system.settings WHERE name = 'max_result_rows'"
+        self.session.execute("SET GLOBAL max_result_rows = 4321")
+        for statement in "SET GLOBAL max_result_rows = 1234", "UNSET GLOBAL max_result_rows":
+            entries = self.entries_of(statement)
+            self.assertNotEqual([["'4321'"]], rows(self.engine.Session(), query))
+            self.undo(entries, "--apply")
+            self.assertEqual([["'4321'"]], rows(self.engine.Session(), query))
+
+    def test_the_plan_names_privileges(self):
+        self.assertRegex(self.undo(self.entries_of("GRANT ALL ON *.* TO ada")).stdout, r"Global: USAGE \| CREATE \| SELECT \| INSERT \| UPDATE")
+
+    def test_an_undo_behind_a_purge_warns_and_the_printed_command_makes_the_table_readable_again(self):
+        entries = self.entries_of("DELETE FROM shop.items WHERE id > 0")
+        left = rows(self.session, ITEMS)
+        self.session.execute("SET data_retention_time_in_days = 0")
+        self.session.execute("OPTIMIZE TABLE shop.items PURGE")
+        done = self.undo(entries, "--apply")
+        self.assertRegex(done.stderr, "WARN: .*a purge may have deleted")
+        self.assertIn("StorageNotFound", self.result(ITEMS))
+        self.undo(*shlex.split(re.search(r"`databend-metactl undo (.*)`", done.stderr)[1]), "--apply")
+        self.assertEqual(left, rows(self.session, ITEMS))
+
+    def test_the_search_for_deletions_finds_the_one_delete_among_a_thousand_inserts(self):
+        for number in range(1000):
+            self.session.execute(f"INSERT INTO shop.items VALUES ({10 + number}, 0)")
+            if number == 600:
+                self.session.execute("DELETE FROM shop.items WHERE id > 0")
+        found = metactl("history", "--table", "shop.items", "--deleted", "--brief", "--archive", self.url, "--endpoints", self.nodes[0].grpc_address)
+        self.assertRegex(found.stdout, r"\A\S+ +\d+ +table shop.items +DELETE +rows 605 -> 1 +SQL user root, query [-0-9a-f]{36}\n\Z")
+        self.assertEqual(605, len(rows(self.session, re.search("SELECT .*", found.stderr)[0])))
 
 
 if __name__ == "__main__":
