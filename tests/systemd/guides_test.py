@@ -196,7 +196,7 @@ class Guides(MachineTest):
         page = "recover/undo.md"
         self.put(USER)
         self.tool("kv", "delete", USER)
-        found = re.search(r"`databend-metactl (undo \d+)", self.follow(page, 0))
+        found = re.search(r"`databend-metactl (undo \d+)", self.follow(page, 0, instead=("--table sales.orders", "--sql-user alice")))
         self.follow(page, 1, 2, 3, instead=(re.search(r"undo \d+", self.script(page, 1))[0], found[1]))
         self.assertRegex(self.follow("operate/dropped-tables.md"), r"__fd_users/ +default +\d+ bytes +1 ")
         self.expect_keys()
