@@ -124,7 +124,15 @@ class Undo(DatabendTest):
         self.undo(*shlex.split(re.search(r"`databend-metactl undo (.*)`", done.stderr)[1]), "--apply")
         self.assertEqual(left, rows(self.session, ITEMS))
 
+
+class Search(DatabendTest):
     def test_the_search_for_deletions_finds_the_one_delete_among_a_thousand_inserts(self):
+        self.url = self.path("archive")
+        node, = self.form_cluster(1, archives.template(url=self.url) + STABLE_LEADER + "busy_poll = false\n")
+        self.session = self.start_engine([node.grpc_address]).Session()
+        wait_for("the first full backup", lambda: archives.status(self.url))
+        for statement in "SET max_threads = 1", *SETUP[:2]:
+            self.session.execute(statement)
         for number in range(1000):
             self.session.execute(f"INSERT INTO shop.items VALUES ({10 + number}, 0)")
             if number == 600:

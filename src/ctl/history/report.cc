@@ -76,7 +76,7 @@ std::vector<std::string> NotesOf(const ChangeRow& row) {
 
 std::string ByText(const ChangeRow& row) {
   const bool has_origin = row.entry != nullptr && row.entry->origin;
-  const std::string origin = has_origin ? OriginText(*row.entry->origin) : "";
+  std::string origin = has_origin ? OriginText(*row.entry->origin) : "";
   if (row.statement == nullptr || row.statement->sql_user.empty()) return origin;
   const bool repeats_query = has_origin && !row.entry->origin->query_id().empty();
   return origin + (has_origin ? ", " : "") +
