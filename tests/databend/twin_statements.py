@@ -163,7 +163,8 @@ MISTAKES = [
     *of_named_object("STAGE", keys("stages"), "COMMENT = 'a'", "COMMENT = 'b'"),
     *of_named_object("SEQUENCE", keys("sequence"), "COMMENT = 'a'", "COMMENT = 'b'"),
     *of_named_object("CONNECTION", keys("connection"), "STORAGE_TYPE = 'fs'",
-                     "STORAGE_TYPE = 's3' ENDPOINT_URL = 'http://127.0.0.1:{port}' REGION = 'local' ACCESS_KEY_ID = 'id' SECRET_ACCESS_KEY = 'secret'"),
+                     "STORAGE_TYPE = 's3' ENDPOINT_URL = 'http://127.0.0.1:{port}' REGION = 'local' "
+                     "ACCESS_KEY_ID = 'id' SECRET_ACCESS_KEY = 'secret'"),
     *of_named_object("FILE FORMAT", keys("file_formats"), "TYPE = CSV", "TYPE = TSV"),
     *of_named_object("NETWORK POLICY", keys("network_policies"), "ALLOWED_IP_LIST = ('192.0.2.0/24')", "ALLOWED_IP_LIST = ('192.0.2.0/25')",
                      alter="SET BLOCKED_IP_LIST = ('192.0.2.9')"),
