@@ -250,7 +250,8 @@ class RolledBack(ArchivedCluster, ClusterTest):
         self.destroy_disks()
         old, new = archives.histories_of(self.url)[0], diverged()[-1]
         self.assertEqual((lost["history"], "diverged"), (old["history"], archives.histories_of(self.url)[1]["reason"]))
-        self.assertIn("WARN: a restore needs more than the URL", metactl("backup", "status", self.url).stderr)
+        self.assertRegex(metactl("backup", "status", self.url).stderr,
+                         rf"WARN: a restore needs more than the URL: the histories {old['history']}, .*{new['history']} end .* --history\n")
         refused = metactl("export", "--from", self.url)
         self.assertEqual((1, ""), (refused.returncode, refused.stdout))
         self.assertRegex(refused.stderr, f"(?s)ambiguous.*{old['history']}.*{new['history']}.*--history")

@@ -3,7 +3,7 @@
 #include <optional>
 #include <vector>
 
-#include "common/escape.h"
+#include "common/join.h"
 #include "common/result.h"
 #include "common/space_text.h"
 #include "ctl/archive/commands.h"
@@ -172,6 +172,14 @@ StatusValue ArchiveJson(const archive::Catalog& catalog, const archive::Interval
           {"end", std::move(last)}};
 }
 
+// The error of an ambiguous end lists the histories and points to this command, which has just printed them.
+std::string WhyNoEnd(const archive::Catalog& catalog, const std::string& error) {
+  const std::vector<const archive::Interval*> ends = FindIntervals(catalog, {});
+  if (ends.size() < 2) return error;
+  const auto name = [](const archive::Interval* end) { return ShortName(end->history()); };
+  return "the histories " + JoinTexts(ends, ", ", name) + " end with different data. Choose one with --history";
+}
+
 }  // namespace
 
 CommandResult Execute(const BackupStatusCommand& command, const Backends& backends, const Terminal& terminal) {
@@ -187,7 +195,7 @@ CommandResult Execute(const BackupStatusCommand& command, const Backends& backen
   const auto is_empty = [](const archive::History& history) { return history.intervals.empty(); };
   if (std::ranges::all_of(catalog.histories, is_empty)) return std::unexpected(end.error());
   terminal.out.flush();
-  terminal.err << "WARN: a restore needs more than the URL: " << Printable(end.error()) << std::endl;
+  terminal.err << "WARN: a restore needs more than the URL: " << WhyNoEnd(catalog, end.error()) << std::endl;
   return {};
 }
 
