@@ -357,6 +357,16 @@ TEST(EmptySingleNode, StopsForARestoredClusterWithAnOlderWriteButNotForACopyOfIt
   }
 }
 
+TEST(EmptySingleNode, KeepsItsUnusedClusterBesideTheImportOfAMemberThatItHasRemoved) {
+  NodeWorld world;
+  world.GrowTo(2);
+  pb::ForwardRequest leave;
+  leave.mutable_leave()->set_node_id(2);
+  ASSERT_EQ(world.Ask(1, leave).error(), pb::FORWARD_OK);
+  StartRestoredClaimant(world, WallMillis());
+  EXPECT_FALSE(world[1].exit);
+}
+
 TEST(EmptyNode, StoresItsClusterIdBeforeAnyTermOrEntry) {
   NodeWorld world;
   world.GrowTo(2);

@@ -11,15 +11,17 @@ namespace metasrv::lifecycle {
 namespace {
 
 // A node gives up the cluster that it has bootstrapped, and that has no other member, if another cluster claims it.
-// That cluster is either older than this directory or a restored copy. Without client data nothing is lost, so the node
-// discards its directory for both. With data it stops only for an older cluster, and keeps that data.
+// Without client data nothing is lost, so it discards its directory, unless the claimant may be the import of a member
+// that it has had. With data it stops only for an older cluster, and keeps that data.
 std::optional<Failure> YieldToOlderCluster(const Facts& facts) {
+  const View& view = facts.view;
   if (!facts.classifier().began_empty() || facts.raft.membership().nodes.size() > 1) return std::nullopt;
+  const bool was_always_alone = !view.has_removed_member && view.recorded.size() <= 1;
   for (const ProbeResult& probe : facts.Peers()) {
     if (!probe.claims() || probe.is_own_cluster) continue;
-    if (!facts.view.has_client_data) return Failure{ExitReason::kDiscard, probe.address};
-    if (!facts.view.has_removed_member && IsOlderCluster(facts, probe))
-      return Failure{ExitReason::kContradicted, probe.address};
+    const bool is_older = IsOlderCluster(facts, probe);
+    if (!view.has_client_data && (is_older || was_always_alone)) return Failure{ExitReason::kDiscard, probe.address};
+    if (is_older && !view.has_removed_member) return Failure{ExitReason::kContradicted, probe.address};
   }
   return std::nullopt;
 }
