@@ -47,7 +47,7 @@ class CorruptionChecker final : public ConsensusChecker {
     probes_.Hit(Probe::k_quarantined);
     if (is_after_restart) probes_.Hit(Probe::k_quarantine_survived_restart);
     if (replica.leads) probes_.Hit(Probe::k_quarantined_leader);
-    if (!replica.is_corrupt) verdict_.Broken(kNoFalseQuarantine, Name(replica.machine));
+    if (!replica.is_corrupt && !replica.has_corrupt_view) verdict_.Broken(kNoFalseQuarantine, Name(replica.machine));
   }
 
   void OnResumed(const Replica& replica, NodeId sender) {

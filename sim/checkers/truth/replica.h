@@ -42,7 +42,8 @@ struct Replica {
   std::optional<Term> leads;
   LogIndex commit_end;
 
-  bool is_corrupt = false;  // Rows have changed without the node's knowledge, and no snapshot has replaced them.
+  bool is_corrupt = false;        // Rows have changed without the node's knowledge, and no snapshot has replaced them.
+  bool has_corrupt_view = false;  // A scrub or a checkpoint may still see rows that were corrupt, and are overwritten.
   std::vector<std::pair<LogIndex, LogIndex>> corrupt_spans = {};  // Inclusive ranges of `applied_end`.
   std::optional<std::uint32_t> quarantined_in;                    // The incarnation that has noticed.
 };

@@ -91,12 +91,16 @@ void Replicas::OnState(NodeId machine, LogId last, std::uint64_t row_sum, bool i
   if (may_serve) applied_end_ = std::max(applied_end_, replica.applied_end);
   if (is_installed) {
     replica.disk.InstallState(last);
-    replica.is_corrupt = false;
+    replica.is_corrupt = replica.has_corrupt_view = false;
     observers_.Notify(&ReplicaObserver::OnInstalled, replica);
   }
   if (!replica.is_corrupt) return CheckState(machine, last, row_sum, history_, verdict_);
   replica.corrupt_spans.back().second = std::max(replica.corrupt_spans.back().second, replica.applied_end);
   history_.AdvanceTo(last);
+  // An entry that was executed before its commit may overwrite the corrupt row without having read it.
+  if (verdict_.failed() || replica.quarantined_in || last.index < history_.begin()) return;
+  replica.is_corrupt = history_.At(last.index).row_sum != row_sum;
+  replica.has_corrupt_view = !replica.is_corrupt;
 }
 
 void Replicas::OnApplied(NodeId machine, const sm::Applied& applied) {

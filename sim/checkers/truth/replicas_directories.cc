@@ -53,7 +53,7 @@ void Replicas::OnOpened(NodeId machine, const OpenedStores& stores) {
   replica.commit_end = LogIndex(0);
   observers_.Notify(&ReplicaObserver::OnRecovered, replica);
   observers_.Notify(&ReplicaObserver::OnOpened, replica);
-  replica.is_corrupt = state && (replica.is_corrupt || stores.lost_state != nullptr);
+  replica.is_corrupt = state && (replica.is_corrupt || replica.has_corrupt_view || stores.lost_state != nullptr);
   if (state) replica.disk.InstallState(state->last);
   if (replica.is_corrupt) {
     // A crash undoes the corruption if the row had not reached the disk. The sum of the rows shows that.
