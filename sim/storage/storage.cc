@@ -360,7 +360,7 @@ void Storage::CheckHarmless(io::SimFileSystem& corrupted, const DiskImage& whole
 bool Storage::CorruptRow(const std::string& key, std::string value) {
   sm::WriteBatch batch;
   batch.Put(key, std::move(value));
-  if (stores_) return !lost_state_ && !state_->is_installing() && stores_->state().Write(std::move(batch));
+  if (stores_) return !lost_state_ && !state_->is_installing() && state_->Write(std::move(batch));
   if (is_corrupt_ || lost_state_ || IsSealed()) return false;
   io::SimFileSystem copy(0);
   copy.Load(disk_.files());
