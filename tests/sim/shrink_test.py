@@ -31,7 +31,7 @@ class ShrinkTest(unittest.TestCase):
             self.assertEqual(1, shrunk.returncode, shrunk.stdout + shrunk.stderr)
             broken = re.search(r'still "(.*)", with \d+ options changed and (\d+) chances', shrunk.stdout)
             self.assertRegex(shrunk.stdout, r"faults that remain: .*drift")
-            self.assertRegex(shrunk.stdout, r"story:\n +0.000 s  node 1 starts")
+            self.assertRegex(shrunk.stdout, r"story:\n( +[\d.]+ s  .*\n)+ +[\d.]+ s  the property is broken")
             with open(file, encoding="utf-8") as written:
                 lines = written.read().splitlines()
             self.assertEqual(["# " + broken[1], "only"], [lines[0], lines[2]])
