@@ -26,9 +26,9 @@ enum Part : std::uint32_t {
 // Stored instead of an EntryKind for a membership entry that is followed by the description of its fork.
 constexpr std::uint8_t kForkedMembership = 3;
 
-// Decoding rejects larger indexes, so that incrementing a decoded index cannot overflow.
 // The last byte of a DirectoryRecord has this value if the id before it is `bound`. With 0 and 1 it is `bootstrapped`.
 constexpr std::uint8_t kBoundDirectory = 2;
+// Decoding rejects larger indexes, so that incrementing a decoded index cannot overflow.
 constexpr std::uint64_t kIndexMax = std::uint64_t{1} << 62U;
 
 // Matches `Plain` with or without const, so that one function serves both Writer and Reader.
