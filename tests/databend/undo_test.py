@@ -142,5 +142,26 @@ class Search(DatabendTest):
         self.assertEqual(605, len(rows(self.session, re.search("SELECT .*", found.stderr)[0])))
 
 
+class Flashback(DatabendTest):
+    def test_time_travel_is_not_advised_to_a_snapshot_that_a_flashback_has_cut_off(self):
+        url = self.path("archive")
+        node, = self.form_cluster(1, archives.template(url=url) + STABLE_LEADER)
+        session = self.start_engine([node.grpc_address]).Session()
+        wait_for("the first full backup", lambda: archives.status(url))
+        for statement in "CREATE TABLE t (id INT)", "INSERT INTO t VALUES (1)", "INSERT INTO t VALUES (2)":
+            session.execute(statement)
+        first = rows(session, "SELECT previous_snapshot_id FROM fuse_snapshot('default', 't') LIMIT 1")[0][0].strip("'")
+        mistakes = []
+        for statement in "DELETE FROM t WHERE id = 1", f"ALTER TABLE t FLASHBACK TO (SNAPSHOT => '{first}')":
+            session.execute(statement)
+            found = metactl("history", "--table", "default.t", "--brief", "--archive", url, "--endpoints", node.grpc_address)
+            mistakes.append(found.stdout.splitlines()[-1].split()[1])
+        session.execute("INSERT INTO t VALUES (3)")
+        for index in mistakes:
+            refused = metactl("undo", index, "--archive", url, "--endpoints", node.grpc_address)
+            self.assertIn("Time travel no longer finds the old rows of table default.t", refused.stderr)
+            self.assertNotIn("SELECT", refused.stderr)
+
+
 if __name__ == "__main__":
     unittest.main(verbosity=2)

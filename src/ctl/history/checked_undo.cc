@@ -257,6 +257,9 @@ void CheckedUndo::AdviseOldRows(const ObjectFilter& only, Refusal& refusal) cons
     const LogIndex first = plan_.entries.front().index;
     if (old->snapshot.empty()) {
       refusal.text += "\nBefore entry " + std::to_string(first.value()) + ", " + Printable(name.Text()) + " was empty.";
+    } else if (undo.is_flashed_back) {
+      refusal.text += "\nTime travel no longer finds the old rows of " + Printable(name.Text()) +
+                      ", because it has returned to an earlier snapshot. They are in " + Printable(old->snapshot) + ".";
     } else {
       AdviseTimeTravel(name, old->SnapshotTime(), first, refusal);
     }

@@ -33,6 +33,16 @@ std::vector<std::string> KeysNeededBy(std::string_view key, const DecodedRecord&
   return record == nullptr ? std::vector<std::string>() : NeededKeys(key, record->data());
 }
 
+// A flashback or an undo cuts the later snapshots out of a table's chain. Time travel then finds an earlier one.
+void NoteFlashback(const KeyChange& change, KeyUndo& undo) {
+  if (!change.key.starts_with(kTableRecords)) return;
+  const auto old = TableRecord::Of(undo.old.get());
+  const auto now = TableRecord::Of(change.after.get());
+  if (!old || !now) return;
+  undo.is_flashed_back =
+      now->snapshot != old->snapshot && (undo.is_flashed_back || now->SnapshotTime() < old->SnapshotTime());
+}
+
 }  // namespace
 
 void Planner::Add(const archive::TimedEntry& entry, const sm::Applied& applied, bool is_selected) {
@@ -177,6 +187,7 @@ void Planner::TakeChange(const KeyChange& change, WriteTraits traits, WallMillis
   if (!undo.is_revertible) undo.old = Visible(change.before, limits_.now) == nullptr ? nullptr : change.before;
   undo.is_interleaved |= undo.later && !IsSameContent(Visible(undo.written, time), Visible(change.before, time));
   undo.written = change.after;
+  NoteFlashback(change, undo);
   if (change.after == nullptr) undo.is_vacuumed |= !DropTimeOf(change.key, change.before->data()).empty();
   for (const DecodedRecord& record : {change.before, change.after}) owners_.Want(record.get());
   undo.object = names_.ObjectOf(change.key);
@@ -204,6 +215,7 @@ void Planner::TakeOther(const archive::TimedEntry& entry, const sm::Applied& app
     NoteNeeds(change, entry);
     if (undo == nullptr) return;
     has_changed_a_key = true;
+    NoteFlashback(change, *undo);
     if (!undo->later) undo->later = applied.id.index;
   });
   if (has_changed_a_key && ++plan_.later_count <= kEntriesNamedMax)

@@ -38,6 +38,7 @@ struct KeyUndo {
   bool is_counter = false;                // A selected entry has incremented the key.
   bool is_revertible = false;             // A finished plan has only revertible keys.
   bool is_vacuumed = false;               // A selected entry has deleted the record of a dropped table or database.
+  bool is_flashed_back = false;           // The table has returned to a snapshot before that of `old`.
   // The record is an owner that expires, and it still has targets at the end of the timeline.
   bool expires_with_targets = false;
 
