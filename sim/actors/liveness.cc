@@ -28,12 +28,14 @@ bool LeaksWindow(const RaftCore& leader, NodeId peer) {
 }  // namespace
 
 Liveness::Liveness(io::World& world, const RunOptions& options, Cluster& cluster, Checkers& checkers,
-                   Operator& operator_in_charge, Workload& workload, Verdict& verdict, Probes& probes)
+                   Operator& operator_in_charge, const Tolerance& tolerance, Workload& workload, Verdict& verdict,
+                   Probes& probes)
     : world_(world),
       options_(options),
       cluster_(cluster),
       checkers_(checkers),
       operator_(operator_in_charge),
+      tolerance_(tolerance),
       workload_(workload),
       verdict_(verdict),
       probes_(probes) {}
@@ -91,7 +93,7 @@ void Liveness::ChooseCore() {
     return std::tuple(!roster_.Leaving(id), truth_.EverJoined(id), diverged.contains(id),
                       world_.draws().RawAt(kCore, io::ActorOf(id), 0), id);
   });
-  const Situation situation = roster_.situation();
+  const Situation situation = tolerance_.situation();
   for (const NodeId id : order) {
     if (options_.healing_mode() != Healing::kAll && MustRecoverOn(situation, Without(Alive(), id))) {
       silenced_ = With(silenced_, id);

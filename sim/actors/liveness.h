@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "sim/actors/operator/operator.h"
+#include "sim/actors/tolerance.h"
 #include "sim/actors/workload/workload.h"
 #include "sim/base/options.h"
 #include "sim/base/verdict.h"
@@ -33,7 +34,8 @@ class Liveness {
  public:
   // Everything borrowed outlives it.
   Liveness(io::World& world, const RunOptions& options, Cluster& cluster, Checkers& checkers,
-           Operator& operator_in_charge, Workload& workload, Verdict& verdict, Probes& probes);
+           Operator& operator_in_charge, const Tolerance& tolerance, Workload& workload, Verdict& verdict,
+           Probes& probes);
 
   // Heals as the options say. Requires: the nemesis has ended its faults.
   void Heal();
@@ -82,6 +84,7 @@ class Liveness {
   GroundTruth& truth_ = checkers_.truth();
   Operator& operator_;
   Roster& roster_ = operator_.roster();
+  const Tolerance& tolerance_;
   const Replicas& replicas_ = truth_.histories().main().replicas;
   Workload& workload_;
   Verdict& verdict_;

@@ -66,14 +66,15 @@ Experiment::Experiment(const RunOptions& options, const RunExtras& extras, const
       cluster_(ConfiguredWorld(), options_, verdict_, probes_),
       checkers_(
           world_, options_, cluster_, [](const pb::Command& command) { return TokenOf(command); }, verdict_, probes_),
-      roster_(world_, cluster_, truth_, verdict_, probes_),
-      operator_(world_, options_, cluster_, truth_, roster_, probes_),
+      roster_(world_, cluster_),
+      operator_(world_, options_, cluster_, roster_, probes_),
+      tolerance_(cluster_, truth_, roster_, verdict_, probes_),
       workload_(world_, options_, cluster_, checkers_, verdict_, probes_, ordinary_check_.get()),
       api_watchers_(world_, options_, cluster_, checkers_, verdict_, probes_, ordinary_check_.get()),
       query_nodes_(MakeQueryNodes({world_, options_, cluster_, probes_, ordinary_check_.get()}, workload_)),
       backups_(world_, options_, cluster_, checkers_, verdict_, probes_),
-      nemesis_(world_, options_, cluster_, checkers_, operator_, workload_, verdict_, probes_),
-      liveness_(world_, options_, cluster_, checkers_, operator_, workload_, verdict_, probes_) {
+      nemesis_(world_, options_, cluster_, checkers_, operator_, tolerance_, workload_, verdict_, probes_),
+      liveness_(world_, options_, cluster_, checkers_, operator_, tolerance_, workload_, verdict_, probes_) {
   if (restored_) {
     cluster_.Import(*restored_);
   } else if (options.import_like != 0) {
@@ -279,7 +280,7 @@ RunResult Experiment::Result() {
   if (result.failure) {
     if (result.failure->failure_class == FailureClass::kLiveness) result.waits = WaitsIn(cluster_, truth_.Leader());
     if (triage_ ? operator_.HasSingle(cluster_.ids().front()) && triage_->HasUnclaimedBootstrap()
-                : roster_.HasUnclaimedBootstrap())
+                : tolerance_.HasUnclaimedBootstrap())
       probes_.Hit(Limit::kUnclaimedBootstrap);
     result.limit = FindExcuse(probes_, *result.failure);
   }
@@ -537,8 +538,9 @@ Drill Experiment::MakeDrill() {
     world_.Note("the operator gives up: " + complaint);
     return false;
   };
-  return {world_,    options_, cluster_, checkers_,
-          operator_, probes_,  expect,   std::bind_front(&Experiment::RunUntilGoal, this)};
+  return {world_,    options_,  cluster_,
+          checkers_, operator_, tolerance_,
+          probes_,   expect,    std::bind_front(&Experiment::RunUntilGoal, this)};
 }
 
 void Experiment::RunDrill() {

@@ -153,6 +153,7 @@ class Experiment {
   Oracle& oracle_ = histories_.main().oracle;
   Roster roster_;
   Operator operator_;
+  Tolerance tolerance_;
   Workload workload_;
   ApiWatchers api_watchers_;
   const std::vector<std::unique_ptr<QueryNode>> query_nodes_;

@@ -272,6 +272,8 @@ void Storage::SetFound(DiskImage image) {
   durable_state_.emplace(found_.state);
 }
 
+bool Storage::IsEmpty() const { return !IssuedLog().last() && !sm::ReadLastApplied(IssuedState()); }
+
 const sm::Reader& Storage::IssuedState() const { return stores_ ? stores_->state() : DurableState(); }
 
 // A pending corruption does not count, because the files stay intact until the process ends.

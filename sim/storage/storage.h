@@ -149,6 +149,10 @@ class Storage {
   [[nodiscard]] const LogImage& IssuedLog() const { return stores_ ? ledger_.issued() : found_.log; }
   [[nodiscard]] const LogImage& DurableLog() const { return stores_ ? ledger_.acknowledged() : found_.log; }
   [[nodiscard]] const sm::Reader& IssuedState() const;
+  // Returns whether the directory has neither an entry nor a state.
+  [[nodiscard]] bool IsEmpty() const;
+  // Returns whether an export would find neither data nor corruption.
+  [[nodiscard]] bool LooksEmpty() const { return IsEmpty() && !is_corrupt_ && !lost_state_; }
   [[nodiscard]] const sm::Reader& DurableState() const { return *durable_state_; }
   [[nodiscard]] std::size_t PendingLogWrites() const { return stores_ ? ledger_.pending_count() : 0; }
 

@@ -93,7 +93,7 @@ bool Drill::KeepsRunningMember(NodeId member) {
   cluster_.DeclareSize(member.value());
   Pause(kPollRound);
   cluster_.DeclareSize(size);
-  const auto stays = [&] { return roster_.IsInAllMemberships(member) && truth_.Leader(); };
+  const auto stays = [&] { return tolerance_.IsInAllMemberships(member) && truth_.Leader(); };
   return Pause(kPollInterval) && await_(stays, kStepTimeout, Name(member) + " is removed although it runs");
 }
 

@@ -122,7 +122,7 @@ void Drill::HangDisksWithoutSuccessor() {
 // comparison of the hashes can reveal the divergence.
 void Drill::DivergeFollowerState() {
   const NodeId node = Followers().front();
-  if (!roster_.Tolerates(Hazard::kCorruptState, {node}) ||
+  if (!tolerance_.Tolerates(Hazard::kCorruptState, {node}) ||
       !cluster_.CorruptRecord(node, world_.draws().Between(kVariant, 0, 0, 999)))
     return Skip();
   world_.Note("a client deletes all records");
@@ -145,7 +145,7 @@ void Drill::FetchOverNarrowLink() {
     if (!Write(leader_, PutWithTtl(std::to_string(count) + std::string(100, 'k'), Duration::Seconds(3600))))
       return Skip();
   }
-  if (!Pause(kPollInterval) || !roster_.Tolerates(Hazard::kCorruptState, {node}) || !cluster_.CorruptRecord(node, 0))
+  if (!Pause(kPollInterval) || !tolerance_.Tolerates(Hazard::kCorruptState, {node}) || !cluster_.CorruptRecord(node, 0))
     return Skip();
   const Term term = cluster_.Find(leader_)->raft().term();
   world_.Note("the link from " + Name(leader_) + " to " + Name(node) + " is narrow");
@@ -274,7 +274,7 @@ void Drill::CorruptDirectory() {
   if (!cluster_.storage(node).directory().record().repaired_at.empty() || !Restart(node) ||
       !Pause(Duration::Seconds(1)))
     return Skip();
-  if (!roster_.Tolerates(Hazard::kCorruptLog, {node})) return Skip();
+  if (!tolerance_.Tolerates(Hazard::kCorruptLog, {node})) return Skip();
   world_.Note("a file of " + Name(node) + " is corrupt");
   cluster_.storage(node).CorruptLog();
   cluster_.Kill(node);

@@ -27,12 +27,14 @@ void CheckAudit(const std::string& target, AuditCheck& audit) {
 }  // namespace
 
 Drill::Drill(io::World& world, const RunOptions& options, Cluster& cluster, Checkers& checkers,
-             Operator& operator_in_charge, Probes& probes, Await await, RunUntilGoal run_until_goal)
+             Operator& operator_in_charge, const Tolerance& tolerance, Probes& probes, Await await,
+             RunUntilGoal run_until_goal)
     : world_(world),
       options_(options),
       cluster_(cluster),
       checkers_(checkers),
       operator_(operator_in_charge),
+      tolerance_(tolerance),
       probes_(probes),
       await_(std::move(await)),
       run_until_goal_(std::move(run_until_goal)) {}

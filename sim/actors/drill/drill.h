@@ -9,6 +9,7 @@
 
 #include "net/client_session.h"
 #include "sim/actors/operator/operator.h"
+#include "sim/actors/tolerance.h"
 #include "sim/actors/workload/api_clients.h"
 #include "sim/actors/workload/simple_client.h"
 #include "sim/base/options.h"
@@ -49,7 +50,7 @@ class Drill {
 
   // Everything borrowed outlives the drill.
   Drill(io::World& world, const RunOptions& options, Cluster& cluster, Checkers& checkers, Operator& operator_in_charge,
-        Probes& probes, Await await, RunUntilGoal run_until_goal);
+        const Tolerance& tolerance, Probes& probes, Await await, RunUntilGoal run_until_goal);
 
   // Draws one procedure, performs it, and repairs the machines that it has impaired. `survivors` are the machines that
   // must serve after the faults. Requires: they have a leader and agree on the log.
@@ -231,6 +232,7 @@ class Drill {
   GroundTruth& truth_ = checkers_.truth();
   Operator& operator_;
   Roster& roster_ = operator_.roster();
+  const Tolerance& tolerance_;
   std::vector<NodeId> survivors_;  // the machines that must serve during the current procedure
   NodeId leader_;                  // the leader when the current procedure began
   bool is_skipped_ = false;

@@ -32,7 +32,7 @@ void Drill::RemoveAndJoin() {
   // A node whose removal request got no answer may be down and still be a voter. Skip if no quorum would remain.
   if (2 * VotersExcept(leader_, *node).size() <= Without(MembershipAt(leader_).Voters(), *node).size()) return Skip();
   const bool is_removed = Remove(leader_, *node) && AwaitRemovalNoticed(leader_, *node);
-  if (is_removed && world_.draws().Between(kIsReplaced, 0, 0, 1) == 0 && roster_.Tolerates(Hazard::kLoss, {*node})) {
+  if (is_removed && world_.draws().Between(kIsReplaced, 0, 0, 1) == 0 && tolerance_.Tolerates(Hazard::kLoss, {*node})) {
     probes_.Hit(Probe::k_drill_replace);
     cluster_.Kill(*node);
     cluster_.Move(*node);
@@ -49,7 +49,7 @@ void Drill::ForceSingleVoter() {
   const auto has_same_log = [&](NodeId id) {
     return cluster_.storage(id).IssuedLog().last() == cluster_.storage(survivor).DurableLog().last();
   };
-  if (!std::ranges::all_of(survivors_, has_same_log) || !roster_.Tolerates(Hazard::kLoss, {})) return Skip();
+  if (!std::ranges::all_of(survivors_, has_same_log) || !tolerance_.Tolerates(Hazard::kLoss, {})) return Skip();
   world_.Note("all nodes but " + Name(survivor) + " are lost, and the operator makes it the only voter");
   const NodeSet lost = Without(survivors_, survivor);
   for (const NodeId id : lost) {

@@ -104,7 +104,7 @@ void Drill::SwapAddresses() {
   NodeSet moved = survivors_;
   if (const NodeId spared = DrawFrom(moved).value(); moved.size() > 2) std::erase(moved, spared);
   if (moved.size() > 3) moved.resize(2);
-  if (!roster_.Tolerates(Hazard::kMove, moved)) return Skip();
+  if (!tolerance_.Tolerates(Hazard::kMove, moved)) return Skip();
   world_.Note("the operator mixes up the volumes of " + std::to_string(moved.size()) + " nodes");
   for (const NodeId id : moved) cluster_.Kill(id);
   cluster_.RotateAddresses(moved);
@@ -116,7 +116,7 @@ void Drill::SwapAddresses() {
 // for a while.
 void Drill::Wipe() {
   const NodeId node = cluster_.nodes().front();
-  if (!roster_.Tolerates(Hazard::kLoss, {node})) return Skip();
+  if (!tolerance_.Tolerates(Hazard::kLoss, {node})) return Skip();
   world_.Note(Name(node) + " restarts with an empty directory");
   cluster_.Kill(node);
   cluster_.WipeDisk(node);

@@ -10,7 +10,7 @@ class RecordCorruptionFault final : public Fault {
   // before the run ends.
   void Strike() override {
     const NodeId node = tools_.DrawNode();
-    if (options_.scrub_ms == 0 || !roster_.Tolerates(Hazard::kCorruptState, {node})) return;
+    if (options_.scrub_ms == 0 || !tolerance_.Tolerates(Hazard::kCorruptState, {node})) return;
     if (cluster_.CorruptRecord(node, tools_.Draw("record", 0, 1'000'000))) tools_.Hit();
   }
 };

@@ -17,7 +17,7 @@ class CancelTransfer final : public Fault {
   void OnTrace(NodeId leader, const TraceEvent& event) override {
     if (event.kind != TraceKind::kSnapshotSendQueued || !Contains(cluster_.nodes(), NodeId(event.b))) return;
     tools_.Later(Duration(), [this, leader, receiver = roster_.MemberOf(NodeId(event.b))] {
-      if (!tools_.Leads(leader) || roster_.Leaving(receiver) || !roster_.Tolerates(Hazard::kRemoval, {receiver}))
+      if (!tools_.Leads(leader) || roster_.Leaving(receiver) || !tolerance_.Tolerates(Hazard::kRemoval, {receiver}))
         return;
       const bool is_starting = cluster_.StepOf(receiver) && !cluster_.Ready(receiver);
       const bool has_chunk =

@@ -43,7 +43,7 @@ class Copy final : public Fault {
       return !tools_.ReachesLimit(Limit::kCopiedImport, is_unused_import) && !cluster_.storage(id).is_corrupt();
     };
     return cluster_.copy_count() + sources.size() <= kCopiesMax && std::ranges::all_of(sources, is_copyable) &&
-           roster_.Tolerates(Hazard::kCopy, sources);
+           tolerance_.Tolerates(Hazard::kCopy, sources);
   }
 
   NodeSet StartCopies(const NodeSet& sources) {

@@ -21,7 +21,7 @@ class LeaveWhileJoining final : public Fault {
  private:
   void Remove(NodeId joiner) {
     const auto leader = truth_.Leader();
-    if (!leader || *leader == joiner || !roster_.Tolerates(Hazard::kRemoval, {joiner})) return;
+    if (!leader || *leader == joiner || !tolerance_.Tolerates(Hazard::kRemoval, {joiner})) return;
     operator_.Leave(joiner, *leader);
     if (tools_.Draw("for_good", 0, 1) == 0) return;
     tools_.Later(tools_.DrawDuration("outside", options_.down_max_ms + 200), [this, joiner] {

@@ -8,7 +8,7 @@ class Move final : public Fault {
   using Fault::Fault;
   void Strike() override {
     const NodeSet moved = tools_.DrawMembers();
-    if (!roster_.Tolerates(Hazard::kMove, moved)) return;
+    if (!tolerance_.Tolerates(Hazard::kMove, moved)) return;
     tools_.Hit();
     if (2 * moved.size() > cluster_.nodes().size()) tools_.Hit("majority_moved");
     for (const NodeId id : moved) {

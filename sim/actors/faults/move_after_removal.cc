@@ -18,7 +18,7 @@ class MoveAfterRemoval final : public Fault {
  private:
   void MoveAllBut(NodeId removed) {
     const NodeSet moved = Without(cluster_.nodes(), removed);
-    if (!roster_.Left(removed) || cluster_.copy_count() > 0 || !roster_.Tolerates(Hazard::kMove, moved)) return;
+    if (!roster_.Left(removed) || cluster_.copy_count() > 0 || !tolerance_.Tolerates(Hazard::kMove, moved)) return;
     tools_.Hit();
     for (const NodeId id : moved) {
       tools_.Halt(id);

@@ -8,7 +8,7 @@ class OldDisk final : public Fault {
   using Fault::Fault;
   void Strike() override {
     const NodeId node = tools_.DrawNode();
-    if (!truth_.HasOldDisk(node) || !roster_.Tolerates(Hazard::kOldDisk, {node})) return;
+    if (!truth_.HasOldDisk(node) || !tolerance_.Tolerates(Hazard::kOldDisk, {node})) return;
     tools_.Hit();
     cluster_.Crash(node);
     cluster_.ReturnOldDisk(node);

@@ -11,7 +11,7 @@ class RenewDisks final : public Fault {
     if (!tools_.MayLoseDisk(node)) return;
     ++exchanged_;
     const bool goes_back =
-        truth_.HasOldDisk(node) && roster_.Tolerates(Hazard::kOldDisk, {node}) && tools_.Draw("back", 0, 1) == 0;
+        truth_.HasOldDisk(node) && tolerance_.Tolerates(Hazard::kOldDisk, {node}) && tools_.Draw("back", 0, 1) == 0;
     tools_.Hit(goes_back ? "renewed_disk_back" : "renew_disks");
     cluster_.Crash(node);
     if (goes_back) {

@@ -29,7 +29,7 @@ class RestoreMember final : public Fault {
       const bool began_as_plain_import = options_.import_like != 0 || options_.shared_terms != 0;
       return !began_as_plain_import || RecordOf(membership, cluster_.NodeOf(machine)) != Incarnation();
     };
-    if (!tools_.MayLoseDisk(machine) || !std::ranges::all_of(roster_.situation().memberships, is_distinct)) return;
+    if (!tools_.MayLoseDisk(machine) || !std::ranges::all_of(tolerance_.situation().memberships, is_distinct)) return;
     if (cluster_.machine(machine).disk().free_bytes() != UINT64_MAX) return;  // an import refuses a full disk
     tools_.Hit();
     cluster_.Crash(machine);

@@ -8,7 +8,7 @@ class FileCorruptionFault final : public Fault {
   using Fault::Fault;
   void Strike() override {
     const NodeId node = tools_.DrawNode();
-    if (!cluster_.Running(node) || !roster_.Tolerates(Hazard::kCorruptLog, {node})) return;
+    if (!cluster_.Running(node) || !tolerance_.Tolerates(Hazard::kCorruptLog, {node})) return;
     tools_.Hit();
     cluster_.storage(node).CorruptLog();
     // A node that reads no entries back notices the corruption only at its next start, so force a restart.

@@ -17,12 +17,12 @@ class Shrink final : public Fault {
     const NodeId last = cluster_.nodes().back();
     cluster_.DeclareSize(last.value() + 1);
     if (tools_.Draw("outage", 0, 2) != 0) return Fault::Start();
-    const bool was_member = cluster_.Ready(last) && roster_.IsInAllMemberships(last);
+    const bool was_member = cluster_.Ready(last) && tolerance_.IsInAllMemberships(last);
     tools_.Crash(last, kOutage + Duration::Millis(1));
     tools_.Later(kOutage, [this, last, was_member, restart_count = cluster_.Incarnation(last)] {
       const bool is_untouched = cluster_.Incarnation(last) == restart_count && !roster_.Leaving(last);
       const bool must_stay = was_member && is_untouched && cluster_.copy_count() == 0 && !HasForked();
-      if (must_stay && !roster_.IsInAllMemberships(last)) tools_.Broken(kMembersStay, Name(last) + " was removed");
+      if (must_stay && !tolerance_.IsInAllMemberships(last)) tools_.Broken(kMembersStay, Name(last) + " was removed");
     });
   }
   void Strike() override {
@@ -37,7 +37,7 @@ class Shrink final : public Fault {
   // Returns whether the cluster has forked. A fork drops the members that have not moved, which is no violation.
   [[nodiscard]] bool HasForked() const {
     const auto is_fork = [](const Membership& membership) { return membership.identity.fork.has_value(); };
-    return std::ranges::any_of(roster_.situation().memberships, is_fork);
+    return std::ranges::any_of(tolerance_.situation().memberships, is_fork);
   }
 };
 

@@ -23,7 +23,7 @@ class StrandInChange final : public Fault {
     SetCut(true);
     for (int i = 0; i < kWrites; ++i) tools_.Write(*stranded_);
     tools_.Later(tools_.DrawDuration("writes", 20), [this, leaving] {
-      if (!stranded_ || !cluster_.Running(*stranded_) || !roster_.Tolerates(Hazard::kRemoval, {leaving})) return;
+      if (!stranded_ || !cluster_.Running(*stranded_) || !tolerance_.Tolerates(Hazard::kRemoval, {leaving})) return;
       // The node may have restarted since the strike.
       if (tools_.ReachesLimit(Limit::kRemovalDuringStart, cluster_.StepOf(leaving) && !cluster_.Ready(leaving))) return;
       tools_.Hit();

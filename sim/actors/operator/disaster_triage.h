@@ -7,7 +7,7 @@
 
 namespace metasrv::sim {
 
-// The Triage of a disaster run. No ground truth names the real cluster there, so the operator keeps the one whose
+// The Triage of a disaster run. Any cluster id may be lost there, so the operator keeps the one whose
 // leader has the most voters. Until Begin it gives nothing up.
 class DisasterTriage final : public Triage {
  public:
@@ -24,6 +24,7 @@ class DisasterTriage final : public Triage {
   [[nodiscard]] bool has_restored() const { return has_restored_; }
 
   [[nodiscard]] bool IsInProduction(NodeId machine) const override;
+  [[nodiscard]] bool IsForeign(NodeId /*machine*/) const override { return false; }
   [[nodiscard]] bool IsDispensable(NodeId machine) const override;
   [[nodiscard]] bool CanRefill(NodeId machine) const override { return Leader() && !Serves(machine); }
   [[nodiscard]] bool IsQuorumLost() const override;

@@ -36,9 +36,8 @@ bool CoversLostQuorum(Remedy::Action action) {
 
 }  // namespace
 
-Operator::Operator(io::World& world, const RunOptions& options, Cluster& cluster, GroundTruth& truth, Roster& roster,
-                   Probes& probes)
-    : world_(world), options_(options), cluster_(cluster), truth_(truth), roster_(roster), probes_(probes) {
+Operator::Operator(io::World& world, const RunOptions& options, Cluster& cluster, Roster& roster, Probes& probes)
+    : world_(world), options_(options), cluster_(cluster), roster_(roster), probes_(probes) {
   for (const NodeId node : cluster.nodes()) members_[node] = {.has_single = node == NodeId(1)};
   cluster_.SetSupervisor(*this);
   world_.After(kMemberPollInterval, [this] { PollMembers(); });
@@ -59,11 +58,17 @@ bool Operator::IsRemovalRequestedOrDone(NodeId machine) const {
   return roster_.removal(machine) == Removal::kRequested || roster_.Left(machine);
 }
 
+bool Operator::HasLeader() const {
+  return std::ranges::any_of(cluster_.ids(), [this](NodeId machine) {
+    return cluster_.Running(machine) && cluster_.Find(machine)->raft().leads() && !triage_->IsForeign(machine);
+  });
+}
+
 std::vector<Endpoint> Operator::JoinOf(NodeId machine) {
   const bool is_in_group = !roster_.IsMember(machine) && join_groups_.contains(machine);
   std::vector<NodeId> peers = is_in_group ? join_groups_.at(machine) : roster_.Members();
   // A node keeps the `join` with which it has joined, even if the first node moves or leaves.
-  const bool is_as_joined = is_in_group || (truth_.EverJoined(machine) && !Of(machine).join_names_all);
+  const bool is_as_joined = is_in_group || (board_.HasServed(machine) && !Of(machine).join_names_all);
   if (options_.join_first != 0 && is_as_joined && peers.front() != machine) peers.resize(1);
   std::vector<Endpoint> join;
   for (const NodeId peer : peers) {
@@ -76,7 +81,7 @@ node::NodeOptions Operator::Configure(NodeId machine) {
   const NodeId node = cluster_.NodeOf(machine);
   const bool is_member = roster_.IsMember(machine);
   Member& member = Of(machine);
-  has_formed_ |= truth_.DirectoryOf(machine).is_imported;
+  has_formed_ |= board_.DirectoryOf(machine).is_imported;
   // After a move, no member may claim an empty `single` node (docs/operate/move-node.md).
   const bool has_moved = std::ranges::any_of(roster_.Members(), [this](NodeId one) {
     return cluster_.EndpointOf(one) != FirstEndpointOf(cluster_.NodeOf(one));
@@ -90,7 +95,7 @@ node::NodeOptions Operator::Configure(NodeId machine) {
   options.single = is_neighbour ? join_groups_.at(machine).front() == machine : member.has_single;
   if (!options.single && (is_neighbour || !IsRemovalRequestedOrDone(machine))) options.join = JoinOf(machine);
   // With `bootstrap_if_empty` a removed node keeps its `join`, and stays out of the cluster while it keeps its data.
-  const bool has_data = truth_.DirectoryOf(machine).health != DirectoryHealth::kEmpty;
+  const bool has_data = !IsEmpty(machine);
   if (options_.bootstrap_if_empty != 0 && !is_neighbour &&
       (IsRemovalRequestedOrDone(machine) ? has_data : options.single || options_.bootstrap_if_empty == kOnAllVoters)) {
     options.join = JoinOf(machine);
@@ -113,7 +118,7 @@ node::NodeOptions Operator::Configure(NodeId machine) {
 // --- Reading advice
 
 void Operator::OnExit(NodeId machine, const node::Exit& exit) {
-  roster_.TrackReplacements();
+  roster_.Refresh();
   if (exit.reason == ExitReason::kJoinFailed) probes_.Hit(Probe::k_join_retried);
   if (exit.reason == ExitReason::kCopy) probes_.Hit(Probe::k_copy_refused);
   if (exit.reason == ExitReason::kDirectoryRefused) probes_.Hit(Probe::k_old_disk_refused);
@@ -124,9 +129,9 @@ void Operator::OnExit(NodeId machine, const node::Exit& exit) {
 }
 
 void Operator::PollMembers() {
-  roster_.TrackReplacements();
+  roster_.Refresh();
   for (const NodeId machine : roster_.Members()) {
-    has_formed_ |= truth_.EverJoined(machine);
+    has_formed_ |= board_.HasServed(machine);
     FinishRejoin(machine);
     if (!is_absent_ && cluster_.Running(machine) && world_.now() >= Of(machine).visit_at) Visit(machine);
   }
@@ -158,8 +163,7 @@ void Operator::FollowAdvice(NodeId machine, const Advice& advice) {
     case kStartFormerVoter:
       for (const NodeId voter : roster_.Members()) {
         const bool is_meant = FirstEndpointOf(cluster_.NodeOf(voter)) == advice.remedy.address;
-        if (is_meant && !other && truth_.DirectoryOf(voter).health == DirectoryHealth::kEmpty)
-          WipeAndRestart(voter, advice.remedy.address);
+        if (is_meant && !other && IsEmpty(voter)) WipeAndRestart(voter, advice.remedy.address);
       }
       [[fallthrough]];
     case kStartMember:
@@ -174,7 +178,7 @@ void Operator::FollowAdvice(NodeId machine, const Advice& advice) {
       if (!UpdateJoin(machine)) UpdateJoin(subject);
       return;
     case kConfirmMove:
-      if (!UpdateJoin(machine) && (is_all_up || !truth_.HasOtherDirectory(machine)))
+      if (!UpdateJoin(machine) && (is_all_up || !board_.HasOtherDirectory(machine)))
         ConfirmMove(machine, Probe::k_move_confirmed);
       return;
     case kConfirmPledge: {
@@ -225,7 +229,7 @@ void Operator::ChooseCluster(NodeId machine, const Advice& advice, NodeId other)
     if (advice.remedy.action == kBackUpOrCorrectJoin) Of(subject).advised_join = advice.remedy.address;
     return SaveAndWipe(subject);
   }
-  if (UpdateJoin(subject) || roster_.IsInMainHistory(other)) return;
+  if (UpdateJoin(subject) || !triage_->IsForeign(other)) return;
   if (roster_.IsMember(other)) return WipeClusterOf(other);
   if (!cluster_.IsNeighbour(other)) roster_.Retire(other);
 }
@@ -246,7 +250,7 @@ bool Operator::UpdateJoin(NodeId machine) {
   };
   const bool is_well = cluster_.Ready(machine) && !triage_->IsDispensable(machine);
   const bool must_bootstrap = member.has_single && member.join.empty() && !has_formed_;
-  if (is_well || must_bootstrap || (IsRemovalRequestedOrDone(machine) && truth_.Leader())) return false;
+  if (is_well || must_bootstrap || (IsRemovalRequestedOrDone(machine) && HasLeader())) return false;
   if (!cluster_.Running(machine) || world_.now() < member.started_at + CapByStartTimeout(options_, kPeerSearchTimeout))
     return false;
   const bool is_foreign = triage_->IsDispensable(machine) && !member.join_names_all;

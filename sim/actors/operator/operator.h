@@ -13,12 +13,11 @@ namespace metasrv::sim {
 
 // Simulates the human operator of the cluster under test, and the supervisor of its processes. It writes the nodes'
 // configurations, restarts them, and applies the remedies that their exits, waits and findings advise. If advice has a
-// condition, the operator decides by its Triage and by what was done to the machines.
+// condition, the operator decides by its Triage and by what was done to the machines. It never sees the ground truth.
 class Operator final : public Supervisor {
  public:
   // Everything borrowed outlives the operator.
-  Operator(io::World& world, const RunOptions& options, Cluster& cluster, GroundTruth& truth, Roster& roster,
-           Probes& probes);
+  Operator(io::World& world, const RunOptions& options, Cluster& cluster, Roster& roster, Probes& probes);
 
   [[nodiscard]] Roster& roster() const { return roster_; }
   // Replaces the roster as the Triage. `triage` must outlive the operator's last action.
@@ -74,6 +73,8 @@ class Operator final : public Supervisor {
 
   // operator.cc
   [[nodiscard]] bool IsRemovalRequestedOrDone(NodeId machine) const;
+  [[nodiscard]] bool IsEmpty(NodeId machine) const { return cluster_.storage(machine).LooksEmpty(); }
+  [[nodiscard]] bool HasLeader() const;
   [[nodiscard]] std::vector<Endpoint> JoinOf(NodeId machine);
   void PollMembers();
   void Visit(NodeId machine);
@@ -107,8 +108,8 @@ class Operator final : public Supervisor {
   io::World& world_;
   const RunOptions& options_;
   Cluster& cluster_;
-  GroundTruth& truth_;
   Roster& roster_;
+  const StatusBoard& board_ = roster_.board();
   Triage* triage_ = &roster_;
   Probes& probes_;
   std::map<NodeId, Member> members_;       // by node

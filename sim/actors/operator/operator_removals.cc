@@ -3,6 +3,7 @@
 
 #include "common/check.h"
 #include "sim/actors/operator/operator.h"
+#include "sim/actors/operator/votes.h"
 
 namespace metasrv::sim {
 namespace {
@@ -21,7 +22,8 @@ pb::ForwardRequest RemovalOf(NodeId node) {
 void Operator::SendMembershipRequest(NodeId via, pb::ForwardRequest request,
                                      std::function<void(const pb::ForwardReply&)> done) {
   CHECK(cluster_.Running(via));
-  if (!roster_.IsInMainHistory(via)) return;
+  roster_.Refresh();
+  if (triage_->IsForeign(via)) return;
   request.set_hops(1);
   cluster_.machine(via).loop().Post([this, via, request = std::move(request), done = std::move(done)] {
     cluster_.Find(via)->Forward(request, done);
@@ -40,7 +42,8 @@ void Operator::BeginRemoval(NodeId machine) {
 
 void Operator::Leave(NodeId machine, NodeId via) {
   // An empty node is not asked, because it may bootstrap and answer for a cluster of its own.
-  if (!roster_.IsInMainHistory(via) || truth_.DirectoryOf(via).health == DirectoryHealth::kEmpty) return;
+  roster_.Refresh();
+  if (triage_->IsForeign(via) || IsEmpty(via)) return;
   world_.Note("the operator asks " + Name(via) + " to remove " + Name(machine));
   Member& member = Of(machine);
   ++member.open_removals;
@@ -100,7 +103,7 @@ void Operator::Rejoin(NodeId machine) {
 
 void Operator::FinishRejoin(NodeId machine) {
   if (roster_.removal(machine) != Removal::kRejoining || Of(machine).open_removals > 0) return;
-  if (!cluster_.Ready(machine) || !roster_.IsInAllMemberships(cluster_.NodeOf(machine))) return;
+  if (!cluster_.Ready(machine) || !IsInAll(cluster_.NodeOf(machine), board_.Memberships())) return;
   probes_.Hit(Probe::k_node_rejoined);
   roster_.removal(machine) = Removal::kNone;
 }
@@ -114,7 +117,7 @@ void Operator::JoinPhantom(NodeId via) {
 }
 
 void Operator::RemovePhantom(NodeId via) {
-  if (roster_.IsInAllMemberships(kPhantomNodeId))
+  if (IsInAll(kPhantomNodeId, board_.Memberships()))
     SendMembershipRequest(via, RemovalOf(kPhantomNodeId), [](const pb::ForwardReply&) {});
 }
 

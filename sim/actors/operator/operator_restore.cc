@@ -24,8 +24,9 @@ std::pair<std::vector<std::string>, bool> Export(Storage& storage, const std::st
   std::stringstream out;
   std::stringstream err;
   const ctl::Terminal terminal{files, backend.workers, backend.clock, {kToolMemoryBytes, {}}, in, out, err};
-  static_cast<void>(ctl::ExportFromDirectory({.raft_dir = directory, .allow_stale = true, .salvage = salvages},
-                                             ctl::DirectoryOpener(backend), terminal));
+  const auto exported = ctl::ExportFromDirectory({.raft_dir = directory, .allow_stale = true, .salvage = salvages},
+                                                 ctl::DirectoryOpener(backend), terminal);
+  if (!exported && !salvages) return {};
   std::vector<std::string> lines;
   for (std::string line; std::getline(out, line);) lines.push_back(line);
   // For a gap between the state and the log, the command advises to drop the log's lines.
@@ -83,7 +84,6 @@ void Operator::RestoreQuorum() {
 
 bool Operator::RestoreFrom(NodeId machine, const std::string& directory, bool salvages) {
   Storage& storage = cluster_.storage(machine);
-  if (!salvages && (storage.is_corrupt() || storage.lost_state())) return false;
   const auto [lines, lacks_data] = Export(storage, directory, salvages);
   const auto has_data = [](const std::string& line) { return line.contains("LogEntry") || line.contains("GenericKV"); };
   const auto image = ImportLines(lines, {{machine, {{machine, cluster_.EndpointOf(machine)}}}});

@@ -11,6 +11,8 @@ class Triage {
 
   // Returns whether the machine runs with the current id of the cluster that the clients use.
   [[nodiscard]] virtual bool IsInProduction(NodeId machine) const = 0;
+  // Returns whether the machine is known to belong to an unrelated cluster, or to a clone.
+  [[nodiscard]] virtual bool IsForeign(NodeId machine) const = 0;
   // Returns whether the machine has the one of two histories that the operator gives up.
   [[nodiscard]] virtual bool IsDispensable(NodeId machine) const = 0;
   // Returns whether a cluster can refill the machine, whose node advises to empty its directory.

@@ -54,7 +54,7 @@ class BindingChecker final : public ProcessChecker {
   void CheckStored(NodeId machine, ClusterId cluster) {
     const auto& record = cluster_.storage(machine).DurableLog().record;
     const bool is_recorded = record && (record->bound == cluster || record->follows == cluster);
-    if (cluster == ClusterId() || (!is_recorded && truth_.IsEmpty(machine)))
+    if (cluster == ClusterId() || (!is_recorded && cluster_.storage(machine).IsEmpty()))
       verdict_.Broken(kBoundBeforeRaft, Name(machine) + " acts for cluster " + std::to_string(cluster.value()));
   }
 

@@ -4,8 +4,6 @@
 #include <ranges>
 #include <string>
 
-#include "sm/read.h"
-
 namespace metasrv::sim {
 namespace {
 
@@ -52,11 +50,6 @@ std::optional<NodeId> GroundTruth::Leader() const {
   return leader;
 }
 
-bool GroundTruth::IsEmpty(NodeId machine) const {
-  const Storage& disk = cluster_.storage(machine);
-  return !disk.IssuedLog().last() && !sm::ReadLastApplied(disk.IssuedState());
-}
-
 DirectoryHealth GroundTruth::HealthOf(NodeId machine) const {
   const Storage& disk = cluster_.storage(machine);
   if (histories_.Of(machine).replicas.IsCorrupt(machine)) return DirectoryHealth::kCorruptState;
@@ -64,7 +57,7 @@ DirectoryHealth GroundTruth::HealthOf(NodeId machine) const {
   if (disk.lost_state()) return DirectoryHealth::kCorruptState;
   if (!Contains(cluster_.ids(), machine) || disk.DurableLog().end() < volumes_.at(machine).forgotten_end)
     return DirectoryHealth::kLost;
-  return IsEmpty(machine) ? DirectoryHealth::kEmpty : DirectoryHealth::kSound;
+  return disk.IsEmpty() ? DirectoryHealth::kEmpty : DirectoryHealth::kSound;
 }
 
 Directory GroundTruth::DirectoryOf(NodeId machine) const {
@@ -83,10 +76,6 @@ Situation GroundTruth::SituationOf(const Branch& branch) const {
     if (own.parent == &branch) situation.has_clone = true;
   }
   return situation;
-}
-
-bool GroundTruth::HasOtherDirectory(NodeId machine) const {
-  return volumes_.at(machine).was_put_back || cluster_.WasCopied(cluster_.NodeOf(machine));
 }
 
 // --- Directories
@@ -129,7 +118,6 @@ void GroundTruth::OnOldDiskReturned(NodeId machine, bool has_moved) {
   Volume& volume = volumes_.at(machine) = old_volumes_.at(machine);
   old_volumes_.erase(machine);
   volume.has_served = false;
-  volume.was_put_back = true;
   volume.directory.is_moved |= has_moved;
 }
 
@@ -162,7 +150,7 @@ void GroundTruth::OnStep(NodeId machine, server::Step step) {
     probes_.Hit(HasOldDisk(machine) ? Probe::k_voter_refilled : Probe::k_node_joined);
   }
   volume.has_served = true;
-  volume.directory.is_moved = volume.directory.is_copy = volume.was_put_back = false;
+  volume.directory.is_moved = volume.directory.is_copy = false;
   volume.directory.partner.reset();
   volume.frozen_end.reset();
 }

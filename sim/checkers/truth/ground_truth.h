@@ -10,7 +10,7 @@
 namespace metasrv::sim {
 
 // What the simulator knows and no single node does: where each directory comes from, how healthy it is, and which
-// leader is the real one. The fault model, the checkers and the operator decide by it.
+// leader is the real one. The fault model and the checkers decide by it.
 class GroundTruth final : public ClusterObserver {
  public:
   // All arguments must outlive this object.
@@ -22,14 +22,10 @@ class GroundTruth final : public ClusterObserver {
   [[nodiscard]] Directory DirectoryOf(NodeId machine) const;
   // Returns the input of the fault model, without the removals, which the operator knows.
   [[nodiscard]] Situation SituationOf(const Branch& branch) const;
-  // Returns whether the directory has neither an entry nor a state.
-  [[nodiscard]] bool IsEmpty(NodeId machine) const;
   // Returns whether some process has completed a start with this directory.
   [[nodiscard]] bool EverJoined(NodeId machine) const { return volumes_.at(machine).has_served; }
   // Returns whether the disk that was last taken out of the machine was sound, and in the main history.
   [[nodiscard]] bool HasOldDisk(NodeId machine) const { return old_volumes_.contains(machine); }
-  // Returns whether the directory was put back or its node has been copied, so that it may not be the node's latest.
-  [[nodiscard]] bool HasOtherDirectory(NodeId machine) const;
   // Returns how many entries were committed when the directory stopped following its cluster, if it has.
   [[nodiscard]] std::optional<LogIndex> FrozenEnd(NodeId machine) const { return volumes_.at(machine).frozen_end; }
   // Returns the directory id that a copy has from its original.
@@ -58,7 +54,6 @@ class GroundTruth final : public ClusterObserver {
     Directory directory;  // This lacks the health.
     bool has_served = false;
     bool is_unrecorded_import = false;  // See Limit::kUnrecordedImport.
-    bool was_put_back = false;          // No start has completed since.
     std::optional<Incarnation> inherited = {};
     LogIndex forgotten_end = {};  // The end of the log before it was rolled back.
     std::optional<LogIndex> frozen_end = {};

@@ -46,7 +46,7 @@ Branch& Lineage::Update(NodeId machine) {
   Branch* bound = histories_.Find(cluster);
   if (bound == nullptr || bound == &histories_.Of(machine) || derived_.contains({&histories_.Of(machine), cluster}))
     return histories_.Of(machine);
-  if (truth_.IsEmpty(machine)) {
+  if (cluster_.storage(machine).IsEmpty()) {
     histories_.Assign(machine, *bound);
   } else {
     histories_.Follow(machine, *bound, truth_.DirectoryOf(machine).is_moved);
@@ -131,7 +131,7 @@ void Lineage::OnLaunched(NodeId machine, const node::NodeOptions& options) {
 }
 
 void Lineage::OnNodeStarted(NodeId machine) {
-  if (const node::Node& node = *cluster_.Find(machine); !truth_.IsEmpty(machine) &&
+  if (const node::Node& node = *cluster_.Find(machine); !cluster_.storage(machine).IsEmpty() &&
                                                         node.cluster() == node.raft().cluster() &&
                                                         node.raft().membership().identity.cluster == ClusterId()) {
     derived_.emplace(&histories_.Of(machine), node.cluster());
@@ -182,7 +182,7 @@ void Lineage::OnFork(NodeId machine, const Entry& entry) {
 }
 
 void Lineage::OnPacketArrived(const io::Packet& packet) {
-  if (histories_.all().size() > 1 && packet.kind == io::PacketKind::kMessage && truth_.IsEmpty(packet.to))
+  if (histories_.all().size() > 1 && packet.kind == io::PacketKind::kMessage && cluster_.storage(packet.to).IsEmpty())
     BindEmptyReceiver(packet);
   Of(packet.to).OnPacketArrived(packet);
 }

@@ -181,7 +181,7 @@ std::function<bool(NodeId)> FaultTools::DrawSides() {
 }
 
 bool FaultTools::MayLeave(NodeId node) const {
-  return context_.cluster.Ready(node) && context_.operator_in_charge.roster().Tolerates(Hazard::kRemoval, {node});
+  return context_.cluster.Ready(node) && context_.tolerance.Tolerates(Hazard::kRemoval, {node});
 }
 
 void FaultTools::ReadOverview(NodeId node) {

@@ -11,6 +11,7 @@
 
 #include "common/trace.h"
 #include "sim/actors/operator/operator.h"
+#include "sim/actors/tolerance.h"
 #include "sim/actors/workload/workload.h"
 #include "sim/base/fault_kind.h"
 #include "sim/base/options.h"
@@ -25,6 +26,7 @@ struct FaultContext {
   Cluster& cluster;
   Checkers& checkers;
   Operator& operator_in_charge;
+  const Tolerance& tolerance;
   Workload& workload;
   Verdict& verdict;
   Probes& probes;
@@ -91,9 +93,7 @@ class FaultTools {
   // Splits the machines into two random groups. The returned function tells which group a machine is in.
   [[nodiscard]] std::function<bool(NodeId)> DrawSides();
   // Returns whether the fault model requires the cluster to survive the loss of this node's disk.
-  [[nodiscard]] bool MayLoseDisk(NodeId node) const {
-    return context_.operator_in_charge.roster().Tolerates(Hazard::kLoss, {node});
-  }
+  [[nodiscard]] bool MayLoseDisk(NodeId node) const { return context_.tolerance.Tolerates(Hazard::kLoss, {node}); }
   // Returns whether the node is ready, and the fault model requires the cluster to survive its removal.
   [[nodiscard]] bool MayLeave(NodeId node) const;
   [[nodiscard]] bool Leads(NodeId node) const;
@@ -144,6 +144,7 @@ class Fault {
         cluster_(context.cluster),
         checkers_(context.checkers),
         operator_(context.operator_in_charge),
+        tolerance_(context.tolerance),
         tools_(kind, context) {}
   virtual ~Fault() = default;
   Fault(const Fault&) = delete;
@@ -176,6 +177,7 @@ class Fault {
   GroundTruth& truth_ = checkers_.truth();
   Operator& operator_;
   Roster& roster_ = operator_.roster();
+  const Tolerance& tolerance_;
   FaultTools tools_;
 };
 

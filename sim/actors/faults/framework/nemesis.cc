@@ -8,9 +8,11 @@
 namespace metasrv::sim {
 
 Nemesis::Nemesis(io::World& world, const RunOptions& options, Cluster& cluster, Checkers& checkers,
-                 Operator& operator_in_charge, Workload& workload, Verdict& verdict, Probes& probes)
+                 Operator& operator_in_charge, const Tolerance& tolerance, Workload& workload, Verdict& verdict,
+                 Probes& probes)
     : world_(world), options_(options), cluster_(cluster) {
-  const FaultContext context{world, options, cluster, checkers, operator_in_charge, workload, verdict, probes, active_};
+  const FaultContext context{world,     options,  cluster, checkers, operator_in_charge,
+                             tolerance, workload, verdict, probes,   active_};
   for (const FaultKind* kind : options.faults.kinds()) {
     if (!options.faults.IsOn(*kind)) continue;
     if (kind->make == nullptr) {

@@ -13,7 +13,8 @@ class Nemesis final : private ClusterObserver {
  public:
   // Everything borrowed outlives the nemesis.
   Nemesis(io::World& world, const RunOptions& options, Cluster& cluster, Checkers& checkers,
-          Operator& operator_in_charge, Workload& workload, Verdict& verdict, Probes& probes);
+          Operator& operator_in_charge, const Tolerance& tolerance, Workload& workload, Verdict& verdict,
+          Probes& probes);
   ~Nemesis() override;
   Nemesis(const Nemesis&) = delete;
   Nemesis& operator=(const Nemesis&) = delete;
