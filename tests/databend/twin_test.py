@@ -96,21 +96,24 @@ class Twins(DatabendTest):
         for statement in (f"INSERT INTO {table} VALUES ({lap}), (-1)", f"DELETE FROM {table} WHERE id < 0"):
             self.writers[writer].execute(statement)
 
+    def apply(self, command):
+        done = self.tool(*shlex.split(command)[1:], "--apply")
+        self.assertEqual(0, done.returncode, "\n".join(self.log) + done.stderr)
+
     def undo_as_printed(self, mistake, first, last):
-        """Returns the SQL of the advice if the undo is refused, and otherwise None."""
+        """Returns the SQL and the command of the advice if the undo is refused, and otherwise None for both."""
         options = mistake.options.format(tenant=self.erring.name).split() + ["--since", str(first)] + (["--until", str(last)] if last else [])
         found = self.tool("history", "--brief", *options, *([] if "--prefix" in options else ["--tenant", self.erring.name]))
         self.log += [found.stdout, found.stderr]
         self.assertRegex(found.stdout, rf"\A\S+ +\d+ .*  {mistake.words}", "\n".join(self.log))
-        if command := re.search(r"`databend-metactl (undo .*)`", found.stderr):
-            done = self.tool(*shlex.split(command[1]), "--apply")
-            self.assertEqual(0, done.returncode, "\n".join(self.log) + done.stderr)
-            return None
+        if command := re.search(r"`databend-metactl undo .*`", found.stderr):
+            self.apply(command[0].strip("`"))
+            return None, None
         refused = self.tool("undo", found.stdout.split()[1], "--apply", "--json")
         self.assertEqual(1, refused.returncode, "\n".join(self.log))
-        advice = json.loads(refused.stdout)["sql"]
-        self.assertTrue(advice and all(sql in found.stderr for sql in advice), "\n".join(self.log) + refused.stderr)
-        return advice
+        advice, rewind = (json.loads(refused.stdout)[field] for field in ("sql", "undo"))
+        self.assertTrue(advice and all(step in found.stderr for step in [*advice, rewind or ""]), "\n".join(self.log) + refused.stderr)
+        return advice, rewind
 
     def make_and_undo(self, mistake, draw, lap):
         for statement in mistake.needs:
@@ -125,7 +128,14 @@ class Twins(DatabendTest):
         for one in writes:
             one.result()
         self.await_unlocked()
-        advice = self.undo_as_printed(mistake, first, last)
+        advice, rewind = self.undo_as_printed(mistake, first, last)
+        if rewind:
+            present = self.erring.answer("SELECT * FROM d.t")
+            self.erring.run(*advice)
+            self.apply(rewind)
+            self.assertEqual(present, self.erring.answer("SELECT * FROM d.t_new"), "\n".join(self.log))
+            self.erring.run("DROP TABLE d.t_new")
+            return "rewound"
         if advice and advice[0].startswith("SELECT"):
             # The old rows are there. The tenants stay equal if the twin repeats what has not been undone.
             for query in advice:
@@ -135,7 +145,7 @@ class Twins(DatabendTest):
         self.erring.run(*advice or [])
         undrops = bool(advice) and advice[-1].startswith("UNDROP")
         if advice and not undrops:
-            self.assertIsNone(self.undo_as_printed(mistake, first, last), "\n".join(self.log))
+            self.assertEqual((None, None), self.undo_as_printed(mistake, first, last), "\n".join(self.log))
         if later:
             # The later statements have worked on a namesake, and their work must remain. The twin frees the name for them.
             away, back = mistake.detour

@@ -143,7 +143,7 @@ class Search(DatabendTest):
 
 
 class Flashback(DatabendTest):
-    def test_time_travel_is_not_advised_to_a_snapshot_that_a_flashback_has_cut_off(self):
+    def test_the_advice_brings_back_rows_that_a_flashback_has_cut_off_from_time_travel(self):
         url = self.path("archive")
         node, = self.form_cluster(1, archives.template(url=url) + STABLE_LEADER)
         session = self.start_engine([node.grpc_address]).Session()
@@ -157,10 +157,18 @@ class Flashback(DatabendTest):
             found = metactl("history", "--table", "default.t", "--brief", "--archive", url, "--endpoints", node.grpc_address)
             mistakes.append(found.stdout.splitlines()[-1].split()[1])
         session.execute("INSERT INTO t VALUES (3)")
-        for index in mistakes:
-            refused = metactl("undo", index, "--archive", url, "--endpoints", node.grpc_address)
+        for statement in "CREATE TABLE other (id INT)", "INSERT INTO other VALUES (7)", "INSERT INTO t VALUES (4)":
+            session.execute(statement)
+        source = "--archive", url, "--endpoints", node.grpc_address
+        for index in reversed(mistakes):
+            refused = metactl("undo", index, *source, "--json")
             self.assertIn("Time travel no longer finds the old rows of table default.t", refused.stderr)
-            self.assertNotIn("SELECT", refused.stderr)
+            self.assertNotIn(" AT (", refused.stderr)
+        advice = json.loads(refused.stdout)
+        session.execute(*advice["sql"])
+        self.assertEqual(0, metactl(*shlex.split(advice["undo"])[1:], *source, "--apply").returncode)
+        found = [sorted(rows(session, f"SELECT id FROM {table}")) for table in ("t", "t_new", "other")]
+        self.assertEqual([[["1"], ["2"]], [["1"], ["3"], ["4"]], [["7"]]], found)
 
 
 if __name__ == "__main__":

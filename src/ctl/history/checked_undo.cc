@@ -200,7 +200,7 @@ Refusal CheckedUndo::RefuseDoubt(const Statement::Doubt& doubt) const {
   Refusal refusal = Refuse(Refusal::kUncertain, "the bounds of its statement are uncertain: " + DoubtText(doubt));
   if (doubt.other != LogIndex()) refusal.entries = {doubt.other};
   for (const auto& [key, table] : plan_.present_names) {
-    if (key.starts_with(kTableRecords) && !dropped_tables_.contains(key))
+    if (key.starts_with(kTableRecords) && !dropped_tables_.contains(key) && !plan_.keys.at(key).is_flashed_back)
       AdviseTimeTravel(table, doubt.earlier_snapshot_time, doubt.other, refusal);
   }
   AdviseOldRows({}, refusal);
@@ -260,6 +260,7 @@ void CheckedUndo::AdviseOldRows(const ObjectFilter& only, Refusal& refusal) cons
     } else if (undo.is_flashed_back) {
       refusal.text += "\nTime travel no longer finds the old rows of " + Printable(name.Text()) +
                       ", because it has returned to an earlier snapshot. They are in " + Printable(old->snapshot) + ".";
+      if (undo.latest) refusal.rewind = {key, name, first, *undo.latest};
     } else {
       AdviseTimeTravel(name, old->SnapshotTime(), first, refusal);
     }

@@ -217,6 +217,7 @@ void Planner::TakeOther(const archive::TimedEntry& entry, const sm::Applied& app
     has_changed_a_key = true;
     NoteFlashback(change, *undo);
     if (!undo->later) undo->later = applied.id.index;
+    undo->latest = applied.id.index;
   });
   if (has_changed_a_key && ++plan_.later_count <= kEntriesNamedMax)
     plan_.later_entries.push_back(EntryStamp::Of(entry));

@@ -1,14 +1,24 @@
 #pragma once
 
 #include <expected>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "common/ids.h"
+#include "ctl/catalog/names.h"
 
 namespace metasrv::ctl {
+
+// The entries that a table must lose to get old rows back which time travel does not reach.
+struct Rewind {
+  std::string key;  // of the table's record
+  ObjectName table;
+  LogIndex first;
+  LogIndex last;
+};
 
 // Why an undo does not take place. It is a refusal if it has a reason, and otherwise a failure, such as an outage.
 struct Refusal {
@@ -34,6 +44,8 @@ struct Refusal {
   std::vector<std::string> keys = {};  // the first few that are in the way
   std::vector<LogIndex> entries = {};  // the first few other entries that are
   std::vector<std::string> sql = {};   // the statements that the advice has
+  std::string undo = {};               // the command that the advice has, which follows those statements
+  std::optional<Rewind> rewind = {};   // AdviseRewind turns it into advice.
 };
 
 template <class T = void>

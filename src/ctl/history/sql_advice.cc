@@ -19,8 +19,7 @@ constexpr std::string_view kReservedWords =
     "grouping having ignore_result in inner insert intersect interval into is join lateral leading left like limit "
     "match_condition natural not null of offset on or order outer over partition pivot position procedure qualify "
     "range replace right rollup rows sample select semi anti asof set some source stage stream substring table task "
-    "then to "
-    "trailing trim true try_cast union unpivot update user using values when where window with ";
+    "then to trailing trim true try_cast union unpivot update user using values when where window with ";
 
 std::string Identifier(const std::string& name) {
   const auto is_plain = [](unsigned char c) { return absl::ascii_islower(c) || absl::ascii_isdigit(c) || c == '_'; };
@@ -55,6 +54,15 @@ void AdviseTimeTravel(const ObjectName& table, const std::string& snapshot_time,
   refusal.text += "\nTime travel reads " + Printable(table.Text()) + " as it was before entry " +
                   std::to_string(before.value()) + ", unless a purge has deleted that snapshot:";
   AddSql("SELECT * FROM " + QualifiedName(table) + " AT (TIMESTAMP => '" + time + "+00:00'::TIMESTAMP)", refusal);
+}
+
+void AdviseCopy(const ObjectName& table, LogIndex before, Refusal& refusal) {
+  ObjectName copy = table;
+  copy.name += "_new";
+  refusal.text +=
+      "\nStop its writers. These steps keep its present rows in another table, and return it to before entry " +
+      std::to_string(before.value()) + ":";
+  AddSql("CREATE TABLE " + QualifiedName(copy) + " AS SELECT * FROM " + QualifiedName(table), refusal);
 }
 
 void AdviseRenaming(const ObjectName& object, Refusal& refusal) {

@@ -10,6 +10,8 @@ namespace metasrv::ctl {
 
 // `snapshot_time` is that of the table before the entry `before`.
 void AdviseTimeTravel(const ObjectName& table, const std::string& snapshot_time, LogIndex before, Refusal& refusal);
+// `undo` will return the table to its state before the entry `before`.
+void AdviseCopy(const ObjectName& table, LogIndex before, Refusal& refusal);
 // Another table or database has taken the name of a dropped one.
 void AdviseRenaming(const ObjectName& object, Refusal& refusal);
 // A table or database was replaced, and its successor is in use.

@@ -10,6 +10,7 @@
 #include "common/result.h"
 #include "ctl/catalog/consistency.h"
 #include "ctl/history/checked_undo.h"
+#include "ctl/history/rewind.h"
 #include "sm/read.h"
 
 namespace metasrv::ctl {
@@ -128,13 +129,16 @@ Refusable<std::string> UndoAdviser::PlanCommand(Timeline& timeline, const restor
   const std::optional<ObjectName> other = FindOtherObject(own.plan);
   ReplayedCluster present(own.state != nullptr ? *own.state : state, limits_.now);
   CheckedUndo undo(std::move(own.plan), present, terminal_);
-  RETURN_IF_ERROR(undo.Check());
-  if (undo.writes().all().empty()) return "";
-  if (other) {
-    Refusal refusal(Refusal::kAmbiguous,
-                    "the statement of " + selection_.name + " has also changed " + Printable(other->Text()) + ".");
-    undo.AdviseOldRows(command_.object, refusal);
-    return std::unexpected(std::move(refusal));
+  Refusable<> checked = undo.Check();
+  if (checked && undo.writes().all().empty()) return "";
+  if (checked && other) {
+    checked = std::unexpected(Refusal(Refusal::kAmbiguous, "the statement of " + selection_.name +
+                                                               " has also changed " + Printable(other->Text()) + "."));
+    undo.AdviseOldRows(command_.object, checked.error());
+  }
+  if (!checked) {
+    AdviseRewind(timeline, present, limits_, terminal_, checked.error());
+    return std::unexpected(std::move(checked).error());
   }
   const std::string entry = std::to_string(chosen_->entries.front().value());
   const std::string arguments = chosen_->has_origin_id ? "--query " + Printable(ShellWord(chosen_->query_id)) : entry;

@@ -10,6 +10,7 @@
 #include "common/undo_protocol.h"
 #include "ctl/history/checked_undo.h"
 #include "ctl/history/commands.h"
+#include "ctl/history/rewind.h"
 #include "ctl/terminal/archive_texts.h"
 #include "ctl/terminal/progress.h"
 
@@ -234,10 +235,12 @@ Refusable<> PlanAndRun(const UndoCommand& command, LiveCluster& cluster, const B
   if (selection.first.target.time) terminal.err << "    FROM: " << selection.first.Text() << "\n";
   ASSIGN_OR_RETURN(const std::string lines, timeline->SelectUpToPresent(selection.last));
   terminal.err << lines << (selection.first.is_end() ? "" : timeline->GapsSince(selection.first)) << std::flush;
-  ASSIGN_OR_RETURN(ReplayedPlan replayed,
-                   PlanUndo(*timeline, selection, {terminal.clock.WallNow(), PlanBytesMax(terminal.memory)}));
+  const UndoPlan::Limits limits{terminal.clock.WallNow(), PlanBytesMax(terminal.memory)};
+  ASSIGN_OR_RETURN(ReplayedPlan replayed, PlanUndo(*timeline, selection, limits));
   replayed.state.reset();
-  return Undoer(command, std::move(replayed.plan), cluster, status, terminal).Run();
+  Refusable<> done = Undoer(command, std::move(replayed.plan), cluster, status, terminal).Run();
+  if (!done) AdviseRewind(*timeline, cluster, limits, terminal, done.error());
+  return done;
 }
 
 nlohmann::ordered_json RefusalJson(const Refusal& refusal) {
@@ -246,7 +249,8 @@ nlohmann::ordered_json RefusalJson(const Refusal& refusal) {
           {"text", refusal.text},
           {"keys", refusal.keys},
           {"entries", entries},
-          {"sql", refusal.sql}};
+          {"sql", refusal.sql},
+          {"undo", refusal.undo.empty() ? nlohmann::ordered_json() : nlohmann::ordered_json(refusal.undo)}};
 }
 
 }  // namespace

@@ -29,6 +29,7 @@ struct KeyUndo {
   DecodedRecord old;                      // the record before the selected entries
   DecodedRecord written;                  // the record after the selected entries
   std::optional<LogIndex> later = {};     // the first unselected entry that changed the value
+  std::optional<LogIndex> latest = {};    // the last such entry
   std::optional<LogIndex> repeated = {};  // the first unselected entry that wrote the key, even unchanged
   // For a fence record (see IsFence) of an object that the undo removes: its seq at the end of the timeline. Another
   // seq in the running cluster means that the object's content has changed since.
