@@ -109,8 +109,8 @@ class ChargedStateStore::ChargedReader final : public sm::Reader {
     account_->Charge(1);
     return std::make_unique<ChargedIterator>(rows_->TryScan(lower, upper), account_, false);
   }
-  void GetMany(std::span<const std::string> keys, const RowVisitor& visit) const override {
-    for (const std::string& key : keys) account_->ChargeBlocking(key);
+  void GetMany(std::span<const std::string_view> keys, const RowVisitor& visit) const override {
+    for (const std::string_view key : keys) account_->ChargeBlocking(key);
     rows_->GetMany(keys, visit);
   }
 

@@ -52,7 +52,7 @@ class ChargedStateStore final : public sm::Store {
   [[nodiscard]] std::unique_ptr<sm::Iterator> TryScan(std::string_view lower, std::string_view upper) const override {
     return rows_->TryScan(lower, upper);
   }
-  void GetMany(std::span<const std::string> keys, const RowVisitor& visit) const override {
+  void GetMany(std::span<const std::string_view> keys, const RowVisitor& visit) const override {
     rows_->GetMany(keys, visit);
   }
   [[nodiscard]] bool Write(sm::WriteBatch batch) override;

@@ -64,7 +64,7 @@ class ObservedStateStore : public sm::Store {
   [[nodiscard]] std::unique_ptr<sm::Iterator> TryScan(std::string_view lower, std::string_view upper) const override {
     return inner_.TryScan(lower, upper);
   }
-  void GetMany(std::span<const std::string> keys, const RowVisitor& visit) const override {
+  void GetMany(std::span<const std::string_view> keys, const RowVisitor& visit) const override {
     inner_.GetMany(keys, visit);
   }
   [[nodiscard]] bool Write(sm::WriteBatch batch) override;

@@ -1,12 +1,12 @@
 #include "sm/overlay.h"
 
 #include <algorithm>
+#include <iterator>
 #include <ranges>
 
 #include "common/check.h"
 #include "log.pb.h"
 #include "sm/bulk/bulk_entry.h"
-#include "sm/key_order.h"
 #include "sm/knobs.h"
 #include "sm/layout.h"
 #include "sm/message_writer.h"
@@ -18,89 +18,89 @@ namespace {
 // Room for the rows that Machine adds to each batch.
 constexpr std::size_t kScalarRows = 6;
 
+void SetStored(RecordSlot& slot, std::string_view value) {
+  slot.record = std::make_shared<const Record>(value);
+  slot.stored_hash = RowHash(slot.row, value);
+  slot.in_store = true;
+  slot.stored_has_ids = ParseCascadeIds(value).any();
+}
+
+void ReadStored(const Reader& store, RecordSlot& slot) {
+  if (const auto value = store.Get(slot.row)) SetStored(slot, *value);
+}
+
 }  // namespace
 
 Overlay::Overlay(const Reader& store, WorkMeter& meter, std::uint64_t last_seq, std::uint64_t expire_floor_ms,
                  BulkEntry* bulk)
     : store_(store), meter_(meter), bulk_(bulk), last_seq_(last_seq), expire_floor_ms_(expire_floor_ms) {}
 
-Overlay::CachedRecord Overlay::Stored(std::string_view row, std::string_view value) {
-  return {.record = std::make_shared<const Record>(value),
-          .in_store = true,
-          .stored_has_ids = ParseCascadeIds(value).any(),
-          .stored_hash = RowHash(row, value)};
-}
-
 void Overlay::Preload(std::span<const std::string_view> keys) {
   if (bulk_ != nullptr || keys.size() < knobs.preload_keys_min) return;
-  const std::vector<std::size_t> order = AscendingOrder(keys);
-  preloaded_.assign(keys.size(), records_.end());
-  next_preloaded_ = 0;
-  auto place = records_.lower_bound(keys[order.front()]);
-  for (auto named = order.begin(); named != order.end() && !meter_.is_exhausted();) {
-    std::vector<std::string> rows;
-    std::vector<CachedRecord*> absent;
-    for (; named != order.end() && rows.size() < knobs.preload_step_keys; ++named) {
-      const std::string_view key = keys[*named];
-      const std::size_t known = records_.size();
-      if (place == records_.end() || place->first != key) place = records_.try_emplace(place, std::string(key));
-      preloaded_[*named] = place;
-      if (records_.size() == known) continue;
-      rows.push_back(RecordRow(key));
-      absent.push_back(&place->second);
-    }
-    store_.GetMany(rows, [&](std::size_t i, std::string_view value) {
-      *absent[i] = Stored(rows[i], value);
+  const std::size_t known = records_.slots().size();
+  records_.Reserve(keys.size());
+  for (const std::string_view key : keys) records_.Insert(key);
+  std::span<RecordSlot*> unread = records_.slots().subspan(known);
+  SortByKey(unread);
+  for (std::vector<std::string_view> rows; !unread.empty() && !meter_.is_exhausted();
+       unread = unread.subspan(rows.size())) {
+    rows.resize(std::min(unread.size(), knobs.preload_step_keys));
+    std::ranges::transform(unread.first(rows.size()), rows.begin(), &RecordSlot::row);
+    store_.GetMany(rows, [unread](std::size_t i, std::string_view value) {
+      SetStored(*unread[i], value);
       return true;
     });
   }
 }
 
-Overlay::Records::iterator Overlay::Load(std::string_view key) {
-  if (last_loaded_ && ((*last_loaded_)->first != key || loaded_after_ != bulk_->log()->count())) EvictUnchanged();
-  const auto has_key = [&](Records::iterator record) { return record != records_.end() && record->first == key; };
-  if (next_preloaded_ < preloaded_.size() && has_key(preloaded_[next_preloaded_])) {
-    return last_used_ = preloaded_[next_preloaded_++];
-  }
-  if (has_key(last_used_)) return last_used_;  // most writes read their key first
-  auto place = records_.lower_bound(key);
-  if (has_key(place)) return last_used_ = place;
-  const std::string row = RecordRow(key);
-  const auto stored = store_.Get(row);
-  place = records_.emplace_hint(place, std::string(key), stored ? Stored(row, *stored) : CachedRecord());
-  if (bulk_ != nullptr) {
-    last_loaded_ = place;
-    loaded_after_ = bulk_->log()->count();
-  }
-  return last_used_ = place;
+RecordSlot& Overlay::Load(std::string_view key) {
+  if (last_used_ != nullptr && last_used_->key() == key) return *last_used_;  // most writes read their key first
+  if (bulk_ != nullptr) return LoadInBulk(key);
+  const auto [slot, is_new] = records_.Insert(key);
+  if (is_new) ReadStored(store_, *slot);
+  last_used_ = slot;
+  return *slot;
 }
 
-// A bulk entry caches a record that it has only read until the next change, because a mass deletion may remove it.
-void Overlay::EvictUnchanged() {
-  if (!last_loaded_) return;
-  last_used_ = records_.end();
-  if (!(*last_loaded_)->second.changed) records_.erase(*last_loaded_);
-  last_loaded_.reset();
+RecordSlot& Overlay::LoadInBulk(std::string_view key) {
+  if (RecordSlot* const changed = records_.Find(key)) return *changed;
+  const std::uint64_t changes = bulk_->log()->count();
+  if (!last_read_ || last_read_->slot.key() != key || last_read_->changes_before != changes) {
+    last_read_ = {.row = RecordRow(key), .slot = {}, .changes_before = changes};
+    last_read_->slot.row = last_read_->row;
+    ReadStored(store_, last_read_->slot);
+  }
+  return last_read_->slot;
+}
+
+RecordSlot& Overlay::LoadToChange(std::string_view key) {
+  RecordSlot& loaded = Load(key);
+  if (bulk_ == nullptr || loaded.changed) return loaded;
+  RecordSlot& kept = *records_.Insert(key).first;
+  const std::string_view row = kept.row;
+  kept = loaded;
+  kept.row = row;
+  return kept;
 }
 
 // The caller may compare or copy the value, so each use is charged.
 const SharedRecord& Overlay::FindRecord(std::string_view key) {
-  const SharedRecord& record = Load(key)->second.record;
+  const SharedRecord& record = Load(key).record;
   if (record != nullptr) meter_.Charge(0, record->data().size());
   return record;
 }
 
 SharedRecord Overlay::ReplaceRecord(std::string_view key, SharedRecord record) {
-  auto& [own_key, cached] = *Load(key);
-  SharedRecord before = std::move(cached.record);
+  RecordSlot& slot = LoadToChange(key);
+  SharedRecord before = std::move(slot.record);
   if (before != nullptr && before->head().expiry_ms) DropExpireRow(*before->head().expiry_ms, before->seq());
-  if (record != nullptr && record->head().expiry_ms) AddExpireRow(*record->head().expiry_ms, record->seq(), own_key);
+  if (record != nullptr && record->head().expiry_ms) AddExpireRow(*record->head().expiry_ms, record->seq(), slot.key());
   // A stored record always has a new seq, so that only "absent before and after" is no change (kv-semantics.md §11.1).
   if (before != nullptr || record != nullptr) {
-    NoteChange({std::string(key), before, record}, cached.in_store && !cached.changed);
+    NoteChange({std::string(key), before, record}, slot.in_store && !slot.changed);
   }
-  cached.record = std::move(record);
-  cached.changed = true;
+  slot.record = std::move(record);
+  if (!std::exchange(slot.changed, true)) newly_changed_.push_back(&slot);
   return before;
 }
 
@@ -113,25 +113,31 @@ void Overlay::NoteChange(Change change, bool before_is_stored) {
 }
 
 bool Overlay::IsChanged(std::string_view key) const {
-  const auto own = records_.find(key);
-  return own != records_.end() && own->second.changed;
+  const RecordSlot* const slot = records_.Find(key);
+  return slot != nullptr && slot->changed;
+}
+
+const Overlay::ChangedSlots& Overlay::ChangedInOrder() const {
+  for (const RecordSlot* const slot : newly_changed_) changed_.emplace_hint(changed_.end(), slot->key(), slot);
+  newly_changed_.clear();
+  return changed_;
 }
 
 std::optional<std::string_view> Overlay::FirstChangedKey(std::string_view lower) const {
-  const auto own = std::find_if(records_.lower_bound(lower), records_.end(),
-                                [](const auto& cached) { return cached.second.changed; });
-  return own == records_.end() ? std::nullopt : std::optional<std::string_view>(own->first);
+  const ChangedSlots& changed = ChangedInOrder();
+  const auto first = changed.lower_bound(lower);
+  return first == changed.end() ? std::nullopt : std::optional(first->first);
 }
 
 void Overlay::VisitKeys(std::string_view prefix, std::string_view first, const KeyVisitor& visit) {
-  EvictUnchanged();
   const auto rows = store_.Scan(RecordRow(first), PrefixEnd(RecordRow(prefix)));
-  auto cached = records_.lower_bound(first);
+  const ChangedSlots& changed = ChangedInOrder();
+  auto own = changed.lower_bound(first);
   while (!meter_.is_exhausted()) {
-    const bool more_cached = cached != records_.end() && cached->first.starts_with(prefix);
-    if (!rows->Valid() && !more_cached) return;
+    const bool has_own = own != changed.end() && own->first.starts_with(prefix);
+    if (!rows->Valid() && !has_own) return;
     int order = rows->Valid() ? -1 : 1;
-    if (rows->Valid() && more_cached) order = KeyOfRecordRow(rows->key()).compare(cached->first);
+    if (rows->Valid() && has_own) order = KeyOfRecordRow(rows->key()).compare(own->first);
     if (order < 0) {
       const std::string_view value = rows->value();
       if (!visit(KeyOfRecordRow(rows->key()), &value)) return;
@@ -140,9 +146,9 @@ void Overlay::VisitKeys(std::string_view prefix, std::string_view first, const K
     }
     // The batch's own view of a key hides the stored one.
     if (order == 0) rows->Next();
-    const auto own = cached++;
+    const RecordSlot& slot = *(own++)->second;
     meter_.Charge(1, 0);
-    if (own->second.record != nullptr && !visit(own->first, nullptr)) return;
+    if (slot.record != nullptr && !visit(slot.key(), nullptr)) return;
   }
 }
 
@@ -151,8 +157,7 @@ std::vector<std::string> Overlay::LoadKeys(std::string_view prefix, std::uint64_
   if (max == 0) return keys;
   VisitKeys(prefix, prefix, [&](std::string_view key, const std::string_view* stored) {
     keys.emplace_back(key);
-    // The walk has passed this key in the cache, so that adding it does not disturb the walk.
-    if (stored != nullptr) records_.emplace(keys.back(), Stored(RecordRow(key), *stored));
+    if (const auto [slot, is_new] = records_.Insert(key); is_new) SetStored(*slot, *stored);
     return keys.size() < max;
   });
   return keys;
@@ -236,7 +241,8 @@ std::vector<std::string> Overlay::DiscountExpireRows(auto&& places, std::uint64_
     --count;
     return true;
   };
-  rows.size() < knobs.preload_keys_min ? store_.Reader::GetMany(rows, subtract) : store_.GetMany(rows, subtract);
+  const std::vector<std::string_view> keys(rows.begin(), rows.end());
+  keys.size() < knobs.preload_keys_min ? store_.Reader::GetMany(keys, subtract) : store_.GetMany(keys, subtract);
   return rows;
 }
 
@@ -256,16 +262,21 @@ WriteBatch Overlay::TakeChanges(std::uint64_t& state_hash, RowCounts& counts) {
     for (const RecordHead& row : bulk_->EndDeletions(state_hash, counts)) DropExpireRow(*row.expiry_ms, row.seq);
   }
   WriteBatch batch;
-  batch.changes.reserve(records_.size() + removed_expiries_.size() + added_expiries_.size() + kScalarRows);
-  for (const auto& [key, cached] : records_) {
-    if (!cached.changed) continue;
-    state_hash -= cached.stored_hash;
-    counts.records += std::uint64_t{cached.record != nullptr} - std::uint64_t{cached.in_store};
-    if (cached.stored_has_ids) --counts.with_cascade_ids;
-    if (cached.record != nullptr) {
-      batch.Put(RecordRow(key), cached.record->stored());
-    } else if (cached.in_store) {
-      batch.Delete(RecordRow(key));
+  const std::span<RecordSlot*> slots = records_.slots();
+  std::vector<RecordSlot*> changed;
+  changed.reserve(slots.size());
+  std::ranges::copy_if(slots, std::back_inserter(changed), &RecordSlot::changed);
+  // Preload has sorted the slots of a large entry already.
+  SortByKey(changed);
+  batch.changes.reserve(changed.size() + removed_expiries_.size() + added_expiries_.size() + kScalarRows);
+  for (const RecordSlot* const slot : changed) {
+    state_hash -= slot->stored_hash;
+    counts.records += std::uint64_t{slot->record != nullptr} - std::uint64_t{slot->in_store};
+    if (slot->stored_has_ids) --counts.with_cascade_ids;
+    if (slot->record != nullptr) {
+      batch.Put(std::string(slot->row), slot->record->stored());
+    } else if (slot->in_store) {
+      batch.Delete(std::string(slot->row));
     }
   }
   TakeExpiryChanges(batch, state_hash, counts.expiries);

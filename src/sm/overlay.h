@@ -1,10 +1,13 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
+#include <memory_resource>
 #include <optional>
 #include <set>
 #include <span>
@@ -16,6 +19,7 @@
 #include "common/ids.h"
 #include "meta.pb.h"
 #include "sm/applied.h"
+#include "sm/record_table.h"
 #include "sm/state_hash.h"
 #include "sm/store.h"
 #include "sm/work_meter.h"
@@ -41,8 +45,7 @@ class Overlay {
   Overlay(const Reader& store, WorkMeter& meter, std::uint64_t last_seq, std::uint64_t expire_floor_ms,
           BulkEntry* bulk);
 
-  // Looks up many `keys` together and in order, which is faster than one by one. They may repeat, and are
-  // found fastest if they are used in the given order.
+  // Looks up many `keys` together and in order, which is faster than one by one. They may repeat.
   void Preload(std::span<const std::string_view> keys);
 
   // The reference is valid until another key is used.
@@ -57,7 +60,7 @@ class Overlay {
   [[nodiscard]] std::optional<std::string_view> FirstChangedKey(std::string_view lower) const;
 
   // Visits the keys that start with `prefix`, from `first` on. `stored` is the row's value, or null for a record that
-  // this batch has read or written. False ends the walk.
+  // this batch has written. False ends the walk.
   using KeyVisitor = std::function<bool(std::string_view key, const std::string_view* stored)>;
   void VisitKeys(std::string_view prefix, std::string_view first, const KeyVisitor& visit);
 
@@ -95,19 +98,22 @@ class Overlay {
   [[nodiscard]] WriteBatch TakeChanges(std::uint64_t& state_hash, RowCounts& counts);
 
  private:
-  struct CachedRecord {
-    SharedRecord record;
-    bool in_store = false;
-    bool changed = false;
-    bool stored_has_ids = false;
-    std::uint64_t stored_hash = 0;  // of the row in the store
-  };
-  using Records = std::map<std::string, CachedRecord, std::less<>>;
   using TimeAndSeq = std::pair<std::uint64_t, std::uint64_t>;
+  using ChangedSlots = std::pmr::map<std::string_view, const RecordSlot*>;
 
-  [[nodiscard]] static CachedRecord Stored(std::string_view row, std::string_view value);
-  Records::iterator Load(std::string_view key);
-  void EvictUnchanged();
+  // A bulk entry keeps one record that it has only read, and only until the next change, because a mass deletion may
+  // remove it.
+  struct LastRead {
+    std::string row;
+    RecordSlot slot;
+    std::uint64_t changes_before = 0;
+  };
+
+  RecordSlot& Load(std::string_view key);
+  RecordSlot& LoadInBulk(std::string_view key);
+  RecordSlot& LoadToChange(std::string_view key);
+  // Returns the changed records in the order of their keys. Most batches never ask, and so never sort them this way.
+  [[nodiscard]] const ChangedSlots& ChangedInOrder() const;
   void NoteChange(Change change, bool before_is_stored);
   // Returns the rows of the expiry index at `places`, and subtracts the stored ones from `state_hash` and `count`.
   [[nodiscard]] std::vector<std::string> DiscountExpireRows(auto&& places, std::uint64_t& state_hash,
@@ -126,17 +132,19 @@ class Overlay {
   BulkEntry* const bulk_;
   std::uint64_t last_seq_;
   std::uint64_t expire_floor_ms_;
-  Records records_;
-  std::optional<Records::iterator> last_loaded_;  // in a bulk entry: the one cached record that may be unchanged
-  std::uint64_t loaded_after_ = 0;                // the number of changes before it was loaded
-  Records::iterator last_used_ = records_.end();
-  std::vector<Records::iterator> preloaded_;  // in the order in which they were named
-  std::size_t next_preloaded_ = 0;
+  // A batch of a few small entries fits into the first block, and allocates no other.
+  alignas(std::max_align_t) std::array<std::byte, 2048> first_block_;
+  std::pmr::monotonic_buffer_resource arena_{first_block_.data(), first_block_.size(), std::pmr::new_delete_resource()};
+  RecordTable records_{arena_};
+  RecordSlot* last_used_ = nullptr;  // in `records_`
+  std::optional<LastRead> last_read_;
+  mutable ChangedSlots changed_{&arena_};
+  mutable std::vector<const RecordSlot*> newly_changed_;  // those that `changed_` lacks
   std::vector<Change> changes_;
-  std::unique_ptr<Iterator> stored_expiries_;              // opened by the first sweep that may find something ...
-  std::uint64_t scanned_before_ms_ = 0;                    // ... with this upper bound
-  std::map<TimeAndSeq, std::string_view> added_expiries_;  // the keys of changed records, which stay in `records_`
-  std::set<TimeAndSeq> removed_expiries_;
+  std::unique_ptr<Iterator> stored_expiries_;  // opened by the first sweep that may find something ...
+  std::uint64_t scanned_before_ms_ = 0;        // ... with this upper bound
+  std::pmr::map<TimeAndSeq, std::string_view> added_expiries_{&arena_};  // points to the keys in `records_`
+  std::pmr::set<TimeAndSeq> removed_expiries_{&arena_};
   std::map<std::string, std::optional<std::string>, std::less<>> rows_;
 };
 

@@ -51,8 +51,12 @@ std::optional<std::string> GetStored(const Reader& state, std::string_view key, 
 std::optional<StoredRecords> GetManyStored(const Reader& state, std::span<const std::string> keys, WallMillis now,
                                            std::size_t bytes_max) {
   const std::vector<std::size_t> order = AscendingOrder(std::vector<std::string_view>(keys.begin(), keys.end()));
-  std::vector<std::string> rows(keys.size());
-  for (std::size_t i = 0; i < rows.size(); ++i) rows[i] = RecordRow(keys[order[i]]);
+  std::string all_rows;
+  for (const std::size_t i : order) (all_rows += kRecordTable) += keys[i];
+  std::vector<std::string_view> rows(keys.size());
+  for (std::size_t i = 0, begin = 0; i < rows.size(); begin += rows[i++].size()) {
+    rows[i] = std::string_view(all_rows).substr(begin, 1 + keys[order[i]].size());
+  }
   StoredRecords records;
   records.buffer = std::make_unique_for_overwrite<char[]>(bytes_max);
   records.of_key.resize(keys.size());

@@ -31,8 +31,8 @@ struct StoredRecords {
   std::vector<std::optional<std::string_view>> of_key;  // inside `buffer`
 };
 
-// GetStored for each of `keys`. Faster than that if keys lie near each other, and leaves the cache alone. None if their
-// records exceed `bytes_max`, which is the size of the buffer.
+// GetStored for each of `keys`. Faster than that if keys lie near each other. None if their records
+// exceed `bytes_max`, which is the size of the buffer.
 [[nodiscard]] std::optional<StoredRecords> GetManyStored(const Reader& state, std::span<const std::string> keys,
                                                          WallMillis now, std::size_t bytes_max);
 

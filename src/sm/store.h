@@ -48,11 +48,11 @@ class Reader {
     return Scan(lower, upper);
   }
 
-  // Visits those of `keys` that exist, in order; `value` is valid during the visit. Faster than a Get for each, needs
-  // memory for a few values only, and leaves the cache alone. Requires: `keys` ascend; a key may repeat.
+  // Visits those of `keys` that exist, in order; `value` is valid during the visit. Faster than a Get for each, and
+  // needs memory for a few values only. Requires: `keys` ascend; a key may repeat.
   // The visitor returns whether to go on.
   using RowVisitor = std::function<bool(std::size_t index, std::string_view value)>;
-  virtual void GetMany(std::span<const std::string> keys, const RowVisitor& visit) const {
+  virtual void GetMany(std::span<const std::string_view> keys, const RowVisitor& visit) const {
     for (std::size_t i = 0; i < keys.size(); ++i) {
       if (const auto value = Get(keys[i]); value && !visit(i, *value)) return;
     }

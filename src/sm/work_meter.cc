@@ -50,9 +50,9 @@ std::optional<std::string> MeteredReader::Get(std::string_view key) const {
   return value;
 }
 
-void MeteredReader::GetMany(std::span<const std::string> keys, const RowVisitor& visit) const {
+void MeteredReader::GetMany(std::span<const std::string_view> keys, const RowVisitor& visit) const {
   if (mode_ == Mode::kNonBlocking || meter_.is_exhausted()) return Reader::GetMany(keys, visit);
-  for (const std::string& key : keys) meter_.Charge(1, key.size());
+  for (const std::string_view key : keys) meter_.Charge(1, key.size());
   rows_.GetMany(keys, [&](std::size_t index, std::string_view value) {
     if (meter_.is_exhausted()) return false;
     meter_.Charge(0, value.size());

@@ -65,7 +65,7 @@ class MeteredReader final : public Reader {
 
   [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override;
   [[nodiscard]] std::unique_ptr<Iterator> Scan(std::string_view lower, std::string_view upper) const override;
-  void GetMany(std::span<const std::string> keys, const RowVisitor& visit) const override;
+  void GetMany(std::span<const std::string_view> keys, const RowVisitor& visit) const override;
 
  private:
   const Reader& rows_;

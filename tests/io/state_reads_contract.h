@@ -36,10 +36,11 @@ inline void ExpectGetManyAgrees(const sm::Reader& reader, Prng& prng) {
   }
   std::vector<std::pair<std::size_t, std::string>> found;
   const std::size_t wanted = 1 + prng.Below(2 * expected.size() + 1);
-  reader.GetMany(keys, [&](std::size_t index, std::string_view value) {
-    found.emplace_back(index, value);
-    return found.size() < wanted;
-  });
+  reader.GetMany(std::vector<std::string_view>(keys.begin(), keys.end()),
+                 [&](std::size_t index, std::string_view value) {
+                   found.emplace_back(index, value);
+                   return found.size() < wanted;
+                 });
   expected.resize(std::min(expected.size(), wanted));
   EXPECT_EQ(found, expected);
 }

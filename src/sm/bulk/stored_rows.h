@@ -44,7 +44,7 @@ namespace metasrv::sm {
 template <class Item>
 void LookUpRows(const Reader& state, std::vector<Item> items, const auto& on_found) {
   if (!std::ranges::is_sorted(items, {}, &Item::row)) std::ranges::sort(items, {}, &Item::row);
-  std::vector<std::string> rows;
+  std::vector<std::string_view> rows;
   rows.reserve(items.size());
   for (const Item& item : items) rows.push_back(item.row);
   state.GetMany(rows, [&](std::size_t index, std::string_view value) {

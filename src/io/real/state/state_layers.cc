@@ -107,11 +107,11 @@ class MergedWalk {
 class AscendingLookup {
  public:
   // `last` is the greatest key that will be looked up.
-  AscendingLookup(const FrozenRows& base, const std::string& last) : base_(base), end_(last + '\0') {}
+  AscendingLookup(const FrozenRows& base, std::string_view last) : base_(base), end_(std::string(last) + '\0') {}
 
   // The result is valid until the next call.
   [[nodiscard]] RowTable::Value Find(std::string_view key) {
-    if (!cursor_) cursor_ = base_.Scan(key, end_, ReadMode::kUncached);
+    if (!cursor_) cursor_ = base_.Scan(key, end_, ReadMode::kBlocking);
     if (!cursor_) return std::nullopt;
     const std::size_t steps_max = far_keys_ > 1 ? 0 : knobs.steps_per_seek;
     for (std::size_t step = 0; step < steps_max && IsBefore(key); ++step) cursor_->Next();
@@ -120,7 +120,7 @@ class AscendingLookup {
     } else {
       const std::size_t earlier_far_keys = far_keys_++;
       if (earlier_far_keys % kFarKeysPerSeek > 1) {
-        found_ = base_.Get(key, ReadMode::kUncached);
+        found_ = base_.Get(key, ReadMode::kBlocking);
         return found_;
       }
       cursor_->Seek(key, end_);
@@ -179,7 +179,7 @@ std::expected<std::optional<std::string>, sm::WouldBlock> StateLayers::TryGet(st
   return base->TryGet(key);
 }
 
-void StateLayers::GetMany(std::span<const std::string> keys, RowTable::Version version,
+void StateLayers::GetMany(std::span<const std::string_view> keys, RowTable::Version version,
                           const sm::Reader::RowVisitor& visit) const {
   if (keys.empty()) return;
   AscendingLookup below(*base, keys.back());

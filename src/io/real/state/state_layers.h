@@ -25,7 +25,8 @@ struct StateLayers {
   [[nodiscard]] std::optional<std::string> Get(std::string_view key, RowTable::Version version) const;
   [[nodiscard]] std::expected<std::optional<std::string>, sm::WouldBlock> TryGet(std::string_view key,
                                                                                  RowTable::Version version) const;
-  void GetMany(std::span<const std::string> keys, RowTable::Version version, const sm::Reader::RowVisitor& visit) const;
+  void GetMany(std::span<const std::string_view> keys, RowTable::Version version,
+               const sm::Reader::RowVisitor& visit) const;
 };
 
 // A chunk of a scan: rows that were copied out of all layers, in order.

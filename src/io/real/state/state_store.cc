@@ -300,7 +300,7 @@ std::unique_ptr<sm::Iterator> StateStore::TryScan(std::string_view lower, std::s
   return impl_->rows().View()->TryScan(lower, upper);
 }
 
-void StateStore::GetMany(std::span<const std::string> keys, const RowVisitor& visit) const {
+void StateStore::GetMany(std::span<const std::string_view> keys, const RowVisitor& visit) const {
   impl_->rows().View()->GetMany(keys, visit);
 }
 

@@ -52,7 +52,7 @@ class StateStore final : public sm::Store {
   [[nodiscard]] std::unique_ptr<sm::Iterator> Scan(std::string_view lower, std::string_view upper) const override;
   [[nodiscard]] std::expected<std::optional<std::string>, sm::WouldBlock> TryGet(std::string_view key) const override;
   [[nodiscard]] std::unique_ptr<sm::Iterator> TryScan(std::string_view lower, std::string_view upper) const override;
-  void GetMany(std::span<const std::string> keys, const RowVisitor& visit) const override;
+  void GetMany(std::span<const std::string_view> keys, const RowVisitor& visit) const override;
   [[nodiscard]] bool Write(sm::WriteBatch batch) override;
   [[nodiscard]] bool IsBacklogged() const override;
   [[nodiscard]] std::unique_ptr<sm::BulkWrite> NewBulkWrite() override;

@@ -87,7 +87,7 @@ std::expected<std::optional<std::string>, sm::WouldBlock> StateView::TryGet(std:
   return held().layers->TryGet(key, version_);
 }
 
-void StateView::GetMany(std::span<const std::string> keys, const RowVisitor& visit) const {
+void StateView::GetMany(std::span<const std::string_view> keys, const RowVisitor& visit) const {
   held().layers->GetMany(keys, version_, visit);
 }
 

@@ -58,7 +58,7 @@ class StateView final : public sm::Snapshot, public std::enable_shared_from_this
 
   [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override;
   [[nodiscard]] std::expected<std::optional<std::string>, sm::WouldBlock> TryGet(std::string_view key) const override;
-  void GetMany(std::span<const std::string> keys, const RowVisitor& visit) const override;
+  void GetMany(std::span<const std::string_view> keys, const RowVisitor& visit) const override;
   // The iterator copies rows in chunks, so it pins only the view while it waits, for example for a slow client.
   [[nodiscard]] std::unique_ptr<sm::Iterator> Scan(std::string_view lower, std::string_view upper) const override;
   [[nodiscard]] std::unique_ptr<sm::Iterator> TryScan(std::string_view lower, std::string_view upper) const override;
