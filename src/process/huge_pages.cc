@@ -4,16 +4,12 @@
 #include <sys/mman.h>
 #include <sys/resource.h>
 
-#include <algorithm>
 #include <array>
 #include <atomic>
-#include <climits>
 #include <cstddef>
 #include <cstdlib>
-#include <new>
 #include <string>
 
-#pragma weak mallocx
 #pragma weak mallctl  // builds with sanitizers have another allocator
 
 // jemalloc reads these options before its first allocation:
@@ -49,7 +45,6 @@ std::atomic<bool> is_starting = true;
 std::array<Extent, 4096> startup_extents;
 std::atomic<std::size_t> startup_extent_count = 0;
 unsigned arena_of_large_blocks = 0;
-std::atomic<unsigned> arena_of_cache = UINT_MAX;  // UINT_MAX while there is no such arena
 extent_hooks_t* default_hooks = nullptr;
 extent_hooks_t huge_page_hooks;
 
@@ -60,7 +55,7 @@ void SetJemallocOption(const std::string& name, void* value, std::size_t size) {
 void* Allocate(extent_hooks_t* /*hooks*/, void* at, std::size_t size, std::size_t alignment, bool* zero, bool* commit,
                unsigned arena) {
   void* const bytes = default_hooks->alloc(default_hooks, at, size, alignment, zero, commit, arena);
-  const bool is_large = arena == arena_of_large_blocks || arena == arena_of_cache;
+  const bool is_large = arena == arena_of_large_blocks;
   if (bytes == nullptr || (!is_starting && !is_large)) return bytes;
   madvise(bytes, size, MADV_HUGEPAGE);
   if (is_large) return bytes;
@@ -93,15 +88,6 @@ void UnmapFreedMemoryUnderAddressLimits(int /*argc*/, char** /*argv*/, char** /*
 // This entry makes the function run before the constructors of all libraries.
 [[gnu::section(".preinit_array"), gnu::used]] const auto kPreinit = &UnmapFreedMemoryUnderAddressLimits;
 
-void MakeArenaOfCache() {
-  unsigned arena = 0;
-  std::size_t size = sizeof arena;
-  if (mallctl("arenas.create", &arena, &size, nullptr, 0) != 0) return;
-  extent_hooks_t* hooks = &huge_page_hooks;
-  SetJemallocOption("arena." + std::to_string(arena) + ".extent_hooks", static_cast<void*>(&hooks), sizeof(void*));
-  arena_of_cache = arena;
-}
-
 // jemalloc creates the arena for large blocks with the first such block, so this function allocates one.
 void FindArenaOfLargeBlocks() {
   void* block = std::malloc(kLargeBlock);
@@ -132,22 +118,12 @@ void EnableHugePages() {
 }
 
 void FitAllocatorTo(std::uint64_t budget_bytes) {
-  if (default_hooks == nullptr) return;
-  if (budget_bytes > kSmallBudget) return MakeArenaOfCache();
+  if (default_hooks == nullptr || budget_bytes > kSmallBudget) return;
   for (unsigned index = 0; index <= arena_of_large_blocks; ++index) {
     const std::string arena = "arena." + std::to_string(index);
     ssize_t keep_millis = index == arena_of_large_blocks ? 0 : 200;
     SetJemallocOption(arena + ".dirty_decay_ms", &keep_millis, sizeof keep_millis);
   }
-}
-
-void* AllocateCacheBlock(std::size_t bytes) {
-  const unsigned arena = arena_of_cache;
-  bytes = std::max<std::size_t>(bytes, 1);
-  void* const block =
-      arena == UINT_MAX ? std::malloc(bytes) : mallocx(bytes, MALLOCX_ARENA(arena) | MALLOCX_TCACHE_NONE);
-  if (block == nullptr) throw std::bad_alloc();
-  return block;
 }
 
 void RestrictHugePages() {

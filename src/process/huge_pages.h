@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 
 namespace metasrv {
@@ -18,9 +17,5 @@ void RestrictHugePages();
 // Tunes the allocator for the memory budget. With a small budget, it returns freed memory to the system early instead
 // of after 10 s. Requires: EnableHugePages was called.
 void FitAllocatorTo(std::uint64_t budget_bytes);
-
-// Allocates like malloc, but throws std::bad_alloc. With a large budget the block lies in huge pages, so a cache of
-// gigabytes fills ten times as fast, and its readers miss the TLB less often.
-[[nodiscard]] void* AllocateCacheBlock(std::size_t bytes);
 
 }  // namespace metasrv

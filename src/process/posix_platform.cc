@@ -15,7 +15,6 @@
 #include "io/real/rocks/rocks_engine.h"
 #include "process/exit.h"
 #include "process/file_limit.h"
-#include "process/huge_pages.h"
 #include "process/profiler.h"
 #include "process/real_backend.h"
 #include "server/config/backup.h"
@@ -156,7 +155,6 @@ stores::Backend PosixPlatform::Backend(const std::function<void(Phase)>& on_phas
                                 .block_cache_bytes = memory_.block_cache,
                                 .table_bytes = memory_.row_table,
                                 .read_only = read_only,
-                                .allocate_block = AllocateCacheBlock,
                                 .on_bad_read = on_bad_read,
                                 .open_files_max = read_only ? kFilesToReadState : FilesForState()});
   };

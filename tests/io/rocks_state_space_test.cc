@@ -32,12 +32,11 @@ class StateSpace : public testing::Test {
  protected:
   StateSpace() { Reopen(kOften); }
 
-  void Reopen(std::chrono::milliseconds reclaim_interval, std::size_t table_bytes = 256 * kKiB,
-              std::size_t cache_bytes = kMiB) {
+  void Reopen(std::chrono::milliseconds reclaim_interval, std::size_t table_bytes = 256 * kKiB) {
     store_.reset();
     loop_.Clear();
     const io::RocksStateOptions options{.directory = dir_ / "state",
-                                        .block_cache_bytes = cache_bytes,
+                                        .block_cache_bytes = kMiB,
                                         .table_bytes = table_bytes,
                                         .env = env_.get(),
                                         .reclaim_interval = reclaim_interval};
@@ -245,14 +244,18 @@ TEST_F(StateSpace, AScanOfAnEmptiedRangeSoonSkipsNoTombstones) {
 }
 
 // The test's file system has no page cache, so only the block cache serves a non-blocking read.
-TEST_F(StateSpace, ALargeStateThatFitsIntoTheCacheIsLoadedWithoutAnyRead) {
-  Put("k", 4000, 1000);
-  Reopen(kOften, 256 * kKiB, 32 * kMiB);
-  EXPECT_TRUE(Eventually([this] {
-    std::uint64_t cached = 0;
-    for (std::uint64_t i = 0; i < 4000; ++i) cached += store_->TryGet(Numbered("k", i)).has_value() ? 1 : 0;
-    return cached == 4000;
-  }));
+TEST_F(StateSpace, AMultiGetFillsTheBlockCache) {
+  Put("k", 200, 1000);
+  Reopen(kNever);
+  std::vector<std::string> keys;
+  for (std::uint64_t i = 0; i < 200; i += 2) keys.push_back(Numbered("k", i));
+  const auto misses_after_read = [&] {
+    store_->GetMany(std::vector<std::string_view>(keys.begin(), keys.end()), [](auto...) { return true; });
+    return store_->FileStats().cache_misses;
+  };
+  const std::uint64_t misses = misses_after_read();
+  EXPECT_GT(misses, 0U);
+  EXPECT_EQ(misses_after_read(), misses);
 }
 
 TEST_F(StateSpace, WritesAreBackloggedUntilTheirFlushCompletesOnTheLoop) {

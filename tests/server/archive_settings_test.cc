@@ -97,7 +97,8 @@ TEST(BackupTable, TakesItsBuffersFromTheBlockCache) {
     const MemoryPlan plan = PlanMemory(config, {});
     EXPECT_GT(plan.archive_object, 0U) << budget;
     EXPECT_GT(plan.block_cache, 0U) << budget;
-    EXPECT_EQ(plan.block_cache + plan.archive, DivideMemory(budget).block_cache) << budget;
+    EXPECT_EQ(plan.block_cache, std::min(DivideMemory(budget).block_cache - plan.archive, std::uint64_t{192} << 20U))
+        << budget;
   }
 }
 

@@ -58,7 +58,7 @@ TEST(MemoryBudget, OfALargeMachineHoldsAStateOfTwoGigabytesAndTheReleasedDefault
   const Config config;
   const MemoryPlan plan = PlanMemory(config, {24 * kGiB, std::nullopt});
   EXPECT_EQ(plan.budget, 6 * kGiB);
-  EXPECT_GE(plan.block_cache, 3 * kGiB);
+  EXPECT_EQ(plan.block_cache, 192 * kMiB);
   EXPECT_EQ(plan.log_cache, config.raft.log_cache_capacity);
   EXPECT_EQ(plan.watches, config.watch.memory_bytes);
 }

@@ -15,6 +15,9 @@ constexpr std::uint64_t kMiB = 1024 * kKiB;
 constexpr std::uint64_t kReserved = 192 * kMiB;
 // The default budget is at least this much, RAM permitting, even if that is more than a quarter of the RAM.
 constexpr std::uint64_t kSmallestDefault = 512 * kMiB;
+// The block cache holds indexes, filters and hot rows, and leaves the other rows to the page cache. Filling a larger
+// one after each start and compaction would cost more than its hits save.
+constexpr std::uint64_t kBlockCacheMax = 192 * kMiB;
 // The memory of one open call, including nghttp2's state and a handler.
 constexpr std::uint64_t kCallBytes = 2 * kKiB;
 constexpr std::uint64_t kConnectionBytes = 32 * kKiB;
@@ -91,6 +94,7 @@ MemoryPlan PlanMemory(const Config& config, const client::SystemMemory& system) 
   }
   plan.large_request = std::max(plan.large_request, LargestRequest(config, system.limit));
   if (config.backup.is_on()) PlanArchive(plan);
+  plan.block_cache = std::min(plan.block_cache, kBlockCacheMax);
   const auto is_set = [&config](const char* key) { return config.sources.contains(key); };
   if (is_set("raft_config.snapshot_db_block_cache_size")) plan.block_cache = config.raft.snapshot_db_block_cache_size;
   if (is_set("raft_config.log_cache_capacity")) plan.log_cache = config.raft.log_cache_capacity;

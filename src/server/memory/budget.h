@@ -37,7 +37,8 @@ struct MemoryPlan {
 [[nodiscard]] MemoryPlan DivideMemory(std::uint64_t budget);
 
 // The budget is `memory_budget`, or else the smaller of the system's limit and a quarter of the RAM. Keys that the
-// operator has set replace their shares. The archive takes its share from the block cache.
+// operator has set replace their shares. The archive takes its share from the block cache, which
+// then gets at most 192 MiB.
 [[nodiscard]] MemoryPlan PlanMemory(const Config& config, const client::SystemMemory& system);
 
 // Describes the plan in one line for the log.

@@ -38,7 +38,6 @@ Compactor::Compactor(StateDatabase& database, Generation generation, Options opt
     : database_(database),
       options_(std::move(options)),
       generation_(generation),
-      warmer_(*database.db, database.block_cache->bytes_max(), options_.table_bytes),
       counted_sequence_(database.db->GetLatestSequenceNumber()),
       next_round_(Clock::now() + options_.reclaim_interval) {
   worker_.Add([this] { Run(); });
@@ -142,8 +141,8 @@ rocksdb::Status Compactor::RunSteps(CompactionInput input, const GarbageEstimate
     std::optional<Compaction> step = space_first ? PlanForSpace(input) : std::nullopt;
     if (!step) step = PlanForReads(input);
     if (!step && !estimates.empty()) step = PlanForSpace(input);
-    if (!step && !warmer_.LoadNext(input, generation_)) return {};
-    rocksdb::Status status = step ? Compact(*std::move(step)) : rocksdb::Status::OK();
+    if (!step) return {};
+    rocksdb::Status status = Compact(*std::move(step));
     // An installer has deleted an input file meanwhile. The next flush or round plans again.
     if (status.IsAborted() || status.IsInvalidArgument()) return {};
     if (!status.ok()) return status;
@@ -171,9 +170,6 @@ rocksdb::Status Compactor::RefreshInput(CompactionInput& input, const GarbageEst
   level0_files_per_run_ = Level0FilesPerRun(input);
   std::uint64_t metadata_bytes = 0;
   for (const SstFile& file : input.files) metadata_bytes += file.metadata_bytes;
-  std::uint64_t raw_bytes = 0;
-  for (const SstFile& file : input.files) raw_bytes += std::min(file.raw_bytes, file.entries * kCachedRowBytesMax);
-  database_.block_cache->FitTo(raw_bytes);
   database_.index_layout->SetMetadataBytes(metadata_bytes);
   input.table_bytes = options_.table_bytes;
   // The store always holds a snapshot, so this property is always defined.

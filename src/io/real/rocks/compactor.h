@@ -13,7 +13,6 @@
 
 #include "io/mutex.h"
 #include "io/posix/thread_workers.h"
-#include "io/real/rocks/cache_warmer.h"
 #include "io/real/rocks/compaction_plan.h"
 #include "io/real/rocks/database.h"
 #include "io/real/rocks/garbage_estimate.h"
@@ -64,7 +63,6 @@ class Compactor final : public BackgroundCompaction {
   const Options options_;
   std::atomic<Generation> generation_;
   std::atomic<std::size_t> level0_files_per_run_ = kLevel0FilesPerRun;
-  CacheWarmer warmer_;
   std::string last_fingerprint_;      // the files and limits at the last round; if unchanged, no estimate is made
   std::uint64_t round_sequence_ = 0;  // RocksDB's sequence number at that round
   std::uint64_t new_bytes_ = 0;       // the size of the files that were added since the last round

@@ -82,8 +82,7 @@ std::expected<std::shared_ptr<StateDatabase>, Error> StateDatabase::Open(const R
   ASSIGN_OR_RETURN(database->env, MakeEnv(options, *database));
   database->on_bad_read = options.on_bad_read;
   database->cutter = std::make_shared<FileCutter>();
-  database->block_cache = std::make_unique<BlockCache>(options.block_cache_bytes, options.allocate_block);
-  database->index_layout = std::make_shared<IndexLayout>(*database->block_cache);
+  database->index_layout = std::make_shared<IndexLayout>(options.block_cache_bytes);
   database->options = DbOptions(options, *database);
   const ReadFailureWatch reads;
   auto db = options.read_only ? OpenDbToRead(database->options, options.directory)

@@ -16,7 +16,6 @@
 
 #include "io/error.h"
 #include "io/mutex.h"
-#include "io/real/rocks/block_cache.h"
 #include "io/real/rocks/db_cursor.h"
 #include "io/real/rocks/file_cutter.h"
 #include "io/real/rocks/index_layout.h"
@@ -96,7 +95,6 @@ struct StateDatabase {
   std::function<void(const Error&)> on_bad_read;
   std::shared_ptr<rocksdb::Env> env;
   std::shared_ptr<FileCutter> cutter;
-  std::unique_ptr<BlockCache> block_cache;
   std::shared_ptr<IndexLayout> index_layout;
   mutable CompactionLock compaction_lock;
   // Every thread but the compactor holds this while it may write the MANIFEST. With three writers RocksDB can commit a

@@ -1,15 +1,28 @@
 #include "io/real/rocks/index_layout.h"
 
+#include <rocksdb/cache.h>
 #include <rocksdb/filter_policy.h>
 
 #include <utility>
 
 namespace metasrv::io {
-IndexLayout::IndexLayout(const BlockCache& cache) : block_cache_bytes_(cache.bytes_max()) {
+namespace {
+
+// A small cache has one shard, because a block is cached only if it fits into its shard, and a flat index takes
+// megabytes. A large cache needs several, because a shard blocks its readers while its hash table grows.
+std::shared_ptr<rocksdb::Cache> NewBlockCache(std::size_t bytes) {
+  constexpr std::size_t kShardedBytesMin = std::size_t{512} << 20U;
+  constexpr int kShardBits = 3;
+  return rocksdb::NewLRUCache(bytes, bytes >= kShardedBytesMin ? kShardBits : 0);
+}
+
+}  // namespace
+
+IndexLayout::IndexLayout(std::size_t block_cache_bytes) : block_cache_bytes_(block_cache_bytes) {
   rocksdb::BlockBasedTableOptions table;
   // The newest format that every supported RocksDB reads. The default of 9.10 is 6.
   table.format_version = 5;
-  table.block_cache = cache.blocks();
+  table.block_cache = NewBlockCache(block_cache_bytes);
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   // Give a large record a block of its own, because it may be as large as thousands of normal blocks.
   table.block_size_deviation = 99;

@@ -8,8 +8,6 @@
 #include <cstdint>
 #include <memory>
 
-#include "io/real/rocks/block_cache.h"
-
 namespace metasrv::io {
 
 // RocksDB's block-based tables, with one of two layouts for the index and the filter of each new file. Thread-safe.
@@ -19,7 +17,8 @@ namespace metasrv::io {
 // 4 KiB. New files get a partitioned index while flat ones would take most of the block cache.
 class IndexLayout final : public rocksdb::TableFactory {
  public:
-  explicit IndexLayout(const BlockCache& cache);
+  // The tables share a new block cache of this size.
+  explicit IndexLayout(std::size_t block_cache_bytes);
 
   // Selects the layout of new files. `bytes` is the size of flat indexes and filters for the whole state.
   void SetMetadataBytes(std::uint64_t bytes) { *is_partitioned_ = bytes > block_cache_bytes_ / 4 * 3; }

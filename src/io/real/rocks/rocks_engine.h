@@ -28,8 +28,6 @@ struct RocksStateOptions {
   std::function<void()> on_durable;  // see StateOptions::on_durable
   // How often the store flushes its rows and looks for space to reclaim.
   std::chrono::milliseconds reclaim_interval{8'000};
-  // Allocates memory for the block cache, which releases it with free(). Null selects operator new.
-  void* (*allocate_block)(std::size_t bytes) = nullptr;
   // Called on the reading thread after a failed read, before the process exits with status 1; may be empty.
   std::function<void(const Error&)> on_bad_read;
   // Beyond this many descriptors, files are closed and reopened on demand, which is slower. Nullopt means no limit.
