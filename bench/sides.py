@@ -266,7 +266,8 @@ def run_query_nodes(options: dict[str, object], build: str = RELEASE) -> Any:
 
 def run_phase(side: Ours | Etcd | Upstream, phase: str, tables: int, rate: int = 1, seconds: float = 0, nodes: int = 50, build: str = RELEASE) -> Any:
     """Runs one phase of Databend's workload, or "fill", on the leader."""
-    return run_query_nodes({"etcd": isinstance(side, Etcd), "address": side.leader_address(), "phase": phase, "tables": tables, "nodes": nodes,
+    return run_query_nodes({"etcd": isinstance(side, Etcd), "old_reads": isinstance(side, Upstream), "address": side.leader_address(),
+                            "phase": phase, "tables": tables, "nodes": nodes,
                             "rate": rate, "warm_up_s": seconds / 10, "length_s": seconds, "length_max_s": 6 * seconds, "pids": side.pids()}, build)
 
 

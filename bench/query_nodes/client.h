@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "bench/catalog/kv_client.h"
+#include "bench/catalog/meta_kv_client.h"
 #include "bench/connection.h"
 
 namespace metasrv::bench {
@@ -40,7 +40,7 @@ class Client {
 // Creates clients that share one Network. The Network must outlive them.
 using ClientFactory = std::function<std::shared_ptr<Client>()>;
 
-[[nodiscard]] ClientFactory MetaClients(Network& network, const std::string& address);
+[[nodiscard]] ClientFactory MetaClients(Network& network, const std::string& address, ReadApi reads);
 [[nodiscard]] ClientFactory EtcdClients(Network& network, const std::string& address);
 
 // Returns the first key after all keys that begin with `prefix`. Requires: `prefix` ends with a slash.

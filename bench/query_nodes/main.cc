@@ -13,11 +13,15 @@ namespace {
 
 using Json = nlohmann::json;
 
+ReadApi ReadApiOf(const Json& json) {
+  return json.value("old_reads", false) ? ReadApi::kKvReadV1 : ReadApi::kKvGetMany;
+}
+
 PhaseOptions OptionsOf(const Json& json) {
   const auto seconds = [&](const char* name) {
     return Duration::Micros(static_cast<std::int64_t>(json.at(name).get<double>() * 1e6));
   };
-  PhaseOptions options{.clients = json.at("etcd").get<bool>() ? EtcdClients : MetaClients,
+  PhaseOptions options{.clients = std::bind_back(MetaClients, ReadApiOf(json)),
                        .address = json.at("address").get<std::string>(),
                        .phase = json.at("phase").get<std::string>(),
                        .state = State(json.at("tables").get<std::uint64_t>()),
@@ -27,6 +31,7 @@ PhaseOptions OptionsOf(const Json& json) {
                        .length = seconds("length_s"),
                        .length_max = seconds("length_max_s"),
                        .pids = json.at("pids").get<std::vector<pid_t>>()};
+  if (json.at("etcd").get<bool>()) options.clients = EtcdClients;
   if (options.state.tables() < 100 || options.nodes == 0 || options.rate == 0) {
     throw std::invalid_argument("tables must be at least 100, nodes and rate at least 1");
   }
@@ -63,7 +68,7 @@ Json Report(const PhaseResults& results) {
 
 Json Run(const Json& json) {
   if (json.contains("repeat")) {
-    return Repeat(json.at("address"), State(json.at("tables")), json.at("repeat"), json.at("count"));
+    return Repeat(json.at("address"), ReadApiOf(json), State(json.at("tables")), json.at("repeat"), json.at("count"));
   }
   const PhaseOptions options = OptionsOf(json);
   if (options.phase != "fill") return Report(RunPhase(options));

@@ -33,7 +33,8 @@ std::string HandshakeRequest() {
 
 class MetaClient final : public Client {
  public:
-  using Client::Client;
+  MetaClient(Network& network, std::string address, ReadApi reads)
+      : Client(network, std::move(address)), kv_(connection(), reads) {}
 
   Task<> LogIn() override {
     meta::HandshakeResponse response;
@@ -68,13 +69,13 @@ class MetaClient final : public Client {
   }
 
  private:
-  MetaKvClient kv_{connection()};
+  MetaKvClient kv_;
 };
 
 }  // namespace
 
-ClientFactory MetaClients(Network& network, const std::string& address) {
-  return [&network, address] { return std::make_shared<MetaClient>(network, address); };
+ClientFactory MetaClients(Network& network, const std::string& address, ReadApi reads) {
+  return [&network, address, reads] { return std::make_shared<MetaClient>(network, address, reads); };
 }
 
 }  // namespace metasrv::bench

@@ -13,7 +13,7 @@ namespace metasrv::bench {
 
 // Describes one phase of bench/databend, which passes these options as JSON.
 struct PhaseOptions {
-  ClientFactory (*clients)(Network& network, const std::string& address);  // MetaClients or EtcdClients
+  std::function<ClientFactory(Network& network, const std::string& address)> clients;  // MetaClients or EtcdClients
   std::string address;
   std::string phase;  // "fill", "quiet", or the name of a burst
   State state;

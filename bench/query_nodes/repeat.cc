@@ -36,9 +36,10 @@ Task<> RunAll(Client& client, const State& state, std::string kind, std::uint64_
 
 }  // namespace
 
-std::uint64_t Repeat(const std::string& address, const State& state, const std::string& kind, std::uint64_t count) {
+std::uint64_t Repeat(const std::string& address, ReadApi reads, const State& state, const std::string& kind,
+                     std::uint64_t count) {
   Network network{io::SocketSecurity()};
-  const std::shared_ptr<Client> client = MetaClients(network, address)();
+  const std::shared_ptr<Client> client = MetaClients(network, address, reads)();
   std::uint64_t units = 0;
   TaskOutcome result;
   Spawn(RunAll(*client, state, kind, count, units), [&](const TaskOutcome& outcome) {

@@ -8,9 +8,10 @@
 
 namespace metasrv::bench {
 
-// Runs one kind of work `count` times in sequence on one connection, for bench/instructions. The kinds are "multi_get",
-// "commit", "copy" and "list". Returns the number of operations, of copied files, or of listed records.
+// Runs one kind of work `count` times in sequence on one connection, for bench/instructions and bench/reads. The kinds
+// are "copy", "list" and those of kOperations. Returns the number of operations, of copied files, or of listed records.
 // Throws OperationFailed if a call fails or the kind is unknown.
-std::uint64_t Repeat(const std::string& address, const State& state, const std::string& kind, std::uint64_t count);
+std::uint64_t Repeat(const std::string& address, ReadApi reads, const State& state, const std::string& kind,
+                     std::uint64_t count);
 
 }  // namespace metasrv::bench

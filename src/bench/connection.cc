@@ -11,7 +11,9 @@ namespace {
 // Suspends a task until its call has ended.
 class PendingReply final : public net::AnswerHandler {
  public:
-  explicit PendingReply(ReplyReader read) : read_(std::move(read)) {}
+  // `after_head` are the request messages to send when the response headers have come.
+  explicit PendingReply(ReplyReader read, std::vector<std::string> after_head = {})
+      : read_(std::move(read)), after_head_(std::move(after_head)) {}
 
   struct Awaiter : std::suspend_always {
     void await_suspend(std::coroutine_handle<> task) const { reply->task_ = task; }
@@ -28,6 +30,10 @@ class PendingReply final : public net::AnswerHandler {
   }
 
  private:
+  void OnHead() override {
+    for (const std::string& message : after_head_) call_->Send(message);
+    call_->EndRequest();
+  }
   void OnMessage(std::string_view message) override {
     verdict_ = read_(message);
     if (verdict_ != ReplyVerdict::kMore) call_->Cancel();
@@ -38,11 +44,19 @@ class PendingReply final : public net::AnswerHandler {
   }
 
   const ReplyReader read_;
+  const std::vector<std::string> after_head_;
   net::ClientCall* call_ = nullptr;
   std::coroutine_handle<> task_;
   ReplyVerdict verdict_ = ReplyVerdict::kMore;
   net::Status status_;
 };
+
+Task<> Finish(Network& network, std::shared_ptr<net::ClientCall> call, std::shared_ptr<PendingReply> reply) {
+  const io::TimerId timeout = network.loop.RunAt(network.clock.Now() + network.timeout, [call] { call->Cancel(); });
+  co_await reply->Await(*call);
+  network.loop.Cancel(timeout);
+  reply->ThrowIfFailed();
+}
 
 }  // namespace
 
@@ -69,10 +83,12 @@ Task<> Connection::Ask(const char* method, std::string request, ReplyReader read
   const auto call = Open(method, reply);
   call->Send(request);
   call->EndRequest();
-  const io::TimerId timeout = network_.loop.RunAt(network_.clock.Now() + network_.timeout, [call] { call->Cancel(); });
-  co_await reply->Await(*call);
-  network_.loop.Cancel(timeout);
-  reply->ThrowIfFailed();
+  co_await Finish(network_, call, reply);
+}
+
+Task<> Connection::Stream(const char* method, std::vector<std::string> requests, ReplyReader read) {
+  const auto reply = std::make_shared<PendingReply>(std::move(read), std::move(requests));
+  co_await Finish(network_, Open(method, reply), reply);
 }
 
 void Connection::Close() { connection_.reset(); }

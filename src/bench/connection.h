@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "bench/task.h"
 #include "io/posix/epoll_loop.h"
@@ -47,6 +48,8 @@ class Connection {
   // Makes one call and passes each reply message to `read`. If `read` returns kEnough, the rest of the reply is
   // cancelled. Throws OperationFailed.
   Task<> Ask(const char* method, std::string request, ReplyReader read);
+  // Like Ask, for a stream of requests. It sends them when the response headers have come, as Databend's client does.
+  Task<> Stream(const char* method, std::vector<std::string> requests, ReplyReader read);
   // Closes the connection, which fails the calls in flight. Requires: not called from a task that one of these calls
   // has resumed.
   void Close();

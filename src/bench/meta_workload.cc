@@ -81,7 +81,7 @@ class TableWorkload final : public Workload {
 
   [[nodiscard]] bool is_chained() const override { return true; }
   Task<> Chain(std::uint64_t worker, std::uint64_t number, Prng& random, Connection& connection) const override {
-    MetaKvClient kv(connection);
+    MetaKvClient kv(connection, ReadApi::kKvGetMany);
     co_await operation_(kv, worker, number, random);
   }
 

@@ -107,6 +107,8 @@ class ServerCall final : private Http2Stream, public std::enable_shared_from_thi
   void SetHandler(std::shared_ptr<CallHandler> handler);
   // Records how much memory the handler keeps while it waits for the client. That memory counts as backlog.
   void SetHandlerBytes(std::size_t bytes);
+  // Whether a further request message has arrived completely, so that the handler can take both together.
+  [[nodiscard]] bool has_next_message() const { return request_.HasNext(); }
   // Reports that the handler's WantsMessage may have become true.
   void ResumeMessages();
   // Whether the client is still there and the response has not ended.

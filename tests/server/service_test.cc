@@ -415,6 +415,28 @@ TEST(Reads, GetManySendsHeadersBeforeAnyKeyAndKeepsItsView) {
   EXPECT_TRUE(stream->Finish().ok());
 }
 
+TEST(Reads, GetManyAnswersKeysThatArriveTogetherInTheirOrder) {
+  Service service(TestServer::Kind::kSingle);
+  ASSERT_TRUE(service.Upsert("7", "seven").ok());
+  grpc::ClientContext context;
+  service.Authenticate(context);
+  const auto stream = service.client->KvGetMany(&context);
+  constexpr int kKeys = 2000;
+  meta::KvGetManyRequest request;
+  for (int i = kKeys; i > 0; --i) {
+    request.set_key(std::to_string(i % 10));
+    ASSERT_TRUE(stream->Write(request, grpc::WriteOptions().set_buffer_hint()));
+  }
+  stream->WritesDone();
+  int left = kKeys;
+  for (meta::StreamItem item; stream->Read(&item); --left) {
+    ASSERT_EQ(item.key(), std::to_string(left % 10));
+    ASSERT_EQ(item.value().data(), left % 10 == 7 ? "seven" : "");
+  }
+  EXPECT_EQ(left, 0);
+  EXPECT_TRUE(stream->Finish().ok());
+}
+
 TEST(Reads, AnOpenGetManyEndsOnceItsStateIsFoundCorrupt) {
   Service service(TestServer::Kind::kSingle,
                   [](ServerOptions& options) { options.node.state_scrub_interval = Duration::Millis(10); });

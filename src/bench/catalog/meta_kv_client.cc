@@ -6,6 +6,7 @@
 #include "json/request_json.h"
 #include "meta.pb.h"
 #include "sm/message_fields.h"
+#include "sm/message_writer.h"
 
 namespace metasrv::bench {
 namespace {
@@ -48,33 +49,46 @@ std::string_view PrefixThroughFirstResponse(std::string_view reply) {
   return head;
 }
 
-}  // namespace
+constexpr const char* kReadV1 = "/meta.MetaService/KvReadV1";
 
-Task<std::vector<Record>> MetaKvClient::Read(std::string json) {
+std::string ReadV1Request(const json::ReadRequest& read) {
   meta::RaftRequest request;
-  request.set_data(std::move(json));
-  std::vector<Record> records;
-  meta::StreamItem item;
-  const ReplyReader read = [&](std::string_view message) {
+  request.set_data(json::ReadRequestJson(read));
+  return request.SerializeAsString();
+}
+
+ReplyReader ItemsInto(std::vector<Record>& records) {
+  return [&records, item = meta::StreamItem()](std::string_view message) mutable {
     const ReplyVerdict verdict = ParseInto(item, message);
     meta::SeqV& value = *item.mutable_value();
     records.push_back({std::move(*item.mutable_key()), std::move(*value.mutable_data()), value.seq()});
     return verdict;
   };
-  co_await connection_.Ask("/meta.MetaService/KvReadV1", request.SerializeAsString(), read);
-  co_return std::move(records);
 }
+
+}  // namespace
 
 Task<std::vector<Record>> MetaKvClient::Get(std::vector<std::string> keys) {
   const std::size_t count = keys.size();
-  std::string json = json::ReadRequestJson(json::MGetKv{std::move(keys)});
-  std::vector<Record> records = co_await Read(std::move(json));
-  if (records.size() != count) throw OperationFailed("MGetKV did not return one item for each key");
+  std::vector<Record> records;
+  if (reads_ == ReadApi::kKvReadV1) {
+    std::string request = ReadV1Request(json::MGetKv{std::move(keys)});
+    co_await connection_.Ask(kReadV1, std::move(request), ItemsInto(records));
+  } else {
+    for (std::string& key : keys) key = sm::wire::Encode(sm::wire::Bytes{meta::KvGetManyRequest::kKeyFieldNumber, key});
+    co_await connection_.Stream("/meta.MetaService/KvGetMany", std::move(keys), ItemsInto(records));
+  }
+  if (records.size() != count) throw OperationFailed("a multi-get did not return one item for each key");
   co_return std::move(records);
 }
 
 Task<std::vector<Record>> MetaKvClient::List(std::string prefix) {
-  return Read(json::ReadRequestJson(json::ListKv{std::move(prefix)}));
+  const bool is_v1 = reads_ == ReadApi::kKvReadV1;
+  std::string request = is_v1 ? ReadV1Request(json::ListKv{prefix})
+                              : sm::wire::Encode(sm::wire::Bytes{meta::KvListRequest::kPrefixFieldNumber, prefix});
+  std::vector<Record> records;
+  co_await connection_.Ask(is_v1 ? kReadV1 : "/meta.MetaService/KvList", std::move(request), ItemsInto(records));
+  co_return std::move(records);
 }
 
 Task<std::optional<std::uint64_t>> MetaKvClient::Commit(Txn txn) {

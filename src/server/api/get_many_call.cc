@@ -9,7 +9,7 @@ namespace metasrv::server {
 namespace {
 
 // The bytes that each queued key is charged in addition to its length.
-constexpr std::size_t kWaitingKeyCharge = 256;
+constexpr std::size_t kWaitingKeyCharge = 128;
 
 }  // namespace
 
@@ -22,17 +22,15 @@ GetManyCall::GetManyCall(const ApiContext& context, CallRef call, const CallMete
       view_(std::move(view)) {}
 
 void GetManyCall::OnMessage(std::string_view message) {
-  meta::KvGetManyRequest request;
-  if (auto parsed = Parse(message, request); !parsed) return EndWith(parsed.error());
-  context_.observer.KeysRead(meter_.id(), CallName::kMGet, {&request.key(), 1});
-  if (view_.lag && !awaits_view_ && view_.lag->MayWrite(request.key())) AwaitFullView();
-  // The read is attempted even for a key that has to wait, because the attempt prefetches the row.
-  Batch batch;
-  const bool is_read = KeyItems(view_, {request.key()}).TryFirst(context_.batch_bytes, batch);
-  if (is_read && !awaits_view_ && !maker_ && waiting_.empty()) return Send(std::move(batch));
-  waiting_bytes_ += request.key().size() + kWaitingKeyCharge;
-  waiting_.push_back(std::move(*request.mutable_key()));
-  MakeNext();
+  if (auto parsed = Parse(message, request_); !parsed) return EndWith(parsed.error());
+  const std::string& key = request_.key();
+  context_.observer.KeysRead(meter_.id(), CallName::kMGet, {&key, 1});
+  const bool needs_full_view = view_.lag && !awaits_view_ && view_.lag->MayWrite(key);
+  if (needs_full_view) MakeNext();
+  waiting_bytes_ += key.size() + kWaitingKeyCharge;
+  waiting_.push_back(std::move(*request_.mutable_key()));
+  if (needs_full_view) AwaitFullView();
+  if (!call_->has_next_message() || !WantsMessage() || !call_->has_capacity()) MakeNext();
 }
 
 // Waits until the entries that `view_` lacks are applied.
@@ -47,6 +45,7 @@ void GetManyCall::AwaitFullView() {
     self->view_ = std::move(full);
     self->awaits_view_ = false;
     self->MakeNext();
+    self->call_->ResumeMessages();
   });
 }
 
@@ -64,17 +63,24 @@ void GetManyCall::EndForSpace() {
 void GetManyCall::MakeNext() {
   call_->SetHandlerBytes(making_bytes_ + waiting_bytes_);
   if (is_making_ || awaits_view_ || !call_->listening()) return;
-  if (!maker_ && waiting_.empty()) {
-    if (end_) call_->End(*end_);
-    return;
-  }
-  if (!call_->has_capacity()) return;
-  if (!maker_) {
-    maker_.emplace(context_.short_reads, *call_, context_.batch_bytes, KeyItems(view_, std::exchange(waiting_, {})));
-    making_bytes_ = std::exchange(waiting_bytes_, 0);
-  }
+  if (!maker_ && !waiting_.empty() && call_->has_capacity()) AnswerWaiting();
+  if (!maker_ && waiting_.empty() && end_) call_->End(*end_);
+  if (!maker_ || !call_->has_capacity()) return;
   is_making_ = true;
   maker_->Next([self = shared_from_this()](Batch batch, bool is_last) { self->OnBatch(std::move(batch), is_last); });
+}
+
+// Answers what the loop can read at once, and leaves the rest to `maker_`.
+void GetManyCall::AnswerWaiting() {
+  KeyItems items(view_, std::exchange(waiting_, {}));
+  const std::size_t bytes = std::exchange(waiting_bytes_, 0);
+  Batch first;
+  if (!items.TryFirst(context_.batch_bytes, first)) {
+    maker_.emplace(context_.short_reads, *call_, context_.batch_bytes, std::move(items));
+    making_bytes_ = bytes;
+  }
+  call_->SetHandlerBytes(making_bytes_);
+  if (first.count > 0) Send(std::move(first));
 }
 
 void GetManyCall::OnBatch(Batch batch, bool is_last) {

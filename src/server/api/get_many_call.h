@@ -12,9 +12,10 @@
 
 namespace metasrv::server {
 
-// Serves one KvGetMany stream. It answers keys as they arrive, all from the view taken when the call began (grpc-api.md
-// §3.4). A key whose row is on disk is read in the background, and a key that a committed but unapplied entry may write
-// waits for that entry. Later keys queue behind it, so that the answers keep their order.
+// Serves one KvGetMany stream. It answers the keys that have arrived together as one multi-get, all from the view taken
+// when the call began (grpc-api.md §3.4). A key whose row is on disk is read in the background, and a key that a
+// committed but unapplied entry may write waits for that entry. Later keys queue behind it, so that the answers keep
+// their order.
 class GetManyCall final : public net::CallHandler,
                           public node::StateHolder,
                           public std::enable_shared_from_this<GetManyCall> {
@@ -32,6 +33,7 @@ class GetManyCall final : public net::CallHandler,
   void AwaitFullView();
   void EndWith(net::Status status);
   void MakeNext();
+  void AnswerWaiting();
   void OnBatch(Batch batch, bool is_last);
   void Send(Batch batch);
 
@@ -40,6 +42,7 @@ class GetManyCall final : public net::CallHandler,
   const CallMeter meter_;
   const std::uint64_t quarantine_count_;  // the node's count when the stream began; a change ends the stream
   node::ReadResult view_;
+  meta::KvGetManyRequest request_;
   std::optional<BatchMaker> maker_;   // answers the keys that precede `waiting_`
   std::vector<std::string> waiting_;  // received keys that are not yet passed to `maker_`
   std::size_t making_bytes_ = 0;      // memory charged for the keys in `maker_`
