@@ -132,7 +132,7 @@ std::expected<void, std::string> CredentialWatch::Shared::Reload() {
   if (HaveSameCredentials(loaded, before)) return {};
   RETURN_IF_ERROR(CheckReplacement(before, loaded));
   Config next = WithCredentialsOf(loaded, before);
-  server::AccessUpdate update{server::access::Logins(LoginsOf(next)),
+  server::AccessUpdate update{server::access::Logins(LoginsOf(next), LoginsOf(before)),
                               {next.raft.raft_secret, next.raft.raft_accepted_secrets},
                               server::access::AdminTokens(AdminTokensOf(next)),
                               DescribeAccess(next).settings,

@@ -45,6 +45,18 @@ TEST(Tokens, AreValidOnlyWithTheSameLoginInTheSameCluster) {
   EXPECT_FALSE(one.VerifyToken(free, kCluster));
 }
 
+TEST(Tokens, OfUnchangedLoginsStayValidAfterAReloadThatInheritsTheirKeys) {
+  const std::vector<Login> before{{"kept", "a"}, {"changed", "b"}};
+  Logins old(before);
+  const std::string kept = TokenOf(old, "kept", "a");
+  const std::string changed = TokenOf(old, "changed", "b");
+  Logins reloaded({{"changed", "c"}, {"kept", "a"}}, before);
+  reloaded.InheritKeys(std::move(old));
+  EXPECT_TRUE(reloaded.VerifyToken(kept, kCluster));
+  EXPECT_FALSE(reloaded.VerifyToken(changed, kCluster));
+  EXPECT_TRUE(reloaded.VerifyToken(TokenOf(reloaded, "changed", "c"), kCluster));
+}
+
 TEST(Tokens, AreRefusedAfterAnyChangeOrTruncation) {
   const Logins logins({Login{"admin", "open sesame"}});
   const std::string token = TokenOf(logins, "admin", "open sesame");

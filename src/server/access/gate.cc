@@ -132,7 +132,7 @@ Gate::Gate(GateOptions options, const io::Clock& clock, GateObserver& observer)
 void Gate::Replace(Logins logins, RaftSecrets secrets, AdminTokens admin_tokens) {
   if (options_.setup.demands_secret) secrets.KeepPrevious(secrets_);
   secrets_ = std::move(secrets);
-  logins_ = std::move(logins);
+  logins_.InheritKeys(std::exchange(logins_, std::move(logins)));
   admin_tokens_ = std::move(admin_tokens);
   known_tokens_ = {};
   EndRevokedCalls();

@@ -26,13 +26,26 @@ std::string Hex(const Digest& digest, std::size_t chars) { return HexOf(digest.b
 
 }  // namespace
 
-Logins::Logins(const std::vector<Login>& logins) {
-  // The salt must differ from that of release 0ca4326, which hands out the derived key itself as its token.
+Logins::Logins(const std::vector<Login>& logins, const std::vector<Login>& unchanged) {
   for (const Login& login : logins) {
+    std::optional<Signer> signer;
+    // The salt must differ from that of release 0ca4326, which hands out the derived key itself as its token.
+    if (!std::ranges::contains(unchanged, login)) {
+      signer = Signer::FromPassword(login.password, "databend-meta signing key of " + login.user);
+    }
     accounts_.push_back(
         {login.user, Hex(Digest(login.user), kIdChars), Digest(login.password), login.role(), login.source,
-         Signer::FromPassword(login.password, "databend-meta signing key of " + login.user),
+         std::move(signer),
          Digest(fmt::format("{:?} {:?} {}", login.user, login.password, std::to_underlying(login.role())))});
+  }
+}
+
+void Logins::InheritKeys(Logins previous) {
+  for (Account& account : accounts_) {
+    if (account.signer) continue;
+    const auto same = std::ranges::find(previous.accounts_, account.version, &Account::version);
+    CHECK(same != previous.accounts_.end());
+    account.signer = std::move(same->signer);
   }
 }
 
@@ -55,7 +68,7 @@ std::expected<Identity, std::string> Logins::Check(std::string_view user, std::s
 
 std::string Logins::Signature(const Account& account, bool is_verified, std::string_view claims,
                               std::uint64_t scope) const {
-  const Signer& signer = is_verified ? account.signer : public_signer_;
+  const Signer& signer = is_verified ? account.signer.value() : public_signer_;
   return Hex(signer.Sign(std::string(claims).append(" ").append(std::to_string(scope))), kSignatureChars);
 }
 
@@ -87,7 +100,7 @@ bool Logins::Has(const Digest& account) const { return std::ranges::count(accoun
 std::map<std::string, std::string> Logins::PasswordDigests() const {
   std::map<std::string, std::string> digests;
   for (const Account& account : accounts_)
-    digests[account.user] = Hex(account.signer.Sign("password digest"), kIdChars);
+    digests[account.user] = Hex(account.signer.value().Sign("password digest"), kIdChars);
   return digests;
 }
 

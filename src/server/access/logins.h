@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <expected>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -32,7 +33,10 @@ struct Identity {
 class Logins {
  public:
   // If `logins` is empty, "root" is admitted with any password. Key derivation takes about 0.1 s for each login.
-  explicit Logins(const std::vector<Login>& logins = {});
+  // It is left out for those that are also among `unchanged`, and InheritKeys must then precede any other call.
+  explicit Logins(const std::vector<Login>& logins = {}, const std::vector<Login>& unchanged = {});
+  // Takes the keys that were left out from `previous`, which has the logins `unchanged`.
+  void InheritKeys(Logins previous);
 
   // Checks a user name and a password. Errors: the message for the caller.
   [[nodiscard]] std::expected<Identity, std::string> Check(std::string_view user, std::string_view password) const;
@@ -56,8 +60,8 @@ class Logins {
     Digest password;
     Role role;
     Login::Source source;
-    Signer signer;
-    Digest version;  // Identity::account
+    std::optional<Signer> signer;  // unset until InheritKeys
+    Digest version;                // Identity::account
   };
 
   [[nodiscard]] const Account* Find(std::string Account::*field, std::string_view value) const;
