@@ -7,6 +7,7 @@
 #include "ctl/sources/timeline.h"
 #include "ctl/terminal/progress.h"
 #include "sm/read.h"
+#include "sm/row_codec.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -52,19 +53,22 @@ void ReportDifference(const DiffSide& old_side, const DiffSide& new_side, const 
 
 void ReportDifferences(DiffSide& old_side, DiffSide& new_side, const DiffCommand& command, ChangeReport& report,
                        Progress& progress) {
-  std::optional<meta::StreamItem> old_item = old_side.scan.Next();
-  std::optional<meta::StreamItem> new_item = new_side.scan.Next();
-  while (old_item || new_item) {
-    const meta::SeqV* before =
-        old_item && (!new_item || old_item->key() <= new_item->key()) ? &old_item->value() : nullptr;
-    const meta::SeqV* after =
-        new_item && (!old_item || new_item->key() <= old_item->key()) ? &new_item->value() : nullptr;
-    const std::string& key = before != nullptr ? old_item->key() : new_item->key();
-    const bool differs = before == nullptr || after == nullptr || !IsSameRecord(*before, *after);
-    if (differs)
-      ReportDifference(old_side, new_side, command, {ChangeKind(before, after), key, {}, before, after}, report);
-    if (before != nullptr) old_item = old_side.scan.Next();
-    if (after != nullptr) new_item = new_side.scan.Next();
+  std::optional<sm::StoredRecord> old_row = old_side.scan.NextStored();
+  std::optional<sm::StoredRecord> new_row = new_side.scan.NextStored();
+  while (old_row || new_row) {
+    const int order = old_row && new_row ? old_row->key.compare(new_row->key) : old_row ? -1 : 1;
+    // Nearly all records are unchanged, and equal bytes spare their parsing.
+    if (order != 0 || old_row->value != new_row->value) {
+      const auto old_record = sm::ParseRow<meta::SeqV>(order <= 0 ? old_row->value : "");
+      const auto new_record = sm::ParseRow<meta::SeqV>(order >= 0 ? new_row->value : "");
+      const meta::SeqV* const before = order <= 0 ? &old_record : nullptr;
+      const meta::SeqV* const after = order >= 0 ? &new_record : nullptr;
+      const std::string_view key = (order <= 0 ? old_row : new_row)->key;
+      if (order != 0 || !IsSameRecord(old_record, new_record))
+        ReportDifference(old_side, new_side, command, {ChangeKind(before, after), key, {}, before, after}, report);
+    }
+    if (order <= 0) old_row = old_side.scan.NextStored();
+    if (order >= 0) new_row = new_side.scan.NextStored();
     progress.Advance([] { return std::nullopt; });
   }
 }
