@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <functional>
+#include <map>
 #include <tuple>
 #include <utility>
 
@@ -232,12 +233,21 @@ std::string Liveness::MissingAgreement(NodeId leader, NodeId id) const {
   return LeaksWindow(lead.core(), node) ? " has entries that the leader counts as in flight" : "";
 }
 
-// Clients find their nodes in the node table.
+// Clients find their nodes in the node table. A record that was written after the fork is of a node that has asked the
+// clone to join, and stays if that join is interrupted.
 bool Liveness::LeadsToParent(const NodeSet& clone) const {
   const Replicas& replicas = truth_.histories().Of(clone.front()).replicas;
   const Membership members = replicas.Memberships().front();
-  const auto is_stranger = [&](const auto& record) { return !members.Contains(record.first); };
-  return members.identity.fork && std::ranges::any_of(replicas.history().Nodes(), is_stranger);
+  if (!members.identity.fork) return false;
+  const History& history = replicas.history();
+  std::map<NodeId, meta::Node> inherited = history.Nodes();
+  for (LogIndex index = std::max(members.identity.fork->entry.index, history.begin()); index < history.end();
+       index = index.Next()) {
+    const auto& change = history.At(index).reply.node();
+    if (!change.has_result() || change.has_prev()) continue;
+    std::erase_if(inherited, [&](const auto& record) { return record.second.addr() == change.result().addr(); });
+  }
+  return std::ranges::any_of(inherited, [&](const auto& record) { return !members.Contains(record.first); });
 }
 
 std::string Liveness::Missing() const {
