@@ -79,6 +79,8 @@ class Upgrade:
         if verified.returncode != 0 or "WARN" in verified.stderr or json.loads(verified.stdout)["full_backups"] < self.writes:
             yield f"the archive is not whole: {verified.stdout} {verified.stderr}"
         self.lead_and_back_up(self.nodes[0])
+        # The previous release does not see a binary full backup, so it needs the log up to the end.
+        archives.archived_write(self.nodes, self.archive, "after the last full backup")
         for name, tool in ("this", metactl), ("the previous", self.old_tool):
             restored = tool("export", "--from", self.archive)
             if restored.returncode != 0 or keys_of(restored.stdout) != keys_of(self.nodes[0].export()):

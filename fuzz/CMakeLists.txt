@@ -34,6 +34,7 @@ target_link_libraries(metasrv_line_mutator PUBLIC metasrv_common PRIVATE metasrv
 metasrv_unit_tests(DEPS metasrv_line_mutator metasrv_backup_file)
 
 metasrv_fuzz(NAME import LINES DEPS metasrv_backup_directory)
+metasrv_fuzz(NAME binary_backup DEPS metasrv_backup_directory metasrv_ctl_offline)
 metasrv_fuzz(NAME backup_line LINES DEPS metasrv_backup_file)
 metasrv_fuzz(NAME api_json LINES DEPS metasrv_backup_file)
 metasrv_fuzz(NAME command DEPS metasrv_backup_file metasrv_model)

@@ -9,12 +9,12 @@
 #include <vector>
 
 #include "common/check.h"
-#include "node/snapshot/chunk_rows.h"
 #include "node/snapshot/pin.h"
 #include "node/wire.h"
 #include "peer.pb.h"
 #include "sm/mem_store.h"
 #include "sm/row_codec.h"
+#include "sm/row_stream.h"
 #include "sm/state_hash.h"
 #include "tests/support/encoded.h"
 
@@ -29,7 +29,7 @@ std::string Encoded(const Decoded& message) {
 // The rows of a piece, as the receiver takes them: the hash that is carried along is that of what was installed.
 void CheckPiece(const pb::SnapshotChunk& chunk) {
   static_cast<void>(ChecksumOf(chunk));
-  const auto parsed = ParseRows(chunk.rows());
+  const auto parsed = sm::ParseRows(chunk.rows());
   pb::StateRows pieces;
   if (!pieces.ParseFromString(chunk.rows()) || !parsed) return;
   CHECK_EQ(parsed->rows.size(), static_cast<std::size_t>(pieces.rows_size()));

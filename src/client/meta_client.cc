@@ -120,22 +120,19 @@ Done MetaClient::KeysLayout(const meta::KeysLayoutRequest& request, OnReply<meta
   return Stream(CallWithoutDeadline("/meta.MetaService/SnapshotKeysLayout", request), std::move(on_item));
 }
 
-Done MetaClient::Export(std::optional<std::uint64_t> chunk_size,
+Done MetaClient::Export(const meta::ExportRequest& request,
                         const std::function<Done(std::string_view coverage)>& on_coverage,
-                        const std::function<Done(const std::string& line)>& on_line) {
-  meta::ExportRequest request;
-  if (chunk_size) request.set_chunk_size(*chunk_size);
+                        OnReply<meta::ExportedChunk> on_chunk) {
   Call call = login().server_version < kFirstWithExportV1
                   ? CallWithoutDeadline("/meta.MetaService/Export", meta::Empty())
                   : CallWithoutDeadline("/meta.MetaService/ExportV1", request);
   // The headers are held back until the first chunk arrives, because those of a rejected call are meaningless.
   std::optional<Headers> headers;
   call.on_headers = [&headers](const Headers& received) { headers = received; };
-  return Stream<meta::ExportedChunk>(std::move(call), [&](const meta::ExportedChunk& chunk) {
-    Done taken = headers ? on_coverage((*headers)[backup::kCoverageHeader]) : Done();
+  return Stream<meta::ExportedChunk>(std::move(call), [&](meta::ExportedChunk& chunk) {
+    const Done taken = headers ? on_coverage((*headers)[backup::kCoverageHeader]) : Done();
     headers.reset();
-    for (int i = 0; taken && i < chunk.data_size(); ++i) taken = on_line(chunk.data(i));
-    return taken;
+    return taken ? on_chunk(chunk) : taken;
   });
 }
 

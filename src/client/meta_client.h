@@ -50,11 +50,11 @@ class MetaClient : public Session {
   [[nodiscard]] Done List(const std::string& prefix, OnReply<meta::StreamItem> on_item,
                           std::optional<std::uint64_t> limit = std::nullopt);
   [[nodiscard]] Done KeysLayout(const meta::KeysLayoutRequest& request, OnReply<meta::KeysCount> on_item);
-  // Streams a backup to `on_line`. Before the first line, `on_coverage` receives one of the values in
+  // Streams a backup to `on_chunk`. Before the first chunk, `on_coverage` receives one of the values in
   // backup/file/export/coverage.h, or an empty string if the server sends none. Requires: the client is open.
-  [[nodiscard]] Done Export(std::optional<std::uint64_t> chunk_size,
+  [[nodiscard]] Done Export(const meta::ExportRequest& request,
                             const std::function<Done(std::string_view coverage)>& on_coverage,
-                            const std::function<Done(const std::string& line)>& on_line);
+                            OnReply<meta::ExportedChunk> on_chunk);
 };
 
 }  // namespace metasrv::client

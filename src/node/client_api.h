@@ -175,6 +175,9 @@ struct Place {
   bool is_committed = false;     // an applied membership counts this directory, in the role that it asks for
 };
 
+// Which log entries an export has: all, or only those that the state has not applied.
+enum class ExportedLog : std::uint8_t { kAll, kUnapplied };
+
 // Everything a backup is made of, as of one moment: log and state agree with each other.
 struct ExportSource {
   NodeId node_id;

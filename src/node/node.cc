@@ -423,9 +423,9 @@ bool Node::stopped() const { return impl_->driver.stopped(); }
 
 std::optional<NodeId> Node::leader() const { return impl_->driver.view().leader; }
 const std::map<NodeId, meta::Node>& Node::nodes() const { return impl_->peers.addresses().table(); }
-std::expected<ExportSource, StateDefect> Node::Export() const {
+std::expected<ExportSource, StateDefect> Node::Export(ExportedLog wanted) const {
   if (const auto defect = impl_->FindStateDefect()) return std::unexpected(*defect);
-  ExportSource source = impl_->driver.Export();
+  ExportSource source = impl_->driver.Export(wanted);
   source.state = AsBulkWork(source.state, impl_->context);
   return source;
 }

@@ -124,7 +124,7 @@ class Node {
   [[nodiscard]] NodeSet UpstreamMembers() const;
 
   // Frozen view of log and state together.
-  [[nodiscard]] std::expected<ExportSource, StateDefect> Export() const;
+  [[nodiscard]] std::expected<ExportSource, StateDefect> Export(ExportedLog wanted = ExportedLog::kAll) const;
 
   // Returns `thread`, throttled by the budget that this node's exports, full backups, scrubber and snapshot transfers
   // share while it is busy with writes. `thread` and the Environment outlive the result.

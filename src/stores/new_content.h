@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "backup/file/import/row_loader.h"
 #include "backup/file/import/store_sink.h"
 #include "io/real/data_dir.h"
 #include "stores/backend.h"
@@ -25,7 +26,13 @@ class NewContent final : public backup::ImportSink {
 
   std::expected<void, std::string> WriteLog(io::LogBatch batch) override;
   std::expected<void, std::string> WriteState(std::vector<sm::Row> rows) override;
+  std::expected<void, std::string> WriteSorted(const sm::RowBatch& batch) override;
   [[nodiscard]] bool HasRow(std::string_view key) const override { return sink_.HasRow(key); }
+
+  // Empties the state, and returns the stores, so that a replay builds the records in their final place. The import
+  // that follows must be that of the replayed state: WriteSorted then writes nothing, because its rows are there.
+  // Errors: the first disk error.
+  [[nodiscard]] io::Result<OfflineStores*> LendToReplay();
 
   // Waits until all writes are durable, and returns the stores. Errors: the first disk error.
   [[nodiscard]] io::Result<OfflineStores*> Sync();
@@ -38,6 +45,8 @@ class NewContent final : public backup::ImportSink {
   [[nodiscard]] io::Result<void> Seal(const std::string& snapshot_id);
 
  private:
+  // Deletes what the replay has stored besides records and expiry entries, because that describes the old cluster.
+  [[nodiscard]] bool DropReplayLeftovers();
   [[nodiscard]] io::Result<void> Finish(const std::string& snapshot_id);
   NewContent(io::FileSystem& files, std::unique_ptr<io::DataImport> import, std::unique_ptr<OfflineStores> stores);
 
@@ -45,6 +54,8 @@ class NewContent final : public backup::ImportSink {
   std::unique_ptr<io::DataImport> import_;  // must outlive the stores, whose files are in its directory
   std::unique_ptr<OfflineStores> stores_;
   backup::StoreSink sink_;
+  std::optional<backup::RowLoader> loader_;  // is destroyed before the stores
+  bool is_lent_ = false;
 };
 
 }  // namespace metasrv::stores

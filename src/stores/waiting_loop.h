@@ -15,8 +15,9 @@ namespace metasrv::stores {
 // about. It has no timers; the stores need none.
 class WaitingLoop final : public io::EventLoop {
  public:
-  // Runs tasks until `done()` holds. Requires: a task makes it hold.
+  // Runs the tasks that are there, and then further ones until `done()` holds. Requires: a task makes it hold.
   void WaitUntil(const std::function<bool()>& done) {
+    RunReady();
     while (!done()) {
       {
         std::unique_lock lock(mutex_);

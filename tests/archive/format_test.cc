@@ -19,6 +19,7 @@
 #include "archive.pb.h"
 #include "common/check.h"
 #include "common/prng.h"
+#include "peer.pb.h"
 #include "sm/read.h"
 #include "tests/archive/recording.h"
 
@@ -111,16 +112,30 @@ void CheckLogByHand(const std::string& content, const std::string& value) {
   EXPECT_EQ(entries[3].membership().nodes_size(), 2);
 }
 
-void CheckByHand(const TestArchive& archive, const std::string& value, const std::string& log_folder) {
-  const std::vector<std::string> names = archive.Names();
+constexpr const char* kHeaderLine = R"(["header",{"DataHeader":{"key":"header","value":{"version":"V004")";
+
+void CheckBinaryByHand(const std::string& content, std::uint64_t state_hash) {
+  const std::string first_line = "databend-meta rows 1\n";
+  ASSERT_TRUE(content.starts_with(first_line));
+  const auto [first, parts] = RecordsByHand<pb::BackupPart, pb::BackupPart>(content.substr(first_line.size()));
+  EXPECT_TRUE(first.line().starts_with(kHeaderLine));
+  pb::StateRows state;
+  ASSERT_TRUE(state.ParseFromString(parts.at(parts.size() - 2).rows()));
+  EXPECT_EQ(state.rows().rbegin()->key().front(), 'k');
+  EXPECT_EQ(parts.back().state_hash(), state_hash);
+}
+
+void CheckByHand(const TestArchive& archive, const std::string& value, const std::string& log_folder, bool is_json) {
+  std::vector<std::string> names = archive.Names();
   ASSERT_EQ(names.size(), 3U);
+  if (is_json) std::swap(names[0], names[1]);
   std::string key_id;
   for (const char byte : Hmac("key id").substr(0, 4)) {
     key_id += {"0123456789abcdef"[byte >> 4 & 15], "0123456789abcdef"[byte & 15]};
   }
   const std::string folder = "0{15}1/0{9}1-00000101-first" + (archive.bucket.key ? "-" + key_id : "");
   const std::string full = folder + "/full/0{19}3-1798113601000-1-2-[0-9a-f]{16}-[0-9a-f]{16}";
-  const std::string patterns[] = {full + "\\.jsonl", full + "\\.requests",
+  const std::string patterns[] = {full + "\\.requests", full + (is_json ? "\\.jsonl" : "\\.rows"),
                                   folder + log_folder + "0{19}8-4-1798113603000-2-4-[0-9a-f]{16}\\.log"};
   std::vector<std::string> contents;
   for (std::size_t i = 0; i < names.size(); ++i) {
@@ -128,8 +143,12 @@ void CheckByHand(const TestArchive& archive, const std::string& value, const std
     EXPECT_TRUE(std::regex_match(names[i], pattern)) << names[i];
     contents.push_back(ContentByHand(names[i], archive.objects.objects().at(names[i]).bytes));
   }
-  EXPECT_TRUE(contents[0].starts_with(R"(["header",{"DataHeader":{"key":"header","value":{"version":"V004")"));
-  const auto [header, rows] = RecordsByHand<pb::ArchivedRequestsHeader, pb::ArchivedRow>(contents[1]);
+  if (is_json) {
+    EXPECT_TRUE(contents[1].starts_with(kHeaderLine));
+  } else {
+    CheckBinaryByHand(contents[1], ParseFullName(names[1]).value().state_hash);
+  }
+  const auto [header, rows] = RecordsByHand<pb::ArchivedRequestsHeader, pb::ArchivedRow>(contents[0]);
   EXPECT_EQ(header.log_time_ms(), kStartMillis + 1000);
   EXPECT_EQ(rows.at(0).request().id(), "request-1");
   CheckLogByHand(contents[2], value);
@@ -157,7 +176,7 @@ TEST_P(Format, OfNewObjectsIsTheDocumentedOne) {
   std::string several_chunks;
   for (Prng random(1); several_chunks.size() < 150'000;) several_chunks += static_cast<char>(random.Next());
   WriteExample(archive_, several_chunks);
-  CheckByHand(archive_, several_chunks, "/log/recent/0{11}/000/000/");
+  CheckByHand(archive_, several_chunks, "/log/recent/0{11}/000/000/", /*is_json=*/false);
 }
 
 TEST_P(Format, OfAStoredArchiveIsStillRestored) {
@@ -168,7 +187,7 @@ TEST_P(Format, OfAStoredArchiveIsStillRestored) {
     std::ifstream in(file.path(), std::ios::binary);
     archive_.Put(file.path().lexically_relative(root), {std::istreambuf_iterator<char>(in), {}});
   }
-  CheckByHand(archive_, "two", "/log/");
+  CheckByHand(archive_, "two", "/log/", /*is_json=*/true);
   EXPECT_EQ(RecordsAt(archive_, {.index = LogIndex(4)}), "a=one lease=held ");
   EXPECT_EQ(RecordsAt(archive_, {.time = WallMillis(kStartMillis + 2999)}), "a=two lease=held ");
   EXPECT_EQ(RecordsAt(archive_, {}), "a=two b=three ");

@@ -45,7 +45,8 @@ RC_GTEST_PROP(Names, OfLogObjectsAreReadAsWritten, ()) {
 }
 
 RC_GTEST_PROP(Names, OfFullBackupsAreReadAsWritten, ()) {
-  const FullBackup full{AnyHistory(), AnyMark(), AnyWidthNumber(), AnyWidthNumber()};
+  const FullBackup full{AnyHistory(), AnyMark(), AnyWidthNumber(), AnyWidthNumber(), *rc::gen::arbitrary<bool>()};
+  RC_ASSERT(ParseFullName(NameOf(full)).value().is_json == full.is_json);
   for (const auto& read : {ParseFullName(NameOf(full)).value(), ParseRequestsName(RequestsNameOf(full)).value()}) {
     RC_ASSERT(read.history == full.history && read.at == full.at);
     RC_ASSERT(read.state_hash == full.state_hash && read.tag == full.tag);

@@ -100,7 +100,11 @@ RC_GTEST_PROP(AnyReplay, FromAnyBaseEqualsTheStateThatTheMachineHad, ()) {
 backup::VerifyReport VerifyAsBackup(const TestArchive& archive, const FullBackup& full) {
   ObjectReader reader(archive.bucket, full.history, NameOf(full));
   backup::Verifier verifier;
-  while (const auto line = reader.NextLine().value()) CHECK(verifier.Add(*line).has_value());
+  CHECK(backup::CheckBinaryVersion(reader.NextLine().value().value()).has_value());
+  backup::LineParser parser;
+  for (pb::BackupPart part; reader.NextRecord(part).value();) {
+    CHECK(verifier.AddItem(backup::ParsePart(part, parser)).has_value());
+  }
   return verifier.Finish().value();
 }
 
@@ -288,12 +292,32 @@ TEST_F(Replays, StopWithAnErrorAtACommandThatTheyDoNotKnow) {
 }
 
 TEST_F(Replays, TakeAFullBackupOfANewerReleaseForIntactAndNameWhatItHas) {
-  const FullBackup full = recording_.WriteFull(*this, 2);
+  FullBackup full = recording_.WriteFull(*this, 2);
+  Put(NameOf(full), ObjectEncoder(bucket.key, NameOf(full)).Finish("databend-meta rows 2\n\xff"));
+  EXPECT_TRUE(ErrorOf(RestoreTo(), ErrorKind::kIncompatible).contains("unknown version; a newer release"));
+  ASSERT_TRUE(store->Delete(NameOf(full)));
+  full.is_json = true;
   const std::string lines = R"(["header",{"DataHeader":{"key":"header","value":{"version":"V004"}}}]
 ["state_machine/0",{"GenericKV":{"key":"k","value":{"seq":1,"meta":{"novelty":1},"data":[]}}}]
 )";
   Put(NameOf(full), ObjectEncoder(bucket.key, NameOf(full)).Finish(lines));
   EXPECT_TRUE(ErrorOf(RestoreTo(), ErrorKind::kIncompatible).contains("unknown field `novelty`; a newer release"));
+}
+
+TEST_F(Replays, TakeAFullBackupWithAnyFlippedBitOrAnyCutForCorrupt) {
+  const FullBackup full = recording_.WriteFull(*this, 9);
+  const std::string bytes = objects.objects().at(NameOf(full)).bytes;
+  for (std::size_t at = 0; at < bytes.size(); ++at) {
+    Put(NameOf(full), bytes.substr(0, at));
+    EXPECT_TRUE(ErrorOf(RestoreTo(), ErrorKind::kCorrupt).contains("is corrupt")) << at;
+    std::string flipped = bytes;
+    flipped[at] = static_cast<char>(static_cast<unsigned char>(flipped[at]) ^ (1U << (at % 8)));
+    Put(NameOf(full), flipped);
+    // Some bits of a frame do not affect its content.
+    const auto replayed = RestoreTo();
+    EXPECT_TRUE(replayed ? replayed->state_hash == full.state_hash : replayed.error().kind == ErrorKind::kCorrupt)
+        << at;
+  }
 }
 
 TEST_F(Replays, RefuseMoreRequestsThanAStateKeeps) {

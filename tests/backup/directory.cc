@@ -3,8 +3,37 @@
 #include <utility>
 
 #include "common/check.h"
+#include "common/parse.h"
+#include "sm/message_fields.h"
 
 namespace metasrv::backup {
+namespace {
+
+Source SourceOf(const Directory& directory, NodeId id) {
+  const io::LogContents log = *directory.log.Load();
+  return {log.node_id.value_or(id),
+          log.hard_state,
+          log.committed,
+          log.purged,
+          std::make_unique<io::VectorCursor>(log.entries),
+          directory.state.NewSnapshot()};
+}
+
+std::expected<std::unique_ptr<Directory>, std::string> ImportAll(const auto& inputs, const auto& add,
+                                                                 const std::optional<NewCluster>& new_cluster) {
+  auto directory = std::make_unique<Directory>();
+  StoreSink sink(directory->log, directory->state);
+  Importer importer(sink);
+  for (const auto& input : inputs) {
+    if (auto added = add(importer, input); !added.has_value()) return std::unexpected(ToString(added.error()));
+  }
+  auto report = importer.Finish(new_cluster);
+  if (!report.has_value()) return std::unexpected(ToString(report.error()));
+  directory->report = *report;
+  return directory;
+}
+
+}  // namespace
 
 void MemLogStore::Append(std::vector<Entry> entries) {
   for (Entry& entry : entries) {
@@ -36,22 +65,37 @@ void MemLogStore::Write(io::LogBatch batch, Done done) {
 
 std::expected<std::unique_ptr<Directory>, std::string> Import(const Lines& lines,
                                                               const std::optional<NewCluster>& new_cluster) {
-  auto directory = std::make_unique<Directory>();
-  StoreSink sink(directory->log, directory->state);
-  Importer importer(sink);
-  for (const std::string& line : lines) {
-    if (auto added = importer.Add(line); !added.has_value()) return std::unexpected(ToString(added.error()));
+  return ImportAll(
+      lines, [](Importer& importer, std::string_view line) { return importer.Add(line); }, new_cluster);
+}
+
+std::expected<std::unique_ptr<Directory>, std::string> ImportBinary(const Parts& parts) {
+  LineParser parser;
+  return ImportAll(parts,
+                   [&](Importer& importer, const auto& part) { return importer.AddItem(ParsePart(part, parser)); }, {});
+}
+
+std::string ExportBinary(const Directory& directory) {
+  Exporter exporter(SourceOf(directory, NodeId(0)), Exporter::Form::kBinary);
+  BinaryEncoder encoder;
+  std::string binary;
+  while (auto part = exporter.NextPart()) CHECK(encoder.Add(*std::move(part), binary).has_value());
+  encoder.Finish(binary);
+  return binary;
+}
+
+Parts PartsOf(std::string_view binary) {
+  TakeUntil(binary, '\n');
+  Parts parts;
+  for (pb::BackupPart part; const auto size = sm::TakeVarint(binary); binary.remove_prefix(*size)) {
+    if (*size > binary.size() || !part.ParseFromArray(binary.data(), static_cast<int>(*size))) break;
+    parts.push_back(part);
   }
-  auto report = importer.Finish(new_cluster);
-  if (!report.has_value()) return std::unexpected(ToString(report.error()));
-  directory->report = *report;
-  return directory;
+  return parts;
 }
 
 Lines Export(const Directory& directory, NodeId id) {
-  io::LogContents log = *directory.log.Load();
-  Exporter exporter(Source{log.node_id.value_or(id), log.hard_state, log.committed, log.purged,
-                           std::make_unique<io::VectorCursor>(log.entries), directory.state.NewSnapshot()});
+  Exporter exporter(SourceOf(directory, id));
   Lines lines;
   for (std::string line; exporter.Next(&line);) lines.push_back(line);
   return lines;

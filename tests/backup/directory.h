@@ -54,4 +54,13 @@ std::expected<std::unique_ptr<Directory>, std::string> Import(const Lines& lines
 // Exports a directory; `id` stands in when it has none.
 Lines Export(const Directory& directory, NodeId id = NodeId(0));
 
+using Parts = std::vector<pb::BackupPart>;
+
+// These two are Export and Import for the binary form.
+[[nodiscard]] std::string ExportBinary(const Directory& directory);
+std::expected<std::unique_ptr<Directory>, std::string> ImportBinary(const Parts& parts);
+
+// Returns the records after the first line of a binary backup, up to the first one that cannot be read.
+[[nodiscard]] Parts PartsOf(std::string_view binary);
+
 }  // namespace metasrv::backup

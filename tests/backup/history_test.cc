@@ -120,6 +120,19 @@ RC_GTEST_PROP(Backup, OfAnyHistoryComesBackByteForByteAndGoesOnAsIfNothingHadHap
   RC_ASSERT(BackedUp((*imported)->state) == BackedUp(original->state));
 }
 
+RC_GTEST_PROP(Backup, InTheBinaryFormHasTheStateAndTheUnappliedEntriesOfAnyHistory, ()) {
+  const std::vector<Entry> entries = AnyLog();
+  const auto applied = static_cast<std::size_t>(Below(static_cast<int>(entries.size()) + 1));
+  const auto original =
+      DirectoryAfter(entries, applied, static_cast<std::size_t>(Below(static_cast<int>(applied) + 1)));
+  const std::string exported = ExportBinary(*original);
+  const auto imported = ImportBinary(PartsOf(exported));
+  RC_ASSERT(imported.has_value());
+  RC_ASSERT(ExportBinary(**imported) == exported);
+  RC_ASSERT(BackedUp((*imported)->state) == BackedUp(original->state));
+  RC_ASSERT((*imported)->log.Load()->entries.size() == entries.size() - applied);
+}
+
 RC_GTEST_PROP(Backup, OfAWholeLogGivesTheStateThatTheLogGave, ()) {
   const std::vector<Entry> entries = AnyLog();
   const auto original = DirectoryAfter(entries, entries.size(), 0);

@@ -50,6 +50,21 @@ RC_GTEST_PROP(RoundTrip, ACanonicalDocumentIsAFixedPoint, ()) {
   RC_ASSERT(Export(**directory) == lines);
 }
 
+RC_GTEST_PROP(RoundTrip, ACanonicalDocumentComesBackThroughTheBinaryForm, ()) {
+  const Lines lines = AnyDocument();
+  BinaryEncoder encoder;
+  std::string binary;
+  for (const std::string& line : lines) {
+    pb::BackupPart part;
+    part.set_line(line);
+    RC_ASSERT(encoder.Add(part, binary).has_value());
+  }
+  encoder.Finish(binary);
+  const auto directory = ImportBinary(PartsOf(binary));
+  RC_ASSERT(directory.has_value());
+  RC_ASSERT(Export(**directory) == lines);
+}
+
 // Adds the objects in `value` that must know all their members. `name` is that of the member that holds `value`.
 void AddClosedObjects(nlohmann::json& value, const std::string& name, std::vector<nlohmann::json*>& objects) {
   // The keys of `nodes` are data, and the members of a variant are its alternatives.

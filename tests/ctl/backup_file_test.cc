@@ -138,6 +138,39 @@ TEST_P(Packed, ADamagedArchiveIsRefused) {
 
 INSTANTIATE_TEST_SUITE_P(Ending, Packed, testing::Values("", ".zst", ".gz"));
 
+// Writes a small binary backup to `db`, and returns its lines.
+Lines WriteBinary(const std::string& db) {
+  Lines lines{R"(["header",{"DataHeader":{"key":"header","value":{"version":"V004"}}}])"};
+  for (const std::string key : {"a", "b"}) {
+    lines.push_back(R"(["state_machine/0",{"GenericKV":{"key":")" + key +
+                    R"(","value":{"seq":1,"meta":null,"data":[7]}}}])");
+  }
+  WriteFile(db, lines);
+  return lines;
+}
+
+std::string Unpacked(const std::string& db) {
+  return ReadFirst(*Unpack(Packing::kZstd, Prepend(Content(db), nullptr)), 4096).value();
+}
+
+TEST(BinaryFile, IsKnownByItsContentPackedOrNotAndReadsAsItsLines) {
+  const test::TempDir dir;
+  const Lines lines = WriteBinary(dir / "backup.rows.zst");
+  EXPECT_THAT(Unpacked(dir / "backup.rows.zst"), testing::StartsWith("databend-meta rows 1\n"));
+  EXPECT_EQ(ReadStream(Content(dir / "backup.rows.zst")), lines);
+  EXPECT_EQ(ReadStream(Unpacked(dir / "backup.rows.zst")), lines);
+}
+
+TEST(BinaryFile, IsRefusedIfItIsCutAtAnyByteOrGoesOnAfterItsEnd) {
+  const test::TempDir dir;
+  WriteBinary(dir / "backup.rows.zst");
+  const std::string bytes = Unpacked(dir / "backup.rows.zst");
+  for (std::size_t size = backup::kBinarySignature.size(); size < bytes.size(); ++size) {
+    EXPECT_THAT(ReadStream(bytes.substr(0, size)).error_or(""), HasSubstr("the binary backup is corrupt")) << size;
+  }
+  EXPECT_THAT(ReadStream(bytes + bytes).error_or(""), HasSubstr("goes on after its end marker"));
+}
+
 TEST(BackupReader, KnowsWhetherTheLastLineEnds) {
   for (const bool ends : {true, false}) {
     std::istringstream stream(ends ? "a\nb\n" : "a\nb");

@@ -32,7 +32,7 @@ def zstd(verb, data):
 
 
 def full_backups_in(root):
-    return sorted(glob.glob(f"{root}/*/*/full/*.jsonl.zst"))
+    return sorted(glob.glob(f"{root}/*/*/full/*.rows.zst"))
 
 
 class ArchiveTest(ClusterTest):
@@ -56,7 +56,7 @@ class ArchiveTest(ClusterTest):
         cls.state_hash = json.loads(node.http("/v1/cluster/state_hash")[1])["state_hash"]
         node.stop()
         for full in full_backups_in(cls.original)[1:-1]:
-            for path in glob.glob(full.removesuffix(".jsonl.zst") + ".*"):
+            for path in glob.glob(full.removesuffix(".rows.zst") + ".*"):
                 os.remove(path)
         cls.history = cls.after["e"]["history"]
 
@@ -206,7 +206,7 @@ class ArchiveTest(ClusterTest):
 
     def test_a_history_without_a_complete_full_backup_is_shown_and_not_restored(self):
         for path in glob.glob(f"{self.root}/*/*/full/*"):
-            if not path.endswith(".jsonl.zst"):
+            if not path.endswith(".rows.zst"):
                 os.remove(path)
         shown = metactl("backup", "status", self.url)
         self.assertIn("Restorable: nothing, because no full backup is complete", shown.stdout)
@@ -334,9 +334,12 @@ class ArchiveTest(ClusterTest):
         running = os.open(self.path("temp/metactl-replay-2"), os.O_RDONLY)
         self.addCleanup(os.close, running)
         fcntl.flock(running, fcntl.LOCK_EX)
-        self.expect_restored("abcde", "--temp-dir", self.path("temp"))
+        self.assertEqual(0, metactl("export", "--from", self.url, "--temp-dir", self.path("temp")).returncode)
         self.assertEqual(["metactl-replay-2", "metactl-replay-notes"], sorted(os.listdir(self.path("temp"))))
-        self.expect_error(self.restore("--temp-dir", self.path("absent")), "absent.*--temp-dir")
+        self.expect_error(metactl("export", "--from", self.url, "--temp-dir", self.path("absent")), "absent.*--temp-dir")
+
+    def test_a_restore_replays_in_its_own_directory_and_needs_no_temporary_one(self):
+        self.expect_restored("abcde", "--temp-dir", self.path("absent"))
 
 
 if __name__ == "__main__":

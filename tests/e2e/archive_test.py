@@ -285,8 +285,8 @@ class InS3(Disaster, ClusterTest):
                   if not line.endswith(".origin")]
         self.assertEqual((history["objects"], history["bytes"]), (len(listed), sum(int(size) for size, _ in listed)))
         full = history["intervals"][0]["full_backups"][0]
-        self.server.aws("s3", "cp", f"s3://backups/meta/{full['object']}", self.path("full.jsonl.zst"))
-        verified = metactl("verify", "--db", self.path("full.jsonl.zst"), "--state-hash", full["state_hash"])
+        self.server.aws("s3", "cp", f"s3://backups/meta/{full['object']}", self.path("full.rows.zst"))
+        verified = metactl("verify", "--db", self.path("full.rows.zst"), "--state-hash", full["state_hash"])
         self.assertEqual(0, verified.returncode, verified.stderr)
 
 

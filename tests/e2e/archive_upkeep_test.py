@@ -58,13 +58,13 @@ class ArchiveMaintenance(ClusterTest):
     def test_a_corrupt_full_backup_is_replaced_at_once(self):
         node = self.start()
         self.restorable_write(node, "a")
-        os.truncate(self.objects("*.jsonl.zst")[0], 5)
+        os.truncate(self.objects("*.rows.zst")[0], 5)
         wait_for("a sound full backup", lambda: self.archived_keys() == ["a"])
 
     def test_an_old_full_backup_that_vanishes_is_a_finding_until_it_returns(self):
         node = self.start()
         self.restorable_write(node, "a")
-        oldest, = self.objects("*.jsonl.zst")
+        oldest, = self.objects("*.rows.zst")
         archives.result_of("backup", "now", "--admin-api-address", node.admin_address)
         os.rename(oldest, self.path("aside"))
         wait_for("the finding", lambda: "have vanished" in node.ctl("status").stderr)
@@ -93,7 +93,7 @@ class ArchiveMaintenance(ClusterTest):
         prune = ("backup", "prune", self.url, "--keep", "10ms", "--apply")
         self.assertRegex(metactl(*prune).stderr, "Error: .*is encrypted.*--key-file.*Nothing was deleted")
         archives.result_of(*prune, "--key-file", key)
-        self.assertEqual(1, len(self.objects("*.jsonl.zst.enc")))
+        self.assertEqual(1, len(self.objects("*.rows.zst.enc")))
 
     def test_backup_now_asks_any_node_and_returns_when_the_backup_is_restorable(self):
         first = self.start(upload_interval="1s")
@@ -102,7 +102,7 @@ class ArchiveMaintenance(ClusterTest):
         index = archives.last_applied([first])
         result = archives.result_of("backup", "now", "--admin-api-address", follower.admin_address)
         self.assertGreaterEqual(result["index"], index)
-        self.assertGreaterEqual(int(os.path.basename(self.objects("*.jsonl.zst")[-1]).split("-")[0]), index)
+        self.assertGreaterEqual(int(os.path.basename(self.objects("*.rows.zst")[-1]).split("-")[0]), index)
 
     def test_backup_now_names_what_stops_it(self):
         plain = self.node(2, single=True).start().wait_ready()
@@ -138,7 +138,7 @@ class ArchiveMaintenance(ClusterTest):
         indexes = []
         for key in keys:
             node.start("--backup-key-file", key).wait_ready()
-            wait_for("a full backup", lambda: len(self.objects("*.jsonl.zst.enc")) > len(indexes))
+            wait_for("a full backup", lambda: len(self.objects("*.rows.zst.enc")) > len(indexes))
             indexes.append(self.restorable_write(node, os.path.basename(key)))
             if key != keys[-1]:
                 node.stop()

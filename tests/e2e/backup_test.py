@@ -72,6 +72,33 @@ class Backup(ClusterTest):
             self.assertEqual((0, read(V004)), (done.returncode, read(backup)), done.stderr)
             self.assertEqual(["backup"], os.listdir(root))
 
+    def test_a_binary_backup_of_a_node_or_a_directory_serves_every_reader_and_turns_into_json(self):
+        node = self.node(1, single=True).start().wait_started()
+        for key in "abc":
+            node.put(key, key)
+        expected = keys_of(node.export())
+        self.assertEqual(0, node.ctl("export", "--db", self.path("online.rows.zst")).returncode)
+        node.stop()
+        self.assertEqual(0, metactl("export", "--raft-dir", node.raft_dir, "--db", self.path("offline.rows.zst")).returncode)
+        for name in "online", "offline":
+            renamed = self.path(f"{name}.backup")
+            os.rename(self.path(f"{name}.rows.zst"), renamed)
+            self.assertIn("LogEntries: 0\n", metactl("verify", "--db", renamed).stdout)
+            self.assertEqual(expected, keys_of(metactl("export", "--from", renamed).stdout))
+            self.import_file(self.path(name), db=renamed)
+            self.assertEqual(expected, keys_of(self.export_directory(self.path(name))))
+
+    def test_filter_tenant_gives_the_same_records_in_both_forms(self):
+        def filtered(source, target):
+            done = metactl("filter-tenant", "--tenant", "test_tenant", "--unmarked", "keep", "--input", source, "--output", self.path(target))
+            self.assertEqual(0, done.returncode, done.stderr)
+            return keys_of(metactl("export", "--from", self.path(target)).stdout)
+
+        self.assertEqual(0, metactl("export", "--from", V004, "--db", self.path("all.rows.zst")).returncode)
+        expected = filtered(V004, "tenant.jsonl")
+        self.assertTrue(expected)
+        self.assertEqual(expected, filtered(self.path("all.rows.zst"), "tenant.rows.zst"))
+
     def test_a_backup_is_read_however_it_was_saved(self):
         text = read(V004)
         self.import_file(self.path("original"))

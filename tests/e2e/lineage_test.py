@@ -132,7 +132,7 @@ class EmptyCluster(LineageTest):
     def test_with_restore_an_empty_node_waits_until_a_copy_of_the_archive_is_complete(self):
         node = self.start_cluster(1, if_empty="restore")
         self.destroy_disks(node)
-        full, = glob.glob(self.path("archive/*/*/full/*.jsonl.zst"))
+        full, = glob.glob(self.path("archive/*/*/full/*.rows.zst"))
         os.rename(full, self.path("late"))
         node.start()
         wait_for("the wait for the copy", lambda: node.must_live() and "archive is incomplete" in node.output())

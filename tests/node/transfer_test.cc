@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "node/snapshot/chunk_rows.h"
 #include "node/wire.h"
+#include "sm/row_stream.h"
 #include "tests/support/node_world.h"
 
 namespace metasrv::node {
@@ -199,10 +199,10 @@ TEST(ChunkRows, AreTheBytesOfTheProtobufMessage) {
     pb::StateRow& row = *message.add_rows();
     row.set_key(key);
     row.set_value(value);
-    AppendRow(key, value, serialized);
+    sm::AppendRow(key, value, serialized);
   }
   EXPECT_EQ(serialized, message.SerializeAsString());
-  const auto parsed = ParseRows(serialized);
+  const auto parsed = sm::ParseRows(serialized);
   ASSERT_TRUE(parsed.has_value());
   EXPECT_EQ(std::vector<sm::Row>(parsed->rows.begin(), parsed->rows.end()), rows);
 }
@@ -210,12 +210,12 @@ TEST(ChunkRows, AreTheBytesOfTheProtobufMessage) {
 TEST(ChunkRows, UnknownFieldsAreSkippedAndTruncatedRowsAreRefused) {
   std::string serialized = "\x10\x07\x1a\x01x";  // unknown fields: a varint in field 2, and bytes in field 3
   const std::size_t unknown = serialized.size();
-  AppendRow("key", "value", serialized);
-  const auto parsed = ParseRows(serialized);
+  sm::AppendRow("key", "value", serialized);
+  const auto parsed = sm::ParseRows(serialized);
   ASSERT_TRUE(parsed.has_value());
   EXPECT_EQ(parsed->rows.size(), 1U);
   for (std::size_t size = unknown + 1; size < serialized.size(); ++size) {
-    EXPECT_FALSE(ParseRows(serialized.substr(0, size)).has_value()) << size;
+    EXPECT_FALSE(sm::ParseRows(serialized.substr(0, size)).has_value()) << size;
   }
 }
 

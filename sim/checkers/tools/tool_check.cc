@@ -99,10 +99,12 @@ class ToolSession {
   }
 
   // Chooses a new path for `db_`, which may already hold an older backup. Then checks that `command` atomically writes
-  // `expected` there.
-  void Export(const BackupLines& expected, const ToolMachine::Faults& faults, const ToolMachine::Command& command) {
-    constexpr std::array kEndings = {"", "", ".zst", ".gz"};
-    db_ = io::JoinPath(kBackupsDir, std::to_string(++exports_) + ".jsonl") + kEndings[machine_.random().Below(4)];
+  // `json` there, or `binary` if the path asks for that form.
+  void Export(const BackupLines& json, const BackupLines& binary, const ToolMachine::Faults& faults,
+              const ToolMachine::Command& command) {
+    constexpr std::array kEndings = {".jsonl", ".rows.zst", ".jsonl.zst", ".jsonl.gz"};
+    db_ = io::JoinPath(kBackupsDir, std::to_string(++exports_)) + kEndings[machine_.random().Below(4)];
+    const BackupLines& expected = ctl::BackupWriter::IsBinary(db_) ? binary : json;
     const bool is_link = OneIn(4);
     if (is_link) machine_.files().CreateLink(db_, (OneIn(2) ? "" : "/backups/") + std::to_string(exports_) + ".target");
     std::optional<BackupLines> old;
@@ -143,11 +145,17 @@ class ToolSession {
   }
 
   void Save() {
-    Export(lines_, {kExportCallsMax}, [this] { return WriteLines(lines_); });
+    Export(lines_, lines_, {kExportCallsMax}, [this] { return WriteLines(lines_); });
   }
 
   void ExportDirectory() {
-    Export(ExportLines(directories_.at(kRaftDir)), {kExportCallsMax, kBackupsDir},
+    DiskImage unapplied = directories_.at(kRaftDir);
+    if (const auto applied = sm::ReadLastApplied(sm::MapReader(unapplied.state))) {
+      std::erase_if(unapplied.log.entries, [&](const Entry& entry) { return entry.id.index <= applied->index; });
+      unapplied.log.purged = std::max(unapplied.log.purged, applied);
+      unapplied.log.committed = std::max(unapplied.log.committed, applied);
+    }
+    Export(ExportLines(directories_.at(kRaftDir)), ExportLines(unapplied), {kExportCallsMax, kBackupsDir},
            [this] { return ExportFrom(kRaftDir, /*insists=*/IsBlank()); });
     CheckDirectories(directories_, false);
   }

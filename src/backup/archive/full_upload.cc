@@ -2,48 +2,12 @@
 
 #include <utility>
 
+#include "common/check.h"
 #include "common/result.h"
 #include "sm/read.h"
 #include "sm/state_hash.h"
 
 namespace metasrv::archive {
-namespace {
-
-class HashingIterator final : public sm::Iterator {
- public:
-  HashingIterator(std::unique_ptr<sm::Iterator> rows, sm::RowsHash& hash) : rows_(std::move(rows)), hash_(hash) {}
-  [[nodiscard]] bool Valid() const override { return rows_->Valid(); }
-  void Next() override {
-    hash_.Add(rows_->key(), rows_->value());
-    rows_->Next();
-  }
-  [[nodiscard]] std::string_view key() const override { return rows_->key(); }
-  [[nodiscard]] std::string_view value() const override { return rows_->value(); }
-
- private:
-  std::unique_ptr<sm::Iterator> rows_;
-  sm::RowsHash& hash_;
-};
-
-}  // namespace
-
-// Hashes the rows that the exporter scans, so that a state with a corrupt row never becomes a backup.
-class FullUpload::HashedState final : public sm::Reader {
- public:
-  explicit HashedState(std::shared_ptr<const sm::Reader> state)
-      : state_(std::move(state)), hash_(sm::SeqHash(sm::ReadLastSeq(*state_))) {}
-  [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override { return state_->Get(key); }
-  [[nodiscard]] std::unique_ptr<sm::Iterator> Scan(std::string_view lower, std::string_view upper) const override {
-    return std::make_unique<HashingIterator>(state_->Scan(lower, upper), hash_);
-  }
-
-  [[nodiscard]] const sm::Reader& unhashed() const { return *state_; }
-  [[nodiscard]] std::uint64_t hash() const { return hash_.value(); }
-
- private:
-  std::shared_ptr<const sm::Reader> state_;
-  mutable sm::RowsHash hash_;
-};
 
 backup::Source BackupOfState(std::shared_ptr<const sm::Reader> state) {
   const LogId last = sm::ReadLastApplied(*state).value();
@@ -55,8 +19,8 @@ backup::Source BackupOfState(std::shared_ptr<const sm::Reader> state) {
 
 FullUpload::FullUpload(Bucket bucket, const HistoryId& history, std::shared_ptr<const sm::Reader> state,
                        WallMillis time, std::uint64_t tag)
-    : bucket_(bucket), state_(std::make_shared<HashedState>(std::move(state))) {
-  const sm::Reader& rows = state_->unhashed();
+    : bucket_(bucket), state_(std::move(state)) {
+  const sm::Reader& rows = *state_;
   const LogId last = sm::ReadLastApplied(rows).value();
   const auto stored_hash = sm::ReadStateHash(rows);
   const std::uint64_t hash = stored_hash ? *stored_hash : sm::ComputeStateHash(rows);
@@ -64,19 +28,19 @@ FullUpload::FullUpload(Bucket bucket, const HistoryId& history, std::shared_ptr<
   requests_.emplace(rows);
 }
 
-FullUpload::~FullUpload() = default;
-
-// The requests object is uploaded first, so that the JSON lines object completes the backup.
+// The requests object is uploaded first, so that the object with the rows completes the backup.
 io::Result<bool> FullUpload::Step(std::size_t bytes) {
   std::string content;
-  if (!lines_) {
+  if (!parts_) {
     const bool is_last = !requests_->Next(bytes, content);
-    if (is_last) lines_.emplace(BackupOfState(state_));
+    if (is_last) parts_.emplace(BackupOfState(state_), backup::Exporter::Form::kBinary);
     RETURN_IF_ERROR(Upload(RequestsNameOf(full_), content, is_last));
     return false;
   }
-  const bool is_last = !NextLines(bytes, content);
-  if (is_last && state_->hash() != full_.state_hash) {
+  const bool is_last = !NextParts(bytes, content);
+  // The encoder has hashed the rows, so that a state with a corrupt row never becomes a backup.
+  const std::uint64_t hash = is_last ? binary_.Finish(content) : full_.state_hash;
+  if (hash != full_.state_hash) {
     return std::unexpected(io::Error{io::ErrorKind::kCorrupt,
                                      "the rows of this node's state do not add up to its state hash; transfer the "
                                      "leadership to another node"});
@@ -90,10 +54,11 @@ io::Result<void> FullUpload::Abort() {
   return std::exchange(upload_, nullptr)->Abort();
 }
 
-bool FullUpload::NextLines(std::size_t bytes, std::string& content) {
-  for (std::string line; content.size() < bytes; content += '\n') {
-    if (!lines_->Next(&line)) return false;
-    content += line;
+bool FullUpload::NextParts(std::size_t bytes, std::string& content) {
+  while (content.size() < bytes) {
+    auto part = parts_->NextPart();
+    if (!part) return false;
+    CHECK(binary_.Add(*std::move(part), content).has_value());
   }
   return true;
 }

@@ -26,7 +26,6 @@ class FullUpload {
   // Requires: the state has applied an entry; none of its entries is later than `time`.
   FullUpload(Bucket bucket, const HistoryId& history, std::shared_ptr<const sm::Reader> state, WallMillis time,
              std::uint64_t tag);
-  ~FullUpload();
   FullUpload(const FullUpload&) = delete;
   FullUpload& operator=(const FullUpload&) = delete;
 
@@ -40,17 +39,16 @@ class FullUpload {
   [[nodiscard]] std::uint64_t uploaded_bytes() const { return uploaded_bytes_; }
 
  private:
-  class HashedState;
-
-  // Appends about `bytes` of exported lines to `content`. Returns false after the last line.
-  [[nodiscard]] bool NextLines(std::size_t bytes, std::string& content);
+  // Appends about `bytes` of the binary backup to `content`. Returns false when only the end marker is left.
+  [[nodiscard]] bool NextParts(std::size_t bytes, std::string& content);
   [[nodiscard]] io::Result<void> Upload(const std::string& name, std::string_view content, bool is_last);
 
   const Bucket bucket_;
-  const std::shared_ptr<HashedState> state_;
+  const std::shared_ptr<const sm::Reader> state_;
   FullBackup full_;
   std::optional<RequestsEncoder> requests_;
-  std::optional<backup::Exporter> lines_;
+  std::optional<backup::Exporter> parts_;
+  backup::BinaryEncoder binary_;
   std::unique_ptr<io::ObjectUpload> upload_;
   std::optional<ObjectEncoder> encoder_;
   std::uint64_t uploaded_bytes_ = 0;

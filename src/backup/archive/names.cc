@@ -87,6 +87,7 @@ FullBackup FullBackupOf(std::string_view name) {
   full.at = fields.MarkAt(LogIndex(fields.Number(kDecimal)));
   full.state_hash = fields.Number(kHex);
   full.tag = fields.Number(kHex);
+  full.is_json = fields.Word() == "jsonl";
   return full;
 }
 
@@ -141,7 +142,9 @@ std::string NameOf(const LogObject& log) {
          TimeTermSeq(log.last) + "-" + Hex64(log.tag) + stored_at + Suffix(log.history, "log");
 }
 
-std::string NameOf(const FullBackup& full) { return StemOf(full) + Suffix(full.history, "jsonl"); }
+std::string NameOf(const FullBackup& full) {
+  return StemOf(full) + Suffix(full.history, full.is_json ? "jsonl" : "rows");
+}
 std::string RequestsNameOf(const FullBackup& full) { return StemOf(full) + Suffix(full.history, "requests"); }
 
 std::optional<HistoryId> ParseHistory(std::string_view name) {

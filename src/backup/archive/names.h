@@ -62,13 +62,14 @@ struct LogObject {
   WallMillis stored_at{};  // for kMerged: the store's upload time of the last merged object; 0 if unknown
 };
 
-// Describes a backup of the state after one entry. It consists of two objects: the V004 backup, and the remembered
-// request ids (requests.h).
+// Describes a backup of the state after one entry. It consists of two objects: the backup, and the remembered request
+// ids (requests.h).
 struct FullBackup {
   HistoryId history;
   Mark at;  // the last applied entry; the time is when the backup began
   std::uint64_t state_hash = 0;
   std::uint64_t tag = 0;  // random, so that no name is used for two contents
+  bool is_json = false;   // releases before 8 have written JSON lines instead of a binary backup
 };
 
 // How a cluster began. Its first leader stores it as an empty object.

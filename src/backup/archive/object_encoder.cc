@@ -1,10 +1,8 @@
 #include "backup/archive/object_encoder.h"
 
-#include <google/protobuf/io/coded_stream.h>
 #include <zstd.h>
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "common/check.h"
@@ -16,13 +14,6 @@ namespace {
 constexpr int kCompressionLevel = 1;
 
 }  // namespace
-
-void AppendRecord(const google::protobuf::MessageLite& message, std::string& content) {
-  std::array<std::uint8_t, 10> size{};
-  auto* end = google::protobuf::io::CodedOutputStream::WriteVarint64ToArray(message.ByteSizeLong(), size.data());
-  content.append(size.data(), end);
-  CHECK(message.AppendToString(&content));
-}
 
 ObjectEncoder::ObjectEncoder(const std::optional<Key>& key, std::string_view object_name)
     : zstd_(ZSTD_createCCtx(), ZSTD_freeCCtx) {

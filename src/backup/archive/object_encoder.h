@@ -1,20 +1,18 @@
 #pragma once
 
-#include <google/protobuf/message_lite.h>
-
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "backup/archive/cipher.h"
+#include "backup/file/format/binary.h"
 
 struct ZSTD_CCtx_s;
 
 namespace metasrv::archive {
 
-// Appends `message` to `content`, preceded by its size as a varint.
-void AppendRecord(const google::protobuf::MessageLite& message, std::string& content);
+using backup::AppendRecord;
 
 // Encodes the content of one object as a zstd frame with a checksum, and encrypts the frame if there is a key.
 class ObjectEncoder {

@@ -1,6 +1,5 @@
 #include "backup/archive/requests.h"
 
-#include <optional>
 #include <utility>
 
 #include "archive.pb.h"
@@ -48,17 +47,6 @@ void AddRows(const pb::ArchivedRequest& request, pb::RequestPlaces& queue, sm::W
   queue.set_bytes(queue.bytes() + request.bytes());
 }
 
-std::optional<pb::ArchivedExpiry> ExpiryWithOwnSeq(const sm::Iterator& row) {
-  const auto [time_ms, seq] = sm::TimeAndSeqOfExpireRow(row.key());
-  const auto value = sm::ParseRow<pb::ExpireValue>(row.value());
-  if (value.seq() != seq || seq == sm::kExpiryValueSeq) return std::nullopt;
-  pb::ArchivedExpiry expiry;
-  expiry.set_time_ms(time_ms);
-  expiry.set_seq(seq);
-  expiry.set_key(value.key());
-  return expiry;
-}
-
 // Replaces the expiry row that the import has written by one that stores its own seq, and updates `state_hash`.
 void AddRow(const pb::ArchivedExpiry& expiry, std::uint64_t& state_hash, sm::WriteBatch& rows) {
   const std::string row = sm::ExpireRow(expiry.time_ms(), expiry.seq());
@@ -69,11 +57,6 @@ void AddRow(const pb::ArchivedExpiry& expiry, std::uint64_t& state_hash, sm::Wri
   value.set_seq(expiry.seq());
   state_hash += sm::RowHash(row, value.SerializeAsString());
   rows.Put(row, value.SerializeAsString());
-}
-
-std::unique_ptr<sm::Iterator> ScanTable(const sm::Reader& state, char table) {
-  const std::string prefix(1, table);
-  return state.Scan(prefix, sm::PrefixEnd(prefix));
 }
 
 io::Result<pb::ArchivedRequestsHeader> ReadHeader(ObjectReader& reader) {
@@ -90,8 +73,8 @@ bool RequestsEncoder::Next(std::size_t bytes, std::string& content) {
     pb::ArchivedRequestsHeader header;
     header.set_log_time_ms(sm::ReadLogTime(state_).value());
     AppendRecord(header, content);
-    request_queue_ = ScanTable(state_, sm::kRequestPlaceTable);
-    expiries_ = ScanTable(state_, sm::kExpireTable);
+    const std::string table(1, sm::kRequestPlaceTable);
+    request_queue_ = state_.Scan(table, sm::PrefixEnd(table));
   }
   pb::ArchivedRow record;
   std::size_t read = 0;
@@ -100,14 +83,7 @@ bool RequestsEncoder::Next(std::size_t bytes, std::string& content) {
     AppendRecord(record, content);
     read += record.ByteSizeLong();
   }
-  for (; expiries_->Valid() && read < bytes; expiries_->Next()) {
-    read += expiries_->key().size() + expiries_->value().size();
-    if (auto expiry = ExpiryWithOwnSeq(*expiries_)) {
-      *record.mutable_expiry() = *std::move(expiry);
-      AppendRecord(record, content);
-    }
-  }
-  return request_queue_->Valid() || expiries_->Valid();
+  return request_queue_->Valid();
 }
 
 io::Result<WallMillis> ReadLogTime(const Bucket& bucket, const FullBackup& full) {

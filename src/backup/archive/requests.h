@@ -9,9 +9,9 @@
 #include "backup/archive/object_reader.h"
 #include "sm/store.h"
 
-// The requests object of a full backup holds the request ids that the state remembers (sm/dedup.h), which the V004
-// format lacks. Without them, a replay would apply a retried write twice if the full backup lies between the two
-// attempts. The object also holds the expiry rows that an import would not reproduce (ArchivedExpiry).
+// The requests object of a full backup holds the request ids that the state remembers (sm/dedup.h), which a backup
+// lacks. Without them, a replay would apply a retried write twice if the full backup lies between the two
+// attempts. That of a JSON backup also holds the expiry rows that an import would not reproduce (ArchivedExpiry).
 namespace metasrv::archive {
 
 // Produces the content of a requests object in steps, for FullUpload.
@@ -25,7 +25,6 @@ class RequestsEncoder {
  private:
   const sm::Reader& state_;
   std::unique_ptr<sm::Iterator> request_queue_;  // scans the queue of remembered requests, oldest first
-  std::unique_ptr<sm::Iterator> expiries_;
 };
 
 // Returns the log time of the last command that `full` contains. Errors: those of ObjectReader.

@@ -10,9 +10,9 @@ namespace metasrv::restore {
 ArchiveSource::ArchiveSource(const archive::Bucket& bucket, const archive::Plan& plan, bool has_base)
     : bucket_(bucket), plan_(plan), has_base_(has_base) {}
 
-io::Result<void> ArchiveSource::LoadBase(ScratchState& state, io::Worker& reader, const std::function<void()>& on_row) {
+io::Result<void> ArchiveSource::LoadBase(ScratchState& state, io::Worker& reader, const OnRows& on_rows) {
   logs_.Prefetch();
-  return has_base_ ? io::Result<void>() : ReadFull(bucket_, plan_.base, &state, reader, on_row);
+  return has_base_ ? io::Result<void>() : ReadFull(bucket_, plan_.base, &state, reader, on_rows);
 }
 
 io::Result<Chunk> ArchiveSource::Next() {

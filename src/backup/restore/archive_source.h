@@ -16,7 +16,7 @@ class ArchiveSource final : public Source {
   // `bucket` and `plan` must outlive the source. With `has_base`, the state is at the plan's base already.
   ArchiveSource(const archive::Bucket& bucket, const archive::Plan& plan, bool has_base = false);
 
-  io::Result<void> LoadBase(ScratchState& state, io::Worker& reader, const std::function<void()>& on_row) override;
+  io::Result<void> LoadBase(ScratchState& state, io::Worker& reader, const OnRows& on_rows) override;
   io::Result<Chunk> Next() override;
 
  private:

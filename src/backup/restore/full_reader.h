@@ -1,7 +1,5 @@
 #pragma once
 
-#include <functional>
-
 #include "backup/archive/bucket.h"
 #include "backup/restore/source.h"
 #include "io/worker.h"
@@ -9,10 +7,9 @@
 namespace metasrv::restore {
 
 // Reads both objects of a full backup, and checks their contents against their names. Loads the rows into `state`
-// unless it is null. The worker `reader` parses the lines. `on_line` may be empty.
-// Errors: those of ObjectReader; ScratchFailed(); kIncompatible for a line that needs a newer release.
+// unless it is null. The worker `reader` decompresses and parses. `on_rows` may be empty.
+// Errors: those of ObjectReader; ScratchFailed(); kIncompatible for content that needs a newer release.
 [[nodiscard]] io::Result<void> ReadFull(const archive::Bucket& bucket, const archive::FullBackup& full,
-                                        ScratchState* state, io::Worker& reader,
-                                        const std::function<void()>& on_line = {});
+                                        ScratchState* state, io::Worker& reader, const OnRows& on_rows = {});
 
 }  // namespace metasrv::restore

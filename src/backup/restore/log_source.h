@@ -17,8 +17,7 @@ class LogSource final : public Source {
  public:
   explicit LogSource(EntryReader entries) : entries_(std::move(entries)) {}
 
-  io::Result<void> LoadBase(ScratchState& /*state*/, io::Worker& /*reader*/,
-                            const std::function<void()>& /*on_row*/) override {
+  io::Result<void> LoadBase(ScratchState& /*state*/, io::Worker& /*reader*/, const OnRows& /*on_rows*/) override {
     return {};
   }
   io::Result<Chunk> Next() override;

@@ -151,7 +151,7 @@ class Replayer {
 
 io::Result<Replayed> Replay(Source& source, const archive::Target& until, ScratchState& state, io::Worker& reader,
                             const Observer& observer) {
-  RETURN_IF_ERROR(source.LoadBase(state, reader, observer.on_row));
+  RETURN_IF_ERROR(source.LoadBase(state, reader, observer.on_rows));
   if (observer.on_loaded) observer.on_loaded();
   Replayer replayer(until, state, observer);
   const auto replayed = replayer.ApplyAll(source, reader);

@@ -12,7 +12,7 @@ namespace metasrv::restore {
 
 // The progress callbacks of a replay. Each may be empty.
 struct Observer {
-  std::function<void()> on_row = {};     // called for each row of the base state
+  OnRows on_rows = {};                   // counts the rows of the base state
   std::function<void()> on_loaded = {};  // called when the base state is complete
   ScratchState::OnApplied on_applied = {};
 };

@@ -21,16 +21,22 @@ TempStateResult ReplayFromAny(std::span<const archive::FullBackup> bases,
   }
 }
 
+std::expected<void, backup::ImportError> FeedState(const TempState& state, const TakeItem& take) {
+  backup::Exporter exporter(archive::BackupOfState(state.Snapshot()), backup::Exporter::Form::kBinary);
+  backup::LineParser parser;
+  while (auto part = exporter.NextPart()) RETURN_IF_ERROR(take(backup::ParsePart(*std::move(part), parser)));
+  return take(backup::EndMarker{state.replayed().state_hash});
+}
+
 std::expected<backup::ImportReport, backup::ImportError> WriteMember(const TempState& state,
                                                                      const backup::NewCluster& cluster,
                                                                      backup::SeqPlan seqs, backup::ImportSink& sink,
-                                                                     const std::function<void()>& on_record) {
-  backup::Exporter exporter(archive::BackupOfState(state.Snapshot()));
+                                                                     const OnRows& on_rows) {
   backup::Importer importer(sink);
-  while (auto record = exporter.NextRecord()) {
-    RETURN_IF_ERROR(importer.Add(*std::move(record)));
-    if (on_record) on_record();
-  }
+  RETURN_IF_ERROR(FeedState(state, [&](backup::Item&& item) {
+    if (on_rows) on_rows(backup::LineCount(item));
+    return importer.AddItem(std::move(item));
+  }));
   return importer.Finish(cluster, seqs);
 }
 

@@ -22,10 +22,16 @@ using TempStateResult = std::expected<std::unique_ptr<TempState>, Failure>;
     std::span<const archive::FullBackup> bases,
     const std::function<TempStateResult(const archive::FullBackup& base)>& replay, const Warn& warn);
 
-// Writes `state` to `sink` as the data of a member of `cluster`. `on_record` may be empty.
-[[nodiscard]] std::expected<backup::ImportReport, backup::ImportError> WriteMember(
-    const TempState& state, const backup::NewCluster& cluster, backup::SeqPlan seqs, backup::ImportSink& sink,
-    const std::function<void()>& on_record = {});
+// Passes a replayed state to `take` as the items of a binary backup, up to the first error.
+using TakeItem = std::function<std::expected<void, backup::ImportError>(backup::Item&& item)>;
+[[nodiscard]] std::expected<void, backup::ImportError> FeedState(const TempState& state, const TakeItem& take);
+
+// Writes a replayed state to `sink` as the data of a member of `cluster`. `on_rows` may be empty.
+[[nodiscard]] std::expected<backup::ImportReport, backup::ImportError> WriteMember(const TempState& state,
+                                                                                   const backup::NewCluster& cluster,
+                                                                                   backup::SeqPlan seqs,
+                                                                                   backup::ImportSink& sink,
+                                                                                   const OnRows& on_rows = {});
 
 // Implements ImportSink::ApplyLog for `content`: applies its log entries [begin, end) to its state.
 [[nodiscard]] std::expected<backup::StateTotals, std::string> ApplyLog(stores::NewContent& content, LogIndex begin,

@@ -16,7 +16,9 @@ sm::WorkLimit BatchWork() { return {.rows = knobs.batch_rows, .bytes = std::size
 
 }  // namespace
 
-bool ScratchState::Write(sm::WriteBatch batch) { return FlushIfBacklogged() && store_.Write(std::move(batch)); }
+bool ScratchState::Write(sm::WriteBatch batch) {
+  return loader_.Finish() && FlushIfBacklogged() && store_.Write(std::move(batch));
+}
 
 const sm::Machine& ScratchState::machine() {
   if (!machine_) machine_.emplace(store_);

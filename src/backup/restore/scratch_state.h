@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "backup/archive/log_object.h"
+#include "backup/file/import/row_loader.h"
 #include "backup/restore/row_cache.h"
 #include "sm/machine.h"
 
@@ -17,8 +18,7 @@ using archive::TimedEntry;
 // The state that a replay builds, in a store of its own. All calls block; memory does not grow with the state.
 class ScratchState {
  public:
-  // Runs the store's ready completions, and then waits for more until `is_done` returns true.
-  using Wait = std::function<void(const std::function<bool()>& is_done)>;
+  using Wait = backup::RowLoader::Wait;
   using OnApplied = std::function<void(const TimedEntry& entry, const sm::Applied& applied)>;
 
   // `store` must outlive this object. It is empty, or already holds the base state.
@@ -26,6 +26,8 @@ class ScratchState {
 
   // Writes rows of the base state. Returns false after a disk error. Requires: machine() has not been called.
   [[nodiscard]] bool Write(sm::WriteBatch batch);
+  // The same for sorted rows, which store() has from the next Write on. Requires: no Write has preceded it.
+  [[nodiscard]] bool WriteSorted(const sm::RowBatch& batch) { return loader_.Add(batch); }
   // Applies `entries`, and returns false after a disk error. `commands` is empty, or holds the parsed commands as
   // ParsedLog does. Requires: the entries follow the last applied entry.
   [[nodiscard]] bool Apply(std::span<const TimedEntry> entries, const OnApplied& on_applied,
@@ -51,6 +53,7 @@ class ScratchState {
 
   sm::Store& store_;
   const Wait wait_;
+  backup::RowLoader loader_{store_, wait_};
   RowCache cache_{store_};
   std::optional<sm::Machine> machine_;
 };

@@ -11,6 +11,9 @@
 
 namespace metasrv::restore {
 
+// Reports progress: so many more rows are done.
+using OnRows = std::function<void(std::uint64_t count)>;
+
 // The state hash that the cluster had after an entry.
 struct RecordedHash {
   LogIndex index;
@@ -30,11 +33,10 @@ class Source {
  public:
   virtual ~Source() = default;
 
-  // Loads the base state. It is called once, before Next. `reader` may work ahead of this thread, and `on_row` reports
-  // progress.
+  // Loads the base state. It is called once, before Next. `reader` may work ahead of this thread, and `on_rows` may be
+  // empty.
   // Errors: the source's own; ScratchFailed().
-  [[nodiscard]] virtual io::Result<void> LoadBase(ScratchState& state, io::Worker& reader,
-                                                  const std::function<void()>& on_row) = 0;
+  [[nodiscard]] virtual io::Result<void> LoadBase(ScratchState& state, io::Worker& reader, const OnRows& on_rows) = 0;
   // Returns the next entries, or an empty chunk at the end. It is called on the reader's thread.
   [[nodiscard]] virtual io::Result<Chunk> Next() = 0;
 };

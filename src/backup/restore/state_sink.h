@@ -18,12 +18,15 @@ class StateSink : public backup::ImportSink {
 
   std::expected<void, std::string> WriteLog(io::LogBatch /*batch*/) override { return {}; }
   std::expected<void, std::string> WriteState(std::vector<sm::Row> rows) override;
+  std::expected<void, std::string> WriteSorted(const sm::RowBatch& batch) override;
   [[nodiscard]] bool HasRow(std::string_view key) const override;
 
   // Returns true if the last write has failed with a disk error.
   [[nodiscard]] bool has_failed() const { return has_failed_; }
 
  private:
+  std::expected<void, std::string> Note(bool is_written);
+
   ScratchState* state_;
   bool has_failed_ = false;
 };

@@ -1,9 +1,11 @@
 #include "backup/restore/temp_state.h"
 
+#include <functional>
 #include <utility>
 
 #include "io/real/data_dir.h"
-#include "stores/waiting_loop.h"
+#include "stores/new_content.h"
+#include "stores/offline_stores.h"
 
 namespace metasrv::restore {
 
@@ -16,12 +18,7 @@ Failure TempStateFailed(io::Error error) {
 
 }  // namespace
 
-ScratchState::Wait WaitOn(stores::WaitingLoop& loop) {
-  return [&loop](const std::function<bool()>& is_done) {
-    loop.RunReady();
-    loop.WaitUntil(is_done);
-  };
-}
+ScratchState::Wait WaitOn(stores::WaitingLoop& loop) { return std::bind_front(&stores::WaitingLoop::WaitUntil, &loop); }
 
 std::expected<std::unique_ptr<TempState>, Failure> TempState::Create(const stores::Backend& backend,
                                                                      const std::string& parent, const Warn& warn) {
@@ -32,18 +29,33 @@ std::expected<std::unique_ptr<TempState>, Failure> TempState::Create(const store
   const io::DataPaths paths(state->directory_->path());
   io::FileSystem& files = state->directory_->files();
   if (auto created = io::CreateLayout(files, paths); !created) return std::unexpected(TempStateFailed(created.error()));
+  state->loop_ = std::make_unique<stores::WaitingLoop>();
   auto store = backend.On(files).OpenState(paths, {.writes_may_block = true}, *state->loop_);
   if (!store) return std::unexpected(TempStateFailed(store.error()));
-  state->store_ = *std::move(store);
+  state->own_store_ = *std::move(store);
+  state->store_ = state->own_store_.get();
   state->scratch_.emplace(*state->store_, WaitOn(*state->loop_));
   return state;
 }
 
-TempState::TempState(io::Workers& workers) : workers_(workers), loop_(std::make_unique<stores::WaitingLoop>()) {}
+std::expected<std::unique_ptr<TempState>, Failure> TempState::CreateIn(stores::NewContent& target,
+                                                                       io::Workers& workers) {
+  const auto lent = target.LendToReplay();
+  if (!lent) return std::unexpected(Failure{Failure::Part::kTarget, lent.error()});
+  auto state = std::make_unique<TempState>(workers);
+  state->store_ = &(*lent)->state();
+  state->scratch_.emplace(*state->store_, WaitOn((*lent)->loop()));
+  return state;
+}
+
+TempState::TempState(io::Workers& workers) : workers_(workers) {}
 
 TempState::~TempState() = default;
 
-Failure TempState::failure() const { return TempStateFailed(store_->failure().value_or(io::Error{})); }
+Failure TempState::failure() const {
+  const io::Error error = store_->failure().value_or(io::Error{});
+  return own_store_ ? TempStateFailed(error) : Failure{Failure::Part::kTarget, error};
+}
 
 std::expected<void, Failure> TempState::Replay(Source& source, const archive::Target& until, const Observer& observer) {
   bool is_loaded = false;

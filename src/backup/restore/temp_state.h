@@ -10,14 +10,15 @@
 #include "backup/restore/temp_directory.h"
 
 namespace metasrv::stores {
+class NewContent;
 class WaitingLoop;
-}
+}  // namespace metasrv::stores
 
 namespace metasrv::restore {
 
-// Why a replay has failed, and in which part: the temporary state, the base backup or the log.
+// Why a replay has failed, and in which part: the temporary state, the restored directory, the base backup or the log.
 struct Failure {
-  enum class Part : std::uint8_t { kTempState, kBase, kLog };
+  enum class Part : std::uint8_t { kTempState, kTarget, kBase, kLog };
   Part part{};
   io::Error error;
   // For kLog: the last entry that was applied.
@@ -26,19 +27,21 @@ struct Failure {
 
   // Returns true if the source is corrupt or missing, so that a retry would not help.
   [[nodiscard]] bool IsSourceLost() const {
-    return part != Part::kTempState &&
+    return (part == Part::kBase || part == Part::kLog) &&
            (error.kind == io::ErrorKind::kCorrupt || error.kind == io::ErrorKind::kNotFound);
   }
 };
 
-// A ScratchState with its own on-disk store in a temporary directory. A restore replays into it, and then copies the
-// result to its targets.
+// A ScratchState on the disk: in a temporary directory of its own, or in the directory that a restore fills.
 class TempState {
  public:
   // Creates an empty state in a new directory in `parent`.
   [[nodiscard]] static std::expected<std::unique_ptr<TempState>, Failure> Create(const stores::Backend& backend,
                                                                                  const std::string& parent,
                                                                                  const Warn& warn);
+  // Creates an empty state in `target` (NewContent::LendToReplay), which must outlive it.
+  [[nodiscard]] static std::expected<std::unique_ptr<TempState>, Failure> CreateIn(stores::NewContent& target,
+                                                                                   io::Workers& workers);
   explicit TempState(io::Workers& workers);
   ~TempState();
 
@@ -57,9 +60,11 @@ class TempState {
 
  private:
   io::Workers& workers_;
+  // The next three are null for a state in a restore's target.
   std::unique_ptr<TempDirectory> directory_;
-  const std::unique_ptr<stores::WaitingLoop> loop_;
-  std::unique_ptr<io::StateStore> store_;
+  std::unique_ptr<stores::WaitingLoop> loop_;
+  std::unique_ptr<io::StateStore> own_store_;
+  io::StateStore* store_ = nullptr;
   std::optional<ScratchState> scratch_;
   Replayed replayed_;
   std::uint64_t rows_ = 0;

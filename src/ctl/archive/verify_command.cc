@@ -207,7 +207,7 @@ class ArchiveVerifier {
     {
       Progress progress(archive_.terminal(), "Full backup: ", "lines");
       read = restore::ReadFull(archive_.bucket(), full, nullptr, *archive_.terminal().workers.Start("archive-read"),
-                               [&] { progress.Advance([] { return std::nullopt; }); });
+                               [&](std::uint64_t count) { progress.Advance([] { return std::nullopt; }, count); });
     }
     if (read) {
       ++valid_full_backups_;

@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "backup/file/format/parse.h"
+#include "backup/file/format/state_row.h"
 #include "common/escape.h"
+#include "common/parse.h"
 #include "common/terminal_text.h"
 #include "ctl/files/backup_file.h"
 #include "ctl/files/knobs.h"
@@ -29,6 +31,21 @@ CommandResult ReadSummary(const Terminal& terminal, const std::string& db, backu
   }
 }
 
+std::expected<backup::Record, std::string> FirstRecordOf(const pb::BackupPart& part) {
+  backup::LineParser parser;
+  backup::Item item = backup::ParsePart(part, parser);
+  if (auto* line = std::get_if<std::expected<backup::Line, json::ParseError>>(&item)) {
+    if (!*line) return std::unexpected(line->error().reason);
+    return std::move((*line)->record);
+  }
+  const auto& [batch, old_expiries] = std::get<backup::RowBlock>(item);
+  if (batch.rows.empty()) return std::unexpected("a block of rows is empty");
+  backup::Record record;
+  const auto read = backup::ReadRow(batch.rows.front().first, batch.rows.front().second, old_expiries, record);
+  if (!read) return std::unexpected(read.error().reason);
+  return record;
+}
+
 }  // namespace
 
 CommandResult ExportTarget::Open() {
@@ -39,11 +56,24 @@ CommandResult ExportTarget::Open() {
 }
 
 CommandResult ExportTarget::Write(const backup::Record& record, std::string_view line) {
-  if (needs_records()) {
-    summary_.See(record);
-    if (summary_.HasSeenRows()) RETURN_IF_ERROR(Decide());
-  }
+  if (needs_records()) RETURN_IF_ERROR(See(record));
   return Write(line);
+}
+
+CommandResult ExportTarget::Write(pb::BackupPart part) {
+  if (needs_records()) {
+    ASSIGN_OR_RETURN(const backup::Record first, FirstRecordOf(part));
+    RETURN_IF_ERROR(See(first));
+  }
+  if (part.has_line()) return Write(part.line());
+  ASSIGN_OR_RETURN(const std::uint64_t count, writer_->Write(std::move(part)));
+  lines_ += count;
+  return {};
+}
+
+CommandResult ExportTarget::See(const backup::Record& record) {
+  summary_.See(record);
+  return summary_.HasSeenRows() ? Decide() : CommandResult();
 }
 
 CommandResult ExportTarget::Write(std::string_view line) {
@@ -54,16 +84,19 @@ CommandResult ExportTarget::Write(std::string_view line) {
 }
 
 std::expected<std::uint64_t, std::string> ExportTarget::WriteAll(backup::Source source, std::uint64_t lines_estimate) {
-  backup::Exporter exporter(std::move(source));
+  using Form = backup::Exporter::Form;
+  const bool is_binary = BackupWriter::IsBinary(command_.db);
+  backup::Exporter exporter(std::move(source), is_binary ? Form::kBinary : Form::kJson);
   Progress progress(terminal_);
-  std::uint64_t count = 0;
-  for (std::string line; exporter.Next(&line); ++count) {
-    if (auto written = Write(exporter.record(), line); !written) return Failed(written.error());
-    progress.Advance([&]() -> std::optional<double> {
-      return static_cast<double>(count) / static_cast<double>(std::max(lines_estimate, count + 1));
-    });
+  const auto done = [&] {
+    return std::optional(static_cast<double>(lines_) / static_cast<double>(std::max(lines_estimate, lines_ + 1)));
+  };
+  for (std::string line;; progress.Advance(done, lines_ - progress.lines())) {
+    auto part = is_binary ? exporter.NextPart() : std::nullopt;
+    if (is_binary ? !part : !exporter.Next(&line)) return lines_;
+    const CommandResult written = part ? Write(*std::move(part)) : Write(exporter.record(), line);
+    if (!written) return Failed(written.error());
   }
-  return count;
 }
 
 CommandResult ExportTarget::Finish() {
@@ -94,9 +127,9 @@ CommandResult ExportTarget::Decide() {
   if (writer_) return {};
   RETURN_IF_ERROR(KeepOldFile());
   ASSIGN_OR_RETURN(writer_, BackupWriter::Open(terminal_, command_.db));
-  if (held_.empty()) return {};
-  held_.pop_back();  // the writer appends the last "\n" itself
-  return writer_->Write(std::exchange(held_, {}));
+  const std::string held = std::exchange(held_, {});
+  for (std::string_view rest = held; !rest.empty();) RETURN_IF_ERROR(writer_->Write(TakeUntil(rest, '\n')));
+  return {};
 }
 
 std::expected<std::string, std::string> ExportTarget::SurplusOfOldFile() const {

@@ -27,6 +27,9 @@ class ExportTarget {
   [[nodiscard]] CommandResult Write(const backup::Record& record, std::string_view line);
   // Requires: !needs_records().
   [[nodiscard]] CommandResult Write(std::string_view line);
+  // Writes a line or rows. Requires: the backup is binary.
+  [[nodiscard]] CommandResult Write(pb::BackupPart part);
+  [[nodiscard]] std::uint64_t lines() const { return lines_; }
   // Returns false once the records so far have shown what the backup holds.
   [[nodiscard]] bool needs_records() const { return !is_decided_; }
   // Writes every line of `source`, and shows progress. Returns the number of lines.
@@ -40,6 +43,7 @@ class ExportTarget {
   [[nodiscard]] std::unexpected<std::string> Failed(std::string error) const;
 
  private:
+  CommandResult See(const backup::Record& record);
   // Compares the export with the old file. Called at the first key-value record, when the position of the export is
   // known, or at the end if there is no such record.
   CommandResult Decide();

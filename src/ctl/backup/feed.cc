@@ -6,6 +6,7 @@
 #include "common/result.h"
 #include "common/terminal_text.h"
 #include "ctl/files/line_pipeline.h"
+#include "ctl/files/part_pipeline.h"
 #include "ctl/terminal/progress.h"
 
 namespace metasrv::ctl {
@@ -31,11 +32,13 @@ bool IsMalformed(std::string_view line) {
 
 CommandResult FeedLines(BackupReader& lines, backup::Verifier& verifier, bool allows_incomplete,
                         const Terminal& terminal) {
+  const auto take = [&verifier](backup::Item&& item) {
+    return verifier.AddItem(std::move(item)).transform_error(WithRemedy);
+  };
+  ASSIGN_OR_RETURN(PartReader* const parts, lines.Parts());
+  if (parts != nullptr) return FeedParts(lines, *parts, terminal, take);
   if (allows_incomplete) lines.AcceptUnfinished();
-  LinePipeline pipeline(terminal.workers, [&verifier](ParsedLine&& parsed) -> CommandResult {
-    const auto added = verifier.Add(std::move(parsed.line));
-    return added ? CommandResult() : std::unexpected(WithRemedy(added.error()));
-  });
+  LinePipeline pipeline(terminal.workers, [&take](ParsedLine&& parsed) { return take(std::move(parsed.line)); });
   for (Progress progress(terminal);; progress.Advance([&lines] { return lines.share_read(); })) {
     const auto line = lines.Next();
     const bool is_partial = line && *line && lines.ends_within_a_line() && IsMalformed(**line);

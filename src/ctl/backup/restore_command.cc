@@ -102,6 +102,10 @@ class ManySinks final : public backup::ImportSink {
     for (const Target& target : targets_) RETURN_IF_ERROR(target.replacement->WriteState(rows));
     return {};
   }
+  Status WriteSorted(const sm::RowBatch& batch) override {
+    for (const Target& target : targets_) RETURN_IF_ERROR(target.replacement->WriteSorted(batch));
+    return {};
+  }
   std::expected<backup::StateTotals, std::string> ApplyLog(LogIndex begin, LogIndex end) override {
     std::expected<backup::StateTotals, std::string> totals;
     for (const Target& target : targets_) {
@@ -157,7 +161,7 @@ std::expected<backup::ImportReport, std::string> Restore(RestoreSource& source, 
                                                          std::vector<Target>& targets, const Terminal& terminal) {
   ManySinks sinks(targets, terminal.workers);
   ThreadedSink sink(sinks, terminal.workers);
-  ASSIGN_OR_RETURN(auto report, source.Import(sink, cluster));
+  ASSIGN_OR_RETURN(auto report, source.Import(sink, *targets.front().replacement, cluster));
   RETURN_IF_ERROR(sink.Drain());
   const std::string snapshot_id = io::SnapshotId(report.last_applied, terminal.clock.WallNow());
   RETURN_IF_ERROR(CommitAll(targets, snapshot_id));

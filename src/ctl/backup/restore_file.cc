@@ -15,7 +15,7 @@ class FileRestoreSource final : public RestoreSource {
 
   std::string Preamble() const override { return "    From: " + lines_->name() + "\n"; }
 
-  std::expected<backup::ImportReport, std::string> Import(ThreadedSink& sink,
+  std::expected<backup::ImportReport, std::string> Import(ThreadedSink& sink, stores::NewContent& /*first*/,
                                                           const backup::NewCluster& cluster) override {
     const backup::SeqPlan seqs{.bump = command_.bump_seq.value_or(0), .is_raised = !command_.bump_seq};
     return ImportBackup(*lines_, sink, {cluster, seqs, command_.allow_incomplete, "All directories are"}, terminal_);

@@ -18,11 +18,12 @@ class PointRestoreSource final : public RestoreSource {
 
   std::string Preamble() const override { return selected_.preamble; }
 
-  std::expected<backup::ImportReport, std::string> Import(ThreadedSink& sink,
+  std::expected<backup::ImportReport, std::string> Import(ThreadedSink& sink, stores::NewContent& first,
                                                           const backup::NewCluster& cluster) override {
     const auto refused = [](const std::string& error) {
       return std::unexpected(error + "\n\nAll directories are as before.");
     };
+    selected_.timeline->OfferTarget(first);
     const auto state = selected_.Replay();
     if (!state) return refused(state.error());
     replayed_ = (*state)->replayed();
@@ -74,7 +75,8 @@ class PointRestoreSource final : public RestoreSource {
       return std::optional(static_cast<double>(progress.lines()) / rows);
     };
     const backup::SeqPlan seqs{command_.bump_seq.value_or(0), !command_.bump_seq, provenance_.source_seq_max};
-    return restore::WriteMember(state, cluster, seqs, sink, [&] { progress.Advance(done); });
+    return restore::WriteMember(state, cluster, seqs, sink,
+                                [&](std::uint64_t count) { progress.Advance(done, count); });
   }
 
   const RestoreCommand& command_;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "backup/file/import/import.h"
+#include "stores/new_content.h"
 
 namespace metasrv::ctl {
 
@@ -18,8 +19,10 @@ class RestoreSource {
 
   // Returns the lines that describe this source at the start of the command's output.
   [[nodiscard]] virtual std::string Preamble() const = 0;
-  // Writes the data of one member of `cluster` to `sink`. Must be called once, before any of the methods below.
+  // Writes the data of one member of `cluster` to `sink`. A replay may run in `first`, which is one of the sink's
+  // targets. Must be called once, before any of the methods below.
   [[nodiscard]] virtual std::expected<backup::ImportReport, std::string> Import(ThreadedSink& sink,
+                                                                                stores::NewContent& first,
                                                                                 const backup::NewCluster& cluster) = 0;
 
   // These return the arguments with which another machine restores a member of the same cluster. SourceArguments() name

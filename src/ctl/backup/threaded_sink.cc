@@ -13,6 +13,10 @@ std::expected<void, std::string> ThreadedSink::WriteState(std::vector<sm::Row> r
   return queue_.Add([this, rows = std::move(rows)]() mutable { return target_.WriteState(std::move(rows)); });
 }
 
+std::expected<void, std::string> ThreadedSink::WriteSorted(const sm::RowBatch& batch) {
+  return queue_.Add([this, batch] { return target_.WriteSorted(batch); });
+}
+
 std::expected<backup::StateTotals, std::string> ThreadedSink::ApplyLog(LogIndex begin, LogIndex end) {
   RETURN_IF_ERROR(Drain());
   return target_.ApplyLog(begin, end);

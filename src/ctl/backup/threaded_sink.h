@@ -17,6 +17,7 @@ class ThreadedSink final : public backup::ImportSink {
 
   std::expected<void, std::string> WriteLog(io::LogBatch batch) override;
   std::expected<void, std::string> WriteState(std::vector<sm::Row> rows) override;
+  std::expected<void, std::string> WriteSorted(const sm::RowBatch& batch) override;
   std::expected<backup::StateTotals, std::string> ApplyLog(LogIndex begin, LogIndex end) override;
   bool HasRow(std::string_view key) const override;
 

@@ -2,8 +2,8 @@
 
 #include "backup/file/import/verify.h"
 
-#include "backup/archive/full_upload.h"
 #include "backup/file/format/encode.h"
+#include "backup/restore/restore.h"
 #include "common/escape.h"
 #include "common/join.h"
 #include "common/result.h"
@@ -90,12 +90,13 @@ Verified VerifyPoint(const SelectedPoint& selected, const Terminal& terminal) {
   ASSIGN_OR_RETURN(const auto state, selected.Replay());
   if (auto defect = selected.timeline->ProvenanceOf(state->replayed()).defect; !defect.empty())
     return std::unexpected(std::move(defect));
-  backup::Exporter lines(archive::BackupOfState(state->Snapshot()));
   backup::Verifier verifier;
   Progress progress(terminal);
-  for (std::string line; lines.Next(&line); progress.Advance([] { return std::nullopt; })) {
-    if (const auto added = verifier.Add(line); !added) return std::unexpected(ToString(added.error()));
-  }
+  const auto fed = restore::FeedState(*state, [&](backup::Item&& item) {
+    progress.Advance([] { return std::nullopt; }, backup::LineCount(item));
+    return verifier.AddItem(std::move(item));
+  });
+  if (!fed) return std::unexpected(ToString(fed.error()));
   return Finish(verifier);
 }
 

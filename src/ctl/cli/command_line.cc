@@ -220,7 +220,8 @@ class Parser {
     backup->app->add_option("--chunk-size", backup->command.chunk_size, "Lines per message from a running node")
         ->transform(usage::Decimal());
     table_.AllowEmpty(backup->app->add_option(
-        "--db", backup->command.db, "File to write, compressed when named .zst or .gz; standard output when empty"));
+        "--db", backup->command.db,
+        "File to write: .rows.zst is binary, .zst and .gz are compressed JSON; standard output when empty"));
     backup->app->add_option("--id", backup->command.id, "Node id for a directory that has none")
         ->transform(usage::Decimal());
     auto* strict =

@@ -71,9 +71,8 @@ CommandResult ReceiveLines(const ExportCommand& command, ExportTarget& target, b
     is_own_server = !coverage.empty();
     return JudgeCoverage(coverage, command, terminal);
   };
-  return client->Export(command.chunk_size, judge, [&](const std::string& line) -> CommandResult {
+  const auto write_line = [&](const std::string& line) -> CommandResult {
     if (!std::exchange(has_begun, true)) RETURN_IF_ERROR(target.Open());
-    progress.Advance([] { return std::nullopt; });
     if (is_own_server && !target.needs_records()) return target.Write(line);
     const auto parsed = parser.Parse(line);
     if (!parsed) {
@@ -82,6 +81,21 @@ CommandResult ReceiveLines(const ExportCommand& command, ExportTarget& target, b
       return std::unexpected(parsed.error().reason);
     }
     return target.Write(parsed->record, line);
+  };
+  meta::ExportRequest request;
+  if (command.chunk_size) request.set_chunk_size(*command.chunk_size);
+  // A server that does not know this field sends lines, which the writer converts.
+  request.set_wants_rows(BackupWriter::IsBinary(command.db));
+  return client->Export(request, judge, [&](meta::ExportedChunk& chunk) -> CommandResult {
+    for (const std::string& line : chunk.data()) RETURN_IF_ERROR(write_line(line));
+    if (request.wants_rows() && has_begun && !chunk.rows().empty()) {
+      pb::BackupPart part;
+      part.set_rows(std::move(*chunk.mutable_rows()));
+      part.set_old_expiries(chunk.old_expiries());
+      RETURN_IF_ERROR(target.Write(std::move(part)));
+    }
+    progress.Advance([] { return std::nullopt; }, target.lines() - progress.lines());
+    return {};
   });
 }
 

@@ -95,6 +95,18 @@ std::expected<std::unique_ptr<BackupReader>, std::string> BackupReader::Open(io:
   return reader;
 }
 
+std::expected<PartReader*, std::string> BackupReader::Parts() {
+  if (!std::exchange(is_form_known_, true)) {
+    auto first = ReadFirst(*source_, backup::kBinarySignature.size());
+    if (!first) return std::unexpected(name_ + ": " + first.error());
+    const bool is_binary = *first == backup::kBinarySignature;
+    source_ = Prepend(*std::move(first), std::move(source_));
+    if (is_binary)
+      parts_.emplace(std::move(source_), std::min(line_bytes_max_, MemoryForALine(memory_) / kMemoryPerByte));
+  }
+  return parts_ ? &*parts_ : nullptr;
+}
+
 std::unexpected<std::string> BackupReader::NoMemory(const std::string& size) const {
   return std::unexpected(name_ + ": line " + std::to_string(lines_ + 1) + " " + size +
                          ", which is the limit with the " + std::to_string(memory_.bytes >> 20U) + " MiB of " +
@@ -179,6 +191,10 @@ std::expected<std::optional<std::string_view>, std::string> BackupReader::Next()
 }
 
 std::expected<std::optional<std::string_view>, std::string> BackupReader::NextLine() {
+  ASSIGN_OR_RETURN(PartReader* const parts, Parts());
+  if (parts != nullptr) {
+    return parts->NextLine().transform_error([this](const std::string& error) { return name_ + ": " + error; });
+  }
   std::size_t searched = begin_;
   while (true) {
     const char* const from = buffer_.get() + searched;

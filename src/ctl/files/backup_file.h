@@ -13,13 +13,14 @@
 #include "backup/file/format/parse.h"
 #include "client/memory_limit.h"
 #include "ctl/files/byte_stream.h"
+#include "ctl/files/part_reader.h"
 #include "io/file_system.h"
 
 namespace metasrv::ctl {
 
 // A text that is read line by line while it is unpacked and decoded: from a file, or from standard input. zstd and gzip
 // are known by their first bytes, other encodings than UTF-8 by theirs (text_encoding.h). Blank lines at the end are
-// none. Holds one line and one block at a time.
+// none. A binary backup reads as the lines that it stands for. Holds one line and one block at a time.
 class BackupReader {
  public:
   // `db`: the file; empty: `otherwise`. It and `files` outlive the reader. A line whose decoding would not
@@ -36,6 +37,9 @@ class BackupReader {
 
   // As Next, but blank lines are lines like others.
   [[nodiscard]] std::expected<std::optional<std::string_view>, std::string> NextLine();
+
+  // Returns the reader of the parts if the backup is binary, and else null. Its errors lack the name of the file.
+  [[nodiscard]] std::expected<PartReader*, std::string> Parts();
 
   // Makes the reader take a file that an export has not finished (unfinished.h). Must be called before the first line.
   void AcceptUnfinished() { accepts_unfinished_ = true; }
@@ -65,7 +69,9 @@ class BackupReader {
   std::string name_;
   std::shared_ptr<std::uint64_t> bytes_read_ = std::make_shared<std::uint64_t>(0);
   std::optional<std::uint64_t> bytes_total_;
-  std::unique_ptr<ByteSource> source_;
+  std::unique_ptr<ByteSource> source_;  // moves into `parts_` if the backup is binary
+  bool is_form_known_ = false;
+  std::optional<PartReader> parts_;
   std::size_t line_bytes_max_ = 0;
   std::uint64_t lines_ = 0;  // given out
   client::MemoryLimit memory_;

@@ -325,6 +325,7 @@ std::expected<std::unique_ptr<BackupWriter>, std::string> BackupWriter::Open(con
                                                     writer->before_replacing_, &writer->partial_name_));
   if (!sink) return nullptr;
   writer->sink_ = Pack(PackingOfName(db), std::move(sink));
+  if (IsBinary(db)) writer->binary_.emplace();
   return writer;
 }
 
@@ -357,14 +358,26 @@ std::expected<void, std::string> BackupWriter::Flush() {
 }
 
 std::expected<void, std::string> BackupWriter::Write(std::string_view line) {
+  if (binary_) {
+    pb::BackupPart part;
+    part.set_line(std::string(line));
+    return Write(std::move(part)).transform([](std::uint64_t /*lines*/) {});
+  }
   block_.append(line);
   block_.push_back('\n');
   return block_.size() < knobs.file_block_bytes ? Status() : Flush();
 }
 
+std::expected<std::uint64_t, std::string> BackupWriter::Write(pb::BackupPart part) {
+  ASSIGN_OR_RETURN(const std::uint64_t lines, binary_->Add(std::move(part), block_));
+  if (block_.size() >= knobs.file_block_bytes) RETURN_IF_ERROR(Flush());
+  return lines;
+}
+
 std::expected<void, std::string> BackupWriter::Finish(Step before_replacing) {
   before_replacing_ = std::move(before_replacing);
   finished_ = true;
+  if (binary_) binary_->Finish(block_);
   RETURN_IF_ERROR(Flush());
   RETURN_IF_ERROR(queue_.Drain());
   return sink_->Finish();

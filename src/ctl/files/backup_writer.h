@@ -4,9 +4,11 @@
 #include <expected>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
+#include "backup/file/format/binary.h"
 #include "ctl/files/byte_stream.h"
 #include "ctl/files/write_queue.h"
 #include "ctl/terminal/terminal.h"
@@ -14,8 +16,8 @@
 
 namespace metasrv::ctl {
 
-// Writes a backup line by line, compressed if the name of its file ends in ".zst" or ".gz". No reader accepts what is
-// written before Finish() (unfinished.h).
+// Writes a backup line by line, compressed if the name of its file ends in ".zst" or ".gz", and in the binary form if
+// it ends in ".rows.zst". No reader accepts what is written before Finish() (unfinished.h).
 //
 // A regular file gets its name when it is complete and durable. Until then, and after a failure, the lines so far are
 // in "<db>.partial", and the old file stays. A file that cannot be replaced is overwritten instead: at the end, or at
@@ -23,6 +25,8 @@ namespace metasrv::ctl {
 class BackupWriter {
  public:
   enum class OldFile : std::uint8_t { kMayBeEmptied, kMustStay };
+
+  [[nodiscard]] static bool IsBinary(std::string_view db) { return db.ends_with(".rows.zst"); }
 
   // An empty `db` stands for standard output, which gets plain text. `terminal` must outlive the writer. With
   // kMustStay, returns null if writing would have to begin by emptying the file `db`.
@@ -38,6 +42,8 @@ class BackupWriter {
 
   // Adds the "\n".
   [[nodiscard]] std::expected<void, std::string> Write(std::string_view line);
+  // Returns how many lines `part` stands for. Requires: the backup is binary.
+  [[nodiscard]] std::expected<std::uint64_t, std::string> Write(pb::BackupPart part);
   // Must be called once, after the last line. `before_replacing` runs when "<db>.partial" is complete and durable, and
   // its error leaves the old file in place.
   using Step = std::function<std::expected<void, std::string>()>;
@@ -53,6 +59,7 @@ class BackupWriter {
   std::string partial_name_;
   Step before_replacing_;
   std::unique_ptr<ByteSink> sink_;
+  std::optional<backup::BinaryEncoder> binary_;
   std::string block_;
   bool finished_ = false;
   WriteQueue queue_;  // compresses and writes the blocks; last, because its jobs use `sink_`

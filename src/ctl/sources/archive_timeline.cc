@@ -84,8 +84,10 @@ class ArchiveTimeline final : public Timeline {
     return lines;
   }
 
+  void OfferTarget(stores::NewContent& target) override { target_ = &target; }
+
   TempStateOrError Replay(const Point& base, const Point& until, const Observer& observer) override {
-    Describe(TempDirLine(context().TempDir(), context().terminal));
+    if (target_ == nullptr) Describe(TempDirLine(context().TempDir(), context().terminal));
     const Observer describing = DescribingIfSlow(observer);
     for (std::size_t part = PartAt(base); part + 1 < parts_.size(); ++part)
       RETURN_IF_ERROR(ReplayPart(parts_[part], base, {.index = parts_[part].to.index}, describing));
@@ -173,11 +175,13 @@ class ArchiveTimeline final : public Timeline {
 
   TempStateOrError ReplayPart(const archive::Interval& part, const Point& base, const archive::Target& until,
                               const Observer& observer) {
-    const auto replay = [&](const archive::FullBackup& full) {
+    const auto replay = [&](const archive::FullBackup& full) -> restore::TempStateResult {
       const archive::Plan plan = PlanFrom(part, full, until);
       Describe("    Full backup: " + PointText(full.at) + "; log objects: " + std::to_string(plan.logs.size()) + "\n");
       last_base_ = NameOf(full);
-      return ReplayPlan(*archive_, plan, context().TempDir(), observer);
+      if (target_ == nullptr) return ReplayPlan(*archive_, plan, context().TempDir(), observer);
+      ASSIGN_OR_RETURN(auto state, restore::TempState::CreateIn(*target_, context().terminal.workers));
+      return ReplayPlan(*archive_, plan, std::move(state), observer);
     };
     restore::TempStateResult state =
         restore::ReplayFromAny(BasesAt(part, base), replay, WarningsTo(context().terminal));
@@ -261,6 +265,7 @@ class ArchiveTimeline final : public Timeline {
   const archive::Interval* interval_ = nullptr;  // holds `point_`; points into the archive's catalog
   std::vector<archive::Interval> parts_;         // what a replay reads, oldest first; the last one has `interval_`
   std::string last_base_;                        // the name of the full backup from which the last replay began
+  stores::NewContent* target_ = nullptr;
 };
 
 }  // namespace

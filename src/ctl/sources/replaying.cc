@@ -60,17 +60,22 @@ std::expected<void, restore::Failure> ReplayWithProgress(restore::TempState& sta
     if (observer.on_base) observer.on_base(*state.Snapshot());
     progress.emplace(terminal, "Replay: ", "entries");
   };
-  const auto on_row = [&] {
-    progress->Advance([] { return std::nullopt; });
+  const auto on_rows = [&](std::uint64_t count) {
+    progress->Advance([] { return std::nullopt; }, count);
     if (observer.on_progress) observer.on_progress();
   };
-  return state.Replay(source, until, {.on_row = on_row, .on_loaded = on_loaded, .on_applied = on_entry});
+  return state.Replay(source, until, {.on_rows = on_rows, .on_loaded = on_loaded, .on_applied = on_entry});
 }
 
 restore::TempStateResult ReplayPlan(const OpenArchive& from, const archive::Plan& plan, const std::string& parent,
                                     const Timeline::Observer& observer) {
   ASSIGN_OR_RETURN(auto state,
                    restore::TempState::Create(from.backends().scratch, parent, WarningsTo(from.terminal())));
+  return ReplayPlan(from, plan, std::move(state), observer);
+}
+
+restore::TempStateResult ReplayPlan(const OpenArchive& from, const archive::Plan& plan,
+                                    std::unique_ptr<restore::TempState> state, const Timeline::Observer& observer) {
   restore::ArchiveSource source(from.bucket(), plan);
   RETURN_IF_ERROR(ReplayWithProgress(*state, source, plan.target, EntriesOf(plan), observer, from.terminal()));
   return state;

@@ -31,6 +31,10 @@ namespace metasrv::ctl {
 // Replays `plan` into a temporary state in a new directory below `parent`.
 [[nodiscard]] restore::TempStateResult ReplayPlan(const OpenArchive& from, const archive::Plan& plan,
                                                   const std::string& parent, const Timeline::Observer& observer);
+// Replays `plan` into `state`, which is empty.
+[[nodiscard]] restore::TempStateResult ReplayPlan(const OpenArchive& from, const archive::Plan& plan,
+                                                  std::unique_ptr<restore::TempState> state,
+                                                  const Timeline::Observer& observer);
 // Replays the log of `plan` into `state`, which is at the plan's base.
 [[nodiscard]] std::expected<void, restore::Failure> ContinuePlan(const OpenArchive& from, const archive::Plan& plan,
                                                                  restore::TempState& state);

@@ -6,6 +6,7 @@
 #include "common/result.h"
 #include "ctl/files/backup_file.h"
 #include "ctl/files/line_pipeline.h"
+#include "ctl/files/part_pipeline.h"
 #include "ctl/sources/replaying.h"
 #include "ctl/sources/saved_log.h"
 #include "ctl/terminal/progress.h"
@@ -49,16 +50,10 @@ class SavedFile final : public SavedLog {
       return std::unexpected(sink.has_failed() ? Explain(state.failure())
                                                : "'" + source_.url + "': " + Printable(error));
     };
-    LinePipeline pipeline(terminal_.workers, [&](ParsedLine&& parsed) -> CommandResult {
-      const auto added = verifier.Add(std::move(parsed.line));
+    RETURN_IF_ERROR(Feed([&](backup::Item&& item) -> CommandResult {
+      const auto added = verifier.AddItem(std::move(item));
       return added ? CommandResult() : refused(ToString(added.error()));
-    });
-    for (Progress progress(terminal_);; progress.Advance([this] { return lines_->share_read(); })) {
-      ASSIGN_OR_RETURN(const auto line, NextLine());
-      if (!line) break;
-      RETURN_IF_ERROR(pipeline.Add(progress.lines() + 1, *line));
-    }
-    RETURN_IF_ERROR(pipeline.Drain());
+    }));
     const auto verified = verifier.Finish();
     if (!verified) return refused(ToString(verified.error()));
     const backup::ImportReport& report = verified->import;
@@ -96,6 +91,17 @@ class SavedFile final : public SavedLog {
   CommandResult Rewind() {
     ASSIGN_OR_RETURN(lines_, BackupReader::Open(terminal_.files, source_.url, terminal_.in, terminal_.memory));
     return {};
+  }
+
+  CommandResult Feed(const std::function<CommandResult(backup::Item&& item)>& take) {
+    ASSIGN_OR_RETURN(PartReader* const parts, lines_->Parts());
+    if (parts != nullptr) return FeedParts(*lines_, *parts, terminal_, take);
+    LinePipeline pipeline(terminal_.workers, [&take](ParsedLine&& parsed) { return take(std::move(parsed.line)); });
+    for (Progress progress(terminal_);; progress.Advance([this] { return lines_->share_read(); })) {
+      ASSIGN_OR_RETURN(const auto line, NextLine());
+      if (!line) return pipeline.Drain();
+      RETURN_IF_ERROR(pipeline.Add(progress.lines() + 1, *line));
+    }
   }
 
   std::expected<std::optional<std::string_view>, std::string> NextLine() {

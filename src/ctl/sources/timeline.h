@@ -46,7 +46,7 @@ class Timeline {
     restore::ScratchState::OnApplied on_applied = {};
     // Called for an entry that is older than every state of the timeline, so that its effects are unknown.
     std::function<void(const archive::TimedEntry&)> on_unreplayable = {};
-    std::function<void()> on_progress = {};  // called for each row of the base, and for each entry
+    std::function<void()> on_progress = {};  // called for each line or block of the base, and for each entry
   };
 
   // The referenced objects must outlive the timeline.
@@ -81,6 +81,8 @@ class Timeline {
   [[nodiscard]] virtual std::string GapsSince(const Point& /*since*/) const { return ""; }
   // Fails if the selected part has no state at `point`. Requires: Select(point) has been called.
   [[nodiscard]] virtual CommandResult CheckHasState(const Point& /*point*/) { return {}; }
+  // Lets Replay() build its state in `target` instead of a temporary directory (restore::TempState::CreateIn).
+  virtual void OfferTarget(stores::NewContent& /*target*/) {}
   // Replays the selected part up to `until`. It starts from the newest stored state at or before `base`, or from the
   // oldest state if there is none that early.
   [[nodiscard]] virtual TempStateOrError Replay(const Point& base, const Point& until, const Observer& observer) = 0;

@@ -27,10 +27,10 @@ class Progress {
   Progress(const Progress&) = delete;
   Progress& operator=(const Progress&) = delete;
 
-  // One more line is done. `done` is only asked when it is shown.
-  void Advance(const auto& done) {
-    ++lines_;
-    if (terminal_ != nullptr && lines_ % kLinesBetweenLooks == 0 && clock_.Now() >= next_) Show(done());
+  // `count` more lines are done. `done` is only asked when it is shown.
+  void Advance(const auto& done, std::uint64_t count = 1) {
+    lines_ += count;
+    if (terminal_ != nullptr && lines_ % kLinesBetweenLooks < count && clock_.Now() >= next_) Show(done());
   }
   // For work that another process does: `lines` are done so far.
   void Report(std::uint64_t lines) {

@@ -366,10 +366,12 @@ void RaftDriver::ReadApplied(LogIndex begin, std::size_t count_max, std::size_t 
 }
 
 // What is not in memory is durable, so the store has it. What is in memory may not have reached the store.
-ExportSource RaftDriver::Export() const {
+ExportSource RaftDriver::Export(ExportedLog wanted) const {
   const Log& log = raft_.log();
-  const LogIndex middle = log.cached_begin();
-  auto on_disk = log.begin() < middle ? context_.env.log_store.Scan(log.begin(), middle) : nullptr;
+  const LogIndex unapplied = std::clamp(EndOf(applier_.machine().last_applied()), log.begin(), log.end());
+  const LogIndex begin = wanted == ExportedLog::kAll ? log.begin() : unapplied;
+  const LogIndex middle = std::max(begin, log.cached_begin());
+  auto on_disk = begin < middle ? context_.env.log_store.Scan(begin, middle) : nullptr;
   auto entries = std::make_unique<FrozenLog>(std::move(on_disk), log.Slice(middle, SIZE_MAX, SIZE_MAX));
   return {context_.id(),
           stored_.hard_state,

@@ -110,7 +110,7 @@ class RaftDriver : private Applier::Owner {
   // See Node::ReadApplied.
   void ReadApplied(LogIndex begin, std::size_t count_max, std::size_t bytes_max, EntriesDone done);
 
-  [[nodiscard]] ExportSource Export() const;
+  [[nodiscard]] ExportSource Export(ExportedLog wanted) const;
   void FillStatus(NodeStatus& status) const;
 
   [[nodiscard]] RequestId NextRequestId() { return RequestId(++last_request_id_); }

@@ -2,8 +2,8 @@
 
 #include <cstdint>
 
-#include "node/snapshot/chunk_rows.h"
 #include "node/snapshot/pin.h"
+#include "sm/row_stream.h"
 #include "sm/state_hash.h"
 
 namespace metasrv::node {
@@ -24,7 +24,7 @@ ChunkAssembler::Result ChunkAssembler::Take(pb::SnapshotChunk chunk) {
 }
 
 std::optional<ChunkAssembler::Chunk> ChunkAssembler::Complete(const pb::SnapshotChunk& last_part) {
-  std::optional<sm::RowBatch> batch = ParseRows(std::exchange(part_, {}));
+  std::optional<sm::RowBatch> batch = sm::ParseRows(std::exchange(part_, {}));
   if (!batch) return std::nullopt;
   std::uint64_t rows_hash = place_.rows_hash();
   sm::RowsHash state_hash(place_.state_hash());

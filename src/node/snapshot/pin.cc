@@ -5,8 +5,8 @@
 #include "common/check.h"
 #include "common/crc32c.h"
 #include "common/prng.h"
-#include "node/snapshot/chunk_rows.h"
 #include "node/wire.h"
+#include "sm/row_stream.h"
 #include "sm/state_hash.h"
 
 namespace metasrv::node {
@@ -68,7 +68,7 @@ pb::SnapshotChunk SnapshotPin::Cut() {
   for (std::size_t bytes = 0; rows_->Valid() && bytes < chunk_bytes_; rows_->Next()) {
     const std::string_view key = rows_->key();
     const std::string_view value = rows_->value();
-    AppendRow(key, value, rows);
+    sm::AppendRow(key, value, rows);
     hash_ = HashRow(hash_, key, value);
     bytes += key.size() + value.size();
   }

@@ -60,7 +60,7 @@ class MetaApi {
   // meta_api_export.cc
   void Export(const CallRef& call, std::string_view bytes);
   void ExportV1(const CallRef& call, std::string_view bytes);
-  void StartExport(const CallRef& call, const Reply& reply, std::uint64_t chunk_lines);
+  void StartExport(const CallRef& call, const Reply& reply, const meta::ExportRequest& request);
   void SnapshotKeysLayout(const CallRef& call, std::string_view bytes);
 
   // watch_call.cc

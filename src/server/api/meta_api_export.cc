@@ -52,6 +52,23 @@ class ExportChunker {
   std::uint64_t chunk_lines_;
 };
 
+// Sends each part of a binary backup as one chunk.
+BatchMaker::Make MakeParts(node::ExportSource source) {
+  return [source = std::move(source), exporter = std::unique_ptr<backup::Exporter>()](Batch& batch) mutable {
+    if (!exporter) {
+      exporter = std::make_unique<backup::Exporter>(ToSource(std::move(source)), backup::Exporter::Form::kBinary);
+    }
+    std::optional<pb::BackupPart> part = exporter->NextPart();
+    if (!part) return false;
+    meta::ExportedChunk chunk;
+    if (part->has_line()) chunk.add_data(std::move(*part->mutable_line()));
+    if (part->has_rows()) chunk.set_rows(std::move(*part->mutable_rows()));
+    chunk.set_old_expiries(part->old_expiries());
+    batch.Add(chunk);
+    return true;
+  };
+}
+
 // Returns the value of the coverage header, which tells the client whether the export has every acknowledged write.
 std::string_view CoverageOf(const node::Node& node, node::ReadStatus read, const sm::Reader& state) {
   if (read == node::ReadStatus::kReady) return backup::kCoverageConfirmed;
@@ -61,18 +78,21 @@ std::string_view CoverageOf(const node::Node& node, node::ReadStatus read, const
   return is_as_imported ? backup::kCoverageImported : backup::kCoverageUnconfirmed;
 }
 
-void SendExport(const ApiContext& context, const CallRef& call, const Reply& reply, std::uint64_t chunk_lines,
+void SendExport(const ApiContext& context, const CallRef& call, const Reply& reply, const meta::ExportRequest& request,
                 node::ReadStatus read) {
   if (!call->listening()) return reply.meter().EndStream(false);
-  auto source = context.node.Export();
+  auto source = context.node.Export(request.wants_rows() ? node::ExportedLog::kUnapplied : node::ExportedLog::kAll);
   if (!source) return reply.Fail(ErrorOfState(source.error()));
   const std::string_view coverage = CoverageOf(context.node, read, *source->state);
   context.observer.ExportBegan(*call, coverage == backup::kCoverageConfirmed);
   call->AddHeader(backup::kCoverageHeader, std::string(coverage));
   // The export's log cursor holds a list of the cached entries, and a read buffer of about four batches.
   call->SetHandlerBytes(context.node.status().log_cached_items * sizeof(Entry) + 4 * context.batch_bytes);
+  const std::uint64_t chunk_lines = request.chunk_size() == 0 ? kDefaultChunkLines : request.chunk_size();
+  BatchMaker::Make make =
+      request.wants_rows() ? MakeParts(*std::move(source)) : ExportChunker(*std::move(source), chunk_lines);
   std::make_shared<ItemStream>(context, call, reply.meter(), ItemKind::kNone, context.exports,
-                               kBatchFactor * context.batch_bytes, ExportChunker(*std::move(source), chunk_lines))
+                               kBatchFactor * context.batch_bytes, std::move(make))
       ->Begin();
 }
 
@@ -90,25 +110,25 @@ void MetaApi::Export(const CallRef& call, std::string_view bytes) {
   const Reply reply(context_, call, CallName::kExport, bytes.size());
   meta::Empty request;
   if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
-  StartExport(call, reply, kDefaultChunkLines);
+  StartExport(call, reply, {});
 }
 
 void MetaApi::ExportV1(const CallRef& call, std::string_view bytes) {
   const Reply reply(context_, call, CallName::kExport, bytes.size());
   meta::ExportRequest request;
   if (auto allowed = Admit(*call, bytes, request); !allowed) return reply.Fail(allowed.error());
-  StartExport(call, reply, request.chunk_size() == 0 ? kDefaultChunkLines : request.chunk_size());
+  StartExport(call, reply, request);
 }
 
 // The export begins with a linearizable read, after which the state has every acknowledged write. If the read fails,
 // the node still exports what it has.
-void MetaApi::StartExport(const CallRef& call, const Reply& reply, std::uint64_t chunk_lines) {
-  context_.node.Read([&context = context_, call, reply, chunk_lines](const node::ReadResult& view) {
+void MetaApi::StartExport(const CallRef& call, const Reply& reply, const meta::ExportRequest& request) {
+  context_.node.Read([&context = context_, call, reply, request](const node::ReadResult& view) {
     if (view.status == node::ReadStatus::kStopped) return reply.Fail(ErrorOfRead(view.status));
     // The empty job defers the export to a task of its own. A read completes in the middle of the node's work, when the
     // log and the state need not agree.
-    context.lists.Run([] {}, [&context, call, reply, chunk_lines,
-                              read = view.status] { SendExport(context, call, reply, chunk_lines, read); });
+    context.lists.Run([] {}, [&context, call, reply, request,
+                              read = view.status] { SendExport(context, call, reply, request, read); });
   });
 }
 

@@ -41,10 +41,11 @@ std::vector<Endpoint> VotersIn(const sm::Reader& state) {
   return addresses;
 }
 
-restore::TempStateResult ReplayEnd(const PredecessorSearch::Environment& env, const archive::Interval& interval) {
+restore::TempStateResult ReplayEnd(const PredecessorSearch::Environment& env, const archive::Interval& interval,
+                                   stores::NewContent& content) {
   const restore::Warn warn = [&log = env.platform.log()](const std::string& text) { log.Warn("archive: " + text); };
   const auto replay = [&](const archive::FullBackup& base) -> restore::TempStateResult {
-    ASSIGN_OR_RETURN(auto state, restore::TempState::Create(env.offline, env.stores.raft_dir(), warn));
+    ASSIGN_OR_RETURN(auto state, restore::TempState::CreateIn(content, env.offline.workers));
     const archive::Plan plan = PlanFrom(interval, base, {});
     restore::ArchiveSource source(env.bucket, plan);
     RETURN_IF_ERROR(state->Replay(source, {}));
@@ -62,7 +63,8 @@ OrText<std::vector<Endpoint>> RestoreReplacement(const PredecessorSearch::Enviro
   if (history == catalog.histories.end() || history->intervals.empty() || UnreachableEnd(*history)) {
     return std::unexpected("objects of history " + ShortName(id) + " are missing");
   }
-  const restore::TempStateResult state = ReplayEnd(env, history->intervals.back());
+  ASSIGN_OR_RETURN(stores::NewContent* const content, WithText(env.stores.BeginReplacement(env.offline)));
+  const restore::TempStateResult state = ReplayEnd(env, history->intervals.back(), *content);
   if (!state) return std::unexpected(state.error().error.detail);
   const restore::Replayed& replayed = (*state)->replayed();
   if (!replayed.has_last_hash_matched) return std::unexpected("the replay does not arrive at the recorded state hash");
@@ -72,11 +74,11 @@ OrText<std::vector<Endpoint>> RestoreReplacement(const PredecessorSearch::Enviro
   cluster.parent.set_cluster_id(id.cluster.value());
   cluster.parent.set_history(id.tag);
   cluster.parent.set_is_end(true);
-  ASSIGN_OR_RETURN(stores::NewContent* const content, WithText(env.stores.BeginReplacement(env.offline)));
+  std::vector<Endpoint> voters = VotersIn(*(*state)->Snapshot());
   const auto written = restore::WriteMember(**state, cluster, {.used = catalog.SeqMax()}, *content);
   if (!written) return std::unexpected(ToString(written.error()));
   RETURN_IF_ERROR(WithText(content->Sync()));
-  return VotersIn(*(*state)->Snapshot());
+  return voters;
 }
 
 Remedy RemedyForRefusal(const archive::Catalog& catalog, const node::NodeOptions& node) {
@@ -165,7 +167,11 @@ void PredecessorSearch::Restore(const End& end) {
   report_({.detail = "it is reading history " + ShortName(end.history) + " of the archive"});
   Run(
       "the archive cannot be restored: ",
-      [history = end.history](const Environment& env) { return RestoreReplacement(env, history); },
+      [history = end.history](const Environment& env) {
+        auto voters = RestoreReplacement(env, history);
+        if (!voters) env.stores.DropReplacement();
+        return voters;
+      },
       [this, end](const std::vector<Endpoint>& voters) {
         restored_ = end;
         voters_ = voters;

@@ -1,60 +1,33 @@
 #include "backup/file/export/exporter.h"
 
 #include <algorithm>
-#include <string_view>
-#include <tuple>
 #include <utility>
 
 #include "backup/file/format/encode.h"
+#include "backup/file/format/state_row.h"
 #include "backup/file/format/version.h"
+#include "backup/file/knobs.h"
 #include "common/check.h"
 #include "sm/layout.h"
 #include "sm/read.h"
 #include "sm/row_codec.h"
+#include "sm/row_stream.h"
 
 namespace metasrv::backup {
-namespace {
 
-// `record` as a T; what it held if it was one, so that its memory serves again.
-template <class T>
-T& As(Record& record) {
-  T* same = std::get_if<T>(&record);
-  return same != nullptr ? *same : record.emplace<T>();
-}
-
-// As sm::ParseRow.
-void ParseInto(google::protobuf::MessageLite& out, std::string_view value) {
-  CHECK(out.ParseFromArray(value.data(), static_cast<int>(value.size())));
-}
-
-void ReadRow(char table, std::string_view key, std::string_view value, std::uint64_t old_expiries, Record& out) {
-  switch (table) {
-    case sm::kNodeTable: out = NodeLine{sm::IdOfNodeRow(key), sm::ParseRow<meta::Node>(value)}; return;
-    case sm::kExpireTable: {
-      auto& line = As<ExpireLine>(out);
-      std::tie(line.time_ms, line.seq) = sm::TimeAndSeqOfExpireRow(key);
-      ParseInto(line.value, value);
-      if (line.value.seq() == sm::kExpiryValueSeq && line.seq > old_expiries) line.value.set_seq(line.seq);
-      return;
-    }
-    default: {
-      auto& line = As<KvLine>(out);
-      line.key = sm::KeyOfRecordRow(key);
-      return ParseInto(line.record, value);
-    }
-  }
-}
-
-}  // namespace
-
-Exporter::Exporter(Source source)
+Exporter::Exporter(Source source, Form form)
     : source_(std::move(source)),
+      form_(form),
       old_expiries_(sm::ReadOldExpiries(*source_.state)),
       entry_(NextEntry()),
       has_entries_(entry_.has_value()) {
   const pb::Import import = sm::ReadImport(*source_.state);
   // Upstream fills a new member by replaying the log, and would arrive at other seqs without the raise.
   if (import.has_seq_raise()) SkipLogThrough(sm::FromProto(import.seq_raise()));
+  if (const auto applied = sm::ReadLastApplied(*source_.state); applied && form == Form::kBinary) {
+    SkipLogThrough(*applied);
+    source_.committed = std::max(source_.committed, applied);
+  }
   // Upstream leads without an election if it finds a committed vote for itself, although a leader's own log may lack
   // committed entries (docs/decisions/0052). An imported vote stays as it came, so that its export is the same file.
   std::optional<HardState>& vote = source_.hard_state;
@@ -106,12 +79,16 @@ bool Exporter::NextRow(char table) {
   } else {
     rows_->Next();
   }
-  if (rows_->Valid()) {
-    ReadRow(table, rows_->key(), rows_->value(), old_expiries_, record_);
-    return true;
+  if (!rows_->Valid()) {
+    rows_ = nullptr;
+    return false;
   }
-  rows_ = nullptr;
-  return false;
+  if (table == sm::kNodeTable) {
+    record_ = NodeLine{sm::IdOfNodeRow(rows_->key()), sm::ParseRow<meta::Node>(rows_->value())};
+  } else if (form_ == Form::kJson) {
+    CHECK(ReadRow(rows_->key(), rows_->value(), old_expiries_, record_).has_value());
+  }
+  return true;
 }
 
 bool Exporter::Produce() {
@@ -120,7 +97,7 @@ bool Exporter::Produce() {
     case Stage::kLogScalars: return take(LogScalar(position_++));
     case Stage::kEntries:
       if (!entry_) return false;
-      As<EntryLine>(record_).entry = *std::exchange(entry_, NextEntry());
+      record_.emplace<EntryLine>().entry = *std::exchange(entry_, NextEntry());
       return true;
     case Stage::kStateScalars: return take(StateScalar(position_++));
     case Stage::kNodes: return NextRow(sm::kNodeTable);
@@ -168,6 +145,23 @@ bool Exporter::Next(std::string* line) {
   if (!Advance()) return false;
   AppendLine(record_, line);
   return true;
+}
+
+std::optional<pb::BackupPart> Exporter::NextPart() {
+  if (!Advance()) return std::nullopt;
+  pb::BackupPart part;
+  if (stage_ != Stage::kExpire && stage_ != Stage::kRecords) {
+    AppendLine(record_, part.mutable_line());
+    return part;
+  }
+  part.set_old_expiries(old_expiries_);
+  std::string& rows = *part.mutable_rows();
+  rows.reserve(knobs.row_block_bytes + knobs.row_block_bytes / 8);
+  // Only rows follow the first row, so every further step yields one.
+  do {
+    sm::AppendRow(rows_->key(), rows_->value(), rows);
+  } while (rows.size() < knobs.row_block_bytes && Advance());
+  return part;
 }
 
 }  // namespace metasrv::backup

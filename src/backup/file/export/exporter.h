@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "archive.pb.h"
 #include "backup/file/format/record.h"
 #include "io/log_store.h"
 #include "sm/store.h"
@@ -28,7 +29,13 @@ struct Source {
 // or log entry at a time. The state lines are left out only when the source never held anything (§10.6).
 class Exporter {
  public:
-  explicit Exporter(Source source);
+  // A binary backup leaves out the log entries that the state has applied.
+  enum class Form : std::uint8_t { kJson, kBinary };
+
+  explicit Exporter(Source source, Form form = Form::kJson);
+
+  // Returns the next line or block of rows, or nullopt at the end. Requires: kBinary, unlike the other methods.
+  [[nodiscard]] std::optional<pb::BackupPart> NextPart();
 
   // None at the end.
   [[nodiscard]] std::optional<Record> NextRecord();
@@ -55,6 +62,7 @@ class Exporter {
   [[nodiscard]] Stage After(Stage stage) const;
 
   Source source_;
+  Form form_;
   std::uint64_t old_expiries_;  // sm::kOldExpiriesRow: the values of these rows stay as they came
   Stage stage_ = Stage::kLogScalars;
   std::size_t position_ = 0;    // within a stage of scalars or entries

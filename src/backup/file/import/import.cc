@@ -4,6 +4,7 @@
 #include <iterator>
 #include <limits>
 
+#include "backup/file/format/state_row.h"
 #include "backup/file/format/version.h"
 #include "backup/file/knobs.h"
 #include "common/check.h"
@@ -15,6 +16,7 @@ namespace metasrv::backup {
 namespace {
 
 constexpr std::string_view kStateTreePrefix = "state_machine/";
+constexpr const char* kMixedForms = "the backup has records both as lines and as rows";
 
 std::string Text(std::uint64_t value) { return std::to_string(value); }
 
@@ -80,10 +82,50 @@ std::expected<void, ImportError> Importer::Add(std::expected<Line, ParseError>&&
     ParseError& error = line.error();
     return std::unexpected(ImportError{line_number_, error.column, std::move(error.reason), error.is_unknown});
   }
-  if (observer_ != nullptr && line_number_ > 1) observer_->See(line_number_, *line);
+  if (observer_ != nullptr && line_number_ > 1) observer_->See(line_number_, line->record);
   const std::size_t column = line->entry_column;
   Status status = line_number_ == 1 ? TakeHeader(*line) : Route(std::move(*line));
   if (!status) return std::unexpected(ImportError{line_number_, column, std::move(status.error())});
+  return {};
+}
+
+std::expected<void, ImportError> Importer::AddItem(Item&& item) {
+  if (const auto* block = std::get_if<RowBlock>(&item)) return AddRows(*block);
+  if (const auto* end = std::get_if<EndMarker>(&item)) {
+    return TakeEnd(*end).transform_error([](std::string reason) { return ImportError{.reason = std::move(reason)}; });
+  }
+  return Add(std::get<std::expected<Line, ParseError>>(std::move(item)));
+}
+
+std::expected<void, ImportError> Importer::AddRows(const RowBlock& block) {
+  const auto refused = [this](std::string reason, bool is_unknown = false) {
+    return std::unexpected(ImportError{line_number_, 1, std::move(reason), is_unknown});
+  };
+  if (line_number_ == 0) return refused("the backup begins with rows instead of its header");
+  if (!greatest_row_.empty()) return refused(kMixedForms);
+  if (!block_order_) block_order_.emplace();
+  Record record;
+  for (const auto& [key, value] : block.batch.rows) {
+    ++line_number_;
+    if (const auto read = ReadRow(key, value, block.old_expiries, record); !read) {
+      return refused(read.error().reason, read.error().is_unknown);
+    }
+    if (!block_order_->Advance(key)) return refused(Describe(key) + " is out of order");
+    if (const auto* kv = std::get_if<KvLine>(&record)) NoteWrite(kv->record.meta().proposed_at_ms());
+    if (observer_ != nullptr) observer_->See(line_number_, record);
+  }
+  report_.record_count += block.batch.rows.size();
+  state_.old_expiries = std::max(state_.old_expiries, block.old_expiries);
+  state_hash_.Add(block.batch);
+  if (Status written = sink_.WriteSorted(block.batch); !written) return refused(std::move(written.error()));
+  return {};
+}
+
+Importer::Status Importer::TakeEnd(const EndMarker& end) {
+  if (end.state_hash != state_hash_.value() + sm::SeqHash(state_.last_seq)) {
+    return std::unexpected("the rows do not add up to the state hash in the end marker");
+  }
+  if (observer_ != nullptr) observer_->SeeEnd();
   return {};
 }
 
@@ -128,9 +170,9 @@ Importer::Status Importer::Route(Line&& line) {
 Importer::Status Importer::Take(Record&& record) {
   if (auto* kv = std::get_if<KvLine>(&record)) {
     NoteWrite(kv->record.meta().proposed_at_ms());
-    return TakeRow(sm::RecordRow(kv->key), sm::Serialize(kv->record));
+    return TakeRow(RowOf(*kv));
   }
-  if (auto* expire = std::get_if<ExpireLine>(&record)) return TakeExpiry(std::move(*expire));
+  if (auto* expire = std::get_if<ExpireLine>(&record)) return TakeRow(RowOf(std::move(*expire), state_.old_expiries));
   if (auto* entry = std::get_if<EntryLine>(&record)) return TakeEntry(std::move(entry->entry));
   if (auto* vote = std::get_if<VoteLine>(&record)) return TakeVote(vote->vote);
   if (auto* committed = std::get_if<CommittedLine>(&record)) return TakeCommitted(committed->id);
@@ -143,16 +185,6 @@ Importer::Status Importer::Take(Record&& record) {
   if (auto* features = std::get_if<FeaturesLine>(&record)) state_.features = std::move(features->names);
   if (auto* node = std::get_if<NodeLine>(&record)) state_.nodes[node->id] = std::move(node->node);
   return {};
-}
-
-// Whichever form the backup has, the rows are those that the state machine writes, so that equal states have one hash.
-Importer::Status Importer::TakeExpiry(ExpireLine&& line) {
-  if (line.value.seq() == line.seq) {
-    line.value.set_seq(sm::kExpiryValueSeq);
-  } else if (line.value.seq() == sm::kExpiryValueSeq) {
-    state_.old_expiries = std::max(state_.old_expiries, line.seq);
-  }
-  return TakeRow(sm::ExpireRow(line.time_ms, line.seq), sm::Serialize(line.value));
 }
 
 Importer::Status Importer::TakeVote(const std::optional<Vote>& vote) {
@@ -237,7 +269,9 @@ Importer::Status Importer::FlushLog(io::LogBatch batch) {
   return sink_.WriteLog(std::move(batch));
 }
 
-Importer::Status Importer::TakeRow(std::string key, std::string value) {
+Importer::Status Importer::TakeRow(sm::Row row) {
+  if (block_order_) return std::unexpected(kMixedForms);
+  auto& [key, value] = row;
   std::string& greatest = greatest_row_[key[0]];
   if (greatest < key) {
     greatest = key;

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "backup/file/format/binary.h"
 #include "backup/file/format/parse.h"
 #include "backup/file/format/record.h"
 #include "backup/file/import/recluster.h"
@@ -34,6 +35,11 @@ class ImportSink {
   [[nodiscard]] virtual std::expected<void, std::string> WriteLog(io::LogBatch batch) = 0;
   // More rows of the state (sm/layout.h), in bounded batches; no row twice, except for scalars after ApplyLog.
   [[nodiscard]] virtual std::expected<void, std::string> WriteState(std::vector<sm::Row> rows) = 0;
+  // The records and expiry entries of a binary backup, which all precede the first WriteState. Each table ascends. A
+  // sink overrides this if it can store such rows faster than others.
+  [[nodiscard]] virtual std::expected<void, std::string> WriteSorted(const sm::RowBatch& batch) {
+    return WriteState({batch.rows.begin(), batch.rows.end()});
+  }
   // Whether an earlier WriteState brought this row. Only asked for documents whose records are not in order.
   [[nodiscard]] virtual bool HasRow(std::string_view key) const = 0;
   // Applies the entries [begin, end) of the log to the records, not to members and nodes. Only asked for a restore of
@@ -47,7 +53,9 @@ class ImportSink {
 class LineObserver {
  public:
   virtual ~LineObserver() = default;
-  virtual void See(std::uint64_t number, const Line& line) = 0;
+  virtual void See(std::uint64_t number, const Record& record) = 0;
+  // The end marker of a binary backup has shown that no line is missing.
+  virtual void SeeEnd() = 0;
 };
 
 // Why an import stopped.
@@ -100,6 +108,9 @@ class Importer {
   // The same for a line that the caller has parsed.
   [[nodiscard]] std::expected<void, ImportError> Add(std::expected<Line, ParseError>&& line);
 
+  // The same for a part of a binary backup. Each of its rows counts as a line.
+  [[nodiscard]] std::expected<void, ImportError> AddItem(Item&& item);
+
   // Takes the next record, which no text stands for. The first one is the header.
   [[nodiscard]] std::expected<void, ImportError> Add(Record record);
 
@@ -133,15 +144,16 @@ class Importer {
     [[nodiscard]] std::optional<LogId> Before() const;
   };
 
+  [[nodiscard]] std::expected<void, ImportError> AddRows(const RowBlock& block);
+  Status TakeEnd(const EndMarker& end);
   Status TakeHeader(const Line& line);
   Status Route(Line&& line);
   Status Take(Record&& record);
-  Status TakeExpiry(ExpireLine&& line);
   Status TakeVote(const std::optional<Vote>& vote);
   Status TakeCommitted(const std::optional<LogId>& id);
   Status TakePurged(const std::optional<LogId>& id);
   Status TakeEntry(Entry entry);
-  Status TakeRow(std::string key, std::string value);
+  Status TakeRow(sm::Row row);
 
   static Status CheckIndex(const LogId& id);
   static Status CheckFollows(const LogId& before, const LogId& id);
@@ -175,7 +187,8 @@ class Importer {
   std::size_t entry_bytes_ = 0;
   std::vector<sm::Row> rows_;  // not yet handed over
   std::size_t row_bytes_ = 0;
-  std::map<char, std::string> greatest_row_;  // by table
+  std::map<char, std::string> greatest_row_;  // by table, of the rows that came as lines
+  std::optional<RowOrder> block_order_;       // set by the first block of rows
   sm::RowsHash state_hash_;
   std::optional<sm::RowCounts> applied_counts_;  // after ApplyLog, in the place of those of `state_hash_`
 };

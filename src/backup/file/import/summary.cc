@@ -78,6 +78,7 @@ std::string Summary::StateTruncationEvidence() const {
 }
 
 std::string Summary::TruncationEvidence() const {
+  if (has_end_marker_) return "";
   if (!applied_ && committed_ > position_) return "the log ends before the committed entry " + ToString(*committed_);
   return StateTruncationEvidence();
 }

@@ -13,6 +13,8 @@ namespace metasrv::backup {
 class Summary {
  public:
   void See(const Record& record);
+  // Notes the end marker of a binary backup, which proves that it is not truncated.
+  void SeeEnd() { has_end_marker_ = true; }
 
   // Returns true if the backup has neither log nor state, like the export of an empty directory.
   [[nodiscard]] bool IsBlank() const { return !position_ && !greatest_key_ && last_seq_.value_or(0) == 0; }
@@ -48,6 +50,7 @@ class Summary {
   std::optional<std::uint64_t> last_seq_;
   std::optional<std::string> greatest_key_;
   std::optional<std::string> greatest_expiring_key_;
+  bool has_end_marker_ = false;
   pb::Command command_;  // reused, to keep its allocations between entries
 };
 

@@ -29,8 +29,7 @@ void Verifier::Look::Warn(std::uint64_t line, std::string text) {
   if (report_.warnings.size() < kFindingsMax) report_.warnings.push_back({line, std::move(text)});
 }
 
-void Verifier::Look::See(std::uint64_t number, const Line& line) {
-  const Record& record = line.record;
+void Verifier::Look::See(std::uint64_t number, const Record& record) {
   summary_.See(record);
   if (const auto* kv = std::get_if<KvLine>(&record)) {
     See(number, *kv);

@@ -65,6 +65,8 @@ class Verifier {
   [[nodiscard]] std::expected<void, ImportError> Add(std::expected<Line, ParseError>&& line) {
     return importer_.Add(std::move(line));
   }
+  // The same for a part of a binary backup.
+  [[nodiscard]] std::expected<void, ImportError> AddItem(Item&& item) { return importer_.AddItem(std::move(item)); }
 
   // Called once, last. The arguments and errors are those of Importer::Finish.
   [[nodiscard]] std::expected<VerifyReport, ImportError> Finish(const std::optional<NewCluster>& new_cluster = {},
@@ -78,6 +80,7 @@ class Verifier {
    public:
     std::expected<void, std::string> WriteLog(io::LogBatch) override { return {}; }
     std::expected<void, std::string> WriteState(std::vector<sm::Row> rows) override;
+    std::expected<void, std::string> WriteSorted(const sm::RowBatch&) override { return {}; }
     bool HasRow(std::string_view key) const override;
 
    private:
@@ -89,7 +92,8 @@ class Verifier {
   // What is remembered of the lines.
   class Look final : public LineObserver {
    public:
-    void See(std::uint64_t number, const Line& line) override;
+    void See(std::uint64_t number, const Record& record) override;
+    void SeeEnd() override { summary_.SeeEnd(); }
     [[nodiscard]] VerifyReport Take(ImportReport import);
     [[nodiscard]] const Summary& summary() const { return summary_; }
 
