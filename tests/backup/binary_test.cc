@@ -84,6 +84,17 @@ TEST(BinaryBackup, IsRefusedIfABlockIsMissingBeforeItsEndMarker) {
   EXPECT_TRUE(RefusalOf(parts).contains("do not add up to the state hash"));
 }
 
+TEST(BinaryBackup, LeavesOutEntriesThatTheStateHasSuperseded) {
+  const auto stale = Import(
+      {kHeader,
+       R"(["raft_log",{"LogEntry":{"log_id":{"leader_id":{"term":3,"node_id":2},"index":41},"payload":"Blank"}}])",
+       R"(["state_machine/0",{"StateMachineMeta":{"key":"LastApplied","value":{"LogId":)"
+       R"({"leader_id":{"term":8,"node_id":2},"index":40}}}}])"});
+  const auto restored = ImportBinary(PartsOf(ExportBinary(*stale.value())));
+  ASSERT_TRUE(restored) << restored.error();
+  EXPECT_TRUE((*restored)->log.Load()->entries.empty());
+}
+
 TEST(BinaryBackup, IsNotWrittenFromUnsortedLines) {
   BinaryEncoder encoder;
   std::string binary;

@@ -26,6 +26,8 @@ Exporter::Exporter(Source source, Form form)
   if (import.has_seq_raise()) SkipLogThrough(sm::FromProto(import.seq_raise()));
   if (const auto applied = sm::ReadLastApplied(*source_.state); applied && form == Form::kBinary) {
     SkipLogThrough(*applied);
+    // An entry of an earlier term than the state's was never committed, and cannot follow the purged ones.
+    if (entry_ && entry_->id < *applied) entry_.reset();
     source_.committed = std::max(source_.committed, applied);
   }
   // Upstream leads without an election if it finds a committed vote for itself, although a leader's own log may lack
