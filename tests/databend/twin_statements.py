@@ -106,7 +106,7 @@ MISTAKES = [
     on_table("REPLACE INTO d.t (id, v) ON (id) VALUES (1, 9)", "UPDATE"),
     on_table("REPLACE INTO d.t (id, v) ON (id) VALUES (1, 9), (60, 9)", "INSERT"),
     on_table("MERGE INTO d.t USING (SELECT 1 AS id) AS s ON t.id = s.id WHEN MATCHED THEN DELETE", "DELETE"),
-    on_table("MERGE INTO d.t USING (SELECT number AS id FROM numbers(2)) AS s ON t.id = s.id WHEN MATCHED THEN UPDATE SET v = 8 "
+    on_table("MERGE INTO d.t USING (SELECT number * 7000 + 1 AS id FROM numbers(2)) AS s ON t.id = s.id WHEN MATCHED THEN UPDATE SET v = 8 "
              "WHEN NOT MATCHED THEN INSERT (id) VALUES (s.id)", "INSERT"),
     on_table("OPTIMIZE TABLE d.t COMPACT", "UPDATE or OPTIMIZE", ANOTHER_BLOCK),
     on_table("OPTIMIZE TABLE d.t COMPACT SEGMENT", "UPDATE or OPTIMIZE", ANOTHER_BLOCK),
