@@ -38,15 +38,15 @@ endif()
 
 if(METASRV_SANITIZE STREQUAL "address,undefined")
   # Optimization more than doubles the build time under ASan, and pays only in the code that the simulator's seeds run.
-  foreach(target client ctl ctl_init ctl_offline grpc io_objects io_posix io_real io_s3 process real_archive server server_config
-                 upstream_writer usage)
+  foreach(target client config ctl_cli ctl_init ctl_offline ctl_online grpc io_real_bucket io_real_daemon io_real_host io_real_posix io_real_rocks
+                 io_real_s3 logging process server sim_upstream usage)
     target_compile_options(metasrv_${target} PRIVATE -O0)
   endforeach()
   target_compile_options(metasim PRIVATE -O0)
 elseif(METASRV_UNITY AND NOT METASRV_SANITIZE)
   # Command lines, configuration and clients are much of the code, and no hot path.
-  foreach(target metasrv_client metasrv_ctl metasrv_ctl_init metasrv_ctl_offline metasrv_grpc metasrv_io_http metasrv_io_s3 metasrv_process
-                 metasrv_real_archive metasrv_server_commands metasrv_server_config metasrv_usage
+  foreach(target metasrv_client metasrv_config metasrv_ctl_cli metasrv_ctl_init metasrv_ctl_offline metasrv_ctl_online metasrv_grpc
+                 metasrv_io_real_daemon metasrv_io_real_host metasrv_io_real_http metasrv_io_real_s3 metasrv_logging metasrv_process metasrv_usage
                  databend-meta databend-metactl metasim)
     target_compile_options(${target} PRIVATE -O1)
   endforeach()

@@ -8,10 +8,10 @@
 #include <span>
 #include <string>
 
-#include "backup/archive/full_upload.h"
-#include "backup/archive/log_object.h"
-#include "backup/writer/merge.h"
-#include "backup/writer/retention.h"
+#include "archive/full_upload.h"
+#include "archive/log_object.h"
+#include "archive/writer/merge.h"
+#include "archive/writer/retention.h"
 #include "common/check.h"
 #include "common/parse.h"
 #include "io/sim/bucket/sim_bucket.h"

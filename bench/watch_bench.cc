@@ -11,8 +11,8 @@
 #include <string>
 #include <thread>
 
-#include "bench/histogram.h"
 #include "client/meta_client.h"
+#include "loadgen/histogram.h"
 
 namespace {
 
@@ -82,8 +82,8 @@ class Bench {
     Open(watchers_, arguments_.watchers, /*is_stalled=*/false);
     const auto opening = std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - began);
     const std::uint64_t after = ResidentKilobytes(arguments_.pid);
-    metasrv::bench::Histogram warm_up;
-    metasrv::bench::Histogram warm_up_last;
+    metasrv::loadgen::Histogram warm_up;
+    metasrv::loadgen::Histogram warm_up_last;
     Measure(warm_up, warm_up_last, kWarmUpWrites);
     for (int i = 0; i < kRounds; ++i) {
       Measure(alone_, alone_last_, arguments_.writes);
@@ -149,7 +149,7 @@ class Bench {
     Measure(stalled_, stalled_last_, arguments_.writes);
   }
 
-  void Measure(metasrv::bench::Histogram& delays, metasrv::bench::Histogram& last, std::uint64_t writes) {
+  void Measure(metasrv::loadgen::Histogram& delays, metasrv::loadgen::Histogram& last, std::uint64_t writes) {
     delays_ = &delays;
     for (std::uint64_t i = 0; i < writes; ++i) {
       std::string value = std::to_string(++number_) + " ";
@@ -176,7 +176,7 @@ class Bench {
     RunUntil(watchers_.queue, "a write", [&is_written] { return is_written; });
   }
 
-  static nlohmann::ordered_json Figures(const metasrv::bench::Histogram& delays) {
+  static nlohmann::ordered_json Figures(const metasrv::loadgen::Histogram& delays) {
     const auto millis = [&](double share) { return static_cast<double>(delays.Quantile(share)) / 1e6; };
     return {{"p50", millis(0.5)},
             {"p90", millis(0.9)},
@@ -194,11 +194,11 @@ class Bench {
   Clock::time_point began_;
   std::size_t told_ = 0;
   std::uint64_t last_delay_ = 0;
-  metasrv::bench::Histogram* delays_ = nullptr;
-  metasrv::bench::Histogram alone_;
-  metasrv::bench::Histogram alone_last_;
-  metasrv::bench::Histogram stalled_;
-  metasrv::bench::Histogram stalled_last_;
+  metasrv::loadgen::Histogram* delays_ = nullptr;
+  metasrv::loadgen::Histogram alone_;
+  metasrv::loadgen::Histogram alone_last_;
+  metasrv::loadgen::Histogram stalled_;
+  metasrv::loadgen::Histogram stalled_last_;
 };
 
 }  // namespace

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <variant>
 
-#include "backup/file/format/encode.h"
+#include "backup/format/encode.h"
 #include "common/check.h"
 #include "json/request_json.h"
 

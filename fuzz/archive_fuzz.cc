@@ -15,13 +15,13 @@
 #include <string_view>
 #include <vector>
 
-#include "backup/archive/full_upload.h"
-#include "backup/file/import/verify.h"
-#include "backup/restore/archive_source.h"
-#include "backup/restore/replay.h"
+#include "archive/full_upload.h"
+#include "backup/import/verify.h"
 #include "common/check.h"
 #include "io/sim/bucket/sim_bucket.h"
 #include "io/sim/disk/inline_workers.h"
+#include "restore/archive_source.h"
+#include "restore/replay.h"
 #include "sm/mem_store.h"
 
 namespace metasrv::archive {

@@ -9,8 +9,8 @@
 #include <string_view>
 #include <variant>
 
-#include "backup/file/format/encode.h"
-#include "backup/file/format/parse.h"
+#include "backup/format/encode.h"
+#include "backup/format/parse.h"
 #include "common/check.h"
 #include "fuzz/words.h"
 

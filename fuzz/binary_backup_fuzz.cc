@@ -6,7 +6,7 @@
 #include <string>
 
 #include "common/check.h"
-#include "ctl/files/part_reader.h"
+#include "ctl/offline/streams/part_reader.h"
 #include "tests/backup/directory.h"
 
 namespace metasrv::backup {

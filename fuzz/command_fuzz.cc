@@ -10,12 +10,12 @@
 #include <utility>
 #include <variant>
 
-#include "backup/file/format/encode.h"
-#include "backup/file/format/parse.h"
+#include "backup/format/encode.h"
+#include "backup/format/parse.h"
 #include "common/check.h"
 #include "json/reply_json.h"
 #include "sim/model/model.h"
-#include "sim/model/stored_form.h"
+#include "sim/checkers/truth/stored_form.h"
 #include "sm/growth.h"
 #include "sm/machine.h"
 #include "sm/mem_store.h"

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "common/check.h"
-#include "server/config/config.h"
-#include "server/logging/filter.h"
+#include "config/config.h"
+#include "logging/filter.h"
 
 namespace metasrv::server {
 namespace {
@@ -28,46 +28,46 @@ std::vector<std::string> Words(std::string_view text) {
 }
 
 // Everything that the start does with a configuration.
-void CheckConfig(const Config& config) {
-  CHECK(nlohmann::json::accept(ShowConfig(config)));
-  CHECK(!BannerConfig(config).empty());
-  for (const bool initialised : {false, true}) static_cast<void>(ValidateRaft(config, initialised));
-  static_cast<void>(ValidateLogFormats(config));
-  static_cast<void>(ValidateAddresses(config));
-  static_cast<void>(JoinOthers(config));
-  static_cast<void>(GrpcAdvertiseAddress(config));
+void CheckConfig(const config::Config& config) {
+  CHECK(nlohmann::json::accept(config::ShowConfig(config)));
+  CHECK(!config::BannerConfig(config).empty());
+  for (const bool initialised : {false, true}) static_cast<void>(config::ValidateRaft(config, initialised));
+  static_cast<void>(config::ValidateLogFormats(config));
+  static_cast<void>(config::ValidateAddresses(config));
+  static_cast<void>(config::JoinOthers(config));
+  static_cast<void>(config::GrpcAdvertiseAddress(config));
   for (const std::string& level : {config.log_level, config.log_file.level, config.log_stderr.level}) {
-    const LogFilter filter(level);
+    const logging::LogFilter filter(level);
     CHECK(filter.LevelOf("databend_meta") <= LogLevel::kOff);
   }
 }
 
-void CheckApplied(const std::expected<void, std::string>& applied, const Config& config) {
+void CheckApplied(const std::expected<void, std::string>& applied, const config::Config& config) {
   if (!applied) return CHECK(!applied.error().empty());
   CheckConfig(config);
 }
 
 void CheckToml(std::string_view text) {
-  Config config = DefaultConfig();
-  CheckApplied(ApplyToml(text, config), config);
+  config::Config config = config::DefaultConfig();
+  CheckApplied(config::ApplyToml(text, config), config);
 }
 
 void CheckEnvironment(std::string_view text) {
-  Variables variables;
+  config::Variables variables;
   for (const std::string& word : Words(text))
     variables.emplace(word.substr(0, word.find('=')), word.substr(word.find('=') + 1));
-  Config config = DefaultConfig();
-  CheckApplied(ApplyEnvironment(variables, config), config);
+  config::Config config = config::DefaultConfig();
+  CheckApplied(config::ApplyEnvironment(variables, config), config);
 }
 
 void CheckFlags(std::string_view text) {
   const auto words = Words(text);
   std::vector<const char*> argv{"databend-meta"};
   for (const std::string& word : words) argv.push_back(word.c_str());
-  const auto line = ParseCommandLine(static_cast<int>(argv.size()), argv.data());
+  const auto line = config::ParseCommandLine(static_cast<int>(argv.size()), argv.data());
   if (!line) return CHECK(line.error().starts_with("error: "));
   if (line->config_file || !line->default_config_file.empty()) return;  // nothing is read from the disk here
-  const auto config = LoadConfig(*line, {});
+  const auto config = config::LoadConfig(*line, {});
   if (!config) return CHECK(!config.error().empty());
   CheckConfig(*config);
 }

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "backup/file/import/verify.h"
+#include "backup/import/verify.h"
 #include "common/check.h"
 #include "tests/backup/directory.h"
 

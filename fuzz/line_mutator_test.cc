@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "backup/file/format/parse.h"
+#include "backup/format/parse.h"
 #include "fuzz/json_spans.h"
 
 namespace metasrv::fuzz {

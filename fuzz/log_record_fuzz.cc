@@ -1,6 +1,6 @@
-// Any bytes as a row of the log as earlier versions stored it (io/real/legacy/old_log_codec.h): refused as damaged, or
-// read and written as the same. The first byte says which row. Nearly no bytes have the right checksum, so they are
-// also tried with one.
+// Any bytes as a row of the log as earlier versions stored it (io/real/rocks/legacy/old_log_codec.h): refused as
+// damaged, or read and written as the same. The first byte says which row. Nearly no bytes have the right checksum, so
+// they are also tried with one.
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -8,7 +8,7 @@
 
 #include "common/check.h"
 #include "common/prng.h"
-#include "io/real/legacy/old_log_codec.h"
+#include "io/real/rocks/legacy/old_log_codec.h"
 #include "tests/support/old_log_writer.h"
 
 namespace metasrv::io {
@@ -54,7 +54,7 @@ void CheckExtent(std::string_view bytes) {
   const std::string key = NumberedKey(kBatchTable, 7);
   Check(
       key, bytes, 2 * kNumberBytes + 1, [&](std::string_view value) { return DecodeExtent(key, value); },
-      [&](const LogExtent& extent) { return EncodeExtent(key, extent); });
+      [&](const stores::LogExtent& extent) { return EncodeExtent(key, extent); });
 }
 
 void CheckLogId(std::string_view key, std::string_view bytes) {

@@ -1,4 +1,4 @@
-// Fuzzes the reader of upstream's raft log (backup/file/upstream/log.h) with arbitrary records. The reader must either
+// Fuzzes the reader of upstream's raft log (backup/upstream/log.h) with arbitrary records. The reader must either
 // reject the log, or return entries that can be exported.
 //
 // Random bytes almost never have valid checksums, so the harness computes them. For each record, the input has one byte
@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "backup/file/format/parse.h"
+#include "backup/format/parse.h"
 #include "common/check.h"
 #include "tests/backup/upstream_lines.h"
 

@@ -1,4 +1,4 @@
-// Fuzzes the reader of upstream's snapshots (backup/file/upstream/snapshot.h) with arbitrary rows and system data. The
+// Fuzzes the reader of upstream's snapshots (backup/upstream/snapshot.h) with arbitrary rows and system data. The
 // reader must either reject the snapshot, or return a state that can be exported and imported. The harness computes
 // valid checksums. The input is a sequence of chunks, each with a two-byte length: first the system data, then the
 // blocks.

@@ -11,18 +11,18 @@ ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 FUNCTION_LINES_MAX = 70
 
 # (where, what, what to do instead). `where` and `what` are regular expressions on the path and on a line of code.
-PURE = r"^(src/(common|consensus|net|sm|rpc|node|io/sim|server/(api|access|admin|archive|health|metrics|peers|ports|top))/|src/server/[^/]*$|src/io/[^/]*$|sim/(?!cli/))"
+PURE = r"^(src/(common|consensus|net|sm|rpc|lifecycle|node|io/sim|server)/|src/io/[^/]*$|sim/(?!cli/))"
 BANNED = [
     (PURE, r"\bstd::(unordered_map|unordered_set)<[^>]*\*", "no pointer is ever a key: its order differs from run to run"),
     (PURE, r"for \(.*: \w*unordered", "no iteration over unordered containers: the order differs between libraries"),
-    (r"^(src/(common|consensus|net|sm|rpc|node|io|server/api)/|sim/)", r"\bstd::(uniform|normal|bernoulli|poisson)\w*distribution|\bstd::mt19937|\bstd::shuffle",
+    (r"^(src/(common|consensus|net|sm|rpc|lifecycle|node|io|stores|server/api)/|sim/)", r"\bstd::(uniform|normal|bernoulli|poisson)\w*distribution|\bstd::mt19937|\bstd::shuffle",
      "use common/prng.h: the standard distributions differ between libraries"),
     (PURE, r"\b(getenv|std::this_thread|std::thread|std::random_device|system_clock|steady_clock|sleep_for)\b",
      "time, randomness and threads are arguments here"),
-    (r"^src/(common|consensus|net|sm|rpc|node|server/api)/", r"\b(throw|try|catch) ?[({]|\bthrow\b", "errors are values below the edge"),
-    (r"^src/(common|consensus|net|sm|rpc|node|server/api)/", r"[Ss]imulated\(\)|is_simul|kSimulat", "production code does not ask which world it is in"),
+    (r"^src/(common|consensus|net|sm|rpc|lifecycle|node|server/api)/", r"\b(throw|try|catch) ?[({]|\bthrow\b", "errors are values below the edge"),
+    (r"^src/(common|consensus|net|sm|rpc|lifecycle|node|server/api)/", r"[Ss]imulated\(\)|is_simul|kSimulat", "production code does not ask which world it is in"),
     (r"^src/(?!consensus/)", r'#include "consensus/core\.h"', "ask Raft (consensus/raft.h); the rest is for its own layer, judges and tests"),
-    (r"^src/(?!io/posix/thread_workers|bench/)", r"\bstd::(j?thread|async)\b(?!::)", "use io/posix/thread_workers.h"),
+    (r"^src/(?!io/real/posix/thread_workers|loadgen/)", r"\bstd::(j?thread|async)\b(?!::)", "use io/real/posix/thread_workers.h"),
     (r"^src/", r"\bknobs(\.\w+)? [-+*/]?= ", "only the simulator and tests change a knob"),
     (r"", r"\bprotobuf::internal\b|\bWireFormatLite\b|/wire_format(_lite)?\.h>", "use proto/wire_format.h: protobuf's internals are not stable"),
     (r"\.h$", r"^using namespace", "no using namespace in headers"),

@@ -1,20 +1,15 @@
 # The layers of the simulator. Each may use those before it; tests/arch enforces that.
-metasrv_layer(NAME model DEPS metasrv_consensus metasrv_proto)
-target_include_directories(metasrv_model PUBLIC "${PROJECT_SOURCE_DIR}")
-
-# What upstream's databend-meta writes to its directory, for takeovers here and in the tests.
-add_library(metasrv_upstream_writer STATIC upstream/upstream_writer.cc)
-target_include_directories(metasrv_upstream_writer PUBLIC "${PROJECT_SOURCE_DIR}")
-target_link_libraries(metasrv_upstream_writer PUBLIC metasrv_io PRIVATE metasrv_warnings nlohmann_json::nlohmann_json ZLIB::ZLIB)
-
-metasrv_layer(NAME sim_base DIR "${CMAKE_CURRENT_SOURCE_DIR}/base" DEPS metasrv_model metasrv_server metasrv_io_sim metasrv_ctl_offline)
-metasrv_layer(NAME sim_storage DIR "${CMAKE_CURRENT_SOURCE_DIR}/storage" DEPS metasrv_sim_base metasrv_upstream_writer)
-metasrv_layer(NAME sim_cluster DIR "${CMAKE_CURRENT_SOURCE_DIR}/cluster" FOLDERS peers process DEPS metasrv_sim_storage)
-metasrv_layer(NAME sim_checkers DIR "${CMAKE_CURRENT_SOURCE_DIR}/checkers"
-              FOLDERS archive backups consensus disaster invariants process reports tools truth DEPS metasrv_sim_cluster)
-metasrv_layer(NAME sim_actors DIR "${CMAKE_CURRENT_SOURCE_DIR}/actors"
-              FOLDERS drill faults faults/framework operator workload workload/databend DEPS metasrv_sim_checkers)
-metasrv_layer(NAME sim_runs DIR "${CMAKE_CURRENT_SOURCE_DIR}/runs" DEPS metasrv_sim_actors)
+metasrv_layer(model DEPS metasrv_consensus metasrv_proto)
+metasrv_layer(upstream DEPS metasrv_io nlohmann_json::nlohmann_json ZLIB::ZLIB)
+foreach(target metasrv_sim_model metasrv_sim_upstream)
+  target_include_directories(${target} PUBLIC "${PROJECT_SOURCE_DIR}")
+endforeach()
+metasrv_layer(base DEPS metasrv_sim_model metasrv_server metasrv_io_sim metasrv_ctl_offline)
+metasrv_layer(storage DEPS metasrv_sim_base metasrv_sim_upstream)
+metasrv_layer(cluster DEPS metasrv_sim_storage)
+metasrv_layer(checkers DEPS metasrv_sim_cluster)
+metasrv_layer(actors DEPS metasrv_sim_checkers)
+metasrv_layer(runs DEPS metasrv_sim_actors)
 
 # Every file of actors/faults defines one fault, named as the file; the list of all is in the order of their names.
 file(GLOB fault_sources CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/actors/faults/*.cc")

@@ -1,21 +1,21 @@
-// The load generator of src/bench, speaking etcd's client API: put, get, txn, mixed and fill as databend-metabench has
-// them.
+// The load generator of src/loadgen, speaking etcd's client API: put, get, txn, mixed and fill as databend-metabench
+// has them.
 #include <functional>
 #include <iostream>
 #include <utility>
 
-#include "bench/run.h"
 #include "etcd.pb.h"
+#include "loadgen/run.h"
 
 namespace {
 
 using metasrv::Duration;
 using metasrv::Prng;
-using metasrv::bench::Call;
-using metasrv::bench::NumberedKey;
-using metasrv::bench::RandomValue;
-using metasrv::bench::Workload;
-using metasrv::bench::WorkloadOptions;
+using metasrv::loadgen::Call;
+using metasrv::loadgen::NumberedKey;
+using metasrv::loadgen::RandomValue;
+using metasrv::loadgen::Workload;
+using metasrv::loadgen::WorkloadOptions;
 
 constexpr std::uint64_t kKeysPerFill = 100;
 constexpr std::uint32_t kReadsPerMillion = 900'000;  // of "mixed"
@@ -105,6 +105,6 @@ std::expected<std::unique_ptr<Workload>, std::string> MakeEtcd(const WorkloadOpt
 }  // namespace
 
 int main(int argc, char** argv) {
-  return metasrv::bench::Run("etcd-bench", std::vector<std::string>(argv + 1, argv + argc), std::nullopt,
-                             {.make = MakeEtcd}, std::cout, std::cerr);
+  return metasrv::loadgen::Run("etcd-bench", std::vector<std::string>(argv + 1, argv + argc), std::nullopt,
+                               {.make = MakeEtcd}, std::cout, std::cerr);
 }

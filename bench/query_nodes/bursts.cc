@@ -5,7 +5,7 @@
 
 #include "operations.h"
 
-namespace metasrv::bench {
+namespace metasrv::loadgen {
 namespace {
 
 constexpr Duration kPause = Duration::Seconds(1);
@@ -95,4 +95,4 @@ Task<> Bursts::Backup() {
   co_await client->Backup();
 }
 
-}  // namespace metasrv::bench
+}  // namespace metasrv::loadgen

@@ -9,7 +9,7 @@
 
 #include "options.h"
 
-namespace metasrv::bench {
+namespace metasrv::loadgen {
 
 struct BurstResults {
   std::vector<Duration> durations;  // the duration of each burst that finished within the phase
@@ -57,4 +57,4 @@ class Bursts {
   std::thread thread_;
 };
 
-}  // namespace metasrv::bench
+}  // namespace metasrv::loadgen

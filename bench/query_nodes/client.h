@@ -5,10 +5,10 @@
 #include <memory>
 #include <string>
 
-#include "bench/catalog/meta_kv_client.h"
-#include "bench/connection.h"
+#include "loadgen/connection.h"
+#include "loadgen/databend/meta_kv_client.h"
 
-namespace metasrv::bench {
+namespace metasrv::loadgen {
 
 // One connection of a simulated Databend query node, either to a meta server or to etcd. Every task throws
 // OperationFailed if its call fails.
@@ -49,4 +49,4 @@ using ClientFactory = std::function<std::shared_ptr<Client>()>;
   return prefix;
 }
 
-}  // namespace metasrv::bench
+}  // namespace metasrv::loadgen

@@ -5,7 +5,7 @@
 #include "client.h"
 #include "etcd.pb.h"
 
-namespace metasrv::bench {
+namespace metasrv::loadgen {
 namespace {
 
 constexpr const char* kRange = "/etcdserverpb.KV/Range";
@@ -169,4 +169,4 @@ ClientFactory EtcdClients(Network& network, const std::string& address) {
   };
 }
 
-}  // namespace metasrv::bench
+}  // namespace metasrv::loadgen

@@ -8,7 +8,7 @@
 #include "phase.h"
 #include "repeat.h"
 
-namespace metasrv::bench {
+namespace metasrv::loadgen {
 namespace {
 
 using Json = nlohmann::json;
@@ -77,12 +77,12 @@ Json Run(const Json& json) {
 }
 
 }  // namespace
-}  // namespace metasrv::bench
+}  // namespace metasrv::loadgen
 
 int main(int argc, char** argv) {
   try {
     if (argc != 2) throw std::invalid_argument("expected one JSON object of options; run bench/databend instead");
-    std::cout << metasrv::bench::Run(nlohmann::json::parse(argv[1])) << "\n";
+    std::cout << metasrv::loadgen::Run(nlohmann::json::parse(argv[1])) << "\n";
   } catch (const std::exception& error) {
     std::cerr << "query-nodes: " << error.what() << "\n";
     return 1;

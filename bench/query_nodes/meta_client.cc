@@ -1,13 +1,13 @@
 #include <utility>
 
 #include "auth.pb.h"
-#include "bench/catalog/meta_kv_client.h"
 #include "client.h"
 #include "client/access.h"
 #include "common/version.h"
+#include "loadgen/databend/meta_kv_client.h"
 #include "meta.pb.h"
 
-namespace metasrv::bench {
+namespace metasrv::loadgen {
 namespace {
 
 constexpr const char* kWatch = "/meta.MetaService/Watch";
@@ -78,4 +78,4 @@ ClientFactory MetaClients(Network& network, const std::string& address, ReadApi 
   return [&network, address, reads] { return std::make_shared<MetaClient>(network, address, reads); };
 }
 
-}  // namespace metasrv::bench
+}  // namespace metasrv::loadgen

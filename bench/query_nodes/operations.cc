@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "bench/workload.h"
+#include "loadgen/workload.h"
 
-namespace metasrv::bench {
+namespace metasrv::loadgen {
 namespace {
 
 constexpr std::size_t kKeysPerMultiGet = 256;
@@ -107,4 +107,4 @@ Task<> ListTables(OperationContext context) {
   }
 }
 
-}  // namespace metasrv::bench
+}  // namespace metasrv::loadgen

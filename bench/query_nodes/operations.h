@@ -5,7 +5,7 @@
 
 #include "state.h"
 
-namespace metasrv::bench {
+namespace metasrv::loadgen {
 
 // The inputs of one operation. The referenced objects must outlive the operation's task.
 struct OperationContext {
@@ -37,4 +37,4 @@ Task<bool> CommitTable(OperationContext context, std::uint64_t files, Duration f
 // Lists the tables of the largest database, with one list call followed by multi-gets.
 Task<> ListTables(OperationContext context);
 
-}  // namespace metasrv::bench
+}  // namespace metasrv::loadgen

@@ -9,7 +9,7 @@
 #include "client.h"
 #include "state.h"
 
-namespace metasrv::bench {
+namespace metasrv::loadgen {
 
 // Describes one phase of bench/databend, which passes these options as JSON.
 struct PhaseOptions {
@@ -26,4 +26,4 @@ struct PhaseOptions {
   std::vector<pid_t> pids;  // the server processes, whose CPU time is measured
 };
 
-}  // namespace metasrv::bench
+}  // namespace metasrv::loadgen

@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
-#include "bench/process_cpu.h"
+#include "io/real/host/process_cpu.h"
 
-namespace metasrv::bench {
+namespace metasrv::loadgen {
 namespace {
 
 // Operations beyond this limit wait in the client, and their latency includes that wait.
@@ -108,7 +108,7 @@ class Phase {
     arrivals_.emplace(options_, Now());
     network_.loop.RunAt(start_, [this] {
       results_.servers_cpu = ServersCpu();
-      results_.client_cpu = OwnCpuTime();
+      results_.client_cpu = io::OwnCpuTime();
       EndWhenDue();
     });
     ReconnectInTurn(0);
@@ -182,7 +182,7 @@ class Phase {
     end_ = Now();
     results_.length = *end_ - start_;
     results_.servers_cpu = ServersCpu() - results_.servers_cpu;
-    results_.client_cpu = OwnCpuTime() - results_.client_cpu;
+    results_.client_cpu = io::OwnCpuTime() - results_.client_cpu;
     for (std::size_t kind = 0; kind < kOperationCount; ++kind) RecordPause(kind);
     while (is_blocked_ && arrivals_->next_due() < *end_) {
       const Arrivals::Arrival arrival = arrivals_->Take();
@@ -207,7 +207,7 @@ class Phase {
 
   [[nodiscard]] Duration ServersCpu() const {
     Duration sum;
-    for (const pid_t pid : options_.pids) sum = sum + CpuTimeOf(pid).value_or(Duration());
+    for (const pid_t pid : options_.pids) sum = sum + io::CpuTimeOf(pid).value_or(Duration());
     return sum;
   }
 
@@ -257,4 +257,4 @@ TaskOutcome Fill(const PhaseOptions& options) {
   return result;
 }
 
-}  // namespace metasrv::bench
+}  // namespace metasrv::loadgen

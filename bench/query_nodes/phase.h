@@ -4,12 +4,12 @@
 #include <cstdint>
 #include <string>
 
-#include "bench/histogram.h"
 #include "bursts.h"
+#include "loadgen/histogram.h"
 #include "operations.h"
 #include "options.h"
 
-namespace metasrv::bench {
+namespace metasrv::loadgen {
 
 struct OperationResults {
   // Latency counts from the scheduled time. An operation that failed or was never sent is recorded with the time that
@@ -38,4 +38,4 @@ struct PhaseResults {
 // Writes the initial records, which `options.state` describes, to the server.
 [[nodiscard]] TaskOutcome Fill(const PhaseOptions& options);
 
-}  // namespace metasrv::bench
+}  // namespace metasrv::loadgen

@@ -6,7 +6,7 @@
 
 #include "operations.h"
 
-namespace metasrv::bench {
+namespace metasrv::loadgen {
 namespace {
 
 Task<std::uint64_t> RunOnce(OperationContext context, std::string kind) {
@@ -51,4 +51,4 @@ std::uint64_t Repeat(const std::string& address, ReadApi reads, const State& sta
   return units;
 }
 
-}  // namespace metasrv::bench
+}  // namespace metasrv::loadgen

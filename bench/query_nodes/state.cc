@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "bench/workload.h"
+#include "loadgen/workload.h"
 
-namespace metasrv::bench {
+namespace metasrv::loadgen {
 namespace {
 
 // The ids of the initial records start above every id that the server generates during a run.
@@ -103,4 +103,4 @@ std::string NewTableMetadata(Prng& random) {
   return RandomValue(percentile < 90 ? random.Between(400, 1000) : percentile < 99 ? 4000 : 64'000, random);
 }
 
-}  // namespace metasrv::bench
+}  // namespace metasrv::loadgen

@@ -3,10 +3,10 @@
 #include <cstdint>
 #include <string>
 
-#include "bench/catalog/catalog.h"
 #include "common/prng.h"
+#include "loadgen/databend/catalog.h"
 
-namespace metasrv::bench {
+namespace metasrv::loadgen {
 
 inline constexpr const char* kOwnersPrefix = "__fd_object_owners/tenant/";
 inline constexpr std::uint64_t kSettingsLists = 50;  // the number of settings lists; list n (from 1) has n records
@@ -44,4 +44,4 @@ class State {
 // Returns random table metadata. 90 % of the values have 0.4 to 1 KB, 9 % have 4 KB, and 1 % have 64 KB.
 [[nodiscard]] std::string NewTableMetadata(Prng& random);
 
-}  // namespace metasrv::bench
+}  // namespace metasrv::loadgen

@@ -3,14 +3,14 @@
 #include <array>
 #include <cstddef>
 
-#include "backup/archive/knobs.h"
-#include "backup/file/knobs.h"
-#include "backup/restore/knobs.h"
-#include "ctl/files/knobs.h"
-#include "io/real/knobs.h"
+#include "archive/knobs.h"
+#include "backup/knobs.h"
+#include "ctl/offline/streams/knobs.h"
+#include "io/knobs.h"
 #include "json/knobs.h"
 #include "net/knobs.h"
 #include "node/knobs.h"
+#include "restore/knobs.h"
 #include "rpc/knobs.h"
 #include "server/access/knobs.h"
 #include "server/api/knobs.h"
@@ -61,25 +61,25 @@ constexpr auto kKnobs = std::to_array<Knob>({
     {"ctl.compression_block_bytes", &ctl::knobs.compression_block_bytes, Shrunk(64, 2000)},
     {"ctl.decode_block_bytes", &ctl::knobs.decode_block_bytes, Shrunk(1, 100)},
     {"ctl.sink_batches_max", &ctl::knobs.sink_batches_max, Shrunk(1, 2)},
-    {"io.zeroed_blocks", &io::knobs.zeroed_blocks, Shrunk(4, 16)},
-    {"io.log_window_bytes", &io::knobs.log_window_bytes, OneOf(512, 1024, 4096)},
-    {"io.reserve_from_bytes", &io::knobs.reserve_from_bytes, Shrunk(0, 8192)},
-    {"io.reserve_file_bytes", &io::knobs.reserve_file_bytes, Shrunk(1, 8192)},
-    {"io.free_files_max", &io::knobs.free_files_max, Shrunk(1, 2)},
+    {"io.zeroed_blocks", &stores::knobs.zeroed_blocks, Shrunk(4, 16)},
+    {"io.log_window_bytes", &stores::knobs.log_window_bytes, OneOf(512, 1024, 4096)},
+    {"io.reserve_from_bytes", &stores::knobs.reserve_from_bytes, Shrunk(0, 8192)},
+    {"io.reserve_file_bytes", &stores::knobs.reserve_file_bytes, Shrunk(1, 8192)},
+    {"io.free_files_max", &stores::knobs.free_files_max, Shrunk(1, 2)},
     {"io.large_folder_entries", &io::knobs.large_folder_entries, Shrunk(1, 4)},
     {"io.read_ahead_max", &io::knobs.read_ahead_max, Shrunk(4, 16)},
-    {"io.non_blocking_skips_max", &io::knobs.non_blocking_skips_max, Shrunk(0, 4)},
-    {"io.skips_without_hint_max", &io::knobs.skips_without_hint_max, Shrunk(1, 8)},
-    {"io.copied_bytes_max", &io::knobs.copied_bytes_max, Shrunk(8, 64)},
-    {"io.bulk_table_bytes_max", &io::knobs.bulk_table_bytes_max, Shrunk(1, 4000)},
-    {"io.non_blocking_rows_max", &io::knobs.non_blocking_rows_max, Shrunk(1, 4)},
-    {"io.steps_per_seek", &io::knobs.steps_per_seek, Shrunk(1, 3)},
-    {"io.unfinished_flushes_max", &io::knobs.unfinished_flushes_max, Shrunk(1, 2)},
-    {"io.first_chunk_bytes", &io::knobs.first_chunk_bytes, Shrunk(1, 200)},
-    {"io.chunk_bytes_max", &io::knobs.chunk_bytes_max, Shrunk(1, 500)},
-    {"io.unbounded_chunk_bytes_max", &io::knobs.unbounded_chunk_bytes_max, Shrunk(1, 500)},
-    {"io.shared_chunks_max", &io::knobs.shared_chunks_max, Shrunk(1, 4)},
-    {"io.cached_bytes_max", &io::knobs.cached_bytes_max, Shrunk(0, 500)},
+    {"io.non_blocking_skips_max", &stores::knobs.non_blocking_skips_max, Shrunk(0, 4)},
+    {"io.skips_without_hint_max", &stores::knobs.skips_without_hint_max, Shrunk(1, 8)},
+    {"io.copied_bytes_max", &stores::knobs.copied_bytes_max, Shrunk(8, 64)},
+    {"io.bulk_table_bytes_max", &stores::knobs.bulk_table_bytes_max, Shrunk(1, 4000)},
+    {"io.non_blocking_rows_max", &stores::knobs.non_blocking_rows_max, Shrunk(1, 4)},
+    {"io.steps_per_seek", &stores::knobs.steps_per_seek, Shrunk(1, 3)},
+    {"io.unfinished_flushes_max", &stores::knobs.unfinished_flushes_max, Shrunk(1, 2)},
+    {"io.first_chunk_bytes", &stores::knobs.first_chunk_bytes, Shrunk(1, 200)},
+    {"io.chunk_bytes_max", &stores::knobs.chunk_bytes_max, Shrunk(1, 500)},
+    {"io.unbounded_chunk_bytes_max", &stores::knobs.unbounded_chunk_bytes_max, Shrunk(1, 500)},
+    {"io.shared_chunks_max", &stores::knobs.shared_chunks_max, Shrunk(1, 4)},
+    {"io.cached_bytes_max", &stores::knobs.cached_bytes_max, Shrunk(0, 500)},
     {"net.http_unsent_bytes_max", &net::knobs.http_unsent_bytes_max, Shrunk(1, 500)},
     {"net.proof_bytes_min", &net::knobs.proof_bytes_min, Shrunk(8, 200)},
     {"net.proof_bytes_max", &net::knobs.proof_bytes_max, Shrunk(8, 200)},

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "backup/archive/bucket.h"
-#include "backup/writer/options.h"
+#include "archive/bucket.h"
+#include "archive/writer/options.h"
 #include "io/sim/bucket/sim_bucket.h"
 #include "io/sim/sim_machine.h"
 #include "sim/base/options.h"

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "backup/file/export/exporter.h"
-#include "backup/file/import/import.h"
-#include "backup/file/import/recluster.h"
+#include "backup/export/exporter.h"
+#include "backup/import/import.h"
+#include "backup/import/recluster.h"
 #include "common/check.h"
 #include "sim/cluster/cluster.h"
 #include "sm/mem_store.h"

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "backup/file/format/record.h"
-#include "backup/file/import/recluster.h"
+#include "backup/format/record.h"
+#include "backup/import/recluster.h"
 #include "common/prng.h"
 #include "sim/cluster/cluster.h"
 

@@ -6,11 +6,11 @@ import re
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 # The folders of `src` that metasim links. `x/**` includes the subfolders of x.
-CORE = ("consensus/**", "node/**", "sm/**")
-OTHER = ("backup/archive", "backup/file/**", "backup/restore", "backup/writer", "common", "ctl/backup", "ctl/files", "ctl/history", "ctl/sources",
-         "io", "io/real", "io/real/directory", "io/real/log", "io/real/objects", "io/real/state",
-         "json", "net", "report", "rpc", "server", "server/access", "server/admin", "server/api/**", "server/archive", "server/health",
-         "server/metrics", "server/orchestration", "server/peers", "server/ports", "server/top", "stores")
+CORE = ("consensus/**", "lifecycle/**", "node/**", "sm/**")
+OTHER = ("archive", "archive/writer", "backup/**", "common", "ctl/offline/backup_commands", "ctl/offline/history", "ctl/offline/sources",
+         "ctl/offline/streams", "io", "json", "net", "report", "restore", "rpc", "server", "server/access", "server/admin", "server/api/**",
+         "server/archive_service", "server/health", "server/metrics", "server/orchestration", "server/ports", "server/top_service",
+         "server/transport", "stores", "stores/directory", "stores/log", "stores/open", "stores/state")
 
 # Functions that only print a value or report a failed assertion.
 PRINTING = re.compile(r"\b(ToString|CheckFailed|CheckText|Print|Printer)\b|operator<<")

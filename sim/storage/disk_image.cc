@@ -3,8 +3,8 @@
 #include <memory>
 #include <utility>
 
-#include "backup/file/export/exporter.h"
-#include "backup/file/import/import.h"
+#include "backup/export/exporter.h"
+#include "backup/import/import.h"
 #include "sm/mem_store.h"
 #include "sm/read.h"
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "backup/file/import/recluster.h"
-#include "backup/file/import/verify.h"
+#include "backup/import/recluster.h"
+#include "backup/import/verify.h"
 #include "sim/storage/log_image.h"
 #include "sm/persistent_map.h"
 

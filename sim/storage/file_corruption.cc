@@ -7,8 +7,8 @@
 
 #include "common/check.h"
 #include "io/files.h"
-#include "io/real/log/log_sectors.h"
 #include "sim/storage/offline.h"
+#include "stores/log/log_sectors.h"
 
 namespace metasrv::sim {
 namespace {
@@ -16,28 +16,28 @@ namespace {
 struct WrittenSector {
   std::string path;
   std::uint64_t at = 0;
-  io::Sector sector{};
+  stores::Sector sector{};
 };
 
-std::string LogPath() { return io::DataPaths(io::JoinPath(kRaftDir, io::kMetaDirName)).log; }
+std::string LogPath() { return stores::DataPaths(io::JoinPath(kRaftDir, stores::kMetaDirName)).log; }
 
 std::vector<WrittenSector> WrittenSectors(io::FileSystem& files) {
   std::vector<WrittenSector> found;
   for (const std::string& name : io::ListIfPresent(files, LogPath()).value_or(std::vector<std::string>())) {
-    if (!name.ends_with(io::kSegmentSuffix)) continue;
+    if (!name.ends_with(stores::kSegmentSuffix)) continue;
     WrittenSector next{io::JoinPath(LogPath(), name)};
     const std::string bytes = io::ReadFile(files, next.path, files.Stat(next.path, io::Links::kFollow)->size).value();
-    for (; next.at + io::kSectorBytes <= bytes.size(); next.at += io::kSectorBytes) {
-      std::memcpy(&next.sector, &bytes[next.at], io::kSectorBytes);
+    for (; next.at + stores::kSectorBytes <= bytes.size(); next.at += stores::kSectorBytes) {
+      std::memcpy(&next.sector, &bytes[next.at], stores::kSectorBytes);
       if (next.sector.write != 0) found.push_back(next);
     }
   }
   return found;
 }
 
-void Overwrite(io::FileSystem& files, const WrittenSector& where, const io::Sector& sector) {
+void Overwrite(io::FileSystem& files, const WrittenSector& where, const stores::Sector& sector) {
   const auto file = files.Open(where.path, {.write = true, .sync_writes = true});
-  CHECK(file && io::WriteAll(**file, where.at, {reinterpret_cast<const char*>(&sector), io::kSectorBytes}));
+  CHECK(file && io::WriteAll(**file, where.at, {reinterpret_cast<const char*>(&sector), stores::kSectorBytes}));
 }
 
 }  // namespace
@@ -56,13 +56,13 @@ void CorruptLogSomewhere(io::FileSystem& files, Prng& random) {
   if (how == 1 && victim.sector.write < newest.sector.write) return Overwrite(files, victim, {});
   // Simulate a misdirected write: the newest sector also lands at another offset.
   if (how == 2 && victim.at != newest.at) return Overwrite(files, victim, newest.sector);
-  io::Sector flipped = victim.sector;
-  flipped.content[random.Below(io::kSectorPayloadBytes)] ^= 1;
+  stores::Sector flipped = victim.sector;
+  flipped.content[random.Below(stores::kSectorPayloadBytes)] ^= 1;
   Overwrite(files, victim, flipped);
 }
 
 void CorruptStateFile(io::FileSystem& files) {
-  const io::DataPaths paths(io::JoinPath(kRaftDir, io::kMetaDirName));
+  const stores::DataPaths paths(io::JoinPath(kRaftDir, stores::kMetaDirName));
   CHECK(io::ReplaceFile(files, io::SimEngineImages::PathIn(paths.state), "?").has_value());
 }
 

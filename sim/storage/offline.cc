@@ -5,27 +5,27 @@
 
 #include "common/result.h"
 #include "io/files.h"
-#include "io/real/log/log_metadata.h"
 #include "sim/storage/stopped_loop.h"
 #include "sim/upstream/upstream_writer.h"
 #include "sm/mem_store.h"
 #include "sm/read.h"
-#include "stores/new_content.h"
-#include "stores/node_stores.h"
-#include "stores/outline.h"
+#include "stores/log/log_metadata.h"
+#include "stores/open/new_content.h"
+#include "stores/open/node_stores.h"
+#include "stores/open/outline.h"
 
 namespace metasrv::sim {
 namespace {
 
-io::Result<std::unique_ptr<io::DataDir>> OpenToWrite(io::FileSystem& files) {
-  auto directory = io::DataDir::Open(files, kRaftDir, io::DataDir::Missing::kCreate);
+io::Result<std::unique_ptr<stores::DataDir>> OpenToWrite(io::FileSystem& files) {
+  auto directory = stores::DataDir::Open(files, kRaftDir, stores::DataDir::Missing::kCreate);
   if (!directory) return directory;
   if (auto synced = (*directory)->SyncFound(); !synced) return std::unexpected(synced.error());
   return directory;
 }
 
 io::Result<sm::PersistentMap> ReadState(io::FileSystem& files, const io::SimEngineImages& images,
-                                        const io::DataPaths& paths) {
+                                        const stores::DataPaths& paths) {
   const auto number = images.Read(files, paths.state);
   if (number) return images.At(*number).CurrentRows();
   if (number.error().kind == io::ErrorKind::kNotFound) return sm::PersistentMap();
@@ -35,7 +35,7 @@ io::Result<sm::PersistentMap> ReadState(io::FileSystem& files, const io::SimEngi
 // Writes `image` in small batches, so that the import has several writes in flight. Returns false if a write fails.
 bool WriteImage(const DiskImage& image, backup::ImportSink& sink) {
   constexpr std::size_t kPerBatch = 8;
-  io::LogBatch batch = io::BatchOf(image.log.ToContents());
+  io::LogBatch batch = stores::BatchOf(image.log.ToContents());
   for (const Entry& entry : image.log.entries) {
     if (batch.append.size() % kPerBatch == 0 && !sink.WriteLog(std::exchange(batch, {}))) return false;
     batch.append.push_back(entry);
@@ -66,7 +66,7 @@ stores::Backend MakeBackend(const StorageShape& shape, io::FileSystem& files, io
           .workers = workers,
           .clock = clock,
           .random = [&random] { return random.Next(); },
-          .open_log = [](const auto& options, const auto& env) { return io::OpenSegmentLog(options, env); },
+          .open_log = [](const auto& options, const auto& env) { return stores::OpenSegmentLog(options, env); },
           .open_engine = io::SimEngineOpener(std::move(engine), shape.images, files),
           .salvage_state = [&files, &images = shape.images](
                                const std::string& directory, LogIndex,
@@ -80,17 +80,17 @@ stores::Backend MakeBackend(const StorageShape& shape, io::FileSystem& files, io
 
 io::Result<DiskImage> ReadDirectory(const stores::Backend& backend, const io::SimEngineImages& images,
                                     const std::string& raft_dir, const std::optional<sm::PersistentMap>& lost_state) {
-  const auto directory = io::DataDir::Open(backend.files, raft_dir, io::DataDir::Missing::kFail);
+  const auto directory = stores::DataDir::Open(backend.files, raft_dir, stores::DataDir::Missing::kFail);
   if (!directory && directory.error().kind == io::ErrorKind::kNotFound) return DiskImage();
   if (!directory) return std::unexpected(directory.error());
   if ((*directory)->is_upstream()) return DiskImage();
   StoppedLoop loop;
-  ASSIGN_OR_RETURN(const io::DataPaths paths, stores::WithFetchedState(backend, (*directory)->paths()));
+  ASSIGN_OR_RETURN(const stores::DataPaths paths, stores::WithFetchedState(backend, (*directory)->paths()));
   auto state = ReadState(backend.files, images, paths);
   if (!state && lost_state) state = *lost_state;
   if (!state) return std::unexpected(state.error());
   const auto log =
-      backend.OpenLog((*directory)->paths(), io::LogUse::kRead, loop, {sm::ReadLastApplied(sm::MapReader(*state))});
+      backend.OpenLog((*directory)->paths(), stores::LogUse::kRead, loop, {sm::ReadLastApplied(sm::MapReader(*state))});
   if (!log) return std::unexpected(log.error());
   auto contents = (*log)->Load();
   if (!contents) return std::unexpected(contents.error());
@@ -111,7 +111,7 @@ io::Result<void> StartAndStop(const stores::Backend& backend, sm::WriteBatch row
   const auto ignore = [](const std::string&) {};
   const auto stores = stores::NodeStores::Open(backend, {.raft_dir = kRaftDir, .messages = {ignore, ignore}}, loop);
   if (!stores) return std::unexpected(stores.error());
-  io::StateStore& state = (*stores)->state();
+  stores::StateStore& state = (*stores)->state();
   if (rows.changes.empty() || state.Write(std::move(rows))) return {};
   return std::unexpected(state.failure().value_or(io::Error()));
 }
@@ -120,7 +120,7 @@ io::Result<void> WriteUpstreamDirectory(io::FileSystem& files, const std::vector
   const UpstreamFiles upstream = UpstreamDirectoryOf(backup, {.records_per_file = random.Between(3, 100),
                                                               .rows_per_block = random.Between(1, 20),
                                                               .removed_entries = random.Below(3)});
-  const io::DataPaths paths(io::JoinPath(kRaftDir, io::kMetaDirName));
+  const stores::DataPaths paths(io::JoinPath(kRaftDir, stores::kMetaDirName));
   io::Result<void> result = WriteFiles(files, paths.log, upstream.log);
   if (result) result = WriteFiles(files, paths.snapshot, upstream.snapshots);
   return result ? WriteFiles(files, paths.meta, {{"VERSION", R"({"version":"V004"})"}}) : result;

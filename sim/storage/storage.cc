@@ -8,8 +8,8 @@
 #include "common/remedy_action.h"
 #include "sim/storage/file_corruption.h"
 #include "sm/read.h"
-#include "stores/corruption.h"
-#include "stores/outline.h"
+#include "stores/open/corruption.h"
+#include "stores/open/outline.h"
 
 namespace metasrv::sim {
 namespace {
@@ -109,7 +109,8 @@ io::Result<void> Storage::OpenStores() {
 bool Storage::HasCorruptionNote() {
   io::SimFileSystem copy(0);
   copy.Load(disk_.files());
-  return !IsSealed() && stores::ReadCorruption(copy, io::JoinPath(kRaftDir, io::kMetaDirName)).value_or(std::nullopt);
+  return !IsSealed() &&
+         stores::ReadCorruption(copy, io::JoinPath(kRaftDir, stores::kMetaDirName)).value_or(std::nullopt);
 }
 
 // Checks that the start has repaired exactly what is corrupt, and updates the record of corruption.
@@ -145,9 +146,9 @@ void Storage::CheckSetAside() {
   files.Load(disk_.files());
   files.CutPower();
   files.Restart();
-  const io::DataPaths kept(
-      io::DataSwap::Of(files, io::JoinPath(kRaftDir, io::kMetaDirName))->corrupt_copy(record.corrupt_copy.back()));
-  if (!io::DataListing::Of(files, kept)->HasState()) Broken(kCorruptLogIsNotUsed, "its corrupt data is gone");
+  const stores::DataPaths kept(stores::DataSwap::Of(files, io::JoinPath(kRaftDir, stores::kMetaDirName))
+                                   ->corrupt_copy(record.corrupt_copy.back()));
+  if (!stores::DataListing::Of(files, kept)->HasState()) Broken(kCorruptLogIsNotUsed, "its corrupt data is gone");
   context_.probes.Hit(Probe::k_corrupt_data_set_aside);
 }
 
@@ -189,7 +190,7 @@ void Storage::OnEngineSynced(io::SimEngineImages::Number number) {
   const io::SimEngineImage& image = context_.shape.images.At(number);
   const std::optional<LogId> before = sm::ReadLastApplied(DurableState());
   durable_state_.emplace(image.CurrentRows());
-  const io::Generation generation = image.CurrentGeneration();
+  const stores::Generation generation = image.CurrentGeneration();
   const bool is_install = durable_generation_.value_or(generation) != generation;
   durable_generation_ = generation;
   if (state_ == nullptr || !machine_.running()) return;
@@ -245,7 +246,7 @@ io::Result<DiskImage> Storage::ReadBack() {
 bool Storage::IsSealed() {
   io::SimFileSystem copy(0);
   copy.Load(disk_.files());
-  return io::DataSwap::Of(copy, io::JoinPath(kRaftDir, io::kMetaDirName))->IsSealed().value();
+  return stores::DataSwap::Of(copy, io::JoinPath(kRaftDir, stores::kMetaDirName))->IsSealed().value();
 }
 
 void Storage::ReadBackAndCheck() {
@@ -309,7 +310,7 @@ void Storage::CorruptFiles() {
   io::SimFileSystem corrupted(0);
   corrupted.Load(disk_.files());
   lost_state_ = whole->state;
-  const bool has_outline = stores::ReadOutline(corrupted, io::JoinPath(kRaftDir, io::kMetaDirName))->has_value();
+  const bool has_outline = stores::ReadOutline(corrupted, io::JoinPath(kRaftDir, stores::kMetaDirName))->has_value();
   // Choose what is corrupt: 0 is a block of the state that no start reads, 1 the state's file, and more a file of the
   // log.
   const std::uint64_t where = has_outline && whole->log.incarnation ? random_.Below(4) : 2;
@@ -331,7 +332,7 @@ void Storage::NoteMisread() {
   disk_.files().CutPower();
   io::SimFileSystem files(0);
   files.Load(disk_.files());
-  const std::string meta = io::JoinPath(kRaftDir, io::kMetaDirName);
+  const std::string meta = io::JoinPath(kRaftDir, stores::kMetaDirName);
   const auto record = stores::ReadRepairRecord(files, meta);
   if (!record || !record->node || !record->voters.empty()) return;
   const std::string text = "as one bad read has shown";
@@ -339,7 +340,7 @@ void Storage::NoteMisread() {
     Broken(kLastCopyIsSalvaged, "it does not");
   // A process that could not read its record leaves the note anyway.
   if (random_.Below(2) == 0)
-    CHECK(io::ReplaceFile(files, io::JoinPath(meta, io::kCorruptionMarkerName), text).has_value());
+    CHECK(io::ReplaceFile(files, io::JoinPath(meta, stores::kCorruptionMarkerName), text).has_value());
   disk_.files().Load(files);
 }
 

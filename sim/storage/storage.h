@@ -15,7 +15,7 @@
 #include "sim/storage/observed_state_store.h"
 #include "sim/storage/offline.h"
 #include "sm/mem_store.h"
-#include "stores/node_stores.h"
+#include "stores/open/node_stores.h"
 
 namespace metasrv::sim {
 
@@ -200,7 +200,7 @@ class Storage {
   std::optional<LogId> promised_state_;  // The last applied entry that no crash may lose.
   DiskImage found_;                      // The content of the files when they were last read.
   std::optional<sm::MapReader> durable_state_;
-  std::optional<io::Generation> durable_generation_;
+  std::optional<stores::Generation> durable_generation_;
   bool is_corrupt_ = false;             // The log is corrupt, or no start has shown yet that it is intact.
   bool is_corruption_pending_ = false;  // CorruptLog was called, and Close has yet to corrupt a file.
   bool has_misread_ = false;            // MisreadOnce was called for the current process.

@@ -109,13 +109,13 @@ bool Storage::TakeOver(const DiskImage& image) {
   if (const auto written = WriteUpstreamDirectory(upstream, backup, random_); !written) return false;
   // In half of the cases the operator has gone back to upstream once before, and has left the folder of that takeover
   // in place.
-  const io::DataPaths kept(io::JoinPath(kRaftDir, "df_meta.databend-meta"));
+  const stores::DataPaths kept(io::JoinPath(kRaftDir, "df_meta.databend-meta"));
   const bool is_second_attempt = random_.Chance(kHalfChance);
   if (is_second_attempt) CHECK(io::CreateDirectories(upstream, io::JoinPath(kept.meta, "first")).has_value());
   disk_.files().Load(upstream);
   ReplaceContent(*converted, [this] { return StartAndStop(ToolBackend(disk_.files())); });
   upstream.Load(disk_.files());
-  const auto scan = io::DataListing::Of(upstream, kept);
+  const auto scan = stores::DataListing::Of(upstream, kept);
   if (!scan || !scan->IsUpstream()) Broken(kImportIsAtomic, "the files of databend-meta are gone");
   if (is_second_attempt && !io::Exists(upstream, kept.meta + ".earlier.1/first").value_or(false))
     Broken(kImportIsAtomic, "the files of an earlier conversion are gone");

@@ -1,17 +1,17 @@
-// databend-metabench: the load generator. Everything it does is in src/bench.
+// databend-metabench: the load generator. Everything it does is in src/loadgen.
 #include <cstdlib>
 #include <iostream>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "bench/meta_workload.h"
-#include "bench/run.h"
 #include "client/address.h"
-#include "client/terminal.h"
-#include "io/posix/exhaustion.h"
-#include "io/posix/standard_files.h"
-#include "io/posix/tls_policy.h"
+#include "io/real/host/terminal_output.h"
+#include "io/real/posix/exhaustion.h"
+#include "io/real/posix/standard_files.h"
+#include "io/real/posix/tls_policy.h"
+#include "loadgen/meta_workload.h"
+#include "loadgen/run.h"
 
 // The loader calls this before the constructors of the libraries, which allocate too.
 [[gnu::used, gnu::section(".preinit_array")]] static constexpr auto kBeforeLibraries = &metasrv::io::ExitWhenExhausted;
@@ -21,10 +21,10 @@ int main(int argc, char** argv) {
   metasrv::io::EnforceTlsPolicy({});
   metasrv::client::PreferSystemResolver();
   std::ios::sync_with_stdio(false);
-  metasrv::client::EscapeTerminalOutput();
-  metasrv::client::EscapePipedErrors();
+  metasrv::io::EscapeTerminalOutput();
+  metasrv::io::EscapePipedErrors();
   const char* address = std::getenv("METASRV_GRPC_API_ADDRESS");
-  return metasrv::bench::Run("databend-metabench", std::vector<std::string>(argv + 1, argv + argc),
-                             address == nullptr ? std::nullopt : std::optional<std::string>(address),
-                             metasrv::bench::MetaProtocol(), std::cout, std::cerr);
+  return metasrv::loadgen::Run("databend-metabench", std::vector<std::string>(argv + 1, argv + argc),
+                               address == nullptr ? std::nullopt : std::optional<std::string>(address),
+                               metasrv::loadgen::MetaProtocol(), std::cout, std::cerr);
 }

@@ -10,13 +10,14 @@
 
 #include "client/address.h"
 #include "client/connection.h"
-#include "client/terminal.h"
+#include "config/site.h"
+#include "ctl/cli/real_backends.h"
 #include "ctl/cli/run.h"
-#include "io/posix/exhaustion.h"
-#include "io/posix/standard_files.h"
-#include "io/posix/tls_policy.h"
-#include "process/real_archive.h"
-#include "server/config/site.h"
+#include "io/real/host/memory_limit.h"
+#include "io/real/host/terminal_output.h"
+#include "io/real/posix/exhaustion.h"
+#include "io/real/posix/standard_files.h"
+#include "io/real/posix/tls_policy.h"
 
 // Read by jemalloc. RLIMIT_AS counts the address space that it would retain, or reserve for further arenas.
 extern "C" {
@@ -28,13 +29,13 @@ namespace {
 
 // The variables of the operator's shell are not those of the service.
 std::expected<metasrv::client::Context, std::string> ReadNodeContext(const std::string& path) {
-  const auto config = metasrv::server::LoadConfig({.flags = {}, .config_file = path, .help = {}}, {});
+  const auto config = metasrv::config::LoadConfig({.flags = {}, .config_file = path, .help = {}}, {});
   if (!config) return std::unexpected(config.error());
   return ContextOf(*config);
 }
 
 metasrv::ctl::Environment ProcessEnvironment() {
-  return {.variables = metasrv::server::ReadProcessEnvironment(), .read_node = ReadNodeContext};
+  return {.variables = metasrv::config::ReadProcessEnvironment(), .read_node = ReadNodeContext};
 }
 
 }  // namespace
@@ -48,16 +49,16 @@ int main(int argc, char** argv) {
   metasrv::client::PreferSystemResolver();
   metasrv::client::SilenceGrpcLog();
   std::ios::sync_with_stdio(false);
-  std::ostream* const unescaped_err = metasrv::client::EscapeTerminalOutput();
-  metasrv::client::EscapePipedErrors();
-  const metasrv::ctl::Backends backends = metasrv::RealBackends();
+  std::ostream* const unescaped_err = metasrv::io::EscapeTerminalOutput();
+  metasrv::io::EscapePipedErrors();
+  const metasrv::ctl::Backends backends = metasrv::ctl::RealBackends();
   const metasrv::stores::Backend& system = backends.scratch;
   const metasrv::ctl::Environment environment = ProcessEnvironment();
   const char* const time_zone = std::getenv("TZ");  // an empty one means UTC
   metasrv::ctl::Terminal terminal{system.files,
                                   system.workers,
                                   system.clock,
-                                  metasrv::client::ReadSystemMemory(),
+                                  metasrv::io::ReadSystemMemory(),
                                   std::cin,
                                   std::cout,
                                   std::cerr,

@@ -11,7 +11,7 @@
 #include "client/access_flags.h"
 #include "client/tls.h"
 #include "common/result.h"
-#include "io/posix/posix_file_system.h"
+#include "io/real/posix/posix_file_system.h"
 #include "io/secret_file.h"
 
 namespace metasrv::client {

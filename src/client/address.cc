@@ -1,5 +1,5 @@
 #include "client/address.h"
-#include "io/posix/thread_workers.h"
+#include "io/real/posix/thread_workers.h"
 
 #include <arpa/inet.h>
 #include <netdb.h>

@@ -6,7 +6,7 @@
 
 #include "client/access.h"
 #include "client/address.h"
-#include "io/http/http_client.h"
+#include "io/real/http/http_client.h"
 
 namespace metasrv::client {
 

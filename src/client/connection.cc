@@ -13,7 +13,7 @@
 #include "common/refusals.h"
 #include "common/result.h"
 #include "io/mutex.h"
-#include "io/posix/thread_workers.h"
+#include "io/real/posix/thread_workers.h"
 
 namespace metasrv::client {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "backup/file/export/coverage.h"
+#include "backup/export/coverage.h"
 #include "common/result.h"
 
 namespace metasrv::client {

@@ -51,7 +51,7 @@ class MetaClient : public Session {
                           std::optional<std::uint64_t> limit = std::nullopt);
   [[nodiscard]] Done KeysLayout(const meta::KeysLayoutRequest& request, OnReply<meta::KeysCount> on_item);
   // Streams a backup to `on_chunk`. Before the first chunk, `on_coverage` receives one of the values in
-  // backup/file/export/coverage.h, or an empty string if the server sends none. Requires: the client is open.
+  // backup/export/coverage.h, or an empty string if the server sends none. Requires: the client is open.
   [[nodiscard]] Done Export(const meta::ExportRequest& request,
                             const std::function<Done(std::string_view coverage)>& on_coverage,
                             OnReply<meta::ExportedChunk> on_chunk);

@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "client/openssl.h"
-#include "io/posix/cipher_suites.h"
-#include "io/posix/posix_file_system.h"
-#include "io/posix/tls_policy.h"
+#include "io/real/posix/cipher_suites.h"
+#include "io/real/posix/posix_file_system.h"
+#include "io/real/posix/tls_policy.h"
 #include "io/secret_file.h"
 
 namespace metasrv::client {

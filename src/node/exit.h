@@ -7,7 +7,7 @@
 #include "common/ids.h"
 #include "common/remedy.h"
 #include "io/error.h"
-#include "node/lifecycle/base/exit_reason.h"
+#include "lifecycle/base/exit_reason.h"
 
 namespace metasrv::node {
 

@@ -9,7 +9,7 @@
 #include "node/control/operator_calls.h"
 #include "node/describe.h"
 #include "node/driver/raft_driver.h"
-#include "node/health/fitness_monitor.h"
+#include "node/fitness/fitness_monitor.h"
 #include "node/integrity/history_check.h"
 #include "node/integrity/integrity.h"
 #include "node/peers/peers.h"

@@ -7,17 +7,17 @@
 #include <utility>
 
 #include "common/result.h"
+#include "config/access.h"
+#include "config/protections.h"
+#include "config/settings.h"
 #include "io/mutex.h"
-#include "process/file_writers.h"
-#include "server/config/access.h"
-#include "server/config/protections.h"
-#include "server/config/settings.h"
-#include "server/logging/log.h"
+#include "io/real/daemon/file_writers.h"
+#include "logging/log.h"
 
 namespace metasrv {
 namespace {
 
-using server::Config;
+using config::Config;
 
 Config WithCredentialsOf(const Config& source, Config config) {
   config.grpc_api_user = source.grpc_api_user;
@@ -43,7 +43,7 @@ bool HaveSameCredentials(const Config& a, const Config& b) {
 void AuditReload(const char* kind, const std::string& name, const char* change) {
   std::ostringstream line;
   line << "AUDIT: reloaded " << kind << "=" << std::quoted(name) << " change=" << change;
-  server::LogAudit(server::LogLevel::kInfo, line.str());
+  logging::LogAudit(server::LogLevel::kInfo, line.str());
 }
 
 // Records each credential that differs between the two lists, by its name.
@@ -112,7 +112,7 @@ CredentialWatch::CredentialWatch(const Config& config, ConfigLoader load)
     : shared_(std::make_shared<Shared>(config, std::move(load))) {
   std::error_code error;
   if (HaveSameCredentials(config, Config()) || !std::filesystem::is_regular_file(config.config_file, error)) return;
-  WatchWriters(FilesOf(config));
+  io::WatchWriters(FilesOf(config));
   files_.emplace("Logins and raft secrets", std::vector<std::string>(), [shared = shared_] {
     const auto reloaded = shared->Reload();
     return reloaded ? reloaded : std::unexpected("the changed configuration cannot be used: " + reloaded.error());
@@ -127,7 +127,7 @@ Config CredentialWatch::Subscribe(Listener listener) {
 
 std::expected<void, std::string> CredentialWatch::Shared::Reload() {
   const Config before = InUse();
-  RETURN_IF_ERROR(CheckNoWriter(FilesOf(before)));
+  RETURN_IF_ERROR(io::CheckNoWriter(FilesOf(before)));
   ASSIGN_OR_RETURN(const Config loaded, load());
   if (HaveSameCredentials(loaded, before)) return {};
   RETURN_IF_ERROR(CheckReplacement(before, loaded));
@@ -138,7 +138,7 @@ std::expected<void, std::string> CredentialWatch::Shared::Reload() {
                               DescribeAccess(next).settings,
                               ShowConfig(next)};
   // A writer that has begun since the first check either still has its file open, or has changed what was read.
-  RETURN_IF_ERROR(CheckNoWriter(FilesOf(loaded)));
+  RETURN_IF_ERROR(io::CheckNoWriter(FilesOf(loaded)));
   ASSIGN_OR_RETURN(const Config again, load());
   if (!HaveSameCredentials(again, loaded)) return std::unexpected("it is being written");
   AuditReloads(before, next);

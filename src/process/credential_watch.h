@@ -6,14 +6,14 @@
 #include <optional>
 #include <string>
 
+#include "config/config.h"
 #include "process/file_watch.h"
-#include "server/config/config.h"
 #include "server/options.h"
 
 namespace metasrv {
 
 // Reads the configuration as the start has done. Errors: a message for the operator.
-using ConfigLoader = std::function<std::expected<server::Config, std::string>()>;
+using ConfigLoader = std::function<std::expected<config::Config, std::string>()>;
 
 // Follows the logins, admin tokens and raft secrets in the configuration file, and in the files that it names. All
 // other settings stay as they were at the start. Thread-safe.
@@ -23,11 +23,11 @@ class CredentialWatch {
   using Listener = std::function<void(server::AccessUpdate update)>;
 
   // Requires: `config` is valid, and `load` has returned it.
-  CredentialWatch(const server::Config& config, ConfigLoader load);
+  CredentialWatch(const config::Config& config, ConfigLoader load);
 
   // Returns the configuration with the credentials in use, and reports each later change to `listener`, which may be
   // empty. The previous listener is not called any more.
-  server::Config Subscribe(Listener listener);
+  config::Config Subscribe(Listener listener);
   // Returns why the credentials on disk are not in use, or nullopt if they are.
   [[nodiscard]] std::optional<std::string> problem() { return files_ ? files_->problem() : std::nullopt; }
 

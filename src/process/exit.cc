@@ -12,8 +12,8 @@
 #include <thread>
 
 #include "common/terminal_text.h"
-#include "io/posix/thread_workers.h"
-#include "server/logging/log.h"
+#include "io/real/posix/thread_workers.h"
+#include "logging/log.h"
 
 namespace metasrv {
 namespace {
@@ -24,7 +24,7 @@ constexpr std::chrono::seconds kExitTimeout{10};
 // without it, so these exceptions are explained here.
 [[noreturn]] void OnTerminate() {
   alarm(kExitTimeout.count());  // the write to standard error may block
-  server::AwaitLog();
+  logging::AwaitLog();
   try {
     if (const auto cause = std::current_exception()) std::rethrow_exception(cause);
   } catch (const std::system_error& error) {
@@ -49,7 +49,7 @@ constexpr std::chrono::seconds kExitTimeout{10};
 
 // Flushes the log before the process dies of SIGABRT, which may come from a library, a failed CHECK or a supervisor.
 void FlushLogAndDie(int signal) {
-  server::AwaitLog();
+  logging::AwaitLog();
   std::signal(signal, SIG_DFL);
   std::raise(signal);
 }
@@ -62,8 +62,8 @@ void InstallCrashHandlers() {
 }
 
 int Fail(const std::string& text) {
-  server::LogError(text);
-  server::CloseLog();
+  logging::LogError(text);
+  logging::CloseLog();
   PrintMessage(std::cerr, "Error: " + text);
   return kFailure;
 }

@@ -10,8 +10,8 @@
 #include <utility>
 
 #include "io/mutex.h"
-#include "io/posix/thread_workers.h"
-#include "server/logging/log.h"
+#include "io/real/posix/thread_workers.h"
+#include "logging/log.h"
 
 namespace metasrv {
 namespace {
@@ -116,7 +116,7 @@ void FileWatch::Shared::Run() {
     last_error = error;
     if (is_new_result || problem == error) continue;
     problem = error;
-    if (!error.empty()) server::LogWarn(topic + ": " + error + "; the ones before go on being used");
+    if (!error.empty()) logging::LogWarn(topic + ": " + error + "; the ones before go on being used");
   }
   ended = true;
   changed.notify_all();

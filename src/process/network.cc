@@ -10,21 +10,21 @@
 #include <utility>
 
 #include "common/result.h"
-#include "io/posix/bind_port.h"
-#include "io/posix/socket_dialer.h"
-#include "io/posix/socket_listener.h"
+#include "config/access.h"
+#include "config/raft_tls.h"
+#include "config/start_check.h"
+#include "io/real/posix/bind_port.h"
+#include "io/real/posix/socket_dialer.h"
+#include "io/real/posix/socket_listener.h"
+#include "logging/log.h"
 #include "process/file_limit.h"
-#include "server/config/access.h"
-#include "server/config/raft_tls.h"
-#include "server/config/start_check.h"
-#include "server/logging/log.h"
 
 namespace metasrv {
 namespace {
 
+using logging::LogInfo;
+using logging::LogWarn;
 using server::BoundPort;
-using server::LogInfo;
-using server::LogWarn;
 using server::PortName;
 using BoundSockets = std::expected<std::vector<int>, std::string>;
 
@@ -57,7 +57,7 @@ struct Network::PortPlan {
   Endpoint address;
   std::string setting;  // the configuration key of the address, for error messages
   std::string failure;  // the prefix of each error message
-  server::TlsFiles tls = {};
+  config::TlsFiles tls = {};
   TlsWatch::Check check_tls = {};  // validates replaced files; if empty, CheckTlsFiles does
   bool plain_text_too = false;     // the port accepts plaintext as well as TLS
 };
@@ -74,13 +74,13 @@ Network::Result<BoundPort> Network::Bind(PortName port) {
 }
 
 Network::Result<BoundPort> Network::BindRaft() {
-  const server::RaftConfig& raft = config_.raft;
+  const config::RaftConfig& raft = config_.raft;
   const PortPlan plan{.address = {raft.raft_listen_host, raft.raft_api_port},
                       .setting = NameOf(config_, "raft_config.raft_listen_host") + " and " +
                                  NameOf(config_, "raft_config.raft_api_port"),
                       .failure = "bind raft service",
-                      .tls = server::RaftTlsFiles(raft),
-                      .check_tls = [raft] { return server::CheckRaftTls(raft, server::PeerRole::kMember); },
+                      .tls = config::RaftTlsFiles(raft),
+                      .check_tls = [raft] { return config::CheckRaftTls(raft, config::PeerRole::kMember); },
                       .plain_text_too = raft.raft_tls_optional};
   auto bound = Listen(PortName::kRaft, plan);
   if (!bound) return bound;
@@ -93,12 +93,12 @@ Network::Result<BoundPort> Network::BindRaft() {
 }
 
 Network::Result<BoundPort> Network::BindRaftTls() {
-  const auto advertised = server::RaftTlsAdvertiseAddress(config_.raft);
+  const auto advertised = config::RaftTlsAdvertiseAddress(config_.raft);
   if (!advertised) return BoundPort();
   const PortPlan plan{.address = {config_.raft.raft_listen_host, advertised->port},
                       .setting = NameOf(config_, "raft_config.raft_tls_port"),
                       .failure = "bind raft service",
-                      .tls = server::RaftTlsPortFiles(config_.raft)};
+                      .tls = config::RaftTlsPortFiles(config_.raft)};
   auto bound = Listen(PortName::kRaftTls, plan);
   if (bound) LogInfo("Start raft TLS service listening on: " + ToString(plan.address));
   return bound;
@@ -106,12 +106,12 @@ Network::Result<BoundPort> Network::BindRaftTls() {
 
 Network::Result<BoundPort> Network::BindAdmin() {
   const std::string failure = "Failed to start http server";
-  const auto address = server::NormalListenAddress(config_.admin_api_address);
+  const auto address = config::NormalListenAddress(config_.admin_api_address);
   if (!address) return std::unexpected(failure + ": " + address.error());
   const PortPlan plan{.address = EndpointOf(*address),
                       .setting = NameOf(config_, "admin_api_address"),
                       .failure = failure,
-                      .tls = server::AdminTlsFiles(config_),
+                      .tls = config::AdminTlsFiles(config_),
                       .plain_text_too = config_.api_tls_optional};
   auto bound = Listen(PortName::kAdmin, plan);
   if (!bound) return bound;
@@ -120,7 +120,7 @@ Network::Result<BoundPort> Network::BindAdmin() {
   } else {
     LogWarn("Http API TLS not set");
   }
-  if (server::ServesNetworkWithoutToken(config_)) {
+  if (config::ServesNetworkWithoutToken(config_)) {
     LogWarn("Http API at " + config_.admin_api_address +
             " serves requests without an accepted token: configure [admin_auth] with `strict = true` (SECURITY.md)");
   }
@@ -133,7 +133,7 @@ Network::Result<BoundPort> Network::BindAdmin() {
 Network::Result<BoundPort> Network::BindMetrics() {
   if (!config_.metric_api_address) return BoundPort();
   const std::string failure = "`metric_api_address` is not served";
-  const auto address = server::NormalListenAddress(*config_.metric_api_address);
+  const auto address = config::NormalListenAddress(*config_.metric_api_address);
   auto bound = address
                    ? Listen(PortName::kMetrics, {EndpointOf(*address), NameOf(config_, "metric_api_address"), failure})
                    : std::unexpected(failure + ": " + address.error());
@@ -148,7 +148,7 @@ Network::Result<BoundPort> Network::BindClient() {
   const PortPlan plan{.address = *address,
                       .setting = NameOf(config_, "grpc_api_address"),
                       .failure = "Databend meta service error",
-                      .tls = server::ClientTlsFiles(config_),
+                      .tls = config::ClientTlsFiles(config_),
                       .plain_text_too = config_.api_tls_optional};
   auto bound = Listen(PortName::kClient, plan);
   if (!bound) return bound;
@@ -172,7 +172,7 @@ Network::Result<BoundPort> Network::Listen(PortName port, const PortPlan& plan) 
   Result<io::SocketSecurity> security;
   if (plan.tls.enabled()) {
     const bool is_http = port == PortName::kAdmin || port == PortName::kMetrics;
-    const TlsWatch::Check check_files = [files = plan.tls] { return server::CheckTlsFiles(files); };
+    const TlsWatch::Check check_files = [files = plan.tls] { return config::CheckTlsFiles(files); };
     security = StartTlsWatch(plan.tls, TlsWatch::Side::kServer, is_http ? "http/1.1" : "h2",
                              plan.check_tls ? plan.check_tls : check_files);
     if (!security) return std::unexpected(plan.failure + ": " + security.error());
@@ -190,18 +190,18 @@ Network::Result<BoundPort> Network::Listen(PortName port, const PortPlan& plan) 
 
 // The raft ports of peers are dialled with mutual TLS, in plaintext, or, while TLS is optional, with both in turn.
 Network::Result<server::Dialers> Network::MakeDialers() {
-  const server::RaftConfig& raft = config_.raft;
-  const auto check = [raft] { return server::CheckRaftDialling(raft); };
+  const config::RaftConfig& raft = config_.raft;
+  const auto check = [raft] { return config::CheckRaftDialling(raft); };
   server::Dialers dialers;
-  if (const server::TlsFiles files = server::RaftTlsDialFiles(raft); !files.ca.empty()) {
+  if (const config::TlsFiles files = config::RaftTlsDialFiles(raft); !files.ca.empty()) {
     ASSIGN_OR_RETURN(const auto security, StartTlsWatch(files, TlsWatch::Side::kClient, "h2", check));
     dialers.tls_port = AddDialer(security, raft.raft_tls_client_domain_name.value_or(""));
   }
-  if (const server::TlsFiles files = server::RaftTlsFiles(raft); files.enabled()) {
+  if (const config::TlsFiles files = config::RaftTlsFiles(raft); files.enabled()) {
     ASSIGN_OR_RETURN(const auto security, StartTlsWatch(files, TlsWatch::Side::kClient, "h2", check));
     dialers.raft_port.push_back(AddDialer(security, raft.raft_tls_domain));
   }
-  if (!server::DemandsNodeCertificates(raft)) dialers.raft_port.push_back(AddDialer({}));
+  if (!config::DemandsNodeCertificates(raft)) dialers.raft_port.push_back(AddDialer({}));
   return dialers;
 }
 
@@ -210,10 +210,10 @@ io::Dialer* Network::AddDialer(io::SocketSecurity security, std::string server_n
   return dialers_.emplace_back(std::make_unique<io::SocketDialer>(sockets_, std::move(security))).get();
 }
 
-Network::Result<io::SocketSecurity> Network::StartTlsWatch(const server::TlsFiles& files, TlsWatch::Side side,
+Network::Result<io::SocketSecurity> Network::StartTlsWatch(const config::TlsFiles& files, TlsWatch::Side side,
                                                            const std::string& protocol, TlsWatch::Check check) {
   ASSIGN_OR_RETURN(auto started,
-                   TlsWatch::Start(files, side, protocol, server::NamesOfNode(config_), std::move(check)));
+                   TlsWatch::Start(files, side, protocol, config::NamesOfNode(config_), std::move(check)));
   const std::shared_ptr<TlsWatch> watch = std::move(started);
   const io::MutexLock lock(mutex_);
   watches_.push_back(watch);

@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
+#include "config/config.h"
 #include "io/mutex.h"
-#include "io/posix/socket.h"
+#include "io/real/posix/socket.h"
 #include "process/tls_watch.h"
-#include "server/config/config.h"
 #include "server/platform.h"
 
 namespace metasrv {
@@ -25,7 +25,7 @@ class Network {
   using Result = server::Platform::Result<Value>;
 
   // All references must outlive this object, and this object must outlive its listeners.
-  Network(const server::Config& config, std::size_t clients_max, io::EpollLoop& loop, const io::Clock& clock,
+  Network(const config::Config& config, std::size_t clients_max, io::EpollLoop& loop, const io::Clock& clock,
           AdminSockets& admin_sockets)
       : config_(config), clients_max_(clients_max), sockets_(loop, clock), admin_sockets_(admin_sockets) {}
 
@@ -45,11 +45,11 @@ class Network {
   [[nodiscard]] Result<server::BoundPort> BindClient();
   [[nodiscard]] Result<std::vector<int>> BindSockets(server::PortName port, const Endpoint& address);
   [[nodiscard]] Result<server::BoundPort> Listen(server::PortName port, const PortPlan& plan);
-  [[nodiscard]] Result<io::SocketSecurity> StartTlsWatch(const server::TlsFiles& files, TlsWatch::Side side,
+  [[nodiscard]] Result<io::SocketSecurity> StartTlsWatch(const config::TlsFiles& files, TlsWatch::Side side,
                                                          const std::string& protocol, TlsWatch::Check check);
   [[nodiscard]] io::Dialer* AddDialer(io::SocketSecurity security, std::string server_name = {});
 
-  const server::Config& config_;
+  const config::Config& config_;
   const std::size_t clients_max_;
   io::Sockets sockets_;
   AdminSockets& admin_sockets_;

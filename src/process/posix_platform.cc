@@ -7,20 +7,20 @@
 #include "common/parse.h"
 #include "common/result.h"
 #include "common/units.h"
+#include "config/backup.h"
 #include "io/files.h"
-#include "io/objects/open.h"
-#include "io/posix/posix_file_system.h"
-#include "io/real/legacy/old_log.h"
-#include "io/real/legacy/raft_log.h"
+#include "io/real/bucket/open.h"
+#include "io/real/daemon/profiler.h"
+#include "io/real/host/directory_help.h"
+#include "io/real/posix/posix_file_system.h"
+#include "io/real/rocks/legacy/old_log.h"
+#include "io/real/rocks/legacy/raft_log.h"
+#include "io/real/rocks/real_backend.h"
 #include "io/real/rocks/rocks_engine.h"
+#include "logging/log.h"
 #include "process/exit.h"
 #include "process/file_limit.h"
-#include "process/profiler.h"
-#include "process/real_backend.h"
-#include "server/config/backup.h"
-#include "server/config/directory_help.h"
-#include "server/logging/log.h"
-#include "stores/corruption.h"
+#include "stores/open/corruption.h"
 
 namespace metasrv {
 namespace {
@@ -36,14 +36,14 @@ constexpr Duration kLaneTimeout = Duration::Millis(500);
 
 class ProcessLogger final : public server::Logger {
  public:
-  [[nodiscard]] bool IsEnabled(server::LogLevel level) const override { return server::LogTakes(level); }
+  [[nodiscard]] bool IsEnabled(server::LogLevel level) const override { return logging::LogTakes(level); }
 
  private:
   void Write(server::LogLevel level, std::string_view message, Where where) override {
-    server::Log(level, message, where);
+    logging::Log(level, message, where);
   }
   void WriteAudit(server::LogLevel level, std::string_view message, Where where) override {
-    server::LogAudit(level, message, where);
+    logging::LogAudit(level, message, where);
   }
 };
 
@@ -63,22 +63,22 @@ io::Result<bool> IsInitialized(stores::NodeStores& stores) {
          stores.state().Scan("", "")->Valid();
 }
 
-void LogArchive(const server::BackupConfig& backup, const std::optional<archive::Key>& key) {
-  const archive::ArchiverOptions options = server::ArchiverOptionsOf(backup);
-  server::LogInfo("Archive: " + backup.url + ", " +
-                  (key ? "encrypted with key " + archive::KeyIdText(key->id()) : "not encrypted") + "; log every " +
-                  FormatDuration(options.upload_interval) + ", full backup every " +
-                  FormatDuration(options.full_interval) + ", retention " + FormatDuration(options.retention));
+void LogArchive(const config::BackupConfig& backup, const std::optional<archive::Key>& key) {
+  const archive::ArchiverOptions options = config::ArchiverOptionsOf(backup);
+  logging::LogInfo("Archive: " + backup.url + ", " +
+                   (key ? "encrypted with key " + archive::KeyIdText(key->id()) : "not encrypted") + "; log every " +
+                   FormatDuration(options.upload_interval) + ", full backup every " +
+                   FormatDuration(options.full_interval) + ", retention " + FormatDuration(options.retention));
 }
 
 }  // namespace
 
-PosixPlatform::PosixPlatform(const server::Config& config, const server::MemoryPlan& memory,
+PosixPlatform::PosixPlatform(const config::Config& config, const config::MemoryPlan& memory,
                              AdminSockets& admin_sockets, CredentialWatch& credentials)
     : config_(config),
       memory_(memory),
       credentials_(credentials),
-      trace_(server::MakeLogTraceSink()),
+      trace_(logging::MakeLogTraceSink()),
       network_(config, memory.connections, loop_, clock_, admin_sockets) {
   if (config.raft.busy_poll) loop_.AllowBusyPoll();
   using enum io::ThreadPriority;
@@ -113,13 +113,13 @@ std::vector<std::string> PosixPlatform::ReloadProblems() {
   return problems;
 }
 
-std::vector<std::string> PosixPlatform::RecentLog() { return server::RecentLog(); }
+std::vector<std::string> PosixPlatform::RecentLog() { return logging::RecentLog(); }
 
 bool PosixPlatform::StopLanes() {
   const auto hangs = [this](Lane lane) { return lanes_.contains(lane) && !lanes_.at(lane).WaitIdle(kLaneTimeout); };
   if (hangs(Lane::kAdmin)) return false;
   if (hangs(Lane::kArchiveLog) || hangs(Lane::kArchiveFull) || hangs(Lane::kArchiveCheck)) {
-    server::LogWarn("archive: a call to its storage has not returned; stopping without it");
+    logging::LogWarn("archive: a call to its storage has not returned; stopping without it");
     return false;
   }
   lanes_.clear();
@@ -137,15 +137,15 @@ std::uint64_t PosixPlatform::RandomSeed() {
 }
 
 stores::Backend PosixPlatform::Backend(const std::function<void(Phase)>& on_phase) const {
-  stores::Backend backend = RealBackend();
+  stores::Backend backend = io::RealBackend();
   backend.table_bytes = memory_.row_table;
   const auto on_bad_read = std::bind_front(&PosixPlatform::ExitAfterBadRead, this);
-  backend.open_log = [on_phase, on_bad_read](io::SegmentLogOptions options, const io::StorageEnv& env) {
+  backend.open_log = [on_phase, on_bad_read](stores::SegmentLogOptions options, const io::StorageEnv& env) {
     options.on_bad_read = on_bad_read;
     const bool is_old = io::IsOldLog(env.files, options.directory).value_or(false);
     if (is_old) on_phase(Phase::kConvertingLog);
     auto log = io::OpenRaftLog(options, env, [](std::uint64_t entries) {
-      server::LogInfo("Converting the raft log of an earlier version: " + std::to_string(entries) + " entries");
+      logging::LogInfo("Converting the raft log of an earlier version: " + std::to_string(entries) + " entries");
     });
     if (is_old) on_phase(Phase::kRecovering);
     return log;
@@ -173,22 +173,22 @@ std::string PosixPlatform::NoteCorruption(const std::string& corruption) const {
 void PosixPlatform::ExitAfterBadRead(const io::Error& error) const {
   SetExitDeadline(kFailure);
   const std::string text = error.kind == io::ErrorKind::kCorrupt ? NoteCorruption(error.detail) : error.detail;
-  server::LogError(text);
-  server::AwaitLog();
+  logging::LogError(text);
+  logging::AwaitLog();
   io::DieOfFailedRead({error.kind, text});
 }
 
 std::unexpected<std::string> PosixPlatform::DirectoryError(const io::Error& error) const {
   return std::unexpected(
-      server::ExplainDirectory(NameOf(config_, "raft_config.raft_dir"), config_.raft.raft_dir, WithRemedy(error)));
+      io::ExplainDirectory(NameOf(config_, "raft_config.raft_dir"), config_.raft.raft_dir, WithRemedy(error)));
 }
 
 std::expected<server::Stores, server::StartError> PosixPlatform::OpenStores(std::vector<Endpoint> join,
                                                                             server::StoreEvents events) {
   stores::NodeStoresOptions options{.raft_dir = config_.raft.raft_dir, .id = NodeId(config_.raft.id)};
   options.join = std::move(join);
-  options.messages = {[](const std::string& line) { server::LogInfo(line); },
-                      [](const std::string& line) { server::LogWarn(line); }};
+  options.messages = {[](const std::string& line) { logging::LogInfo(line); },
+                      [](const std::string& line) { logging::LogWarn(line); }};
   options.on_takeover = [on_phase = events.on_phase](bool is_running) {
     on_phase(is_running ? Phase::kConvertingUpstreamData : Phase::kRecovering);
   };
@@ -200,14 +200,14 @@ std::expected<server::Stores, server::StartError> PosixPlatform::OpenStores(std:
   stores_ = *std::move(opened);
   const auto is_initialized = IsInitialized(*stores_);
   if (!is_initialized) return DirectoryError(is_initialized.error());
-  if (!*is_initialized) server::LogInfo("Initialize on-disk data at " + config_.raft.raft_dir);
+  if (!*is_initialized) logging::LogInfo("Initialize on-disk data at " + config_.raft.raft_dir);
   RETURN_IF_ERROR(ValidateRaft(config_, *is_initialized));
-  return server::Stores{*stores_,      stores_->log(),         stores_->state(), [this] { store_loop_.Release(); },
-                        RealBackend(), stores_->is_converted()};
+  return server::Stores{*stores_,          stores_->log(),         stores_->state(), [this] { store_loop_.Release(); },
+                        io::RealBackend(), stores_->is_converted()};
 }
 
 PosixPlatform::Result<archive::Bucket> PosixPlatform::OpenBucket() {
-  ASSIGN_OR_RETURN(const auto key, server::ReadArchiveKey(config_));
+  ASSIGN_OR_RETURN(const auto key, config::ReadArchiveKey(config_));
   auto store = io::OpenObjectStore(config_.backup.url, io::PosixFileSystem(), io::ObjectAccess::kWrite);
   if (!store) return std::unexpected(NameOf(config_, "backup.url") + ": " + store.error());
   bucket_ = *std::move(store);
@@ -215,9 +215,8 @@ PosixPlatform::Result<archive::Bucket> PosixPlatform::OpenBucket() {
   return archive::Bucket{*bucket_, key};
 }
 
-PosixPlatform::Result<std::unique_ptr<server::CpuProfile>> PosixPlatform::BeginProfile(Duration duration,
-                                                                                       int frequency) {
-  return BeginCpuProfile(duration, frequency);
+PosixPlatform::Result<std::unique_ptr<io::CpuProfile>> PosixPlatform::BeginProfile(Duration duration, int frequency) {
+  return io::BeginCpuProfile(duration, frequency);
 }
 
 }  // namespace metasrv

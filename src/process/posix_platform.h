@@ -5,18 +5,18 @@
 #include <utility>
 #include <vector>
 
+#include "config/config.h"
+#include "config/memory_budget.h"
 #include "io/event_loop.h"
 #include "io/mutex.h"
-#include "io/posix/epoll_loop.h"
-#include "io/posix/file_work.h"
-#include "io/posix/os_clock.h"
-#include "io/posix/thread_executor.h"
-#include "node/lifecycle/base/exit_reason.h"
+#include "io/real/daemon/resource_usage.h"
+#include "io/real/posix/epoll_loop.h"
+#include "io/real/posix/file_work.h"
+#include "io/real/posix/os_clock.h"
+#include "io/real/posix/thread_executor.h"
+#include "lifecycle/base/exit_reason.h"
 #include "process/credential_watch.h"
 #include "process/network.h"
-#include "process/resource_usage.h"
-#include "server/config/config.h"
-#include "server/memory/budget.h"
 #include "server/platform.h"
 
 namespace metasrv {
@@ -51,7 +51,7 @@ class HeldLoop final : public io::EventLoop {
 class PosixPlatform final : public server::Platform {
  public:
   // All references must outlive this object.
-  PosixPlatform(const server::Config& config, const server::MemoryPlan& memory, AdminSockets& admin_sockets,
+  PosixPlatform(const config::Config& config, const config::MemoryPlan& memory, AdminSockets& admin_sockets,
                 CredentialWatch& credentials);
 
   // Records `corruption` in this node's data directory, as stores::NoteCorruption does. Returns the text with the
@@ -78,10 +78,10 @@ class PosixPlatform final : public server::Platform {
   [[nodiscard]] std::vector<server::access::CertificateExpiry> Certificates() override {
     return network_.Certificates();
   }
-  [[nodiscard]] server::ProcessUsage MeasureProcess() override { return ReadProcessUsage(); }
+  [[nodiscard]] io::ProcessUsage MeasureProcess() override { return io::ReadProcessUsage(); }
   [[nodiscard]] DurationTotals MeasureLoop() override { return loop_.turns().Totals(); }
   [[nodiscard]] std::optional<CommitDelay> RecentFileWork(Duration span) override { return io::FileWork::Within(span); }
-  [[nodiscard]] Result<std::unique_ptr<server::CpuProfile>> BeginProfile(Duration duration, int frequency) override;
+  [[nodiscard]] Result<std::unique_ptr<io::CpuProfile>> BeginProfile(Duration duration, int frequency) override;
   [[nodiscard]] Result<std::uint64_t> ReadClusterSize() override;
 
  private:
@@ -89,8 +89,8 @@ class PosixPlatform final : public server::Platform {
   [[noreturn]] void ExitAfterBadRead(const io::Error& error) const;
   [[nodiscard]] std::unexpected<std::string> DirectoryError(const io::Error& error) const;
 
-  const server::Config& config_;
-  const server::MemoryPlan& memory_;
+  const config::Config& config_;
+  const config::MemoryPlan& memory_;
   CredentialWatch& credentials_;
   io::OsClock clock_;
   io::EpollLoop loop_{clock_};

@@ -12,18 +12,18 @@
 
 #include "common/escape.h"
 #include "common/terminal_text.h"
-#include "io/posix/loop_watchdog.h"
+#include "io/real/daemon/huge_pages.h"
+#include "io/real/daemon/predecessor.h"
+#include "io/real/daemon/service_manager.h"
+#include "io/real/posix/loop_watchdog.h"
+#include "logging/log.h"
 #include "process/exit.h"
 #include "process/file_limit.h"
-#include "process/huge_pages.h"
 #include "process/posix_platform.h"
-#include "process/predecessor.h"
 #include "process/server_options.h"
-#include "process/service_manager.h"
 #include "server/api/version.h"
-#include "server/logging/log.h"
 #include "server/server.h"
-#include "stores/waiting_loop.h"
+#include "stores/open/waiting_loop.h"
 
 namespace metasrv {
 namespace {
@@ -69,23 +69,23 @@ void ReceiveSignals(Process& process, const std::string& raft_dir) {
   bool is_terminating = false;
   for (int signal = 0; sigwait(&set, &signal) == 0;) {
     if (signal == SIGHUP) {
-      server::ReopenLog();
-      server::LogInfo("Received SIGHUP: log files were opened again.");
+      logging::ReopenLog();
+      logging::LogInfo("Received SIGHUP: log files were opened again.");
       continue;
     }
     if (is_terminating) _exit(kFailure);
     is_terminating = true;
     // A disk that hangs must not keep this thread from the next signal.
-    io::RunDetached("stop-notice", [raft_dir] { AnnounceStop(raft_dir); });
-    server::LogInfo("Received termination signal.");
-    server::LogInfo("Press Ctrl + C again to force shutdown.");
+    io::RunDetached("stop-notice", [raft_dir] { io::AnnounceStop(raft_dir); });
+    logging::LogInfo("Received termination signal.");
+    logging::LogInfo("Press Ctrl + C again to force shutdown.");
     process.main_tasks.Post([&process] { process.is_signalled = true; });
   }
 }
 
 int ReportShutdown(Process& process) {
-  server::LogInfo("Databend-meta is done shutting down");
-  server::CloseLog();
+  logging::LogInfo("Databend-meta is done shutting down");
+  logging::CloseLog();
   SetExitDeadline(0);
   process.Print("Databend Metasrv shutdown");
   process.output.WaitForJobs(0);
@@ -100,13 +100,13 @@ void PrintUpgradeBanner() {
                    "\n";
 }
 
-server::MemoryPlan PlanAndLogMemory(const server::Config& config) {
-  const auto system = client::ReadSystemMemory();
-  server::MemoryPlan memory = server::PlanMemory(config, system);
-  server::LogInfo(ToString(memory));
+config::MemoryPlan PlanAndLogMemory(const config::Config& config) {
+  const auto system = io::ReadSystemMemory();
+  config::MemoryPlan memory = config::PlanMemory(config, system);
+  logging::LogInfo(ToString(memory));
   if (system.limit && system.limit->bytes < memory.budget) {
-    server::LogWarn(memory.source + " is above the " + std::to_string(system.limit->bytes) + " bytes of " +
-                    system.limit->source + ", so the node may run out of memory: lower it, or remove the setting");
+    logging::LogWarn(memory.source + " is above the " + std::to_string(system.limit->bytes) + " bytes of " +
+                     system.limit->source + ", so the node may run out of memory: lower it, or remove the setting");
   }
   return memory;
 }
@@ -114,7 +114,7 @@ server::MemoryPlan PlanAndLogMemory(const server::Config& config) {
 // Runs one Server on its platform, from its start to its stop. The main thread owns it.
 class ServerRun {
  public:
-  ServerRun(const server::Config& config, const server::MemoryPlan& memory, AdminSockets& admin_sockets,
+  ServerRun(const config::Config& config, const config::MemoryPlan& memory, AdminSockets& admin_sockets,
             CredentialWatch& credentials, Process& process)
       : config_(config),
         credentials_(credentials),
@@ -168,7 +168,7 @@ class ServerRun {
     if (step == Step::kStartNode) WarnOfOtherId(server_->node()->id());
     if (step == Step::kRegister || (step == Step::kBootstrap && BootstrapNeedsPeers())) {
       process_.output.Add([] {
-        if (const auto sent = NotifyReady(); !sent) server::LogWarn(sent.error());
+        if (const auto sent = io::NotifyReady(); !sent) logging::LogWarn(sent.error());
       });
     }
     process_.main_tasks.Post([this, step] { OnStep(step); });
@@ -183,10 +183,10 @@ class ServerRun {
   void OnStep(Step step) {
     step_ = step;
     if (step == Step::kRecover) {
-      process_.Print(server::BannerConfig(config_));
+      process_.Print(config::BannerConfig(config_));
       process_.output.Add(PrintUpgradeBanner);
     } else if (step == Step::kServe) {
-      RestrictHugePages();
+      io::RestrictHugePages();
       process_.Print("\nDatabend Metasrv started");
     }
   }
@@ -202,12 +202,12 @@ class ServerRun {
   void OnFailure(const node::Exit& exit) {
     failure_ = exit;
     if (exit.restarts()) {
-      server::LogWarn(exit.text);
+      logging::LogWarn(exit.text);
       return process_.Report(exit.text);
     }
     const bool is_opening = step_ == Step::kOpenAdminPort || step_ == Step::kOpenStores;
     if (exit.reason == ExitReason::kStartFailed && !is_opening) {
-      server::LogError("Failed to start MetaNode: " + exit.text);
+      logging::LogError("Failed to start MetaNode: " + exit.text);
     }
     SetExitDeadline(kFailure);
     static_cast<void>(process_.output.WaitIdle(kOutputTimeout));  // so that the error is printed last
@@ -222,7 +222,7 @@ class ServerRun {
                " s; check the disks of raft_dir, of this program and of the swap space"));
   }
 
-  const server::Config& config_;
+  const config::Config& config_;
   CredentialWatch& credentials_;
   Process& process_;
   PosixPlatform platform_;
@@ -251,20 +251,20 @@ void BlockSignals() {
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
 }
 
-int Serve(const server::Config& config, ConfigLoader load) {
+int Serve(const config::Config& config, ConfigLoader load) {
   if (const auto enough = CheckResourceLimits(); !enough) return Fail(enough.error());
-  const server::MemoryPlan memory = PlanAndLogMemory(config);
-  FitAllocatorTo(memory.budget);
+  const config::MemoryPlan memory = PlanAndLogMemory(config);
+  io::FitAllocatorTo(memory.budget);
   static Process& process = *new Process;  // never destroyed: the signal thread runs until the process exits
   io::RunDetached("signals", [raft_dir = config.raft.raft_dir] { ReceiveSignals(process, raft_dir); });
   AdminSockets admin_sockets;
   CredentialWatch credentials(config, std::move(load));
-  process.Print(server::BannerStart());
-  AwaitPredecessor(
+  process.Print(config::BannerStart());
+  io::AwaitPredecessor(
       config.raft.raft_dir,
       [&config] {
         const std::string text = "Waiting for the process that uses " + config.raft.raft_dir + " to end";
-        server::LogInfo(text);
+        logging::LogInfo(text);
         process.Report(text);
       },
       [] {

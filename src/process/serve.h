@@ -1,7 +1,7 @@
 #pragma once
 
+#include "config/config.h"
 #include "process/credential_watch.h"
-#include "server/config/config.h"
 
 namespace metasrv {
 
@@ -11,6 +11,6 @@ void BlockSignals();
 
 // Runs a server until a signal or a failure (config-and-cli.md §5.1), and returns the exit status. Requires: the
 // configuration is valid, and the log is open. `load` reads the configuration again, for its credentials.
-[[nodiscard]] int Serve(const server::Config& config, ConfigLoader load);
+[[nodiscard]] int Serve(const config::Config& config, ConfigLoader load);
 
 }  // namespace metasrv

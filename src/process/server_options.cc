@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "common/units.h"
-#include "server/config/access.h"
-#include "server/config/backup.h"
-#include "server/config/raft_tls.h"
-#include "server/config/site.h"
+#include "config/access.h"
+#include "config/backup.h"
+#include "config/raft_tls.h"
+#include "config/site.h"
 
 namespace metasrv {
 namespace {
@@ -36,8 +36,8 @@ std::vector<Endpoint> ToEndpoints(const std::vector<std::string>& addresses) {
   return endpoints;
 }
 
-node::NodeOptions ToNodeOptions(const server::Config& config, const server::MemoryPlan& memory) {
-  const server::RaftConfig& raft = config.raft;
+node::NodeOptions ToNodeOptions(const config::Config& config, const config::MemoryPlan& memory) {
+  const config::RaftConfig& raft = config.raft;
   node::NodeOptions options;
   options.raft.id = NodeId(raft.id);
   options.raft.heartbeat_interval = Millis(raft.heartbeat_interval);
@@ -47,21 +47,21 @@ node::NodeOptions ToNodeOptions(const server::Config& config, const server::Memo
   options.raft.lease = raft.read_lease;
   options.raft.clock_drift_bound_ppm = static_cast<std::uint32_t>(raft.clock_drift_bound_ppm);
   options.raft_advertise = {raft.raft_advertise_host, raft.raft_api_port};
-  options.grpc_advertise = server::GrpcAdvertiseAddress(config);
-  if (const auto address = server::RaftTlsAdvertiseAddress(raft)) options.raft_tls_advertise = ToString(*address);
+  options.grpc_advertise = config::GrpcAdvertiseAddress(config);
+  if (const auto address = config::RaftTlsAdvertiseAddress(raft)) options.raft_tls_advertise = ToString(*address);
   options.single = raft.single;
-  options.join = ToEndpoints(server::JoinOthers(config));
+  options.join = ToEndpoints(config::JoinOthers(config));
   options.bootstrap_delay = node::kBootstrapDelay;
-  options.site = server::SiteOf(config);
+  options.site = config::SiteOf(config);
   options.bootstrap_if_empty = raft.bootstrap_if_empty;
-  if (raft.cluster_name != server::Config().raft.cluster_name) options.cluster_name = raft.cluster_name;
+  if (raft.cluster_name != config::Config().raft.cluster_name) options.cluster_name = raft.cluster_name;
   options.learner = raft.learner;
   options.wait_leader_timeout = Millis(raft.wait_leader_timeout);
   options.snapshot_logs_since_last = std::max<std::uint64_t>(raft.snapshot_logs_since_last, 1);
   options.snapshot_pause = kSnapshotPause;
   options.max_applied_log_to_keep = raft.max_applied_log_to_keep;
   // Room for the envelope around an entry or a piece of a snapshot (config-and-cli.md §7.4).
-  const std::uint64_t message_bytes = server::RaftMessageBytes(raft);
+  const std::uint64_t message_bytes = config::RaftMessageBytes(raft);
   const std::uint64_t payload_bytes = message_bytes / 10 * 9;
   options.command_bytes_max = payload_bytes;
   options.raft.append_bytes_max = std::min<std::size_t>(options.raft.append_bytes_max, payload_bytes);
@@ -73,7 +73,7 @@ node::NodeOptions ToNodeOptions(const server::Config& config, const server::Memo
   options.raft.uncommitted_bytes_max =
       std::min<std::size_t>(options.raft.uncommitted_bytes_max, memory.decoded + payload_bytes);
   options.keep_log_bytes = raft.max_applied_log_bytes_to_keep.value_or(options.keep_log_bytes);
-  options.keep_for_archive_bytes = server::LogKeepBytes(config.backup);
+  options.keep_for_archive_bytes = config::LogKeepBytes(config.backup);
   options.reply_bytes_max =
       std::max({options.reply_bytes_max, message_bytes, config.grpc_api_max_message_size.value_or(0)});
   return options;
@@ -81,7 +81,7 @@ node::NodeOptions ToNodeOptions(const server::Config& config, const server::Memo
 
 // `streams_max`: calls of one connection at a time; 0: no limit.
 server::GrpcPortOptions ToPortOptions(std::optional<std::uint64_t> message_bytes_max, std::uint64_t streams_max,
-                                      const server::MemoryPlan& memory) {
+                                      const config::MemoryPlan& memory) {
   net::ServerOptions session;
   session.message_bytes_max = message_bytes_max.value_or(session.message_bytes_max);
   session.streams_max = static_cast<std::uint32_t>(std::min<std::uint64_t>(streams_max, UINT32_MAX));
@@ -91,18 +91,18 @@ server::GrpcPortOptions ToPortOptions(std::optional<std::uint64_t> message_bytes
           {.decoded_bytes_max = memory.decoded, .answers_bytes_max = memory.answers, .calls_max = memory.calls}};
 }
 
-rpc::PeerTransportOptions ToPeerOptions(const server::RaftConfig& raft, const server::MemoryPlan& memory) {
+rpc::PeerTransportOptions ToPeerOptions(const config::RaftConfig& raft, const config::MemoryPlan& memory) {
   rpc::PeerTransportOptions peers;
   peers.message_bytes_max = raft.raft_grpc_max_message_size.value_or(peers.message_bytes_max);
   peers.queue_bytes_max = memory.peer_queue;
-  peers.explain = std::bind_front(server::ExplainUnreachable, raft);
+  peers.explain = std::bind_front(config::ExplainUnreachable, raft);
   return peers;
 }
 
-std::optional<server::ArchiveOptions> ToArchiveOptions(const server::BackupConfig& backup,
-                                                       const server::MemoryPlan& memory) {
+std::optional<server::ArchiveOptions> ToArchiveOptions(const config::BackupConfig& backup,
+                                                       const config::MemoryPlan& memory) {
   if (!backup.is_on()) return std::nullopt;
-  archive::ArchiverOptions options = server::ArchiverOptionsOf(backup);
+  archive::ArchiverOptions options = config::ArchiverOptionsOf(backup);
   options.log_object_bytes = memory.archive_object;
   options.full_step_bytes = std::min(options.full_step_bytes, options.log_object_bytes);
   server::ArchiveOptions archive{options};
@@ -113,7 +113,7 @@ std::optional<server::ArchiveOptions> ToArchiveOptions(const server::BackupConfi
 
 }  // namespace
 
-server::ServerOptions ToServerOptions(const server::Config& config, const server::MemoryPlan& memory) {
+server::ServerOptions ToServerOptions(const config::Config& config, const config::MemoryPlan& memory) {
   const auto valid_with_peers = ValidateForPeers(config);
   return {.node = ToNodeOptions(config, memory),
           .refusal_with_peers = valid_with_peers ? "" : valid_with_peers.error(),
@@ -122,15 +122,15 @@ server::ServerOptions ToServerOptions(const server::Config& config, const server
           .client_port = ToPortOptions(config.grpc_api_max_message_size, config.streams_per_connection_max, memory),
           .client_limits = {RequestLimitsOf(config, memory), config.watch.streams_per_connection_max},
           .top_bytes = memory.top,
-          .gate = server::GateOptionsOf(config),
+          .gate = config::GateOptionsOf(config),
           .archive = ToArchiveOptions(config.backup, memory),
           .stop_wait = config.raft.stop_wait ? ParseDuration(*config.raft.stop_wait).value() : Duration(),
           .refusal_notice = kRefusalNotice,
           .has_declared_size = !config.raft.cluster_size_file.empty(),
           .cluster_name = config.raft.cluster_name,
-          .access = server::DescribeAccess(config),
+          .access = config::DescribeAccess(config),
           .config_dump = ShowConfig(config),
-          .control_refusal = server::WhyMemberControlIsRefused(config),
+          .control_refusal = config::WhyMemberControlIsRefused(config),
           .memory_budget = memory.budget};
 }
 

@@ -2,28 +2,28 @@
 
 #include <utility>
 
-#include "client/read_file.h"
 #include "common/result.h"
 #include "io/mutex.h"
-#include "process/file_writers.h"
-#include "server/logging/log.h"
+#include "io/real/daemon/file_writers.h"
+#include "io/real/host/read_file.h"
+#include "logging/log.h"
 
 namespace metasrv {
 namespace {
 
-std::vector<std::string> PathsOf(const server::TlsFiles& files) {
+std::vector<std::string> PathsOf(const config::TlsFiles& files) {
   std::vector paths{files.cert, files.key, files.ca};
   std::erase(paths, "");
   return paths;
 }
 
 // An empty file is an error, because an empty text in TlsPems means that the file is not configured.
-std::expected<io::TlsPems, std::string> ReadPems(const server::TlsFiles& files) {
+std::expected<io::TlsPems, std::string> ReadPems(const config::TlsFiles& files) {
   io::TlsPems pems;
   for (const auto& [path, text] :
        {std::pair{&files.cert, &pems.cert}, {&files.key, &pems.key}, {&files.ca, &pems.ca}}) {
     if (path->empty()) continue;
-    auto read = client::ReadFile(*path);
+    auto read = io::ReadFile(*path);
     if (!read) return std::unexpected("cannot read " + *path + ": " + read.error().message());
     if (read->empty()) return std::unexpected(*path + " is empty");
     *text = std::move(*read);
@@ -34,14 +34,14 @@ std::expected<io::TlsPems, std::string> ReadPems(const server::TlsFiles& files) 
 }  // namespace
 
 struct TlsWatch::Shared {
-  Shared(server::TlsFiles watched, Side of_side, std::string alpn_protocol, std::vector<std::string> own_hosts,
+  Shared(config::TlsFiles watched, Side of_side, std::string alpn_protocol, std::vector<std::string> own_hosts,
          Check with_check);
 
   [[nodiscard]] std::expected<Credentials, std::string> MakeCredentials(const io::TlsPems& pems) const;
   // Switches to the files on disk if they pass the checks. Errors: why they do not pass.
   std::expected<void, std::string> Reload();
 
-  const server::TlsFiles files;
+  const config::TlsFiles files;
   const Side side;
   const std::string protocol;
   const std::vector<std::string> hosts;
@@ -53,7 +53,7 @@ struct TlsWatch::Shared {
   std::vector<server::access::CertificateExpiry> expiries ABSL_GUARDED_BY(mutex);  // the expiry times of `credentials`
 };
 
-TlsWatch::Shared::Shared(server::TlsFiles watched, Side of_side, std::string alpn_protocol,
+TlsWatch::Shared::Shared(config::TlsFiles watched, Side of_side, std::string alpn_protocol,
                          std::vector<std::string> own_hosts, Check with_check)
     : files(std::move(watched)),
       side(of_side),
@@ -69,11 +69,11 @@ std::expected<TlsWatch::Credentials, std::string> TlsWatch::Shared::MakeCredenti
                                : io::TlsCredentials::ForClient(pems, protocol);
 }
 
-std::expected<std::unique_ptr<TlsWatch>, std::string> TlsWatch::Start(const server::TlsFiles& files, Side side,
+std::expected<std::unique_ptr<TlsWatch>, std::string> TlsWatch::Start(const config::TlsFiles& files, Side side,
                                                                       const std::string& protocol,
                                                                       std::vector<std::string> hosts, Check check) {
   const auto watch = std::make_shared<Shared>(files, side, protocol, std::move(hosts), std::move(check));
-  WatchWriters(PathsOf(files));
+  io::WatchWriters(PathsOf(files));
   auto pems = ReadPems(files);
   if (!pems) return std::unexpected("TLS: " + pems.error());
   auto credentials = watch->MakeCredentials(*pems);
@@ -82,7 +82,7 @@ std::expected<std::unique_ptr<TlsWatch>, std::string> TlsWatch::Start(const serv
   {
     const io::MutexLock lock(watch->mutex);
     watch->credentials = std::move(*credentials);
-    watch->expiries = server::CertificateEnds(files, watch->pems_in_use.cert, watch->pems_in_use.ca);
+    watch->expiries = config::CertificateEnds(files, watch->pems_in_use.cert, watch->pems_in_use.ca);
   }
   return std::unique_ptr<TlsWatch>(new TlsWatch(watch));
 }
@@ -104,18 +104,18 @@ std::expected<void, std::string> TlsWatch::Shared::Reload() {
     return std::unexpected(names + " were changed and do not work together: " + reason);
   };
   auto pems = ReadPems(files);
-  RETURN_IF_ERROR(CheckNoWriter(PathsOf(files)));
+  RETURN_IF_ERROR(io::CheckNoWriter(PathsOf(files)));
   if (!pems) return refuse(pems.error());
   if (*pems == pems_in_use) return {};
   if (auto checked = check(); !checked) return refuse(checked.error());
   // The check has read the files on its own, so its verdict holds only if they have not changed meanwhile.
   if (ReadPems(files) != pems) return refuse("they are being written");
-  if (auto fit = server::CheckReplacement(files, pems_in_use, *pems, hosts); !fit) return refuse(fit.error());
+  if (auto fit = config::CheckReplacement(files, pems_in_use, *pems, hosts); !fit) return refuse(fit.error());
   auto made = MakeCredentials(*pems);
   if (!made) return refuse(made.error());
-  server::LogInfo("TLS: " + (files.cert.empty() ? files.ca : files.cert) + " was replaced and is used from now on");
+  logging::LogInfo("TLS: " + (files.cert.empty() ? files.ca : files.cert) + " was replaced and is used from now on");
   pems_in_use = std::move(*pems);
-  auto new_expiries = server::CertificateEnds(files, pems_in_use.cert, pems_in_use.ca);
+  auto new_expiries = config::CertificateEnds(files, pems_in_use.cert, pems_in_use.ca);
   const io::MutexLock lock(mutex);
   credentials = std::move(*made);
   expiries = std::move(new_expiries);

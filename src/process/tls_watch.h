@@ -6,9 +6,9 @@
 #include <optional>
 #include <string>
 
-#include "io/posix/tls.h"
+#include "config/tls_files.h"
+#include "io/real/posix/tls.h"
 #include "process/file_watch.h"
-#include "server/config/tls_files.h"
 
 namespace metasrv {
 
@@ -25,7 +25,7 @@ class TlsWatch {
   // Loads the files and starts the thread. `protocol` is the ALPN name of the application protocol, and `hosts` are
   // those of server::CheckReplacement.
   // Requires: the files have passed `check`. Errors: the files cannot be read or used nevertheless.
-  [[nodiscard]] static std::expected<std::unique_ptr<TlsWatch>, std::string> Start(const server::TlsFiles& files,
+  [[nodiscard]] static std::expected<std::unique_ptr<TlsWatch>, std::string> Start(const config::TlsFiles& files,
                                                                                    Side side,
                                                                                    const std::string& protocol,
                                                                                    std::vector<std::string> hosts,

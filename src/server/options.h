@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "backup/writer/options.h"
+#include "archive/writer/options.h"
 #include "net/intake.h"
 #include "net/server_session.h"
 #include "node/options.h"
@@ -13,7 +13,7 @@
 #include "server/access/exposure.h"
 #include "server/access/gate.h"
 #include "server/api/meta_api.h"
-#include "server/top/tracker.h"
+#include "server/top_service/tracker.h"
 
 namespace metasrv::server {
 

@@ -9,13 +9,15 @@
 #include <string>
 #include <vector>
 
-#include "backup/archive/bucket.h"
+#include "archive/bucket.h"
 #include "common/commit_delay.h"
 #include "common/tally.h"
 #include "common/trace.h"
 #include "io/clock.h"
+#include "io/cpu_profile.h"
 #include "io/event_loop.h"
 #include "io/executor.h"
+#include "io/process_usage.h"
 #include "io/stream.h"
 #include "io/transport.h"
 #include "net/intake.h"
@@ -26,9 +28,8 @@
 #include "server/access/certificate.h"
 #include "server/api/observer.h"
 #include "server/health/phase.h"
-#include "server/logging/logger.h"
-#include "server/metrics/process_usage.h"
-#include "stores/node_stores.h"
+#include "server/logger.h"
+#include "stores/open/node_stores.h"
 
 namespace metasrv::server {
 
@@ -92,14 +93,6 @@ struct StartError {
   io::ErrorKind kind;
 };
 
-// A running CPU profile. It samples the stacks of the process until Finish is called or it is destroyed.
-class CpuProfile {
- public:
-  virtual ~CpuProfile() = default;
-  // Stops sampling and returns the profile in pprof's format. Blocks.
-  [[nodiscard]] virtual std::string Finish() = 0;
-};
-
 // Lets the simulator check the sessions of one gRPC port. It is destroyed after the node, and before the port's
 // net::Intake.
 class PortObserver {
@@ -148,9 +141,9 @@ class Platform {
   // Returns the kind of background file work that ran within the last `span`, if any. It may explain a slow commit.
   [[nodiscard]] virtual std::optional<CommitDelay> RecentFileWork(Duration /*span*/) { return std::nullopt; }
   // Returns the CPU, memory and file usage of the process. Blocks, so it is called in Lane::kAdmin.
-  [[nodiscard]] virtual ProcessUsage MeasureProcess() { return {}; }
+  [[nodiscard]] virtual io::ProcessUsage MeasureProcess() { return {}; }
   // Starts a CPU profile. Blocks, so it is called in Lane::kAdmin.
-  [[nodiscard]] virtual Result<std::unique_ptr<CpuProfile>> BeginProfile(Duration /*duration*/, int /*frequency*/) {
+  [[nodiscard]] virtual Result<std::unique_ptr<io::CpuProfile>> BeginProfile(Duration /*duration*/, int /*frequency*/) {
     return std::unexpected("this platform has no profiler");
   }
   // Returns the number of members that the operator has declared. Blocks, so it is called in Lane::kAdmin.

@@ -10,15 +10,15 @@
 #include "io/snapshot_id.h"
 #include "server/admin/diagnostics.h"
 #include "server/admin/service.h"
-#include "server/archive/predecessor.h"
-#include "server/archive/service.h"
+#include "server/archive_service/predecessor.h"
+#include "server/archive_service/service.h"
 #include "server/health/health.h"
 #include "server/metrics/telemetry.h"
 #include "server/orchestration/size_enforcer.h"
 #include "server/orchestration/stop_guard.h"
-#include "server/peers/peer_connections.h"
 #include "server/ports/grpc_services.h"
 #include "server/ports/ports.h"
+#include "server/transport/peer_connections.h"
 
 namespace metasrv::server {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "node/exit.h"
 #include "node/node.h"
-#include "server/archive/monitor.h"
+#include "server/archive_service/monitor.h"
 #include "server/health/findings.h"
 #include "server/options.h"
 #include "server/platform.h"

@@ -4,10 +4,10 @@
 
 namespace metasrv::stores {
 
-io::Result<std::unique_ptr<io::LogStore>> Backend::OpenLog(const io::DataPaths& paths, io::LogUse use,
-                                                           io::EventLoop& loop, const io::RecoveryOptions& recovery,
+io::Result<std::unique_ptr<io::LogStore>> Backend::OpenLog(const DataPaths& paths, LogUse use, io::EventLoop& loop,
+                                                           const RecoveryOptions& recovery,
                                                            std::function<void()> on_single_append,
-                                                           io::LogBarrier* barrier) const {
+                                                           LogBarrier* barrier) const {
   return open_log({.directory = paths.log,
                    .state_directory = paths.state,
                    .use = use,
@@ -18,12 +18,12 @@ io::Result<std::unique_ptr<io::LogStore>> Backend::OpenLog(const io::DataPaths& 
                   {files, workers, clock, loop, random()});
 }
 
-io::Result<std::unique_ptr<io::StateStore>> Backend::OpenState(const io::DataPaths& paths, io::StateOptions options,
-                                                               io::EventLoop& loop) const {
+io::Result<std::unique_ptr<StateStore>> Backend::OpenState(const DataPaths& paths, StateOptions options,
+                                                           io::EventLoop& loop) const {
   auto engine = open_engine(paths.state, options.read_only);
   if (!engine) return std::unexpected(engine.error());
   options.table_bytes = table_bytes;
-  return io::StateStore::Open(options, *std::move(engine), {files, workers, clock, loop, random()});
+  return StateStore::Open(options, *std::move(engine), {files, workers, clock, loop, random()});
 }
 
 }  // namespace metasrv::stores

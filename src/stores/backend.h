@@ -5,14 +5,14 @@
 #include <functional>
 #include <memory>
 
-#include "io/real/directory/layout.h"
-#include "io/real/log/segment_log.h"
-#include "io/real/state/state_store.h"
+#include "stores/directory/layout.h"
+#include "stores/log/segment_log.h"
+#include "stores/state/state_store.h"
 
 namespace metasrv::stores {
 
 using LogOpener =
-    std::function<io::Result<std::unique_ptr<io::LogStore>>(const io::SegmentLogOptions&, const io::StorageEnv&)>;
+    std::function<io::Result<std::unique_ptr<io::LogStore>>(const SegmentLogOptions&, const io::StorageEnv&)>;
 
 // Receives a description of each part of the data that a salvage could not read.
 using OnLoss = std::function<void(const std::string& loss)>;
@@ -23,15 +23,14 @@ using StateSalvager = std::function<io::Result<std::shared_ptr<const sm::Reader>
 // must outlive all stores.
 struct Backend {
   // Errors: kLocked, kCorrupt, kIo, kNoSpace, kIncompatible.
-  [[nodiscard]] io::Result<std::unique_ptr<io::LogStore>> OpenLog(const io::DataPaths& paths, io::LogUse use,
+  [[nodiscard]] io::Result<std::unique_ptr<io::LogStore>> OpenLog(const DataPaths& paths, LogUse use,
                                                                   io::EventLoop& loop,
-                                                                  const io::RecoveryOptions& recovery = {},
+                                                                  const RecoveryOptions& recovery = {},
                                                                   std::function<void()> on_single_append = {},
-                                                                  io::LogBarrier* barrier = nullptr) const;
+                                                                  LogBarrier* barrier = nullptr) const;
   // Overrides `options.table_bytes`. Errors: kCorrupt, kIo, kNoSpace, kIncompatible.
-  [[nodiscard]] io::Result<std::unique_ptr<io::StateStore>> OpenState(const io::DataPaths& paths,
-                                                                      io::StateOptions options,
-                                                                      io::EventLoop& loop) const;
+  [[nodiscard]] io::Result<std::unique_ptr<StateStore>> OpenState(const DataPaths& paths, StateOptions options,
+                                                                  io::EventLoop& loop) const;
   // Returns a copy of this backend that uses the file system `other`.
   [[nodiscard]] Backend On(io::FileSystem& other) const {
     return {other, workers, clock, random, open_log, open_engine, salvage_state, segment_bytes, table_bytes};
@@ -42,11 +41,11 @@ struct Backend {
   const io::Clock& clock;
   std::function<std::uint64_t()> random;
   LogOpener open_log;
-  io::EngineOpener open_engine;
+  EngineOpener open_engine;
   // Opens what is readable of a corrupt state, like io::SalvageState.
   StateSalvager salvage_state{};
-  std::uint64_t segment_bytes = io::SegmentLogOptions().segment_bytes;
-  std::size_t table_bytes = io::StateOptions().table_bytes;
+  std::uint64_t segment_bytes = SegmentLogOptions().segment_bytes;
+  std::size_t table_bytes = StateOptions().table_bytes;
 };
 
 }  // namespace metasrv::stores

@@ -1,9 +1,8 @@
-"""Checks that a layer accesses files only through io/file_system.h. Usage: check_file_access.py ARCHIVE SOURCE_DIRECTORY..."""
+"""Checks that a layer accesses files only through io/file_system.h."""
 
 import dataclasses
 import pathlib
 import re
-import sys
 
 import check_symbols
 
@@ -37,10 +36,9 @@ EXEMPTIONS = [
 ]
 
 
-def offences(archive: str, directories: list[str]) -> list[str]:
+def offences(archive: str, files: list[pathlib.Path]) -> list[str]:
     symbols = [name for name in check_symbols.undefined_symbols(archive) if FILE_SYMBOLS.search(name)]
-    sources = {path: path.read_text(encoding="utf-8")
-               for directory in directories for pattern in ("*.cc", "*.h") for path in sorted(pathlib.Path(directory).glob(pattern))}
+    sources = {path: path.read_text(encoding="utf-8") for path in files}
     found = []
     for exemption in EXEMPTIONS:
         if any(exemption.marker in text for text in sources.values()):
@@ -48,14 +46,3 @@ def offences(archive: str, directories: list[str]) -> list[str]:
             found += [f"{path}: {match[0]}" for path, text in sources.items() if path.name != exemption.except_in
                       for match in re.finditer(exemption.in_sources, text)]
     return found + [f"{archive}: {name}" for name in symbols]
-
-
-def main(archive: str, directories: list[str]) -> int:
-    found = offences(archive, directories)
-    for line in found:
-        print(f"{line}: use io::FileSystem instead")
-    return 1 if found else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main(sys.argv[1], sys.argv[2:]))

@@ -9,6 +9,7 @@ import subprocess
 import sys
 
 import layers
+import outside
 
 
 def dependencies(build_dir, target):
@@ -26,20 +27,18 @@ def dependencies(build_dir, target):
     return {name: files for name, files in result.items() if os.path.exists(os.path.join(build_dir, name))}
 
 
-def offence(path, source_dir, build_dir, allowed, families):
+def offence(path, source_dir, build_dir, layer):
     """Why `path` may not be read by this layer, or None."""
     for root in (build_dir, source_dir):
         if path.startswith(root + os.sep):
             own = os.path.relpath(path, root)
             # Sources, and the unity batches that include them.
-            if own.endswith((".cc", ".cxx")) or any(re.match(pattern, own) for pattern in allowed):
+            if own.endswith((".cc", ".cxx")) or layers.layer_of(own) in layers.visible_from(layer):
                 return None
             return f"header of another layer: {own}"
-    for family, pattern in layers.THIRD_PARTY.items():
+    families = {"absl", "fmt", *layers.LAYERS[layer].libraries.split()}
+    for family, pattern in outside.THIRD_PARTY.items():
         if family not in families and re.search(pattern, path):
-            # gRPC's and protobuf's own headers may pull in what they are made of.
-            if family == "absl" and "protobuf" in families:
-                continue
             return f"third-party header ({family}): {path}"
     return None
 
@@ -51,7 +50,7 @@ def impure_includes(layer, files, source_dir):
             continue
         with open(path, encoding="utf-8") as text:
             for number, line in enumerate(text, 1):
-                if layers.IMPURE_HEADERS.match(line):
+                if outside.IMPURE_HEADERS.match(line):
                     yield f"{os.path.relpath(path, source_dir)}:{number}: {layer} names the outside world: {line.strip()}"
 
 
@@ -71,7 +70,6 @@ def first_include_is_own_header(source_dir, source):
 
 
 def check(source_dir, build_dir, layer, target):
-    allowed, families = layers.LAYERS[layer]
     objects = dependencies(build_dir, target)
     if not objects:
         return [f"no dependency information for {target}: not built with Ninja?"]
@@ -80,12 +78,12 @@ def check(source_dir, build_dir, layer, target):
     for name, files in objects.items():
         everything += files
         for path in files:
-            why = offence(path, source_dir, build_dir, allowed, families)
+            why = offence(path, source_dir, build_dir, layer)
             if why:
                 problems.add(f"{name}: {why}")
             if path.endswith(".cc"):
                 problems.add(first_include_is_own_header(source_dir, path))
-    if layer in layers.PURE:
+    if layers.is_pure(layer):
         problems.update(impure_includes(layer, everything, source_dir))
     return sorted(problem for problem in problems if problem)
 

@@ -1,10 +1,9 @@
-"""Symbol test: what the object code of a pure layer asks of the outside. check_symbols.py [--with-locks] ARCHIVE..."""
+"""Symbol test: what the object code of a simulated layer asks of the outside."""
 
 import re
 import subprocess
-import sys
 
-import layers
+import outside
 
 
 def undefined_symbols(archive):
@@ -23,20 +22,6 @@ def undefined_symbols(archive):
 def offences(archive):
     """(symbol, what it reaches for) of every forbidden symbol."""
     for name in undefined_symbols(archive):
-        for what, pattern in layers.IMPURE_SYMBOLS:
+        for what, pattern in outside.IMPURE_SYMBOLS:
             if re.search(pattern, name):
                 yield name, what
-
-
-def main(archives):
-    # nlohmann/json asks for the locale's decimal point only to replace it.
-    flags = {"--with-locks": "lock", "--with-json": "localeconv", "--with-time-zones": "time zone"}
-    allowed = {flags[flag] for flag in archives if flag in flags}
-    found = [f"{archive}: reaches for a {what}: {name}" for archive in archives if archive not in flags
-             for name, what in offences(archive) if not allowed & {what, name}]
-    print("\n".join(found))
-    return 1 if found else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))

@@ -1,6 +1,7 @@
 """The three layer tests must fail when they should. selftest.py SOURCE BUILD COMPILER BAD_SYMBOLS BAD_LINK COMMON"""
 
 import os
+import pathlib
 import subprocess
 import sys
 import tempfile
@@ -8,8 +9,8 @@ import unittest
 
 import check_file_access
 import check_includes
+import check_library
 import check_symbols
-import layers
 
 SOURCE, BUILD, COMPILER, BAD_SYMBOLS, BAD_LINK, COMMON = sys.argv[1:7]
 
@@ -30,7 +31,7 @@ class ArchitectureTests(unittest.TestCase):
         with tempfile.TemporaryDirectory() as directory:
             with open(os.path.join(directory, "tool.cc"), "w", encoding="utf-8") as source:
                 source.write("#include <CLI/CLI.hpp>\nstd::ifstream file;\n")
-            found = "\n".join(check_file_access.offences(BAD_SYMBOLS, [directory]))
+            found = "\n".join(check_file_access.offences(BAD_SYMBOLS, [pathlib.Path(source.name)]))
         self.assertIn("tool.cc: std::ifstream", found)
         self.assertIn(": fsync", found)
 
@@ -55,9 +56,10 @@ class ArchitectureTests(unittest.TestCase):
         self.assertNotEqual(0, link.returncode)
         self.assertIn("rocksdb", link.stderr)
 
-    def test_every_layer_of_the_table_exists(self):
-        for layer in layers.PURE:
-            self.assertIn(layer, layers.LAYERS)
+    def test_a_layer_may_reach_only_what_its_row_names(self):
+        self.assertIn("reaches for a clock", "\n".join(check_library.offences("stores", BAD_SYMBOLS)))
+        self.assertIn("fsync: use io::FileSystem", "\n".join(check_library.offences("client", BAD_SYMBOLS)))
+        self.assertEqual([], check_library.offences("io/real/posix", BAD_SYMBOLS))
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 // Tests the Archiver on a node of a small cluster. Random faults belong in the simulator.
-#include "backup/writer/archiver.h"
+#include "archive/writer/archiver.h"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "backup/writer/ancestry.h"
+#include "archive/writer/ancestry.h"
 #include "sm/layout.h"
 #include "tests/archive/recording.h"
 #include "tests/support/node_world.h"

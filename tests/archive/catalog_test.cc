@@ -1,4 +1,4 @@
-#include "backup/archive/catalog.h"
+#include "archive/catalog.h"
 
 #include <gtest/gtest.h>
 

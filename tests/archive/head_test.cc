@@ -1,4 +1,4 @@
-#include "backup/writer/head.h"
+#include "archive/writer/head.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "backup/archive/lineage.h"
+#include "archive/lineage.h"
 
 #include <gtest/gtest.h>
 

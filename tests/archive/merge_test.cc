@@ -1,4 +1,4 @@
-#include "backup/writer/merge.h"
+#include "archive/writer/merge.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "backup/archive/log_listing.h"
+#include "archive/log_listing.h"
 #include "tests/archive/recording.h"
 
 namespace metasrv::archive {

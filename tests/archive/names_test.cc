@@ -1,4 +1,4 @@
-#include "backup/archive/names.h"
+#include "archive/names.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>

@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "archive.pb.h"
-#include "backup/archive/object_encoder.h"
-#include "backup/archive/object_reader.h"
+#include "archive/object_encoder.h"
+#include "archive/object_reader.h"
 #include "common/prng.h"
 #include "tests/archive/recording.h"
 

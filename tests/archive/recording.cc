@@ -3,11 +3,11 @@
 #include <span>
 #include <utility>
 
-#include "backup/archive/full_upload.h"
-#include "backup/file/format/record.h"
-#include "backup/restore/archive_source.h"
+#include "archive/full_upload.h"
+#include "backup/format/record.h"
 #include "common/check.h"
 #include "io/sim/disk/inline_workers.h"
+#include "restore/archive_source.h"
 #include "sm/layout.h"
 #include "sm/read.h"
 #include "sm/row_codec.h"

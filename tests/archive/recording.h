@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "backup/archive/bucket.h"
-#include "backup/restore/replay.h"
+#include "archive/bucket.h"
 #include "io/sim/bucket/sim_bucket.h"
 #include "log.pb.h"
+#include "restore/replay.h"
 #include "sm/mem_store.h"
 
 namespace metasrv::archive {

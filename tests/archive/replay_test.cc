@@ -1,4 +1,4 @@
-#include "backup/restore/replay.h"
+#include "restore/replay.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -10,11 +10,11 @@
 #include <utility>
 
 #include "archive.pb.h"
-#include "backup/archive/full_upload.h"
-#include "backup/archive/object_encoder.h"
-#include "backup/file/import/verify.h"
-#include "backup/restore/full_reader.h"
+#include "archive/full_upload.h"
+#include "archive/object_encoder.h"
+#include "backup/import/verify.h"
 #include "io/sim/disk/inline_workers.h"
+#include "restore/full_reader.h"
 #include "sm/dedup.h"
 #include "sm/knobs.h"
 #include "sm/layout.h"

@@ -1,4 +1,4 @@
-#include "backup/writer/retention.h"
+#include "archive/writer/retention.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "backup/writer/head.h"
+#include "archive/writer/head.h"
 #include "tests/archive/recording.h"
 
 namespace metasrv::archive {

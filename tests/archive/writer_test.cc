@@ -1,5 +1,5 @@
 // Tests the state transitions of the Writer, without a node or a bucket.
-#include "backup/writer/writer.h"
+#include "archive/writer/writer.h"
 
 #include <gtest/gtest.h>
 

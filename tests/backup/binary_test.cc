@@ -1,4 +1,4 @@
-#include "backup/file/format/binary.h"
+#include "backup/format/binary.h"
 
 #include <gtest/gtest.h>
 

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "backup/file/export/exporter.h"
-#include "backup/file/import/import.h"
-#include "backup/file/import/recluster.h"
-#include "backup/file/import/store_sink.h"
+#include "backup/export/exporter.h"
+#include "backup/import/import.h"
+#include "backup/import/recluster.h"
+#include "backup/import/store_sink.h"
 #include "io/log_store.h"
 #include "sm/mem_store.h"
 

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "backup/file/format/record.h"
+#include "backup/format/record.h"
 #include "sm/layout.h"
 #include "sm/machine.h"
 #include "sm/read.h"

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "backup/file/format/encode.h"
+#include "backup/format/encode.h"
 #include "json/json_write.h"
 
 namespace metasrv::backup {

@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include "backup/file/format/encode.h"
-#include "backup/file/format/parse.h"
+#include "backup/format/encode.h"
+#include "backup/format/parse.h"
 #include "common/check.h"
 #include "json/request_json.h"
 

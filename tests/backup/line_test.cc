@@ -2,8 +2,8 @@
 
 #include <string>
 
-#include "backup/file/format/encode.h"
-#include "backup/file/format/parse.h"
+#include "backup/format/encode.h"
+#include "backup/format/parse.h"
 
 namespace metasrv::backup {
 namespace {

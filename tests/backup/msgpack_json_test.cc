@@ -1,4 +1,4 @@
-#include "backup/file/upstream/msgpack_json.h"
+#include "backup/upstream/msgpack_json.h"
 
 #include <gtest/gtest.h>
 

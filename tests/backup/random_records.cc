@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "backup/file/format/encode.h"
+#include "backup/format/encode.h"
 #include "tests/backup/document.h"
 
 namespace metasrv::backup {

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "backup/file/format/record.h"
+#include "backup/format/record.h"
 #include "tests/backup/directory.h"
 
 namespace metasrv::backup {

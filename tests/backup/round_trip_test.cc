@@ -5,8 +5,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "backup/file/format/encode.h"
-#include "backup/file/format/parse.h"
+#include "backup/format/encode.h"
+#include "backup/format/parse.h"
 #include "tests/backup/document.h"
 #include "tests/backup/random_records.h"
 

@@ -3,8 +3,8 @@
 #include <string>
 #include <utility>
 
-#include "backup/file/export/exporter.h"
-#include "backup/file/upstream/upstream.h"
+#include "backup/export/exporter.h"
+#include "backup/upstream/upstream.h"
 #include "sim/upstream/upstream_writer.h"
 #include "tests/backup/directory.h"
 

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "backup/file/export/exporter.h"
-#include "backup/file/upstream/log.h"
-#include "backup/file/upstream/snapshot.h"
-#include "backup/file/upstream/upstream.h"
+#include "backup/export/exporter.h"
+#include "backup/upstream/log.h"
+#include "backup/upstream/snapshot.h"
+#include "backup/upstream/upstream.h"
 #include "sim/upstream/upstream_writer.h"
 #include "sm/read.h"
 #include "tests/backup/document.h"

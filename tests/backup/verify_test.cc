@@ -1,4 +1,4 @@
-#include "backup/file/import/verify.h"
+#include "backup/import/verify.h"
 
 #include <absl/strings/str_replace.h>
 #include <gtest/gtest.h>

@@ -1,1 +1,1 @@
-metasrv_unit_tests(DEPS metasrv_bench GTest::gmock)
+metasrv_unit_tests(DEPS metasrv_loadgen GTest::gmock)

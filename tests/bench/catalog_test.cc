@@ -1,13 +1,13 @@
-#include "bench/catalog/catalog.h"
+#include "loadgen/databend/catalog.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <map>
 
-#include "bench/catalog/table_operations.h"
+#include "loadgen/databend/table_operations.h"
 
-namespace metasrv::bench {
+namespace metasrv::loadgen {
 namespace {
 
 using testing::ElementsAre;
@@ -110,4 +110,4 @@ TEST(Catalog, ALookupIsFourSingleReadsAndFailsForAMissingTable) {
 }
 
 }  // namespace
-}  // namespace metasrv::bench
+}  // namespace metasrv::loadgen

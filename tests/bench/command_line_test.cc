@@ -1,10 +1,10 @@
-#include "bench/command_line.h"
+#include "loadgen/command_line.h"
 
 #include <absl/strings/str_split.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace metasrv::bench {
+namespace metasrv::loadgen {
 namespace {
 
 using testing::ElementsAre;
@@ -72,4 +72,4 @@ TEST(BenchCommandLine, WrongUsageIsToldWithTheUsage) {
 }
 
 }  // namespace
-}  // namespace metasrv::bench
+}  // namespace metasrv::loadgen

@@ -1,4 +1,4 @@
-#include "bench/histogram.h"
+#include "loadgen/histogram.h"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 
 #include "common/prng.h"
 
-namespace metasrv::bench {
+namespace metasrv::loadgen {
 namespace {
 
 TEST(Histogram, NothingRecordedIsAllZeros) {
@@ -75,4 +75,4 @@ TEST(Histogram, BucketsArePowersOfTwoOfAMicrosecond) {
 }
 
 }  // namespace
-}  // namespace metasrv::bench
+}  // namespace metasrv::loadgen

@@ -1,8 +1,8 @@
-#include "bench/schedule.h"
+#include "loadgen/schedule.h"
 
 #include <gtest/gtest.h>
 
-namespace metasrv::bench {
+namespace metasrv::loadgen {
 namespace {
 
 using std::chrono::milliseconds;
@@ -20,4 +20,4 @@ TEST(Schedule, RoundingDoesNotAccumulate) {
 }
 
 }  // namespace
-}  // namespace metasrv::bench
+}  // namespace metasrv::loadgen

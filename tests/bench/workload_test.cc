@@ -3,10 +3,10 @@
 
 #include <set>
 
-#include "bench/meta_workload.h"
+#include "loadgen/meta_workload.h"
 #include "meta.pb.h"
 
-namespace metasrv::bench {
+namespace metasrv::loadgen {
 namespace {
 
 using testing::HasSubstr;
@@ -101,4 +101,4 @@ TEST(MetaWorkload, UnknownNamesAndBadParametersAreRefused) {
 }
 
 }  // namespace
-}  // namespace metasrv::bench
+}  // namespace metasrv::loadgen

@@ -1,1 +1,1 @@
-metasrv_unit_tests(DEPS metasrv_ctl metasrv_io_posix metasrv_model archive_test_recording GTest::gmock rapidcheck_gtest)
+metasrv_unit_tests(DEPS metasrv_ctl_cli metasrv_io_real_posix metasrv_sim_model archive_test_recording GTest::gmock rapidcheck_gtest)

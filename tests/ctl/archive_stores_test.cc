@@ -7,9 +7,9 @@
 #include <mutex>
 #include <sstream>
 
-#include "ctl/bucket/prefetching_store.h"
-#include "ctl/bucket/retrying_store.h"
-#include "ctl/bucket/tool_store.h"
+#include "ctl/cli/tool_store/prefetching_store.h"
+#include "ctl/cli/tool_store/retrying_store.h"
+#include "ctl/cli/tool_store/tool_store.h"
 #include "io/sim/bucket/sim_bucket.h"
 
 namespace metasrv::ctl {

@@ -5,9 +5,10 @@
 #include <cstring>
 #include <string>
 
-#include "ctl/files/backup_file.h"
-#include "ctl/files/backup_writer.h"
+#include "ctl/offline/streams/backup_file.h"
+#include "ctl/offline/streams/backup_writer.h"
 #include "io/files.h"
+#include "io/real/host/memory_limit.h"
 #include "io/sim/disk/sim_file_system.h"
 #include "tests/ctl/test_terminal.h"
 
@@ -151,7 +152,7 @@ TEST(BackupReader, AFailedReadIsNotTheEndOfTheFile) {
   io::SimFileSystem files(1);
   ASSERT_TRUE(io::ReplaceFile(files, "/backup", "first line\nsecond line\n"));
   std::istringstream none;
-  const auto reader = BackupReader::Open(files, "/backup", none, client::ReadSystemMemory());
+  const auto reader = BackupReader::Open(files, "/backup", none, io::ReadSystemMemory());
   ASSERT_TRUE(reader) << reader.error();
   files.Halt();
   const auto line = (*reader)->Next();

@@ -1,4 +1,4 @@
-#include "ctl/files/backup_file.h"
+#include "ctl/offline/streams/backup_file.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -12,12 +12,13 @@
 #include <tuple>
 
 #include "common/prng.h"
-#include "ctl/files/backup_writer.h"
-#include "ctl/files/packing.h"
-#include "ctl/terminal/progress.h"
-#include "io/posix/os_clock.h"
-#include "io/posix/posix_file_system.h"
-#include "io/posix/thread_workers.h"
+#include "ctl/offline/streams/backup_writer.h"
+#include "ctl/offline/streams/packing.h"
+#include "ctl/offline/terminal/progress.h"
+#include "io/real/host/memory_limit.h"
+#include "io/real/posix/os_clock.h"
+#include "io/real/posix/posix_file_system.h"
+#include "io/real/posix/thread_workers.h"
 #include "tests/ctl/test_terminal.h"
 #include "tests/support/temp_dir.h"
 
@@ -40,7 +41,7 @@ void WriteContent(const std::string& path, const std::string& content) {
 }
 
 std::expected<Lines, std::string> Read(const std::string& db, std::istream& otherwise) {
-  auto reader = BackupReader::Open(io::PosixFileSystem(), db, otherwise, client::ReadSystemMemory());
+  auto reader = BackupReader::Open(io::PosixFileSystem(), db, otherwise, io::ReadSystemMemory());
   if (!reader) return std::unexpected(reader.error());
   Lines lines;
   while (true) {
@@ -174,7 +175,7 @@ TEST(BinaryFile, IsRefusedIfItIsCutAtAnyByteOrGoesOnAfterItsEnd) {
 TEST(BackupReader, KnowsWhetherTheLastLineEnds) {
   for (const bool ends : {true, false}) {
     std::istringstream stream(ends ? "a\nb\n" : "a\nb");
-    auto reader = BackupReader::Open(io::PosixFileSystem(), "", stream, client::ReadSystemMemory());
+    auto reader = BackupReader::Open(io::PosixFileSystem(), "", stream, io::ReadSystemMemory());
     ASSERT_TRUE(reader.has_value());
     for (int i = 0; i < 2; ++i) EXPECT_TRUE((*reader)->Next().value().has_value());
     EXPECT_EQ((*reader)->Next().value(), std::nullopt);
@@ -250,14 +251,14 @@ TEST(BackupReader, SkipsFramesWithoutDataAndZerosBehindTheLast) {
 
 TEST(BackupReader, RefusesALineThatWouldFillTheMemory) {
   std::istringstream stream("short\n" + std::string(3'000'000, 'x') + "\n");
-  auto reader = BackupReader::Open(io::PosixFileSystem(), "", stream, client::ReadSystemMemory(), 1'000'000);
+  auto reader = BackupReader::Open(io::PosixFileSystem(), "", stream, io::ReadSystemMemory(), 1'000'000);
   EXPECT_EQ((*reader)->Next().value(), "short");
   EXPECT_EQ((*reader)->Next().error(),
             "<stdin>: line 2 is longer than 1000000 bytes: no meta service writes such a line");
 }
 
 TEST(BackupReader, RefusesALineWhoseDecodingWouldExceedTheMemoryLimitBeforeItHasReadIt) {
-  const client::SystemMemory memory{.ram_bytes = 1U << 30U, .limit = client::MemoryLimit{20U << 20U, "RLIMIT_AS"}};
+  const io::SystemMemory memory{.ram_bytes = 1U << 30U, .limit = io::MemoryLimit{20U << 20U, "RLIMIT_AS"}};
   std::istringstream long_line(std::string(9'000'000, 'x'));
   auto reader = BackupReader::Open(io::PosixFileSystem(), "", long_line, memory);
   EXPECT_EQ((*reader)->Next().error(),

@@ -6,9 +6,9 @@
 #include <fstream>
 #include <sstream>
 
-#include "ctl/catalog/object_filter.h"
-#include "ctl/sizes/tally.h"
-#include "ctl/values/value_types.h"
+#include "ctl/offline/catalog/object_filter.h"
+#include "ctl/offline/values/value_types.h"
+#include "ctl/online/sizes/tally.h"
 #include "tests/ctl/stored_message.h"
 
 namespace metasrv::ctl {

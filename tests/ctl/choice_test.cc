@@ -1,4 +1,4 @@
-#include "ctl/cluster/choice.h"
+#include "ctl/online/cluster/choice.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "ctl/cluster/probe_status.h"
+#include "ctl/online/cluster/probe_status.h"
 
 namespace metasrv::ctl {
 namespace {

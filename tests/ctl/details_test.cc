@@ -1,12 +1,12 @@
-#include "ctl/values/details.h"
+#include "ctl/offline/values/details.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "ctl/catalog/consistency.h"
-#include "ctl/history/databend_rules.h"
+#include "ctl/offline/catalog/consistency.h"
+#include "ctl/offline/history/databend_rules.h"
 
 namespace metasrv::ctl {
 namespace {

@@ -5,9 +5,9 @@
 
 #include <absl/strings/str_join.h>
 
-#include "ctl/backup/commands.h"
-#include "io/real/directory/layout.h"
-#include "stores/offline_stores.h"
+#include "ctl/offline/backup_commands/commands.h"
+#include "stores/directory/layout.h"
+#include "stores/open/offline_stores.h"
 #include "tests/ctl/small_backup.h"
 #include "tests/ctl/test_terminal.h"
 #include "tests/ctl/tool_backends.h"
@@ -27,7 +27,7 @@ class DirectoryExport : public testing::Test {
 
   // Stores what a node has after a later election.
   void RunAs(NodeId id) {
-    const auto stores = stores::OfflineStores::Open(tool_.stores, io::DataPaths("/data/df_meta")).value();
+    const auto stores = stores::OfflineStores::Open(tool_.stores, stores::DataPaths("/data/df_meta")).value();
     ASSERT_TRUE(stores->WriteAndSync({.node_id = id, .hard_state = HardState{.term = Term(2)}}));
   }
 

@@ -1,4 +1,4 @@
-#include "ctl/values/grants.h"
+#include "ctl/offline/values/grants.h"
 
 #include <gtest/gtest.h>
 

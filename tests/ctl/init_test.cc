@@ -11,7 +11,7 @@
 #include "ctl/init/command.h"
 #include "ctl/init/securing.h"
 #include "io/files.h"
-#include "io/posix/os_clock.h"
+#include "io/real/posix/os_clock.h"
 #include "io/sim/disk/inline_workers.h"
 #include "io/sim/disk/sim_file_system.h"
 
@@ -70,7 +70,7 @@ class Init : public ::testing::Test {
     return Adopt({UpstreamConfig(0), UpstreamConfig(1), UpstreamConfig(2)}, std::move(command));
   }
 
-  server::Config SettingsIn(const std::string& name) {
+  config::Config SettingsIn(const std::string& name) {
     return ReadNodeConfig(files_, folder_.PathOf(name + "/databend-meta.toml")).value().settings;
   }
   std::map<std::uint64_t, std::string> Members() {
@@ -88,9 +88,9 @@ class Init : public ::testing::Test {
   ClusterFolder folder_{files_, "/cluster"};
 };
 
-std::vector<std::string> UsersOf(const server::Config& config) {
+std::vector<std::string> UsersOf(const config::Config& config) {
   std::vector<std::string> users;
-  for (const server::Credential& login : config.grpc_auth.credentials) users.push_back(login.username);
+  for (const config::Credential& login : config.grpc_auth.credentials) users.push_back(login.username);
   return users;
 }
 
@@ -153,13 +153,13 @@ TEST_F(Init, AdoptionKeepsEachFileAndMakesAContextForTheOpenCluster) {
 TEST_F(Init, TheSecuringRoundsAcceptThenUseThenRequireCredentialsAndKeepOtherSettings) {
   Put("/keys", "[default]\n");
   AdoptUpstream({.hosts = {}, .backup_url = "s3://bucket/p?region=eu-west-1", .s3_credentials = "/keys"});
-  const server::Config first = SettingsIn("rounds/1/nodes/m0");
+  const config::Config first = SettingsIn("rounds/1/nodes/m0");
   EXPECT_TRUE(first.api_tls_optional && first.raft.raft_tls_optional && !first.grpc_auth.strict);
   EXPECT_FALSE(first.raft.raft_secret_file || first.raft.single);
   EXPECT_THAT(UsersOf(first), ElementsAre("admin", "query", "root", "monitor"));
-  const server::Config second = SettingsIn("rounds/2/nodes/m0");
+  const config::Config second = SettingsIn("rounds/2/nodes/m0");
   EXPECT_TRUE(second.api_tls_optional && !second.raft.raft_tls_optional && second.raft.raft_secret_file);
-  const server::Config third = SettingsIn("rounds/3/nodes/m0");
+  const config::Config third = SettingsIn("rounds/3/nodes/m0");
   EXPECT_TRUE(!third.api_tls_optional && third.grpc_auth.strict && third.raft.raft_secret_strict == true);
   EXPECT_THAT(UsersOf(third), ElementsAre("admin", "query", "monitor"));
   EXPECT_EQ("/srv/meta", third.raft.raft_dir);
@@ -195,7 +195,7 @@ TEST_F(Init, ANewNodeGetsTheMembersSettingsAndLoginsAndItsOwnAddresses) {
   EXPECT_EQ("secret\n", File("login-ops.secret"));
 
   EXPECT_THAT(Add({"m7"}), HasSubstr("node 2 at m7:28103 (new)"));
-  const server::Config added = SettingsIn("nodes/m7");
+  const config::Config added = SettingsIn("nodes/m7");
   EXPECT_THAT(UsersOf(added), ElementsAre("ops"));
   EXPECT_EQ("secret\n", File("nodes/m7/ops.pw"));
   EXPECT_EQ("0.0.0.0:9292", added.grpc_api_address);

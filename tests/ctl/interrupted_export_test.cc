@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "ctl/backup/commands.h"
-#include "ctl/files/backup_writer.h"
-#include "ctl/tenant/command.h"
+#include "ctl/offline/backup_commands/commands.h"
+#include "ctl/offline/streams/backup_writer.h"
+#include "ctl/offline/tenant/command.h"
 #include "io/files.h"
 #include "tests/ctl/small_backup.h"
 #include "tests/ctl/test_terminal.h"

@@ -1,11 +1,11 @@
-#include "ctl/dump/log_text.h"
+#include "ctl/offline/dump/log_text.h"
 
 #include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
 #include <sstream>
 
-#include "ctl/dump/command_text.h"
+#include "ctl/offline/dump/command_text.h"
 
 namespace metasrv::ctl {
 namespace {

@@ -3,13 +3,13 @@
 
 #include <sstream>
 
-#include "ctl/cli/commands.h"
-#include "ctl/lua/environment.h"
-#include "ctl/lua/transaction.h"
-#include "ctl/lua/values.h"
-#include "io/posix/os_clock.h"
-#include "io/posix/posix_file_system.h"
-#include "io/posix/thread_workers.h"
+#include "ctl/online/commands.h"
+#include "ctl/online/lua/environment.h"
+#include "ctl/online/lua/transaction.h"
+#include "ctl/online/lua/values.h"
+#include "io/real/posix/os_clock.h"
+#include "io/real/posix/posix_file_system.h"
+#include "io/real/posix/thread_workers.h"
 
 namespace metasrv::ctl {
 namespace {

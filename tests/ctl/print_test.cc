@@ -1,4 +1,4 @@
-#include "ctl/cluster/print.h"
+#include "ctl/online/cluster/print.h"
 #include "common/terminal_text.h"
 
 #include <gtest/gtest.h>

@@ -9,11 +9,12 @@
 #include <string>
 #include <vector>
 
-#include "backup/file/export/exporter.h"
+#include "backup/export/exporter.h"
 #include "common/result.h"
 #include "ctl/cli/run.h"
-#include "ctl/history/undo_plan.h"
+#include "ctl/offline/history/undo_plan.h"
 #include "io/files.h"
+#include "io/real/host/memory_limit.h"
 #include "sim/model/model.h"
 #include "sm/row_codec.h"
 #include "tests/archive/recording.h"
@@ -186,7 +187,7 @@ class RecordedHistory {
     command.any_cluster = true;
     out_.str("");
     RETURN_IF_ERROR(ctl::Undo(command, cluster, tool_.backends,
-                              {tool_.files, tool_.workers, cluster, client::ReadSystemMemory(), in_, out_, err_}));
+                              {tool_.files, tool_.workers, cluster, io::ReadSystemMemory(), in_, out_, err_}));
     return output();
   }
 
@@ -225,7 +226,7 @@ class RecordedHistory {
   };
 
   Terminal TerminalTo(std::ostream& out) {
-    return {tool_.files, tool_.workers, clock_, client::ReadSystemMemory(), in_, out, err_};
+    return {tool_.files, tool_.workers, clock_, io::ReadSystemMemory(), in_, out, err_};
   }
 
   ToolBackends tool_;

@@ -1,4 +1,4 @@
-#include "ctl/cluster/result_json.h"
+#include "ctl/online/cluster/result_json.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // Tests the tenant filter against metactl.md §6.7.
 
-#include "ctl/tenant/filter.h"
+#include "ctl/offline/tenant/filter.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

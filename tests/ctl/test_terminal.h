@@ -2,8 +2,9 @@
 
 #include <sstream>
 
-#include "ctl/terminal/terminal.h"
-#include "io/posix/os_clock.h"
+#include "ctl/offline/terminal/terminal.h"
+#include "io/real/host/memory_limit.h"
+#include "io/real/posix/os_clock.h"
 #include "io/sim/disk/inline_workers.h"
 
 namespace metasrv::ctl {
@@ -11,7 +12,7 @@ namespace metasrv::ctl {
 // A terminal whose streams are in memory.
 struct TestTerminal {
   explicit TestTerminal(io::FileSystem& files)
-      : terminal{files, workers, clock, client::ReadSystemMemory(), in, out, err} {}
+      : terminal{files, workers, clock, io::ReadSystemMemory(), in, out, err} {}
 
   io::InlineWorkers workers;
   io::OsClock clock;

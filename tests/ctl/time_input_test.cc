@@ -1,4 +1,4 @@
-#include "ctl/terminal/time_input.h"
+#include "ctl/offline/terminal/time_input.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,9 +1,9 @@
 #pragma once
 
 #include "common/prng.h"
-#include "ctl/sources/backends.h"
-#include "ctl/sources/data_directory.h"
-#include "io/posix/os_clock.h"
+#include "ctl/offline/sources/backends.h"
+#include "ctl/offline/sources/data_directory.h"
+#include "io/real/posix/os_clock.h"
 #include "io/sim/disk/inline_workers.h"
 #include "io/sim/disk/sim_engine.h"
 #include "io/sim/disk/sim_file_system.h"
@@ -22,7 +22,7 @@ struct ToolBackends {
       .workers = workers,
       .clock = clock,
       .random = [this] { return random.Next(); },
-      .open_log = [](const auto& options, const auto& env) { return io::OpenSegmentLog(options, env); },
+      .open_log = [](const auto& options, const auto& env) { return stores::OpenSegmentLog(options, env); },
       .open_engine = io::SimEngineOpener({}, images, files)};
   Backends backends{DirectoryOpener(stores), stores, {}, {}};
 };

@@ -1,6 +1,6 @@
 // Tests the text form of stored values against metactl.md §6.8.
 
-#include "ctl/values/value_text.h"
+#include "ctl/offline/values/value_text.h"
 
 #include <gtest/gtest.h>
 

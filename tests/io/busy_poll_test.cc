@@ -1,4 +1,4 @@
-#include "io/posix/busy_poll.h"
+#include "io/real/posix/busy_poll.h"
 
 #include <gtest/gtest.h>
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "io/real/state/row_key.h"
+#include "stores/state/row_key.h"
 
 namespace metasrv::io {
 namespace {
@@ -21,7 +21,7 @@ class CompactionPlan : public testing::Test {
     for (char name = 'a'; name <= 't'; ++name) Add({name}, kBottomLevel, {name}, {name, 'z'}, 48);
   }
 
-  static std::string Key(const std::string& key) { return RowKey(kFirstGeneration, "k" + key); }
+  static std::string Key(const std::string& key) { return stores::RowKey(stores::kFirstGeneration, "k" + key); }
   SstFile& Add(const std::string& name, int level, const std::string& from, const std::string& to, std::uint64_t mib) {
     const std::uint64_t sequence = level == kBottomLevel ? 0 : 100;
     return input_.files.emplace_back(SstFile{.name = name,

@@ -2,9 +2,9 @@
 #include <gtest/gtest.h>
 
 #include "io/files.h"
-#include "io/real/data_dir.h"
-#include "io/real/directory/pinned_files.h"
 #include "io/sim/disk/sim_file_system.h"
+#include "stores/directory/data_dir.h"
+#include "stores/directory/pinned_files.h"
 
 namespace metasrv::io {
 namespace {
@@ -12,7 +12,9 @@ namespace {
 class LinkedDataDir : public testing::Test {
  protected:
   LinkedDataDir() { EXPECT_TRUE(CreateDirectories(files_, "/raft") && CreateDirectories(files_, "/volume/data")); }
-  Result<std::unique_ptr<DataDir>> Open() { return DataDir::Open(files_, "/raft", DataDir::Missing::kCreate); }
+  Result<std::unique_ptr<stores::DataDir>> Open() {
+    return stores::DataDir::Open(files_, "/raft", stores::DataDir::Missing::kCreate);
+  }
   void ExpectImportRefused(const std::string& cause) {
     const auto directory = Open().value();
     ASSERT_TRUE(ReplaceFile(files_, directory->paths().log + "/marker", "old"));
@@ -60,7 +62,7 @@ TEST_F(LinkedDataDir, ALinkToAMissingVolumeIsNotTakenForAnEmptyStore) {
 TEST(DataDirRecovery, SwapsInASealedDirectoryOnceWhereverThePowerFails) {
   for (std::uint64_t calls = 0; calls < 150; ++calls) {
     SimFileSystem files(calls);
-    const auto open = [&files] { return DataDir::Open(files, "/raft", DataDir::Missing::kCreate); };
+    const auto open = [&files] { return stores::DataDir::Open(files, "/raft", stores::DataDir::Missing::kCreate); };
     {
       const auto directory = open().value();
       const auto import = directory->BeginImport().value();
@@ -81,7 +83,7 @@ TEST(DataDirRecovery, SwapsInASealedDirectoryOnceWhereverThePowerFails) {
 
 TEST(PinnedFiles, ChangeNothingInADirectoryThatHasReplacedAPinnedOne) {
   SimFileSystem files(1);
-  PinnedFiles pinned(files);
+  stores::PinnedFiles pinned(files);
   ASSERT_TRUE(CreateDirectories(files, "/raft/log") && CreateDirectories(files, "/volume/log"));
   ASSERT_TRUE(pinned.Pin("/raft") && ReplaceFile(pinned, "/raft/log/a", "own"));
   ASSERT_TRUE(ReplaceFile(files, "/volume/log/a", "other"));
@@ -108,12 +110,16 @@ TEST(DataDirRecovery, SyncsTheRenameThatItFindsBeforeItRetiresTheOldData) {
       });
     };
     die_after_renames(2);
-    EXPECT_FALSE(DataDir::Open(files, "/raft", DataDir::Missing::kCreate).value()->BeginImport().value()->Commit());
+    EXPECT_FALSE(stores::DataDir::Open(files, "/raft", stores::DataDir::Missing::kCreate)
+                     .value()
+                     ->BeginImport()
+                     .value()
+                     ->Commit());
     die_after_renames(1);
-    EXPECT_FALSE(DataDir::Open(files, "/raft", DataDir::Missing::kFail));
+    EXPECT_FALSE(stores::DataDir::Open(files, "/raft", stores::DataDir::Missing::kFail));
     files.CutPower();
     die_after_renames(100);
-    EXPECT_TRUE(DataDir::Open(files, "/raft", DataDir::Missing::kFail)) << "seed " << seed;
+    EXPECT_TRUE(stores::DataDir::Open(files, "/raft", stores::DataDir::Missing::kFail)) << "seed " << seed;
   }
 }
 

@@ -1,4 +1,4 @@
-#include "io/real/data_dir.h"
+#include "stores/directory/data_dir.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
@@ -14,16 +14,16 @@
 #include <vector>
 
 #include "io/files.h"
-#include "io/posix/posix_file_system.h"
-#include "io/real/directory/reserve.h"
-#include "io/real/disk_space.h"
+#include "io/real/posix/posix_file_system.h"
+#include "stores/directory/reserve.h"
+#include "stores/disk_space.h"
 #include "tests/support/faulty_files.h"
 #include "tests/support/temp_dir.h"
 
 namespace metasrv::test {
 namespace {
 namespace fs = std::filesystem;
-using io::DataDir;
+using stores::DataDir;
 
 void WriteFile(const std::string& path, const std::string& text) {
   fs::create_directories(fs::path(path).parent_path());
@@ -332,9 +332,9 @@ TEST_F(DataDirTest, ASparseReserveIsFilled) {
   ASSERT_TRUE(Open(DataDir::Missing::kCreate).has_value());
   const std::string reserve = raft_dir_ + "/df_meta/reserve";
   ASSERT_TRUE(io::ReplaceFile(files_, reserve, "").has_value());
-  fs::resize_file(reserve, io::kReserveBytes);
+  fs::resize_file(reserve, stores::kReserveBytes);
   ASSERT_TRUE(files_.Stat(reserve, io::Links::kFollow)->is_sparse);
-  io::KeepReserve(files_, raft_dir_ + "/df_meta");
+  stores::KeepReserve(files_, raft_dir_ + "/df_meta");
   EXPECT_FALSE(files_.Stat(reserve, io::Links::kFollow)->is_sparse);
 }
 
@@ -343,22 +343,22 @@ TEST_F(DataDirTest, TheReserveTakesUpRoomUntilADiskIsFull) {
   const std::string reserve = raft_dir_ + "/df_meta/reserve";
   const auto release_with = [this](std::uint64_t free_bytes) {
     files_.SetFreeBytes(free_bytes);
-    const bool released = io::ReleaseReserve(files_, raft_dir_ + "/df_meta");
+    const bool released = stores::ReleaseReserve(files_, raft_dir_ + "/df_meta");
     files_.SetFreeBytes(std::nullopt);
     return released;
   };
   EXPECT_FALSE(release_with(0)) << "there is none yet";
-  io::KeepReserve(files_, raft_dir_ + "/df_meta");
-  EXPECT_EQ(fs::file_size(reserve), io::kReserveBytes);
-  EXPECT_FALSE(release_with(io::kReserveBytes));
-  EXPECT_TRUE(release_with(io::kReserveBytes - 1));
+  stores::KeepReserve(files_, raft_dir_ + "/df_meta");
+  EXPECT_EQ(fs::file_size(reserve), stores::kReserveBytes);
+  EXPECT_FALSE(release_with(stores::kReserveBytes));
+  EXPECT_TRUE(release_with(stores::kReserveBytes - 1));
   EXPECT_FALSE(fs::exists(reserve));
   ASSERT_TRUE(Open(DataDir::Missing::kFail).has_value());
 }
 
 TEST_F(DataDirTest, FreeSpaceIsKnownForADirectoryAndNotForNothing) {
-  EXPECT_GT(io::FreeDiskBytes(files_, dir_.path()).value_or(0), 0U);
-  EXPECT_EQ(io::FreeDiskBytes(files_, raft_dir_ + "/nowhere"), std::nullopt);
+  EXPECT_GT(stores::FreeDiskBytes(files_, dir_.path()).value_or(0), 0U);
+  EXPECT_EQ(stores::FreeDiskBytes(files_, raft_dir_ + "/nowhere"), std::nullopt);
 }
 
 }  // namespace

@@ -1,11 +1,11 @@
 // Tests the behaviour that the directory store has beyond the contract of io::ObjectStore.
-#include "io/real/objects/directory_store.h"
+#include "io/directory_store.h"
 
 #include <cerrno>
 #include <filesystem>
 
 #include "io/files.h"
-#include "io/posix/posix_file_system.h"
+#include "io/real/posix/posix_file_system.h"
 #include "io/sim/disk/sim_file_system.h"
 #include "tests/io/object_store_contract.h"
 #include "tests/support/share.h"

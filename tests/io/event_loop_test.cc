@@ -20,8 +20,8 @@
 #include <vector>
 
 #include "common/check.h"
-#include "io/posix/epoll_loop.h"
-#include "io/posix/os_clock.h"
+#include "io/real/posix/epoll_loop.h"
+#include "io/real/posix/os_clock.h"
 
 namespace metasrv::test {
 

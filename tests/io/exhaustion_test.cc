@@ -1,4 +1,4 @@
-#include "io/posix/exhaustion.h"
+#include "io/real/posix/exhaustion.h"
 
 #include <gtest/gtest.h>
 
@@ -12,7 +12,7 @@
 #include <thread>
 
 #include "io/files.h"
-#include "io/posix/posix_file_system.h"
+#include "io/real/posix/posix_file_system.h"
 #include "io/temporary_paths.h"
 #include "tests/support/temp_dir.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "io/files.h"
-#include "io/posix/posix_file_system.h"
+#include "io/real/posix/posix_file_system.h"
 #include "io/sim/disk/sim_file_system.h"
 #include "tests/support/temp_dir.h"
 

@@ -8,12 +8,12 @@
 #include <string>
 #include <vector>
 
-#include "backup/file/export/exporter.h"
-#include "backup/file/import/import.h"
-#include "backup/file/import/store_sink.h"
-#include "io/real/log/segment_log.h"
+#include "backup/export/exporter.h"
+#include "backup/import/import.h"
+#include "backup/import/store_sink.h"
 #include "io/real/rocks/rocks_engine.h"
 #include "io/sim/disk/inline_workers.h"
+#include "stores/log/segment_log.h"
 #include "tests/support/faulty_files.h"
 #include "tests/support/lying_fs.h"
 #include "tests/support/pump_loop.h"
@@ -92,7 +92,7 @@ class ImportRun {
 
  private:
   bool Open() {
-    auto log = io::OpenSegmentLog({.directory = "/log"}, {log_disk_, workers_, loop_.clock(), loop_, prng_.Next()});
+    auto log = stores::OpenSegmentLog({.directory = "/log"}, {log_disk_, workers_, loop_.clock(), loop_, prng_.Next()});
     if (!log) return false;
     log_ = *std::move(log);
     io::RocksStateOptions options;
@@ -127,7 +127,7 @@ class ImportRun {
   io::InlineWorkers workers_;
   io::SimFileSystem log_disk_{1};
   std::unique_ptr<io::LogStore> log_;
-  std::unique_ptr<io::StateStore> state_;
+  std::unique_ptr<stores::StateStore> state_;
 };
 
 TEST(ImportCrash, WhatWasReportedDurableOutlivesAPowerCut) {

@@ -1,12 +1,12 @@
 // Tests on a simulated disk that the state store writes no row before the log entry that produced it is durable.
-#include "io/real/log/log_barrier.h"
+#include "stores/log/log_barrier.h"
 
 #include <gtest/gtest.h>
 
-#include "io/real/log/segment_log.h"
-#include "io/real/state/state_store.h"
 #include "io/sim/disk/sim_engine.h"
 #include "io/sim/sim_machine.h"
+#include "stores/log/segment_log.h"
+#include "stores/state/state_store.h"
 
 namespace metasrv::io {
 namespace {
@@ -20,9 +20,10 @@ class StateWithLogBarrier : public testing::Test {
     machine_.PowerOn();
     barrier_ = {};
     const StorageEnv env{machine_.disk().files(), machine_.disk(), machine_.clock(), machine_.loop(), 0};
-    log_ = OpenSegmentLog({.directory = "/log", .segment_bytes = 1U << 16U, .barrier = &barrier_}, env).value();
+    log_ = stores::OpenSegmentLog({.directory = "/log", .segment_bytes = 1U << 16U, .barrier = &barrier_}, env).value();
     auto engine = SimEngine::Open({.directory = "/state"}, images_, env.files).value();
-    state_ = StateStore::Open({.table_bytes = kTableBytes, .log_barrier = &barrier_}, std::move(engine), env).value();
+    state_ = stores::StateStore::Open({.table_bytes = kTableBytes, .log_barrier = &barrier_}, std::move(engine), env)
+                 .value();
   }
   void Close() {
     if (machine_.running()) machine_.Shutdown();
@@ -44,9 +45,9 @@ class StateWithLogBarrier : public testing::Test {
   SimNetwork network_{world_};
   SimMachine machine_{world_, network_, NodeId(1), Endpoint{.host = "n1", .port = 1}};
   SimEngineImages images_;
-  LogBarrier barrier_;
+  stores::LogBarrier barrier_;
   std::unique_ptr<LogStore> log_;
-  std::unique_ptr<StateStore> state_;
+  std::unique_ptr<stores::StateStore> state_;
 };
 
 TEST_F(StateWithLogBarrier, CompletesAFlushOnlyAfterTheLogWrite) {

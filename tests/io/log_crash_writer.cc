@@ -6,11 +6,11 @@
 #include <cstdio>
 #include <string>
 
-#include "io/posix/epoll_loop.h"
-#include "io/posix/os_clock.h"
-#include "io/posix/posix_file_system.h"
-#include "io/posix/thread_workers.h"
-#include "io/real/log/segment_log.h"
+#include "io/real/posix/epoll_loop.h"
+#include "io/real/posix/os_clock.h"
+#include "io/real/posix/posix_file_system.h"
+#include "io/real/posix/thread_workers.h"
+#include "stores/log/segment_log.h"
 #include "tests/io/log_kill_workload.h"
 
 int main(int argc, char** argv) {
@@ -18,8 +18,8 @@ int main(int argc, char** argv) {
   if (argc != 2) return 2;
   const io::OsClock clock;
   io::EpollLoop loop(clock);
-  auto store = io::OpenSegmentLog({.directory = argv[1]}, {io::PosixFileSystem(), io::ThreadWorkers(), clock, loop,
-                                                           static_cast<std::uint64_t>(getpid())});
+  auto store = stores::OpenSegmentLog({.directory = argv[1]}, {io::PosixFileSystem(), io::ThreadWorkers(), clock, loop,
+                                                               static_cast<std::uint64_t>(getpid())});
   if (!store) return 3;
   std::function<void(std::uint64_t)> write = [&](std::uint64_t number) {
     (*store)->Write(test::KillBatch(number), [&write, number](test::Outcome outcome) {

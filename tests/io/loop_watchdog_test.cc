@@ -1,4 +1,4 @@
-#include "io/posix/loop_watchdog.h"
+#include "io/real/posix/loop_watchdog.h"
 
 #include <gtest/gtest.h>
 

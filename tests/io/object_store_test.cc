@@ -1,6 +1,6 @@
 // Runs the contract tests of io::ObjectStore on the stores that need no server.
-#include "io/posix/posix_file_system.h"
-#include "io/real/objects/directory_store.h"
+#include "io/directory_store.h"
+#include "io/real/posix/posix_file_system.h"
 #include "io/sim/bucket/sim_bucket.h"
 #include "tests/io/object_store_contract.h"
 #include "tests/support/temp_dir.h"

@@ -2,12 +2,12 @@
 #include <map>
 
 #include "io/files.h"
-#include "io/objects/open.h"
-#include "io/objects/url.h"
-#include "io/s3/credentials/profile_files.h"
-#include "io/s3/signature.h"
-#include "io/s3/text.h"
-#include "io/s3/upload.h"
+#include "io/real/bucket/open.h"
+#include "io/real/bucket/url.h"
+#include "io/real/s3/credentials/profile_files.h"
+#include "io/real/s3/signature.h"
+#include "io/real/s3/text.h"
+#include "io/real/s3/upload.h"
 #include "io/sim/disk/sim_file_system.h"
 #include "tests/io/object_store_contract.h"
 

@@ -1,4 +1,4 @@
-#include "io/real/legacy/old_log_codec.h"
+#include "io/real/rocks/legacy/old_log_codec.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "io/real/log/log_metadata.h"
+#include "stores/log/log_metadata.h"
 #include "tests/io/log_world.h"
 #include "tests/support/old_log_writer.h"
 
@@ -78,7 +78,7 @@ TEST(LogCodec, ScalarsComeBackAndKnowTheirRow) {
   const std::string purged = EncodeLogId(io::kPurgedRow, IdAt(1, 2));
   EXPECT_EQ(*io::DecodeLogId(io::kPurgedRow, purged), IdAt(1, 2));
   EXPECT_FALSE(io::DecodeLogId(io::kCommittedRow, purged).has_value());
-  const io::LogExtent extent{LogIndex(3), LogIndex(8), true};
+  const stores::LogExtent extent{LogIndex(3), LogIndex(8), true};
   EXPECT_EQ(*io::DecodeExtent("b1", EncodeExtent("b1", extent)), extent);
   EXPECT_FALSE(io::DecodeExtent("b2", EncodeExtent("b1", extent)).has_value());
 }
@@ -86,19 +86,19 @@ TEST(LogCodec, ScalarsComeBackAndKnowTheirRow) {
 // --- What a batch does to a log ---
 
 TEST(LogMetadata, AnAppendMustContinueTheLog) {
-  io::LogMetadata five{{LogIndex(0), LogIndex(5), false}, {}};
+  stores::LogMetadata five{{LogIndex(0), LogIndex(5), false}, {}};
   EXPECT_FALSE(five.Apply(Appending(TextEntries(1, 6, 1))));
   EXPECT_FALSE(five.Apply(Appending(TextEntries(1, 4, 1))));
   EXPECT_EQ(five.extent.end, LogIndex(5)) << "nothing has changed";
   EXPECT_TRUE(five.Apply(Appending(TextEntries(1, 5, 1))));
-  io::LogMetadata purged{{LogIndex(5), LogIndex(5), true}, {}};
+  stores::LogMetadata purged{{LogIndex(5), LogIndex(5), true}, {}};
   EXPECT_FALSE(purged.Apply(Appending(TextEntries(1, 6, 1))));
 }
 
 TEST(LogMetadata, TheExtentAfterABatchIsWhatAModelHolds) {
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
     Prng prng(seed);
-    io::LogMetadata facts;
+    stores::LogMetadata facts;
     LogModel model;
     for (int i = 0; i < 30; ++i) {
       const io::LogBatch batch = RandomBatch(prng, model);

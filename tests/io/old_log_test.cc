@@ -10,13 +10,13 @@
 #include <string>
 #include <vector>
 
-#include "io/posix/posix_file_system.h"
-#include "io/posix/thread_workers.h"
-#include "io/real/legacy/log_conversion.h"
-#include "io/real/legacy/old_log.h"
-#include "io/real/legacy/old_log_tail.h"
-#include "io/real/legacy/raft_log.h"
-#include "io/real/log/log_directory.h"
+#include "io/real/posix/posix_file_system.h"
+#include "io/real/posix/thread_workers.h"
+#include "io/real/rocks/legacy/log_conversion.h"
+#include "io/real/rocks/legacy/old_log.h"
+#include "io/real/rocks/legacy/old_log_tail.h"
+#include "io/real/rocks/legacy/raft_log.h"
+#include "stores/log/log_directory.h"
 #include "tests/io/log_world.h"
 #include "tests/support/faulty_files.h"
 #include "tests/support/old_log_writer.h"
@@ -171,12 +171,12 @@ class Conversion : public testing::Test {
       if (i == 150) old.Flush();
     }
   }
-  io::Result<std::unique_ptr<io::LogStore>> Open(io::LogUse use) {
+  io::Result<std::unique_ptr<io::LogStore>> Open(stores::LogUse use) {
     return io::OpenRaftLog({.directory = directory_, .use = use},
                            {files_, io::ThreadWorkers(), loop_.clock(), loop_, ++openings_});
   }
   std::string Found() {
-    const auto log = Open(io::LogUse::kWrite);
+    const auto log = Open(stores::LogUse::kWrite);
     if (!log) return log.error().detail;
     const auto contents = (*log)->Load();
     return contents ? Show(*contents) : contents.error().detail;
@@ -198,7 +198,7 @@ class Conversion : public testing::Test {
 };
 
 TEST_F(Conversion, AnOldLogIsReadAsItIsAndOpensAsTheSameInTheNewFormat) {
-  const auto old = Open(io::LogUse::kRead);
+  const auto old = Open(stores::LogUse::kRead);
   ASSERT_TRUE(old.has_value()) << old.error().detail;
   EXPECT_EQ(Show((*old)->Load().value()), model_.text());
   EXPECT_TRUE(io::IsOldLog(files_, directory_).value());
@@ -225,10 +225,10 @@ TEST_F(Conversion, ItCanBeCutShortAnywhereAndIsThenBegunAgainOrFinished) {
     SCOPED_TRACE("killed after " + std::to_string(calls) + " calls");
     bool has_struck = false;
     files_.SetInterceptor(AtCall(calls, {.halts = true}, has_struck));
-    static_cast<void>(Open(io::LogUse::kWrite));
+    static_cast<void>(Open(stores::LogUse::kWrite));
     files_.SetInterceptor({});
     finished = !has_struck;
-    const auto log = Open(io::LogUse::kRead);
+    const auto log = Open(stores::LogUse::kRead);
     ASSERT_TRUE(log.has_value()) << log.error().detail;
     EXPECT_EQ(Show((*log)->Load().value()), model_.text());
   }

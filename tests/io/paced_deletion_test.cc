@@ -1,4 +1,4 @@
-#include "io/posix/paced_deletion.h"
+#include "io/real/posix/paced_deletion.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
@@ -10,8 +10,8 @@
 #include <string>
 #include <thread>
 
-#include "io/posix/disk_pacer.h"
-#include "io/posix/posix_file_system.h"
+#include "io/real/posix/disk_pacer.h"
+#include "io/real/posix/posix_file_system.h"
 #include "tests/support/temp_dir.h"
 
 namespace metasrv::test {

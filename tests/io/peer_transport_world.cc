@@ -1,7 +1,7 @@
 #include <array>
 
 #include "common/check.h"
-#include "io/posix/socket_dialer.h"
+#include "io/real/posix/socket_dialer.h"
 #include "rpc/peer_transport.h"
 #include "tests/io/transport_world.h"
 #include "tests/support/held_loop.h"

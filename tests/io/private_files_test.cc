@@ -1,4 +1,4 @@
-#include "io/posix/private_files.h"
+#include "io/real/posix/private_files.h"
 
 #include <fcntl.h>
 #include <gmock/gmock.h>

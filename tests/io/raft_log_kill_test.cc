@@ -11,9 +11,9 @@
 #include <cstdio>
 #include <string>
 
-#include "io/posix/posix_file_system.h"
-#include "io/posix/thread_workers.h"
-#include "io/real/log/segment_log.h"
+#include "io/real/posix/posix_file_system.h"
+#include "io/real/posix/thread_workers.h"
+#include "stores/log/segment_log.h"
 #include "tests/io/log_kill_workload.h"
 #include "tests/support/pump_loop.h"
 #include "tests/support/temp_dir.h"
@@ -60,8 +60,8 @@ TEST(RaftLogKill, AKilledProcessLosesNothingThatItAcknowledged) {
     ASSERT_GE(acknowledged, count);
 
     PumpLoop loop;
-    const auto store = io::OpenSegmentLog({.directory = dir / "log"},
-                                          {io::PosixFileSystem(), io::ThreadWorkers(), loop.clock(), loop, 0});
+    const auto store = stores::OpenSegmentLog({.directory = dir / "log"},
+                                              {io::PosixFileSystem(), io::ThreadWorkers(), loop.clock(), loop, 0});
     ASSERT_TRUE(store.has_value()) << store.error().detail;
     const auto log = (*store)->Load();
     ASSERT_TRUE(log.has_value()) << log.error().detail;

@@ -1,8 +1,8 @@
-#include "io/real/log/recent_latencies.h"
+#include "stores/log/recent_latencies.h"
 
 #include <gtest/gtest.h>
 
-namespace metasrv::io {
+namespace metasrv::stores {
 namespace {
 
 TEST(RecentLatencies, TheMedianNeedsThreeWritesAndExpires) {
@@ -17,4 +17,4 @@ TEST(RecentLatencies, TheMedianNeedsThreeWritesAndExpires) {
 }
 
 }  // namespace
-}  // namespace metasrv::io
+}  // namespace metasrv::stores

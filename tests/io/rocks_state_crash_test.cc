@@ -149,7 +149,7 @@ class CrashRun {
   std::shared_ptr<LyingFs> disk_;
   std::unique_ptr<rocksdb::Env> env_;
   PumpLoop loop_;
-  std::unique_ptr<io::StateStore> store_;
+  std::unique_ptr<stores::StateStore> store_;
   std::shared_ptr<const sm::Snapshot> view_;
   std::map<std::string, std::string> model_;
   std::vector<std::string> texts_ = {""};  // the state after each step, in order
@@ -228,7 +228,7 @@ class RocksFiles : public testing::Test {
   RocksFiles() {
     const auto engine = io::OpenRocksEngine({.directory = options_.directory}).value();
     for (std::uint64_t first = 0; first < 4; ++first) {
-      const auto files = engine->NewFiles(io::FileUse::kChanges);
+      const auto files = engine->NewFiles(stores::FileUse::kChanges);
       files->Add(1, "old", "1");
       for (std::uint64_t i = first; i < kRows; i += 4) files->Add(2, Numbered("k", i), std::string(1000, 'v'));
       files->Ingest();
@@ -237,8 +237,8 @@ class RocksFiles : public testing::Test {
     CHECK(engine->Flush());
   }
 
-  static bool IngestFirstRow(io::StateEngine& engine) {
-    const auto files = engine.NewFiles(io::FileUse::kChanges);
+  static bool IngestFirstRow(stores::StateEngine& engine) {
+    const auto files = engine.NewFiles(stores::FileUse::kChanges);
     files->Add(2, Numbered("k", 0), "v");
     files->Ingest();
     return files->status().has_value();
@@ -253,9 +253,9 @@ class RocksFiles : public testing::Test {
     ASSERT_TRUE(engine.has_value()) << engine.error().detail;
     EXPECT_EQ(CountRows(*(*engine)->Freeze(2)), kRows);
   }
-  static std::uint64_t CountRows(const io::FrozenRows& rows) {
+  static std::uint64_t CountRows(const stores::FrozenRows& rows) {
     std::uint64_t count = 0;
-    for (const auto row = rows.Scan("", "", io::ReadMode::kBlocking); row->Valid(); row->Next()) ++count;
+    for (const auto row = rows.Scan("", "", stores::ReadMode::kBlocking); row->Valid(); row->Next()) ++count;
     return count;
   }
 
@@ -371,12 +371,12 @@ TEST_F(RocksFiles, AnEngineKeepsToItsLimitOfOpenFilesAndANonBlockingReadOpensNon
   const auto before = open_files();
   const auto engine = io::OpenRocksEngine({.directory = options_.directory, .open_files_max = 32}).value();
   for (std::uint64_t i = 0; i < 64; ++i) {
-    const auto files = engine->NewFiles(io::FileUse::kChanges);
+    const auto files = engine->NewFiles(stores::FileUse::kChanges);
     files->Add(3, Numbered("k", i), "v");
     files->Ingest();
   }
   const auto rows = engine->Freeze(3);
-  for (std::uint64_t i = 0; i < 64; ++i) EXPECT_EQ(rows->Get(Numbered("k", i), io::ReadMode::kBlocking), "v");
+  for (std::uint64_t i = 0; i < 64; ++i) EXPECT_EQ(rows->Get(Numbered("k", i), stores::ReadMode::kBlocking), "v");
   EXPECT_LE(open_files() - before, 32);
   std::uint64_t blocked = 0;
   for (std::uint64_t i = 0; i < 64; ++i) blocked += rows->TryGet(Numbered("k", i)).has_value() ? 0 : 1;

@@ -12,7 +12,7 @@
 #include <string_view>
 
 #include "common/prng.h"
-#include "io/posix/posix_file_system.h"
+#include "io/real/posix/posix_file_system.h"
 #include "io/real/rocks/read_limit.h"
 #include "io/real/rocks/rocks_engine.h"
 #include "tests/io/state_world.h"
@@ -69,7 +69,7 @@ class ScanOfFiles : public testing::Test {
  private:
   TempDir dir_;
   PumpLoop loop_;
-  std::unique_ptr<io::StateStore> store_;
+  std::unique_ptr<stores::StateStore> store_;
 };
 
 TEST_F(ScanOfFiles, DoesNotReadALargeRowAfterItsEnd) {
@@ -185,7 +185,7 @@ class NonBlockingReads : public testing::Test {
   std::shared_ptr<LyingFs> disk_ = std::make_shared<LyingFs>(dir_ / "graveyard");
   std::unique_ptr<rocksdb::Env> uncached_env_ = NewEnvOver(disk_);  // a file system without a page cache
   PumpLoop loop_;
-  std::unique_ptr<io::StateStore> store_;
+  std::unique_ptr<stores::StateStore> store_;
 };
 
 TEST_F(NonBlockingReads, NeverWaitForTheDiskAndAreServedOnceTheRowsAreCached) {

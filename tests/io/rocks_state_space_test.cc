@@ -100,7 +100,7 @@ class StateSpace : public testing::Test {
   std::shared_ptr<LyingFs> disk_ = std::make_shared<LyingFs>(dir_ / "graveyard");
   std::unique_ptr<rocksdb::Env> env_ = NewEnvOver(disk_);
   PumpLoop loop_;
-  std::unique_ptr<io::StateStore> store_;
+  std::unique_ptr<stores::StateStore> store_;
 };
 
 TEST_F(StateSpace, IsReclaimedAfterDeletionsThatNoWriteOrFlushFollows) {
@@ -121,9 +121,9 @@ TEST_F(StateSpace, IsReclaimedAfterOverwrites) {
 TEST_F(StateSpace, OfAFewOverwritesIsReclaimedOnlyWhenTheWritesPause) {
   const auto engine =
       io::OpenRocksEngine({.directory = dir_ / "engine", .table_bytes = 4 * kMiB, .reclaim_interval = kOften}).value();
-  std::unique_ptr<const io::FrozenRows> snapshot;
+  std::unique_ptr<const stores::FrozenRows> snapshot;
   const auto write = [&](std::uint64_t count) {
-    const auto files = engine->NewFiles(io::FileUse::kChanges);
+    const auto files = engine->NewFiles(stores::FileUse::kChanges);
     for (std::uint64_t i = 0; i < count; ++i) files->Add(1, Numbered("k", i), RandomValue(1000));
     files->Ingest();
     snapshot = engine->Freeze(1);

@@ -54,7 +54,7 @@ class RocksStateWorld final : public StateWorld {
   std::shared_ptr<LyingFs> disk_;
   std::unique_ptr<rocksdb::Env> env_;
   PumpLoop loop_;
-  std::unique_ptr<io::StateStore> store_;
+  std::unique_ptr<stores::StateStore> store_;
 };
 
 }  // namespace

@@ -1,4 +1,4 @@
-#include "io/real/state/row_table.h"
+#include "stores/state/row_table.h"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 #include <thread>
 #include <vector>
 
-namespace metasrv::io {
+namespace metasrv::stores {
 namespace {
 
 using Model = std::map<std::string, std::optional<std::string>>;
@@ -131,4 +131,4 @@ TEST(RowTable, OtherThreadsReadWholeVersionsWhileItIsWritten) {
 }
 
 }  // namespace
-}  // namespace metasrv::io
+}  // namespace metasrv::stores

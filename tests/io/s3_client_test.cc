@@ -7,9 +7,9 @@
 #include <thread>
 
 #include "io/files.h"
-#include "io/posix/posix_file_system.h"
-#include "io/s3/s3_store.h"
-#include "io/s3/upload.h"
+#include "io/real/posix/posix_file_system.h"
+#include "io/real/s3/s3_store.h"
+#include "io/real/s3/upload.h"
 #include "tests/io/object_store_contract.h"
 #include "tests/support/temp_dir.h"
 #include "tests/support/tls_pems.h"

@@ -9,9 +9,9 @@
 #include <thread>
 
 #include "io/files.h"
-#include "io/objects/url.h"
-#include "io/s3/credentials/chain.h"
-#include "io/s3/text.h"
+#include "io/real/bucket/url.h"
+#include "io/real/s3/credentials/chain.h"
+#include "io/real/s3/text.h"
 #include "io/sim/disk/sim_file_system.h"
 
 namespace metasrv::io::s3 {

@@ -3,8 +3,8 @@
 #include <cstdlib>
 
 #include "io/files.h"
-#include "io/objects/open.h"
-#include "io/posix/posix_file_system.h"
+#include "io/real/bucket/open.h"
+#include "io/real/posix/posix_file_system.h"
 #include "tests/io/object_store_contract.h"
 #include "tests/support/temp_dir.h"
 

@@ -8,28 +8,28 @@
 #include <vector>
 
 #include "io/files.h"
-#include "io/real/log/log_sectors.h"
-#include "io/real/log/segment_log.h"
 #include "io/sim/disk/inline_workers.h"
 #include "io/sim/disk/sim_file_system.h"
+#include "stores/log/log_sectors.h"
+#include "stores/log/segment_log.h"
 #include "tests/io/log_world.h"
 #include "tests/support/pump_loop.h"
 
 namespace metasrv::test {
 
-inline constexpr std::size_t kSector = io::kSectorBytes;
+inline constexpr std::size_t kSector = stores::kSectorBytes;
 
 // A fixture for tests of the segment log, with small segment files on a simulated disk.
 class SegmentLogTest : public testing::Test {
  protected:
   using Files = std::map<std::string, std::string>;
 
-  io::Result<std::unique_ptr<io::LogStore>> TryOpen(io::LogUse use, std::uint64_t blocks = 8) {
-    return io::OpenSegmentLog({.directory = "/log", .use = use, .segment_bytes = blocks * io::kBlockBytes},
-                              {*disk_, workers_, loop_.clock(), loop_, ++open_count_});
+  io::Result<std::unique_ptr<io::LogStore>> TryOpen(stores::LogUse use, std::uint64_t blocks = 8) {
+    return stores::OpenSegmentLog({.directory = "/log", .use = use, .segment_bytes = blocks * stores::kBlockBytes},
+                                  {*disk_, workers_, loop_.clock(), loop_, ++open_count_});
   }
   void Open() {
-    auto opened = TryOpen(io::LogUse::kWrite);
+    auto opened = TryOpen(stores::LogUse::kWrite);
     ASSERT_TRUE(opened.has_value()) << opened.error().detail;
     log_ = *std::move(opened);
   }
@@ -65,7 +65,7 @@ class SegmentLogTest : public testing::Test {
   // Puts `files` on the disk and opens the log. Returns its content as text, or "corrupt" if it cannot be loaded.
   std::string LoadedFrom(const Files& files) {
     Restore(files);
-    auto opened = TryOpen(io::LogUse::kRead);
+    auto opened = TryOpen(stores::LogUse::kRead);
     if (!opened) {
       EXPECT_EQ(opened.error().kind, io::ErrorKind::kCorrupt) << opened.error().detail;
       return "corrupt";

@@ -1,7 +1,7 @@
 // Tests the segment log on a disk that tears the current write at a power cut, and on which any sector may become
 // corrupt.
 
-#include "io/real/log/segment_log.h"
+#include "stores/log/segment_log.h"
 
 #include <gtest/gtest.h>
 
@@ -14,9 +14,9 @@
 #include <vector>
 
 #include "io/files.h"
-#include "io/posix/posix_file_system.h"
-#include "io/posix/thread_workers.h"
-#include "io/real/log/log_sectors.h"
+#include "io/real/posix/posix_file_system.h"
+#include "io/real/posix/thread_workers.h"
+#include "stores/log/log_sectors.h"
 #include "tests/io/log_world.h"
 #include "tests/io/segment_log_fixture.h"
 #include "tests/support/faulty_files.h"
@@ -117,10 +117,10 @@ TEST_F(SegmentLogTest, ASalvageKeepsTheEntriesAfterABadBlockAndNamesThoseThatThe
     for (const bool is_applied : {false, true}) {
       SCOPED_TRACE("entry " + std::to_string(lost) + (is_applied ? ", applied" : ""));
       std::string losses;
-      const io::RecoveryOptions salvage{is_applied ? std::optional(IdAt(1, lost)) : std::nullopt,
-                                        [&losses](const std::string& loss) { losses += loss; }};
-      const auto log = io::OpenSegmentLog({.directory = "/log", .use = io::LogUse::kRead, .recovery = salvage},
-                                          {*disk_, workers_, loop_.clock(), loop_, 1});
+      const stores::RecoveryOptions salvage{is_applied ? std::optional(IdAt(1, lost)) : std::nullopt,
+                                            [&losses](const std::string& loss) { losses += loss; }};
+      const auto log = stores::OpenSegmentLog({.directory = "/log", .use = stores::LogUse::kRead, .recovery = salvage},
+                                              {*disk_, workers_, loop_.clock(), loop_, 1});
       const auto entries = log.value()->Load().value().entries;
       ASSERT_EQ(entries.size(), is_applied ? kCount - lost - 1 : kCount);
       for (const Entry& entry : entries) EXPECT_EQ(entry.kind == EntryKind::kBlank, entry.id == IdAt(1, lost));
@@ -206,7 +206,7 @@ TEST_F(SegmentLogTest, TheLossOfTheNewestFileAfterACrashIsCorruption) {
       if (bytes.find_first_not_of('\0') != std::string::npos) newest = name;
     }
     ASSERT_TRUE(disk_->Remove("/log/" + newest).has_value());
-    const auto opened = TryOpen(io::LogUse::kWrite);
+    const auto opened = TryOpen(stores::LogUse::kWrite);
     ASSERT_FALSE(opened.has_value()) << writes << " writes";
     EXPECT_EQ(opened.error().kind, io::ErrorKind::kCorrupt);
   }
@@ -219,7 +219,7 @@ TEST_F(SegmentLogTest, AZeroedLastWriteIsCorruptionAfterACleanClose) {
   Write(Appending(TextEntries(1, 1, 1)));
   Close();
   for (const auto& [name, bytes] : before) ASSERT_TRUE(io::ReplaceFile(*disk_, "/log/" + name, bytes).has_value());
-  const auto opened = TryOpen(io::LogUse::kWrite);
+  const auto opened = TryOpen(stores::LogUse::kWrite);
   ASSERT_FALSE(opened.has_value());
   EXPECT_EQ(opened.error().kind, io::ErrorKind::kCorrupt);
 }
@@ -323,8 +323,8 @@ TEST_F(SegmentLogTest, LargeWritesToReservedFilesOfARealDiskAreReadBack) {
   const TempDir directory;
   const auto open = [&] {
     log_.reset();
-    log_ = io::OpenSegmentLog({.directory = directory.path(), .segment_bytes = std::uint64_t{1} << 20U},
-                              {io::PosixFileSystem(), io::ThreadWorkers(), loop_.clock(), loop_, ++open_count_})
+    log_ = stores::OpenSegmentLog({.directory = directory.path(), .segment_bytes = std::uint64_t{1} << 20U},
+                                  {io::PosixFileSystem(), io::ThreadWorkers(), loop_.clock(), loop_, ++open_count_})
                .value();
   };
   open();
@@ -347,7 +347,7 @@ TEST_F(SegmentLogTest, WritesFallBackToThePageCacheWhereDirectIoIsMissingOrNeeds
     disk_->CutPower();
     Close();
     disk_->Restart();
-    EXPECT_EQ(TryOpen(io::LogUse::kRead).value()->Load().value().entries.size(), 3U);
+    EXPECT_EQ(TryOpen(stores::LogUse::kRead).value()->Load().value().entries.size(), 3U);
   }
 }
 
@@ -355,7 +355,7 @@ TEST_F(SegmentLogTest, ARemovedFileDoesNotComeBackAfterAPowerCut) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     disk_ = std::make_unique<io::SimFileSystem>(seed);
     Restore({{"1.wal", "x"}});
-    ASSERT_TRUE(io::LogDirectory::Open(*disk_, "/log", io::LogUse::kWrite).value()->Remove("1.wal"));
+    ASSERT_TRUE(stores::LogDirectory::Open(*disk_, "/log", stores::LogUse::kWrite).value()->Remove("1.wal"));
     disk_->CutPower();
     disk_->Restart();
     EXPECT_TRUE(Image().empty()) << "seed " << seed;
@@ -379,7 +379,7 @@ TEST_F(SegmentLogTest, AStartDoesNotTakeAFailedWriteForDurable) {
     disk_->CutPower();
     Close();
     disk_->Restart();
-    EXPECT_EQ(Show(TryOpen(io::LogUse::kRead).value()->Load().value()), shown) << "seed " << seed;
+    EXPECT_EQ(Show(TryOpen(stores::LogUse::kRead).value()->Load().value()), shown) << "seed " << seed;
   }
 }
 
@@ -396,7 +396,7 @@ TEST_F(SegmentLogTest, APowerCutAtAnyCallLeavesAPrefixWithEverythingThatWasAckno
       disk_->SetInterceptor(AtCall(prng.Below(100), {.halts = true}, has_struck));
       std::vector<LogModel> states = {model};
       std::size_t acknowledged = 0;
-      if (auto opened = TryOpen(io::LogUse::kWrite, 4)) {
+      if (auto opened = TryOpen(stores::LogUse::kWrite, 4)) {
         log_ = *std::move(opened);
         bool failed = false;
         while (!failed && states.size() < 60) {
@@ -419,7 +419,7 @@ TEST_F(SegmentLogTest, APowerCutAtAnyCallLeavesAPrefixWithEverythingThatWasAckno
       Close();
       disk_->SetInterceptor({});
       disk_->Restart();
-      auto opened = TryOpen(io::LogUse::kRead);
+      auto opened = TryOpen(stores::LogUse::kRead);
       ASSERT_TRUE(opened.has_value()) << opened.error().detail;
       const auto found = (*opened)->Load();
       ASSERT_TRUE(found.has_value()) << found.error().detail;

@@ -3,9 +3,9 @@
 
 #include "common/check.h"
 #include "io/files.h"
-#include "io/posix/posix_file_system.h"
-#include "io/posix/thread_workers.h"
-#include "io/real/log/segment_log.h"
+#include "io/real/posix/posix_file_system.h"
+#include "io/real/posix/thread_workers.h"
+#include "stores/log/segment_log.h"
 #include "tests/io/log_world.h"
 #include "tests/support/faulty_files.h"
 #include "tests/support/pump_loop.h"
@@ -23,8 +23,8 @@ class SegmentLogWorld final : public LogWorld {
     CHECK(store_ == nullptr);
     files_.SetInterceptor({});
     // The segment files are small so that the log recycles them often.
-    auto opened = io::OpenSegmentLog({.directory = dir_.path(), .segment_bytes = segment_bytes_},
-                                     {files_, io::ThreadWorkers(), loop_.clock(), loop_, prng_.Next()});
+    auto opened = stores::OpenSegmentLog({.directory = dir_.path(), .segment_bytes = segment_bytes_},
+                                         {files_, io::ThreadWorkers(), loop_.clock(), loop_, prng_.Next()});
     if (!opened) return std::unexpected(opened.error());
     store_ = *std::move(opened);
     return {};

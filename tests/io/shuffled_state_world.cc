@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "common/check.h"
-#include "io/posix/os_clock.h"
-#include "io/real/state/state_store.h"
+#include "io/real/posix/os_clock.h"
 #include "io/sim/disk/sim_engine.h"
 #include "io/sim/disk/sim_file_system.h"
+#include "stores/state/state_store.h"
 #include "tests/io/state_world.h"
 
 namespace metasrv::test {
@@ -82,7 +82,8 @@ class ShuffledStateWorld final : public StateWorld {
     auto engine = io::SimEngine::Open(
         {.directory = "/state", .seed = prng_.Next(), .faults = {.would_block_ppm = 5'000}}, images_, files_);
     if (!engine) return std::unexpected(engine.error());
-    auto opened = io::StateStore::Open({.table_bytes = 2048}, *std::move(engine), {files_, tasks_, clock_, tasks_, 0});
+    auto opened =
+        stores::StateStore::Open({.table_bytes = 2048}, *std::move(engine), {files_, tasks_, clock_, tasks_, 0});
     if (!opened) return std::unexpected(opened.error());
     store_ = *std::move(opened);
     return {};
@@ -114,7 +115,7 @@ class ShuffledStateWorld final : public StateWorld {
   io::OsClock clock_;
   RandomScheduler tasks_;
   bool fails_sync_ = false;
-  std::unique_ptr<io::StateStore> store_;
+  std::unique_ptr<stores::StateStore> store_;
 };
 
 }  // namespace

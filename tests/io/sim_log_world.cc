@@ -1,6 +1,6 @@
 #include "common/check.h"
-#include "io/real/log/segment_log.h"
 #include "io/sim/sim_machine.h"
+#include "stores/log/segment_log.h"
 #include "tests/io/log_world.h"
 
 namespace metasrv::test {
@@ -17,9 +17,9 @@ class SimLogWorld final : public LogWorld {
 
   std::expected<void, io::Error> Open() override {
     machine_.PowerOn();
-    auto opened =
-        io::OpenSegmentLog({.directory = "/log", .segment_bytes = segment_bytes_},
-                           {machine_.disk().files(), machine_.disk(), machine_.clock(), machine_.loop(), prng_.Next()});
+    auto opened = stores::OpenSegmentLog(
+        {.directory = "/log", .segment_bytes = segment_bytes_},
+        {machine_.disk().files(), machine_.disk(), machine_.clock(), machine_.loop(), prng_.Next()});
     if (!opened) return std::unexpected(opened.error());
     store_ = *std::move(opened);
     return {};

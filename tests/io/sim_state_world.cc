@@ -1,7 +1,7 @@
 #include "common/check.h"
-#include "io/real/state/state_store.h"
 #include "io/sim/disk/sim_engine.h"
 #include "io/sim/sim_machine.h"
+#include "stores/state/state_store.h"
 #include "tests/io/state_world.h"
 
 namespace metasrv::test {
@@ -17,8 +17,8 @@ class SimStateWorld final : public StateWorld {
     io::SimFileSystem& files = machine_.disk().files();
     auto engine = io::SimEngine::Open({.directory = "/state", .seed = world_.event_count()}, images_, files);
     if (!engine) return std::unexpected(engine.error());
-    auto opened = io::StateStore::Open({.table_bytes = std::size_t{16} << 10U}, *std::move(engine),
-                                       {files, machine_.disk(), machine_.clock(), machine_.loop(), 0});
+    auto opened = stores::StateStore::Open({.table_bytes = std::size_t{16} << 10U}, *std::move(engine),
+                                           {files, machine_.disk(), machine_.clock(), machine_.loop(), 0});
     if (!opened) return std::unexpected(opened.error());
     store_ = *std::move(opened);
     return {};
@@ -43,7 +43,7 @@ class SimStateWorld final : public StateWorld {
   io::SimNetwork network_;
   io::SimMachine machine_;
   io::SimEngineImages images_;
-  std::unique_ptr<io::StateStore> store_;
+  std::unique_ptr<stores::StateStore> store_;
 };
 
 }  // namespace

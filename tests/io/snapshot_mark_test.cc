@@ -1,4 +1,4 @@
-#include "io/real/snapshot_mark.h"
+#include "stores/directory/snapshot_mark.h"
 
 #include <gtest/gtest.h>
 
@@ -6,7 +6,7 @@
 #include <fstream>
 #include <set>
 
-#include "io/posix/posix_file_system.h"
+#include "io/real/posix/posix_file_system.h"
 #include "io/snapshot_id.h"
 #include "tests/support/temp_dir.h"
 
@@ -30,14 +30,14 @@ TEST(SnapshotId, LeavesThePositionEmptyWithoutOne) {
 TEST(MarkSnapshot, KeepsTheNewestNameAndWhateverIsNotAMark) {
   const test::TempDir directory;
   std::ofstream(directory / "notes.txt") << "the operator's";
-  ASSERT_TRUE(MarkSnapshot(PosixFileSystem(), directory.path(), "1-1-5-1700000000000").has_value());
-  ASSERT_TRUE(MarkSnapshot(PosixFileSystem(), directory.path(), "1-1-9-1700000000001").has_value());
+  ASSERT_TRUE(stores::MarkSnapshot(PosixFileSystem(), directory.path(), "1-1-5-1700000000000").has_value());
+  ASSERT_TRUE(stores::MarkSnapshot(PosixFileSystem(), directory.path(), "1-1-9-1700000000001").has_value());
   EXPECT_EQ(NamesIn(directory.path()), (std::set<std::string>{"notes.txt", "1-1-9-1700000000001.snap"}));
 }
 
 TEST(MarkSnapshot, NamesTheFileThatItCouldNotWrite) {
   const test::TempDir directory;
-  const auto marked = MarkSnapshot(PosixFileSystem(), directory / "missing", "1-1-5-1700000000000");
+  const auto marked = stores::MarkSnapshot(PosixFileSystem(), directory / "missing", "1-1-5-1700000000000");
   ASSERT_FALSE(marked.has_value());
   EXPECT_NE(marked.error().detail.find("missing/1-1-5-1700000000000.snap: No such file"), std::string::npos)
       << marked.error().detail;

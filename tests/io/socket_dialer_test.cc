@@ -1,5 +1,5 @@
 // Tests how SocketDialer resolves a name and chooses among its addresses.
-#include "io/posix/socket_dialer.h"
+#include "io/real/posix/socket_dialer.h"
 
 #include <gtest/gtest.h>
 #include <nss.h>
@@ -15,7 +15,7 @@
 #include <string>
 
 #include "common/check.h"
-#include "io/posix/bind_port.h"
+#include "io/real/posix/bind_port.h"
 #include "tests/support/held_loop.h"
 #include "tests/support/tls_pems.h"
 

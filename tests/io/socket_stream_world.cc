@@ -2,9 +2,9 @@
 #include <sys/socket.h>
 
 #include "common/check.h"
-#include "io/posix/bind_port.h"
-#include "io/posix/socket_dialer.h"
-#include "io/posix/socket_listener.h"
+#include "io/real/posix/bind_port.h"
+#include "io/real/posix/socket_dialer.h"
+#include "io/real/posix/socket_listener.h"
 #include "tests/io/stream_world.h"
 #include "tests/support/held_loop.h"
 #include "tests/support/tls_pems.h"

@@ -22,8 +22,8 @@
 namespace metasrv::test {
 namespace {
 
-using io::Generation;
-using EngineResult = io::Result<std::shared_ptr<io::StateEngine>>;
+using stores::Generation;
+using EngineResult = io::Result<std::shared_ptr<stores::StateEngine>>;
 
 // A disk that holds the directory of one engine, and that can lose power or fail an fsync.
 class EngineDisk {
@@ -96,16 +96,16 @@ std::unique_ptr<EngineDisk> Make(std::uint64_t seed) {
   return std::make_unique<Disk>(seed);
 }
 
-std::string ShowRows(const io::FrozenRows& rows, std::string_view lower = "", std::string_view upper = "") {
+std::string ShowRows(const stores::FrozenRows& rows, std::string_view lower = "", std::string_view upper = "") {
   std::string text;
-  for (auto row = rows.Scan(lower, upper, io::ReadMode::kBlocking); row && row->Valid(); row->Next()) {
+  for (auto row = rows.Scan(lower, upper, stores::ReadMode::kBlocking); row && row->Valid(); row->Next()) {
     text += (text.empty() ? "" : " ") + std::string(row->key()) + "=" + std::string(row->value());
   }
   return text;
 }
 
-bool IngestRows(io::StateEngine& engine, Generation generation, const std::vector<io::RowChange>& changes) {
-  const auto files = engine.NewFiles(io::FileUse::kChanges);
+bool IngestRows(stores::StateEngine& engine, Generation generation, const std::vector<stores::RowChange>& changes) {
+  const auto files = engine.NewFiles(stores::FileUse::kChanges);
   for (const auto& [key, value] : changes) files->Add(generation, key, value);
   files->Ingest();
   return files->status().has_value();
@@ -130,16 +130,16 @@ class StateEngineContract : public testing::TestWithParam<MakeDisk> {
     disk_->PowerOn();
     Reopen();
   }
-  bool Write(Generation generation, const std::vector<io::RowChange>& changes) {
+  bool Write(Generation generation, const std::vector<stores::RowChange>& changes) {
     return engine_->Write(generation, changes).has_value();
   }
-  bool Ingest(Generation generation, const std::vector<io::RowChange>& changes) {
+  bool Ingest(Generation generation, const std::vector<stores::RowChange>& changes) {
     return IngestRows(*engine_, generation, changes);
   }
   std::string Rows(Generation generation) { return ShowRows(*engine_->Freeze(generation)); }
 
   std::unique_ptr<EngineDisk> disk_;
-  std::shared_ptr<io::StateEngine> engine_;
+  std::shared_ptr<stores::StateEngine> engine_;
 };
 
 TEST_P(StateEngineContract, GenerationsAreSeparateOrderedMaps) {
@@ -162,11 +162,11 @@ TEST_P(StateEngineContract, FrozenRowsOutliveChangesTheirGenerationAndTheEngine)
   ASSERT_TRUE(engine_->Flush());
   engine_.reset();
   EXPECT_EQ(ShowRows(*frozen), "a=1");
-  EXPECT_EQ(frozen->Get("a", io::ReadMode::kBlocking), "1");
+  EXPECT_EQ(frozen->Get("a", stores::ReadMode::kBlocking), "1");
 }
 
 TEST_P(StateEngineContract, FilesAreInvisibleUntilIngestedAndTheLaterRowWins) {
-  const auto files = engine_->NewFiles(io::FileUse::kWholeState);
+  const auto files = engine_->NewFiles(stores::FileUse::kWholeState);
   files->Add(1, "discarded", "1");
   files->Discard();
   files->Add(1, "b", "1");
@@ -174,13 +174,13 @@ TEST_P(StateEngineContract, FilesAreInvisibleUntilIngestedAndTheLaterRowWins) {
   files->Add(1, "b", "2");
   files->FinishFile();
   files->Add(1, "c", std::nullopt);
-  files->Add(io::kNoGeneration, "x", "3");
+  files->Add(stores::kNoGeneration, "x", "3");
   EXPECT_EQ(Rows(1), "");
   files->Ingest();
   ASSERT_TRUE(files->status());
   CrashAndOpen();
   EXPECT_EQ(Rows(1), "b=2");
-  EXPECT_EQ(Rows(io::kNoGeneration), "x=3");
+  EXPECT_EQ(Rows(stores::kNoGeneration), "x=3");
 }
 
 TEST_P(StateEngineContract, ADropDeletesItsGenerationsAndNoLaterRowOfThem) {
@@ -203,7 +203,7 @@ TEST_P(StateEngineContract, ACrashLeavesAPrefixWithAllUpToTheLastFlushOrIngestio
     for (std::uint64_t step = 0; step < 8; ++step) {
       const std::string first = Numbered("k", 2 * step);
       const std::string second = Numbered("k", 2 * step + 1);
-      const std::vector<io::RowChange> changes = {{first, "1"}, {second, "1"}};
+      const std::vector<stores::RowChange> changes = {{first, "1"}, {second, "1"}};
       model[first] = model[second] = "1";
       const std::uint64_t choice = prng.Below(5);
       ASSERT_TRUE(choice == 0 ? Ingest(1, changes) : Write(1, changes));
@@ -222,7 +222,7 @@ TEST_P(StateEngineContract, ACrashLeavesAPrefixWithAllUpToTheLastFlushOrIngestio
 TEST_P(StateEngineContract, AFailedIngestionKeepsItsErrorAndIsAllOrNothing) {
   ASSERT_TRUE(Ingest(1, {{"a", "1"}}));
   disk_->FailNextSync();
-  auto files = engine_->NewFiles(io::FileUse::kChanges);
+  auto files = engine_->NewFiles(stores::FileUse::kChanges);
   files->Add(1, "a", "2");
   files->Add(1, "b", "2");
   files->Ingest();
@@ -239,7 +239,7 @@ TEST_P(StateEngineContract, NonBlockingReadsAgreeOrGiveUp) {
   const auto frozen = engine_->Freeze(1);
   for (std::uint64_t first = 0; first < 30; ++first) {
     EXPECT_EQ(frozen->TryGet(Numbered("k", first)).value_or("v"), "v");
-    const auto rows = frozen->Scan(Numbered("k", first), "", io::ReadMode::kNonBlocking);
+    const auto rows = frozen->Scan(Numbered("k", first), "", stores::ReadMode::kNonBlocking);
     std::uint64_t next = first;
     for (; rows->Valid(); rows->Next()) ASSERT_EQ(rows->key(), Numbered("k", next++));
     EXPECT_EQ(rows->blocked(), next < 30);
@@ -279,9 +279,9 @@ TEST(SimEngine, TheSyncedImageHasTheRowsOfTheCurrentGeneration) {
   ASSERT_TRUE(IngestRows(*engine, 2, {{"a", "1"}}));
   ASSERT_TRUE(IngestRows(*engine, 3, {{"b", "1"}, {"c", "1"}}));
   EXPECT_TRUE(disk.synced().CurrentRows().empty());
-  ASSERT_TRUE(
-      IngestRows(*engine, io::kNoGeneration,
-                 {{io::kCurrentRow, io::GenerationPrefix(2)}, {io::kStagedRow, io::GenerationPrefix(3) + "m"}}));
+  ASSERT_TRUE(IngestRows(
+      *engine, stores::kNoGeneration,
+      {{stores::kCurrentRow, stores::GenerationPrefix(2)}, {stores::kStagedRow, stores::GenerationPrefix(3) + "m"}}));
   EXPECT_NE(disk.synced().CurrentRows().Find("a"), nullptr);
 }
 

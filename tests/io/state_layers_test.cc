@@ -1,11 +1,11 @@
-#include "io/real/state/state_layers.h"
+#include "stores/state/state_layers.h"
 
 #include <gtest/gtest.h>
 
 #include <memory>
 #include <string>
 
-namespace metasrv::io {
+namespace metasrv::stores {
 namespace {
 
 // An engine snapshot without visible rows. A real engine's seek takes as long as it has invisible ones to skip.
@@ -50,4 +50,4 @@ TEST(StateChunk, SkipsTheEnginesInvisibleRowsOncePerScanAndSnapshot) {
 }
 
 }  // namespace
-}  // namespace metasrv::io
+}  // namespace metasrv::stores

@@ -1,4 +1,4 @@
-#include "io/posix/thread_executor.h"
+#include "io/real/posix/thread_executor.h"
 
 #include <gtest/gtest.h>
 
@@ -6,8 +6,8 @@
 #include <latch>
 #include <vector>
 
-#include "io/posix/epoll_loop.h"
-#include "io/posix/os_clock.h"
+#include "io/real/posix/epoll_loop.h"
+#include "io/real/posix/os_clock.h"
 
 namespace metasrv::io {
 namespace {

@@ -1,4 +1,4 @@
-#include "io/posix/tls.h"
+#include "io/real/posix/tls.h"
 
 #include <gtest/gtest.h>
 #include <malloc.h>

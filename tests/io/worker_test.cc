@@ -6,7 +6,7 @@
 #include <array>
 #include <vector>
 
-#include "io/posix/thread_workers.h"
+#include "io/real/posix/thread_workers.h"
 #include "io/sim/disk/inline_workers.h"
 #include "io/sim/disk/sim_disk.h"
 

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "io/real/log/segment_log.h"
 #include "io/sim/sim_machine.h"
+#include "stores/log/segment_log.h"
 
 namespace metasrv::io {
 namespace {
@@ -22,8 +22,8 @@ class Relay {
 
   void PowerOn() {
     machine_.PowerOn();
-    log_ = OpenSegmentLog(
-               {.directory = "/log", .segment_bytes = 8 * kBlockBytes},
+    log_ = stores::OpenSegmentLog(
+               {.directory = "/log", .segment_bytes = 8 * stores::kBlockBytes},
                {machine_.disk().files(), machine_.disk(), machine_.clock(), machine_.loop(), world_.event_count()})
                .value();
     next_ = log_->Stats().entry_count;

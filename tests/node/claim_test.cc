@@ -1,7 +1,7 @@
 // Tests a member's response to a probe that asks whether the cluster lists the sender.
 #include <gtest/gtest.h>
 
-#include "node/lifecycle/lifecycle.h"
+#include "lifecycle/lifecycle.h"
 #include "tests/support/raft_cluster.h"
 
 namespace metasrv::lifecycle {

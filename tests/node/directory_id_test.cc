@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "node/lifecycle/base/directory.h"
+#include "lifecycle/base/directory.h"
 
 namespace metasrv::lifecycle {
 namespace {

@@ -1,4 +1,4 @@
-#include "node/lifecycle/admission/open_plan.h"
+#include "lifecycle/admission/open_plan.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Tests how PeerClassifier classifies the probe response of another process.
-#include "node/lifecycle/probes/peer_classifier.h"
+#include "lifecycle/probes/peer_classifier.h"
 
 #include <gtest/gtest.h>
 

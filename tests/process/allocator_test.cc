@@ -7,7 +7,7 @@
 #include <memory>
 #include <thread>
 
-#include "process/huge_pages.h"
+#include "io/real/daemon/huge_pages.h"
 
 namespace metasrv {
 namespace {
@@ -19,8 +19,8 @@ std::uintptr_t AddressOf(const std::unique_ptr<char[]>& block) { return reinterp
 
 // This happens in production: the state's cleanup thread frees row tables before its first allocation.
 TEST(Allocator, MergesAdjacentBlocksThatAThreadFreesBeforeItsFirstAllocation) {
-  EnableHugePages();
-  RestrictHugePages();
+  io::EnableHugePages();
+  io::RestrictHugePages();
   std::array<std::unique_ptr<char[]>, 16> blocks;
   for (auto& block : blocks) block = std::make_unique_for_overwrite<char[]>(kBlockBytes);
   const std::uintptr_t lowest = AddressOf(*std::ranges::min_element(blocks, {}, AddressOf));

@@ -1,4 +1,4 @@
-#include "process/profiler.h"
+#include "io/real/daemon/profiler.h"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@ namespace metasrv {
 namespace {
 
 TEST(CpuProfile, CountsWhereCpuTimeGoes) {
-  const auto running = BeginCpuProfile(Duration::Millis(300), 200);
+  const auto running = io::BeginCpuProfile(Duration::Millis(300), 200);
   ASSERT_TRUE(running.has_value()) << running.error();
   for (const std::clock_t end = std::clock() + CLOCKS_PER_SEC / 10; std::clock() < end;) {
   }
@@ -35,11 +35,11 @@ TEST(CpuProfile, CountsWhereCpuTimeGoes) {
 }
 
 TEST(CpuProfile, ExcludesASecondProfileUntilItIsDestroyed) {
-  auto first = BeginCpuProfile(Duration::Seconds(3600), 1);
+  auto first = io::BeginCpuProfile(Duration::Seconds(3600), 1);
   ASSERT_TRUE(first.has_value()) << first.error();
-  EXPECT_FALSE(BeginCpuProfile(Duration::Seconds(1), 1).has_value());
+  EXPECT_FALSE(io::BeginCpuProfile(Duration::Seconds(1), 1).has_value());
   first->reset();
-  EXPECT_TRUE(BeginCpuProfile(Duration::Seconds(1), 1).has_value());
+  EXPECT_TRUE(io::BeginCpuProfile(Duration::Seconds(1), 1).has_value());
 }
 
 }  // namespace

@@ -1,1 +1,1 @@
-metasrv_unit_tests(DEPS metasrv_rpc metasrv_io_posix metasrv_io_sim)
+metasrv_unit_tests(DEPS metasrv_rpc metasrv_io_real_posix metasrv_io_sim)

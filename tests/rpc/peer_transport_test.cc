@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "io/posix/socket_dialer.h"
+#include "io/real/posix/socket_dialer.h"
 #include "rpc/peer_link.h"
 #include "tests/support/held_loop.h"
 #include "tests/support/loopback_port.h"

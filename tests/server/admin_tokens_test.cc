@@ -7,16 +7,16 @@
 #include <utility>
 #include <vector>
 
-#include "io/posix/os_clock.h"
+#include "config/access.h"
+#include "config/protections.h"
+#include "config/site.h"
+#include "io/real/posix/os_clock.h"
 #include "net/text.h"
-#include "server/config/access.h"
-#include "server/config/protections.h"
-#include "server/config/site.h"
 
-namespace metasrv::server {
+namespace metasrv::config {
 namespace {
 
-using access::TokenOutcome;
+using server::access::TokenOutcome;
 using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::Not;
@@ -47,7 +47,7 @@ Config ConfigWith(const std::string& toml) {
 std::string BasicHeader(const std::string& pair) { return "Basic " + net::EncodeBase64(pair); }
 
 // A gate in front of a handler that answers 200 with the admitted user. It keeps what the gate reports.
-class GuardedPort : private access::GateObserver {
+class GuardedPort : private server::access::GateObserver {
  public:
   explicit GuardedPort(const std::string& toml) : gate(GateOptionsOf(ConfigWith(toml)), clock_, *this) {}
 
@@ -70,19 +70,19 @@ class GuardedPort : private access::GateObserver {
 
  private:
   void AdminTokenAccepted(const std::string& name) override { accepted.push_back(name); }
-  void AdminTokenLacking(const access::Caller& /*caller*/, std::string_view /*path*/, const char* reason,
+  void AdminTokenLacking(const server::access::Caller& /*caller*/, std::string_view /*path*/, const char* reason,
                          TokenOutcome outcome) override {
     lacking.emplace_back(reason, outcome);
   }
-  void Refused(const access::Caller& caller, std::string_view /*what*/, std::string_view why) override {
+  void Refused(const server::access::Caller& caller, std::string_view /*what*/, std::string_view why) override {
     audit.append(caller.user).append(" ").append(why).append("\n");
   }
-  void Audit(const access::Caller& caller, std::string_view what) override { Refused(caller, "", what); }
+  void Audit(const server::access::Caller& caller, std::string_view what) override { Refused(caller, "", what); }
 
   io::OsClock clock_;
 
  public:
-  access::Gate gate;
+  server::access::Gate gate;
   bool has_routes = true;
   std::vector<std::string> accepted;
   std::vector<std::pair<std::string, TokenOutcome>> lacking;
@@ -164,8 +164,8 @@ TEST(AdminTokens, AreDemandedBeforeRoutingOfEveryRequestButTheProbes) {
 
 TEST(AdminTokens, OpenEveryRouteAndAreCountedAlsoWithoutOne) {
   GuardedPort port(kOnNetwork + "grpc_api_address = '0.0.0.0:9191'\n" + kLenient + kTokens);
-  for (const access::Rule& rule : access::Rules()) {
-    if (rule.port != access::Port::kAdmin || rule.action == access::Action::kProbe) continue;
+  for (const server::access::Rule& rule : server::access::Rules()) {
+    if (rule.port != server::access::Port::kAdmin || rule.action == server::access::Action::kProbe) continue;
     EXPECT_EQ(port.Ask(std::string(rule.path).c_str(), "Bearer " + kOps).body, "ops") << rule.path;
   }
   port.accepted.clear();
@@ -238,7 +238,7 @@ TEST(AdminTokens, AreAuditedByNameAndNeverByValue) {
 
 TEST(AdminTokens, CanBeReplacedWhileTheGateRuns) {
   GuardedPort port(kTokens);
-  port.gate.Replace(access::Logins(), {std::nullopt, {}}, access::AdminTokens({{"next", kMonitoring}}));
+  port.gate.Replace(server::access::Logins(), {std::nullopt, {}}, server::access::AdminTokens({{"next", kMonitoring}}));
   EXPECT_EQ(port.Ask("/", "Bearer " + kOps).status, 401);
   EXPECT_EQ(port.Ask("/", "Bearer " + kMonitoring).body, "next");
 }
@@ -266,8 +266,8 @@ TEST(AdminTokens, AreComparedBetweenMembersByModeAndNames) {
 TEST(ControlRoutes, OfUpstreamTakePostAndNoOtherRouteDoes) {
   GuardedPort port("");
   std::vector<std::string_view> posted;
-  for (const access::Rule& rule : access::Rules()) {
-    if (rule.port != access::Port::kAdmin) continue;
+  for (const server::access::Rule& rule : server::access::Rules()) {
+    if (rule.port != server::access::Port::kAdmin) continue;
     const std::string path(rule.path);
     if (port.Ask(path.c_str(), {}, "POST").status != 405) posted.push_back(rule.path);
     for (const char* method : {"PUT", "DELETE", "PATCH"}) EXPECT_EQ(port.Ask(path.c_str(), {}, method).status, 405);
@@ -282,4 +282,4 @@ TEST(ControlRoutes, RefuseAFormThatAnotherSitePosts) {
 }
 
 }  // namespace
-}  // namespace metasrv::server
+}  // namespace metasrv::config

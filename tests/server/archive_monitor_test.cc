@@ -2,8 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "server/archive/monitor.h"
-#include "server/archive/render.h"
+#include "server/archive_service/monitor.h"
+#include "server/archive_service/render.h"
 
 namespace metasrv::server {
 namespace {

@@ -6,10 +6,10 @@
 #include <nlohmann/json.hpp>
 
 #include "common/units.h"
-#include "server/config/backup.h"
-#include "server/memory/budget.h"
+#include "config/backup.h"
+#include "config/memory_budget.h"
 
-namespace metasrv::server {
+namespace metasrv::config {
 namespace {
 
 using testing::HasSubstr;
@@ -103,4 +103,4 @@ TEST(BackupTable, TakesItsBuffersFromTheBlockCache) {
 }
 
 }  // namespace
-}  // namespace metasrv::server
+}  // namespace metasrv::config

@@ -5,9 +5,9 @@
 #include <fstream>
 #include <map>
 
-#include "server/config/config.h"
+#include "config/config.h"
 
-namespace metasrv::server {
+namespace metasrv::config {
 namespace {
 
 class TomlFile {
@@ -268,4 +268,4 @@ snapshot_db_block_cache_item = 3
 }
 
 }  // namespace
-}  // namespace metasrv::server
+}  // namespace metasrv::config

@@ -1,11 +1,11 @@
 // Merging, types and validation texts of config-and-cli.md §1, §3, §6.5, §9.
-#include "server/config/config.h"
+#include "config/config.h"
 
 #include <gtest/gtest.h>
 
 #include <nlohmann/json.hpp>
 
-namespace metasrv::server {
+namespace metasrv::config {
 namespace {
 
 CommandLine Parse(std::vector<const char*> arguments) {
@@ -315,4 +315,4 @@ TEST(HostPort, SplitsAtTheLastColonAndNeedsAPort) {
 }
 
 }  // namespace
-}  // namespace metasrv::server
+}  // namespace metasrv::config

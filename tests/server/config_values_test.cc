@@ -6,10 +6,10 @@
 #include <filesystem>
 #include <map>
 
-#include "server/config/config.h"
-#include "server/config/site.h"
+#include "config/config.h"
+#include "config/site.h"
 
-namespace metasrv::server {
+namespace metasrv::config {
 namespace {
 
 using Flags = std::vector<FlagValue>;
@@ -255,4 +255,4 @@ TEST(Values, AWildcardThatIsAdvertisedLeavesAWarning) {
 }
 
 }  // namespace
-}  // namespace metasrv::server
+}  // namespace metasrv::config

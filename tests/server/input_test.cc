@@ -4,10 +4,10 @@
 #include <random>
 #include <string>
 
+#include "config/config.h"
 #include "json/request_json.h"
 #include "peer.pb.h"
 #include "server/api/input/decode.h"
-#include "server/config/config.h"
 
 namespace metasrv::server {
 namespace {
@@ -162,21 +162,22 @@ TEST_F(JsonInput, ThatIsLongIsParsedOffTheLoopIfTheBudgetAllowsIt) {
 }
 
 TEST(TomlInput, WithTooManyKeyPartsOrValuesIsRefusedBeforeItIsParsed) {
-  Config config;
+  config::Config config;
   const std::string key = Repeated("a.", 200'000) + "a";
   for (const std::string& text :
        {key + " = 1", "[" + key + "]", "x = {" + key + " = 1}", Repeated("\"a\".", 99) + "a = 1",
         "x = \"\"\"\"a\"\"\"\"\n" + key + " = 1", "x = '\\'\n" + key + " = 1"}) {
-    EXPECT_TRUE(ApplyToml(text, config).error().contains("more than 16 dotted parts")) << text.substr(0, 20);
+    EXPECT_TRUE(config::ApplyToml(text, config).error().contains("more than 16 dotted parts")) << text.substr(0, 20);
   }
-  EXPECT_TRUE(ApplyToml("x = [" + Repeated("1,", 200'000) + "]", config).error().contains("100000 keys and values"));
-  EXPECT_FALSE(ApplyToml("x = " + Repeated("[", 1000), config));
+  EXPECT_TRUE(
+      config::ApplyToml("x = [" + Repeated("1,", 200'000) + "]", config).error().contains("100000 keys and values"));
+  EXPECT_FALSE(config::ApplyToml("x = " + Repeated("[", 1000), config));
 }
 
 TEST(TomlInput, MayHaveDotsInStringsCommentsAndNumbers) {
-  Config config;
+  config::Config config;
   const std::string dots(40, '.');
-  EXPECT_TRUE(ApplyToml(
+  EXPECT_TRUE(config::ApplyToml(
       "# " + dots + "\na = \"\\\"" + dots + "\"\nb = '''\n" + dots + "'''\nc = [" + Repeated("1.5,", 40) + "]",
       config));
 }

@@ -11,31 +11,31 @@
 #include <regex>
 #include <set>
 
-#include "server/logging/file.h"
-#include "server/logging/filter.h"
-#include "server/logging/format.h"
-#include "server/logging/log.h"
-#include "server/logging/writer.h"
+#include "logging/file.h"
+#include "logging/filter.h"
+#include "logging/format.h"
+#include "logging/log.h"
+#include "logging/writer.h"
 
-namespace metasrv::server {
+namespace metasrv::logging {
 namespace {
 
 namespace fs = std::filesystem;
 
 TEST(LogFilter, TheLongestPrefixDecides) {
   const LogFilter filter("Warn, databend_=Info ,openraft=debug,databend_x=off");
-  EXPECT_EQ(filter.LevelOf("grpc"), LogLevel::kWarn);
-  EXPECT_EQ(filter.LevelOf("databend_meta"), LogLevel::kInfo);
-  EXPECT_EQ(filter.LevelOf("databend_x"), LogLevel::kOff);
-  EXPECT_EQ(filter.LevelOf("openraft"), LogLevel::kDebug);
+  EXPECT_EQ(filter.LevelOf("grpc"), server::LogLevel::kWarn);
+  EXPECT_EQ(filter.LevelOf("databend_meta"), server::LogLevel::kInfo);
+  EXPECT_EQ(filter.LevelOf("databend_x"), server::LogLevel::kOff);
+  EXPECT_EQ(filter.LevelOf("openraft"), server::LogLevel::kDebug);
 }
 
 TEST(LogFilter, LevelsHaveNoCaseAndMistakesAreListed) {
-  EXPECT_EQ(LogFilter("INFO").LevelOf("x"), LogLevel::kInfo);
-  EXPECT_EQ(LogFilter("debug").LevelOf("x"), LogLevel::kDebug);
+  EXPECT_EQ(LogFilter("INFO").LevelOf("x"), server::LogLevel::kInfo);
+  EXPECT_EQ(LogFilter("debug").LevelOf("x"), server::LogLevel::kDebug);
   const LogFilter filter("loud,x=quiet,Error");
   EXPECT_EQ(filter.bad_items(), (std::vector<std::string>{"loud", "x=quiet"}));
-  EXPECT_EQ(filter.LevelOf("x"), LogLevel::kError);
+  EXPECT_EQ(filter.LevelOf("x"), server::LogLevel::kError);
 }
 
 TEST(LogFormat, LinesHaveTheirShapes) {
@@ -217,4 +217,4 @@ TEST_F(LogFiles, AnUnusableDirectoryIsAnError) {
 }
 
 }  // namespace
-}  // namespace metasrv::server
+}  // namespace metasrv::logging

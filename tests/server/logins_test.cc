@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "io/posix/os_clock.h"
+#include "io/real/posix/os_clock.h"
 #include "server/api/handshake.h"
 
 namespace metasrv::server::access {

@@ -4,9 +4,9 @@
 #include <map>
 #include <string>
 
-#include "server/memory/budget.h"
+#include "config/memory_budget.h"
 
-namespace metasrv::server {
+namespace metasrv::config {
 namespace {
 
 constexpr std::uint64_t kMiB = 1ULL << 20U;
@@ -19,8 +19,8 @@ Config ConfigOf(const std::string& toml) {
   return config;
 }
 
-std::optional<client::MemoryLimit> LimitWith(const std::map<std::string, std::string>& files) {
-  return client::CgroupMemoryLimit(
+std::optional<io::MemoryLimit> LimitWith(const std::map<std::string, std::string>& files) {
+  return io::CgroupMemoryLimit(
       [&](const std::string& path) { return files.contains(path) ? std::optional(files.at(path)) : std::nullopt; });
 }
 
@@ -43,7 +43,7 @@ TEST(MemoryBudget, IsNeverExceededByItsSharesAndNoShareShrinksWhenItGrows) {
 }
 
 TEST(MemoryBudget, AllowsARequestOfTheMessageLimitUnlessTheSystemWouldKillTheNode) {
-  const auto largest = [](const std::string& toml, const std::optional<client::MemoryLimit>& limit) {
+  const auto largest = [](const std::string& toml, const std::optional<io::MemoryLimit>& limit) {
     return PlanMemory(ConfigOf(toml), {2 * kGiB, limit}).large_request / kMiB;
   };
   EXPECT_EQ(largest("", {}), 32);
@@ -64,7 +64,7 @@ TEST(MemoryBudget, OfALargeMachineHoldsAStateOfTwoGigabytesAndTheReleasedDefault
 }
 
 TEST(MemoryBudget, FollowsTheSmallerOfTheSystemsLimitAndTheShareOfRam) {
-  const client::MemoryLimit limit{600 * kMiB, "RLIMIT_AS"};
+  const io::MemoryLimit limit{600 * kMiB, "RLIMIT_AS"};
   EXPECT_TRUE(ToString(PlanMemory({}, {24 * kGiB, limit})).starts_with("Memory budget: 600 MiB, from RLIMIT_AS;"));
   EXPECT_EQ(PlanMemory({}, {kGiB, limit}).budget, 512 * kMiB);
   EXPECT_EQ(PlanMemory({}, {400 * kMiB, std::nullopt}).budget, 400 * kMiB);
@@ -87,7 +87,7 @@ TEST(MemoryBudget, IsShownOnlyWhenItIsSet) {
 }
 
 TEST(RequestLimitsOf, RaisesUnsetLimitsToTheLimitOnOperations) {
-  const RequestLimits limits =
+  const server::RequestLimits limits =
       RequestLimitsOf(ConfigOf("[grpc_limits]\ntxn_operations_max = 300000\ntxn_branches_max = 5"), {});
   EXPECT_EQ(limits.txn_conditions_max, 300'000U);
   EXPECT_EQ(limits.txn_branches_max, 5U);
@@ -116,4 +116,4 @@ TEST(CgroupMemoryLimit, IsFoundInAContainerThatSeesOnlyItsOwnCgroupOfVersion1) {
 }
 
 }  // namespace
-}  // namespace metasrv::server
+}  // namespace metasrv::config

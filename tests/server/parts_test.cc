@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "common/version.h"
-#include "io/posix/os_clock.h"
+#include "io/real/posix/os_clock.h"
 #include "server/api/call_error.h"
 #include "server/api/keys_layout.h"
 #include "server/api/leader_hint.h"

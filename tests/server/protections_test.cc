@@ -1,5 +1,5 @@
 // Tests that a protection is whole, or refused (docs/SECURITY.md).
-#include "server/config/protections.h"
+#include "config/protections.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,12 +7,12 @@
 #include <string>
 #include <utility>
 
-#include "server/config/access.h"
-#include "server/config/settings.h"
-#include "server/config/start_check.h"
-#include "server/config/unknown_settings.h"
+#include "config/access.h"
+#include "config/settings.h"
+#include "config/start_check.h"
+#include "config/unknown_settings.h"
 
-namespace metasrv::server {
+namespace metasrv::config {
 namespace {
 
 using testing::HasSubstr;
@@ -170,4 +170,4 @@ TEST(Protections, TheWaiverOfTheKeyIsRefusedWhereItHasNoUse) {
 }
 
 }  // namespace
-}  // namespace metasrv::server
+}  // namespace metasrv::config

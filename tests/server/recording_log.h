@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "common/trace.h"
-#include "server/logging/logger.h"
+#include "server/logger.h"
 
 namespace metasrv::server {
 

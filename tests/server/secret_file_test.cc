@@ -8,12 +8,12 @@
 #include <array>
 #include <fstream>
 
-#include "io/posix/posix_file_system.h"
-#include "server/config/access.h"
-#include "server/config/backup.h"
-#include "server/config/secrets.h"
+#include "config/access.h"
+#include "config/backup.h"
+#include "config/secrets.h"
+#include "io/real/posix/posix_file_system.h"
 
-namespace metasrv::server {
+namespace metasrv::config {
 namespace {
 
 using namespace std::string_literals;  // NOLINT(google-build-using-namespace)
@@ -33,7 +33,7 @@ TEST(PasswordFile, GivesOnePasswordHoweverItWasSaved) {
     config.grpc_api_user = "u";
     config.grpc_api_password_file = SavedSecret(file);
     ASSERT_TRUE(ReadSecretFiles(config));
-    const access::Logins logins(LoginsOf(config));
+    const server::access::Logins logins(LoginsOf(config));
     EXPECT_TRUE(logins.Check("u", "p w")) << file;
     EXPECT_EQ(logins.Check("u", file).has_value(), file == "p w") << file;
     EXPECT_THAT(config.value_warnings, ElementsAre());
@@ -93,4 +93,4 @@ TEST(SecretFile, ThatNeverEndsIsRefused) {
 }
 
 }  // namespace
-}  // namespace metasrv::server
+}  // namespace metasrv::config

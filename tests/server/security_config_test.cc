@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "common/escape.h"
-#include "server/config/access.h"
-#include "server/config/secrets.h"
-#include "server/config/validate_access.h"
+#include "config/access.h"
+#include "config/secrets.h"
+#include "config/validate_access.h"
 
-namespace metasrv::server {
+namespace metasrv::config {
 namespace {
 
 constexpr const char* kMeta = "[[grpc_auth.credentials]]\nusername = 'meta'\npassword = 'secret'\n";
@@ -74,7 +74,7 @@ TEST(SecurityKeys, LetAdminCallersCountAsClientsOnlyIfAddressesAndCertificatesPr
 }
 
 TEST(AdminControlRequests, NeedALoginByDefaultOncePasswordsAreCheckedAndThePortIsOnTheNetwork) {
-  using access::AdminLogin;
+  using server::access::AdminLogin;
   const auto login_of = [](const std::string& top, bool is_strict) {
     const std::string table = is_strict ? "" : "[grpc_auth]\nstrict = false\n";
     return GateOptionsOf(ConfigOf(top + "\n" + table + kMeta)).setup.admin_login;
@@ -107,4 +107,4 @@ TEST(Escaping, MakesControlsVisibleAndLeavesTextAlone) {
 }
 
 }  // namespace
-}  // namespace metasrv::server
+}  // namespace metasrv::config

@@ -1,5 +1,5 @@
 // Tests what is derived from the table of settings: the output of `show-config` and the tables of config-and-cli.md §2.
-#include "server/config/settings.h"
+#include "config/settings.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -13,9 +13,9 @@
 #include <set>
 
 #include "common/join.h"
-#include "server/config/access.h"
+#include "config/access.h"
 
-namespace metasrv::server {
+namespace metasrv::config {
 namespace {
 
 constexpr std::string_view kCredentialPrefix = "grpc_auth.credentials.";
@@ -177,4 +177,4 @@ TEST(Settings, AreDocumented) {
 }
 
 }  // namespace
-}  // namespace metasrv::server
+}  // namespace metasrv::config

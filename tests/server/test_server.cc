@@ -8,12 +8,12 @@
 #include <map>
 #include <utility>
 
-#include "io/posix/os_clock.h"
-#include "io/posix/posix_file_system.h"
-#include "io/posix/socket_dialer.h"
-#include "io/posix/thread_executor.h"
-#include "io/real/objects/directory_store.h"
-#include "process/real_backend.h"
+#include "io/directory_store.h"
+#include "io/real/posix/os_clock.h"
+#include "io/real/posix/posix_file_system.h"
+#include "io/real/posix/socket_dialer.h"
+#include "io/real/posix/thread_executor.h"
+#include "io/real/rocks/real_backend.h"
 #include "tests/server/recording_log.h"
 #include "tests/support/loopback_port.h"
 #include "tests/support/temp_dir.h"
@@ -48,10 +48,10 @@ class TestServer::TestPlatform final : public Platform {
   std::expected<Stores, StartError> OpenStores(std::vector<Endpoint> /*join*/, StoreEvents events) override {
     const auto ignore = [](const std::string&) {};
     stores_ = stores::NodeStores::Open(
-                  RealBackend(),
+                  io::RealBackend(),
                   {.raft_dir = directory_.path(), .messages = {ignore, ignore}, .on_durable = events.on_durable}, loop_)
                   .value();
-    return Stores{*stores_, stores_->log(), stores_->state(), [] {}, RealBackend()};
+    return Stores{*stores_, stores_->log(), stores_->state(), [] {}, io::RealBackend()};
   }
 
   Result<BoundPort> Bind(PortName port) override {

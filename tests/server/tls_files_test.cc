@@ -1,9 +1,9 @@
 // Tests how the expiry of certificates is reported to operators (config-and-cli.md §7.6).
-#include "server/config/tls_files.h"
+#include "config/tls_files.h"
 
 #include <gtest/gtest.h>
 
-namespace metasrv::server {
+namespace metasrv::config {
 namespace {
 
 // A certificate that is valid for 100 days and expires at kEnd.
@@ -31,4 +31,4 @@ TEST(TlsFiles, EachFileInUseReportsItsExpiry) {
 }
 
 }  // namespace
-}  // namespace metasrv::server
+}  // namespace metasrv::config

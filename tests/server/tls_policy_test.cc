@@ -1,5 +1,5 @@
 // Tests how the settings of the TLS policy are read. tests/e2e/tls_policy_test.py has the connections.
-#include "server/config/tls_policy.h"
+#include "config/tls_policy.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace metasrv::server {
+namespace metasrv::config {
 namespace {
 
 using io::TlsGroup;
@@ -64,4 +64,4 @@ TEST(TlsPolicy, WarnsOfAConfiguredGroupThatOpenSslLacksAndNeedsOneThatItHas) {
 }
 
 }  // namespace
-}  // namespace metasrv::server
+}  // namespace metasrv::config

@@ -12,9 +12,9 @@
 
 #include "peer.pb.h"
 #include "server/knobs.h"
-#include "server/top/render.h"
-#include "server/top/tracker.h"
-#include "server/top/wire.h"
+#include "server/top_service/render.h"
+#include "server/top_service/tracker.h"
+#include "server/top_service/wire.h"
 
 namespace metasrv::server::top {
 namespace {

@@ -17,8 +17,8 @@
 #include "sim/storage/offline.h"
 #include "sm/layout.h"
 #include "sm/row_codec.h"
-#include "stores/node_stores.h"
-#include "stores/waiting_loop.h"
+#include "stores/open/node_stores.h"
+#include "stores/open/waiting_loop.h"
 
 namespace metasrv::sim {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "node/lifecycle/base/profile.h"
+#include "lifecycle/base/profile.h"
 #include "sm/row_codec.h"
 #include "tests/sim/judge_support.h"
 

@@ -137,7 +137,7 @@ class Rocks {
 
   test::PumpLoop loop_;
   std::optional<test::TempDir> directory_;
-  std::unique_ptr<io::StateStore> store_;
+  std::unique_ptr<stores::StateStore> store_;
   int cases_ = 0;
 };
 

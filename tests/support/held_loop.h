@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "common/check.h"
-#include "io/posix/epoll_loop.h"
-#include "io/posix/os_clock.h"
-#include "io/posix/socket.h"
+#include "io/real/posix/epoll_loop.h"
+#include "io/real/posix/os_clock.h"
+#include "io/real/posix/socket.h"
 
 namespace metasrv::test {
 

@@ -10,9 +10,9 @@
 
 #include "common/check.h"
 #include "common/ids.h"
-#include "io/posix/bind_port.h"
-#include "io/posix/socket.h"
-#include "io/posix/socket_listener.h"
+#include "io/real/posix/bind_port.h"
+#include "io/real/posix/socket.h"
+#include "io/real/posix/socket_listener.h"
 #include "net/server_session.h"
 #include "rpc/port.h"
 

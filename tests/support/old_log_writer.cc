@@ -9,7 +9,7 @@
 
 #include "common/check.h"
 #include "common/prng.h"
-#include "io/real/log/log_record.h"
+#include "stores/log/log_record.h"
 
 namespace metasrv::test {
 namespace {
@@ -77,14 +77,15 @@ rocksdb::Status PutScalars(const LogBatch& batch, const std::optional<LogId>& pu
   return status;
 }
 
-rocksdb::Status PutHead(const LogExtent& after, std::uint64_t number, rocksdb::WriteBatch& rows) {
+rocksdb::Status PutHead(const stores::LogExtent& after, std::uint64_t number, rocksdb::WriteBatch& rows) {
   const std::string key = NumberedKey(kBatchTable, number);
   rocksdb::Status status = rows.Put(key, EncodeExtent(key, after));
   if (status.ok()) status = rows.Delete(NumberedKey(kBatchTable, number - 1));
   return status;
 }
 
-rocksdb::Status PutEntries(const LogChange& change, const LogExtent& before, rocksdb::WriteBatch& rows) {
+rocksdb::Status PutEntries(const stores::LogChange& change, const stores::LogExtent& before,
+                           rocksdb::WriteBatch& rows) {
   rocksdb::Status status;
   if (change.begin() < before.end) status = DropEntries(change.begin(), before.end, rows);
   for (const Entry& entry : change.batch.append) {
@@ -139,7 +140,7 @@ std::string EncodeLogId(std::string_view key, const LogId& id) {
   return WithChecksum(key, head, {});
 }
 
-std::string EncodeExtent(std::string_view key, const LogExtent& extent) {
+std::string EncodeExtent(std::string_view key, const stores::LogExtent& extent) {
   std::string head;
   PutNumber(head, extent.first.value());
   PutNumber(head, extent.end.value());
@@ -160,7 +161,7 @@ OldLogWriter::OldLogWriter(std::string directory) : directory_(std::move(directo
 }
 
 void OldLogWriter::Write(LogBatch batch) {
-  const LogMetadata before = facts_;
+  const stores::LogMetadata before = facts_;
   CHECK(facts_.Apply(batch));
   const bool is_purged = facts_.rest.purged != before.rest.purged;
   rocksdb::WriteBatch rows;

@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include "io/real/legacy/old_log_codec.h"
-#include "io/real/log/log_metadata.h"
+#include "io/real/rocks/legacy/old_log_codec.h"
+#include "stores/log/log_metadata.h"
 
 // Writes Raft logs in the old RocksDB format that preceded segment files, for tests of the code that reads and converts
 // them.
@@ -21,7 +21,7 @@ namespace metasrv::test {
 [[nodiscard]] std::string EncodeIncarnation(Incarnation incarnation);
 [[nodiscard]] std::string EncodeHardState(const HardState& state);
 [[nodiscard]] std::string EncodeLogId(std::string_view key, const LogId& id);
-[[nodiscard]] std::string EncodeExtent(std::string_view key, const io::LogExtent& extent);
+[[nodiscard]] std::string EncodeExtent(std::string_view key, const stores::LogExtent& extent);
 
 class OldLogWriter {
  public:
@@ -35,7 +35,7 @@ class OldLogWriter {
  private:
   const std::string directory_;
   std::unique_ptr<rocksdb::DB> db_;
-  io::LogMetadata facts_;
+  stores::LogMetadata facts_;
   std::uint64_t number_ = 0;  // the number of the last batch
 };
 

@@ -10,7 +10,7 @@
 
 #include "common/check.h"
 #include "io/event_loop.h"
-#include "io/posix/os_clock.h"
+#include "io/real/posix/os_clock.h"
 
 namespace metasrv::test {
 

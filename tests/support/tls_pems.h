@@ -1,7 +1,7 @@
 #pragma once
 
 #include "common/check.h"
-#include "io/posix/optional_tls.h"
+#include "io/real/posix/optional_tls.h"
 
 // A certificate authority and a node's key, made for these tests alone: valid for a hundred years, trusted by nobody.
 namespace metasrv::test {

@@ -74,7 +74,7 @@ the defaults. The arguments are the section's name, its values, its defaults, th
 {{- end }}
 {{- end }}
 
-{{/* Renders the directory that a node reads from an archive's URL (src/io/objects/url.cc), or nothing. Only a file URL is percent-decoded. */}}
+{{/* Renders the directory that a node reads from an archive's URL (src/io/real/bucket/url.cc), or nothing. Only a file URL is percent-decoded. */}}
 {{- define "meta.directoryOf" -}}
 {{- if hasPrefix "/" . }}
 {{- clean . }}

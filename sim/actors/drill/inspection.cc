@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "io/files.h"
-#include "io/real/log/recent_latencies.h"
 #include "sim/actors/drill/drill.h"
 #include "sim/checkers/reports/report_reading.h"
 #include "sim/checkers/reports/reports.h"
 #include "sim/checkers/truth/histories.h"
+#include "stores/log/recent_latencies.h"
 
 namespace metasrv::sim {
 namespace {
@@ -50,7 +50,7 @@ void Drill::Inspect(std::vector<NodeId> survivors, Verdict& verdict) {
     return cluster_.Running(id) &&
            IsFaster({.sync_latency = Duration::Millis(1)}, {.sync_latency = cluster_.Find(id)->status().sync_latency});
   };
-  if (std::ranges::any_of(survivors_, has_slow_samples)) Pause(io::RecentLatencies::kValidity);
+  if (std::ranges::any_of(survivors_, has_slow_samples)) Pause(stores::RecentLatencies::kValidity);
   if (HasAllNodes()) std::ranges::for_each(survivors_, [this](NodeId id) { AwaitHealth(id); });
   for (const std::string& target : ReportedPages()) {
     if (!verdict.failed()) InspectPage(machine, target, verdict);
@@ -84,7 +84,7 @@ void Drill::InspectLogFiles(NodeId machine, Verdict& verdict) {
   const auto mismatch = [&] {
     io::SimFileSystem files(0);
     files.Load(cluster_.machine(machine).disk().files());
-    const auto names = files.List(io::DataPaths(io::JoinPath(kRaftDir, io::kMetaDirName)).log).value();
+    const auto names = files.List(stores::DataPaths(io::JoinPath(kRaftDir, stores::kMetaDirName)).log).value();
     const std::size_t reported = cluster_.Find(machine)->status().log.closed_wal_bytes.size() + 1;
     const auto found = static_cast<std::size_t>(
         std::ranges::count_if(names, [](const std::string& name) { return name.ends_with(".wal"); }));

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "common/check.h"
-#include "ctl/backup/commands.h"
-#include "ctl/sources/data_directory.h"
+#include "ctl/offline/backup_commands/commands.h"
+#include "ctl/offline/sources/data_directory.h"
 #include "io/files.h"
 #include "sim/actors/operator/operator.h"
 

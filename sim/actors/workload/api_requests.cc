@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "backup/file/format/encode.h"
+#include "backup/format/encode.h"
 #include "common/check.h"
 #include "json/request_json.h"
 #include "meta.pb.h"

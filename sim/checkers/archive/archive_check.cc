@@ -4,8 +4,8 @@
 #include <ranges>
 #include <utility>
 
-#include "backup/archive/lineage.h"
-#include "backup/archive/log_object.h"
+#include "archive/lineage.h"
+#include "archive/log_object.h"
 #include "common/check.h"
 #include "io/sim/sim_clock.h"
 #include "sim/checkers/archive/intervals.h"

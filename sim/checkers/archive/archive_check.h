@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "backup/archive/bucket.h"
-#include "backup/archive/catalog.h"
-#include "backup/writer/status.h"
+#include "archive/bucket.h"
+#include "archive/catalog.h"
+#include "archive/writer/status.h"
 #include "io/sim/bucket/sim_bucket.h"
 #include "sim/base/options.h"
 #include "sim/base/probes.h"

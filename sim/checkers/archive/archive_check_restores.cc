@@ -3,13 +3,13 @@
 #include <ranges>
 #include <utility>
 
-#include "backup/archive/full_upload.h"
-#include "backup/restore/archive_source.h"
-#include "backup/restore/replay.h"
+#include "archive/full_upload.h"
 #include "common/check.h"
 #include "io/files.h"
 #include "io/sim/disk/inline_workers.h"
 #include "io/sim/sim_clock.h"
+#include "restore/archive_source.h"
+#include "restore/replay.h"
 #include "sim/checkers/archive/archive_check.h"
 #include "sim/checkers/archive/intervals.h"
 #include "sim/checkers/backups/backup_check.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "backup/archive/names.h"
+#include "archive/names.h"
 #include "common/prng.h"
 #include "io/sim/bucket/sim_bucket.h"
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <ranges>
 
-#include "backup/archive/bucket.h"
-#include "io/real/objects/directory_store.h"
+#include "archive/bucket.h"
+#include "io/directory_store.h"
 
 namespace metasrv::sim {
 namespace {

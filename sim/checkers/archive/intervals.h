@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "backup/archive/catalog.h"
+#include "archive/catalog.h"
 
 namespace metasrv::sim {
 

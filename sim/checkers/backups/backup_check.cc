@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "backup/file/import/verify.h"
+#include "backup/import/verify.h"
 #include "sim/checkers/rows_check.h"
 #include "sim/checkers/truth/history.h"
 #include "sim/storage/disk_image.h"

@@ -4,7 +4,7 @@
 #include <map>
 #include <utility>
 
-#include "backup/file/format/parse.h"
+#include "backup/format/parse.h"
 #include "sim/checkers/reports/expected_json.h"
 #include "sm/layout.h"
 #include "sm/read.h"

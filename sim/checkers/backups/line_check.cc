@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <string_view>
 
-#include "backup/file/format/parse.h"
+#include "backup/format/parse.h"
 #include "sim/checkers/reports/expected_json.h"
 #include "sim/storage/disk_image.h"
 

@@ -6,7 +6,7 @@
 #include "io/files.h"
 #include "sim/storage/stopped_loop.h"
 #include "sm/layout.h"
-#include "stores/outline.h"
+#include "stores/open/outline.h"
 
 namespace metasrv::sim {
 namespace {
@@ -50,16 +50,16 @@ void WriteCopies::AddCopies(NodeId machine, bool reads_all, Copies& copies) cons
   const stores::OnLoss ignore = [](const std::string&) {};
   for (const std::string& name : files.List(kRaftDir).value_or(std::vector<std::string>())) {
     const bool is_set_aside = name.contains(".damaged.");
-    const bool is_corrupt = name.starts_with(io::kMetaDirName) && (storage.is_corrupt() || storage.lost_state());
+    const bool is_corrupt = name.starts_with(stores::kMetaDirName) && (storage.is_corrupt() || storage.lost_state());
     if (!is_set_aside && !is_corrupt) continue;
-    const io::DataPaths paths(io::JoinPath(kRaftDir, name));
+    const stores::DataPaths paths(io::JoinPath(kRaftDir, name));
     Numbers found;
     const auto state =
         backend.salvage_state(stores::WithFetchedState(backend, paths).value_or(paths).state, {}, ignore);
     if (state) AddNumbers(**state, found);
     copies.in_states.insert(found.begin(), found.end());
     StoppedLoop loop;
-    const auto log = backend.OpenLog(paths, io::LogUse::kRead, loop, {{}, ignore});
+    const auto log = backend.OpenLog(paths, stores::LogUse::kRead, loop, {{}, ignore});
     if (log) static_cast<void>((*log)->Visit([&found](const Entry& entry) { AddNumbers(entry, found); }));
     if (is_set_aside) copies.set_aside.insert(found.begin(), found.end());
     copies.anywhere.merge(found);

@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "node/lifecycle/base/profile.h"
+#include "lifecycle/base/profile.h"
 #include "sm/row_codec.h"
 
 namespace metasrv::sim {

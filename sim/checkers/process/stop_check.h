@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "server/archive/monitor.h"
+#include "server/archive_service/monitor.h"
 #include "server/step.h"
 #include "sim/base/verdict.h"
 

@@ -9,7 +9,7 @@
 
 #include "common/check.h"
 #include "common/parse.h"
-#include "ctl/history/commands.h"
+#include "ctl/offline/history/commands.h"
 #include "io/files.h"
 #include "sim/checkers/tools/timeline_check.h"
 #include "sm/layout.h"

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "ctl/sources/options.h"
+#include "ctl/offline/sources/options.h"
 #include "sim/base/probes.h"
 #include "sim/base/verdict.h"
 #include "sim/checkers/tools/tool_machine.h"

@@ -15,7 +15,7 @@ constexpr std::size_t kUpstreamFileBytesMax = std::size_t{1} << 30U;
 
 // Flips a bit of a log file or of the snapshot, or truncates the file.
 void CorruptUpstreamFile(io::FileSystem& files, Prng& random) {
-  const io::DataPaths paths(io::JoinPath(kRaftDir, io::kMetaDirName));
+  const stores::DataPaths paths(io::JoinPath(kRaftDir, stores::kMetaDirName));
   const std::string& directory = random.Below(2) == 0 ? paths.log : paths.snapshot;
   const auto names = files.List(directory).value();
   if (names.empty()) return;

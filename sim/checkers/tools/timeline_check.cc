@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "ctl/history/commands.h"
-#include "ctl/terminal/archive_texts.h"
+#include "ctl/offline/history/commands.h"
+#include "ctl/offline/terminal/archive_texts.h"
 
 namespace metasrv::sim {
 namespace {

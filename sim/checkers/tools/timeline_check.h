@@ -1,6 +1,6 @@
 #pragma once
 
-#include "ctl/sources/options.h"
+#include "ctl/offline/sources/options.h"
 #include "sim/base/verdict.h"
 #include "sim/checkers/tools/tool_machine.h"
 #include "sim/checkers/truth/history.h"

@@ -6,10 +6,10 @@
 #include <map>
 #include <utility>
 
-#include "backup/file/format/parse.h"
+#include "backup/format/parse.h"
 #include "common/check.h"
-#include "ctl/backup/export_target.h"
-#include "ctl/files/backup_file.h"
+#include "ctl/offline/backup_commands/export_target.h"
+#include "ctl/offline/streams/backup_file.h"
 #include "io/files.h"
 #include "sim/checkers/backups/import_check.h"
 #include "sim/checkers/tools/restore_check.h"

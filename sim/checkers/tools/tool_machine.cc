@@ -4,7 +4,7 @@
 #include <cerrno>
 
 #include "common/check.h"
-#include "ctl/sources/data_directory.h"
+#include "ctl/offline/sources/data_directory.h"
 #include "io/files.h"
 
 namespace metasrv::sim {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "ctl/backup/commands.h"
+#include "ctl/offline/backup_commands/commands.h"
 #include "io/sim/disk/sim_file_system.h"
 #include "sim/base/options.h"
 #include "sim/storage/offline.h"

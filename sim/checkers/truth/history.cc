@@ -9,7 +9,7 @@
 #include "sim/checkers/request_check.h"
 #include "sim/checkers/rows_check.h"
 #include "sim/model/admission.h"
-#include "sim/model/stored_form.h"
+#include "sim/checkers/truth/stored_form.h"
 #include "sm/bulk/change_log.h"
 #include "sm/row_codec.h"
 

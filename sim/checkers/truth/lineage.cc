@@ -4,7 +4,7 @@
 #include <utility>
 #include <variant>
 
-#include "backup/archive/catalog.h"
+#include "archive/catalog.h"
 #include "node/wire.h"
 
 namespace metasrv::sim {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "common/prng.h"
-#include "server/top/wire.h"
+#include "server/top_service/wire.h"
 
 namespace metasrv::sim {
 namespace {

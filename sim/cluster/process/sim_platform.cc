@@ -138,8 +138,8 @@ std::unique_ptr<server::PortObserver> SimPlatform::Observe(PortName port, net::M
 }
 
 // Returns a fake profile whose text echoes the arguments.
-SimPlatform::Result<std::unique_ptr<server::CpuProfile>> SimPlatform::BeginProfile(Duration duration, int frequency) {
-  struct Profile final : server::CpuProfile {
+SimPlatform::Result<std::unique_ptr<io::CpuProfile>> SimPlatform::BeginProfile(Duration duration, int frequency) {
+  struct Profile final : io::CpuProfile {
     std::string Finish() override { return text; }
     std::string text;
   };

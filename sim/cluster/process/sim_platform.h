@@ -52,7 +52,7 @@ class SimPlatform final : public server::Platform {
   [[nodiscard]] io::Clock& clock() override { return context_.machine.clock(); }
   [[nodiscard]] io::EventLoop& loop() override { return context_.machine.loop(); }
   [[nodiscard]] io::Executor& lane(server::Lane lane) override;
-  [[nodiscard]] Result<std::unique_ptr<server::CpuProfile>> BeginProfile(Duration duration, int frequency) override;
+  [[nodiscard]] Result<std::unique_ptr<io::CpuProfile>> BeginProfile(Duration duration, int frequency) override;
   [[nodiscard]] server::Logger& log() override { return log_; }
   [[nodiscard]] TraceSink& trace() override { return context_.trace; }
   [[nodiscard]] std::uint64_t RandomSeed() override;

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstdint>
 #include <expected>
 #include <optional>
 #include <string>
@@ -9,132 +8,18 @@
 
 #include "client/access_flags.h"
 #include "client/context.h"
-#include "ctl/archive/commands.h"
-#include "ctl/backup/commands.h"
-#include "ctl/cluster/via.h"
-#include "ctl/history/commands.h"
 #include "ctl/init/command.h"
-#include "ctl/kv/commands.h"
-#include "ctl/members/commands.h"
-#include "ctl/sizes/command.h"
-#include "ctl/tenant/command.h"
+#include "ctl/offline/archive_commands/commands.h"
+#include "ctl/offline/backup_commands/commands.h"
+#include "ctl/offline/dump/commands.h"
+#include "ctl/offline/history/commands.h"
+#include "ctl/offline/tenant/command.h"
+#include "ctl/online/commands.h"
+#include "ctl/online/kv/commands.h"
+#include "ctl/online/members/commands.h"
+#include "ctl/online/sizes/command.h"
 
 namespace metasrv::ctl {
-
-// One struct per subcommand (metactl.md §2). A `grpc_address` is a list of "host:port" with commas, until the dispatch
-// has chosen one of them. `json`: results are written as result_json.h says.
-
-struct StatusCommand {
-  std::string grpc_address;
-  bool json = false;
-  bool check = false;
-};
-struct GetCommand {
-  std::string grpc_address;
-  std::string key;
-  bool decode = false;  // the value as text instead of the record
-  bool json = false;
-  std::optional<std::string> at = {};  // set: from `source` instead of a node
-  TimelineSource source = {};
-};
-struct UpsertCommand {
-  std::string grpc_address;
-  std::string key;
-  std::string value;
-  bool json = false;
-};
-struct ListCommand {
-  std::string grpc_address;
-  std::string prefix;
-  bool decode = false;  // each value as text, too
-  bool json = false;
-};
-struct DeleteCommand {
-  std::string grpc_address;
-  std::string key;
-  bool json = false;
-};
-struct WatchCommand {
-  std::string grpc_address;
-  std::string prefix;
-  bool decode = false;  // each new value as text, too
-  bool json = false;
-};
-struct MemberListCommand {
-  std::string grpc_address;
-  bool json = false;
-};
-struct KeysLayoutCommand {
-  std::string grpc_address;
-  std::optional<std::uint32_t> depth;
-  bool json = false;
-  bool live = false;
-  bool bytes = false;
-};
-struct TransferLeaderCommand {
-  Via via;
-  std::optional<std::uint64_t> to;
-  bool json = false;
-  bool relays = false;  // a follower may pass the request on, which upstream's does not
-};
-struct TriggerSnapshotCommand {
-  Via via;
-  bool json = false;
-  // Upstream's default for this command is not the default port of a node. If `via` is that default, this is the other.
-  std::optional<Address> fallback = {};
-};
-struct BackupNowCommand {
-  Via via;
-  std::string timeout = "1h";
-  bool json = false;
-};
-struct ConfirmMoveCommand {
-  Via via;  // one node: the confirmation is about that node
-  bool json = false;
-};
-struct SetFeatureCommand {
-  Via via;
-  std::string feature;
-  bool enable = false;
-  bool json = false;
-  bool relays = false;  // as for a transfer
-};
-struct ListFeaturesCommand {
-  Via via;
-  bool json = false;
-};
-struct MetricsCommand {
-  Via via;
-  bool json = false;
-};
-struct BugReportCommand {
-  Via via;
-  std::optional<std::string> file = {};
-  bool json = false;
-};
-struct TopCommand {
-  Via via;
-  bool once = false;  // no live view, even in a terminal
-  bool json = false;
-  std::string client_port = {};  // that of the chosen node; empty if the tool has reached only its admin port
-};
-struct BenchConnectionsCommand {
-  std::string grpc_address;
-  std::uint64_t count = 10'000;
-};
-struct LuaCommand {
-  struct Source {
-    bool is_file = false;
-    std::string text;  // path or code
-  };
-  std::vector<Source> sources;  // in the order of the command line; none: standard input is the script
-};
-struct DumpLogCommand {
-  std::string raft_dir;
-  bool decode_values = false;
-  bool raw = false;
-  bool json = false;
-};
 
 using Command =
     std::variant<StatusCommand, ListCommand, DeleteCommand, TopCommand, GetCommand, UpsertCommand, WatchCommand,

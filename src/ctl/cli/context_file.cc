@@ -10,7 +10,7 @@
 #include "common/hex.h"
 #include "common/parse.h"
 #include "common/result.h"
-#include "ctl/cluster/via.h"
+#include "ctl/online/cluster/via.h"
 #include "io/files.h"
 #include "io/secret_file.h"
 #include "usage/similar.h"

@@ -6,8 +6,8 @@
 #include "client/address.h"
 #include "common/result.h"
 #include "common/terminal_text.h"
-#include "ctl/cli/commands.h"
-#include "ctl/cluster/probe.h"
+#include "ctl/online/cluster/probe.h"
+#include "ctl/online/commands.h"
 
 namespace metasrv::ctl {
 namespace {

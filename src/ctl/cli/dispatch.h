@@ -2,8 +2,8 @@
 
 #include "client/context.h"
 #include "ctl/cli/command_line.h"
-#include "ctl/sources/backends.h"
-#include "ctl/terminal/terminal.h"
+#include "ctl/offline/sources/backends.h"
+#include "ctl/offline/terminal/terminal.h"
 
 // Chooses the node that serves a parsed command, and calls the function that executes the command.
 namespace metasrv::ctl {

@@ -10,7 +10,7 @@
 #include "common/result.h"
 #include "common/terminal_text.h"
 #include "ctl/cli/dispatch.h"
-#include "io/posix/private_files.h"
+#include "io/real/posix/private_files.h"
 
 namespace metasrv::ctl {
 namespace {

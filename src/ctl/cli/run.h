@@ -5,8 +5,8 @@
 
 #include "ctl/cli/command_line.h"
 #include "ctl/cli/context_file.h"
-#include "ctl/sources/backends.h"
-#include "ctl/terminal/terminal.h"
+#include "ctl/offline/sources/backends.h"
+#include "ctl/offline/terminal/terminal.h"
 
 namespace metasrv::ctl {
 

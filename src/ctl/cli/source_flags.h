@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "ctl/history/commands.h"
-#include "ctl/sources/options.h"
+#include "ctl/offline/history/commands.h"
+#include "ctl/offline/sources/options.h"
 
 // The options that select a source: an archive, a backup file or a data directory. Each Add function declares options
 // on `app`, which store their values in `source` during parsing.

@@ -5,12 +5,12 @@
 #include <ranges>
 #include <utility>
 
-#include "client/read_file.h"
 #include "common/result.h"
 #include "ctl/init/client_files.h"
 #include "ctl/init/credentials.h"
 #include "ctl/init/securing.h"
 #include "io/files.h"
+#include "io/real/host/read_file.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -72,7 +72,7 @@ CommandResult CollectFiles(const NodeConfig& node, const ClusterFolder& folder, 
     if (!relative) continue;
     const std::string beside = io::JoinPath(io::ParentOf(node.settings.config_file), *relative);
     const std::string name = ClusterFolder::NameIn(node, *relative);
-    auto content = client::ReadFile(files, beside);
+    auto content = io::ReadFile(files, beside);
     if (content) {
       copies[name] = *std::move(content);
       continue;

@@ -137,11 +137,11 @@ std::string ConfiguredLogin::SharedFile() const {
 }
 
 std::vector<ConfiguredLogin> LoginsIn(const NodeConfig& node) {
-  const server::Config& config = node.settings;
+  const config::Config& config = node.settings;
   std::vector<ConfiguredLogin> logins;
   if (config.grpc_api_user)
     logins.push_back({*config.grpc_api_user, config.grpc_api_password, config.grpc_api_password_file});
-  for (const server::Credential& login : config.grpc_auth.credentials)
+  for (const config::Credential& login : config.grpc_auth.credentials)
     logins.push_back({login.username, login.password, login.password_file, !login.read_only && !login.status_only});
   return logins;
 }
@@ -152,7 +152,7 @@ std::string ArchiveKeyFile(int number) {
 
 std::expected<ContextFile, std::string> ContextFor(const ClusterFolder& folder,
                                                    const std::vector<NodeConfig>& members) {
-  const server::Config& first = members.front().settings;
+  const config::Config& first = members.front().settings;
   ASSIGN_OR_RETURN(const auto existing, ReadToml(folder, kContextFile));
   TomlEditor file(existing.value_or(absl::Substitute(kContextTemplate, TomlString(first.raft.cluster_name))));
   const toml::table before = toml::parse(file.text());

@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "client/read_file.h"
 #include "common/parse.h"
 #include "common/result.h"
 #include "io/files.h"
+#include "io/real/host/read_file.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -34,7 +34,7 @@ std::expected<bool, std::string> ClusterFolder::Has(const std::string& name) con
 }
 
 pki::Text ClusterFolder::Read(const std::string& name) const {
-  auto text = client::ReadFile(files_, PathOf(name));
+  auto text = io::ReadFile(files_, PathOf(name));
   if (!text) return std::unexpected("cannot read " + PathOf(name) + ": " + text.error().message());
   return *std::move(text);
 }

@@ -8,7 +8,7 @@
 
 #include "ctl/init/node_config.h"
 #include "ctl/init/pki.h"
-#include "ctl/terminal/terminal.h"
+#include "ctl/offline/terminal/terminal.h"
 
 namespace metasrv::ctl {
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "ctl/backup/configured_member.h"
-#include "ctl/terminal/terminal.h"
+#include "ctl/offline/backup_commands/configured_member.h"
+#include "ctl/offline/terminal/terminal.h"
 
 // The commands that work on the configuration files of nodes (metactl.md §4.1).
 namespace metasrv::ctl {

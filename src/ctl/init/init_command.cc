@@ -6,6 +6,7 @@
 
 #include "common/parse.h"
 #include "common/result.h"
+#include "config/rules.h"
 #include "ctl/init/adoption.h"
 #include "ctl/init/client_files.h"
 #include "ctl/init/cluster_folder.h"
@@ -13,9 +14,8 @@
 #include "ctl/init/credentials.h"
 #include "ctl/init/new_node.h"
 #include "ctl/init/texts.h"
-#include "io/objects/url.h"
+#include "io/real/bucket/url.h"
 #include "io/secret_file.h"
-#include "server/config/rules.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -30,7 +30,7 @@ bool IsClusterName(const std::string& name) {
 }
 
 // Normalizes a host for comparison: host names ignore case, and an IPv6 address has several spellings.
-std::string ComparableHost(const std::string& host) { return Lowercase(server::NormalHost(host).value_or(host)); }
+std::string ComparableHost(const std::string& host) { return Lowercase(config::NormalHost(host).value_or(host)); }
 
 CommandResult CheckArguments(const InitCommand& command) {
   for (const std::string& host : command.hosts) {
@@ -47,7 +47,7 @@ CommandResult CheckArguments(const InitCommand& command) {
 std::expected<AdoptionRequest, std::string> RequestOf(const InitCommand& command, io::FileSystem& files) {
   AdoptionRequest request{command.adopt, command.backup_url.value_or("")};
   if (!command.backup_url) return request;
-  if (auto line = server::LineText(request.backup_url); !line) return std::unexpected("--backup-url: " + line.error());
+  if (auto line = config::LineText(request.backup_url); !line) return std::unexpected("--backup-url: " + line.error());
   const auto location = io::ParseObjectUrl(request.backup_url);
   if (!location) return std::unexpected("--backup-url: " + location.error());
   if (!command.s3_credentials) return request;
@@ -76,8 +76,8 @@ Report Create(const InitCommand& command, const AdoptionRequest& request, const 
 }
 
 // Returns whether `path` is the node's own certificate or private key. All other files are the same on every member.
-bool IsIdentityFile(const std::string& path, const server::Config& config) {
-  const server::RaftConfig& raft = config.raft;
+bool IsIdentityFile(const std::string& path, const config::Config& config) {
+  const config::RaftConfig& raft = config.raft;
   const std::array paths = {config.grpc_tls_server_cert,
                             config.grpc_tls_server_key,
                             config.admin_tls_server_cert,
@@ -178,7 +178,7 @@ Report Extend(const InitCommand& command, const AdoptionRequest& request, Member
 Report Remove(const std::string& host, Members members, const ClusterFolder& folder) {
   const auto found = FindHost(members, host);
   if (found == members.end())
-    return std::unexpected(server::Shown(host) + " is no member: " + folder.PathOf("nodes") + " lists them");
+    return std::unexpected(config::Shown(host) + " is no member: " + folder.PathOf("nodes") + " lists them");
   if (members.size() == 1) return std::unexpected(host + " is the only member: delete " + folder.root() + " instead");
   const NodeConfig removed = std::move(*found);
   members.erase(found);

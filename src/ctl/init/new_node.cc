@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "common/parse.h"
+#include "config/rules.h"
 #include "ctl/init/pki.h"
 #include "ctl/init/toml_editor.h"
-#include "server/config/rules.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -85,7 +85,7 @@ std::string ListenHostFor(const std::string& host, const std::string& listen, co
 
 // Returns the configuration of `model`, adapted for a new node with this `id` at `host`.
 NodeConfig CloneForHost(const std::string& host, std::uint64_t id, const NodeConfig& model) {
-  const server::Config& config = model.settings;
+  const config::Config& config = model.settings;
   TomlEditor file(model.text);
   file.Set("raft_config.id", std::to_string(id));
   file.Set("raft_config.raft_advertise_host", TomlString(host));
@@ -108,9 +108,9 @@ NodeConfig CloneForHost(const std::string& host, std::uint64_t id, const NodeCon
 // This check is stricter than the node's parser, because a certificate cannot carry every name that the parser accepts.
 std::expected<std::string, std::string> CheckedHost(const std::string& host) {
   const auto refusal = [&host](const std::string& why) {
-    return std::unexpected(server::Shown(host) + " is no host: " + why);
+    return std::unexpected(config::Shown(host) + " is no host: " + why);
   };
-  const auto normal = server::NormalHost(host);
+  const auto normal = config::NormalHost(host);
   if (!normal) return refusal(normal.error());
   if (pki::IsIpAddress(host)) return normal;
   const auto is_plain = [](char c) { return absl::ascii_isalnum(c) || c == '-' || c == '_' || c == '.'; };
@@ -157,7 +157,7 @@ std::vector<NodeConfig> AdditionalMembers(const std::vector<std::string>& hosts,
 }
 
 NodeConfig WithoutPeer(const NodeConfig& node, const Endpoint& removed, const std::vector<NodeConfig>& remaining) {
-  const server::RaftConfig& raft = node.settings.raft;
+  const config::RaftConfig& raft = node.settings.raft;
   const auto is_removed = [&removed](const std::string& peer) { return SplitHostPort(peer) == removed; };
   if (std::ranges::none_of(raft.join, is_removed)) return node;
   TomlEditor file(node.text);

@@ -4,15 +4,15 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "client/read_file.h"
 #include "common/check.h"
 #include "common/parse.h"
 #include "common/result.h"
+#include "config/settings.h"
 #include "ctl/init/command.h"
 #include "ctl/init/toml_editor.h"
-#include "io/objects/url.h"
+#include "io/real/bucket/url.h"
+#include "io/real/host/read_file.h"
 #include "io/text_encoding.h"
-#include "server/config/settings.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -24,7 +24,7 @@ CommandResult CheckAdvertisedHost(const NodeConfig& node, const std::string& pat
     return std::unexpected(path + " has no `raft_advertise_host`: add it to [raft_config] on that machine, with the " +
                            "host that `databend-metactl member list` shows");
   }
-  if (!server::NormalHost(host) || host.starts_with('.') || host.starts_with('-'))
+  if (!config::NormalHost(host) || host.starts_with('.') || host.starts_with('-'))
     return std::unexpected(path + ": `raft_advertise_host` is no host name or IP address: correct it");
   return {};
 }
@@ -58,7 +58,7 @@ std::vector<std::string> NodeConfig::Hosts() const {
 }
 
 std::vector<std::string> NodeConfig::Files() const {
-  std::vector<std::string> paths = server::NamedFiles(settings);
+  std::vector<std::string> paths = config::NamedFiles(settings);
   const auto archive = io::ParseObjectUrl(settings.backup.url);
   if (const auto* const bucket = archive ? std::get_if<io::s3::Location>(&*archive) : nullptr)
     paths.insert(paths.end(), {bucket->credentials_file, bucket->ca_file});
@@ -79,15 +79,15 @@ NodeConfig NodeConfig::WithEditedText(const std::string& edited) const {
 std::expected<NodeConfig, std::string> ParseNodeConfig(std::string bytes, const std::string& path) {
   NodeConfig node{std::move(bytes), "", {}};
   node.settings.config_file = path;
-  auto parsed = server::ApplyToml(node.bytes, node.settings);
-  if (parsed) parsed = server::NormaliseValues(node.settings);
+  auto parsed = config::ApplyToml(node.bytes, node.settings);
+  if (parsed) parsed = config::NormaliseValues(node.settings);
   if (!parsed) return std::unexpected(path + ": " + parsed.error());
   ASSIGN_OR_RETURN(node.text, io::DecodeText(node.bytes));
   return node;
 }
 
 std::expected<NodeConfig, std::string> ReadNodeConfig(io::FileSystem& files, const std::string& path) {
-  auto bytes = client::ReadFile(files, path);
+  auto bytes = io::ReadFile(files, path);
   if (!bytes)
     return std::unexpected("cannot read " + path + ": " + bytes.error().message() + "; name a node's configuration");
   return ParseNodeConfig(*std::move(bytes), path);
@@ -99,7 +99,7 @@ std::expected<std::vector<NodeConfig>, std::string> ReadMemberConfigs(io::FileSy
   for (const std::string& path : paths) {
     ASSIGN_OR_RETURN(NodeConfig node, ReadNodeConfig(files, path));
     RETURN_IF_ERROR(CheckAdvertisedHost(node, path));
-    if (auto listen = server::NormalListenAddress(node.settings.grpc_api_address); !listen)
+    if (auto listen = config::NormalListenAddress(node.settings.grpc_api_address); !listen)
       return std::unexpected(path + ": `grpc_api_address`: " + listen.error());
     for (const NodeConfig& other : members) {
       const bool has_same_id = other.id() == node.id();
@@ -139,7 +139,7 @@ CommandResult Execute(const RaftDirCommand& command, const Terminal& terminal) {
   ASSIGN_OR_RETURN(const NodeConfig node, ReadNodeConfig(terminal.files, command.config_file));
   const std::string& directory = node.settings.raft.raft_dir;
   if (!directory.starts_with('/')) {
-    return std::unexpected(command.config_file + ": `raft_dir` is the relative path " + server::Shown(directory) +
+    return std::unexpected(command.config_file + ": `raft_dir` is the relative path " + config::Shown(directory) +
                            "; write the absolute path of the node's data there");
   }
   terminal.out << (command.json ? nlohmann::json{{"raft_dir", directory}}.dump() : directory) << '\n';

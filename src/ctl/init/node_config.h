@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "config/config.h"
 #include "io/file_system.h"
-#include "server/config/config.h"
 
 namespace metasrv::ctl {
 
@@ -24,7 +24,7 @@ inline constexpr std::string_view kEtcDirectory = "/etc/databend/";
 struct NodeConfig {
   std::string bytes;  // the file's content in its original encoding
   std::string text;   // the content as UTF-8
-  server::Config settings;
+  config::Config settings;
   std::string name = {};  // the name of the member's folder below `nodes`
 
   [[nodiscard]] std::uint64_t id() const { return settings.raft.id; }

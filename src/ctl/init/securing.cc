@@ -11,16 +11,16 @@ constexpr const char* kLogins = "grpc_auth.credentials";
 
 std::string QuotedSecurityPath(const std::string& name) { return TomlString(SecurityPath(name)); }
 
-bool HasClientTls(const server::Config& config) {
+bool HasClientTls(const config::Config& config) {
   return !config.grpc_tls_server_cert.empty() && !config.grpc_tls_server_key.empty();
 }
 
-bool HasAdminTls(const server::Config& config) {
+bool HasAdminTls(const config::Config& config) {
   return !config.admin_tls_server_cert.empty() && !config.admin_tls_server_key.empty();
 }
 
 // The admin port shares the client port's certificate, so that a context needs only one CA.
-void AddAdminTls(const server::Config& config, TomlEditor& file) {
+void AddAdminTls(const config::Config& config, TomlEditor& file) {
   const bool has_own = HasClientTls(config);
   file.Set("admin_tls_server_cert", TomlString(has_own ? config.grpc_tls_server_cert : SecurityPath("node.crt")));
   file.Set("admin_tls_server_key", TomlString(has_own ? config.grpc_tls_server_key : SecurityPath("node.key")));
@@ -28,7 +28,7 @@ void AddAdminTls(const server::Config& config, TomlEditor& file) {
 
 // `api_tls_optional` applies to both the client and the admin port. So if the client port already requires TLS, the
 // admin port gets TLS only in round 3.
-void AcceptClientTls(const server::Config& config, TomlEditor& file) {
+void AcceptClientTls(const config::Config& config, TomlEditor& file) {
   if (HasClientTls(config)) return;
   const bool has_own = HasAdminTls(config);
   file.Set("grpc_tls_server_cert", TomlString(has_own ? config.admin_tls_server_cert : SecurityPath("node.crt")));
@@ -37,7 +37,7 @@ void AcceptClientTls(const server::Config& config, TomlEditor& file) {
   if (config.admin_tls_client_ca.empty()) file.Set("api_tls_optional", "true");
 }
 
-void AcceptPeerCredentials(const server::RaftConfig& raft, TomlEditor& file) {
+void AcceptPeerCredentials(const config::RaftConfig& raft, TomlEditor& file) {
   if (raft.raft_tls_cert.empty() && !raft.raft_tls_port) {
     file.Set("raft_config.raft_tls_cert", QuotedSecurityPath("node.crt"));
     file.Set("raft_config.raft_tls_key", QuotedSecurityPath("node.key"));
@@ -61,12 +61,12 @@ TomlEditor::Fields LoginFields(const std::string& user, const std::string& passw
 }
 
 // Clients of an unsecured cluster log in as `root` with any password. This login admits them until round 3.
-bool IsTransitionalLogin(const server::Credential& login) {
+bool IsTransitionalLogin(const config::Credential& login) {
   return login.username == "root" && login.password_file == SecurityPath("query.secret");
 }
 
 // A cluster with logins of its own gets neither `admin` nor `query`, because the operator may have removed those.
-void AcceptLogins(const server::Config& config, TomlEditor& file) {
+void AcceptLogins(const config::Config& config, TomlEditor& file) {
   const auto& logins = config.grpc_auth.credentials;
   if (logins.empty()) file.Set("grpc_auth.strict", config.grpc_api_user ? "true" : "false");
   if (logins.empty() && !config.grpc_api_user) {
@@ -74,7 +74,7 @@ void AcceptLogins(const server::Config& config, TomlEditor& file) {
     file.AppendTable(kLogins, LoginFields("query", "query.secret"));
     file.AppendTable(kLogins, LoginFields("root", "query.secret"));
   }
-  const auto is_monitor = [](const server::Credential& login) {
+  const auto is_monitor = [](const config::Credential& login) {
     return login.status_only || login.username == "monitor";
   };
   if (std::ranges::any_of(logins, is_monitor) || config.grpc_api_user == "monitor") return;
@@ -85,7 +85,7 @@ void AcceptLogins(const server::Config& config, TomlEditor& file) {
 
 NodeConfig ApplyAcceptRound(const NodeConfig& node, const std::vector<NodeConfig>& members,
                             const std::string& backup_url) {
-  const server::Config& config = node.settings;
+  const config::Config& config = node.settings;
   TomlEditor file(node.text);
   AcceptClientTls(config, file);
   AcceptPeerCredentials(config.raft, file);
@@ -104,7 +104,7 @@ NodeConfig ApplyAcceptRound(const NodeConfig& node, const std::vector<NodeConfig
 }
 
 NodeConfig ApplyPeerRound(const NodeConfig& node) {
-  const server::RaftConfig& raft = node.settings.raft;
+  const config::RaftConfig& raft = node.settings.raft;
   TomlEditor file(node.text);
   file.Erase("raft_config.raft_tls_optional");
   if (!raft.raft_secret && !raft.raft_secret_file && raft.raft_accepted_secrets_file == SecurityPath("raft.secret"))
@@ -113,7 +113,7 @@ NodeConfig ApplyPeerRound(const NodeConfig& node) {
 }
 
 NodeConfig ApplyEnforceRound(const NodeConfig& node) {
-  const server::Config& config = node.settings;
+  const config::Config& config = node.settings;
   TomlEditor file(node.text);
   if (!HasAdminTls(config)) AddAdminTls(config, file);
   file.Erase("api_tls_optional");

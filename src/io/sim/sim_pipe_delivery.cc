@@ -18,7 +18,7 @@ constexpr Duration kReadPauseMax = Duration::Millis(200);
 constexpr Duration kSynTimeout = Duration::Seconds(1);
 constexpr Duration kRetransmissionTimeout = Duration::Millis(200);
 constexpr int kCongestionWindow = 10;
-// The connect timeout and TCP_USER_TIMEOUT that io/posix/socket_dialer sets.
+// The connect timeout and TCP_USER_TIMEOUT that io/real/posix/socket_dialer sets.
 constexpr Duration kConnectTimeout = Duration::Seconds(2);
 constexpr Duration kDiallerTimeout = Duration::Seconds(5);
 // By default, Linux retransmits for about this long.

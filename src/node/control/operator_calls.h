@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "node/health/leadership_transfer.h"
+#include "node/fitness/leadership_transfer.h"
 #include "node/peers/addresses.h"
 #include "node/snapshot/snapshots.h"
 

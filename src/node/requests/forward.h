@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "node/driver/raft_driver.h"
-#include "node/health/space.h"
+#include "node/fitness/space.h"
 #include "node/outcome.h"
 #include "node/peers/addresses.h"
 #include "node/requests/members.h"

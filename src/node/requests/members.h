@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
+#include "lifecycle/base/join_plan.h"
 #include "node/driver/raft_driver.h"
-#include "node/lifecycle/base/join_plan.h"
 #include "node/outcome.h"
 #include "node/peers/addresses.h"
 #include "node/requests/waiting.h"

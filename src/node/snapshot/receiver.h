@@ -4,7 +4,7 @@
 #include <memory>
 #include <optional>
 
-#include "node/health/space.h"
+#include "node/fitness/space.h"
 #include "node/peers/peers.h"
 #include "node/snapshot/chunk_assembler.h"
 

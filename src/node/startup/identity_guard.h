@@ -7,9 +7,9 @@
 #include <string>
 #include <utility>
 
+#include "lifecycle/lifecycle.h"
 #include "node/context.h"
 #include "node/driver/raft_driver.h"
-#include "node/lifecycle/lifecycle.h"
 #include "node/wire.h"
 
 namespace metasrv::node {

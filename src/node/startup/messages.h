@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
+#include "lifecycle/base/input.h"
+#include "lifecycle/base/output.h"
 #include "node/exit.h"
-#include "node/lifecycle/base/input.h"
-#include "node/lifecycle/base/output.h"
 #include "node/options.h"
 
 // The texts that explain a start to the operator (config-and-cli.md §5.3, §6.2).

@@ -4,9 +4,9 @@
 #include <functional>
 #include <string>
 
+#include "lifecycle/lifecycle.h"
 #include "node/exit.h"
 #include "node/integrity/history_check.h"
-#include "node/lifecycle/lifecycle.h"
 #include "node/peers/peers.h"
 #include "node/requests/requests.h"
 #include "node/snapshot/snapshots.h"

@@ -5,8 +5,8 @@
 #include <string>
 
 #include "io/transport.h"
-#include "node/lifecycle/base/input.h"
-#include "node/lifecycle/base/join_plan.h"
+#include "lifecycle/base/input.h"
+#include "lifecycle/base/join_plan.h"
 #include "peer.pb.h"
 
 // Converts the Lifecycle's requests and replies to and from protobuf.

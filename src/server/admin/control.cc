@@ -11,7 +11,7 @@
 #include "report/json.h"
 #include "server/admin/routes.h"
 #include "server/api/call_error.h"
-#include "server/archive/service.h"
+#include "server/archive_service/service.h"
 #include "sm/later_operations.h"
 #include "sm/read.h"
 

@@ -17,7 +17,7 @@ std::int64_t NumberOr(const AdminCall& call, const char* parameter, std::uint64_
   return static_cast<std::int64_t>(value >= 1 && value <= max ? value : otherwise);
 }
 
-void SampleUntil(const AdminCall& call, Instant end, std::unique_ptr<CpuProfile> profile) {
+void SampleUntil(const AdminCall& call, Instant end, std::unique_ptr<io::CpuProfile> profile) {
   if (call.request.connection.expired()) return;
   Platform& platform = call.server.platform;
   const Instant now = platform.clock().Now();
@@ -42,7 +42,7 @@ void Profile(const AdminCall& call) {
   io::Offload(
       platform.lane(Lane::kAdmin),
       [&platform, duration, frequency] { return platform.BeginProfile(duration, frequency); },
-      [&platform, duration, call](Platform::Result<std::unique_ptr<CpuProfile>> begun) {
+      [&platform, duration, call](Platform::Result<std::unique_ptr<io::CpuProfile>> begun) {
         if (!begun) return call.answer({500, begun.error()});
         SampleUntil(call, platform.clock().Now() + duration, std::move(*begun));
       });

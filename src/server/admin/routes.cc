@@ -10,9 +10,9 @@
 #include "server/admin/diagnostics.h"
 #include "server/admin/embedded_files.h"
 #include "server/api/status_text.h"
-#include "server/archive/render.h"
+#include "server/archive_service/render.h"
 #include "server/health/overview.h"
-#include "server/top/render.h"
+#include "server/top_service/render.h"
 
 namespace metasrv::server {
 namespace {

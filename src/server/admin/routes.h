@@ -11,8 +11,8 @@
 #include "server/health/health.h"
 #include "server/metrics/telemetry.h"
 #include "server/options.h"
-#include "server/peers/peer_connections.h"
-#include "server/top/service.h"
+#include "server/top_service/service.h"
+#include "server/transport/peer_connections.h"
 
 namespace metasrv::server {
 
@@ -21,7 +21,7 @@ struct AdminContext {
   const ServerOptions& options;
   Platform& platform;
   node::Node& node;
-  const io::StateStore& state;
+  const stores::StateStore& state;
   Health& health;
   const Telemetry& telemetry;
   const PeerConnections& peers;

@@ -1,8 +1,8 @@
 #include <memory>
 #include <utility>
 
-#include "backup/file/export/coverage.h"
-#include "backup/file/export/exporter.h"
+#include "backup/export/coverage.h"
+#include "backup/export/exporter.h"
 #include "server/api/call_error.h"
 #include "server/api/item_stream.h"
 #include "server/api/keys_layout.h"

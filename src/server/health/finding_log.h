@@ -6,7 +6,7 @@
 
 #include "common/time.h"
 #include "server/health/findings.h"
-#include "server/logging/logger.h"
+#include "server/logger.h"
 
 namespace metasrv::server {
 

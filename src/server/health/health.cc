@@ -8,7 +8,7 @@
 
 #include "common/remedy_action.h"
 #include "server/api/version.h"
-#include "server/archive/render.h"
+#include "server/archive_service/render.h"
 #include "server/health/access_findings.h"
 #include "sm/later_operations.h"
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "node/context.h"
-#include "server/archive/service.h"
+#include "server/archive_service/service.h"
 #include "server/health/finding_log.h"
 #include "server/health/findings.h"
 #include "server/health/limit_probe.h"

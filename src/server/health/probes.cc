@@ -73,10 +73,10 @@ void FileProbe::Check(stores::NodeStores& stores, io::EventLoop& loop) {
       [&loop, on_checked](const io::Result<void>& checked) { loop.Post(std::bind_front(on_checked, checked)); });
 }
 
-void SizeProbe::Check(const io::StateStore& state, io::Executor& executor) {
+void SizeProbe::Check(const stores::StateStore& state, io::Executor& executor) {
   if (polls_++ % kPollsPerSizeCheck != 0 || std::exchange(is_running_, true)) return;
   io::Offload(
-      executor, [&state] { return state.FileStats(); }, lifetime_.Guard([this](const io::StateFileStats& stats) {
+      executor, [&state] { return state.FileStats(); }, lifetime_.Guard([this](const stores::StateFileStats& stats) {
         is_running_ = false;
         bytes_ = stats.data_bytes + stats.index_bytes;
       }));

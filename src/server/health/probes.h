@@ -8,7 +8,7 @@
 
 #include "node/context.h"
 #include "report/member.h"
-#include "stores/node_stores.h"
+#include "stores/open/node_stores.h"
 
 // Probes with which a node tests itself, so that its reported health does not depend on client traffic. All of them
 // live on the loop.
@@ -57,7 +57,7 @@ class FileProbe {
 class SizeProbe {
  public:
   // Called at every poll. `state` outlives `executor`.
-  void Check(const io::StateStore& state, io::Executor& executor);
+  void Check(const stores::StateStore& state, io::Executor& executor);
   [[nodiscard]] std::optional<std::uint64_t> bytes() const { return bytes_; }
 
  private:

@@ -8,7 +8,7 @@
 
 #include "io/clock.h"
 #include "server/access/gate.h"
-#include "server/logging/logger.h"
+#include "server/logger.h"
 #include "server/metrics/metrics.h"
 
 namespace metasrv::server {

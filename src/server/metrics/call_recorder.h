@@ -3,7 +3,7 @@
 #include "server/api/observer.h"
 #include "server/metrics/metrics.h"
 #include "server/metrics/request_log.h"
-#include "server/top/tracker.h"
+#include "server/top_service/tracker.h"
 
 namespace metasrv::server {
 

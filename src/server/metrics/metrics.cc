@@ -13,7 +13,7 @@
 #include "report/json.h"
 #include "server/api/status_text.h"
 #include "server/api/version.h"
-#include "server/archive/render.h"
+#include "server/archive_service/render.h"
 #include "server/metrics/open_metrics.h"
 
 namespace metasrv::server {
@@ -126,7 +126,7 @@ void AppendPeerFamilies(const NodeFigures& node, std::vector<MetricFamily>& out)
   for (MetricFamily* family : {&active, &unconnected, &sent, &failed, &received}) out.push_back(std::move(*family));
 }
 
-void AppendStateFamilies(const io::StateFileStats& state, std::vector<MetricFamily>& out) {
+void AppendStateFamilies(const stores::StateFileStats& state, std::vector<MetricFamily>& out) {
   const auto gauge = [&out](const char* name, const char* help, std::uint64_t value) {
     const std::string full = std::string("metasrv_server_snapshot_") + name;
     out.push_back(SingleFamily(MetricType::Gauge, full, help, static_cast<double>(value)));
@@ -197,7 +197,7 @@ MetricFamily CertificatesFamily(const std::vector<access::CertificateExpiry>& ce
   return family;
 }
 
-void AppendProcessFamilies(const ProcessUsage& usage, std::vector<MetricFamily>& out) {
+void AppendProcessFamilies(const io::ProcessUsage& usage, std::vector<MetricFamily>& out) {
   const auto add = [&out](const char* name, const char* help, std::optional<double> value,
                           MetricType type = MetricType::Gauge) {
     if (value) out.push_back(SingleFamily(type, std::string("process_") + name, help, *value));

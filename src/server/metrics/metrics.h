@@ -12,18 +12,18 @@
 
 #include "common/ids.h"
 #include "common/tally.h"
-#include "io/real/state/engine.h"
+#include "io/process_usage.h"
 #include "net/limit.h"
 #include "node/client_api.h"
 #include "rpc/peer_transport.h"
 #include "server/access/certificate.h"
 #include "server/access/exposure.h"
-#include "server/archive/monitor.h"
+#include "server/archive_service/monitor.h"
 #include "server/health/findings.h"
 #include "server/metrics/call_counts.h"
 #include "server/metrics/open_metrics.h"
-#include "server/metrics/process_usage.h"
 #include "server/metrics/trace_metrics.h"
+#include "stores/state/engine.h"
 
 namespace metasrv::server {
 
@@ -32,12 +32,12 @@ struct NodeFigures {
   node::NodeStatus status;
   rpc::TransportStats peers = {};
   std::map<Endpoint, Endpoint> tls_addresses = {};  // of the peers that were dialled there, by raft address
-  io::StateFileStats state = {};
+  stores::StateFileStats state = {};
   DurationTotals loop = {};
   std::optional<ArchiveReport> archive = {};  // none: it is off
   std::vector<Finding> findings = {};
   std::vector<access::CertificateExpiry> certificates = {};
-  ProcessUsage process = {};
+  io::ProcessUsage process = {};
 };
 
 enum class AccessCounter : std::uint8_t {

@@ -5,8 +5,8 @@
 #include "common/time.h"
 #include "node/client_api.h"
 #include "server/api/observer.h"
-#include "server/logging/logger.h"
-#include "server/top/summary.h"
+#include "server/logger.h"
+#include "server/top_service/summary.h"
 
 namespace metasrv::server {
 

@@ -9,8 +9,8 @@
 #include "server/health/health.h"
 #include "server/metrics/telemetry.h"
 #include "server/options.h"
-#include "server/peers/peer_connections.h"
-#include "server/top/service.h"
+#include "server/top_service/service.h"
+#include "server/transport/peer_connections.h"
 
 namespace metasrv::server {
 

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "consensus/raft.h"
-#include "node/lifecycle/base/input.h"
-#include "node/lifecycle/base/join_plan.h"
+#include "lifecycle/base/input.h"
+#include "lifecycle/base/join_plan.h"
 
 namespace metasrv::test {
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include "node/lifecycle/lifecycle.h"
+#include "lifecycle/lifecycle.h"
 #include "tests/lifecycle/explore/packet.h"
 
 namespace metasrv::test {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "common/check.h"
-#include "node/lifecycle/admission/open_plan.h"
+#include "lifecycle/admission/open_plan.h"
 
 namespace metasrv::test {
 namespace {

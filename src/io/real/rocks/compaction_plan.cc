@@ -8,7 +8,7 @@
 #include <ranges>
 #include <utility>
 
-#include "io/real/state/row_key.h"
+#include "stores/state/row_key.h"
 
 namespace metasrv::io {
 namespace {
@@ -90,7 +90,8 @@ std::vector<Shard> OverlappingGroups(Files files) {
 std::vector<Shard> Shards(const Files& files, std::uint64_t file_bytes) {
   std::vector<Shard> shards;
   for (Shard& group : OverlappingGroups(files)) {
-    const bool joins = !shards.empty() && KeyspaceOf(shards.back().smallest) == KeyspaceOf(group.largest) &&
+    const bool joins = !shards.empty() &&
+                       stores::KeyspaceOf(shards.back().smallest) == stores::KeyspaceOf(group.largest) &&
                        Bytes(shards.back().all()) + Bytes(group.all()) <= file_bytes;
     if (joins) {
       for (const SstFile* file : group.all()) shards.back().Add(*file);

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "io/posix/file_work.h"
+#include "io/real/posix/file_work.h"
 #include "io/real/rocks/compaction_guard.h"
 #include "io/real/rocks/rocks_status.h"
 
@@ -34,7 +34,7 @@ std::string Fingerprint(const CompactionInput& input) {
 
 }  // namespace
 
-Compactor::Compactor(StateDatabase& database, Generation generation, Options options)
+Compactor::Compactor(StateDatabase& database, stores::Generation generation, Options options)
     : database_(database),
       options_(std::move(options)),
       generation_(generation),

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "io/mutex.h"
-#include "io/posix/thread_workers.h"
+#include "io/real/posix/thread_workers.h"
 #include "io/real/rocks/compaction_plan.h"
 #include "io/real/rocks/database.h"
 #include "io/real/rocks/garbage_estimate.h"
@@ -22,23 +22,23 @@ namespace metasrv::io {
 // Runs all compactions of the state on its own thread. After a flush it runs those that keep reads fast, and
 // periodically it runs a round that reclaims space. RocksDB's own picker is not used, because it ignores free space and
 // waits for more writes before it removes deleted rows. Thread-safe.
-class Compactor final : public BackgroundCompaction {
+class Compactor final : public stores::BackgroundCompaction {
  public:
   struct Options {
     std::size_t table_bytes = 0;
     std::chrono::milliseconds reclaim_interval{};
-    CompactionHooks hooks;  // called on the compactor's thread
+    stores::CompactionHooks hooks;  // called on the compactor's thread
   };
 
   // `database` must outlive the compactor.
-  Compactor(StateDatabase& database, Generation generation, Options options);
+  Compactor(StateDatabase& database, stores::Generation generation, Options options);
   // Cancels a running compaction. The database takes no writes afterwards.
   ~Compactor() override;
   Compactor(const Compactor&) = delete;
   Compactor& operator=(const Compactor&) = delete;
 
   void OnFlushed() override;
-  void OnSwitched(Generation generation) override { generation_ = generation; }
+  void OnSwitched(stores::Generation generation) override { generation_ = generation; }
   void ReclaimNow() override;
   // Blocks while level 0 has far too many files and a compaction is running.
   void WaitForBacklog() override;
@@ -61,7 +61,7 @@ class Compactor final : public BackgroundCompaction {
 
   StateDatabase& database_;
   const Options options_;
-  std::atomic<Generation> generation_;
+  std::atomic<stores::Generation> generation_;
   std::atomic<std::size_t> level0_files_per_run_ = kLevel0FilesPerRun;
   std::string last_fingerprint_;      // the files and limits at the last round; if unchanged, no estimate is made
   std::uint64_t round_sequence_ = 0;  // RocksDB's sequence number at that round

@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "io/real/rocks/read_limit.h"
-#include "io/real/state/engine.h"
+#include "stores/state/engine.h"
 
 namespace metasrv::io {
 
@@ -18,10 +18,11 @@ struct StateDatabase;
 // Iterates over one generation of a RocksDB snapshot, and returns keys without the generation prefix. A failed read
 // exits the process. The cursor pins the files that compaction replaces during its lifetime. In ReadMode::kNonBlocking
 // it stops at the caller's ReadLimit.
-class DbCursor final : public RowCursor {
+class DbCursor final : public stores::RowCursor {
  public:
   // `database` outlives the cursor. `snapshot` outlives every call but the destructor.
-  DbCursor(StateDatabase& database, const rocksdb::Snapshot& snapshot, Generation generation, ReadMode mode);
+  DbCursor(StateDatabase& database, const rocksdb::Snapshot& snapshot, stores::Generation generation,
+           stores::ReadMode mode);
 
   void Seek(std::string_view lower, std::string_view upper) override;
   void Next() override;
@@ -39,8 +40,8 @@ class DbCursor final : public RowCursor {
   [[nodiscard]] std::string LastSkippedRowKey() const;
 
   StateDatabase& database_;
-  const Generation generation_;
-  const ReadMode mode_;
+  const stores::Generation generation_;
+  const stores::ReadMode mode_;
   std::string target_;
   std::string end_;
   rocksdb::Slice end_slice_;

@@ -24,11 +24,11 @@ std::optional<std::string> ValueOrDie(const StateDatabase& database, const rocks
 
 // Borrows the database's spare cursor, or creates one that becomes the spare. It imposes a ReadLimit on the thread
 // during its lifetime.
-class DbSnapshot::BorrowedCursor final : public RowCursor {
+class DbSnapshot::BorrowedCursor final : public stores::RowCursor {
  public:
   explicit BorrowedCursor(const DbSnapshot& lender)
       : lender_(lender), loan_(lender.database_->spare_cursor.Take(lender.id_)) {
-    if (!loan_.cursor) loan_.cursor = lender.NewCursor(ReadMode::kNonBlocking);
+    if (!loan_.cursor) loan_.cursor = lender.NewCursor(stores::ReadMode::kNonBlocking);
   }
   ~BorrowedCursor() override { lender_.database_->spare_cursor.Return(lender_.id_, std::move(loan_)); }
   BorrowedCursor(const BorrowedCursor&) = delete;
@@ -49,19 +49,19 @@ class DbSnapshot::BorrowedCursor final : public RowCursor {
   SpareCursor::Loan loan_;
 };
 
-DbSnapshot::DbSnapshot(std::shared_ptr<StateDatabase> database, Generation generation)
+DbSnapshot::DbSnapshot(std::shared_ptr<StateDatabase> database, stores::Generation generation)
     : FrozenRows(generation), database_(std::move(database)), snapshot_(database_->db->GetSnapshot()), id_(++last_id) {}
 
 DbSnapshot::~DbSnapshot() { database_->db->ReleaseSnapshot(snapshot_); }
 
-rocksdb::Status DbSnapshot::Read(std::string_view key, ReadMode mode, std::string& value) const {
+rocksdb::Status DbSnapshot::Read(std::string_view key, stores::ReadMode mode, std::string& value) const {
   rocksdb::ReadOptions options;
   options.snapshot = snapshot_;
-  options.fill_cache = mode != ReadMode::kUncached;
-  return database_->db->Get(options, RowKey(generation(), key), &value);
+  options.fill_cache = mode != stores::ReadMode::kUncached;
+  return database_->db->Get(options, stores::RowKey(generation(), key), &value);
 }
 
-std::optional<std::string> DbSnapshot::Get(std::string_view key, ReadMode mode) const {
+std::optional<std::string> DbSnapshot::Get(std::string_view key, stores::ReadMode mode) const {
   std::string value;
   return ValueOrDie(*database_, Read(key, mode, value), value);
 }
@@ -69,23 +69,24 @@ std::optional<std::string> DbSnapshot::Get(std::string_view key, ReadMode mode) 
 std::expected<std::optional<std::string>, sm::WouldBlock> DbSnapshot::TryGet(std::string_view key) const {
   const ReadLimit limit(ReadLimit::Source::kPageCache, kNonBlockingBytesMax);
   std::string value;
-  const rocksdb::Status status = Read(key, ReadMode::kNonBlocking, value);
+  const rocksdb::Status status = Read(key, stores::ReadMode::kNonBlocking, value);
   if (ReadLimit::WasHit()) return std::unexpected(sm::WouldBlock());
   return ValueOrDie(*database_, status, value);
 }
 
-std::unique_ptr<DbCursor> DbSnapshot::NewCursor(ReadMode mode) const {
+std::unique_ptr<DbCursor> DbSnapshot::NewCursor(stores::ReadMode mode) const {
   return std::make_unique<DbCursor>(*database_, *snapshot_, generation(), mode);
 }
 
-std::unique_ptr<RowCursor> DbSnapshot::Scan(std::string_view lower, std::string_view upper, ReadMode mode) const {
-  if (mode == ReadMode::kNonBlocking) return TryScan(lower, upper);
+std::unique_ptr<stores::RowCursor> DbSnapshot::Scan(std::string_view lower, std::string_view upper,
+                                                    stores::ReadMode mode) const {
+  if (mode == stores::ReadMode::kNonBlocking) return TryScan(lower, upper);
   auto cursor = NewCursor(mode);
   cursor->Seek(lower, upper);
   return cursor;
 }
 
-std::unique_ptr<RowCursor> DbSnapshot::TryScan(std::string_view lower, std::string_view upper) const {
+std::unique_ptr<stores::RowCursor> DbSnapshot::TryScan(std::string_view lower, std::string_view upper) const {
   const bool is_narrow = !lower.empty() && lower < upper && lower[0] == upper[0];
   bool extends_gap = false;
   if (is_narrow) {

@@ -13,21 +13,21 @@
 #include "io/mutex.h"
 #include "io/real/rocks/database.h"
 #include "io/real/rocks/db_cursor.h"
-#include "io/real/state/engine.h"
+#include "stores/state/engine.h"
 
 namespace metasrv::io {
 
 // A RocksDB snapshot of one generation.
-class DbSnapshot final : public FrozenRows {
+class DbSnapshot final : public stores::FrozenRows {
  public:
-  DbSnapshot(std::shared_ptr<StateDatabase> database, Generation generation);
+  DbSnapshot(std::shared_ptr<StateDatabase> database, stores::Generation generation);
   ~DbSnapshot() override;
 
-  [[nodiscard]] std::optional<std::string> Get(std::string_view key, ReadMode mode) const override;
+  [[nodiscard]] std::optional<std::string> Get(std::string_view key, stores::ReadMode mode) const override;
   [[nodiscard]] std::expected<std::optional<std::string>, sm::WouldBlock> TryGet(std::string_view key) const override;
-  [[nodiscard]] std::unique_ptr<RowCursor> Scan(std::string_view lower, std::string_view upper,
-                                                ReadMode mode) const override;
-  void HintTombstones(std::string_view key) const override { database_->hints.Add(RowKey(generation(), key)); }
+  [[nodiscard]] std::unique_ptr<stores::RowCursor> Scan(std::string_view lower, std::string_view upper,
+                                                        stores::ReadMode mode) const override;
+  void HintTombstones(std::string_view key) const override { database_->hints.Add(stores::RowKey(generation(), key)); }
 
  private:
   class BorrowedCursor;
@@ -38,9 +38,9 @@ class DbSnapshot final : public FrozenRows {
     std::string upper;
   };
 
-  [[nodiscard]] rocksdb::Status Read(std::string_view key, ReadMode mode, std::string& value) const;
-  [[nodiscard]] std::unique_ptr<DbCursor> NewCursor(ReadMode mode) const;
-  [[nodiscard]] std::unique_ptr<RowCursor> TryScan(std::string_view lower, std::string_view upper) const;
+  [[nodiscard]] rocksdb::Status Read(std::string_view key, stores::ReadMode mode, std::string& value) const;
+  [[nodiscard]] std::unique_ptr<DbCursor> NewCursor(stores::ReadMode mode) const;
+  [[nodiscard]] std::unique_ptr<stores::RowCursor> TryScan(std::string_view lower, std::string_view upper) const;
   void RememberGap(Gap gap, bool look_ahead, DbCursor& cursor) const;
 
   const std::shared_ptr<StateDatabase> database_;

@@ -3,9 +3,9 @@
 #include "common/result.h"
 #include "io/files.h"
 #include "io/optional_steps.h"
-#include "io/posix/paced_deletion.h"
-#include "io/posix/posix_file_system.h"
-#include "io/real/directory/pinned_files.h"
+#include "io/real/posix/paced_deletion.h"
+#include "io/real/posix/posix_file_system.h"
+#include "stores/directory/pinned_files.h"
 
 namespace metasrv::io {
 namespace {
@@ -90,7 +90,7 @@ class DirectoryGuard final : public rocksdb::FileSystemWrapper {
     return checked ? call() : IOStatus::IOError(checked.error().detail);
   }
 
-  PinnedFiles pinned_{PosixFileSystem()};
+  stores::PinnedFiles pinned_{PosixFileSystem()};
 };
 
 }  // namespace

@@ -14,16 +14,16 @@ std::atomic<std::uint64_t> last_number = 0;
 }  // namespace
 
 // The file stays in the page cache: the event loop soon reads its rows.
-ExternalFile::ExternalFile(const rocksdb::Options& options, const std::string& directory, Generation generation)
+ExternalFile::ExternalFile(const rocksdb::Options& options, const std::string& directory, stores::Generation generation)
     : path_(directory + "/" + std::string(kFilePrefix) + "." + std::to_string(++last_number)),
       writer_(rocksdb::EnvOptions(options), options, nullptr, /*invalidate_page_cache=*/false),
-      key_(GenerationPrefix(generation)) {}
+      key_(stores::GenerationPrefix(generation)) {}
 
 void ExternalFile::Add(std::string_view key, std::optional<std::string_view> value) {
   if (!is_open_) status_ = writer_.Open(path_);
   is_open_ = true;
   if (!status_.ok()) return;
-  key_.replace(sizeof(Generation), std::string::npos, key);
+  key_.replace(sizeof(stores::Generation), std::string::npos, key);
   status_ = value ? writer_.Put(key_, *value) : writer_.Delete(key_);
 }
 

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "io/real/state/row_key.h"
+#include "stores/state/row_key.h"
 
 namespace metasrv::io {
 
@@ -16,7 +16,7 @@ namespace metasrv::io {
 class ExternalFile {
  public:
   // `options` are those of the database in `directory`.
-  ExternalFile(const rocksdb::Options& options, const std::string& directory, Generation generation);
+  ExternalFile(const rocksdb::Options& options, const std::string& directory, stores::Generation generation);
 
   // Adds a row, or a tombstone if `value` is nullopt. Requires: keys ascend strictly.
   void Add(std::string_view key, std::optional<std::string_view> value);
@@ -24,7 +24,7 @@ class ExternalFile {
   [[nodiscard]] rocksdb::Status Finish() { return status_.ok() ? writer_.Finish() : status_; }
 
   [[nodiscard]] const std::string& path() const { return path_; }
-  [[nodiscard]] std::string_view last_key() const { return std::string_view(key_).substr(sizeof(Generation)); }
+  [[nodiscard]] std::string_view last_key() const { return std::string_view(key_).substr(sizeof(stores::Generation)); }
 
  private:
   const std::string path_;

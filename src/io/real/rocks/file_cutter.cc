@@ -4,7 +4,7 @@
 #include <span>
 #include <string_view>
 
-#include "io/real/state/row_key.h"
+#include "stores/state/row_key.h"
 
 namespace metasrv::io {
 namespace {
@@ -24,7 +24,7 @@ class Partitioner final : public rocksdb::SstPartitioner {
     // RocksDB has started a new file at the size limit.
     if (request.current_output_file_size < file_bytes_) rows_ = 0;
     file_bytes_ = request.current_output_file_size;
-    bool is_cut = KeyspaceOf(previous) != KeyspaceOf(key) || (++rows_ > kRowsMax && previous != key);
+    bool is_cut = stores::KeyspaceOf(previous) != stores::KeyspaceOf(key) || (++rows_ > kRowsMax && previous != key);
     for (; !cuts_.empty() && cuts_.front() <= key; cuts_ = cuts_.subspan(1)) is_cut |= previous < cuts_.front();
     if (is_cut) rows_ = 0;
     return is_cut ? rocksdb::kRequired : rocksdb::kNotRequired;

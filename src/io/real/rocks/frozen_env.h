@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "io/real/legacy/old_log_tail.h"
+#include "io/real/rocks/legacy/old_log_tail.h"
 
 namespace metasrv::io {
 

@@ -9,13 +9,13 @@
 
 #include "common/result.h"
 #include "io/files.h"
-#include "io/posix/posix_file_system.h"
+#include "io/real/posix/posix_file_system.h"
 #include "io/real/rocks/rocks_db.h"
 #include "io/real/rocks/rocks_status.h"
-#include "io/real/state/row_key.h"
 #include "sm/layout.h"
 #include "sm/row_codec.h"
 #include "sm/state_hash.h"
+#include "stores/state/row_key.h"
 
 namespace metasrv::io {
 namespace {
@@ -42,7 +42,7 @@ class LooseTables final : public sm::Reader {
  public:
   LooseTables(std::vector<Table> tables, OnLoss on_loss) : tables_(std::move(tables)), on_loss_(std::move(on_loss)) {
     for (const Table& table : tables_)
-      prefix_ = std::max(prefix_, table.Get(RowKey(kNoGeneration, kCurrentRow)).value_or(""));
+      prefix_ = std::max(prefix_, table.Get(stores::RowKey(stores::kNoGeneration, stores::kCurrentRow)).value_or(""));
     for (Table& table : tables_) {
       const auto applied = table.Get(prefix_ + std::string(sm::kLastAppliedRow));
       if (applied) table.applied_end = sm::ParseRow<meta::LogId>(*applied).index() + 1;
@@ -74,7 +74,7 @@ class LooseTables final : public sm::Reader {
       SkipToVisibleRow();
     }
     [[nodiscard]] std::string_view key() const override {
-      return newest_->key().ToStringView().substr(sizeof(Generation));
+      return newest_->key().ToStringView().substr(sizeof(stores::Generation));
     }
     [[nodiscard]] std::string_view value() const override { return newest_->value().ToStringView(); }
 
@@ -102,7 +102,7 @@ class LooseTables final : public sm::Reader {
     }
 
     static std::uint64_t SeqOf(const rocksdb::Iterator& row) {
-      const bool is_record = row.key()[sizeof(Generation)] == sm::kRecordTable;
+      const bool is_record = row.key()[sizeof(stores::Generation)] == sm::kRecordTable;
       return is_record ? sm::ParseRow<meta::SeqV>(row.value().ToStringView()).seq() : 0;
     }
 
@@ -127,7 +127,7 @@ class LooseTables final : public sm::Reader {
   // Sorted by `applied_end`. For a row without a sequence number, the last table has the newest version.
   std::vector<Table> tables_;
   const OnLoss on_loss_;
-  std::string prefix_ = GenerationPrefix(kFirstGeneration);
+  std::string prefix_ = stores::GenerationPrefix(stores::kFirstGeneration);
   mutable std::set<std::string> reported_;
 };
 

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "io/files.h"
-#include "io/posix/posix_file_system.h"
-#include "io/real/disk_space.h"
+#include "io/real/posix/posix_file_system.h"
 #include "io/real/rocks/rocks_status.h"
+#include "stores/disk_space.h"
 
 namespace metasrv::io {
 namespace {
@@ -93,7 +93,7 @@ std::expected<std::unique_ptr<rocksdb::DB>, Error> OpenDb(rocksdb::Options optio
   if (status.ok()) status = rocksdb::DB::Open(options, directory, &db);
   if (!status.ok()) {
     return std::unexpected(
-        ExplainSpace(PosixFileSystem(), ToError(status, "open " + directory), directory, kOpenBytes));
+        stores::ExplainSpace(PosixFileSystem(), ToError(status, "open " + directory), directory, stores::kOpenBytes));
   }
   return std::unique_ptr<rocksdb::DB>(db);
 }

@@ -10,9 +10,9 @@
 
 #include "common/result.h"
 #include "io/mutex.h"
-#include "io/posix/os_clock.h"
-#include "io/posix/posix_file_system.h"
-#include "io/posix/thread_workers.h"
+#include "io/real/posix/os_clock.h"
+#include "io/real/posix/posix_file_system.h"
+#include "io/real/posix/thread_workers.h"
 #include "io/real/rocks/compactor.h"
 #include "io/real/rocks/database.h"
 #include "io/real/rocks/db_snapshot.h"
@@ -29,7 +29,7 @@ namespace {
 constexpr std::string_view kDroppedRow = "dropped";
 
 // Write and Drop go to RocksDB's memtable, without a write-ahead log.
-class RocksEngine final : public StateEngine {
+class RocksEngine final : public stores::StateEngine {
  public:
   RocksEngine(std::shared_ptr<StateDatabase> database, const RocksStateOptions& options)
       : database_(std::move(database)),
@@ -37,25 +37,27 @@ class RocksEngine final : public StateEngine {
         table_bytes_(options.table_bytes),
         reclaim_interval_(options.reclaim_interval) {}
 
-  Result<std::optional<std::string>> Get(Generation generation, std::string_view key) override {
+  Result<std::optional<std::string>> Get(stores::Generation generation, std::string_view key) override {
     std::string value;
-    const rocksdb::Status status = db_.Get({}, RowKey(generation, key), &value);
+    const rocksdb::Status status = db_.Get({}, stores::RowKey(generation, key), &value);
     if (status.IsNotFound()) return std::nullopt;
     if (!status.ok()) return std::unexpected(ToError(status));
     return value;
   }
 
-  std::unique_ptr<const FrozenRows> Freeze(Generation generation) override {
+  std::unique_ptr<const stores::FrozenRows> Freeze(stores::Generation generation) override {
     return std::make_unique<DbSnapshot>(database_, generation);
   }
 
-  std::unique_ptr<SortedFiles> NewFiles(FileUse use) override { return std::make_unique<SstBatch>(*database_, use); }
+  std::unique_ptr<stores::SortedFiles> NewFiles(stores::FileUse use) override {
+    return std::make_unique<SstBatch>(*database_, use);
+  }
 
-  Result<void> Write(Generation generation, std::span<const RowChange> changes) override {
+  Result<void> Write(stores::Generation generation, std::span<const stores::RowChange> changes) override {
     rocksdb::WriteBatch batch;
-    std::string key = GenerationPrefix(generation);
-    for (const RowChange& change : changes) {
-      key.replace(sizeof(Generation), std::string::npos, change.key);
+    std::string key = stores::GenerationPrefix(generation);
+    for (const stores::RowChange& change : changes) {
+      key.replace(sizeof(stores::Generation), std::string::npos, change.key);
       const rocksdb::Status status = change.value ? batch.Put(key, *change.value) : batch.Delete(key);
       if (!status.ok()) return ToResult(status);
     }
@@ -63,10 +65,10 @@ class RocksEngine final : public StateEngine {
   }
 
   // Writes a range tombstone, unless the range has no rows. The compactor flushes the tombstone and reclaims the space.
-  Result<void> Drop(Generation first, Generation end) override {
+  Result<void> Drop(stores::Generation first, stores::Generation end) override {
     if (first >= end) return {};
-    const std::string lower = GenerationPrefix(first);
-    const std::string upper = GenerationPrefix(end);
+    const std::string lower = stores::GenerationPrefix(first);
+    const std::string upper = stores::GenerationPrefix(end);
     const rocksdb::Slice bound(upper);
     rocksdb::ReadOptions options;
     options.iterate_upper_bound = &bound;
@@ -76,16 +78,16 @@ class RocksEngine final : public StateEngine {
     if (!reads.status().ok()) return ToResult(reads.status());
     if (!found->Valid()) return ToResult(found->status());
     rocksdb::WriteBatch batch;
-    rocksdb::Status status = batch.Put(RowKey(kNoGeneration, kDroppedRow), lower);
+    rocksdb::Status status = batch.Put(stores::RowKey(stores::kNoGeneration, kDroppedRow), lower);
     if (status.ok()) status = batch.DeleteRange(lower, upper);
     return status.ok() ? WriteToMemtable(batch) : ToResult(status);
   }
 
   // DeleteFilesInRange ignores snapshots, so the generation must have none. Drop then covers the rows in the remaining
   // files.
-  Result<void> DropUnread(Generation generation) override {
-    const std::string lower = GenerationPrefix(generation);
-    const std::string upper = GenerationPrefix(generation + 1);
+  Result<void> DropUnread(stores::Generation generation) override {
+    const std::string lower = stores::GenerationPrefix(generation);
+    const std::string upper = stores::GenerationPrefix(generation + 1);
     const rocksdb::Slice begin(lower);
     const rocksdb::Slice end(upper);
     MutexLock manifest(database_->manifest_mutex);
@@ -100,12 +102,13 @@ class RocksEngine final : public StateEngine {
     return ToResult(db_.Flush(rocksdb::FlushOptions()));
   }
 
-  std::unique_ptr<BackgroundCompaction> StartCompaction(Generation generation, CompactionHooks hooks) override {
+  std::unique_ptr<stores::BackgroundCompaction> StartCompaction(stores::Generation generation,
+                                                                stores::CompactionHooks hooks) override {
     return std::make_unique<Compactor>(*database_, generation,
                                        Compactor::Options{table_bytes_, reclaim_interval_, std::move(hooks)});
   }
 
-  [[nodiscard]] StateFileStats FileStats() const override {
+  [[nodiscard]] stores::StateFileStats FileStats() const override {
     std::map<std::string, std::string> found;
     if (!db_.GetMapProperty(rocksdb::DB::Properties::kAggregatedTableProperties, &found)) return {};
     const auto number = [&found](const char* name) -> std::uint64_t {
@@ -155,7 +158,7 @@ class RocksEngine final : public StateEngine {
 
 }  // namespace
 
-Result<std::shared_ptr<StateEngine>> OpenRocksEngine(const RocksStateOptions& options) {
+Result<std::shared_ptr<stores::StateEngine>> OpenRocksEngine(const RocksStateOptions& options) {
   ASSIGN_OR_RETURN(auto database, StateDatabase::Open(options));
   if (!options.read_only) {
     const rocksdb::Status status = DeleteExternalFiles(*database->db);
@@ -164,14 +167,14 @@ Result<std::shared_ptr<StateEngine>> OpenRocksEngine(const RocksStateOptions& op
   return std::make_shared<RocksEngine>(std::move(database), options);
 }
 
-Result<std::unique_ptr<StateStore>> OpenRocksState(const RocksStateOptions& options, EventLoop& loop) {
+Result<std::unique_ptr<stores::StateStore>> OpenRocksState(const RocksStateOptions& options, EventLoop& loop) {
   static const OsClock kClock;
   ASSIGN_OR_RETURN(auto engine, OpenRocksEngine(options));
-  return StateStore::Open({.table_bytes = options.table_bytes,
-                           .read_only = options.read_only,
-                           .writes_may_block = options.writes_may_block,
-                           .on_durable = options.on_durable},
-                          std::move(engine), {PosixFileSystem(), ThreadWorkers(), kClock, loop, /*seed=*/0});
+  return stores::StateStore::Open({.table_bytes = options.table_bytes,
+                                   .read_only = options.read_only,
+                                   .writes_may_block = options.writes_may_block,
+                                   .on_durable = options.on_durable},
+                                  std::move(engine), {PosixFileSystem(), ThreadWorkers(), kClock, loop, /*seed=*/0});
 }
 
 }  // namespace metasrv::io

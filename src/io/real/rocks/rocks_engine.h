@@ -9,8 +9,8 @@
 
 #include "io/error.h"
 #include "io/event_loop.h"
-#include "io/real/state/engine.h"
-#include "io/real/state/state_store.h"
+#include "stores/state/engine.h"
+#include "stores/state/state_store.h"
 
 namespace rocksdb {
 class Env;
@@ -21,7 +21,7 @@ namespace metasrv::io {
 struct RocksStateOptions {
   std::string directory;  // created when missing
   std::size_t block_cache_bytes = std::size_t{64} << 20U;
-  std::size_t table_bytes = StateOptions().table_bytes;  // the size of a row table; file sizes scale with it
+  std::size_t table_bytes = stores::StateOptions().table_bytes;  // the size of a row table; file sizes scale with it
   // If set, nothing on the disk is changed, and writes fail. Requires: there is a state in `directory`.
   bool read_only = false;
   rocksdb::Env* env = nullptr;       // not owned; null selects RocksDB's default environment
@@ -36,10 +36,11 @@ struct RocksStateOptions {
 };
 
 // Opens or creates the StateEngine that is backed by RocksDB. Errors: those of an EngineOpener.
-[[nodiscard]] Result<std::shared_ptr<StateEngine>> OpenRocksEngine(const RocksStateOptions& options);
+[[nodiscard]] Result<std::shared_ptr<stores::StateEngine>> OpenRocksEngine(const RocksStateOptions& options);
 
 // Opens a StateStore on RocksDB, with real threads as its workers. `loop` runs the completions and must outlive the
 // store.
-[[nodiscard]] Result<std::unique_ptr<StateStore>> OpenRocksState(const RocksStateOptions& options, EventLoop& loop);
+[[nodiscard]] Result<std::unique_ptr<stores::StateStore>> OpenRocksState(const RocksStateOptions& options,
+                                                                         EventLoop& loop);
 
 }  // namespace metasrv::io

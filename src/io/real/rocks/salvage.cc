@@ -10,13 +10,13 @@
 #include "common/result.h"
 #include "consensus/types.h"
 #include "io/files.h"
-#include "io/posix/posix_file_system.h"
+#include "io/real/posix/posix_file_system.h"
 #include "io/real/rocks/frozen_env.h"
 #include "io/real/rocks/loose_tables.h"
 #include "io/real/rocks/rocks_db.h"
-#include "io/real/state/row_key.h"
 #include "sm/layout.h"
 #include "sm/read.h"
+#include "stores/state/row_key.h"
 
 namespace metasrv::io {
 namespace {
@@ -27,7 +27,7 @@ constexpr int kSalvageFilesMax = 64;
 
 // Describes a row for the operator, for example as "key `a`".
 std::string DescribeRow(std::string_view row_key) {
-  const std::string_view row = row_key.substr(std::min(row_key.size(), sizeof(Generation)));
+  const std::string_view row = row_key.substr(std::min(row_key.size(), sizeof(stores::Generation)));
   const std::string records = sm::RecordRow("");
   if (row.starts_with(records)) return "key `" + EscapeControls(row.substr(records.size()), LineFeeds::kEscaped) + "`";
   return row < records ? "an internal row before all keys" : "an internal row after all keys";
@@ -64,7 +64,7 @@ class SalvagedRows final : public sm::Reader {
       if (!rows_->status().ok()) SkipCorruption();
     }
     [[nodiscard]] std::string_view key() const override {
-      return rows_->key().ToStringView().substr(sizeof(Generation));
+      return rows_->key().ToStringView().substr(sizeof(stores::Generation));
     }
     [[nodiscard]] std::string_view value() const override { return rows_->value().ToStringView(); }
 
@@ -83,7 +83,7 @@ class SalvagedRows final : public sm::Reader {
     void SkipCorruption() {
       const std::string cause = rows_->status().ToString();
       std::string prefix = position_;
-      while (prefix.size() > sizeof(Generation) && !TrySeekPast(prefix)) prefix.pop_back();
+      while (prefix.size() > sizeof(stores::Generation) && !TrySeekPast(prefix)) prefix.pop_back();
       while (prefix.size() < position_.size() + kSearchedBytes) prefix.push_back(FirstReadableNextByte(prefix));
       static_cast<void>(TrySeekPast(prefix));
       owner_.on_loss_("the rows of the state between " + DescribeRow(position_) + " and " +
@@ -115,11 +115,12 @@ class SalvagedRows final : public sm::Reader {
   // used.
   [[nodiscard]] std::string FindGeneration() const {
     std::string prefix;
-    const rocksdb::Status status = db_->Get({}, RowKey(kNoGeneration, kCurrentRow), &prefix);
+    const rocksdb::Status status = db_->Get({}, stores::RowKey(stores::kNoGeneration, stores::kCurrentRow), &prefix);
     if (status.ok()) return prefix;
     const std::unique_ptr<rocksdb::Iterator> rows(db_->NewIterator({}));
     if (!status.IsNotFound()) rows->SeekToLast();
-    return rows->Valid() ? rows->key().ToString().substr(0, sizeof(Generation)) : GenerationPrefix(kFirstGeneration);
+    return rows->Valid() ? rows->key().ToString().substr(0, sizeof(stores::Generation))
+                         : stores::GenerationPrefix(stores::kFirstGeneration);
   }
 
   const std::shared_ptr<rocksdb::Env> env_;

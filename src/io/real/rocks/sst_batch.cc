@@ -15,7 +15,7 @@ constexpr int kUncompressedFiles = 3;
 
 }  // namespace
 
-SstBatch::SstBatch(const StateDatabase& database, FileUse use)
+SstBatch::SstBatch(const StateDatabase& database, stores::FileUse use)
     : database_(database),
       env_(database.env),
       directory_(database.db->GetName()),
@@ -23,7 +23,7 @@ SstBatch::SstBatch(const StateDatabase& database, FileUse use)
       compression_(database.options.compression),
       options_(database.options) {}
 
-void SstBatch::Add(Generation generation, std::string_view key, std::optional<std::string_view> value) {
+void SstBatch::Add(stores::Generation generation, std::string_view key, std::optional<std::string_view> value) {
   // A file holds rows of only one generation, because a file that spanned others would be compacted with them.
   if (file_ && (generation != generation_ || key <= file_->last_key())) FinishFile();
   if (!status_.ok()) return;
@@ -39,7 +39,8 @@ void SstBatch::FinishFile() {
   if (!file_) return;
   status_ = file_->Finish();
   file_.reset();
-  if (status_.ok() && use_ == FileUse::kWholeState && bytes_ >= kSampleBytesMin) ChooseCompression(paths_.back());
+  if (status_.ok() && use_ == stores::FileUse::kWholeState && bytes_ >= kSampleBytesMin)
+    ChooseCompression(paths_.back());
   bytes_ = 0;
 }
 

@@ -9,24 +9,24 @@
 #include <string_view>
 #include <vector>
 
-#include "io/posix/file_work.h"
+#include "io/real/posix/file_work.h"
 #include "io/real/rocks/database.h"
 #include "io/real/rocks/external_file.h"
 #include "io/real/rocks/rocks_status.h"
-#include "io/real/state/engine.h"
+#include "stores/state/engine.h"
 
 namespace metasrv::io {
 
 // Writes rows straight into SST files and has the database ingest several files as one durable change. Ascending rows
 // reach the bottom level without a memtable or a compaction.
-class SstBatch final : public SortedFiles {
+class SstBatch final : public stores::SortedFiles {
  public:
-  SstBatch(const StateDatabase& database, FileUse use);
+  SstBatch(const StateDatabase& database, stores::FileUse use);
   ~SstBatch() override { Discard(); }
   SstBatch(const SstBatch&) = delete;
   SstBatch& operator=(const SstBatch&) = delete;
 
-  void Add(Generation generation, std::string_view key, std::optional<std::string_view> value) override;
+  void Add(stores::Generation generation, std::string_view key, std::optional<std::string_view> value) override;
   void FinishFile() override;
   void Ingest() override;
   void Discard() override;
@@ -38,7 +38,7 @@ class SstBatch final : public SortedFiles {
   const StateDatabase& database_;  // only Ingest uses the database, which this object may outlive
   const std::shared_ptr<rocksdb::Env> env_;
   const std::string directory_;
-  const FileUse use_;
+  const stores::FileUse use_;
   const rocksdb::CompressionType compression_;  // the database's configured compression
   rocksdb::Options options_;                    // the options for the next file
   int uncompressed_files_ = 0;                  // how many more files to write without compression
@@ -48,8 +48,8 @@ class SstBatch final : public SortedFiles {
 
   std::optional<FileWork> work_;  // set from the first row until the ingestion
   std::optional<ExternalFile> file_;
-  Generation generation_ = 0;  // the generation of the rows in `file_`
-  std::uint64_t bytes_ = 0;    // the uncompressed size of the rows in `file_`
+  stores::Generation generation_ = 0;  // the generation of the rows in `file_`
+  std::uint64_t bytes_ = 0;            // the uncompressed size of the rows in `file_`
 };
 
 }  // namespace metasrv::io

@@ -10,21 +10,22 @@
 namespace metasrv::io {
 namespace {
 
-class SimFrozenRows final : public FrozenRows {
+class SimFrozenRows final : public stores::FrozenRows {
  public:
-  SimFrozenRows(Generation generation, sm::PersistentMap rows, std::uint32_t would_block_ppm, std::uint64_t seed)
-      : FrozenRows(generation), rows_(std::move(rows)), would_block_ppm_(would_block_ppm), prng_(seed) {}
+  SimFrozenRows(stores::Generation generation, sm::PersistentMap rows, std::uint32_t would_block_ppm,
+                std::uint64_t seed)
+      : stores::FrozenRows(generation), rows_(std::move(rows)), would_block_ppm_(would_block_ppm), prng_(seed) {}
 
-  [[nodiscard]] std::optional<std::string> Get(std::string_view key, ReadMode /*mode*/) const override {
+  [[nodiscard]] std::optional<std::string> Get(std::string_view key, stores::ReadMode /*mode*/) const override {
     const std::string* value = rows_.Find(key);
     return value == nullptr ? std::nullopt : std::optional(*value);
   }
   [[nodiscard]] std::expected<std::optional<std::string>, sm::WouldBlock> TryGet(std::string_view key) const override {
     if (DrawBlock()) return std::unexpected(sm::WouldBlock());
-    return Get(key, ReadMode::kBlocking);
+    return Get(key, stores::ReadMode::kBlocking);
   }
-  [[nodiscard]] std::unique_ptr<RowCursor> Scan(std::string_view lower, std::string_view upper,
-                                                ReadMode mode) const override {
+  [[nodiscard]] std::unique_ptr<stores::RowCursor> Scan(std::string_view lower, std::string_view upper,
+                                                        stores::ReadMode mode) const override {
     auto cursor = std::make_unique<Cursor>(*this, mode);
     cursor->Seek(lower, upper);
     return cursor;
@@ -33,9 +34,9 @@ class SimFrozenRows final : public FrozenRows {
   void HintTombstones(std::string_view /*key*/) const override {}
 
  private:
-  class Cursor final : public RowCursor {
+  class Cursor final : public stores::RowCursor {
    public:
-    Cursor(const SimFrozenRows& owner, ReadMode mode) : owner_(owner), mode_(mode) {}
+    Cursor(const SimFrozenRows& owner, stores::ReadMode mode) : owner_(owner), mode_(mode) {}
 
     void Seek(std::string_view lower, std::string_view upper) override {
       CHECK(!blocked_);
@@ -56,12 +57,12 @@ class SimFrozenRows final : public FrozenRows {
    private:
     void UpdateValidity() {
       const bool has_row = at_.Valid() && (upper_.empty() || key() < upper_);
-      blocked_ = has_row && mode_ == ReadMode::kNonBlocking && owner_.DrawBlock();
+      blocked_ = has_row && mode_ == stores::ReadMode::kNonBlocking && owner_.DrawBlock();
       valid_ = has_row && !blocked_;
     }
 
     const SimFrozenRows& owner_;
-    const ReadMode mode_;
+    const stores::ReadMode mode_;
     std::string upper_;
     sm::PersistentMap::Cursor at_;
     bool valid_ = false;
@@ -87,11 +88,11 @@ Result<SimEngineImages::Number> CreateEmptyEngine(SimEngineImages& images, FileS
 }  // namespace
 
 // Rows stay in memory until they are ingested.
-class SimEngine::Files final : public SortedFiles {
+class SimEngine::Files final : public stores::SortedFiles {
  public:
   explicit Files(SimEngine& engine) : engine_(engine) {}
 
-  void Add(Generation generation, std::string_view key, std::optional<std::string_view> value) override {
+  void Add(stores::Generation generation, std::string_view key, std::optional<std::string_view> value) override {
     if (status_) rows_.push_back({generation, std::string(key), std::optional<std::string>(value)});
   }
   void FinishFile() override {}
@@ -113,7 +114,7 @@ class SimEngine::Files final : public SortedFiles {
 
  private:
   struct Row {
-    Generation generation;
+    stores::Generation generation;
     std::string key;
     std::optional<std::string> value;
   };
@@ -124,7 +125,7 @@ class SimEngine::Files final : public SortedFiles {
 };
 
 // Maps need no compaction. The store is still notified of compaction rounds, because it flushes before them.
-class SimEngine::FakeCompaction final : public BackgroundCompaction {
+class SimEngine::FakeCompaction final : public stores::BackgroundCompaction {
  public:
   explicit FakeCompaction(SimEngine& engine) : engine_(engine) {}
   ~FakeCompaction() override {
@@ -135,7 +136,7 @@ class SimEngine::FakeCompaction final : public BackgroundCompaction {
   FakeCompaction& operator=(const FakeCompaction&) = delete;
 
   void OnFlushed() override {}
-  void OnSwitched(Generation /*generation*/) override {}
+  void OnSwitched(stores::Generation /*generation*/) override {}
   void ReclaimNow() override { engine_.StartRound(/*is_hinted=*/false); }
   void WaitForBacklog() override {}
   void ReleaseWaiters() override {}
@@ -172,19 +173,21 @@ SimEngine::SimEngine(SimEngineOptions options, SimEngineImages& images, SimEngin
   if (options_.read_only) status_ = std::unexpected(Error{ErrorKind::kIncompatible, "opened for reading only"});
 }
 
-Result<std::optional<std::string>> SimEngine::Get(Generation generation, std::string_view key) {
+Result<std::optional<std::string>> SimEngine::Get(stores::Generation generation, std::string_view key) {
   const std::string* value = live_.RowsOf(generation).Find(key);
   return value == nullptr ? std::nullopt : std::optional(*value);
 }
 
-std::unique_ptr<const FrozenRows> SimEngine::Freeze(Generation generation) {
+std::unique_ptr<const stores::FrozenRows> SimEngine::Freeze(stores::Generation generation) {
   return std::make_unique<SimFrozenRows>(generation, live_.RowsOf(generation), options_.faults.would_block_ppm,
                                          prng_.Next());
 }
 
-std::unique_ptr<SortedFiles> SimEngine::NewFiles(FileUse /*use*/) { return std::make_unique<Files>(*this); }
+std::unique_ptr<stores::SortedFiles> SimEngine::NewFiles(stores::FileUse /*use*/) {
+  return std::make_unique<Files>(*this);
+}
 
-Result<void> SimEngine::Write(Generation generation, std::span<const RowChange> changes) {
+Result<void> SimEngine::Write(stores::Generation generation, std::span<const stores::RowChange> changes) {
   SimEngineImage next = live_;
   sm::PersistentMap& rows = next.generations[generation];
   for (const auto& [key, value] : changes) {
@@ -197,7 +200,7 @@ Result<void> SimEngine::Write(Generation generation, std::span<const RowChange> 
   return Change(std::move(next), prng_.Chance(options_.faults.early_flush_ppm));
 }
 
-Result<void> SimEngine::Drop(Generation first, Generation end) {
+Result<void> SimEngine::Drop(stores::Generation first, stores::Generation end) {
   SimEngineImage next = live_;
   const auto is_dropped = [first, end](const auto& entry) { return first <= entry.first && entry.first < end; };
   if (std::erase_if(next.generations, is_dropped) == 0) return status_;
@@ -205,7 +208,7 @@ Result<void> SimEngine::Drop(Generation first, Generation end) {
 }
 
 // As in RocksDB, some of the rows vanish from the disk before earlier changes are durable.
-Result<void> SimEngine::DropUnread(Generation generation) {
+Result<void> SimEngine::DropUnread(stores::Generation generation) {
   SimEngineImage durable = images_.At(durable_);
   if (const auto found = durable.generations.find(generation); status_ && found != durable.generations.end()) {
     for (auto row = found->second.LowerBound({}); row.Valid(); row.Next()) {
@@ -218,7 +221,8 @@ Result<void> SimEngine::DropUnread(Generation generation) {
 
 Result<void> SimEngine::Flush() { return has_unsynced_ ? Change(live_, /*is_synced=*/true) : status_; }
 
-std::unique_ptr<BackgroundCompaction> SimEngine::StartCompaction(Generation /*generation*/, CompactionHooks hooks) {
+std::unique_ptr<stores::BackgroundCompaction> SimEngine::StartCompaction(stores::Generation /*generation*/,
+                                                                         stores::CompactionHooks hooks) {
   hooks_ = std::move(hooks);
   return std::make_unique<FakeCompaction>(*this);
 }
@@ -246,9 +250,9 @@ void SimEngine::StartRound(bool is_hinted) {
   if (hooks_.before_round) hooks_.before_round(is_hinted, std::exchange(has_changed_, false));
 }
 
-EngineOpener SimEngineOpener(SimEngineOptions options, SimEngineImages& images, FileSystem& files) {
-  return [options = std::move(options), &images, &files](const std::string& directory,
-                                                         bool read_only) -> Result<std::shared_ptr<StateEngine>> {
+stores::EngineOpener SimEngineOpener(SimEngineOptions options, SimEngineImages& images, FileSystem& files) {
+  return [options = std::move(options), &images, &files](
+             const std::string& directory, bool read_only) -> Result<std::shared_ptr<stores::StateEngine>> {
     SimEngineOptions own = options;
     own.directory = directory;
     own.read_only = read_only;

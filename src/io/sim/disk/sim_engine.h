@@ -10,9 +10,9 @@
 
 #include "common/prng.h"
 #include "io/file_system.h"
-#include "io/real/state/engine.h"
 #include "io/sim/disk/sim_engine_images.h"
 #include "io/sim/faults.h"
+#include "stores/state/engine.h"
 
 namespace metasrv::io {
 
@@ -28,22 +28,22 @@ struct SimEngineOptions {
 // The simulator's replacement for RocksDB, which keeps the rows in persistent maps in memory. A durable change
 // registers an image of all rows, then writes the image's number to the file CURRENT and fsyncs it. After one failed
 // file system call, every change fails. Not thread-safe.
-class SimEngine final : public StateEngine {
+class SimEngine final : public stores::StateEngine {
  public:
   // `images` and `files` must outlive the engine. Errors: those of an EngineOpener.
   [[nodiscard]] static Result<std::shared_ptr<SimEngine>> Open(SimEngineOptions options, SimEngineImages& images,
                                                                FileSystem& files);
 
-  [[nodiscard]] Result<std::optional<std::string>> Get(Generation generation, std::string_view key) override;
-  [[nodiscard]] std::unique_ptr<const FrozenRows> Freeze(Generation generation) override;
-  [[nodiscard]] std::unique_ptr<SortedFiles> NewFiles(FileUse use) override;
-  [[nodiscard]] Result<void> Write(Generation generation, std::span<const RowChange> changes) override;
-  [[nodiscard]] Result<void> Drop(Generation first, Generation end) override;
-  [[nodiscard]] Result<void> DropUnread(Generation generation) override;
+  [[nodiscard]] Result<std::optional<std::string>> Get(stores::Generation generation, std::string_view key) override;
+  [[nodiscard]] std::unique_ptr<const stores::FrozenRows> Freeze(stores::Generation generation) override;
+  [[nodiscard]] std::unique_ptr<stores::SortedFiles> NewFiles(stores::FileUse use) override;
+  [[nodiscard]] Result<void> Write(stores::Generation generation, std::span<const stores::RowChange> changes) override;
+  [[nodiscard]] Result<void> Drop(stores::Generation first, stores::Generation end) override;
+  [[nodiscard]] Result<void> DropUnread(stores::Generation generation) override;
   [[nodiscard]] Result<void> Flush() override;
-  [[nodiscard]] std::unique_ptr<BackgroundCompaction> StartCompaction(Generation generation,
-                                                                      CompactionHooks hooks) override;
-  [[nodiscard]] StateFileStats FileStats() const override { return {.rows = live_.CurrentRows().size()}; }
+  [[nodiscard]] std::unique_ptr<stores::BackgroundCompaction> StartCompaction(stores::Generation generation,
+                                                                              stores::CompactionHooks hooks) override;
+  [[nodiscard]] stores::StateFileStats FileStats() const override { return {.rows = live_.CurrentRows().size()}; }
   [[nodiscard]] Result<std::map<std::string, std::uint64_t>> LiveFiles() const override {
     return std::map<std::string, std::uint64_t>{{options_.directory, 0}};
   }
@@ -70,10 +70,11 @@ class SimEngine final : public StateEngine {
   bool has_unsynced_ = false;
   bool has_changed_ = false;  // the rows have changed since the last compaction round
   Result<void> status_;
-  CompactionHooks hooks_;  // empty unless compaction is started
+  stores::CompactionHooks hooks_;  // empty unless compaction is started
 };
 
 // Returns an opener that opens SimEngines with `options`, except that its caller supplies `directory` and `read_only`.
-[[nodiscard]] EngineOpener SimEngineOpener(SimEngineOptions options, SimEngineImages& images, FileSystem& files);
+[[nodiscard]] stores::EngineOpener SimEngineOpener(SimEngineOptions options, SimEngineImages& images,
+                                                   FileSystem& files);
 
 }  // namespace metasrv::io

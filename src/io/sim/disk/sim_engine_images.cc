@@ -14,21 +14,21 @@ constexpr std::size_t kRecordBytes = 16;
 
 // Returns the number and its checksum, each as 8 big-endian bytes.
 std::string RecordOf(SimEngineImages::Number number) {
-  const std::string bytes = GenerationPrefix(number);
-  return bytes + GenerationPrefix(Hash64(bytes));
+  const std::string bytes = stores::GenerationPrefix(number);
+  return bytes + stores::GenerationPrefix(Hash64(bytes));
 }
 
 }  // namespace
 
-const sm::PersistentMap& SimEngineImage::RowsOf(Generation generation) const {
+const sm::PersistentMap& SimEngineImage::RowsOf(stores::Generation generation) const {
   static const sm::PersistentMap kNoRows;
   const auto found = generations.find(generation);
   return found == generations.end() ? kNoRows : found->second;
 }
 
-Generation SimEngineImage::CurrentGeneration() const {
-  const std::string* row = RowsOf(kNoGeneration).Find(kCurrentRow);
-  return row == nullptr ? kFirstGeneration : ParseGeneration(*row).value_or(kFirstGeneration);
+stores::Generation SimEngineImage::CurrentGeneration() const {
+  const std::string* row = RowsOf(stores::kNoGeneration).Find(stores::kCurrentRow);
+  return row == nullptr ? stores::kFirstGeneration : stores::ParseGeneration(*row).value_or(stores::kFirstGeneration);
 }
 
 SimEngineImages::Number SimEngineImages::Add(SimEngineImage image) {
@@ -50,7 +50,7 @@ Result<SimEngineImages::Number> SimEngineImages::Read(FileSystem& files, const s
   ASSIGN_OR_RETURN(const auto bytes, ReadFile(files, PathIn(directory), 2 * kRecordBytes));
   for (std::size_t at = 0; at + kRecordBytes <= bytes.size(); at += kRecordBytes) {
     const std::string_view record = std::string_view(bytes).substr(at, kRecordBytes);
-    const Number number = ParseGeneration(record).value_or(0);
+    const Number number = stores::ParseGeneration(record).value_or(0);
     if (number < images_.size() && record == RecordOf(number)) return number;
   }
   return std::unexpected(Error{ErrorKind::kCorrupt, "read " + PathIn(directory) + ": checksum mismatch"});

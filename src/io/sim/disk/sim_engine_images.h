@@ -7,17 +7,17 @@
 #include <string>
 
 #include "io/file_system.h"
-#include "io/real/state/row_key.h"
 #include "sm/persistent_map.h"
+#include "stores/state/row_key.h"
 
 namespace metasrv::io {
 
 // All rows of a SimEngine at one moment. A copy is cheap and does not change with the original.
 struct SimEngineImage {
-  std::map<Generation, sm::PersistentMap> generations;
+  std::map<stores::Generation, sm::PersistentMap> generations;
 
-  [[nodiscard]] const sm::PersistentMap& RowsOf(Generation generation) const;
-  [[nodiscard]] Generation CurrentGeneration() const;
+  [[nodiscard]] const sm::PersistentMap& RowsOf(stores::Generation generation) const;
+  [[nodiscard]] stores::Generation CurrentGeneration() const;
   // The state that a store opened on this image shows.
   [[nodiscard]] const sm::PersistentMap& CurrentRows() const { return RowsOf(CurrentGeneration()); }
 };

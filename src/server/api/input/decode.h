@@ -9,7 +9,7 @@
 #include <string_view>
 #include <utility>
 
-#include "backup/file/format/parse.h"
+#include "backup/format/parse.h"
 #include "io/executor.h"
 #include "net/server_call.h"
 #include "server/api/call_error.h"

@@ -1,0 +1,146 @@
+#include "ctl/offline/catalog/key_spaces.h"
+
+#include <array>
+
+namespace metasrv::ctl {
+namespace key_space_table {
+
+using enum KeySpace::Role;
+using enum KeySpace::Undo;
+
+constexpr auto kRows = std::to_array<KeySpace>({
+    // Databases
+    {"__fd_database/<tenant>/<database>", "the id of a live database", kIdValue, kRecord, kDatabaseKind},
+    {"__fd_db_id_list/<tenant>/<database>", "all databases that had this name", "DbIdList", kRecord, kDatabaseKind},
+    {"__fd_database_by_id/<database id>", "a database, live or dropped", "DatabaseMeta", kRecord},
+    {"__fd_database_id_to_name/<database id>", "its tenant and name", "DatabaseNameIdent", kRecord},
+    // Tables
+    {"__fd_table/<database id>/<table>", "the id of a live table or view", kIdValue, kPart, kTableKind},
+    {"__fd_table_id_list/<database id>/<table>", "all tables that had this name", "TableIdList", kPart, kTableKind},
+    {"__fd_table_by_id/<table id>", "a table, live or dropped; each commit rewrites it", "TableMeta", kRecord},
+    {"__fd_table_id_to_name/<table id>", "its database and name", "DBIdTableName", kRecord},
+    {"__fd_table_copied_files/<table id>/<name>/...",
+     "a file that COPY has loaded",
+     "TableCopiedFileInfo",
+     kPart,
+     {},
+     kDespiteExpiry},
+    {"__fd_table_tag/<table id>/<name>/...", "a named snapshot"},
+    {"__fd_table_clone_by_group/<name>/<table id>", "the source of a cloned table", "TableCloneBinding"},
+    {"__fd_table_lvt/<table id>", "the oldest time that a vacuum has left", "LeastVisibleTime", kPart, {}, kNever},
+    {"__fd_vacuum_watermark_ts/<tenant>", "how far dropped tables were vacuumed", "VacuumWatermark", kPart, {}, kNever},
+    {"__fd_autoincrement_storage/<tenant>/<table id>/...", "the counter of a column", {}, kPart, {}, kObjectCounter},
+    {"__fd_virtual_column/<tenant>/<table id>", "virtual columns"},
+    {"__fd_table_count/<tenant>", "the number of tables"},
+    {"__fd_materialized_view_definition/<tenant>/<table id>", "a materialized view", "MVDefinition"},
+    {"__fd_materialized_view_by_source/<tenant>/<table id>/...", "a materialized view of this table",
+     "MVSourceBinding"},
+    {"__fd_materialized_view_source_binding_version/<tenant>/<table id>", "the version of those",
+     "MVSourceBindingVersion"},
+    // Locks
+    {"__fd_table_lock/<tenant>/<table id>/<name>",
+     "a holder of a table lock, or a waiter",
+     "LockMeta",
+     kPart,
+     {},
+     kNever},
+    {"__fd_table_lock_v2/<tenant>/<table id>/...", "the same, in newer versions", {}, kPart, {}, kNever},
+    {"__fd_table_copied_file_lock/<table id>", "the lock of a COPY", {}, kPart, {}, kNever},
+    {"__fd_segment_claim/<tenant>/<table id>/...", "a claim on segments", {}, kPart, {}, kNever},
+    // Indexes
+    {"__fd_index/<tenant>/<name>", "the id of an index", kIdValue, kPart, "index"},
+    {"__fd_index_by_id/<index id>", "an index", "IndexMeta", kRecord, kTableKind},
+    {"__fd_index_id_to_name/<index id>", "its name", {}, kRecord},
+    {"__fd_marked_deleted_index/<table id>/<index id>", "a dropped index", "MarkedDeletedIndexMeta"},
+    {"__fd_marked_deleted_table_index/<table id>/<name>/...", "a dropped table index", "MarkedDeletedIndexMeta"},
+    // Access
+    {"__fd_users/<tenant>/<user>", "a user and its grants", "UserInfo", kRecord},
+    {"__fd_roles/<tenant>/<role>", "a role and its grants", "RoleInfo", kRecord},
+    {"__fd_object_owners/<tenant>/database-by-id/<database id>", "its owner", "OwnershipInfo", kOwnership},
+    {"__fd_object_owners/<tenant>/table-by-id/<table id>", "its owner", "OwnershipInfo", kOwnership},
+    {"__fd_object_owners/<tenant>/stage-by-name/<stage>", "its owner", "OwnershipInfo", kOwnership},
+    {"__fd_object_owners/<tenant>/udf-by-name/<function>", "its owner", "OwnershipInfo", kOwnership},
+    {"__fd_object_owners/<tenant>/connection-by-name/<connection>", "its owner", "OwnershipInfo", kOwnership},
+    {"__fd_object_owners/<tenant>/sequence-by-name/<sequence>", "its owner", "OwnershipInfo", kOwnership},
+    {"__fd_object_owners/<tenant>/warehouse-by-id/<warehouse>", "its owner", "OwnershipInfo", kOwnership},
+    {"__fd_object_owners/<tenant>/procedure-by-id/<procedure id>", "its owner", "OwnershipInfo", kOwnership},
+    {"__fd_object_owners/<tenant>/masking-policy-by-id/<masking policy id>", "its owner", "OwnershipInfo", kOwnership},
+    {"__fd_object_owners/<tenant>/row-access-policy-by-id/<row policy id>", "its owner", "OwnershipInfo", kOwnership},
+    {"__fd_object_owners/<tenant>/...", "the owner of an external object", "OwnershipInfo", kOwnership},
+    {"__fd_network_policies/<tenant>/<network policy>", "a network policy", "NetworkPolicy", kRecord},
+    {"__fd_password_policies/<tenant>/<password policy>", "a password policy", "PasswordPolicy", kRecord},
+    {"__fd_network_rule/<tenant>/<network rule>", "a network rule", "NetworkRule", kRecord},
+    {"__fd_external_access_integration/<tenant>/<integration>", "an external access integration",
+     "ExternalAccessIntegration", kRecord},
+    {"__fd_datamask/<tenant>/<name>", "the id of a masking policy", kIdValue, kPart, "masking policy"},
+    {"__fd_datamask_by_id/<masking policy id>", "a masking policy", "DatamaskMeta", kRecord},
+    {"__fd_datamask_id_to_name/<tenant>/<masking policy id>", "its name", {}, kRecord},
+    {"__fd_datamask_id_list/<tenant>/<name>", "the tables that use it", "MaskpolicyTableIdList", kPart, kTableKind},
+    {"__fd_mask_policy_apply_table_id/<tenant>/<masking policy id>/<table id>", "one such table", "MaskPolicyTableId"},
+    {"__fd_row_access_policy/<tenant>/<name>", "the id of a row access policy", kIdValue, kPart, "row policy"},
+    {"__fd_row_access_policy_by_id/<tenant>/<row policy id>", "a row access policy", "RowAccessPolicyMeta", kRecord},
+    {"__fd_row_access_policy_id_to_name/<tenant>/<row policy id>", "its name", {}, kRecord},
+    {"__fd_row_access_policy_apply_table_id/<tenant>/<row policy id>/<table id>", "a table that uses it",
+     "RowAccessPolicyTableId"},
+    // Shares
+    {"__fd_data_share/<tenant>/<name>", "the id of a data share", kIdValue, kPart, "data share"},
+    {"__fd_data_share_by_id/<data share id>", "a data share", "DataShareMeta", kRecord},
+    {"__fd_provider_table_share_ref/<table id>/<data share id>", "a table of a data share", "EmptyProto", kReference},
+    {"__fd_share/<tenant>/<name>", "the id of a share of older versions", kIdValue, kPart, "share"},
+    {"__fd_share_id/<share id>", "such a share", {}, kRecord},
+    {"__fd_share_id_to_name/<share id>", "its name", {}, kRecord},
+    {"__fd_share_by/db/<database id>/...", "the shares of a database"},
+    // Other objects
+    {"__fd_stages/<tenant>/<stage>", "a stage", "StageInfo", kRecord},
+    {"__fd_stage_files/<tenant>/<stage>/...", "a file in it", "StageFile"},
+    {"__fd_file_formats/<tenant>/<name>", "a file format", "UserDefinedFileFormat"},
+    {"__fd_connection/<tenant>/<connection>", "a connection", "UserDefinedConnection", kRecord},
+    {"__fd_udfs/<tenant>/<function>", "a function", "UserDefinedFunction", kRecord},
+    {"__fd_procedure/<tenant>/<name>/...", "the id of a procedure", kIdValue, kPart, "procedure"},
+    {"__fd_procedure_by_id/<procedure id>", "a procedure", "ProcedureMeta", kRecord},
+    {"__fd_procedure_id_to_name/<procedure id>", "its name", "ProcedureIdentity", kRecord},
+    {"__fd_sequence/<tenant>/<sequence>", "a sequence", "SequenceMeta", kRecord},
+    {"__fd_sequence_storage/<tenant>/<sequence>", "its counter", {}, kPart, {}, kObjectCounter},
+    {"__fd_catalog/<tenant>/<name>", "the id of an external catalog", kIdValue, kPart, "catalog"},
+    {"__fd_catalog_by_id/<catalog id>", "an external catalog", "CatalogMeta", kRecord},
+    {"__fd_catalog_id_to_name/<catalog id>", "its name", "CatalogNameIdent", kRecord},
+    {"__fd_dictionaries/<tenant>/<database id>/<name>", "the id of a dictionary", kIdValue, kPart, "dictionary"},
+    {"__fd_dictionary_by_id/<dictionary id>", "a dictionary", "DictionaryMeta", kRecord},
+    {"__fd_dictionaries_by_database/<database id>/...", "the dictionaries of a database"},
+    {"__fd_tag/<tenant>/<name>", "the id of a tag", kIdValue},
+    {"__fd_tag_by_id/<tenant>/<name>", "a tag", "TagMeta"},
+    {"__fd_tag_id_to_name/<tenant>/<name>", "its name"},
+    {"__fd_object_tag_ref/<tenant>/...", "a tag of an object", "ObjectTagIdRefValue"},
+    {"__fd_tag_object_ref/<tenant>/...", "an object of a tag", "EmptyProto"},
+    {"__fd_tasks/<tenant>/<name>", "a task", "Task"},
+    {"__fd_task_messages/<tenant>/<name>", "a message to the task scheduler", "TaskMessage"},
+    {"__fd_background_job/<tenant>/<name>", "the id of a background job", kIdValue, kPart, "job"},
+    {"__fd_background_job_by_id/<job id>", "a background job", {}, kRecord},
+    {"__fd_settings/<tenant>/<name>", "a global setting"},
+    {"__fd_quotas/<tenant>", "quotas", "TenantQuota"},
+    {"__fd_tenant/<tenant>/...", "a tenant"},
+    {"__fd_warehouses/v1/<tenant>/<warehouse>", "a warehouse", {}, kRecord},
+    {"__fd_workloads/<tenant>/...", "a workload group"},
+    // Running query nodes
+    {"__fd_clusters*/<tenant>/...", "a query node", {}, kPart, {}, kNever},
+    {"__fd_session/<tenant>/...", "a session", "ClientSession", kPart, {}, kNever},
+    {"__fd_token/<tenant>/...", "a session token", "QueryTokenInfo", kPart, {}, kNever},
+    {"_result_cache/<tenant>/...", "a cached result", {}, kPart, {}, kNever},
+    {"__fd_queries_queue/<name>/...", "a queued query", {}, kTransient, {}, kNever},
+    {"__fd_workload_queries_queue/<name>/...", "a queued query of a workload group", {}, kTransient, {}, kNever},
+    {"_txn_id/<name>/...", "the trace of a finished transaction", {}, kTransient, {}, kNever},
+    {"<tenant>/history_log_*/...", "the progress of the history tables"},
+    {"<tenant>/task_run_prepare/...", "the lock of a task run"},
+    // All tenants
+    {"__fd_id_gen/<name>/...", "an id generator", {}, kShared, {}, kNever},
+    {"__fd_*_seq", "a counter for locks or claims", {}, kShared, {}, kGenerator},
+    {"__fd_explain_perf/...", "the lock of EXPLAIN PERF", {}, kShared},
+    // The server's own
+    {"__fd_cascade/<name>/...", "a link from an owner to one of its targets", {}, kPart, {}, kNever},
+});
+
+}  // namespace key_space_table
+
+std::span<const KeySpace> KeySpaces() { return key_space_table::kRows; }
+
+}  // namespace metasrv::ctl

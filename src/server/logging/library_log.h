@@ -1,8 +1,0 @@
-#pragma once
-
-namespace metasrv::server {
-
-// Redirects the log messages of the gRPC and Protobuf libraries from stderr to the server's log.
-void RouteLibraryLogs();
-
-}  // namespace metasrv::server
