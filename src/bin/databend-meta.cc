@@ -1,6 +1,4 @@
 // The server: config-and-cli.md §5.1 from top to bottom.
-#include <pthread.h>
-#include <sys/stat.h>
 
 #include <csignal>
 #include <iostream>
@@ -15,7 +13,9 @@
 #include "config/start_check.h"
 #include "config/tls_policy.h"
 #include "io/real/daemon/huge_pages.h"
+#include "io/real/daemon/signals.h"
 #include "io/real/host/terminal_output.h"
+#include "io/real/host/this_process.h"
 #include "io/real/posix/standard_files.h"
 #include "logging/library_log.h"
 #include "logging/log.h"
@@ -32,16 +32,6 @@ namespace logging = metasrv::logging;
 namespace server = metasrv::server;
 
 constexpr int kUsageError = 2;
-
-// Stacks count against RLIMIT_AS and RLIMIT_DATA in full, and the usual default is 8 MiB for each of some 30 threads.
-// On an error the default stays.
-void LimitThreadStacks() {
-  constexpr std::size_t kStackBytes = std::size_t{2} << 20U;
-  pthread_attr_t attributes;
-  if (pthread_attr_init(&attributes) != 0) return;
-  if (pthread_attr_setstacksize(&attributes, kStackBytes) == 0) pthread_setattr_default_np(&attributes);
-  pthread_attr_destroy(&attributes);
-}
 
 std::string OnOneLine(const std::string& json) {
   std::istringstream lines(json);
@@ -81,7 +71,7 @@ int LeaveCluster(config::Config config) {
   return left ? 0 : Fail(left.error());
 }
 
-int Run(config::Config config, metasrv::ConfigLoader load, mode_t log_umask) {
+int Run(config::Config config, metasrv::ConfigLoader load, unsigned log_umask) {
   if (auto valid = ValidateLogFormats(config); !valid) return Fail(valid.error());
   if (auto valid = ValidateAddresses(config); !valid) return Fail(valid.error());
   // A mistake in the policy stops no `--cmd`, but a policy without groups lets no handshake succeed.
@@ -113,8 +103,8 @@ int main(int argc, char** argv) {
   metasrv::io::EnableHugePages();
   metasrv::io::EscapeTerminalOutput();
   // The data holds secrets, so new files are private. Only the log files follow the operator's umask.
-  const mode_t log_umask = umask(S_IRWXG | S_IRWXO);
-  LimitThreadStacks();
+  const unsigned log_umask = metasrv::io::ExchangeUmask(077);
+  metasrv::io::LimitThreadStacks();
   metasrv::InstallCrashHandlers();
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);  // a file that may not grow is an error of its write
@@ -127,12 +117,12 @@ int main(int argc, char** argv) {
     std::cout << (command_line->help ? *command_line->help : metasrv::VersionLines());
     return 0;
   }
-  const auto load = [given = *command_line, variables = config::ReadProcessEnvironment()] {
+  const auto load = [given = *command_line, variables = metasrv::io::ReadEnvironment()] {
     return config::LoadConfig(given, variables);
   };
   auto config = load();
   if (!config) return Fail(config.error());
-  metasrv::BlockSignals();
+  metasrv::io::BlockSignals();
   config::ResolveRaftHost(*config);
   return Run(*std::move(config), load, log_umask);
 }

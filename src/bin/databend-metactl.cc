@@ -1,7 +1,5 @@
 // databend-metactl: the control tool. Everything it does is in src/ctl; this joins it with the real stores.
 
-#include <unistd.h>
-
 #include <cstdlib>
 #include <iostream>
 #include <optional>
@@ -15,6 +13,7 @@
 #include "ctl/cli/run.h"
 #include "io/real/host/memory_limit.h"
 #include "io/real/host/terminal_output.h"
+#include "io/real/host/this_process.h"
 #include "io/real/posix/exhaustion.h"
 #include "io/real/posix/standard_files.h"
 #include "io/real/posix/tls_policy.h"
@@ -35,7 +34,7 @@ std::expected<metasrv::client::Context, std::string> ReadNodeContext(const std::
 }
 
 metasrv::ctl::Environment ProcessEnvironment() {
-  return {.variables = metasrv::config::ReadProcessEnvironment(), .read_node = ReadNodeContext};
+  return {.variables = metasrv::io::ReadEnvironment(), .read_node = ReadNodeContext};
 }
 
 }  // namespace
@@ -64,10 +63,10 @@ int main(int argc, char** argv) {
                                   std::cerr,
                                   unescaped_err != nullptr,
                                   unescaped_err,
-                                  isatty(STDOUT_FILENO) == 1,
+                                  metasrv::io::IsOutputTerminal(),
                                   time_zone == nullptr ? std::nullopt : std::optional<std::string>(time_zone)};
   terminal.temp_dir = environment.Find("TMPDIR").value_or(terminal.temp_dir);
-  terminal.in_is_terminal = isatty(STDIN_FILENO) == 1;
+  terminal.in_is_terminal = metasrv::io::IsInputTerminal();
   terminal.take_out_file = metasrv::io::TakeStandardOutputFile;
   return metasrv::ctl::Run(std::vector<std::string>(argv + 1, argv + argc), environment, backends, terminal);
 }

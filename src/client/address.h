@@ -5,7 +5,6 @@
 #include <ostream>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include "common/ids.h"
 #include "common/time.h"
@@ -29,22 +28,6 @@ void PreferSystemResolver();
 [[nodiscard]] std::string NormalHost(const std::string& host);
 // Rejects an address for which gRPC would silently dial another port. Accepts gRPC's own target syntax.
 [[nodiscard]] std::expected<void, std::string> CheckGrpcAddress(const std::string& address);
-
-// A blocking TCP connection.
-class Socket {
- public:
-  // Connects to the first IP address of `target` that accepts. `timeout` limits all attempts together, and each later
-  // send and receive.
-  [[nodiscard]] static std::optional<Socket> Dial(const Endpoint& target, Duration timeout);
-  explicit Socket(int descriptor) : descriptor_(descriptor) {}
-  Socket(Socket&& other) noexcept : descriptor_(std::exchange(other.descriptor_, -1)) {}
-  ~Socket();
-
-  [[nodiscard]] int descriptor() const { return descriptor_; }
-
- private:
-  int descriptor_;
-};
 
 // Returns a gRPC target with an IP address of `address` that accepts connections, if an earlier one is silent. gRPC
 // tries the addresses of a name in turn, and waits longer for each than a command does. Blocks for at most a second.

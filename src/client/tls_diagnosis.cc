@@ -2,7 +2,6 @@
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
-#include <sys/socket.h>
 
 #include <array>
 #include <chrono>
@@ -12,6 +11,7 @@
 #include "client/address.h"
 #include "client/openssl.h"
 #include "client/tls.h"
+#include "io/real/host/blocking_socket.h"
 
 namespace metasrv::client {
 namespace {
@@ -26,7 +26,7 @@ using TlsContext = std::unique_ptr<SSL_CTX, Freer<&SSL_CTX_free>>;
 // closed the connection.
 class Handshake {
  public:
-  Handshake(SSL_CTX* context, const Socket& socket) : socket_(socket), tls_(SSL_new(context)) {
+  Handshake(SSL_CTX* context, const io::BlockingSocket& socket) : socket_(socket), tls_(SSL_new(context)) {
     SSL_set_bio(tls_.get(), BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
     SSL_set_alpn_protos(tls_.get(), reinterpret_cast<const unsigned char*>(kAlpn.data()), kAlpn.size());
     const auto on_request = [](SSL* /*tls*/, void* was_asked) {
@@ -57,16 +57,16 @@ class Handshake {
     for (;;) {
       const int result = step();
       for (int size = 0; (size = BIO_read(SSL_get_wbio(tls_.get()), bytes.data(), bytes.size())) > 0;)
-        send(socket_.descriptor(), bytes.data(), static_cast<std::size_t>(size), MSG_NOSIGNAL);
+        socket_.Send({bytes.data(), static_cast<std::size_t>(size)});
       if (result > 0 || SSL_get_error(tls_.get(), result) != SSL_ERROR_WANT_READ) return result > 0;
       if (std::chrono::steady_clock::now() >= deadline_) return false;
-      const ssize_t size = recv(socket_.descriptor(), bytes.data(), bytes.size(), 0);
-      if (size <= 0) return false;
+      const std::size_t size = socket_.Receive(bytes);
+      if (size == 0) return false;
       BIO_write(SSL_get_rbio(tls_.get()), bytes.data(), static_cast<int>(size));
     }
   }
 
-  const Socket& socket_;
+  const io::BlockingSocket& socket_;
   // The socket's timeout applies to each read, so it would not end a handshake that trickles.
   const std::chrono::steady_clock::time_point deadline_ =
       std::chrono::steady_clock::now() + 2 * std::chrono::microseconds(kTimeout.micros());
@@ -103,7 +103,7 @@ std::string ExplainRefusal(const Handshake& handshake, const Access& access) {
 
 std::string DiagnoseTls(const std::string& address, const Access& access) {
   const auto target = ParseAddress(address);
-  const auto socket = target ? Socket::Dial(*target, kTimeout) : std::nullopt;
+  const auto socket = target ? io::BlockingSocket::Dial(*target, kTimeout) : std::nullopt;
   const TlsContext context(SSL_CTX_new(TLS_client_method()));
   if (!socket || !context) return "";
   std::string problem;

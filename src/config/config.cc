@@ -1,7 +1,5 @@
 #include "config/config.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <array>
 
@@ -12,6 +10,7 @@
 #include "config/settings.h"
 #include "config/unknown_settings.h"
 #include "io/real/host/read_file.h"
+#include "io/real/host/this_process.h"
 
 namespace metasrv::config {
 namespace {
@@ -79,10 +78,8 @@ Config::Config() {
 }
 
 Config DefaultConfig() {
-  std::array<char, 256> name{};
-  const bool has_name = gethostname(name.data(), name.size() - 1) == 0 && name[0] != '\0';
   Config config;
-  config.raft.raft_advertise_host = has_name ? name.data() : "UnknownHost";
+  config.raft.raft_advertise_host = io::HostName().value_or("UnknownHost");
   return config;
 }
 
@@ -99,15 +96,6 @@ Result ApplyEnvironment(const Variables& variables, Config& config) {
     if (auto done = Override(config, setting, source, values); !done) return done;
   }
   return {};
-}
-
-Variables ReadProcessEnvironment() {
-  Variables variables;
-  for (char** next = environ; *next != nullptr; ++next) {
-    const std::string entry = *next;
-    variables.emplace(entry.substr(0, entry.find('=')), entry.substr(entry.find('=') + 1));
-  }
-  return variables;
 }
 
 std::expected<Config, std::string> LoadConfig(const CommandLine& command_line, const Variables& variables) {

@@ -239,9 +239,6 @@ struct Config {
 using Variables = std::map<std::string, std::string>;
 inline constexpr const char* kConfigFileVariable = "METASRV_CONFIG_FILE";
 
-// The process environment.
-[[nodiscard]] Variables ReadProcessEnvironment();
-
 // Applies the variables of config-and-cli.md §4. Errors: names the variable whose value cannot be read.
 [[nodiscard]] std::expected<void, std::string> ApplyEnvironment(const Variables& variables, Config& config);
 

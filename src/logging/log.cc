@@ -2,7 +2,6 @@
 
 #include <spdlog/logger.h>
 #include <spdlog/sinks/base_sink.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
@@ -18,6 +17,7 @@
 #include "common/result.h"
 #include "config/start_check.h"
 #include "io/real/host/directory_help.h"
+#include "io/real/host/this_process.h"
 #include "logging/file.h"
 #include "logging/format.h"
 #include "logging/recent.h"
@@ -59,18 +59,9 @@ class Sink final : public spdlog::sinks::base_sink<std::mutex> {
   LogWriter writer_;
 };
 
-// Not std::cerr: a writer that hangs would keep its lock, for which the end of the process waits.
 class StderrTarget final : public LogTarget {
  public:
-  bool Write(std::string_view line, std::time_t) override {
-    const std::string text = std::string(line) + "\n";
-    for (std::string_view rest = text; !rest.empty();) {
-      const ssize_t written = write(STDERR_FILENO, rest.data(), rest.size());
-      if (written < 0 && errno != EINTR) return false;
-      rest.remove_prefix(static_cast<std::size_t>(std::max<ssize_t>(written, 0)));
-    }
-    return true;
-  }
+  bool Write(std::string_view line, std::time_t) override { return io::WriteToStandardError(std::string(line) + "\n"); }
 };
 
 // Each output has a filter of its own, so a kind of record has one logger for each output.

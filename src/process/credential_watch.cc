@@ -113,10 +113,12 @@ CredentialWatch::CredentialWatch(const Config& config, ConfigLoader load)
   std::error_code error;
   if (HaveSameCredentials(config, Config()) || !std::filesystem::is_regular_file(config.config_file, error)) return;
   io::WatchWriters(FilesOf(config));
-  files_.emplace("Logins and raft secrets", std::vector<std::string>(), [shared = shared_] {
+  const auto reload = [shared = shared_] {
     const auto reloaded = shared->Reload();
     return reloaded ? reloaded : std::unexpected("the changed configuration cannot be used: " + reloaded.error());
-  });
+  };
+  files_.emplace(std::vector<std::string>(), reload,
+                 [](const std::string& text) { logging::LogWarn("Logins and raft secrets: " + text); });
 }
 
 Config CredentialWatch::Subscribe(Listener listener) {

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "config/config.h"
-#include "process/file_watch.h"
+#include "io/real/daemon/file_watch.h"
 #include "server/options.h"
 
 namespace metasrv {
@@ -35,7 +35,7 @@ class CredentialWatch {
   struct Shared;
 
   const std::shared_ptr<Shared> shared_;
-  std::optional<FileWatch> files_;  // unset if there is nothing to reload
+  std::optional<io::FileWatch> files_;  // unset if there is nothing to reload
 };
 
 }  // namespace metasrv

@@ -1,7 +1,5 @@
 #include "process/exit.h"
 
-#include <unistd.h>
-
 #include <chrono>
 #include <csignal>
 #include <cstdlib>
@@ -12,6 +10,7 @@
 #include <thread>
 
 #include "common/terminal_text.h"
+#include "io/real/daemon/signals.h"
 #include "io/real/posix/thread_workers.h"
 #include "logging/log.h"
 
@@ -23,7 +22,7 @@ constexpr std::chrono::seconds kExitTimeout{10};
 // The terminate handler. The system can refuse a thread or memory at any call site, and no caller could continue
 // without it, so these exceptions are explained here.
 [[noreturn]] void OnTerminate() {
-  alarm(kExitTimeout.count());  // the write to standard error may block
+  io::KillProcessAfter(kExitTimeout.count());  // the write to standard error may block
   logging::AwaitLog();
   try {
     if (const auto cause = std::current_exception()) std::rethrow_exception(cause);
@@ -35,12 +34,12 @@ constexpr std::chrono::seconds kExitTimeout{10};
                         "the unit, `ulimit -u`, the container's pids) or of memory"
                       : "")
               << std::endl;
-    _exit(kFailure);
+    std::_Exit(kFailure);
   } catch (const std::bad_alloc&) {
     std::cerr << "Error: the system gives this process no further memory: raise its limit, or lower `memory_budget`, "
                  "`snapshot_db_block_cache_size` and `log_cache_capacity`"
               << std::endl;
-    _exit(kFailure);
+    std::_Exit(kFailure);
   } catch (const std::exception& error) {
     std::cerr << "Error: " << error.what() << std::endl;
   }
@@ -72,10 +71,10 @@ void SetExitDeadline(int exit_status) {
   try {
     io::RunDetached("exit", [exit_status] {
       std::this_thread::sleep_for(kExitTimeout);
-      _exit(exit_status);
+      std::_Exit(exit_status);
     });
   } catch (const std::system_error&) {
-    alarm(kExitTimeout.count());  // without a thread, SIGALRM ends the process
+    io::KillProcessAfter(kExitTimeout.count());  // this needs no thread
   }
 }
 

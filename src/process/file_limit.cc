@@ -1,14 +1,12 @@
 #include "process/file_limit.h"
 
-#include <sys/resource.h>
-
 #include <algorithm>
+
+#include "io/real/host/this_process.h"
 
 namespace metasrv {
 namespace {
 
-// The limit of open files is not raised beyond this value, because more are of no use.
-constexpr rlim_t kFilesMax = 1'000'000;
 // The number of descriptors that each kind of port leaves free for the stores, however many connections it is offered.
 constexpr std::size_t kLeftFreeByClients = 512;
 constexpr std::size_t kLeftFreeByPeers = 384;
@@ -24,7 +22,7 @@ constexpr std::size_t kStateFilesMin = 128;
 constexpr std::size_t kStateFilesUnlimitedFrom = 2048;
 constexpr std::size_t kStateFilesMax = 8192;
 
-std::size_t StateShare() { return std::clamp(RaiseFileLimit() / 8, kStateFilesMin, kStateFilesMax); }
+std::size_t StateShare() { return std::clamp(io::RaiseFileLimit() / 8, kStateFilesMin, kStateFilesMax); }
 
 std::size_t FilesLeftFreeBy(server::PortName port) {
   if (port == server::PortName::kClient) return kLeftFreeByClients;
@@ -34,14 +32,6 @@ std::size_t FilesLeftFreeBy(server::PortName port) {
 
 }  // namespace
 
-std::size_t RaiseFileLimit() {
-  rlimit files{};
-  if (getrlimit(RLIMIT_NOFILE, &files) != 0) return 1024;
-  const rlim_t before = files.rlim_cur;
-  files.rlim_cur = std::max(files.rlim_cur, std::min(files.rlim_max, kFilesMax));
-  return setrlimit(RLIMIT_NOFILE, &files) == 0 ? files.rlim_cur : before;
-}
-
 std::optional<int> FilesForState() {
   const std::size_t share = StateShare();
   return share < kStateFilesUnlimitedFrom ? std::optional(static_cast<int>(share)) : std::nullopt;
@@ -49,7 +39,7 @@ std::optional<int> FilesForState() {
 
 rpc::PortOptions ConnectionLimits(server::PortName port, std::size_t clients_max) {
   const std::size_t files =
-      std::min(RaiseFileLimit() - (StateShare() - kStateFilesMin), clients_max + kLeftFreeByClients);
+      std::min(io::RaiseFileLimit() - (StateShare() - kStateFilesMin), clients_max + kLeftFreeByClients);
   const std::size_t connections_max = files - std::min(FilesLeftFreeBy(port), files / 2);
   if (port != server::PortName::kClient) return {connections_max};
   return {connections_max, kWorkingClientIdleMax, kClientReserve};

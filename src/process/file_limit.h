@@ -8,9 +8,6 @@
 // Divides the file descriptors of the process between the stores and the listening ports.
 namespace metasrv {
 
-// Raises the limit of open files as far as the system allows, and returns it. Idempotent.
-std::size_t RaiseFileLimit();
-
 // Returns how many files the state store may keep open, or nullopt for no limit. The ports leave these descriptors
 // free.
 [[nodiscard]] std::optional<int> FilesForState();

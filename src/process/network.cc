@@ -1,8 +1,5 @@
 #include "process/network.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
@@ -34,17 +31,7 @@ BoundSockets BindAndKeep(const Endpoint& address, AdminSockets& kept) {
     ASSIGN_OR_RETURN(const auto bound, io::BindPort({address.host}, address.port));
     kept = bound;
   }
-  std::vector<int> copies;
-  for (const int file : kept) {
-    const int copy = fcntl(file, F_DUPFD_CLOEXEC, 0);
-    if (copy < 0) {
-      const std::string reason = std::strerror(errno);
-      std::ranges::for_each(copies, close);
-      return std::unexpected(reason + ": raise the limit of open files (`LimitNOFILE` of the unit, `ulimit -n`)");
-    }
-    copies.push_back(copy);
-  }
-  return copies;
+  return io::DuplicateSockets(kept);
 }
 
 // Requires: `address` is in its normal form.

@@ -1,10 +1,6 @@
 #include "process/serve.h"
 
-#include <pthread.h>
-#include <sys/resource.h>
-#include <unistd.h>
-
-#include <csignal>
+#include <cstdlib>
 #include <iostream>
 #include <memory>
 #include <optional>
@@ -15,6 +11,8 @@
 #include "io/real/daemon/huge_pages.h"
 #include "io/real/daemon/predecessor.h"
 #include "io/real/daemon/service_manager.h"
+#include "io/real/daemon/signals.h"
+#include "io/real/host/this_process.h"
 #include "io/real/posix/loop_watchdog.h"
 #include "logging/log.h"
 #include "process/exit.h"
@@ -34,7 +32,7 @@ using server::Step;
 constexpr std::size_t kFilesMin = 16;
 // A node cannot run in less address space than this. The limit is checked up front, because RocksDB crashes if certain
 // allocations fail while it opens a database.
-constexpr rlim_t kAddressSpaceMin = rlim_t{128} << 20U;
+constexpr std::uint64_t kAddressSpaceMin = std::uint64_t{128} << 20U;
 constexpr unsigned kStuckExitSeconds = 15;
 constexpr const char* kStillRunningMessage =
     "a request to the admin port or to the archive is still running; start the node again";
@@ -56,24 +54,16 @@ struct Process {
   }
 };
 
-sigset_t HandledSignals() {
-  sigset_t set;
-  sigemptyset(&set);
-  for (const int signal : {SIGTERM, SIGINT, SIGHUP}) sigaddset(&set, signal);
-  return set;
-}
-
 // Receives the blocked signals until the process exits (config-and-cli.md §6.11).
-void ReceiveSignals(Process& process, const std::string& raft_dir) {
-  const sigset_t set = HandledSignals();
+[[noreturn]] void ReceiveSignals(Process& process, const std::string& raft_dir) {
   bool is_terminating = false;
-  for (int signal = 0; sigwait(&set, &signal) == 0;) {
-    if (signal == SIGHUP) {
+  while (true) {
+    if (io::AwaitSignal() == io::Signal::kHangUp) {
       logging::ReopenLog();
       logging::LogInfo("Received SIGHUP: log files were opened again.");
       continue;
     }
-    if (is_terminating) _exit(kFailure);
+    if (is_terminating) std::_Exit(kFailure);
     is_terminating = true;
     // A disk that hangs must not keep this thread from the next signal.
     io::RunDetached("stop-notice", [raft_dir] { io::AnnounceStop(raft_dir); });
@@ -144,7 +134,7 @@ class ServerRun {
     // both survive a crash at any moment.
     if (!platform_.StopLanes()) {
       if (failure_ && failure_->restarts()) Fail(kStillRunningMessage);
-      _exit(failure_ ? kFailure : ReportShutdown(process_));
+      std::_Exit(failure_ ? kFailure : ReportShutdown(process_));
     }
     return failure_;
   }
@@ -215,11 +205,11 @@ class ServerRun {
                                                : WithAdvice(exit.text, exit.remedy, site_));
   }
 
-  // Whatever has blocked the event loop may block this thread too. SIGALRM then ends the process.
+  // Whatever has blocked the event loop may block this thread too.
   [[noreturn]] static void ExitWithStuckLoop(int seconds) {
-    alarm(kStuckExitSeconds);
-    _exit(Fail("the event loop has not run for " + std::to_string(seconds) +
-               " s; check the disks of raft_dir, of this program and of the swap space"));
+    io::KillProcessAfter(kStuckExitSeconds);
+    std::_Exit(Fail("the event loop has not run for " + std::to_string(seconds) +
+                    " s; check the disks of raft_dir, of this program and of the swap space"));
   }
 
   const config::Config& config_;
@@ -233,23 +223,18 @@ class ServerRun {
 };
 
 std::expected<void, std::string> CheckResourceLimits() {
-  if (const std::size_t files = RaiseFileLimit(); files < kFilesMin) {
+  if (const std::size_t files = io::RaiseFileLimit(); files < kFilesMin) {
     return std::unexpected("Too many open files: this process may have " + std::to_string(files) +
                            "; raise the limit (`LimitNOFILE` of the unit, `ulimit -n`)");
   }
-  if (rlimit limit{}; getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur < kAddressSpaceMin) {
-    return std::unexpected("the system gives this process no further memory than " + std::to_string(limit.rlim_cur) +
+  if (const std::uint64_t limit = io::AddressSpaceLimit(); limit < kAddressSpaceMin) {
+    return std::unexpected("the system gives this process no further memory than " + std::to_string(limit) +
                            " bytes of address space: raise the limit to 512 MiB (`LimitAS` of the unit, `ulimit -v`)");
   }
   return {};
 }
 
 }  // namespace
-
-void BlockSignals() {
-  const sigset_t signals = HandledSignals();
-  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
-}
 
 int Serve(const config::Config& config, ConfigLoader load) {
   if (const auto enough = CheckResourceLimits(); !enough) return Fail(enough.error());

@@ -62,7 +62,9 @@ TlsWatch::Shared::Shared(config::TlsFiles watched, Side of_side, std::string alp
       check(std::move(with_check)) {}
 
 TlsWatch::TlsWatch(std::shared_ptr<Shared> shared)
-    : shared_(std::move(shared)), files_("TLS", PathsOf(shared_->files), std::bind_front(&Shared::Reload, shared_)) {}
+    : shared_(std::move(shared)),
+      files_(PathsOf(shared_->files), std::bind_front(&Shared::Reload, shared_),
+             [](const std::string& text) { logging::LogWarn("TLS: " + text); }) {}
 
 std::expected<TlsWatch::Credentials, std::string> TlsWatch::Shared::MakeCredentials(const io::TlsPems& pems) const {
   return side == Side::kServer ? io::TlsCredentials::ForServer(pems, protocol)

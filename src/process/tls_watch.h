@@ -7,8 +7,8 @@
 #include <string>
 
 #include "config/tls_files.h"
+#include "io/real/daemon/file_watch.h"
 #include "io/real/posix/tls.h"
-#include "process/file_watch.h"
 
 namespace metasrv {
 
@@ -45,7 +45,7 @@ class TlsWatch {
 
   // The reload thread shares this state, because a hanging disk may keep that thread alive after this object is gone.
   const std::shared_ptr<Shared> shared_;
-  FileWatch files_;
+  io::FileWatch files_;
 };
 
 }  // namespace metasrv

@@ -31,6 +31,9 @@ THIRD_PARTY = {
     "rapidcheck": r"/rapidcheck",
 }
 
+# <sys/types.h> and <arpa/inet.h> are missing here, because they only declare types and convert texts.
+SYSTEM_CALL_HEADERS = re.compile(r"#include <(?:unistd|fcntl|pthread|poll|netdb|termios|pwd|dirent|spawn|linux/.*|netinet/.*|sys/(?!types).*)\.h>")
+
 # Standard and system headers that a pure layer's own files must not name.
 IMPURE_HEADERS = re.compile(
     r"#include \"io/mutex\.h\"|#include <(thread|mutex|shared_mutex|condition_variable|future|stop_token|semaphore|latch|barrier|random|chrono|ctime"

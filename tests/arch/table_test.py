@@ -4,6 +4,7 @@ import re
 import unittest
 
 import layers
+import outside
 from layers import LAYERS
 
 
@@ -35,6 +36,11 @@ class TableTest(unittest.TestCase):
         for path in layers.sources():
             for header in re.findall(r'^#include "(.+/.+)"', (layers.ROOT / path).read_text(encoding="utf-8"), re.M):
                 self.assertIn(layers.layer_of(header), layers.visible_from(layers.layer_of(path)), f"{path} includes {header}")
+
+    def test_only_io_real_includes_the_headers_of_system_calls(self):
+        for path in layers.sources():
+            if not path.startswith(("src/io/real/", "sim/cli/")):
+                self.assertEqual([], outside.SYSTEM_CALL_HEADERS.findall((layers.ROOT / path).read_text(encoding="utf-8")), path)
 
 
 if __name__ == "__main__":

@@ -8,6 +8,7 @@
 #include "common/terminal_text.h"
 #include "ctl/online/cluster/probe.h"
 #include "ctl/online/commands.h"
+#include "io/real/host/blocking_socket.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -32,7 +33,7 @@ constexpr Substitute kSubstituteOf = std::is_same_v<T, ConfirmMoveCommand>      
 
 bool AcceptsConnections(const Address& address) {
   const auto port = client::ParseAddress(address.admin.substr(address.admin.rfind('/') + 1));  // without its scheme
-  return port && client::Socket::Dial(*port, client::kConnectTimeout);
+  return port && io::BlockingSocket::Dial(*port, client::kConnectTimeout);
 }
 
 class Dispatcher {

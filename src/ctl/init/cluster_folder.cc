@@ -1,7 +1,5 @@
 #include "ctl/init/cluster_folder.h"
 
-#include <sys/stat.h>
-
 #include <algorithm>
 #include <utility>
 
@@ -9,6 +7,7 @@
 #include "common/result.h"
 #include "io/files.h"
 #include "io/real/host/read_file.h"
+#include "io/real/host/this_process.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -42,9 +41,9 @@ pki::Text ClusterFolder::Read(const std::string& name) const {
 CommandResult ClusterFolder::Write(const std::string& name, const std::string& content) const {
   const std::string path = PathOf(name);
   RETURN_IF_ERROR(WithTextError(io::CreateDirectories(files_, io::ParentOf(path))));
-  const mode_t previous_mask = umask(path.ends_with("ca.crt") ? S_IWGRP | S_IWOTH : S_IRWXG | S_IRWXO);
+  const unsigned previous_mask = io::ExchangeUmask(path.ends_with("ca.crt") ? 022 : 077);
   auto written = io::ReplaceFile(files_, path, content);
-  umask(previous_mask);
+  io::ExchangeUmask(previous_mask);
   return WithTextError(std::move(written));
 }
 

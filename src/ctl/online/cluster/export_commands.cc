@@ -1,4 +1,3 @@
-#include <sys/resource.h>
 
 #include <algorithm>
 #include <utility>
@@ -17,6 +16,7 @@
 #include "ctl/online/cluster/choice.h"
 #include "ctl/online/cluster/probe.h"
 #include "ctl/online/commands.h"
+#include "io/real/host/this_process.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -31,10 +31,7 @@ void SayOnlineExport(const ExportCommand& command, const Terminal& terminal) {
 
 // An export from a running node often shares the machine with it. At this priority it still gets a third of a core that
 // another process keeps busy.
-void GiveWay() {
-  constexpr int kNice = 3;
-  static_cast<void>(setpriority(PRIO_PROCESS, 0, std::max(getpriority(PRIO_PROCESS, 0), kNice)));
-}
+constexpr int kExportNice = 3;
 
 // Refuses an export that may lack acknowledged writes. Upstream's servers cannot confirm one, and upstream's own
 // procedures export a node that has only imported a backup, so those two are merely warned of.
@@ -115,7 +112,7 @@ std::vector<std::string> OtherMembers(const std::string& endpoints, const std::s
 }  // namespace
 
 CommandResult ExportFromServer(ExportCommand command, const std::string& endpoints, const Terminal& terminal) {
-  GiveWay();
+  io::LowerPriority(kExportNice);
   ExportTarget target(command, terminal);
   bool has_begun = false;
   CommandResult received = ReceiveLines(command, target, has_begun, terminal);

@@ -1,5 +1,3 @@
-#include <sys/ioctl.h>
-#include <unistd.h>
 
 #include <chrono>
 #include <nlohmann/json.hpp>
@@ -11,6 +9,7 @@
 #include "ctl/online/top/key_names.h"
 #include "ctl/online/top/report.h"
 #include "io/real/host/keyboard.h"
+#include "io/real/host/this_process.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -69,9 +68,9 @@ class TopSource {
 
 // Returns nullopt if standard output is not a terminal.
 std::optional<top::ScreenSize> OutputScreen() {
-  winsize size{};
-  if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_col == 0 || size.ws_row == 0) return std::nullopt;
-  return top::ScreenSize{size.ws_col, size.ws_row};
+  return io::SizeOfOutputTerminal().transform([](io::TerminalSize size) {
+    return top::ScreenSize{size.columns, size.lines};
+  });
 }
 
 // Every frame leaves the terminal in its normal modes, with the cursor below the frame, so that a signal may end the

@@ -1,5 +1,6 @@
 #include "io/real/posix/bind_port.h"
 
+#include <fcntl.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -110,6 +111,20 @@ std::expected<std::vector<int>, std::string> BindPort(const std::vector<std::str
     bound.push_back(*one);
   }
   return bound;
+}
+
+std::expected<std::vector<int>, std::string> DuplicateSockets(const std::vector<int>& sockets) {
+  std::vector<int> copies;
+  for (const int file : sockets) {
+    const int copy = fcntl(file, F_DUPFD_CLOEXEC, 0);
+    if (copy < 0) {
+      const std::string reason = std::strerror(errno);
+      std::ranges::for_each(copies, close);
+      return std::unexpected(reason + ": raise the limit of open files (`LimitNOFILE` of the unit, `ulimit -n`)");
+    }
+    copies.push_back(copy);
+  }
+  return copies;
 }
 
 }  // namespace metasrv::io

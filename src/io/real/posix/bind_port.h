@@ -16,4 +16,7 @@ namespace metasrv::io {
 [[nodiscard]] std::expected<std::vector<int>, std::string> BindPort(const std::vector<std::string>& addresses,
                                                                     std::uint16_t port);
 
+// Returns further descriptors for `sockets`. Errors: why the system grants none, and what to do.
+[[nodiscard]] std::expected<std::vector<int>, std::string> DuplicateSockets(const std::vector<int>& sockets);
+
 }  // namespace metasrv::io

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace metasrv {
+namespace metasrv::io {
 
 // Reloads files that the operator may replace at any time. Only its own thread reads them, so a hanging disk delays no
 // caller. Thread-safe.
@@ -16,10 +16,11 @@ class FileWatch {
   // Switches to the files on disk if they have changed and pass their checks. Errors: why they do not pass. The
   // function must own what it uses, because a hanging disk may keep it running after the watch is gone.
   using Reload = std::function<std::expected<void, std::string>()>;
+  using Warn = std::function<void(const std::string& text)>;
 
-  // Calls `reload` every two seconds. `topic` begins the log line about an error. A change beside one of `urgent_files`
-  // is also noticed by IsReloading.
-  FileWatch(std::string topic, const std::vector<std::string>& urgent_files, Reload reload);
+  // Calls `reload` every two seconds. `warn` gets a line for the log when an error lasts. A change beside one of
+  // `urgent_files` is also noticed by IsReloading.
+  FileWatch(const std::vector<std::string>& urgent_files, Reload reload, Warn warn);
   ~FileWatch();
   FileWatch(const FileWatch&) = delete;
   FileWatch& operator=(const FileWatch&) = delete;
@@ -35,4 +36,4 @@ class FileWatch {
   const std::shared_ptr<Shared> shared_;
 };
 
-}  // namespace metasrv
+}  // namespace metasrv::io

@@ -1,4 +1,4 @@
-#include "process/file_watch.h"
+#include "io/real/daemon/file_watch.h"
 
 #include <sys/inotify.h>
 #include <unistd.h>
@@ -11,9 +11,8 @@
 
 #include "io/mutex.h"
 #include "io/real/posix/thread_workers.h"
-#include "logging/log.h"
 
-namespace metasrv {
+namespace metasrv::io {
 namespace {
 
 using SteadyClock = std::chrono::steady_clock;
@@ -25,7 +24,7 @@ constexpr std::chrono::milliseconds kReloadTimeout{250};
 }  // namespace
 
 struct FileWatch::Shared {
-  Shared(std::string of_topic, Reload with_reload) : topic(std::move(of_topic)), reload(std::move(with_reload)) {}
+  Shared(Reload with_reload, Warn with_warn) : reload(std::move(with_reload)), warn(std::move(with_warn)) {}
   ~Shared() {
     if (inotify >= 0) close(inotify);
   }
@@ -38,11 +37,11 @@ struct FileWatch::Shared {
   // changes on network file systems.
   void Run();
 
-  const std::string topic;
   const Reload reload;
+  const Warn warn;
   int inotify = -1;  // set before the thread starts
 
-  io::Mutex mutex;
+  Mutex mutex;
   std::condition_variable changed;
   std::string problem ABSL_GUARDED_BY(mutex);  // why the files on disk are unusable, or empty
   std::optional<SteadyClock::time_point> requested_at ABSL_GUARDED_BY(mutex);  // when the pending reload was requested
@@ -53,18 +52,18 @@ struct FileWatch::Shared {
 
 // The directories are watched instead of the files, because a file may be replaced by a rename. Kubernetes even renames
 // a directory into which the files link.
-FileWatch::FileWatch(std::string topic, const std::vector<std::string>& urgent_files, Reload reload)
-    : shared_(std::make_shared<Shared>(std::move(topic), std::move(reload))) {
+FileWatch::FileWatch(const std::vector<std::string>& urgent_files, Reload reload, Warn warn)
+    : shared_(std::make_shared<Shared>(std::move(reload), std::move(warn))) {
   if (!urgent_files.empty()) shared_->inotify = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
   for (const std::string& file : urgent_files) {
     const std::string directory = std::filesystem::path(file).replace_filename(".");
     inotify_add_watch(shared_->inotify, directory.c_str(), IN_CLOSE_WRITE | IN_MOVED_TO | IN_CREATE);
   }
-  io::RunDetached("file-watch", [shared = shared_] { shared->Run(); });
+  RunDetached("file-watch", [shared = shared_] { shared->Run(); });
 }
 
 FileWatch::~FileWatch() {
-  io::MutexLock lock(shared_->mutex);
+  MutexLock lock(shared_->mutex);
   shared_->stopping = true;
   shared_->changed.notify_all();
   shared_->changed.wait_for(lock, kReloadTimeout,
@@ -73,7 +72,7 @@ FileWatch::~FileWatch() {
 
 bool FileWatch::IsReloading() {
   Shared& watch = *shared_;
-  const io::MutexLock lock(watch.mutex);
+  const MutexLock lock(watch.mutex);
   // Callers that have waited for one reload do not wait for the next, so a busy directory cannot starve them.
   if (!watch.requested_at && !watch.has_deferred && watch.HasFileEvents()) {
     watch.requested_at = SteadyClock::now();
@@ -84,7 +83,7 @@ bool FileWatch::IsReloading() {
 }
 
 std::optional<std::string> FileWatch::problem() {
-  const io::MutexLock lock(shared_->mutex);
+  const MutexLock lock(shared_->mutex);
   return shared_->problem.empty() ? std::nullopt : std::optional(shared_->problem);
 }
 
@@ -98,7 +97,7 @@ bool FileWatch::Shared::HasFileEvents() const {
 void FileWatch::Shared::Run() {
   std::string last_error;
   auto next_check = SteadyClock::now() + kPollInterval;
-  io::MutexLock lock(mutex);
+  MutexLock lock(mutex);
   while (true) {
     const bool is_requested = changed.wait_until(
         lock, next_check, [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) { return stopping || requested_at; });
@@ -116,10 +115,10 @@ void FileWatch::Shared::Run() {
     last_error = error;
     if (is_new_result || problem == error) continue;
     problem = error;
-    if (!error.empty()) logging::LogWarn(topic + ": " + error + "; the ones before go on being used");
+    if (!error.empty()) warn(error + "; the ones before go on being used");
   }
   ended = true;
   changed.notify_all();
 }
 
-}  // namespace metasrv
+}  // namespace metasrv::io
