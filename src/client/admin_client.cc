@@ -22,6 +22,7 @@ std::string ReasonOf(const io::HttpFailure& failure, bool has_tls, const Access&
     return text + " (does databend-meta run there, and is this its `admin_api_address`?)";
   if (failure.kind != HttpFault::kTlsHandshake && failure.kind != HttpFault::kTransfer) return text;
   if (!has_tls) return text + " (is it the port for clients, or one with TLS, whose address begins with https://?)";
+  // libcurl has one code for all failed handshakes.
   if (text.contains("wrong version number")) return text + " (is it a port without TLS?)";
   if (!access.tls_cert.empty()) return text + " (does the port refuse the certificate in METACTL_TLS_CERT?)";
   return text + " (does the port ask for a certificate? METACTL_TLS_CERT and METACTL_TLS_KEY name one)";
@@ -107,8 +108,12 @@ std::expected<std::string, std::string> AdminClient::Get(const std::string& addr
 }
 
 std::expected<std::string, std::string> AdminClient::Post(const std::string& address, const std::string& path) {
-  ASSIGN_OR_RETURN(auto response, Send("POST", address, path, kConnectTimeout, kAdminAnswerTimeout));
-  return response.status == 405 ? Get(address, path) : BodyOf(std::move(response));
+  return Submit(address, path).and_then(BodyOf);
+}
+
+std::expected<io::HttpResponse, std::string> AdminClient::Submit(const std::string& address, const std::string& path) {
+  auto response = Send("POST", address, path, kConnectTimeout, kAdminAnswerTimeout);
+  return response && response->status == 405 ? Fetch(address, path) : response;
 }
 
 std::string StatusText(const io::HttpResponse& response) {

@@ -25,6 +25,9 @@ class AdminClient {
                                                             Duration connect_timeout = kConnectTimeout);
   // Like Get, for the routes that upstream wants called by POST. A server that answers 405 is asked again by GET.
   [[nodiscard]] std::expected<std::string, std::string> Post(const std::string& address, const std::string& path);
+  // Like Post, but returns a response of any status.
+  [[nodiscard]] std::expected<io::HttpResponse, std::string> Submit(const std::string& address,
+                                                                    const std::string& path);
   // Like Get, but returns a response of any status, and `answer_timeout` limits the whole exchange.
   [[nodiscard]] std::expected<io::HttpResponse, std::string> Fetch(const std::string& address, const std::string& path,
                                                                    Duration connect_timeout = kConnectTimeout,

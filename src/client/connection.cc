@@ -4,6 +4,7 @@
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/grpcpp.h>
 
+#include <array>
 #include <chrono>
 #include <cstdlib>
 #include <utility>
@@ -93,6 +94,30 @@ struct RunningCall {
 void SilenceGrpcLog() {
   if (std::getenv("GRPC_VERBOSITY") == nullptr && std::getenv("GRPC_TRACE") == nullptr)
     gpr_set_log_function([](gpr_log_func_args* /*line*/) {});
+}
+
+io::ConnectionFault FaultOf(const net::Status& status) {
+  using enum io::ConnectionFault;
+  if (status.code == net::Code::kUnimplemented) return kUnknownCall;
+  // The first match counts, because the text of a specific cause may include a general one.
+  static constexpr auto kTexts = std::to_array<std::pair<std::string_view, io::ConnectionFault>>({
+      {"http1.x server", kSpeaksHttp1},
+      {"Connection refused", kPortClosed},
+      {"DNS resolution failed", kUnresolvedName},
+      {"Domain name not found", kUnresolvedName},
+      {"wrong version number", kSpeaksPlain},
+      {"is not in peer certificate", kWrongName},
+      {"Hostname Verification", kWrongName},
+      {"certificate verify failed", kUntrusted},
+      {"Ssl handshake failed", kTlsFailed},
+      {"Socket closed", kClosedByPeer},
+      {"Connection reset", kClosedByPeer},
+      {"Broken pipe", kClosedByPeer},
+  });
+  for (const auto& [text, fault] : kTexts) {
+    if (status.text.contains(text)) return fault;
+  }
+  return kOther;
 }
 
 struct CallQueue::Impl {

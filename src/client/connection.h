@@ -10,6 +10,7 @@
 
 #include "client/access.h"
 #include "common/time.h"
+#include "io/connection_fault.h"
 #include "net/status.h"
 
 namespace metasrv::client {
@@ -22,6 +23,9 @@ using Headers = std::map<std::string, std::string>;
 // Drops gRPC's own log lines unless GRPC_VERBOSITY or GRPC_TRACE is set. They are redundant, because each failure is
 // reported to its caller. Requires: called before there are other threads.
 void SilenceGrpcLog();
+
+// Returns why a call has failed. gRPC has one code for all failed connections, so this function alone reads its text.
+[[nodiscard]] io::ConnectionFault FaultOf(const net::Status& status);
 
 // One gRPC call: one request, and any number of replies.
 struct Call {

@@ -11,28 +11,23 @@
 namespace metasrv::client {
 namespace {
 
-// gRPC reports the cause of a failed connection only in its message, so these functions match on that text.
-bool IsAdminPort(const net::Status& status) { return status.text.contains("http1.x server"); }
-bool IsHandshakeRefused(const net::Status& status) {
-  return status.text.contains("Ssl handshake failed") || status.text.contains("is not in peer certificate");
-}
-bool IsConnectionLost(const net::Status& status) {
-  return status.text.contains("Socket closed") || status.text.contains("Connection reset") ||
-         status.text.contains("Broken pipe");
+using io::ConnectionFault;
+
+bool IsHandshakeRefused(ConnectionFault fault) {
+  using enum ConnectionFault;
+  return fault == kSpeaksPlain || fault == kUntrusted || fault == kWrongName || fault == kTlsFailed;
 }
 
 const char* AddressRemedy(const Failure& failure) {
-  const net::Code code = failure.status.code;
-  const std::string& text = failure.status.text;
+  using enum ConnectionFault;
+  const ConnectionFault fault = FaultOf(failure.status);
   if (failure.address.contains("://")) return " (write <host>:<port>, without what stands before)";
-  if (IsAdminPort(failure.status)) return " (is that an admin port? Clients use `grpc_api_address`)";
-  if (code == net::Code::kUnimplemented)
-    return " (is that the port of `raft_api_port`? Clients use `grpc_api_address`)";
-  if (failure.is_port_closed()) return " (does databend-meta run there, and is this its `grpc_api_address`?)";
-  if (text.contains("DNS resolution failed")) return " (check the host name in the address)";
-  if (IsHandshakeRefused(failure.status))
-    return " (does the port have TLS, and do the CA and the name fit its certificate?)";
-  if (IsConnectionLost(failure.status))
+  if (fault == kSpeaksHttp1) return " (is that an admin port? Clients use `grpc_api_address`)";
+  if (fault == kUnknownCall) return " (is that the port of `raft_api_port`? Clients use `grpc_api_address`)";
+  if (fault == kPortClosed) return " (does databend-meta run there, and is this its `grpc_api_address`?)";
+  if (fault == kUnresolvedName) return " (check the host name in the address)";
+  if (IsHandshakeRefused(fault)) return " (does the port have TLS, and do the CA and the name fit its certificate?)";
+  if (fault == kClosedByPeer)
     return " (does the port need TLS, or a client certificate? Name a context with -c, or the CA in METACTL_TLS_CA)";
   return "";
 }
@@ -55,11 +50,12 @@ Call HandshakeCall(const Access& access) {
 
 }  // namespace
 
-bool Failure::is_port_closed() const { return status.text.contains("Connection refused"); }
+bool Failure::is_port_closed() const { return FaultOf(status) == ConnectionFault::kPortClosed; }
 
 bool Failure::is_permanent() const {
-  return !tls_cause.empty() || IsAdminPort(status) || status.code == net::Code::kUnauthenticated ||
-         status.code == net::Code::kInvalidArgument || status.code == net::Code::kUnimplemented;
+  return !tls_cause.empty() || FaultOf(status) == ConnectionFault::kSpeaksHttp1 ||
+         status.code == net::Code::kUnauthenticated || status.code == net::Code::kInvalidArgument ||
+         status.code == net::Code::kUnimplemented;
 }
 
 std::string ErrorText(const Failure& failure) {
@@ -145,7 +141,8 @@ void Session::WhenLoggedIn(CallQueue& queue, Callback<void> next) {
 void Session::Handshake(CallQueue& queue) {
   const auto fail = [this, &queue](const net::Status& status) {
     Failure failure{address_, status, /*is_login=*/true};
-    if (IsHandshakeRefused(status) || IsConnectionLost(status))
+    if (const ConnectionFault fault = FaultOf(status);
+        IsHandshakeRefused(fault) || fault == ConnectionFault::kClosedByPeer)
       failure.tls_cause = DiagnoseTls(address_, options_.access);
     EndLogin(queue, std::unexpected(options_.describe(failure)));
   };

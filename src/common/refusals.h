@@ -12,12 +12,8 @@ inline constexpr const char* kDiscardsArchivedLine = "x-databend-meta-discards-a
 // The `source` field of the error that the leader returns when it is asked to remove itself (grpc-api.md §5.6).
 inline constexpr const char* kLeaveViaSelf = "leave-via-self";
 
-// Begins upstream's answer to a leadership transfer at a follower, whose further lines scripts read.
-inline constexpr const char* kTransferNeedsLeader = "This node is not leader, can not transfer leadership;\n";
-
 // Prefixes of gRPC status messages, which callers match. A status has no field for a finer error code, and released
 // nodes send only these texts.
-inline constexpr const char* kCallIsUnknown = "the call is unknown";
 inline constexpr const char* kRaftSecretErrorPrefix = "raft secret is ";
 inline constexpr const char* kNodeHasLogin = "this node has a login";
 

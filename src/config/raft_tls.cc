@@ -1,7 +1,5 @@
 #include "config/raft_tls.h"
 
-#include <algorithm>
-#include <initializer_list>
 #include <utility>
 
 #include "common/refusals.h"
@@ -26,56 +24,49 @@ Checked CheckName(const RaftConfig& config) {
                          "have it made for that name, or set `raft_tls_domain` to a name that all certificates bear");
 }
 
-// gRPC, OpenSSL and the system tell a cause only in words, and so does a peer (common/refusals.h).
-bool SaysOneOf(const std::string& reason, std::initializer_list<const char*> texts) {
-  return std::ranges::any_of(texts, [&](const char* text) { return reason.find(text) != std::string::npos; });
-}
-
-// Of a dialled address that is not what it should be.
-std::string RemedyOfAddress(const std::string& reason, ConnectionFault fault) {
-  if (fault == ConnectionFault::kUnknownCall || SaysOneOf(reason, {kCallIsUnknown}))
-    return "is that a port for clients? Name the node's `raft_api_port`";
-  if (fault == ConnectionFault::kSpeaksHttp1 || SaysOneOf(reason, {"http1.x server"}))
-    return "that is an admin port: name the node's `raft_api_port`";
-  if (SaysOneOf(reason, {"Connection refused"})) return "does that node run, and is this its `raft_api_port`?";
-  if (fault == ConnectionFault::kUnresolvedName ||
-      SaysOneOf(reason, {"Domain name not found", "DNS resolution failed"})) {
-    return "correct the name, or add it to DNS or /etc/hosts";
-  }
-  if (SaysOneOf(reason, {kNodeHasLogin}))
+// A peer gives two refusals the same status code, so only their markers tell them apart (common/refusals.h).
+std::string RemedyOfRefusal(const std::string& reason) {
+  if (reason.contains(kNodeHasLogin))
     return "name the configuration file with -c, or log in with --username and --password";
-  if (SaysOneOf(reason, {kRaftSecretErrorPrefix}))
+  if (reason.contains(kRaftSecretErrorPrefix))
     return "that node runs, but does not accept the `raft_secret` here: give both the same one, or add this one to its "
            "`raft_accepted_secrets`";
   return "";
 }
 
-bool WasDropped(const std::string& reason, ConnectionFault fault) {
-  return fault == ConnectionFault::kClosedByPeer || SaysOneOf(reason, {"Connection reset", "Broken pipe"});
-}
-
-std::string RemedyOf(const RaftConfig& config, const std::string& reason, ConnectionFault fault) {
-  const bool tls = RaftTlsFiles(config).enabled();
-  if (config.raft_tls_client_root_ca_cert && !tls && SaysOneOf(reason, {"certificate verify failed"})) {
+std::string RemedyOfCertificate(const RaftConfig& config, ConnectionFault fault) {
+  if (config.raft_tls_client_root_ca_cert && !RaftTlsFiles(config).enabled()) {
     return "that node's `raft_tls_server_cert` must come from `raft_tls_client_root_ca_cert`, and be for "
            "`raft_tls_client_domain_name` or else for its host";
   }
-  if (WasDropped(reason, fault) || fault == ConnectionFault::kSpeaksTls || SaysOneOf(reason, {"Socket closed"})) {
-    if (tls) return "does that node refuse the certificate " + config.raft_tls_cert + "? Its log tells why";
-    return "if that node has TLS between nodes, this one needs `raft_tls_cert`, `raft_tls_key` and `raft_tls_ca`, too";
-  }
-  if (SaysOneOf(reason, {"wrong version number"})) {
-    return "that node has no TLS between nodes: set `raft_tls_cert`, `raft_tls_key` and `raft_tls_ca` there, too";
-  }
-  if (SaysOneOf(reason, {"Hostname Verification", "hostname mismatch", "IP address mismatch"})) {
-    return config.raft_tls_domain.empty()
-               ? "that node's certificate is not for the host that was dialled; see `raft_tls_domain`"
-               : "that node's certificate is not for " + config.raft_tls_domain + " (`raft_tls_domain`)";
-  }
-  if (SaysOneOf(reason, {"certificate verify failed"})) {
+  if (fault == ConnectionFault::kUntrusted)
     return "none of the authorities in " + config.raft_tls_ca + " (`raft_tls_ca`) vouches for that node's certificate";
+  return config.raft_tls_domain.empty()
+             ? "that node's certificate is not for the host that was dialled; see `raft_tls_domain`"
+             : "that node's certificate is not for " + config.raft_tls_domain + " (`raft_tls_domain`)";
+}
+
+std::string RemedyOf(const RaftConfig& config, const std::string& reason, ConnectionFault fault) {
+  using enum ConnectionFault;
+  switch (fault) {
+    case kUnresolvedName: return "correct the name, or add it to DNS or /etc/hosts";
+    case kPortClosed: return "does that node run, and is this its `raft_api_port`?";
+    case kClosedByPeer:
+    case kSpeaksTls:
+      if (RaftTlsFiles(config).enabled())
+        return "does that node refuse the certificate " + config.raft_tls_cert + "? Its log tells why";
+      return "if that node has TLS between nodes, this one needs `raft_tls_cert`, `raft_tls_key` and `raft_tls_ca`, "
+             "too";
+    case kSpeaksPlain:
+      return "that node has no TLS between nodes: set `raft_tls_cert`, `raft_tls_key` and `raft_tls_ca` there, too";
+    case kSpeaksHttp1: return "that is an admin port: name the node's `raft_api_port`";
+    case kUntrusted:
+    case kWrongName: return RemedyOfCertificate(config, fault);
+    case kUnknownCall: return "is that a port for clients? Name the node's `raft_api_port`";
+    case kTlsFailed:
+    case kOther: break;
   }
-  return RemedyOfAddress(reason, fault);
+  return RemedyOfRefusal(reason);
 }
 
 }  // namespace
@@ -128,7 +119,7 @@ Checked CheckRaftTls(const RaftConfig& config, PeerRole role) {
 
 std::string ExplainUnreachable(const RaftConfig& config, std::string reason, ConnectionFault fault, bool has_worked) {
   // A peer that has stopped causes these too, so after a working connection they are no sign of a wrong setting.
-  if (has_worked && (WasDropped(reason, fault) || SaysOneOf(reason, {"Connection refused"}))) return reason;
+  if (has_worked && (fault == ConnectionFault::kClosedByPeer || fault == ConnectionFault::kPortClosed)) return reason;
   const std::string remedy = RemedyOf(config, reason, fault);
   return remedy.empty() ? reason : std::move(reason) + " (" + remedy + ")";
 }

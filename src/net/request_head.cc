@@ -57,7 +57,7 @@ const char* RequestHead::http_refusal() const {
 }
 
 std::optional<Status> RequestHead::Refusal() const {
-  if (method_ == nullptr) return Status{Code::kUnimplemented, std::string(kCallIsUnknown) + " here: " + unknown_path_};
+  if (method_ == nullptr) return Status{Code::kUnimplemented, "the call is unknown here: " + unknown_path_};
   if (!encoding_.empty()) return Status{Code::kUnimplemented, "compression is not understood here: " + encoding_};
   if (kept_count_ > kHeaderCountMax) {
     return Status{Code::kResourceExhausted,

@@ -96,7 +96,9 @@ class PeerLink::PendingCall final : public net::AnswerHandler {
                             : connection_.was_refused() ? io::CallEnd::kNobody
                                                         : io::CallEnd::kNotReached;
     if (timed_out_) return done_(how, "the call timed out");
-    done_(how, link_.ExplainFailure(end.status.text, connection_.fault()));
+    const bool is_unknown = end.status.code == net::Code::kUnimplemented;
+    done_(how,
+          link_.ExplainFailure(end.status.text, is_unknown ? io::ConnectionFault::kUnknownCall : connection_.fault()));
   }
 
   PeerLink& link_;

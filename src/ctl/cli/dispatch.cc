@@ -68,6 +68,12 @@ class Dispatcher {
     ASSIGN_OR_RETURN(exit_status_, ShowStatus(command, terminal_));
     return {};
   }
+  CommandResult operator()(TransferLeaderCommand& command) const {
+    command.relays = !IsUpstreamForm(command.via);
+    ASSIGN_OR_RETURN(const std::string admin_address, ChooseAdminPort(command));
+    ASSIGN_OR_RETURN(exit_status_, TransferLeader(command, admin_address, backends_, terminal_));
+    return {};
+  }
   CommandResult operator()(RestoreCommand& command) const {
     ASSIGN_OR_RETURN(command.members, ReadConfiguredMembers(command.member_files, terminal_.files));
     return Call(command);

@@ -6,7 +6,6 @@
 #include <utility>
 #include <variant>
 
-#include "common/refusals.h"
 #include "common/result.h"
 #include "common/terminal_text.h"
 #include "ctl/cli/dispatch.h"
@@ -59,15 +58,6 @@ CommandResult Perform(const Invocation& invocation, const client::Context& conte
   return Dispatch(invocation.command, context, backends, terminal, exit_status);
 }
 
-// Upstream's only error with several lines keeps them as they are. It has no text of a user.
-void PrintError(const std::string& error, const Terminal& terminal) {
-  if (error.starts_with(std::string("status code: 404 Not Found, msg: ") + kTransferNeedsLeader)) {
-    terminal.err << "Error: " << error << std::endl;
-  } else {
-    PrintMessage(terminal.err, "Error: " + error);
-  }
-}
-
 // The code that reads or writes a message reports its errors, in words for the operator.
 void LogFromProtobuf(google::protobuf::LogLevel level, const char* /*file*/, int /*line*/, const std::string& message) {
   if (level == google::protobuf::LOGLEVEL_FATAL) std::cerr << message << std::endl;
@@ -104,7 +94,7 @@ int Run(std::vector<std::string> arguments, const Environment& environment, cons
   }
   terminal.out.flush();
   if (!result) {
-    PrintError(result.error(), terminal);
+    PrintMessage(terminal.err, "Error: " + result.error());
     return 1;
   }
   if (!terminal.out) {

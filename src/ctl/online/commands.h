@@ -134,8 +134,10 @@ struct LuaCommand {
 [[nodiscard]] CommandResult Execute(const MemberListCommand& command, const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const KeysLayoutCommand& command, const Terminal& terminal);
 
-[[nodiscard]] CommandResult Execute(const TransferLeaderCommand& command, const std::string& admin_address,
-                                    const Backends& backends, const Terminal& terminal);
+// Returns the exit status.
+[[nodiscard]] std::expected<int, std::string> TransferLeader(const TransferLeaderCommand& command,
+                                                             const std::string& admin_address, const Backends& backends,
+                                                             const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const TriggerSnapshotCommand& command, const std::string& admin_address,
                                     const Terminal& terminal);
 [[nodiscard]] CommandResult Execute(const BackupNowCommand& command, const std::string& admin_address,

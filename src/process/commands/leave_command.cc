@@ -57,9 +57,9 @@ client::Result<bool> LeaveVia(const config::RaftConfig& config, const client::Ac
   if (config.raft_secret) call.headers["x-databend-meta-raft-secret"] = *config.raft_secret;
   if (!access.password.empty()) call.headers[server::access::kAuthorizationHeader] = access.BasicAuthorization();
   const auto describe = [&](const client::Failure& failure) {
-    const bool is_unknown = failure.status.code == net::Code::kUnimplemented;
-    const std::string reason = is_unknown ? "the call is unknown there" : failure.status.text;
-    const auto fault = is_unknown ? io::ConnectionFault::kUnknownCall : io::ConnectionFault::kOther;
+    const io::ConnectionFault fault = client::FaultOf(failure.status);
+    const std::string reason =
+        fault == io::ConnectionFault::kUnknownCall ? "the call is unknown there" : failure.status.text;
     return address + ": " + config::ExplainUnreachable(config, reason, fault);
   };
   client::Session session(address, {.access = access, .timeout = kTimeout, .describe = describe, .logs_in = false});

@@ -104,8 +104,8 @@ HttpReply TransferReply(const AdminCall& call, NodeId from, std::optional<std::u
   const node::Node& node = call.server.node;
   const NodeSet voters = node.raft().membership().Voters();
   if (LacksLeader(reply) && RelayOf(call) == Relay::kNever) {
-    return {404, kTransferNeedsLeader + IdField(call) + "\ncurrent_leader=" + RustOption(node.leader()) +
-                     "\nvoter_ids=" + RustList(voters)};
+    return {404, "This node is not leader, can not transfer leadership;\n" + IdField(call) +
+                     "\ncurrent_leader=" + RustOption(node.leader()) + "\nvoter_ids=" + RustList(voters)};
   }
   if (reply.error() == pb::FORWARD_REFUSED) return {400, reply.detail()};
   if (reply.error() != pb::FORWARD_OK) return {reply.error() == pb::FORWARD_IN_PROGRESS ? 500 : 503, reply.detail()};

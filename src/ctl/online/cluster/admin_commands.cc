@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "client/admin_client.h"
+#include "common/escape.h"
 #include "common/result.h"
 #include "ctl/online/cluster/overview.h"
 #include "ctl/online/cluster/result_json.h"
@@ -35,18 +36,23 @@ CommandResult CheckSuccessor(const std::string& admin_address, std::uint64_t to)
 
 }  // namespace
 
-CommandResult Execute(const TransferLeaderCommand& command, const std::string& admin_address, const Backends& backends,
-                      const Terminal& terminal) {
+std::expected<int, std::string> TransferLeader(const TransferLeaderCommand& command, const std::string& admin_address,
+                                               const Backends& backends, const Terminal& terminal) {
   if (command.to) RETURN_IF_ERROR(CheckSuccessor(admin_address, *command.to));
-  ASSIGN_OR_RETURN(const auto transfer,
-                   TransferLeadership(admin_address, command.to, command.relays, backends, terminal));
+  ASSIGN_OR_RETURN(const auto answer, RequestTransfer(admin_address, command.to, command.relays));
+  // Scripts read the lines of upstream's refusal at a follower, so those are not indented like other errors.
+  if (answer.status == 404 && !command.relays) {
+    terminal.err << "Error: " << EscapeControls(client::StatusText(answer), LineFeeds::kKept) << std::endl;
+    return 1;
+  }
+  ASSIGN_OR_RETURN(const auto transfer, AwaitTransfer(admin_address, answer, backends, terminal));
   if (command.json) {
     terminal.out << report::ToJson(transfer) << '\n';
-    return {};
+    return 0;
   }
   terminal.out << "triggered leader transfer from " << transfer.from() << " to " << transfer.to() << ".\n"
                << "voter ids: [" << absl::StrJoin(transfer.voter_ids(), ", ") << "]\n";
-  return {};
+  return 0;
 }
 
 CommandResult Execute(const TriggerSnapshotCommand& command, const std::string& admin_address,

@@ -29,17 +29,22 @@ std::expected<std::uint64_t, std::string> AwaitNewLeader(const std::string& admi
 
 }  // namespace
 
-std::expected<pb::Transfer, std::string> TransferLeadership(const std::string& admin_address,
-                                                            std::optional<std::uint64_t> to, bool relays,
-                                                            const Backends& backends, const Terminal& terminal) {
+std::expected<io::HttpResponse, std::string> RequestTransfer(const std::string& admin_address,
+                                                             std::optional<std::uint64_t> to, bool relays) {
   std::vector<std::string> query;
   if (to) query.push_back("to=" + std::to_string(*to));
   if (relays) query.emplace_back(kForwardParameter);
   const std::string path =
       "/v1/ctrl/trigger_transfer_leader" + ((query.empty() ? "" : "?") + absl::StrJoin(query, "&"));
-  ASSIGN_OR_RETURN(const std::string body, client::AdminClient().Post(admin_address, path));
+  return client::AdminClient().Submit(admin_address, path);
+}
+
+std::expected<pb::Transfer, std::string> AwaitTransfer(const std::string& admin_address, const io::HttpResponse& answer,
+                                                       const Backends& backends, const Terminal& terminal) {
+  if (answer.status / 100 != 2) return std::unexpected(client::StatusText(answer));
   pb::Transfer transfer;
-  if (!report::ParseJson(body, transfer) || !transfer.has_from()) return std::unexpected("unexpected answer: " + body);
+  if (!report::ParseJson(answer.body, transfer) || !transfer.has_from())
+    return std::unexpected("unexpected answer: " + answer.body);
   if (transfer.has_to() && transfer.to() == transfer.from()) return transfer;
   ASSIGN_OR_RETURN(const std::uint64_t leader, AwaitNewLeader(admin_address, transfer.from(), backends, terminal));
   if (transfer.has_to() && transfer.to() != leader) {

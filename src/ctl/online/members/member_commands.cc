@@ -140,7 +140,9 @@ CommandResult Execute(const RemoveMemberCommand& command, const Probe& node, con
   RETURN_IF_ERROR(Confirm(plan.text, command.yes, terminal));
   const std::string& address = overview.admin_address;
   if (plan.next_leader) {
-    const auto transfer = TransferLeadership(address, plan.next_leader, /*relays=*/true, backends, terminal);
+    const auto transfer = RequestTransfer(address, plan.next_leader, /*relays=*/true).and_then([&](const auto& answer) {
+      return AwaitTransfer(address, answer, backends, terminal);
+    });
     if (!transfer) return std::unexpected("no member was removed: " + transfer.error());
   }
   const std::string id = std::to_string(member);

@@ -26,7 +26,7 @@ OptionalTls::OptionalTls(const SocketSecurity& security, const std::string& host
   tls_ = TlsLayer::Connect(security.credentials(), std::string(WithoutBrackets(name)));
 }
 
-std::expected<std::string_view, std::string> OptionalTls::Receive(std::string_view bytes, std::string& plain) {
+std::expected<std::string_view, TlsError> OptionalTls::Receive(std::string_view bytes, std::string& plain) {
   if (is_undecided_ && bytes.front() == kHandshakeRecord) tls_ = TlsLayer::Accept(credentials_);
   is_undecided_ = false;
   if (tls_ == nullptr) return bytes;

@@ -32,7 +32,7 @@ class OptionalTls {
 
   // Returns the plaintext of the received `bytes`: a view of the buffer `plain` with TLS, and `bytes` itself without.
   // Errors: the reason why the connection must be closed.
-  [[nodiscard]] std::expected<std::string_view, std::string> Receive(std::string_view bytes, std::string& plain);
+  [[nodiscard]] std::expected<std::string_view, TlsError> Receive(std::string_view bytes, std::string& plain);
   // Appends `plain` to `out`, encrypted if the connection uses TLS. Requires: ready().
   void Send(std::string_view plain, std::string& out);
   // Appends pending TLS protocol messages, such as handshake records and alerts, to `out`.

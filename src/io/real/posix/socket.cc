@@ -152,8 +152,8 @@ void Socket::HandleInput(std::string_view bytes) {
     std::string last;
     if (!tls_->has_sent_handshake()) tls_->TakeOutput(last);
     Write(last);
-    if (error_log_) error_log_->Add("does not understand " + peer_ + ": " + plain.error());
-    return Close(StreamEnd::kClosed, plain.error());
+    if (error_log_) error_log_->Add("does not understand " + peer_ + ": " + plain.error().text);
+    return Close(StreamEnd::kClosed, plain.error().text, plain.error().fault);
   }
   if (!was_buffering && tls_->buffers_handshake()) shared_.AddBuffering(weak_from_this());
   if (!tls_->is_plain()) ScheduleSend();
@@ -201,8 +201,9 @@ void Socket::CloseAfterPeer() {
 
 // Every error other than a reset means that the local kernel has given up on the connection.
 void Socket::CloseAfterError(int error) {
-  const bool was_reset = error == ECONNRESET || error == EPIPE;
-  Close(was_reset ? StreamEnd::kClosed : StreamEnd::kSilent, std::strerror(error));
+  if (error == ECONNRESET || error == EPIPE)
+    return Close(StreamEnd::kClosed, std::strerror(error), ConnectionFault::kClosedByPeer);
+  Close(StreamEnd::kSilent, std::strerror(error));
 }
 
 std::string Socket::LocalAddress() const {

@@ -61,7 +61,8 @@ class ConnectAttempt final : public FileHandler, public std::enable_shared_from_
     while (!socket_->dropped() && next_ < addresses_.size()) {
       if (Connect(addresses_[next_++])) return;
     }
-    socket_->Close(refused_ ? StreamEnd::kNobody : StreamEnd::kNotReached, reason_);
+    if (refused_) return socket_->Close(StreamEnd::kNobody, reason_, ConnectionFault::kPortClosed);
+    socket_->Close(StreamEnd::kNotReached, reason_);
   }
 
  private:

@@ -211,10 +211,10 @@ struct TlsLayer::Impl {
   }
 
   // Consumes `input`. OpenSSL keeps an incomplete record itself.
-  [[nodiscard]] std::expected<void, std::string> Decrypt(std::string& plain) const {
+  [[nodiscard]] std::expected<void, TlsError> Decrypt(std::string& plain) const {
     if (SSL_is_init_finished(ssl.get()) == 0) {
       const int done = SSL_do_handshake(ssl.get());
-      if (done != 1 && SSL_get_error(ssl.get(), done) != SSL_ERROR_WANT_READ) return std::unexpected(Reason(done));
+      if (done != 1 && SSL_get_error(ssl.get(), done) != SSL_ERROR_WANT_READ) return std::unexpected(ErrorOf(done));
       if (done != 1) return {};
     }
     while (true) {
@@ -228,15 +228,18 @@ struct TlsLayer::Impl {
       const int error = SSL_get_error(ssl.get(), got);
       // A peer that has sent close_notify closes the socket, too.
       if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_ZERO_RETURN) return {};
-      return std::unexpected(Reason(got));
+      return std::unexpected(ErrorOf(got));
     }
   }
 
-  [[nodiscard]] std::string Reason(int result) const {
+  [[nodiscard]] TlsError ErrorOf(int result) const {
+    using enum ConnectionFault;
     const long verified = SSL_get_verify_result(ssl.get());
-    std::string reason = SSL_get_error(ssl.get(), result) == SSL_ERROR_SYSCALL ? "TLS failed" : TakeLastError();
-    if (verified == X509_V_OK) return reason;
-    return reason + ": " + X509_verify_cert_error_string(verified);
+    const bool is_plain = ERR_GET_REASON(ERR_peek_last_error()) == SSL_R_WRONG_VERSION_NUMBER;
+    const std::string text = SSL_get_error(ssl.get(), result) == SSL_ERROR_SYSCALL ? "TLS failed" : TakeLastError();
+    if (verified == X509_V_OK) return {is_plain ? kSpeaksPlain : kTlsFailed, text};
+    const bool is_for_other = verified == X509_V_ERR_HOSTNAME_MISMATCH || verified == X509_V_ERR_IP_ADDRESS_MISMATCH;
+    return {is_for_other ? kWrongName : kUntrusted, text + ": " + X509_verify_cert_error_string(verified)};
   }
 
   const std::shared_ptr<const TlsCredentials> credentials;
@@ -267,7 +270,7 @@ std::unique_ptr<TlsLayer> TlsLayer::Connect(std::shared_ptr<const TlsCredentials
   return std::unique_ptr<TlsLayer>(new TlsLayer(std::move(impl)));
 }
 
-std::expected<void, std::string> TlsLayer::Receive(std::string_view bytes, std::string& plain) {
+std::expected<void, TlsError> TlsLayer::Receive(std::string_view bytes, std::string& plain) {
   ERR_clear_error();
   impl_->input = bytes;
   auto decrypted = impl_->Decrypt(plain);

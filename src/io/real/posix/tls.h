@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "io/connection_fault.h"
+
 namespace metasrv::io {
 
 // The contents of the PEM files of a TLS configuration.
@@ -36,6 +38,11 @@ class TlsCredentials {
   std::unique_ptr<Impl> impl_;
 };
 
+struct TlsError {
+  ConnectionFault fault = ConnectionFault::kTlsFailed;
+  std::string text;
+};
+
 // The TLS state of one connection. It does no I/O: the caller passes in received bytes, and takes out bytes to send.
 class TlsLayer {
  public:
@@ -49,7 +56,7 @@ class TlsLayer {
 
   // Decrypts the received `bytes`, and appends the result to `plain`. Errors: the reason why the connection must be
   // closed.
-  [[nodiscard]] std::expected<void, std::string> Receive(std::string_view bytes, std::string& plain);
+  [[nodiscard]] std::expected<void, TlsError> Receive(std::string_view bytes, std::string& plain);
   // Encrypts `plain` for the next TakeOutput. Requires: ready().
   void Send(std::string_view plain);
   // Queues a close_notify alert.
