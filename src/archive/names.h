@@ -69,7 +69,7 @@ struct FullBackup {
   Mark at;  // the last applied entry; the time is when the backup began
   std::uint64_t state_hash = 0;
   std::uint64_t tag = 0;  // random, so that no name is used for two contents
-  bool is_json = false;   // releases before 8 have written JSON lines instead of a binary backup
+  bool is_json = false;   // the object has JSON lines instead of a binary backup
 };
 
 // How a cluster began. Its first leader stores it as an empty object.

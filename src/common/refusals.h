@@ -5,7 +5,6 @@
 namespace metasrv {
 
 // The admin port sends this header when it refuses to force a quorum because that would discard archived writes.
-// Releases up to 5 do not send it.
 inline constexpr const char* kDiscardsArchivedHeader = "x-databend-meta-discards-archived";
 inline constexpr const char* kDiscardsArchivedLine = "x-databend-meta-discards-archived: 1";
 

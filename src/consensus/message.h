@@ -77,7 +77,7 @@ struct AppendResponse {
   // Flow control only: the follower holds so many of the leader's entries in memory, and has capacity for more. It
   // promises nothing about them. 0: `end` says all.
   LogIndex received_end{};
-  // The follower refuses votes for at least this long after an append with a lease. Releases up to 5 state none.
+  // The follower refuses votes for at least this long after an append with a lease.
   Duration promise{};
 
   friend bool operator==(const AppendResponse&, const AppendResponse&) = default;

@@ -119,7 +119,7 @@ struct Decoded {
   LogTimeReport log_time{};
   std::uint64_t life = 0;                        // of the sender's process
   std::optional<pb::Epochs> candidate_epochs{};  // of a vote request
-  // The sender leads under a release before 6. Its reads would rely on a longer lease than this node grants.
+  // The sender leads, and states no kind of lease. Its reads may rely on a longer lease than this node grants.
   bool is_older_leader = false;
 };
 

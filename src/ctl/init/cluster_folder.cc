@@ -82,7 +82,7 @@ CommandResult ClusterFolder::WriteMember(const NodeConfig& node) const {
   return Write(NameIn(node, kConfigFile), node.bytes);
 }
 
-// Reserves the id here too, because a folder that release 5 wrote has not reserved its members' ids.
+// Reserves the id here too, because a stored folder may have members whose ids are not reserved.
 CommandResult ClusterFolder::RemoveMember(const NodeConfig& node) const {
   RETURN_IF_ERROR(ReserveId(node.id()));
   RETURN_IF_ERROR(RemoveTree(NameIn(node, kConfigFile)));

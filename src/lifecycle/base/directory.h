@@ -25,14 +25,14 @@ struct Directory {
 [[nodiscard]] std::optional<ClusterId> ClusterOf(const io::DirectoryRecord& record, ClusterId of_log);
 
 // Returns the cluster of a sender that has turned to the cluster `asked`. Two senders name none, and mean that one: a
-// join request in upstream's form, which has no directory, and an empty node of release 7 during an upgrade.
+// join request in upstream's form, which has no directory, and an empty node of the previous release during an upgrade.
 [[nodiscard]] ClusterId ClusterOfSender(ClusterId named, Incarnation directory, ClusterId asked);
 
 // What a start finds in a data directory.
 struct Stored {
   NodeId node;
   std::optional<Incarnation> id;  // nullopt if the directory is new, or imported and never started
-  // Nullopt if `id` is, and also if release 1 or 2 has stored the id.
+  // Nullopt if `id` is, and also if the directory has stored its id without a record.
   std::optional<io::DirectoryRecord> record;
   bool is_empty = false;                 // it has no term, entry or state, so it has promised nothing
   bool has_entries = false;              // in its log or in its state

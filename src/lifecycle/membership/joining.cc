@@ -73,7 +73,7 @@ void Joining::RejectOtherNames(const Facts& facts) {
   }
 }
 
-// A single node of release 7 that began with an import or a takeover has no cluster id until it is upgraded.
+// During an upgrade, a single node that began with an import or a takeover has no cluster id until it is upgraded.
 void Joining::RejectUnboundLeaders(const Facts& facts) {
   for (const ProbeResult& probe : facts.Peers()) {
     if (!probe.is_configured || !probe.profile().leads || probe.profile().cluster != ClusterId()) continue;

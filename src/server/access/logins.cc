@@ -29,7 +29,8 @@ std::string Hex(const Digest& digest, std::size_t chars) { return HexOf(digest.b
 Logins::Logins(const std::vector<Login>& logins, const std::vector<Login>& unchanged) {
   for (const Login& login : logins) {
     std::optional<Signer> signer;
-    // The salt must differ from that of release 0ca4326, which hands out the derived key itself as its token.
+    // The salt must not change, because all members derive the same key, and keys of another salt have been handed out
+    // as tokens.
     if (!std::ranges::contains(unchanged, login)) {
       signer = Signer::FromPassword(login.password, "databend-meta signing key of " + login.user);
     }

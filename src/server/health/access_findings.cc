@@ -54,7 +54,7 @@ class ValueGroups {
   std::vector<Group> groups_;
 };
 
-// A member of release 7 lists no accepted secrets, and is taken to accept its own.
+// A member that lists no accepted secrets is taken to accept its own.
 bool AcceptsSecretOf(const pb::MemberReport& receiver, const pb::MemberReport& sender) {
   if (receiver.accepted_secret_digests().empty()) return receiver.secret_digest() == sender.secret_digest();
   return std::ranges::contains(receiver.accepted_secret_digests(), sender.secret_digest());

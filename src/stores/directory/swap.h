@@ -26,7 +26,7 @@ class DataSwap {
   [[nodiscard]] DataPaths replaced() const { return DataPaths(current_ + ".replaced"); }
   // The folder that keeps upstream's files as they were just before the latest conversion.
   [[nodiscard]] std::string upstream_files() const { return current_ + ".databend-meta"; }
-  // The folders upstream_files().N, in which releases up to 5 kept the files of a second or later conversion.
+  // The folders upstream_files().N, which a directory may still have from a second or later conversion.
   [[nodiscard]] io::Result<std::vector<std::string>> NumberedUpstreamFiles() const;
 
   struct Renamed {

@@ -88,8 +88,7 @@ Status ConvertUpstreamData(const Backend& backend, DataDir& directory, NodeId id
   return {};
 }
 
-// The node only warns and renames nothing, because release 5 reused free names: the highest number need not be the
-// latest conversion.
+// The node only warns and renames nothing, because the highest number need not be the latest conversion.
 Status WarnOfNumberedUpstreamFiles(const DataDir& directory, const Messages& messages) {
   ASSIGN_OR_RETURN(const auto numbered, directory.swap().NumberedUpstreamFiles());
   if (numbered.empty()) return {};

@@ -65,9 +65,8 @@ struct Choice {
 // Errors: no node has answered, or a writing command cannot tell which of several clusters is meant.
 [[nodiscard]] std::expected<Choice, std::string> Choose(std::span<const Probe> probes, Purpose purpose);
 
-// Returns whether `other`, which is not among the endpoints, belongs to the cluster of `node`. Upstream nodes and the
-// admin ports of releases up to 5 report no cluster id; `other` must then be the member that `node` lists at that
-// address.
+// Returns whether `other`, which is not among the endpoints, belongs to the cluster of `node`. Upstream's nodes report
+// no cluster id; `other` must then be the member that `node` lists at that address.
 [[nodiscard]] bool IsOfSameCluster(const Probe& node, const Probe& other);
 
 // Returns the probe errors, by node id, of the members of `node` at whose address a process is running but has not
