@@ -14,7 +14,7 @@ class Executor {
  public:
   virtual ~Executor() = default;
   // Runs `work` in the background, then `then` on the event loop. A loop that is stopping drops `then`. Thread-safe.
-  virtual void Run(Task work, Task then) = 0;
+  virtual void Run(Closure work, Closure then) = 0;
 };
 
 // Runs `work()` on `executor`, and then `then(result)` on the event loop. `work` must own the data that it uses. A

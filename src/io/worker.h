@@ -15,7 +15,7 @@ class Worker {
   // Runs the remaining jobs, and any jobs that they add.
   virtual ~Worker() = default;
   // Queues `job`. Never blocks.
-  virtual void Add(Task job) = 0;
+  virtual void Add(Closure job) = 0;
   // Blocks until at most `jobs_max` jobs are unfinished. For tools and for shutdown, not for a running loop or a job.
   virtual void WaitForJobs(std::size_t jobs_max) = 0;
 };

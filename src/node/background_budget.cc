@@ -32,7 +32,7 @@ Instant BackgroundBudget::Charge(Priority priority, Duration cpu_time, Instant n
   return pay(is_high ? high_paid_at_ : backup_paid_at_, price);
 }
 
-void PacedExecutor::Run(io::Task work, io::Task then) {
+void PacedExecutor::Run(io::Closure work, io::Closure then) {
   auto measure = [&clock = clock_, work = std::move(work)]() mutable {
     const Duration before = clock.ThreadCpuTime();
     work();
@@ -45,7 +45,7 @@ void PacedExecutor::Run(io::Task work, io::Task then) {
   io::Offload(thread_, std::move(measure), lifetime_.Guard(std::move(delay)));
 }
 
-void PacedExecutor::DelayContinuation(Duration cpu_time, io::Task then) {
+void PacedExecutor::DelayContinuation(Duration cpu_time, io::Closure then) {
   const Instant now = clock_.Now();
   const Instant until = budget_->Charge(priority_, cpu_time, now);
   if (delayed_.empty() && until <= now) return then();
@@ -54,7 +54,7 @@ void PacedExecutor::DelayContinuation(Duration cpu_time, io::Task then) {
 }
 
 void PacedExecutor::Resume() {
-  io::Task then = std::move(delayed_.front().second);
+  io::Closure then = std::move(delayed_.front().second);
   delayed_.pop_front();
   if (!delayed_.empty()) timer_.Set(delayed_.front().first, [this] { Resume(); });
   then();

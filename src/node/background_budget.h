@@ -55,10 +55,10 @@ class PacedExecutor final : public io::Executor {
         priority_(priority),
         timer_(context.env.loop) {}
 
-  void Run(io::Task work, io::Task then) override;
+  void Run(io::Closure work, io::Closure then) override;
 
  private:
-  void DelayContinuation(Duration cpu_time, io::Task then);
+  void DelayContinuation(Duration cpu_time, io::Closure then);
   void Resume();
 
   const io::Clock& clock_;
@@ -66,7 +66,7 @@ class PacedExecutor final : public io::Executor {
   const std::shared_ptr<BackgroundBudget> budget_;
   const BackgroundBudget::Priority priority_;
   // Continuations with their due times, in the order of their work.
-  std::deque<std::pair<Instant, io::Task>> delayed_;
+  std::deque<std::pair<Instant, io::Closure>> delayed_;
   Timer timer_;
   io::Lifetime lifetime_;
 };

@@ -18,7 +18,7 @@ class Timer {
   Timer(const Timer&) = delete;
   Timer& operator=(const Timer&) = delete;
 
-  void Set(Instant at, io::Task task) {
+  void Set(Instant at, io::Closure task) {
     Cancel();
     at_ = at;
     id_ = loop_.RunAt(at, [this, task = std::move(task)]() mutable {
@@ -28,7 +28,7 @@ class Timer {
   }
 
   // Sets the timer unless it already fires at or before `at`.
-  void SetAtLatest(Instant at, io::Task task) {
+  void SetAtLatest(Instant at, io::Closure task) {
     if (id_ == 0 || at < at_) Set(at, std::move(task));
   }
 

@@ -30,21 +30,21 @@ class HeldLoop final : public io::EventLoop {
   void Release() {
     const io::MutexLock lock(mutex_);
     is_held_ = false;
-    for (io::Task& task : std::exchange(held_, {})) loop_.Post(std::move(task));
+    for (io::Closure& task : std::exchange(held_, {})) loop_.Post(std::move(task));
   }
 
-  void Post(io::Task task) override {
+  void Post(io::Closure task) override {
     if (const io::MutexLock lock(mutex_); is_held_) return held_.push_back(std::move(task));
     loop_.Post(std::move(task));
   }
-  io::TimerId RunAt(Instant at, io::Task task) override { return loop_.RunAt(at, std::move(task)); }
+  io::TimerId RunAt(Instant at, io::Closure task) override { return loop_.RunAt(at, std::move(task)); }
   void Cancel(io::TimerId timer) override { loop_.Cancel(timer); }
 
  private:
   io::EventLoop& loop_;
   io::Mutex mutex_;
   bool is_held_ ABSL_GUARDED_BY(mutex_) = true;
-  std::vector<io::Task> held_ ABSL_GUARDED_BY(mutex_);
+  std::vector<io::Closure> held_ ABSL_GUARDED_BY(mutex_);
 };
 
 // The production Platform of databend-meta. It uses epoll, threads, sockets with TLS, RocksDB, and spdlog.

@@ -178,7 +178,7 @@ TEST_P(LastCommandInFullBackup, DecidesWhetherTheLeaderContinuesTheHistory) {
 class SlowExecutor final : public io::Executor {
  public:
   explicit SlowExecutor(test::NodeWorld& world) : world_(world) {}
-  void Run(io::Task work, io::Task then) override {
+  void Run(io::Closure work, io::Closure then) override {
     world_.loop.RunAt(world_.loop.Now() + Duration::Seconds(1),
                       [work = std::move(work), then = std::move(then)]() mutable {
                         work();

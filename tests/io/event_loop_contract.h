@@ -20,14 +20,14 @@ class EventLoopContract : public testing::TestWithParam<MakeLoopWorld> {
   io::EventLoop& loop() { return world_->loop(); }
   [[nodiscard]] Instant In(Duration span) { return world_->clock().Now() + span; }
   // A task that writes its name down.
-  io::Task Named(std::string name) {
+  io::Closure Named(std::string name) {
     return [this, name = std::move(name)] { ran_.push_back(name); };
   }
   void RunUntilRan(std::size_t count) {
     world_->RunUntil([&] { return ran_.size() >= count; });
   }
   // Runs `task` on the loop, where timers may be set.
-  void OnLoop(io::Task task) {
+  void OnLoop(io::Closure task) {
     bool done = false;
     loop().Post([&done, task = std::move(task)]() mutable {
       task();

@@ -20,8 +20,8 @@ class RandomScheduler final : public io::EventLoop, public io::Workers {
  public:
   explicit RandomScheduler(std::uint64_t seed) : prng_(seed) {}
 
-  void Post(io::Task task) override { posted_.push_back(std::move(task)); }
-  io::TimerId RunAt(Instant /*at*/, io::Task /*task*/) override { CheckFailed(__FILE__, __LINE__, "no timers", ""); }
+  void Post(io::Closure task) override { posted_.push_back(std::move(task)); }
+  io::TimerId RunAt(Instant /*at*/, io::Closure /*task*/) override { CheckFailed(__FILE__, __LINE__, "no timers", ""); }
   void Cancel(io::TimerId /*timer*/) override {}
   std::unique_ptr<io::Worker> Start(const char* /*name*/) override { return std::make_unique<Queue>(*this); }
 
@@ -35,7 +35,7 @@ class RandomScheduler final : public io::EventLoop, public io::Workers {
   void DropPosted() { posted_.clear(); }
 
  private:
-  using Tasks = std::deque<io::Task>;
+  using Tasks = std::deque<io::Closure>;
 
   class Queue final : public io::Worker {
    public:
@@ -47,7 +47,7 @@ class RandomScheduler final : public io::EventLoop, public io::Workers {
     Queue(const Queue&) = delete;
     Queue& operator=(const Queue&) = delete;
 
-    void Add(io::Task job) override { jobs_.push_back(std::move(job)); }
+    void Add(io::Closure job) override { jobs_.push_back(std::move(job)); }
     void WaitForJobs(std::size_t jobs_max) override {
       while (jobs_.size() > jobs_max) RunFirst(jobs_);
     }
@@ -58,7 +58,7 @@ class RandomScheduler final : public io::EventLoop, public io::Workers {
   };
 
   static void RunFirst(Tasks& tasks) {
-    io::Task task = std::move(tasks.front());
+    io::Closure task = std::move(tasks.front());
     tasks.pop_front();
     task();
   }

@@ -19,7 +19,7 @@ using test::PutCommand;
 class ManualExecutor final : public io::Executor {
  public:
   explicit ManualExecutor(io::EventLoop& loop) : loop_(loop) {}
-  void Run(io::Task work, io::Task then) override { jobs_.emplace_back(std::move(work), std::move(then)); }
+  void Run(io::Closure work, io::Closure then) override { jobs_.emplace_back(std::move(work), std::move(then)); }
   [[nodiscard]] std::size_t waiting() const { return jobs_.size(); }
   void DoNext() {
     auto [work, then] = std::move(jobs_.front());
@@ -30,7 +30,7 @@ class ManualExecutor final : public io::Executor {
 
  private:
   io::EventLoop& loop_;
-  std::deque<std::pair<io::Task, io::Task>> jobs_;
+  std::deque<std::pair<io::Closure, io::Closure>> jobs_;
 };
 
 class BackgroundApply : public ::testing::Test {

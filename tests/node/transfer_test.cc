@@ -22,7 +22,7 @@ constexpr int kKeys = 300;
 class HoldableExecutor final : public io::Executor {
  public:
   explicit HoldableExecutor(io::EventLoop& loop) : loop_(loop) {}
-  void Run(io::Task work, io::Task then) override {
+  void Run(io::Closure work, io::Closure then) override {
     jobs_.emplace_back(std::move(work), std::move(then));
     if (!held_) Release();
   }
@@ -39,7 +39,7 @@ class HoldableExecutor final : public io::Executor {
  private:
   io::EventLoop& loop_;
   bool held_ = false;
-  std::deque<std::pair<io::Task, io::Task>> jobs_;
+  std::deque<std::pair<io::Closure, io::Closure>> jobs_;
 };
 
 // A store whose installers report rows as written only when the executor `disk` runs their job.

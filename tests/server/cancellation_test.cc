@@ -26,12 +26,12 @@ class Cancellation : public testing::TestWithParam<Departure>, public io::Execut
     connection_->Settle();
   }
 
-  void Run(io::Task work, io::Task then) override {
+  void Run(io::Closure work, io::Closure then) override {
     tasks_.push_back(std::move(work));
     tasks_.push_back(std::move(then));
   }
   void RunTasks() {
-    for (io::Task& task : std::exchange(tasks_, {})) task();
+    for (io::Closure& task : std::exchange(tasks_, {})) task();
   }
   void Depart() {
     if (GetParam() == Departure::kClose) return connection_.reset();
@@ -46,7 +46,7 @@ class Cancellation : public testing::TestWithParam<Departure>, public io::Execut
   std::unique_ptr<test::Connection> connection_ = std::make_unique<test::Connection>(options_, methods_, intake_);
   test::StartedCall made_;
   CallRef call_;
-  std::vector<io::Task> tasks_;
+  std::vector<io::Closure> tasks_;
 };
 
 TEST_P(Cancellation, SkipsWorkThatWaitsForItsThread) {

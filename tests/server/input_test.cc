@@ -122,7 +122,7 @@ TEST(WireScan, LooksIntoTheCommandThatAPeerForwards) {
 
 class CountingExecutor final : public io::Executor {
  public:
-  void Run(io::Task work, io::Task then) override {
+  void Run(io::Closure work, io::Closure then) override {
     ++runs;
     work();
     then();

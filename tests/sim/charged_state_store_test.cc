@@ -12,7 +12,7 @@ namespace {
 
 class ChargedStore : public ::testing::Test {
  protected:
-  void Turn(Duration after, io::Task task) {
+  void Turn(Duration after, io::Closure task) {
     world_.At(world_.now() + after, actor_, io::EventKind::kTask, 0, std::move(task));
   }
   void TryGet(int times) {

@@ -10,7 +10,7 @@ namespace metasrv::test {
 
 // --- ManualLoop
 
-io::TimerId ManualLoop::RunAt(Instant at, io::Task task) {
+io::TimerId ManualLoop::RunAt(Instant at, io::Closure task) {
   const io::TimerId id = ++last_timer_;
   timers_.emplace(std::pair(at, id), std::move(task));
   timer_times_[id] = at;
@@ -26,7 +26,7 @@ void ManualLoop::Cancel(io::TimerId timer) {
 
 void ManualLoop::RunReady() {
   while (true) {
-    io::Task task;
+    io::Closure task;
     if (!ready_.empty()) {
       task = std::move(ready_.front());
       ready_.pop_front();

@@ -20,8 +20,8 @@ namespace metasrv::test {
 
 class ManualLoop final : public io::EventLoop, public io::Clock {
  public:
-  void Post(io::Task task) override { ready_.push_back(std::move(task)); }
-  io::TimerId RunAt(Instant at, io::Task task) override;
+  void Post(io::Closure task) override { ready_.push_back(std::move(task)); }
+  io::TimerId RunAt(Instant at, io::Closure task) override;
   void Cancel(io::TimerId timer) override;
   [[nodiscard]] Instant Now() const override { return now_; }
   [[nodiscard]] Instant AwakeNow() const override { return now_; }
@@ -43,8 +43,8 @@ class ManualLoop final : public io::EventLoop, public io::Clock {
 
   Instant now_ = Instant::FromMicros(1'000'000);
   std::uint64_t wall_origin_ = 1'700'000'000'000;
-  std::deque<io::Task> ready_;
-  std::map<std::pair<Instant, io::TimerId>, io::Task> timers_;
+  std::deque<io::Closure> ready_;
+  std::map<std::pair<Instant, io::TimerId>, io::Closure> timers_;
   std::map<io::TimerId, Instant> timer_times_;
   io::TimerId last_timer_ = 0;
   mutable Duration cpu_time_;
@@ -54,7 +54,7 @@ class ManualLoop final : public io::EventLoop, public io::Clock {
 class InlineAside final : public io::Executor {
  public:
   explicit InlineAside(io::EventLoop& loop) : loop_(loop) {}
-  void Run(io::Task work, io::Task then) override {
+  void Run(io::Closure work, io::Closure then) override {
     loop_.Post([work = std::move(work), then = std::move(then)]() mutable {
       work();
       then();
@@ -69,7 +69,7 @@ class InlineAside final : public io::Executor {
 class FixedLatencyExecutor final : public io::Executor {
  public:
   explicit FixedLatencyExecutor(ManualLoop& loop) : loop_(loop) {}
-  void Run(io::Task work, io::Task then) override {
+  void Run(io::Closure work, io::Closure then) override {
     work();
     loop_.RunAt(loop_.Now() + Duration::Millis(1), std::move(then));
   }

@@ -22,19 +22,19 @@ class PumpLoop final : public io::EventLoop {
   // the code under test and aborts.
   void RunUntil(const std::function<bool()>& done) {
     while (!done()) {
-      std::vector<io::Task> batch = TakeReady();
-      for (io::Task& task : batch) task();
+      std::vector<io::Closure> batch = TakeReady();
+      for (io::Closure& task : batch) task();
     }
   }
 
-  void Post(io::Task task) override {
+  void Post(io::Closure task) override {
     {
       const std::lock_guard lock(mutex_);
       tasks_.push_back(std::move(task));
     }
     wake_.notify_one();
   }
-  io::TimerId RunAt(Instant at, io::Task task) override {
+  io::TimerId RunAt(Instant at, io::Closure task) override {
     timers_.emplace(std::pair(at, ++last_timer_), std::move(task));
     return last_timer_;
   }
@@ -52,8 +52,8 @@ class PumpLoop final : public io::EventLoop {
   [[nodiscard]] const io::Clock& clock() const { return clock_; }
 
  private:
-  std::vector<io::Task> TakeReady() {
-    std::vector<io::Task> ready;
+  std::vector<io::Closure> TakeReady() {
+    std::vector<io::Closure> ready;
     {
       std::unique_lock lock(mutex_);
       const bool posted = wake_.wait_for(lock, TimeToNextTimer(), [this] { return !tasks_.empty(); });
@@ -72,11 +72,11 @@ class PumpLoop final : public io::EventLoop {
   }
 
   io::OsClock clock_;
-  std::map<std::pair<Instant, io::TimerId>, io::Task> timers_;
+  std::map<std::pair<Instant, io::TimerId>, io::Closure> timers_;
   io::TimerId last_timer_ = 0;
   std::mutex mutex_;
   std::condition_variable wake_;
-  std::vector<io::Task> tasks_;
+  std::vector<io::Closure> tasks_;
 };
 
 }  // namespace metasrv::test

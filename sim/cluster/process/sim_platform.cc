@@ -51,7 +51,7 @@ void SimPlatform::LogTap::WriteAudit(server::LogLevel /*level*/, std::string_vie
   context_.observers.Notify(&ClusterObserver::OnLogLine, context_.machine.node(), message, true);
 }
 
-void SimPlatform::StartupLane::Run(io::Task work, io::Task then) {
+void SimPlatform::StartupLane::Run(io::Closure work, io::Closure then) {
   const auto micros =
       static_cast<std::int64_t>(world_.draws().Between(kStartupWait, owner_.node, 1, kStartupWaitMicrosMax));
   world_.At(world_.now() + Duration::Micros(micros), owner_, io::EventKind::kTask, 0,

@@ -74,7 +74,7 @@ class SimPlatform final : public server::Platform {
   class StartupLane final : public io::Executor {
    public:
     StartupLane(io::World& world, io::Actor owner) : world_(world), owner_(owner) {}
-    void Run(io::Task work, io::Task then) override;
+    void Run(io::Closure work, io::Closure then) override;
 
    private:
     io::World& world_;

@@ -16,7 +16,7 @@ constexpr Duration kSlowJobDurationMax = Duration::Millis(200);
 
 }  // namespace
 
-void SimExecutor::Run(Task work, Task then) {
+void SimExecutor::Run(Closure work, Closure then) {
   const Instant begin = std::max(busy_until_, world_.now());
   Draws& draws = world_.draws();
   const bool is_slow = draws.Chance(kIsSlow, owner_.node, kSlowPpm);

@@ -27,7 +27,7 @@ class SimExecutor final : public Executor {
       World& world, Actor owner, OnJob on_job = [] { return Duration(); })
       : world_(world), owner_(owner), on_job_(std::move(on_job)) {}
 
-  void Run(Task work, Task then) override;
+  void Run(Closure work, Closure then) override;
   [[nodiscard]] std::span<const SlowJob> slow_jobs() const { return slow_jobs_; }
 
  private:

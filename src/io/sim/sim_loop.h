@@ -12,8 +12,8 @@ class SimLoop : public EventLoop {
   // `actor` comes from World::StartLife.
   SimLoop(World& world, const SimClock& clock, Actor actor) : world_(world), clock_(clock), actor_(actor) {}
 
-  void Post(Task task) override;
-  TimerId RunAt(Instant at, Task task) override;
+  void Post(Closure task) override;
+  TimerId RunAt(Instant at, Closure task) override;
   void Cancel(TimerId timer) override;
 
   [[nodiscard]] World& world() { return world_; }

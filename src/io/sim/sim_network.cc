@@ -108,7 +108,7 @@ void SimNetwork::SetClogged(Link& link, NodeId from, NodeId to, bool clogged) {
   const bool changes = std::exchange(link.clogged, clogged) != clogged;
   if (changes) world_.Remark(clogged ? MarkKind::kClogged : MarkKind::kFlowing, from, to);
   if (clogged) return;
-  for (Task& task : std::exchange(link.after_clog, {})) task();
+  for (Closure& task : std::exchange(link.after_clog, {})) task();
   for (const std::uint32_t slot : std::exchange(link.held, {})) {
     world_.At(world_.now(), Actor::AnyLife(to), EventKind::kArrival, flights_[slot].id, [this, slot] { Arrive(slot); });
   }

@@ -122,7 +122,7 @@ class SimNetwork {
   [[nodiscard]] bool IsOff(NodeId node) const;
   [[nodiscard]] bool IsClogged(NodeId from, NodeId to) { return LinkOf(from, to).clogged; }
   // Runs `task` once, when the clog of the link ends.
-  void AfterClog(NodeId from, NodeId to, Task task) { LinkOf(from, to).after_clog.push_back(std::move(task)); }
+  void AfterClog(NodeId from, NodeId to, Closure task) { LinkOf(from, to).after_clog.push_back(std::move(task)); }
   // The delay of the link's next TCP segment. A lost segment arrives with its retransmission.
   [[nodiscard]] Duration DrawSegmentDelay(NodeId from, NodeId to, std::uint64_t bytes);
   // Counts for LastArrival.
@@ -162,7 +162,7 @@ class SimNetwork {
     Instant busy_until;                  // with the bytes that are queued
     Instant last_arrival;
     std::vector<std::uint32_t> held;  // flights waiting for a clog to end
-    std::vector<Task> after_clog;
+    std::vector<Closure> after_clog;
   };
   struct Station {
     NodeId id;

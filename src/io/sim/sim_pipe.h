@@ -30,7 +30,7 @@ class SimPipe final : public std::enable_shared_from_this<SimPipe> {
 
   // Connects the dialler's machine to the machine `acceptor` over `network`, which must outlive the pipe.
   // `on_syn_arrived` runs when the SYN arrives there. Called at most once, while is_opening().
-  void Route(SimNetwork& network, NodeId acceptor, Task on_syn_arrived);
+  void Route(SimNetwork& network, NodeId acceptor, Closure on_syn_arrived);
 
   // Fails the dial before it reaches a listener. Called instead of Route.
   void FailDial(StreamEnd end, const std::string& reason) { AbortSilently(kDialler, end, reason); }
@@ -59,7 +59,7 @@ class SimPipe final : public std::enable_shared_from_this<SimPipe> {
   enum class State : std::uint8_t { kOpening, kOpen, kFinishing, kClosed };
   struct Segment {
     std::uint64_t bytes = 0;
-    Task on_arrival;
+    Closure on_arrival;
   };
   // The state of one end of the connection.
   struct End {
@@ -103,7 +103,7 @@ class SimPipe final : public std::enable_shared_from_this<SimPipe> {
   void OnFinArrived(Side to);
   void Close(Side side, StreamEnd end, const std::string& reason);
   // Runs `event` at the other side after a network delay, and after everything that `from` has sent before.
-  void SendSegment(Side from, std::uint64_t payload, Task event);
+  void SendSegment(Side from, std::uint64_t payload, Closure event);
   [[nodiscard]] Duration DrawDelay(Side from, std::uint64_t bytes = 0);
   [[nodiscard]] Actor ReceiverOf(Side from) const;
   // Delivers the first segment that is due, unless it is held up.

@@ -26,7 +26,7 @@ constexpr Duration kAcceptorTimeout = Duration::Seconds(900);
 
 }  // namespace
 
-void SimPipe::Route(SimNetwork& network, NodeId acceptor, Task on_syn_arrived) {
+void SimPipe::Route(SimNetwork& network, NodeId acceptor, Closure on_syn_arrived) {
   network_ = &network;
   ends_[kDialler].machine = NodeId(ends_[kDialler].owner.node);
   ends_[kAcceptor].machine = acceptor;
@@ -40,7 +40,7 @@ void SimPipe::Route(SimNetwork& network, NodeId acceptor, Task on_syn_arrived) {
             });
 }
 
-void SimPipe::SendSegment(Side from, std::uint64_t payload, Task event) {
+void SimPipe::SendSegment(Side from, std::uint64_t payload, Closure event) {
   End& end = ends_[from];
   if (network_ != nullptr && network_->IsOff(end.machine)) end.is_forgotten = true;
   if (is_silent_ || end.is_forgotten) return;

@@ -35,7 +35,7 @@ bool World::Current(const Item& item) const {
 
 // --- Events ---
 
-EventId World::At(Instant when, Actor actor, EventKind kind, std::uint64_t payload, Task run) {
+EventId World::At(Instant when, Actor actor, EventKind kind, std::uint64_t payload, Closure run) {
   Slot slot;
   slot.run = std::move(run);
   slot.payload = payload;
@@ -45,7 +45,7 @@ EventId World::At(Instant when, Actor actor, EventKind kind, std::uint64_t paylo
   return Add(when, std::move(slot));
 }
 
-EventId World::AtLocal(const SimClock& clock, Instant local, Actor actor, Task run) {
+EventId World::AtLocal(const SimClock& clock, Instant local, Actor actor, Closure run) {
   Slot slot;
   slot.run = std::move(run);
   slot.clock = &clock;
@@ -78,7 +78,7 @@ void World::Push(Instant when, std::uint32_t slot) {
 }
 
 void World::Release(std::uint32_t slot) {
-  const Task doomed = std::exchange(slots_[slot].run, Task());  // dies last: its destructor may come back here
+  const Closure doomed = std::exchange(slots_[slot].run, Closure());  // dies last: its destructor may come back here
   slots_[slot].used = false;
   ++slots_[slot].generation;
   free_slots_.push_back(slot);
@@ -133,7 +133,7 @@ void World::Fire(const Item& item) {
   Mix(slot.payload);
   if (++event_count_ % kCheckpointEvents == 0) checkpoints_.push_back(digest_);
   trace_.SetCause(slot.cause);
-  Task run = std::move(slot.run);
+  Closure run = std::move(slot.run);
   if (WaitsForResume(slot.kind)) turn_of_ = slot.actor.node;
   Release(item.slot);
   run();
@@ -146,7 +146,7 @@ void World::Spend(Duration work) {
   busy_until = std::max(busy_until, now_) + work;
 }
 
-Duration World::RunJob(Task job) {
+Duration World::RunJob(Closure job) {
   const std::optional<Duration> outer = std::exchange(blocked_, Duration());
   OffLoop([&job] { std::exchange(job, nullptr)(); });
   return std::exchange(blocked_, outer).value_or(Duration());

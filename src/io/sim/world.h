@@ -56,12 +56,12 @@ class World {
   // --- Events ---
   // Runs `run` at `when` (at once, after what is already due, when that has passed). Events of one time run in the
   // order they were made. `payload` goes into the digest.
-  EventId At(Instant when, Actor actor, EventKind kind, std::uint64_t payload, Task run);
+  EventId At(Instant when, Actor actor, EventKind kind, std::uint64_t payload, Closure run);
   // For the harness: nemesis, workload, checks over time.
-  EventId At(Instant when, Task run) { return At(when, Actor::Harness(), EventKind::kHarness, 0, std::move(run)); }
-  EventId After(Duration delay, Task run) { return At(now_ + delay, std::move(run)); }
+  EventId At(Instant when, Closure run) { return At(when, Actor::Harness(), EventKind::kHarness, 0, std::move(run)); }
+  EventId After(Duration delay, Closure run) { return At(now_ + delay, std::move(run)); }
   // A timer of a node: runs once `clock` shows `local`, also when the clock's speed changes meanwhile.
-  EventId AtLocal(const SimClock& clock, Instant local, Actor actor, Task run);
+  EventId AtLocal(const SimClock& clock, Instant local, Actor actor, Closure run);
   // Forgets an event; unknown ids and events that ran are ignored.
   void Cancel(EventId id);
 
@@ -103,7 +103,7 @@ class World {
     turn_of_ = turn_of;
   }
   // The same for a job of a worker. Returns how long the job has blocked.
-  Duration RunJob(Task job);
+  Duration RunJob(Closure job);
   // The running job blocks for `span`: the events that it makes from now on come that much later, and so does the next
   // job of its worker. Outside a job this does nothing.
   void Block(Duration span);
@@ -146,7 +146,7 @@ class World {
     }
   };
   struct Slot {
-    Task run;
+    Closure run;
     std::uint64_t payload = 0;
     std::uint64_t cause = 0;          // see TraceRing::cause; a node's timer has none
     const SimClock* clock = nullptr;  // timers: the clock and what it must show

@@ -37,7 +37,7 @@ class Applier {
     // Called when the batch `entries` is applied, and visible to reads.
     virtual void OnApplied(std::span<const Entry> entries, std::span<sm::Applied> results) = 0;
     // Called when a background job has ended. The owner must run `step` in the same way as it runs its calls of Apply.
-    virtual void Resume(io::Task step) = 0;
+    virtual void Resume(io::Closure step) = 0;
     virtual void Fail(const Exit& exit) = 0;
   };
 

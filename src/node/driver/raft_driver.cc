@@ -147,7 +147,7 @@ void RaftDriver::Feed(Input input) {
 }
 
 // Consensus takes a step even if the applier is busy again, so that the listener's OnQuiet follows.
-void RaftDriver::Resume(io::Task step) {
+void RaftDriver::Resume(io::Closure step) {
   WorkOff([&] {
     step();
     is_busy_ = applier_.is_busy();

@@ -148,7 +148,7 @@ class RaftDriver : private Applier::Owner {
   // Applier::Owner
   [[nodiscard]] bool IsAwaited(const LogId& entry) override { return listener_.IsAwaited(entry); }
   void OnApplied(std::span<const Entry> entries, std::span<sm::Applied> results) override;
-  void Resume(io::Task step) override;
+  void Resume(io::Closure step) override;
 
   // Runs `first`, and then all inputs that wait. What is fed meanwhile waits too.
   void WorkOff(auto first);

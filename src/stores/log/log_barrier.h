@@ -24,7 +24,7 @@ class LogBarrier {
   }
 
   // Runs `task` once all writes that were issued so far are durable, which may be at once. Tasks run in order.
-  void AfterIssued(io::Task task) {
+  void AfterIssued(io::Closure task) {
     if (durable_ == issued_) return task();
     waiting_.emplace_back(issued_, std::move(task));
   }
@@ -32,7 +32,7 @@ class LogBarrier {
  private:
   std::uint64_t issued_ = 0;
   std::uint64_t durable_ = 0;
-  std::deque<std::pair<std::uint64_t, io::Task>> waiting_;  // each task with the write count that it waits for
+  std::deque<std::pair<std::uint64_t, io::Closure>> waiting_;  // each task with the write count that it waits for
 };
 
 }  // namespace metasrv::stores

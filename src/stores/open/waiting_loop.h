@@ -29,27 +29,27 @@ class WaitingLoop final : public io::EventLoop {
 
   // Runs the tasks that are there.
   void RunReady() {
-    std::vector<io::Task> batch;
+    std::vector<io::Closure> batch;
     {
       const std::lock_guard lock(mutex_);
       batch.swap(tasks_);
     }
-    for (io::Task& task : batch) task();
+    for (io::Closure& task : batch) task();
   }
 
   // Notifies under the lock, because the task may be the last one before the loop is destroyed.
-  void Post(io::Task task) override {
+  void Post(io::Closure task) override {
     const std::lock_guard lock(mutex_);
     tasks_.push_back(std::move(task));
     wake_.notify_one();
   }
-  io::TimerId RunAt(Instant, io::Task) override { CheckFailed(__FILE__, __LINE__, "a loop with timers", ""); }
+  io::TimerId RunAt(Instant, io::Closure) override { CheckFailed(__FILE__, __LINE__, "a loop with timers", ""); }
   void Cancel(io::TimerId) override {}
 
  private:
   std::mutex mutex_;
   std::condition_variable wake_;
-  std::vector<io::Task> tasks_;
+  std::vector<io::Closure> tasks_;
 };
 
 }  // namespace metasrv::stores

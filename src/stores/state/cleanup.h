@@ -14,7 +14,7 @@ class Cleanup {
   explicit Cleanup(const std::shared_ptr<io::Worker>& worker) : worker_(worker) {}
 
   // Requires: `job` does not use a Cleanup itself.
-  void Run(io::Task job) const {
+  void Run(io::Closure job) const {
     if (const auto worker = worker_.lock()) return worker->Add(std::move(job));
     job();
   }

@@ -21,9 +21,9 @@ class FlushQueue {
   // Jobs that are still held at destruction never run.
   explicit FlushQueue(std::unique_ptr<io::Worker> worker) : worker_(std::move(worker)) {}
 
-  void Add(io::Task job) { Release(Hold(std::move(job))); }
+  void Add(io::Closure job) { Release(Hold(std::move(job))); }
 
-  [[nodiscard]] Ticket Hold(io::Task job) {
+  [[nodiscard]] Ticket Hold(io::Closure job) {
     const io::MutexLock lock(mutex_);
     held_.push_back({std::move(job)});
     return first_ticket_ + held_.size() - 1;
@@ -43,7 +43,7 @@ class FlushQueue {
 
  private:
   struct HeldJob {
-    io::Task job;
+    io::Closure job;
     bool is_released = false;
   };
 

@@ -118,7 +118,7 @@ std::unique_ptr<sm::Installer> Generations::ResumeInstaller() {
   return std::make_unique<Install>(*this, staged_->generation);
 }
 
-void Generations::Run(io::Task work, Done done) {
+void Generations::Run(io::Closure work, Done done) {
   worker_->Add([this, work = std::move(work), done = std::move(done)]() mutable {
     if (!host_.failure()) work();
     PoisonUnlessOk(files_->status());

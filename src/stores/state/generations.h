@@ -73,7 +73,7 @@ class Generations {
   using Done = sm::Installer::Done;
 
   // Queues `work` for the installer's thread; `done`, if any, runs on the loop afterwards.
-  void Run(io::Task work, Done done = nullptr);
+  void Run(io::Closure work, Done done = nullptr);
   void SwitchTo(Generation generation, Done done);
   void OnSwitched(std::shared_ptr<const FrozenRows> base);
   void ForgetStaged();

@@ -157,7 +157,7 @@ class StateStore::Impl final : public InstallHost {
     QueueBehindLog([this, changes = std::move(changes)] { MakeFile(changes); });
   }
 
-  void QueueBehindLog(io::Task job) {
+  void QueueBehindLog(io::Closure job) {
     if (options_.log_barrier == nullptr) return flushes_.Add(std::move(job));
     options_.log_barrier->AfterIssued([this, ticket = flushes_.Hold(std::move(job))] { flushes_.Release(ticket); });
   }

@@ -81,7 +81,7 @@ void EpollLoop::Stop() {
 // If the write fails, the loop still wakes within kLongestWait.
 void EpollLoop::Wake() const { static_cast<void>(eventfd_write(event_, 1)); }
 
-void EpollLoop::Post(Task task) {
+void EpollLoop::Post(Closure task) {
   // A dropped task is destroyed after the lock is released, because its destructor may call Post again.
   bool wake = false;
   {
@@ -95,7 +95,7 @@ void EpollLoop::Post(Task task) {
 
 // --- Timers
 
-TimerId EpollLoop::RunAt(Instant at, Task task) {
+TimerId EpollLoop::RunAt(Instant at, Closure task) {
   const TimerId id = ++last_timer_;
   timers_.emplace(TimerKey{at, id}, std::move(task));
   timer_times_.emplace(id, at);
@@ -200,10 +200,10 @@ void EpollLoop::RunTasks() {
     const MutexLock lock(mutex_);
     batch_.swap(mailbox_);
   }
-  for (Task& task : batch_) {
+  for (Closure& task : batch_) {
     if (stopped_) break;
     // Destroy each task before the next one runs, because the next one may wait for the release of its captures.
-    Task current = std::move(task);
+    Closure current = std::move(task);
     current();
   }
   batch_.clear();
@@ -228,7 +228,7 @@ void EpollLoop::EndTurn() {
 }
 
 void EpollLoop::DropEverything() {
-  std::vector<Task> tasks;
+  std::vector<Closure> tasks;
   {
     const MutexLock lock(mutex_);
     tasks.swap(mailbox_);

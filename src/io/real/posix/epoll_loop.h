@@ -55,8 +55,8 @@ class EpollLoop final : public EventLoop {
   // Makes Run() return after the task that is running. From now on tasks are dropped. Idempotent.
   void Stop();
 
-  void Post(Task task) override;
-  TimerId RunAt(Instant at, Task task) override;
+  void Post(Closure task) override;
+  TimerId RunAt(Instant at, Closure task) override;
   void Cancel(TimerId timer) override;
 
   // Calls `handler` in every turn in which one of `events` is ready (level-triggered), until Forget. Requires: Forget
@@ -104,13 +104,13 @@ class EpollLoop final : public EventLoop {
   int event_ = -1;  // the eventfd that wakes the loop
 
   Mutex mutex_;
-  std::vector<Task> mailbox_ ABSL_GUARDED_BY(mutex_);  // posted tasks
-  bool sleeping_ ABSL_GUARDED_BY(mutex_) = false;      // true: Post must wake the loop
-  std::atomic<bool> stopped_ = false;                  // written under the mutex, so that no wake-up is lost
+  std::vector<Closure> mailbox_ ABSL_GUARDED_BY(mutex_);  // posted tasks
+  bool sleeping_ ABSL_GUARDED_BY(mutex_) = false;         // true: Post must wake the loop
+  std::atomic<bool> stopped_ = false;                     // written under the mutex, so that no wake-up is lost
 
   // Only the loop's thread uses the following members.
-  std::vector<Task> batch_;          // the tasks of the current turn
-  std::map<TimerKey, Task> timers_;  // timers with equal deadlines run in the order of their creation
+  std::vector<Closure> batch_;          // the tasks of the current turn
+  std::map<TimerKey, Closure> timers_;  // timers with equal deadlines run in the order of their creation
   std::unordered_map<TimerId, Instant> timer_times_;
   TimerId last_timer_ = 0;
   std::vector<Watched> files_;

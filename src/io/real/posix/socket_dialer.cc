@@ -145,7 +145,7 @@ class SocketDialer::Mailbox : public std::enable_shared_from_this<Mailbox> {
     const MutexLock lock(mutex_);
     loop_ = nullptr;
   }
-  void Post(Task task) {
+  void Post(Closure task) {
     const MutexLock lock(mutex_);
     if (loop_ == nullptr) return;
     loop_->Post([self = shared_from_this(), task = std::move(task)]() mutable {

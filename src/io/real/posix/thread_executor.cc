@@ -10,7 +10,7 @@ ThreadExecutor::~ThreadExecutor() {
   delivered_.notify_all();
 }
 
-void ThreadExecutor::Run(Task work, Task then) {
+void ThreadExecutor::Run(Closure work, Closure then) {
   worker_.Add([this, work = std::move(work), then = std::move(then)]() mutable {
     WaitForLoop();
     const auto began = std::chrono::steady_clock::now();
@@ -25,7 +25,7 @@ void ThreadExecutor::WaitForLoop() {
   delivered_.wait(lock, [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return stopping_ || !IsAheadOfLoop(); });
 }
 
-void ThreadExecutor::Deliver(Task then, std::chrono::nanoseconds work_time) {
+void ThreadExecutor::Deliver(Closure then, std::chrono::nanoseconds work_time) {
   if (!undelivered_max_) return loop_.Post(std::move(then));
   {
     const MutexLock lock(mutex_);

@@ -25,14 +25,14 @@ class ThreadExecutor final : public Executor {
   ThreadExecutor(const ThreadExecutor&) = delete;
   ThreadExecutor& operator=(const ThreadExecutor&) = delete;
 
-  void Run(Task work, Task then) override;
+  void Run(Closure work, Closure then) override;
   // Waits until all work has finished. Returns false after `timeout`.
   [[nodiscard]] bool WaitIdle(Duration timeout) { return worker_.WaitIdle(timeout); }
 
  private:
   void WaitForLoop();
   // Posts `then` to the loop. `work_time` counts as undelivered until it runs.
-  void Deliver(Task then, std::chrono::nanoseconds work_time);
+  void Deliver(Closure then, std::chrono::nanoseconds work_time);
   [[nodiscard]] bool IsAheadOfLoop() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     return undelivered_max_ && undelivered_ > *undelivered_max_;
   }

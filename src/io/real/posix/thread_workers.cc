@@ -84,7 +84,7 @@ ThreadWorker::~ThreadWorker() {
   for (std::thread& thread : threads_) thread.join();
 }
 
-void ThreadWorker::Add(Task job) {
+void ThreadWorker::Add(Closure job) {
   {
     const MutexLock lock(mutex_);
     jobs_.push_back(std::move(job));
@@ -120,7 +120,7 @@ void ThreadWorker::Run() {
   for (;;) {
     wake_.wait(lock, [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return stopping_ || !jobs_.empty(); });
     if (jobs_.empty()) return;
-    Task job = std::move(jobs_.front());
+    Closure job = std::move(jobs_.front());
     jobs_.pop_front();
     lock.Unlock();
     job();
@@ -132,7 +132,7 @@ void ThreadWorker::Run() {
   }
 }
 
-void RunDetached(const char* name, Task job) {
+void RunDetached(const char* name, Closure job) {
   std::thread([name, job = std::move(job)]() mutable {
     NameThisThread(name);
     job();

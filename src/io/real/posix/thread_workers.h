@@ -37,7 +37,7 @@ class ThreadWorker final : public Worker {
   ThreadWorker(const ThreadWorker&) = delete;
   ThreadWorker& operator=(const ThreadWorker&) = delete;
 
-  void Add(Task job) override;
+  void Add(Closure job) override;
   void WaitForJobs(std::size_t jobs_max) override;
   // Waits until all jobs have finished. Returns false after `timeout`.
   [[nodiscard]] bool WaitIdle(Duration timeout);
@@ -50,7 +50,7 @@ class ThreadWorker final : public Worker {
   Mutex mutex_;
   std::condition_variable wake_;
   std::condition_variable finished_;
-  std::deque<Task> jobs_ ABSL_GUARDED_BY(mutex_);
+  std::deque<Closure> jobs_ ABSL_GUARDED_BY(mutex_);
   std::size_t unfinished_ ABSL_GUARDED_BY(mutex_) = 0;
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
   std::vector<std::thread> threads_;
@@ -58,7 +58,7 @@ class ThreadWorker final : public Worker {
 
 // Runs `job` on a thread that is never joined: for a job that may outlast the process's stop, such as a name lookup.
 // Throws std::system_error when the system refuses the thread.
-void RunDetached(const char* name, Task job);
+void RunDetached(const char* name, Closure job);
 
 // Returns the factory that starts a single-threaded ThreadWorker for each request.
 [[nodiscard]] Workers& ThreadWorkers();

@@ -17,7 +17,7 @@ class InlineWorkers final : public Workers {
  private:
   class Inline final : public Worker {
    public:
-    void Add(Task job) override {
+    void Add(Closure job) override {
       jobs_.push_back(std::move(job));
       if (jobs_.size() > 1) return;
       for (; !jobs_.empty(); jobs_.pop_front()) std::exchange(jobs_.front(), nullptr)();
@@ -25,7 +25,7 @@ class InlineWorkers final : public Workers {
     void WaitForJobs(std::size_t /*jobs_max*/) override {}
 
    private:
-    std::deque<Task> jobs_;  // the front job is running
+    std::deque<Closure> jobs_;  // the front job is running
   };
 };
 

@@ -38,7 +38,7 @@ class SimWorker final : public Worker {
   SimWorker(const SimWorker&) = delete;
   SimWorker& operator=(const SimWorker&) = delete;
 
-  void Add(Task job) override;
+  void Add(Closure job) override;
   // Runs the excess jobs at once, without advancing the time.
   void WaitForJobs(std::size_t jobs_max) override;
 
@@ -56,7 +56,7 @@ class SimWorker final : public Worker {
   SimDisk& disk_;
   const DiskPart part_;
   const Actor actor_;
-  std::deque<Task> jobs_;
+  std::deque<Closure> jobs_;
   EventId event_ = 0;              // the scheduled run of the first job; 0 if none
   bool is_held_by_stall_ = false;  // the first job is due, but its DiskPart is stalled
   Instant blocked_until_;          // the previous job blocks the thread until then
@@ -72,7 +72,7 @@ SimWorker::~SimWorker() {
   std::erase(disk_.workers_, this);
 }
 
-void SimWorker::Add(Task job) {
+void SimWorker::Add(Closure job) {
   jobs_.push_back(std::move(job));
   BeginNext();
 }
@@ -85,7 +85,7 @@ void SimWorker::WaitForJobs(std::size_t jobs_max) {
 void SimWorker::RunOne() {
   disk_.world_.Cancel(std::exchange(event_, 0));
   is_held_by_stall_ = false;
-  Task job = std::move(jobs_.front());
+  Closure job = std::move(jobs_.front());
   jobs_.pop_front();
   const Duration blocked = disk_.RunJob(part_, std::move(job));
   blocked_until_ = disk_.world_.now() + blocked;
@@ -217,7 +217,7 @@ Duration SimDisk::DrawLatency(DiskPart part) {
   return base * slowdown_ * (draws.ChanceAt(slow, actor, number, faults_.slow_ppm) ? faults_.slow_factor : 1);
 }
 
-Duration SimDisk::RunJob(DiskPart part, Task job) {
+Duration SimDisk::RunJob(DiskPart part, Closure job) {
   const std::optional<DiskPart> outer = std::exchange(running_, part);
   const Duration blocked = world_.RunJob(std::move(job));
   running_ = outer;

@@ -94,7 +94,7 @@ class SimDisk final : public Workers {
   [[nodiscard]] static std::size_t Index(DiskPart part) { return static_cast<std::size_t>(part); }
   [[nodiscard]] Duration DrawLatency(DiskPart part);
   // Returns how long the job has blocked (World::Block).
-  [[nodiscard]] Duration RunJob(DiskPart part, Task job);
+  [[nodiscard]] Duration RunJob(DiskPart part, Closure job);
   [[nodiscard]] CallFault OnCall(FileCall call, const std::string& path);
   [[nodiscard]] CallFault FaultOf(FileCall call);
   [[nodiscard]] bool WritesHang() const { return stalled_[Index(DiskPart::kLog)] || stalled_[Index(DiskPart::kState)]; }
