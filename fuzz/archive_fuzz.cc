@@ -101,8 +101,7 @@ void CheckReplay(const Bucket& bucket, const Interval& interval, const FullBacku
     return;
   }
   if (!target.time) CHECK_EQ(replayed->index, target.index.value_or(interval.to.index));
-  backup::Exporter exporter(BackupOfState(store.NewSnapshot()));
-  for (std::string line; exporter.Next(&line);) CHECK(!line.empty());
+  for (const std::string& line : backup::ExportLines(BackupOfState(store.NewSnapshot()))) CHECK(!line.empty());
 }
 
 void CheckInterval(io::ObjectStore& store, const Catalog& catalog, const Interval& interval) {

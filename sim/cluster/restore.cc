@@ -1,6 +1,7 @@
 #include "sim/cluster/restore.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "backup/export/exporter.h"
@@ -16,12 +17,7 @@ namespace {
 
 using Lines = std::vector<std::string>;
 
-Lines Produce(backup::Source source) {
-  backup::Exporter exporter(std::move(source));
-  Lines lines;
-  for (std::string line; exporter.Next(&line);) lines.push_back(line);
-  return lines;
-}
+Lines Produce(backup::Source source) { return std::ranges::to<Lines>(backup::ExportLines(std::move(source))); }
 
 Restored DescribeDisks(std::map<NodeId, DiskImage> disks, LogIndex import_point, LogIndex committed_end) {
   Restored restored{.disks = std::move(disks), .import_point = import_point, .original = IssuedSeqs()};

@@ -1,6 +1,7 @@
 #include "sim/storage/disk_image.h"
 
 #include <memory>
+#include <ranges>
 #include <utility>
 
 #include "backup/export/exporter.h"
@@ -58,12 +59,9 @@ std::vector<std::string> ExportLines(const DiskImage& image) {
     if (entry.kind == EntryKind::kMembership) membership = *entry.membership;
   }
   const NodeId node = log.node_id.value_or(NodeId());
-  backup::Exporter exporter({node, log.hard_state, log.committed, log.purged,
-                             std::make_unique<io::VectorCursor>(std::move(log.entries)),
-                             std::make_shared<sm::MapReader>(image.state), membership.HasVoterBesides(node)});
-  std::vector<std::string> lines;
-  for (std::string line; exporter.Next(&line);) lines.push_back(line);
-  return lines;
+  return std::ranges::to<std::vector<std::string>>(backup::ExportLines(
+      {node, log.hard_state, log.committed, log.purged, std::make_unique<io::VectorCursor>(std::move(log.entries)),
+       std::make_shared<sm::MapReader>(image.state), membership.HasVoterBesides(node)}));
 }
 
 std::expected<DiskImage, std::string> ImportLines(const std::vector<std::string>& lines,

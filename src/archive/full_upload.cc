@@ -33,7 +33,7 @@ io::Result<bool> FullUpload::Step(std::size_t bytes) {
   std::string content;
   if (!parts_) {
     const bool is_last = !requests_->Next(bytes, content);
-    if (is_last) parts_.emplace(BackupOfState(state_), backup::Exporter::Form::kBinary);
+    if (is_last) parts_.emplace(backup::ExportParts(BackupOfState(state_)));
     RETURN_IF_ERROR(Upload(RequestsNameOf(full_), content, is_last));
     return false;
   }
@@ -56,9 +56,9 @@ io::Result<void> FullUpload::Abort() {
 
 bool FullUpload::NextParts(std::size_t bytes, std::string& content) {
   while (content.size() < bytes) {
-    auto part = parts_->NextPart();
-    if (!part) return false;
-    CHECK(binary_.Add(*std::move(part), content).has_value());
+    pb::BackupPart* const part = parts_->Next();
+    if (part == nullptr) return false;
+    CHECK(binary_.Add(std::move(*part), content).has_value());
   }
   return true;
 }

@@ -11,6 +11,7 @@
 #include "archive/object_encoder.h"
 #include "archive/requests.h"
 #include "backup/export/exporter.h"
+#include "common/pull.h"
 
 namespace metasrv::archive {
 
@@ -47,7 +48,7 @@ class FullUpload {
   const std::shared_ptr<const sm::Reader> state_;
   FullBackup full_;
   std::optional<RequestsEncoder> requests_;
-  std::optional<backup::Exporter> parts_;
+  std::optional<Pull<pb::BackupPart>> parts_;
   backup::BinaryEncoder binary_;
   std::unique_ptr<io::ObjectUpload> upload_;
   std::optional<ObjectEncoder> encoder_;

@@ -22,9 +22,10 @@ TempStateResult ReplayFromAny(std::span<const archive::FullBackup> bases,
 }
 
 std::expected<void, backup::ImportError> FeedState(const TempState& state, const TakeItem& take) {
-  backup::Exporter exporter(archive::BackupOfState(state.Snapshot()), backup::Exporter::Form::kBinary);
   backup::LineParser parser;
-  while (auto part = exporter.NextPart()) RETURN_IF_ERROR(take(backup::ParsePart(*std::move(part), parser)));
+  for (pb::BackupPart& part : backup::ExportParts(archive::BackupOfState(state.Snapshot()))) {
+    RETURN_IF_ERROR(take(backup::ParsePart(std::move(part), parser)));
+  }
   return take(backup::EndMarker{state.replayed().state_hash});
 }
 

@@ -1,5 +1,6 @@
 #include "tests/backup/directory.h"
 
+#include <ranges>
 #include <utility>
 
 #include "common/check.h"
@@ -76,10 +77,10 @@ std::expected<std::unique_ptr<Directory>, std::string> ImportBinary(const Parts&
 }
 
 std::string ExportBinary(const Directory& directory) {
-  Exporter exporter(SourceOf(directory, NodeId(0)), Exporter::Form::kBinary);
   BinaryEncoder encoder;
   std::string binary;
-  while (auto part = exporter.NextPart()) CHECK(encoder.Add(*std::move(part), binary).has_value());
+  for (pb::BackupPart& part : ExportParts(SourceOf(directory, NodeId(0))))
+    CHECK(encoder.Add(std::move(part), binary).has_value());
   encoder.Finish(binary);
   return binary;
 }
@@ -95,10 +96,7 @@ Parts PartsOf(std::string_view binary) {
 }
 
 Lines Export(const Directory& directory, NodeId id) {
-  Exporter exporter(SourceOf(directory, id));
-  Lines lines;
-  for (std::string line; exporter.Next(&line);) lines.push_back(line);
-  return lines;
+  return std::ranges::to<Lines>(ExportLines(SourceOf(directory, id)));
 }
 
 }  // namespace metasrv::backup

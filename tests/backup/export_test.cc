@@ -1,5 +1,7 @@
 #include <gtest/gtest.h>
 
+#include <ranges>
+
 #include "sm/layout.h"
 #include "tests/backup/document.h"
 
@@ -23,10 +25,7 @@ TEST(Export, OfALogWithoutStateRowsStillHasTheStateLines) {
   Source source;
   source.log = std::make_unique<io::VectorCursor>(std::vector<Entry>{Entry::Blank({})});
   source.state = sm::MemStore().NewSnapshot();
-  Exporter exporter(std::move(source));
-  int count = 0;
-  for (std::string line; exporter.Next(&line);) ++count;
-  EXPECT_EQ(count, 5 + 1 + 2);
+  EXPECT_EQ(std::ranges::distance(ExportLines(std::move(source))), 5 + 1 + 2);
 }
 
 TEST(Export, WritesTheNodesOwnIdForATermWithoutAVote) {
@@ -34,10 +33,8 @@ TEST(Export, WritesTheNodesOwnIdForATermWithoutAVote) {
   source.node_id = NodeId(3);
   source.hard_state = HardState{Term(5), std::nullopt, false};
   source.state = sm::MemStore().NewSnapshot();
-  Exporter exporter(std::move(source));
-  std::string line;
-  for (int i = 0; i < 3; ++i) ASSERT_TRUE(exporter.Next(&line));
-  EXPECT_EQ(line, R"(["raft_log",{"Vote":{"leader_id":{"term":5,"node_id":3},"committed":false}}])");
+  EXPECT_EQ(std::ranges::to<Lines>(ExportLines(std::move(source))).at(2),
+            R"(["raft_log",{"Vote":{"leader_id":{"term":5,"node_id":3},"committed":false}}])");
 }
 
 TEST(Export, OrdersNodesByNumberExpiryByTimeAndRecordsByBytes) {
@@ -95,9 +92,7 @@ TEST(Export, ShowsACommandThatCanNotBeReadAsABlankEntry) {
   source.log = std::make_unique<io::VectorCursor>(
       std::vector<Entry>{Entry::Normal(id(1), command.SerializeAsString()), Entry::Blank(id(2))});
   source.state = sm::MemStore().NewSnapshot();
-  Exporter exporter(std::move(source));
-  Lines lines;
-  for (std::string line; exporter.Next(&line);) lines.push_back(line);
+  const auto lines = std::ranges::to<Lines>(ExportLines(std::move(source)));
   ASSERT_GT(lines.size(), 6U);
   EXPECT_EQ(lines[5], R"(["raft_log",{"LogEntry":{"log_id":{"leader_id":{"term":1,"node_id":1},"index":1},)"
                       R"("payload":"Blank"}}])");

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <ranges>
 #include <string>
 #include <utility>
 
@@ -18,13 +19,11 @@ inline std::string ErrorOf(const sim::UpstreamFiles& files) {
 
 // Returns the backup lines of an upstream data directory, or no lines if the directory cannot be read.
 inline Lines LinesOf(const sim::UpstreamFiles& files) {
-  Lines lines;
   auto data = ReadUpstream(sim::MemFolder(files.log), sim::MemFolder(files.snapshots), io::DieOfFailedRead);
-  if (!data) return lines;
-  Exporter exporter({data->log.node_id.value_or(NodeId()), data->log.hard_state, data->log.committed, data->log.purged,
-                     std::move(data->entries), data->state});
-  for (std::string line; exporter.Next(&line);) lines.push_back(line);
-  return lines;
+  if (!data) return {};
+  return std::ranges::to<Lines>(
+      ExportLines({data->log.node_id.value_or(NodeId()), data->log.hard_state, data->log.committed, data->log.purged,
+                   std::move(data->entries), data->state}));
 }
 
 }  // namespace metasrv::backup

@@ -138,10 +138,11 @@ class RecordedHistory {
     for (std::size_t index = first_entry; index <= last(); ++index)
       entries.push_back(recording_.entries()[index].entry);
     const auto purged = first_entry == 0 ? std::nullopt : std::optional(recording_.entries()[first_entry - 1].entry.id);
-    backup::Exporter exporter({NodeId(1), std::nullopt, entries.back().id, purged,
-                               std::make_unique<io::VectorCursor>(entries), recording_.StateAt(state).NewSnapshot()});
+    auto lines =
+        backup::ExportLines({NodeId(1), std::nullopt, entries.back().id, purged,
+                             std::make_unique<io::VectorCursor>(entries), recording_.StateAt(state).NewSnapshot()});
     std::string text;
-    for (std::string line; exporter.Next(&line);) text += line + "\n";
+    for (const std::string& line : lines) text += line + "\n";
     source_.url = "/backup";
     CHECK(io::ReplaceFile(tool_.files, source_.url, text).has_value());
   }

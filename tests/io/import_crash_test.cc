@@ -81,11 +81,8 @@ class ImportRun {
     Lines lines;
     if (!Open()) return lines;
     io::LogContents log = *log_->Load();
-    {
-      backup::Exporter exporter(backup::Source{log.node_id.value(), log.hard_state, log.committed, log.purged,
-                                               std::make_unique<io::VectorCursor>(log.entries), state_->NewSnapshot()});
-      for (std::string line; exporter.Next(&line);) lines.push_back(line);
-    }
+    lines.append_range(backup::ExportLines({log.node_id.value(), log.hard_state, log.committed, log.purged,
+                                            std::make_unique<io::VectorCursor>(log.entries), state_->NewSnapshot()}));
     Close();
     return lines;
   }

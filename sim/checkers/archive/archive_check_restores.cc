@@ -30,10 +30,7 @@ constexpr io::DrawKind kArchiveListed("archive.listed");
 constexpr std::size_t kRestoresMax = 2;  // Random points that one RestoreDrawnPoints restores.
 
 std::vector<std::string> LinesOf(const sm::MemStore& state) {
-  backup::Exporter exporter(archive::BackupOfState(state.NewSnapshot()));
-  std::vector<std::string> lines;
-  for (std::string line; exporter.Next(&line);) lines.push_back(line);
-  return lines;
+  return std::ranges::to<std::vector<std::string>>(backup::ExportLines(archive::BackupOfState(state.NewSnapshot())));
 }
 
 io::Result<restore::Replayed> ReplayInto(sm::MemStore& rows, const archive::Bucket& bucket, const archive::Plan& plan) {

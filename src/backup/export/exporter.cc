@@ -13,157 +13,107 @@
 #include "sm/row_codec.h"
 #include "sm/row_stream.h"
 
+// GCC warns falsely when it inlines only one of a generator's two allocation functions.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wmismatched-new-delete"
+
 namespace metasrv::backup {
 
-Exporter::Exporter(Source source, Form form)
-    : source_(std::move(source)),
-      form_(form),
-      old_expiries_(sm::ReadOldExpiries(*source_.state)),
-      entry_(NextEntry()),
-      has_entries_(entry_.has_value()) {
-  const pb::Import import = sm::ReadImport(*source_.state);
+namespace {
+
+std::unique_ptr<sm::Iterator> ScanTable(const sm::Reader& state, char table) {
+  const std::string prefix(1, table);
+  return state.Scan(prefix, sm::PrefixEnd(prefix));
+}
+
+// Upstream leads without an election if it finds a committed vote for itself, although a leader's own log may lack
+// committed entries (docs/decisions/0052). An imported vote stays as it came, so that its export is the same file.
+VoteLine VoteLineOf(const Source& source, const pb::Import& import) {
+  if (!source.hard_state) return {};
+  HardState vote = *source.hard_state;
+  const bool is_own = vote.voted_for.value_or(source.node_id) == source.node_id;
+  if (is_own && source.has_other_voters && vote.term > Term(import.term())) vote.leader_established = false;
+  return {VoteOf(vote, source.node_id)};
+}
+
+// Yields all lines before the expiry index and the records. The log begins after `applied`, if that is set.
+std::generator<Record> HeadLines(Source& source, std::optional<LogId> applied) {
+  const sm::Reader& state = *source.state;
+  const auto next_entry = [&source] { return source.log ? source.log->Next() : std::nullopt; };
+  std::optional<Entry> entry = next_entry();
+  const pb::Import import = sm::ReadImport(state);
   // Upstream fills a new member by replaying the log, and would arrive at other seqs without the raise.
-  if (import.has_seq_raise()) SkipLogThrough(sm::FromProto(import.seq_raise()));
-  if (const auto applied = sm::ReadLastApplied(*source_.state); applied && form == Form::kBinary) {
-    SkipLogThrough(*applied);
-    // An entry of an earlier term than the state's was never committed, and cannot follow the purged ones.
-    if (entry_ && entry_->id < *applied) entry_.reset();
-    source_.committed = std::max(source_.committed, applied);
+  const auto raise = import.has_seq_raise() ? std::optional(sm::FromProto(import.seq_raise())) : std::nullopt;
+  const std::optional<LogId> skipped = std::max(raise, applied);
+  const std::optional<LogId> purged = std::max(source.purged, skipped);
+  const bool has_log = entry || purged;
+  while (entry && skipped && entry->id.index <= skipped->index) entry = next_entry();
+  // An entry of an earlier term than the state's was never committed, and cannot follow the purged ones.
+  if (entry && entry->id < applied) entry.reset();
+
+  co_yield HeaderLine{"header", std::string(kDataVersion)};
+  co_yield NodeIdLine{source.node_id};
+  co_yield VoteLineOf(source, import);
+  co_yield CommittedLine{std::max(source.committed, applied)};
+  co_yield PurgedLine{purged};
+  for (; entry; entry = next_entry()) co_yield EntryLine{*std::move(entry)};
+  if (!has_log && !state.Scan("", "")->Valid()) co_return;
+
+  co_yield SequencesLine{sm::ReadLastSeq(state)};
+  if (const auto last = sm::ReadLastApplied(state)) co_yield LastAppliedLine{*last};
+  co_yield LastMembershipLine{sm::ReadLastMembership(state)};
+  if (FeaturesLine features{sm::ReadFeatures(state)}; !features.names.empty()) co_yield std::move(features);
+  for (const auto rows = ScanTable(state, sm::kNodeTable); rows->Valid(); rows->Next()) {
+    co_yield NodeLine{sm::IdOfNodeRow(rows->key()), sm::ParseRow<meta::Node>(rows->value())};
   }
-  // Upstream leads without an election if it finds a committed vote for itself, although a leader's own log may lack
-  // committed entries (docs/decisions/0052). An imported vote stays as it came, so that its export is the same file.
-  std::optional<HardState>& vote = source_.hard_state;
-  const bool is_own = vote && vote->voted_for.value_or(source_.node_id) == source_.node_id;
-  if (is_own && source_.has_other_voters && vote->term > Term(import.term())) vote->leader_established = false;
 }
 
-void Exporter::SkipLogThrough(const LogId& last) {
-  source_.purged = std::max(source_.purged, std::optional(last));
-  while (entry_ && entry_->id.index <= last.index) entry_ = NextEntry();
-}
+}  // namespace
 
-std::optional<Record> Exporter::LogScalar(std::size_t position) const {
-  switch (position) {
-    case 0: return HeaderLine{"header", std::string(kDataVersion)};
-    case 1: return NodeIdLine{source_.node_id};
-    case 2: {
-      VoteLine line;
-      if (source_.hard_state.has_value()) line.vote = VoteOf(*source_.hard_state, source_.node_id);
-      return line;
+std::generator<Record&> ExportRecords(Source source) {
+  for (Record&& line : HeadLines(source, std::nullopt)) co_yield line;
+  const std::uint64_t old_expiries = sm::ReadOldExpiries(*source.state);
+  Record record;
+  for (const char table : {sm::kExpireTable, sm::kRecordTable}) {
+    for (const auto rows = ScanTable(*source.state, table); rows->Valid(); rows->Next()) {
+      CHECK(ReadRow(rows->key(), rows->value(), old_expiries, record).has_value());
+      co_yield record;
     }
-    case 3: return CommittedLine{source_.committed};
-    case 4: return PurgedLine{source_.purged};
-    default: return std::nullopt;
   }
 }
 
-std::optional<Record> Exporter::StateScalar(std::size_t position) const {
-  std::optional<LogId> applied = sm::ReadLastApplied(*source_.state);
-  // Without a last applied entry its line is left out.
-  if (!applied.has_value() && position > 0) ++position;
-  switch (position) {
-    case 0: return SequencesLine{sm::ReadLastSeq(*source_.state)};
-    case 1: return LastAppliedLine{*applied};
-    case 2: return LastMembershipLine{sm::ReadLastMembership(*source_.state)};
-    case 3: {
-      FeaturesLine line{sm::ReadFeatures(*source_.state)};
-      if (line.names.empty()) return std::nullopt;
-      return line;
+std::generator<const std::string&> ExportLines(Source source) {
+  std::string line;
+  for (const Record& record : ExportRecords(std::move(source))) {
+    line.clear();
+    AppendLine(record, &line);
+    co_yield line;
+  }
+}
+
+std::generator<pb::BackupPart&> ExportParts(Source source) {
+  for (const Record& line : HeadLines(source, sm::ReadLastApplied(*source.state))) {
+    pb::BackupPart part;
+    AppendLine(line, part.mutable_line());
+    co_yield part;
+  }
+  const std::uint64_t old_expiries = sm::ReadOldExpiries(*source.state);
+  pb::BackupPart block;
+  for (const char table : {sm::kExpireTable, sm::kRecordTable}) {
+    for (const auto rows = ScanTable(*source.state, table); rows->Valid(); rows->Next()) {
+      if (!block.has_rows()) {
+        block.set_old_expiries(old_expiries);
+        block.mutable_rows()->reserve(knobs.row_block_bytes + knobs.row_block_bytes / 8);
+      }
+      sm::AppendRow(rows->key(), rows->value(), *block.mutable_rows());
+      if (block.rows().size() < knobs.row_block_bytes) continue;
+      co_yield block;
+      block = {};
     }
-    default: return std::nullopt;
   }
-}
-
-bool Exporter::NextRow(char table) {
-  if (rows_ == nullptr) {
-    std::string prefix(1, table);
-    rows_ = source_.state->Scan(prefix, sm::PrefixEnd(prefix));
-  } else {
-    rows_->Next();
-  }
-  if (!rows_->Valid()) {
-    rows_ = nullptr;
-    return false;
-  }
-  if (table == sm::kNodeTable) {
-    record_ = NodeLine{sm::IdOfNodeRow(rows_->key()), sm::ParseRow<meta::Node>(rows_->value())};
-  } else if (form_ == Form::kJson) {
-    CHECK(ReadRow(rows_->key(), rows_->value(), old_expiries_, record_).has_value());
-  }
-  return true;
-}
-
-bool Exporter::Produce() {
-  const auto take = [this](auto record) { return record && (record_ = *std::move(record), true); };
-  switch (stage_) {
-    case Stage::kLogScalars: return take(LogScalar(position_++));
-    case Stage::kEntries:
-      if (!entry_) return false;
-      record_.emplace<EntryLine>().entry = *std::exchange(entry_, NextEntry());
-      return true;
-    case Stage::kStateScalars: return take(StateScalar(position_++));
-    case Stage::kNodes: return NextRow(sm::kNodeTable);
-    case Stage::kExpire: return NextRow(sm::kExpireTable);
-    case Stage::kRecords: return NextRow(sm::kRecordTable);
-    case Stage::kEnd: return false;
-  }
-  return false;
-}
-
-bool Exporter::HasState() const {
-  if (has_entries_ || source_.purged.has_value()) return true;
-  return source_.state->Scan("", "")->Valid();
-}
-
-Exporter::Stage Exporter::After(Stage stage) const {
-  switch (stage) {
-    case Stage::kLogScalars: return Stage::kEntries;
-    case Stage::kEntries: return HasState() ? Stage::kStateScalars : Stage::kEnd;
-    case Stage::kStateScalars: return Stage::kNodes;
-    case Stage::kNodes: return Stage::kExpire;
-    case Stage::kExpire: return Stage::kRecords;
-    case Stage::kRecords:
-    case Stage::kEnd: return Stage::kEnd;
-  }
-  return Stage::kEnd;
-}
-
-bool Exporter::Advance() {
-  while (stage_ != Stage::kEnd) {
-    if (Produce()) return true;
-    stage_ = After(stage_);
-    position_ = 0;
-  }
-  return false;
-}
-
-std::optional<Record> Exporter::NextRecord() {
-  if (!Advance()) return std::nullopt;
-  return std::move(record_);
-}
-
-bool Exporter::Next(std::string* line) {
-  line->clear();
-  if (!Advance()) return false;
-  AppendLine(record_, line);
-  return true;
-}
-
-std::optional<pb::BackupPart> Exporter::NextPart() {
-  if (!Advance()) return std::nullopt;
-  pb::BackupPart part;
-  if (stage_ != Stage::kExpire && stage_ != Stage::kRecords) {
-    AppendLine(record_, part.mutable_line());
-    return part;
-  }
-  part.set_old_expiries(old_expiries_);
-  std::string& rows = *part.mutable_rows();
-  rows.reserve(knobs.row_block_bytes + knobs.row_block_bytes / 8);
-  // Only rows follow the first row, so every further step yields one.
-  do {
-    sm::AppendRow(rows_->key(), rows_->value(), rows);
-  } while (rows.size() < knobs.row_block_bytes && Advance());
-  return part;
+  if (block.has_rows()) co_yield block;
 }
 
 }  // namespace metasrv::backup
+
+#pragma GCC diagnostic pop

@@ -1,7 +1,6 @@
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
+#include <generator>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,51 +24,15 @@ struct Source {
   bool has_other_voters = false;
 };
 
-// Produces the records of a complete backup one by one (export-format.md §10.2), holding one state row
-// or log entry at a time. The state lines are left out only when the source never held anything (§10.6).
-class Exporter {
- public:
-  // A binary backup leaves out the log entries that the state has applied.
-  enum class Form : std::uint8_t { kJson, kBinary };
+// These generators produce a complete backup (export-format.md §10.2), and hold one log entry, row or block of rows at
+// a time. They read nothing before their first item is asked for. The state is left out only if the source never held
+// anything (§10.6).
 
-  explicit Exporter(Source source, Form form = Form::kJson);
-
-  // Returns the next line or block of rows, or nullopt at the end. Requires: kBinary, unlike the other methods.
-  [[nodiscard]] std::optional<pb::BackupPart> NextPart();
-
-  // None at the end.
-  [[nodiscard]] std::optional<Record> NextRecord();
-  // Replaces `line` by the text of the next record, without "\n"; false at the end. `line` keeps its capacity, so reuse
-  // it.
-  [[nodiscard]] bool Next(std::string* line);
-  // The record of the line that Next gave last.
-  [[nodiscard]] const Record& record() const { return record_; }
-
- private:
-  // The lines before the log entries, the entries, the whole-state scalars, then one table of rows after the other.
-  enum class Stage { kLogScalars, kEntries, kStateScalars, kNodes, kExpire, kRecords, kEnd };
-
-  [[nodiscard]] std::optional<Entry> NextEntry() { return source_.log ? source_.log->Next() : std::nullopt; }
-  void SkipLogThrough(const LogId& last);
-  // Makes `record_` the next one; false at the end.
-  [[nodiscard]] bool Advance();
-  // Makes `record_` the next one of the present stage; false when the stage is done.
-  [[nodiscard]] bool Produce();
-  [[nodiscard]] std::optional<Record> LogScalar(std::size_t position) const;
-  [[nodiscard]] std::optional<Record> StateScalar(std::size_t position) const;
-  [[nodiscard]] bool NextRow(char table);
-  [[nodiscard]] bool HasState() const;
-  [[nodiscard]] Stage After(Stage stage) const;
-
-  Source source_;
-  Form form_;
-  std::uint64_t old_expiries_;  // sm::kOldExpiriesRow: the values of these rows stay as they came
-  Stage stage_ = Stage::kLogScalars;
-  std::size_t position_ = 0;    // within a stage of scalars or entries
-  std::optional<Entry> entry_;  // the next one
-  bool has_entries_ = false;
-  std::unique_ptr<sm::Iterator> rows_;
-  Record record_;  // stays between the rows of a table, so that they use the same memory
-};
+// A consumer may move from a record. Otherwise the next one reuses its memory.
+[[nodiscard]] std::generator<Record&> ExportRecords(Source source);
+// Yields the text of each record, without "\n".
+[[nodiscard]] std::generator<const std::string&> ExportLines(Source source);
+// Yields the lines and blocks of rows of a binary backup, which leaves out the log entries that the state has applied.
+[[nodiscard]] std::generator<pb::BackupPart&> ExportParts(Source source);
 
 }  // namespace metasrv::backup

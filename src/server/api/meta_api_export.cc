@@ -3,6 +3,8 @@
 
 #include "backup/export/coverage.h"
 #include "backup/export/exporter.h"
+#include "backup/format/encode.h"
+#include "common/pull.h"
 #include "server/api/call_error.h"
 #include "server/api/item_stream.h"
 #include "server/api/keys_layout.h"
@@ -25,41 +27,29 @@ backup::Source ToSource(node::ExportSource source) {
 }
 
 // Collects the lines of the export into chunks.
-class ExportChunker {
- public:
-  ExportChunker(node::ExportSource source, std::uint64_t chunk_lines)
-      : source_(std::move(source)), chunk_lines_(chunk_lines) {}
-
-  bool operator()(Batch& batch) {
-    // The Exporter is created here because it reads from the disk, and the constructor of ExportChunker runs on the
-    // loop.
-    if (!exporter_) exporter_ = std::make_unique<backup::Exporter>(ToSource(std::move(source_)));
-    std::string line;  // a member would keep the capacity of the longest line while the export is stalled
+BatchMaker::Make MakeLines(node::ExportSource source, std::uint64_t chunk_lines) {
+  return [records = Pull(backup::ExportRecords(ToSource(std::move(source)))), chunk_lines](Batch& batch) mutable {
+    std::string line;  // a capture would keep the capacity of the longest line while the export is stalled
     std::uint64_t lines = 0;
     std::size_t bytes = 0;
     return batch.AddRepeated(meta::ExportedChunk::kDataFieldNumber, [&]() -> std::optional<std::string_view> {
-      if (lines == chunk_lines_ || bytes >= api_knobs.export_chunk_bytes_max) return std::nullopt;
-      if (!exporter_->Next(&line)) return std::nullopt;
+      if (lines == chunk_lines || bytes >= api_knobs.export_chunk_bytes_max) return std::nullopt;
+      const backup::Record* const record = records.Next();
+      if (record == nullptr) return std::nullopt;
+      line.clear();
+      backup::AppendLine(*record, &line);
       ++lines;
       bytes += line.size();
       return line;
     });
-  }
-
- private:
-  node::ExportSource source_;  // moved into `exporter_` by the first call
-  std::unique_ptr<backup::Exporter> exporter_;
-  std::uint64_t chunk_lines_;
-};
+  };
+}
 
 // Sends each part of a binary backup as one chunk.
 BatchMaker::Make MakeParts(node::ExportSource source) {
-  return [source = std::move(source), exporter = std::unique_ptr<backup::Exporter>()](Batch& batch) mutable {
-    if (!exporter) {
-      exporter = std::make_unique<backup::Exporter>(ToSource(std::move(source)), backup::Exporter::Form::kBinary);
-    }
-    std::optional<pb::BackupPart> part = exporter->NextPart();
-    if (!part) return false;
+  return [parts = Pull(backup::ExportParts(ToSource(std::move(source))))](Batch& batch) mutable {
+    pb::BackupPart* const part = parts.Next();
+    if (part == nullptr) return false;
     meta::ExportedChunk chunk;
     if (part->has_line()) chunk.add_data(std::move(*part->mutable_line()));
     if (part->has_rows()) chunk.set_rows(std::move(*part->mutable_rows()));
@@ -90,7 +80,7 @@ void SendExport(const ApiContext& context, const CallRef& call, const Reply& rep
   call->SetHandlerBytes(context.node.status().log_cached_items * sizeof(Entry) + 4 * context.batch_bytes);
   const std::uint64_t chunk_lines = request.chunk_size() == 0 ? kDefaultChunkLines : request.chunk_size();
   BatchMaker::Make make =
-      request.wants_rows() ? MakeParts(*std::move(source)) : ExportChunker(*std::move(source), chunk_lines);
+      request.wants_rows() ? MakeParts(*std::move(source)) : MakeLines(*std::move(source), chunk_lines);
   std::make_shared<ItemStream>(context, call, reply.meter(), ItemKind::kNone, context.exports,
                                kBatchFactor * context.batch_bytes, std::move(make))
       ->Begin();

@@ -25,15 +25,15 @@ Status CheckSpace(io::FileSystem& files, const std::string& path, std::uint64_t 
       files, {io::ErrorKind::kNoSpace, "upstream's data in " + path + " was not converted"}, path, needed));
 }
 
-std::expected<backup::ImportReport, io::Error> Copy(backup::Exporter from, backup::ImportSink& to, std::uint64_t count,
+std::expected<backup::ImportReport, io::Error> Copy(backup::Source from, backup::ImportSink& to, std::uint64_t count,
                                                     const Messages& messages) {
   backup::Importer importer(to);
   const auto failed = [](const backup::ImportError& error) {
     return std::unexpected(io::Error{io::ErrorKind::kCorrupt, "upstream's data: " + ToString(error)});
   };
   std::uint64_t copied = 0;
-  while (auto record = from.NextRecord()) {
-    if (auto added = importer.Add(*std::move(record)); !added) return failed(added.error());
+  for (backup::Record& record : backup::ExportRecords(std::move(from))) {
+    if (auto added = importer.Add(std::move(record)); !added) return failed(added.error());
     if (++copied % knobs.records_per_report == 0) {
       messages.info("Converting upstream's data: " + std::to_string(copied) + " of " + std::to_string(count) +
                     " records");
@@ -74,8 +74,8 @@ Status ConvertUpstreamData(const Backend& backend, DataDir& directory, NodeId id
   messages.info("Converting upstream's data: " + std::to_string(data.count) + " records");
   ASSIGN_OR_RETURN(auto content, NewContent::Begin(backend, directory));
   const io::LogContents& log = data.log;
-  backup::Exporter from(
-      {log.node_id.value_or(id), log.hard_state, log.committed, log.purged, std::move(data.entries), data.state});
+  backup::Source from{log.node_id.value_or(id), log.hard_state, log.committed, log.purged,
+                      std::move(data.entries),  data.state};
   const auto report = Copy(std::move(from), *content, data.count, messages);
   if (read_failure) return std::unexpected(*read_failure);
   if (!report) return std::unexpected(content->failure().value_or(report.error()));

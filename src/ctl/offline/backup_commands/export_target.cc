@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "backup/format/encode.h"
 #include "backup/format/parse.h"
 #include "backup/format/state_row.h"
 #include "common/escape.h"
@@ -84,19 +85,24 @@ CommandResult ExportTarget::Write(std::string_view line) {
 }
 
 std::expected<std::uint64_t, std::string> ExportTarget::WriteAll(backup::Source source, std::uint64_t lines_estimate) {
-  using Form = backup::Exporter::Form;
-  const bool is_binary = BackupWriter::IsBinary(command_.db);
-  backup::Exporter exporter(std::move(source), is_binary ? Form::kBinary : Form::kJson);
   Progress progress(terminal_);
   const auto done = [&] {
     return std::optional(static_cast<double>(lines_) / static_cast<double>(std::max(lines_estimate, lines_ + 1)));
   };
-  for (std::string line;; progress.Advance(done, lines_ - progress.lines())) {
-    auto part = is_binary ? exporter.NextPart() : std::nullopt;
-    if (is_binary ? !part : !exporter.Next(&line)) return lines_;
-    const CommandResult written = part ? Write(*std::move(part)) : Write(exporter.record(), line);
-    if (!written) return Failed(written.error());
+  if (BackupWriter::IsBinary(command_.db)) {
+    for (pb::BackupPart& part : backup::ExportParts(std::move(source))) {
+      if (const auto written = Write(std::move(part)); !written) return Failed(written.error());
+      progress.Advance(done, lines_ - progress.lines());
+    }
+    return lines_;
   }
+  for (std::string line; const backup::Record& record : backup::ExportRecords(std::move(source))) {
+    line.clear();
+    backup::AppendLine(record, &line);
+    if (const auto written = Write(record, line); !written) return Failed(written.error());
+    progress.Advance(done, lines_ - progress.lines());
+  }
+  return lines_;
 }
 
 CommandResult ExportTarget::Finish() {

@@ -59,9 +59,8 @@ CommandResult ReadFileLines(const std::string& path, const Terminal& terminal, c
 }
 
 CommandResult ReadStateLines(const restore::TempState& state, const Terminal& terminal, const TakeLine& take) {
-  backup::Exporter lines(archive::BackupOfState(state.Snapshot()));
   Progress progress(terminal);
-  for (std::string line; lines.Next(&line);) {
+  for (const std::string& line : backup::ExportLines(archive::BackupOfState(state.Snapshot()))) {
     progress.Advance(
         [&] { return std::optional(static_cast<double>(progress.lines()) / static_cast<double>(state.rows() + 1)); });
     RETURN_IF_ERROR(take(progress.lines(), line));
