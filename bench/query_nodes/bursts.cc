@@ -87,7 +87,7 @@ Task<> Bursts::Flush() {
   Client* const client = co_await Connect();
   const std::string prefix = kOwnersPrefix;
   const std::uint64_t owners = co_await client->Flush(prefix);
-  if (owners < options_.state.tables()) throw OperationFailed("a flush had only " + std::to_string(owners) + " owners");
+  if (owners < options_.state.tables()) co_await Abort("a flush had only " + std::to_string(owners) + " owners");
 }
 
 Task<> Bursts::Backup() {

@@ -10,8 +10,8 @@
 
 namespace metasrv::loadgen {
 
-// One connection of a simulated Databend query node, either to a meta server or to etcd. Every task throws
-// OperationFailed if its call fails.
+// One connection of a simulated Databend query node, either to a meta server or to etcd. Every task aborts
+// if its call fails.
 class Client {
  public:
   Client(Network& network, std::string address) : connection_(network, std::move(address)) {}

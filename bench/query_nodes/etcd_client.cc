@@ -117,7 +117,7 @@ class EtcdClient final : public Client, private KvClient {
     etcdserverpb::TxnResponse response;
     co_await Ask(kTxn, request.SerializeAsString(), response);
     for (auto& one : *response.mutable_responses()) records.push_back(OnlyRecordOf(*one.mutable_response_range()));
-    if (records.size() != keys.size()) throw OperationFailed("Txn did not return one response for each key");
+    if (records.size() != keys.size()) co_await Abort("Txn did not return one response for each key");
     co_return std::move(records);
   }
 

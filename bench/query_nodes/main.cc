@@ -72,7 +72,7 @@ Json Run(const Json& json) {
   }
   const PhaseOptions options = OptionsOf(json);
   if (options.phase != "fill") return Report(RunPhase(options));
-  if (const TaskOutcome filled = Fill(options); !filled) throw OperationFailed(filled.error());
+  if (const TaskOutcome filled = Fill(options); !filled) throw std::runtime_error(filled.error());
   return Json::object();
 }
 

@@ -21,7 +21,7 @@ Task<> LookUp(OperationContext context) {
 Task<> ListSettings(OperationContext context) {
   const std::uint64_t list = Prng(context.seed).Between(1, kSettingsLists);
   const std::vector<Record> records = co_await context.kv.List(SettingsPrefix(list));
-  if (records.size() != list) throw OperationFailed("the list of " + SettingsPrefix(list) + " is incomplete");
+  if (records.size() != list) co_await Abort("the list of " + SettingsPrefix(list) + " is incomplete");
 }
 
 Task<> MultiGet(OperationContext context) {
@@ -31,7 +31,7 @@ Task<> MultiGet(OperationContext context) {
     keys.push_back(TableKey(context.state.TableAt((first + i) % context.state.tables()).id));
   }
   const std::vector<Record> records = co_await context.kv.Get(std::move(keys));
-  if (std::ranges::count(records, 0U, &Record::seq) > 0) throw OperationFailed("a multi-get has missed a table");
+  if (std::ranges::count(records, 0U, &Record::seq) > 0) co_await Abort("a multi-get has missed a table");
 }
 
 // A conflict is a valid reply and is not retried, so that both servers receive the same calls.
@@ -97,10 +97,10 @@ Task<bool> CommitTable(OperationContext context, std::uint64_t files, Duration f
 Task<> ListTables(OperationContext context) {
   const std::string prefix = TableNamesPrefix(context.state.TableAt(0).database_id);
   const std::vector<Record> names = co_await context.kv.List(prefix);
-  if (names.empty()) throw OperationFailed("the list of " + prefix + " is empty");
+  if (names.empty()) co_await Abort("the list of " + prefix + " is empty");
   std::vector<std::string> keys;
   for (const Record& name : names) {
-    keys.push_back(TableKey(IdIn(name)));
+    keys.push_back(TableKey(co_await IdIn(name)));
     if (keys.size() < kKeysPerMultiGet && &name != &names.back()) continue;
     co_await context.kv.Get(keys);
     keys.clear();

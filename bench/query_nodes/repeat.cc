@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <stdexcept>
 #include <vector>
 
 #include "operations.h"
@@ -20,7 +21,7 @@ Task<std::uint64_t> RunOnce(OperationContext context, std::string kind) {
     co_return owners.size();
   }
   const auto* operation = std::ranges::find(kOperations, kind, &Operation::name);
-  if (operation == kOperations.end()) throw OperationFailed("unknown kind of work \"" + kind + "\"");
+  if (operation == kOperations.end()) co_await Abort("unknown kind of work \"" + kind + "\"");
   co_await operation->run(context);
   co_return 1;
 }
@@ -47,7 +48,7 @@ std::uint64_t Repeat(const std::string& address, ReadApi reads, const State& sta
     network.loop.Stop();
   });
   network.loop.Run();
-  if (!result) throw OperationFailed(result.error());
+  if (!result) throw std::runtime_error(result.error());
   return units;
 }
 

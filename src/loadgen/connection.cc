@@ -1,5 +1,6 @@
 #include "loadgen/connection.h"
 
+#include <optional>
 #include <vector>
 
 #include "client/address.h"
@@ -15,18 +16,14 @@ class PendingReply final : public net::AnswerHandler {
   explicit PendingReply(ReplyReader read, std::vector<std::string> after_head = {})
       : read_(std::move(read)), after_head_(std::move(after_head)) {}
 
-  struct Awaiter : std::suspend_always {
-    void await_suspend(std::coroutine_handle<> task) const { reply->task_ = task; }
-    PendingReply* reply;
-  };
-  Awaiter Await(net::ClientCall& call) {
-    call_ = &call;
-    return {{}, this};
-  }
-
-  void ThrowIfFailed() const {
-    if (verdict_ == ReplyVerdict::kMalformed) throw OperationFailed("the reply is malformed");
-    if (verdict_ == ReplyVerdict::kMore && !status_.ok()) throw OperationFailed(Describe(status_));
+  // Returns when `call` has ended, or aborts if it has failed.
+  Task<> Await(Network& network, std::shared_ptr<net::ClientCall> call) {
+    call_ = call.get();
+    const io::TimerId timeout = network.loop.RunAt(network.clock.Now() + network.timeout, [call] { call->Cancel(); });
+    co_await io::Suspend([this](const io::Resume& resume) { resume_ = resume; });
+    network.loop.Cancel(timeout);
+    if (verdict_ == ReplyVerdict::kMalformed) co_await Abort("the reply is malformed");
+    if (verdict_ == ReplyVerdict::kMore && !status_.ok()) co_await Abort(Describe(status_));
   }
 
  private:
@@ -40,23 +37,16 @@ class PendingReply final : public net::AnswerHandler {
   }
   void OnEnd(const net::CallEnd& end) override {
     status_ = end.status;
-    task_.resume();
+    resume_.value()();
   }
 
   const ReplyReader read_;
   const std::vector<std::string> after_head_;
   net::ClientCall* call_ = nullptr;
-  std::coroutine_handle<> task_;
+  std::optional<io::Resume> resume_;
   ReplyVerdict verdict_ = ReplyVerdict::kMore;
   net::Status status_;
 };
-
-Task<> Finish(Network& network, std::shared_ptr<net::ClientCall> call, std::shared_ptr<PendingReply> reply) {
-  const io::TimerId timeout = network.loop.RunAt(network.clock.Now() + network.timeout, [call] { call->Cancel(); });
-  co_await reply->Await(*call);
-  network.loop.Cancel(timeout);
-  reply->ThrowIfFailed();
-}
 
 }  // namespace
 
@@ -83,12 +73,12 @@ Task<> Connection::Ask(const char* method, std::string request, ReplyReader read
   const auto call = Open(method, reply);
   call->Send(request);
   call->EndRequest();
-  co_await Finish(network_, call, reply);
+  co_await reply->Await(network_, call);
 }
 
 Task<> Connection::Stream(const char* method, std::vector<std::string> requests, ReplyReader read) {
   const auto reply = std::make_shared<PendingReply>(std::move(read), std::move(requests));
-  co_await Finish(network_, Open(method, reply), reply);
+  co_await reply->Await(network_, Open(method, reply));
 }
 
 void Connection::Close() { connection_.reset(); }

@@ -13,7 +13,7 @@
 #include "io/real/posix/epoll_loop.h"
 #include "io/real/posix/os_clock.h"
 #include "io/real/posix/socket_dialer.h"
-#include "loadgen/task.h"
+#include "loadgen/spawn.h"
 #include "rpc/client_connection.h"
 
 namespace metasrv::loadgen {
@@ -46,7 +46,7 @@ class Connection {
   // Starts a call whose messages the caller sends. Dials first if there is no connection.
   std::shared_ptr<net::ClientCall> Open(const char* method, std::shared_ptr<net::AnswerHandler> handler);
   // Makes one call and passes each reply message to `read`. If `read` returns kEnough, the rest of the reply is
-  // cancelled. Throws OperationFailed.
+  // cancelled. Aborts if the call fails.
   Task<> Ask(const char* method, std::string request, ReplyReader read);
   // Like Ask, for a stream of requests. It sends them when the response headers have come, as Databend's client does.
   Task<> Stream(const char* method, std::vector<std::string> requests, ReplyReader read);

@@ -7,7 +7,7 @@ namespace metasrv::loadgen {
 Call Workload::Make(std::uint64_t, std::uint64_t, Prng&) const { return {}; }
 
 Task<> Workload::Chain(std::uint64_t, std::uint64_t, Prng&, Connection&) const {
-  throw OperationFailed("the operation is not a chain of calls");
+  co_await Abort("the operation is not a chain of calls");
 }
 
 std::expected<void, std::string> Workload::Perform(std::uint64_t, std::uint64_t, const CallTarget&) const {

@@ -8,7 +8,7 @@
 #include "client/meta_client.h"
 #include "common/prng.h"
 #include "common/time.h"
-#include "loadgen/task.h"
+#include "loadgen/spawn.h"
 
 namespace metasrv::loadgen {
 

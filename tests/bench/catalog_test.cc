@@ -71,8 +71,8 @@ TEST(Catalog, CreatingATableTakesAnIdThenThreeConditionsAndFivePuts) {
   kv.calls.clear();
   ASSERT_EQ("ok", Finish(CreateNextTable(kv, kLayout, 2, 1)));
   EXPECT_THAT(kv.calls, ElementsAre("get 1", "get 1", "get 2", "if 0 put 1", "if 3 put 5"));
-  const std::uint64_t database = IdIn(kv.Find("__fd_database/bench%2d7/db%2d7%2d2%2d0"));
-  const std::uint64_t table = IdIn(kv.Find(TableNamesPrefix(database) + "t%2d1"));
+  const std::uint64_t database = std::stoull(kv.Find("__fd_database/bench%2d7/db%2d7%2d2%2d0").value);
+  const std::uint64_t table = std::stoull(kv.Find(TableNamesPrefix(database) + "t%2d1").value);
   EXPECT_GE(kv.Find(TableKey(table)).value.size(), 600U);
 }
 

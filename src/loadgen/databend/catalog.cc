@@ -33,7 +33,7 @@ Task<std::uint64_t> NewId(KvClient& kv, const char* generator) {
   Txn txn;
   txn.puts.push_back({std::string("__fd_id_gen/") + generator, ""});
   const std::optional<std::uint64_t> seq = co_await kv.Commit(std::move(txn));
-  if (!seq) throw OperationFailed("a transaction without a condition did not succeed");
+  if (!seq) co_await Abort("a transaction without a condition did not succeed");
   co_return *seq;
 }
 
@@ -43,9 +43,10 @@ std::string TableKey(std::uint64_t table_id) { return "__fd_table_by_id/" + std:
 
 std::string TableNamesPrefix(std::uint64_t database_id) { return "__fd_table/" + std::to_string(database_id) + "/"; }
 
-std::uint64_t IdIn(const Record& record) {
-  if (const auto id = ParseNumber(record.value)) return *id;
-  throw OperationFailed("the value of " + record.key + " is not an id");
+Task<std::uint64_t> IdIn(const Record& record) {
+  const auto id = ParseNumber(record.value);
+  if (!id) co_await Abort("the value of " + record.key + " is not an id");
+  co_return *id;
 }
 
 void AddDatabase(const DatabaseName& database, std::uint64_t id, Txn& txn) {
@@ -66,7 +67,7 @@ void AddTable(const Table& table, std::string metadata, Txn& txn) {
 
 Task<Record> GetExisting(KvClient& kv, std::string key) {
   Record record = co_await GetOne(kv, key);
-  if (record.seq == 0) throw OperationFailed("there is no record " + key);
+  if (record.seq == 0) co_await Abort("there is no record " + key);
   co_return std::move(record);
 }
 
@@ -76,7 +77,7 @@ Task<std::uint64_t> EnsureDatabase(KvClient& kv, DatabaseName database) {
   const std::string key = DatabaseNameKey(database);
   while (true) {
     const Record known = co_await GetOne(kv, key);
-    if (known.seq != 0) co_return IdIn(known);
+    if (known.seq != 0) co_return co_await IdIn(known);
     const std::uint64_t id = co_await NewId(kv, "database_id");
     Txn txn;
     txn.conditions.push_back({key, 0});
@@ -90,7 +91,7 @@ Task<std::uint64_t> EnsureDatabase(KvClient& kv, DatabaseName database) {
 // together always make progress.
 Task<Table> CreateTable(KvClient& kv, DatabaseName database, std::string name, std::string metadata) {
   const Record named = co_await GetExisting(kv, DatabaseNameKey(database));
-  Table table{IdIn(named), std::move(name)};
+  Table table{co_await IdIn(named), std::move(name)};
   while (true) {
     const Record parent = co_await GetExisting(kv, DatabaseKey(table.database_id));
     std::vector<std::string> keys;
@@ -98,7 +99,7 @@ Task<Table> CreateTable(KvClient& kv, DatabaseName database, std::string name, s
     keys.push_back(TableHistoryKey(table));
     const std::vector<Record> known = co_await kv.Get(keys);
     if (known[0].seq != 0) {
-      table.id = IdIn(known[0]);
+      table.id = co_await IdIn(known[0]);
       co_return std::move(table);
     }
     if (table.id == 0) table.id = co_await NewTableId(kv);
@@ -115,10 +116,10 @@ Task<Table> CreateTable(KvClient& kv, DatabaseName database, std::string name, s
 
 Task<Record> GetTable(KvClient& kv, DatabaseName database, std::string name) {
   const Record named = co_await GetExisting(kv, DatabaseNameKey(database));
-  const Table table{IdIn(named), std::move(name)};
+  const Table table{co_await IdIn(named), std::move(name)};
   co_await GetExisting(kv, DatabaseKey(table.database_id));
   const Record id = co_await GetExisting(kv, TableNameKey(table));
-  co_return co_await GetExisting(kv, TableKey(IdIn(id)));
+  co_return co_await GetExisting(kv, TableKey(co_await IdIn(id)));
 }
 
 }  // namespace metasrv::loadgen

@@ -6,7 +6,7 @@
 #include "loadgen/databend/kv_client.h"
 
 // Imitates Databend's catalog of databases and tables, with its real keys and sequences of calls, to generate load. The
-// values are placeholders of about the real size, which Databend cannot decode. Every task throws OperationFailed if a
+// values are placeholders of about the real size, which Databend cannot decode. Every task aborts if a
 // call fails.
 namespace metasrv::loadgen {
 
@@ -25,8 +25,8 @@ struct Table {
 [[nodiscard]] std::string TableKey(std::uint64_t table_id);
 // The prefix of the keys that map the table names of a database to ids.
 [[nodiscard]] std::string TableNamesPrefix(std::uint64_t database_id);
-// Returns the id that a name-to-id record holds. Throws OperationFailed if the value is not a number.
-[[nodiscard]] std::uint64_t IdIn(const Record& record);
+// Returns the id that a name-to-id record holds. Aborts if the value is not a number.
+Task<std::uint64_t> IdIn(const Record& record);
 
 // Adds to `txn` the puts of the four records that make up a database or a table.
 void AddDatabase(const DatabaseName& database, std::uint64_t id, Txn& txn);

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "common/time.h"
-#include "loadgen/task.h"
+#include "loadgen/spawn.h"
 
 namespace metasrv::loadgen {
 
@@ -35,7 +35,7 @@ struct Txn {
 };
 
 // The calls that a Databend query node makes for its catalog. The benchmarks implement them for a meta server and for
-// etcd. Reads are linearizable. All calls throw OperationFailed if they fail.
+// etcd. Reads are linearizable. All calls co_await Abort if they fail.
 class KvClient {
  public:
   virtual ~KvClient() = default;

@@ -78,7 +78,7 @@ Task<std::vector<Record>> MetaKvClient::Get(std::vector<std::string> keys) {
     for (std::string& key : keys) key = sm::wire::Encode(sm::wire::Bytes{meta::KvGetManyRequest::kKeyFieldNumber, key});
     co_await connection_.Stream("/meta.MetaService/KvGetMany", std::move(keys), ItemsInto(records));
   }
-  if (records.size() != count) throw OperationFailed("a multi-get did not return one item for each key");
+  if (records.size() != count) co_await Abort("a multi-get did not return one item for each key");
   co_return std::move(records);
 }
 
