@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <ranges>
+#include <tuple>
 
 #include "common/check.h"
 #include "log.pb.h"
@@ -22,7 +23,7 @@ void SetStored(RecordSlot& slot, std::string_view value) {
   slot.record = std::make_shared<const Record>(value);
   slot.stored_hash = RowHash(slot.row, value);
   slot.in_store = true;
-  slot.stored_has_ids = ParseCascadeIds(value).any();
+  slot.stored_has_ids = slot.record->ids().any();
 }
 
 void ReadStored(const Reader& store, RecordSlot& slot) {
@@ -38,8 +39,8 @@ Overlay::Overlay(const Reader& store, WorkMeter& meter, std::uint64_t last_seq, 
 void Overlay::Preload(std::span<const std::string_view> keys) {
   if (bulk_ != nullptr || keys.size() < knobs.preload_keys_min) return;
   const std::size_t known = records_.slots().size();
-  records_.Reserve(keys.size());
-  for (const std::string_view key : keys) records_.Insert(key);
+  preloaded_ = records_.InsertAll(keys);
+  next_preloaded_ = 0;
   std::span<RecordSlot*> unread = records_.slots().subspan(known);
   SortByKey(unread);
   for (std::vector<std::string_view> rows; !unread.empty() && !meter_.is_exhausted();
@@ -56,6 +57,10 @@ void Overlay::Preload(std::span<const std::string_view> keys) {
 RecordSlot& Overlay::Load(std::string_view key) {
   if (last_used_ != nullptr && last_used_->key() == key) return *last_used_;  // most writes read their key first
   if (bulk_ != nullptr) return LoadInBulk(key);
+  if (next_preloaded_ < preloaded_.size() && preloaded_[next_preloaded_]->key() == key) {
+    last_used_ = preloaded_[next_preloaded_++];
+    return *last_used_;
+  }
   const auto [slot, is_new] = records_.Insert(key);
   if (is_new) ReadStored(store_, *slot);
   last_used_ = slot;
@@ -201,15 +206,16 @@ std::optional<ExpireEntry> Overlay::FirstExpiring(std::uint64_t before_ms) {
   }
   expire_floor_ms_ = std::min(first.has_value() ? first->first : UINT64_MAX, scanned_before_ms_);
   if (expire_floor_ms_ >= before_ms) return std::nullopt;
-  std::string key = is_stored ? ParseRow<pb::ExpireValue>(stored_expiries_->value()).key()
-                              : std::string(added_expiries_.begin()->second);
-  return ExpireEntry{first->first, first->second, std::move(key)};
+  if (!is_stored) return ExpireEntry{first->first, first->second, std::string(added_expiries_.begin()->second), {}};
+  const std::string_view value = stored_expiries_->value();
+  return ExpireEntry{first->first, first->second, ParseRow<pb::ExpireValue>(value).key(),
+                     RowHash(stored_expiries_->key(), value)};
 }
 
 std::vector<ExpireEntry> Overlay::TakeExpiring(std::uint64_t before_ms) {
   std::vector<ExpireEntry> rows;
   while (std::optional<ExpireEntry> row = FirstExpiring(before_ms)) {
-    DropExpireRow(row->time_ms, row->seq);
+    DropExpireRow(row->time_ms, row->seq, row->stored_hash);
     rows.push_back(*std::move(row));
     meter_.ExpectRows(rows.size() * (1 + kRowsPerChange));
   }
@@ -222,9 +228,9 @@ void Overlay::AddExpireRow(std::uint64_t time_ms, std::uint64_t seq, std::string
   expire_floor_ms_ = std::min(expire_floor_ms_, time_ms);
 }
 
-void Overlay::DropExpireRow(std::uint64_t time_ms, std::uint64_t seq) {
+void Overlay::DropExpireRow(std::uint64_t time_ms, std::uint64_t seq, std::optional<std::uint64_t> stored_hash) {
   added_expiries_.erase({time_ms, seq});
-  removed_expiries_.insert(removed_expiries_.end(), {time_ms, seq});
+  removed_expiries_.try_emplace(removed_expiries_.end(), {time_ms, seq}, stored_hash);
 }
 
 std::optional<std::string> Overlay::GetRow(std::string_view row) const {
@@ -248,7 +254,17 @@ std::vector<std::string> Overlay::DiscountExpireRows(auto&& places, std::uint64_
 
 void Overlay::TakeExpiryChanges(WriteBatch& batch, std::uint64_t& state_hash, std::uint64_t& count) {
   count += added_expiries_.size();
-  for (std::string& row : DiscountExpireRows(removed_expiries_, state_hash, count)) batch.Delete(std::move(row));
+  std::vector<TimeAndSeq> unread;
+  for (const auto& [place, stored_hash] : removed_expiries_) {
+    batch.Delete(ExpireRow(place.first, place.second));
+    if (stored_hash) {
+      state_hash -= *stored_hash;
+      --count;
+    } else {
+      unread.push_back(place);
+    }
+  }
+  std::ignore = DiscountExpireRows(unread, state_hash, count);
   auto added = added_expiries_.begin();
   for (std::string& row : DiscountExpireRows(std::views::keys(added_expiries_), state_hash, count)) {
     batch.Put(std::move(row), wire::Encode(wire::UnlessZero(pb::ExpireValue::kSeqFieldNumber, kExpiryValueSeq),

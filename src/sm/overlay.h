@@ -9,7 +9,6 @@
 #include <memory>
 #include <memory_resource>
 #include <optional>
-#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -33,6 +32,7 @@ struct ExpireEntry {
   std::uint64_t time_ms = 0;
   std::uint64_t seq = 0;
   std::string key;
+  std::optional<std::uint64_t> stored_hash;  // nullopt for a row that the batch has added
 };
 
 // The state in the middle of a batch of entries: a store plus the changes made so far. Reads see both; the store itself
@@ -121,7 +121,7 @@ class Overlay {
   void TakeExpiryChanges(WriteBatch& batch, std::uint64_t& state_hash, std::uint64_t& count);
   // The smallest row of the expiry index if its time is smaller than `before_ms`.
   [[nodiscard]] std::optional<ExpireEntry> FirstExpiring(std::uint64_t before_ms);
-  void DropExpireRow(std::uint64_t time_ms, std::uint64_t seq);
+  void DropExpireRow(std::uint64_t time_ms, std::uint64_t seq, std::optional<std::uint64_t> stored_hash = {});
   void AddExpireRow(std::uint64_t time_ms, std::uint64_t seq, std::string_view key);
   // Steps over stored index rows that the batch has replaced or removed.
   void SkipChangedExpireRows();
@@ -137,6 +137,9 @@ class Overlay {
   std::pmr::monotonic_buffer_resource arena_{first_block_.data(), first_block_.size(), std::pmr::new_delete_resource()};
   RecordTable records_{arena_};
   RecordSlot* last_used_ = nullptr;  // in `records_`
+  // A command mostly uses its keys in the order in which it has preloaded them, which saves their lookups.
+  std::vector<RecordSlot*> preloaded_;
+  std::size_t next_preloaded_ = 0;
   std::optional<LastRead> last_read_;
   mutable ChangedSlots changed_{&arena_};
   mutable std::vector<const RecordSlot*> newly_changed_;  // those that `changed_` lacks
@@ -144,7 +147,8 @@ class Overlay {
   std::unique_ptr<Iterator> stored_expiries_;  // opened by the first sweep that may find something ...
   std::uint64_t scanned_before_ms_ = 0;        // ... with this upper bound
   std::pmr::map<TimeAndSeq, std::string_view> added_expiries_{&arena_};  // points to the keys in `records_`
-  std::pmr::set<TimeAndSeq> removed_expiries_{&arena_};
+  // The hash of the stored row is known if a sweep has read it.
+  std::pmr::map<TimeAndSeq, std::optional<std::uint64_t>> removed_expiries_{&arena_};
   std::map<std::string, std::optional<std::string>, std::less<>> rows_;
 };
 

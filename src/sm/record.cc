@@ -44,18 +44,27 @@ CascadeIds ParseCascadeIds(std::string_view record) {
   return Parse(record, outline, data) ? outline.ids : CascadeIds();
 }
 
-Record::Record(std::string_view stored) : stored_(stored), head_(ParseValid(stored_, data_).head) {}
+Record::Record(std::string_view stored) : stored_(stored) {
+  std::string_view data = std::string_view(stored_).substr(0, 0);  // an empty value has no field
+  const RecordOutline outline = ParseValid(stored_, data);
+  data_begin_ = static_cast<std::uint32_t>(data.data() - stored_.data());
+  data_size_ = static_cast<std::uint32_t>(data.size());
+  head_ = outline.head;
+  has_ids_ = outline.ids.any();
+}
 
 Record::Record(std::uint64_t seq, std::string_view data, std::optional<std::uint64_t> expire_at,
                std::uint64_t proposed_at_ms, const CascadeIds& ids)
-    : head_{seq, expire_at.transform(ExpireMillis)} {
+    : head_{seq, expire_at.transform(ExpireMillis)},
+      data_size_(static_cast<std::uint32_t>(data.size())),
+      has_ids_(ids.any()) {
   const wire::Nested meta(meta::SeqV::kMetaFieldNumber, wire::Varint{meta::KVMeta::kExpireAtFieldNumber, expire_at},
                           wire::Varint{meta::KVMeta::kProposedAtMsFieldNumber, proposed_at_ms},
                           wire::Varint{meta::KVMeta::kCascadeIdFieldNumber, ids.own},
                           wire::Varint{meta::KVMeta::kOwnerCascadeIdFieldNumber, ids.owner});
   wire::Append(stored_, wire::UnlessZero(meta::SeqV::kSeqFieldNumber, seq),
                wire::UnlessEmpty(meta::SeqV::kDataFieldNumber, data), meta);
-  data_ = std::string_view(stored_).substr(stored_.size() - meta.size() - data.size(), data.size());
+  data_begin_ = static_cast<std::uint32_t>(stored_.size() - meta.size() - data.size());
 }
 
 meta::SeqV Record::Decode() const { return ParseRow<meta::SeqV>(stored_); }

@@ -48,15 +48,17 @@ class Record {
 
   [[nodiscard]] const RecordHead& head() const { return head_; }
   [[nodiscard]] std::uint64_t seq() const { return head_.seq; }
-  [[nodiscard]] CascadeIds ids() const { return ParseCascadeIds(stored_); }
-  [[nodiscard]] std::string_view data() const { return data_; }
+  [[nodiscard]] CascadeIds ids() const { return has_ids_ ? ParseCascadeIds(stored_) : CascadeIds(); }
+  [[nodiscard]] std::string_view data() const { return std::string_view(stored_).substr(data_begin_, data_size_); }
   [[nodiscard]] const std::string& stored() const { return stored_; }
   [[nodiscard]] meta::SeqV Decode() const;
 
  private:
   std::string stored_;
-  std::string_view data_;  // inside `stored_`
-  RecordHead head_;        // points into `stored_`
+  RecordHead head_;
+  std::uint32_t data_begin_ = 0;  // in `stored_`
+  std::uint32_t data_size_ = 0;
+  bool has_ids_;  // few records have any, so the ids themselves are parsed on demand
 };
 
 // Readers share a record, because its value may be large. Null means that the key has no record.

@@ -47,7 +47,24 @@ RecordSlot* RecordTable::Find(std::string_view key) const {
 
 std::pair<RecordSlot*, bool> RecordTable::Insert(std::string_view key) {
   Reserve(1);
-  const std::size_t hash = HashOf(key);
+  return Insert(key, HashOf(key));
+}
+
+std::vector<RecordSlot*> RecordTable::InsertAll(std::span<const std::string_view> keys) {
+  constexpr std::size_t kPrefetchDistance = 8;
+  Reserve(keys.size());
+  std::vector<std::size_t> hashes(keys.size());
+  std::ranges::transform(keys, hashes.begin(), HashOf);
+  std::vector<RecordSlot*> slots(keys.size());
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    if (i + kPrefetchDistance < keys.size())
+      __builtin_prefetch(&buckets_[hashes[i + kPrefetchDistance] & (buckets_.size() - 1)]);
+    slots[i] = Insert(keys[i], hashes[i]).first;
+  }
+  return slots;
+}
+
+std::pair<RecordSlot*, bool> RecordTable::Insert(std::string_view key, std::size_t hash) {
   Bucket& bucket = buckets_[Probe(key, hash)];
   if (bucket.slot != nullptr) return {bucket.slot, false};
   char* const row = allocator_.allocate_object<char>(1 + key.size());

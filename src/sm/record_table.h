@@ -33,12 +33,12 @@ class RecordTable {
   RecordTable(const RecordTable&) = delete;
   RecordTable& operator=(const RecordTable&) = delete;
 
-  // Reserves capacity for `count` more slots.
-  void Reserve(std::size_t count);
   // Returns null if `key` has no slot.
   [[nodiscard]] RecordSlot* Find(std::string_view key) const;
   // Returns the slot of `key`, and whether this call has added it.
   std::pair<RecordSlot*, bool> Insert(std::string_view key);
+  // Inserts each of `keys`, and returns their slots. It overlaps the cache misses of the lookups.
+  std::vector<RecordSlot*> InsertAll(std::span<const std::string_view> keys);
 
   // Returns all slots, to which Insert appends. The caller may reorder them.
   [[nodiscard]] std::span<RecordSlot*> slots() { return slots_; }
@@ -49,6 +49,9 @@ class RecordTable {
     RecordSlot* slot = nullptr;
   };
 
+  void Reserve(std::size_t count);
+  // Requires: a bucket is reserved.
+  std::pair<RecordSlot*, bool> Insert(std::string_view key, std::size_t hash);
   // Returns the bucket that has `key`, or else the free one where it belongs. Requires: there are buckets.
   [[nodiscard]] std::size_t Probe(std::string_view key, std::size_t hash) const;
 
