@@ -7,6 +7,7 @@
 
 #include "common/remedy_action.h"
 #include "common/result.h"
+#include "io/await.h"
 #include "io/snapshot_id.h"
 #include "server/admin/diagnostics.h"
 #include "server/admin/service.h"
@@ -50,31 +51,32 @@ class Server::Impl {
   [[nodiscard]] std::vector<Finding> findings() const { return health_.PolledFindings(); }
 
  private:
-  // Sequencing of the steps
-  void Enter(Step step);
+  io::Task<> RunStart();
+  io::Task<> RunStop();
+  io::Task<> Enter(Step step);
   [[nodiscard]] Phase PhaseAt(Step step) const;
-  void Run();
-  // Returns a callback that advances to the next step, unless a signal or a failure has ended the current step by then.
-  [[nodiscard]] std::function<void()> Next();
-  // Runs `work` in the startup lane, then `then` on the loop, then the next step.
-  void InBackground(std::function<Status()> work, std::function<void()> then = {});
-  void BeginStop();
+  // Runs `work` in the startup lane. An error fails the server, which cancels the start.
+  io::Task<> InBackground(std::function<Status()> work);
   void Fail(node::Exit exit);
+  [[nodiscard]] bool HasFailedWith(ExitReason reason) const { return failure_ && failure_->reason == reason; }
 
-  // The steps
-  void OpenAdminPort();
+  // The steps of the start
   [[nodiscard]] Status Bind(std::span<const PortName> ports);
   [[nodiscard]] Status OpenStores();
   [[nodiscard]] Status Recover();
   void Assemble();
   void StartNode();
-  void Bootstrap();
-  void Register();
-  void CloseClientPort();
-  void StopNode();
-  void ReplaceDirectory();
-  void CloseAdminPorts();
+  io::Task<> Bootstrap();
+  void BeginJoin();
 
+  // The steps of the stop
+  io::Task<> CloseClientPort(bool is_graceful);
+  io::Task<> ClosePorts(std::vector<PortName> names, Duration grace);
+  io::Task<> StopNode();
+  io::Task<> ReplaceDirectory();
+
+  [[nodiscard]] io::EventLoop& loop() { return platform_.loop(); }
+  [[nodiscard]] auto Sleep(Duration span) { return io::SleepUntil(loop(), platform_.clock().Now() + span); }
   [[nodiscard]] access::GateOptions GateOptions();
   [[nodiscard]] node::NodeOptions NodeOptions() const;
   [[nodiscard]] node::Environment NodeEnvironment();
@@ -83,8 +85,9 @@ class Server::Impl {
   Platform& platform_;
   const Events events_;
   Step step_ = Step::kOpenAdminPort;
-  bool is_graceful_ = false;
-  node::Exit exit_;
+  bool is_signalled_ = false;
+  std::optional<node::Exit> failure_;
+  std::function<void()> on_joined_;
   // The lane in which the data directory is replaced. During a restore it is the lane of the restore's jobs, so that
   // the replacement runs after them: both use the same folder.
   Lane replacement_lane_ = Lane::kStartup;
@@ -102,16 +105,13 @@ class Server::Impl {
   std::unique_ptr<ArchiveService> archive_;  // null if the archive is off
   std::unique_ptr<PredecessorSearch> predecessor_;
   std::optional<SizeEnforcer> size_enforcer_;
-  std::optional<StopGuard> stop_guard_;
   Ports ports_{platform_, telemetry_.refusals()};
-  node::Timer drain_timer_{platform_.loop()};
+  io::TaskOwner procedure_;  // the start, until a signal or a failure replaces it with the stop
 };
 
 Server::Impl::Impl(ServerOptions options, Platform& platform, Events events)
     : options_(std::move(options)), platform_(platform), events_(std::move(events)) {
-  platform_.loop().Post([this] {
-    if (step_ == Step::kOpenAdminPort) Enter(step_);
-  });
+  procedure_.Start(RunStart());
 }
 
 access::GateOptions Server::Impl::GateOptions() {
@@ -128,17 +128,90 @@ void Server::Impl::ReplaceCredentials(AccessUpdate update) {
   platform_.log().Info("The logins, admin tokens and raft secrets were reloaded");
 }
 
-// --- Sequencing of the steps
+// --- The start and the stop
 
-// Each step runs in a task of its own, because Enter may be called from inside the node.
-void Server::Impl::Enter(Step step) {
+io::Task<> Server::Impl::RunStart() {
+  co_await io::Yield(loop());  // the constructor must report no event
+
+  // Health probes are answered during the start. A bind error is ignored until the second attempt in kStartNode, so
+  // that a second process with the same configuration reports the locked data directory instead.
+  co_await Enter(Step::kOpenAdminPort);
+  co_await io::InBackground(platform_.lane(Lane::kStartup), [this] { return Bind(std::array{PortName::kAdmin}); });
+  ports_.Accept(PortName::kAdmin, admin_.AdminSessions());
+
+  co_await Enter(Step::kOpenStores);
+  co_await InBackground([this] { return OpenStores(); });
+
+  co_await Enter(Step::kRecover);
+  co_await InBackground([this] { return Recover(); });
+  Assemble();
+
+  co_await Enter(Step::kStartNode);
+  co_await InBackground([this] { return Bind(kNodePorts); });
+  StartNode();
+
+  // The client port stays closed until a bootstrap has ended, because scripts treat the open port as a sign of
+  // readiness.
+  co_await Enter(Step::kBootstrap);
+  if (node_->MayBootstrap()) co_await Bootstrap();
+
+  co_await Enter(Step::kOpenClientPort);
+  co_await InBackground([this] { return Bind(std::array{PortName::kClient}); });
+  ports_.Accept(PortName::kClient, grpc_->ClientSessions());
+
+  co_await Enter(Step::kRegister);
+  if (!node_->has_joined()) {
+    co_await io::AwaitCallback(loop(), [this](auto done) {
+      on_joined_ = done;
+      BeginJoin();
+    });
+  }
+  co_await Enter(Step::kServe);
+}
+
+// If the start has ended before the node was created, the stop only closes the ports.
+io::Task<> Server::Impl::RunStop() {
+  const bool is_graceful = !failure_ && node() != nullptr;
+  if (is_graceful && step_ == Step::kServe && options_.stop_wait > Duration()) {
+    health_.SetPhase(Phase::kStopping);
+    co_await AwaitSafeStop(platform_, *node_, health_, options_.stop_wait);
+  }
+
+  // The node keeps serving during the leadership transfer, so that clients see no error.
+  if (!failure_) co_await Enter(Step::kTransferLeadership);
+  if (is_graceful) co_await io::AwaitCallback(loop(), [this](auto done) { node_->HandOver(done); });
+
+  co_await Enter(Step::kCloseClientPort);
+  co_await CloseClientPort(is_graceful);
+
+  // The archive is drained after the client port has closed, because a single node accepts writes until then.
+  co_await Enter(Step::kDrainArchive);
+  if (is_graceful && archive_) co_await io::AwaitCallback(loop(), [this](auto done) { archive_->Drain(done); });
+
+  co_await Enter(Step::kStopNode);
+  if (node() != nullptr) co_await StopNode();
+
+  co_await Enter(Step::kReplaceDirectory);
+  if (failure_ && failure_->restarts() && failure_->reason != ExitReason::kReopen) co_await ReplaceDirectory();
+
+  co_await Enter(Step::kCloseRaftPorts);
+  co_await ClosePorts({PortName::kRaft, PortName::kRaftTls}, kCallGrace);
+
+  // If `backup.if_empty` refuses the start, the server exits within moments and no peer learns why. In that case the
+  // admin port stays open for a while, so that `wait-ready` can report the cause.
+  co_await Enter(Step::kCloseAdminPorts);
+  if (HasFailedWith(ExitReason::kArchiveHasData)) co_await Sleep(options_.refusal_notice);
+  co_await ClosePorts({PortName::kAdmin, PortName::kMetrics}, Duration());
+  co_await Enter(Step::kEnd);
+}
+
+// A step runs in a later closure of the loop, because the stop may begin inside the node.
+io::Task<> Server::Impl::Enter(Step step) {
   step_ = step;
   health_.SetPhase(PhaseAt(step));
   if (IsStopStep(step)) health_.SetStop(pb::STOP_STOPPING);
   events_.on_step(step);
-  platform_.loop().Post([this, step] {
-    if (step_ == step) Run();
-  });
+  co_await io::Yield(loop());
 }
 
 // Returns the phase that health probes see during `step`. The stores report the phases of a data conversion themselves.
@@ -151,7 +224,7 @@ Phase Server::Impl::PhaseAt(Step step) const {
     case Step::kBootstrap:
     case Step::kOpenClientPort:
     case Step::kRegister: return Phase::kJoining;
-    case Step::kServe: return stop_guard_ ? Phase::kStopping : Phase::kServing;
+    case Step::kServe: return Phase::kServing;
     case Step::kTransferLeadership:
     case Step::kCloseClientPort:
     case Step::kDrainArchive:
@@ -161,72 +234,16 @@ Phase Server::Impl::PhaseAt(Step step) const {
     case Step::kCloseAdminPorts:
     case Step::kEnd: break;
   }
-  return exit_.reason == ExitReason::kDiscard ? Phase::kDiscarding : Phase::kStopping;
+  return HasFailedWith(ExitReason::kDiscard) ? Phase::kDiscarding : Phase::kStopping;
 }
 
-void Server::Impl::Run() {
-  // If the start has ended before the node was created, the stop only closes the ports.
-  const bool has_node = node() != nullptr;
-  const bool is_graceful = has_node && is_graceful_;
-  switch (step_) {
-    case Step::kOpenAdminPort: return OpenAdminPort();
-    case Step::kOpenStores: return InBackground([this] { return OpenStores(); });
-    case Step::kRecover: return InBackground([this] { return Recover(); }, [this] { Assemble(); });
-    case Step::kStartNode: return InBackground([this] { return Bind(kNodePorts); }, [this] { StartNode(); });
-    case Step::kBootstrap: return Bootstrap();
-    case Step::kOpenClientPort:
-      return InBackground([this] { return Bind(std::array{PortName::kClient}); },
-                          [this] { ports_.Accept(PortName::kClient, grpc_->ClientSessions()); });
-    case Step::kRegister: return Register();
-    case Step::kServe: return;
-    // The node keeps serving during the leadership transfer, so that clients see no error.
-    case Step::kTransferLeadership:
-      if (is_graceful) return node_->HandOver(Next());
-      return Next()();
-    case Step::kCloseClientPort: return CloseClientPort();
-    // The archive is drained after the client port has closed, because a single node accepts writes until then.
-    case Step::kDrainArchive:
-      if (is_graceful && archive_) return archive_->Drain(Next());
-      return Next()();
-    case Step::kStopNode:
-      if (has_node) return StopNode();
-      return Next()();
-    case Step::kReplaceDirectory: return ReplaceDirectory();
-    case Step::kCloseRaftPorts: return ports_.Close({PortName::kRaft, PortName::kRaftTls}, kCallGrace, Next());
-    case Step::kCloseAdminPorts: return CloseAdminPorts();
-    case Step::kEnd: return;
-  }
-}
-
-std::function<void()> Server::Impl::Next() {
-  return [this, from = step_] {
-    if (step_ == from) Enter(StepAfter(from));
-  };
-}
-
-void Server::Impl::InBackground(std::function<Status()> work, std::function<void()> then) {
-  io::Offload(
-      platform_.lane(Lane::kStartup), std::move(work),
-      [this, from = step_, then = std::move(then), next = Next()](const Status& status) {
-        if (step_ != from) return;
-        if (!status)
-          return Fail({ExitReason::kStartFailed, status.error().text, status.error().kind, status.error().remedy});
-        if (then) then();
-        next();
-      });
+io::Task<> Server::Impl::InBackground(std::function<Status()> work) {
+  const Status status = co_await io::InBackground(platform_.lane(Lane::kStartup), std::move(work));
+  if (!status) Fail({ExitReason::kStartFailed, status.error().text, status.error().kind, status.error().remedy});
 }
 
 void Server::Impl::Stop() {
-  if (IsStopStep(step_)) return;
-  if (IsStartStep(step_) || options_.stop_wait == Duration()) return BeginStop();
-  if (!stop_guard_) stop_guard_.emplace(platform_, *node_, health_, options_.stop_wait, [this] { BeginStop(); });
-  health_.SetPhase(PhaseAt(step_));
-}
-
-void Server::Impl::BeginStop() {
-  if (IsStopStep(step_)) return;
-  is_graceful_ = true;
-  Enter(Step::kTransferLeadership);
+  if (!IsStopStep(step_) && !std::exchange(is_signalled_, true)) procedure_.Start(RunStop());
 }
 
 void Server::Impl::Fail(node::Exit exit) {
@@ -251,24 +268,11 @@ void Server::Impl::Fail(node::Exit exit) {
     if (exit.remedy.action == Remedy::Action::kStartSilentVoters && !member.has_report())
       exit.text += ". Node " + std::to_string(member.id()) + ": " + member.silence();
   }
-  exit_ = std::move(exit);
-  events_.on_failure(exit_);
-  Enter(Step::kCloseClientPort);
+  events_.on_failure(failure_.emplace(std::move(exit)));
+  procedure_.Start(RunStop());
 }
 
-// --- The start
-
-// Opens the admin port early, so that health probes are answered during the start. A bind error is ignored until the
-// second attempt in kStartNode, so that a second process with the same configuration reports the locked data directory
-// instead.
-void Server::Impl::OpenAdminPort() {
-  InBackground(
-      [this] {
-        static_cast<void>(ports_.Bind(std::array{PortName::kAdmin}));
-        return Status();
-      },
-      [this] { ports_.Accept(PortName::kAdmin, admin_.AdminSessions()); });
-}
+// --- The steps of the start
 
 Status Server::Impl::Bind(std::span<const PortName> ports) {
   RETURN_IF_ERROR(ports_.Bind(ports));
@@ -372,84 +376,70 @@ void Server::Impl::StartNode() {
   if (options_.has_declared_size) size_enforcer_.emplace(platform_, *node_, health_);
 }
 
-// The client port stays closed until a bootstrap has ended, because scripts treat the open port as a sign of readiness.
-void Server::Impl::Bootstrap() {
-  if (!node_->MayBootstrap()) return Next()();
-  node_->AfterBootstrap([this, next = Next()] {
-    if (predecessor_) predecessor_->Abandon();
-    next();
+io::Task<> Server::Impl::Bootstrap() {
+  co_await io::AwaitCallback(loop(), [this](auto done) {
+    node_->AfterBootstrap([this, done] {
+      if (predecessor_) predecessor_->Abandon();
+      done();
+    });
+    BeginJoin();
   });
-  Register();
 }
 
-// Joins the cluster and registers this node. Bootstrap calls this before the client port opens; in any other start the
-// join begins afterwards.
-void Server::Impl::Register() {
-  if (node_->has_joined()) return Next()();
-  if (node_->is_joining()) return;
+// Joins the cluster and registers this node. A bootstrap begins this before the client port opens, and any other start
+// afterwards.
+void Server::Impl::BeginJoin() {
+  if (node_->has_joined() || node_->is_joining()) return;
   node_->JoinAndRegister(events_.on_progress, [this](const std::expected<void, node::Exit>& result) {
     if (!result) return Fail(result.error());
-    if (step_ == Step::kRegister) Next()();
+    if (on_joined_) on_joined_();
   });
 }
 
-// --- The stop
+// --- The steps of the stop
 
 // A client opens its next watch as soon as its last one ends, so the port stays open until the clients have moved to
 // other nodes. The node keeps running after the port has closed, so that pending calls can complete.
-void Server::Impl::CloseClientPort() {
-  if (node() == nullptr) return ports_.Close({PortName::kClient}, kCallGrace, Next());
-  const auto close = [this] {
-    drain_timer_.Set(platform_.clock().Now() + kWriteGrace, [this] {
-      if (step_ == Step::kCloseClientPort) node_->GiveUpWrites();
-    });
-    ports_.Close({PortName::kClient}, kCallGrace, Next());
-  };
-  node_->StopWatches();
-  const bool can_move_clients = is_graceful_ && ports_.HasConnections(PortName::kClient) && HasPeers(node_->status());
-  if (!can_move_clients) return close();
-  grpc_->BeginClientDrain();
-  drain_timer_.Set(platform_.clock().Now() + ClientDrain::kDuration, close);
+io::Task<> Server::Impl::CloseClientPort(bool is_graceful) {
+  node::Timer write_grace(loop());
+  if (node() != nullptr) {
+    node_->StopWatches();
+    const bool can_move_clients = is_graceful && ports_.HasConnections(PortName::kClient) && HasPeers(node_->status());
+    if (can_move_clients) {
+      grpc_->BeginClientDrain();
+      co_await Sleep(ClientDrain::kDuration);
+    }
+    write_grace.Set(platform_.clock().Now() + kWriteGrace, [this] { node_->GiveUpWrites(); });
+  }
+  co_await ClosePorts({PortName::kClient}, kCallGrace);
 }
 
-void Server::Impl::StopNode() {
-  stop_guard_.reset();
+io::Task<> Server::Impl::ClosePorts(std::vector<PortName> names, Duration grace) {
+  co_await io::AwaitCallback(loop(), [&](auto done) { ports_.Close(names, grace, done); });
+}
+
+io::Task<> Server::Impl::StopNode() {
   size_enforcer_.reset();
   predecessor_.reset();
   if (archive_) archive_->Stop();
   node_->Stop();
   peers_->Stop();
-  if (exit_.reason != ExitReason::kContradicted) return Next()();
-  const auto on_noted = [this, next = Next()](const io::Result<void>& noted) {
-    if (!noted) platform_.log().Warn("the divergence is not stored; do not restart: " + noted.error().detail);
-    next();
-  };
-  stores_->directory.NoteVerdict(exit_.text, exit_.other_history_voters,
-                                 [&loop = platform_.loop(), on_noted](const io::Result<void>& noted) {
-                                   loop.Post(std::bind_front(on_noted, noted));
-                                 });
+  if (!HasFailedWith(ExitReason::kContradicted)) co_return;
+  const auto noted = co_await io::AwaitCallback<io::Result<void>>(loop(), [this](auto done) {
+    stores_->directory.NoteVerdict(failure_->text, failure_->other_history_voters, done);
+  });
+  if (!noted) platform_.log().Warn("the divergence is not stored; do not restart: " + noted.error().detail);
 }
 
-void Server::Impl::ReplaceDirectory() {
-  if (!exit_.restarts() || exit_.reason == ExitReason::kReopen) return Next()();
-  const auto replace = [&directory = stores_->directory, exit = exit_, id = node_->id()] {
+io::Task<> Server::Impl::ReplaceDirectory() {
+  const auto replace = [&directory = stores_->directory, exit = failure_.value(), id = node_->id()] {
     if (exit.reason == ExitReason::kRestore) return directory.SealReplacement();
     return exit.reason == ExitReason::kDiscard ? directory.Discard(id, exit.join.value())
                                                : directory.SetAside(exit.join.value());
   };
-  io::Offload(platform_.lane(replacement_lane_), replace, [this, next = Next()](const io::Result<void>& sealed) {
-    if (!sealed)
-      events_.on_failure({ExitReason::kStartFailed, "the data directory was not replaced: " + sealed.error().detail});
-    next();
-  });
-}
-
-// If `backup.if_empty` refuses the start, the server exits within moments and no peer learns why. In that case the
-// admin port stays open for a while, so that `wait-ready` can report the cause.
-void Server::Impl::CloseAdminPorts() {
-  const auto close = [this] { ports_.Close({PortName::kAdmin, PortName::kMetrics}, Duration(), Next()); };
-  if (exit_.reason != ExitReason::kArchiveHasData || options_.refusal_notice == Duration()) return close();
-  drain_timer_.Set(platform_.clock().Now() + options_.refusal_notice, close);
+  const io::Result<void> sealed = co_await io::InBackground(platform_.lane(replacement_lane_), replace);
+  if (!sealed)
+    events_.on_failure({ExitReason::kStartFailed, "the data directory was not replaced: " + sealed.error().detail});
 }
 
 Server::Server(ServerOptions options, Platform& platform, Events events)

@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
+#include "common/prng.h"
+#include "io/await.h"
 #include "report/decisions.h"
 
 namespace metasrv::server {
@@ -19,48 +22,33 @@ constexpr std::uint64_t kPauseMaxMillis = 900;
 
 }  // namespace
 
-StopGuard::StopGuard(Platform& platform, node::Node& node, Health& health, Duration wait_max,
-                     std::function<void()> stop)
-    : platform_(platform),
-      node_(node),
-      health_(health),
-      deadline_(platform.clock().Now() + wait_max),
-      stop_(std::move(stop)),
-      random_(platform.RandomSeed()),
-      timer_(platform.loop()) {
-  health_.SetStop(pb::STOP_WAITING);
-  timer_.Set(platform_.clock().Now(), [this] { PollMembers(); });
-}
-
-void StopGuard::PollMembers() {
-  if (platform_.clock().Now() >= deadline_) {
-    platform_.log().Warn("`raft_config.stop_wait` has passed: stopping, although the cluster may lose its quorum");
-    return stop_();
+io::Task<> AwaitSafeStop(Platform& platform, node::Node& node, Health& health, Duration wait_max) {
+  const Instant deadline = platform.clock().Now() + wait_max;
+  Prng random(platform.RandomSeed());
+  int useless_rounds = 0;
+  bool has_warned = false;
+  while (platform.clock().Now() < deadline) {
+    health.SetStop(pb::STOP_STOPPING);
+    const report::Members members = MembersOf(co_await io::AwaitCallback<std::vector<node::MemberAnswer>>(
+        platform.loop(), [&node](auto done) { node.AskMembers(node::ReportDetail::kBrief, done); }));
+    const Membership membership = node.membership();
+    const StopVerdict verdict = report::DecideStop(node.id(), membership, members);
+    useless_rounds = verdict == StopVerdict::kWaitingCannotHelp ? useless_rounds + 1 : 0;
+    if (verdict == StopVerdict::kSafe || useless_rounds == kUselessRoundsMax) co_return;
+    health.SetStop(pb::STOP_WAITING);
+    if (verdict == StopVerdict::kNeeded && !std::exchange(has_warned, true)) {
+      platform.log().Warn(
+          "The other voters need this node for their quorum. It stops when they have one without it, or when it is "
+          "removed from the cluster; a second signal stops it now");
+    }
+    // A leader that waits to stop transfers its leadership, because a leader cannot remove itself from the cluster.
+    if (const auto next = report::NextLeader(membership, members); next && node.raft().leads()) {
+      static_cast<void>(node.TransferLeadership(next));
+    }
+    const auto pause = Duration::Millis(static_cast<std::int64_t>(random.Between(kPauseMinMillis, kPauseMaxMillis)));
+    co_await io::SleepUntil(platform.loop(), std::min(platform.clock().Now() + pause, deadline));
   }
-  health_.SetStop(pb::STOP_STOPPING);
-  node_.AskMembers(node::ReportDetail::kBrief,
-                   lifetime_.Guard([this](const auto& answers) { OnReports(MembersOf(answers)); }));
-}
-
-void StopGuard::OnReports(const report::Members& members) {
-  const Membership membership = node_.membership();
-  const StopVerdict verdict = report::DecideStop(node_.id(), membership, members);
-  useless_rounds_ = verdict == StopVerdict::kWaitingCannotHelp ? useless_rounds_ + 1 : 0;
-  if (verdict == StopVerdict::kSafe || useless_rounds_ == kUselessRoundsMax) return stop_();
-  health_.SetStop(pb::STOP_WAITING);
-  const Instant now = platform_.clock().Now();
-  if (verdict == StopVerdict::kNeeded && !has_warned_) {
-    has_warned_ = true;
-    platform_.log().Warn(
-        "The other voters need this node for their quorum. It stops when they have one without it, or when it is "
-        "removed from the cluster; a second signal stops it now");
-  }
-  // A leader that waits to stop transfers its leadership, because a leader cannot remove itself from the cluster.
-  if (const auto next = report::NextLeader(membership, members); next && node_.raft().leads()) {
-    static_cast<void>(node_.TransferLeadership(next));
-  }
-  const auto pause = Duration::Millis(static_cast<std::int64_t>(random_.Between(kPauseMinMillis, kPauseMaxMillis)));
-  timer_.Set(std::min(now + pause, deadline_), [this] { PollMembers(); });
+  platform.log().Warn("`raft_config.stop_wait` has passed: stopping, although the cluster may lose its quorum");
 }
 
 }  // namespace metasrv::server
