@@ -40,6 +40,7 @@ void Archiver::Stop() {
   }
   std::ignore = writer_.Step(context_.env.clock.Now(), writer::Role{writer_.role().cluster, std::nullopt});
   tick_.Cancel();
+  fulls_.Stop();
   context_.lifetime.End();
   EndDrain();
 }

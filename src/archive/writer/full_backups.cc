@@ -1,9 +1,12 @@
 #include "archive/writer/full_backups.h"
 
 #include <algorithm>
+#include <memory>
+#include <tuple>
 #include <utility>
 
 #include "archive/writer/retention.h"
+#include "io/await.h"
 
 namespace metasrv::archive {
 
@@ -36,7 +39,7 @@ bool FullBackups::Poll(const node::NodeStatus& status, bool is_reading_back, boo
   const bool expires = must_expire_ && expiry_retries_.may_try();
   const bool waits = (is_reading_back || expires) && newest_ && !is_demanded_;
   if (IsDue(status) && !waits && !awaits_log && upload_retries_.may_try()) {
-    Begin(status);
+    upload_.Start(Upload(status.next_log_time));
     return true;
   }
   // If no backup is due, an earlier error is obsolete: the failed upload has arrived after all, or another leader has
@@ -63,40 +66,33 @@ bool FullBackups::IsDue(const node::NodeStatus& status) const {
   return EndOf(status.last_applied).value() > newest_->index.value() + entries_max;
 }
 
-void FullBackups::Begin(const node::NodeStatus& status) {
+io::Task<> FullBackups::Upload(WallMillis time) {
   running_ = history_;
   is_demanded_ = false;
   due_at_ = context_.env.clock.Now();
-  const auto begin = [history = *history_, state = context_.env.node.LocalState().value(), time = status.next_log_time,
-                      tag = context_.random.Next()](const Bucket& bucket) {
-    // The unfinished uploads of crashed leaders are aborted first, because they occupy space that no listing shows.
-    return std::pair(bucket.store.AbortUploads(FullPrefixOf(history)),
-                     std::make_shared<FullUpload>(bucket, history, state, time, tag));
-  };
-  context_.Run(context_.env.full_thread, begin, [this](const std::pair<io::Result<void>, Upload>& result) {
-    cleanup_retries_.Note(result.first);
-    Continue(result.second);
-  });
-}
-
-void FullBackups::Continue(const Upload& upload) {
-  if (history_ != running_) return Abort(upload);
-  const auto step = [upload, bytes = context_.options.full_step_bytes](const Bucket&) { return upload->Step(bytes); };
-  context_.Run(context_.env.full_thread, step,
-               [this, upload, before = upload->uploaded_bytes()](const io::Result<bool>& is_complete) {
-                 context_.uploaded_bytes += upload->uploaded_bytes() - before;
-                 if (is_complete && *is_complete) return OnComplete(upload->full());
-                 if (is_complete) return Continue(upload);
-                 upload_retries_.Fail(is_complete.error());
-                 Abort(upload);
-               });
-}
-
-// A failure is ignored, because the next backup of the history aborts all unfinished uploads.
-void FullBackups::Abort(const Upload& upload) {
-  context_.Run(
-      context_.env.full_thread, [upload](const Bucket&) { return upload->Abort(); },
-      [this](const io::Result<void>& /*aborted*/) { running_.reset(); });
+  io::Executor& thread = context_.env.full_thread;
+  // The unfinished uploads of crashed leaders are aborted first, because they occupy space that no listing shows.
+  const auto [cleanup, upload] = co_await io::InBackground(
+      thread, [bucket = context_.env.bucket, history = *history_, state = context_.env.node.LocalState().value(), time,
+               tag = context_.random.Next()] {
+        return std::pair(bucket.store.AbortUploads(FullPrefixOf(history)),
+                         std::make_shared<FullUpload>(bucket, history, state, time, tag));
+      });
+  cleanup_retries_.Note(cleanup);
+  while (history_ == running_) {
+    const std::uint64_t before = upload->uploaded_bytes();
+    const io::Result<bool> is_complete = co_await io::InBackground(
+        thread, [upload, bytes = context_.options.full_step_bytes] { return upload->Step(bytes); });
+    context_.uploaded_bytes += upload->uploaded_bytes() - before;
+    if (!is_complete) {
+      upload_retries_.Fail(is_complete.error());
+      break;
+    }
+    if (*is_complete) co_return OnComplete(upload->full());
+  }
+  // A failure is ignored, because the next backup of the history aborts all unfinished uploads.
+  std::ignore = co_await io::InBackground(thread, [upload] { return upload->Abort(); });
+  running_.reset();
 }
 
 void FullBackups::OnComplete(const FullBackup& full) {

@@ -1,11 +1,11 @@
 #pragma once
 
-#include <memory>
 #include <optional>
 #include <utility>
 
 #include "archive/full_upload.h"
 #include "archive/writer/context.h"
+#include "io/task.h"
 
 namespace metasrv::archive {
 
@@ -19,6 +19,8 @@ class FullBackups {
   void Follow(const HistoryId& history, const std::optional<Mark>& newest);
   // Stops taking backups, because this node no longer writes a history. A running backup is aborted.
   void Resign() { history_.reset(); }
+  // Forgets a running backup without a further call to the bucket.
+  void Stop() { upload_.Cancel(); }
   // Makes the next backup due now, even if a backup is running.
   void Demand() { is_demanded_ = true; }
   // Starts a backup if one is due, and returns true if it did. A scheduled backup waits for the read-back of the
@@ -34,12 +36,9 @@ class FullBackups {
   [[nodiscard]] const std::string& error() const;
 
  private:
-  using Upload = std::shared_ptr<FullUpload>;
-
   [[nodiscard]] bool IsDue(const node::NodeStatus& status) const;
-  void Begin(const node::NodeStatus& status);
-  void Continue(const Upload& upload);
-  void Abort(const Upload& upload);
+  // `time` is the log time of the state.
+  io::Task<> Upload(WallMillis time);
   void OnComplete(const FullBackup& full);
   void Expire();
   void FreeSpace();
@@ -60,6 +59,7 @@ class FullBackups {
   // Whether old backups may be deleted early to free space. An early deletion that frees nothing clears this until the
   // next full backup completes.
   bool may_delete_early_ = true;
+  io::TaskOwner upload_;
 };
 
 }  // namespace metasrv::archive

@@ -2,12 +2,17 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
+#include <tuple>
 #include <utility>
 
+#include "archive/catalog.h"
 #include "archive/lineage.h"
 #include "archive/object_reader.h"
+#include "common/id_format.h"
 #include "common/remedy_action.h"
 #include "common/result.h"
+#include "io/await.h"
 #include "node/peers/addresses.h"
 #include "restore/archive_source.h"
 #include "restore/restore.h"
@@ -91,92 +96,89 @@ Remedy RemedyForRefusal(const archive::Catalog& catalog, const node::NodeOptions
   return {.action = Remedy::Action::kRestoreOrRelocate, .restore_command = command};
 }
 
+// The newest restorable point of the archive.
+struct End {
+  archive::HistoryId history;
+  archive::Mark mark;
+
+  friend bool operator==(const End&, const End&) = default;
+};
+
+Read DescribeObstacle(archive::SelfRestoreObstacle obstacle) {
+  if (obstacle == archive::SelfRestoreObstacle::kAmbiguous) {
+    return {.detail = "the archive has several histories that could be meant",
+            .remedy = {Remedy::Action::kChooseHistory}};
+  }
+  return {.detail = "the archive is incomplete, and its newest writes cannot be restored",
+          .remedy = {Remedy::Action::kCompleteArchive}};
+}
+
+// Lists the archive after each upload interval, and reports once for each listing.
+io::Task<> Search(PredecessorSearch::Environment env, PredecessorSearch::Report report) {
+  const auto& options = env.options.archive.value();
+  io::Executor& lane = env.platform.lane(Lane::kArchiveFull);
+  std::optional<End> seen;       // the end that the last listing has found
+  int unchanged_listings = 0;    // the number of consecutive listings that have found `seen` unchanged
+  std::optional<End> restored;   // the end that has been restored
+  std::vector<Endpoint> voters;  // the cluster's voters at `restored`
+  for (;; co_await io::SleepUntil(env.platform.loop(), env.platform.clock().Now() + options.archiver.upload_interval)) {
+    const auto catalog = co_await io::InBackground(lane, [&store = env.bucket.store] {
+      return archive::ReadCatalog(store, {.needs_only_end = [](ClusterId) { return true; }});
+    });
+    if (!catalog) {
+      report({.detail = "the archive cannot be listed: " + catalog.error().detail});
+      continue;
+    }
+    if (!catalog->HoldsData()) co_return report({.result = Read::Result::kNoData});
+    if (options.if_empty == IfEmpty::kRefuse) {
+      co_return report(
+          {.result = Read::Result::kRefused,
+           .detail = "the archive holds the data of an earlier cluster, so `backup.if_empty` forbids a new one",
+           .remedy = RemedyForRefusal(*catalog, env.options.node)});
+    }
+    const auto only = FindUnambiguousEnd(*catalog);
+    if (!only) {
+      report(DescribeObstacle(only.error()));
+      continue;
+    }
+
+    const End end{(*only)->history(), (*only)->to};
+    const bool is_first = !seen;
+    unchanged_listings = std::exchange(seen, end) == end ? unchanged_listings + 1 : 0;
+    const bool is_settled = unchanged_listings >= kUnchangedListingsMin;
+    if (!is_first && unchanged_listings == 0) {
+      report({.detail = "another process still writes the archive"});
+    } else if (restored == end && is_settled) {
+      report({Read::Result::kRestorable,
+              std::format("this node restores history {} up to entry {}", ShortName(end.history), end.mark.index),
+              voters});
+    } else if (restored == end) {
+      report({.voters = voters});
+    } else if (is_first || is_settled) {
+      restored.reset();
+      report({.detail = "it is reading history " + ShortName(end.history) + " of the archive"});
+      const auto found = co_await io::InBackground(lane, [env, end] {
+        auto result = RestoreReplacement(env, end.history);
+        if (!result) env.stores.DropReplacement();
+        return result;
+      });
+      if (found) std::tie(restored, voters) = std::tie(end, *found);
+      report(found ? Read{.voters = voters} : Read{.detail = "the archive cannot be restored: " + found.error()});
+    } else {
+      report({});
+    }
+  }
+}
+
 }  // namespace
 
-PredecessorSearch::PredecessorSearch(Environment environment, Report report)
-    : env_(std::move(environment)), report_(std::move(report)) {
-  ListArchive();
+PredecessorSearch::PredecessorSearch(Environment environment, Report report) : env_(std::move(environment)) {
+  search_.Start(Search(env_, std::move(report)));
 }
 
 void PredecessorSearch::Abandon() {
-  lifetime_.End();
-  timer_.Cancel();
+  search_.Cancel();
   env_.platform.lane(Lane::kArchiveFull).Run([&stores = env_.stores] { stores.DropReplacement(); }, [] {});
-}
-
-template <class Work, class Then>
-void PredecessorSearch::Run(const char* failure, Work work, Then then) {
-  const auto on_done = [this, failure, then](const auto& value) {
-    if (value) return then(*value);
-    ReportAndRepeat({.detail = failure + value.error()});
-  };
-  io::Offload(
-      env_.platform.lane(Lane::kArchiveFull), [env = env_, work] { return work(env); }, lifetime_.Guard(on_done));
-}
-
-void PredecessorSearch::ReportAndRepeat(Read read) {
-  report_(std::move(read));
-  timer_.Set(env_.platform.clock().Now() + env_.options.archive.value().archiver.upload_interval,
-             [this] { ListArchive(); });
-}
-
-void PredecessorSearch::ListArchive() {
-  const archive::ReadCatalogOptions ends{.needs_only_end = [](ClusterId) { return true; }};
-  Run(
-      "the archive cannot be listed: ",
-      [ends](const Environment& env) { return WithText(archive::ReadCatalog(env.bucket.store, ends)); },
-      [this](const archive::Catalog& catalog) { OnListed(catalog); });
-}
-
-void PredecessorSearch::OnListed(const archive::Catalog& catalog) {
-  if (!catalog.HoldsData()) return report_({.result = Read::Result::kNoData});
-  if (env_.options.archive.value().if_empty == IfEmpty::kRefuse) {
-    return report_(
-        {.result = Read::Result::kRefused,
-         .detail = "the archive holds the data of an earlier cluster, so `backup.if_empty` forbids a new one",
-         .remedy = RemedyForRefusal(catalog, env_.options.node)});
-  }
-  const auto only = FindUnambiguousEnd(catalog);
-  if (!only && only.error() == archive::SelfRestoreObstacle::kAmbiguous) {
-    return ReportAndRepeat({.detail = "the archive has several histories that could be meant",
-                            .remedy = {Remedy::Action::kChooseHistory}});
-  }
-  if (!only) {
-    return ReportAndRepeat({.detail = "the archive is incomplete, and its newest writes cannot be restored",
-                            .remedy = {Remedy::Action::kCompleteArchive}});
-  }
-  const End end{(*only)->history(), (*only)->to};
-  const bool is_first = !seen_;
-  unchanged_listings_ = seen_ == end ? unchanged_listings_ + 1 : 0;
-  seen_ = end;
-  if (!is_first && unchanged_listings_ == 0)
-    return ReportAndRepeat({.detail = "another process still writes the archive"});
-  if (restored_ != end) {
-    if (is_first || unchanged_listings_ >= kUnchangedListingsMin) return Restore(end);
-    return ReportAndRepeat({});
-  }
-  if (unchanged_listings_ < kUnchangedListingsMin) return ReportAndRepeat({.voters = voters_});
-  ReportAndRepeat({Read::Result::kRestorable,
-                   "this node restores history " + ShortName(end.history) + " up to entry " +
-                       std::to_string(end.mark.index.value()),
-                   voters_});
-}
-
-void PredecessorSearch::Restore(const End& end) {
-  restored_.reset();
-  report_({.detail = "it is reading history " + ShortName(end.history) + " of the archive"});
-  Run(
-      "the archive cannot be restored: ",
-      [history = end.history](const Environment& env) {
-        auto voters = RestoreReplacement(env, history);
-        if (!voters) env.stores.DropReplacement();
-        return voters;
-      },
-      [this, end](const std::vector<Endpoint>& voters) {
-        restored_ = end;
-        voters_ = voters;
-        ReportAndRepeat({.voters = voters_});
-      });
 }
 
 }  // namespace metasrv::server

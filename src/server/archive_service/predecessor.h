@@ -1,12 +1,10 @@
 #pragma once
 
 #include <functional>
-#include <optional>
-#include <string>
 
 #include "archive/bucket.h"
-#include "archive/catalog.h"
-#include "node/context.h"
+#include "io/task.h"
+#include "lifecycle/lifecycle.h"
 #include "server/options.h"
 #include "server/platform.h"
 
@@ -35,31 +33,8 @@ class PredecessorSearch {
   void Abandon();
 
  private:
-  // The newest restorable point of the archive.
-  struct End {
-    archive::HistoryId history;
-    archive::Mark mark;
-
-    friend bool operator==(const End&, const End&) = default;
-  };
-
-  void ListArchive();
-  void OnListed(const archive::Catalog& catalog);
-  void Restore(const End& end);
-  void ReportAndRepeat(lifecycle::ArchiveRead read);
-  // Runs `work` in Lane::kArchiveFull, and passes its value to `then`. An error is reported with `failure` as its
-  // prefix, and the search repeats.
-  template <class Work, class Then>
-  void Run(const char* failure, Work work, Then then);
-
   const Environment env_;
-  const Report report_;
-  io::Lifetime lifetime_;
-  node::Timer timer_{env_.platform.loop()};
-  std::optional<End> seen_;       // the end that the last listing has found
-  int unchanged_listings_ = 0;    // the number of consecutive listings that have found `seen_` unchanged
-  std::optional<End> restored_;   // the end that has been restored
-  std::vector<Endpoint> voters_;  // the cluster's voters at `restored_`
+  io::TaskOwner search_;
 };
 
 }  // namespace metasrv::server
