@@ -1,6 +1,7 @@
 #include "client/connection.h"
 
 #include <grpc/support/log.h>
+#include <grpcpp/alarm.h>
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/grpcpp.h>
 
@@ -125,6 +126,7 @@ struct CallQueue::Impl {
   io::Mutex mutex;
   std::map<void*, std::unique_ptr<RunningCall>> calls ABSL_GUARDED_BY(mutex);
   bool is_closed ABSL_GUARDED_BY(mutex) = false;
+  std::optional<grpc::Alarm> wake_up ABSL_GUARDED_BY(mutex);  // set while its event, whose tag is null, is pending
 };
 
 CallQueue::CallQueue() : impl_(std::make_unique<Impl>()) {}
@@ -141,6 +143,10 @@ bool CallQueue::RunOne(std::optional<Duration> timeout) noexcept {
   if (impl_->events.AsyncNext(&tag, &ok, DeadlineAfter(timeout)) != grpc::CompletionQueue::GOT_EVENT) return false;
   // The first event may arrive while Connection::Start still uses the call on another thread.
   io::MutexLock lock(impl_->mutex);
+  if (tag == nullptr) {
+    impl_->wake_up.reset();
+    return true;
+  }
   RunningCall& call = *impl_->calls.at(tag);
   lock.Unlock();
   if (call.Proceed(ok)) return true;
@@ -150,6 +156,12 @@ bool CallQueue::RunOne(std::optional<Duration> timeout) noexcept {
   lock.Unlock();
   ended->on_end({static_cast<net::Code>(ended->status.error_code()), ended->status.error_message()});
   return true;
+}
+
+void CallQueue::Wake() {
+  const io::MutexLock lock(impl_->mutex);
+  if (impl_->is_closed || impl_->wake_up) return;
+  impl_->wake_up.emplace().Set(&impl_->events, gpr_inf_past(GPR_CLOCK_MONOTONIC), nullptr);
 }
 
 void CallQueue::Close() {

@@ -49,6 +49,8 @@ class CallQueue {
   // Waits for one event of one call and handles it. Returns false after `timeout`, or if the queue is closed and all
   // its calls have ended.
   bool RunOne(std::optional<Duration> timeout = std::nullopt) noexcept;
+  // Makes the present or the next RunOne return. Thread-safe.
+  void Wake();
   // Cancels the running calls and all later ones. Thread-safe.
   void Close();
 

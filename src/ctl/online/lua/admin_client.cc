@@ -45,6 +45,7 @@ int Fetch(lua_State* state, const std::string& path, int (*push)(lua_State*, con
       complete([push, answer = std::move(body)](lua_State* to) {
         return answer ? push(to, *answer) : PushFailure(to, "Admin API error: " + answer.error());
       });
+      calls.grpc.Wake();
     });
   });
 }

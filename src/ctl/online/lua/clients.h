@@ -7,25 +7,16 @@
 
 namespace metasrv::ctl {
 
-// Runs the calls of one Lua state in the background. A script that ends does not wait for them.
+// The calls of one Lua state. The scheduler runs the gRPC calls on its own thread, which saves each of them two
+// wake-ups, and the admin calls run in the background. A script that ends does not wait for them.
 struct LuaCalls {
-  LuaCalls() {
-    grpc_worker.Add([this] {
-      while (grpc.RunOne()) {
-      }
-    });
-  }
-  ~LuaCalls() {
-    grpc.Close();
-    admin.Cancel();
-  }
+  ~LuaCalls() { admin.Cancel(); }
 
   // The state's pointer to its instance. Coroutines inherit it.
   [[nodiscard]] static LuaCalls*& Of(lua_State* state) { return *static_cast<LuaCalls**>(lua_getextraspace(state)); }
 
   client::CallQueue grpc;
   client::AdminClient admin;
-  io::ThreadWorker grpc_worker{{.name = "lua-grpc"}};
   io::ThreadWorker admin_worker{{.name = "lua-admin", .threads_max = 64}};  // each request blocks a thread
 };
 

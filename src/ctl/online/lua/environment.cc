@@ -87,7 +87,7 @@ LuaEnvironment::LuaEnvironment(std::ostream& errors) : state_(luaL_newstate()) {
   LuaCalls::Of(state_) = &calls_;
   OpenLibraries(state_);
   ForbidModulesInC(state_);
-  scheduler_ = std::make_unique<LuaScheduler>(state_, errors);
+  scheduler_ = std::make_unique<LuaScheduler>(state_, calls_.grpc, errors);
   DefineMetactl(state_);
 }
 

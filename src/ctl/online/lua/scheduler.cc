@@ -1,7 +1,7 @@
 #include "ctl/online/lua/scheduler.h"
 
+#include <algorithm>
 #include <chrono>
-#include <condition_variable>
 #include <mutex>
 #include <optional>
 #include <utility>
@@ -62,23 +62,14 @@ struct LuaScheduler::Inbox {
   void Post(Event event) {
     const std::lock_guard lock(mutex);
     events.push_back(std::move(event));
-    arrived.notify_one();
   }
 
-  // Waits for events until `due`, for ever without one.
-  std::vector<Event> Take(std::optional<Duration> due) {
-    std::unique_lock lock(mutex);
-    const auto any = [this] { return !events.empty(); };
-    if (due) {
-      arrived.wait_until(lock, std::chrono::steady_clock::time_point(std::chrono::microseconds(due->micros())), any);
-    } else {
-      arrived.wait(lock, any);
-    }
+  std::vector<Event> Take() {
+    const std::lock_guard lock(mutex);
     return std::exchange(events, {});
   }
 
   std::mutex mutex;
-  std::condition_variable arrived;
   std::vector<Event> events;
 };
 
@@ -94,8 +85,8 @@ struct LuaScheduler::Task {
   std::optional<WaitId> awaited_by;
 };
 
-LuaScheduler::LuaScheduler(lua_State* state, std::ostream& errors)
-    : state_(state), errors_(errors), origin_(Now()), inbox_(std::make_shared<Inbox>()) {
+LuaScheduler::LuaScheduler(lua_State* state, client::CallQueue& calls, std::ostream& errors)
+    : state_(state), calls_(calls), errors_(errors), origin_(Now()), inbox_(std::make_shared<Inbox>()) {
   lua_pushlightuserdata(state, this);
   lua_rawsetp(state, LUA_REGISTRYINDEX, &kSchedulerKey);
   DefineType<std::shared_ptr<Task>>(state, kTaskType, {{"join", &LuaScheduler::Join}});
@@ -230,12 +221,16 @@ void LuaScheduler::Finish(WaitId wait, Results results) {
 
 bool LuaScheduler::NothingCanHappen() const { return ready_.empty() && timers_.empty() && outstanding_ == 0; }
 
-// Takes what was completed and the timers that are due; with `block` it waits until there is one of them.
+// Takes what was completed and the timers that are due. With `block` it may wait for one event.
 void LuaScheduler::TakeEvents(bool block) {
-  std::optional<Duration> until;
-  if (!block) until = Duration();
-  if (block && !timers_.empty()) until = timers_.top().due;
-  for (auto& event : inbox_->Take(until)) {
+  std::vector<Inbox::Event> events = inbox_->Take();
+  if (events.empty() && (block || outstanding_ > 0)) {
+    std::optional<Duration> timeout;
+    if (!timers_.empty()) timeout = std::max(timers_.top().due - Now(), Duration());
+    calls_.RunOne(block ? timeout : Duration());
+    events = inbox_->Take();
+  }
+  for (auto& event : events) {
     --outstanding_;
     Finish(event.wait, std::move(event.results));
   }

@@ -13,6 +13,7 @@
 
 #include "ctl/online/lua/api.h"
 
+#include "client/connection.h"
 #include "common/time.h"
 
 namespace metasrv::ctl {
@@ -23,11 +24,11 @@ class LuaScheduler {
  public:
   // What a wait ends with: pushes the results and returns how many. Called on the scheduler's thread.
   using Results = std::function<int(lua_State*)>;
-  // Ends a wait; from any thread, at most once, also when the scheduler is gone.
+  // Ends a wait; from any thread, at most once, also when the scheduler is gone. Another thread must then wake `calls`.
   using Complete = std::function<void(Results)>;
 
-  // `errors` gets what must be said about failed tasks.
-  LuaScheduler(lua_State* state, std::ostream& errors);
+  // The scheduler runs `calls` between the tasks. `errors` gets what must be said about failed tasks.
+  LuaScheduler(lua_State* state, client::CallQueue& calls, std::ostream& errors);
   ~LuaScheduler();
   LuaScheduler(const LuaScheduler&) = delete;
   LuaScheduler& operator=(const LuaScheduler&) = delete;
@@ -72,6 +73,7 @@ class LuaScheduler {
   void TakeEvents(bool block);
 
   lua_State* const state_;
+  client::CallQueue& calls_;
   std::ostream& errors_;
   const Duration origin_;
   const std::shared_ptr<Inbox> inbox_;
