@@ -1,5 +1,5 @@
 // Raft logs that were stored as a RocksDB. What is behind the last record of their write-ahead log: space that was
-// reserved, a record that the power cut short, or damage. And how they are converted.
+// reserved, a record that the power cut short, or corruption. And how they are converted.
 
 #include <gtest/gtest.h>
 
@@ -97,13 +97,13 @@ TEST_F(WalTail, ARecordOfWhichAnySectorsAreMissingWasBeingWrittenAndIsDropped) {
   }
 }
 
-TEST_F(WalTail, AStoreGoesOnBeforeAnUnfinishedRecordAndRefusesADamagedOne) {
+TEST_F(WalTail, AStoreGoesOnBeforeAnUnfinishedRecordAndRefusesACorruptOne) {
   WriteEntry(100);
   WriteEntry(3000);
   EXPECT_EQ(Found(WithZeros(Wal(), ends_[2] - 2 * kSector, ends_[2])), "1");
-  std::string damaged = Wal();
-  ++damaged[ends_[1] + 100];
-  EXPECT_NE(Found(damaged).find("where nothing is missing"), std::string::npos);
+  std::string corrupt = Wal();
+  ++corrupt[ends_[1] + 100];
+  EXPECT_NE(Found(corrupt).find("where nothing is missing"), std::string::npos);
 }
 
 TEST_F(WalTail, ARecordOverManyBlocksOfWhichSomeAreMissingIsDropped) {
@@ -127,7 +127,7 @@ TEST_F(WalTail, ARecordThatEndsWithTheFileTooEarlyIsDropped) {
   }
 }
 
-TEST_F(WalTail, ABadByteInTheLastRecordIsDamageAndNotAnUnfinishedWrite) {
+TEST_F(WalTail, ABadByteInTheLastRecordIsCorruptionAndNotAnUnfinishedWrite) {
   WriteEntry(100);
   WriteEntry(3000);
   // The length (bytes 4 and 5) is left out: a wrong one can claim sectors that were never written.
@@ -140,7 +140,7 @@ TEST_F(WalTail, ABadByteInTheLastRecordIsDamageAndNotAnUnfinishedWrite) {
   }
 }
 
-TEST_F(WalTail, AMissingSectorIsDamageIfAnyRecordFollows) {
+TEST_F(WalTail, AMissingSectorIsCorruptionIfAnyRecordFollows) {
   WriteEntry(3000);
   WriteEntry(3000);
   WriteEntry(3000);
@@ -151,7 +151,7 @@ TEST_F(WalTail, AMissingSectorIsDamageIfAnyRecordFollows) {
   }
 }
 
-TEST_F(WalTail, AMissingBlockIsDamageIfARecordFollowsInALaterBlock) {
+TEST_F(WalTail, AMissingBlockIsCorruptionIfARecordFollowsInALaterBlock) {
   for (int i = 0; i < 8; ++i) WriteEntry(20000);
   const std::string said = Left(WithZeros(Wal(), std::uint64_t{1} << 15U, std::uint64_t{3} << 15U));
   EXPECT_NE(said.find("and a record begins at byte"), std::string::npos) << said;

@@ -8,8 +8,8 @@
 #include "sim/checkers/invariants/cascade_rules.h"
 #include "sim/checkers/request_check.h"
 #include "sim/checkers/rows_check.h"
-#include "sim/model/admission.h"
 #include "sim/checkers/truth/stored_form.h"
+#include "sim/model/admission.h"
 #include "sm/bulk/change_log.h"
 #include "sm/row_codec.h"
 
