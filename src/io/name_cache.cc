@@ -27,7 +27,7 @@ void NameCache::Resolve(const Endpoint& name, Done done) {
   }
   if (known.is_resolving) return;
   known.is_resolving = true;
-  resolver_(name, lifetime_.Guard([this, name](LookupResult lookup) { OnResolved(name, std::move(lookup)); }));
+  resolver_(name, lifetime_.Guard([this, name](const LookupResult& lookup) { OnResolved(name, lookup); }));
 }
 
 void NameCache::OnResolved(const Endpoint& name, LookupResult lookup) {

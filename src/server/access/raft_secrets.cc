@@ -1,5 +1,6 @@
 #include "server/access/raft_secrets.h"
 
+#include <span>
 #include <utility>
 
 #include "common/hex.h"
@@ -16,7 +17,8 @@ std::string DigestText(const std::string& secret) {
 
 RaftSecrets::RaftSecrets(std::optional<std::string> own, const std::vector<std::string>& accepted)
     : own_(std::move(own)), has_accepted_list_(!accepted.empty()) {
-  for (const std::string& secret : accepted.empty() && own_ ? std::vector{*own_} : accepted) {
+  for (const std::string& secret :
+       accepted.empty() && own_ ? std::span<const std::string>(&*own_, 1) : std::span(accepted)) {
     accepted_.emplace_back(secret);
     accepted_digests_.push_back(DigestText(secret));
   }
