@@ -136,7 +136,10 @@ io::Task<> Server::Impl::RunStart() {
   // Health probes are answered during the start. A bind error is ignored until the second attempt in kStartNode, so
   // that a second process with the same configuration reports the locked data directory instead.
   co_await Enter(Step::kOpenAdminPort);
-  co_await io::InBackground(platform_.lane(Lane::kStartup), [this] { return Bind(std::array{PortName::kAdmin}); });
+  co_await InBackground([this] {
+    static_cast<void>(Bind(std::array{PortName::kAdmin}));
+    return Status();
+  });
   ports_.Accept(PortName::kAdmin, admin_.AdminSessions());
 
   co_await Enter(Step::kOpenStores);
