@@ -1,8 +1,8 @@
 #include "json/json_write.h"
 
+#include <fmt/compile.h>
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstring>
 
 namespace metasrv::json {
@@ -93,11 +93,11 @@ void JsonWriter::Null() { Raw("null"); }
 void JsonWriter::Bool(bool value) { Raw(value ? "true" : "false"); }
 
 void JsonWriter::U64(std::uint64_t value) {
-  Append(kDigitsMax, [value](char* to) { return std::to_chars(to, to + kDigitsMax, value).ptr; });
+  Append(kDigitsMax, [value](char* to) { return fmt::format_to(to, FMT_COMPILE("{}"), value); });
 }
 
 void JsonWriter::I64(std::int64_t value) {
-  Append(kDigitsMax, [value](char* to) { return std::to_chars(to, to + kDigitsMax, value).ptr; });
+  Append(kDigitsMax, [value](char* to) { return fmt::format_to(to, FMT_COMPILE("{}"), value); });
 }
 
 void JsonWriter::String(std::string_view text) {

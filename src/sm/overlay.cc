@@ -253,6 +253,7 @@ std::vector<std::string> Overlay::DiscountExpireRows(auto&& places, std::uint64_
 }
 
 void Overlay::TakeExpiryChanges(WriteBatch& batch, std::uint64_t& state_hash, std::uint64_t& count) {
+  if (added_expiries_.empty() && removed_expiries_.empty()) return;
   count += added_expiries_.size();
   std::vector<TimeAndSeq> unread;
   for (const auto& [place, stored_hash] : removed_expiries_) {

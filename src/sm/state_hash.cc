@@ -1,5 +1,6 @@
 #include "sm/state_hash.h"
 
+#include <fmt/compile.h>
 #include <array>
 #include <ranges>
 #include <string>
@@ -33,7 +34,7 @@ bool IsHashed(std::string_view row) {
 std::uint64_t RowHash(std::string_view row, std::string_view value) { return Hash64(value, Hash64(row)); }
 
 std::uint64_t SeqHash(std::uint64_t last_seq) {
-  return last_seq == 0 ? 0 : RowHash(kLastSeqRow, std::to_string(last_seq));
+  return last_seq == 0 ? 0 : RowHash(kLastSeqRow, fmt::format_int(last_seq).c_str());
 }
 
 bool RowsHash::Count(std::string_view row, std::string_view value) {
@@ -104,8 +105,7 @@ std::optional<RowCounts> ReadRowCounts(const Reader& state) {
 }
 
 std::string RowCountsText(const RowCounts& counts, std::uint64_t state_hash) {
-  std::string text = std::to_string(state_hash);
-  for (const std::uint64_t count : {counts.records, counts.expiries}) (text += ' ') += std::to_string(count);
+  std::string text = fmt::format(FMT_COMPILE("{} {} {}"), state_hash, counts.records, counts.expiries);
   if (counts.with_cascade_ids == 0) return text;
   return std::string(kCascadesWord) + std::to_string(counts.with_cascade_ids) + ' ' + text;
 }

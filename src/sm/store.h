@@ -70,7 +70,7 @@ struct WriteBatch {
   };
   std::vector<Change> changes;
 
-  void Put(std::string key, std::string value) { changes.push_back({std::move(key), std::move(value)}); }
+  void Put(std::string key, std::string value) { changes.emplace_back(std::move(key), std::move(value)); }
   void Delete(std::string key) { changes.push_back({std::move(key), std::nullopt}); }
 };
 

@@ -101,12 +101,12 @@ bool IdentityGuard::IsDisplaced(const pb::Displaced& displaced) const {
 
 void IdentityGuard::OnTrace(const TraceEvent& event) {
   const NodeId node(event.a);
-  const std::string name = "node " + std::to_string(event.a);
   if (event.kind == TraceKind::kDiskRefused) {
     return WarnOnce(context_.id(), WithAdvice(DescribeRefusedDisk(context_.id()),
                                               {Remedy::Action::kMoveDataAwayAndJoin}, context_.options.site));
   }
   if (event.kind == TraceKind::kForeignDisk) {
+    const std::string name = "node " + std::to_string(event.a);
     return WarnOnce(node, name +
                               " answers with another data directory than the cluster knows it with; what it says "
                               "does not count. An empty one is filled and counted again when " +
@@ -115,7 +115,8 @@ void IdentityGuard::OnTrace(const TraceEvent& event) {
                               "elected, only `databend-metactl import --initial-cluster` brings the cluster back");
   }
   if (event.kind == TraceKind::kDiskLied) {
-    context_.Warn(name + " has lost entries that its disk had reported as stored (" + std::to_string(event.b) +
+    context_.Warn("node " + std::to_string(event.a) + " has lost entries that its disk had reported as stored (" +
+                  std::to_string(event.b) +
                   " were acknowledged). They are sent again; replace the disk: it does not keep what it promises");
   }
 }
