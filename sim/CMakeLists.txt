@@ -7,8 +7,9 @@ endforeach()
 metasrv_layer(base DEPS metasrv_sim_model metasrv_server metasrv_io_sim metasrv_ctl_offline)
 metasrv_layer(storage DEPS metasrv_sim_base metasrv_sim_upstream)
 metasrv_layer(cluster DEPS metasrv_sim_storage)
+metasrv_layer(operator DEPS metasrv_sim_cluster)
 metasrv_layer(checkers DEPS metasrv_sim_cluster)
-metasrv_layer(actors DEPS metasrv_sim_checkers)
+metasrv_layer(actors DEPS metasrv_sim_checkers metasrv_sim_operator)
 metasrv_layer(runs DEPS metasrv_sim_actors)
 
 # Every file of actors/faults defines one fault, named as the file; the list of all is in the order of their names.

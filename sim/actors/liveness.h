@@ -8,12 +8,12 @@
 #include <utility>
 #include <vector>
 
-#include "sim/actors/operator/operator.h"
 #include "sim/actors/tolerance.h"
 #include "sim/actors/workload/workload.h"
 #include "sim/base/options.h"
 #include "sim/base/verdict.h"
 #include "sim/checkers/checkers.h"
+#include "sim/operator/operator.h"
 
 namespace metasrv::sim {
 

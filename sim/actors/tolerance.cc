@@ -5,7 +5,7 @@
 
 #include "consensus/core.h"
 #include "node/peers/addresses.h"
-#include "sim/actors/operator/votes.h"
+#include "sim/operator/votes.h"
 
 namespace metasrv::sim {
 namespace {

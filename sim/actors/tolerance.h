@@ -1,7 +1,7 @@
 #pragma once
 
-#include "sim/actors/operator/roster.h"
 #include "sim/checkers/truth/ground_truth.h"
+#include "sim/operator/roster.h"
 
 namespace metasrv::sim {
 

@@ -27,6 +27,12 @@ inline constexpr std::uint64_t kForeignClusterId = 0xF0F0'F0F0'F0F0'F0F1;
   return event.kind == TraceKind::kRoleChanged && static_cast<RoleName>(event.b) == RoleName::kLeader;
 }
 
+// Returns whether `reason` says that the node's directory must not be a member of the cluster.
+[[nodiscard]] inline bool RejectsDirectory(ExitReason reason) {
+  return reason == ExitReason::kCopy || reason == ExitReason::kDirectoryRefused ||
+         reason == ExitReason::kForeignCluster || reason == ExitReason::kDiscard;
+}
+
 // A summary of the content of a state store.
 struct StateSummary {
   LogId last;                 // The last applied entry.

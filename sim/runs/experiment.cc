@@ -219,7 +219,9 @@ RunResult Experiment::RunAfterLoss(const LostCluster& lost) {
 RunResult Experiment::RunDisasters() {
   cluster_.observers().Add(disaster_check_.emplace(cluster_, verdict_, probes_));
   write_copies_.emplace(cluster_, verdict_, probes_);
-  operator_.SetTriage(triage_.emplace(world_, cluster_, *write_copies_));
+  const DisasterTriage::Witness witness{std::bind_front(&WriteCopies::Audit, &*write_copies_),
+                                        std::bind_front(&WriteCopies::OnSavedByOperator, &*write_copies_)};
+  operator_.SetTriage(triage_.emplace(world_, cluster_, witness));
   operator_.SetAbsent(true);
   disaster_.emplace(world_, options_, cluster_, truth_, *disaster_check_, *write_copies_, probes_);
   FormCluster();

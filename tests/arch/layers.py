@@ -75,8 +75,9 @@ LAYERS = {
     "sim/base":        Layer(SIMULATOR, "sim/model io/sim server ctl/offline", "protobuf nlohmann"),
     "sim/storage":     Layer(SIMULATOR, "sim/base sim/upstream", "protobuf nlohmann"),
     "sim/cluster":     Layer(SIMULATOR, "sim/storage", "protobuf nlohmann"),
+    "sim/operator":    Layer(SIMULATOR, "sim/cluster", "protobuf nlohmann"),
     "sim/checkers":    Layer(SIMULATOR, "sim/cluster", "protobuf nlohmann"),
-    "sim/actors":      Layer(SIMULATOR, "sim/checkers", "protobuf nlohmann"),
+    "sim/actors":      Layer(SIMULATOR, "sim/checkers sim/operator", "protobuf nlohmann"),
     "sim/runs":        Layer(SIMULATOR, "sim/actors", "protobuf nlohmann"),
     "sim/cli":         Layer(SIMULATOR, "sim/runs"),
 }

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "net/client_session.h"
-#include "sim/actors/operator/operator.h"
 #include "sim/actors/tolerance.h"
 #include "sim/actors/workload/api_clients.h"
 #include "sim/actors/workload/simple_client.h"
@@ -19,6 +18,7 @@
 #include "sim/checkers/ordinary_check.h"
 #include "sim/checkers/progress.h"
 #include "sim/cluster/admin_client.h"
+#include "sim/operator/operator.h"
 
 namespace metasrv::sim {
 

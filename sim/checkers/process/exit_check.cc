@@ -2,12 +2,9 @@
 
 #include <algorithm>
 
-namespace metasrv::sim {
+#include "sim/cluster/observer.h"
 
-bool RejectsDirectory(ExitReason reason) {
-  return reason == ExitReason::kCopy || reason == ExitReason::kDirectoryRefused ||
-         reason == ExitReason::kForeignCluster || reason == ExitReason::kDiscard;
-}
+namespace metasrv::sim {
 
 void CheckExit(const node::Exit& exit, const ExitFacts& facts, Verdict& verdict) {
   const std::string detail = Name(facts.directory.machine) + ": " + exit.text;

@@ -43,9 +43,6 @@ struct ExitFacts {
   bool is_voter_of_three_or_more = false;
 };
 
-// Returns whether `reason` says that the node's directory must not be a member of the cluster.
-[[nodiscard]] bool RejectsDirectory(ExitReason reason);
-
 // Checks that `facts` justify the reason for which a process has exited.
 void CheckExit(const node::Exit& exit, const ExitFacts& facts, Verdict& verdict);
 

@@ -10,12 +10,12 @@
 #include <vector>
 
 #include "common/trace.h"
-#include "sim/actors/operator/operator.h"
 #include "sim/actors/tolerance.h"
 #include "sim/actors/workload/workload.h"
 #include "sim/base/fault_kind.h"
 #include "sim/base/options.h"
 #include "sim/base/probes.h"
+#include "sim/operator/operator.h"
 
 namespace metasrv::sim {
 

@@ -2,8 +2,8 @@
 #include <utility>
 
 #include "common/check.h"
-#include "sim/actors/operator/operator.h"
-#include "sim/actors/operator/votes.h"
+#include "sim/operator/operator.h"
+#include "sim/operator/votes.h"
 
 namespace metasrv::sim {
 namespace {

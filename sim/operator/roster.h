@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "sim/actors/operator/status_board.h"
-#include "sim/actors/operator/triage.h"
+#include "sim/operator/status_board.h"
+#include "sim/operator/triage.h"
 
 namespace metasrv::sim {
 

@@ -1,4 +1,4 @@
-#include "sim/actors/operator/disaster_triage.h"
+#include "sim/operator/disaster_triage.h"
 
 #include <algorithm>
 #include <vector>
@@ -20,7 +20,7 @@ void DisasterTriage::Begin() {
 }
 
 void DisasterTriage::Poll() {
-  copies_.Audit();
+  witness_.on_look();
   if (Leader()) leader_seen_at_ = world_.now();
   world_.After(kPollInterval, [this] { Poll(); });
 }
@@ -86,7 +86,7 @@ bool DisasterTriage::IsQuorumLost() const {
 }
 
 void DisasterTriage::OnRestoring() {
-  copies_.Audit();
+  witness_.on_look();
   has_restored_ = true;
   leader_seen_at_ = world_.now();
 }

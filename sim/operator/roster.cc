@@ -1,10 +1,10 @@
-#include "sim/actors/operator/roster.h"
+#include "sim/operator/roster.h"
 
 #include <algorithm>
 #include <ranges>
 
 #include "consensus/raft.h"
-#include "sim/actors/operator/votes.h"
+#include "sim/operator/votes.h"
 
 namespace metasrv::sim {
 

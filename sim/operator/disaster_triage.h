@@ -1,9 +1,11 @@
 #pragma once
 
+#include <functional>
 #include <optional>
+#include <utility>
 
-#include "sim/actors/operator/triage.h"
-#include "sim/checkers/disaster/write_copies.h"
+#include "sim/cluster/cluster.h"
+#include "sim/operator/triage.h"
 
 namespace metasrv::sim {
 
@@ -11,9 +13,15 @@ namespace metasrv::sim {
 // leader has the most voters. Until Begin it gives nothing up.
 class DisasterTriage final : public Triage {
  public:
-  // All arguments must outlive this object.
-  DisasterTriage(io::World& world, Cluster& cluster, WriteCopies& copies)
-      : world_(world), cluster_(cluster), copies_(copies) {}
+  // Tells a checker what the operator does. Nothing flows back.
+  struct Witness {
+    std::function<void()> on_look;  // The operator looks at the cluster, and may then destroy data.
+    std::function<void(NodeId machine)> on_saved;
+  };
+
+  // `world` and `cluster` must outlive this object.
+  DisasterTriage(io::World& world, Cluster& cluster, Witness witness)
+      : world_(world), cluster_(cluster), witness_(std::move(witness)) {}
 
   // All machines run from now on, so whatever is still missing is lost for good.
   void Begin();
@@ -28,12 +36,12 @@ class DisasterTriage final : public Triage {
   [[nodiscard]] bool IsDispensable(NodeId machine) const override;
   [[nodiscard]] bool CanRefill(NodeId machine) const override { return Leader() && !Serves(machine); }
   [[nodiscard]] bool IsQuorumLost() const override;
-  void OnSaved(NodeId machine) override { copies_.OnSavedByOperator(machine); }
-  void OnEmptying(NodeId /*machine*/) override { copies_.Audit(); }
+  void OnSaved(NodeId machine) override { witness_.on_saved(machine); }
+  void OnEmptying(NodeId /*machine*/) override { witness_.on_look(); }
   void OnRestoring() override;
 
  private:
-  // Looks for a leader, and audits the copies of the writes. Repeats periodically.
+  // Looks for a leader, and repeats that periodically.
   void Poll();
   [[nodiscard]] std::optional<NodeId> Leader() const;
   // Returns whether `machine` is a ready member that follows the leader.
@@ -41,7 +49,7 @@ class DisasterTriage final : public Triage {
 
   io::World& world_;
   Cluster& cluster_;
-  WriteCopies& copies_;
+  const Witness witness_;
   std::optional<Instant> leader_seen_at_;  // This is nullopt before Begin.
   bool has_restored_ = false;
 };

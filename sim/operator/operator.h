@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/actors/operator/roster.h"
+#include "sim/operator/roster.h"
 
 namespace metasrv::sim {
 

@@ -1,11 +1,10 @@
-#include "sim/actors/operator/operator.h"
+#include "sim/operator/operator.h"
 
 #include <algorithm>
 #include <array>
 #include <utility>
 
 #include "common/remedy_action.h"
-#include "sim/checkers/process/exit_check.h"
 
 namespace metasrv::sim {
 namespace {

@@ -8,7 +8,7 @@
 #include "ctl/offline/backup_commands/commands.h"
 #include "ctl/offline/sources/data_directory.h"
 #include "io/files.h"
-#include "sim/actors/operator/operator.h"
+#include "sim/operator/operator.h"
 
 namespace metasrv::sim {
 namespace {

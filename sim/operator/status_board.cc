@@ -1,4 +1,4 @@
-#include "sim/actors/operator/status_board.h"
+#include "sim/operator/status_board.h"
 
 #include <algorithm>
 #include <ranges>

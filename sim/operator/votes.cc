@@ -1,4 +1,4 @@
-#include "sim/actors/operator/votes.h"
+#include "sim/operator/votes.h"
 
 #include <algorithm>
 
