@@ -24,6 +24,7 @@
 #include "sim/cli/serve.h"
 #include "sim/cli/shrink.h"
 #include "sim/cli/sweep.h"
+#include "sim/runs/excuses.h"
 #include "sim/runs/run.h"
 
 // Each run frees all of its memory, and the next one needs as much. So jemalloc keeps it, which saves most page faults.

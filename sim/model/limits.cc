@@ -63,22 +63,22 @@ constexpr auto kLimitRows = std::to_array<LimitRow>({
      "while a fork has left it behind.",
      "No member lists it at its address, so none claims it. The simulated operator replaces `single` by `join`, as the "
      "manual says, but may come too late.",
-     "No: it begins a second cluster.", Excuse::kLivenessFailure},
+     "No: it begins a second cluster."},
     {Limit::kUnrecordedImport, "unrecorded_import",
      "In a cluster that began with a takeover or a plain import, a member is imported again before every voter has "
      "stored the record of the directory that it had, and is elected.",
      "Both imports derive the same cluster id, so such a voter cannot tell the two directories apart (decision 0056).",
-     "As for a disk that is rolled back.", Excuse::kAnyFailure},
+     "As for a disk that is rolled back."},
     {Limit::kUnarchivedPeers, "unarchived_peers",
      "A node with `single` and `backup.if_empty = \"restore\"` loses its volume before the archive shows its peers.",
      "The node knows the voters only from the archive (decision 0047).",
-     "No: it restores a second cluster. `bootstrap_if_empty` prevents it.", Excuse::kAnyFailure},
+     "No: it restores a second cluster. `bootstrap_if_empty` prevents it."},
     {Limit::kRestartWhileLagging, "restart_while_lagging",
      "A majority restarts while log time catches up with the wall clocks.",
      "A node remembers only in memory that log time lags, so log time may then leap (decision 0006).",
-     "Yes, but a time to live can end early by the lag.", Excuse::kEarlyExpiry},
+     "Yes, but a time to live can end early by the lag."},
     {Limit::kMovedAsCopy, "moved_as_copy", "A moved voter's copy runs, or its old process's message arrives late.",
-     "Either looks like a running original.", "Yes, but the voter exits as a copy.", Excuse::kRejectedVoter},
+     "Either looks like a running original.", "Yes, but the voter exits as a copy."},
 });
 static_assert(std::ranges::is_sorted(kLimitRows, {}, &LimitRow::limit));
 static_assert(kLimitRows.size() == static_cast<std::size_t>(kLimitRows.back().limit) + 1);
@@ -86,16 +86,5 @@ static_assert(kLimitRows.size() == static_cast<std::size_t>(kLimitRows.back().li
 }  // namespace
 
 std::span<const LimitRow> Limits() { return kLimitRows; }
-
-std::string LimitsTable() {
-  std::string table =
-      "| limit | situation | why the cluster cannot survive it | ends without a wrong answer |\n|---|---|---|---|\n";
-  for (const LimitRow& row : kLimitRows) {
-    table.append("| `").append(row.name).append(row.excuse != Excuse::kNothing ? "` (excuses)" : "`");
-    for (const std::string_view cell : {row.situation, row.cause, row.outcome}) table.append(" | ").append(cell);
-    table += " |\n";
-  }
-  return table;
-}
 
 }  // namespace metasrv::sim

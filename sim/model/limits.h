@@ -5,7 +5,6 @@
 
 #include <cstdint>
 #include <span>
-#include <string>
 #include <string_view>
 
 namespace metasrv::sim {
@@ -33,23 +32,15 @@ enum class Limit : std::uint8_t {
   kMovedAsCopy,          // A running copy, or a delayed message, makes a moved voter look like a copy.
 };
 
-// The failures with which a run may end once it has reached a limit. Most limits excuse nothing, because the simulator
-// withholds the fault or checks only what still holds.
-enum class Excuse : std::uint8_t { kNothing, kAnyFailure, kLivenessFailure, kEarlyExpiry, kRejectedVoter };
-
 struct LimitRow {
   Limit limit;
   std::string_view name;
   std::string_view situation;
   std::string_view cause;    // Why the cluster cannot survive the situation.
   std::string_view outcome;  // Whether the nodes still avoid wrong answers.
-  Excuse excuse = Excuse::kNothing;
 };
 
 // Returns one row for each Limit, in the order of the enum.
 [[nodiscard]] std::span<const LimitRow> Limits();
-
-// Returns the Markdown table of limits for docs/internals/simulation.md.
-[[nodiscard]] std::string LimitsTable();
 
 }  // namespace metasrv::sim

@@ -18,6 +18,15 @@ std::vector<NodeId> Roster::Members() const {
   return machines;
 }
 
+std::optional<NodeId> Roster::Leader() const {
+  const auto leads = [this](NodeId machine) {
+    return cluster_.Running(machine) && cluster_.Find(machine)->raft().leads() && !IsForeign(machine);
+  };
+  auto leaders = cluster_.ids() | std::views::filter(leads);
+  if (leaders.empty()) return std::nullopt;
+  return std::ranges::max(leaders, {}, [this](NodeId machine) { return cluster_.Find(machine)->raft().term(); });
+}
+
 bool Roster::IsInProduction(NodeId machine) const {
   if (!cluster_.Running(machine) || IsForeign(machine)) return false;
   // The memberships of an import name no cluster until its leader has recorded the directories.

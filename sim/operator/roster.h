@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -30,6 +31,9 @@ class Roster final : public Triage {
   // Returns the member machine of each node, ordered by node id.
   [[nodiscard]] std::vector<NodeId> Members() const;
   [[nodiscard]] bool IsMember(NodeId machine) const { return MemberOf(cluster_.NodeOf(machine)) == machine; }
+
+  // Returns the machine that leads the production cluster in the highest term, as the nodes' status shows it.
+  [[nodiscard]] std::optional<NodeId> Leader() const;
 
   // Returns the removal state of the node that runs on `machine`.
   [[nodiscard]] Removal& removal(NodeId machine) { return members_.at(cluster_.NodeOf(machine)).removal; }

@@ -7,12 +7,12 @@
 #include "consensus/core.h"
 #include "sim/actors/workload/story.h"
 #include "sim/checkers/backups/backup_check.h"
-#include "sim/checkers/excuses.h"
 #include "sim/checkers/process/exit_check.h"
 #include "sim/checkers/reports/findings_check.h"
 #include "sim/checkers/rows_check.h"
 #include "sim/checkers/waits.h"
 #include "sim/cluster/shared_terms.h"
+#include "sim/runs/excuses.h"
 
 namespace metasrv::sim {
 namespace {
@@ -69,7 +69,7 @@ Experiment::Experiment(const RunOptions& options, const RunExtras& extras, const
       roster_(world_, cluster_),
       operator_(world_, options_, cluster_, roster_, probes_),
       tolerance_(cluster_, truth_, roster_, verdict_, probes_),
-      workload_(world_, options_, cluster_, checkers_, verdict_, probes_, ordinary_check_.get()),
+      workload_(world_, options_, cluster_, checkers_, roster_, verdict_, probes_, ordinary_check_.get()),
       api_watchers_(world_, options_, cluster_, checkers_, verdict_, probes_, ordinary_check_.get()),
       query_nodes_(MakeQueryNodes({world_, options_, cluster_, probes_, ordinary_check_.get()}, workload_)),
       backups_(world_, options_, cluster_, checkers_, verdict_, probes_),

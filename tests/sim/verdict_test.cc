@@ -7,11 +7,11 @@
 
 #include "sim/base/probes.h"
 #include "sim/base/story_summary.h"
-#include "sim/checkers/excuses.h"
 #include "sim/checkers/invariants/ttl_duration.h"
 #include "sim/checkers/process/exit_check.h"
 #include "sim/checkers/progress.h"
 #include "sim/checkers/reports/findings_check.h"
+#include "sim/runs/excuses.h"
 #include "sim/runs/recovery_times.h"
 
 namespace metasrv::sim {
@@ -41,6 +41,13 @@ TEST(ALimit, ExcusesOnlyItsKindOfFailureInARunThatHasReachedIt) {
   ASSERT_NE(FindExcuse(probes, early_expiry), nullptr);
   EXPECT_EQ(FindExcuse(probes, early_expiry)->name, "restart_while_lagging");
   EXPECT_EQ(FindExcuse(probes, other), nullptr);
+}
+
+TEST(ALimit, ExcusesNoPropertyThatItDoesNotName) {
+  Probes probes;
+  for (const LimitRow& row : Limits()) probes.Hit(row.limit);
+  for (const FailureClass failure_class : {FailureClass::kCorrectness, FailureClass::kLiveness})
+    EXPECT_EQ(FindExcuse(probes, {failure_class, {"another", "", ""}, ""}), nullptr);
 }
 
 TEST(ALimit, ExcusesARejectedVoterOnlyIfItHasMoved) {

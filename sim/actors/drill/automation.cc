@@ -39,7 +39,7 @@ void Drill::CheckAutomation() {
   if (!KeepsRunningMember(voters.back())) return;
 
   const auto trigger = static_cast<Trigger>(world_.draws().Between(kTrigger, 0, 0, 3));
-  const NodeId leader = *truth_.Leader();
+  const NodeId leader = *roster_.Leader();
   const NodeId subject =
       std::array{*DrawFrom(voters), survivors_.back(), leader, leader}.at(std::to_underlying(trigger));
   cluster_.HoldStartsUntil(Instant::Never());
@@ -106,7 +106,7 @@ bool Drill::ExpectWrites(Duration span, const std::string& when) {
   };
   const auto is_recent = [&] { return world_.now() - *written_at <= kStepTimeout; };
   for (const Instant end = world_.now() + span; world_.now() < end;) {
-    if (const auto leader = truth_.Leader()) client_.Write(*leader, command, on_outcome);
+    if (const auto leader = roster_.Leader()) client_.Write(*leader, command, on_outcome);
     if (!Pause(kPollInterval) || !await_(is_recent, Duration(), "no write succeeds " + when)) return false;
   }
   return true;

@@ -107,7 +107,7 @@ void Drill::HangDisksWithoutSuccessor() {
   hanging = With(hanging, leader_);
   world_.Note("the disks of " + std::to_string(hanging.size()) + " voters hang, also the leader's");
   const Term term = cluster_.Find(leader_)->raft().term();
-  if (!Write(leader_) || !Pause(kPollRound) || truth_.Leader() != leader_) return Skip();
+  if (!Write(leader_) || !Pause(kPollRound) || roster_.Leader() != leader_) return Skip();
   for (const NodeId id : hanging) cluster_.machine(id).disk().SetStalled(true, io::DiskPart::kLog);
   static_cast<void>(BeginWrite(leader_));
   const Duration span = Duration::Seconds(world_.draws().Chance(kVariant, 0, 150'000) ? 70 : 14);
@@ -174,7 +174,7 @@ void Drill::AlmostFillLeaderDisk() {
   disk.SetFreeBytes(node::NodeOptions().disk_free_low - 1);
   if (!await_([this] { return HasNewLeader(); }, kStepTimeout * 2, Name(leader_) + " leads on, and refuses writes"))
     return;
-  if (!AwaitFinding(*truth_.Leader(), "low_space", leader_)) return;
+  if (!AwaitFinding(*roster_.Leader(), "low_space", leader_)) return;
   disk.SetFreeBytes(UINT64_MAX);
   AwaitHealth(leader_);
 }
@@ -206,7 +206,7 @@ void Drill::AlmostFillAllDisks() {
     return;
   }
   for (const auto& [command, needs_space] : WritesOfEachKind()) {
-    const bool is_taken = Write(truth_.Leader().value_or(leader_), command);
+    const bool is_taken = Write(roster_.Leader().value_or(leader_), command);
     const std::string complaint = (is_taken ? "the leader takes " : "the leader refuses ") + command.ShortDebugString();
     if (!Expect(is_taken != needs_space, complaint)) return;
   }
@@ -223,7 +223,7 @@ void Drill::FailOverOnSlowDisks() {
 
 void Drill::FailOverWithoutDns() {
   // A member that has just started, or has lost its connections, needs a poll to know every address.
-  if (!Pause(kPollRound) || truth_.Leader() != leader_) return Skip();
+  if (!Pause(kPollRound) || roster_.Leader() != leader_) return Skip();
   world_.Note("DNS is down, and " + Name(leader_) + " dies");
   io::SimNames& names = cluster_.network().names();
   const std::vector<NodeId> others = Followers();

@@ -44,13 +44,13 @@ void Drill::RunProcedure(std::vector<NodeId> survivors) {
   // Poll for readiness, because a probe between members that a fault has disrupted is repeated only in the next round.
   if (!PollUntilOk(DrawFrom(survivors_).value(), "/v1/ready", kPollRound)) return;
   if (!await_([this] { return IsServing(); }, Duration(), "the cluster does not stay ready")) return;
-  leader_ = *truth_.Leader();
+  leader_ = *roster_.Leader();
   DrawProcedure();
   Repair();
 }
 
 bool Drill::IsServing() const {
-  return truth_.Leader() && std::ranges::all_of(survivors_, std::bind_front(&Cluster::Ready, &cluster_));
+  return roster_.Leader() && std::ranges::all_of(survivors_, std::bind_front(&Cluster::Ready, &cluster_));
 }
 
 void Drill::Repair() {
@@ -110,7 +110,7 @@ bool Drill::PollUntilOk(NodeId machine, const std::string& target, Duration time
 }
 
 bool Drill::AwaitLeader(Duration timeout, const std::string& complaint) {
-  return await_([this] { return truth_.Leader().has_value(); }, timeout, complaint);
+  return await_([this] { return roster_.Leader().has_value(); }, timeout, complaint);
 }
 
 bool Drill::AwaitReady(const std::vector<NodeId>& machines, const std::string& complaint,

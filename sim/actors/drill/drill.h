@@ -215,7 +215,7 @@ class Drill {
   [[nodiscard]] std::string IdOf(NodeId machine) const;
   // Returns whether every node is a survivor, and no copy of a directory has been made.
   [[nodiscard]] bool HasAllNodes() const;
-  [[nodiscard]] bool HasNewLeader() const { return truth_.Leader().value_or(leader_) != leader_; }
+  [[nodiscard]] bool HasNewLeader() const { return roster_.Leader().value_or(leader_) != leader_; }
   [[nodiscard]] const Membership& MembershipAt(NodeId node) const;
   // Returns the survivors that are voters in the membership of `leader`, except `other`.
   [[nodiscard]] std::vector<NodeId> VotersExcept(NodeId leader, NodeId other) const;

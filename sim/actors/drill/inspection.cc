@@ -61,7 +61,7 @@ void Drill::Inspect(std::vector<NodeId> survivors, Verdict& verdict) {
   }
   if (options_.scrub_ms != 0 && !verdict.failed()) AwaitScrubs();
   if (options_.token_ttl_ms != 0 && !verdict.failed()) AwaitTokenExpiry(machine);
-  const auto leader = truth_.Leader();
+  const auto leader = roster_.Leader();
   if (leader && HasAllNodes() && !verdict.failed()) TimeRequests(*leader);
 }
 

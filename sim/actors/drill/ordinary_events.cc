@@ -28,7 +28,7 @@ constexpr int kMassRecords = 120;
 void Drill::RunOrdinaryEvent(OrdinaryCheck& check) {
   survivors_ = cluster_.nodes();
   if (!PauseUpTo(kOrdinaryPauseMax) || !AwaitAllVoters()) return;
-  leader_ = *truth_.Leader();
+  leader_ = *roster_.Leader();
   const bool hits_leader = world_.draws().Chance(kOrdinarySubject, 0, 500'000);
   const NodeId subject = hits_leader ? leader_ : DrawFrom(Followers()).value();
   switch (static_cast<OrdinaryEvent>(world_.draws().Between(kOrdinaryEvent, 0, 0, 3))) {
@@ -51,7 +51,7 @@ bool Drill::AwaitAllVoters() {
     return cluster_.Ready(id) && !cluster_.Stopping(id) && !roster_.Leaving(id) && !MembershipAt(id).IsJoint() &&
            MembershipAt(id).Voters() == survivors_;
   };
-  const auto is_whole = [&] { return truth_.Leader() && std::ranges::all_of(survivors_, is_voter); };
+  const auto is_whole = [&] { return roster_.Leader() && std::ranges::all_of(survivors_, is_voter); };
   return await_(is_whole, kRecoveryTimeout, "the cluster does not become whole") &&
          std::ranges::all_of(survivors_, [&](NodeId id) { return PollUntilOk(id, "/v1/ready", kRecoveryTimeout); }) &&
          await_(is_whole, kRecoveryTimeout, "the cluster does not stay whole");
@@ -74,7 +74,7 @@ void Drill::RemoveAndAdd(NodeId machine) {
   if (machine == leader_) {
     Transfer();
     if (!AwaitAllVoters()) return;
-    leader_ = *truth_.Leader();
+    leader_ = *roster_.Leader();
   }
   if (!Remove(leader_, machine) || !PauseUpTo(kOrdinaryPauseMax * 4) || !StopAndWait(machine)) return;
   if (world_.draws().Chance(kOrdinaryWipe, 0, 500'000)) cluster_.WipeDisk(machine);

@@ -60,7 +60,7 @@ void Drill::PauseClientsOnFullDisks() {
   if (!await_([&] { return all_have(SpaceLevel::kLow); }, kStepTimeout, "a node misses its low space")) return;
   pb::Command deletion;
   deletion.mutable_transaction()->add_if_then()->mutable_delete_by_prefix()->set_prefix("held/");
-  if (!Pause(kPollRound) || !Write(truth_.Leader().value_or(leader_), deletion) || !Pause(kPollRound)) return;
+  if (!Pause(kPollRound) || !Write(roster_.Leader().value_or(leader_), deletion) || !Pause(kPollRound)) return;
 
   for (const NodeId id : survivors_) {
     if (!cluster_.Running(id)) return;
@@ -71,7 +71,7 @@ void Drill::PauseClientsOnFullDisks() {
   }
   if (!await_([&] { return all_have(SpaceLevel::kEnough); }, kStepTimeout, "a node misses its free space")) return;
   if (!AwaitLeader(kStepTimeout, "no node leads")) return;
-  Expect(Write(*truth_.Leader(), PutWithTtl("held/0", kForGood)), "the writes do not resume");
+  Expect(Write(*roster_.Leader(), PutWithTtl("held/0", kForGood)), "the writes do not resume");
 }
 
 }  // namespace metasrv::sim

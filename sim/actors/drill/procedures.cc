@@ -51,7 +51,7 @@ struct Procedure {
 void Drill::MaybePerform(NodeSet survivors, std::uint32_t ppm, std::size_t followers, void (Drill::*perform)()) {
   survivors_ = std::move(survivors);
   if (!HasAllNodes() || !IsServing() || !world_.draws().Chance(kExtraProcedure, 0, ppm)) return;
-  leader_ = *truth_.Leader();
+  leader_ = *roster_.Leader();
   if (Followers().size() >= followers) (this->*perform)();
   Repair();
 }

@@ -24,12 +24,13 @@ constexpr std::uint64_t kWritesPerInvalidOne = 20;
 
 }  // namespace
 
-Workload::Workload(io::World& world, const RunOptions& options, Cluster& cluster, Checkers& checkers, Verdict& verdict,
-                   Probes& probes, OrdinaryCheck* ordinary)
+Workload::Workload(io::World& world, const RunOptions& options, Cluster& cluster, Checkers& checkers,
+                   const Roster& roster, Verdict& verdict, Probes& probes, OrdinaryCheck* ordinary)
     : world_(world),
       options_(options),
       cluster_(cluster),
       checkers_(checkers),
+      roster_(roster),
       histories_(checkers.histories()),
       verdict_(verdict),
       probes_(probes),
@@ -52,10 +53,10 @@ void Workload::Start() {
 void Workload::SwitchOn(const std::string& feature) {
   constexpr Duration kPause = Duration::Millis(300);
   if (stopped_ || switched_on_.contains(feature)) return;
-  if (const auto leader = checkers_.truth().Leader()) {
+  if (const auto leader = roster_.Leader()) {
     cluster_.admin().Get(*leader, "/v1/features/set?enable=true&feature=" + feature,
                          [this, leader, feature](const AdminReply& reply) {
-                           if (reply.status == 200 && histories_.InMain(*leader)) switched_on_.insert(feature);
+                           if (reply.status == 200 && !roster_.IsForeign(*leader)) switched_on_.insert(feature);
                          });
   }
   world_.After(kPause, [this, feature] { SwitchOn(feature); });
@@ -66,7 +67,7 @@ void Workload::SwitchCascadesOffLater() {
     if (stopped_) return;
     SwitchCascadesOffLater();
     const std::string feature(kCascadeSwitch);
-    const auto leader = checkers_.truth().Leader();
+    const auto leader = roster_.Leader();
     if (!leader || !switched_on_.contains(feature)) return;
     switched_on_.erase(feature);
     cluster_.admin().Get(*leader, "/v1/features/set?enable=false&feature=" + feature, [](const AdminReply&) {});

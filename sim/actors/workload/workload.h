@@ -16,6 +16,7 @@
 #include "sim/checkers/ordinary_check.h"
 #include "sim/checkers/truth/oracle.h"
 #include "sim/cluster/cluster.h"
+#include "sim/operator/roster.h"
 
 namespace metasrv::sim {
 
@@ -27,8 +28,8 @@ struct ApiWriteEnd;
 class Workload {
  public:
   // Everything borrowed outlives the workload. `ordinary` is null unless the run has only ordinary events.
-  Workload(io::World& world, const RunOptions& options, Cluster& cluster, Checkers& checkers, Verdict& verdict,
-           Probes& probes, OrdinaryCheck* ordinary);
+  Workload(io::World& world, const RunOptions& options, Cluster& cluster, Checkers& checkers, const Roster& roster,
+           Verdict& verdict, Probes& probes, OrdinaryCheck* ordinary);
 
   void Start();
   // No client asks anything more.
@@ -106,6 +107,7 @@ class Workload {
   const RunOptions& options_;
   Cluster& cluster_;
   Checkers& checkers_;
+  const Roster& roster_;
   Histories& histories_;
   Verdict& verdict_;
   Probes& probes_;

@@ -10,11 +10,6 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr Property kSelfRestoreHasArchive = {
-    "a cluster that restores itself has its archive's data",
-    "A node restores the archive only after all directories are lost, and then has the records of its last entry.",
-    "docs/decisions/0047"};
-
 constexpr Property kArchiveIsNotIgnored = {
     "an empty cluster does not ignore its archive",
     "With `backup.if_empty` set, no node bootstraps a cluster while the archive holds a lost one.",

@@ -11,6 +11,11 @@
 
 namespace metasrv::sim {
 
+inline constexpr Property kSelfRestoreHasArchive = {
+    "a cluster that restores itself has its archive's data",
+    "A node restores the archive only after all directories are lost, and then has the records of its last entry.",
+    "docs/decisions/0047"};
+
 // Decides which history each machine belongs to, across bootstraps, forks and restores, and passes the machine's events
 // to the Replicas of that history. It also checks that no cluster begins where it must not.
 class Lineage final : public ClusterObserver {

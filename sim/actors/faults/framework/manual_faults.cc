@@ -29,7 +29,7 @@ void ManualFaults::Inject(const ManualFault& fault) {
       tools_.Later(fault.span, [&disk] { disk.SetStalled(false); });
       break;
     case ManualFault::Kind::kLead:
-      if (const auto leader = truth_.Leader()) {
+      if (const auto leader = roster_.Leader()) {
         cluster_.admin().Get(*leader, "/v1/ctrl/trigger_transfer_leader?to=" + std::to_string(node.value()));
       }
       break;
