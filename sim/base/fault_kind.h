@@ -98,7 +98,7 @@ struct FaultKind {
   // The first option is the rate. A rate of 0 disables the fault for the run.
   std::array<FaultOption, 4> options{};
   // The names of further counters, for variants and outcomes of the fault.
-  std::array<std::string_view, 3> more_probes{};
+  std::array<std::string_view, 4> more_probes{};
 
   std::array<Theme, 3> themes{};
 

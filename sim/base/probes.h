@@ -64,7 +64,7 @@ namespace metasrv::sim {
   X(databend_cache_ready) X(ordinary_restart) X(ordinary_transfer) X(ordinary_removal) X(ordinary_leader_stall) \
   X(ordinary_follower_stall) X(ordinary_mass_deletion) X(drill_no_successor) X(drill_stop_all) X(archive_repair_failed) \
   X(cascade_bound) X(cascade_rebound) X(cascade_took_target) X(cascade_in_bulk) X(cascade_nested) X(cascade_cycle) \
-  X(cascade_refused_by_switch) X(invalid_write_refused)
+  X(cascade_refused_by_switch) X(invalid_write_refused) X(control_done) X(control_refused) X(control_unknown)
 // clang-format on
 
 enum class Probe : std::uint16_t {

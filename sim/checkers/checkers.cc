@@ -23,7 +23,7 @@ Checkers::Checkers(io::World& world, const RunOptions& options, Cluster& cluster
                           MakeCascadeChecker, MakeBindingChecker})
     add(make);
   if (!has_histories) return;
-  for (const auto make : {MakeCallChecker, MakeSetAsideChecker, MakeDiskLevelChecker}) add(make);
+  for (const auto make : {MakeCallChecker, MakeControlChecker, MakeSetAsideChecker, MakeDiskLevelChecker}) add(make);
 }
 
 Checkers::~Checkers() { cluster_.Dismantle(); }

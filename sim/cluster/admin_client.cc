@@ -61,10 +61,17 @@ class AdminClient::Request final : private io::StreamHandler {
   std::function<void(const std::string&)> on_closed_;  // Calling it destroys this request.
 };
 
-AdminClient::AdminClient(io::World& world) : world_(world), streams_(world, kAdminNetwork) {}
+AdminClient::AdminClient(io::World& world, OnControl on_control)
+    : world_(world), on_control_(std::move(on_control)), streams_(world, kAdminNetwork) {}
 AdminClient::~AdminClient() = default;
 
 void AdminClient::Get(NodeId machine, const std::string& target, Done done, Duration timeout) {
+  if (const auto request = ControlRequestOf(target)) {
+    done = [on_answer = on_control_(machine, *request), done = std::move(done)](const AdminReply& reply) {
+      on_answer(ControlAnswerOf(reply.status, reply.body));
+      done(reply);
+    };
+  }
   Send(
       machine,
       "GET " + target + " HTTP/1.1\r\nHost: meta\r\n" + LoginHeader(kWriter, kPassword) + "Connection: close\r\n\r\n",

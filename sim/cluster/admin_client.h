@@ -8,6 +8,7 @@
 #include <string>
 
 #include "io/sim/sim_streams.h"
+#include "sim/cluster/control.h"
 
 namespace metasrv::sim {
 
@@ -26,9 +27,10 @@ struct AdminReply {
 class AdminClient {
  public:
   using Done = std::function<void(const AdminReply& reply)>;
+  using OnControl = std::function<OnControlAnswer(NodeId machine, const ControlRequest& request)>;
 
-  // `world` outlives this.
-  explicit AdminClient(io::World& world);
+  // `world` outlives this. Get calls `on_control` before it sends a request that changes the cluster.
+  AdminClient(io::World& world, OnControl on_control);
   ~AdminClient();
   AdminClient(const AdminClient&) = delete;
   AdminClient& operator=(const AdminClient&) = delete;
@@ -48,6 +50,7 @@ class AdminClient {
   class Request;
 
   io::World& world_;
+  const OnControl on_control_;
   io::SimStreams streams_;
   std::map<std::uint64_t, std::unique_ptr<Request>> requests_;
   std::uint64_t last_request_ = 0;

@@ -1,6 +1,7 @@
 // The machines of a cluster.
 #include "sim/cluster/cluster.h"
 
+#include <functional>
 #include <utility>
 
 #include "common/check.h"
@@ -28,7 +29,7 @@ Cluster::Cluster(io::World& world, const RunOptions& options, Verdict& verdict, 
       probes_(probes),
       network_(world),
       streams_(world, options.ToWorldFaults().streams),
-      admin_(world),
+      admin_(world, std::bind_front(&Cluster::AnnounceControl, this)),
       peers_(world, network_, options, verdict, probes),
       archive_(world, options),
       trace_(world) {
@@ -97,6 +98,29 @@ std::vector<Advice> Cluster::AdviceOf(NodeId id) const {
 }
 
 LogIndex Cluster::ReadableEnd(NodeId id) const { return EndOf(At(id).storage->state().last_applied()); }
+
+void Cluster::DeclareSize(std::uint64_t size) {
+  declared_size_ = size;
+  observers_.Notify(&ClusterObserver::OnSizeDeclared, size);
+}
+
+void Cluster::Forward(NodeId id, pb::ForwardRequest request, std::function<void(const pb::ForwardReply&)> done) {
+  if (const auto control = ControlRequestOf(request)) {
+    done = [on_answer = AnnounceControl(id, *control), done = std::move(done)](const pb::ForwardReply& reply) {
+      on_answer(ControlAnswerOf(reply));
+      done(reply);
+    };
+  }
+  Find(id)->Forward(std::move(request), std::move(done));
+}
+
+OnControlAnswer Cluster::AnnounceControl(NodeId id, const ControlRequest& request) {
+  const std::uint64_t number = NewOperation();
+  observers_.Notify(&ClusterObserver::OnControlSent, id, number, request);
+  return [this, number](const ControlAnswer& answer) {
+    observers_.Notify(&ClusterObserver::OnControlAnswered, number, answer);
+  };
+}
 
 void Cluster::OnLeave(const io::Packet& packet) {
   if (Process& sender = At(packet.from).process; sender.node != nullptr && sender.node->raft().LeaderIsFresh()) {

@@ -86,6 +86,9 @@ class Cluster : private io::NetworkObserver {
   // Each upload of the present process takes so much longer.
   void SlowUploads(NodeId id, Duration delay) { At(id).process.upload_delay = delay; }
 
+  // Gives the node `request` at once, as its raft port would. Requires: Running(id).
+  void Forward(NodeId id, pb::ForwardRequest request, std::function<void(const pb::ForwardReply&)> done);
+
   // --- Configurations, from the next start on ---
   void SetSecrecy(NodeId id, Secrecy secrecy) { At(id).secrecy = secrecy; }
   void RemoveLearnerKey(NodeId id) { former_learners_ = With(former_learners_, NodeOf(id)); }
@@ -96,7 +99,7 @@ class Cluster : private io::NetworkObserver {
   [[nodiscard]] std::uint64_t BulkEntries(NodeId id) const { return At(id).process.bulk_entries; }
 
   // --- The file of `cluster_size_file`, which running nodes read too ---
-  void DeclareSize(std::uint64_t size) { declared_size_ = size; }
+  void DeclareSize(std::uint64_t size);
   [[nodiscard]] std::uint64_t declared_size() const { return declared_size_; }
 
   // --- Directories. All but Copy, Delete and CorruptRecord require that the machine is down. ---
@@ -253,6 +256,7 @@ class Cluster : private io::NetworkObserver {
 
   // cluster.cc
   Machine& AddMachine(NodeId id, NodeId node);
+  OnControlAnswer AnnounceControl(NodeId id, const ControlRequest& request);
   void OnLeave(const io::Packet& packet) override;
   void OnArrive(const io::Packet& packet) override;
   void OnDisconnect(NodeId node, NodeId peer) override;

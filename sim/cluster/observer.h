@@ -13,6 +13,7 @@
 #include "peer.pb.h"
 #include "server/platform.h"
 #include "server/step.h"
+#include "sim/cluster/control.h"
 #include "sim/cluster/restore.h"
 #include "sim/storage/storage.h"
 #include "sm/applied.h"
@@ -150,6 +151,12 @@ class ClusterObserver {
   virtual void OnPacketArrived(const io::Packet& /*packet*/) {}
   // The node is about to learn that `peer` has closed the connection.
   virtual void OnDisconnect(NodeId /*machine*/, NodeId /*peer*/) {}
+
+  // --- Requests of the operator, each under a number of its own. An answer may never come. ---
+  virtual void OnControlSent(NodeId /*machine*/, std::uint64_t /*number*/, const ControlRequest& /*request*/) {}
+  virtual void OnControlAnswered(std::uint64_t /*number*/, const ControlAnswer& /*answer*/) {}
+  // The operator has declared a cluster size, and so asks for the removal of the nodes from that id on.
+  virtual void OnSizeDeclared(std::uint64_t /*size*/) {}
 
   // --- The gRPC ports ---
   virtual void OnConnectionsChanged(NodeId /*machine*/, const PortUsage& /*usage*/) {}

@@ -8,6 +8,7 @@
 namespace metasrv::sim {
 namespace {
 
+constexpr io::DrawKind kUsesAdminPort("operator.uses_admin_port");
 constexpr NodeId kPhantomNodeId(99);  // a node that never runs
 
 pb::ForwardRequest RemovalOf(NodeId node) {
@@ -25,9 +26,8 @@ void Operator::SendMembershipRequest(NodeId via, pb::ForwardRequest request,
   roster_.Refresh();
   if (triage_->IsForeign(via)) return;
   request.set_hops(1);
-  cluster_.machine(via).loop().Post([this, via, request = std::move(request), done = std::move(done)] {
-    cluster_.Find(via)->Forward(request, done);
-  });
+  cluster_.machine(via).loop().Post(
+      [this, via, request = std::move(request), done = std::move(done)] { cluster_.Forward(via, request, done); });
 }
 
 // Starting with a plain `join` asks the cluster to add the node again. So the operator restarts the node's copies that
@@ -47,15 +47,24 @@ void Operator::Leave(NodeId machine, NodeId via) {
   world_.Note("the operator asks " + Name(via) + " to remove " + Name(machine));
   Member& member = Of(machine);
   ++member.open_removals;
-  const auto on_reply = [this, machine, &member, rejoin_count = member.rejoin_count](const pb::ForwardReply& reply) {
-    if (reply.error() != pb::FORWARD_OK && reply.error() != pb::FORWARD_REFUSED) return;
+  const auto on_answer = [this, machine, &member, rejoin_count = member.rejoin_count](const ControlAnswer& answer) {
+    if (answer.outcome == ControlAnswer::Outcome::kUnknown) return;
     --member.open_removals;
-    if (reply.error() == pb::FORWARD_REFUSED) return OnRemovalRefused(roster_.MemberOf(cluster_.NodeOf(machine)));
+    if (answer.outcome == ControlAnswer::Outcome::kRefused)
+      return OnRemovalRefused(roster_.MemberOf(cluster_.NodeOf(machine)));
     probes_.Hit(Probe::k_node_left);
     // Ignore the reply if the node has rejoined since the request.
     if (member.rejoin_count == rejoin_count) roster_.removal(machine) = Removal::kDone;
   };
-  SendMembershipRequest(via, RemovalOf(cluster_.NodeOf(machine)), on_reply);
+  const NodeId node = cluster_.NodeOf(machine);
+  if (world_.draws().Chance(kUsesAdminPort, io::ActorOf(machine), 500'000)) {
+    cluster_.admin().Get(
+        via, "/v1/ctrl/remove_member?id=" + std::to_string(node.value()),
+        [on_answer](const AdminReply& reply) { on_answer(ControlAnswerOf(reply.status, reply.body)); });
+  } else {
+    SendMembershipRequest(via, RemovalOf(node),
+                          [on_answer](const pb::ForwardReply& reply) { on_answer(ControlAnswerOf(reply)); });
+  }
   BeginRemoval(machine);
 }
 

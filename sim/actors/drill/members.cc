@@ -127,9 +127,9 @@ void Drill::SendInvalidRequests() {
 bool Drill::OverfillQueue(NodeId machine, const pb::ForwardRequest& request, std::uint64_t limit) {
   const auto answered = std::make_shared<std::uint64_t>(0);
   const auto refused = std::make_shared<std::optional<std::uint64_t>>();
-  cluster_.machine(machine).loop().Post([node = cluster_.Find(machine), request, limit, answered, refused] {
+  cluster_.machine(machine).loop().Post([&cluster = cluster_, machine, request, limit, answered, refused] {
     for (std::uint64_t count = 0; count <= limit; ++count) {
-      node->Forward(request, [answered](const pb::ForwardReply& /*reply*/) { ++*answered; });
+      cluster.Forward(machine, request, [answered](const pb::ForwardReply& /*reply*/) { ++*answered; });
     }
     *refused = *answered;
   });
@@ -141,7 +141,7 @@ bool Drill::OverfillQueue(NodeId machine, const pb::ForwardRequest& request, std
 bool Drill::AwaitRefusal(NodeId leader, const pb::ForwardRequest& request, const std::string& reason) {
   const auto reply = std::make_shared<std::optional<pb::ForwardReply>>();
   cluster_.machine(leader).loop().Post([&cluster = cluster_, leader, request, reply] {
-    cluster.Find(leader)->Forward(request, [reply](const pb::ForwardReply& answer) { *reply = answer; });
+    cluster.Forward(leader, request, [reply](const pb::ForwardReply& answer) { *reply = answer; });
   });
   if (!await_([&] { return reply->has_value(); }, kStepTimeout, "no answer to " + request.ShortDebugString()))
     return false;

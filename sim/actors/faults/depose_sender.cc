@@ -33,8 +33,7 @@ class DeposeSender final : public Fault {
     tools_.Hit();
     cluster_.network().ClogOneWay(from, to);
     held_.push_back({from, to});
-    static_cast<void>(
-        cluster_.Find(from)->TransferLeadership(successors[tools_.Draw("heir", 0, successors.size() - 1)]));
+    tools_.Transfer(from, successors[tools_.Draw("heir", 0, successors.size() - 1)]);
     tools_.Later(tools_.FailoverTime(), [this, to] { Release(to); });
   }
 

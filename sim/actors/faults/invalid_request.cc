@@ -36,7 +36,7 @@ class InvalidRequest final : public Fault {
     const std::uint64_t which = tools_.Draw("which", 0, 6);
     if (which == 6) return CallWithGarbage(node);
     cluster_.machine(node).loop().Post([this, node, which] {
-      cluster_.Find(node)->Forward(MakeInvalid(which), [this, node, which](const pb::ForwardReply& reply) {
+      cluster_.Forward(node, MakeInvalid(which), [this, node, which](const pb::ForwardReply& reply) {
         if (reply.error() == pb::FORWARD_REFUSED || !cluster_.Running(node) || cluster_.Stopping(node)) return;
         tools_.Broken(kInvalidIsRefused, "request " + std::to_string(which) + ": " + reply.ShortDebugString());
       });

@@ -16,7 +16,7 @@ class OvertakeTerm final : public Fault {
     tools_.Hit();
     stalled_ = node;
     cluster_.machine(node).disk().SetStalled(true, io::DiskPart::kLog);
-    static_cast<void>(cluster_.Find(*leader)->TransferLeadership(std::nullopt));
+    tools_.Transfer(*leader);
     tools_.Later(tools_.FailoverTime() * 2, [this, node] { Release(node); });
   }
   void OnDiskStep(NodeId node, DiskStep step) override {

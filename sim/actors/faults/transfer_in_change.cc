@@ -1,4 +1,3 @@
-#include <optional>
 #include <string>
 
 #include "peer.pb.h"
@@ -24,7 +23,7 @@ class TransferInChange final : public Fault {
 
  private:
   void Transfer(NodeId leader) {
-    if (!world_.Paused(leader)) static_cast<void>(cluster_.Find(leader)->TransferLeadership(std::nullopt));
+    if (!world_.Paused(leader)) tools_.Transfer(leader);
   }
 };
 

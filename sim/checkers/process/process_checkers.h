@@ -55,6 +55,7 @@ class ProcessChecker : public ClusterObserver {
 [[nodiscard]] std::unique_ptr<ProcessChecker> MakeBindingChecker(const ProcessChecker::Context& context);
 // The checkers of this group need the histories, and so hold only within the fault model.
 [[nodiscard]] std::unique_ptr<ProcessChecker> MakeCallChecker(const ProcessChecker::Context& context);
+[[nodiscard]] std::unique_ptr<ProcessChecker> MakeControlChecker(const ProcessChecker::Context& context);
 [[nodiscard]] std::unique_ptr<ProcessChecker> MakeSetAsideChecker(const ProcessChecker::Context& context);
 [[nodiscard]] std::unique_ptr<ProcessChecker> MakeDiskLevelChecker(const ProcessChecker::Context& context);
 

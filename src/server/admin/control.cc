@@ -85,6 +85,9 @@ bool LacksLeader(const pb::ForwardReply& reply) {
   return reply.error() == pb::FORWARD_NO_LEADER || reply.error() == pb::FORWARD_TOO_MANY_HOPS;
 }
 
+// A status of 4xx says that nothing has happened, which is not known of a request whose answer was lost.
+int StatusOfFailure(const pb::ForwardReply& reply) { return reply.error() == pb::FORWARD_UNKNOWN ? 503 : 409; }
+
 void WriteFeature(const AdminCall& call, const std::string& feature, bool enable) {
   pb::ForwardRequest request;
   request.mutable_write()->mutable_set_feature()->set_feature(feature);
@@ -147,7 +150,7 @@ void TriggerBackup(const AdminCall& call) {
   request.mutable_control()->set_take_full_backup(true);
   Submit(call, std::move(request), Relay::kIfNeeded, [answer = call.answer, leader](const pb::ForwardReply& reply) {
     if (reply.error() == pb::FORWARD_OK) return answer(JsonReply(Json{{"leader", leader->value()}}.dump()));
-    answer({409, "the leader has not accepted the request: " + reply.detail()});
+    answer({StatusOfFailure(reply), "the leader has not confirmed the request: " + reply.detail()});
   });
 }
 
@@ -188,7 +191,7 @@ void ControlMember(const AdminCall& call) {
   const std::string line =
       "Received order for node " + std::to_string(*id) + " through the page: " + *what + ", " + TokenField(call);
   Submit(call, std::move(request), Relay::kIfNeeded, [call, line](const pb::ForwardReply& reply) {
-    if (reply.error() != pb::FORWARD_OK) return call.answer({409, reply.detail()});
+    if (reply.error() != pb::FORWARD_OK) return call.answer({StatusOfFailure(reply), reply.detail()});
     call.server.platform.log().Info(line);
     call.answer(JsonReply("null"));
   });

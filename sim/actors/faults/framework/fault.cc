@@ -184,6 +184,13 @@ bool FaultTools::MayLeave(NodeId node) const {
   return context_.cluster.Ready(node) && context_.tolerance.Tolerates(Hazard::kRemoval, {node});
 }
 
+void FaultTools::Transfer(NodeId leader, std::optional<NodeId> successor) {
+  pb::ForwardRequest request;
+  successor ? request.mutable_control()->set_transfer_to(successor->value())
+            : request.mutable_control()->set_transfer_to_next(true);
+  context_.cluster.Forward(leader, std::move(request), [](const pb::ForwardReply& /*reply*/) {});
+}
+
 void FaultTools::ReadOverview(NodeId node) {
   context_.cluster.admin().Get(node, "/v1/cluster/overview", [this, node](const AdminReply& reply) {
     if (reply.status == 200) CheckOverview(node, reply.body, context_.verdict);

@@ -107,6 +107,9 @@ class FaultTools {
   // For `span`, clients send only short reads, back to back, to `node` or, without one, to any node.
   void OnlyRead(std::optional<NodeId> node, Duration span) { context_.workload.OnlyRead(node, span); }
 
+  // Gives `leader` the request to transfer its leadership at once, to `successor` or to a node of its choice.
+  void Transfer(NodeId leader, std::optional<NodeId> successor = std::nullopt);
+
   // Requests the cluster overview from `node`, as monitoring would, and checks it.
   void ReadOverview(NodeId node);
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -75,6 +76,9 @@ class SimBucket {
   [[nodiscard]] const BucketFaults& faults() const { return faults_; }
   // Removes the faults of the bucket and of all nodes, except the bucket's latency.
   void ClearFaults();
+  // With this probability, one of the last few changes of the bucket is repeated right before a call, and so in the
+  // middle of the next upload or cleanup.
+  void SetStragglers(std::uint32_t ppm) { straggler_ppm_ = ppm; }
   void SetSpace(const BucketSpace& space);
   void SetVersioned(bool is_versioned) { is_versioned_ = is_versioned; }
   void SetObserver(Observer observer) { observer_ = std::move(observer); }
@@ -120,7 +124,9 @@ class SimBucket {
   Objects objects_;
   std::map<std::uint64_t, Upload> uploads_;
   std::map<std::uint64_t, EventId> delayed_;
-  std::uint64_t last_id_ = 0;  // the last id given to an upload or a delayed effect
+  std::uint32_t straggler_ppm_ = 0;
+  std::deque<std::function<void()>> last_effects_;  // kept only for stragglers
+  std::uint64_t last_id_ = 0;                       // the last id given to an upload or a delayed effect
 };
 
 }  // namespace metasrv::io

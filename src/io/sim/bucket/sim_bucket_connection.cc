@@ -20,6 +20,9 @@ constexpr DrawKind kBucketLateTime("bucket.late_time");
 constexpr DrawKind kBucketRepeat("bucket.repeat");
 constexpr DrawKind kBucketRepeatTime("bucket.repeat_time");
 constexpr DrawKind kBucketDeath("bucket.death");
+constexpr DrawKind kBucketStraggler("bucket.straggler");
+constexpr DrawKind kBucketWhichStraggler("bucket.which_straggler");
+constexpr std::size_t kStragglersMax = 8;
 
 }  // namespace
 
@@ -146,6 +149,10 @@ std::string_view SimBucketConnection::CallWithFaults(const Process& process, con
   // If the process has crashed, each call of its interrupted job has an even chance of being the last.
   is_closed_ = !world.Alive(process.node) && draws.BetweenAt(kBucketDeath, actor, number, 0, 1) == 0;
 
+  auto& earlier = bucket_.last_effects_;
+  if (!earlier.empty() && happens(kBucketStraggler, bucket_.straggler_ppm_))
+    earlier[draws.BetweenAt(kBucketWhichStraggler, actor, number, 0, earlier.size() - 1)]();
+
   if (happens(kBucketFail, faults.fail_ppm)) return "the bucket is unavailable";
   if (effect && happens(kBucketRepeat, faults.repeat_ppm)) {
     bucket_.Delay(up_to(kBucketRepeatTime, faults.delay_max), effect);
@@ -157,6 +164,8 @@ std::string_view SimBucketConnection::CallWithFaults(const Process& process, con
   bucket_.caller_ = Actor{static_cast<std::uint32_t>(process.node.value()), process.incarnation};
   if (effect) effect();
   bucket_.caller_.reset();
+  if (effect && bucket_.straggler_ppm_ != 0) earlier.push_back(effect);
+  if (earlier.size() > kStragglersMax) earlier.pop_front();
   return is_closed_ || happens(kBucketLoseAnswer, faults.lose_answer_ppm) ? "the connection was reset" : "";
 }
 
