@@ -18,14 +18,22 @@ Checkers::Checkers(io::World& world, const RunOptions& options, Cluster& cluster
   cluster.observers().Add(truth_);
   if (has_histories) cluster.observers().Add(lineage_);
   cluster.observers().Add(logs_);
-  for (const auto make : {MakeSituationCounter, MakeExitChecker, MakeStopChecker, MakeRetentionChecker, MakePortChecker,
-                          MakeStatusChecker, MakeContactChecker, MakeTransportChecker, MakeTransferChecker,
-                          MakeCascadeChecker, MakeBindingChecker})
+  for (const auto make :
+       {MakeSituationCounter, MakeExitChecker, MakeStopChecker, MakeRetentionChecker, MakePortChecker,
+        MakeStatusChecker, MakeContactChecker, MakeTransportChecker, MakeCascadeChecker, MakeBindingChecker})
     add(make);
   if (!has_histories) return;
   for (const auto make : {MakeCallChecker, MakeControlChecker, MakeSetAsideChecker, MakeDiskLevelChecker}) add(make);
 }
 
 Checkers::~Checkers() { cluster_.Dismantle(); }
+
+std::vector<Goal> Checkers::GoalsAtRest() {
+  std::vector<Goal> goals;
+  for (const auto& checker : others_) {
+    if (auto goal = checker->GoalAtRest()) goals.push_back(*std::move(goal));
+  }
+  return goals;
+}
 
 }  // namespace metasrv::sim

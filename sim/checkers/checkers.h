@@ -25,6 +25,8 @@ class Checkers {
   [[nodiscard]] ApiLedger& ledger() { return ledger_; }
   [[nodiscard]] ArchiveCheck& archive() { return archive_; }
   [[nodiscard]] AuditCheck& AuditOf(NodeId machine) { return logs_.AuditOf(machine); }
+  // See ProcessChecker::GoalAtRest.
+  [[nodiscard]] std::vector<Goal> GoalsAtRest();
 
  private:
   Cluster& cluster_;

@@ -123,9 +123,6 @@ OnControlAnswer Cluster::AnnounceControl(NodeId id, const ControlRequest& reques
 }
 
 void Cluster::OnLeave(const io::Packet& packet) {
-  if (Process& sender = At(packet.from).process; sender.node != nullptr && sender.node->raft().LeaderIsFresh()) {
-    ++sender.sent_with_leader;
-  }
   observers_.Notify(&ClusterObserver::OnPacketSent, packet);
   if (packet.kind != io::PacketKind::kMessage) return;
   CHECK(message_.ParseFromArray(packet.bytes.data(), static_cast<int>(packet.bytes.size())));

@@ -93,8 +93,6 @@ class Cluster : private io::NetworkObserver {
   void SetSecrecy(NodeId id, Secrecy secrecy) { At(id).secrecy = secrecy; }
   void RemoveLearnerKey(NodeId id) { former_learners_ = With(former_learners_, NodeOf(id)); }
 
-  // The packets that the present process has sent while it led or had a fresh leader.
-  [[nodiscard]] std::uint64_t SentWithLeader(NodeId id) const { return At(id).process.sent_with_leader; }
   // Returns how many bulk entries the running process has applied.
   [[nodiscard]] std::uint64_t BulkEntries(NodeId id) const { return At(id).process.bulk_entries; }
 
@@ -229,7 +227,6 @@ class Cluster : private io::NetworkObserver {
     Duration upload_delay;
     EventCounts events;
     bool is_ready = false;
-    std::uint64_t sent_with_leader = 0;
     std::uint64_t bulk_entries = 0;
     bool is_stopping = false;
   };

@@ -514,14 +514,13 @@ std::string Experiment::FindUnsettledActivity() {
 
 void Experiment::RunQuietPhase() {
   api_watchers_.Stop();
-  const Duration timeout = Millis(2 * (options_.write_timeout_ms + options_.leader_wait_ms) + 2000);
-  if (workload_.pending_count() > 0) RunFor(timeout);
+  if (!RunUntilGoal({kAnsweredOnce, std::bind_front(&Workload::FindUnanswered, &workload_)})) return;
   // Wait for messages that the last faults have delayed, possibly by seconds.
   RunFor(std::max(cluster_.network().LastArrival() - world_.now(), Duration()));
   if (!RunUntilGoal({kComesToRest, [this] { return FindUnsettledActivity(); }})) return;
   liveness_.CheckAtRest();
-  workload_.CheckOverdue(timeout);
   api_watchers_.CheckNoneAbandoned();
+  for (const Goal& goal : checkers_.GoalsAtRest()) RunUntilGoal(goal);
 }
 
 // Faults can leave a cluster in any state, so a procedure may legitimately fail after them. A missed expectation then

@@ -290,12 +290,6 @@ TEST_F(OracleTest, ExpectsExpiredRecordsToBeHidden) {
   EXPECT_EQ(Broken(verdict_), "reads show the history");
 }
 
-TEST_F(OracleTest, ReportsAnUnansweredRequestAsALivenessFailure) {
-  const auto write = Begin();
-  oracle_.OnOverdue(write);
-  EXPECT_EQ(verdict_.failure()->failure_class, FailureClass::kLiveness);
-}
-
 TEST_F(OracleTest, NoticesALogTimeThatFalls) {
   Apply(Begin(), "a");
   time_ -= 10;

@@ -12,7 +12,7 @@ class AWatchWithABufferOf100Bytes : public ::testing::Test {
   static Instant At(std::int64_t millis) { return Instant() + Duration::Millis(millis); }
 
   Verdict verdict_;
-  WatchBacklog backlog_{"the watch", 100, Instant(), Duration::Seconds(1), verdict_};
+  WatchBacklog backlog_{"the watch", 100, Instant(), verdict_};
 };
 
 TEST_F(AWatchWithABufferOf100Bytes, MayEndASecondAfterItsLagLastFitted) {
@@ -29,16 +29,6 @@ TEST_F(AWatchWithABufferOf100Bytes, HasASecondToCatchUp) {
 
 TEST_F(AWatchWithABufferOf100Bytes, IsNotTooSlowWhileItsLagFits) {
   backlog_.OnEndedAsTooSlow(100, At(9000));
-  EXPECT_EQ(Broken(verdict_), kWatchEndsHaveCause.name);
-}
-
-TEST_F(AWatchWithABufferOf100Bytes, MustEndIfItLagsByMoreAndTakesNothing) {
-  for (int second = 1; second <= 9; ++second) {
-    backlog_.OnTaken();
-    backlog_.OnPoll(101, At(1000L * second));
-  }
-  EXPECT_EQ(Broken(verdict_), "");
-  for (int second = 10; second <= 14; ++second) backlog_.OnPoll(101, At(1000L * second));
   EXPECT_EQ(Broken(verdict_), kWatchEndsHaveCause.name);
 }
 

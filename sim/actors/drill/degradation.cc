@@ -188,12 +188,25 @@ void Drill::FillFollowerDisk() {
   disk.SetFreeBytes(node::NodeOptions().disk_free_critical - 1);
   const auto knows = [&] { return HasSpaceLevel(node, SpaceLevel::kCritical); };
   if (!await_(knows, kStepTimeout, Name(node) + " misses its full disk")) return;
-  if (!Write(leader_)) return;
-  const RequestOutcome read = BeginRead(node);
-  // At half of `leader_wait` a node redirects every read that it holds, so the limit must be below that.
-  const Duration at_once = options_.ToNodeOptions(node).leader_wait / 4 + Duration::Millis(20);
-  if (await_([&] { return *read == false; }, at_once, Name(node) + " holds a read that it cannot serve"))
-    Pause(kStepTimeout * 4);
+  ExpectEndOfWatch(node, [&] {
+    if (!Write(leader_)) return false;
+    const RequestOutcome read = BeginRead(node);
+    // At half of `leader_wait` a node redirects every read that it holds, so the limit must be below that.
+    const Duration at_once = options_.ToNodeOptions(node).leader_wait / 4 + Duration::Millis(20);
+    return await_([&] { return *read == false; }, at_once, Name(node) + " holds a read that it cannot serve") &&
+           Pause(kStepTimeout * 4);
+  });
+}
+
+bool Drill::ExpectEndOfWatch(NodeId machine, const std::function<bool()>& cut_off) {
+  meta::WatchRequest watch;
+  watch.set_key("never written");
+  ApiClients client(world_, cluster_.streams(), options_);
+  const auto has_ended = std::make_shared<bool>(false);
+  client.Ask(machine, {.method = "Watch", .messages = {watch.SerializeAsString()}},
+             [has_ended](const auto& /*end*/, const auto& /*messages*/) { *has_ended = true; });
+  if (!Pause(kPollInterval) || !Expect(!*has_ended, Name(machine) + " refuses a watch") || !cut_off()) return false;
+  return await_([&] { return *has_ended; }, kRecoveryTimeout, Name(machine) + " keeps a watch that gets no changes");
 }
 
 // No node has more space than the leader, so the leader stays. It must accept only writes that free space.

@@ -175,6 +175,8 @@ class Drill {
   [[nodiscard]] RequestOutcome BeginWrite(NodeId machine, pb::Command command = {});
   // Sends `command` and waits. Returns whether the node has acknowledged the write.
   bool Write(NodeId machine, pb::Command command = {});
+  // Opens a watch at `machine`, runs `cut_off`, and expects that the node then ends the watch.
+  bool ExpectEndOfWatch(NodeId machine, const std::function<bool()>& cut_off);
   bool DeleteAllRecords(NodeId machine);
   bool Pause(Duration span);
   bool AwaitFinding(NodeId machine, const char* code, NodeId subject, Duration timeout = kStepTimeout);

@@ -18,7 +18,12 @@ void Drill::LoseQuorum() {
   const NodeSet lost = Without(voters, survivor);
   world_.Note("all voters but " + Name(survivor) + " die");
   cluster_.HoldStartsUntil(Instant::Never());
-  for (const NodeId id : lost) cluster_.Kill(id);
+  const auto lose_quorum = [&] {
+    for (const NodeId id : lost) cluster_.Kill(id);
+    const auto follows = [&] { return cluster_.Running(survivor) && !cluster_.Find(survivor)->raft().leads(); };
+    return await_(follows, Millis(2 * options_.election_max_ms), Name(survivor) + " leads without a quorum");
+  };
+  if (!ExpectEndOfWatch(survivor, lose_quorum)) return;
   const std::string finding = "Only 1 of " + std::to_string(voters.size()) + " voters answer: nothing can be written";
   const auto has_finding = [&](const AdminReply& reply) { return reply.body.contains(finding); };
   const auto is_unready = [](const AdminReply& reply) { return reply.status == 503; };

@@ -261,10 +261,8 @@ void Workload::ReadOnce(NodeId node, const ReadPlan& plan, std::function<void()>
   });
 }
 
-void Workload::CheckOverdue(Duration limit) {
-  for (const auto& [token, since] : pending_) {
-    if (world_.now() - since > limit) histories_.main().oracle.OnOverdue(token);
-  }
+std::string Workload::FindUnanswered() const {
+  return pending_.empty() ? "" : "operation " + std::to_string(pending_.begin()->first) + " has no answer";
 }
 
 }  // namespace metasrv::sim

@@ -50,11 +50,10 @@ class Workload {
   void SendWrite(const ApiRoute& route, const pb::Command& command, Oracle::Token token, Ended done);
   void SendRead(const ApiRoute& route, const ReadPlan& plan, Oracle::Token token, Ended done);
 
-  // Reports requests that a living node has kept for longer than `limit`.
-  void CheckOverdue(Duration limit);
+  // Describes the oldest call that has not ended. Returns an empty string if there is none.
+  [[nodiscard]] std::string FindUnanswered() const;
   // Returns the oracle of the main history.
   [[nodiscard]] const Oracle& oracle() const { return histories_.main().oracle; }
-  [[nodiscard]] std::uint64_t pending_count() const { return pending_.size(); }
 
  private:
   // A write that may be tried again.

@@ -1,4 +1,4 @@
-// Checks how a leader changes the membership, transfers the leadership, steps down and retires.
+// Checks how a leader changes the membership, transfers the leadership, and retires.
 #include <map>
 #include <variant>
 
@@ -8,7 +8,6 @@
 #include "sim/checkers/invariants/leader_steps.h"
 #include "sim/checkers/invariants/removal_quorum.h"
 #include "sim/checkers/invariants/retirement.h"
-#include "sim/checkers/invariants/step_down_check.h"
 
 namespace metasrv::sim {
 namespace {
@@ -33,9 +32,6 @@ class LeadershipChecker final : public ConsensusChecker {
 
   void OnMessageSent(const Replica& sender, NodeId /*to*/, const pb::PeerMessage& message) override {
     if (message.has_timeout_now()) CheckTransfer(sender, NodeId(message.to()));
-    if (message.has_append_request() &&
-        replicas_.LeaderLog(sender.machine, Term(message.append_request().term())) != nullptr)
-      Sample(sender);
   }
 
   void OnLeaderReached(const Replica& leader, const Replica& sender) override {
@@ -45,7 +41,6 @@ class LeadershipChecker final : public ConsensusChecker {
   void OnStep(const ReplicaStep& step) override {
     const Replica& replica = step.replica;
     if (step.has_new_membership && replica.membership.IsJoint()) probes_.Hit(Probe::k_membership_joint);
-    if (step.has_new_membership || step.has_new_role) step_down_.Forget(replica.machine);
     if (step.has_new_role && !replica.leads) probes_.Hit(Probe::k_leader_stepped_down);
     if (!replica.leads) return;
     if (step.has_new_role) removal_quorum_.OnElected(replica.machine);
@@ -65,21 +60,7 @@ class LeadershipChecker final : public ConsensusChecker {
     if (progress != nullptr) CheckLeadershipTransfer(sender.View(), successor, progress->match_end(), verdict_);
   }
 
-  void Sample(const Replica& leader) {
-    const Instant now = leader.clock->Now();
-    const RaftOptions& options = leader.core().options();
-    if (!step_down_.IsDue(leader.machine, now, options)) return;
-    const Instant lately = now - options.election_timeout_min;
-    step_down_.OnSample(
-        leader.machine, now, options,
-        {.quorum_has_answered = removal_quorum_.QuorumAnsweredSince(leader.View(), leader.membership, lately),
-         .has_committed = leader.raft->commit_end() > std::get<Leader>(leader.core().role()).term_start,
-         .free_bytes = leader.storage->disk().free_bytes(),
-         .space_change_count = leader.storage->disk().space_change_count()});
-  }
-
   RemovalQuorum removal_quorum_{verdict_};
-  StepDownCheck step_down_{verdict_};
   std::map<NodeId, bool> chooses_successor_;  // By machine: no operator has named the target of its latest transfer.
 };
 

@@ -25,13 +25,14 @@ class RemovalQuorum {
   void OnElected(NodeId leader) { last_received_[leader].clear(); }
   // `leader` receives a message from `member`.
   void OnMessageReceived(NodeId leader, NodeId member, Instant now) { last_received_[leader][member] = now; }
-  // Returns whether `leader` has received messages from a quorum of `membership` at `since` or later.
-  [[nodiscard]] bool QuorumAnsweredSince(const NodeView& leader, const Membership& membership, Instant since);
   // Checks the membership that `leader` has just appended in place of `before`. A member counts as reachable if it has
   // been silent for at most `silence_max`.
   void OnChanged(const NodeView& leader, const Membership& before, Instant now, Duration silence_max);
 
  private:
+  // Returns whether `leader` has received messages from a quorum of `membership` at `since` or later.
+  [[nodiscard]] bool QuorumAnsweredSince(const NodeView& leader, const Membership& membership, Instant since);
+
   Verdict& verdict_;
   std::map<NodeId, std::map<NodeId, Instant>> last_received_;  // By leader, then by member.
 };

@@ -2,15 +2,8 @@
 
 namespace metasrv::sim {
 
-// The node checks once a second and needs two checks, and a third if the watch has just taken something.
 void WatchBacklog::OnPoll(std::size_t lag_bytes, Instant now) {
-  if (lag_bytes <= buffer_bytes_) {
-    fitted_at_ = now;
-    stuck_polls_ = 0;
-  } else if (poll_interval_ * stuck_polls_++ > Duration::Seconds(4)) {
-    verdict_.Broken(kWatchEndsHaveCause,
-                    watch_name_ + " is kept with a lag of " + std::to_string(lag_bytes) + " bytes");
-  }
+  if (lag_bytes <= buffer_bytes_) fitted_at_ = now;
 }
 
 void WatchBacklog::OnEndedAsTooSlow(std::size_t lag_bytes, Instant now) {

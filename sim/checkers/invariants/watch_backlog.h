@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
 #include <string>
 #include <utility>
 
@@ -12,35 +11,26 @@ namespace metasrv::sim {
 
 inline constexpr Property kWatchEndsHaveCause = {
     "a watch ends for a cause",
-    "A watch ends as too slow only after it has lagged by more than its buffer for a second, and does end if it takes "
-    "nothing meanwhile. Any other reason that a node gives for an end is true.",
+    "A watch ends as too slow only after it has lagged by more than its buffer for a second. Any other reason that a "
+    "node gives for an end is true.",
     "docs/decisions/0023"};
 
-// Checks the end of one watch against its lag, which the caller derives from the model. It counts polls for the upper
-// bound, because a paused process cannot end a watch.
+// Checks the end of one watch against its lag, which the caller derives from the model.
 class WatchBacklog {
  public:
-  // `start` is when the watch begins, and `poll_interval` is the time between two calls of OnPoll.
-  WatchBacklog(std::string watch_name, std::size_t buffer_bytes, Instant start, Duration poll_interval,
-               Verdict& verdict)
-      : watch_name_(std::move(watch_name)),
-        buffer_bytes_(buffer_bytes),
-        poll_interval_(poll_interval),
-        verdict_(verdict),
-        fitted_at_(start) {}
+  // `start` is when the watch begins.
+  WatchBacklog(std::string watch_name, std::size_t buffer_bytes, Instant start, Verdict& verdict)
+      : watch_name_(std::move(watch_name)), buffer_bytes_(buffer_bytes), verdict_(verdict), fitted_at_(start) {}
 
   // The watch has yet to take `lag_bytes`. The caller passes 0 during the initial flush, which has no limit.
   void OnPoll(std::size_t lag_bytes, Instant now);
-  void OnTaken() { stuck_polls_ = 0; }
   void OnEndedAsTooSlow(std::size_t lag_bytes, Instant now);
 
  private:
   const std::string watch_name_;
   const std::size_t buffer_bytes_;
-  const Duration poll_interval_;
   Verdict& verdict_;
-  Instant fitted_at_;             // the last poll at which the lag fitted into the buffer
-  std::int64_t stuck_polls_ = 0;  // consecutive polls above the buffer, with nothing taken
+  Instant fitted_at_;  // the last poll at which the lag fitted into the buffer
 };
 
 }  // namespace metasrv::sim

@@ -10,11 +10,7 @@
 namespace metasrv::sim {
 namespace {
 
-WatchProgress::Timeouts TimeoutsOf(const RunOptions& options) {
-  const node::NodeOptions node = options.ToNodeOptions(NodeId(1));
-  return {node.raft.election_timeout_max * options.TimingSpread(), node.leader_wait, node.write_timeout,
-          options.TimingSpread()};
-}
+constexpr Duration kPollInterval = Duration::Millis(100);
 
 void CountEnd(node::WatchEnd end, Probes& probes) {
   switch (end) {
@@ -40,7 +36,7 @@ CheckedWatch::CheckedWatch(const ProcessChecker::Context& context, NodeId machin
       epoch_(context.truth.histories().Epoch(machine)),
       operation_(operation),
       plan_(std::move(plan)),
-      progress_(machine, replicas_.visible_end(), TimeoutsOf(context.options), context.verdict),
+      span_(machine, replicas_.visible_end(), Millis(context.options.election_max_ms), context.verdict),
       // The client checks the initial flush, which does not pass through here.
       is_flushing_(std::exchange(plan_.flush, false)) {}
 
@@ -65,8 +61,8 @@ void CheckedWatch::Began(LogIndex start) {
   static_cast<void>(replicas_.MayTrustRead(machine_));
   plan_.start = start;
   if (!replicas_.history().IsImported(start)) change_checker_.emplace(plan_, replicas_.history(), context_.verdict);
-  progress_.OnBegun(start, Now());
-  backlog_.emplace(plan_.who, context_.options.watch_buffer_bytes, Now(), PollInterval(), context_.verdict);
+  span_.OnBegun(start, Now());
+  backlog_.emplace(plan_.who, context_.options.watch_buffer_bytes, Now(), context_.verdict);
   drained_bulk_entries_ = cluster.BulkEntries(machine_);
   Poll();
 }
@@ -81,7 +77,6 @@ void CheckedWatch::Sent(const std::string& message) {
   if (!IsTrusted()) return;
   meta::WatchResponse response;
   CHECK(response.ParseFromString(message));
-  backlog_->OnTaken();
   change_checker_->OnMessage(response, context_.cluster.ReadableEnd(machine_));
 }
 
@@ -92,27 +87,18 @@ void CheckedWatch::Ended(node::WatchEnd reason) {
   if (const auto lag = reason == node::WatchEnd::kTooSlow ? LagBytes() : std::nullopt)
     backlog_->OnEndedAsTooSlow(*lag, Now());
   if (reason == node::WatchEnd::kOutOfTouch)
-    progress_.OnEndedAsOutOfTouch(raft().membership().Contains(context_.cluster.NodeOf(machine_)), Now());
+    span_.OnEndedAsOutOfTouch(raft().membership().Contains(context_.cluster.NodeOf(machine_)), Now());
   if (!HasCause(reason)) context_.verdict.Broken(kWatchEndsHaveCause, Name(machine_) + " gives a false reason");
 }
 
 void CheckedWatch::Poll() {
   Cluster& cluster = context_.cluster;
   if (!cluster.Running(machine_) || HasLeftMainHistory()) return;
-  // The node may gain and lose a leader between two polls. The packets that it sent meanwhile reveal that.
-  const std::uint64_t sent = cluster.SentWithLeader(machine_);
-  const bool had_leader = sent != sent_with_leader_ || raft().LeaderIsFresh();
-  sent_with_leader_ = sent;
-  progress_.OnPoll({had_leader, cluster.ReadableEnd(machine_), replicas_.visible_end()});
   backlog_->OnPoll(LagBytes().value_or(0), Now());
-  cluster.machine(machine_).loop().RunAt(Now() + PollInterval(), polls_.Guard([this] {
+  cluster.machine(machine_).loop().RunAt(Now() + kPollInterval, polls_.Guard([this] {
     CheckDrained();
     Poll();
   }));
-}
-
-Duration CheckedWatch::PollInterval() const {
-  return Millis(context_.options.election_max_ms) * context_.options.TimingSpread() / WatchProgress::kPollsPerElection;
 }
 
 std::optional<std::size_t> CheckedWatch::LagBytes() {

@@ -8,7 +8,7 @@
 #include "server/api/observer.h"
 #include "sim/checkers/invariants/watch_backlog.h"
 #include "sim/checkers/invariants/watch_history.h"
-#include "sim/checkers/invariants/watch_progress.h"
+#include "sim/checkers/invariants/watch_span.h"
 #include "sim/checkers/process/process_checkers.h"
 
 namespace metasrv::sim {
@@ -33,7 +33,6 @@ class CheckedWatch final : public server::WatchObserver {
   // Returns what the watch has yet to take, or nullopt if that is unknown. A node counts a bulk entry by its memory,
   // not by its messages, so the lag is unknown from such an entry until all watches of the node have caught up.
   [[nodiscard]] std::optional<std::size_t> LagBytes();
-  [[nodiscard]] Duration PollInterval() const;
   [[nodiscard]] bool HasCause(node::WatchEnd reason) const;
   // Returns false once the node has left the main history or has had a corrupt state, because its changes then cannot
   // be checked.
@@ -48,10 +47,9 @@ class CheckedWatch final : public server::WatchObserver {
   const std::size_t epoch_;  // Histories::Epoch of the machine when the watch was requested
   const std::uint64_t operation_;
   WatchPlan plan_;
-  WatchProgress progress_;
+  WatchSpan span_;
   std::optional<WatchBacklog> backlog_;         // set once the watch has begun
   std::optional<WatchChecker> change_checker_;  // empty while the watch is not trusted
-  std::uint64_t sent_with_leader_ = 0;          // the value of Cluster::SentWithLeader at the last poll
   std::uint64_t drained_bulk_entries_ = 0;      // the value of Cluster::BulkEntries when the watch last had caught up
   bool is_flushing_;
   io::Lifetime polls_;

@@ -1,21 +1,13 @@
 #include "sim/checkers/process/connection_check.h"
 
-#include <algorithm>
-#include <ranges>
 #include <string>
 #include <utility>
-
-#include "io/sim/sim_pipe.h"
 
 namespace metasrv::sim {
 namespace {
 
 constexpr Property kDialsBackOff = {
     "a link backs off", "After a refused dial, the next one begins at least 50 ms after it.", "src/rpc/README.md"};
-constexpr Property kConnectionsEnd = {
-    "useless connections are closed",
-    "A node closes a peer connection that stays silent, and one that it has replaced once its calls have ended.",
-    "src/rpc/README.md"};
 constexpr Property kStreamIdsSuffice = {
     "a connection is replaced in time",
     "A peer connection carries a limited number of calls, because HTTP/2 never reuses a stream id.",
@@ -26,10 +18,8 @@ constexpr Property kTransportReportsTruly = {
     "src/io/transport.h"};
 
 constexpr Duration kDialPauseMin = Duration::Millis(50);
-// The transport's keepalive tolerates five silent ticks of its own timer, which is not aligned with this one.
-constexpr int kSilentTicksMax = 7;
-// A connection with at most this many bytes sent in a tick or still in flight is only exchanging pings.
-constexpr std::size_t kIdleTickBytes = 60;
+// Keepalive sends a ping each second, so a connection that works is never silent for this long.
+constexpr Duration kSilence = Duration::Seconds(2);
 
 }  // namespace
 
@@ -39,6 +29,7 @@ bool ConnectionCheck::IsNewest(const Connection& connection) {
 
 void ConnectionCheck::OnBegun(const Connection& connection, Instant now) {
   open_[connection.number] = &connection;
+  states_[connection.number].begun_at = states_[connection.number].received_at = now;
   if (!connection.to) return;
   Address& address = addresses_[*connection.to];
   const Duration pause = now - std::exchange(address.dialled_at, now);
@@ -50,8 +41,8 @@ void ConnectionCheck::OnBegun(const Connection& connection, Instant now) {
   address.calls_left.reset();
 }
 
-void ConnectionCheck::OnReceived(const Connection& connection) {
-  states_[connection.number].silent_ticks = 0;
+void ConnectionCheck::OnReceived(const Connection& connection, Instant now) {
+  states_[connection.number].received_at = now;
   receiving_ = connection.number;
 }
 
@@ -101,25 +92,16 @@ void ConnectionCheck::OnDisconnectHint(const Endpoint& peer, std::uint64_t event
     verdict_.Broken(kTransportReportsTruly, Name(machine_) + " gets a disconnect hint for " + ToString(peer));
 }
 
-const char* ConnectionCheck::Tick(const Connection& connection) {
-  State& state = states_[connection.number];
-  if (state.has_keepalive) ++state.silent_ticks;
-  if (state.silent_ticks > kSilentTicksMax) return "silent";
-  if (!connection.to || IsNewest(connection)) return nullptr;
-  const std::uint64_t bytes = std::exchange(state.sent_bytes, 0) + io::SimPipe::InFlightBytes(connection.stream);
-  // A silent connection is not idle: its last bytes may be delayed, and then the peer's keepalive closes it.
-  const bool is_idle = bytes <= kIdleTickBytes && state.silent_ticks <= 1 &&
-                       std::ranges::count(addresses_[*connection.to].open_calls | std::views::values, state.dial) == 0;
-  state.replaced_ticks = is_idle && state.has_keepalive ? state.replaced_ticks + 1 : 0;
-  return state.replaced_ticks > kSilentTicksMax ? "replaced" : nullptr;
-}
-
-void ConnectionCheck::Tick() {
-  for (const Connection* connection : open_ | std::views::values) {
-    if (const char* const why = Tick(*connection))
-      verdict_.NotLive(kConnectionsEnd,
-                       Name(machine_) + " keeps a " + why + " connection with " + connection->stream.peer());
+std::string ConnectionCheck::FindUseless(Instant since) {
+  for (const auto& [number, connection] : open_) {
+    const State& state = states_[number];
+    const bool is_silent = state.has_keepalive && state.received_at + kSilence < since;
+    const bool is_replaced = connection->to && !IsNewest(*connection) && state.begun_at < since;
+    if (!is_silent && !is_replaced) continue;
+    return Name(machine_) + " keeps a " + (is_silent ? "silent" : "replaced") + " connection with " +
+           connection->stream.peer();
   }
+  return "";
 }
 
 }  // namespace metasrv::sim

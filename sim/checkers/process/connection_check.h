@@ -1,9 +1,9 @@
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <string>
 
 #include "sim/base/verdict.h"
 #include "sim/checkers/invariants/transport_contract.h"
@@ -25,8 +25,7 @@ class ConnectionCheck {
   void OnConnected(const Connection& connection) {
     states_[connection.number].has_keepalive = connection.to.has_value();
   }
-  void OnReceived(const Connection& connection);
-  void OnWritten(const Connection& connection, std::size_t bytes) { states_[connection.number].sent_bytes += bytes; }
+  void OnReceived(const Connection& connection, Instant now);
   // `event` is the number of the world's present event, here and in OnDisconnectHint.
   void OnClosed(const Connection& connection, io::StreamEnd end, std::uint64_t event);
   void OnReleased(const Connection& connection) { open_.erase(connection.number); }
@@ -38,17 +37,17 @@ class ConnectionCheck {
   void OnCallAccepted(PeerObserver::Id id);
   void OnCallEnded(PeerObserver::Id id, io::CallEnd end);
   void OnDisconnectHint(const Endpoint& peer, std::uint64_t event);
-  // Fails the run if a connection should have been closed by now. Requires: a call each second.
-  void Tick();
+  // Describes a connection that has been silent since well before `since`, or that is older and has been replaced.
+  // Returns an empty string if there is none.
+  [[nodiscard]] std::string FindUseless(Instant since);
 
  private:
   struct State {
     std::uint64_t dial = 0;                // The value of Address::dials when the connection was dialled.
     TransportContract::Stream stream = 0;  // The last stream of messages that the dialling side has opened.
     bool has_keepalive = false;            // The connection is established between two nodes.
-    int silent_ticks = 0;
-    int replaced_ticks = 0;      // The idle ticks in a row since a newer connection has replaced this one.
-    std::size_t sent_bytes = 0;  // Tick resets this, but only after the connection has been replaced.
+    Instant begun_at;
+    Instant received_at;
   };
   // The history of the dials to one address.
   struct Address {
@@ -68,8 +67,6 @@ class ConnectionCheck {
   };
 
   [[nodiscard]] bool IsNewest(const Connection& connection);
-  // Returns why the connection should have been closed by now, or null if it may stay open.
-  [[nodiscard]] const char* Tick(const Connection& connection);
 
   const NodeId machine_;
   const std::uint64_t calls_max_;

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 
+#include "sim/checkers/progress.h"
 #include "sim/checkers/truth/api_ledger.h"
 #include "sim/checkers/truth/lineage.h"
 
@@ -28,6 +30,9 @@ class ProcessChecker : public ClusterObserver {
 
   explicit ProcessChecker(const Context& context) : context_(context) {}
 
+  // The faults and the clients have stopped. Returns what must still happen, however long it takes.
+  [[nodiscard]] virtual std::optional<Goal> GoalAtRest() { return std::nullopt; }
+
  protected:
   // Returns the time by the clock of `machine`.
   [[nodiscard]] Instant NowOn(NodeId machine) const { return cluster_.machine(machine).clock().Now(); }
@@ -50,7 +55,6 @@ class ProcessChecker : public ClusterObserver {
 [[nodiscard]] std::unique_ptr<ProcessChecker> MakeStatusChecker(const ProcessChecker::Context& context);
 [[nodiscard]] std::unique_ptr<ProcessChecker> MakeContactChecker(const ProcessChecker::Context& context);
 [[nodiscard]] std::unique_ptr<ProcessChecker> MakeTransportChecker(const ProcessChecker::Context& context);
-[[nodiscard]] std::unique_ptr<ProcessChecker> MakeTransferChecker(const ProcessChecker::Context& context);
 [[nodiscard]] std::unique_ptr<ProcessChecker> MakeCascadeChecker(const ProcessChecker::Context& context);
 [[nodiscard]] std::unique_ptr<ProcessChecker> MakeBindingChecker(const ProcessChecker::Context& context);
 // The checkers of this group need the histories, and so hold only within the fault model.

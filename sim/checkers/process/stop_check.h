@@ -18,8 +18,6 @@ inline constexpr Property kStopArchives = {
     "a graceful stop archives its last writes",
     "A leader that stops with a working bucket has archived every write that it acknowledged to a client.",
     "config-and-cli.md §6.11"};
-inline constexpr Property kStopEnds = {
-    "a stop ends", "A server that stops reaches its last step within 15 s of running.", "config-and-cli.md §6.11"};
 
 // Checks what clients and the bucket see of one server's graceful stop.
 class StopCheck {

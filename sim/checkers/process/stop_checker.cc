@@ -1,7 +1,6 @@
-// Checks that each stop ends, and what clients and the bucket see of a graceful one.
+// Checks what clients and the bucket see of a graceful stop.
 #include <functional>
 #include <map>
-#include <utility>
 
 #include "sim/checkers/archive/archive_check.h"
 #include "sim/checkers/process/process_checkers.h"
@@ -9,8 +8,6 @@
 
 namespace metasrv::sim {
 namespace {
-
-constexpr int kStopSecondsMax = 15;
 
 class StopChecker final : public ProcessChecker {
  public:
@@ -37,23 +34,14 @@ class StopChecker final : public ProcessChecker {
   void OnStep(NodeId machine, server::Step step) override {
     if (!IsStopStep(step)) return;
     Process& process = processes_.at(machine);
-    if (!std::exchange(process.is_stopping, true)) AwaitEnd(machine, kStopSecondsMax);
     if (!process.has_failed) process.check.OnStep(step, cluster_.FindArchiveReport(machine), NowOn(machine));
   }
 
  private:
   struct Process {
     StopCheck check;
-    bool is_stopping = false;
     bool has_failed = false;
   };
-
-  // The timer runs on the process's own loop, so that time in which the process is paused does not count.
-  void AwaitEnd(NodeId machine, int seconds_left) {
-    if (seconds_left == 0) return verdict_.NotLive(kStopEnds, Name(machine) + " hangs");
-    cluster_.machine(machine).loop().RunAt(NowOn(machine) + Duration::Seconds(1),
-                                           [this, machine, seconds_left] { AwaitEnd(machine, seconds_left - 1); });
-  }
 
   std::map<NodeId, Process> processes_;  // by machine
 };

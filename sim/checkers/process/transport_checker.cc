@@ -1,5 +1,7 @@
 // Checks production's transport in runs with `peer_streams`: its contract, and the connections of each process.
 #include <map>
+#include <optional>
+#include <string>
 
 #include "net/http2.h"
 #include "sim/checkers/process/connection_check.h"
@@ -8,44 +10,52 @@
 namespace metasrv::sim {
 namespace {
 
+constexpr Property kConnectionsEnd = {
+    "useless connections are closed",
+    "A node closes a peer connection that stays silent, and one that it has replaced.", "src/rpc/README.md"};
+
 class TransportChecker final : public ProcessChecker, private PeerObserver {
  public:
   explicit TransportChecker(const Context& context) : ProcessChecker(context) {
     cluster_.peers().observers().Add(*this);
   }
 
+  std::optional<Goal> GoalAtRest() override {
+    for (auto& [machine, process] : processes_) process.rest_began = NowOn(machine);
+    const auto missing = [this]() -> std::string {
+      for (auto& [machine, process] : processes_) {
+        if (!process.rest_began) continue;
+        if (std::string useless = process.connections.FindUseless(*process.rest_began); !useless.empty())
+          return useless;
+      }
+      return "";
+    };
+    return Goal{kConnectionsEnd, missing};
+  }
+
  private:
   struct Process {
     ConnectionCheck connections;
     std::map<Endpoint, TransportContract::Link> links = {};
-    io::TimerId tick = 0;
+    std::optional<Instant> rest_began = {};
     bool is_stopping = false;  // The transport will not complete its open calls.
   };
 
   void OnLaunched(NodeId machine, const node::NodeOptions& /*options*/) override {
     if (options_.peer_streams == 0) return;
     processes_.emplace(machine, Process{{machine, options_.peer_calls_max, verdict_}});
-    Tick(machine);
   }
   void OnStep(NodeId machine, server::Step step) override {
     if (step == server::Step::kStopNode && processes_.contains(machine)) processes_.at(machine).is_stopping = true;
   }
-  void OnDied(NodeId machine, const io::LogContents& /*log*/) override {
-    if (const auto process = processes_.extract(machine)) context_.world.Cancel(process.mapped().tick);
-  }
-  void Tick(NodeId machine) {
-    Of(machine).Tick();
-    processes_.at(machine).tick = cluster_.machine(machine).loop().RunAt(NowOn(machine) + Duration::Seconds(1),
-                                                                         [this, machine] { Tick(machine); });
-  }
+  void OnDied(NodeId machine, const io::LogContents& /*log*/) override { processes_.erase(machine); }
 
   void OnBegun(const Connection& connection) override {
     Of(connection.machine).OnBegun(connection, NowOn(connection.machine));
   }
   void OnConnected(const Connection& connection) override { Of(connection.machine).OnConnected(connection); }
-  void OnReceived(const Connection& connection) override { Of(connection.machine).OnReceived(connection); }
-  void OnWritten(const Connection& connection, std::size_t bytes) override {
-    Of(connection.machine).OnWritten(connection, bytes);
+  void OnReceived(const Connection& connection) override {
+    Of(connection.machine).OnReceived(connection, NowOn(connection.machine));
   }
   void OnClosed(const Connection& connection, io::StreamEnd end) override {
     Of(connection.machine).OnClosed(connection, end, context_.world.event_count());

@@ -225,10 +225,6 @@ void Oracle::CheckList(Token token, const ReadSeen& seen, const ReadSeen::List& 
 
 void Oracle::OnReadFailed(Token token) { Finish(token, State::kReadFailed); }
 
-void Oracle::OnOverdue(Token token) {
-  verdict_.NotLive(kAnsweredOnce, OpName(token) + " was never answered though its node lived on");
-}
-
 Oracle::Counts Oracle::counts() const {
   Counts counts;
   counts.repeats_applied = repeats_applied_;

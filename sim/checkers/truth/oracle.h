@@ -110,8 +110,6 @@ class Oracle {
   void OnAnsweredElsewhere(Token token) { At(token).state = State::kUnknown; }
   [[nodiscard]] std::optional<LogIndex> EntryOf(Token token) const { return operations_[token - 1].entry; }
   [[nodiscard]] bool HasEntry(Token token) const { return operations_[token - 1].entry.has_value(); }
-  // The operation was never answered although its node lived on for long.
-  void OnOverdue(Token token);
 
   struct Counts {
     std::uint64_t acked = 0;

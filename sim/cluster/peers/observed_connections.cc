@@ -41,10 +41,7 @@ class ObservedConnections::Connection final : public io::Stream, private io::Str
     handler_->OnReceived(bytes);
   }
   [[nodiscard]] bool OnReceivedEnd() override { return handler_->OnReceivedEnd(); }
-  void OnWritable(std::string& out) override {
-    handler_->OnWritable(out);
-    observers_.Notify(&PeerObserver::OnWritten, facts_, out.size());
-  }
+  void OnWritable(std::string& out) override { handler_->OnWritable(out); }
   void OnClosed(io::StreamEnd end, const std::string& reason) override {
     observers_.Notify(&PeerObserver::OnClosed, facts_, end);
     handler_->OnClosed(end, reason);

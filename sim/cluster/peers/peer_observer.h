@@ -30,7 +30,6 @@ class PeerObserver {
   virtual void OnBegun(const Connection& connection) = 0;
   virtual void OnConnected(const Connection& connection) = 0;
   virtual void OnReceived(const Connection& connection) = 0;
-  virtual void OnWritten(const Connection& connection, std::size_t bytes) = 0;
   virtual void OnClosed(const Connection& connection, io::StreamEnd end) = 0;
   // The transport has given the connection up. This may be reported twice.
   virtual void OnReleased(const Connection& connection) = 0;

@@ -26,7 +26,6 @@ class SimStream final : public Stream {
   void WantSend() override { pipe_->WantSend(side_); }
   void Finish() override { pipe_->Finish(side_); }
   [[nodiscard]] const std::string& peer() const override { return pipe_->ends_[side_].peer; }
-  [[nodiscard]] std::uint64_t in_flight_bytes() const { return pipe_->ends_[side_].in_flight_bytes; }
 
  private:
   const std::shared_ptr<SimPipe> pipe_;
@@ -43,10 +42,6 @@ SimPipe::SimPipe(World& world, const StreamFaults& faults, std::uint64_t number,
 }
 
 std::unique_ptr<Stream> SimPipe::MakeStream(Side side) { return std::make_unique<SimStream>(shared_from_this(), side); }
-
-std::uint64_t SimPipe::InFlightBytes(const Stream& stream) {
-  return dynamic_cast<const SimStream&>(stream).in_flight_bytes();
-}
 
 void SimPipe::Accept(Actor acceptor) {
   ends_[kAcceptor].owner = acceptor;

@@ -37,8 +37,6 @@ class SimPipe final : public std::enable_shared_from_this<SimPipe> {
 
   // Returns the Stream of one side. Called once for each side.
   [[nodiscard]] std::unique_ptr<Stream> MakeStream(Side side);
-  // Counts the bytes that `stream`, a result of MakeStream, has sent and the other side has not read.
-  [[nodiscard]] static std::uint64_t InFlightBytes(const Stream& stream);
   // Establishes the connection. The dialler is notified after a network delay.
   void Accept(Actor acceptor);
   // Refuses the connection.
