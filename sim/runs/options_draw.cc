@@ -172,7 +172,7 @@ void DeriveWork(OptionDraws& draw, RunOptions& o) {
   o.loop_rows = draw.Between("loop_rows", 0, 12);
   o.batch_rows = draw.Between("batch_rows", 1, 24);
   // Few entries of a run exceed a row table, and only those reach the state through files.
-  if (draw.Chance("small_work.spills", 600'000)) o.knobs.at("io.bulk_table_bytes_max") = 1;
+  if (draw.Chance("small_work.spills", 600'000)) o.knobs.at("stores.bulk_table_bytes_max") = 1;
   o.mass_keys = draw.Maybe("mass_keys", 300'000, 60, 120);
   if (o.mass_keys == 0) return;
   o.weight_delete_prefix = 1;  // which also enables DeleteFirst
@@ -196,7 +196,7 @@ void DeriveLimits(OptionDraws& draw, RunOptions& o) {
   o.knobs = DrawKnobs(draw, ppm);
   // Writing and tearing reserve files of production's size would take a fifth of a sweep's time.
   if (draw.Chance("small_reserve", 980'000))
-    o.knobs.at("io.reserve_file_bytes") = draw.Between("small_reserve", 1, 8192);
+    o.knobs.at("stores.reserve_file_bytes") = draw.Between("small_reserve", 1, 8192);
   const auto shrink = [&](std::string_view name, std::uint64_t& option, std::uint64_t low, std::uint64_t high) {
     if (draw.Chance(name, ppm / 2)) option = draw.Take(name, SometimesWide(1'000'000, low, high));
   };
@@ -284,8 +284,8 @@ void PerhapsWatchAlike(OptionDraws& draw, RunOptions& o) {
   o.api_room_bytes = 50;
   o.watch_pause_max_ms = 100;
   o.watch_life_max_ms = 500;
-  o.knobs.at("io.first_chunk_bytes") = 1;
-  o.knobs.at("io.chunk_bytes_max") = draw.Between("io.chunk_bytes_max", 1, 200);
+  o.knobs.at("stores.first_chunk_bytes") = 1;
+  o.knobs.at("stores.chunk_bytes_max") = draw.Between("stores.chunk_bytes_max", 1, 200);
 }
 
 void PerhapsLoseAllVolumes(OptionDraws& draw, RunOptions& o) {

@@ -156,7 +156,7 @@ RunOptions ForOrdinaryEvents(const RunOptions& drawn) {
   }
   options.orders = drawn.orders;
   options.knobs.at("access.password_rounds") = 1;
-  options.knobs.at("io.reserve_file_bytes") = drawn.knobs.at("io.reserve_file_bytes");
+  options.knobs.at("stores.reserve_file_bytes") = drawn.knobs.at("stores.reserve_file_bytes");
   options.nodes = drawn.nodes > 3 ? 5 : 3;
   options.fault_ms = 0;
   options.clients = 2;
@@ -233,7 +233,7 @@ RunOptions ForScenario(const RunOptions& drawn) {
   }
   options.scenario = kOnlyScenario;
   options.knobs.at("access.password_rounds") = 1;
-  options.knobs.at("io.reserve_file_bytes") = drawn.knobs.at("io.reserve_file_bytes");
+  options.knobs.at("stores.reserve_file_bytes") = drawn.knobs.at("stores.reserve_file_bytes");
   options.nodes = drawn.nodes == 1 ? 3 : drawn.nodes;
   options.archive_keys = std::min<std::uint64_t>(drawn.archive_keys, 1);
   options.archive_retention_ms = 3'600'000;

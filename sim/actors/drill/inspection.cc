@@ -88,7 +88,7 @@ void Drill::InspectLogFiles(NodeId machine, Verdict& verdict) {
     const std::size_t reported = cluster_.Find(machine)->status().log.closed_wal_bytes.size() + 1;
     const auto found = static_cast<std::size_t>(
         std::ranges::count_if(names, [](const std::string& name) { return name.ends_with(".wal"); }));
-    if (found >= reported && found <= reported + 2 + options_.knobs.at("io.free_files_max")) return std::string();
+    if (found >= reported && found <= reported + 2 + options_.knobs.at("stores.free_files_max")) return std::string();
     return Name(machine) + " has " + std::to_string(found) + " log files, and reports " + std::to_string(reported);
   };
   if (mismatch().empty() || !Pause(kStepTimeout)) return;
