@@ -87,7 +87,12 @@ class ControlChecker final : public ProcessChecker {
   void OnMoved(NodeId machine) override { AllowRemoval(machine); }
   void OnCopied(NodeId original, NodeId /*copy*/) override { AllowRemoval(original); }
 
+  // A signal asks a leader for a transfer too, under the number of its machine.
+  void OnSignalled(NodeId machine) override {
+    causes_.OnSent(machine.value(), NameOfEffect({Action::kTransfer}, machine));
+  }
   void OnNodeEnded(NodeId machine) override {
+    causes_.OnDone(machine.value());
     ++ended_nodes_;
     successors_.erase(machine);
   }
@@ -235,7 +240,7 @@ class ControlChecker final : public ProcessChecker {
       const bool is_meant = call.request.node ? cluster_.NodeOf(id) == call.request.node : id == call.machine;
       if (!is_meant || !cluster_.Running(id)) return false;
       const node::NodeStatus status = StatusOf(id);
-      return status.flushing || EndOf(status.snapshot) >= AppliedEnd(call, id);
+      return status.flushing || status.installing || EndOf(status.snapshot) >= AppliedEnd(call, id);
     });
   }
 

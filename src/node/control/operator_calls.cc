@@ -40,8 +40,12 @@ void OperatorCalls::Answer(const pb::ForwardRequest& request, std::move_only_fun
 }
 
 pb::ForwardReply OperatorCalls::Execute(const pb::Control& control) {
+  if (driver_.stopped()) return Stopped().reply;
   switch (control.action_case()) {
-    case pb::Control::kTakeSnapshot: snapshots_.Trigger(); return {};
+    case pb::Control::kTakeSnapshot:
+      if (driver_.raft().quarantined()) return Failed(pb::FORWARD_REFUSED, "the state of this node is corrupt").reply;
+      snapshots_.Trigger();
+      return {};
     case pb::Control::kTakeFullBackup: ++backup_requests_; return {};
     case pb::Control::kTransferTo: return Transfer(NodeId(control.transfer_to()));
     case pb::Control::kTransferToNext: return Transfer(std::nullopt);
@@ -155,8 +159,11 @@ void OperatorCalls::Route(pb::ForwardRequest request, std::function<void(pb::For
   if (!member) return done(Failed(pb::FORWARD_NO_LEADER, "the cluster has no leader").reply);
   if (member != context_.id() && request.hops() == 0)
     return done(Failed(pb::FORWARD_TOO_MANY_HOPS, "another node must run this request").reply);
+  const std::string name = "node " + std::to_string(member->value());
+  if (member != context_.id() && !addresses_.Find(*member))
+    return done(Failed(pb::FORWARD_UNREACHABLE, "the address of " + name + " is not known").reply);
   request.set_cluster_id(context_.cluster.value());
-  Ask(*member, request, [name = "node " + std::to_string(member->value()), done = std::move(done)](Reply reply) {
+  Ask(*member, request, [name, done = std::move(done)](Reply reply) {
     done(reply ? *std::move(reply) : Failed(pb::FORWARD_UNKNOWN, name + " does not answer: " + reply.error()).reply);
   });
 }

@@ -137,7 +137,10 @@ void TriggerSnapshot(const AdminCall& call) {
   pb::ForwardRequest request;
   request.mutable_control()->set_take_snapshot(true);
   request.mutable_control()->set_member(node.id().value());
-  Submit(call, std::move(request), Relay::kNever, [call, end](const auto& /*reply*/) { AnswerWhenDurable(call, end); });
+  Submit(call, std::move(request), Relay::kNever, [call, end](const pb::ForwardReply& reply) {
+    if (reply.error() == pb::FORWARD_OK) return AnswerWhenDurable(call, end);
+    call.answer({409, "this node cannot take a snapshot now: " + reply.detail()});
+  });
 }
 
 // Answers when the leader has accepted the request. The leader's `is_full_backup_ordered` shows when the backup is
