@@ -7,8 +7,8 @@
 
 #include "sim/actors/liveness.h"
 #include "sim/checkers/disaster/write_copies.h"
+#include "sim/checkers/invariants/election_safety.h"
 #include "sim/checkers/invariants/leader_completeness.h"
-#include "sim/checkers/invariants/recorded_disks.h"
 #include "sim/checkers/invariants/ttl_duration.h"
 #include "sim/checkers/process/exit_check.h"
 #include "sim/checkers/truth/lineage.h"
@@ -25,7 +25,7 @@ constexpr auto kExcuses = std::to_array<Excuse>({
     {Limit::kUnclaimedBootstrap, kConverges.name},
     {Limit::kUnclaimedBootstrap, kAdviceLeadsToService.name},
     {Limit::kUnrecordedImport, kLeaderCompleteness.name},
-    {Limit::kUnrecordedImport, kRecordedDisks.name},
+    {Limit::kUnrecordedImport, kElectionSafety.name},
     {Limit::kUnarchivedPeers, kSelfRestoreHasArchive.name},
     {Limit::kRestartWhileLagging, kTtlIsDuration.name},
     {Limit::kMovedAsCopy, kVoterIsNotRejected.name},

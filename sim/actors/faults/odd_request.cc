@@ -25,15 +25,19 @@ std::string RequestOf(const std::string& start, const std::string& headers) {
   return start + " HTTP/1.1\r\nHost: meta\r\n" + headers + "Connection: close\r\n\r\n";
 }
 
+// Once the gate has admitted this request, its route answers with 400 in every state of the node.
+constexpr const char* kControlRequest = "GET /v1/features/set?feature=none&enable=true";
+constexpr const char* kAdmitted = "400 ";
+
 void AddLogins(const RunOptions& options, std::vector<OddRequest>& requests) {
-  const std::string request_line = "GET /v1/ctrl/trigger_snapshot";
   const bool guards_control = options.admin_login >= 1;
-  const char* const without_login = guards_control ? "401 " : "200 ";
-  requests.push_back({RequestOf(request_line, ""), without_login});
-  requests.push_back({RequestOf(request_line, LoginHeader(kWriter, "wrong")), without_login});
-  requests.push_back({RequestOf(request_line, LoginHeader("stranger", kPassword)), without_login});
-  requests.push_back({RequestOf(request_line, "Authorization: Bearer x\r\n"), without_login});
-  requests.push_back({RequestOf(request_line, LoginHeader(kReader, kPassword)), guards_control ? "403 " : "200 "});
+  const char* const without_login = guards_control ? "401 " : kAdmitted;
+  requests.push_back({RequestOf(kControlRequest, ""), without_login});
+  requests.push_back({RequestOf(kControlRequest, LoginHeader(kWriter, "wrong")), without_login});
+  requests.push_back({RequestOf(kControlRequest, LoginHeader("stranger", kPassword)), without_login});
+  requests.push_back({RequestOf(kControlRequest, "Authorization: Bearer x\r\n"), without_login});
+  requests.push_back(
+      {RequestOf(kControlRequest, LoginHeader(kReader, kPassword)), guards_control ? "403 " : kAdmitted});
   requests.push_back({RequestOf("GET /v1/config", ""), options.admin_login == 2 ? "401 " : "200 "});
   requests.push_back({RequestOf("GET /", LoginHeader(kReader, kPassword)), "200 ", "</html>\n"});
   const char* const of_keys = options.admin_apart != 0 ? "403 " : options.logins != 0 ? "401 " : "200 ";
@@ -42,16 +46,16 @@ void AddLogins(const RunOptions& options, std::vector<OddRequest>& requests) {
 
 void AddBrowsers(std::vector<OddRequest>& requests) {
   const auto add = [&](const std::string& header, const char* status) {
-    requests.push_back({RequestOf("GET /v1/ctrl/trigger_snapshot", LoginHeader(kWriter, kPassword) + header), status});
+    requests.push_back({RequestOf(kControlRequest, LoginHeader(kWriter, kPassword) + header), status});
   };
   add("Origin: http://elsewhere\r\n", "403 ");
   add("Origin: null\r\n", "403 ");
-  add("Referer: http://meta/page\r\n", "200 ");
+  add("Referer: http://meta/page\r\n", kAdmitted);
   add("Sec-Fetch-Site: cross-site\r\n", "403 ");
-  add("Sec-Fetch-Site: same-origin\r\n", "200 ");
+  add("Sec-Fetch-Site: same-origin\r\n", kAdmitted);
   add("Sec-Purpose: prefetch\r\n", "403 ");
   add("User-Agent: Mozilla/5.0\r\n", "403 ");
-  add("User-Agent: Mozilla/5.0\r\nX-Requested-With: databend-meta\r\n", "200 ");
+  add("User-Agent: Mozilla/5.0\r\nX-Requested-With: databend-meta\r\n", kAdmitted);
 }
 
 // Adds requests at and just beyond each limit. The header count starts at 2, because RequestOf adds two fields.
@@ -96,7 +100,7 @@ std::vector<OddRequest> MakeOddRequests(const RunOptions& options) {
       {RequestOf("GET /v1/ctrl/member?id=1&order=none", login), "400 "},
       {RequestOf("GET /v1/ctrl/member?id=77&order=snapshot", login), "409 "},
       {RequestOf("GET /v1/ctrl/force_single_voter?id=77", login), "400 "},
-      {RequestOf("GET /v1/features/set?feature=none&enable=true", login), "400 "},
+      {RequestOf(kControlRequest, login), kAdmitted},
   };
   AddLogins(options, requests);
   AddBrowsers(requests);
