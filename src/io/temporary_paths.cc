@@ -33,7 +33,8 @@ void ForgetTemporaryPath(const std::string& path) {
   if (const auto found = std::ranges::find(all.paths, path); found != all.paths.end()) all.paths.erase(found);
 }
 
-const std::list<std::string>& FreezeTemporaryPaths() {
+// Clang's analysis cannot express a mutex that stays locked for ever.
+const std::list<std::string>& FreezeTemporaryPaths() ABSL_NO_THREAD_SAFETY_ANALYSIS {
   TemporaryPaths& all = AllTemporaryPaths();
   MutexLock lock(all.mutex);
   static_cast<void>(lock.release());
