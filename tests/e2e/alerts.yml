@@ -95,3 +95,38 @@ tests:
       - expr: 'count by (alertname) (ALERTS{alertname=~"MetaArchive.*", alertstate="firing"})'
         eval_time: 35m
         exp_samples: [{labels: '{alertname="MetaArchiveWithoutFullBackup"}', value: 1}]
+  - name: one dead node of three fires one alert, which names it and links to a node that runs
+    interval: 1m
+    input_series:
+      - {series: 'up{job="databend-meta", instance="meta-1:28002"}', values: '0x20'}
+      - {series: 'up{job="databend-meta", instance="meta-2:28002"}', values: '1x20'}
+      - {series: 'metasrv_server_is_leader{job="databend-meta", instance="meta-2:28002"}', values: '1x20'}
+      - {series: 'metasrv_server_findings{job="databend-meta", instance="meta-2:28002", code="no_answer", severity="warning", node="1"}', values: '1x20'}
+      - {series: 'metasrv_server_findings{job="databend-meta", instance="meta-2:28002", code="last_quorum", severity="urgent", node=""}', values: '1x20'}
+    promql_expr_test:
+      - {expr: 'count by (alertname) (ALERTS)', eval_time: 10m, exp_samples: [{labels: '{alertname="MetaMemberMissing"}', value: 1}]}
+    alert_rule_test:
+      - alertname: MetaMemberMissing
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {job: databend-meta, node: '1', severity: critical}
+            exp_annotations:
+              summary: 'Node 1 does not answer the other members. The next failure stops all writes.'
+              action: 'Start it. On Kubernetes, check that its pod has a machine and a volume.'
+              runbook_url: 'https://meta-2:28002/manual?page=recover/runbooks.md#metamembermissing'
+  - name: a lost quorum fires one critical alert, and a warning for each missing node
+    interval: 1m
+    input_series:
+      - {series: 'up{job="databend-meta", instance="meta-1"}', values: '0x20'}
+      - {series: 'metasrv_server_is_leader{job="databend-meta", instance="meta-3"}', values: '0x20'}
+      - {series: 'metasrv_server_node_is_health{job="databend-meta", instance="meta-3"}', values: '0x20'}
+      - {series: 'metasrv_server_current_leader_id{job="databend-meta", instance="meta-3"}', values: '0x20'}
+      - {series: 'metasrv_server_findings{job="databend-meta", instance="meta-3", code="no_answer", severity="warning", node="1"}', values: '1x20'}
+      - {series: 'metasrv_server_findings{job="databend-meta", instance="meta-3", code="no_answer", severity="warning", node="2"}', values: '1x20'}
+      - {series: 'metasrv_server_findings{job="databend-meta", instance="meta-3", code="no_quorum", severity="urgent", node=""}', values: '1x20'}
+    promql_expr_test:
+      - expr: 'count by (alertname, severity) (ALERTS)'
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="MetaNoLeader", severity="critical"}', value: 1}
+          - {labels: '{alertname="MetaMemberMissing", severity="warning"}', value: 2}

@@ -90,7 +90,7 @@ class Links(unittest.TestCase):
     def test_every_alert_links_to_a_runbook_of_its_own(self):
         rules = (ROOT / "packaging/monitoring/rules.yml").read_text()
         alerts = [name.lower() for name in re.findall(r"- alert: (\w+)", rules)]
-        self.assertEqual(alerts, re.findall(r"runbook_url: \S+/recover/runbooks\.md#(\w+)", rules))
+        self.assertEqual(alerts, re.findall(r"runbook_url: .*[/=]recover/runbooks\.md#(\w+)", rules))
         self.assertEqual({*alerts, "runbooks-of-the-alerts"}, anchors_of(DOCS / "recover/runbooks.md"))
 
 

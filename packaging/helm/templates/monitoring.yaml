@@ -31,7 +31,7 @@ kind: PrometheusRule
 metadata:
   name: {{ $name }}
   labels: {{ toJson $labels }}
-{{- $rules := .Files.Get "files/rules.yml" | replace "job=\"databend-meta\"" (printf "job=%q" $job) | fromYaml }}
+{{- $rules := .Files.Get "files/rules.yml" | replace "job=\"databend-meta\"" (printf "job=%q" $job) | replace "https://" (printf "%s://" (include "meta.scheme" .)) | fromYaml }}
 {{- /* An absent series has no namespace that the alert could inherit. */}}
 {{- range (first $rules.groups).rules }}
 {{- if hasPrefix "absent(" .expr }}{{ $_ := set .labels "namespace" $.Release.Namespace }}{{ end }}
