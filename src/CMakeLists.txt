@@ -33,14 +33,15 @@ metasrv_layer(server/api DEPS metasrv_node metasrv_backup metasrv_server_access 
 metasrv_layer(ctl/offline DEPS metasrv_restore absl::str_format absl::time)
 metasrv_layer(server EXCEPT access api
               DEPS metasrv_server_api metasrv_archive_writer metasrv_report metasrv_rpc metasrv_restore prometheus-cpp::core)
-# The admin port serves its page, and the pages of the manual that findings refer to.
-file(GLOB runbooks CONFIGURE_DEPENDS RELATIVE "${PROJECT_SOURCE_DIR}" ../docs/SECURITY.md ../docs/deploy/migrate.md ../docs/operate/*.md
-     ../docs/recover/*.md ../docs/reference/findings.md)
-set(embedded src/server/admin/cluster.html ${runbooks})
+# The admin port serves its page, and the operator's part of the manual.
+find_program(CMARK_GFM cmark-gfm REQUIRED)
+file(GLOB manual CONFIGURE_DEPENDS RELATIVE "${PROJECT_SOURCE_DIR}" ../docs/OPERATIONS.md ../docs/SECURITY.md ../docs/start/*.md
+     ../docs/deploy/*.md ../docs/operate/*.md ../docs/recover/*.md ../docs/reference/*.md)
+set(embedded src/server/admin/cluster.html ${manual})
 list(TRANSFORM embedded PREPEND "${PROJECT_SOURCE_DIR}/" OUTPUT_VARIABLE embedded_paths)
-add_custom_command(OUTPUT embedded_files.cc DEPENDS ${embedded_paths} ../cmake/EmbedFiles.cmake VERBATIM
-                   COMMAND "${CMAKE_COMMAND}" "-DSOURCE=${PROJECT_SOURCE_DIR}" "-DFILES=${embedded}" -DOUTPUT=embedded_files.cc
-                           -P "${PROJECT_SOURCE_DIR}/cmake/EmbedFiles.cmake")
+add_custom_command(OUTPUT embedded_files.cc DEPENDS ${embedded_paths} ../cmake/embed_pages.py VERBATIM WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}"
+                   COMMAND "${Python3_EXECUTABLE}" cmake/embed_pages.py "${CMAKE_CURRENT_BINARY_DIR}/embedded_files.cc" ${embedded})
+set_source_files_properties("${CMAKE_CURRENT_BINARY_DIR}/embedded_files.cc" PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings)
 target_sources(metasrv_server PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/embedded_files.cc")
 
 # This layer runs only in the simulator.

@@ -1,5 +1,6 @@
 """A headless Chromium that tests control through chromedriver, using the WebDriver protocol."""
 
+import base64
 import contextlib
 import http.client
 import json
@@ -49,6 +50,13 @@ class Browser:
     def run(self, script, *arguments):
         """Runs JavaScript in the page, and returns its result."""
         return self.request("POST", self.session + "/execute/sync", {"script": script, "args": arguments})
+
+    def screenshot(self):
+        """Returns the whole page as a PNG file."""
+        hidden = self.run("return document.documentElement.scrollHeight - window.innerHeight")
+        window = self.request("GET", self.session + "/window/rect")
+        self.request("POST", self.session + "/window/rect", {"width": window["width"], "height": window["height"] + hidden})
+        return base64.b64decode(self.request("GET", self.session + "/screenshot"))
 
     def click(self, text, within=""):
         """Clicks the first visible, enabled button with this text below the XPath `within`. Retries if the page has just replaced the button."""

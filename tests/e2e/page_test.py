@@ -11,6 +11,7 @@ if __name__ == "__main__" and ISOLATED not in os.environ:
 
 from browser import Browser  # noqa: E402
 from harness import TEMPLATE, ClusterTest, metactl, read, wait_for, write  # noqa: E402
+from page_picture import health, picture_of, states  # noqa: E402
 
 
 class PageTest(ClusterTest):
@@ -19,13 +20,6 @@ class PageTest(ClusterTest):
         self.addCleanup(browser.close)
         browser.open(f"http://{node.admin_address}/")
         return browser
-
-    def states(self, browser):
-        """Returns the state that the page shows for each member."""
-        return browser.run("return [...document.querySelectorAll('.member')].map(card => card.dataset.state)")
-
-    def health(self, browser):
-        return browser.run("return document.getElementById('health').textContent")
 
     def click_action(self, browser, node, text):
         """Clicks a button on the node's card until the confirmation dialog opens.
@@ -38,10 +32,10 @@ class PageTest(ClusterTest):
         wait_for(f"the question about `{text}`", opens_dialog)
 
     def expect_verdict(self, browser, node, verdict, exit_status):
-        """Waits until the page and `status --check` begin with `verdict`."""
+        """Waits until the page begins with `verdict`, and `status --check` prints that line alone."""
         def agree():
             check = node.ctl("status", "--check")
-            return check.stdout.startswith(verdict + ": ") and (check.stdout.splitlines()[0], check.returncode) == (self.health(browser), exit_status)
+            return check.stdout.startswith(verdict + ": ") and (check.stdout, check.returncode) == (health(browser) + "\n", exit_status)
 
         wait_for(f"the verdict `{verdict}`", agree)
 
@@ -68,7 +62,16 @@ class PageTest(ClusterTest):
         self.assertIn("Down: ", kv("get", "k").stderr)
         links = browser.run("return [...document.querySelectorAll('.finding')].map(card => card.querySelector('a').href)")
         browser.open(links[0])
-        self.assertIn("# When the quorum is lost", browser.run("return document.body.innerText"))
+        title = "return document.querySelector('h1').textContent"
+        self.assertEqual("When the quorum is lost", browser.run(title))
+        browser.open(browser.run("return document.querySelector('a[href*=\"restore.md\"]').href"))
+        self.assertEqual("Restore", browser.run(title))
+
+    def test_the_picture_for_the_readme_can_be_taken(self):
+        leader, *_ = self.form_cluster()
+        browser = self.open_page(leader)
+        leader.put("__fd_table_by_id/7", "v")
+        self.assertEqual(b"\x89PNG", picture_of(browser)[:4])
 
     def test_it_opens_with_the_login_in_its_address(self):
         node = self.node(1, single=True, template='admin_api_login = "all"\n' + TEMPLATE)
@@ -77,19 +80,19 @@ class PageTest(ClusterTest):
         browser = Browser(self.directory)
         self.addCleanup(browser.close)
         browser.open(f"http://me:mine@{node.admin_address}/")
-        wait_for("the cluster on the page", lambda: self.states(browser) == ["Leader"])
+        wait_for("the cluster on the page", lambda: states(browser) == ["Leader"])
 
     def test_it_shows_a_killed_leader(self):
         leader, watched, third = self.form_cluster()
         browser = self.open_page(watched)
-        wait_for("the cluster on the page", lambda: self.states(browser) == ["Leader", "Follower", "Follower"])
-        wait_for("the findings of the formation to pass", lambda: self.health(browser).startswith("Serving"))
+        wait_for("the cluster on the page", lambda: states(browser) == ["Leader", "Follower", "Follower"])
+        wait_for("the findings of the formation to pass", lambda: health(browser).startswith("Serving"))
         facts = "return [...document.querySelectorAll('.member dl')].map(list => list.textContent)"
         wait_for("readiness", lambda: all(text.startswith("Readyyes") for text in browser.run(facts)))
         self.assertIn("ArchiveoffOpen without loginclient, raft, admin", browser.run(facts)[0])
         leader.kill()
-        wait_for("the page to show it", lambda: self.states(browser)[0] == "No answer")
-        wait_for("the next leader", lambda: "Leader" in self.states(browser))
+        wait_for("the page to show it", lambda: states(browser)[0] == "No answer")
+        wait_for("the next leader", lambda: "Leader" in states(browser))
         findings = browser.run("return document.getElementById('findings').textContent")
         self.assertIn("Only 2 of 3 voters answer", findings)
         self.assertIn("Node 1 at localhost:", findings)
@@ -103,28 +106,25 @@ class PageTest(ClusterTest):
     def test_an_action_asks_for_confirmation_and_reaches_another_node(self):
         leader, watched, third = self.form_cluster()
         browser = self.open_page(watched)
-        wait_for("the cluster on the page", lambda: "Leader" in self.states(browser))
+        wait_for("the cluster on the page", lambda: "Leader" in states(browser))
         self.click_action(browser, watched, "Transfer leadership here")
         browser.click("Cancel")
         self.assertEqual(leader.id, watched.leader_id())
         self.click_action(browser, watched, "Transfer leadership here")
         browser.click("Confirm")
         wait_for("node 2 to lead", lambda: third.leader_id() == watched.id)
-        self.click_action(browser, leader, "Take a snapshot")
-        browser.click("Confirm")
-        wait_for("a snapshot of node 1", lambda: re.search("^SnapshotLastLogID", leader.ctl("status").stdout, re.MULTILINE))
 
     def test_a_focused_button_stays_while_numbers_and_roles_change(self):
         leader, watched, _ = self.form_cluster()
         browser = self.open_page(watched)
-        wait_for("the cluster on the page", lambda: "Leader" in self.states(browser))
+        wait_for("the cluster on the page", lambda: "Leader" in states(browser))
         browser.run("window.button = document.querySelector('.member button:enabled'); window.button.focus()")
         shown = "return document.querySelector('.member dl').textContent"
         before = browser.run(shown)
         leader.put("key", "value")
         wait_for("other numbers", lambda: browser.run(shown) != before)
         leader.http(f"/v1/ctrl/trigger_transfer_leader?to={watched.id}")
-        wait_for("another role", lambda: self.states(browser)[0] == "Follower")
+        wait_for("another role", lambda: states(browser)[0] == "Follower")
         self.assertTrue(browser.run("return window.button.isConnected && document.activeElement === window.button"))
 
     def test_the_page_shows_the_ages_of_the_archive_and_the_hottest_key(self):
@@ -158,8 +158,8 @@ class PageTest(ClusterTest):
         self.assertEqual(403, status)
         self.assertIn("admin_tls_client_ca", reason)
         browser = self.open_page(node)
-        wait_for("the page", lambda: self.states(browser) == ["Leader"])
-        self.assertEqual([True, True], browser.run("return [...document.querySelectorAll('.member button')].map(button => button.disabled)"))
+        wait_for("the page", lambda: states(browser) == ["Leader"])
+        self.assertEqual([True], browser.run("return [...document.querySelectorAll('.member button')].map(button => button.disabled)"))
         self.assertIn("Actions are disabled", browser.run("return document.getElementById('footer').textContent"))
 
 

@@ -176,7 +176,7 @@ void TransferLeader(const AdminCall& call) {
   });
 }
 
-// Serves the buttons of the cluster page: member `id` takes a snapshot, or becomes the leader.
+// Member `id` takes a snapshot, or becomes the leader. The button of the cluster page uses this route.
 void ControlMember(const AdminCall& call) {
   if (IsAnonymous(call)) return call.answer({403, call.server.options.control_refusal});
   const auto id = call.Number("id");

@@ -104,7 +104,7 @@ void PageRoute(const AdminCall& call) { call.answer(HtmlReply(EmbeddedFile("src/
 
 void ManualRoute(const AdminCall& call) {
   const auto page = EmbeddedFile("docs/" + call.Text("page").value_or(""));
-  call.answer(page ? net::HttpReply{200, std::string(*page)} : net::HttpReply{404, "this node has no such page"});
+  call.answer(page ? HtmlReply(*page) : net::HttpReply{404, "this node has no such page"});
 }
 
 void DebugHomeRoute(const AdminCall& call) {
