@@ -10,6 +10,7 @@
 #include "ctl/init/cluster_folder.h"
 #include "ctl/init/command.h"
 #include "ctl/init/securing.h"
+#include "ctl/init/toml_editor.h"
 #include "io/files.h"
 #include "io/real/posix/os_clock.h"
 #include "io/sim/disk/inline_workers.h"
@@ -254,6 +255,26 @@ TEST_F(Init, AdoptionListsTheFilesThatTheOperatorMustProvide) {
   EXPECT_THAT(printed, HasSubstr("/cluster/api-ca.crt"));
   EXPECT_FALSE(SettingsIn("rounds/1/nodes/m0").api_tls_optional);
   EXPECT_EQ("/etc/ssl/m.crt", SettingsIn("rounds/3/nodes/m0").admin_tls_server_cert);
+}
+
+TEST_F(Init, AdoptionNamesTheSettingsThatTheRoundsWouldChange) {
+  EXPECT_THAT(Adopt({UpstreamConfig(0)}), HasSubstr("grpc_auth.credentials, grpc_auth.strict, grpc_tls_server_cert"));
+  const std::string secured = File("rounds/3/nodes/m0/databend-meta.toml");
+  EXPECT_THAT(DifferingKeys("# A comment.\n" + secured, secured), testing::IsEmpty());
+  EXPECT_THAT(DifferingKeys("api_tls_optional = true\n" + secured, secured), ElementsAre("api_tls_optional"));
+}
+
+TEST_F(Init, ANewSecretReplacesThatFileForEveryMemberAndNoKey) {
+  Add({"a", "b"});
+  const std::string old_secret = File("raft.secret");
+  const std::string old_key = File("backup.key");
+  EXPECT_THAT(Run({.hosts = {}, .new_secret = "raft.secret"}), StartsWith("Made a new raft.secret. Copy it"));
+  EXPECT_NE(old_secret, File("raft.secret"));
+  EXPECT_EQ(File("raft.secret"), File("nodes/a/security/raft.secret"));
+  EXPECT_EQ(File("raft.secret"), File("nodes/b/security/raft.secret"));
+  EXPECT_THAT(Run({.hosts = {}, .new_secret = "rafd.secret"}), HasSubstr("No member's configuration names it"));
+  EXPECT_THAT(Run({.hosts = {}, .new_secret = "backup.key"}), HasSubstr("ends in .secret"));
+  EXPECT_EQ(old_key, File("backup.key"));
 }
 
 TEST_F(Init, ANewCaIsTrustedBeforeItIssuesCertificatesAndThenReplacesTheOldOne) {

@@ -28,8 +28,11 @@ void DeclareInit(CommandTable& table) {
                      ->excludes(hosts, name, url, adopt);
   auto* renew = app.add_flag("--renew", command.renew, "Replace the certificates of all hosts")
                     ->excludes(hosts, name, url, adopt, remove);
-  app.add_flag("--new-ca", command.new_ca, "Make a new CA, and trust it beside the old one")
-      ->excludes(hosts, name, url, adopt, remove, renew);
+  auto* new_ca = app.add_flag("--new-ca", command.new_ca, "Make a new CA, and trust it beside the old one")
+                     ->excludes(hosts, name, url, adopt, remove, renew);
+  app.add_option("--new-secret", command.new_secret, "Replace a password or the raft secret, such as raft.secret")
+      ->type_name("NAME")
+      ->excludes(hosts, name, url, adopt, remove, renew, new_ca);
   CommandTable::AddOutput(init);
 }
 

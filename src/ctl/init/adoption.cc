@@ -9,6 +9,7 @@
 #include "ctl/init/client_files.h"
 #include "ctl/init/credentials.h"
 #include "ctl/init/securing.h"
+#include "ctl/init/toml_editor.h"
 #include "io/files.h"
 #include "io/real/host/read_file.h"
 
@@ -132,9 +133,9 @@ CommandResult WriteRounds(const SecuringStages& stages, const ClusterFolder& fol
 std::expected<Adoption, std::string> Summarize(const SecuringStages& stages, const ContextFile& context,
                                                const ClusterFolder& folder) {
   const std::vector<NodeConfig>& members = stages.front();
-  Adoption adoption{members, std::ranges::equal(members, stages.back(), {}, &NodeConfig::text, &NodeConfig::text),
-                    stages.back().front().settings.backup.is_on()};
-  for (const NodeConfig& member : members) {
+  Adoption adoption{members, stages.back().front().settings.backup.is_on()};
+  for (const auto& [member, secured] : std::views::zip(members, stages.back())) {
+    adoption.unsecured_settings.merge(DifferingKeys(member.text, secured.text));
     for (const std::string& path : member.Files()) {
       if (!RelativeToEtc(path)) adoption.files_outside_etc.insert(path);
     }

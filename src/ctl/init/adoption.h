@@ -23,8 +23,8 @@ struct AdoptionRequest {
 // The result of `init --adopt`, for the report to the operator.
 struct Adoption {
   std::vector<NodeConfig> members;
-  bool is_secured = false;                         // the members are fully secured, so no round changes them
   bool has_archive = false;                        // the cluster has an archive, or gets one in round 1
+  std::set<std::string> unsecured_settings = {};   // the keys that the rounds would change
   std::set<std::string> files_outside_etc = {};    // files that the members use outside /etc/databend; not copied
   std::set<std::string> missing_for_context = {};  // files that the context names and the folder lacks
 };

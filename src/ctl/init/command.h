@@ -14,7 +14,7 @@ namespace metasrv::ctl {
 // The systemd unit of the package starts the node with this file.
 inline constexpr const char* kPackagedConfig = "/etc/databend/databend-meta.toml";
 
-// `hosts`, `adopt`, `remove`, `renew` and `new_ca` exclude each other.
+// `hosts`, `adopt`, `remove`, `renew`, `new_ca` and `new_secret` exclude each other.
 struct InitCommand {
   std::vector<std::string> hosts;
   std::string directory = "meta-cluster";
@@ -25,6 +25,7 @@ struct InitCommand {
   std::optional<std::string> remove = {};          // the host to take out of the folder
   bool renew = false;
   bool new_ca = false;
+  std::optional<std::string> new_secret = {};  // the name of a file
   bool json = false;
 };
 

@@ -71,6 +71,13 @@ CommandResult ProvideCredentials(const ClusterFolder& folder, const NodeConfig& 
   return folder.WriteIfAbsent(MemberFilePath(node, "node.crt"), [&] { return Issue(folder, node, now); });
 }
 
+CommandResult ReplaceSecret(const ClusterFolder& folder, const std::vector<NodeConfig>& members,
+                            const std::string& name) {
+  ASSIGN_OR_RETURN(const std::string secret, pki::NewSecret());
+  for (const NodeConfig& node : members) RETURN_IF_ERROR(folder.Write(MemberFilePath(node, name), secret));
+  return folder.Write(name, secret);
+}
+
 CommandResult RenewCertificates(const ClusterFolder& folder, const std::vector<NodeConfig>& members, WallMillis now) {
   ASSIGN_OR_RETURN(const auto nodes, WithIssuedCertificates(folder, members));
   for (const NodeConfig& node : nodes) {

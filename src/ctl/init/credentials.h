@@ -23,6 +23,10 @@ inline constexpr std::array kSecretFiles = {"raft.secret", "admin.secret", "quer
 // the node's own key and certificate.
 [[nodiscard]] CommandResult ProvideCredentials(const ClusterFolder& folder, const NodeConfig& node, WallMillis now);
 
+// Writes a new random secret to the file `name`, at the top level and for each member.
+[[nodiscard]] CommandResult ReplaceSecret(const ClusterFolder& folder, const std::vector<NodeConfig>& members,
+                                          const std::string& name);
+
 // Gives each member the current ca.crt and a new certificate. The member's key stays, so that a running node never
 // sees a certificate and a key that do not match.
 [[nodiscard]] CommandResult RenewCertificates(const ClusterFolder& folder, const std::vector<NodeConfig>& members,

@@ -24,7 +24,7 @@ namespace {
 using Report = std::expected<std::string, std::string>;
 using Members = std::vector<NodeConfig>;
 
-bool IsClusterName(const std::string& name) {
+bool IsPlainName(const std::string& name) {
   const auto is_plain = [](char c) { return absl::ascii_isalnum(c) || c == '-' || c == '_' || c == '.'; };
   return !name.empty() && name.size() <= 60 && name[0] != '.' && name[0] != '-' && std::ranges::all_of(name, is_plain);
 }
@@ -38,8 +38,11 @@ CommandResult CheckArguments(const InitCommand& command) {
     if (std::ranges::count(command.hosts, ComparableHost(host), ComparableHost) > 1)
       return std::unexpected("the host " + host + " is named twice");
   }
-  if (command.name && !IsClusterName(*command.name))
+  if (command.name && !IsPlainName(*command.name))
     return std::unexpected("--name takes up to 60 letters, digits, dots, dashes and underscores");
+  // The suffix keeps the archive's key and the CA's key from being replaced.
+  if (command.new_secret && !(IsPlainName(*command.new_secret) && command.new_secret->ends_with(".secret")))
+    return std::unexpected("--new-secret takes the name of a file that ends in .secret, such as raft.secret");
   return {};
 }
 
@@ -197,7 +200,7 @@ Report Run(const InitCommand& command, const Terminal& terminal) {
     ASSIGN_OR_RETURN(const Adoption adoption, Adopt(request, folder, terminal));
     return AdoptionText(adoption, folder.root());
   }
-  if (command.hosts.empty() && !command.remove && !command.renew && !command.new_ca)
+  if (command.hosts.empty() && !command.remove && !command.renew && !command.new_ca && !command.new_secret)
     return std::unexpected(
         "name the hosts, as in `init meta-1 meta-2 meta-3`, or a running cluster's files with --adopt");
   const WallMillis now = terminal.clock.WallNow();
@@ -210,6 +213,10 @@ Report Run(const InitCommand& command, const Terminal& terminal) {
   if (command.renew) {
     RETURN_IF_ERROR(RenewCertificates(folder, members, now));
     return RenewalText(members, folder.root());
+  }
+  if (command.new_secret) {
+    RETURN_IF_ERROR(ReplaceSecret(folder, members, *command.new_secret));
+    return NewSecretText(members, folder.root(), *command.new_secret);
   }
   if (command.new_ca) {
     RETURN_IF_ERROR(ReplaceAuthority(folder, members, now));

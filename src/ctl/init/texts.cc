@@ -65,8 +65,8 @@ std::string ContextCommand(const std::string& directory) {
          ShellWord(directory + "/context.toml") + "\n";
 }
 
-std::string FileNote(const std::string& introduction, const std::set<std::string>& paths) {
-  return paths.empty() ? "" : introduction + ": " + Printable(absl::StrJoin(paths, ", ")) + "\n";
+std::string ListNote(const std::string& introduction, const std::set<std::string>& names) {
+  return names.empty() ? "" : introduction + ": " + Printable(absl::StrJoin(names, ", ")) + "\n";
 }
 
 }  // namespace
@@ -97,7 +97,7 @@ std::string ExtensionText(const std::vector<NodeConfig>& members, const std::vec
   return "Extended the cluster " + ClusterName(members) + " in " + directory + ". Its members are now:\n" +
          MemberList(members, added) +
          "`init --remove HOST` takes a wrong host out. For another cluster, choose another --dir.\n" +
-         FileNote("Put these files on each new host yourself", files_to_supply) + "Next:\n" +
+         ListNote("Put these files on each new host yourself", files_to_supply) + "Next:\n" +
          DeploySteps(added, directory) + "3. Run `databend-metactl wait-ready`, and add " + EndpointList(added) +
          " to the endpoints of the query nodes.\n";
 }
@@ -105,13 +105,15 @@ std::string ExtensionText(const std::vector<NodeConfig>& members, const std::vec
 std::string AdoptionText(const Adoption& adoption, const std::string& directory) {
   return "Adopted the cluster " + ClusterName(adoption.members) + " into " + directory +
          ". Nothing has changed on its machines. Its members are:\n" + MemberList(adoption.members) +
-         FileNote("These files are outside /etc/databend, so a replacement machine needs them from you",
+         ListNote("These files are outside /etc/databend, so a replacement machine needs them from you",
                   adoption.files_outside_etc) +
-         FileNote("The context needs the client ports' CA or a password in", adoption.missing_for_context) +
+         ListNote("The context needs the client ports' CA or a password in", adoption.missing_for_context) +
          "Check that these are all members:\n" + ContextCommand(directory) + "     databend-metactl member list\n" +
-         (adoption.is_secured
-              ? ""
-              : "Then deploy " + directory + "/rounds: see \"Secure a running cluster\" in the manual.\n") +
+         ListNote("These settings differ from those of a secured cluster", adoption.unsecured_settings) +
+         (adoption.unsecured_settings.empty() ? ""
+                                              : "To change them, follow \"Secure a running cluster\" in the manual. If "
+                                                "they are as you want them, delete " +
+                                                    directory + "/rounds.\n") +
          (adoption.has_archive ? "" : "The cluster has no continuous backup; --backup-url adds one to round 1.\n") +
          kKeepPrivate;
 }
@@ -133,6 +135,16 @@ std::string RemovalText(const std::vector<NodeConfig>& members, const NodeConfig
 std::string RenewalText(const std::vector<NodeConfig>& members, const std::string& directory) {
   return "Renewed the certificates for a year. Copy them; the nodes load them without a restart:\n" +
          CopyCommands(members, directory, "security/ca.crt security/node.crt");
+}
+
+std::string NewSecretText(const std::vector<NodeConfig>& members, const std::string& directory,
+                          const std::string& name) {
+  const auto uses = [&name](const NodeConfig& member) {
+    return std::ranges::contains(member.Files(), SecurityPath(name));
+  };
+  return "Made a new " + name + ". " +
+         (std::ranges::any_of(members, uses) ? "" : "No member's configuration names it yet. ") +
+         "Copy it; the nodes load it without a restart:\n" + CopyCommands(members, directory, "security/" + name);
 }
 
 std::string NewAuthorityText(const std::vector<NodeConfig>& members, const std::string& directory) {

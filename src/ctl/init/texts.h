@@ -19,6 +19,8 @@ namespace metasrv::ctl {
 [[nodiscard]] std::string RemovalText(const std::vector<NodeConfig>& members, const NodeConfig& removed,
                                       const std::string& directory);
 [[nodiscard]] std::string RenewalText(const std::vector<NodeConfig>& members, const std::string& directory);
+[[nodiscard]] std::string NewSecretText(const std::vector<NodeConfig>& members, const std::string& directory,
+                                        const std::string& name);
 [[nodiscard]] std::string NewAuthorityText(const std::vector<NodeConfig>& members, const std::string& directory);
 
 }  // namespace metasrv::ctl

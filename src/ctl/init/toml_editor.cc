@@ -5,6 +5,7 @@
 #include <toml++/toml.h>
 
 #include <algorithm>
+#include <array>
 #include <sstream>
 
 #include "common/check.h"
@@ -81,6 +82,14 @@ std::string PickEquivalentEdit(const toml::table& wanted, const std::vector<std:
   return text.str();
 }
 
+// Adds the values of `table` and of its subtables to `values`, by their dotted keys.
+void Flatten(const toml::table& table, const std::string& prefix, toml::table& values) {
+  for (const auto& [key, value] : table) {
+    const std::string path = prefix + std::string(key.str());
+    value.is_table() ? Flatten(*value.as_table(), path + ".", values) : void(values.insert(path, value));
+  }
+}
+
 }  // namespace
 
 void TomlEditor::Set(const std::string& path, const std::string& value) {
@@ -129,6 +138,24 @@ void TomlEditor::EraseTable(const std::string& path, std::size_t index) {
   const std::string edit = WithoutLines(text_, header, LastLineOf(table, header));
   array->erase(array->begin() + static_cast<std::ptrdiff_t>(index));
   text_ = PickEquivalentEdit(root, {edit});
+}
+
+std::set<std::string> DifferingKeys(const std::string& one, const std::string& other) {
+  std::array<toml::table, 2> values;
+  Flatten(toml::parse(one), "", values[0]);
+  Flatten(toml::parse(other), "", values[1]);
+  std::set<std::string> keys;
+  for (const toml::table& side : values) {
+    for (const auto& [key, value] : side) {
+      const auto alone = [&key](const toml::table& all) {
+        toml::table single;
+        if (const toml::node* found = all.get(key)) single.insert(key, *found);
+        return single;
+      };
+      if (alone(values[0]) != alone(values[1])) keys.emplace(key.str());
+    }
+  }
+  return keys;
 }
 
 std::string TomlString(const std::string& text) {

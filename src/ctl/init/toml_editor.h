@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -30,6 +31,9 @@ class TomlEditor {
  private:
   std::string text_;
 };
+
+// Returns the dotted keys whose values differ between two valid documents. An array counts as one value.
+[[nodiscard]] std::set<std::string> DifferingKeys(const std::string& one, const std::string& other);
 
 [[nodiscard]] std::string TomlString(const std::string& text);
 [[nodiscard]] std::string TomlList(const std::vector<std::string>& texts);
