@@ -160,8 +160,8 @@ class ArchiveTest(ClusterTest):
 
     def test_a_restore_reaches_the_end_an_index_or_a_time_and_says_what_it_understood(self):
         done = self.expect_restored("abcde")
-        self.assertIn(f"LastSeq: 5\nHistory: {self.history}\nReached: {self.after['e']['time']} (entry {self.index('e')})\n"
-                      f"ArchivedStateHash: {self.state_hash}\n", done.stdout)
+        self.assertIn(f"History: {self.history}\nReached: {self.after['e']['time']} (entry {self.index('e')})\nTables: 0\n", done.stdout)
+        self.assertIn("LastSeq: 5\n", done.stdout)
         self.assertIn("vacuum", done.stderr)
         self.expect_restored("ab", "--to-index", self.index("b"))
         time = self.after["d"]["time"]

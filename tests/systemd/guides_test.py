@@ -90,7 +90,7 @@ class Guides(MachineTest):
 
     def run_every_guide(self, setup_steps, guides_of_other_setups):
         for guide in (*setup_steps, self.operate, self.change_passwords, self.replace_the_ca, self.grow_and_shrink, self.downgrade_and_upgrade,
-                      self.undo, self.back_up, self.lose_a_node, self.force_a_quorum, self.restore_to_a_time, self.restore_a_survivor,
+                      self.undo, self.back_up, self.rehearse, self.lose_a_node, self.force_a_quorum, self.restore_to_a_time, self.restore_a_survivor,
                       self.restore_volume_snapshots, self.salvage):
             print(guide.__name__, flush=True)
             guide()
@@ -146,15 +146,14 @@ class Guides(MachineTest):
 
     def change_passwords(self):
         page = "operate/passwords.md"
-        self.follow(page, 0, 1, 2)
+        self.follow(page, 0, 1)
         wait_for("the new secrets on all nodes", lambda: self.attempt_tool("status", "--check").returncode == 0)
-        self.follow(page, 3)
-        self.follow(page, 0, 4)
-        wait_for("the second login on all nodes", lambda: self.attempt(self.script(page, 5)).returncode == 0)
+        self.follow(page, 2, 3)
+        wait_for("the second login on all nodes", lambda: self.attempt(self.script(page, 4)).returncode == 0)
         old_login = r"\s+".join(map(re.escape, blocks_of(page, "toml")[0].split()))
         for config in (machine.path(CONFIG) for machine in self.machines.values()):
             config.write_text(re.sub(old_login, "", config.read_text()))
-        check = self.script(page, 6)
+        check = self.script(page, 5)
         self.printed[page] += wait_for("the end of the old login", lambda: "Unknown user" in (errors := self.attempt(check).stderr) and errors)
         self.follow("deploy/adopt.md", instead=(f" --backup-url '{self.archive_url}' --s3-credentials s3-credentials", ""))
         self.assertEqual("query2", tomllib.loads(Path("meta-cluster/query.toml").read_text())["meta"]["username"])
@@ -204,6 +203,18 @@ class Guides(MachineTest):
     def back_up(self):
         self.assertIn("Findings: 0\n", self.follow("recover/backup.md"))
         self.assertIn(f"GenericKV: {len(self.keys)}\n", self.follow("recover/export.md"))
+
+    def rehearse(self):
+        page, copy = "recover/restore.md", ("meta-cluster/", "rehearsal/")
+        machine = self.machine(4)
+        self.tool("init", "--dir", "rehearsal", "meta-4")
+        deploy = self.script("recover/lost-node.md", 0).replace("host=meta-2", "host=meta-4").replace(*copy)
+        self.assertEqual(0, self.attempt(deploy).returncode)
+        self.follow(page, 6)
+        self.follow(page, 2, 3, 4, instead=copy)
+        self.follow(page, 7)
+        self.assertEqual("value", machine.run(f"databend-metactl -c {CONFIG} kv get kept"))
+        machine.destroy()
 
     def lose_a_node(self):
         self.lose(1)

@@ -74,6 +74,7 @@ struct Restored {
   backup::NewCluster cluster;
   Directories directories;
   std::unique_ptr<RestoreSource> source;
+  std::uint64_t table_count = 0;  // Databend's tables and views, without the dropped ones
 };
 
 // Open the source of `restore --db` and of `restore --from`, respectively. The arguments must outlive the result.

@@ -13,7 +13,9 @@
 #include "ctl/offline/terminal/backup_texts.h"
 #include "io/snapshot_id.h"
 #include "restore/restore.h"
+#include "sm/layout.h"
 #include "stores/open/new_content.h"
+#include "stores/open/offline_stores.h"
 
 namespace metasrv::ctl {
 namespace {
@@ -157,14 +159,22 @@ Status CommitAll(std::vector<Target>& targets, const std::string& snapshot_id) {
   return {};
 }
 
-std::expected<backup::ImportReport, std::string> Restore(RestoreSource& source, const backup::NewCluster& cluster,
-                                                         std::vector<Target>& targets, const Terminal& terminal) {
+// Databend keeps one record with the name of each live table.
+std::expected<std::uint64_t, std::string> CountTables(stores::NewContent& content) {
+  const auto opened = content.Sync();
+  if (!opened) return std::unexpected(opened.error().detail);
+  const std::string prefix = sm::RecordRow("__fd_table/");
+  std::uint64_t count = 0;
+  for (const auto rows = (*opened)->state().Scan(prefix, sm::PrefixEnd(prefix)); rows->Valid(); rows->Next()) ++count;
+  return count;
+}
+
+std::expected<backup::ImportReport, std::string> Import(RestoreSource& source, const backup::NewCluster& cluster,
+                                                        std::vector<Target>& targets, const Terminal& terminal) {
   ManySinks sinks(targets, terminal.workers);
   ThreadedSink sink(sinks, terminal.workers);
   ASSIGN_OR_RETURN(auto report, source.Import(sink, *targets.front().replacement, cluster));
   RETURN_IF_ERROR(sink.Drain());
-  const std::string snapshot_id = io::SnapshotId(report.last_applied, terminal.clock.WallNow());
-  RETURN_IF_ERROR(CommitAll(targets, snapshot_id));
   return report;
 }
 
@@ -190,9 +200,11 @@ CommandResult Execute(const RestoreCommand& command, const Backends& backends, c
   }
   terminal.err << std::flush;
   ASSIGN_OR_RETURN(auto targets, OpenTargets(directories, command.overwrite, backends.open_directory));
-  ASSIGN_OR_RETURN(const auto report, Restore(*source, cluster, targets, terminal));
+  ASSIGN_OR_RETURN(const auto report, Import(*source, cluster, targets, terminal));
+  ASSIGN_OR_RETURN(const std::uint64_t table_count, CountTables(*targets.front().replacement));
+  RETURN_IF_ERROR(CommitAll(targets, io::SnapshotId(report.last_applied, terminal.clock.WallNow())));
   if (is_whole_cluster) RETURN_IF_ERROR(WriteRestoredCluster(terminal.files, *command.raft_dir_root, report.cluster));
-  ReportRestore(command, {report, cluster, directories, std::move(source)}, terminal);
+  ReportRestore(command, {report, cluster, directories, std::move(source), table_count}, terminal);
   return {};
 }
 

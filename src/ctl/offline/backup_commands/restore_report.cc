@@ -33,30 +33,28 @@ std::vector<std::string> CommandsElsewhere(const backup::NewCluster& cluster, co
   return commands;
 }
 
-nlohmann::ordered_json RestoreJson(const backup::ImportReport& report, const Directories& directories,
-                                   const std::vector<std::string>& elsewhere, const RestoreSource& source) {
+nlohmann::ordered_json RestoreJson(const Restored& outcome, const std::vector<std::string>& elsewhere) {
+  const auto& [report, cluster, directories, source, table_count] = outcome;
   using Value = nlohmann::ordered_json;
   Value restored = Value::array();
   for (const auto& [id, path] : directories) restored.push_back({{"id", id.value()}, {"raft_dir", path}});
   Value result = {
       {"restored", std::move(restored)},
       {"records", report.record_count},
+      {"tables", table_count},
       {"last_applied", report.last_applied ? Value::parse(backup::ToJson(*report.last_applied)) : Value(nullptr)},
       {"last_seq", report.last_seq},
       {"state_hash", StateHashText(report.state_hash)},
       {"other_members", elsewhere}};
-  source.AddResult(result);
+  source->AddResult(result);
   return result;
 }
 
-void PrintResult(const backup::ImportReport& report, const Directories& directories, const RestoreSource& source,
-                 std::ostream& out) {
-  for (const auto& [id, path] : directories) out << "Restored: id=" << id.value() << " raft-dir=" << path << "\n";
-  out << "Records: " << report.record_count
-      << "\nLastApplied: " << (report.last_applied ? ToString(*report.last_applied) : "None")
-      << "\nStateHash: " << StateHashText(report.state_hash) << "\nLastSeq: " << report.last_seq << "\n"
-      << source.ResultText();
-  if (report.is_seq_raise_due)
+void PrintResult(const Restored& restored, std::ostream& out) {
+  for (const auto& [id, path] : restored.directories)
+    out << "Restored: id=" << id.value() << " raft-dir=" << path << "\n";
+  out << restored.source->ResultText() << "Tables: " << restored.table_count << "\n";
+  if (restored.report.is_seq_raise_due)
     out << "The first write takes a seq above all that the original cluster can have issued.\n";
 }
 
@@ -66,8 +64,8 @@ void PrintStepsWithConfigurations(const std::string& root, std::ostream& out) {
       << "  databend-metactl wait-ready --restored " << ShellWord(root) << "\n";
 }
 
-void PrintStepsWithFlags(const backup::NewCluster& cluster, const Directories& directories,
-                         const std::vector<std::string>& elsewhere, std::ostream& out) {
+void PrintStepsWithFlags(const Restored& restored, const std::vector<std::string>& elsewhere, std::ostream& out) {
+  const auto& [report, cluster, directories, source, table_count] = restored;
   if (!elsewhere.empty()) {
     out << "\nRestore the other members from the same backup, where they are:\n";
     for (const std::string& line : elsewhere) out << "  " << line << "\n";
@@ -78,8 +76,8 @@ void PrintStepsWithFlags(const backup::NewCluster& cluster, const Directories& d
     out << "  databend-meta --id " << id.value() << " --raft-dir " << ShellWord(path) << " --raft-advertise-host "
         << ShellWord(endpoint.host) << " --raft-api-port " << endpoint.port << "\n";
   }
-  out << "\nUntil a key is written or expires, every node shows the state hash and the seq above:\n"
-      << "  curl http://<admin address of a node>/v1/cluster/state_hash\n";
+  out << "\nUntil a key is written or expires, every node shows these values at /v1/cluster/state_hash:\n"
+      << "StateHash: " << StateHashText(report.state_hash) << "\nLastSeq: " << report.last_seq << "\n";
 }
 
 }  // namespace
@@ -101,14 +99,14 @@ std::expected<ClusterId, std::string> ReadRestoredCluster(io::FileSystem& files,
 }
 
 void ReportRestore(const RestoreCommand& command, const Restored& restored, const Terminal& terminal) {
-  const auto& [report, cluster, directories, source] = restored;
+  const auto& [report, cluster, directories, source, table_count] = restored;
   const auto elsewhere = CommandsElsewhere(cluster, directories, command, *source);
   if (command.json) {
-    terminal.out << JsonLine(RestoreJson(report, directories, elsewhere, *source));
+    terminal.out << JsonLine(RestoreJson(restored, elsewhere));
   } else {
-    PrintResult(report, directories, *source, terminal.out);
+    PrintResult(restored, terminal.out);
     if (command.members.empty()) {
-      PrintStepsWithFlags(cluster, directories, elsewhere, terminal.out);
+      PrintStepsWithFlags(restored, elsewhere, terminal.out);
     } else {
       PrintStepsWithConfigurations(*command.raft_dir_root, terminal.out);
     }

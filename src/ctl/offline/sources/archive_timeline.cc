@@ -133,8 +133,7 @@ class ArchiveTimeline final : public Timeline {
   }
 
   std::string Text(const restore::Replayed& replayed) const override {
-    return "History: " + name() + "\nReached: " + PointText(replayed.index, replayed.time) +
-           "\nArchivedStateHash: " + StateHashText(replayed.state_hash) + "\n";
+    return "History: " + name() + "\nReached: " + PointText(replayed.index, replayed.time) + "\n";
   }
 
   nlohmann::ordered_json Json(const restore::Replayed& replayed) const override {
