@@ -34,7 +34,8 @@ std::string AdminToolCall(const std::string& command, const Site& site) {
 
 // Formats a command that any node accepts, so an operator with a context needs to give no address.
 std::string ClusterCall(const std::string& command, const Site& site) {
-  return site.has_context ? InBackticks("databend-metactl " + command) : AdminToolCall(command, site);
+  if (site.has_context) return InBackticks("databend-metactl " + command);
+  return AdminToolCall(command, site) + " on the machine of the node that reports this";
 }
 
 std::string ConfirmCall(const Site& site) { return AdminToolCall("confirm-move", site); }
@@ -56,7 +57,8 @@ std::string AdviseOnMembers(const Remedy& remedy, const Site& site) {
     case kWait: return "This passes by itself. If it lasts, read that node's log.";
     case kStartMember: return "Start it, or check the network and its log.";
     case kStartOrRemoveMember:
-      return "Start it, or check the network and its log. If it is gone for good, remove it with " +
+      return "Start it, or check the network and its log. If its machine is lost, deploy the node again under the "
+             "same host name, or remove it with " +
              ClusterCall("member remove " + std::to_string(remedy.node.value()), site) + ".";
     case kStartVoters: return std::string("Start the others. If a majority is lost for good, ") + kSeeLostQuorum + ".";
     case kStartSilentVoters:

@@ -322,7 +322,7 @@ const char* SummaryOf(pb::Verdict verdict) {
   if (verdict == pb::VERDICT_SERVING) return "Serving: clients can read and write.";
   if (verdict == pb::VERDICT_AT_RISK) return "At risk: clients can read and write, but a finding is urgent.";
   if (verdict == pb::VERDICT_READS_ONLY) return "Reads only: clients can read, but their writes fail or wait.";
-  return "Down: clients can neither read nor write.";
+  return "Down: clients can neither read nor write through this node.";
 }
 
 }  // namespace metasrv::server

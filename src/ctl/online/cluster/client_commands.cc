@@ -69,15 +69,18 @@ std::expected<int, std::string> ExitStatusOf(const meta::ClusterStatus& status) 
 std::expected<int, std::string> ShowStatus(const StatusCommand& command, const Terminal& terminal) {
   ASSIGN_OR_RETURN(auto client, client::MetaClient::Connect(command.grpc_address, std::nullopt));
   ASSIGN_OR_RETURN(const auto status, client->Status());
-  const std::string& verdict = status.diagnosis().summary();
-  if (command.check && !command.json && !verdict.empty()) PrintOneLine(terminal.out, verdict);
   const std::vector<std::string> findings = FindingLines(status);
-  command.json ? void(terminal.out << StatusJson(status, findings)) : PrintStatus(status, terminal.out);
-  terminal.out.flush();
-  if (!command.json && status.has_build()) PrintOneLine(terminal.err, "Build: " + status.build());
-  for (const std::string& port : status.access()) {
-    if (!command.json) PrintOneLine(terminal.err, "Access: " + port);
+  if (command.json) {
+    terminal.out << StatusJson(status, findings);
+  } else if (!command.check) {
+    PrintStatus(status, terminal.out);
+    terminal.out.flush();
+    if (status.has_build()) PrintOneLine(terminal.err, "Build: " + status.build());
+    for (const std::string& port : status.access()) PrintOneLine(terminal.err, "Access: " + port);
+  } else if (status.has_diagnosis()) {
+    PrintOneLine(terminal.out, status.diagnosis().summary());
   }
+  terminal.out.flush();
   for (const std::string& finding : findings) PrintOneLine(terminal.err, "WARN: " + finding);
   return command.check ? ExitStatusOf(status) : 0;
 }
