@@ -1,6 +1,7 @@
 #include "ctl/online/top/layout.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <numeric>
 #include <span>
 #include <string_view>
