@@ -115,10 +115,11 @@ class PageTest(ClusterTest):
         wait_for("node 2 to lead", lambda: third.leader_id() == watched.id)
 
     def test_a_focused_button_stays_while_numbers_and_roles_change(self):
-        leader, watched, _ = self.form_cluster()
+        leader, watched, third = self.form_cluster()
         browser = self.open_page(watched)
-        wait_for("the cluster on the page", lambda: "Leader" in states(browser))
-        browser.run("window.button = document.querySelector('.member button:enabled'); window.button.focus()")
+        button = f"window.button = document.querySelector('[data-node=\"{third.id}\"] button:enabled')"
+        wait_for("the button of a node that stays a follower", lambda: browser.run(f"return Boolean({button})"))
+        browser.run("window.button.focus()")
         shown = "return document.querySelector('.member dl').textContent"
         before = browser.run(shown)
         leader.put("key", "value")

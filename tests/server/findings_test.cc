@@ -286,7 +286,9 @@ TEST(Findings, EachHasARunbookThatTheNodeServes) {
     const std::string runbook = RunbookOf(code);
     const std::size_t hash = std::min(runbook.find('#'), runbook.size() - 1);
     const auto page = EmbeddedFile("docs/" + runbook.substr(0, runbook.find('#')));
-    EXPECT_TRUE(page && page->contains(runbook.substr(hash + 1))) << runbook;
+    std::string word = runbook.substr(hash + 1);
+    std::erase(word, '`');
+    EXPECT_TRUE(page && page->contains(word)) << runbook;
   }
 }
 

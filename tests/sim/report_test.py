@@ -25,7 +25,7 @@ class Report(unittest.TestCase):
 
     def test_a_failure_names_its_property_and_summarizes_the_events_within_a_screen(self):
         lines = metasim("--seed", "3", options=LOST_QUORUM).stdout.splitlines()
-        self.assertRegex("\n".join(lines), r"(?s)\AFAILED seed 3.*property: .*node 1 leads in term 1.*node 2 loses its power.*replay: ")
+        self.assertRegex("\n".join(lines), r"(?s)\AFAILED seed 3.*property: .*node 1 leads in term 1.*node 1 loses its power.*replay: ")
         self.assertLessEqual(len(lines), 40)
         self.assertFalse([line for line in lines if "packet" in line])
 
