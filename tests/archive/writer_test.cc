@@ -67,11 +67,10 @@ class WriterSteps : public ::testing::Test {
 TEST_F(WriterSteps, ANodeWithoutAClusterListsNothing) { EXPECT_FALSE(Step(Tick{}).job); }
 
 TEST_F(WriterSteps, AFollowerKeepsItsLogFromTheLastArchivedCommandAndListsRegularly) {
-  EXPECT_EQ(Step(kFollower).hold.value().first, LogIndex(0));
+  EXPECT_EQ(Step(kFollower).hold, LogIndex(0));
   JobOf<List>(Tick{});
   const Output listed = Step(Listed{HeadAt(10)});
-  EXPECT_EQ(listed.hold.value().first, LogIndex(10));
-  EXPECT_TRUE(listed.hold.value().includes_last_command);
+  EXPECT_EQ(listed.hold, LogIndex(10));
   EXPECT_FALSE(listed.job);
   EXPECT_FALSE(Step(Tick{}).job);
   Wait(options_.listing_interval);
@@ -84,7 +83,7 @@ TEST_F(WriterSteps, ALeaderUploadsOnceInAnIntervalUnlessEntriesAreLeft) {
   Wait(options_.upload_interval);
   EXPECT_EQ(JobOf<Upload>(Tick{}).from.last, MarkOf(20));
   EXPECT_FALSE(Step(Tick{}).job) << "one job is in flight";
-  EXPECT_EQ(Step(Uploaded{ShippedTo(30, true)}).hold.value().first, LogIndex(30));
+  EXPECT_EQ(Step(Uploaded{ShippedTo(30, true)}).hold, LogIndex(30));
   EXPECT_EQ(JobOf<Upload>(Tick{}).from.last, MarkOf(30));
 }
 

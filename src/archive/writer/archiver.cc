@@ -162,11 +162,10 @@ void Archiver::Run(const writer::Recheck& recheck) {
                });
 }
 
-void Archiver::HoldLog(const writer::LogHold& hold) {
+void Archiver::HoldLog(LogIndex end) {
   const std::uint64_t number = ++hold_count_;
-  if (!hold.includes_last_command) return context_.env.node.HoldLog(hold.first);
   const LogIndex applied = context_.env.node.status().last_applied.value_or(LogId()).index;
-  shipper_.FindCommand(std::min(hold.first, applied), [this, number](const LogShipper::LastCommand& command) {
+  shipper_.FindCommand(std::min(end, applied), [this, number](const LogShipper::LastCommand& command) {
     if (number == hold_count_) context_.env.node.HoldLog(command.index);
   });
 }

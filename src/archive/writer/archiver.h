@@ -53,7 +53,7 @@ class Archiver {
   // Returns the completion callback of a job. The callback feeds the Writer with `to_input(result)`, or with JobFailed.
   template <class Value, class ToInput>
   [[nodiscard]] std::function<void(io::Result<Value>)> OnJobEnd(ToInput to_input);
-  void HoldLog(const writer::LogHold& hold);
+  void HoldLog(LogIndex end);
   void EndDrain();
 
   [[nodiscard]] WallMillis ArchivedTime() const;
@@ -74,7 +74,7 @@ class Archiver {
   node::Timer drain_timeout_{context_.env.loop};
   std::function<void()> on_drained_;
   std::optional<Instant> behind_since_;  // since when some applied command has not been restorable
-  std::uint64_t hold_count_ = 0;         // numbers the LogHolds, so that the search for a superseded hold is ignored
+  std::uint64_t hold_count_ = 0;         // numbers the holds, so that the search for a superseded hold is ignored
 };
 
 }  // namespace metasrv::archive

@@ -9,6 +9,7 @@
 #include "common/check.h"
 #include "common/result.h"
 #include "node/wire.h"
+#include "sm/read.h"
 #include "sm/row_codec.h"
 
 namespace metasrv::archive {
@@ -124,52 +125,67 @@ void LogShipper::BeginAfterLoss(const Head& head, const Mark& lost, const Attach
       [begin, done](const io::Result<void>& stored) { stored ? begin() : done(std::unexpected(stored.error())); });
 }
 
-void LogShipper::Compare(const Head& head, const Attached& fail, std::function<void(std::optional<Reason>)> done) {
+void LogShipper::Compare(const Head& head, const Attached& fail, const Compared& done) {
   const Mark tail = head.tail().value();
   const node::NodeStatus status = context_.env.node.status();
   // The seq of one log never falls, so this test needs no entry, and also holds behind a gap.
   if (status.last_seq < tail.seq) return done(Reason::kDiverged);
   if (status.raft.purged && status.raft.purged->index > tail.index) return done(Reason::kGap);
-  Matches(tail, head.log_end.has_value(), [this, head, fail, done = std::move(done)](bool matches) {
-    const auto decide = [done](bool is_own) { done(is_own ? std::nullopt : std::optional(Reason::kDiverged)); };
+  CompareMark(tail, head.log_end.has_value(), [this, head, fail, done](std::optional<Reason> reason) {
     // A log object has no time if no command has followed the full backup at which its history's log begins.
     const bool is_identified = head.log_end && head.log_end->time != WallMillis();
-    if (matches && head.last_full && (!is_identified || head.last_full->index > head.log_end->index))
-      return MatchesNewestFull(head, fail, decide);
-    decide(matches);
+    if (!reason && head.last_full && (!is_identified || head.last_full->index > head.log_end->index))
+      return CompareNewestFull(head, fail, done);
+    done(reason);
   });
 }
 
 // The name of a full backup has the time at which it was taken, which only bounds that of its last command. The exact
 // time is in the backup. If that is corrupt or has another key, the bound is the only evidence.
-void LogShipper::MatchesNewestFull(const Head& head, const Attached& fail, const std::function<void(bool)>& done) {
+void LogShipper::CompareNewestFull(const Head& head, const Attached& fail, const Compared& done) {
+  struct Stored {
+    WallMillis time;      // of the backup's last command
+    LogIndex import_end;  // of this node's state
+  };
   const Mark full = head.last_full.value();
-  const auto read = [history = head.history, full](const Bucket& bucket) -> io::Result<WallMillis> {
+  const auto read = [history = head.history, full,
+                     state = context_.env.node.LocalState().value()](const Bucket& bucket) -> io::Result<Stored> {
     ASSIGN_OR_RETURN(const auto objects, ListFullFolder(bucket.store, history));
     const std::vector<FullBackup> fulls = CompleteFullBackups(objects);
     const auto found = std::ranges::find(fulls, full, &FullBackup::at);
     if (found == fulls.end()) return std::unexpected(io::Error{io::ErrorKind::kNotFound, "the full backup is gone"});
-    return ReadLogTime(bucket, *found);
+    ASSIGN_OR_RETURN(const WallMillis time, ReadLogTime(bucket, *found));
+    return Stored{time, LogIndex(sm::ReadImport(*state).log_end())};
   };
   const Mark end = head.log_end && head.log_end->index > full.index ? *head.log_end : full;
-  context_.Run(context_.env.log_thread, read, [this, full, end, fail, done](const io::Result<WallMillis>& time) {
-    if (time) return Matches({end.index, end.term, *time, end.seq}, true, done);
-    if (IsLost(time.error()) || time.error().kind == io::ErrorKind::kIncompatible) return Matches(full, false, done);
-    fail(std::unexpected(time.error()));
+  context_.Run(context_.env.log_thread, read, [this, full, end, fail, done](const io::Result<Stored>& stored) {
+    if (!stored) {
+      const bool is_unreadable = IsLost(stored.error()) || stored.error().kind == io::ErrorKind::kIncompatible;
+      return is_unreadable ? CompareMark(full, false, done) : fail(std::unexpected(stored.error()));
+    }
+    const auto decide = [this, import_end = stored->import_end, done](std::optional<Reason> reason) {
+      // A node that has purged nothing since its import misses no command: the last one precedes the import.
+      const bool has_whole_log = EndOf(context_.env.node.status().raft.purged) <= import_end;
+      done(reason == Reason::kGap && has_whole_log ? std::nullopt : reason);
+    };
+    CompareMark({end.index, end.term, stored->time, end.seq}, true, decide);
   });
 }
 
 // The log time is compared as well as the term, because terms repeat after all disks have been rolled back, but the
 // timestamps of commands do not. A raise of the seq has no timestamp, and shows in the mark's seq instead.
-void LogShipper::Matches(const Mark& mark, bool is_exact, const std::function<void(bool)>& done) {
-  if (mark.index >= EndOf(context_.env.node.status().last_applied)) return done(false);
+void LogShipper::CompareMark(const Mark& mark, bool is_exact, const Compared& done) {
+  if (mark.index >= EndOf(context_.env.node.status().last_applied)) return done(Reason::kDiverged);
   const auto on_read = [this, mark, is_exact, done](const std::vector<Entry>& own) {
     const std::optional<LogId> id = own.empty() ? context_.env.node.status().raft.purged : own.front().id;
-    if (id && id->index == mark.index && id->term != mark.term) return done(false);
+    if (id && id->index == mark.index && id->term != mark.term) return done(Reason::kDiverged);
     FindCommand(mark.index, [mark, is_exact, done](const LastCommand& command) {
-      if (command.seq_floor > mark.seq) return done(false);
-      const WallMillis time = command.time;
-      done(time == WallMillis() || mark.time == WallMillis() || (is_exact ? time == mark.time : time <= mark.time));
+      if (command.seq_floor > mark.seq) return done(Reason::kDiverged);
+      if (mark.time == WallMillis()) return done(std::nullopt);
+      // A purged command proves nothing, so the node must not continue a history that may be another one.
+      if (is_exact && command.time == WallMillis()) return done(Reason::kGap);
+      const bool matches = is_exact ? command.time == mark.time : command.time <= mark.time;
+      done(matches ? std::nullopt : std::optional(Reason::kDiverged));
     });
   };
   context_.env.node.ReadApplied(mark.index, 1, 1, context_.lifetime.Guard(on_read));

@@ -40,6 +40,8 @@ class LogShipper {
   void FindCommand(LogIndex index, const Found& done);
 
  private:
+  using Compared = std::function<void(std::optional<Reason>)>;
+
   void AttachConfirmed(ClusterId cluster, const std::optional<Head>& head, const Attached& done);
   // Stores the cluster's origin, and begins its first history.
   void BeginCluster(ClusterId cluster, const Attached& done);
@@ -48,14 +50,14 @@ class LogShipper {
   [[nodiscard]] auto RecordReplacement(ClusterId cluster, std::uint32_t ordinal) const;
   // Reports why this node cannot continue the history of `head`, or nullopt if it can. An error of the store goes to
   // `fail` instead. Requires: `head` has a tail.
-  void Compare(const Head& head, const Attached& fail, std::function<void(std::optional<Reason>)> done);
-  // Reports false if this node's log provably does not end the history of `head` with the same command. Requires: the
-  // newest full backup contains that command.
-  void MatchesNewestFull(const Head& head, const Attached& fail, const std::function<void(bool)>& done);
+  void Compare(const Head& head, const Attached& fail, const Compared& done);
+  // Compares the last command of the history of `head` with this node's log. Requires: the newest full backup contains
+  // that command.
+  void CompareNewestFull(const Head& head, const Attached& fail, const Compared& done);
+  // Compares `mark` with this node's log. If `is_exact`, the mark's time is that of a command, which the log must still
+  // have. Otherwise it is only an upper bound.
+  void CompareMark(const Mark& mark, bool is_exact, const Compared& done);
   void FindCommand(LastCommand candidate, int count, const Found& done);
-  // Reports false if this node's log provably does not contain `mark`. If `is_exact`, the mark's time is that of a
-  // command and must match. Otherwise it is only an upper bound.
-  void Matches(const Mark& mark, bool is_exact, const std::function<void(bool)>& done);
   // Handles a head that this node cannot continue directly, by looking for an older history that reaches further.
   void AttachAfterGap(const Head& head, const Attached& done);
   // Uploads the entries from `from` up to the entry at which `next` begins, and then attaches to `next`.

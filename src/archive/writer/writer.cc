@@ -259,17 +259,14 @@ void Writer::NoteUploaded(const LogObject& log) {
   out_.uploaded = log;
 }
 
-// Decides which entries the node must not purge. A node with a cursor has already proved that the history matches its
-// log, so it need not keep the last command. A node that knows no end of the archive keeps its whole log.
+// Decides which entries the node must not purge. A node that knows no end of the archive keeps its whole log.
 void Writer::HoldLog() {
   if (const auto* uploading = std::get_if<Uploading>(&state_)) {
-    out_.hold = {uploading->cursor.last.index};
+    out_.hold = uploading->cursor.last.index;
   } else if (const auto* draining = std::get_if<Draining>(&state_)) {
-    out_.hold = {draining->cursor.last.index};
-  } else if (const std::optional<Mark> tail = head_ ? head_->tail() : std::nullopt) {
-    out_.hold = {tail->index, /*includes_last_command=*/true};
+    out_.hold = draining->cursor.last.index;
   } else {
-    out_.hold = {LogIndex(0)};
+    out_.hold = head_.and_then(&Head::tail).value_or(Mark()).index;
   }
 }
 

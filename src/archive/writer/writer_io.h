@@ -83,14 +83,6 @@ struct Recheck {
   List list;
 };
 
-// The node must not purge the entries from `first` on.
-struct LogHold {
-  LogIndex first;
-  // If set, the hold begins at the last command at or before `first`. A later leader needs that command's time to
-  // verify that the history matches its own log.
-  bool includes_last_command = false;
-};
-
 // The effects of one Writer::Step. The Archiver carries them out in the order of the members.
 struct Output {
   // A message for the node's log file.
@@ -114,7 +106,9 @@ struct Output {
   std::optional<Adoption> adopts;  // the node takes and audits the full backups of this history from now on
   std::optional<LogObject> uploaded;
   bool demands_full = false;  // a full backup is due at once
-  std::optional<LogHold> hold;
+  // The node must keep its log from the last command at or before this index, because a later leader compares that
+  // command with the history.
+  std::optional<LogIndex> hold;
   bool ends_drain = false;  // a graceful stop need not wait any longer
   std::optional<Job> job;
 };
