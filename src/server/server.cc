@@ -40,9 +40,12 @@ bool HasPeers(const node::NodeStatus& status) { return status.raft.membership.no
 class Server::Impl {
  public:
   Impl(ServerOptions options, Platform& platform, Events events);
-  // Health must stop using the archive first, because the node answers its last requests after the archive is
-  // destroyed.
-  ~Impl() { health_.DetachArchive(); }
+  // The node answers its last requests after the members below it are destroyed. So health must stop using the archive
+  // first, and a join that fails then must not begin a stop.
+  ~Impl() {
+    health_.DetachArchive();
+    step_ = Step::kEnd;
+  }
 
   void Stop();
   void ReplaceCredentials(AccessUpdate update);
