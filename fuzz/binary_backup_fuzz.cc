@@ -34,7 +34,8 @@ void CheckBinary(const std::string& bytes) {
   const auto directory = ImportBinary(*parts);
   if (!directory) return CHECK(!is_whole);
   CHECK(lines.has_value());
-  CHECK_EQ(Import(*lines).value()->report.record_count, (*directory)->report.record_count);
+  const auto from_lines = Import(*lines);
+  CHECK_EQ(from_lines.value()->report.record_count, (*directory)->report.record_count);
   if (!(*directory)->report.lost.empty()) return;
   const std::string exported = ExportBinary(**directory);
   CHECK(ExportBinary(*ImportBinary(PartsOf(exported)).value()) == exported);
