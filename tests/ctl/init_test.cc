@@ -257,6 +257,26 @@ TEST_F(Init, AdoptionListsTheFilesThatTheOperatorMustProvide) {
   EXPECT_EQ("/etc/ssl/m.crt", SettingsIn("rounds/3/nodes/m0").admin_tls_server_cert);
 }
 
+TEST_F(Init, TheContextGetsAnAdminTokenThatAllMembersAccept) {
+  const auto token = [](char letter) {
+    return absl::Substitute("[[admin_auth.tokens]]\nname = \"$0\"\ntoken = \"$1\"\n", letter, std::string(32, letter));
+  };
+  Adopt({UpstreamConfig(0, "", token('a') + token('b')), UpstreamConfig(1, "", token('b')), UpstreamConfig(2)});
+  EXPECT_EQ(std::string(32, 'b') + "\n", File("admin.token"));
+  for (const char* name : {"context.toml", "rounds/3/context.toml"})
+    EXPECT_THAT(File(name), HasSubstr("admin_token_file = \"admin.token\"")) << name;
+}
+
+TEST_F(Init, TheContextKeepsALoginWhosePasswordEachMachineHasInAFileOfItsOwn) {
+  Add({"m0", "m1"});
+  const auto config = [](int id) {
+    const char* const login = "[[grpc_auth.credentials]]\nusername = \"admin\"\npassword_file = \"/srv/$0/password\"\n";
+    return UpstreamConfig(id, "", absl::Substitute(absl::string_view(login), id));
+  };
+  Adopt({config(0), config(1)});
+  EXPECT_THAT(File("context.toml"), ::testing::AllOf(HasSubstr("\"admin\""), HasSubstr("\"admin.secret\"")));
+}
+
 TEST_F(Init, AdoptionNamesTheSettingsThatTheRoundsWouldChange) {
   EXPECT_THAT(Adopt({UpstreamConfig(0)}), HasSubstr("grpc_auth.credentials, grpc_auth.strict, grpc_tls_server_cert"));
   const std::string secured = File("rounds/3/nodes/m0/databend-meta.toml");

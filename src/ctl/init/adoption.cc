@@ -162,6 +162,7 @@ std::expected<Adoption, std::string> Adopt(const AdoptionRequest& request, const
     RETURN_IF_ERROR(ShareCredentials(node, copies, folder));
     RETURN_IF_ERROR(folder.WriteMember(node));
   }
+  if (const auto token = CommonAdminToken(members)) RETURN_IF_ERROR(folder.Write(kAdminTokenFile, *token + "\n"));
 
   const WallMillis now = terminal.clock.WallNow();
   const SecuringStages stages = PlanSecuring(members, backup_url);

@@ -53,12 +53,13 @@ std::expected<std::optional<std::string>, std::string> ReadToml(const ClusterFol
   }
 }
 
-// Returns the read-write logins that all members have.
+// Returns the read-write logins that all members have. Each machine may keep the password in another file.
 std::vector<ConfiguredLogin> CommonLogins(const std::vector<NodeConfig>& members) {
   std::vector<ConfiguredLogin> logins = LoginsIn(members.front());
   std::erase_if(logins, [&members](const ConfiguredLogin& login) {
-    const auto lacks_it = [&login](const NodeConfig& node) { return std::ranges::count(LoginsIn(node), login) == 0; };
-    return !login.may_write || std::ranges::any_of(members, lacks_it);
+    const auto is_same = [&login](const ConfiguredLogin& own) { return own.user == login.user && own.may_write; };
+    const auto lacks_it = [&](const NodeConfig& node) { return std::ranges::none_of(LoginsIn(node), is_same); };
+    return std::ranges::any_of(members, lacks_it);
   });
   return logins;
 }
@@ -146,6 +147,19 @@ std::vector<ConfiguredLogin> LoginsIn(const NodeConfig& node) {
   return logins;
 }
 
+std::optional<std::string> CommonAdminToken(const std::vector<NodeConfig>& members) {
+  std::optional<std::vector<config::AdminTokenConfig>> common;
+  for (const NodeConfig& node : members) {
+    const auto& own = node.settings.admin_auth.tokens;
+    if (own.empty()) continue;
+    if (!common) common = own;
+    std::erase_if(*common, [&own](const config::AdminTokenConfig& one) {
+      return !std::ranges::contains(own, one.token, &config::AdminTokenConfig::token);
+    });
+  }
+  return common && !common->empty() ? std::optional(common->front().token) : std::nullopt;
+}
+
 std::string ArchiveKeyFile(int number) {
   return number == 1 ? "backup.key" : "backup-" + std::to_string(number) + ".key";
 }
@@ -168,13 +182,18 @@ std::expected<ContextFile, std::string> ContextFor(const ClusterFolder& folder,
   }
   ASSIGN_OR_RETURN(const auto login, OperatorsLogin(folder, members, before["user"].value_or("")));
   if (login) {
-    needs.push_back(login->SharedFile());
+    // Adoption cannot copy a password from outside /etc/databend, so the operator's own file stays in use.
+    const std::string named = before["user"] == login->user ? before["password_file"].value_or("") : "";
+    const bool is_copied = !login->password_file || RelativeToEtc(*login->password_file);
+    needs.push_back(is_copied || named.empty() ? login->SharedFile() : named);
     file.Set("user", TomlString(login->user));
-    file.Set("password_file", TomlString(login->SharedFile()));
+    file.Set("password_file", TomlString(needs.back()));
   } else {
     file.Erase("user");
     file.Erase("password_file");
   }
+  if (CommonAdminToken(members) && !before.contains("admin_token_file"))
+    file.Set("admin_token_file", TomlString(kAdminTokenFile));
   ASSIGN_OR_RETURN(const auto key_files, KeyFiles(folder, before));
   file.Set("key_files", TomlList(key_files));
   // Make the URL's file parameters relative. The top level of the folder has copies of those files, and a context

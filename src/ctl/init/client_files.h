@@ -14,6 +14,7 @@ inline constexpr const char* kContextFile = "context.toml";
 inline constexpr const char* kQueryFile = "query.toml";
 // The operator supplies this file if the client ports have certificates from a CA other than that of `init`.
 inline constexpr const char* kOwnCaFile = "api-ca.crt";
+inline constexpr const char* kAdminTokenFile = "admin.token";
 
 struct ConfiguredLogin {
   std::string user;
@@ -27,6 +28,9 @@ struct ConfiguredLogin {
   friend bool operator==(const ConfiguredLogin&, const ConfiguredLogin&) = default;
 };
 [[nodiscard]] std::vector<ConfiguredLogin> LoginsIn(const NodeConfig& node);
+
+// Returns the first admin token that all members with tokens accept.
+[[nodiscard]] std::optional<std::string> CommonAdminToken(const std::vector<NodeConfig>& members);
 
 // Returns the name of an archive key at the top level of the cluster folder: backup.key, then backup-2.key and so on.
 // `number` counts from 1.

@@ -107,7 +107,8 @@ std::string AdoptionText(const Adoption& adoption, const std::string& directory)
          ". Nothing has changed on its machines. Its members are:\n" + MemberList(adoption.members) +
          ListNote("These files are outside /etc/databend, so a replacement machine needs them from you",
                   adoption.files_outside_etc) +
-         ListNote("The context needs the client ports' CA or a password in", adoption.missing_for_context) +
+         ListNote("The context fails until you put the client ports' CA certificate, or your password, into",
+                  adoption.missing_for_context) +
          "Check that these are all members:\n" + ContextCommand(directory) + "     databend-metactl member list\n" +
          ListNote("These settings differ from those of a secured cluster", adoption.unsecured_settings) +
          (adoption.unsecured_settings.empty() ? ""
