@@ -79,6 +79,13 @@ class AdminTokens(ClusterTest):
         self.assertEqual(0, done.returncode, done.stderr)
         self.expect_in_log(node, "token name: ops")
 
+    def test_wait_ready_does_not_wait_for_a_node_that_refuses_its_token(self):
+        node = self.start(table("true", ops=OPS))
+        done = metactl("wait-ready", "--endpoints", node.grpc_address, "--timeout", "5s")
+        self.assertEqual(1, done.returncode)
+        self.assertIn("--admin-token-file", done.stderr)
+        self.assertNotIn("waiting", done.stderr)
+
     def test_a_relayed_request_is_audited_under_the_name_of_its_token(self):
         leader = self.start(table("true", ops=OPS))
         follower = self.start(table("true", ops=OPS), via=leader)

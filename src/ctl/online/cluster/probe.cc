@@ -157,6 +157,32 @@ std::string DescribeWithCause(const client::Failure& failure) {
   return status ? ExplainFailure(failure, *status) : client::ErrorText(failure);
 }
 
+// If no candidate leads to the cluster, only the first one can reject for good, because the others may be the ports of
+// other clusters.
+Probe ProbeAdminPort(const Probe& node, const std::vector<std::string>& candidates, Substitute substitute) {
+  std::optional<Probe> other_member;
+  Probe failed{.address = node.address};
+  for (const std::string& address : candidates) {
+    Probe found = Prober().Run({.admin = address});
+    const bool is_same_cluster = found.cluster_id == node.cluster_id;
+    if (is_same_cluster && found.id == node.id) return found;
+    if (is_same_cluster && found.is_member && !found.runs_upstream && !other_member) other_member = found;
+    if (other_member && substitute == Substitute::kAlways) break;
+    if (failed.error.empty() && found.state == State::kRejected) failed.state = State::kRejected;
+    if (failed.error.empty() || substitute == Substitute::kNever)
+      failed.error += (found.has_answered() ? address + " leads to another node from here" : found.error) + "; ";
+  }
+  if (other_member && substitute != Substitute::kNever) return *other_member;
+  failed.error = "the admin port of node " + std::to_string(*node.id) + ": " + failed.error +
+                 "--admin-api-address names another address";
+  return failed;
+}
+
+std::expected<Probe, std::string> AnswerOf(Probe probe) {
+  if (!probe.has_answered()) return std::unexpected(probe.error);
+  return probe;
+}
+
 }  // namespace
 
 std::vector<Probe> ProbeAll(const std::vector<Address>& addresses) {
@@ -186,20 +212,7 @@ std::expected<Probe, std::string> ChooseNode(const Via& via, Purpose purpose, co
 
 std::expected<Probe, std::string> FindAdminPort(const Probe& node, const std::vector<std::string>& candidates,
                                                 Substitute substitute) {
-  std::optional<Probe> other_member;
-  std::string errors;
-  for (const std::string& address : candidates) {
-    Probe found = Prober().Run({.admin = address});
-    const bool is_same_cluster = found.cluster_id == node.cluster_id;
-    if (is_same_cluster && found.id == node.id) return found;
-    if (is_same_cluster && found.is_member && !found.runs_upstream && !other_member) other_member = found;
-    if (other_member && substitute == Substitute::kAlways) break;
-    if (errors.empty() || substitute == Substitute::kNever)
-      errors += (found.has_answered() ? address + " leads to another node from here" : found.error) + "; ";
-  }
-  if (other_member && substitute != Substitute::kNever) return *other_member;
-  return std::unexpected("the admin port of node " + std::to_string(*node.id) + ": " + errors +
-                         "--admin-api-address names another address");
+  return AnswerOf(ProbeAdminPort(node, candidates, substitute));
 }
 
 std::vector<std::string> AdminCandidates(const std::string& host, const std::string& configured) {
@@ -220,11 +233,15 @@ std::vector<std::string> AdminCandidates(const std::string& host, const std::str
 
 // Tries the host at which the client port has answered, because that host also reaches the admin port, even through a
 // tunnel.
-std::expected<Probe, std::string> FindAdminPortOf(const Probe& node, Substitute substitute) {
-  if (!node.address.admin.empty()) return node;
-  if (!node.id) return std::unexpected(node.error);
+Probe ProbeAdminPortOf(const Probe& node, Substitute substitute) {
+  if (!node.has_answered() || !node.address.admin.empty()) return node;
+  if (!node.id) return {.address = node.address, .error = node.error};
   const std::string host = client::ParseAddress(node.address.grpc).value_or(Endpoint()).host;
-  return FindAdminPort(node, AdminCandidates(host, node.admin_address), substitute);
+  return ProbeAdminPort(node, AdminCandidates(host, node.admin_address), substitute);
+}
+
+std::expected<Probe, std::string> FindAdminPortOf(const Probe& node, Substitute substitute) {
+  return AnswerOf(ProbeAdminPortOf(node, substitute));
 }
 
 std::expected<std::unique_ptr<client::MetaClient>, std::string> Connect(const Probe& node) {

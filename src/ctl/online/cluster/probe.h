@@ -34,6 +34,8 @@ enum class Substitute : std::uint8_t { kAlways, kAsLastResort, kNever };
 // Returns the addresses at which a node's admin port may be reachable: the configured port at `host`, and the
 // configured address itself.
 [[nodiscard]] std::vector<std::string> AdminCandidates(const std::string& host, const std::string& configured);
+// Returns the probe of the admin port of `node`, or one that says why that port or `node` has not answered.
+[[nodiscard]] Probe ProbeAdminPortOf(const Probe& node, Substitute substitute = Substitute::kAlways);
 // Requires: `node` has answered.
 [[nodiscard]] std::expected<Probe, std::string> FindAdminPortOf(const Probe& node,
                                                                 Substitute substitute = Substitute::kAlways);

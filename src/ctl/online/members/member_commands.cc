@@ -101,9 +101,10 @@ std::expected<Overview, std::string> WaitForReadyCluster(const WaitReadyCommand&
   if (!timeout) return std::unexpected("--timeout: " + timeout.error());
   std::string last_reason;
   for (const Instant end = terminal.clock.Now() + *timeout;; backends.sleep(kMemberPollInterval)) {
-    const std::vector<Probe> probes = ProbeAll(command.via.endpoints);
-    // A rejected login is final only if no node accepts it. Otherwise the rejecting nodes may be about to restart with
-    // the same settings as the others.
+    std::vector<Probe> probes = ProbeAll(command.via.endpoints);
+    for (Probe& probe : probes) probe = ProbeAdminPortOf(probe);
+    // A rejected login or token is final only if no node accepts it. Otherwise the rejecting nodes may be about to
+    // restart with the same settings as the others.
     const auto rejected = std::ranges::find(probes, Probe::State::kRejected, &Probe::state);
     if (rejected != probes.end() && std::ranges::none_of(probes, &Probe::has_answered))
       return std::unexpected(rejected->address.text() + ": " + rejected->error);
